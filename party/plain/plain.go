@@ -20,8 +20,9 @@ import (
 
 // Result holds the scores of one bank.
 type Result struct {
-	Bank   string
-	Scores []ledger.Score // sorted by account id
+	Bank    string
+	Scores  []ledger.Score // sorted by account id
+	Dropped []int          // income that the paying bank does not list alike, or leaves out: indexes of the ledger's edges, ascending
 }
 
 // Propagate returns the scores after the given number of periods, in the order of ledgers, which
@@ -35,6 +36,7 @@ type Network struct {
 	ledgers []*ledger.Ledger
 	initial []float64 // scores of all accounts, bank after bank
 	periods [][]edge
+	dropped [][]int // by ledger; see Result
 }
 
 // edge is a payment that counts. Accounts are numbered, bank after bank.
@@ -50,7 +52,7 @@ const outside = -1
 // rules. An edge between two banks counts only if both list it with the same amount, and if the
 // source has a score at its bank. So the edges from banks without a ledger do not count.
 func Join(ledgers []*ledger.Ledger) *Network {
-	n := &Network{ledgers: ledgers}
+	n := &Network{ledgers: ledgers, dropped: make([][]int, len(ledgers))}
 	numbers := make(map[string]map[string]int)
 	for _, l := range ledgers {
 		own := make(map[string]int, len(l.Accounts))
@@ -71,8 +73,8 @@ func Join(ledgers []*ledger.Ledger) *Network {
 			}
 		}
 	}
-	for _, l := range ledgers {
-		for _, e := range l.Edges {
+	for i, l := range ledgers {
+		for at, e := range l.Edges {
 			if e.Destination.Bank != l.Bank || e.LeftOut {
 				continue
 			}
@@ -81,6 +83,7 @@ func Join(ledgers []*ledger.Ledger) *Network {
 				var known bool
 				from, known = numbers[e.Source.Bank][e.Source.ID]
 				if !known || e.Source.Bank != l.Bank && sent[place{e.Period, from, to}] != e.Amount {
+					n.dropped[i] = append(n.dropped[i], at)
 					continue
 				}
 			}
@@ -116,7 +119,7 @@ func (n *Network) Propagate(delta []float64, periods int) []Result {
 	}
 	results := make([]Result, len(n.ledgers))
 	for i, l := range n.ledgers {
-		results[i].Bank = l.Bank
+		results[i].Bank, results[i].Dropped = l.Bank, n.dropped[i]
 		for j, a := range l.Accounts {
 			results[i].Scores = append(results[i].Scores, ledger.Score{ID: a.ID, Initial: a.Score, Final: scores[j]})
 		}

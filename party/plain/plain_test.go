@@ -192,8 +192,8 @@ func TestResultsAreInTheOrderOfLedgersAndIDs(t *testing.T) {
 	p.account("c", "y", .2)
 	p.account("b", "x", .3)
 	got := Propagate(p.ledgers(t), []float64{.5}, 1)
-	want := []Result{{"c", []ledger.Score{{ID: "y", Initial: .2, Final: .1}, {ID: "z", Initial: .1, Final: .05}}},
-		{"a", nil}, {"b", []ledger.Score{{ID: "x", Initial: .3, Final: .15}}}}
+	want := []Result{{Bank: "c", Scores: []ledger.Score{{ID: "y", Initial: .2, Final: .1}, {ID: "z", Initial: .1, Final: .05}}},
+		{Bank: "a", Scores: nil}, {Bank: "b", Scores: []ledger.Score{{ID: "x", Initial: .3, Final: .15}}}}
 	if !slices.EqualFunc(got, want, func(a, b Result) bool {
 		return a.Bank == b.Bank && slices.Equal(a.Scores, b.Scores)
 	}) {

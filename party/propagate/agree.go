@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 
 	"riskprop/party"
 	"riskprop/schema"
@@ -129,7 +130,9 @@ func (r *agree) match(next *agreed, in party.Inbox) error {
 		var list []sharedEdge
 		if peer != r.self {
 			var counts PeerCounts
-			list, counts = r.intersect(own[tagWidth:], in.Private[peer], group)
+			var dropped []int
+			list, dropped, counts = r.intersect(own[tagWidth:], in.Private[peer], group)
+			next.report.Dropped = append(next.report.Dropped, dropped...)
 			counts.Peer, counts.Accounts = r.Roster.Member(peer).Name, next.announced[peer]
 			next.report.Peers = append(next.report.Peers, counts)
 			if r.Manifest.FailOnMismatch && counts.OnlyHere+counts.OnlyThere+counts.AmountsDiffer > 0 {
@@ -139,6 +142,7 @@ func (r *agree) match(next *agreed, in party.Inbox) error {
 		}
 		lists = append(lists, list)
 	}
+	slices.Sort(next.report.Dropped)
 	next.flows = r.sortFlows(groups[r.self], lists)
 	next.countSources(groups[r.self], lists)
 	if limit := int(r.Manifest.MaxSingleSource); r.Manifest.LimitDisclosure && next.report.SingleSource > limit {

@@ -125,8 +125,8 @@ func (c PeerCounts) String() string {
 }
 
 // intersect compares the party's own tags with those of a peer. It returns the agreed edges sorted
-// by tag, so both sides have them in the same order.
-func (s *setup) intersect(own, theirs []byte, group []listed) (agreed []sharedEdge, counts PeerCounts) {
+// by tag, so both sides have them in the same order. For dropped, see [Report].
+func (s *setup) intersect(own, theirs []byte, group []listed) (agreed []sharedEdge, dropped []int, counts PeerCounts) {
 	amounts := make(map[[16]byte][16]byte, len(theirs)/tagWidth)
 	for at := 0; at < len(theirs); at += tagWidth {
 		amounts[[16]byte(theirs[at:])] = [16]byte(theirs[at+16:])
@@ -145,6 +145,10 @@ func (s *setup) intersect(own, theirs []byte, group []listed) (agreed []sharedEd
 			counts.AmountsDiffer++
 		default:
 			agreed = append(agreed, sharedEdge{tag, s.Ledger.Edges[one.edge]})
+			continue
+		}
+		if e := s.Ledger.Edges[one.edge]; e.Destination.Bank == s.Ledger.Bank && !e.LeftOut {
+			dropped = append(dropped, one.edge)
 		}
 	}
 	for at := 0; at < len(theirs); at += tagWidth {
@@ -158,5 +162,5 @@ func (s *setup) intersect(own, theirs []byte, group []listed) (agreed []sharedEd
 	}
 	slices.SortFunc(agreed, func(a, b sharedEdge) int { return bytes.Compare(a.tag[:], b.tag[:]) })
 	counts.Agreed = len(agreed)
-	return agreed, counts
+	return agreed, dropped, counts
 }

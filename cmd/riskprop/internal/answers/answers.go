@@ -22,8 +22,8 @@
 //	main_payer_share   the part of that account in the income, from 0 to 1
 //	list               new: the score has at least doubled; known: it has not
 //
-// Payments that two banks list differently do not count in a session. Here they do, since a bank
-// does not keep which these are: part_other_banks is somewhat too large then.
+// Payments that two banks list differently, or that one of them leaves out, count in no column. So
+// rank_alone can differ from the rank of riskprop alone, which cannot know of them.
 //
 // The columns rise, rank, percentile and list follow from the scores alone. riskprop audit checks
 // them, also in old files, so they keep their meaning.

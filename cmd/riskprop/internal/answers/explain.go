@@ -66,6 +66,9 @@ func readResult(data, scoresFile string) (*Result, error) {
 	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
 		return nil, fmt.Errorf("%s has other data than those of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
 	}
+	if slices.ContainsFunc(run.LeftOut.Dropped, func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
+		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
+	}
 	return NewResult(run, l, scores), nil
 }
 

@@ -158,6 +158,9 @@ func (r *Result) rows() []row {
 		{"payments from banks that do not take part, which " + r.Run.Rules.outside(), fmt.Sprint(r.ledger.Counts.FromOutside)},
 		{"accounts without a score that have paid others; these payments do not count", fmt.Sprint(left.Unscored)},
 	}
+	if count := len(left.Dropped); count > 0 {
+		list = append(list, row{"left out: payments from other banks that are missing, different, or of a kind that the rules leave out there", fmt.Sprint(count)})
+	}
 	for _, p := range left.Peers {
 		list = append(list, row{"left out: payments with " + p.Bank + " that the two banks list differently",
 			fmt.Sprintf("%d only here, %d only there, %d with other amounts", p.OnlyHere, p.OnlyThere, p.AmountsDiffer)})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -72,6 +73,10 @@ type LeftOut struct {
 	FromOutside int    `json:"payments_from_other_banks"`  // that do not take part; 0 if they count by the Rules
 	ToOutside   int    `json:"payments_to_other_banks"`    // that do not take part
 	Peers       []Peer `json:"payments_not_agreed,omitempty"`
+
+	// Dropped is income that the paying bank does not list alike, or leaves out, as indexes of the
+	// ledger's edges. The bank's own data do not tell that.
+	Dropped []int `json:"income_not_agreed,omitempty"`
 }
 
 // Peer counts the payments with a bank of which some were left out, since the two banks list them
@@ -152,7 +157,21 @@ func NewResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 			run.Withheld++
 		}
 	}
+	l = without(l, run.LeftOut.Dropped)
 	return &Result{Run: run, Accounts: Table(l, scores, run.terms()), ledger: l}
+}
+
+// without returns a ledger in which the edges with these indexes do not count.
+func without(l *ledger.Ledger, dropped []int) *ledger.Ledger {
+	if len(dropped) == 0 {
+		return l
+	}
+	counted := *l
+	counted.Edges = slices.Clone(l.Edges)
+	for _, at := range dropped {
+		counted.Edges[at].LeftOut = true
+	}
+	return &counted
 }
 
 // Paths returns the paths of the files of a result in a folder.

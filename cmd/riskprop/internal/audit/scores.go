@@ -37,7 +37,7 @@ func (a *audit) describeScores(b *Bank, described *evidence.Session, done *propa
 			return err
 		}
 		run := answers.NewRun(described.Propagate, described.Roster.Names())
-		b.Scores.Difference, b.Scores.NotChecked = reasonsDifference(file, answers.NewResult(run, l, done.Scores).Accounts)
+		b.Scores.Difference, b.Scores.NotChecked = checkReasons(file, run, l, done)
 	}
 	if b.Scores.Difference != "" && resaved(file) {
 		b.Scores.Difference += ". Another program has saved this file, and spreadsheets change numbers and ids: take the file as riskprop has written it"
@@ -96,6 +96,17 @@ func scoresDifference(f ledger.File, gave []ledger.Score) string {
 func isShort(x float64) bool {
 	short, err := strconv.ParseFloat(strconv.FormatFloat(x, 'f', 12, 64), 64)
 	return err == nil && short == x
+}
+
+// checkReasons is [reasonsDifference] for the result of a session. In files of version 0.1.0, the
+// reasons also count the income that the session has dropped.
+func checkReasons(f ledger.File, run answers.Run, l *ledger.Ledger, done *propagate.Done) (difference string, others []string) {
+	difference, others = reasonsDifference(f, answers.NewResult(run, l, done.Scores).Accounts)
+	if difference == "" || len(done.Report.Dropped) == 0 {
+		return difference, others
+	}
+	run.LeftOut.Dropped = done.Report.Dropped
+	return reasonsDifference(f, answers.NewResult(run, l, done.Scores).Accounts)
 }
 
 // reasonsDifference says where a column beside the scores, such as rank, does not follow from them

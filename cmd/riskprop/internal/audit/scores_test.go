@@ -7,6 +7,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/answers"
 	"riskprop/party/ledger"
+	"riskprop/party/propagate"
 )
 
 // TestScoresDifference: a file is compared by account, whatever its order and its other columns.
@@ -93,6 +94,30 @@ func TestLeftOut(t *testing.T) {
 	for _, want := range []string{"Transactions with bob: 3 counted.", " 4 of kinds that the session leaves out.", "fewer foreign ones than min_sources: 2."} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in\n%s", want, text)
+		}
+	}
+}
+
+// TestReasonsWithDroppedIncome: the reasons lack the income that the session has dropped, or in old
+// files none, and never other income.
+func TestReasonsWithDroppedIncome(t *testing.T) {
+	l, err := ledger.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}, ledger.File{Data: []byte("id,risk_score\na,0.5\nb,0.5\n")},
+		ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,a,alice,1\nx,bob,b,alice,1\n")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := answers.Run{Delta: []float64{0.5}, Periods: 1}
+	done := &propagate.Done{Report: propagate.Report{Dropped: []int{0}},
+		Scores: []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}, {ID: "b", Initial: 0.5, Final: 0.5}}}
+	for _, c := range []struct {
+		dropped []int
+		holds   bool
+	}{{[]int{0}, true}, {nil, true}, {[]int{1}, false}} {
+		claimed := run
+		claimed.LeftOut.Dropped = c.dropped
+		file := ledger.File{Data: answers.Format(answers.NewResult(claimed, l, done.Scores).Accounts)}
+		if difference, _ := checkReasons(file, run, l, done); (difference == "") != c.holds {
+			t.Errorf("without %v: %q", c.dropped, difference)
 		}
 	}
 }

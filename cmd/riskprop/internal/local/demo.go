@@ -96,7 +96,7 @@ func (j *job) encrypted(ctx context.Context, u *ui.UI, logger zerolog.Logger, re
 	report.Seconds, report.BytesWritten = progress.seconds(), c.bytesWritten()
 	report.Keygen = &keys[0].Stats
 	for i, m := range c.Members {
-		results = append(results, plain.Result{Bank: m.Bank, Scores: done[i].Scores})
+		results = append(results, plain.Result{Bank: m.Bank, Scores: done[i].Scores, Dropped: done[i].Report.Dropped})
 		j.peers[m.Bank] = answers.Peers(done[i].Report)
 	}
 	if file != "" {

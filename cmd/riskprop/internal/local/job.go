@@ -68,7 +68,7 @@ func (j *job) finish(ctx context.Context, u *ui.UI, results []plain.Result) erro
 	for i, r := range results {
 		u.Show("  working out the ranks and reasons of %s …", r.Bank)
 		run := answers.NewRun(j.terms.Propagate, j.in.Banks())
-		run.LeftOut.Peers = j.peers[r.Bank]
+		run.LeftOut.Peers, run.LeftOut.Dropped = j.peers[r.Bank], r.Dropped
 		result := answers.NewResult(run, j.in.Ledgers[i], r.Scores)
 		result.Labels = j.labels[r.Bank]
 		list = append(list, result.Files(r.Bank)...)

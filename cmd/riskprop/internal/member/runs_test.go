@@ -78,3 +78,15 @@ func TestKindsOfAnotherBank(t *testing.T) {
 		t.Errorf("%s", bob.out)
 	}
 }
+
+// TestDroppedIncome: a party keeps which income the paying bank has not confirmed.
+func TestDroppedIncome(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-b1,bob,acc-c1,charlie,21\n")
+	b.succeed(t, "run.yaml")
+	text, err := os.ReadFile(b.path("scores-charlie/run/run.json"))
+	if err != nil || !strings.Contains(string(text), "income_not_agreed") {
+		t.Errorf("%v\n%s", err, text)
+	}
+}
