@@ -119,6 +119,11 @@ func (m *mapping) mapMoney(described *Map) {
 			return err
 		})
 	}
+	for _, rate := range described.Rates {
+		if rate != OneRate && described.Transactions.Currency == "" && m.doc.err == nil {
+			m.refuse("rates", "name the column with the currencies, too: transactions.currency")
+		}
+	}
 	if m.has("cash") {
 		cash := m.mapping("cash", "in", "out", "account")
 		described.CashIn, described.CashOut = cash.set("in"), cash.set("out")
@@ -153,6 +158,9 @@ func (m *mapping) mapTime(described *Map) {
 	if f.has("in_file_name") {
 		t.InFileName = m.mapping("time", "in_file_name").text("in_file_name")
 		return
+	}
+	if described.Transactions.Time == "" && m.doc.err == nil {
+		m.refuse("time", "name the column with the times, too: transactions.time")
 	}
 	layout := f.text("layout")
 	switch layout {
@@ -191,7 +199,7 @@ func goLayout(layout string) (string, error) {
 	for i := 0; i < len(words); i += 2 {
 		rest = strings.Replace(rest, words[i], "", 1)
 	}
-	if strings.Trim(rest, "-/.: TZ") != "" || !strings.Contains(layout, "YYYY") || !strings.Contains(layout, "DD") {
+	if strings.Trim(rest, "-/.: TZ") != "" || !strings.Contains(layout, "YYYY") || !strings.Contains(layout, "MM") || !strings.Contains(layout, "DD") {
 		return "", errors.New("this must be days, hours, periods, or the form of a date made of YYYY, MM, DD, hh, mm and ss, " +
 			"such as YYYY-MM-DD hh:mm")
 	}
