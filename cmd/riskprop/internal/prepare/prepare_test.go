@@ -507,3 +507,26 @@ func TestModes(t *testing.T) {
 		}
 	}
 }
+
+// TestNamesThatNearlyFit: cash that is spelled otherwise would pass for a payment, and the branch
+// of a member for a bank that does not take part.
+func TestNamesThatNearlyFit(t *testing.T) {
+	const text = `version: 1
+transactions: {source: from, source_bank: bank, destination: to, destination_bank: other, amount: amount, kind: kind}
+cash: {in: [cash]}
+banks: {INGBNL2AXXX: b}
+`
+	for row, want := range map[string]string{
+		"1,,2,,5,Cash":            `the kind "Cash" does not count as cash, as "cash" does: add it under cash`,
+		"1,INGBNL2A001,2,,5,rent": `count as others: "INGBNL2A001"; add them there`,
+		"1,ingbnl2a,2,,5,rent":    `count as others: "ingbnl2a"; add them there`,
+		"1,INGBNL2A,2,,5,cash":    "",
+		"1,INGBBEBB,2,,5,rent":    "",
+	} {
+		o := prepare(t, text, "from,bank,to,other,amount,kind\n"+row+"\n")
+		o.wantSuccess(t)
+		if !strings.Contains(o.stderr, want) || want == "" && o.stderr != "" {
+			t.Errorf("%s: %s, want %s", row, o.stderr, want)
+		}
+	}
+}

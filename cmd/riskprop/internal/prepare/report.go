@@ -1,9 +1,11 @@
 package prepare
 
 import (
+	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"riskprop/cmd/riskprop/internal/ui"
@@ -52,6 +54,8 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 			"check that both tables write them in the same way: spreadsheets remove zeros at the beginning",
 			count, ledger.Quote(n.accounts[first].id), ui.Printable(n.banks[n.accounts[first].bank]))
 	}
+	n.warnOfKinds(u)
+	n.warnOfBanks(u)
 	table := ui.Table{}
 	table.Add("bank", "accounts", "transactions, added up")
 	for _, bank := range banks {
@@ -65,6 +69,35 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 			n.left.twice, n.left.twiceAt)
 	}
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
+}
+
+// warnOfKinds names the kinds that differ from one for cash only in case.
+func (n *network) warnOfKinds(u *ui.UI) {
+	cash := slices.Concat(slices.Sorted(maps.Keys(n.described.CashIn)), slices.Sorted(maps.Keys(n.described.CashOut)))
+	for _, kind := range n.kinds {
+		if at := slices.IndexFunc(cash, func(c string) bool { return strings.EqualFold(c, kind) }); at >= 0 && !slices.Contains(cash, kind) {
+			u.Warn("the kind %s does not count as cash, as %s does: add it under cash", ledger.Quote(kind), ledger.Quote(cash[at]))
+		}
+	}
+}
+
+// warnOfBanks names the banks that differ from one in the description only in case, or in the
+// branch: the last three of the eleven characters of a SWIFT code.
+func (n *network) warnOfBanks(u *ui.UI) {
+	office := func(code string) string {
+		if len(code) == 11 {
+			code = code[:8]
+		}
+		return strings.ToUpper(code)
+	}
+	offices, members := make(map[string]bool), make(map[string]bool)
+	for code, name := range n.described.Banks {
+		offices[office(code)], members[name] = true, true
+	}
+	near := slices.DeleteFunc(slices.Clone(n.banks), func(name string) bool { return members[name] || !offices[office(name)] })
+	if len(near) > 0 {
+		u.Warn("these banks look like some under banks, and count as others: %s; add them there if they are the same", ledger.QuoteAll(near))
+	}
 }
 
 // unlisted returns how many accounts of some banks are in no table of accounts, if there is one,
