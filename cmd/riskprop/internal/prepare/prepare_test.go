@@ -530,3 +530,15 @@ banks: {INGBNL2AXXX: b}
 		}
 	}
 }
+
+// TestPaymentsAreNoAccounts: a table of transactions that lacks a column is no table of accounts,
+// although it has the column of their ids.
+func TestPaymentsAreNoAccounts(t *testing.T) {
+	const text = `version: 1
+transactions: {source: account, destination: to, amount: amount}
+accounts: {id: account}
+`
+	const october = "account,to,amount\n1,2,5\n"
+	prepare(t, text, october, "account,to,sum\n1,2,5\n2,1,7\n").wantProblem(t, `t2.csv:1: these columns are missing: "amount"`)
+	prepare(t, text, october, "account,amount\n1,0\n2,0\n").wantSuccess(t)
+}

@@ -104,7 +104,8 @@ func (t *table) find(header []string, described *config.Map) (err error) {
 	if t.Field, err = locate(header, transactions); err == nil {
 		return nil
 	}
-	if accounts != nil {
+	bothSides := ledger.Column(header, transactions[source]) >= 0 && ledger.Column(header, transactions[destination]) >= 0
+	if accounts != nil && !bothSides {
 		field, other := locate(header, accounts)
 		if t.Columns, t.Field = accounts, field; other == nil {
 			return nil
