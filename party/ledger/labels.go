@@ -11,7 +11,7 @@ const Reported = "reported"
 
 // ParseLabels parses a file with the columns id and label: accounts of which it is known what they
 // are, such as launderers. Accounts that are not in the file are not, nor those whose label is empty,
-// 0, false or no.
+// 0, false or no, also as databases and data frames write these.
 func ParseLabels(f File) (map[string]string, error) {
 	t, err := open(f, []string{"id", "label"}, 2)
 	if err != nil {
@@ -24,7 +24,7 @@ func ParseLabels(f File) (map[string]string, error) {
 			return err
 		}
 		switch label := t.Text(1); strings.ToLower(label) {
-		case "", "0", "false", "no":
+		case "", "0", "0.0", "false", "f", "no", "n", "null", `\n`, "na":
 		case Reported:
 			labels[id] = Reported
 		default:

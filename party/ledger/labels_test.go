@@ -7,7 +7,7 @@ import (
 )
 
 func TestParseLabels(t *testing.T) {
-	got, err := ParseLabels(File{"L.csv", []byte("label,id,x\nmule,a,\n,b,\n0,c,\nNo,d,\nFALSE,e,\n1,f,\nReported,g,\n")})
+	got, err := ParseLabels(File{"L.csv", []byte("label,id,x\nmule,a,\n,b,\n0,c,\nNo,d,\nFALSE,e,\n1,f,\nReported,g,\n0.0,h,\nf,i,\nN,j,\nNULL,k,\n\\N,l,\nNA,m,\n")})
 	if err != nil || !maps.Equal(got, map[string]string{"a": "mule", "f": "1", "g": Reported}) {
 		t.Errorf("%v, %v", got, err)
 	}
