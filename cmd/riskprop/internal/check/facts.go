@@ -24,6 +24,7 @@ type facts struct {
 	payers      [4]int  // accounts by the number of their payers at other banks
 	manyPayers  int     // accounts with more
 	sources     *ledger.Sources
+	ledger      *ledger.Ledger
 }
 
 // peer is another bank.
@@ -36,7 +37,7 @@ type peer struct {
 // factsOf counts what is in a ledger that has all that can count.
 func factsOf(l *ledger.Ledger) *facts {
 	f := &facts{bank: l.Bank, accounts: len(l.Accounts), edges: len(l.Edges), periods: l.Periods(),
-		counts: l.Counts, warnings: l.Warnings}
+		counts: l.Counts, warnings: l.Warnings, ledger: l}
 	for _, a := range l.Accounts {
 		if a.Score > 0 {
 			f.scored++
@@ -105,8 +106,11 @@ func (f *facts) countPayers(l *ledger.Ledger) {
 
 // withheld returns how many accounts would not learn their scores with min_sources.
 func (f *facts) withheld(minSources int, t terms) int {
-	n := 0
-	for _, withheld := range f.sources.Withheld(minSources, int(t.Periods), len(t.Delta)) {
+	n, sources := 0, f.sources
+	if minSources > len(f.payers) { // these have not counted so far
+		sources = f.ledger.Sources(slices.Values(f.ledger.Edges), minSources)
+	}
+	for _, withheld := range sources.Withheld(minSources, int(t.Periods), len(t.Delta)) {
 		if withheld {
 			n++
 		}

@@ -99,7 +99,7 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 	table.Say(u)
 	u.Say("What is withheld is missing in the ranking: riskprop evaluate measures how much worse that becomes.")
 	if k := int(t.MinSources); k > 0 {
-		u.Say("The session has min_sources: %d.", k)
+		u.Say("The session has min_sources: %d, which withholds %s of all scores.", k, f.share(f.withheld(k, t)))
 	}
 }
 
