@@ -19,7 +19,7 @@ func (r *Result) page() []byte {
 	return page.Render(reportText, template.FuncMap{
 		"reason": r.reason, "first": r.first, "unseen": r.unseen, "closed": r.closed, "opened": r.opened, "money": r.money, "payers": r.allPayers,
 		"ranks": r.ranksChart, "iterations": r.iterationsChart, "rows": r.rows, "idle": r.idle, "revealed": r.revealed,
-		"quality": r.quality, "curve": r.curveChart, "settings": r.settings,
+		"quality": r.quality, "curve": r.curveChart, "settings": r.settings, "alone": r.placeAlone,
 		"score": func(x float64) string { return fmt.Sprintf("%.4f", x) }, "percent": percent, "anchor": r.anchor,
 		"ordinal": func(rank int) string { return ordinal(rank, len(r.Accounts)) }, "story": r.Story, "list": ui.List,
 		"capitalize": ui.Capitalize, "parts": func(a Account) []string { return apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks) },
@@ -75,8 +75,8 @@ func (r *Result) reason(a Account) string {
 		text += fmt.Sprintf(" %s of its income of %.2f is from one account at %s.",
 			ui.Capitalize(nearly(a.MainShare)), a.Income, a.MainBank)
 	}
-	if r.Run.Session != "" && a.RankAlone > a.Rank {
-		text += fmt.Sprintf(" Alone, it would rank %s.", ordinal(a.RankAlone, len(r.Accounts)))
+	if r.Run.Session != "" && a.OtherBanks > 0 && r.placeAlone(a) > a.Rank {
+		text += fmt.Sprintf(" Alone, it would rank %s.", ordinal(r.placeAlone(a), len(r.Accounts)))
 	}
 	return text
 }

@@ -198,3 +198,44 @@ func TestSize(t *testing.T) {
 		t.Errorf("%d accounts: the files have %d bytes, and Size is %d", many, size, most)
 	}
 }
+
+// thirty is a result with 30 accounts, of which another bank has paid the last.
+func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
+	t.Helper()
+	var accounts strings.Builder
+	var scores []ledger.Score
+	for i := range 30 {
+		s := score(i)
+		s.ID = fmt.Sprintf("a%02d", i)
+		fmt.Fprintf(&accounts, "%s,%v,\n", s.ID, s.Initial)
+		scores = append(scores, s)
+	}
+	l := read(t, ledger.DefaultRules(), accounts.String(), "x,there,a29,here,10,0,\n")
+	return NewResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
+}
+
+// TestUnseenAmongZeros: where few accounts have a score, all others share a high rank, and the bank
+// sees none of them.
+func TestUnseenAmongZeros(t *testing.T) {
+	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
+	if len(r.unseen()) != 1 || r.Story() != "a29 ranks 2nd of 30 with the others, last alone" {
+		t.Errorf("%d unseen; %s", len(r.unseen()), r.ranks(r.Accounts[1]))
+	}
+}
+
+// TestUnseenBehindWithheld: an account that moves up because others are withheld is no find.
+func TestUnseenBehindWithheld(t *testing.T) {
+	r := thirty(t, func(i int) ledger.Score {
+		x := float64(30-i) / 100
+		switch {
+		case i < 5:
+			return ledger.Score{Initial: x, Withheld: true}
+		case i == 29:
+			return ledger.Score{Initial: x, Final: 0.5}
+		}
+		return ledger.Score{Initial: x, Final: x}
+	})
+	if unseen := r.unseen(); len(unseen) != 1 || unseen[0].ID != "a29" {
+		t.Errorf("%d unseen", len(unseen))
+	}
+}

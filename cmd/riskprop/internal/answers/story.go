@@ -42,12 +42,40 @@ func (r *Result) closed() []Account {
 // at most 100.
 func head(accounts int) int { return min(accounts, max(10, min(100, accounts/10))) }
 
+// headAlone returns the rank alone up to which the head goes. Accounts whose scores are withheld
+// take no room in it, as they take none with the others.
+func (r *Result) headAlone() int {
+	var withheld []int
+	for _, a := range r.Accounts {
+		if a.Withheld && a.Alone() > 0 {
+			withheld = append(withheld, a.RankAlone)
+		}
+	}
+	slices.Sort(withheld)
+	most := head(len(r.Accounts))
+	for _, rank := range withheld {
+		if rank <= most {
+			most++
+		}
+	}
+	return min(most, len(r.Accounts))
+}
+
+// placeAlone is the rank alone, or the last one if the account has a score only with the others.
+// The rank that all scores of 0 share can be high.
+func (r *Result) placeAlone(a Account) int {
+	if a.Alone() == 0 && a.Final > 0 {
+		return len(r.Accounts)
+	}
+	return a.RankAlone
+}
+
 // unseen returns the accounts that are in the head of the ranking, and would not be if this bank
 // were alone.
 func (r *Result) unseen() []Account {
-	most := head(len(r.Accounts))
+	most, mostAlone := head(len(r.Accounts)), r.headAlone()
 	return slices.DeleteFunc(slices.Clone(r.Accounts), func(a Account) bool {
-		return a.Rank == 0 || a.Rank > most || a.RankAlone <= most
+		return a.Rank == 0 || a.Rank > most || r.placeAlone(a) <= mostAlone
 	})
 }
 
@@ -55,8 +83,8 @@ func (r *Result) unseen() []Account {
 // greatest difference. It is empty if there is none.
 func (r *Result) Story() string {
 	first := r.first(New)
-	slices.SortStableFunc(first, func(a, b Account) int { return cmp.Compare(b.RankAlone-b.Rank, a.RankAlone-a.Rank) })
-	if len(first) == 0 || first[0].RankAlone <= first[0].Rank {
+	slices.SortStableFunc(first, func(a, b Account) int { return cmp.Compare(r.placeAlone(b)-b.Rank, r.placeAlone(a)-a.Rank) })
+	if len(first) == 0 || r.placeAlone(first[0]) <= first[0].Rank {
 		return ""
 	}
 	return ui.Printable(first[0].ID) + " " + r.ranks(first[0])
@@ -65,14 +93,14 @@ func (r *Result) Story() string {
 // ranks says how an account ranks with the others, and how without.
 func (r *Result) ranks(a Account) string {
 	opened, all := len(r.Accounts)-r.Run.Withheld, len(r.Accounts)
-	joint, alone := ordinal(a.Rank, opened), ordinal(a.RankAlone, all)
+	joint, alone := ordinal(a.Rank, opened), ordinal(r.placeAlone(a), all)
 	if opened < all {
 		alone += fmt.Sprintf(" of %d", all)
 	}
 	switch {
 	case r.Run.Session == "":
 		return fmt.Sprintf("ranks %s of %d", alone, all)
-	case a.Rank == a.RankAlone:
+	case a.Rank == r.placeAlone(a):
 		return fmt.Sprintf("ranks %s of %d, with the others as alone", joint, opened)
 	}
 	return fmt.Sprintf("ranks %s of %d with the others, %s alone", joint, opened, alone)
