@@ -75,6 +75,7 @@ func (r *Result) ranksChart() chart {
 		}
 		c.Dots = append(c.Dots, m)
 	}
+	c.Dots = slices.Compact(c.Dots) // all scores of 0 can be in the head
 	edgeX, edgeY := (x(mostAlone)+x(mostAlone+1))/2, (y(most)+y(most+1))/2
 	c.Corner = &mark{Path: fmt.Sprintf("M%.1f %.1fH%.1fV%.1fH%.1fZ", left-8, top-8, edgeX, edgeY, left-8)}
 	return c

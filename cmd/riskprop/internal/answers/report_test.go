@@ -239,3 +239,11 @@ func TestUnseenBehindWithheld(t *testing.T) {
 		t.Errorf("%d unseen", len(unseen))
 	}
 }
+
+// TestDotsOfZeros: the accounts without any score share a rank, and need one dot.
+func TestDotsOfZeros(t *testing.T) {
+	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{29: {Final: 0.5}}[i] })
+	if dots := r.ranksChart().Dots; len(dots) != 2 {
+		t.Errorf("%d dots", len(dots))
+	}
+}
