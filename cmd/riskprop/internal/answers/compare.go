@@ -112,6 +112,9 @@ func moves(scores [2][]ledger.Score) []move {
 			if m := byID[s.ID]; !s.Withheld {
 				m.id = s.ID
 				m.rank[run], _ = ranking.of(s.Final)
+				if coarse(s.Final) == 0 { // the rank that these share can be in the head
+					m.rank[run] = len(open)
+				}
 				byID[s.ID] = m
 			}
 		}
@@ -135,7 +138,7 @@ func showMoves(u *ui.UI, scores [2][]ledger.Score) {
 		slices.SortStableFunc(moved, func(a, b move) int { return a.rank[run] - b.rank[run] })
 		t := &ui.Table{Left: []int{0}}
 		t.Add("account", "rank", "then")
-		for _, m := range moved[:min(firstShown, len(moved))] {
+		for _, m := range moved[:min(most, len(moved))] {
 			t.Add(ui.Printable(m.id), placed(m.rank[0]), placed(m.rank[1]))
 		}
 		t.Say(u)

@@ -1,11 +1,13 @@
 package answers
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"testing"
 
+	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
@@ -177,5 +179,23 @@ func TestExplainWithheld(t *testing.T) {
 	const want = "c: 0.2000 before, and the score after is withheld, since it could reveal that of an account at another bank. Alone, it ranks 2nd of 4 with 0.5000.\n"
 	if got := r.explain(r.Accounts[3]); !strings.HasPrefix(got, want) {
 		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+// TestMoves: all who have entered the head are named, also if they come from the high rank that
+// all scores of 0 share.
+func TestMoves(t *testing.T) {
+	var scores [2][]ledger.Score
+	for i := range 1000 {
+		id := fmt.Sprint("a", i)
+		scores[0] = append(scores[0], ledger.Score{ID: id})
+		scores[1] = append(scores[1], ledger.Score{ID: id, Final: float64(max(0, 15-i)) / 100})
+	}
+	u, stdout, _ := ui.Screens(nil)
+	showMoves(u, scores)
+	for _, want := range []string{"\n0 accounts have left", "15 accounts have entered the first 100", " a14 "} {
+		if !strings.Contains(stdout.String(), want) {
+			t.Errorf("%s, want %q", stdout, want)
+		}
 	}
 }
