@@ -19,7 +19,7 @@ func (r *Result) page() []byte {
 	return page.Render(reportText, template.FuncMap{
 		"reason": r.reason, "first": r.first, "unseen": r.unseen, "closed": r.closed, "opened": r.opened, "money": r.money, "payers": r.allPayers,
 		"ranks": r.ranksChart, "iterations": r.iterationsChart, "rows": r.rows, "idle": r.idle, "revealed": r.revealed,
-		"quality": r.quality, "curve": r.curveChart, "settings": r.settings, "alone": r.placeAlone,
+		"quality": r.quality, "curve": r.curveChart, "settings": r.settings, "alone": r.placeAlone, "most": func() int { return mostFirst },
 		"score": func(x float64) string { return fmt.Sprintf("%.4f", x) }, "percent": percent, "anchor": r.anchor,
 		"ordinal": func(rank int) string { return ordinal(rank, len(r.Accounts)) }, "story": r.Story, "list": ui.List,
 		"capitalize": ui.Capitalize, "parts": func(a Account) []string { return apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks) },

@@ -64,6 +64,7 @@ func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").page()).Text
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7 that here lists are not in its data, or have other amounts. Find out why before you rely on these scores. This page",
+		"Each of the two lists has at most 10 accounts",
 		"b ranks 2nd of 3 with the others, 3rd of 4 alone.",
 		"b 2 89 % of its score came from other banks. 90 % of its income of 50.00 is from one account at there. Alone, it would rank 3rd.",
 		"a 1 Its score was 0.80 before. Nearly all of the present one is what has stayed of its own.",
