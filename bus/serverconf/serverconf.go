@@ -184,10 +184,13 @@ func (c Config) checkServers() (wrong problems) {
 // check returns an error if a field of the server is invalid. routes says whether there are other
 // servers.
 func (s Server) check(routes bool) error {
+	_, noAddress := netip.ParseAddr(s.Host)
 	_, err := netip.ParseAddr(s.Listen)
 	switch {
 	case s.Host == "" || !plain(s.Host) || strings.ContainsAny(s.Host, " /@[]"):
 		return fmt.Errorf("host %q, want a name or an address", s.Host)
+	case noAddress != nil && strings.Contains(s.Host, ":"):
+		return fmt.Errorf("host %q, want a name or an address without a port", s.Host)
 	case s.Listen != "" && err != nil:
 		return fmt.Errorf("listens on %q, want an address", s.Listen)
 	case s.Port < 0 || s.Port > 65535 || s.MonitorPort < 0 || s.MonitorPort > 65535 ||
