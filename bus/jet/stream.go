@@ -85,7 +85,8 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 		return err
 	}
 	for _, member := range cfg.Members {
-		for _, want := range []jetstream.StreamConfig{o.heads(member), o.parts(member)} {
+		// The parts come first: if their quota is refused, the heads must not keep a share of it.
+		for _, want := range []jetstream.StreamConfig{o.parts(member), o.heads(member)} {
 			if err := o.each(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) }); err != nil {
 				return err
 			}
