@@ -117,7 +117,7 @@ func (c *checker) checkData() {
 	}
 	l, err := ledger.Read(ledger.DefaultRules(), c.party.Name, c.roster.Names(), accounts, transactions)
 	if err != nil {
-		c.fail("data", "correct the file", "%v", err)
+		c.fail("data", "correct the file: riskprop check --config "+c.config+" lists its problems", "%v", err)
 		return
 	}
 	c.results = answers.Size(len(l.Accounts))
