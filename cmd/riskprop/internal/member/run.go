@@ -317,6 +317,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 		return err
 	}
 	machine.Software = ui.Build()
+	r.logger.Info().Str("version", machine.Software).Str("consortium", r.consortium.Fingerprint()).Msg("start")
 	r.ui.Say("%s takes part in %s %s with %s.", r.config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
 	stats, err := node.Run(ctx, node.Config{
 		Log: guarded, Roster: r.roster(), Machine: machine, Logger: withCPU(r.logger),
