@@ -15,14 +15,21 @@ import (
 	"riskprop/cmd/internal/cluster"
 )
 
-// TestHandbook runs all commands in the boxes of the operators' guide, one after the other, as somebody
-// would who tries them.
+// TestHandbook runs all commands in the boxes of the operators' guide, one after the other, as
+// somebody would who tries them. Those in the table of audits follow the first run.
 func TestHandbook(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(configsFolder, "README.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	script := strings.Join(regexp.MustCompile(`(?m)^    .*$`).FindAllString(string(text), -1), "\n")
+	const firstRun = "ls scores/alice/run-2026-q4"
+	_, table, _ := strings.Cut(string(text), "| question | command |")
+	audits := regexp.MustCompile("riskprop audit [^`]+").FindAllString(table, -1)
+	if len(audits) == 0 || !strings.Contains(script, firstRun) {
+		t.Fatalf("the guide has no table of audits, or does not say %s", firstRun)
+	}
+	script = strings.Replace(script, firstRun, firstRun+"\n"+strings.Join(audits, "\n"), 1)
 	port, err := cluster.FreePorts(3)
 	if err != nil {
 		t.Fatal(err)
@@ -41,6 +48,7 @@ func TestHandbook(t *testing.T) {
 	write("riskprop", fmt.Sprintf(`#!/bin/bash
 case "$*" in
 *--accounts*) ;;
+audit*grant*) set -- "$@" --passphrase-file passphrase ;;
 server-config*) set -- "$@" --port %d --monitor-port %d --route-port %d ;;
 server*) exec %s "$@" >"%s/server.log" ;;
 esac
