@@ -10,7 +10,7 @@ import (
 const formula = "=+-@\t\r'"
 
 // Escape returns text for a CSV file that people may open with a program for tables. These take
-// some texts for formulas and compute them. An apostrophe before it keeps it a text. [ParseScores]
+// some texts for formulas and compute them. An apostrophe before it keeps it a text. [Rows]
 // removes it again.
 func Escape(text string) string {
 	if text != "" && strings.Contains(formula, text[:1]) {

@@ -12,7 +12,8 @@ import (
 )
 
 // Rows reads the rows of a CSV file as people save it. Lines end in LF, CRLF or CR. Spaces around a
-// value do not count, nor do rows without any value. A no-break space is a space.
+// value do not count, nor do rows without any value, nor the apostrophe of [Escape]. A no-break
+// space is a space.
 type Rows struct {
 	*csv.Reader
 	begun bool // a row was read
@@ -60,7 +61,7 @@ func (r *Rows) Read() ([]string, error) {
 		row, err := r.Reader.Read()
 		empty := err == nil || errors.Is(err, csv.ErrFieldCount)
 		for i, value := range row {
-			row[i] = strings.TrimSpace(strings.ReplaceAll(value, "\u00a0", " "))
+			row[i] = Unescape(strings.TrimSpace(strings.ReplaceAll(value, "\u00a0", " ")))
 			empty = empty && row[i] == ""
 		}
 		if !empty {

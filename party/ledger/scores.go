@@ -73,8 +73,6 @@ func EachScore(f File, do func(line int, s Score) error) error {
 	return t.each(func() error {
 		var s Score
 		var err error
-		id := &t.Row[t.Field[scoreID]]
-		*id = Unescape(*id)
 		if s.ID, err = t.newID(scoreID, lines); err != nil {
 			return err
 		}

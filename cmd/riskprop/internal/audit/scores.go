@@ -130,9 +130,9 @@ func reasonsDifference(f ledger.File, accounts []answers.Account) (difference st
 		if row, err = rows.Read(); err != nil {
 			break
 		}
-		wanted := due[ledger.Unescape(row[id])].Row()
+		wanted := due[row[id]].Row()
 		for at, column := range columns {
-			if column >= 0 && at != id && !sameValue(row[at], wanted[column]) {
+			if column >= 0 && at != id && !sameValue(row[at], ledger.Unescape(wanted[column])) {
 				line, _ := rows.FieldPos(at)
 				return fmt.Sprintf("%s:%d: the scores are right, and %s is %.40q where %q follows from them",
 					f.Name, line, answers.Columns()[column], row[at], wanted[column]), nil

@@ -167,7 +167,7 @@ func (n *network) writeAccounts(to io.Writer, bank uint32) error {
 			}
 			row[1] = strconv.FormatFloat(score, 'f', 6, 64)
 		}
-		if row[0] = a.id; funds {
+		if row[0] = ledger.Escape(a.id); funds {
 			row[2] = l.funds
 		}
 		_ = w.Write(row)
@@ -219,6 +219,9 @@ func (n *network) writePayments(to io.Writer, bank uint32) error {
 		number = p.amount.append(number[:0])
 		row[2], row[3], row[4] = into.id, n.banks[into.bank], string(number)
 		row[5], row[6] = strconv.Itoa(int(p.day)), n.kinds[p.kind]
+		for i, text := range row {
+			row[i] = ledger.Escape(text)
+		}
 		_ = w.Write(row)
 	}
 	w.Flush()
@@ -231,7 +234,7 @@ func (n *network) writeLabels(to io.Writer, bank uint32) error {
 	_ = w.Write([]string{"id", "label"}) // see Error
 	for i, a := range n.accounts {
 		if i > 0 && n.labelled[uint32(i)] && a.bank == bank {
-			_ = w.Write([]string{a.id, "launderer"})
+			_ = w.Write([]string{ledger.Escape(a.id), "launderer"})
 		}
 	}
 	w.Flush()

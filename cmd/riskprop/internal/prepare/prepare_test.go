@@ -15,7 +15,9 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/ledger"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write what the presets come to anew")
@@ -100,8 +102,28 @@ func TestIDs(t *testing.T) {
 	wantFile(t, "a/transactions.csv", transactions+
 		"007,a,\"x, \"\"y\"\"\",b,1.5,0,\n"+
 		"счёт 1,b,00,a,2,0,\n"+
-		"口座,b,=1+1,a,3,0,\n")
-	wantFile(t, "a/accounts.csv", "id,risk_score\n007,0.000000\n00,0.000000\n=1+1,0.000000\n")
+		"口座,b,'=1+1,a,3,0,\n")
+	wantFile(t, "a/accounts.csv", "id,risk_score\n007,0.000000\n00,0.000000\n'=1+1,0.000000\n")
+}
+
+// TestFormulas: no text that a payer has chosen is a formula in a spreadsheet, and a party reads it
+// as it was.
+func TestFormulas(t *testing.T) {
+	prepare(t, strings.Replace(plainMap, "time: date", "time: date, kind: kind, label: label", 1),
+		"from,from bank,to,to bank,amount,date,kind,label\n+31,@b,-7,a,3,2026-10-01,=A1,1\n").wantSuccess(t)
+	wantFile(t, "a/transactions.csv", transactions+"'+31,'@b,'-7,a,3,0,'=A1\n")
+	wantFile(t, "a/labels.csv", "id,label\n'-7,launderer\n")
+	accounts, payments, err := folders.ReadBank("out/a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := ledger.Read(ledger.Rules{LeaveOut: []string{"=A1"}}, "a", []string{"@b", "a"}, accounts, payments)
+	if err != nil || len(l.Edges) != 1 {
+		t.Fatal(l, err)
+	}
+	if e := l.Edges[0]; e.Source.ID != "+31" || e.Destination.ID != "-7" || !e.LeftOut {
+		t.Errorf("read as %+v", e)
+	}
 }
 
 // TestPeriods: periods begin on the first day, in whatever order the rows are, and payments of the
