@@ -98,13 +98,8 @@ func isShort(x float64) bool {
 	return err == nil && short == x
 }
 
-// checkReasons is [reasonsDifference] for the result of a session. In files of version 0.1.0, the
-// reasons also count the income that the session has dropped.
+// checkReasons is [reasonsDifference] for the result of a session.
 func checkReasons(f ledger.File, run answers.Run, l *ledger.Ledger, done *propagate.Done) (difference string, others []string) {
-	difference, others = reasonsDifference(f, answers.NewResult(run, l, done.Scores).Accounts)
-	if difference == "" || len(done.Report.Dropped) == 0 {
-		return difference, others
-	}
 	run.LeftOut.Dropped = done.Report.Dropped
 	return reasonsDifference(f, answers.NewResult(run, l, done.Scores).Accounts)
 }

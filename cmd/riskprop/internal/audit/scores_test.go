@@ -98,8 +98,8 @@ func TestLeftOut(t *testing.T) {
 	}
 }
 
-// TestReasonsWithDroppedIncome: the reasons lack the income that the session has dropped, or in old
-// files none, and never other income.
+// TestReasonsWithDroppedIncome: the reasons lack the income that the session has dropped, and no
+// other.
 func TestReasonsWithDroppedIncome(t *testing.T) {
 	l, err := ledger.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}, ledger.File{Data: []byte("id,risk_score\na,0.5\nb,0.5\n")},
 		ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,a,alice,1\nx,bob,b,alice,1\n")})
@@ -112,7 +112,7 @@ func TestReasonsWithDroppedIncome(t *testing.T) {
 	for _, c := range []struct {
 		dropped []int
 		holds   bool
-	}{{[]int{0}, true}, {nil, true}, {[]int{1}, false}} {
+	}{{[]int{0}, true}, {nil, false}, {[]int{1}, false}} {
 		claimed := run
 		claimed.LeftOut.Dropped = c.dropped
 		file := ledger.File{Data: answers.Format(answers.NewResult(claimed, l, done.Scores).Accounts)}
