@@ -96,6 +96,16 @@ func (in *input) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// progress returns how many bytes of the file were read, and how many it has: 0 for a pipe.
+func (in *input) progress() (done, all int) {
+	at, err := in.file.Seek(0, io.SeekCurrent)
+	info, other := in.file.Stat()
+	if err != nil || other != nil {
+		return 0, 0
+	}
+	return int(min(at, info.Size())), int(info.Size())
+}
+
 // nextRow allows another row to be read.
 func (in *input) nextRow() { in.left = maxRow }
 

@@ -107,6 +107,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if problems.Count > 0 {
 		return tell(u, problems)
 	}
+	u.Show("  writing %s …", o.Out)
 	n.finish()
 	if err := context.Cause(ctx); err != nil {
 		return err

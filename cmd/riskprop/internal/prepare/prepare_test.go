@@ -126,6 +126,19 @@ func TestFormulas(t *testing.T) {
 	}
 }
 
+// TestProgress: a terminal shows how much of a large file was read.
+func TestProgress(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "map.yaml", plainMap)
+	write(t, "t.csv", header+strings.Repeat("1,a,2,a,5,2026-10-01\n", 1<<18))
+	u, stdout, _ := ui.Screens(nil)
+	u.SetLive(true)
+	err := Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t.csv"}}.Run(t.Context(), u)
+	if err != nil || !strings.Contains(stdout.String(), "131072 rows  [##########..........]") {
+		t.Errorf("%v\n%q", err, stdout)
+	}
+}
+
 // TestPeriods: periods begin on the first day, in whatever order the rows are, and payments of the
 // same two accounts are added up within a period.
 func TestPeriods(t *testing.T) {

@@ -167,7 +167,7 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 			if err := context.Cause(ctx); err != nil {
 				return err
 			}
-			u.Show("Reading %s: %d rows", t.Name, count)
+			u.Show("  reading %s: %d rows  %s", t.Name, count, ui.Bar(t.in.progress()))
 		}
 		t.in.nextRow()
 		switch err := t.Next(); err {
