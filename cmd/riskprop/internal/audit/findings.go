@@ -45,6 +45,13 @@ func (s *signed) add(event schema.Event, at time.Time) {
 	}
 }
 
+// isLatePage reports whether a slot is that of a page whose head has been noted already.
+func (s *signed) isLatePage(slot schema.Slot) bool {
+	head := slot
+	head.Page = 0
+	return slot.Page > 0 && s.heads[head]
+}
+
 // inspect reads all heads of a session that was replayed, and compares the parts in the index with
 // them. The reader could read what is sealed for it. Without an index, only the heads are looked
 // at. Parts that no member has signed are only found in a file: on a log, there is no way to come
@@ -56,6 +63,10 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 		event, err := schema.Open(r.Subject, r.Data, session.Roster)
 		if err != nil {
 			s.find(Finding{Sequence: r.Seq, Subject: r.Subject, Text: fmt.Sprintf("counts for nothing: %v", err), unsigned: true})
+			return nil
+		}
+		if s.signed.isLatePage(event.Slot) {
+			s.find(Finding{Sequence: r.Seq, Subject: r.Subject, Text: "counts for nothing: it lists parts after its sender had ended that list"})
 			return nil
 		}
 		s.signed.add(event, r.Time)

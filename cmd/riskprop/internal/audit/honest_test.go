@@ -316,3 +316,18 @@ func TestOtherData(t *testing.T) {
 		}
 	}
 }
+
+// TestLatePage: a member cannot spoil a session afterwards by pages that its heads do not continue.
+func TestLatePage(t *testing.T) {
+	s := finished(t)
+	other := testbed.NewSessions(t)
+	other.PerPage = map[string]int{"bob": 1}
+	other.BeginKeys()
+	other.Play(testbed.Everybody(3))
+	const page = "risk.keys-2026.keygen.2-1.all.bob.head"
+	s.put(page, string(other.Log.Records[page]))
+	text, err := run(t, Options{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
+	if err != nil || !strings.Contains(text, page+") counts for nothing") {
+		t.Errorf("%v in %s", err, text)
+	}
+}
