@@ -120,10 +120,11 @@ func (s *Session) find(f Finding) {
 
 // counts reports whether the session went on with a sealed part, so that it matters if that is
 // missing or wrong. An auditor's machine reads all other parts that count itself. A member whose
-// head came too late may have written anything.
+// head came too late, or after it had left, may have written anything.
 func (s *Session) counts(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r status.Round) bool { return r.Round == slot.Round })
-	if slot.To == schema.All || at < 0 || slices.Contains(s.Rounds[at].Absent, slot.From) {
+	sent := func(head status.Head) bool { return head.Member == slot.From && !head.Abort }
+	if slot.To == schema.All || at < 0 || !slices.ContainsFunc(s.Rounds[at].Heads, sent) {
 		return false
 	}
 	return slot.Round < s.status.Round || s.State == status.Ended

@@ -331,3 +331,21 @@ func TestLatePage(t *testing.T) {
 		t.Errorf("%v in %s", err, text)
 	}
 }
+
+// TestHeadAfterLeaving: what a member lists after it has left does not count, like a late head.
+func TestHeadAfterLeaving(t *testing.T) {
+	const head = "risk.run-2026.propagate.6.all.bob.head"
+	late := finished(t).Log.Records[head]
+	s := newScene(t)
+	s.BeginKeys()
+	s.Play(nil)
+	s.BeginRun()
+	s.Until("open")
+	s.Abort("bob", "", "the deadline has passed")
+	s.Play(map[string]int{"bob": 0})
+	s.put(head, string(late))
+	text, err := run(t, Options{File: []string{s.export("bob.rplog", "bob")}})
+	if err != nil || !strings.Contains(text, "is missing, and its sender has signed it") {
+		t.Errorf("%v in %s", err, text)
+	}
+}
