@@ -22,6 +22,7 @@ type signed struct {
 	aborts      []schema.Event
 	transcripts map[int][][32]byte   // that heads have, by round
 	heads       map[schema.Slot]bool // all that are valid
+	reached     map[string]int       // by member: its last round, without votes and aborts
 	votes       []vote
 }
 
@@ -40,8 +41,11 @@ func (s *signed) add(event schema.Event, at time.Time) {
 		s.aborts = append(s.aborts, event)
 	case event.Head.Kind == schema.Vote:
 		s.votes = append(s.votes, vote{round, at})
-	case !slices.Contains(s.transcripts[round], event.Head.Transcript):
-		s.transcripts[round] = append(s.transcripts[round], event.Head.Transcript)
+	default:
+		s.reached[event.Slot.From] = max(s.reached[event.Slot.From], round)
+		if !slices.Contains(s.transcripts[round], event.Head.Transcript) {
+			s.transcripts[round] = append(s.transcripts[round], event.Head.Transcript)
+		}
 	}
 }
 
@@ -58,7 +62,7 @@ func (s *signed) isLatePage(slot schema.Slot) bool {
 // to them.
 func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Session, x *index, reader string) error {
 	listed := make(map[string]bool)
-	s.signed.transcripts, s.signed.heads = make(map[int][][32]byte), make(map[schema.Slot]bool)
+	s.signed = signed{transcripts: make(map[int][][32]byte), heads: make(map[schema.Slot]bool), reached: make(map[string]int)}
 	err := bus.ReadAll(ctx, log, 0, schema.HeadFilter(session.ID, session.Proto), func(r bus.Record) error {
 		event, err := schema.Open(r.Subject, r.Data, session.Roster)
 		if err != nil {

@@ -163,11 +163,22 @@ func (s *Session) judge(e *end, now time.Time) {
 		s.Outcome = "no end yet: it waits for " + s.awaited()
 		s.Problem = "the log ends before the session does, which waits for " + s.awaited()
 	}
+	if later := s.beyondEnd(); s.Holds && 2*len(later) > len(s.members) {
+		s.Holds, s.Outcome = false, unknownOutcome
+		s.Problem = fmt.Sprintf("the log has an end in %s, and yet %s have signed later rounds", where, ui.List(later))
+	}
 	for _, f := range s.Findings {
 		if f.Serious && (s.Holds || s.Unfinished) {
 			s.Holds, s.Unfinished, s.Problem = false, false, f.where()+" "+f.Text
 		}
 	}
+}
+
+// beyondEnd returns the members that have taken part in a round to which nobody can have come if
+// the session ended where the replay did. An honest member may be one round ahead: it has read
+// withheld parts before another one ended the session.
+func (s *Session) beyondEnd() []string {
+	return slices.DeleteFunc(slices.Clone(s.members), func(name string) bool { return s.signed.reached[name] <= s.status.Round+1 })
 }
 
 // result says what a session has led to that ended well.

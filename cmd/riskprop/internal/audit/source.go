@@ -178,7 +178,7 @@ func (a *audit) checkCopy(ctx context.Context, s *Session, other *source, sessio
 		return err
 	}
 	copied := *s
-	copied.Findings, copied.signed = nil, signed{}
+	copied.Findings = nil
 	if err := copied.inspect(ctx, other.log, session, other.index, other.reader); err != nil {
 		return err
 	}

@@ -217,3 +217,25 @@ func TestQuiet(t *testing.T) {
 		}
 	}
 }
+
+// TestInsertedEnd: an end that a member has put in place of its head does not hold if most members
+// went on. What a single one signs after an end does not refute it.
+func TestInsertedEnd(t *testing.T) {
+	const head = "risk.run-2026.propagate.3.all.alice.head"
+	whole := finished(t)
+	s := newScene(t)
+	s.BeginKeys()
+	s.Play(nil)
+	s.BeginRun()
+	s.Play(testbed.Everybody(3))
+	s.Abort("alice", "", "the deadline has passed")
+	whole.Log.Records[head] = s.Log.Records[head]
+	refuted(t, Options{File: []string{whole.export("forged.rplog", "audrey")}},
+		"run-2026 does not hold: the log has an end in round 3 (scores.1.0), and yet alice, bob and charlie have signed later rounds")
+
+	const later = "risk.run-2026.propagate.5.all.bob.head"
+	s.put(later, string(whole.Log.Records[later]))
+	if text, err := run(t, Options{File: []string{s.export("ended.rplog", "audrey")}}); err != nil {
+		t.Errorf("%v in %s", err, text)
+	}
+}
