@@ -149,6 +149,9 @@ func (s *Session) attendance() []string {
 
 // opened says how much was opened for whom, and who could have decrypted.
 func (s *Session) opened() []string {
+	if s.Key == "" && !s.Holds {
+		return []string{s.Session + ": the log does not lead to a key, so it does not tell."}
+	}
 	if s.Key == "" {
 		return []string{s.Session + ": there is no key, so nobody can decrypt anything."}
 	}
@@ -165,12 +168,14 @@ func (s *Session) opened() []string {
 	text := "So many scores were opened at most, as announced in the first round: " + strings.Join(accounts, ", ") + "."
 	switch {
 	case s.State == status.Ended:
+	case s.opening:
+		text = "The opening had begun, so members may have got scores; announced were: " + strings.Join(accounts, ", ") + "."
 	case s.Holds && (s.State == status.Aborted || s.State == status.Failed):
 		text = "No scores were opened; announced were: " + strings.Join(accounts, ", ") + "."
 	default:
 		text = "The log does not show that scores were opened; announced were: " + strings.Join(accounts, ", ") + "."
 	}
-	if s.Bank != nil && s.Bank.Scores != nil {
+	if s.Bank != nil && s.Bank.opened {
 		text += fmt.Sprintf(" What was opened for %s were the scores of its own accounts.", s.Bank.Party)
 	}
 	return []string{s.Session + ": " + text + " " + who}
@@ -207,7 +212,7 @@ func (s *Session) replayed() string {
 
 // leftOut says which data did not count. The session may be nil.
 func (s *Session) leftOut() []string {
-	if s == nil || s.Bank.Scores == nil {
+	if s == nil || !s.Bank.opened {
 		return []string{"Only the bank can tell, for a session that gave scores."}
 	}
 	var list []string

@@ -92,6 +92,10 @@ func TestGrantedCheats(t *testing.T) {
 	o := s.grant(0, s.sessions()[1], honest)
 	o.Scores = "scores.csv"
 	refuted(t, o, "scores.csv is not what the session gave: run-2026 gave alice no scores")
+	o.All = true
+	if text, _ := run(t, o); strings.Contains(text, "the scores of its own accounts") || strings.Contains(text, "may reveal: 0") {
+		t.Errorf("the report describes scores, and there are none: %s", text)
+	}
 	if text, err := run(t, Options{File: o.File}); err != nil || !strings.Contains(text, "run-2026: the scores were opened. Alice left, with the words ") {
 		t.Errorf("%v in %s", err, text)
 	}

@@ -194,3 +194,30 @@ func altering(name, round string, to int, change func([]byte) []byte) map[string
 
 // zero replaces everything by zeros.
 func zero(data []byte) []byte { clear(data); return data }
+
+// TestEndWhileOpening: members that end a session when another one has decrypted for them can have
+// their scores.
+func TestEndWhileOpening(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Play(nil)
+	s.BeginRun()
+	s.Until("open")
+	s.Play(map[string]int{"bob": 0, "charlie": 0})
+	s.Abort("bob", "", "the deadline has passed")
+	s.Abort("charlie", "", "the deadline has passed")
+	text, err := run(t, Options{File: []string{s.export("x.rplog", "audrey")}, All: true})
+	if err != nil || !strings.Contains(text, "The opening had begun, so members may have got scores; announced were: ") {
+		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestUnknownKey: a log that does not hold does not show that there is no key.
+func TestUnknownKey(t *testing.T) {
+	path := finished(t).export("x.rplog", "audrey")
+	rest := slices.DeleteFunc(records(t, path), func(r bus.Record) bool { return r.Subject == "risk.keys-2026.keygen.2.all.alice.head" })
+	text, err := run(t, Options{File: []string{refile(t, path, "gap.rplog", rest)}, All: true})
+	if !errors.Is(err, ErrRefuted) || strings.Contains(text, "nobody can decrypt") {
+		t.Errorf("%v in %s", err, text)
+	}
+}

@@ -37,6 +37,7 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *
 	}
 	s.status = t.Report(a.now())
 	s.State, s.Rounds = s.status.State, s.status.Rounds
+	s.opening = machine.Majority()
 	alone, err := finishAlone(ctx, log, machine)
 	return &end{machine, t.Failure(), alone}, err
 }

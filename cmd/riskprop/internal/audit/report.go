@@ -73,6 +73,7 @@ type Session struct {
 
 	members []string
 	enders  []string // members that have signed the end, if there is no result
+	opening bool     // the replay has stopped in a round in which the members decrypt
 	status  status.Report
 	signed  signed
 }
@@ -132,6 +133,8 @@ type Bank struct {
 	Withheld     int     `json:"withheld"`             // accounts whose scores min_sources has kept closed
 	Peers        []Peer  `json:"peers,omitempty"`
 	Scores       *Scores `json:"scores,omitempty"`
+
+	opened bool // the replay has come to scores
 }
 
 // Peer counts the transactions with another bank.

@@ -18,7 +18,7 @@ import (
 // describeScores fills in what the replay of a member's side has come to, and compares its scores with the
 // file that was given.
 func (a *audit) describeScores(b *Bank, described *evidence.Session, done *propagate.Done) error {
-	b.SingleSource, b.Withheld = done.Report.SingleSource, done.Report.Withheld
+	b.opened, b.SingleSource, b.Withheld = true, done.Report.SingleSource, done.Report.Withheld
 	for _, p := range done.Report.Peers {
 		b.Peers = append(b.Peers, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut})
 	}

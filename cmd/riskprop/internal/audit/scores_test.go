@@ -89,7 +89,7 @@ func TestResaved(t *testing.T) {
 
 // TestLeftOut: a bank is told what the rules of a session have kept from it.
 func TestLeftOut(t *testing.T) {
-	s := &Session{Bank: &Bank{Party: "alice", Withheld: 2, Scores: &Scores{}, Peers: []Peer{{Peer: "bob", Agreed: 3, LeftOut: 4}}}}
+	s := &Session{Bank: &Bank{Party: "alice", Withheld: 2, opened: true, Peers: []Peer{{Peer: "bob", Agreed: 3, LeftOut: 4}}}}
 	text := strings.Join(s.leftOut(), "\n")
 	for _, want := range []string{"Transactions with bob: 3 counted.", " 4 of kinds that the session leaves out.", "fewer foreign ones than min_sources: 2."} {
 		if !strings.Contains(text, want) {
