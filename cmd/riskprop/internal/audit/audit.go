@@ -133,11 +133,10 @@ func markDamaged(err error) error {
 // err returns the error for a report that does not hold. A session on a live log may have yet to
 // end.
 func (r *Report) err() error {
-	unfinished := func(s *Session) bool { return s.Unfinished }
 	switch {
 	case r.Holds:
 		return nil
-	case r.live && slices.ContainsFunc(r.Sessions, unfinished):
+	case r.live && !r.broken() && !r.differs():
 		return errUnfinished
 	}
 	return ErrRefuted

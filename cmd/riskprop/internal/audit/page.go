@@ -28,21 +28,22 @@ func (r *Report) page() []byte {
 
 // headline is the verdict in a few words.
 func (r *Report) headline() string {
+	switch {
+	case r.broken():
+		return "The evidence does not hold"
+	case r.differs():
+		return "The log holds, but the bank's files do not match it"
+	}
 	var without []string
 	for _, s := range r.Sessions {
 		switch {
 		case s.Unfinished:
 			return "The evidence ends before " + s.Session + " does"
-		case !s.Holds:
-			return "The evidence does not hold"
 		case s.State != status.Ended:
 			without = append(without, s.Session)
 		}
 	}
-	switch {
-	case !r.Holds:
-		return "The log holds, but the bank's files do not match it"
-	case len(without) > 0:
+	if len(without) > 0 {
 		return "The evidence holds, but " + ui.List(without) + " gave no result"
 	}
 	return "The evidence holds"

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/config"
@@ -17,6 +18,11 @@ func (r *Report) conclude() {
 		r.Holds = r.Holds && s.Holds
 	}
 	r.Verdict, r.Warnings, r.Answers = r.verdict(), r.warnings(), r.answers()
+}
+
+// broken reports whether the log of a session does not hold, whatever may follow.
+func (r *Report) broken() bool {
+	return slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds && !s.Unfinished })
 }
 
 // differs reports whether a member has sent something else than it must have, or its data or scores are
