@@ -266,3 +266,12 @@ func TestLostRecords(t *testing.T) {
 		a.close()
 	}
 }
+
+// TestOtherSealedPart: two copies are not identical if both have a sealed part, with other bytes.
+func TestOtherSealedPart(t *testing.T) {
+	const part = "risk.run-2026.propagate.1.bob.alice.0"
+	s := finished(t)
+	alice := s.export("alice.rplog", "alice")
+	s.Log.Records[part] = []byte("something else")
+	refuted(t, Options{File: []string{alice}, Compare: s.export("bob.rplog", "bob")}, part+" is not the same in alice.rplog and bob.rplog")
+}

@@ -88,8 +88,8 @@ func (c *Comparison) addRest(has, lacks *source) {
 	}
 }
 
-// compareSession compares what two files have of a session for all to read: the heads, which have
-// an order, and then the parts.
+// compareSession compares what two files have of a session: the heads, which have an order, and
+// then the parts.
 func compareSession(ctx context.Context, a, b *source, session party.Session) (comparison, string) {
 	inA, inB := a.index.heads(session), b.index.heads(session)
 	for i := range min(len(inA), len(inB)) {
@@ -125,10 +125,10 @@ func otherTime(a, b *source, session party.Session, common []line) string {
 	return ""
 }
 
-// compareParts compares the parts for all in two copies that have some heads in common. It returns
-// the number of those that are the same, and a text about the first difference. If the longer copy
-// goes on, the shorter one lacks what was written later: parts whose heads it lacks, and perhaps
-// parts of its last round.
+// compareParts compares the parts in two copies that have some heads in common. It returns the
+// number of those for all that are the same, and a text about the first difference. If the longer
+// copy goes on, the shorter one lacks what was written later: parts whose heads it lacks, and
+// perhaps parts of its last round.
 func compareParts(shorter, longer *source, session party.Session, common []line, goesOn bool) (same int, text string) {
 	var last schema.Slot
 	if len(common) > 0 {
@@ -142,17 +142,18 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 	slices.Sort(subjects)
 	for _, subject := range slices.Compact(subjects) {
 		slot, err := schema.ParseSubject(subject)
-		if err != nil || slot.To != schema.All || slot.Part == schema.HeadPart {
+		if err != nil || slot.Part == schema.HeadPart {
 			continue
 		}
 		head := slot
 		head.Part = schema.HeadPart
 		one, other := shorter.index.records[subject], longer.index.records[subject]
 		switch {
+		case one != other && one != record{} && other != record{}:
+			return same, fmt.Sprintf("%s: %s is not the same in %s and %s.", session.ID, subject, shorter.name, longer.name)
+		case slot.To != schema.All: // not every copy has it
 		case one == other:
 			same++
-		case one != record{} && other != record{}:
-			return same, fmt.Sprintf("%s: %s is not the same in %s and %s.", session.ID, subject, shorter.name, longer.name)
 		case one != record{}:
 			return same, lacks(longer, shorter, slot)
 		case !goesOn || slot.Round < last.Round && shorter.index.Has(head.Subject()):
