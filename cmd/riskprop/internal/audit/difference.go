@@ -3,6 +3,7 @@ package audit
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -50,6 +51,9 @@ func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *evidence.Ses
 		return a.describeEdge(change, edge)
 	}
 	scores, err := a.bank.ownMessage(ctx, log, keys, s, 1)
+	if errors.Is(err, bus.ErrNone) || err == nil && len(scores) == 0 {
+		return "the log has no scores of the bank, so it does not tell what differs", nil
+	}
 	if err != nil {
 		return "", err
 	}

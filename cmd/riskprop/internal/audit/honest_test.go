@@ -349,3 +349,19 @@ func TestHeadAfterLeaving(t *testing.T) {
 		t.Errorf("%v in %s", err, text)
 	}
 }
+
+// TestOtherDataWithoutScores: other data are found also if the session ended before the bank had
+// sent itself its scores.
+func TestOtherDataWithoutScores(t *testing.T) {
+	for _, ender := range []string{"alice", "bob"} {
+		s := newScene(t)
+		s.BeginKeys()
+		s.Play(nil)
+		s.BeginRun()
+		s.Play(testbed.Everybody(1))
+		s.Abort(ender, "", "the deadline has passed")
+		s.write("data/accounts.csv", "id,risk_score\nx,0.25\n")
+		refuted(t, Options{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"},
+			"the data are not those with which alice has taken part: the log has no scores")
+	}
+}
