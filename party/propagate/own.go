@@ -23,7 +23,7 @@ const (
 // ledger, and the one that the party has sent. It returns the first edge of the ledger that was
 // added or altered. The log has only tags of the edges, so it does not tell which one was removed.
 func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
-	now, then = now[tagWidth:], then[tagWidth:] // without the digests of the data
+	now, then = now[tagWidth:], then[min(tagWidth, len(then)):] // without the digests of the data
 	known := make(map[[tagWidth / 2]byte][]byte)
 	for at := 0; at+tagWidth <= len(then); at += tagWidth {
 		known[[tagWidth / 2]byte(then[at:])] = then[at : at+tagWidth]
