@@ -128,9 +128,22 @@ func TestAccusations(t *testing.T) {
 		o := Options{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"}
 		if !guilty {
 			refuted(t, o, "in round 2 (candidates) it blames bob, and its replay finds no error")
-		} else if text, err := run(t, o); err != nil || !strings.Contains(text, "alice blames bob") {
+		} else if text, err := run(t, o); err != nil || !strings.Contains(text, "alice blames bob. The replay of the side of alice finds: bob broke the protocol") {
 			t.Errorf("%v in %s", err, text)
 		}
+	}
+}
+
+// TestGrantedAccusation: with a wrong key in a grant, what an honest bank has sealed does not open.
+// So a grant does not confirm an accusation.
+func TestGrantedAccusation(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Until("candidates")
+	s.Abort("charlie", "alice", "a part does not open")
+	text, err := run(t, s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 })) // the pair with alice
+	if err != nil || !strings.Contains(text, "charlie blames alice. A grant cannot confirm that") {
+		t.Errorf("%v in %s", err, text)
 	}
 }
 

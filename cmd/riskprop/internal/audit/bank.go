@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"riskprop/bus"
 	"riskprop/cmd/riskprop/internal/config"
@@ -109,10 +110,23 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 	if ok {
 		return a.describeScores(b, described, done)
 	}
+	s.examineAccusation(failure)
 	if b.Difference = s.otherEnd(machine, failure); b.Difference == "" && a.Scores != "" && s.State == status.Ended && s.Protocol == schema.Propagate {
 		b.Scores = &Scores{File: a.Scores, Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, b.Party, failure)}
 	}
 	return nil
+}
+
+// examineAccusation adds to the outcome which error the replay of an accuser's side has found.
+func (s *Session) examineAccusation(failure error) {
+	accusation, accuser := strings.CutSuffix(s.Outcome, unexamined(s.Bank.Party))
+	switch {
+	case !accuser || party.VerdictOf(failure) != party.VerdictBlame:
+	case s.Bank.Granted:
+		s.Outcome = accusation + "A grant cannot confirm that, since a wrong key in it leads to an error as well: use --as, at the bank"
+	default:
+		s.Outcome = fmt.Sprintf("%sThe replay of the side of %s finds: %v", accusation, s.Bank.Party, failure)
+	}
 }
 
 // otherEnd says in what the end of a member's replay differs from that of the session, or returns "". A

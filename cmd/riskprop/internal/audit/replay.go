@@ -195,9 +195,14 @@ func (s *Session) aborted(where string) string {
 	by, culprit := s.status.EndedBy, s.status.Culprit
 	text := fmt.Sprintf("%s ended the session in %s, with the words %q", by, where, s.status.Reason)
 	if culprit != "" {
-		text += fmt.Sprintf(". %s blames %s. This replay has not come to the error; one of the side of %s can", by, culprit, by)
+		text += fmt.Sprintf(". %s blames %s. %s", by, culprit, unexamined(by))
 	}
 	return text
+}
+
+// unexamined ends the outcome of a session whose accuser's side was not replayed.
+func unexamined(accuser string) string {
+	return "This replay has not come to the error; one of the side of " + accuser + " can"
 }
 
 // endedHere returns the members that have ended the session where the replay did. They sign the
