@@ -7,9 +7,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
 
 	"riskprop/bus"
 	"riskprop/cmd/riskprop/internal/page/pagetest"
+	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/schema"
@@ -219,5 +223,22 @@ func TestUnknownKey(t *testing.T) {
 	text, err := run(t, Options{File: []string{refile(t, path, "gap.rplog", rest)}, All: true})
 	if !errors.Is(err, ErrRefuted) || strings.Contains(text, "nobody can decrypt") {
 		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestNoCommonEnd: without the last votes the members still have their scores.
+func TestNoCommonEnd(t *testing.T) {
+	path := finished(t).export("x.rplog", "audrey")
+	path = refile(t, path, "undecided.rplog", slices.DeleteFunc(records(t, path), isVote))
+	u, _, _ := ui.Screens(func(error) {})
+	a := newAudit(u, zerolog.Nop(), Options{File: []string{path}})
+	defer a.close()
+	a.now = func() time.Time { return time.Date(2036, 1, 1, 0, 0, 0, 0, time.UTC) } // after the deadline
+	r, err := a.run(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := r.headline(); got != "The evidence holds, but run-2026 has no common end" {
+		t.Error(got)
 	}
 }

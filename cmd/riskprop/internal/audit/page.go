@@ -39,12 +39,14 @@ func (r *Report) headline() string {
 		switch {
 		case s.Unfinished:
 			return "The evidence ends before " + s.Session + " does"
+		case s.State == status.Running:
+			without = append(without, s.Session+" has no common end")
 		case s.State != status.Ended:
-			without = append(without, s.Session)
+			without = append(without, s.Session+" gave no result")
 		}
 	}
 	if len(without) > 0 {
-		return "The evidence holds, but " + ui.List(without) + " gave no result"
+		return "The evidence holds, but " + ui.List(without)
 	}
 	return "The evidence holds"
 }
