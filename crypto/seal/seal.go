@@ -32,6 +32,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash"
 )
 
 // Overhead is the number of bytes by which a box is longer than its plaintext: the synthetic
@@ -172,13 +173,25 @@ func Derive(secret []byte, label string, parts ...[]byte) [32]byte {
 
 // Tag returns a 16-byte keyed digest of the parts. Equal parts have equal tags, and a tag reveals
 // nothing to anyone without the key.
-func Tag(key [32]byte, parts ...[]byte) [16]byte {
-	mac := hmac.New(sha256.New, key[:])
+func Tag(key [32]byte, parts ...[]byte) [16]byte { return NewTagger(key).Tag(parts...) }
+
+// Tagger makes many tags with one key. It is not safe for concurrent use.
+type Tagger struct {
+	mac hash.Hash
+	buf [sha256.Size]byte
+}
+
+// NewTagger returns a Tagger for a key.
+func NewTagger(key [32]byte) *Tagger { return &Tagger{mac: hmac.New(sha256.New, key[:])} }
+
+// Tag returns the same as the function [Tag], without allocating.
+func (t *Tagger) Tag(parts ...[]byte) [16]byte {
+	t.mac.Reset()
 	for _, part := range parts {
-		mac.Write(binary.BigEndian.AppendUint32(nil, uint32(len(part))))
-		mac.Write(part)
+		t.mac.Write(binary.BigEndian.AppendUint32(t.buf[:0], uint32(len(part))))
+		t.mac.Write(part)
 	}
-	return [16]byte(mac.Sum(nil)[:16])
+	return [16]byte(t.mac.Sum(t.buf[:0]))
 }
 
 func lengthPrefixed(dst, part []byte) []byte {

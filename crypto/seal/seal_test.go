@@ -311,3 +311,14 @@ func BenchmarkSeal(b *testing.B) {
 		p.Seal(text, []byte("slot"), []byte("seen"))
 	}
 }
+
+// TestTagger: a tag does not depend on those before it.
+func TestTagger(t *testing.T) {
+	key := sha256.Sum256([]byte("key"))
+	tagger := NewTagger(key)
+	for _, size := range []int{100, 0, 1, 64, 100} {
+		if part := make([]byte, size); tagger.Tag(part, part) != Tag(key, part, part) {
+			t.Errorf("another tag for parts of %d bytes", size)
+		}
+	}
+}

@@ -151,6 +151,7 @@ func (l *Ledger) Digest() [32]byte {
 	for _, a := range l.Accounts {
 		d.text(a.ID)
 		d.number(math.Float64bits(a.Score))
+		d.flush()
 	}
 	d.number(uint64(len(l.Edges)))
 	for _, e := range l.Edges {

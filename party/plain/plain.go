@@ -14,6 +14,8 @@
 package plain
 
 import (
+	"slices"
+
 	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
 )
@@ -120,6 +122,7 @@ func (n *Network) Propagate(delta []float64, periods int) []Result {
 	results := make([]Result, len(n.ledgers))
 	for i, l := range n.ledgers {
 		results[i].Bank, results[i].Dropped = l.Bank, n.dropped[i]
+		results[i].Scores = slices.Grow(results[i].Scores, len(l.Accounts))
 		for j, a := range l.Accounts {
 			results[i].Scores = append(results[i].Scores, ledger.Score{ID: a.ID, Initial: a.Score, Final: scores[j]})
 		}

@@ -138,6 +138,7 @@ func (b *builder) build(self, accounts int) flows {
 	slices.SortFunc(b.rows, func(x, y row) int {
 		return cmp.Or(cmp.Compare(x.account, y.account), cmp.Compare(x.source, y.source))
 	})
+	f.incomes = slices.Grow(f.incomes, len(b.rows))
 	for _, r := range b.rows {
 		f.offsets[r.account+1]++
 		f.incomes = append(f.incomes, income{uint32(r.source), r.amount})

@@ -48,11 +48,11 @@ func (s *setup) byPeer() [][]listed {
 
 // ownTags returns the tags of all edges with other banks, in the order of the ledger.
 func (s *setup) ownTags(secrets *party.Secrets) []byte {
-	keys := make([][32]byte, s.n)
-	for peer := range keys {
-		keys[peer] = secrets.Shared(peer, "edges")
+	taggers := make([]*seal.Tagger, s.n)
+	for peer := range taggers {
+		taggers[peer] = seal.NewTagger(secrets.Shared(peer, "edges"))
 	}
-	var tags []byte
+	tags := make([]byte, 0, len(s.Ledger.Edges)*tagWidth)
 	for _, edge := range s.Ledger.Edges {
 		peer := s.peerOf(edge)
 		if peer == s.self {
@@ -60,11 +60,11 @@ func (s *setup) ownTags(secrets *party.Secrets) []byte {
 		}
 		period := binary.BigEndian.AppendUint64(nil, uint64(edge.Period))
 		amount := edge.Amount.Bytes()
-		edgeTag := seal.Tag(keys[peer], []byte("edge"), period, []byte(edge.Source.Bank), []byte(edge.Source.ID),
+		edgeTag := taggers[peer].Tag([]byte("edge"), period, []byte(edge.Source.Bank), []byte(edge.Source.ID),
 			[]byte(edge.Destination.Bank), []byte(edge.Destination.ID))
 		var amountTag [16]byte
 		if !edge.LeftOut {
-			amountTag = seal.Tag(keys[peer], []byte("amount"), edgeTag[:], amount[:])
+			amountTag = taggers[peer].Tag([]byte("amount"), edgeTag[:], amount[:])
 		}
 		tags = append(append(tags, edgeTag[:]...), amountTag[:]...)
 	}
@@ -73,7 +73,7 @@ func (s *setup) ownTags(secrets *party.Secrets) []byte {
 
 // selectTags returns the tags of some edges.
 func selectTags(own []byte, group []listed) []byte {
-	var tags []byte
+	tags := make([]byte, 0, len(group)*tagWidth)
 	for _, one := range group {
 		tags = append(tags, byTag(own).at(one.tag)...)
 	}
@@ -131,6 +131,7 @@ func (s *setup) intersect(own, theirs []byte, group []listed) (agreed []sharedEd
 	for at := 0; at < len(theirs); at += tagWidth {
 		amounts[[16]byte(theirs[at:])] = [16]byte(theirs[at+16:])
 	}
+	agreed = make([]sharedEdge, 0, len(group))
 	for _, one := range group {
 		ours := byTag(own).at(one.tag)
 		tag, amount := [16]byte(ours), [16]byte(ours[16:])

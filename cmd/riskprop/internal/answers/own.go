@@ -40,9 +40,10 @@ func follow(l *ledger.Ledger, terms Terms, counts func(ledger.Edge) bool) iter.S
 	return func(yield func([]ledger.Score) bool) {
 		now := *l
 		now.Accounts = append([]ledger.Account{{ID: nobody}}, l.Accounts...)
+		now.Edges = make([]ledger.Edge, 0, len(l.Edges))
 		edges := l.Edges // sorted by period
 		for period := range terms.Periods {
-			now.Edges = nil
+			now.Edges = now.Edges[:0]
 			for ; len(edges) > 0 && edges[0].Period == period; edges = edges[1:] {
 				if e := edges[0]; isIncome(l, e) {
 					if !counts(e) {
@@ -92,7 +93,6 @@ type payer struct {
 // returns true.
 func incomes(l *ledger.Ledger, counts func(ledger.Edge) bool) map[string]*income {
 	all := make(map[string]*income)
-	byPayer := make(map[[2]ledger.Endpoint]float64)
 	for _, e := range l.Edges {
 		if !isIncome(l, e) || !counts(e) {
 			continue
@@ -109,17 +109,26 @@ func incomes(l *ledger.Ledger, counts func(ledger.Edge) bool) map[string]*income
 		case e.FromOutside():
 			in.outside += amount
 		default:
-			byPayer[[2]ledger.Endpoint{e.Destination, e.Source}] += amount
+			in.payers = append(in.payers, payer{e.Source, amount})
 		}
 	}
-	for ends, amount := range byPayer {
-		in := all[ends[0].ID]
-		in.payers = append(in.payers, payer{ends[1], amount})
-	}
 	for _, in := range all {
-		slices.SortFunc(in.payers, func(a, b payer) int {
-			return cmp.Or(cmp.Compare(b.amount, a.amount), a.Compare(b.Endpoint))
-		})
+		in.payers = addUp(in.payers)
 	}
 	return all
+}
+
+// addUp adds up what each payer has paid in several periods, and puts the largest first.
+func addUp(payers []payer) []payer {
+	slices.SortStableFunc(payers, func(a, b payer) int { return a.Compare(b.Endpoint) })
+	sums := payers[:0]
+	for _, p := range payers {
+		if last := len(sums) - 1; last >= 0 && sums[last].Endpoint == p.Endpoint {
+			sums[last].amount += p.amount
+			continue
+		}
+		sums = append(sums, p)
+	}
+	slices.SortStableFunc(sums, func(a, b payer) int { return cmp.Compare(b.amount, a.amount) })
+	return sums
 }
