@@ -176,10 +176,14 @@ func (s *Session) judge(e *end, now time.Time) {
 }
 
 // beyondEnd returns the members that have taken part in a round to which nobody can have come if
-// the session ended where the replay did. An honest member may be one round ahead: it has read
-// withheld parts before another one ended the session.
+// the session ended where the replay did. In a key generation an honest member may be one round
+// ahead: it has read withheld parts before another one ended the session.
 func (s *Session) beyondEnd() []string {
-	return slices.DeleteFunc(slices.Clone(s.members), func(name string) bool { return s.signed.reached[name] <= s.status.Round+1 })
+	last := s.status.Round
+	if s.Protocol == schema.Keygen {
+		last++
+	}
+	return slices.DeleteFunc(slices.Clone(s.members), func(name string) bool { return s.signed.reached[name] <= last })
 }
 
 // result says what a session has led to that ended well.

@@ -221,15 +221,7 @@ func TestQuiet(t *testing.T) {
 // TestInsertedEnd: an end that a member has put in place of its head does not hold if most members
 // went on. What a single one signs after an end does not refute it.
 func TestInsertedEnd(t *testing.T) {
-	const head = "risk.run-2026.propagate.3.all.alice.head"
-	whole := finished(t)
-	s := newScene(t)
-	s.BeginKeys()
-	s.Play(nil)
-	s.BeginRun()
-	s.Play(testbed.Everybody(3))
-	s.Abort("alice", "", "the deadline has passed")
-	whole.Log.Records[head] = s.Log.Records[head]
+	whole, s := insertEnd(t, 3)
 	refuted(t, Options{File: []string{whole.export("forged.rplog", "audrey")}},
 		"run-2026 does not hold: the log has an end in round 3 (scores.1.0), and yet alice, bob and charlie have signed later rounds")
 
@@ -238,4 +230,26 @@ func TestInsertedEnd(t *testing.T) {
 	if text, err := run(t, Options{File: []string{s.export("ended.rplog", "audrey")}}); err != nil {
 		t.Errorf("%v in %s", err, text)
 	}
+}
+
+// TestEndInsertedBeforeOpening: a member cannot make a file say that no scores were opened while it
+// has everybody's partial decryptions.
+func TestEndInsertedBeforeOpening(t *testing.T) {
+	whole, _ := insertEnd(t, 5)
+	refuted(t, Options{File: []string{whole.export("forged.rplog", "audrey")}},
+		"the log has an end in round 5 (final), and yet alice, bob and charlie have signed later rounds")
+}
+
+// insertEnd returns a finished session in which alice has replaced her head of a round with an
+// abort, and a session that she has really ended there.
+func insertEnd(t *testing.T, round int) (whole, ended *scene) {
+	head := fmt.Sprintf("risk.run-2026.propagate.%d.all.alice.head", round)
+	whole, ended = finished(t), newScene(t)
+	ended.BeginKeys()
+	ended.Play(nil)
+	ended.BeginRun()
+	ended.Play(testbed.Everybody(round))
+	ended.Abort("alice", "", "the deadline has passed")
+	whole.Log.Records[head] = ended.Log.Records[head]
+	return whole, ended
 }
