@@ -67,7 +67,8 @@ func TestResultsDoNotDependOnTheNumberOfCores(t *testing.T) {
 func testNumberOfCores(t *testing.T, e *engine) {
 	runtime.GOMAXPROCS(1)
 	s := newSource(10)
-	r := newRing(s.modulus(256), e)
+	n := s.modulus(128)
+	r := newRing(n.Mul(n, n), e)
 	v, exps, sums := s.vector(r, 600), s.numbers(50, 128), s.sums(600, 40, 2100, 0, 10, 300)
 	want := everything(v, r.FixedBase(v.At(3), 128), exps, sums)
 	for _, cores := range []int{2, 16} {

@@ -75,9 +75,10 @@ func TestFixedBasesShareARing(t *testing.T) {
 func TestFixedBaseAtTheSystemsSize(t *testing.T) {
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(8)
-		r, base := newRing(s.modulus(2048), e), s.number(2048)
-		exps := s.numbers(4, 512)
-		got := r.FixedBase(base, 512).Exp(exps)
+		n := s.modulus(2048)
+		r, base := newRing(n.Mul(n, n), e), s.number(4096)
+		exps := s.numbers(4, 1024)
+		got := r.FixedBase(base, 1024).Exp(exps)
 		wantInts(t, "FixedBase", got, refMap(exps, func(e *big.Int) *big.Int { return refExp(base, e, r.m) }))
 	})
 }

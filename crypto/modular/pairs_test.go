@@ -9,7 +9,7 @@ import (
 // roots of all lengths, with operands that are extreme in either part of the pair.
 func TestSquares(t *testing.T) {
 	s := newSource(30)
-	for _, bits := range []int{2, 3, 4, 31, 32, 33, 60, 61, 64, 65, 128, 516, 517, 518, 519, 520, 521, 1024, 2048, 4096} {
+	for _, bits := range []int{2, 3, 4, 31, 32, 33, 60, 61, 64, 65, 128, 516, 517, 518, 519, 520, 521, 1024, 2048, 3072, 4096} {
 		for _, root := range s.extreme(bits) {
 			m := new(big.Int).Mul(root, root)
 			last := new(big.Int).Sub(root, big.NewInt(1))

@@ -8,8 +8,8 @@ import (
 // Vector is an immutable sequence of residues of one [Ring]. All residues are stored in Montgomery
 // form in one block of memory. On the paths adx and portable a residue has as many bits as the
 // modulus, rounded up to a multiple of 64; if the modulus is a square, there are two more words. On
-// the path ifma the number of bits is rounded up to a multiple of 520 and stored as 52-bit digits in
-// 64-bit words, which takes 640 bytes for a modulus of 4,096 bits.
+// the path ifma the number of bits is rounded up to a multiple of 520, or of 1,040 for a square,
+// and stored as 52-bit digits in 64-bit words. That takes 640 bytes for a modulus of 4,096 bits.
 type Vector struct {
 	ring  *Ring
 	n     int
