@@ -12,6 +12,8 @@ import (
 	"riskprop/cmd/riskprop/internal/check"
 	"riskprop/cmd/riskprop/internal/server"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/propagate"
+	"riskprop/schema"
 )
 
 // samples are the numbers of accounts that an estimate measures. Time and traffic are lines through
@@ -33,29 +35,26 @@ type estimateReport struct {
 	CPU          float64 `json:"cpu_seconds"`       // of a party
 	Processors   int     `json:"processors"`        // of a bank's machine
 	Alone        float64 `json:"computing_seconds"` // of a party with these processors to itself
+	Serial       float64 `json:"serial_seconds"`    // of these on one processor: reading the data, tags, and reasons
 	Memory       int64   `json:"peak_bytes"`        // of a party
 	Server       int64   `json:"server_peak_bytes"`
-	Log          int64   `json:"log_bytes"` // written by all parties together
+	Log          int64   `json:"log_bytes"`  // written by all parties together
+	Read         int64   `json:"read_bytes"` // by a party, at most
 }
 
 // estimate measures the samples, and shows what they say about the propagation.
 func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if o.Accounts <= samples[1] {
-		return fmt.Errorf("%d accounts take less time to measure than to estimate: leave out --estimate", o.Accounts)
+	if err := o.checkEstimate(); err != nil {
+		return err
 	}
-	var measured [2]*Report
-	for i, accounts := range samples {
-		sample := *o
-		sample.Accounts, sample.Transactions = accounts, int(float64(o.Transactions)*float64(accounts)/float64(o.Accounts))
-		sample.Processes, sample.Only = true, onlyPropagate
-		u.Show("  measuring %d accounts …", accounts)
-		b, err := sample.run(ctx, u, logger)
-		if err != nil {
-			return err
-		}
-		measured[i] = b.report
+	sample := *o // one key serves both samples: the time to read a key varies much
+	sample.Accounts, sample.Transactions = samples[1], int(float64(o.Transactions)*float64(samples[1])/float64(o.Accounts))
+	sample.Scale, sample.Processes, sample.Only = samples[:], true, onlyPropagate
+	b, err := sample.run(ctx, u, logger)
+	if err != nil {
+		return err
 	}
-	e := o.extrapolate(measured)
+	e := o.extrapolate(b.report)
 	e.show(u)
 	if !o.JSON {
 		return nil
@@ -63,24 +62,55 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	return u.JSON(e)
 }
 
+// checkEstimate refuses a propagation that is too small for an estimate, or too large to run.
+func (o *Options) checkEstimate() error {
+	banks := max(1, o.Banks) // the plan checks their number
+	switch {
+	case o.Accounts <= samples[1]:
+		return fmt.Errorf("%d accounts take less time to measure than to estimate: leave out --estimate", o.Accounts)
+	case o.Accounts/banks > schema.MaxAccounts:
+		return fmt.Errorf("a bank can have at most %d accounts: choose fewer, or more banks", schema.MaxAccounts)
+	case o.Transactions/banks/banks > schema.MaxEdges/2:
+		return fmt.Errorf("two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks", schema.MaxEdges)
+	}
+	return nil
+}
+
 // extrapolate draws a line through two measurements for every cost.
-func (o *Options) extrapolate(measured [2]*Report) *estimateReport {
-	at := func(cost func(r *Report) float64) float64 {
-		x0, x1 := float64(measured[0].Runs[0].Accounts), float64(measured[1].Runs[0].Accounts)
-		y0, y1 := cost(measured[0]), cost(measured[1])
-		return math.Max(0, y1+(y1-y0)/(x1-x0)*(float64(o.Accounts)-x1))
+func (o *Options) extrapolate(measured *Report) *estimateReport {
+	small, large, parties := measured.Runs[0], measured.Runs[1], float64(measured.Parties)
+	at := func(cost func(r runReport) float64) float64 {
+		slope := (cost(large) - cost(small)) / float64(large.Accounts-small.Accounts)
+		return math.Max(0, cost(large)+slope*float64(o.Accounts-large.Accounts))
 	}
+	edges := o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks) // of a bank: few are within it
 	e := &estimateReport{
-		Accounts: o.Accounts, Transactions: o.Transactions, Parties: measured[0].Parties, Iterations: measured[0].Iterations,
+		Accounts: o.Accounts, Transactions: o.Transactions, Parties: measured.Parties, Iterations: measured.Iterations,
 		Samples: samples, Processors: cmp.Or(o.Processors, runtime.GOMAXPROCS(0)),
-		Seconds: at(func(r *Report) float64 { return r.Runs[0].Rounds.Seconds + r.Runs[0].Around.Seconds }),
-		CPU:     at(func(r *Report) float64 { return r.Runs[0].CPUAll / float64(r.Parties) }),
-		Memory:  check.Memory(o.Accounts/o.Banks, o.Transactions*(2*o.Banks-1)/(o.Banks*o.Banks)), // few are within a bank
+		Seconds: at(func(r runReport) float64 { return r.Rounds.Seconds + r.Around.Seconds }),
+		CPU:     at(func(r runReport) float64 { return r.CPUAll }) / parties,
+		Serial:  at(func(r runReport) float64 { return r.Around.CPU + r.phase(propagate.Setup).CPU }) / parties,
+		Memory:  check.Memory(o.Accounts/o.Banks, edges, int(o.KeyBits)),
 		Server:  server.Memory(o.Banks + otherAccounts),
-		Log:     int64(at(func(r *Report) float64 { return float64(r.Runs[0].Rounds.Bytes) })),
+		Log:     int64(at(func(r runReport) float64 { return float64(r.Rounds.Bytes) })),
 	}
-	e.Alone = e.CPU / float64(e.Processors)
+	e.Alone = e.Serial + (e.CPU-e.Serial)/float64(e.Processors)
+	// Only the last two phases have large messages for all. Every other message has one reader.
+	forAll := int64(at(func(r runReport) float64 {
+		return float64(r.phase(propagate.Packing).Bytes + r.phase(propagate.Opening).Bytes)
+	}))
+	e.Read = forAll + (e.Log-forAll)/int64(e.Parties)
 	return e
+}
+
+// phase returns the cost of a phase.
+func (r runReport) phase(name string) cost {
+	for _, p := range r.Phases {
+		if p.Phase == name {
+			return p.cost
+		}
+	}
+	return cost{}
 }
 
 func (e *estimateReport) show(u *ui.UI) {
@@ -90,11 +120,12 @@ func (e *estimateReport) show(u *ui.UI) {
 	t := new(ui.Table)
 	t.Add("time with all parties on this machine", ui.Duration(e.Seconds))
 	t.Add(fmt.Sprintf("computing of a bank alone on %d processors", e.Processors), ui.Duration(e.Alone))
+	t.Add("of that, what more processors do not shorten", ui.Duration(e.Serial))
 	t.Add("memory of a party", ui.Size(e.Memory))
 	t.Add("memory of a server", ui.Size(e.Server))
+	t.Add("read from the log by a party, at most", ui.Size(e.Read))
 	t.Add("written to the log by a party", ui.Size(e.Log/int64(e.Parties)))
 	t.Add("written to the log by all, for each server", ui.Size(e.Log))
 	t.Say(u)
-	u.Say("A bank waits for the slowest one in each round, and for the network: a party reads what concerns it, which is " +
-		"less than the log.")
+	u.Say("A bank waits for the slowest one in each round, and for the network.")
 }

@@ -5,20 +5,22 @@ import (
 
 	"riskprop/cmd/riskprop/internal/check"
 	"riskprop/cmd/riskprop/internal/server"
+	"riskprop/party/propagate"
 )
 
-// TestExtrapolate: time and traffic are lines through the measurements.
+// TestExtrapolate: time and traffic are lines through the measurements. More processors shorten
+// neither the first round, nor what a party does before and after the session.
 func TestExtrapolate(t *testing.T) {
-	report := func(accounts int, x float64) *Report {
-		around := cost{Seconds: 1}
-		return &Report{Parties: 4, Iterations: 3, Runs: []runReport{{
-			Accounts: accounts, Rounds: cost{Seconds: 1 + x, Bytes: int64(8 * x)}, Around: &around, CPUAll: 4 + 8*x, Peaks: []int64{3, int64(7 + x), 5},
-		}}}
+	run := func(accounts int, x float64) runReport {
+		return runReport{
+			Accounts: accounts, Rounds: cost{Seconds: 1 + x, Bytes: int64(8 * x)}, Around: &cost{Seconds: 1, CPU: 4 + x}, CPUAll: 4 + 8*x,
+			Phases: []phaseReport{{Phase: propagate.Setup, cost: cost{CPU: x}}, {Phase: propagate.Opening, cost: cost{Bytes: int64(x)}}},
+		}
 	}
-	o := &Options{Banks: 4, Accounts: 10_000, Transactions: 30_000, Processors: 10}
-	got := o.extrapolate([2]*Report{report(100, 1), report(500, 5)})
-	want := estimateReport{Accounts: 10_000, Transactions: 30_000, Parties: 4, Iterations: 3, Samples: samples, Seconds: 102, CPU: 201,
-		Processors: 10, Alone: 20.1, Memory: check.Memory(2500, 13_125), Server: server.Memory(8), Log: 800}
+	o := &Options{Banks: 4, Accounts: 12_800, Transactions: 30_000, Processors: 10, KeyBits: 4096}
+	got := o.extrapolate(&Report{Parties: 4, Iterations: 3, Runs: []runReport{run(128, 1), run(640, 5)}})
+	want := estimateReport{Accounts: 12_800, Transactions: 30_000, Parties: 4, Iterations: 3, Samples: samples, Seconds: 102, CPU: 201,
+		Processors: 10, Alone: 66, Serial: 51, Memory: check.Memory(3200, 13_125, 4096), Server: server.Memory(8), Log: 800, Read: 275}
 	if *got != want {
 		t.Errorf("got %+v\nwant %+v", *got, want)
 	}

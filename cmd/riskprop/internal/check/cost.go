@@ -19,9 +19,9 @@ type cost struct {
 // Memory returns the highest memory of a party in bytes, for the accounts and the edges of its bank.
 // The figures were fitted to riskprop bench --processes with keys of 2048 bits, 17,000 to 133,000
 // accounts a bank, and 2 to 30 edges an account. What was measured was within a tenth.
-func Memory(accounts, edges int) int64 {
+func Memory(accounts, edges, keyBits int) int64 {
 	const base, account, edge = 58_000_000, 1200, 400
-	return int64(base + account*accounts + edge*edges)
+	return int64(base + account*accounts*keyBits/2048 + edge*edges)
 }
 
 // speed has the milliseconds that a core takes for an account, for each update of its score, and
@@ -53,7 +53,7 @@ func (f *facts) cost(t terms) cost {
 	return cost{
 		written: int64(tags*shared + steps*f.accounts*ciphertext + len(t.Delta)*f.sent*ciphertext +
 			packed*(ciphertext+residue+threshold*ciphertext)),
-		memory: Memory(f.accounts, f.edges),
+		memory: Memory(f.accounts, f.edges, config.DefaultKeyBits),
 		cpu: (float64(f.accounts)*(speed.account+float64(steps)*speed.update) +
 			float64(len(t.Delta)*f.edges)*speed.edge) / 1000,
 	}
