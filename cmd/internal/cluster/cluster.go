@@ -26,6 +26,7 @@ type Config struct {
 	Dir         string   // folder for all files; it must exist
 	Banks       []string // names of the members, at least three
 	ServerCount int      // 1, or 3, of which one may fail
+	Quota       int      // GB that each member may write; 0: the default of a new log
 }
 
 // Cluster is a consortium whose servers run on this machine.
@@ -104,7 +105,7 @@ func (c *Cluster) Run(ctx context.Context, args ...string) (string, error) {
 // Stream runs the subcommand stream, which creates the log or describes it, and returns what it
 // printed.
 func (c *Cluster) Stream(ctx context.Context) (string, error) {
-	return c.Run(ctx, "log", "create", "--config", c.Path("nats", operator+".yaml"))
+	return c.Run(ctx, "log", "create", "--config", c.Path("nats", operator+".yaml"), "--quota", fmt.Sprint(c.Quota))
 }
 
 // CreateLog creates the log, for which the servers must have elected their leaders.

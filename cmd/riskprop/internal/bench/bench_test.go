@@ -147,3 +147,21 @@ func TestNames(t *testing.T) {
 		t.Errorf("%s", text)
 	}
 }
+
+// TestQuota: the log has room for what a bank writes in large measurements, and a small one
+// reserves little of the disk.
+func TestQuota(t *testing.T) {
+	for _, c := range []struct {
+		accounts, keys int
+		written        float64 // by a bank, in GB
+	}{{300, 1, 0.03}, {1_000_000, 1, 1.13}, {3_000_000, 1, 3.32}, {300, 100, 2.5}} {
+		o := Options{Banks: 3, Accounts: c.accounts, Transactions: 2 * c.accounts, Iterations: 3, KeyBits: 2048, Repeat: c.keys}
+		p, err := o.plan()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if quota := float64(p.quota); quota < c.written || quota > 1+3*c.written {
+			t.Errorf("%+v: a quota of %d GB", c, p.quota)
+		}
+	}
+}

@@ -106,6 +106,7 @@ type plan struct {
 	banks    []string // sorted
 	terms    *local.Terms
 	datasets []dataset // one for each propagation
+	quota    int       // of each bank on the log, in GB
 }
 
 // dataset describes the data of a propagation.
@@ -156,9 +157,25 @@ func (o *Options) plan() (*plan, error) {
 	if err := parameters.Delta.UnmarshalText([]byte(delta)); err != nil {
 		return nil, err
 	}
-	p.banks = smallest.Banks()
+	p.banks, p.quota = smallest.Banks(), o.quota(p.datasets)
 	p.terms, err = parameters.Terms(smallest)
 	return p, err
+}
+
+// quota returns more GB than a bank will write. A party that has used up its quota waits for an
+// operator, and there is none.
+func (o *Options) quota(datasets []dataset) int {
+	const (
+		key  = 20e6 // bytes for each recipient, twice the mean with 2048 bits
+		tags = 128  // bytes of a transaction, of both sides together
+	)
+	banks, ciphertext := float64(o.Banks), float64(o.KeyBits)/4
+	bytes := float64(o.Repeat) * key * banks * math.Pow(float64(o.KeyBits)/2048, 3)
+	for _, d := range datasets {
+		scores, opening := (d.Accounts+d.Transactions)*int(o.Iterations), d.Accounts*o.Banks
+		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
+	}
+	return 1 + int(math.Round(bytes/1e9))
 }
 
 // dataset describes data with a number of accounts, and transactions in proportion.

@@ -30,7 +30,7 @@ type processes struct {
 
 // newProcesses starts the server.
 func newProcesses(ctx context.Context, u *ui.UI, logger zerolog.Logger, binary, dir string, p *plan) (*processes, error) {
-	c, err := cluster.New(ctx, cluster.Config{Binary: binary, Dir: dir, Banks: p.banks, ServerCount: 1})
+	c, err := cluster.New(ctx, cluster.Config{Binary: binary, Dir: dir, Banks: p.banks, ServerCount: 1, Quota: p.quota})
 	if err != nil {
 		return nil, err
 	}
