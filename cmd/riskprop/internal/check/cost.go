@@ -17,10 +17,10 @@ type cost struct {
 }
 
 // Memory returns the highest memory of a party in bytes, for the accounts and the edges of its bank.
-// The figures were fitted to riskprop bench --processes with keys of 2048 bits, 17,000 to 133,000
-// accounts a bank, and 2 to 30 edges an account. What was measured was within a tenth.
+// The figures were fitted to riskprop bench --processes with keys of 2048 bits, 30,000 to a million
+// accounts a bank, and 3 to 12 edges an account. What was measured was within a sixth.
 func Memory(accounts, edges, keyBits int) int64 {
-	const base, account, edge = 58_000_000, 1200, 400
+	const base, account, edge = 58_000_000, 1200, 520
 	return int64(base + account*accounts*keyBits/2048 + edge*edges)
 }
 
