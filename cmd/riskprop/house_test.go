@@ -108,7 +108,7 @@ func arrows() []row {
 		{command + "/local", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders " + command + "/answers " + command + "/evidence " +
 			"bus bus/jet bus/natsserver schema party party/* crypto/fixed", zerolog},
 		{command + "/naive", shell, "crypto/*", std}, // the straightforward computation, to measure against
-		{command + "/bench", shell, command + "/* cmd/internal/cluster exampledata bus party/* crypto/*", zerolog},
+		{command + "/bench", shell, command + "/* cmd/internal/cluster exampledata bus party/* crypto/* schema", zerolog},
 		{command + "/evaluate", shell, command + "/ui " + command + "/files " + command + "/folders exampledata " + command + "/economy party/ledger party/plain", std},
 		{command + "/testbed", shell, command + "/* bus bus/* schema party party/*", zerolog},
 		{"cmd/riskprop", shell, command + "/* party crypto/modular",
