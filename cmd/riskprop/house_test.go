@@ -147,7 +147,7 @@ func owners() map[string]string {
 // binaries of go test.
 func topLevel() []string {
 	return []string{
-		"bus", "cmd", "configs", "crypto", "exampledata", "party", "schema",
+		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "party", "schema",
 		"go.mod", "go.sum", "CHANGELOG.md", "LICENSE", "README.md",
 		"scores", "riskprop", // written by the demo and by go build; see .gitignore
 	}

@@ -16,6 +16,9 @@
 // other bank may be one that does not take part. A line without a source has own funds of the
 // destination in a period.
 //
+// The optional margin file has the same columns. It lists payments with other banks that were
+// booked shortly before or after their line's period. They confirm pairs and carry no weight.
+//
 // Columns are found by their names in the header, in any order, and in upper or lower case. Other
 // columns are ignored with a warning. The text is UTF-8, with or without a byte order mark. Fields
 // may be quoted. See [Rows] for what does not matter.
@@ -59,6 +62,9 @@ type File struct {
 	Data []byte
 }
 
+// Files are the input files of a bank. Margin is optional, and is read only with [Rules.Reconcile].
+type Files struct{ Accounts, Transactions, Margin File }
+
 // Account is an account of the bank with its initial score, from 0 to 1.
 type Account struct {
 	ID    string
@@ -86,7 +92,7 @@ type Edge struct {
 	Period              int
 	Source, Destination Endpoint
 	Amount              fixed.Amount
-	LeftOut             bool // one of the transactions is of a kind that the rules leave out, so none counts
+	LeftOut             bool // the rules leave out one of its transactions or, with Reconcile, all of them
 }
 
 // FromOutside reports whether the money came from banks that do not take part.
@@ -104,6 +110,17 @@ func (e Edge) compare(o Edge) int {
 	return e.Source.Compare(o.Source)
 }
 
+// merge returns the sum of two edges of the same pair and period.
+func (r Rules) merge(a, b Edge) Edge {
+	switch {
+	case !r.Reconcile || a.LeftOut == b.LeftOut:
+		a.Amount, a.LeftOut = a.Amount.Add(b.Amount), a.LeftOut || b.LeftOut
+	case a.LeftOut:
+		return b
+	}
+	return a
+}
+
 // Ledger is what one bank brings to a propagation, as returned by [Read].
 type Ledger struct {
 	Bank     string
@@ -112,6 +129,10 @@ type Ledger struct {
 	Edges    []Edge    // sorted by period, destination and source; every own source and destination is in Accounts
 	Counts   Counts    // not part of the digest
 	Warnings []string  // for the user; not part of the digest
+
+	// Margin has the pairs with other members that were booked just outside a period. It is sorted
+	// like Edges and has none of their pairs. Amounts are zero, and own sources are in Accounts.
+	Margin []Edge
 }
 
 // Counts says what was read and does not count, or counts in another way.
@@ -141,8 +162,8 @@ func (l *Ledger) Periods() int {
 	return l.Edges[len(l.Edges)-1].Period + 1
 }
 
-// Digest returns the SHA-256 of an injective encoding of the bank, its accounts and its edges. It
-// does not depend on how the files are written.
+// Digest returns the SHA-256 of an injective encoding of the bank, its accounts, edges and margin.
+// It does not depend on how the files are written.
 func (l *Ledger) Digest() [32]byte {
 	d := digest{sha256.New(), nil}
 	d.text("riskprop ledger 1")
@@ -153,8 +174,17 @@ func (l *Ledger) Digest() [32]byte {
 		d.number(math.Float64bits(a.Score))
 		d.flush()
 	}
-	d.number(uint64(len(l.Edges)))
-	for _, e := range l.Edges {
+	d.edges(l.Edges)
+	if len(l.Margin) > 0 {
+		d.edges(l.Margin)
+	}
+	d.flush()
+	return [32]byte(d.hash.Sum(nil))
+}
+
+func (d *digest) edges(edges []Edge) {
+	d.number(uint64(len(edges)))
+	for _, e := range edges {
 		d.number(uint64(e.Period))
 		for _, end := range []Endpoint{e.Source, e.Destination} {
 			d.text(end.Bank)
@@ -165,8 +195,6 @@ func (l *Ledger) Digest() [32]byte {
 		d.flag(e.LeftOut)
 		d.flush()
 	}
-	d.flush()
-	return [32]byte(d.hash.Sum(nil))
 }
 
 // digest hashes numbers as 8 bytes, big-endian, and texts after their length.

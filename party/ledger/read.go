@@ -32,6 +32,11 @@ const (
 // package documentation for the files. Read takes O(n log n) time, and a small multiple of the
 // files' size in memory.
 func Read(rules Rules, bank string, banks []string, accounts, transactions File) (*Ledger, error) {
+	return Files{Accounts: accounts, Transactions: transactions}.Read(rules, bank, banks)
+}
+
+// Read is like the function [Read], and also reads the margin.
+func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	if !slices.Contains(banks, bank) {
 		return nil, fmt.Errorf("bank %s is none of those that take part: %s", Quote(bank), strings.Join(banks, ", "))
 	}
@@ -40,13 +45,18 @@ func Read(rules Rules, bank string, banks []string, accounts, transactions File)
 	for _, b := range banks {
 		r.banks[b] = b
 	}
-	if err := r.accounts(accounts); err != nil {
+	if err := r.accounts(f.Accounts); err != nil {
 		return nil, err
 	}
-	if err := r.transactions(transactions); err != nil {
+	if err := r.transactions(f.Transactions); err != nil {
 		return nil, err
 	}
 	r.addUp()
+	if rules.Reconcile && f.Margin.Data != nil {
+		if err := r.margin(f.Margin); err != nil {
+			return nil, err
+		}
+	}
 	return r.ledger, nil
 }
 
@@ -117,14 +127,19 @@ func (r *reader) addFunds(t *Table, column, when int, account Endpoint) error {
 	return nil
 }
 
-// transactions adds the transactions, each as an edge.
-func (r *reader) transactions(f File) error {
+// openTransactions opens a file of transactions, or the margin.
+func openTransactions(f File) (*Table, error) {
 	columns := []string{
 		sourceID: "id_source", sourceBank: "bank_source",
 		destinationID: "id_destination", destinationBank: "bank_destination",
 		amount: "amount", period: "period", kind: "kind", currency: "currency",
 	}
-	t, err := open(f, columns, amount+1)
+	return open(f, columns, amount+1)
+}
+
+// transactions adds the transactions, each as an edge.
+func (r *reader) transactions(f File) error {
+	t, err := openTransactions(f)
 	if err != nil {
 		return err
 	}
@@ -295,8 +310,7 @@ func (r *reader) addUp() {
 		}
 		previous = e
 		if last := len(sums) - 1; last >= 0 && sums[last].compare(e) == 0 {
-			sums[last].Amount = sums[last].Amount.Add(e.Amount)
-			sums[last].LeftOut = sums[last].LeftOut || e.LeftOut
+			sums[last] = r.ledger.Rules.merge(sums[last], e)
 			continue
 		}
 		sums = append(sums, e)

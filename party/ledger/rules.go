@@ -11,12 +11,16 @@ type Rules struct {
 	OwnFunds bool
 	LeaveOut []string // kinds of transactions that do not count
 	Outside  bool     // income from banks that do not take part counts, with a score of 0
+
+	// Reconcile selects the rules of protocol 5: banks match pairs of accounts rather than amounts,
+	// the margin confirms pairs, LeaveOut removes rows rather than edges, and ids are normalised.
+	Reconcile bool
 }
 
-// DefaultRules are the rules unless people choose others.
+// DefaultRules are the default rules of protocol 4. Those of protocol 5 also set Reconcile.
 func DefaultRules() Rules { return Rules{OwnFunds: true, Outside: true} }
 
 // Equal reports whether two banks with these rules count the same.
 func (r Rules) Equal(o Rules) bool {
-	return r.OwnFunds == o.OwnFunds && r.Outside == o.Outside && slices.Equal(r.LeaveOut, o.LeaveOut)
+	return r.OwnFunds == o.OwnFunds && r.Outside == o.Outside && r.Reconcile == o.Reconcile && slices.Equal(r.LeaveOut, o.LeaveOut)
 }

@@ -67,7 +67,7 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 
 // compute reads the data of a bank, and computes its scores.
 func (o AloneOptions) compute(u *ui.UI, bank string, delta []float64) (*Result, error) {
-	rules := ledger.DefaultRules()
+	rules := folders.DefaultRules()
 	rules.LeaveOut = slices.Compact(slices.Sorted(slices.Values(o.LeaveOut)))
 	u.Show("  reading %s, and computing …", o.Data)
 	l, banks, err := readAlone(string(o.Data), bank, rules)
@@ -92,15 +92,15 @@ func (o AloneOptions) compute(u *ui.UI, bank string, delta []float64) (*Result, 
 
 // readAlone reads the data of a bank, as if all banks in them took part.
 func readAlone(dir, bank string, rules ledger.Rules) (*ledger.Ledger, []string, error) {
-	accounts, transactions, err := folders.ReadBank(dir)
+	input, err := folders.ReadBank(dir)
 	if err != nil {
 		return nil, nil, err
 	}
-	banks, err := ledger.Banks(bank, transactions)
+	banks, err := ledger.Banks(bank, input.Transactions)
 	if err != nil {
 		return nil, nil, err
 	}
-	l, err := ledger.Read(rules, bank, banks, accounts, transactions)
+	l, err := input.Read(rules, bank, banks)
 	return l, banks, err
 }
 

@@ -55,11 +55,11 @@ func readResult(data, scoresFile string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	accounts, transactions, err := folders.ReadBank(data)
+	input, err := folders.ReadBank(data)
 	if err != nil {
 		return nil, err
 	}
-	l, err := ledger.Read(ledger.Rules(run.Rules), run.Bank, run.Banks, accounts, transactions)
+	l, err := input.Read(ledger.Rules(run.Rules), run.Bank, run.Banks)
 	if err != nil {
 		return nil, fmt.Errorf("%s has not the data of %s, as they were in the run: %w", data, ui.Printable(run.Bank), err)
 	}

@@ -43,9 +43,10 @@ type Run struct {
 
 // Rules are [ledger.Rules].
 type Rules struct {
-	OwnFunds bool     `json:"own_funds"`
-	LeaveOut []string `json:"leave_out"`
-	Outside  bool     `json:"outside"`
+	OwnFunds  bool     `json:"own_funds"`
+	LeaveOut  []string `json:"leave_out"`
+	Outside   bool     `json:"outside"`
+	Reconcile bool     `json:"reconcile,omitempty"`
 }
 
 // outside says what payments from banks that do not take part do.

@@ -247,11 +247,11 @@ func (a *audit) keyLog(src *source, s *evidence.Session) bus.Log {
 
 // readLedger reads the member's data with the rules of a session.
 func (b *bank) readLedger(s *evidence.Session) (*ledger.Ledger, error) {
-	accounts, transactions, err := folders.ReadBank(b.folder)
+	input, err := folders.ReadBank(b.folder)
 	if err != nil {
 		return nil, err
 	}
-	l, err := ledger.Read(propagate.Rules(s.Propagate), b.name, s.Roster.Names(), accounts, transactions)
+	l, err := input.Read(propagate.Rules(s.Propagate), b.name, s.Roster.Names())
 	if err != nil {
 		return nil, fmt.Errorf("no session can have begun with these data: %w", err)
 	}

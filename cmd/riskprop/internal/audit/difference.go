@@ -133,13 +133,13 @@ func (a *audit) accountDifference(ctx context.Context, s *evidence.Session, l *l
 // lineOf returns the first place in a file of the member's data whose row has these values, by
 // column. A column that the file does not have does not count.
 func (a *audit) lineOf(name string, values map[string]string) (string, error) {
-	accounts, transactions, err := folders.ReadBank(a.bank.folder)
+	input, err := folders.ReadBank(a.bank.folder)
 	if err != nil {
 		return "", err
 	}
-	file := accounts
+	file := input.Accounts
 	if name == folders.TransactionsFile {
-		file = transactions
+		file = input.Transactions
 	}
 	rows := file.Rows()
 	header, err := rows.Header()

@@ -145,13 +145,13 @@ func (o Options) configured(members []string) ([]bank, []string, error) {
 // look says what is in the data of a bank, and returns the number of problems with them.
 func look(u *ui.UI, b bank, members []string, t terms) (problems int, err error) {
 	u.Show("  reading %s …", b.folder)
-	accounts, transactions, err := folders.ReadBank(b.folder)
+	input, err := folders.ReadBank(b.folder)
 	if err != nil {
 		return 0, err
 	}
 	guessed := members == nil
 	if guessed {
-		if members, err = ledger.Banks(b.name, transactions); err != nil {
+		if members, err = ledger.Banks(b.name, input.Transactions); err != nil {
 			return 0, err
 		}
 	}
@@ -159,8 +159,8 @@ func look(u *ui.UI, b bank, members []string, t terms) (problems int, err error)
 	slices.Sort(members)
 	members = slices.Compact(members)
 	// All that can count is read, so that it can be said how much of it does.
-	all := ledger.Rules{OwnFunds: true, Outside: true, LeaveOut: t.LeaveOut}
-	l, err := ledger.Read(all, b.name, members, accounts, transactions)
+	all := ledger.Rules{OwnFunds: true, Outside: true, LeaveOut: t.LeaveOut, Reconcile: !t.fromFile}
+	l, err := input.Read(all, b.name, members)
 	if err != nil {
 		return tell(u, err), nil
 	}
@@ -174,7 +174,7 @@ func look(u *ui.UI, b bank, members []string, t terms) (problems int, err error)
 	}
 	if t.fromFile && f.periods > int(t.Periods) { // the later ones may have only what the session does not count
 		rules := ledger.Rules{OwnFunds: t.OwnFunds, LeaveOut: t.LeaveOut, Outside: t.Outside}
-		if l, err = ledger.Read(rules, b.name, members, accounts, transactions); err != nil {
+		if l, err = input.Read(rules, b.name, members); err != nil {
 			return 0, err
 		}
 		f.periods = l.Periods()

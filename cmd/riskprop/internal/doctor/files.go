@@ -106,7 +106,7 @@ func (c *checker) checkData() {
 		c.fail("data", remedy, "no folder is configured")
 		return
 	}
-	accounts, transactions, err := folders.ReadBank(c.party.Data)
+	input, err := folders.ReadBank(c.party.Data)
 	if err != nil {
 		c.fail("data", remedy, "%v", err)
 		return
@@ -115,7 +115,7 @@ func (c *checker) checkData() {
 		c.unknown("data", "the files in %s can be read, but not checked without the consortium", c.party.Data)
 		return
 	}
-	l, err := ledger.Read(ledger.DefaultRules(), c.party.Name, c.roster.Names(), accounts, transactions)
+	l, err := input.Read(ledger.DefaultRules(), c.party.Name, c.roster.Names())
 	if err != nil {
 		c.fail("data", "correct the file: riskprop check --config "+c.config+" lists its problems", "%v", err)
 		return

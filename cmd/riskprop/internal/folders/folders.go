@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,6 +22,7 @@ import (
 const (
 	AccountsFile     = "accounts.csv"
 	TransactionsFile = "transactions.csv"
+	MarginFile       = "margin.csv" // optional: payments booked just outside the period
 	ScoresFile       = "scores.csv"
 	LabelsFile       = "labels.csv" // not needed: the known launderers, and who is reported already
 )
@@ -43,40 +45,53 @@ func Read(dir string, rules ledger.Rules) (*Input, error) {
 	if err != nil {
 		return nil, err
 	}
-	return New(dir, dir, folders, rules)
+	return parse(dir, folders, rules)
 }
 
 // New returns the input for some folders. Errors name files in root.
 func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*Input, error) {
-	banks := make([]string, len(folders))
-	for i, f := range folders {
-		banks[i] = f.Bank
+	byBank := make(map[string]ledger.Files)
+	for _, f := range folders {
+		byBank[f.Bank] = ledger.Files{
+			Accounts:     ledger.File{Name: filepath.Join(root, f.Bank, AccountsFile), Data: f.Accounts},
+			Transactions: ledger.File{Name: filepath.Join(root, f.Bank, TransactionsFile), Data: f.Transactions},
+		}
 	}
+	return parse(name, byBank, rules)
+}
+
+// DefaultRules returns the rules of commands that run without a session file: those of protocol 5.
+func DefaultRules() ledger.Rules {
+	rules := ledger.DefaultRules()
+	rules.Reconcile = true
+	return rules
+}
+
+// parse reads the files of every bank.
+func parse(name string, folders map[string]ledger.Files, rules ledger.Rules) (*Input, error) {
+	banks := slices.Sorted(maps.Keys(folders))
 	if len(banks) < schema.MinMembers || len(banks) > schema.MaxMembers {
 		return nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
 			name, len(banks), cmp.Or(strings.Join(banks, ", "), "no folder"), schema.MinMembers, schema.MaxMembers, AccountsFile, TransactionsFile)
 	}
 	in := &Input{Name: name}
-	for _, f := range folders {
-		l, err := ledger.Read(rules, f.Bank, banks,
-			ledger.File{Name: filepath.Join(root, f.Bank, AccountsFile), Data: f.Accounts},
-			ledger.File{Name: filepath.Join(root, f.Bank, TransactionsFile), Data: f.Transactions})
+	for _, bank := range banks {
+		l, err := folders[bank].Read(rules, bank, banks)
 		if err != nil {
 			return nil, err
 		}
 		in.Ledgers = append(in.Ledgers, l)
 	}
-	slices.SortFunc(in.Ledgers, func(a, b *ledger.Ledger) int { return strings.Compare(a.Bank, b.Bank) })
 	return in, nil
 }
 
 // readFolders reads the folder of every bank in dir. It ignores hidden folders and files.
-func readFolders(dir string) ([]exampledata.Folder, error) {
+func readFolders(dir string) (map[string]ledger.Files, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("read the data folder: %w", err)
 	}
-	var folders []exampledata.Folder
+	folders := make(map[string]ledger.Files)
 	for _, entry := range entries {
 		bank := entry.Name()
 		path := filepath.Join(dir, bank)
@@ -90,21 +105,27 @@ func readFolders(dir string) ([]exampledata.Folder, error) {
 		if err := schema.ValidateName(bank); err != nil {
 			return nil, fmt.Errorf("%s: a folder is named after its bank: %w", path, err)
 		}
-		accounts, transactions, err := ReadBank(path)
-		if err != nil {
+		if folders[bank], err = ReadBank(path); err != nil {
 			return nil, err
 		}
-		folders = append(folders, exampledata.Folder{Bank: bank, Accounts: accounts.Data, Transactions: transactions.Data})
 	}
 	return folders, nil
 }
 
 // ReadBank reads the files of a bank's folder.
-func ReadBank(dir string) (accounts, transactions ledger.File, err error) {
-	if accounts, err = readFile(filepath.Join(dir, AccountsFile)); err == nil {
-		transactions, err = readFile(filepath.Join(dir, TransactionsFile))
+func ReadBank(dir string) (f ledger.Files, err error) {
+	if f.Accounts, err = readFile(filepath.Join(dir, AccountsFile)); err != nil {
+		return f, err
 	}
-	return accounts, transactions, err
+	if f.Transactions, err = readFile(filepath.Join(dir, TransactionsFile)); err != nil {
+		return f, err
+	}
+	margin := filepath.Join(dir, MarginFile)
+	if _, err := os.Lstat(margin); errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	}
+	f.Margin, err = readFile(margin)
+	return f, err
 }
 
 // readFile reads a file of a bank's folder.

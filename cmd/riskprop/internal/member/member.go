@@ -126,11 +126,11 @@ func (m *Member) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	if m.config.Data == "" || m.config.Scores == "" {
 		return nil, fmt.Errorf("the configuration of %s lacks data or scores: a member that propagates needs both", m.config.Name)
 	}
-	accounts, transactions, err := folders.ReadBank(m.config.Data)
+	input, err := folders.ReadBank(m.config.Data)
 	if err != nil {
 		return nil, err
 	}
-	l, err := ledger.Read(rules, m.config.Name, m.roster().Names(), accounts, transactions)
+	l, err := input.Read(rules, m.config.Name, m.roster().Names())
 	var value *ledger.ValueError
 	if errors.As(err, &value) { // the full text names accounts and scores, and this output may go to a log
 		return nil, fmt.Errorf("%s: this value cannot be used: run riskprop doctor to see it, and what is wrong with it", value.Where)

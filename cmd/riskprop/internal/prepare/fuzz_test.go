@@ -38,12 +38,12 @@ func FuzzPrepare(f *testing.F) {
 			}
 			return
 		}
-		accounts, transactions, err := folders.ReadBank(filepath.Join(out, "a"))
+		input, err := folders.ReadBank(filepath.Join(out, "a"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ledger.Read(ledger.DefaultRules(), "a", []string{"a", "b"}, accounts, transactions); err != nil {
-			t.Errorf("%q gives\n%s\n%s\n%v", table, accounts.Data, transactions.Data, err)
+		if _, err := input.Read(ledger.DefaultRules(), "a", []string{"a", "b"}); err != nil {
+			t.Errorf("%q gives\n%s\n%s\n%v", table, input.Accounts.Data, input.Transactions.Data, err)
 		}
 	})
 }

@@ -113,11 +113,11 @@ func TestFormulas(t *testing.T) {
 		"from,from bank,to,to bank,amount,date,kind,label\n+31,@b,-7,a,3,2026-10-01,=A1,1\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"'+31,'@b,'-7,a,3,0,'=A1\n")
 	wantFile(t, "a/labels.csv", "id,label\n'-7,launderer\n")
-	accounts, payments, err := folders.ReadBank("out/a")
+	input, err := folders.ReadBank("out/a")
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := ledger.Read(ledger.Rules{LeaveOut: []string{"=A1"}}, "a", []string{"@b", "a"}, accounts, payments)
+	l, err := input.Read(ledger.Rules{LeaveOut: []string{"=A1"}}, "a", []string{"@b", "a"})
 	if err != nil || len(l.Edges) != 1 {
 		t.Fatal(l, err)
 	}
