@@ -52,6 +52,9 @@ func arrows() []row {
 		{"crypto/fixed", pure, "crypto/*", x},
 		{"crypto/seal", pure, "crypto/*", x},
 
+		// Rows and values from the bytes of users' tables.
+		{"internal/tabular", pure, "", x},
+
 		// What lies on the log.
 		{"schema", pure, "", "github.com/vmihailenco/msgpack/v5"},
 
@@ -59,7 +62,7 @@ func arrows() []row {
 		{"party", pure, "schema crypto/sample crypto/seal", std},
 		{"party/keygen", pure, "party schema crypto/*", std},
 		{"party/propagate", pure, "party schema crypto/* party/ledger", std},
-		{"party/ledger", pure, "crypto/fixed", std},
+		{"party/ledger", pure, "crypto/fixed internal/tabular", x},
 		{"party/plain", pure, "party/ledger crypto/fixed", std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
@@ -81,6 +84,8 @@ func arrows() []row {
 		// The command, from the bottom up. A package may import those above it, as its row says.
 		{command + "/files", shell, "bus/disk", std},
 		{command + "/ui", shell, "", zerolog},
+		{command + "/tables", shell, "internal/tabular",
+			"github.com/klauspost/compress/zstd github.com/parquet-go/parquet-go github.com/xuri/excelize/v2"},
 		{command + "/usage", shell, "", x},
 		{command + "/config", shell, command + "/files schema party party/keygen crypto/*",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys"},
@@ -133,13 +138,14 @@ func impure() []string {
 // owners are the modules that one folder keeps from all others, "*" notwithstanding.
 func owners() map[string]string {
 	return map[string]string{
-		"github.com/nats-io/nats.go":         "bus/jet",
-		"github.com/nats-io/nats-server/v2":  "bus/natsserver",
-		"github.com/vmihailenco/msgpack/v5":  "schema",
-		"github.com/goccy/go-yaml":           "cmd/riskprop/internal/config",
-		"filippo.io/age":                     "cmd/riskprop/internal/config",
-		"github.com/klauspost/compress/s2":   "bus/jet",
-		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/prepare",
+		"github.com/nats-io/nats.go":        "bus/jet",
+		"github.com/nats-io/nats-server/v2": "bus/natsserver",
+		"github.com/vmihailenco/msgpack/v5": "schema",
+		"github.com/goccy/go-yaml":          "cmd/riskprop/internal/config",
+		"filippo.io/age":                    "cmd/riskprop/internal/config",
+		"github.com/klauspost/compress/s2":  "bus/jet",
+		"github.com/parquet-go/parquet-go":  "cmd/riskprop/internal/tables",
+		"github.com/xuri/excelize/v2":       "cmd/riskprop/internal/tables",
 	}
 }
 
@@ -147,7 +153,7 @@ func owners() map[string]string {
 // binaries of go test.
 func topLevel() []string {
 	return []string{
-		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "party", "schema",
+		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "internal", "party", "schema",
 		"go.mod", "go.sum", "CHANGELOG.md", "LICENSE", "README.md",
 		"scores", "riskprop", // written by the demo and by go build; see .gitignore
 	}
@@ -329,7 +335,7 @@ func TestArrowsRefuse(t *testing.T) {
 	}
 	for folder, r := range rows {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || below(folder, "schema") || below(folder, "party") && folder != "party/node"
-		if core != (r.kind == pure) {
+		if core = core || below(folder, "internal"); core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}
 	}

@@ -3,29 +3,17 @@ package ledger
 import (
 	"fmt"
 	"strings"
+
+	"riskprop/internal/tabular"
 )
 
-// formula are the characters with which a formula may begin, and the one that keeps it from being
-// one.
-const formula = "=+-@\t\r'"
-
-// Escape returns text for a CSV file that people may open with a program for tables. These take
-// some texts for formulas and compute them. An apostrophe before it keeps it a text. [Rows]
-// removes it again.
-func Escape(text string) string {
-	if text != "" && strings.Contains(formula, text[:1]) {
-		return "'" + text
-	}
-	return text
-}
+// Escape returns text for a CSV cell that is safe in spreadsheets and terminals. Text that could be
+// taken for a formula, or has control or direction characters, gets a leading apostrophe, and such
+// characters are spelled as \u{1B}. [Rows] restores the text.
+func Escape(text string) string { return tabular.Escape(text) }
 
 // Unescape undoes Escape. Other texts stay as they are.
-func Unescape(text string) string {
-	if len(text) > 1 && text[0] == '\'' && strings.Contains(formula, text[1:2]) {
-		return text[1:]
-	}
-	return text
-}
+func Unescape(text string) string { return tabular.Unescape(text) }
 
 // Quote returns a text from a file in quotes, for a message: with unprintable characters escaped,
 // and cut after 40 characters.

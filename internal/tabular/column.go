@@ -1,0 +1,78 @@
+package tabular
+
+import (
+	"fmt"
+	"strings"
+)
+
+// numberColumn is what the numbers of a column have shown so far.
+type numberColumn struct {
+	mark     rune
+	line     int  // that showed the mark
+	assumed  bool // only the delimiter speaks for the mark
+	searched bool // the rows ahead were searched for the mark
+	currency string
+}
+
+// Number parses a cell of the current row; see [ParseNumber]. Typed cells ignore Options.Decimal.
+// Errors name neither the place nor the text.
+//
+// Without Options.Decimal, all numbers of a column must have the same decimal mark, and 9.000 or
+// 1,234 is read by the mark that another number shows, above it or up to 10,000 rows below. If none
+// does, the error is [ErrAmbiguous], except for what riskprop itself writes: in comma-delimited
+// text, a point before three digits that do not end in 0 is a decimal point.
+func (r *Reader) Number(field int) (Number, error) {
+	text, c := r.Row[field], &r.columns[field]
+	if r.Kind(field) != Text {
+		return ParseNumber(text, '.')
+	}
+	n, err := ParseNumber(text, r.options.Decimal)
+	switch {
+	case err == ErrAmbiguous:
+		r.searchMark(field)
+		if c.mark == 0 || c.assumed {
+			if r.Delimiter != ',' || n.Mark != '.' || strings.HasSuffix(n.Fraction, "0") {
+				return Number{}, err
+			}
+			if !c.assumed {
+				c.mark, c.line, c.assumed = '.', r.Line, true
+			}
+		}
+		n, err = ParseNumber(text, c.mark)
+	case err != nil || n.Mark == 0:
+	case c.mark != 0 && c.mark != n.Mark:
+		err = fmt.Errorf("the decimal mark is %q here and %q in line %d: use the same in all rows", n.Mark, c.mark, c.line)
+	case c.mark == 0 || c.assumed:
+		c.mark, c.line, c.assumed = n.Mark, r.Line, false
+	}
+	if err != nil || n.Currency == "" || r.options.MixedCurrencies {
+		return n, err
+	}
+	if c.currency == "" {
+		c.currency = n.Currency
+	}
+	if !n.In(c.currency) && !(Number{Currency: c.currency}).In(n.Currency) {
+		return n, fmt.Errorf("amounts in %s and %s cannot be added up: put the currency in a column of its own", c.currency, n.Currency)
+	}
+	return n, nil
+}
+
+// searchMark looks ahead, once for each column, for a number that shows the decimal mark.
+func (r *Reader) searchMark(field int) {
+	c := &r.columns[field]
+	if c.mark != 0 || c.searched {
+		return
+	}
+	c.searched = true
+	r.readAhead(10_000)
+	for _, record := range r.ahead {
+		typed := field < len(record.Kinds) && record.Kinds[field] != Text
+		if record.err != nil || field >= len(record.Cells) || typed || r.skip(record.Cells) != "" {
+			continue
+		}
+		if n, err := ParseNumber(record.Cells[field], 0); err == nil && n.Mark != 0 {
+			c.mark, c.line = n.Mark, record.Line
+			return
+		}
+	}
+}

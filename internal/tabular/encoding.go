@@ -1,0 +1,86 @@
+package tabular
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/encoding/ianaindex"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
+)
+
+// CheckEncoding returns an error unless a name is empty or the WHATWG or IANA name of an encoding,
+// such as utf-16le, windows-1250, cp1251, cp850, latin1 or shift_jis.
+func CheckEncoding(name string) error {
+	_, err := lookUp(name)
+	return err
+}
+
+func lookUp(name string) (encoding.Encoding, error) {
+	if name == "" {
+		return unicode.UTF8, nil
+	}
+	if e, err := htmlindex.Get(name); err == nil && e != encoding.Replacement {
+		return e, nil
+	}
+	if e, err := ianaindex.IANA.Encoding(name); err == nil && e != nil {
+		return e, nil
+	}
+	return nil, fmt.Errorf("the encoding %.40q is unknown: use a name such as utf-8, utf-16le or windows-1252", name)
+}
+
+// decode converts text to UTF-8. A byte order mark overrides the named encoding. Text that is taken
+// for UTF-8 passes unchanged, with any invalid bytes.
+func decode(text io.Reader, name string) (io.Reader, error) {
+	e, err := lookUp(name)
+	if err != nil {
+		return nil, err
+	}
+	buffered := bufio.NewReader(text)
+	start, err := buffered.Peek(512)
+	if err != nil && err != io.EOF {
+		return nil, err
+	}
+	var zeros [2]int // at even and odd offsets: ASCII in UTF-16 has them on one side
+	for i, c := range start {
+		if c == 0 {
+			zeros[i%2]++
+		}
+	}
+	has := func(mark string) bool { return bytes.HasPrefix(start, []byte(mark)) }
+	switch {
+	case has("\ufeff"):
+		e = unicode.UTF8
+	case has("\xff\xfe\x00\x00"), has("\x00\x00\xfe\xff"):
+		e = utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)
+	case has("\xff\xfe"), zeros[1] > 4*zeros[0]+len(start)/8:
+		e = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
+	case has("\xfe\xff"), zeros[0] > 4*zeros[1]+len(start)/8:
+		e = unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
+	}
+	if e == unicode.UTF8 {
+		return buffered, nil
+	}
+	return e.NewDecoder().Reader(buffered), nil
+}
+
+// isWestern reports whether text decoded as Windows-1252 is plausible. Other scripts come out as
+// long runs of accented letters.
+func isWestern(text string) bool {
+	run := 0
+	for _, c := range text {
+		if run++; c < utf8.RuneSelf {
+			run = 0
+		}
+		if run > 3 {
+			return false
+		}
+	}
+	return !strings.ContainsRune(text, utf8.RuneError)
+}

@@ -1,0 +1,155 @@
+package tabular
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+// Fold reduces a name to its lower-case letters and digits, without accents or full-width forms:
+// "Risk Score", "risk_score" and "RiskScore" fold alike.
+func Fold(name string) string { return strings.Join(words(name), "") }
+
+// words splits a text into folded words.
+func words(text string) []string {
+	return strings.Fields(strings.Map(func(c rune) rune {
+		switch {
+		case c >= 0x300 && c <= 0x36f: // combining accents
+			return -1
+		case unicode.IsLetter(c), unicode.IsDigit(c), unicode.IsMark(c):
+			return unicode.ToLower(c)
+		}
+		return ' '
+	}, norm.NFKD.String(text)))
+}
+
+// Columns returns the fields of a header that have a name: those that differ from it at most in
+// case or, if there are none, those that [Fold] alike. More than one means that it is ambiguous.
+func Columns(header []string, name string) []int {
+	var exact, similar []int
+	folded := Fold(name)
+	for i, other := range header {
+		switch {
+		case other == "" || len(other) > 4*len(name)+16:
+		case strings.EqualFold(name, other):
+			exact = append(exact, i)
+		case folded != "" && Fold(other) == folded:
+			similar = append(similar, i)
+		}
+	}
+	if exact != nil {
+		return exact
+	}
+	return similar
+}
+
+// Column returns the first of [Columns], or -1.
+func Column(header []string, name string) int { return append(Columns(header, name), -1)[0] }
+
+// HasColumns returns an [Options.IsHeader] that accepts a row with all these names but empty ones.
+func HasColumns(names ...string) func(row []string) bool {
+	return func(row []string) bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return name != "" && Column(row, name) < 0 })
+	}
+}
+
+// LooksLikeData reports whether a row has a number, a date or an account number, which headers
+// rarely do.
+func LooksLikeData(row []string) bool {
+	return slices.ContainsFunc(row, func(cell string) bool {
+		digits := 0
+		for _, c := range []byte(cell) {
+			if isDigit(c) {
+				digits++
+			}
+		}
+		return 2*digits > len(cell) || isNumber(cell)
+	})
+}
+
+// readHeader consumes the records up to the header, given a sample of the first ones.
+func (r *Reader) readHeader(sample []Record) error {
+	at := findHeader(sample, r.options)
+	if at < 0 {
+		at = guessHeader(sample, r.options.NoHeader, r.text == nil)
+	}
+	for range at {
+		title, _ := r.take()
+		r.notes.add(noteTitle, title.Line)
+	}
+	first, ok := r.take()
+	if !ok {
+		return fmt.Errorf("%s: %w", r.Name, ErrEmpty)
+	}
+	if first.err != nil {
+		return fmt.Errorf("%s:%d: %w", r.Name, first.Line, first.err)
+	}
+	r.Header, r.HeaderLine, r.Line = slices.Clone(first.Cells), first.Line, first.Line
+	if r.options.NoHeader {
+		r.ahead = append([]Record{first.clone()}, r.ahead...)
+		r.Header = nil
+		for _, record := range r.ahead {
+			for len(r.Header) < len(record.Cells) {
+				r.Header = append(r.Header, fmt.Sprintf("column %d", len(r.Header)+1))
+			}
+		}
+	}
+	r.named = lastFilled(r.Header) + 1
+	r.unused, r.columns, r.keys = make([]bool, len(r.Header)), make([]numberColumn, len(r.Header)), []int{0}
+	return nil
+}
+
+// findHeader returns the first record that the caller accepts as the header, or -1.
+func findHeader(sample []Record, o Options) int {
+	if o.IsHeader == nil || o.NoHeader {
+		return -1
+	}
+	return slices.IndexFunc(sample, func(r Record) bool { return r.err == nil && o.IsHeader(r.Cells) })
+}
+
+// guessHeader returns the record with which the table most likely begins. Titles are narrower than
+// the table or mostly empty. Ragged records omit their trailing empty cells.
+func guessHeader(sample []Record, noHeader, ragged bool) int {
+	width, _ := commonWidth(sample)
+	for i, r := range sample {
+		n := filled(r.Cells)
+		wide := ragged || len(r.Cells) >= width-1
+		if wide && n >= min(2, width) && (2*n > width || n > 2 && (noHeader || LooksLikeData(r.Cells))) {
+			return i
+		}
+	}
+	return 0
+}
+
+// commonWidth returns the number of fields above 1 that accounts for most cells, and in how many
+// records it occurs.
+func commonWidth(sample []Record) (width, records int) {
+	counts := make(map[int]int)
+	for _, r := range sample {
+		n := len(r.Cells)
+		if counts[n]++; n > 1 && n*counts[n] > width*records {
+			width, records = n, counts[n]
+		}
+	}
+	return width, records
+}
+
+func filled(cells []string) (n int) {
+	for _, cell := range cells {
+		if cell != "" {
+			n++
+		}
+	}
+	return n
+}
+
+func lastFilled(cells []string) int {
+	last := len(cells) - 1
+	for last >= 0 && cells[last] == "" {
+		last--
+	}
+	return last
+}

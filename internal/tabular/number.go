@@ -1,0 +1,270 @@
+package tabular
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/currency"
+	"golang.org/x/text/width"
+)
+
+const digits = "0123456789"
+
+// Errors about numbers. None quotes the text.
+var (
+	ErrMissing   = errors.New("a number is missing")
+	ErrAmbiguous = errors.New("the separator may mark decimals or thousands: write the number with two or four decimals")
+
+	errSyntax = errors.New("not a number: write digits with at most one decimal mark, such as 1234.50")
+	errRange  = errors.New("number out of range")
+)
+
+// Number is an exact decimal number.
+type Number struct {
+	Negative bool   // never for zero
+	Whole    string // digits without leading zeros, or "0"
+	Fraction string // digits without trailing zeros, or ""
+	Currency string // the sign or code written with it, such as "€" or "EUR", or ""
+	Mark     rune   // the decimal mark that its spelling implies, or 0
+}
+
+// String returns the number in the form -1234.5.
+func (n Number) String() string {
+	text := n.Whole
+	if n.Fraction != "" {
+		text += "." + n.Fraction
+	}
+	if n.Negative {
+		return "-" + text
+	}
+	return text
+}
+
+// IsZero reports whether the number is 0.
+func (n Number) IsZero() bool { return n.Whole == "0" && n.Fraction == "" }
+
+// In reports whether the number can be an amount in a currency, given by its ISO code or sign: it
+// was written without a currency, or with that one.
+func (n Number) In(code string) bool {
+	if n.Currency == "" || strings.EqualFold(n.Currency, code) {
+		return true
+	}
+	unit, err := currency.ParseISO(code)
+	return err == nil && (n.Currency == fmt.Sprint(currency.NarrowSymbol(unit)) ||
+		n.Currency == fmt.Sprint(currency.Symbol(unit)) || unit == currency.CHF && n.Currency == "Fr")
+}
+
+// ParseNumber parses an amount such as +9000.00, .50, 9 000, 1'000, 1.234,50, 9e3, 12-, (12), 12 DR
+// or € 12. The decimal mark is '.', ',' or, if it is unknown, 0: then 9.000 and 1,234 give
+// [ErrAmbiguous]. For a cell of a table, use [Reader.Number].
+func ParseNumber(text string, mark rune) (Number, error) { return parseNumber(text, mark, 0) }
+
+// ParseScore parses a fraction such as 0.25, 0,25, 2.5E-01 or 25 %. Scores have no thousands, so
+// either mark is a decimal mark. The caller checks the range.
+func ParseScore(text string) (float64, error) {
+	if text == "" {
+		return 0, ErrMissing
+	}
+	mark, exponent := '.', 0
+	if strings.Contains(text, ",") {
+		mark = ','
+	}
+	if number, percent := strings.CutSuffix(text, "%"); percent {
+		text, exponent = number, -2
+	}
+	n, err := parseNumber(text, mark, exponent)
+	if err != nil || n.Currency != "" {
+		return 0, cmp.Or(err, errSyntax)
+	}
+	x, err := strconv.ParseFloat(n.String(), 64)
+	if err != nil {
+		return 0, errRange
+	}
+	return x, nil
+}
+
+func isNumber(text string) bool {
+	_, err := ParseNumber(strings.TrimSuffix(text, "%"), 0)
+	return err == nil || err == ErrAmbiguous
+}
+
+// parseNumber parses a number and multiplies it by a power of ten.
+func parseNumber(text string, mark rune, exponent int) (n Number, err error) {
+	const limit = 400 // characters, and of an exponent: enough for any float64
+	switch {
+	case text == "":
+		return n, ErrMissing
+	case len(text) > limit:
+		return n, errRange
+	case !isASCII(text):
+		text = strings.Map(plainRune, width.Fold.String(text))
+	}
+	if text == "" || !isDigit(text[0]) || !isDigit(text[len(text)-1]) {
+		if text, err = n.cutAffixes(text); err != nil {
+			return n, err
+		}
+	}
+	at := max(strings.IndexByte(text, 'e'), strings.IndexByte(text, 'E'))
+	if at >= 0 {
+		power, err := strconv.Atoi(text[at+1:])
+		if err != nil {
+			return n, errSyntax
+		}
+		if power < -limit || power > limit {
+			return n, errRange
+		}
+		text, exponent = text[:at], exponent+power
+	}
+	if err := n.setDigits(text, mark, at >= 0); err != nil {
+		return n, err
+	}
+	if exponent != 0 {
+		zeros := strings.Repeat("0", max(exponent, -exponent))
+		all, point := zeros+n.Whole+n.Fraction+zeros, len(zeros)+len(n.Whole)+exponent
+		n.Whole, n.Fraction = all[:point], all[point:]
+	}
+	n.Whole, n.Fraction = cmp.Or(strings.TrimLeft(n.Whole, "0"), "0"), strings.TrimRight(n.Fraction, "0")
+	n.Negative = n.Negative && !n.IsZero()
+	return n, nil
+}
+
+// plainRune maps typographic signs and separators to ASCII.
+func plainRune(c rune) rune {
+	switch {
+	case c == '−', c == '–':
+		return '-'
+	case c == '’', c == 'ʼ':
+		return '\''
+	case c == '\u200e', c == '\u200f':
+		return -1
+	case unicode.IsSpace(c):
+		return ' '
+	}
+	return c
+}
+
+// cutAffixes takes at most one sign and one currency from around the digits.
+func (n *Number) cutAffixes(text string) (string, error) {
+	from, to := strings.IndexAny(text, digits), strings.LastIndexAny(text, digits)+1
+	if from < 0 {
+		return "", errSyntax
+	}
+	if from > 0 && isMark(text[from-1]) {
+		if c, _ := utf8.DecodeLastRuneInString(text[:from-1]); !unicode.IsLetter(c) { // .50, but Fr.50
+			from--
+		}
+	}
+	before, body, after := text[:from], text[from:to], text[to:]
+	if after != "" && isMark(after[0]) { // 12. and 12,- are whole amounts
+		body, after = text[from:to+1], strings.TrimLeft(after[1:], "-")
+	}
+	if strings.Contains(before, "(") && strings.Contains(after, ")") {
+		before, after = strings.Replace(before, "(", "-", 1), strings.Replace(after, ")", " ", 1)
+	}
+	around := before + " " + after
+	signs := strings.Count(around, "-") + strings.Count(around, "+")
+	n.Negative = strings.Contains(around, "-")
+	for word := range strings.FieldsFuncSeq(around, func(c rune) bool { return c == ' ' || c == '-' || c == '+' }) {
+		if word == "Fr." || word == "kr." {
+			word = word[:2]
+		}
+		switch debit := strings.EqualFold(word, "DR"); {
+		case debit || strings.EqualFold(word, "CR"):
+			signs, n.Negative = signs+1, debit
+		case n.Currency == "" && isCurrency(word):
+			n.Currency = word
+		default:
+			return "", errSyntax
+		}
+	}
+	if signs > 1 {
+		return "", errSyntax
+	}
+	return body, nil
+}
+
+// isCurrency reports whether a word is a currency sign or code. Words that scale an amount, such as
+// k€, Mio or ¢, are not.
+func isCurrency(word string) bool {
+	switch word {
+	case "US$", "CA$", "A$", "NZ$", "HK$", "R$", "Fr", "kr", "zł", "Kč", "Ft", "lei":
+		return true
+	}
+	if c, size := utf8.DecodeRuneInString(word); size == len(word) {
+		return unicode.Is(unicode.Sc, c) && c != '¢'
+	}
+	_, err := currency.ParseISO(word)
+	return err == nil
+}
+
+// setDigits parses digits with thousands separators and a decimal mark.
+func (n *Number) setDigits(text string, mark rune, scientific bool) error {
+	last := max(strings.LastIndexByte(text, '.'), strings.LastIndexByte(text, ','))
+	if n.Whole = text; last >= 0 {
+		c := rune(text[last])
+		thousands := strings.IndexByte(text, text[last]) < last
+		if !scientific && len(text)-last == 4 && last >= 1 && last <= 3 && text[0] != '0' &&
+			allDigits(text[:last]) && allDigits(text[last+1:]) {
+			if n.Mark = c; mark == 0 {
+				n.Fraction = text[last+1:]
+				return ErrAmbiguous
+			}
+			thousands = c != mark
+		}
+		if thousands {
+			n.Mark = '.' + ',' - c // the other one
+		} else {
+			n.Whole, n.Fraction, n.Mark = text[:last], text[last+1:], c
+		}
+	}
+	if !allDigits(n.Whole) {
+		n.Whole = ungroup(n.Whole)
+	}
+	switch {
+	case !allDigits(n.Whole) || !allDigits(n.Fraction) || n.Whole == "" && n.Fraction == "":
+		return errSyntax
+	case mark != 0 && n.Mark != 0 && n.Mark != mark:
+		return fmt.Errorf("the decimal mark is set to %q, and this number has %q: correct one of them", mark, n.Mark)
+	}
+	return nil
+}
+
+// ungroup removes thousands separators if they are in the right places: 1,234,567 or, as in India,
+// 12,34,567.
+func ungroup(text string) string {
+	at := strings.IndexAny(text, "., '")
+	if at < 1 || at > 3 || text[0] == '0' {
+		return text
+	}
+	groups := strings.Split(text, text[at:at+1])
+	size := 3
+	if text[at] == ',' && at < 3 && len(groups[1]) == 2 {
+		size = 2
+	}
+	for i, group := range groups[1:] {
+		if i == len(groups)-2 {
+			size = 3
+		}
+		if len(group) != size {
+			return text
+		}
+	}
+	return strings.Join(groups, "")
+}
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+func isMark(c byte) bool  { return c == '.' || c == ',' }
+
+func allDigits(text string) bool {
+	for _, c := range []byte(text) {
+		if !isDigit(c) {
+			return false
+		}
+	}
+	return true
+}

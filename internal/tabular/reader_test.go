@@ -1,0 +1,208 @@
+package tabular
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
+)
+
+// payments reads the columns from, to and amount as "from>to:amount ...", up to the first error.
+func payments(text io.Reader, o Options) (string, *Reader, error) {
+	o.IsHeader = HasColumns("from_id", "to", "amount")
+	r, err := NewReader("t", text, o)
+	if err != nil {
+		return "", nil, err
+	}
+	from, to, amount := Column(r.Header, "from_id"), Column(r.Header, "to"), Column(r.Header, "amount")
+	if o.NoHeader {
+		from, to, amount = 0, 1, 2
+	}
+	if min(from, to, amount) < 0 {
+		return "", r, fmt.Errorf("header %q", r.Header)
+	}
+	r.Use(from, to, amount)
+	r.Keys(from, to)
+	var rows []string
+	for err := r.Next(); err != io.EOF; err = r.Next() {
+		if err != nil {
+			return "", r, err
+		}
+		n, err := r.Number(amount)
+		if err != nil {
+			return "", r, err
+		}
+		rows = append(rows, fmt.Sprintf("%s>%s:%s", r.Row[from], r.Row[to], n))
+	}
+	return strings.Join(rows, " "), r, nil
+}
+
+const (
+	header = "from_id,to,amount,note\n"
+	body   = "a1,é2,5,X\na3,a4,6.5,Y\na5,a6,7,Z\n"
+	clean  = header + body
+)
+
+func edit(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(clean) }
+
+func encode(e encoding.Encoding, text string) string {
+	encoded, _ := e.NewEncoder().String(text)
+	return encoded
+}
+
+func TestFormsGiveTheSameRows(t *testing.T) {
+	for name, c := range map[string]struct {
+		text, note string
+		options    Options
+	}{
+		"clean":              {text: clean},
+		"CRLF and BOM":       {text: "\ufeff" + edit("\n", "\r\n") + "\x1a"},
+		"CR":                 {text: edit("\n", "\r")},
+		"decimal commas":     {text: edit(",", ";", ".", ",")},
+		"sep":                {text: "sep=~\n" + edit(",", "~")},
+		"given delimiter":    {text: edit(",", "¦"), options: Options{Delimiter: '¦'}},
+		"header spelling":    {text: edit("from_id", "From ID", "amount", "ＡＭＯＵＮＴ")},
+		"header with break":  {text: edit("from_id", "\"From\nID\"")},
+		"titles":             {text: "Payments, a, b, c, d, \"e\n\n# by;me\n" + edit(",", "\t"), note: noteTitle},
+		"no header":          {text: body, options: Options{NoHeader: true}},
+		"title, no header":   {text: "October,,,\n" + body, note: noteTitle, options: Options{NoHeader: true}},
+		"empty rows":         {text: clean + strings.Repeat(",,,,,,,,\n", 200_000) + "\"\", \n"},
+		"total":              {text: clean + "Total:,,18.5,EUR\n", note: noteTotal},
+		"short total":        {text: clean + "Summe,18.5\n", note: noteTotal},
+		"bare total":         {text: clean + ",,18.5,\n", note: noteTotal},
+		"footer":             {text: clean + "(3 rows)\n# the end, really\n", note: noteComment},
+		"repeated header":    {text: edit("X\n", "X\n\ufeff"+header), note: noteHeader},
+		"trailing in data":   {text: edit("X", "X,", "Y", "Y,", "Z", "Z,"), note: noteTrailing},
+		"trailing in header": {text: edit("note", "note,")},
+		"bare quotes":        {text: edit("X", `5" disk`, "Z", `3"`), note: noteStray},
+		"open quote":         {text: edit("X", `"rent`), note: noteStray},
+		"two open quotes":    {text: edit("X", `"rent`, "Z", `"gift`), note: noteStray},
+		"undoubled quotes":   {text: edit("X", `"the "Ritz" bar, Paris"`), note: noteStray},
+		"multi-line note":    {text: edit("X", "\"rent,\n\n\"\"May\"\", 2026\"")},
+		"wide prose":         {text: edit("X", "\"for\nbread, milk, tea, eggs\""), note: noteMultiline},
+		"text formula":       {text: edit("a1", `="a1"`)},
+		"UTF-16 with BOM":    {text: encode(unicode.UTF16(unicode.BigEndian, unicode.UseBOM), clean)},
+		"UTF-16LE":           {text: encode(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM), clean)},
+		"UTF-16BE":           {text: encode(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM), clean)},
+		"Windows-1252":       {text: encode(charmap.Windows1252, clean), note: noteWindows},
+		"given code page":    {text: encode(charmap.CodePage850, clean), options: Options{Encoding: "cp850"}},
+		"unused Cyrillic":    {text: edit("Y", "\xcf\xeb\xe0\xf2\xe0")},
+	} {
+		got, r, err := payments(iotest.OneByteReader(strings.NewReader(c.text)), c.options)
+		if err != nil || got != "a1>é2:5 a3>a4:6.5 a5>a6:7" {
+			t.Errorf("%s: %s, %v", name, got, err)
+		} else if notes := r.Notes(); len(notes) != min(1, len(c.note)) || c.note != "" && !strings.HasSuffix(notes[0], c.note) {
+			t.Errorf("%s: notes %q", name, notes)
+		}
+	}
+}
+
+func TestDoubtfulRowsAreErrors(t *testing.T) {
+	for name, c := range map[string]struct {
+		text string
+		line int
+	}{
+		"swallowed row":       {edit("X", `"rent`, "Z", `5"`), 2},
+		"swallowed neighbour": {edit("Y", `"`, "Z", `"`), 3},
+		"swallowed, comma":    {edit("X", `"rent, May`, "Z", `5"`), 2},
+		"quote in an id":      {edit("a3", `"a3`), 3},
+		"shifted values":      {edit("6.5,Y", "6,5,"), 3},
+		"truncated":           {clean + "a7", 5},
+		"after a long note":   {edit("X", "\"a\nb\"") + "a7,a8\n", 6},
+		"mixed encodings":     {edit("a5", "\xe95"), 4},
+		"another script":      {edit("é2", "\xcf\xeb\xe0\xf2\xe0"), 2},
+		"mixed marks":         {edit(",7,", `,"7,5",`), 4},
+		"mixed currencies":    {edit(",5,", ",€5,", ",7,", ",$7,"), 4},
+	} {
+		if got, r, err := payments(strings.NewReader(c.text), Options{}); err == nil || r.Line != c.line {
+			t.Errorf("%s: %s, %v", name, got, err)
+		}
+	}
+}
+
+func TestDataIsNotSkipped(t *testing.T) {
+	got, _, err := payments(strings.NewReader(header+"Total,12,5,\n,Total Oil,6,\n#1,2,7,\n1,2,8,Total\n"), Options{})
+	if want := "Total>12:5 >Total Oil:6 #1>2:7 1>2:8"; err != nil || got != want {
+		t.Errorf("%s, %v", got, err)
+	}
+}
+
+func TestThreeDigitsAfterAMark(t *testing.T) {
+	for _, c := range []struct {
+		delimiter     string
+		decimal       rune
+		amounts, want string // want is empty if they are ambiguous
+	}{
+		{";", 0, "9.000 12", ""}, {";", 0, "1,234", ""}, {"\t", 0, "12.345", ""}, {",", 0, `"1,234"`, ""},
+		{",", 0, "12.345 9.000", ""}, {",", 0, "12.345 7", "12.345 7"}, {",", 0, `12.345 "7,5"`, "12345 7.5"},
+		{";", 0, "9.000 1,50", "9000 1.5"}, {";", 0, "1.50 9.000 1,234", "1.5 9 1234"}, {";", 0, "9.000 1.000.000", "9000 1000000"},
+		{";", ',', "9.000 1,234", "9000 1.234"}, {";", '.', "9.000 1,234", "9 1234"},
+	} {
+		text := "from_id|to|amount\na|b|" + strings.ReplaceAll(c.amounts, " ", "\na|b|")
+		got, _, err := payments(strings.NewReader(strings.ReplaceAll(text, "|", c.delimiter)), Options{Decimal: c.decimal})
+		if strings.ReplaceAll(got, "a>b:", "") != c.want || errors.Is(err, ErrAmbiguous) != (c.want == "") {
+			t.Errorf("%+v: %s, %v", c, got, err)
+		}
+	}
+}
+
+func TestHeaderIsGuessed(t *testing.T) {
+	r, err := NewReader("t", strings.NewReader("Statement, May\nAccount:;123\nWho;;What;\n"+edit(",", ";")), Options{})
+	if err != nil || r.HeaderLine != 4 || r.Delimiter != ';' || LooksLikeData(r.Header) || r.Next() != nil || !LooksLikeData(r.Row) {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+// endless repeats a text for ever.
+type endless string
+
+func (e endless) Read(p []byte) (int, error) {
+	return copy(p, strings.Repeat(string(e), len(p)/len(e))), nil
+}
+
+func TestEndlessInputIsRefused(t *testing.T) {
+	for _, text := range []endless{"x", ",", "\x00", endless(strings.Repeat(",", 999) + "\n"), "x\n", "x\",\"y\n", "#\n"} {
+		r, err := NewReader("t", io.MultiReader(strings.NewReader(header+strings.Repeat(body, 200)), text), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for next := r.Next(); next != io.EOF; next = r.Next() {
+			err = next
+		}
+		if err == nil {
+			t.Errorf("%.10q is accepted", text)
+		}
+	}
+}
+
+func FuzzReader(f *testing.F) {
+	f.Add(clean, false)
+	f.Add("sep=;\nt\n\"a\nb\";c\n9.000;\"\nTotal;1,5\"\n\xff", true)
+	f.Fuzz(func(t *testing.T, text string, noHeader bool) {
+		r, err := NewReader("t", strings.NewReader(text), Options{NoHeader: noHeader})
+		if err != nil {
+			return
+		}
+		r.Use(0)
+		line := 0
+		for err := r.Next(); err != io.EOF; err = r.Next() {
+			if err != nil {
+				continue
+			}
+			row := slices.Clone(r.Row)
+			_, _ = r.Number(0) // may read ahead
+			if len(row) != len(r.Header) || r.Line <= line || !slices.Equal(row, r.Row) || !utf8.ValidString(strings.Join(row, ",")) {
+				t.Fatalf("line %d after %d: %q", r.Line, line, r.Row)
+			}
+			line = r.Line
+		}
+	})
+}

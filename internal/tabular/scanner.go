@@ -1,0 +1,325 @@
+package tabular
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+)
+
+var errWide = fmt.Errorf("the row has more than %d fields: is this the right file, and does it have line breaks?", MaxColumns)
+
+// scanner splits delimited text into records. Unlike encoding/csv, it bounds the size of a record,
+// and goes back when a quote turns out not to open a field.
+type scanner struct {
+	lines
+	delimiter string
+	width     int // of the header; 0 until that is known
+	cells     []string
+	sawUTF8   bool // some non-ASCII text was valid UTF-8
+	wasted    int  // bytes searched in vain for closing quotes, less an allowance for each row
+	notes     *notes
+}
+
+func newScanner(text io.Reader, n *notes) *scanner { return &scanner{lines: lines{in: text}, notes: n} }
+
+// detect chooses the delimiter, and consumes a "sep=" line.
+func (s *scanner) detect(o Options) rune {
+	first, ok := s.peek(0)
+	for size := 0; ok && size < maxBlank && strings.Trim(first, " ,;\t|") == ""; first, ok = s.peek(0) {
+		size += len(first) + 1
+		s.drop(1)
+	}
+	candidates := []rune(",;\t|")
+	if hint := strings.Trim(first, `" `); len(hint) > 4 && strings.EqualFold(hint[:4], "sep=") {
+		if c, size := utf8.DecodeRuneInString(hint[4:]); c != '"' && strings.Trim(hint[4+size:], "\",;\t") == "" {
+			candidates = []rune{c}
+			s.drop(1)
+		}
+	}
+	if o.Delimiter != 0 {
+		candidates = []rune{o.Delimiter}
+	}
+	best, most := candidates[0], 0
+	for _, c := range candidates {
+		s.delimiter = string(c)
+		sample := s.sample()
+		width, records := commonWidth(sample)
+		score := width * records
+		if at := findHeader(sample, o); at >= 0 && len(sample[at].Cells) > 1 {
+			score += maxTitles * MaxColumns
+		}
+		if score > most || score == most && score > 0 && best == ',' { // commas also occur in numbers
+			best, most = c, score
+		}
+	}
+	s.delimiter = string(best)
+	return best
+}
+
+// sample returns the first records without consuming them.
+func (s *scanner) sample() []Record {
+	defer func(n *notes) { s.notes, s.sawUTF8, s.wasted = n, false, 0 }(s.notes)
+	s.notes = new(notes)
+	var sample []Record
+	for at, size := 0, 0; len(sample) < maxTitles && size < maxAhead; {
+		if _, ok := s.peek(at); !ok {
+			break
+		}
+		record, n := s.record(at)
+		if record.err != nil || !isEmpty(record.Cells) {
+			sample = append(sample, record.clone())
+		}
+		for size += record.size(); n > 0; at, n = at+1, n-1 {
+			size += 16 + len(s.ahead[s.head+at])
+		}
+	}
+	return sample
+}
+
+// next consumes and returns the next record that is not empty.
+func (s *scanner) next() (Record, error) {
+	for size := 0; size < maxBlank; {
+		line, ok := s.peek(0)
+		if !ok {
+			return Record{Line: s.consumed + 1}, s.err
+		}
+		if size += len(line) + 1; strings.TrimLeft(line, s.delimiter) == "" {
+			s.drop(1)
+			continue
+		}
+		record, n := s.record(0)
+		s.drop(n)
+		if record.err == errWide {
+			return record, errWide
+		}
+		if s.wasted = max(0, s.wasted-8*len(line)); s.wasted > maxBlank {
+			return record, errOpenQuote
+		}
+		if record.err != nil || !isEmpty(record.Cells) {
+			return record, nil
+		}
+		size += 8 * n
+	}
+	return Record{Line: s.consumed}, fmt.Errorf("more than %d MB of rows in succession are empty: remove them", maxBlank>>20)
+}
+
+// record parses the record that begins at a peeked line, and returns how many lines it has.
+func (s *scanner) record(at int) (Record, int) {
+	line, _ := s.peek(at)
+	r, n := Record{Line: s.consumed + at + 1}, 1
+	if r.Cells, r.stray = split(s.cells[:0], line, s.delimiter, false); r.stray != nil {
+		n = s.repair(&r, at)
+	}
+	if s.cells = r.Cells; len(r.Cells) > MaxColumns {
+		return Record{Line: r.Line, err: errWide}, n
+	}
+	ascii := n == 1 && isASCII(line)
+	for i, cell := range r.Cells {
+		if ascii && (cell == "" || cell[0] > '\'' && cell[len(cell)-1] > '"') {
+			continue
+		}
+		if !utf8.ValidString(cell) {
+			cell, _ = charmap.Windows1252.NewDecoder().String(cell) // every byte decodes
+			r.foreign = append(r.foreign, i)
+		} else if !isASCII(cell) {
+			s.sawUTF8 = true
+		}
+		r.Cells[i] = Unescape(trim(cell))
+	}
+	return r, n
+}
+
+// repair handles a line whose quotes do not pair up: a field continues on the next lines, has
+// undoubled quotes inside, or has a stray one. It returns the number of lines of the record.
+func (s *scanner) repair(r *Record, at int) int {
+	if lines := s.continued(at); len(lines) > 1 {
+		text := strings.Join(lines, "\n")
+		cells, stray := split(nil, text, s.delimiter, false)
+		broken := slices.ContainsFunc(stray, func(i int) bool { return strings.Contains(cells[i], "\n") })
+		if !broken && len(cells) >= s.width {
+			width := len(cells)
+			if s.width > 0 {
+				width = s.width
+			}
+			switch wide, alike := SpansRows(lines, s.delimiter, width); {
+			case alike:
+				r.err = fmt.Errorf("a quote opens here and closes in line %d, around what look like rows: "+
+					"remove the stray quotes or, if it is one value, its line breaks", r.Line+len(lines)-1)
+			case wide:
+				s.notes.add(noteMultiline, r.Line)
+			}
+			r.Cells, r.stray = cells, stray
+			return len(lines)
+		}
+		s.wasted += len(text) + 16*len(lines)
+	}
+	line, _ := s.peek(at)
+	if cells, stray := split(nil, line, s.delimiter, true); len(r.Cells) > s.width && len(cells) >= s.width {
+		r.Cells, r.stray = cells, stray
+	}
+	return 1
+}
+
+// continued returns the lines of a record with line breaks in quoted fields, or nil if its quotes
+// do not close properly within MaxRow bytes.
+func (s *scanner) continued(at int) []string {
+	open, size := false, 0
+	for n := 0; size <= MaxRow; n++ {
+		line, ok := s.peek(at + n)
+		if size += len(line) + 8; ok {
+			open, ok = endsOpen(line, s.delimiter, open)
+		}
+		if !ok {
+			break
+		}
+		if !open {
+			return s.ahead[s.head+at:][:n+1]
+		}
+	}
+	s.wasted += size
+	return nil
+}
+
+// endsOpen reports whether a line ends inside a quoted field, given whether it begins in one. It
+// fails if text follows a closing quote.
+func endsOpen(line, delimiter string, open bool) (stillOpen, ok bool) {
+	for more := true; more; open = false {
+		if !open {
+			line, open = cutQuote(line, delimiter)
+		}
+		if open {
+			end := closingQuote(line)
+			if end < 0 {
+				return true, true
+			}
+			if line = line[end+1:]; !atBoundary(line, delimiter) {
+				return false, false
+			}
+		}
+		_, line, more = strings.Cut(line, delimiter)
+	}
+	return false, true
+}
+
+// split appends the fields of a record to cells, and lists those with stray quotes. A malformed
+// quoted field ends at the next delimiter or, if lazy, at the next quote before a delimiter.
+func split(cells []string, text, delimiter string, lazy bool) (_ []string, stray []int) {
+	quotes := strings.Contains(text, `"`)
+	for more := true; more && len(cells) <= MaxColumns; {
+		var cell string
+		if !quotes {
+			cell, text, more = strings.Cut(text, delimiter)
+			cells = append(cells, cell)
+			continue
+		}
+		from := 0 // where to look for the delimiter
+		if inner, quoted := cutQuote(text, delimiter); quoted {
+			if end := closingQuote(inner); end >= 0 && atBoundary(inner[end+1:], delimiter) {
+				cells = append(cells, strings.ReplaceAll(inner[:end], `""`, `"`))
+				_, text, more = strings.Cut(inner[end+1:], delimiter)
+				continue
+			}
+			if lazy {
+				if end := strings.Index(inner, `"`+delimiter); end >= 0 {
+					from = len(text) - len(inner) + end
+				} else if lazy = false; strings.HasSuffix(inner, `"`) {
+					from = len(text)
+				}
+			}
+		}
+		tail, rest, found := strings.Cut(text[from:], delimiter)
+		if cell, text, more = text[:from+len(tail)], rest, found; strings.Contains(cell, `"`) {
+			stray = append(stray, len(cells))
+		}
+		cells = append(cells, cell)
+	}
+	return cells, stray
+}
+
+// cutQuote removes the opening quote of a field, also that of ="0012", with which exports keep
+// leading zeros from spreadsheets.
+func cutQuote(text, delimiter string) (inner string, quoted bool) {
+	if inner, quoted = strings.CutPrefix(strings.TrimPrefix(skipSpace(text, delimiter), "="), `"`); quoted {
+		return inner, true
+	}
+	return text, false
+}
+
+// closingQuote returns the index of the first quote that is not doubled, or -1.
+func closingQuote(text string) int {
+	for at := 0; ; at += 2 {
+		i := strings.IndexByte(text[at:], '"')
+		if i < 0 {
+			return -1
+		}
+		if at += i; !strings.HasPrefix(text[at:], `""`) {
+			return at
+		}
+	}
+}
+
+func atBoundary(text, delimiter string) bool {
+	text = skipSpace(text, delimiter)
+	return text == "" || strings.HasPrefix(text, delimiter)
+}
+
+func skipSpace(text, delimiter string) string {
+	for text != "" && (text[0] == ' ' || text[0] == '\t') && text[0] != delimiter[0] {
+		text = text[1:]
+	}
+	return text
+}
+
+// SpansRows judges whether the lines of one record are really rows between two stray quotes. They
+// are wide if two of them have the fields of a row, and alike if those have digits in the same
+// fields, which prose does not.
+func SpansRows(lines []string, delimiter string, width int) (wide, alike bool) {
+	var first []string
+	for _, line := range lines {
+		cells, _ := split(nil, line, delimiter, false)
+		if len(cells) < width {
+			continue
+		}
+		if first == nil {
+			first = cells
+			continue
+		}
+		same, different := 0, 0
+		for i, cell := range cells[:width] {
+			switch a, b := strings.ContainsAny(first[i], digits), strings.ContainsAny(cell, digits); {
+			case cell == "" || first[i] == "" || strings.Contains(first[i], `"`):
+			case a != b:
+				different++
+			case a:
+				same++
+			}
+		}
+		if wide = true; different == 0 || same > different {
+			return true, true
+		}
+	}
+	return wide, false
+}
+
+// trim removes spaces, padding NULs, zero-width spaces and the DOS end-of-file mark around a cell,
+// and turns no-break spaces into spaces.
+func trim(cell string) string {
+	return strings.ReplaceAll(strings.TrimFunc(cell, isPadding), "\u00a0", " ")
+}
+
+func isPadding(c rune) bool {
+	return unicode.IsSpace(c) || c == 0 || c == 0x1a || c == '\u200b' || c == '\ufeff'
+}
+
+func isASCII(text string) bool {
+	var all byte
+	for _, c := range []byte(text) {
+		all |= c
+	}
+	return all < utf8.RuneSelf
+}

@@ -1,0 +1,136 @@
+package tabular
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	noteTitle     = "skipped above the table"
+	noteComment   = "skipped as a comment or footer"
+	noteHeader    = "skipped as a repeated header"
+	noteTotal     = "skipped as a total"
+	noteStray     = "a stray quote in an unused column was read as text"
+	noteMultiline = "a quoted field spans lines that are as wide as rows, and was read as one value"
+	noteWindows   = "not UTF-8, read as Windows-1252"
+	noteTrailing  = "rows have more delimiters than the header, and the empty fields at their end were ignored"
+	notePoint     = "a point before three digits was read as a decimal point, not a thousands separator"
+)
+
+// note counts the lines to which a remark applies, and keeps the first few.
+type note struct {
+	text        string
+	first       []string
+	count, last int
+}
+
+type notes []note
+
+func (ns *notes) add(text string, line int) {
+	at := slices.IndexFunc(*ns, func(n note) bool { return n.text == text })
+	if at < 0 {
+		at, *ns = len(*ns), append(*ns, note{text: text})
+	}
+	if n := &(*ns)[at]; n.last != line {
+		if n.count, n.last = n.count+1, line; n.count <= 5 {
+			n.first = append(n.first, strconv.Itoa(line))
+		}
+	}
+}
+
+// Notes returns warnings about what was skipped or assumed so far, one for each cause. They name the
+// file and lines, and quote no data.
+func (r *Reader) Notes() []string {
+	all := slices.Clone(r.notes)
+	for _, c := range r.columns {
+		if c.assumed && !r.options.Canonical {
+			all.add(notePoint, c.line)
+		}
+	}
+	var list []string
+	for _, n := range all {
+		lines := "line " + n.first[0]
+		if n.count > 1 {
+			lines = "lines " + strings.Join(n.first, ", ")
+		}
+		if more := n.count - len(n.first); more > 0 {
+			lines += fmt.Sprintf(" and %d more", more)
+		}
+		list = append(list, fmt.Sprintf("%s: %s: %s", r.Name, lines, n.text))
+	}
+	return list
+}
+
+// footer matches what reports and database clients print around a table. Any other short line may
+// be a damaged row, and is an error.
+var footer = regexp.MustCompile("(?i)^(# |// |-- |```" + `|\(?\d+ (rows?|records?|zeilen|datensätze|rijen|lignes)\b|` +
+	`[*= -]*(end of|ende de[rs]|einde|fin d[eu]|generated|exported|created|printed|erstellt|page|seite|source|notes?|` +
+	`number of|anzahl|rows|records|count)[ :])`)
+
+// skip returns why a non-empty row is not data, or "".
+func (r *Reader) skip(cells []string) string {
+	first, short := cells[0], r.text != nil && len(cells) < r.named
+	switch {
+	case len(cells) >= r.named && slices.EqualFunc(cells[:r.named], r.Header[:r.named], strings.EqualFold):
+		return noteHeader
+	case r.named > 1 && isEmpty(cells[1:]) && (short && first[0] == '#' || footer.MatchString(first)),
+		r.text != nil && len(cells) != max(r.width, r.named) && strings.HasPrefix(first, "# "),
+		strings.HasPrefix(first, "--") && strings.Trim(strings.Join(cells, ""), "-+ ") == "":
+		return noteComment
+	case r.isTotal(cells, short) && (short || r.IsData == nil || !r.IsData(cells)):
+		return noteTotal
+	}
+	return ""
+}
+
+// isTotal reports whether a row sums up others. It names no account, and either has a caption such
+// as "Total" or, in a table of payments, nothing but numbers.
+func (r *Reader) isTotal(cells []string, short bool) bool {
+	inKey := false
+	for _, key := range r.keys {
+		if !short && key < len(cells) && cells[key] != "" {
+			if inKey = true; !isCaption(cells[key]) {
+				return false
+			}
+		}
+	}
+	captions, others := 0, 0
+	for _, cell := range cells {
+		word, _, _ := strings.Cut(cell, " ")
+		switch {
+		case cell == "":
+		case isCaption(cell), isCaption(word):
+			captions++
+		case !isNumber(cell) && !isCurrency(cell):
+			others++
+		}
+	}
+	if inKey || short {
+		return captions == 1 && others == 0
+	}
+	return captions > 0 || others == 0 && len(r.keys) > 1
+}
+
+// isCaption reports whether a cell is the caption of a total, such as "Total:" or "Sum (3 rows)".
+func isCaption(cell string) bool {
+	for i, c := range []byte(cell) {
+		if c == '(' || c == ':' && (i+1 == len(cell) || cell[i+1] == ' ') {
+			cell = cell[:i]
+			break
+		}
+		if isDigit(c) || i > 24 {
+			return false
+		}
+	}
+	switch Fold(cell) {
+	case "total", "totals", "subtotal", "grandtotal", "totalamount", "sum", "openingbalance", "closingbalance",
+		"summe", "gesamt", "gesamtsumme", "gesamtergebnis", "zwischensumme", "ergebnis", "anfangssaldo", "endsaldo",
+		"totaal", "subtotaal", "eindtotaal", "beginsaldo", "eindsaldo", "somme", "soustotal", "totalgeneral", "totaux",
+		"totale", "totalt", "suma", "summa", "razem", "celkem", "toplam", "yhteensa", "итого", "всего", "合计", "合計":
+		return true
+	}
+	return false
+}

@@ -1,0 +1,113 @@
+package tabular
+
+import (
+	"slices"
+	"strings"
+)
+
+// IsPlaceholder reports whether a cell stands for a missing identifier, such as N/A, NOTPROVIDED,
+// NULL, \N, unknown or a dash. The empty string is not a placeholder, nor is anything with a digit.
+func IsPlaceholder(cell string) bool {
+	if cell == "" || len(cell) > 24 || isDigit(cell[len(cell)-1]) || strings.ContainsAny(cell, digits) {
+		return false
+	}
+	if cell == `\N` || strings.Trim(cell, "-–—?.*/_ ") == "" {
+		return true
+	}
+	switch Fold(cell) {
+	case "na", "nan", "null", "nil", "none", "notprovided", "notavailable", "notapplicable", "notspecified", "notknown",
+		"notgiven", "notset", "notavail", "unavailable", "unspecified", "undefined", "unknown", "missing", "empty", "blank",
+		"nonref", "noref", "noiban", "noaccount", "unbekannt", "keineangabe", "nichtangegeben", "nichtvorhanden",
+		"onbekend", "nvt", "inconnu", "nonrenseigne", "nonfourni", "desconocido", "sconosciuto", "desconhecido":
+		return true
+	case "nv", "nb", "nd", "nc", "ka": // abbreviations: #NV, n/d, k.A.
+		return strings.ContainsAny(cell, "#/.")
+	}
+	return false
+}
+
+// Label is what a label says about an account.
+type Label uint8
+
+// The meanings of labels.
+const (
+	Unknown   Label = iota // other text, perhaps a typology; never count it without telling the user
+	Negative               // empty, 0, no, FALSCH, cleared, false positive, a placeholder, ...
+	Positive               // 1, yes, WAHR, launderer, mule, a role that gen writes, ...
+	Undecided              // pending, under review, ...: not known to be a launderer
+)
+
+// Labels as folded words, with hyphens between the words of a phrase.
+var (
+	// These count only as the whole label.
+	negatives = phrases(`f n ok good normal regular genuine fp tn neg off nein nee nej nei ne nem ei nie nao hayır нет ложь
+		onwaar fałsz falskt usann epatosi nepravda hamis yanlıs 否 いいえ low-risk sauber schoon clean clear`)
+	positives = phrases(`t y j x true yes ja oui si sim tak ano igen kylla evet да wahr waar vrai vero verdadero verdadeiro
+		prawda pravda sant sann sand tosi igaz dogru истина 是 はい positive true-positive tp confirmed launderer laundering
+		money-laundering money-launderer mule money-mule fraud illicit suspicious sar str reported`)
+	undecided = phrases(`open new closed review tbd todo maybe offen geschlossen gesloten`)
+	// A negation counts alone, or before a word of suspicion.
+	negations = phrases(`no not non never nothing kein keine nicht geen niet pas aucun sans sin nao false falsch faux falso falsk vals`)
+	suspicion = phrases(`launderer laundering ml aml mule fraud fraudulent suspicious suspicion suspect suspected sar str illicit
+		confirmed hit match action issue issues finding findings concern concerns risk case evidence found relevant guilty flagged
+		alert alarm positive positives positiv positif positivo positief verdacht verdachtig geldwasche geldwascher treffer befund
+		auffallig bestatigt witwassen witwasser fraude blanchiment soupcon sospechoso sospetto suspeito blanqueo riciclaggio`)
+	// These count anywhere in a label, unless it is negated.
+	clearing = phrases(`cleared falsepositive legit legitimate licit innocent benign dismissed exonerated unfounded unsuspicious
+		whitelisted negative negativ negatief negatif negativo nfa fehlalarm unauffallig unverdachtig entlastet unbedenklich
+		onverdacht vrijgegeven legitim legitiem legitime legitimo descartado sans-suite`)
+	waiting = phrases(`pending undecided unclear unconfirmed inconclusive unlabelled unlabeled under-review in-review in-progress
+		under-investigation investigating not-reviewed not-checked not-sure unklar in-prufung in-onderzoek en-cours pendiente`)
+)
+
+func phrases(list string) []string {
+	var folded []string
+	for phrase := range strings.FieldsSeq(list) {
+		folded = append(folded, strings.Join(words(phrase), " "))
+	}
+	return folded
+}
+
+// ClassifyLabel returns the meaning of a label or of a yes/no flag, in the common European
+// languages and in any case.
+func ClassifyLabel(cell string) Label {
+	if n, err := ParseNumber(cell, 0); cell == "" || err == nil && n.IsZero() || IsPlaceholder(cell) {
+		return Negative
+	} else if err == nil {
+		if n.String() == "1" {
+			return Positive
+		}
+		return Unknown
+	}
+	list := words(cell)
+	text := strings.Join(list, " ")
+	switch {
+	case slices.Contains(negations, text), slices.Contains(negatives, text):
+		return Negative
+	case slices.Contains(positives, text):
+		return Positive
+	}
+	padded := " " + text + " "
+	has := func(phrase string) bool { return strings.Contains(padded, " "+phrase+" ") }
+	negation := slices.IndexFunc(list, func(word string) bool { return slices.Contains(negations, word) })
+	switch {
+	case slices.Contains(undecided, text), slices.ContainsFunc(waiting, has):
+		return Undecided
+	case negation >= 0 && negates(list[negation+1:]), slices.ContainsFunc(clearing, has) && (negation < 0 || has("sans suite")):
+		return Negative
+	case strings.HasSuffix(text, " layer"), strings.HasSuffix(text, " placement"):
+		return Positive
+	}
+	return Unknown
+}
+
+// negates reports whether the words after a negation deny a suspicion, as in "not a mule", unlike
+// "non-resident mule" or "false invoicing".
+func negates(rest []string) bool {
+	for _, word := range rest {
+		if !slices.Contains([]string{"a", "an", "de", "es", "money", "further"}, word) {
+			return slices.Contains(suspicion, word)
+		}
+	}
+	return false
+}

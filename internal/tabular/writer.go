@@ -1,0 +1,88 @@
+package tabular
+
+import (
+	"encoding/csv"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// Writer is a [csv.Writer] that applies [Escape] to every cell, so callers pass unescaped text.
+type Writer struct {
+	csv     *csv.Writer
+	numbers []int
+	row     []string
+}
+
+// NewWriter returns a writer of comma-delimited text. The columns listed in numbers hold the
+// program's own numbers, and are not escaped: list those that can be negative.
+func NewWriter(to io.Writer, numbers ...int) *Writer {
+	return &Writer{csv: csv.NewWriter(to), numbers: numbers}
+}
+
+// Write writes a row. [Writer.Flush] reports any error.
+func (w *Writer) Write(row ...string) {
+	w.row = append(w.row[:0], row...)
+	for i, cell := range row {
+		if !slices.Contains(w.numbers, i) {
+			w.row[i] = Escape(cell)
+		}
+	}
+	_ = w.csv.Write(w.row)
+}
+
+// Flush writes what is buffered, and returns the first error of any write.
+func (w *Writer) Flush() error {
+	w.csv.Flush()
+	return w.csv.Error()
+}
+
+// formula holds the characters that can start a formula, and the apostrophe that prevents one.
+const formula = "=+-@\t\r'"
+
+// Escape makes text safe for a CSV cell that is opened in a spreadsheet or printed to a terminal.
+// Ordinary text is unchanged. Other text gets a leading apostrophe, and in it these are spelled as
+// \u{1B}: control and direction characters, spaces that a reader would drop, and the start of a
+// formula after a semicolon, where many spreadsheets split a line whatever its quotes.
+func Escape(text string) string {
+	if text == "" {
+		return ""
+	}
+	needed := strings.IndexByte(formula, text[0]) >= 0
+	if !needed && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c == ';' || c > '~' }) {
+		return text
+	}
+	out, cellStart := []byte{'\''}, false
+	for i, c := range text {
+		outer := i == 0 || i+len(string(c)) == len(text)
+		unsafe := unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) || c == '\u00a0' ||
+			outer && isPadding(c) || cellStart && strings.ContainsRune("=+-@", c)
+		if needed = needed || unsafe; unsafe || strings.HasPrefix(text[i:], `\u{`) {
+			out = fmt.Appendf(out, `\u{%X}`, c)
+		} else {
+			out = append(out, string(c)...)
+		}
+		cellStart = c == ';' || cellStart && (c == ' ' || c == '"')
+	}
+	if !needed {
+		return text
+	}
+	return string(out)
+}
+
+var spelled = regexp.MustCompile(`\\u\{[0-9A-F]{1,4}\}`)
+
+// Unescape undoes [Escape]. Other text is unchanged.
+func Unescape(text string) string {
+	if len(text) < 2 || text[0] != '\'' || strings.IndexByte(formula, text[1]) < 0 && !spelled.MatchString(text) {
+		return text
+	}
+	return spelled.ReplaceAllStringFunc(text[1:], func(code string) string {
+		c, _ := strconv.ParseUint(code[3:len(code)-1], 16, 16) // the pattern admits nothing else
+		return string(rune(c))
+	})
+}

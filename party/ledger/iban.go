@@ -1,0 +1,66 @@
+package ledger
+
+import (
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/width"
+)
+
+// ibanLengths has the countries of the IBAN registry, each followed by the length of its IBANs.
+const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 DJ27 DK18 DO28 " +
+	"EE20 EG29 ES24 FI18 FK18 FO18 FR27 GB22 GE22 GI23 GL18 GR27 GT28 HN28 HR21 HU28 IE22 IL23 IQ23 IS26 IT27 JO30 KW30 " +
+	"KZ20 LB28 LC32 LI21 LT20 LU20 LV21 LY25 MC27 MD24 ME22 MK19 MN20 MR27 MT31 MU30 NI28 NL18 NO15 OM23 PK24 PL28 PS29 " +
+	"PT25 QA29 RO24 RS22 RU33 SA24 SC31 SD18 SE24 SI19 SK24 SM27 SO23 ST25 SV28 TL23 TN24 TR26 UA29 VA22 VG24 XK20 YE30"
+
+// NormalizeID returns an IBAN in its electronic form: upper case, without separators or an "IBAN"
+// prefix. Any other id, such as NL-ALICE-0017 or a case-sensitive hash, is returned unchanged.
+//
+// An IBAN has two letters, two digits, and two of these three: the length for its country, a valid
+// checksum, and a typical look (spaces, the prefix, or only digits after the bank code). So test data
+// with made-up check digits is normalised too.
+func NormalizeID(id string) string {
+	if len(id) < 15 || !strings.ContainsFunc(id, func(c rune) bool { return !isUpper(c) && !isDigit(c) }) && id[:4] != "IBAN" {
+		return id
+	}
+	compact := make([]byte, 0, 40)
+	spaced, punctuated := false, false
+	for _, c := range width.Fold.String(id) {
+		switch {
+		case isUpper(c), isDigit(c), c >= 'a' && c <= 'z':
+			compact = append(compact, byte(unicode.ToUpper(c)))
+		case c == '-', c == '.':
+			punctuated = true
+		case unicode.IsSpace(c), unicode.Is(unicode.Cf, c), c == ':' && string(compact) == "IBAN":
+			spaced = true
+		default:
+			return id
+		}
+	}
+	iban, prefixed := strings.CutPrefix(string(compact), "IBAN")
+	if len(iban) < 15 || len(iban) > 34 || strings.ContainsFunc(iban[:2], isDigit) || strings.ContainsFunc(iban[2:4], isUpper) {
+		return id
+	}
+	registered := strings.Contains(ibanLengths, string([]byte{iban[0], iban[1], '0' + byte(len(iban)/10), '0' + byte(len(iban)%10)}))
+	typical := prefixed || !punctuated && (spaced || !strings.ContainsFunc(iban[8:], isUpper))
+	if registered && typical || (registered || typical) && validChecksum(iban) {
+		return strings.Clone(iban)
+	}
+	return id
+}
+
+// validChecksum applies ISO 7064 MOD 97-10.
+func validChecksum(iban string) bool {
+	var rest rune
+	for _, c := range iban[4:] + iban[:4] {
+		if isDigit(c) {
+			rest = (rest*10 + c - '0') % 97
+		} else {
+			rest = (rest*100 + c - 'A' + 10) % 97
+		}
+	}
+	return rest == 1
+}
+
+func isUpper(c rune) bool { return c >= 'A' && c <= 'Z' }
+func isDigit(c rune) bool { return c >= '0' && c <= '9' }
