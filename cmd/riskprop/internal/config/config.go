@@ -16,7 +16,8 @@
 // lines. The type of a value follows from its key, not from its form: in "session: 2026" the value
 // is the text 2026.
 //
-// A file has at most 64 KiB. The numbers of tokens and of nested brackets are checked before the
+// A file has at most 64 KiB, a mapping 512 KiB.
+// The numbers of tokens and of nested brackets are checked before the
 // library's parser runs, since its time grows with the square of the depth, and its stack with the
 // depth.
 //
@@ -84,7 +85,7 @@ func (h Hex32) String() string { return hex.EncodeToString(h[:]) }
 const fileVersion = 1
 
 // Load reads a regular file of at most 64 KiB and parses it.
-func Load[T *Party | *Consortium | *Map | Public](
+func Load[T *Party | *Consortium | Public](
 	path string, parse func(file string, data []byte) (T, error),
 ) (T, error) {
 	data, err := readFile(path, nil)

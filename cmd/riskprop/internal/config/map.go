@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
-	"time"
+
+	"github.com/goccy/go-yaml/ast"
 
 	"riskprop/crypto/fixed"
 	"riskprop/schema"
@@ -22,13 +22,18 @@ type Map struct {
 	Transactions TransactionColumns
 	Accounts     AccountColumns
 
+	Negative        Negative
+	Debits, Credits map[string]bool // values of the direction column, in upper case; nil: the usual ones
+	Only, Skip      []Condition     // a row counts if it meets all of Only and none of Skip
+	Reversals       []Condition     // a row that meets one of these reverses a payment
+
 	Time  Time
 	Rates map[string]Rate // by currency; nil: there is only one
 
 	Banks      map[string]string // the names in the consortium of banks that the tables call otherwise
 	StripZeros bool              // 010 and 10 are the same bank
 
-	CashIn, CashOut map[string]bool // kinds of transactions in which cash is paid in or out
+	CashIn, CashOut map[string]bool // kinds of transactions in which cash is paid in or out, in upper case
 	CashFromSource  bool            // the account that cash is paid into is in the column of the source
 	ScoreConstant   float64         // see package prepare
 }
@@ -36,6 +41,26 @@ type Map struct {
 // TransactionColumns are the columns of a table of transactions.
 type TransactionColumns struct {
 	Source, SourceBank, Destination, DestinationBank, Amount, Currency, Time, Kind, Label string
+
+	Account, Counterparty, CounterpartyBank string // of a statement, in place of source and destination
+	Debit, Credit                           string // in place of Amount
+	Direction                               string // says whether Amount is a debit or a credit
+}
+
+// Negative says what a negative amount means. It is empty if the mapping does not say.
+type Negative string
+
+// The meanings of a negative amount.
+const (
+	NegativeReversal Negative = "reversal"
+	NegativeDebit    Negative = "debit"
+	NegativeCredit   Negative = "credit"
+)
+
+// Condition holds for a row whose column has one of the values.
+type Condition struct {
+	Column string
+	Values []string // in upper case; * stands for any text
 }
 
 // AccountColumns are the columns of a table of accounts.
@@ -49,28 +74,23 @@ type Rate uint64
 // OneRate is the rate of the currency of the result.
 const OneRate Rate = 1e8
 
-// Time says how times are written, and how long a period is. With the zero value there is one period.
-type Time struct {
-	Layout string        // of package time; empty: numbers
-	Unit   time.Duration // of the numbers; 0: they are periods
-	Days   int           // length of a period; 0: a month of the calendar
-	Start  time.Time     // when period 0 begins; zero: on the first day in the tables, or day 0 if these are numbers from one bank
-
-	InFileName string // the number of the period is in the name of the file, after this text
+// LoadMap reads and parses a mapping file, which may be larger than other files.
+func LoadMap(path string) (*Map, error) {
+	data, err := readUpTo(path, mapLimits.bytes, nil)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMap(path, data)
 }
 
 // ParseMap parses a file that describes tables.
 func ParseMap(file string, data []byte) (*Map, error) {
-	m := parse(file, data, "delimiter", "decimal", "transactions", "accounts", "time", "rates", "banks", "bank_zeros", "cash", "score")
-	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
-		"amount", "currency", "time", "kind", "label")
+	m := open(&document{file: file, limits: mapLimits}, data, []string{
+		"delimiter", "decimal", "transactions", "accounts", "negative", "direction",
+		"reversals", "only", "skip", "time", "rates", "banks", "bank_zeros", "cash", "score",
+	})
 	described := &Map{
-		Transactions: TransactionColumns{
-			Source: t.text("source"), SourceBank: t.textOr("source_bank", ""),
-			Destination: t.text("destination"), DestinationBank: t.textOr("destination_bank", ""),
-			Amount: t.text("amount"), Currency: t.textOr("currency", ""),
-			Time: t.textOr("time", ""), Kind: t.textOr("kind", ""), Label: t.textOr("label", ""),
-		},
+		Transactions: m.mapTransactions(),
 		DecimalComma: m.choice("decimal", ".", ",") == ",",
 		StripZeros:   m.choice("bank_zeros", "keep", "strip") == "strip",
 	}
@@ -91,6 +111,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	if !named && described.Accounts.Bank != "" && m.doc.err == nil {
 		m.refuse("accounts", "remove the column bank, since the transactions name no banks")
 	}
+	m.mapBookings(described)
 	m.mapTime(described)
 	m.mapMoney(described)
 	if m.has("banks") {
@@ -104,6 +125,86 @@ func ParseMap(file string, data []byte) (*Map, error) {
 		return nil, err
 	}
 	return described, nil
+}
+
+// mapTransactions reads the columns of a list of payments or of a statement.
+func (m *mapping) mapTransactions() TransactionColumns {
+	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
+		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time", "kind", "label")
+	exclude := func(why string, keys ...string) {
+		for _, key := range keys {
+			if t.has(key) {
+				t.refuse(key, why)
+			}
+		}
+	}
+	c := TransactionColumns{
+		Currency: t.textOr("currency", ""), Time: t.textOr("time", ""), Kind: t.textOr("kind", ""), Label: t.textOr("label", ""),
+	}
+	if t.has("account") || t.has("counterparty") || t.has("counterparty_bank") {
+		exclude("name either source and destination, or account and counterparty",
+			"source", "source_bank", "destination", "destination_bank")
+		c.Account, c.Counterparty, c.CounterpartyBank = t.text("account"), t.text("counterparty"), t.textOr("counterparty_bank", "")
+	} else {
+		c.Source, c.SourceBank = t.text("source"), t.textOr("source_bank", "")
+		c.Destination, c.DestinationBank = t.text("destination"), t.textOr("destination_bank", "")
+	}
+	if t.has("debit") || t.has("credit") {
+		exclude("remove this, since debit and credit give the amount and its direction", "amount", "direction")
+		c.Debit, c.Credit = t.text("debit"), t.text("credit")
+	} else {
+		c.Amount, c.Direction = t.text("amount"), t.textOr("direction", "")
+	}
+	return c
+}
+
+// mapBookings reads the fields about signs, reversals and filters.
+func (m *mapping) mapBookings(described *Map) {
+	c := described.Transactions
+	if m.has("negative") {
+		described.Negative = Negative(m.choice("negative", "reversal", "debit", "credit"))
+		if described.Negative == NegativeReversal && c.Account != "" && c.Debit == "" && c.Direction == "" {
+			m.refuse("negative", "the sign is all that tells a debit from a credit here: mark reversals under reversals")
+		}
+	}
+	if m.has("direction") {
+		d := m.mapping("direction", "debit", "credit")
+		described.Debits, described.Credits = d.set("debit"), d.set("credit")
+		for value := range described.Debits {
+			if described.Credits[value] {
+				d.refuse("credit", "a value is listed under both debit and credit: remove one")
+			}
+		}
+		if c.Direction == "" {
+			m.refuse("direction", "name the column with these values, too: transactions.direction")
+		}
+	}
+	described.Only, described.Skip, described.Reversals = m.conditions("only"), m.conditions("skip"), m.conditions("reversals")
+}
+
+// conditions is an optional field that maps columns to a value or a list of values.
+func (m *mapping) conditions(key string) (all []Condition) {
+	if !m.has(key) {
+		return nil
+	}
+	const limit = 100
+	table, columns := m.anyKeys(key, limit)
+	for _, column := range columns {
+		nodes := []ast.Node{table.fields[column]}
+		if _, single := plain(nodes[0]); !single {
+			nodes = table.nodes(column, limit)
+		}
+		c := Condition{Column: column}
+		for _, node := range nodes {
+			text, ok := plain(node)
+			if !ok || text != "" { // "" matches an empty cell
+				text = table.scalar(column, node)
+			}
+			c.Values = append(c.Values, strings.ToUpper(text))
+		}
+		all = append(all, c)
+	}
+	return all
 }
 
 // mapMoney reads the fields about currencies, cash and scores.
@@ -144,93 +245,32 @@ func (m *mapping) mapMoney(described *Map) {
 	}
 }
 
-// mapTime reads the fields about time.
-func (m *mapping) mapTime(described *Map) {
-	t := &described.Time
-	if !m.has("time") {
-		if described.Transactions.Time != "" && m.doc.err == nil {
-			m.doc.err = fmt.Errorf("%s: time is missing: say how the times in column %s are written, "+
-				"such as time: {layout: YYYY-MM-DD, period: 7d}", m.doc.file, described.Transactions.Time)
-		}
-		return
-	}
-	f := m.mapping("time", "layout", "period", "start", "in_file_name")
-	if f.has("in_file_name") {
-		t.InFileName = m.mapping("time", "in_file_name").text("in_file_name")
-		return
-	}
-	if described.Transactions.Time == "" && m.doc.err == nil {
-		m.refuse("time", "name the column with the times, too: transactions.time")
-	}
-	layout := f.text("layout")
-	switch layout {
-	case "periods":
-		m.mapping("time", "layout") // there is nothing else to say
-		return
-	case "days":
-		t.Unit = 24 * time.Hour
-	case "hours":
-		t.Unit = time.Hour
-	default:
-		var err error
-		t.Layout, err = goLayout(layout)
-		f.check("layout", err)
-	}
-	days, err := periodDays(f.text("period"))
-	if err == nil && days == 0 && t.Unit > 0 {
-		err = errors.New("a number of days or hours has no month: write 30d, for example")
-	}
-	f.check("period", err)
-	t.Days = days
-	if f.has("start") {
-		t.Start, err = time.Parse(time.DateOnly, f.text("start"))
-		if err != nil || t.Unit > 0 {
-			err = errors.New("this must be a date such as 2026-10-01, and is only for times that are dates")
-		}
-		f.check("start", err)
-	}
-}
-
-// goLayout translates a layout such as YYYY-MM-DD hh:mm to one of package time. Months and days may
-// be written without a leading zero.
-func goLayout(layout string) (string, error) {
-	words := []string{"YYYY", "2006", "MM", "1", "DD", "2", "hh", "15", "mm", "04", "ss", "05"}
-	rest := layout
-	for i := 0; i < len(words); i += 2 {
-		rest = strings.Replace(rest, words[i], "", 1)
-	}
-	if strings.Trim(rest, "-/.: TZ") != "" || !strings.Contains(layout, "YYYY") || !strings.Contains(layout, "MM") || !strings.Contains(layout, "DD") {
-		return "", errors.New("this must be days, hours, periods, or the form of a date made of YYYY, MM, DD, hh, mm and ss, " +
-			"such as YYYY-MM-DD hh:mm")
-	}
-	return strings.NewReplacer(words...).Replace(layout), nil
-}
-
-// periodDays returns the days of a period such as 7d, or 0 for a month.
-func periodDays(text string) (int, error) {
-	if text == "month" {
-		return 0, nil
-	}
-	days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))
-	if err != nil || days < 1 || days > 36500 || !strings.HasSuffix(text, "d") {
-		return 0, errors.New("this must be a number of days such as 7d, or month")
-	}
-	return days, nil
-}
-
 // maxPairs is the largest number of pairs in a field with any keys.
-const maxPairs = 1000
+const maxPairs = 10_000
+
+// anyKeys is a field with a mapping of up to limit keys of the user's choice, which it also returns.
+func (m *mapping) anyKeys(key string, limit int) (*mapping, []string) {
+	all := entries(m.fields[key])
+	switch {
+	case len(all) == 0:
+		m.doc.fail(m.fields[key].GetToken(), key+" must be a mapping: lines of the form \"key: value\"")
+	case len(all) > limit:
+		m.refuse(key, fmt.Sprintf("there are %d entries, and at most %d are allowed", len(all), limit))
+	}
+	if m.doc.err != nil {
+		return nil, nil
+	}
+	keys := make([]string, len(all))
+	for i, entry := range all {
+		keys[i] = m.scalar(key, entry.Key)
+	}
+	return m.mapping(key, keys...), keys
+}
 
 // pairs is a field with a mapping from any texts to others. The function add returns an error for a
 // pair that is not valid.
 func (m *mapping) pairs(key string, add func(key, value string) error) {
-	keys := make([]string, 0, maxPairs)
-	for _, entry := range entries(m.fields[key]) {
-		if text, ok := plain(entry.Key); ok && len(keys) < maxPairs {
-			keys = append(keys, text)
-		}
-	}
-	table := m.mapping(key, keys...)
+	table, keys := m.anyKeys(key, maxPairs)
 	for _, key := range keys {
 		if value := table.text(key); m.doc.err == nil {
 			table.check(key, add(key, value))
@@ -238,11 +278,11 @@ func (m *mapping) pairs(key string, add func(key, value string) error) {
 	}
 }
 
-// set is a field with a list of texts, which may be missing.
+// set is a field with a list of texts, which may be missing. They are returned in upper case.
 func (m *mapping) set(key string) map[string]bool {
 	set := make(map[string]bool)
 	if m.has(key) {
-		m.texts(key, maxPairs, func(text string) error { set[text] = true; return nil })
+		m.texts(key, maxPairs, func(text string) error { set[strings.ToUpper(text)] = true; return nil })
 	}
 	return set
 }

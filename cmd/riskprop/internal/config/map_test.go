@@ -1,7 +1,10 @@
 package config
 
 import (
+	"fmt"
+	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -29,17 +32,20 @@ func TestParseMap(t *testing.T) {
 	for text, want := range map[string]*Map{
 		fullMap: {
 			Delimiter: ';', DecimalComma: true,
-			Transactions: TransactionColumns{"Konto", "Bank", "column 4", "Bank 2", "Betrag", "Währung", "Datum", "Zweck", "Verdacht"},
-			Accounts:     AccountColumns{"Nr", "Bank", "Wert", "Bar", "Branche", "Verdacht"},
-			Time:         Time{Layout: "2.1.2006 15:04", Start: time.Date(2026, time.October, 1, 0, 0, 0, 0, time.UTC)},
-			Rates:        map[string]Rate{"EUR": 1e8, "USD": 92e6, "JPY": 612345},
-			Banks:        map[string]string{"RABONL2U": "rabo", "10": "ten"}, StripZeros: true,
+			Transactions: TransactionColumns{
+				Source: "Konto", SourceBank: "Bank", Destination: "column 4", DestinationBank: "Bank 2",
+				Amount: "Betrag", Currency: "Währung", Time: "Datum", Kind: "Zweck", Label: "Verdacht",
+			},
+			Accounts: AccountColumns{"Nr", "Bank", "Wert", "Bar", "Branche", "Verdacht"},
+			Time:     Time{Layout: "DD.MM.YYYY", Margin: 5, Start: time.Date(2026, time.October, 1, 0, 0, 0, 0, time.UTC)},
+			Rates:    map[string]Rate{"EUR": 1e8, "USD": 92e6, "JPY": 612345},
+			Banks:    map[string]string{"RABONL2U": "rabo", "10": "ten"}, StripZeros: true,
 			CashIn: map[string]bool{"CASH": true, "ATM": true}, CashOut: map[string]bool{"WITHDRAWAL": true},
 			CashFromSource: true, ScoreConstant: 2500.5,
 		},
 		small + "}\n": {Transactions: columns, ScoreConstant: 1000},
 		small + ", time: t}\ndelimiter: tab\ntime: {layout: hours, period: 7d}\n": {
-			Delimiter: '\t', Transactions: timed, ScoreConstant: 1000, Time: Time{Unit: time.Hour, Days: 7},
+			Delimiter: '\t', Transactions: timed, ScoreConstant: 1000, Time: Time{Unit: time.Hour, Days: 7, Margin: 5},
 		},
 		small + ", time: t}\ntime: {layout: periods}\n":   {Transactions: timed, ScoreConstant: 1000},
 		small + "}\ntime: {in_file_name: _period}\n":      {Transactions: columns, ScoreConstant: 1000, Time: Time{InFileName: "_period"}},
@@ -87,5 +93,60 @@ func TestParseMapRefuses(t *testing.T) {
 	} {
 		_, err := ParseMap("m.yaml", []byte(text))
 		wantError(t, err, "m.yaml:", want)
+	}
+}
+
+func TestParseMapRefusesBookings(t *testing.T) {
+	const statement = "transactions: {account: a, counterparty: b, amount: c"
+	const timed = statement + ", time: t}\ntime: {layout: DD.MM.YY, period: month, "
+	for _, c := range [][2]string{
+		{statement + ", source: s}", "transactions.source: "},
+		{statement + ", debit: d, credit: e}", "transactions.amount: "},
+		{"transactions: {account: a, counterparty: b, debit: d}", "transactions.credit is missing"},
+		{statement + "}\nnegative: reversal", "negative: "},
+		{statement + "}\ndirection: {debit: [x]}", "transactions.direction"},
+		{statement + ", direction: d}\ndirection: {debit: [x], credit: [X]}", "direction.credit: "},
+		{statement + "}\nskip: [rejected]", "skip must be a mapping"},
+		{statement + "}\nonly: {status: {a: b}}", "only.status: "},
+		{timed + "start: 2026-10-01, end: 2026-09-30}", "time.end: "},
+		{timed + "margin: 32d}", "time.margin: "},
+		{timed + "margin: -1}", "time.margin: "},
+		{timed + "zone: Local}", "time.zone: "},
+		{timed + "zone: Europe/Atlantis}", "time.zone: "},
+		{timed + "export_zone: UTC}", "time.export_zone: "},
+		{strings.Repeat("k", maxKey+1) + ": 1", "at most 200 bytes"},
+		{"a:\n" + strings.Repeat(" ", maxIndent+1) + "b: 1", "at most 24 spaces"},
+	} {
+		_, err := ParseMap("m.yaml", []byte("version: 1\n"+c[0]+"\n"))
+		wantError(t, err, "m.yaml:", c[1])
+	}
+}
+
+func TestManyBankCodes(t *testing.T) {
+	for _, count := range []int{maxPairs, maxPairs + 1, 2 * maxPairs} {
+		text := []byte("version: 1\ntransactions: {source: a, destination: b, amount: c}\nbanks:\n")
+		for i := range count {
+			text = fmt.Appendf(text, "  %d: alice\n", 30000000+i)
+		}
+		path := filepath.Join(t.TempDir(), "m.yaml")
+		writeFile(t, path, string(text), 0o600)
+		if m, err := LoadMap(path); count > maxPairs {
+			wantError(t, err, "at most 10000")
+		} else if err != nil || len(m.Banks) != count {
+			t.Errorf("%d codes: %v", count, err)
+		}
+	}
+}
+
+// Other line ends and no-break spaces change neither the content nor the line of an error.
+func TestMapWhitespace(t *testing.T) {
+	want, _ := ParseMap("m.yaml", []byte(fullMap))
+	for _, change := range [][2]string{{"\n", "\r\n"}, {"\n", "\r"}, {"\n", " # note\r\n"}, {" ", "\u00a0"}} {
+		text := strings.ReplaceAll("# one\n# two\n"+fullMap, change[0], change[1])
+		if got, err := ParseMap("m.yaml", []byte(text)); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: %+v, %v", change, got, err)
+		}
+		_, err := ParseMap("m.yaml", []byte(text+"colour: red"))
+		wantError(t, err, "m.yaml:15:1: ")
 	}
 }

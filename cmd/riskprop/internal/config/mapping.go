@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -24,7 +25,8 @@ const maxText = 8192
 // mappings can be called one after another, and the error checked once at the end.
 type document struct {
 	file   string
-	secret bool // no error may contain a value or a key of the file
+	secret bool   // no error may contain a value or a key of the file
+	limits limits // zero: fileLimits
 	err    error
 }
 
@@ -49,7 +51,7 @@ func parseSecret(file string, data []byte, keys ...string) *mapping {
 }
 
 func open(doc *document, data []byte, keys []string) *mapping {
-	top, err := parseYAML(doc.file, data)
+	top, err := parseYAML(doc.file, data, cmp.Or(doc.limits, fileLimits))
 	if err == nil {
 		err = checkKind(doc.file, top, keys)
 	}

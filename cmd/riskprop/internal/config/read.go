@@ -12,11 +12,16 @@ import (
 // readFile reads a regular file or a pipe, of at most 64 KiB. It returns the error of check, which may
 // be nil.
 func readFile(path string, check func(os.FileInfo) error) ([]byte, error) {
+	return readUpTo(path, maxFile, check)
+}
+
+// readUpTo is readFile with another limit.
+func readUpTo(path string, limit int, check func(os.FileInfo) error) ([]byte, error) {
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would block
 	if err != nil {
 		return nil, fmt.Errorf("cannot read: %w", err)
 	}
-	data, err := readOpen(file, check)
+	data, err := readOpen(file, limit, check)
 	if err := errors.Join(err, file.Close()); err != nil {
 		clear(data)
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -37,7 +42,7 @@ func CheckPrivate(path string) error {
 	return nil
 }
 
-func readOpen(file *os.File, check func(os.FileInfo) error) ([]byte, error) {
+func readOpen(file *os.File, limit int, check func(os.FileInfo) error) ([]byte, error) {
 	info, err := file.Stat()
 	if err != nil {
 		return nil, err
@@ -45,15 +50,15 @@ func readOpen(file *os.File, check func(os.FileInfo) error) ([]byte, error) {
 	switch {
 	case !info.Mode().IsRegular() && info.Mode().Type() != os.ModeNamedPipe:
 		return nil, errors.New("this is not a regular file")
-	case info.Size() > maxFile:
-		return nil, fmt.Errorf("the file has %d bytes: at most %d are allowed", info.Size(), maxFile)
+	case info.Size() > int64(limit):
+		return nil, fmt.Errorf("the file has %d bytes: at most %d are allowed", info.Size(), limit)
 	}
 	if check != nil {
 		if err := check(info); err != nil {
 			return nil, err
 		}
 	}
-	data, err := readAll(file, maxFile)
+	data, err := readAll(file, limit)
 	if err != nil {
 		return data, fmt.Errorf("cannot read the file: %w", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
@@ -18,6 +19,21 @@ const (
 	maxFile   = 64 << 10 // bytes
 	maxTokens = 8192
 	maxNested = 4 // brackets and braces around a value
+
+	// The parser stores the path of every node, so its memory grows with the length of keys and their depth.
+	maxKey    = 200 // bytes
+	maxIndent = 24
+)
+
+// limits are those that depend on the kind of file.
+type limits struct {
+	bytes, tokens int
+	hint          string // follows an error about either
+}
+
+var (
+	fileLimits = limits{bytes: maxFile, tokens: maxTokens}
+	mapLimits  = limits{512 << 10, 4*maxPairs + 2000, fmt.Sprintf(": a mapping lists at most %d bank codes", maxPairs)}
 )
 
 // errSyntax is the text for every syntax error. The library's own texts quote the file, which may
@@ -27,9 +43,9 @@ const errSyntax = "this is not valid YAML: check the indentation, colons, quotes
 // parseYAML returns the mapping at the top of a file. Its keys may still be repeated. Before the
 // library's parser runs, it refuses what no file needs, and what would take the parser too much
 // time or stack.
-func parseYAML(file string, data []byte) (*ast.MappingNode, error) {
-	if len(data) > maxFile {
-		return nil, fmt.Errorf("%s: the file is longer than %d bytes", file, maxFile)
+func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error) {
+	if len(data) > limit.bytes {
+		return nil, fmt.Errorf("%s: the file is longer than %d bytes%s", file, limit.bytes, limit.hint)
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	if isEncrypted(data) {
@@ -42,8 +58,8 @@ func parseYAML(file string, data []byte) (*ast.MappingNode, error) {
 		line := 1 + bytes.Count(data[:i], []byte("\n"))
 		return nil, fmt.Errorf("%s:%d: there is a control character in this line: remove it", file, line)
 	}
-	tokens := lexer.Tokenize(string(data))
-	if err := checkTokens(file, tokens); err != nil {
+	tokens := lexer.Tokenize(plainSpace.Replace(string(data)))
+	if err := checkTokens(file, tokens, limit); err != nil {
 		return nil, err
 	}
 	tree, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
@@ -63,18 +79,22 @@ func parseYAML(file string, data []byte) (*ast.MappingNode, error) {
 	return top, nil
 }
 
+// plainSpace replaces the no-break spaces that come with text copied from a web page, and the line
+// ends that the lexer miscounts.
+var plainSpace = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\u00a0", " ", "\u202f", " ")
+
 // isControl reports whether a character is a control character that no text file needs.
 func isControl(r rune) bool { return r < ' ' && r != '\n' && r != '\r' && r != '\t' || r == 0x7f }
 
 // checkTokens returns an error for what the parser must not see.
-func checkTokens(file string, tokens token.Tokens) error {
+func checkTokens(file string, tokens token.Tokens, limit limits) error {
 	nested, entryLine, count := 0, 0, 0
 	for _, t := range tokens {
 		if t.Type == token.CommentType {
 			continue
 		}
-		if count++; count > maxTokens {
-			return errorAt(file, t, "there is too much text")
+		if count++; count > limit.tokens {
+			return errorAt(file, t, "there is too much text"+limit.hint)
 		}
 		if why := unsupported(t.Type); why != "" {
 			return errorAt(file, t, why)
@@ -92,6 +112,11 @@ func checkTokens(file string, tokens token.Tokens) error {
 			}
 		case token.SequenceEndType, token.MappingEndType:
 			nested--
+		case token.MappingValueType:
+			key := t.Prev
+			if limit == mapLimits && key != nil && (len(key.Value) > maxKey || nested <= 0 && key.Position.Column > maxIndent+1) {
+				return errorAt(file, key, fmt.Sprintf("a key has at most %d bytes and is indented by at most %d spaces", maxKey, maxIndent))
+			}
 		case token.SequenceEntryType:
 			if t.Position.Line == entryLine {
 				return errorAt(file, t, "a list must not contain a list")

@@ -1,9 +1,9 @@
 package prepare
 
 import (
+	"cmp"
 	"fmt"
 	"hash/fnv"
-	"hash/maphash"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/config"
@@ -25,16 +25,26 @@ type network struct {
 	listed   map[uint32]listed // accounts that are in a table of accounts
 	labelled map[uint32]bool   // accounts with a label, or with a transaction that has one
 	business map[string]int32  // lines of business; 0: not known
-	payments []payment
-	kinds    []string
-	kindOf   map[string]uint16
 
-	clock       clock
-	first, last day    // of the payments
-	currency    string // of the first payment, if there are no rates
-	seen        map[uint64]struct{}
-	seed        maphash.Seed
-	left        counts
+	directory directory
+	coded     map[bankCode]uint32 // banks by the code in their IBANs
+	standIn   map[uint32]bool     // banks that stand for an unlisted code, or for none
+	inferred  []string            // codes that are taken for those of the own bank
+
+	payments   []payment // by day; after finish, by period
+	margin     []payment
+	reversalAt map[booking]string // file and line
+	kinds      []kind
+	kindOf     map[string]uint16
+
+	clock    clock
+	exported span                   // the days of all rows
+	counted  span                   // the days of those that count
+	rates    map[string]config.Rate // by currency in upper case
+	currency *string                // of the first payment, if there are no rates
+	signed   bool                   // a minus has given the direction of a row
+	repeats  repeats
+	left     counts
 }
 
 // key is the key of an account: an id is unique only within its bank.
@@ -58,27 +68,22 @@ type listed struct {
 	business     int32
 }
 
-// payment is a payment, or own funds if the source is 0.
-type payment struct {
-	amount              money
-	source, destination uint32
-	day                 day
-	kind                uint16
-}
-
-// counts are rows that were read, and those that are left out or noteworthy.
-type counts struct {
-	rows, toItself, nothing, paidOut, nowhere, early, others, twice int
-	twiceAt                                                         string
-}
-
 func newNetwork(described *config.Map, own string, banks int) *network {
 	n := &network{
 		described: described, own: own, bankOf: make(map[string]uint32), named: make(map[string]uint32),
 		accounts: make([]account, 1), known: make(map[key]uint32), listed: make(map[uint32]listed),
 		labelled: make(map[uint32]bool),
-		business: map[string]int32{"": 0}, kinds: []string{""}, kindOf: map[string]uint16{"": 0},
-		clock: clock{Time: described.Time}, seen: make(map[uint64]struct{}), seed: maphash.MakeSeed(),
+		business: map[string]int32{"": 0}, kinds: make([]kind, 1), kindOf: map[string]uint16{"": 0},
+		clock: newClock(described.Time), repeats: repeats{seen: make(map[uint64]struct{})},
+		directory: newDirectory(described.Banks, own), coded: make(map[bankCode]uint32), standIn: make(map[uint32]bool),
+		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate),
+	}
+	for name, rate := range described.Rates {
+		name = strings.ToUpper(name)
+		if other, twice := n.rates[name]; twice && other != rate {
+			rate = 0 // only the exact spelling tells them apart
+		}
+		n.rates[name] = rate
 	}
 	if own == "" && described.Transactions.SourceBank == "" {
 		n.dealt = banks
@@ -99,59 +104,62 @@ func (n *network) startFile(name string) error {
 	return err
 }
 
-// name returns the index of a bank.
-func (n *network) name(bank string) uint32 {
-	i, there := n.named[bank]
-	if !there {
-		i = uint32(len(n.banks))
-		n.banks, n.named[bank] = append(n.banks, bank), i
+// account returns the index of the account in two columns of the current row.
+func (n *network) account(t *table, idColumn, bankColumn int) uint32 {
+	k := key{id: t.id(idColumn)}
+	if !t.blank(bankColumn) {
+		k.bank = n.bankInColumn(t, bankColumn)
+		return n.accountAt(t, k)
 	}
-	return i
-}
-
-// bank returns the bank of an account of the current row.
-func (n *network) bank(t *table, column int, id string) uint32 {
-	text := t.Text(column)
-	if bank, there := n.bankOf[text]; there && text != "" {
-		return bank
-	}
-	switch {
-	case text == "" && n.own != "":
-		return n.name(n.own)
+	switch code := bankCodeOf(k.id); {
+	case n.own != "" && t.customers:
+		k.bank = n.name(n.own)
+	case code != bankCode{} && (n.dealt == 0 || n.described.Banks != nil), t.Text(bankColumn) != "", idColumn == counterparty:
+		k.bank = n.bankWithCode(code)
+	case n.own != "":
+		k.bank = n.name(n.own)
 	case n.dealt > 0:
 		hash := fnv.New32a()
-		_, _ = hash.Write([]byte(id)) // never fails
-		return hash.Sum32() % uint32(n.dealt)
-	case t.clean(column) == "":
-		t.fail(column, "the bank is missing")
-		return 0
+		_, _ = hash.Write([]byte(k.id)) // never fails
+		k.bank = hash.Sum32() % uint32(n.dealt)
+	default:
+		t.fail(bankColumn, "the bank is missing")
 	}
-	text = strings.Clone(text)
-	name := text
-	if n.described.StripZeros {
-		name = strings.TrimLeft(text[:len(text)-1], "0") + text[len(text)-1:]
-	}
-	for _, code := range []string{name, name + "XXX", strings.TrimSuffix(name, "XXX")} { // SWIFT codes of the same office
-		if given, there := n.described.Banks[code]; there {
-			name = given
-			break
-		}
-	}
-	n.bankOf[text] = n.name(name)
-	return n.bankOf[text]
+	return n.accountAt(t, k)
 }
 
-// account returns the index of the account in two columns of the current row.
-func (n *network) account(t *table, id, bank int) uint32 {
-	text := t.id(id)
-	k := key{n.bank(t, bank, text), text}
+// accountAt returns the index of an account, and adds it if it is new.
+func (n *network) accountAt(t *table, k key) uint32 {
 	if i, there := n.known[k]; there || t.failed {
 		return i
 	}
+	n.checkBank(t, k)
 	i := uint32(len(n.accounts))
-	k.id = strings.Clone(text) // or else it would keep the whole row
+	k.id = strings.Clone(k.id) // or else it would keep the whole row
 	n.accounts, n.known[k] = append(n.accounts, account{id: k.id, bank: k.bank}), i
 	return i
+}
+
+// merge moves what is known of an account to its other entry, and leaves the first without an id.
+func (n *network) merge(from, to uint32) {
+	a, b := &n.accounts[from], &n.accounts[to]
+	a.id, b.cash, b.line = "", a.cash+b.cash, cmp.Or(b.line, a.line)
+	if n.labelled[from] {
+		n.labelled[to] = true
+	}
+	if l, there := n.listed[from]; there {
+		n.listed[to] = l
+		delete(n.listed, from)
+	}
+}
+
+// all yields the accounts with their indices.
+func (n *network) all(yield func(uint32, account) bool) {
+	for i, a := range n.accounts {
+		if a.id != "" && !yield(uint32(i), a) {
+			return
+		}
+	}
 }
 
 // addAccount adds a row of a table of accounts.
@@ -192,131 +200,23 @@ func (n *network) addAccount(t *table) {
 	n.listed[i] = l
 }
 
-// addPayment adds a row of a table of transactions.
-func (n *network) addPayment(t *table) {
-	n.left.rows++
-	n.noteTwice(t)
-	kind := n.kind(t)
-	cashIn, cashOut := n.described.CashIn[n.kinds[kind]], n.described.CashOut[n.kinds[kind]]
-	p := payment{kind: kind, amount: n.amount(t), day: n.day(t)}
-	anonymous := cashIn && !n.described.CashFromSource // cash needs no payer
-	if t.Text(source) != "" || t.Text(sourceBank) != "" && !anonymous {
-		p.source = n.account(t, source, sourceBank)
-	}
-	if t.Text(destination) != "" {
-		p.destination = n.account(t, destination, destinationBank)
-	}
-	if t.failed {
-		return
-	}
-	switch { // cash has one account, whatever the table says of the other side
-	case cashOut:
-		p.destination = 0
-	case cashIn && n.described.CashFromSource:
-		p.source, p.destination = 0, p.source
-	case cashIn:
-		p.source = 0
-	}
-	if t.flag(label) {
-		n.labelled[p.source], n.labelled[p.destination] = true, true
-	}
-	switch {
-	case !n.clock.Start.IsZero() && p.day < dayOf(n.clock.Start):
-		n.left.early++
-	case p.amount == 0:
-		n.left.nothing++
-	case cashOut:
-		n.left.paidOut++
-	case p.destination == 0:
-		n.left.nowhere++
-	case p.source == p.destination:
-		n.left.toItself++
-	default:
-		n.add(t, p)
-	}
-}
-
-// add adds a payment that counts.
-func (n *network) add(t *table, p payment) {
-	if len(n.payments) == 0 {
-		n.first, n.last = p.day, p.day
-	}
-	n.first, n.last = min(n.first, p.day), max(n.last, p.day)
-	n.payments = append(n.payments, p)
-	a := &n.accounts[p.destination]
-	if p.source == 0 {
-		a.cash += p.amount.float()
-	} else {
-		a.income += p.amount.float()
-	}
-	if a.line == 0 {
-		a.line = uint32(t.Line(0))
-	}
-}
-
-// noteTwice counts rows that have been there already.
-func (n *network) noteTwice(t *table) {
-	var hash maphash.Hash
-	hash.SetSeed(n.seed)
-	for _, text := range t.Row {
-		_, _ = hash.WriteString(text) // never fails
-		_ = hash.WriteByte(0)
-	}
-	sum := hash.Sum64()
-	if _, twice := n.seen[sum]; !twice {
-		n.seen[sum] = struct{}{}
-		return
-	}
-	if n.left.twice++; n.left.twice == 1 {
-		n.left.twiceAt = fmt.Sprintf("%s:%d", t.Name, t.Line(0))
-	}
-}
-
-// maxKinds is the largest number of kinds of transactions.
-const maxKinds = 10_000
-
-func (n *network) kind(t *table) uint16 {
-	text := t.Text(kindColumn)
-	if kind, there := n.kindOf[text]; there {
-		return kind
-	}
-	if text = strings.Clone(t.clean(kindColumn)); len(n.kinds) > maxKinds {
-		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?", maxKinds))
-		return 0
-	}
-	n.kindOf[text] = uint16(len(n.kinds))
-	n.kinds = append(n.kinds, text)
-	return n.kindOf[text]
-}
-
-func (n *network) amount(t *table) money {
-	rate, text := config.OneRate, t.Text(currency)
-	if n.described.Rates != nil && t.Has(currency) {
-		known := false
-		if rate, known = n.described.Rates[text]; !known {
-			t.fail(currency, "there is no rate for this currency: add it under rates")
-			return 0
+// settle turns the rows that were read into net payments between accounts at known banks.
+func (n *network) settle(problems *ledger.Problems) {
+	n.placeAccounts()
+	n.known, n.repeats.seen = nil, nil // no longer needed, and large
+	n.net()
+	for _, p := range n.payments {
+		switch a := &n.accounts[p.destination]; {
+		case !n.clock.covers(p.day):
+		case p.source == 0 && p.flags&notCash == 0:
+			a.cash += p.amount.float()
+		default:
+			a.income += p.amount.float()
 		}
-	} else if n.left.rows == 1 {
-		n.currency = strings.Clone(text)
-	} else if text != n.currency {
-		t.fail(currency, fmt.Sprintf("the first payment is in %s: write under rates what each currency is worth", ledger.Quote(n.currency)))
-		return 0
 	}
-	m, err := amount(t.Text(amountColumn), n.described.DecimalComma, rate)
-	if err != nil {
-		t.fail(amountColumn, err.Error())
+	m, unmatched := n.described, n.left.unmatched
+	if m.Negative == "" && m.Reversals == nil && unmatched.count > 0 && (!n.counted.set || unmatched.count > max(2, n.left.rows/10)) {
+		problems.Addf("%s: negative amounts that reverse no payment: %d; if this is a statement, map account and counterparty; "+
+			"if a minus only marks outgoing payments, write negative: debit; or else negative: reversal", unmatched.first, unmatched.count)
 	}
-	return m
-}
-
-func (n *network) day(t *table) day {
-	if !t.Has(timeColumn) {
-		return n.clock.day
-	}
-	d, err := n.clock.read(t.Text(timeColumn))
-	if err != nil {
-		t.fail(timeColumn, err.Error())
-	}
-	return d
 }

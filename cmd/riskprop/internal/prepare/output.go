@@ -23,9 +23,10 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	if p.Count > 0 {
 		return nil // the tables are not complete
 	}
-	if len(n.payments) == 0 {
+	if !n.counted.set {
 		p.Addf("no payments were found: " +
-			"is there a table of transactions among the files, with payments between two accounts, and not all before time.start?")
+			"is there a table of transactions among the files, with payments between two accounts, " +
+			"from time.start to time.end, that pass only and skip?")
 		return nil
 	}
 	if _, there := n.named[n.own]; !there && n.own != "" {
@@ -33,6 +34,9 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		return nil
 	}
 	banks := n.largest(count)
+	if len(banks) == 0 {
+		p.Addf("no account is at a known bank: list the codes %s under banks", ledger.QuoteAll(n.banks[n.dealt:]))
+	}
 	chosen := make([]bool, len(n.banks))
 	for _, bank := range banks {
 		chosen[bank] = true
@@ -40,13 +44,13 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 			p.Addf("a bank gets a folder of its name, but %v: give it another one under banks", err)
 		}
 	}
-	if periods := n.calendar().period(n.last); periods > ledger.MaxPeriod {
+	if periods := n.calendar().period(n.counted.last); periods > ledger.MaxPeriod {
 		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: is a date wrong, or the period too short?",
-			periods+1, n.when(n.first), n.when(n.last), ledger.MaxPeriod+1)
+			periods+1, n.when(n.counted.first), n.when(n.counted.last), ledger.MaxPeriod+1)
 	}
 	if n.described.Accounts.Score != "" {
-		for i, a := range n.accounts {
-			if _, listed := n.listed[uint32(i)]; i > 0 && chosen[a.bank] && a.line > 0 && !listed {
+		for i, a := range n.all {
+			if _, listed := n.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
 				p.Addf("account %s of bank %s receives money in line %d and is in no table of accounts: add it with its score",
 					ledger.Quote(a.id), ledger.Quote(n.banks[a.bank]), a.line)
 			}
@@ -57,7 +61,7 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		return !chosen[n.accounts[p.destination].bank] && (p.source == 0 || !chosen[n.accounts[p.source].bank])
 	})
 	if n.own != "" {
-		if n.left.others = before - len(n.payments); len(n.payments) == 0 {
+		if n.left.others = before - len(n.payments); before > 0 && len(n.payments) == 0 {
 			p.Addf("no payment is from or to bank %s: the tables name the banks %s; say under banks which of them it is", n.own, n.otherBanks())
 		}
 	}
@@ -75,51 +79,19 @@ func (n *network) largest(count int) []uint32 {
 		return []uint32{n.name(n.own)}
 	}
 	accounts := make([]int, len(n.banks))
-	for _, a := range n.accounts[1:] {
+	for _, a := range n.all {
 		accounts[a.bank]++
 	}
-	banks := make([]uint32, len(n.banks))
-	for i := range banks {
-		banks[i] = uint32(i)
+	var banks []uint32
+	for i := range uint32(len(n.banks)) {
+		if !n.standIn[i] && (accounts[i] > 0 || len(n.coded) == 0) {
+			banks = append(banks, i)
+		}
 	}
 	slices.SortFunc(banks, func(a, b uint32) int {
 		return cmp.Or(accounts[b]-accounts[a], strings.Compare(n.banks[a], n.banks[b]))
 	})
 	return banks[:min(count, len(banks))]
-}
-
-func (n *network) calendar() calendar {
-	c := calendar{n.described.Time, n.first}
-	switch {
-	case !c.Start.IsZero():
-		c.first = dayOf(c.Start)
-	case n.own != "" && c.Unit > 0:
-		c.first = 0 // the same at all banks, whatever their first days are
-	}
-	return c
-}
-
-// finish adds up payments of the same accounts, period and kind.
-func (n *network) finish() {
-	n.known, n.seen = nil, nil // no longer needed, and large
-	calendar := n.calendar()
-	for i := range n.payments {
-		n.payments[i].day = day(calendar.period(n.payments[i].day))
-	}
-	same := func(a, b payment) int {
-		return cmp.Or(cmp.Compare(a.day, b.day), cmp.Compare(a.destination, b.destination),
-			cmp.Compare(a.source, b.source), cmp.Compare(a.kind, b.kind))
-	}
-	slices.SortFunc(n.payments, same)
-	sums := n.payments[:0]
-	for _, p := range n.payments {
-		if last := len(sums) - 1; last >= 0 && same(sums[last], p) == 0 && sums[last].amount+p.amount < 1<<63 {
-			sums[last].amount += p.amount
-			continue
-		}
-		sums = append(sums, p)
-	}
-	n.payments = sums
 }
 
 // write writes the folders of the banks, or none.
@@ -131,11 +103,16 @@ func (n *network) write(dir string, banks []uint32) error {
 			return fmt.Errorf("%s is there already, and nothing in it is overwritten: choose another folder with --out, or move it away",
 				filepath.Join(dir, name))
 		}
-		list = append(list,
-			files.File{Path: filepath.Join(name, folders.AccountsFile), Text: func(w io.Writer) error { return n.writeAccounts(w, bank) }},
-			files.File{Path: filepath.Join(name, folders.TransactionsFile), Text: func(w io.Writer) error { return n.writePayments(w, bank) }})
+		add := func(file string, text func(io.Writer) error) {
+			list = append(list, files.File{Path: filepath.Join(name, file), Text: text})
+		}
+		add(folders.AccountsFile, func(w io.Writer) error { return n.writeAccounts(w, bank) })
+		add(folders.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.payments) })
+		if slices.ContainsFunc(n.margin, func(p payment) bool { return n.involves(p, bank) }) {
+			add(folders.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin) })
+		}
 		if n.described.Transactions.Label != "" || n.described.Accounts.Label != "" {
-			list = append(list, files.File{Path: filepath.Join(name, folders.LabelsFile), Text: func(w io.Writer) error { return n.writeLabels(w, bank) }})
+			add(folders.LabelsFile, func(w io.Writer) error { return n.writeLabels(w, bank) })
 		}
 	}
 	return files.Output{Dir: dir, Private: true}.Write(list...)
@@ -150,11 +127,11 @@ func (n *network) writeAccounts(to io.Writer, bank uint32) error {
 	}
 	_ = w.Write(row) // an error comes back from Error
 	usual := n.usual(bank)
-	for i, a := range n.accounts {
-		if i == 0 || a.bank != bank {
+	for i, a := range n.all {
+		if a.bank != bank {
 			continue
 		}
-		l, known := n.listed[uint32(i)]
+		l, known := n.listed[i]
 		if n.described.Accounts.Score != "" {
 			if !known {
 				continue // it only pays, and the ledger says so
@@ -201,24 +178,31 @@ func (n *network) usual(bank uint32) map[int32]float64 {
 	return medians
 }
 
+// involves reports whether a payment has an account of a bank on at least one side.
+func (n *network) involves(p payment, bank uint32) bool {
+	return n.accounts[p.destination].bank == bank || p.source > 0 && n.accounts[p.source].bank == bank
+}
+
 // writePayments writes the payments with an account of a bank on at least one side.
-func (n *network) writePayments(to io.Writer, bank uint32) error {
+func (n *network) writePayments(to io.Writer, bank uint32, payments []payment) error {
 	w := csv.NewWriter(to)
 	_ = w.Write([]string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "kind"}) // see Error
 	row := make([]string, 7)
 	var number []byte
-	for _, p := range n.payments {
+	for _, p := range payments {
 		from, into := n.accounts[p.source], n.accounts[p.destination]
-		if into.bank != bank && (p.source == 0 || from.bank != bank) {
+		if !n.involves(p, bank) {
 			continue
 		}
 		row[0], row[1] = "", ""
 		if p.source > 0 {
 			row[0], row[1] = from.id, n.banks[from.bank]
+		} else if p.flags&notCash != 0 {
+			row[0], row[1] = noPayer, outsideBank
 		}
 		number = p.amount.append(number[:0])
 		row[2], row[3], row[4] = into.id, n.banks[into.bank], string(number)
-		row[5], row[6] = strconv.Itoa(int(p.day)), n.kinds[p.kind]
+		row[5], row[6] = strconv.Itoa(int(p.day)), n.kinds[p.kind].name
 		for i, text := range row {
 			row[i] = ledger.Escape(text)
 		}
@@ -232,8 +216,8 @@ func (n *network) writePayments(to io.Writer, bank uint32) error {
 func (n *network) writeLabels(to io.Writer, bank uint32) error {
 	w := csv.NewWriter(to)
 	_ = w.Write([]string{"id", "label"}) // see Error
-	for i, a := range n.accounts {
-		if i > 0 && n.labelled[uint32(i)] && a.bank == bank {
+	for i, a := range n.all {
+		if n.labelled[i] && a.bank == bank {
 			_ = w.Write([]string{ledger.Escape(a.id), "launderer"})
 		}
 	}

@@ -88,7 +88,7 @@ func preset(name string) (*config.Map, error) {
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	described, err := preset(o.From)
 	if o.Map != "" {
-		described, err = config.Load(o.Map, config.ParseMap)
+		described, err = config.LoadMap(o.Map)
 	}
 	if err != nil {
 		return err
@@ -102,6 +102,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		if err := read(ctx, u, n, path, problems); err != nil {
 			return err
 		}
+	}
+	if problems.Count == 0 {
+		n.settle(problems)
 	}
 	banks := n.choose(o.Banks, problems)
 	if problems.Count > 0 {

@@ -209,8 +209,8 @@ score: {constant: 500}
 	const rows = "from,to,amount,kind,bad\n,1,1000,deposit,0\n2,1,500,wages,0\n1,3,70,withdrawal,1\n1,1,8,wages,0\n2,1,0,wages,0\n,2,5,other,0\n"
 	o := prepare(t, cash, rows)
 	o.wantSuccess(t)
-	wantFile(t, "a/transactions.csv", transactions+",,1,a,1000,0,deposit\n2,a,1,a,500,0,wages\n,,2,a,5,0,other\n")
-	wantFile(t, "a/accounts.csv", "id,risk_score\n1,0.500000\n2,0.009901\n3,0.000000\n")
+	wantFile(t, "a/transactions.csv", transactions+",,1,a,1000,0,deposit\n2,a,1,a,500,0,wages\n(no payer),(outside),2,a,5,0,other\n")
+	wantFile(t, "a/accounts.csv", "id,risk_score\n1,0.500000\n2,0.000000\n3,0.000000\n")
 	wantFile(t, "a/labels.csv", "id,label\n1,launderer\n")
 	for _, left := range []string{"1, with cash that was paid out", "1, from an account to itself", "1, with an amount of 0"} {
 		if !strings.Contains(o.stdout, "Rows left out: "+left+".\n") {
@@ -228,7 +228,8 @@ cash: {in: [deposit]}
 	const rows = "from,bank,to,other,amount,kind\n,a,1,a,1000,"
 	prepare(t, cash, rows+"deposit\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+",,1,a,1000,0,deposit\n")
-	prepare(t, cash, rows+"transfer\n").wantProblem(t, "t1.csv:2: column from: an account id is missing")
+	prepare(t, cash, rows+"transfer\n").wantSuccess(t)
+	wantFile(t, "a/transactions.csv", transactions+"(no payer),(outside),1,a,1000,0,transfer\n")
 }
 
 // TestBusiness: what is usual in a line of business is no risk.
@@ -274,38 +275,37 @@ accounts: {id: id, score: score}
 func TestOneProblem(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	for table, want := range map[string]string{
-		"":                                                                "t1.csv: the file is empty: its first line names the columns",
-		header:                                                            "no payments were found",
-		strings.ReplaceAll(header, ",", ":"):                              `t1.csv:1: these columns are missing: "from", "from bank", "to", "to bank", "amount", "date"; the header has "from:from bank:to:to bank:amount:date"`,
-		"from,Empf\xe4nger\n1,2\n":                                        "t1.csv:1: this is not UTF-8: convert the file",
-		"\ufeff" + header + row[1:]:                                       `t1.csv:2: column from: an account id is missing, found ""`,
-		"from,to\n1,2\n":                                                  `t1.csv:1: these columns are missing: "from bank", "to bank", "amount", "date"; the header has "from", "to"`,
-		"\n\nfrom\n1\n":                                                   `t1.csv:3: these columns are missing: "from bank", "to", "to bank"`,
-		"from," + header + row:                                            "t1.csv:1: column from is there twice: write column 1, for example, for the first one",
-		header + row + "1,a,2,b,3\n":                                      "t1.csv:3: the line has 5 fields, the header has 6",
-		header + row + "1,a,2,b,3,1.10.2026\n":                            `t1.csv:3: column date: a time looks like 2026-12-31 here, found "1.10.2026"`,
-		header + row + "1,a,2,b,3,2026-02-30\n":                           `t1.csv:3: column date: a time looks like 2026-12-31 here, found "2026-02-30"`,
-		header + row + "1,a,2,b,3,1026-10-01\n":                           "the payments span 52178 periods, from 1026-10-01 to 2026-10-01, and there can be 10000: is a date wrong",
-		header + row + "1,a,2,b,-3,2026-10-01\n":                          `t1.csv:3: column amount: an amount is not negative: swap source and destination, or take a reversal off its payment, found "-3"`,
-		header + row + "1,a,2,b,(3),2026-10-01\n":                         `t1.csv:3: column amount: an amount is not negative: swap`,
-		header + row + "1,a,2,b,3-,2026-10-01\n":                          `t1.csv:3: column amount: an amount is not negative: swap`,
-		header + row + "1,a,2,b,1e3,2026-10-01\n":                         `t1.csv:3: column amount: an amount has only digits`,
-		header + row + "1,a,2,b,,2026-10-01\n":                            `t1.csv:3: column amount: an amount is missing`,
-		header + row + "1,a,2,b,99999999999999999999,2026-10-01\n":        `t1.csv:3: column amount: an amount is at most 900 trillion`,
-		header + row + "1,a,M\xfcller,b,3,2026-10-01\n":                   `t1.csv:3: column to: this is not UTF-8: convert the file, for example with iconv -f WINDOWS-1252 -t UTF-8, found "M\xfcller"`,
-		header + row + "1,a,2\a,b,3,2026-10-01\n":                         "t1.csv:3: column to: this has control characters",
-		header + row + strings.Repeat("1", 101) + ",a,2,b,3,2026-10-01\n": "t1.csv:3: column from: this has more than 100 characters",
-		header + row + "1,a,x\"y,b,3,2026-10-01\n":                        "t1.csv:3: a quote within a field",
-		header + row + "1,a,\"x\"y,b,3,2026-10-01\n":                      "t1.csv:3: a quoted field that does not end as one",
-		header + row + "1,a,\"x,b,3,2026-10-01\n" + row:                   "t1.csv:3: a quoted field that does not end as one",
-		header + row + "1,a,\"" + strings.Repeat(row, 100_000):            "t1.csv:3: the row has more than 1048576 bytes: is a quote never closed, or does the file have no line breaks?; the rest of the file was not read",
-		header + row + strings.Repeat("1", 2<<20):                         "t1.csv:3: the row has more than 1048576 bytes",
-		strings.Repeat("from,", 1<<20):                                    "t1.csv:1: the row has more than 1048576 bytes",
-		"PAR1\x15\x04":                                                    "t1.csv: this is Parquet: make it CSV first",
-		"PK\x03\x04\x14":                                                  "t1.csv: this is a ZIP archive or a spreadsheet",
-		"\xff\xfef\x00r\x00":                                              "t1.csv: this is UTF-16 text: save it as UTF-8",
-		"\x1f\x8b":                                                        "t1.csv: ",
-		"\x28\xb5\x2f\xfd\xff\xff\xff":                                    "t1.csv: ",
+		"":                                        "t1.csv: the file is empty: its first line names the columns",
+		header:                                    "no payments were found",
+		strings.ReplaceAll(header, ",", ":"):      `t1.csv:1: these columns are missing: "from", "from bank", "to", "to bank", "amount", "date"; the header has "from:from bank:to:to bank:amount:date"`,
+		"from,Empf\xe4nger\n1,2\n":                "t1.csv:1: this is not UTF-8: convert the file",
+		"\ufeff" + header + row[1:]:               `t1.csv:2: column from: an account id is missing, found ""`,
+		"from,to\n1,2\n":                          `t1.csv:1: these columns are missing: "from bank", "to bank", "amount", "date"; the header has "from", "to"`,
+		"\n\nfrom\n1\n":                           `t1.csv:3: these columns are missing: "from bank", "to", "to bank"`,
+		"from," + header + row:                    "t1.csv:1: column from is there twice: write column 1, for example, for the first one",
+		header + row + "1,a,2,b,3\n":              "t1.csv:3: the line has 5 fields, the header has 6",
+		header + row + "1,a,2,b,3,1.10.2026\n":    `t1.csv:3: column date: a time looks like 2026-12-31 here (see time.layout), found "1.10.2026"`,
+		header + row + "1,a,2,b,3,2026-02-30\n":   `t1.csv:3: column date: a time looks like 2026-12-31 here (see time.layout), found "2026-02-30"`,
+		header + row + "1,a,2,b,3,1026-10-01\n":   "the payments span 52178 periods, from 1026-10-01 to 2026-10-01, and there can be 10000: is a date wrong",
+		header + row + "1,a,2,b,(3),2026-10-01\n": `t1.csv:3: column amount: an amount is not negative: swap`,
+		header + row + "1,a,2,b,3-,2026-10-01\n":  `t1.csv:3: column amount: an amount is not negative: swap`,
+		header + row + "1,a,2,b,1e3,2026-10-01\n": `t1.csv:3: column amount: an amount has only digits`,
+		header + row + "1,a,2,b,,2026-10-01\n":    `t1.csv:3: column amount: an amount is missing`,
+		header + row + "1,a,2,b,99999999999999999999,2026-10-01\n":                  `t1.csv:3: column amount: an amount is at most 900 trillion`,
+		header + row + "1,a,M\xfcller,b,3,2026-10-01\n":                             `t1.csv:3: column to: this is not UTF-8: convert the file, for example with iconv -f WINDOWS-1252 -t UTF-8, found "M\xfcller"`,
+		header + row + "1,a,2\a,b,3,2026-10-01\n":                                   "t1.csv:3: column to: this has control characters",
+		header + row + strings.Repeat("1", 101) + ",a,2,b,3,2026-10-01\n":           "t1.csv:3: column from: this has more than 100 characters",
+		header + row + "1,a,x\"y,b,3,2026-10-01\n":                                  "t1.csv:3: a quote within a field",
+		header + row + "1,a,\"x\"y,b,3,2026-10-01\n":                                "t1.csv:3: a quoted field that does not end as one",
+		header + row + "1,a,\"x,b,3,2026-10-01\n" + row:                             "t1.csv:3: a quoted field that does not end as one",
+		header + row + "1,a,\"" + strings.Repeat(row, 100_000):                      "t1.csv:3: the row has more than 1048576 bytes: is a quote never closed, or does the file have no line breaks?; the rest of the file was not read",
+		header + row + strings.Repeat("1", 2<<20):                                   "t1.csv:3: the row has more than 1048576 bytes",
+		strings.Repeat("from,", 1<<20):                                              "t1.csv:1: the row has more than 1048576 bytes",
+		"PAR1\x15\x04":                                                              "t1.csv: this is Parquet: make it CSV first",
+		"PK\x03\x04\x14":                                                            "t1.csv: this is a ZIP archive or a spreadsheet",
+		"\xff\xfef\x00r\x00":                                                        "t1.csv: this is UTF-16 text: save it as UTF-8",
+		"\x1f\x8b":                                                                  "t1.csv: ",
+		"\x28\xb5\x2f\xfd\xff\xff\xff":                                              "t1.csv: ",
 		"step,type,amount,nameOrig,oldbalanceOrg,newbalanceOrig,nameDest,isFraud\n": "which fits --from paysim",
 	} {
 		t.Run("", func(t *testing.T) { prepare(t, plainMap, table).wantProblem(t, want) })
@@ -539,29 +539,6 @@ func TestModes(t *testing.T) {
 	for _, name := range []string{"out", "out/a", "out/a/accounts.csv", "out/a/transactions.csv"} {
 		if info, err := os.Stat(name); err != nil || info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s: %v %v", name, info.Mode(), err)
-		}
-	}
-}
-
-// TestNamesThatNearlyFit: cash that is spelled otherwise would pass for a payment, and the branch
-// of a member for a bank that does not take part.
-func TestNamesThatNearlyFit(t *testing.T) {
-	const text = `version: 1
-transactions: {source: from, source_bank: bank, destination: to, destination_bank: other, amount: amount, kind: kind}
-cash: {in: [cash]}
-banks: {INGBNL2AXXX: b}
-`
-	for row, want := range map[string]string{
-		"1,,2,,5,Cash":            `the kind "Cash" does not count as cash, as "cash" does: add it under cash`,
-		"1,INGBNL2A001,2,,5,rent": `count as others: "INGBNL2A001"; add them there`,
-		"1,ingbnl2a,2,,5,rent":    `count as others: "ingbnl2a"; add them there`,
-		"1,INGBNL2A,2,,5,cash":    "",
-		"1,INGBBEBB,2,,5,rent":    "",
-	} {
-		o := prepare(t, text, "from,bank,to,other,amount,kind\n"+row+"\n")
-		o.wantSuccess(t)
-		if !strings.Contains(o.stderr, want) || want == "" && o.stderr != "" {
-			t.Errorf("%s: %s, want %s", row, o.stderr, want)
 		}
 	}
 }

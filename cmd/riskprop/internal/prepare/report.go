@@ -1,6 +1,8 @@
 package prepare
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -11,6 +13,31 @@ import (
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/ledger"
 )
+
+// counts are rows that were read, and those that are left out or noteworthy.
+type counts struct {
+	rows, filtered, toItself, nothing, paidOut, nowhere, early, late, others, reversals int
+
+	twice, unbooked, unmatched, bothWays, conflicts, movedToUTC, unreadZone tally
+
+	mirrored, unmatchedMoney float64
+}
+
+// tally counts rows and remembers the place of the first.
+type tally struct {
+	count int
+	first string
+}
+
+// add counts the current row, and reports whether it is the first.
+func (c *tally) add(t *table) bool {
+	if c.count++; c.count == 1 {
+		c.first = t.place()
+	}
+	return c.count == 1
+}
+
+func (c *tally) addAt(place string) { c.count, c.first = c.count+1, cmp.Or(c.first, place) }
 
 // when returns a day as people write it.
 func (n *network) when(d day) string {
@@ -25,26 +52,43 @@ func (n *network) when(d day) string {
 
 // report says what was read, what was left out, and what was written.
 func (n *network) report(u *ui.UI, dir string, banks []uint32) {
+	accounts, used := 0, make(map[uint32]bool)
+	for _, bank := range banks {
+		used[bank] = true
+	}
+	for _, a := range n.all {
+		accounts, used[a.bank] = accounts+1, true
+	}
 	u.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
-		n.left.rows, n.when(n.first), n.when(n.last), len(n.accounts)-1, len(n.banks))
+		n.left.rows, n.when(n.counted.first), n.when(n.counted.last), accounts, len(used))
 	for _, left := range []struct {
 		count int
 		why   string
 	}{
+		{n.left.filtered, "by only and skip"},
 		{n.left.toItself, "from an account to itself"},
 		{n.left.nothing, "with an amount of 0"},
 		{n.left.paidOut, "with cash that was paid out"},
 		{n.left.nowhere, "without a destination"},
 		{n.left.early, "from before the first period"},
+		{n.left.late, "from after time.end"},
 		{n.left.others, "between other banks"},
 	} {
 		if left.count > 0 {
 			u.Say("Rows left out: %d, %s.", left.count, left.why)
 		}
 	}
+	if n.left.reversals > 0 {
+		u.Say("Reversals, netted against their payments: %d.", n.left.reversals)
+	}
+	if n.left.mirrored > 0 {
+		u.Say("Money that is in the statements of both payer and payee, and counts once: %.2f.", n.left.mirrored)
+	}
+	n.reportPayerless(u)
+	n.reportMargin(u)
 	if t := n.described.Time; n.own != "" && t.Layout != "" && t.Start.IsZero() {
 		u.Warn("period 0 begins on %s, the first day in these tables: other banks must begin on the same day, so write it under time.start",
-			n.when(n.first))
+			n.when(n.counted.first))
 	}
 	if n.left.others > 0 {
 		u.Warn("the tables of %s have payments between other banks: if one of the names %s means %s, say so under banks", n.own, n.otherBanks(), n.own)
@@ -54,7 +98,8 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 			"check that both tables write them in the same way: spreadsheets remove zeros at the beginning",
 			count, ledger.Quote(n.accounts[first].id), ui.Printable(n.banks[n.accounts[first].bank]))
 	}
-	n.warnOfKinds(u)
+	n.warnOfRows(u)
+	n.warnOfCodes(u)
 	n.warnOfBanks(u)
 	table := ui.Table{}
 	table.Add("bank", "accounts", "transactions, added up")
@@ -63,26 +108,118 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 		table.Add(ui.Printable(n.banks[bank]), strconv.Itoa(accounts), strconv.Itoa(payments))
 	}
 	table.Say(u)
-	if n.left.twice > 0 {
-		u.Warn("rows that are the same as an earlier one in every column: %d, the first in %s; "+
-			"they count, so check that nothing was exported twice",
-			n.left.twice, n.left.twiceAt)
-	}
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
 }
 
-// warnOfKinds names the kinds that differ from one for cash only in case.
-func (n *network) warnOfKinds(u *ui.UI) {
-	cash := slices.Concat(slices.Sorted(maps.Keys(n.described.CashIn)), slices.Sorted(maps.Keys(n.described.CashOut)))
-	for _, kind := range n.kinds {
-		if at := slices.IndexFunc(cash, func(c string) bool { return strings.EqualFold(c, kind) }); at >= 0 && !slices.Contains(cash, kind) {
-			u.Warn("the kind %s does not count as cash, as %s does: add it under cash", ledger.Quote(kind), ledger.Quote(cash[at]))
+// warnOfRows names the rows that may have been meant otherwise.
+func (n *network) warnOfRows(u *ui.UI) {
+	twice := "rows that are the same as an earlier one in every column"
+	if n.repeats.mask > 0 {
+		twice += ", in a sample"
+	}
+	for _, w := range []struct {
+		tally
+		what, remedy string
+	}{
+		{n.left.twice, twice, "they count, so check that nothing was exported twice"},
+		{n.left.unbooked, "rows whose status says that they were not booked", "they count unless you list that status under skip"},
+		{n.left.unmatched, "reversals that exceed the earlier payments between their accounts",
+			fmt.Sprintf("the excess of %.2f is left out; if a minus marks a debit, write negative: debit", n.left.unmatchedMoney)},
+		{n.left.bothWays, "reversals that fit a payment in either direction",
+			"they are taken off the latest; export them with the original's payer and a negative amount to be exact"},
+		{n.left.conflicts, "accounts whose IBAN belongs to another bank than their row says",
+			"the row counts, so add its code under banks if both are the same bank"},
+		{n.left.movedToUTC, "times that fall on another day in UTC", "that day counts unless time.zone names the consortium's zone"},
+		{n.left.unreadZone, "times that end in an unknown zone", "they count as written; export an offset such as +01:00"},
+	} {
+		if w.count > 0 {
+			u.Warn("%s: %d, the first in %s; %s", w.what, w.count, w.first, w.remedy)
 		}
+	}
+	if c := n.described.Transactions; c.Account != "" && c.Debit == "" && c.Direction == "" && !n.signed {
+		u.Warn("no amount is negative, so all rows have the same direction: " +
+			"if a column tells debits from credits, name it under transactions.direction")
 	}
 }
 
-// warnOfBanks names the banks that differ from one in the description only in case, or in the
-// branch: the last three of the eleven characters of a SWIFT code.
+// reportPayerless says what became of money without a payer.
+func (n *network) reportPayerless(u *ui.UI) {
+	var income, cash []string
+	rows := 0
+	for _, k := range n.kinds {
+		if k.withoutPayer > 0 {
+			income, rows = append(income, k.name), rows+k.withoutPayer
+		}
+		if k.takenAsCash > 0 && k.name != "" {
+			cash = append(cash, k.name)
+		}
+	}
+	if rows > 0 {
+		u.Say("Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
+			rows, ledger.QuoteAll(income))
+	}
+	if cash != nil {
+		u.Warn("money without a payer counts as cash, also of the kinds %s: list the kinds that are cash under cash.in",
+			ledger.QuoteAll(cash))
+	}
+}
+
+// reportMargin says if a bank's export does not cover the margin. A weekend without bookings may
+// shorten it, so only a side that is missing altogether deserves a warning.
+func (n *network) reportMargin(u *ui.UI) {
+	c := n.calendar()
+	if c.Margin == 0 || n.own == "" || c.Layout == "" {
+		return
+	}
+	last := c.lastDay(c.period(n.counted.last))
+	if !c.End.IsZero() {
+		last = dayOf(c.End)
+	}
+	from, to := c.first-day(c.Margin), last+day(c.Margin)
+	text := fmt.Sprintf("the export does not cover the margin: it has rows from %s to %s; "+
+		"to confirm payments that another bank books on other days, export %s to %s",
+		n.when(n.exported.first), n.when(n.exported.last), n.when(from), n.when(to))
+	switch {
+	case n.exported.first <= from && n.exported.last >= to:
+	case c.End.IsZero() || c.Start.IsZero():
+		u.Say("%s, and set time.start and time.end.", ui.Capitalize(text))
+	case n.exported.first >= c.first || n.exported.last <= last:
+		u.Warn("%s", text)
+	default:
+		u.Say("%s.", ui.Capitalize(text))
+	}
+}
+
+// warnOfCodes names the bank codes that neither the mapping nor the rows assign to a bank.
+func (n *network) warnOfCodes(u *ui.UI) {
+	if n.inferred != nil {
+		u.Warn("IBANs with the bank codes %s count as accounts of %s, since their payments have no other customer: "+
+			"list the codes of %[2]s under banks", ledger.QuoteAll(n.inferred), n.own)
+	}
+	unknown := make(map[string]bool)
+	count, first := 0, ""
+	for _, a := range n.all {
+		if !n.standIn[a.bank] {
+			continue
+		}
+		if c := bankCodeOf(a.id); c == (bankCode{}) {
+			count, first = count+1, cmp.Or(first, a.id)
+		} else if isDigit(c.code[0]) || len(n.directory.offices) == 0 { // letters would have matched a member's BIC
+			unknown[n.banks[a.bank]] = true
+		}
+	}
+	if len(unknown) > 0 {
+		u.Warn("IBANs with the bank codes %s count as outside the consortium: list those of members under banks",
+			ledger.QuoteAll(slices.Sorted(maps.Keys(unknown))))
+	}
+	if count > 0 {
+		u.Warn("accounts with neither a bank nor an IBAN: %d, the first %s; they count as outside the consortium "+
+			"unless a table of accounts lists them", count, ledger.Quote(first))
+	}
+}
+
+// warnOfBanks names the banks that differ from one in the description only in the branch:
+// the last three of the eleven characters of a SWIFT code.
 func (n *network) warnOfBanks(u *ui.UI) {
 	office := func(code string) string {
 		if len(code) == 11 {
@@ -102,9 +239,9 @@ func (n *network) warnOfBanks(u *ui.UI) {
 
 // unlisted returns how many accounts of some banks are in no table of accounts, if there is one,
 // and the index of the first.
-func (n *network) unlisted(banks []uint32) (count, first int) {
-	for i, a := range n.accounts {
-		if _, there := n.listed[uint32(i)]; i == 0 || there || len(n.listed) == 0 || !slices.Contains(banks, a.bank) {
+func (n *network) unlisted(banks []uint32) (count int, first uint32) {
+	for i, a := range n.all {
+		if _, there := n.listed[i]; there || len(n.listed) == 0 || !slices.Contains(banks, a.bank) {
 			continue
 		}
 		if count++; count == 1 {
@@ -116,13 +253,13 @@ func (n *network) unlisted(banks []uint32) (count, first int) {
 
 // count returns the accounts and the added-up payments of a bank.
 func (n *network) count(bank uint32) (accounts, payments int) {
-	for _, a := range n.accounts[1:] {
+	for _, a := range n.all {
 		if a.bank == bank {
 			accounts++
 		}
 	}
 	for _, p := range n.payments {
-		if n.accounts[p.destination].bank == bank || p.source > 0 && n.accounts[p.source].bank == bank {
+		if n.involves(p, bank) {
 			payments++
 		}
 	}

@@ -28,6 +28,13 @@ const (
 	timeColumn
 	kindColumn
 	label
+	holder // the account whose statement this is
+	counterparty
+	counterpartyBank
+	debitColumn
+	creditColumn
+	directionColumn
+	firstCondition // see conditions
 )
 
 // Columns of a table of accounts.
@@ -43,7 +50,13 @@ const (
 // columnsOf returns the names of the columns that a description gives to both kinds of tables.
 func columnsOf(m *config.Map) (transactions, accounts []string) {
 	t, a := m.Transactions, m.Accounts
-	transactions = []string{t.Source, t.SourceBank, t.Destination, t.DestinationBank, t.Amount, t.Currency, t.Time, t.Kind, t.Label}
+	transactions = []string{
+		t.Source, t.SourceBank, t.Destination, t.DestinationBank, t.Amount, t.Currency, t.Time, t.Kind, t.Label,
+		t.Account, t.Counterparty, t.CounterpartyBank, t.Debit, t.Credit, t.Direction,
+	}
+	for _, c := range conditions(m) {
+		transactions = append(transactions, c.Column)
+	}
 	if a.ID != "" {
 		accounts = []string{a.ID, a.Bank, a.Score, a.OwnFunds, a.Business, a.Label}
 	}
@@ -56,6 +69,10 @@ type table struct {
 	in       *input
 	problems *ledger.Problems
 	failed   bool // something is wrong with the row
+
+	customers bool                                 // this is a table of accounts
+	status    int                                  // the field with the status of a payment; -1: none
+	signs     [2]struct{ positive, negative bool } // seen on credits and on debits
 }
 
 // read adds the rows of a file to the network. It returns an error only if the run is stopped.
@@ -86,12 +103,14 @@ func (t *table) open(n *network) (add func(*table), err error) {
 	if err := t.find(t.Row, n.described); err != nil {
 		return nil, fmt.Errorf("%s:%d: %w", t.Name, t.Line(0), err)
 	}
-	if !t.Has(sourceBank) && n.own == "" && n.dealt == 0 { // accountBank is the same column
+	if !t.Has(sourceBank) && n.own == "" && (n.dealt == 0 || n.described.Transactions.Account != "") { // accountBank is the same column
 		return nil, fmt.Errorf("%s: the table does not say whose accounts these are: name the bank with --bank", t.Name)
 	}
 	if _, accounts := columnsOf(n.described); slices.Equal(t.Columns, accounts) {
+		t.customers = true
 		return n.addAccount, nil
 	}
+	t.status = slices.IndexFunc(t.Row, isStatus)
 	return n.addPayment, n.startFile(filepath.Base(t.Name))
 }
 
@@ -104,7 +123,8 @@ func (t *table) find(header []string, described *config.Map) (err error) {
 	if t.Field, err = locate(header, transactions); err == nil {
 		return nil
 	}
-	bothSides := ledger.Column(header, transactions[source]) >= 0 && ledger.Column(header, transactions[destination]) >= 0
+	bothSides := ledger.Column(header, transactions[source]+transactions[holder]) >= 0 &&
+		ledger.Column(header, transactions[destination]+transactions[counterparty]) >= 0
 	if accounts != nil && !bothSides {
 		field, other := locate(header, accounts)
 		if t.Columns, t.Field = accounts, field; other == nil {
@@ -195,6 +215,12 @@ func isNull(text string) bool {
 	}
 	return false
 }
+
+// blank reports whether a column has no value.
+func (t *table) blank(column int) bool { return t.Text(column) == "" }
+
+// place returns the file and line of the current row.
+func (t *table) place() string { return fmt.Sprintf("%s:%d", t.Name, t.Line(0)) }
 
 // fail adds a problem with the value of a column.
 func (t *table) fail(column int, why string) {

@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -19,9 +20,23 @@ const secondsPerDay = 24 * 60 * 60
 // clock reads the times of a table.
 type clock struct {
 	config.Time
-	text string // the last one
-	day  day
+	text   string // the last one
+	day    day
+	unread bool // it ends in text that is no known zone
+	moved  bool // it is on another day in UTC, and the mapping names no zone
+
+	dates *dates
 }
+
+func newClock(t config.Time) clock { return clock{Time: t, dates: newDates(t.Layout)} }
+
+// hasDays reports whether the tables have days, and not just periods.
+func (c *clock) hasDays() bool { return c.Layout != "" || c.Unit > 0 }
+
+func (c *clock) before(d day) bool { return !c.Start.IsZero() && d < dayOf(c.Start) }
+
+// covers reports whether a day is from time.start to time.end.
+func (c *clock) covers(d day) bool { return !c.before(d) && (c.End.IsZero() || d <= dayOf(c.End)) }
 
 // read parses a time. Rows that follow each other often have the same.
 func (c *clock) read(text string) (day, error) {
@@ -38,16 +53,9 @@ func (c *clock) read(text string) (day, error) {
 
 func (c *clock) parse(text string) (day, error) {
 	if c.Layout != "" {
-		at, err := time.Parse(c.Layout, text)
-		if more, ok := errors.AsType[*time.ParseError](err); ok && more.LayoutElem == "" { // such as a time zone
-			at, err = time.Parse(c.Layout, strings.TrimSuffix(text, more.ValueElem))
-		}
-		if err != nil {
-			return 0, fmt.Errorf("a time looks like %s here", time.Date(2026, time.December, 31, 18, 0, 0, 0, time.UTC).Format(c.Layout))
-		}
-		return dayOf(at), nil
+		return c.parseDate(text)
 	}
-	n, err := strconv.ParseUint(text, 10, 31)
+	n, err := strconv.ParseUint(strings.TrimSuffix(text, ".0"), 10, 31)
 	switch {
 	case err != nil:
 		return 0, errors.New("a time is a whole number here")
@@ -57,6 +65,26 @@ func (c *clock) parse(text string) (day, error) {
 		n /= uint64(24 * time.Hour / c.Unit)
 	}
 	return day(n), nil
+}
+
+var exampleDate = strings.NewReplacer("YYYY", "2026", "YY", "26", "MMMM", "December", "MMM", "Dec",
+	"MM", "12", "M", "12", "DD", "31", "D", "31")
+
+// parseDate returns the day in the consortium's zone. A date without a time of day is not converted.
+func (c *clock) parseDate(text string) (day, error) {
+	s, ok := c.dates.parse(text)
+	switch {
+	case !ok:
+		return 0, fmt.Errorf("a time looks like %s here (see time.layout)", exampleDate.Replace(c.Layout))
+	case s.unread && c.Zone != nil:
+		return 0, errors.New("the time zone is unknown or ambiguous: export an offset such as +01:00")
+	}
+	at := s.wall
+	if zone := cmp.Or(s.zone, c.ExportZone); s.timed && zone != nil {
+		at = time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), 0, 0, zone).In(cmp.Or(c.Zone, time.UTC))
+	}
+	c.unread, c.moved = s.unread, c.Zone == nil && at.Day() != s.wall.Day()
+	return dayOf(at), nil
 }
 
 // ofFile returns the period that the name of a file tells.
@@ -74,23 +102,10 @@ func (c *clock) ofFile(name string) (day, error) {
 	return day(period), nil
 }
 
-// calendar tells the period of a day.
-type calendar struct {
-	config.Time
-	first day
+func dayOf(at time.Time) day {
+	year, month, d := at.Date()
+	return day(time.Date(year, month, d, 0, 0, 0, 0, time.UTC).Unix() / secondsPerDay)
 }
-
-func (c calendar) period(d day) int {
-	switch {
-	case c.Layout == "" && c.Unit == 0:
-		return int(d)
-	case c.Days > 0:
-		return int(d-c.first) / c.Days
-	}
-	return month(d) - month(c.first)
-}
-
-func dayOf(at time.Time) day { return day(at.Unix() / secondsPerDay) }
 
 func month(d day) int {
 	at := d.date()

@@ -9,4 +9,4 @@ transactions:
 accounts:
   id: nodeid
   label: isFraud
-time: {layout: days, period: 150d}
+time: {layout: days, period: 150d, margin: 0}

@@ -8,5 +8,5 @@ transactions:
   time: TIMESTAMP
   kind: TX_TYPE
   label: IS_FRAUD
-time: {layout: days, period: 30d}
+time: {layout: days, period: 30d, margin: 0}
 cash: {in: [CASH-IN], out: [CASH-OUT], account: source}

@@ -8,5 +8,5 @@ transactions:
   time: tran_timestamp
   kind: tx_type
   label: is_sar
-time: {layout: "YYYY-MM-DDThh:mm:ssZ", period: 90d}
+time: {layout: "YYYY-MM-DDThh:mm:ssZ", period: 90d, margin: 0}
 cash: {in: [CASH-IN], out: [CASH-OUT], account: source}

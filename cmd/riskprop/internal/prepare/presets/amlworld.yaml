@@ -15,7 +15,7 @@ accounts:
   bank: Bank ID           # without the zeros that the transactions have
   id: Account Number
 bank_zeros: strip
-time: {layout: "YYYY/MM/DD hh:mm", period: 30d}    # the small and medium sets are one period
+time: {layout: "YYYY/MM/DD hh:mm", period: 30d, margin: 0}    # the small and medium sets are one period
 cash: {in: [Cash]}
 # In US dollars, as the data themselves convert.
 rates:

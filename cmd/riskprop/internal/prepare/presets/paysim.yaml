@@ -8,5 +8,5 @@ transactions:
   time: step
   kind: type
   label: isFraud
-time: {layout: hours, period: 32d}    # the whole log is one period
+time: {layout: hours, period: 32d, margin: 0}    # the whole log is one period
 cash: {in: [CASH_IN], out: [CASH_OUT], account: source}

@@ -9,5 +9,5 @@ transactions:
   time: Date
   kind: Payment_type
   label: Is_laundering
-time: {layout: YYYY-MM-DD, period: month}
+time: {layout: YYYY-MM-DD, period: month, margin: 0}
 cash: {in: [Cash Deposit], out: [Cash Withdrawal]}

@@ -1,0 +1,138 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	_ "time/tzdata" // containers and Windows have no zone database
+)
+
+// The margin around a period, in days.
+const (
+	defaultMargin = 5
+	maxMargin     = 31
+)
+
+// Time says how times are written, and how long a period is. With the zero value there is one period.
+type Time struct {
+	Layout string        // of the date, such as DD.MM.YYYY; empty: numbers
+	Unit   time.Duration // of the numbers; 0: they are periods
+	Days   int           // length of a period; 0: a month of the calendar
+	Start  time.Time     // when period 0 begins; zero: on the first day in the tables, or day 0 if these are numbers from one bank
+	End    time.Time     // the last day that counts; zero: no limit
+	Margin int           // days before and after a period whose payments confirm pairs of accounts
+
+	Zone       *time.Location // in which the consortium's days begin; nil: not given
+	ExportZone *time.Location // of times without an offset; nil: Zone
+
+	InFileName string // the number of the period is in the name of the file, after this text
+}
+
+// mapTime reads the fields about time.
+func (m *mapping) mapTime(described *Map) {
+	t := &described.Time
+	if !m.has("time") {
+		if described.Transactions.Time != "" && m.doc.err == nil {
+			m.doc.err = fmt.Errorf("%s: time is missing: say how the times in column %s are written, "+
+				"such as time: {layout: YYYY-MM-DD, period: 7d}", m.doc.file, described.Transactions.Time)
+		}
+		return
+	}
+	f := m.mapping("time", "layout", "period", "start", "end", "margin", "zone", "export_zone", "in_file_name")
+	if f.has("in_file_name") {
+		t.InFileName = m.mapping("time", "in_file_name").text("in_file_name")
+		return
+	}
+	if described.Transactions.Time == "" && m.doc.err == nil {
+		m.refuse("time", "name the column with the times, too: transactions.time")
+	}
+	layout := f.text("layout")
+	switch layout {
+	case "periods":
+		m.mapping("time", "layout") // there is nothing else to say
+		return
+	case "days":
+		t.Unit = 24 * time.Hour
+	case "hours":
+		t.Unit = time.Hour
+	default:
+		var err error
+		t.Layout, err = dateLayout(layout)
+		f.check("layout", err)
+	}
+	days, err := periodDays(f.text("period"))
+	if err == nil && days == 0 && t.Unit > 0 {
+		err = errors.New("a number of days or hours has no month: write 30d, for example")
+	}
+	f.check("period", err)
+	t.Days = days
+	t.Start, t.End = f.mapDate("start", t), f.mapDate("end", t)
+	if !t.End.IsZero() && t.End.Before(t.Start) {
+		f.refuse("end", "this is before time.start: write the last day that counts")
+	}
+	t.Zone, t.ExportZone = f.mapZone("zone", t), f.mapZone("export_zone", t)
+	if t.ExportZone != nil && t.Zone == nil {
+		f.refuse("export_zone", "name the consortium's time zone, too: time.zone")
+	}
+	t.Margin, err = strconv.Atoi(strings.TrimSuffix(f.textOr("margin", strconv.Itoa(defaultMargin)), "d"))
+	if err != nil || t.Margin < 0 || t.Margin > maxMargin {
+		f.check("margin", fmt.Errorf("this must be a number of days from 0 to %d, such as 5d", maxMargin))
+	}
+}
+
+// mapDate is an optional field with a date.
+func (m *mapping) mapDate(key string, t *Time) time.Time {
+	if !m.has(key) {
+		return time.Time{}
+	}
+	date, err := time.Parse("2006-1-2", strings.ReplaceAll(m.text(key), "/", "-"))
+	if err != nil || t.Unit > 0 {
+		m.refuse(key, "this must be a date such as 2026-10-01, and is only for times that are dates")
+	}
+	return date
+}
+
+// mapZone is an optional field with a time zone. "Local" is refused: it differs between machines.
+func (m *mapping) mapZone(key string, t *Time) *time.Location {
+	if !m.has(key) {
+		return nil
+	}
+	name := m.text(key)
+	if at, err := time.Parse("Z07:00", name); err == nil && t.Unit == 0 {
+		_, offset := at.Zone()
+		return time.FixedZone(name, offset)
+	}
+	zone, err := time.LoadLocation(name)
+	if err != nil || name == "Local" || t.Unit > 0 {
+		m.refuse(key, "this must be a time zone such as Europe/Amsterdam, UTC or +01:00, and is only for times that are dates")
+	}
+	return zone
+}
+
+var layoutForm = regexp.MustCompile(`^[hms:./ TZ-]*((?:(?:YYYY|YY|M{1,4}|DD?)[-/.,: ]*){3})(?:[HhmsSfAa:.,/ TZz+-]|MM|MI)*$`)
+
+// dateLayout returns the date part of a layout such as YYYY-MM-DD hh:mm. A time of day needs no
+// layout.
+func dateLayout(layout string) (string, error) {
+	found := layoutForm.FindStringSubmatch(layout)
+	if found == nil || !strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
+		return "", errors.New("this must be days, hours, periods, or the form of a date made of YYYY or YY, MM or MMM, and DD, " +
+			"such as YYYY-MM-DD or DD-MMM-YY")
+	}
+	return strings.TrimRight(found[1], "-/.,: "), nil
+}
+
+// periodDays returns the days of a period such as 7d, or 0 for a month.
+func periodDays(text string) (int, error) {
+	if text == "month" {
+		return 0, nil
+	}
+	days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))
+	if err != nil || days < 1 || days > 36500 || !strings.HasSuffix(text, "d") {
+		return 0, errors.New("this must be a number of days such as 7d, or month")
+	}
+	return days, nil
+}

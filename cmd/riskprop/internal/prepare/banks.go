@@ -1,0 +1,288 @@
+package prepare
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"riskprop/party/ledger"
+)
+
+// bankCodeLength is the length of the national bank code in the IBANs of each country.
+var bankCodeLength = func() map[string]int {
+	lengths := make(map[string]int)
+	for length, countries := range []string{
+		2: "EE FK GE IS MD SA SD TN XK",
+		3: "AE AL BA BE CY FI GR HU IL KZ LU LY ME MK OM RS SE TL VA",
+		4: "AD AZ BG BH BY CR CZ DK DO EG ES FO GB GI GL GT HN IE IQ JO KW LB LC LV MN MT MU NI NL NO PK PS PT QA RO " +
+			"SC SK SO ST SV VG YE",
+		5: "AT BI CH DJ FR IT LI LT MC MR SI SM TR",
+		6: "UA", 7: "HR", 8: "BR DE PL", 9: "RU",
+	} {
+		for country := range strings.FieldsSeq(countries) {
+			lengths[country] = length
+		}
+	}
+	return lengths
+}()
+
+// bankCode is what an IBAN says about its bank. It is zero for other ids.
+type bankCode struct{ country, code string }
+
+// String has a space, so that it is never the name of a member.
+func (c bankCode) String() string { return c.country + " " + c.code }
+
+// bankCodeOf returns the bank code in a normalised id. Check digits are not verified: pseudonymised
+// IBANs rarely have valid ones.
+func bankCodeOf(id string) bankCode {
+	if len(id) < 15 || len(id) > 34 || !isDigit(id[2]) || !isDigit(id[3]) {
+		return bankCode{}
+	}
+	country, start := id[:2], 4
+	length := bankCodeLength[country]
+	if length == 0 || strings.ContainsFunc(id, func(r rune) bool { return (r < '0' || r > '9') && (r < 'A' || r > 'Z') }) {
+		return bankCode{}
+	}
+	if country == "IT" || country == "SM" { // a check letter comes first
+		start++
+	}
+	return bankCode{country, id[start : start+length]}
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+var bicForm = regexp.MustCompile(`^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$`)
+
+// foldCode returns the one spelling of a bank's code: upper case, without spaces, and a BIC without
+// the XXX of the head office.
+func foldCode(code string) string {
+	code = strings.ToUpper(strings.Join(strings.Fields(code), ""))
+	if len(code) == 11 && bicForm.MatchString(code) {
+		return strings.TrimSuffix(code, "XXX")
+	}
+	return code
+}
+
+// directory finds members by the codes that a mapping lists for them.
+type directory struct {
+	exact     map[string]string
+	folded    map[string]string          // empty if the code fits several members
+	offices   map[string]string          // by listed BIC
+	countries map[string]map[string]bool // of the BICs and IBAN prefixes of each member
+}
+
+func newDirectory(banks map[string]string, own string) directory {
+	d := directory{banks, make(map[string]string), make(map[string]string), make(map[string]map[string]bool)}
+	implied := make(map[string]string)
+	put := func(m map[string]string, code, name string) {
+		if other, there := m[code]; there && other != name {
+			name = ""
+		}
+		m[code] = name
+	}
+	add := func(code, name string) {
+		put(d.folded, code, name)
+		put(implied, foldCode(name), name)
+		if d.countries[name] == nil {
+			d.countries[name] = make(map[string]bool)
+		}
+		if len(code) > 2 && bankCodeLength[code[:2]] > 0 && isDigit(code[2]) {
+			put(implied, code[2:], name)
+			d.countries[name][code[:2]] = true
+		} else if bicForm.MatchString(code) {
+			put(d.offices, code, name)
+			put(implied, code[4:6]+code[:4], name)
+			d.countries[name][code[4:6]] = true
+		}
+	}
+	for code, name := range banks {
+		add(foldCode(code), name)
+	}
+	if bicForm.MatchString(own) {
+		add(foldCode(own), own)
+	}
+	maps.Copy(implied, d.folded)
+	d.folded = implied
+	return d
+}
+
+// isMember reports whether the mapping lists a code for a bank.
+func (d directory) isMember(name string) bool { return d.countries[name] != nil }
+
+// byText returns the member that the text of a bank column stands for, or "". A head office stands
+// for its branches, but a branch only for itself: independent banks may share the first 8 characters.
+func (d directory) byText(text string) string {
+	for _, code := range []string{text, text + "XXX", strings.TrimSuffix(text, "XXX")} {
+		if name := d.exact[code]; name != "" {
+			return name
+		}
+	}
+	code := foldCode(text)
+	if name, listed := d.folded[code]; listed || !bicForm.MatchString(code) {
+		return name
+	}
+	return d.offices[code[:8]]
+}
+
+// byIBAN returns the member with a bank code, or "".
+func (d directory) byIBAN(c bankCode) string {
+	for length := len(c.code); length > 1; length-- {
+		if name := d.folded[c.country+c.code[:length]]; name != "" {
+			return name
+		}
+	}
+	name := d.folded[c.code]
+	if in := d.countries[name]; len(in) > 0 && !in[c.country] { // the same number in another country
+		return ""
+	}
+	return name
+}
+
+// Stand-ins for a bank and a payer that the tables do not name. No member can have such a name.
+const (
+	outsideBank = "(outside)"
+	noPayer     = "(no payer)"
+)
+
+// maxBanks is the largest number of different values in the bank columns.
+const maxBanks = 200_000
+
+// name returns the index of a bank.
+func (n *network) name(bank string) uint32 {
+	i, there := n.named[bank]
+	if !there {
+		i = uint32(len(n.banks))
+		n.banks, n.named[bank] = append(n.banks, bank), i
+	}
+	return i
+}
+
+// bankInColumn returns the bank that a column of the current row names.
+func (n *network) bankInColumn(t *table, column int) uint32 {
+	if bank, there := n.bankOf[t.Text(column)]; there {
+		return bank
+	}
+	text := strings.Clone(t.clean(column))
+	if len(n.bankOf) >= maxBanks {
+		t.fail(column, fmt.Sprintf("there are more than %d banks: is this the right column?", maxBanks))
+	}
+	if t.failed {
+		return 0
+	}
+	name := text
+	if n.described.StripZeros {
+		name = strings.TrimLeft(text[:len(text)-1], "0") + text[len(text)-1:]
+	}
+	if member := n.directory.byText(name); member != "" {
+		name = member
+	}
+	n.bankOf[text] = n.name(name)
+	return n.bankOf[text]
+}
+
+// bankWithCode returns the member with a bank code, or else a stand-in that placeAccounts resolves.
+func (n *network) bankWithCode(c bankCode) uint32 {
+	bank, there := n.coded[c]
+	if there {
+		return bank
+	}
+	c = bankCode{strings.Clone(c.country), strings.Clone(c.code)}
+	switch member := n.directory.byIBAN(c); {
+	case c == bankCode{}:
+		bank = n.name(outsideBank)
+		n.standIn[bank] = true
+	case member == "":
+		bank = n.name(c.String())
+		n.standIn[bank] = true
+	default:
+		bank = n.name(member)
+	}
+	n.coded[c] = bank
+	return bank
+}
+
+// placeAccounts finds the banks of the accounts that are at a stand-in, from what the other rows say
+// about the same account or bank code. Those that remain are outside the consortium.
+func (n *network) placeAccounts() {
+	if len(n.standIn) == 0 {
+		return
+	}
+	learned := n.learnCodes()
+	var members []uint32
+	for i, name := range n.banks {
+		if name == n.own || n.directory.isMember(name) {
+			members = append(members, uint32(i))
+		}
+	}
+	moved := make([]uint32, len(n.accounts))
+	for i := 1; i < len(n.accounts); i++ {
+		a := &n.accounts[i]
+		if moved[i] = uint32(i); !n.standIn[a.bank] {
+			continue
+		}
+		banks := learned[bankCodeOf(a.id)]
+		if len(banks) != 1 {
+			banks = slices.DeleteFunc(slices.Clone(members), func(bank uint32) bool { return n.known[key{bank, a.id}] == 0 })
+		}
+		if len(banks) != 1 {
+			continue
+		}
+		a.bank = banks[0]
+		if same := n.known[key{a.bank, a.id}]; same != 0 {
+			moved[i] = same
+			n.merge(uint32(i), same)
+		}
+	}
+	for i := range n.payments {
+		p := &n.payments[i]
+		where, there := n.reversalAt[p.booking]
+		p.source, p.destination = moved[p.source], moved[p.destination]
+		if there {
+			n.reversalAt[p.booking] = where
+		}
+	}
+}
+
+// learnCodes returns up to two banks with which each bank code has appeared. If nothing tells the
+// codes of the bank whose tables these are, it infers them: every payment has a customer on one side.
+func (n *network) learnCodes() map[bankCode][]uint32 {
+	learned, ownKnown := make(map[bankCode][]uint32), n.own == ""
+	for _, a := range n.accounts[1:] {
+		c := bankCodeOf(a.id)
+		if c == (bankCode{}) || n.standIn[a.bank] {
+			continue
+		}
+		ownKnown = ownKnown || n.banks[a.bank] == n.own
+		if len(learned[c]) < 2 && !slices.Contains(learned[c], a.bank) {
+			learned[c] = append(learned[c], a.bank)
+		}
+	}
+	if ownKnown {
+		return learned
+	}
+	for _, p := range n.payments {
+		for _, side := range [][2]uint32{{p.source, p.destination}, {p.destination, p.source}} {
+			a, other := n.accounts[side[0]], n.accounts[side[1]].bank
+			c := bankCodeOf(a.id)
+			if c == (bankCode{}) || !n.standIn[a.bank] || learned[c] != nil {
+				continue
+			}
+			if side[1] == 0 || other == a.bank || !n.standIn[other] && n.banks[other] != n.own {
+				learned[c] = []uint32{n.name(n.own)}
+				n.inferred = append(n.inferred, c.String())
+			}
+		}
+	}
+	return learned
+}
+
+// checkBank notes an account whose IBAN belongs to another member than its row says.
+func (n *network) checkBank(t *table, k key) {
+	if c := bankCodeOf(k.id); c != (bankCode{}) {
+		if member := n.directory.byIBAN(c); member != "" && member != n.banks[k.bank] && n.left.conflicts.add(t) {
+			n.left.conflicts.first += fmt.Sprintf(" (%s, not %s)", ledger.Quote(n.banks[k.bank]), member)
+		}
+	}
+}

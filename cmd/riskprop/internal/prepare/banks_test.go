@@ -1,0 +1,51 @@
+package prepare
+
+import "testing"
+
+const (
+	nlA, nlB, nlOther = "NL01AAAA0000000001", "NL02BBBB0000000002", "NL03ZZZZ0000000003"
+	deA, deB, deB2    = "DE01100000010000000001", "DE02200000020000000002", "DE03200000020000000003"
+
+	withBanks = "transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, amount: x}"
+	bics      = "banks: {AAAANL2A: a, BBBBNL2AXXX: b}"
+)
+
+func TestBICs(t *testing.T) {
+	runExamples(t, withBanks, "f,fb,t,tb,x", []example{
+		{name: "spellings", mapping: bics, rows: "1,aaaanl2axxx,2,bbbbnl2a,1 / 1,AAAANL2A210,2,BBBB NL 2A 001,2 / 1,a,2,B,4",
+			want: "1,a,2,b,7,0,"},
+		{name: "another country", mapping: bics, rows: "1,,2,BBBBBEBB,1", want: "1,a,2,BBBBBEBB,1,0,"},
+		{name: "a listed branch wins", mapping: "banks: {COOPDEF1: b, coopdef1s01: c}", rows: "1,,2,COOPDEF1S01,1", want: "1,a,2,c,1,0,"},
+		{name: "a branch is only itself", mapping: "banks: {COOPDEF1S01: b}", rows: "1,,2,COOPDEF1M04,1",
+			want: "1,a,2,COOPDEF1M04,1,0,", warning: "COOPDEF1M04"},
+		{name: "national code", mapping: "banks: {DE20000002: b}", rows: "1,,2,200 000 02,1", want: "1,a,2,b,1,0,"},
+		{name: "against the IBAN", mapping: bics, rows: "1,," + nlB + ",ZZZZNL2A,1", want: "1,a," + nlB + ",ZZZZNL2A,1,0,",
+			warning: "t1.csv:2"},
+	})
+}
+
+func TestBankFromIBAN(t *testing.T) {
+	const italian, french = "IT60X0542811101000000123456", "FR1420041010050500013M02606"
+	runExamples(t, withBanks, "f,fb,t,tb,x", []example{
+		{name: "by BIC", mapping: bics, rows: nlA + ",," + nlB + ",,1", want: nlA + ",a," + nlB + ",b,1,0,"},
+		{name: "no member", mapping: bics, rows: nlOther + ",," + nlA + ",,1", want: nlOther + ",NL ZZZZ," + nlA + ",a,1,0,"},
+		{name: "check letter", mapping: "banks: {05428: b}", rows: "1,," + italian + ",,1", want: "1,a," + italian + ",b,1,0,"},
+		{name: "same code abroad", mapping: "banks: {BBBBATWW: b, 20041: b}", rows: "1,," + french + ",,1",
+			want: "1,a," + french + ",FR 20041,1,0,", warning: "FR 20041"},
+		{name: "from later rows", rows: deA + ",," + deB + ",,1 / " + deA + ",," + deB2 + ",,2 / " + deA + ",a," + deB + ",b,4",
+			want: deA + ",a," + deB2 + ",b,2,0, / " + deA + ",a," + deB + ",b,5,0,"},
+		{name: "own bank left empty", rows: deA + ",," + deB + ",b,1", want: deA + ",a," + deB + ",b,1,0,", warning: "DE 10000001"},
+	})
+	runExamples(t, "transactions: {source: f, destination: t, amount: x}", "f,t,x / "+deA+","+deB+",1", []example{
+		{name: "by code", mapping: "banks: {10000001: a, DE200: b}", want: deA + ",a," + deB + ",b,1,0,"},
+		{name: "unlisted", mapping: "banks: {10000001: a}", want: deA + ",a," + deB + ",DE 20000002,1,0,", warning: "DE 20000002"},
+		{name: "no clue", problem: "DE 10000001"},
+	})
+}
+
+func TestCustomerListTellsOwnIBANs(t *testing.T) {
+	const mapping = "version: 1\ntransactions: {source: f, destination: t, amount: x}\naccounts: {id: id, score: score}\n"
+	prepare(t, mapping, "f,t,x\n"+deB+","+deA+",1\n", "id,score\n"+deA+",0.5\n").wantSuccess(t)
+	wantFile(t, "a/transactions.csv", transactions+deB+",DE 20000002,"+deA+",a,1,0,\n")
+	wantFile(t, "a/accounts.csv", "id,risk_score\n"+deA+",0.5\n")
+}

@@ -1,0 +1,193 @@
+package prepare
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// stamp is a date as a table has it, perhaps with a time of day and a zone.
+type stamp struct {
+	wall   time.Time      // as written, held in UTC
+	timed  bool           // there is a time of day
+	zone   *time.Location // nil: none is written
+	unread bool           // the date is followed by text that is no time or known zone
+}
+
+// dateForm matches dates of one layout.
+type dateForm struct {
+	pattern *regexp.Regexp // groups: a time before the date, the three fields, the rest
+	order   string         // of the fields, such as DMY
+}
+
+func newDateForm(order, date string) dateForm {
+	const before = `^(?:\pL+\.?,? )??(\d\d?[:.]?\d\d(?:[:.]?\d\d)?[ T])??` // a weekday, a time
+	return dateForm{regexp.MustCompile(before + date + `(\D.*|\d{4}(?:\d\d)?(?:\D.*)?)?$`), order}
+}
+
+// Forms that cannot be misread, and are therefore accepted under any layout.
+var (
+	yearFirst   = newDateForm("YMD", `(\d{4})[-/.](\d\d?|\pL+)[-/.](\d\d?)`)
+	compactDate = newDateForm("YMD", `((?:19|20)\d\d)(\d\d)(\d\d)`)
+	dayAndName  = newDateForm("DMY", `(\d\d?)(?:st|nd|rd|th|er)?[-/. ]*(\pL{3,})[-/., ]*(\d{4})`)
+	nameAndDay  = newDateForm("MDY", `(\pL+)[-/. ]+(\d\d?)(?:st|nd|rd|th)?[-/., ]+(\d{4})`)
+)
+
+var layoutField = regexp.MustCompile(`Y+|M+|D+`)
+
+// dates parses the dates of a layout. It never guesses the order of day and month.
+type dates struct {
+	forms []dateForm
+	zones map[string]*time.Location // a cache
+}
+
+func newDates(layout string) *dates {
+	order, compact := "", strings.Trim(layout, "YMD") == ""
+	pattern := layoutField.ReplaceAllStringFunc(regexp.QuoteMeta(layout), func(field string) string {
+		order += field[:1]
+		switch {
+		case strings.HasPrefix(field, "MMM"):
+			return `(\pL+)\.?`
+		case compact, field == "YYYY" && len(order) < 3:
+			return `(\d{` + strconv.Itoa(max(2, len(field))) + `})`
+		case field[0] == 'Y':
+			return `(\d{4}|\d\d)`
+		}
+		return `(\d\d?)`
+	})
+	d := &dates{[]dateForm{newDateForm(order, pattern), dayAndName, nameAndDay}, map[string]*time.Location{}}
+	if order != "YDM" {
+		d.forms = append(d.forms, yearFirst)
+	}
+	if order == "YMD" && !compact {
+		d.forms = append(d.forms, compactDate)
+	}
+	return d
+}
+
+func (d *dates) parse(text string) (stamp, bool) {
+	const longest = 80
+	if len(text) > longest {
+		return stamp{}, false
+	}
+	if s, ok := parseISO(text); ok && d.forms[0].order != "YDM" {
+		return s, true
+	}
+	for _, form := range d.forms {
+		found := form.pattern.FindStringSubmatch(text)
+		if found == nil {
+			continue
+		}
+		field := func(name byte) string { return found[2+strings.IndexByte(form.order, name)] }
+		year, month, day := digits(field('Y')), monthOf(field('M')), digits(field('D'))
+		if len(field('Y')) == 2 {
+			year = 1969 + (year+31)%100 // as in POSIX: 1969 to 2068
+		}
+		date := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
+		if date.Month() != month || date.Day() != day {
+			return stamp{}, false
+		}
+		return d.withTime(date, found[1]+found[5])
+	}
+	return stamp{}, false
+}
+
+// parseISO is the fast path for the most common forms.
+func parseISO(text string) (stamp, bool) {
+	switch {
+	case len(text) < len(time.DateOnly) || text[4] != '-':
+		return stamp{}, false
+	case len(text) == len(time.DateOnly):
+		at, err := time.Parse(time.DateOnly, text)
+		return stamp{wall: at}, err == nil
+	case text[10] == ' ':
+		at, err := time.Parse(time.DateTime, text)
+		return stamp{wall: at, timed: true}, err == nil
+	}
+	at, err := time.ParseInLocation(time.RFC3339, text, time.UTC)
+	_, offset := at.Zone()
+	return stamp{wall: at.UTC().Add(time.Duration(offset) * time.Second), timed: true, zone: at.Location()}, err == nil
+}
+
+var (
+	timeOfDay  = regexp.MustCompile(`(?i)^[T ,_:./-]*(\d\d?)(?:[:.h]?(\d\d)(?:[:.]?\d\d(?:[.,:]\d+)?)?)?\pZ*([AP]M\b)?(?:Uhr)? *(.*)$`)
+	zoneOffset = regexp.MustCompile(`^(?:UTC|GMT)? ?([+-])(1[0-4]|0?\d)(?::?([0-5]\d))?(?:[ \[(].*)?$`)
+)
+
+// withTime adds what follows a date. Seconds cannot change the day and are dropped.
+func (d *dates) withTime(date time.Time, text string) (stamp, bool) {
+	found := timeOfDay.FindStringSubmatch(text)
+	if found == nil {
+		return stamp{wall: date, unread: text != "" && d.zone(strings.TrimSpace(text)) == nil}, true
+	}
+	hour, minute := digits(found[1]), digits(found[2])
+	if hour > 24 || minute > 59 {
+		return stamp{}, false
+	}
+	switch strings.ToUpper(found[3]) {
+	case "AM":
+		hour %= 12
+	case "PM":
+		hour = hour%12 + 12
+	}
+	minutes := min(60*hour+minute, 24*60-1) // 24:00 belongs to the day that it ends
+	zone := d.zone(found[4])
+	return stamp{date.Add(time.Duration(minutes) * time.Minute), true, zone, zone == nil && found[4] != ""}, true
+}
+
+// zoneHours are the offsets of abbreviations. Those with several meanings, such as IST, are left out.
+var zoneHours = map[string]int{
+	"Z": 0, "UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "MEZ": 1, "CEST": 2, "MESZ": 2, "EET": 2, "EEST": 3,
+	"EST": -5, "EDT": -4,
+}
+
+// zone returns the zone that an offset, an abbreviation or an IANA name stands for, or nil.
+func (d *dates) zone(text string) *time.Location {
+	zone, known := d.zones[text]
+	if known {
+		return zone
+	}
+	if hours, ok := zoneHours[strings.ToUpper(text)]; ok {
+		zone = time.FixedZone("", 3600*hours)
+	} else if found := zoneOffset.FindStringSubmatch(text); found != nil {
+		zone = time.FixedZone("", digits(found[1]+"60")*(60*digits(found[2])+digits(found[3])))
+	} else if strings.Contains(text, "/") {
+		zone, _ = time.LoadLocation(text) // nil if it is unknown
+	}
+	if len(d.zones) < 1000 {
+		d.zones[strings.Clone(text)] = zone
+	}
+	return zone
+}
+
+// digits returns the value of a group that has matched digits, or else 0.
+func digits(text string) int {
+	n, _ := strconv.Atoi(cmp.Or(text, "0"))
+	return n
+}
+
+// monthNames are English, German, Dutch and French.
+var monthNames = [12]string{
+	" january januar jänner januari janvier", " february februar februari février fevrier", " march märz maerz mrz maart mrt mars",
+	" april avril", " may mai mei", " june juni juin", " july juli juillet", " augustus août aout", " september septembre",
+	" october oktober octobre", " november novembre", " december dezember décembre decembre",
+}
+
+// monthOf returns the month of a number, a name or an unambiguous abbreviation, or else 0.
+func monthOf(text string) (month time.Month) {
+	if len(text) < 3 {
+		return time.Month(digits(text))
+	}
+	text = " " + strings.ToLower(text)
+	for i, names := range monthNames {
+		if strings.Contains(names, text) {
+			if month != 0 {
+				return 0
+			}
+			month = time.Month(i + 1)
+		}
+	}
+	return month
+}

@@ -1,0 +1,101 @@
+package prepare
+
+import (
+	"fmt"
+	"hash/maphash"
+	"maps"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/ledger"
+)
+
+// conditions returns those of a mapping, in the order of their columns from firstCondition on.
+func conditions(m *config.Map) []config.Condition { return slices.Concat(m.Only, m.Skip, m.Reversals) }
+
+// classify applies the conditions of the mapping to the current row.
+func (n *network) classify(t *table) (counts, reversal bool) {
+	column := firstCondition
+	met := func(list []config.Condition) (count int) {
+		for _, c := range list {
+			text := strings.ToUpper(t.Text(column))
+			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) {
+				count++
+			}
+			column++
+		}
+		return count
+	}
+	m := n.described
+	if met(m.Only) < len(m.Only) || met(m.Skip) > 0 {
+		return false, false
+	}
+	reversal = met(m.Reversals) > 0
+	if t.status >= 0 && !reversal && isUnbooked(t.Row[t.status]) && n.left.unbooked.add(t) {
+		n.left.unbooked.first += fmt.Sprintf(" (%s)", ledger.Quote(t.Row[t.status]))
+	}
+	return true, reversal
+}
+
+// matches reports whether a text fits a pattern in which * stands for any text. Only the empty
+// pattern matches the empty text.
+func matches(pattern, text string) bool {
+	part, pattern, wild := strings.Cut(pattern, "*")
+	if !wild {
+		return part == text
+	}
+	rest, ok := strings.CutPrefix(text, part)
+	for ok && text != "" {
+		if part, pattern, wild = strings.Cut(pattern, "*"); !wild {
+			return strings.HasSuffix(rest, part)
+		}
+		_, rest, ok = strings.Cut(rest, part)
+	}
+	return false
+}
+
+// isStatus reports whether a header names a column with the status of a payment.
+func isStatus(name string) bool {
+	name = strings.ToLower(name)
+	return strings.Contains(name, "statu") || slices.Contains([]string{"state", "sts", "info", "état", "etat"}, name)
+}
+
+// isUnbooked reports whether a status says that no money has moved.
+func isUnbooked(status string) bool {
+	switch strings.ToLower(status) {
+	case "rejected", "rjct", "failed", "declined", "cancelled", "canceled", "canc", "pending", "pdng", "reverted",
+		"abgelehnt", "abgewiesen", "storniert", "vorgemerkt", "umsatz vorgemerkt",
+		"geweigerd", "afgewezen", "geannuleerd", "rejeté", "refusé", "annulé", "en attente":
+		return true
+	}
+	return false
+}
+
+// maxHashes bounds the memory for finding repeated rows.
+const maxHashes = 1 << 20
+
+// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a sample,
+// which still reveals a day or a file that was exported twice.
+type repeats struct {
+	hash maphash.Hash
+	seen map[uint64]struct{}
+	mask uint64 // the bits that are 0 in the hashes of the sample
+}
+
+func (r *repeats) add(row []string) (repeated bool) {
+	r.hash.Reset()
+	for _, text := range row {
+		_, _ = r.hash.WriteString(text) // never fails
+		_ = r.hash.WriteByte(0)
+	}
+	sum := r.hash.Sum64()
+	if _, repeated = r.seen[sum]; repeated || sum&r.mask != 0 {
+		return repeated
+	}
+	if r.seen[sum] = struct{}{}; len(r.seen) > maxHashes {
+		r.mask = r.mask<<1 | 1
+		maps.DeleteFunc(r.seen, func(sum uint64, _ struct{}) bool { return sum&r.mask != 0 })
+	}
+	return false
+}

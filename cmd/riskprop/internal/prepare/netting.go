@@ -1,0 +1,190 @@
+package prepare
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+)
+
+// booking is what rows must share to be added up. Account 0 is nobody.
+type booking struct {
+	source, destination uint32
+	day                 day
+	kind                uint16
+	flags               flags
+}
+
+type flags uint8
+
+const (
+	debited   flags = 1 << iota // from the payer's statement; the payee's may have it too
+	reverses                    // takes back a payment from source to destination
+	eitherWay                   // or one from destination to source
+	notCash                     // has no payer, and is no cash either
+)
+
+// payment is the sum of the rows of a booking.
+type payment struct {
+	booking
+	amount money
+}
+
+// pair identifies the two accounts, in either direction.
+func (b booking) pair() uint64 {
+	return uint64(min(b.source, b.destination))<<32 | uint64(max(b.source, b.destination))
+}
+
+func byPair(a, b payment) int {
+	if order := cmp.Compare(a.pair(), b.pair()); order != 0 {
+		return order
+	}
+	return byPeriod(a, b)
+}
+
+func byPeriod(a, b payment) int {
+	switch {
+	case a.day != b.day:
+		return cmp.Compare(a.day, b.day)
+	case a.destination != b.destination:
+		return cmp.Compare(a.destination, b.destination)
+	}
+	return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.kind, b.kind), cmp.Compare(a.flags, b.flags))
+}
+
+// addUp sorts payments and adds up those of the same booking, in place.
+func addUp(payments []payment, order func(a, b payment) int) []payment {
+	slices.SortFunc(payments, order)
+	sums := payments[:0]
+	for _, p := range payments {
+		if last := len(sums) - 1; last >= 0 && sums[last].booking == p.booking && sums[last].amount+p.amount <= math.MaxInt64 {
+			sums[last].amount += p.amount
+			continue
+		}
+		sums = append(sums, p)
+	}
+	return sums
+}
+
+// collect appends a payment. A full list is added up before it may grow, so its size follows the
+// distinct bookings and not the rows.
+func collect(payments []payment, p payment) []payment {
+	if len(payments) == cap(payments) {
+		payments = addUp(payments, byPair)
+		payments = slices.Grow(payments, max(1024, len(payments)/2))
+	}
+	return append(payments, p)
+}
+
+const (
+	// settlementDays is how far apart two statements of one bank may date the same payment.
+	settlementDays = 5
+	// maxLookBack is how many bookings between two accounts are searched for the counterpart of one.
+	maxLookBack = 1000
+)
+
+// net counts once what is in two statements, and takes reversals off their payments.
+func (n *network) net() {
+	n.payments = addUp(n.payments, byPair)
+	for rest := n.payments; len(rest) > 0; {
+		size := 1
+		for size < len(rest) && rest[size].pair() == rest[0].pair() {
+			size++
+		}
+		pair := rest[:size]
+		rest = rest[size:]
+		n.dropMirrored(pair)
+		for i := range pair {
+			if r := &pair[i]; r.flags&reverses != 0 && r.amount > 0 {
+				n.reverse(r, upTo(pair, r.day))
+			}
+		}
+	}
+	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool {
+		return p.amount == 0 || p.flags&reverses != 0 || p.destination == 0 || p.source == p.destination
+	})
+}
+
+// upTo returns the latest bookings of a pair that are not after a day.
+func upTo(pair []payment, last day) []payment {
+	end := sort.Search(len(pair), func(i int) bool { return pair[i].day > last })
+	return pair[max(0, end-maxLookBack):end]
+}
+
+// dropMirrored removes the debits of a pair that the payee's statement has as credits.
+func (n *network) dropMirrored(pair []payment) {
+	isDebit := func(p payment) bool { return p.flags&debited != 0 }
+	if len(pair) == 1 || !slices.ContainsFunc(pair, isDebit) {
+		return
+	}
+	credits := slices.DeleteFunc(slices.Clone(pair), isDebit)
+	match := func(days day, exact bool) {
+		for i := range pair {
+			d := &pair[i]
+			near := upTo(credits, d.day+days)
+			for j := 0; j < len(near) && isDebit(*d) && d.amount > 0; j++ {
+				c := &near[j]
+				if c.source == d.source && c.flags == d.flags&^debited && c.day >= d.day-days && (!exact || c.amount == d.amount) {
+					n.left.mirrored += offset(d, c).float()
+				}
+			}
+		}
+	}
+	var days day
+	if n.clock.hasDays() {
+		days = settlementDays
+	}
+	match(days, true)
+	match(days, false)
+}
+
+// offset takes the smaller amount off both payments, and returns it.
+func offset(a, b *payment) money {
+	m := min(a.amount, b.amount)
+	a.amount, b.amount = a.amount-m, b.amount-m
+	return m
+}
+
+// fit rates a payment as the original of a reversal; 0 rules it out. Being large enough weighs most,
+// then the same kind, then the same amount.
+func fit(r, p *payment) int {
+	if p.amount == 0 || p.flags&reverses != 0 || p.source != r.source && r.flags&eitherWay == 0 {
+		return 0
+	}
+	rating := 1
+	for _, holds := range []bool{p.amount >= r.amount, p.kind == r.kind, p.amount == r.amount} {
+		if rating *= 2; holds {
+			rating++
+		}
+	}
+	return rating
+}
+
+// reverse takes a reversal off the earlier payments that fit best, the latest first.
+func (n *network) reverse(r *payment, earlier []payment) {
+	where, relevant := n.reversalAt[r.booking], n.clock.covers(r.day)
+	for r.amount > 0 {
+		var best *payment
+		rating, bothWays := 0, false
+		for i := range slices.Backward(earlier) {
+			p := &earlier[i]
+			if f := fit(r, p); f > rating {
+				best, rating, bothWays = p, f, false
+			} else if f > 0 && f == rating && p.source != best.source {
+				bothWays = true
+			}
+		}
+		if best == nil {
+			if relevant {
+				n.left.unmatched.addAt(where)
+				n.left.unmatchedMoney += r.amount.float()
+			}
+			return
+		}
+		if bothWays {
+			n.left.bothWays.addAt(where)
+		}
+		r.source, r.destination, r.flags = best.source, best.destination, r.flags&^eitherWay
+		offset(r, best)
+	}
+}

@@ -1,0 +1,98 @@
+package prepare
+
+import (
+	"slices"
+	"time"
+
+	"riskprop/party/ledger"
+)
+
+// calendar divides days into periods.
+type calendar struct {
+	*clock
+	first day
+}
+
+func (n *network) calendar() calendar {
+	c := calendar{&n.clock, n.counted.first}
+	switch {
+	case !c.Start.IsZero():
+		c.first = dayOf(c.Start)
+	case n.own != "" && c.Unit > 0:
+		c.first = 0 // the same at all banks, whatever their first days are
+	}
+	return c
+}
+
+// period returns the period of a day that is not before the first.
+func (c calendar) period(d day) int {
+	switch {
+	case !c.hasDays():
+		return int(d)
+	case c.Days > 0:
+		return int(d-c.first) / c.Days
+	}
+	return month(d) - month(c.first)
+}
+
+// lastDay returns the day on which a period ends.
+func (c calendar) lastDay(period int) day {
+	if c.Days > 0 {
+		return c.first + day((period+1)*c.Days-1)
+	}
+	at := c.first.date()
+	return dayOf(time.Date(at.Year(), at.Month()+time.Month(period+1), 0, 0, 0, 0, 0, time.UTC))
+}
+
+// near returns the range of periods that have a day within the margin of d. It may be empty.
+func (c calendar) near(d day) (first, last int) {
+	from, to := max(d-day(c.Margin), c.first), d+day(c.Margin)
+	if !c.End.IsZero() {
+		to = min(to, dayOf(c.End))
+	}
+	if from > to {
+		return 0, -1
+	}
+	return c.period(from), min(c.period(to), ledger.MaxPeriod)
+}
+
+// span is a range of days.
+type span struct {
+	first, last day
+	set         bool
+}
+
+func (s *span) add(d day) {
+	if !s.set {
+		*s = span{d, d, true}
+	}
+	s.first, s.last = min(s.first, d), max(s.last, d)
+}
+
+// finish replaces days by periods, adds up the payments, and derives those of the margin.
+func (n *network) finish() {
+	c := n.calendar()
+	kept := n.payments[:0]
+	for _, p := range n.payments {
+		p.flags &= notCash
+		period := -1
+		if c.covers(p.day) {
+			period = c.period(p.day)
+		}
+		if c.Margin > 0 && p.source != 0 && n.accounts[p.source].bank != n.accounts[p.destination].bank {
+			for other, last := c.near(p.day); other <= last; other++ {
+				if other != period {
+					n.margin = collect(n.margin, payment{booking{p.source, p.destination, day(other), p.kind, 0}, p.amount})
+				}
+			}
+		}
+		if p.day = day(period); period >= 0 {
+			kept = append(kept, p)
+		}
+	}
+	n.payments = addUp(kept, byPeriod)
+	n.margin = slices.DeleteFunc(addUp(n.margin, byPeriod), func(p payment) bool {
+		_, listed := slices.BinarySearchFunc(n.payments, p, byPeriod)
+		return listed
+	})
+}
