@@ -209,3 +209,18 @@ func TestDropAfterAnOverflow(t *testing.T) {
 		t.Errorf("%d messages are left, %v", n, err)
 	}
 }
+
+// A heartbeat never moves the end of the log back. Unless flow control explains the pause, the
+// reader asks the server again.
+func TestHeartbeatBeforeTheEnd(t *testing.T) {
+	nc := ConnectBare(t)
+	for stalled, synced := range map[string]bool{"$JS.FC.RISK.a.1": true, "": false} {
+		r := newReceiver(t, nc)
+		r.take(1, 1, 2)
+		r.end = 5
+		err := r.report(&nats.Msg{Header: nats.Header{lastHeader: {"2"}, stalledHeader: {stalled}}})
+		if err != nil || r.end != 5 || r.synced != synced {
+			t.Errorf("stalled on %q: end %d, synced %t, %v", stalled, r.end, r.synced, err)
+		}
+	}
+}

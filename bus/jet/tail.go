@@ -189,6 +189,9 @@ func (r *reader) report(m *nats.Msg) error {
 	case err != nil:
 	case last != r.last || !r.verified:
 		r.synced = false
+	case m.Header.Get(stalledHeader) != "": // paused by flow control
+	case last < r.end: // paused for another reason, or the estimate was too high: ask again
+		r.synced = false
 	default: // the end of the log
 		r.end = last
 		late := r.log.underway.late(r.filter, r.seen)

@@ -339,3 +339,39 @@ func TestReportsPileUp(t *testing.T) {
 		t.Errorf("the party has asked %d times for what it had not read", n)
 	}
 }
+
+// A reader that is slow enough to stall the server's flow control still gets every head.
+func TestReadAllThroughFlowControl(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	const heads = 300 // several windows, which start at 2 MB and double
+	writer := s.open(t)
+	for i := range heads {
+		if err := writer.Append(t.Context(), slot(i), make([]byte, bus.MaxHead)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	nc := s.connect(t, "twin")
+	if err := jet.Settle(t.Context(), nc, description); err != nil {
+		t.Fatal(err)
+	}
+	log, got := s.handle(t, nc, jet.Config{Stream: stream, Party: "twin", Auditor: true}), 0
+	err := bus.ReadAll(t.Context(), log, 0, bus.Heads, func(bus.Record) error {
+		if got++; got != 50 && got != 100 {
+			return nil
+		}
+		sub, err := nc.SubscribeSync(jet.Deliveries(stream, "twin"))
+		if err != nil {
+			return err
+		}
+		for {
+			m, err := sub.NextMsgWithContext(t.Context())
+			if err != nil || m.Header.Get("Nats-Last-Stream") != "" { // a heartbeat
+				return errors.Join(err, sub.Unsubscribe())
+			}
+		}
+	})
+	if err != nil || got != heads {
+		t.Errorf("read %d of %d heads: %v", got, heads, err)
+	}
+}
