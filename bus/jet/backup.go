@@ -47,6 +47,8 @@ type Saved struct {
 // member writes in the opposite order. So whatever happens meanwhile, the heads that the common
 // stream has are those of the members' streams, and the parts that heads list are there. Copies of
 // heads are left out, since the common stream can take heads from the members' streams again.
+//
+// The error wraps [ErrIncomplete] if the log has lost a stream.
 func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -56,19 +58,20 @@ func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	there := func(name string) bool {
-		return slices.ContainsFunc(all, func(s *jetstream.StreamInfo) bool { return s.Config.Name == name })
+	common := find(all, cfg.Name)
+	if common != nil && isParked(common.Config) {
+		return nil, ErrRestoring
 	}
-	if !there(cfg.Name) {
+	if err := checkComplete(cfg.Name, all); err != nil {
+		return nil, err
+	}
+	if common == nil {
 		return nil, fmt.Errorf("%w: there is no log %s", bus.ErrNone, cfg.Name)
 	}
 	names := []string{cfg.Name}
 	for _, s := range all {
-		if isParked(s.Config) {
-			return nil, ErrRestoring
-		}
 		if member, ok := strings.CutPrefix(s.Config.Name, HeadsStream(cfg.Name, "")); ok {
-			if !there(PartsStream(cfg.Name, member)) {
+			if find(all, PartsStream(cfg.Name, member)) == nil {
 				return nil, fmt.Errorf("%w: the log lacks the parts of %s", bus.ErrNone, member)
 			}
 			names = append(names, s.Config.Name, PartsStream(cfg.Name, member))
@@ -90,24 +93,6 @@ func CheckSaved(log string, names []string) error {
 		}
 	}
 	return nil
-}
-
-// streams returns the streams of the log.
-func (o *operator) streams(ctx context.Context) (all []*jetstream.StreamInfo, err error) {
-	err = o.persist(ctx, func(ctx context.Context) error {
-		all = nil
-		list := o.js.ListStreams(ctx)
-		for s := range list.Info() {
-			if belongs(s.Config.Name, o.want.Name) {
-				all = append(all, s)
-			}
-		}
-		return list.Err()
-	}, o.api("STREAM.LIST"))
-	if err != nil {
-		return nil, fmt.Errorf("list the streams: %w", err)
-	}
-	return all, nil
 }
 
 // isParked reports whether a stream is the common one of a log that is being restored.

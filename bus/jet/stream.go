@@ -155,7 +155,7 @@ func ReadHead(ctx context.Context, nc *Conn, cfg LogConfig, subject string) (dat
 
 // Delete deletes a log with everything in it, also one of an earlier version, and returns how many
 // bytes each replica had. Only the operator can do that. The error wraps bus.ErrNone if there is no
-// such log.
+// such log, and also [ErrIncomplete] if it has lost a stream; then nothing is deleted.
 func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) {
 	o, err := newOperator(ctx, nc, LogConfig{Name: name})
 	if err != nil {
@@ -167,6 +167,13 @@ func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) 
 	}
 	if len(streams) == 0 {
 		return 0, fmt.Errorf("%w: there is no log %s", bus.ErrNone, name)
+	}
+	// A stream that is not listed would stay on disk. The common stream goes first, so without it
+	// this call resumes an interrupted one.
+	if common := find(streams, name); common != nil && !isParked(common.Config) {
+		if err := checkComplete(name, streams); err != nil {
+			return 0, err
+		}
 	}
 	for _, s := range streams {
 		if err := o.js.DeleteStream(ctx, s.Config.Name); err != nil {

@@ -94,7 +94,8 @@ func Settle(ctx context.Context, nc *Conn, cfg LogConfig) error {
 
 // progress returns the progress for a member.
 func (o *operator) progress(ctx context.Context, member string) (p Progress, err error) {
-	if p.Taken, err = o.taken(ctx, member); err != nil {
+	var some bool
+	if p.Taken, some, err = o.taken(ctx, member); err != nil {
 		return p, err
 	}
 	own, err := o.js.Stream(ctx, HeadsStream(o.want.Name, member))
@@ -102,19 +103,22 @@ func (o *operator) progress(ctx context.Context, member string) (p Progress, err
 		return p, err
 	}
 	p.Written = own.CachedInfo().State.LastSeq
+	if some && p.Written == 0 {
+		return p, fmt.Errorf("%w: the stream has lost the heads of %s: restore a backup", ErrIncomplete, member)
+	}
 	return p, nil
 }
 
 // taken finds the last head that the common stream has from a member, and returns its number in the
 // member's own stream. Headers also name that number, but a member can forge them.
-func (o *operator) taken(ctx context.Context, member string) (uint64, error) {
+func (o *operator) taken(ctx context.Context, member string) (seq uint64, found bool, err error) {
 	heads := o.heads(member)
 	last, err := o.last(ctx, o.want.Name, heads.Subjects[0])
 	if err != nil || last.Seq == 0 {
-		return 0, err
+		return 0, false, err
 	}
 	original, err := o.last(ctx, heads.Name, last.Subject)
-	return original.Seq, err
+	return original.Seq, true, err
 }
 
 // position is where a stream has a message.

@@ -1,0 +1,82 @@
+package jet_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus/jet"
+)
+
+// listing returns a connection to a server that lists one stream a page, and some as unavailable.
+func listing(t *testing.T, names []string, missing ...string) *nats.Conn {
+	t.Helper()
+	nc := jet.ConnectBare(t)
+	_, err := nc.Subscribe("$JS.API.STREAM.LIST", func(m *nats.Msg) {
+		var request struct{ Offset int }
+		err := json.Unmarshal(m.Data, &request)
+		unavailable, _ := json.Marshal(missing)
+		page := fmt.Appendf(nil, `{"total":%d,"limit":1,"missing":%s,"streams":[{"config":{"name":%q}}]}`,
+			len(names), unavailable, names[request.Offset])
+		if err := errors.Join(err, m.Respond(page)); err != nil {
+			t.Error(err)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return nc
+}
+
+// A cluster lists a stream whose replicas are all down as empty, and names it under "missing".
+func TestUnavailableStreams(t *testing.T) {
+	t.Parallel()
+	names := []string{"RISK", "RISK-HEADS-a", "RISK-PARTS-a"}
+	cfg := jet.LogConfig{Name: stream}
+	if got, err := jet.SavedStreams(t.Context(), listing(t, names, "OTHER"), cfg); err != nil || !slices.Equal(got, names) {
+		t.Errorf("SavedStreams = %v, %v", got, err)
+	}
+	nc := listing(t, names, "RISK-PARTS-a")
+	cfg.RetryFor = 2 * time.Second
+	if got, err := jet.SavedStreams(t.Context(), nc, cfg); err == nil {
+		t.Errorf("SavedStreams = %v", got)
+	}
+	if err := jet.CheckUnused(t.Context(), nc, cfg); err == nil {
+		t.Error("the log counts as unused, so Restore would delete it")
+	}
+}
+
+// The common stream tells which streams must exist, even for a former member with a copied source.
+func TestLostStreams(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	write(t, s.open(t), 1, 3)
+	ctx, nc := t.Context(), s.connect(t, "operator")
+	js, err := jetstream.New(nc)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = errors.Join(jet.Retake(ctx, nc, description, "a"), jet.Settle(ctx, nc, description),
+		js.DeleteStream(ctx, jet.HeadsStream(stream, "a")), js.DeleteStream(ctx, jet.PartsStream(stream, "a")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := jet.SavedStreams(ctx, nc, jet.LogConfig{Name: stream}); !errors.Is(err, jet.ErrIncomplete) {
+		t.Errorf("SavedStreams = %v, %v", got, err)
+	}
+	if _, err := jet.Delete(ctx, nc, stream); !errors.Is(err, jet.ErrIncomplete) {
+		t.Errorf("Delete = %v", err)
+	}
+	if err := jet.Prepare(ctx, nc, description); err != nil {
+		t.Fatal(err)
+	}
+	if err := jet.Settle(ctx, nc, description); !errors.Is(err, jet.ErrIncomplete) {
+		t.Errorf("Settle with an empty replacement = %v", err)
+	}
+}
