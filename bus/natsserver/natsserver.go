@@ -263,6 +263,9 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("natsserver: lock %s: %w", opts.StoreDir, err)
 	}
+	if err := checkStore(opts); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
 	s, err := run(opts, logger)
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())

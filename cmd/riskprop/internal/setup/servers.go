@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -93,6 +94,11 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. The parties' configurations say:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
+	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
+		if _, err := os.Stat(store); err == nil {
+			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, or a stock nats-server deletes it", store)
+		}
+	}
 	return nil
 }
 
