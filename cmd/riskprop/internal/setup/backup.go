@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -24,7 +25,7 @@ import (
 type BackupOptions struct {
 	Config string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
 	Out    files.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
-	Keep   int          `placeholder:"N" help:"Delete the oldest backups of this log after that, so that N remain (default: keep all)."`
+	Keep   int          `placeholder:"N" help:"Delete the oldest backups of this log after that, so that N remain (default: keep all). A backup with records that the new one lacks is never deleted."`
 }
 
 // Validate returns an error for a number that is out of range.
@@ -61,7 +62,8 @@ func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	defer release()
-	m, err := s.save(ctx, u, partial)
+	x := s.inspector(u)
+	m, err := s.save(ctx, u, x, partial)
 	if err != nil {
 		return err
 	}
@@ -70,13 +72,19 @@ func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return fmt.Errorf("finish the backup: %w", err)
 	}
 	u.Say("Saved the log %s to %s (%s).", s.log.Name, folder, ui.Size(m.size()))
-	if o.Keep == 0 {
-		return nil
+	switch err := x.finish("the log " + s.log.Name); {
+	case err == nil:
+	case errors.Is(err, ErrDamaged) && x.lost == 0 && (o.Keep == 0 || x.problems == x.harmless):
+		u.Warn("%v: run riskprop log check", err) // every record was saved
+	default:
+		return fmt.Errorf("the backup does not pass riskprop log check, so keep the earlier ones (none was deleted): %w", err)
 	}
-	all, err := backups(string(o.Out), s.log.Name)
-	for _, old := range all[:max(0, len(all)-o.Keep)] {
-		err = errors.Join(err, os.RemoveAll(old))
-		u.Say("Deleted %s.", old)
+	if o.Keep > 0 {
+		err = prune(ctx, u, s.log.Name, folder, partial, o.Keep)
+	}
+	err = cmp.Or(checkLatest(ctx, u, s.log.Name, folder), err)
+	if errors.Is(err, context.Canceled) { // not wrapped: it would be reported as if nothing had been written
+		return errors.New("the backup was saved, but comparing it with the earlier ones was interrupted: run this command again")
 	}
 	return err
 }
@@ -108,8 +116,8 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 	}, nil
 }
 
-// save writes all files of a backup.
-func (s *site) save(ctx context.Context, u *ui.UI, folder string) (*manifest, error) {
+// save writes all files of a backup, and passes their records to x.
+func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string) (*manifest, error) {
 	m := &manifest{Version: manifestVersion, Log: s.log.Name, Time: time.Now().UTC().Truncate(time.Millisecond)}
 	names, err := jet.SavedStreams(ctx, s.connection, s.log)
 	if errors.Is(err, bus.ErrNone) {
@@ -126,11 +134,15 @@ func (s *site) save(ctx context.Context, u *ui.UI, folder string) (*manifest, er
 		}
 		digest := sha256.New()
 		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) { u.Show("  saving %s: %s …", name, ui.Size(n)) }}
-		contents, quota, err := jet.Save(ctx, s.connection, s.log, name, out, nil)
+		err = x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
+			contents, quota, err := jet.Save(ctx, s.connection, s.log, name, out, each)
+			saved.Messages, saved.Quota = contents.Messages, quota
+			return contents, err
+		})
 		if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
 			return nil, err
 		}
-		saved.Bytes, saved.SHA256, saved.Messages, saved.Quota = out.n, fmt.Sprintf("%x", digest.Sum(nil)), contents.Messages, quota
+		saved.Bytes, saved.SHA256 = out.n, fmt.Sprintf("%x", digest.Sum(nil))
 		m.Streams = append(m.Streams, saved)
 	}
 	text, err := json.MarshalIndent(m, "", "  ")
@@ -161,7 +173,7 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	if err != nil {
 		return err
 	}
-	b, err := openBackup(string(o.From), s.log.Name)
+	b, err := openBackup(ctx, u, string(o.From), s.log.Name)
 	if err != nil {
 		return err
 	}
@@ -197,7 +209,7 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 		return fmt.Errorf("the log %s was not restored to the end: run this command again: %v", s.log.Name, err)
 	}
 	u.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(ui.StatusTime))
-	return s.prepare(ctx, u)
+	return s.prepare(ctx, u, false)
 }
 
 // unchanged adds what to do to an error before anything was written.

@@ -53,7 +53,7 @@ func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 		return err
 	}
 	if o.From != "" {
-		b, err := openBackup(string(o.From), s.log.Name)
+		b, err := openBackup(ctx, u, string(o.From), s.log.Name)
 		if err != nil {
 			return err
 		}
@@ -70,9 +70,19 @@ func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 	return s.check(ctx, x)
 }
 
+// inspector returns a quiet inspector that knows only the present consortium.
+func (s *site) inspector(u *ui.UI) *inspector {
+	x := newInspector(u, s.log.Name, []*schema.Roster{s.consortium.Roster()})
+	x.quiet = true
+	return x
+}
+
 // check checks the streams on the servers, as a backup would have them.
 func (s *site) check(ctx context.Context, x *inspector) error {
 	names, err := jet.SavedStreams(ctx, s.connection, s.log)
+	if errors.Is(err, jet.ErrIncomplete) {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package setup
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +36,9 @@ type inspector struct {
 	problems  int
 	harmless  int      // those of problems that are no reason not to restore a backup
 	strangers []string // who has written such heads, and is in none of the rosters
+	members   []string // whose streams were inspected
+	lost      int      // problems that are missing records
+	quiet     bool     // report nothing but problems
 }
 
 func newInspector(u *ui.UI, log string, rosters []*schema.Roster) *inspector {
@@ -48,10 +52,31 @@ func (x *inspector) problem(format string, args ...any) {
 	}
 }
 
-// conclude says what has come out.
-func (x *inspector) conclude(what string) error {
+// finish reports the heads that only the common stream has, and fails if anything is damaged or a
+// member's streams are absent. Call it once, after the last stream.
+func (x *inspector) finish(what string) error {
+	for _, subject := range slices.Sorted(maps.Keys(x.common)) {
+		x.lost++
+		x.problem("the stream of %s lacks %s, which the common stream has", strings.Split(subject, ".")[5], subject)
+	}
 	if x.problems > 0 {
 		return fmt.Errorf("%w: problems in %s: %d", ErrDamaged, what, x.problems)
+	}
+	var absent []string
+	for _, roster := range slices.Backward(x.rosters) { // a backup can predate the present roster
+		absent = slices.DeleteFunc(slices.Clone(roster.Names()), func(name string) bool { return slices.Contains(x.members, name) })
+		if len(absent) == 0 {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s has no streams of %s: add new members to the log with riskprop log create; "+
+		"to check a backup from before they joined, name its consortium with --earlier", what, strings.Join(absent, ", "))
+}
+
+// conclude says what has come out.
+func (x *inspector) conclude(what string) error {
+	if err := x.finish(what); err != nil {
+		return err
 	}
 	if len(x.strangers) > 0 {
 		return fmt.Errorf("%s was checked only in part: members of an earlier consortium have used it (%s): name its file with --earlier", what, strings.Join(x.strangers, ", "))
@@ -69,6 +94,7 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	check, complete := x.commonHead, func(string) {}
 	member, heads := strings.CutPrefix(stream, jet.HeadsStream(x.log, ""))
 	if heads {
+		x.members = append(x.members, member)
 		x.listed, x.unfit = make(map[string]schema.Ref), 0
 		check, complete = x.head, x.completeHeads
 	} else if stream != x.log {
@@ -86,7 +112,9 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 		x.taken = contents.Taken
 	}
 	complete(member)
-	x.ui.Say("%-20s %d messages, %s", stream, contents.Messages, ui.Size(contents.Bytes))
+	if !x.quiet {
+		x.ui.Say("%-20s %d messages, %s", stream, contents.Messages, ui.Size(contents.Bytes))
+	}
 	return nil
 }
 
@@ -130,21 +158,15 @@ func (x *inspector) open(r bus.Record) (event schema.Event, err error) {
 	return event, err
 }
 
-// completeHeads reports the heads of a member that only the common stream has, and how many fit no
-// consortium. Those are no damage: a member can write what it likes under its own name, and readers
-// ignore it.
+// completeHeads reports how many heads of a member fit no consortium. Those are no damage: a member
+// can write what it likes under its own name, and readers ignore it.
 func (x *inspector) completeHeads(member string) {
-	if x.unfit > 0 {
+	if x.unfit > 0 && !x.quiet {
 		x.ignored += x.unfit
 		x.ui.Warn("heads of %s that do not fit the consortium: %d; they were ignored, with the parts that they list (if an earlier consortium has used the log, name its file with --earlier)", member, x.unfit)
 		known := func(r *schema.Roster) bool { _, ok := r.Index(member); return ok }
 		if !slices.ContainsFunc(x.rosters, known) {
 			x.strangers = append(x.strangers, member)
-		}
-	}
-	for subject := range x.common {
-		if strings.HasSuffix(subject, "."+member+".head") {
-			x.problem("the stream of %s lacks %s, which the common stream has", member, subject)
 		}
 	}
 }
@@ -164,6 +186,7 @@ func (x *inspector) part(r bus.Record) {
 func (x *inspector) lostParts(member string) {
 	for subject, ref := range x.listed {
 		if ref.To != schema.All {
+			x.lost++
 			x.problem("%s is missing, and %s has signed that it is there", subject, member)
 		}
 	}

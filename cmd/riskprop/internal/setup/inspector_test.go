@@ -34,8 +34,15 @@ func consortiumOf(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey)
 // inspectStreams has the common stream inspected, and those of a member.
 func inspectStreams(t *testing.T, x *inspector, member string, taken time.Time, streams ...[]bus.Record) {
 	t.Helper()
+	names := []string{"RISK", jet.HeadsStream("RISK", member), jet.PartsStream("RISK", member)}
+	for _, other := range x.rosters[0].Names() {
+		if other != member { // has written nothing
+			names = append(names, jet.HeadsStream("RISK", other), jet.PartsStream("RISK", other))
+			streams = append(streams, nil, nil)
+		}
+	}
 	for i, records := range streams {
-		stream := []string{"RISK", jet.HeadsStream("RISK", member), jet.PartsStream("RISK", member)}[i]
+		stream := names[i]
 		err := x.inspect(stream, func(each func(bus.Record) error) (jet.Contents, error) {
 			for _, r := range records {
 				if err := each(r); err != nil {

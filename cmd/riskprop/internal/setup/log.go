@@ -49,7 +49,7 @@ func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	defer s.done()
-	return s.prepare(ctx, u)
+	return s.prepare(ctx, u, true)
 }
 
 // Run does what log create does, and then watches the log until ctx ends.
@@ -59,7 +59,7 @@ func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 		return err
 	}
 	defer s.done()
-	if err := s.prepare(ctx, u); err != nil {
+	if err := s.prepare(ctx, u, false); err != nil {
 		return err
 	}
 	return s.watch(ctx, u)
@@ -137,8 +137,9 @@ func (s *site) dial(ctx context.Context, u *ui.UI, logger zerolog.Logger, patien
 	return nil
 }
 
-// prepare prepares the log and says what it has done.
-func (s *site) prepare(ctx context.Context, u *ui.UI) error {
+// prepare prepares the log and says what it has done. Lost streams are an error unless repair is
+// set. A recreated stream adopts whatever is left on disk, so then the whole log is checked.
+func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
 	var differs *jet.ConfigError
@@ -152,6 +153,14 @@ func (s *site) prepare(ctx context.Context, u *ui.UI) error {
 		did = "Corrected"
 	case err != nil:
 		return err
+	}
+	lost := false
+	if errors.Is(err, bus.ErrNone) {
+		_, err := jet.SavedStreams(ctx, s.connection, log)
+		lost = errors.Is(err, jet.ErrIncomplete)
+		if lost && !repair || err != nil && !errors.Is(err, bus.ErrNone) {
+			return err
+		}
 	}
 	for _, s := range states {
 		if s.Name == jet.PartsStream(log.Name, s.Member) && log.Quota > 0 && int64(s.Bytes) > log.Quota {
@@ -168,6 +177,14 @@ func (s *site) prepare(ctx context.Context, u *ui.UI) error {
 	describe(u, log, states)
 	if err != nil {
 		return err
+	}
+	if lost {
+		if err := s.check(ctx, s.inspector(u)); err != nil {
+			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w: restore a backup", err)
+		}
+	}
+	if did == "Created" && !repair {
+		u.Warn("the servers had no log %s, so an empty one was created: if a store was lost, run riskprop log restore before any session", log.Name)
 	}
 	u.Say("%s the log %s; its settings are right.", did, log.Name)
 	return nil

@@ -81,8 +81,8 @@ type backup struct {
 	folder *os.Root
 }
 
-// openBackup opens a backup of a log, or the latest one in a folder.
-func openBackup(path, log string) (*backup, error) {
+// openBackup opens a backup of a log, or the latest one in a folder if it continues the others.
+func openBackup(ctx context.Context, u *ui.UI, path, log string) (*backup, error) {
 	if _, err := os.Lstat(filepath.Join(path, manifestFile)); errors.Is(err, fs.ErrNotExist) {
 		all, err := backups(path, log)
 		if err != nil {
@@ -92,7 +92,15 @@ func openBackup(path, log string) (*backup, error) {
 			return nil, fmt.Errorf("%s is no backup of the log %s, and has none", path, log)
 		}
 		path = all[len(all)-1]
+		if err := checkLatest(ctx, u, log, path); err != nil {
+			return nil, err
+		}
 	}
+	return readBackup(path, log)
+}
+
+// readBackup opens the backup at path.
+func readBackup(path, log string) (*backup, error) {
 	folder, err := os.OpenRoot(path)
 	if err != nil {
 		return nil, err

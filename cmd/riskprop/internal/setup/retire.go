@@ -97,6 +97,9 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 			strings.Join(missing, ", "), old, s.log.Name)
 	}
 	size, err := jet.Delete(ctx, s.connection, old)
+	if errors.Is(err, jet.ErrIncomplete) {
+		return fmt.Errorf("nothing was deleted: %w, with a configuration that names the log %s", err, old)
+	}
 	if errors.Is(err, bus.ErrNone) {
 		return fmt.Errorf("there is no log %s on these servers", old)
 	}

@@ -1,0 +1,128 @@
+package setup
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/ui"
+)
+
+// errDiverged means that one backup has a record that a later one lacks.
+var errDiverged = errors.New("the log was lost or rolled back")
+
+// history compares the backups of a log. A log only grows, so each backup must contain every record
+// of the earlier ones, at the same position. Counts cannot show that: a new log can outgrow a lost one.
+type history struct {
+	ui        *ui.UI
+	log       string
+	headsOnly bool // skip the parts, which are nearly all of the data
+}
+
+// recordID is a digest of a record's stream, position, subject and data.
+type recordID [sha256.Size]byte
+
+// walk calls each for the records of a backup.
+func (h history) walk(ctx context.Context, folder string, each func(recordID) error) error {
+	b, err := readBackup(folder, h.log)
+	if err != nil {
+		return err
+	}
+	defer b.close()
+	for _, s := range b.Streams {
+		if h.headsOnly && strings.HasPrefix(s.Name, jet.PartsStream(h.log, "")) {
+			continue
+		}
+		_, err := b.read(ctx, h.ui, s, func(r bus.Record) error {
+			return each(sha256.Sum256(fmt.Appendf(nil, "%s %d %s %x", s.Name, r.Seq, r.Subject, sha256.Sum256(r.Data))))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compare returns the result for each earlier backup: nil if latest contains it, errDiverged if it
+// does not, or the reason why it is unreadable.
+func (h history) compare(ctx context.Context, latest string, earlier []string) ([]error, error) {
+	if len(earlier) == 0 {
+		return nil, nil
+	}
+	records := make(map[recordID]bool)
+	if err := h.walk(ctx, latest, func(id recordID) error { records[id] = true; return nil }); err != nil {
+		return nil, err
+	}
+	results := make([]error, len(earlier))
+	for i, folder := range earlier {
+		results[i] = h.walk(ctx, folder, func(id recordID) error {
+			if !records[id] {
+				return errDiverged
+			}
+			return nil
+		})
+	}
+	return results, ctx.Err()
+}
+
+// siblings returns the other backups next to one, the oldest first.
+func siblings(folder, log string) ([]string, error) {
+	all, err := backups(filepath.Dir(folder), log)
+	return slices.DeleteFunc(all, func(other string) bool { return other == folder }), err
+}
+
+// checkLatest fails if a backup next to latest has a head that latest lacks.
+func checkLatest(ctx context.Context, u *ui.UI, log, latest string) error {
+	earlier, err := siblings(latest, log)
+	if err != nil {
+		return err
+	}
+	results, err := history{ui: u, log: log, headsOnly: true}.compare(ctx, latest, earlier)
+	if err != nil {
+		return err
+	}
+	for i, err := range slices.Backward(results) {
+		if errors.Is(err, errDiverged) {
+			return fmt.Errorf("%w: %w: %s has records that %s lacks: name the right backup in riskprop log restore --from, "+
+				"and move those of the abandoned log to another folder", ErrDamaged, err, earlier[i], latest)
+		}
+		if err != nil {
+			u.Warn("cannot compare with %s: %v", earlier[i], err)
+		}
+	}
+	return nil
+}
+
+// prune deletes all but the last keep backups, provided that latest contains them. Each is first
+// renamed to trash, so that an interruption leaves no partial backup.
+func prune(ctx context.Context, u *ui.UI, log, latest, trash string, keep int) error {
+	expired, err := siblings(latest, log)
+	if err != nil {
+		return err
+	}
+	expired = expired[:max(0, len(expired)-(keep-1))]
+	results, err := history{ui: u, log: log}.compare(ctx, latest, expired)
+	if err != nil {
+		return err
+	}
+	var kept error
+	for i, folder := range expired {
+		if results[i] != nil {
+			u.Warn("kept %s: %v", folder, results[i])
+			kept = fmt.Errorf("%w: expired backups may hold the only copy of some records: restore them, or move them to another folder", ErrDamaged)
+			continue
+		}
+		if err := errors.Join(os.Rename(folder, trash), os.RemoveAll(trash)); err != nil {
+			return err
+		}
+		u.Say("Deleted %s.", folder)
+	}
+	return kept
+}
