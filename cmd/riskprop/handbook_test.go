@@ -30,7 +30,7 @@ func TestHandbook(t *testing.T) {
 		t.Fatalf("the guide has no table of audits, or does not say %s", firstRun)
 	}
 	script = strings.Replace(script, firstRun, firstRun+"\n"+strings.Join(audits, "\n"), 1)
-	port, err := cluster.FreePorts(3)
+	port, err := cluster.FreePorts(9)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,11 +49,12 @@ func TestHandbook(t *testing.T) {
 case "$*" in
 *--accounts*) ;;
 audit*grant*) set -- "$@" --passphrase-file passphrase ;;
-server-config*) set -- "$@" --port %d --monitor-port %d --route-port %d ;;
+server-config*--servers*) set -- "$@" --port %[1]d --monitor-port %[6]d --route-port %[7]d ;;
+server-config*) set -- "$@" --port %[1]d --monitor-port %d --route-port %d ;;
 server*) exec %s "$@" >"%s/server.log" ;;
 esac
 exec %[4]s "$@"
-`, port, port+1, port+2, build(t), root))
+`, port, port+1, port+2, build(t), root, port+3, port+6))
 	const hangup, again = "kill -HUP $server", "until grep -q 'Read .* again' ../server.log; do sleep 0.1; done"
 	if !strings.Contains(script, hangup) {
 		t.Errorf("the guide does not say %s", hangup)
