@@ -65,6 +65,8 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 		"cut":      cut,
 		"quicken":  quicken,
 		"discreet": discreet,
+
+		"crash-old": crashOld,
 	}
 	testscript.Run(t, scripts)
 }

@@ -107,7 +107,11 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	cmd := program(ctx, ts, "server", "--config", args[0])
+	conf, old := strings.CutPrefix(args[0], "old:") // see TestCompat
+	cmd := program(ctx, ts, "server", "--config", conf)
+	if old {
+		cmd.Path = ts.Getenv("OLD")
+	}
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, patience
 	ended, stdout := make(chan error, 1), &told{texts: make(chan string, 1000)}
 	until := func(text string) error {
@@ -138,7 +142,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	})
 	ts.Defer(func() { _ = e.stop() }) // what the script is about is over
 	e.reload = func() error {
-		return errors.Join(cmd.Process.Signal(syscall.SIGHUP), until("Read "+args[0]+" and the certificates again."))
+		return errors.Join(cmd.Process.Signal(syscall.SIGHUP), until("Read "+conf+" and the certificates again."))
 	}
 	if err := until("Ready on "); err != nil {
 		ts.Check(errors.Join(err, e.stop()))
@@ -163,11 +167,15 @@ func take(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	var parts []*part
 	for _, arg := range args[2:] {
+		arg, old := strings.CutPrefix(arg, "old:") // see TestCompat
 		name, session, differs := strings.Cut(arg, "=")
 		if !differs {
 			session = args[1]
 		}
 		p := &part{name: name, cmd: program(ctx, ts, "--verbose", "party", "--json", "--config", name+".yaml", "--session", session)}
+		if old {
+			p.cmd.Path = ts.Getenv("OLD")
+		}
 		p.cmd.Stdout, p.cmd.Stderr = &p.stdout, &p.stderr
 		parts = append(parts, p)
 	}

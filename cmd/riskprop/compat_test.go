@@ -1,0 +1,63 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"riskprop/cmd/internal/cluster"
+)
+
+var oldBinary = flag.String("old", "", "path of a released riskprop binary, which enables TestCompat")
+
+// TestCompat runs this version together with a released binary, which .ci/compat builds. Scripts
+// run it as $OLD, or with the prefix old: in take and serve. It is alone in the folder $OLDBIN.
+func TestCompat(t *testing.T) {
+	if *oldBinary == "" {
+		t.Skip("needs a released binary: run .ci/compat, or pass -old")
+	}
+	binary, err := filepath.Abs(*oldBinary)
+	if err != nil {
+		t.Fatal(err)
+	}
+	link := filepath.Join(t.TempDir(), "riskprop")
+	if err := os.Symlink(binary, link); err != nil {
+		t.Fatal(err)
+	}
+	runScripts(t, testscript.Params{Dir: "testdata/compat"}, func(env *testscript.Env) error {
+		env.Setenv("OLD", link)
+		env.Setenv("OLDBIN", filepath.Dir(link))
+		return nil
+	})
+}
+
+// crashOld: crash-old ROUNDS SESSION MEMBER runs a party with the released binary, and kills it
+// once it has completed that many rounds.
+func crashOld(ts *testscript.TestScript, _ bool, args []string) {
+	rounds, err := strconv.Atoi(args[0])
+	ts.Check(err)
+	ctx, kill := context.WithTimeout(context.Background(), patience)
+	defer kill()
+	cmd := exec.CommandContext(ctx, ts.Getenv("OLD"), "--verbose", "party", "--session", args[1], "--config", args[2]+".yaml")
+	cmd.Dir = ts.MkAbs(".")
+	stderr, err := cmd.StderrPipe()
+	ts.Check(err)
+	ts.Check(cmd.Start())
+	for lines := bufio.NewScanner(stderr); rounds > 0 && lines.Scan(); {
+		ts.Logf("%s", lines.Text())
+		if _, ok := cluster.ParseRound(lines.Bytes()); ok {
+			rounds--
+		}
+	}
+	kill()
+	if err := cmd.Wait(); rounds > 0 {
+		ts.Fatalf("%s ended %d rounds early: %v", args[2], rounds, err)
+	}
+}
