@@ -85,7 +85,8 @@ func arrows() []row {
 		{command + "/files", shell, "bus/disk", std},
 		{command + "/ui", shell, "", zerolog},
 		{command + "/tables", shell, "internal/tabular",
-			"github.com/klauspost/compress/zstd github.com/parquet-go/parquet-go github.com/xuri/excelize/v2"},
+			"github.com/klauspost/compress/zstd github.com/parquet-go/parquet-go github.com/xuri/excelize/v2 " +
+				"github.com/andybalholm/brotli github.com/pierrec/lz4/v4"},
 		{command + "/usage", shell, "", x},
 		{command + "/config", shell, command + "/files schema party party/keygen crypto/*",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys"},

@@ -13,6 +13,7 @@
 package tabular
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -73,14 +74,24 @@ const (
 
 // Record is a row as a source delivers it. Its slices may be reused for the next one.
 type Record struct {
-	Cells []string
-	Kinds []Kind // of the cells; nil if all are Text
-	Line  int
+	Cells  []string
+	Kinds  []Kind // of the cells; nil if all are Text
+	Line   int
+	Faults []Fault // never reused
 
 	stray   []int // cells with a quote that is not CSV syntax
 	foreign []int // cells that were not UTF-8
 	err     error // why the row is malformed
 }
+
+// Fault says why a cell has no usable value. It is an error only if the field is used.
+type Fault struct {
+	Field int
+	Err   error
+}
+
+// faulty is the text of a cell with a Fault, so that its row is not empty.
+const faulty = "\ufffd"
 
 func (r Record) clone() Record {
 	r.Cells, r.Kinds = slices.Clone(r.Cells), slices.Clone(r.Kinds)
@@ -111,6 +122,8 @@ type Reader struct {
 
 	// IsData, if set, can claim a row that would be skipped as a total.
 	IsData func(row []string) bool
+	// AtEnd, if set, is called after the last row, and Next returns its error before io.EOF.
+	AtEnd func() error
 
 	options Options
 	source  func() (Record, error)
@@ -152,6 +165,9 @@ func FromRecords(name string, next func() (Record, error), o Options) (*Reader, 
 	r.source = func() (record Record, err error) {
 		for range maxSkipped {
 			record, err = next()
+			for _, fault := range record.Faults {
+				record.Cells[fault.Field] = faulty
+			}
 			for i, cell := range record.Cells {
 				record.Cells[i] = trim(cell)
 			}
@@ -203,6 +219,10 @@ var errNoData = errors.New("over a million rows in succession have no data: remo
 func (r *Reader) Next() error {
 	for range maxSkipped {
 		record, ok := r.take()
+		if check := r.AtEnd; !ok && check != nil {
+			r.AtEnd = nil
+			return cmp.Or(check(), io.EOF)
+		}
 		if !ok {
 			return io.EOF
 		}
@@ -274,6 +294,11 @@ func (r *Reader) accept(record Record) error {
 			return errors.New("a quote within a field: put the field in quotes and double the quotes inside")
 		}
 		return errOpenQuote
+	}
+	for _, fault := range record.Faults {
+		if r.Uses(fault.Field) {
+			return fmt.Errorf("column %.40q: %w", r.Header[fault.Field], fault.Err)
+		}
 	}
 	if r.text != nil {
 		if err := r.checkWidth(record); err != nil {

@@ -101,7 +101,7 @@ func (r *Reader) isTotal(cells []string, short bool) bool {
 	for _, cell := range cells {
 		word, _, _ := strings.Cut(cell, " ")
 		switch {
-		case cell == "":
+		case cell == "", cell == faulty:
 		case isCaption(cell), isCaption(word):
 			captions++
 		case !isNumber(cell) && !isCurrency(cell):

@@ -10,8 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
+	"strconv"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -63,15 +65,66 @@ func Open(path string, o Options) (*Table, error) {
 
 func (t *Table) open(file *os.File, o Options) error {
 	content, start, err := t.unpack(file)
-	if err == nil {
-		err = tabular.CheckFormat(start)
+	switch {
+	case err != nil:
+	case bytes.HasPrefix(start, []byte("PAR1")) && bytes.ContainsAny(start, "\x00\x15"):
+		t.Format = Parquet
+	case bytes.HasPrefix(start, []byte("PK\x03\x04")):
+		t.Format = XLSX
+	default:
+		t.Format, err = CSV, tabular.CheckFormat(start)
+	}
+	var data *io.SectionReader
+	if err == nil && t.Format != CSV {
+		data, err = randomAccess(file, content, start)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", file.Name(), err)
 	}
-	t.Format = CSV
+	switch t.Format {
+	case Parquet:
+		return t.openParquet(file.Name(), data, o)
+	case XLSX:
+		return t.openXLSX(file.Name(), data, o)
+	}
 	t.Reader, err = tabular.NewReader(file.Name(), content, o.Options)
 	return err
+}
+
+// randomAccess returns the file itself or, if it is compressed or a pipe, its content in memory.
+func randomAccess(file *os.File, content io.Reader, start []byte) (*io.SectionReader, error) {
+	const limit = 32 << 20
+	magic := make([]byte, 4)
+	if _, err := file.ReadAt(magic, 0); err == nil && bytes.HasPrefix(start, magic) {
+		size, err := file.Seek(0, io.SeekEnd)
+		return io.NewSectionReader(file, 0, size), err
+	}
+	data, err := io.ReadAll(io.LimitReader(content, limit+1))
+	if len(data) > limit {
+		err = fmt.Errorf("at most %d MB of Parquet or xlsx are read from a pipe, gzip or zstd: give the file itself", limit>>20)
+	}
+	return io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), err
+}
+
+// recoverDamage is deferred around libraries that panic on some corrupt files.
+func recoverDamage(err *error) {
+	if recover() != nil {
+		*err = damaged(errInconsistent)
+	}
+}
+
+var errInconsistent = errors.New("inconsistent sizes or counts")
+
+// localLayout is the layout of a [tabular.LocalTime].
+const localLayout = "2006-01-02T15:04:05.999999999"
+
+// formatFloat writes a number that is too large to be an exact integer with an exponent, by which
+// callers recognise an id that has lost digits.
+func formatFloat(x, exact float64, bits int) string {
+	if math.Abs(x) >= exact {
+		return strconv.FormatFloat(x, 'E', -1, bits)
+	}
+	return strconv.FormatFloat(x, 'f', -1, bits)
 }
 
 // unpack returns the content of a file, decompressed if need be, and its first bytes.

@@ -1,0 +1,289 @@
+package tables
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/format"
+
+	"riskprop/internal/tabular"
+)
+
+// parquetFile delivers the names of the columns, and then the rows.
+type parquetFile struct {
+	file    *parquet.File
+	data    *io.SectionReader
+	uses    func(field int) bool
+	columns []parquetColumn
+	fields  []int // that are decoded
+	group   int   // the next row group
+	left    int64 // rows of the current one
+	record  tabular.Record
+}
+
+// parquetColumn reads the values of a column, a page at a time.
+type parquetColumn struct {
+	leaf   *parquet.Column
+	format func(parquet.Value) string // nil if the type is not supported
+	pages  parquet.Pages
+	page   parquet.Page
+	values parquet.ValueReader
+	buffer []parquet.Value
+	unread []parquet.Value
+}
+
+var errType = errors.New("lists, maps and other types without a plain value are not read: export it as text")
+
+func (t *Table) openParquet(name string, data *io.SectionReader, o Options) (err error) {
+	p := &parquetFile{data: data, uses: func(field int) bool { return t.Uses(field) }}
+	if err := p.open(); err != nil {
+		return fmt.Errorf("%s: Parquet: %w", name, err)
+	}
+	t.progress = func() (int, int) { return p.record.Line - 1, max(p.record.Line-1, int(p.file.NumRows())) }
+	o.NoHeader, o.IsHeader = false, func([]string) bool { return true }
+	t.Reader, err = tabular.FromRecords(name, p.next, o.Options)
+	return err
+}
+
+func (p *parquetFile) open() (err error) {
+	defer recoverDamage(&err)
+	if err := checkFooter(p.data); err != nil {
+		return err
+	}
+	p.file, err = parquet.OpenFile(p.data, p.data.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
+	if err != nil {
+		return damaged(err)
+	}
+	p.addColumns(p.file.Root())
+	return nil
+}
+
+// addColumns adds the columns of a group. The fields of a struct are named like debtor.iban.
+func (p *parquetFile) addColumns(group *parquet.Column) {
+	for _, c := range group.Columns() {
+		if !c.Leaf() && !c.Repeated() && (len(c.Columns()) != 1 || !c.Columns()[0].Repeated()) {
+			p.addColumns(c)
+			continue
+		}
+		column, kind := parquetColumn{leaf: c}, tabular.Text
+		if c.Leaf() && !c.Repeated() {
+			kind, column.format = formatter(c.Type())
+		}
+		p.columns = append(p.columns, column)
+		p.record.Cells, p.record.Kinds = append(p.record.Cells, strings.Join(c.Path(), ".")), append(p.record.Kinds, kind)
+	}
+}
+
+func (p *parquetFile) next() (tabular.Record, error) {
+	var err error
+	if p.record.Line++; p.record.Line > 1 {
+		err = p.readRow()
+	}
+	return p.record, err
+}
+
+func (p *parquetFile) readRow() (err error) {
+	defer recoverDamage(&err)
+	for p.left <= 0 {
+		if err := p.nextGroup(); err != nil {
+			return err
+		}
+	}
+	p.left--
+	p.record.Faults = nil
+	for _, field := range p.fields {
+		c, text, fault := &p.columns[field], "", errType
+		if c.format != nil {
+			value, err := c.next()
+			if err != nil {
+				return damaged(err)
+			}
+			if value.Kind() >= parquet.ByteArray && len(value.ByteArray()) > tabular.MaxRow {
+				return tabular.ErrLong
+			}
+			if fault = nil; !value.IsNull() {
+				text = c.format(value)
+			}
+			if !utf8.ValidString(text) {
+				fault = errors.New("binary data that is not UTF-8: export it as text")
+			}
+		}
+		if p.record.Cells[field] = text; fault != nil {
+			p.record.Faults = append(p.record.Faults, tabular.Fault{Field: field, Err: fault})
+		}
+	}
+	return nil
+}
+
+// nextGroup opens the used columns of the next row group.
+func (p *parquetFile) nextGroup() error {
+	if p.group == len(p.file.RowGroups()) {
+		if int64(p.record.Line-2) < p.file.NumRows() {
+			return damaged(errInconsistent)
+		}
+		return io.EOF
+	}
+	if p.group == 0 {
+		clear(p.record.Cells)
+		for field := range p.columns {
+			p.fields = append(p.fields, field)
+		}
+		if slices.ContainsFunc(p.fields, p.uses) {
+			p.fields = slices.DeleteFunc(p.fields, func(field int) bool { return !p.uses(field) })
+		}
+	}
+	group, chunks := p.file.RowGroups()[p.group], p.file.Metadata().RowGroups[p.group].Columns
+	p.group, p.left = p.group+1, group.NumRows()
+	check := pageCheck{data: p.data, budget: max(maxPages, 4*p.data.Size())}
+	for _, field := range p.fields {
+		c := &p.columns[field]
+		if c.format == nil || p.left == 0 {
+			continue
+		}
+		if err := check.chunk(&chunks[c.leaf.Index()].MetaData, c.leaf, p.left); err != nil {
+			return err
+		}
+		if c.pages != nil {
+			_ = c.pages.Close() // only returns buffers
+		}
+		c.pages, c.values, c.unread = group.ColumnChunks()[c.leaf.Index()].Pages(), nil, nil
+		c.buffer = make([]parquet.Value, 64)
+	}
+	return nil
+}
+
+func (c *parquetColumn) next() (value parquet.Value, err error) {
+	for len(c.unread) == 0 {
+		if c.values == nil {
+			parquet.Release(c.page)
+			if c.page, err = c.pages.ReadPage(); err != nil {
+				return value, err
+			}
+			c.values = c.page.Values()
+		}
+		n, err := c.values.ReadValues(c.buffer)
+		if err != nil && err != io.EOF {
+			return value, err
+		}
+		if c.unread = c.buffer[:n]; err == io.EOF || n == 0 {
+			c.values = nil
+		}
+	}
+	value, c.unread = c.unread[0], c.unread[1:]
+	return value, nil
+}
+
+// formatter returns how the values of a type become cells, or nil.
+func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
+	var logical format.LogicalTypeValue
+	if l := t.LogicalType(); l != nil {
+		logical = l.Value
+	}
+	switch l := logical.(type) {
+	case nil, *format.StringType, *format.EnumType, *format.JsonType:
+	case *format.NullType:
+		return tabular.Text, func(parquet.Value) string { return "" }
+	case *format.IntType:
+		if !l.IsSigned {
+			return tabular.Numeric, formatUnsigned
+		}
+	case *format.DecimalType:
+		if l.Scale < 0 || l.Scale > 100 {
+			return tabular.Text, nil
+		}
+		return tabular.Numeric, func(v parquet.Value) string { return formatDecimal(v, int(l.Scale)) }
+	case *format.DateType:
+		return tabular.Date, func(v parquet.Value) string { return day(int64(v.Int32())).Format(time.DateOnly) }
+	case *format.TimestampType:
+		if l.IsAdjustedToUTC {
+			return tabular.Instant, timeFormatter(t, l.Unit, time.RFC3339Nano)
+		}
+		return tabular.LocalTime, timeFormatter(t, l.Unit, localLayout)
+	case *format.TimeType:
+		return tabular.Text, timeFormatter(t, l.Unit, time.TimeOnly)
+	case *format.UUIDType:
+		return tabular.Text, func(v parquet.Value) string {
+			b := v.ByteArray()
+			return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
+		}
+	default:
+		return tabular.Text, nil
+	}
+	switch t.Kind() {
+	case parquet.Int32, parquet.Int64:
+		return tabular.Numeric, parquet.Value.String
+	case parquet.Float, parquet.Double:
+		return tabular.Numeric, formatReal
+	case parquet.Int96: // nanoseconds of a Julian day; Spark and Hive write it in UTC
+		return tabular.Instant, func(v parquet.Value) string {
+			const unixEpoch = 2440588
+			return day(int64(v.Int96()[2]) - unixEpoch).Add(time.Duration(v.Int96().Int64())).Format(time.RFC3339Nano)
+		}
+	}
+	return tabular.Text, parquet.Value.String
+}
+
+func day(sinceEpoch int64) time.Time { return time.Unix(sinceEpoch*24*60*60, 0).UTC() }
+
+func timeFormatter(t parquet.Type, unit format.TimeUnit, layout string) func(parquet.Value) string {
+	if t.Kind() != parquet.Int32 && t.Kind() != parquet.Int64 {
+		return nil
+	}
+	convert := func(n int64) time.Time { return time.Unix(0, n) }
+	switch unit.Value.(type) {
+	case *format.MilliSeconds:
+		convert = time.UnixMilli
+	case *format.MicroSeconds:
+		convert = time.UnixMicro
+	}
+	return func(v parquet.Value) string { return convert(v.Int64()).UTC().Format(layout) }
+}
+
+func formatUnsigned(v parquet.Value) string {
+	if v.Kind() == parquet.Int32 {
+		return strconv.FormatUint(uint64(v.Uint32()), 10)
+	}
+	return strconv.FormatUint(v.Uint64(), 10)
+}
+
+// formatReal treats NaN as null, as data frames do.
+func formatReal(v parquet.Value) string {
+	x, exact, bits := v.Double(), float64(1<<53), 64
+	if v.Kind() == parquet.Float {
+		x, exact, bits = float64(v.Float()), 1<<24, 32
+	}
+	if math.IsNaN(x) {
+		return ""
+	}
+	return formatFloat(x, exact, bits)
+}
+
+func formatDecimal(v parquet.Value, scale int) string {
+	var unscaled string
+	if v.Kind() == parquet.Int32 || v.Kind() == parquet.Int64 {
+		unscaled = v.String()
+	} else {
+		b := v.ByteArray() // two's complement, big-endian
+		if len(b) > 64 {
+			return "Inf"
+		}
+		n := new(big.Int).SetBytes(b)
+		if len(b) > 0 && b[0] >= 0x80 {
+			n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
+		}
+		unscaled = n.String()
+	}
+	digits, negative := strings.CutPrefix(unscaled, "-")
+	digits = strings.Repeat("0", max(0, scale+1-len(digits))) + digits
+	point := len(digits) - scale
+	return tabular.Number{Negative: negative, Whole: digits[:point], Fraction: strings.TrimRight(digits[point:], "0")}.String()
+}

@@ -1,0 +1,324 @@
+package tables
+
+// parquet-go allocates whatever the sizes and counts in a file ask for, and running out of memory
+// cannot be recovered from. So the footer and the pages are checked here before it sees them.
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math/bits"
+	"slices"
+
+	"github.com/andybalholm/brotli"
+	"github.com/klauspost/compress/zstd"
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	"github.com/parquet-go/parquet-go/format"
+	"github.com/pierrec/lz4/v4"
+
+	"riskprop/internal/tabular"
+)
+
+const (
+	maxFooter = 16 << 20
+	maxPages  = 64 << 20 // bytes of the pages that are open at a time, unless the file itself is large
+)
+
+var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups", maxPages>>20)
+
+func checkFooter(data *io.SectionReader) error {
+	var tail [8]byte
+	if _, err := data.ReadAt(tail[:], data.Size()-8); err != nil || string(tail[4:]) != "PAR1" {
+		return damaged(errors.New("no footer"))
+	}
+	size := int64(binary.LittleEndian.Uint32(tail[:]))
+	if size > maxFooter {
+		return fmt.Errorf("the footer has more than %d MB: write the file with fewer row groups or columns", maxFooter>>20)
+	}
+	footer := make([]byte, size)
+	if _, err := data.ReadAt(footer, data.Size()-8-size); err != nil {
+		return damaged(err)
+	}
+	if c := (cursor{rest: footer}); !c.skipThrift(thriftStruct, 0) {
+		return damaged(errInconsistent)
+	}
+	var meta struct {
+		Schema []format.SchemaElement `thrift:"2,required"`
+	}
+	if err := thrift.NewDecoder(new(thrift.CompactProtocol).NewReaderFromBytes(footer)).Decode(&meta); err != nil {
+		return damaged(err)
+	}
+	const maxGroups = 500
+	groups := 0
+	for _, e := range meta.Schema {
+		if e.NumChildren.V > 0 {
+			groups++
+		}
+		if len(e.Name) > 1000 || int(e.NumChildren.V) > len(meta.Schema) {
+			return damaged(errInconsistent)
+		}
+	}
+	if len(meta.Schema) > tabular.MaxColumns || groups > maxGroups {
+		return fmt.Errorf("more than %d columns, or %d nested ones: export those that are needed", tabular.MaxColumns, maxGroups)
+	}
+	return nil
+}
+
+// pageCheck checks the column chunks of a row group against a memory budget.
+type pageCheck struct {
+	data             *io.SectionReader
+	budget           int64
+	packed, unpacked []byte
+}
+
+// chunk checks the pages of a column, and takes its dictionary and largest page off the budget.
+func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, rows int64) error {
+	start := meta.DataPageOffset
+	if meta.DictionaryPageOffset != 0 {
+		start = meta.DictionaryPageOffset
+	}
+	in := bufio.NewReader(io.NewSectionReader(p.data, start, meta.TotalCompressedSize))
+	var largest, total int64
+	for rows > 0 {
+		var h format.PageHeader
+		if err := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(io.LimitReader(in, 1<<17))).Decode(&h); err != nil {
+			return damaged(err)
+		}
+		values := int64(max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues, h.DictionaryPageHeader.V.NumValues))
+		size := int64(max(h.UncompressedPageSize, h.CompressedPageSize)) + 8*values
+		if leaf.Type().Kind() == parquet.FixedLenByteArray {
+			size = max(size, values*int64(leaf.Type().Length()))
+		}
+		if total += int64(h.UncompressedPageSize); size > p.budget || total > 4*maxPages+100*meta.TotalCompressedSize {
+			return errPages
+		}
+		p.packed = slices.Grow(p.packed[:0], int(h.CompressedPageSize))[:h.CompressedPageSize]
+		if _, err := io.ReadFull(in, p.packed); err != nil {
+			return damaged(err)
+		}
+		prefixes, err := p.page(&h, meta.Codec, uint64(bits.Len(uint(leaf.MaxDefinitionLevel()))), uint64(values))
+		if err != nil {
+			return err
+		}
+		if h.Type == format.DictionaryPage {
+			p.budget -= size
+		} else {
+			largest, rows = max(largest, size+prefixes), rows-values
+		}
+	}
+	if p.budget -= largest; p.budget < 0 {
+		return errPages
+	}
+	if rows < 0 {
+		return damaged(errInconsistent)
+	}
+	return nil
+}
+
+// page checks that the encodings of a page hold no more values than its header says. It returns by
+// how many bytes shared prefixes expand it. Reading past the end panics, as in the library.
+func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64) (int64, error) {
+	c, encoding, size := cursor{rest: p.packed}, h.DataPageHeader.V.Encoding, int(h.UncompressedPageSize)
+	var levels []byte
+	if v2 := h.DataPageHeaderV2.V; h.Type == format.DataPageV2 {
+		c.take(uint64(v2.RepetitionLevelsByteLength))
+		levels, encoding = c.take(uint64(v2.DefinitionLevelsByteLength)), v2.Encoding
+		if v2.NumNulls < 0 {
+			return 0, damaged(errInconsistent)
+		}
+		if v2.IsCompressed.Valid && !v2.IsCompressed.V {
+			codec = format.Uncompressed
+		}
+	}
+	var err error
+	if c.rest, err = p.decompress(codec, c.rest, size); err != nil || h.Type == format.DictionaryPage {
+		return 0, err
+	}
+	if h.Type == format.DataPage && levelBits > 0 {
+		levels = c.take(uint64(binary.LittleEndian.Uint32(c.take(4))))
+	}
+	ok, expanded, body := levelBits == 0 || runsFit(levels, levelBits, values), int64(0), c.rest
+	switch {
+	case !ok || len(body) == 0:
+	case encoding == format.RLEDictionary, encoding == format.PlainDictionary:
+		ok = runsFit(body[1:], uint64(body[0]), values)
+	case encoding == format.RLE:
+		ok = runsFit(body[4:], 1, values)
+	case encoding == format.DeltaBinaryPacked, encoding == format.DeltaLengthByteArray:
+		ok = c.skipDeltas(values)
+	case encoding == format.DeltaByteArray:
+		prefixesFit := c.skipDeltas(values)
+		if ok = prefixesFit && c.skipDeltas(values); ok {
+			prefixes, _ := parquet.DeltaBinaryPacked.DecodeInt32(nil, body) // the library reports any error
+			for _, n := range prefixes {
+				expanded += int64(uint32(n))
+			}
+		}
+	}
+	if !ok {
+		return 0, damaged(errInconsistent)
+	}
+	return expanded, nil
+}
+
+// decompress unpacks a page to at most size bytes.
+func (p *pageCheck) decompress(codec format.CompressionCodec, packed []byte, size int) (page []byte, err error) {
+	if codec == format.Uncompressed || len(packed) == 0 {
+		return packed, nil
+	}
+	p.unpacked = slices.Grow(p.unpacked[:0], size+2*bytes.MinRead)
+	var stream io.Reader
+	switch codec {
+	case format.Snappy:
+		if n, _ := binary.Uvarint(packed); n > uint64(size) {
+			return nil, damaged(errInconsistent)
+		}
+		page, err = parquet.Snappy.Decode(p.unpacked, packed)
+	case format.Lz4Raw:
+		var n int
+		n, err = lz4.UncompressBlock(packed, p.unpacked[:size+1])
+		page = p.unpacked[:n]
+	case format.Zstd:
+		var d *zstd.Decoder
+		if d, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true)); err == nil {
+			defer d.Close()
+			page, err = d.DecodeAll(packed, p.unpacked)
+		}
+	case format.Gzip:
+		stream, err = gzip.NewReader(bytes.NewReader(packed))
+	case format.Brotli:
+		stream = brotli.NewReader(bytes.NewReader(packed))
+	default:
+		return nil, fmt.Errorf("the compression %s is not read: write the file with snappy or zstd", codec)
+	}
+	if stream != nil && err == nil {
+		out := bytes.NewBuffer(p.unpacked)
+		_, err = out.ReadFrom(io.LimitReader(stream, int64(size)+1))
+		page = out.Bytes()
+	}
+	if err == nil && len(page) > size {
+		err = errInconsistent
+	}
+	if err != nil {
+		return nil, damaged(err)
+	}
+	return page, nil
+}
+
+// runsFit reports whether the run-length and bit-packed hybrid encoding holds at most this many
+// values, apart from padding.
+func runsFit(data []byte, width, values uint64) bool {
+	left := values + 1024
+	for c := (cursor{rest: data}); len(c.rest) > 0; {
+		header := c.uvarint()
+		count := min(header>>1, left+1)
+		size := (width + 7) / 8
+		if header&1 == 1 || count == 0 {
+			count, size = 8*count, count*width
+		}
+		if count > left {
+			return false
+		}
+		left -= count
+		c.take(min(size, uint64(len(c.rest))))
+	}
+	return true
+}
+
+// cursor walks over encoded bytes.
+type cursor struct {
+	rest []byte
+	cost int // estimated bytes of the Thrift values so far, once decoded
+}
+
+func (c *cursor) take(n uint64) []byte {
+	taken := c.rest[:n]
+	c.rest = c.rest[n:]
+	return taken
+}
+
+func (c *cursor) uvarint() uint64 {
+	x, n := binary.Uvarint(c.rest)
+	c.take(uint64(max(1, n)))
+	return x
+}
+
+// skipDeltas passes over DELTA_BINARY_PACKED integers, and fails if there are too many.
+func (c *cursor) skipDeltas(most uint64) bool {
+	block, miniBlocks, count, _ := c.uvarint(), c.uvarint(), c.uvarint(), c.uvarint()
+	if count > most || miniBlocks == 0 || block > 1<<16 {
+		return false
+	}
+	for done := uint64(1); done < count; {
+		c.uvarint()
+		for _, width := range c.take(miniBlocks) {
+			if done < count {
+				c.take(min(block/miniBlocks*uint64(width)/8, uint64(len(c.rest))))
+				done += block / miniBlocks
+			}
+		}
+	}
+	return true
+}
+
+// Types of Thrift's compact protocol.
+const (
+	thriftTrue = iota + 1
+	thriftFalse
+	thriftByte
+	thriftInt16
+	thriftInt32
+	thriftInt64
+	thriftDouble
+	thriftBinary
+	thriftList
+	thriftStruct = 12
+)
+
+// skipThrift passes over a value, and fails if it is too deep or too large.
+func (c *cursor) skipThrift(kind byte, depth int) bool {
+	ok := depth < 16 && c.cost < 160<<20
+	switch kind {
+	case thriftTrue, thriftFalse:
+	case thriftByte:
+		c.take(1)
+	case thriftInt16, thriftInt32, thriftInt64:
+		c.uvarint()
+	case thriftDouble:
+		c.take(8)
+	case thriftBinary:
+		c.take(c.uvarint())
+	case thriftList:
+		header := c.take(1)[0]
+		n, element, cost := uint64(header>>4), max(header&15, thriftByte), 16
+		if n == 15 {
+			n = c.uvarint()
+		}
+		if element == thriftStruct && depth <= 3 { // schema elements, row groups and column chunks
+			cost = 800
+		}
+		for ; ok && n > 0; n-- {
+			c.cost += cost
+			ok = c.skipThrift(element, depth+1)
+		}
+	case thriftStruct:
+		for ok {
+			header := c.take(1)[0]
+			if header == 0 {
+				break
+			}
+			if header>>4 == 0 {
+				c.uvarint()
+			}
+			ok = c.skipThrift(header&15, depth+1)
+		}
+	default:
+		return false
+	}
+	return ok
+}

@@ -1,0 +1,241 @@
+package tables
+
+import (
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/xuri/excelize/v2"
+
+	"riskprop/internal/tabular"
+)
+
+// part streams an XML file of a workbook in bounded memory.
+type part struct {
+	text    io.LimitedReader // limits an element
+	decoder *xml.Decoder
+	depth   int
+	size    int
+}
+
+func (p *part) progress() (done, all int) { return int(p.decoder.InputOffset()), p.size }
+
+func (p *part) token() (xml.Token, error) {
+	token, err := p.decoder.RawToken()
+	switch token.(type) {
+	case xml.StartElement:
+		p.depth++
+	case xml.EndElement:
+		p.depth--
+	}
+	switch {
+	case p.text.N <= 0:
+		return nil, tabular.ErrLong
+	case err != nil && (err != io.EOF || p.depth != 0):
+		return nil, damaged(err)
+	}
+	return token, err
+}
+
+// nextElement returns the next start tag at any depth, and renews the size limit.
+func (p *part) nextElement() (xml.StartElement, error) {
+	p.text.N = tabular.MaxRow
+	for {
+		token, err := p.token()
+		if element, ok := token.(xml.StartElement); ok || err != nil {
+			return element, err
+		}
+	}
+}
+
+// escaped matches how a workbook writes characters that XML lacks.
+var escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
+
+// content reads the rest of a cell or shared string: its value or text, without phonetic hints.
+func (p *part) content() (text string, formula bool, err error) {
+	var value []byte
+	wanted, phonetic := false, false
+	for depth := p.depth; p.depth >= depth && err == nil; {
+		var token xml.Token
+		switch token, err = p.token(); t := token.(type) {
+		case xml.StartElement:
+			name := t.Name.Local
+			formula, phonetic = formula || name == "f", phonetic || name == "rPh"
+			wanted = name == "v" || name == "t" && !phonetic
+		case xml.EndElement:
+			wanted = false
+		case xml.CharData:
+			if wanted {
+				value = append(value, t...)
+			}
+		}
+	}
+	if text = string(value); strings.Contains(text, "_x") {
+		text = escaped.ReplaceAllStringFunc(text, func(code string) string {
+			c, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern admits nothing else
+			return string(rune(c))
+		})
+	}
+	return text, formula, err
+}
+
+func attribute(element xml.StartElement, name string) string {
+	for _, a := range element.Attr {
+		if a.Name.Local == name {
+			return a.Value
+		}
+	}
+	return ""
+}
+
+// worksheet delivers the rows of a sheet.
+type worksheet struct {
+	*part
+	book   *workbook
+	reader *tabular.Reader // nil until the header is known
+	record tabular.Record
+	merged map[int]int // by field, the last row in which cells are merged with those below
+}
+
+func (w *worksheet) next() (tabular.Record, error) {
+	r := &w.record
+	r.Cells, r.Kinds, r.Faults = r.Cells[:0], r.Kinds[:0], nil
+	for {
+		element, err := w.nextElement()
+		switch {
+		case err != nil:
+			return *r, err
+		case element.Name.Local == "row":
+			line, _ := strconv.Atoi(attribute(element, "r")) // optional
+			r.Line = max(r.Line+1, line)
+			err := w.readRow()
+			return *r, err
+		case element.Name.Local == "mergeCell":
+			w.addMerged(attribute(element, "ref"))
+		}
+	}
+}
+
+// addMerged records a range such as A2:A5 if it spans rows.
+func (w *worksheet) addMerged(cells string) {
+	first, last, _ := strings.Cut(cells, ":")
+	column, top, err := excelize.CellNameToCoordinates(first)
+	if _, bottom, _ := excelize.CellNameToCoordinates(last); err == nil && bottom > top {
+		w.merged[column-1] = max(w.merged[column-1], top)
+	}
+}
+
+// checkMerged refuses data cells that are merged across rows: all but the first look filled and are
+// empty. A sheet lists them after its rows.
+func (w *worksheet) checkMerged() error {
+	for field, name := range w.reader.Header {
+		if row := w.merged[field]; row > w.reader.HeaderLine && w.reader.Uses(field) {
+			return fmt.Errorf("%s:%d: column %.40q: cells are merged across rows: unmerge them, and fill in every row",
+				w.reader.Name, row, name)
+		}
+	}
+	return nil
+}
+
+func (w *worksheet) readRow() error {
+	r := &w.record
+	for depth, column := w.depth, 0; w.depth >= depth; {
+		token, err := w.token()
+		if err != nil {
+			return err
+		}
+		cell, ok := token.(xml.StartElement)
+		if !ok || cell.Name.Local != "c" {
+			continue
+		}
+		column++
+		if name := attribute(cell, "r"); name != "" {
+			column, err = excelize.ColumnNameToNumber(strings.TrimRight(name, "0123456789"))
+		}
+		if err != nil || column <= len(r.Cells) || column > tabular.MaxColumns {
+			return damaged(errInconsistent)
+		}
+		raw, formula, err := w.content()
+		if err != nil {
+			return err
+		}
+		cellType := attribute(cell, "t")
+		if raw == "" && (!formula || cellType == "str") || w.reader != nil && column > len(w.reader.Header) {
+			continue
+		}
+		text, kind, fault := w.book.value(raw, cellType, attribute(cell, "s"))
+		for len(r.Cells) < column-1 {
+			r.Cells, r.Kinds = append(r.Cells, ""), append(r.Kinds, tabular.Text)
+		}
+		if r.Cells, r.Kinds = append(r.Cells, text), append(r.Kinds, kind); fault != nil {
+			r.Faults = append(r.Faults, tabular.Fault{Field: column - 1, Err: fault})
+		}
+	}
+	return nil
+}
+
+// value returns the canonical text of a cell, or why it has none.
+func (b *workbook) value(raw, cellType, style string) (string, tabular.Kind, error) {
+	if raw == "" {
+		return "", tabular.Text, errors.New("a formula without a result: open the workbook in a spreadsheet and save it")
+	}
+	switch cellType {
+	case "s":
+		i, err := strconv.Atoi(strings.TrimSpace(raw))
+		if err != nil || i < 0 || i >= len(b.offsets)-1 {
+			return "", tabular.Text, damaged(errInconsistent)
+		}
+		return b.shared.String()[b.offsets[i]:b.offsets[i+1]], tabular.Text, nil
+	case "b":
+		return strconv.FormatBool(raw == "1" || raw == "true"), tabular.Text, nil
+	case "e":
+		return "", tabular.Text, fmt.Errorf("the cell has the error %.20q: correct it in the spreadsheet", raw)
+	case "d":
+		for _, layout := range []string{time.DateOnly, localLayout} {
+			if when, err := time.Parse(layout, strings.TrimSuffix(raw, "Z")); err == nil {
+				return dateCell(when)
+			}
+		}
+	case "", "n":
+		var format numberFormat
+		if i, _ := strconv.ParseUint("0"+style, 10, 31); int(i) < len(b.formats) {
+			format = b.formats[i]
+		}
+		if x, err := strconv.ParseFloat(strings.TrimSpace(raw), 64); err == nil {
+			return b.number(x, format)
+		}
+	}
+	return raw, tabular.Text, nil
+}
+
+func (b *workbook) number(x float64, format numberFormat) (string, tabular.Kind, error) {
+	const afterYear9999 = 2958466
+	if format.date && x >= 0 && x < afterYear9999 {
+		// Excelize rounds to seconds, which would move 23:59:59.9 into the next day.
+		days, fraction := math.Modf(x)
+		when, err := excelize.ExcelDateToTime(days, b.date1904)
+		if when = when.Add(time.Duration(fraction * float64(24*time.Hour))).Round(time.Millisecond); days == 0 || err != nil {
+			return when.Format(time.TimeOnly), tabular.Text, err
+		}
+		return dateCell(when)
+	}
+	x, _ = strconv.ParseFloat(strconv.FormatFloat(x, 'e', 14, 64), 64) // spreadsheets keep 15 digits
+	text := formatFloat(x, 1e15, 64)
+	if len(text) < format.digits && strings.Trim(text, "0123456789") == "" {
+		text = strings.Repeat("0", format.digits-len(text)) + text
+	}
+	return text, tabular.Numeric, nil
+}
+
+func dateCell(when time.Time) (string, tabular.Kind, error) {
+	if when.Equal(when.Truncate(24 * time.Hour)) {
+		return when.Format(time.DateOnly), tabular.Date, nil
+	}
+	return when.Format(localLayout), tabular.LocalTime, nil
+}
