@@ -88,7 +88,7 @@ func arrows() []row {
 			"github.com/klauspost/compress/zstd github.com/parquet-go/parquet-go github.com/xuri/excelize/v2 " +
 				"github.com/andybalholm/brotli github.com/pierrec/lz4/v4"},
 		{command + "/usage", shell, "", x},
-		{command + "/config", shell, command + "/files schema party party/keygen crypto/*",
+		{command + "/config", shell, command + "/files internal/tabular schema party party/keygen crypto/*",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys"},
 		{command + "/passphrase", shell, command + "/ui " + command + "/config", x},
 		{command + "/folders", shell, command + "/ui " + command + "/files exampledata " + command + "/economy party/ledger party/plain schema", std},
@@ -96,8 +96,8 @@ func arrows() []row {
 		{command + "/page", shell, "", std},
 		{command + "/page/pagetest", shell, "", std},
 		{command + "/answers", shell, command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed", std},
-		{command + "/prepare", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger schema crypto/fixed",
-			"github.com/klauspost/compress/zstd"},
+		{command + "/prepare", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders " +
+			command + "/tables internal/tabular party/ledger schema crypto/fixed", std},
 		{command + "/check", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger schema crypto/fixed crypto/modular", std},
 		{command + "/member", shell, command + "/ui " + command + "/usage " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " +
 			"bus bus/jet schema party party/*", zerolog + " github.com/prometheus/client_golang"},
@@ -139,14 +139,15 @@ func impure() []string {
 // owners are the modules that one folder keeps from all others, "*" notwithstanding.
 func owners() map[string]string {
 	return map[string]string{
-		"github.com/nats-io/nats.go":        "bus/jet",
-		"github.com/nats-io/nats-server/v2": "bus/natsserver",
-		"github.com/vmihailenco/msgpack/v5": "schema",
-		"github.com/goccy/go-yaml":          "cmd/riskprop/internal/config",
-		"filippo.io/age":                    "cmd/riskprop/internal/config",
-		"github.com/klauspost/compress/s2":  "bus/jet",
-		"github.com/parquet-go/parquet-go":  "cmd/riskprop/internal/tables",
-		"github.com/xuri/excelize/v2":       "cmd/riskprop/internal/tables",
+		"github.com/nats-io/nats.go":         "bus/jet",
+		"github.com/nats-io/nats-server/v2":  "bus/natsserver",
+		"github.com/vmihailenco/msgpack/v5":  "schema",
+		"github.com/goccy/go-yaml":           "cmd/riskprop/internal/config",
+		"filippo.io/age":                     "cmd/riskprop/internal/config",
+		"github.com/klauspost/compress/s2":   "bus/jet",
+		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/tables",
+		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/tables",
+		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/tables",
 	}
 }
 

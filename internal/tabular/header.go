@@ -88,7 +88,7 @@ func (r *Reader) readHeader(sample []Record) error {
 		return fmt.Errorf("%s:%d: %w", r.Name, first.Line, first.err)
 	}
 	r.Header, r.HeaderLine, r.Line = slices.Clone(first.Cells), first.Line, first.Line
-	if r.options.NoHeader {
+	if r.options.NoHeader || r.options.Headerless != nil && r.options.Headerless(first.Cells) {
 		r.ahead = append([]Record{first.clone()}, r.ahead...)
 		r.Header = nil
 		for _, record := range r.ahead {

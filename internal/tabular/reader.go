@@ -50,6 +50,8 @@ type Options struct {
 	IsHeader func(row []string) bool
 	// NoHeader says that the table has no header. Its columns are named "column 1" and so on.
 	NoHeader bool
+	// Headerless, if set, is given the row that would be the header, and can declare it data.
+	Headerless func(row []string) bool
 
 	// MixedCurrencies allows different currency signs in one column. The caller must then check
 	// each amount with [Number.In].

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/ast"
 
 	"riskprop/crypto/fixed"
+	"riskprop/internal/tabular"
 	"riskprop/schema"
 )
 
@@ -16,8 +18,12 @@ import (
 // is written in them. A column is given by its name, or by its position as in "column 3". Columns
 // that are not named do not exist.
 type Map struct {
-	Delimiter    rune // between the values; 0: what the header has
-	DecimalComma bool
+	Delimiter rune            // between the values; 0: what the header has
+	Decimal   rune            // 0: what the numbers show
+	Encoding  string          // empty: detected
+	Sheet     string          // of a workbook; empty: the one with the columns
+	Header    *bool           // whether tables that are mapped by position have one; nil: detected
+	Missing   map[string]bool // further placeholders for an account or a bank, in upper case
 
 	Transactions TransactionColumns
 	Accounts     AccountColumns
@@ -86,13 +92,23 @@ func LoadMap(path string) (*Map, error) {
 // ParseMap parses a file that describes tables.
 func ParseMap(file string, data []byte) (*Map, error) {
 	m := open(&document{file: file, limits: mapLimits}, data, []string{
-		"delimiter", "decimal", "transactions", "accounts", "negative", "direction",
+		"delimiter", "decimal", "encoding", "sheet", "header", "missing", "transactions", "accounts", "negative", "direction",
 		"reversals", "only", "skip", "time", "rates", "banks", "bank_zeros", "cash", "score",
 	})
 	described := &Map{
 		Transactions: m.mapTransactions(),
-		DecimalComma: m.choice("decimal", ".", ",") == ",",
-		StripZeros:   m.choice("bank_zeros", "keep", "strip") == "strip",
+		Encoding:     m.textOr("encoding", ""), Sheet: m.textOr("sheet", ""),
+		StripZeros: m.choice("bank_zeros", "keep", "strip") == "strip",
+	}
+	m.check("encoding", tabular.CheckEncoding(described.Encoding))
+	if m.has("decimal") {
+		described.Decimal, _ = utf8.DecodeRuneInString(m.choice("decimal", ".", ","))
+	}
+	if m.has("missing") {
+		described.Missing = m.set("missing")
+	}
+	if m.has("header") {
+		described.Header = new(m.choice("header", "true", "false") == "true")
 	}
 	if m.has("delimiter") {
 		described.Delimiter = map[string]rune{",": ',', ";": ';', "|": '|', "tab": '\t'}[m.choice("delimiter", ",", ";", "|", "tab")]

@@ -31,7 +31,7 @@ func TestParseMap(t *testing.T) {
 	timed := TransactionColumns{Source: "a", Destination: "b", Amount: "c", Time: "t"}
 	for text, want := range map[string]*Map{
 		fullMap: {
-			Delimiter: ';', DecimalComma: true,
+			Delimiter: ';', Decimal: ',',
 			Transactions: TransactionColumns{
 				Source: "Konto", SourceBank: "Bank", Destination: "column 4", DestinationBank: "Bank 2",
 				Amount: "Betrag", Currency: "Währung", Time: "Datum", Kind: "Zweck", Label: "Verdacht",

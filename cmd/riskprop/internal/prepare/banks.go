@@ -161,7 +161,7 @@ func (n *network) name(bank string) uint32 {
 
 // bankInColumn returns the bank that a column of the current row names.
 func (n *network) bankInColumn(t *table, column int) uint32 {
-	if bank, there := n.bankOf[t.Text(column)]; there {
+	if bank, there := n.bankOf[t.text(column)]; there {
 		return bank
 	}
 	text := strings.Clone(t.clean(column))

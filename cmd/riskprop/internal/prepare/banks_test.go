@@ -49,3 +49,14 @@ func TestCustomerListTellsOwnIBANs(t *testing.T) {
 	wantFile(t, "a/transactions.csv", transactions+deB+",DE 20000002,"+deA+",a,1,0,\n")
 	wantFile(t, "a/accounts.csv", "id,risk_score\n"+deA+",0.5\n")
 }
+
+func TestIdentifierSpellings(t *testing.T) {
+	const fromNobody = "(no payer),(outside),1,a,2,0,"
+	runExamples(t, withBanks+" / "+bics, "f,fb,t,tb,x", []example{
+		{name: "IBANs", rows: "1,,NL02 BBBB 0000 0000 02,,1 / 1,,nl02bbbb0000000002,NOTPROVIDED,2", want: "1,a," + nlB + ",b,3,0,"},
+		{name: "no account", rows: "2,,N/A,,1 / n/a,,1,,1 / NOTPROVIDED,BBBBNL2A,1,,1", want: fromNobody},
+		{name: "no bank", rows: "1,,2,unknown,1", want: "1,a,2,(outside),1,0,", warning: `"2"`},
+		{name: "dummy", rows: "00000000,,1,,2", want: "00000000,a,1,a,2,0,", warning: "t1.csv:2"},
+		{name: "listed dummy", mapping: "missing: [00000000]", rows: "00000000,,1,,2", want: fromNobody},
+	})
+}

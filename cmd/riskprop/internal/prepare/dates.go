@@ -41,6 +41,7 @@ var layoutField = regexp.MustCompile(`Y+|M+|D+`)
 type dates struct {
 	forms []dateForm
 	zones map[string]*time.Location // a cache
+	typed bool                      // the text is from a date cell, to which the layout does not apply
 }
 
 func newDates(layout string) *dates {
@@ -57,7 +58,7 @@ func newDates(layout string) *dates {
 		}
 		return `(\d\d?)`
 	})
-	d := &dates{[]dateForm{newDateForm(order, pattern), dayAndName, nameAndDay}, map[string]*time.Location{}}
+	d := &dates{forms: []dateForm{newDateForm(order, pattern), dayAndName, nameAndDay}, zones: map[string]*time.Location{}}
 	if order != "YDM" {
 		d.forms = append(d.forms, yearFirst)
 	}
@@ -72,7 +73,7 @@ func (d *dates) parse(text string) (stamp, bool) {
 	if len(text) > longest {
 		return stamp{}, false
 	}
-	if s, ok := parseISO(text); ok && d.forms[0].order != "YDM" {
+	if s, ok := parseISO(text); ok && (d.typed || d.forms[0].order != "YDM") {
 		return s, true
 	}
 	for _, form := range d.forms {
@@ -102,8 +103,8 @@ func parseISO(text string) (stamp, bool) {
 	case len(text) == len(time.DateOnly):
 		at, err := time.Parse(time.DateOnly, text)
 		return stamp{wall: at}, err == nil
-	case text[10] == ' ':
-		at, err := time.Parse(time.DateTime, text)
+	case !strings.ContainsAny(text[10:], "Z+-"):
+		at, err := time.Parse(time.DateTime, strings.Replace(text, "T", " ", 1))
 		return stamp{wall: at, timed: true}, err == nil
 	}
 	at, err := time.ParseInLocation(time.RFC3339, text, time.UTC)

@@ -19,7 +19,7 @@ func (n *network) classify(t *table) (counts, reversal bool) {
 	column := firstCondition
 	met := func(list []config.Condition) (count int) {
 		for _, c := range list {
-			text := strings.ToUpper(t.Text(column))
+			text := strings.ToUpper(t.text(column))
 			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) {
 				count++
 			}
@@ -78,9 +78,10 @@ const maxHashes = 1 << 20
 // repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a sample,
 // which still reveals a day or a file that was exported twice.
 type repeats struct {
-	hash maphash.Hash
-	seen map[uint64]struct{}
-	mask uint64 // the bits that are 0 in the hashes of the sample
+	hash    maphash.Hash
+	seen    map[uint64]struct{}
+	mask    uint64 // the bits that are 0 in the hashes of the sample
+	partial bool   // rows have only the mapped columns
 }
 
 func (r *repeats) add(row []string) (repeated bool) {

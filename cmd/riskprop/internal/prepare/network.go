@@ -4,16 +4,20 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"math"
+	"strconv"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/crypto/fixed"
+	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
 )
 
 // network is what the tables say, in as little memory as possible.
 type network struct {
 	described *config.Map
+	preset    string // the name of the mapping, if it is built in
 	own       string // the one bank whose tables these are; empty: they are those of several
 	dealt     int    // if the tables name no banks: the number of banks that accounts are dealt out to
 
@@ -114,7 +118,7 @@ func (n *network) account(t *table, idColumn, bankColumn int) uint32 {
 	switch code := bankCodeOf(k.id); {
 	case n.own != "" && t.customers:
 		k.bank = n.name(n.own)
-	case code != bankCode{} && (n.dealt == 0 || n.described.Banks != nil), t.Text(bankColumn) != "", idColumn == counterparty:
+	case code != bankCode{} && (n.dealt == 0 || n.described.Banks != nil), t.text(bankColumn) != "", idColumn == counterparty:
 		k.bank = n.bankWithCode(code)
 	case n.own != "":
 		k.bank = n.name(n.own)
@@ -134,6 +138,9 @@ func (n *network) accountAt(t *table, k key) uint32 {
 		return i
 	}
 	n.checkBank(t, k)
+	if c := k.id[:1]; len(k.id) >= 6 && strings.Contains("09Xx", c) && strings.Trim(k.id, c) == "" {
+		n.left.dummies.add(t)
+	}
 	i := uint32(len(n.accounts))
 	k.id = strings.Clone(k.id) // or else it would keep the whole row
 	n.accounts, n.known[k] = append(n.accounts, account{id: k.id, bank: k.bank}), i
@@ -172,19 +179,21 @@ func (n *network) addAccount(t *table) {
 		t.fail(accountID, "this account is there twice: remove one")
 		return
 	}
-	a, l := &n.accounts[i], listed{score: strings.Clone(t.Text(accountScore))}
-	if n.described.DecimalComma {
-		l.score = strings.Replace(l.score, ",", ".", 1)
-	}
-	if t.Has(accountScore) {
-		if x, err := fixed.ParseDecimal(l.score); err != nil || x < 0 || x > 1 {
+	a, l := &n.accounts[i], listed{score: strings.Clone(t.text(accountScore))}
+	if t.has(accountScore) {
+		x, err := tabular.ParseScore(l.score)
+		if err != nil || x < 0 || x > 1 {
 			t.fail(accountScore, "a score is from 0 to 1")
 		}
+		l.score = strings.Replace(l.score, ",", ".", 1)
+		if _, err := fixed.ParseDecimal(l.score); err != nil || !isDigit(l.score[0]) {
+			l.score = strconv.FormatFloat(math.Round(x*1e15)/1e15, 'f', -1, 64)
+		}
 	}
-	if text := t.Text(accountFunds); text != "" {
-		funds, err := amount(text, n.described.DecimalComma, config.OneRate)
-		if err != nil {
-			t.fail(accountFunds, err.Error())
+	if !t.blank(accountFunds) {
+		funds, negative := n.amount(t, accountFunds)
+		if negative {
+			t.fail(accountFunds, "own funds are not negative: write 0 for an overdraft")
 		}
 		a.cash += funds.float()
 		l.funds = string(funds.append(nil))

@@ -6,9 +6,9 @@ import (
 	"math/bits"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/internal/tabular"
 )
 
 // money is an amount in ten-thousandths of the currency of the result.
@@ -17,30 +17,10 @@ type money uint64
 // unit is one in the currency of the result.
 const unit money = 10_000
 
-// amount parses an amount and converts it, rounded to ten-thousandths. It may be 0.
-func amount(text string, decimalComma bool, rate config.Rate) (money, error) {
-	mark, thousands := ".", ","
-	if decimalComma {
-		mark, thousands = thousands, mark
-	}
-	switch {
-	case text == "":
-		return 0, errors.New("an amount is missing")
-	case text[0] == '-', text[0] == '(', strings.HasSuffix(text, "-"):
-		return 0, errors.New("an amount is not negative: swap source and destination, or take a reversal off its payment")
-	}
-	whole, fraction, decimals := strings.Cut(text, mark)
-	if at := strings.IndexAny(whole, thousands+" \u202f'’"); decimals && at >= 0 {
-		_, size := utf8.DecodeRuneInString(whole[at:])
-		whole = ungroup(whole, whole[at:at+size])
-	}
-	fraction = strings.TrimRight(fraction, "0")
-	if whole == "" || strings.Trim(whole+fraction, "0123456789") != "" {
-		return 0, errors.New("an amount has only digits and one '" + mark + "' (see decimal): export it without exponent and currency, and with decimals if thousands are separated")
-	}
-	if len(fraction) > 12 {
-		fraction = fraction[:12] // far below what is kept
-	}
+// convert returns the size of a number at a rate, rounded to ten-thousandths. It may be 0.
+func convert(n tabular.Number, rate config.Rate) (money, error) {
+	const maxDigits = 19 // that fit into 64 bits; those that are cut off are far below what is kept
+	whole, fraction := n.Whole, n.Fraction[:max(0, min(len(n.Fraction), 12, maxDigits-len(n.Whole)))]
 	digits, err := strconv.ParseUint(whole+fraction, 10, 64)
 	if err != nil {
 		return 0, errTooLarge
@@ -56,21 +36,6 @@ func amount(text string, decimalComma bool, rate config.Rate) (money, error) {
 		return 0, errTooLarge
 	}
 	return money(units), nil
-}
-
-// ungroup removes the separators of thousands before a decimal mark: there they cannot be taken for
-// one.
-func ungroup(whole, separator string) string {
-	groups := strings.Split(whole, separator)
-	if first := len(groups[0]); first < 1 || first > 3 {
-		return whole
-	}
-	for _, group := range groups[1:] {
-		if len(group) != 3 {
-			return whole
-		}
-	}
-	return strings.Join(groups, "")
 }
 
 var errTooLarge = errors.New("an amount is at most 900 trillion")

@@ -2,7 +2,6 @@ package prepare
 
 import (
 	"cmp"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -121,11 +121,11 @@ func (n *network) write(dir string, banks []uint32) error {
 // writeAccounts writes the accounts of a bank with their initial scores.
 func (n *network) writeAccounts(to io.Writer, bank uint32) error {
 	funds := n.described.Accounts.OwnFunds != ""
-	w, row := csv.NewWriter(to), []string{"id", "risk_score", "own_funds"}
+	w, row := tabular.NewWriter(to), []string{"id", "risk_score", "own_funds"}
 	if !funds {
 		row = row[:2]
 	}
-	_ = w.Write(row) // an error comes back from Error
+	w.Write(row...)
 	usual := n.usual(bank)
 	for i, a := range n.all {
 		if a.bank != bank {
@@ -144,13 +144,12 @@ func (n *network) writeAccounts(to io.Writer, bank uint32) error {
 			}
 			row[1] = strconv.FormatFloat(score, 'f', 6, 64)
 		}
-		if row[0] = ledger.Escape(a.id); funds {
+		if row[0] = a.id; funds {
 			row[2] = l.funds
 		}
-		_ = w.Write(row)
+		w.Write(row...)
 	}
-	w.Flush()
-	return w.Error()
+	return w.Flush()
 }
 
 // cashRatio returns the part of an account's money that was paid in as cash.
@@ -185,8 +184,8 @@ func (n *network) involves(p payment, bank uint32) bool {
 
 // writePayments writes the payments with an account of a bank on at least one side.
 func (n *network) writePayments(to io.Writer, bank uint32, payments []payment) error {
-	w := csv.NewWriter(to)
-	_ = w.Write([]string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "kind"}) // see Error
+	w := tabular.NewWriter(to)
+	w.Write("id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "kind")
 	row := make([]string, 7)
 	var number []byte
 	for _, p := range payments {
@@ -203,24 +202,19 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment) e
 		number = p.amount.append(number[:0])
 		row[2], row[3], row[4] = into.id, n.banks[into.bank], string(number)
 		row[5], row[6] = strconv.Itoa(int(p.day)), n.kinds[p.kind].name
-		for i, text := range row {
-			row[i] = ledger.Escape(text)
-		}
-		_ = w.Write(row)
+		w.Write(row...)
 	}
-	w.Flush()
-	return w.Error()
+	return w.Flush()
 }
 
 // writeLabels writes the accounts of a bank that have a label.
 func (n *network) writeLabels(to io.Writer, bank uint32) error {
-	w := csv.NewWriter(to)
-	_ = w.Write([]string{"id", "label"}) // see Error
+	w := tabular.NewWriter(to)
+	w.Write("id", "label")
 	for i, a := range n.all {
 		if n.labelled[i] && a.bank == bank {
-			_ = w.Write([]string{ledger.Escape(a.id), "launderer"})
+			w.Write(a.id, "launderer")
 		}
 	}
-	w.Flush()
-	return w.Error()
+	return w.Flush()
 }

@@ -2,9 +2,11 @@ package prepare
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
 )
 
@@ -23,7 +25,7 @@ func (n *network) addPayment(t *table) {
 	p.amount, p.flags = n.entry(t, marked)
 	p.day = n.day(t)
 	paidOut := false
-	if t.Has(holder) {
+	if t.has(holder) {
 		paidOut = n.statementSides(t, &p)
 	} else {
 		paidOut = n.paymentSides(t, &p)
@@ -65,7 +67,7 @@ func (n *network) countRow(t *table, p payment, paidOut bool) {
 	default:
 		n.counted.add(p.day)
 		if a := &n.accounts[p.destination]; a.line == 0 {
-			a.line = uint32(t.Line(0))
+			a.line = uint32(t.Line)
 		}
 		if k := &n.kinds[p.kind]; p.flags&notCash != 0 {
 			k.withoutPayer++
@@ -95,7 +97,7 @@ func (n *network) statementSides(t *table, p *payment) (paidOut bool) {
 // paymentSides sets the accounts of a row that names payer and payee.
 func (n *network) paymentSides(t *table, p *payment) (paidOut bool) {
 	k := n.kinds[p.kind]
-	if !t.blank(source) || k.cashIn && n.described.CashFromSource && t.Text(sourceBank) != "" {
+	if !t.blank(source) || k.cashIn && n.described.CashFromSource && t.text(sourceBank) != "" {
 		p.source = n.account(t, source, sourceBank)
 	}
 	if !t.blank(destination) {
@@ -110,9 +112,9 @@ func (n *network) paymentSides(t *table, p *payment) (paidOut bool) {
 	case k.cashIn:
 		p.source = 0
 	case p.source != 0:
-	case t.Text(source) == "" && !t.blank(sourceBank) && n.isForeign(p.destination):
+	case t.text(source) == "" && !t.blank(sourceBank) && n.isForeign(p.destination):
 		t.fail(source, "an account id is missing")
-	case len(n.described.CashIn) > 0, t.Text(source)+t.Text(sourceBank) != "" && !strings.EqualFold(k.name, "cash"):
+	case len(n.described.CashIn) > 0, t.text(source)+t.text(sourceBank) != "" && !strings.EqualFold(k.name, "cash"):
 		p.flags |= notCash
 	}
 	return k.cashOut
@@ -130,15 +132,15 @@ func (n *network) entry(t *table, marked bool) (m money, f flags) {
 	meaning := n.described.Negative
 	var negative, reversed bool
 	switch {
-	case t.Has(debitColumn):
+	case t.has(debitColumn):
 		m, f, negative = n.debitOrCredit(t)
 		reversed = m > 0 && n.againstSign(t, f, negative)
-	case t.Has(directionColumn):
+	case t.has(directionColumn):
 		if m, negative = n.amount(t, amountColumn); m > 0 {
 			f = n.direction(t)
 			reversed = f&reverses != 0 || n.againstSign(t, f, negative)
 		}
-	case t.Has(holder), meaning == config.NegativeDebit, meaning == config.NegativeCredit:
+	case t.has(holder), meaning == config.NegativeDebit, meaning == config.NegativeCredit:
 		if m, negative = n.amount(t, amountColumn); negative != (meaning == config.NegativeCredit) {
 			f = debited
 		}
@@ -149,7 +151,7 @@ func (n *network) entry(t *table, marked bool) (m money, f flags) {
 	switch {
 	case reversed:
 		f |= reverses
-	case marked && t.Has(holder): // a credit takes back a debit, and the other way round
+	case marked && t.has(holder): // a credit takes back a debit, and the other way round
 		f = f ^ debited | reverses
 	case marked: // some systems repeat payer and payee, others swap them
 		f |= reverses | eitherWay
@@ -203,7 +205,7 @@ var directions = map[string]flags{
 }
 
 func (n *network) direction(t *table) flags {
-	text := strings.ToUpper(t.Text(directionColumn))
+	text := strings.ToUpper(t.text(directionColumn))
 	f, usual := directions[text]
 	switch {
 	case n.described.Debits[text]:
@@ -227,33 +229,45 @@ type kind struct {
 }
 
 func (n *network) kind(t *table) uint16 {
-	text := t.Text(kindColumn)
+	text := t.text(kindColumn)
 	if kind, there := n.kindOf[text]; there {
 		return kind
 	}
 	if text = strings.Clone(t.clean(kindColumn)); len(n.kinds) > maxKinds {
 		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?", maxKinds))
 	}
+	upper := strings.ToUpper(text)
+	if all := dataSets[n.preset].kinds; all != nil && !slices.Contains(all, upper) {
+		t.fail(kindColumn, "--from "+n.preset+" has no such kind: "+notOfPreset)
+	}
 	if t.failed {
 		return 0
 	}
-	upper := strings.ToUpper(text)
 	n.kindOf[text] = uint16(len(n.kinds))
 	n.kinds = append(n.kinds, kind{name: text, cashIn: n.described.CashIn[upper], cashOut: n.described.CashOut[upper]})
 	return n.kindOf[text]
 }
 
-// rate returns what the currency of the current row is worth, or 0 after a problem.
-func (n *network) rate(t *table) config.Rate {
-	text := t.Text(currency)
-	if n.described.Rates == nil || !t.Has(currency) {
+// rate returns what the currency of an amount in the current row is worth, or 0 after a problem.
+func (n *network) rate(t *table, column int, number tabular.Number) config.Rate {
+	text := number.Currency
+	switch {
+	case t.has(currency) && !number.In(t.text(currency)):
+		t.fail(column, "the row's currency is "+ledger.Quote(t.text(currency))+": correct one of the two")
+		return 0
+	case t.has(currency):
+		text, column = t.text(currency), currency
+	case text == "":
+		return config.OneRate
+	}
+	if n.described.Rates == nil || !t.has(currency) {
 		if n.currency == nil {
 			n.currency = new(strings.Clone(text))
 		}
-		if strings.EqualFold(text, *n.currency) {
+		if strings.EqualFold(text, *n.currency) || column != currency && number.In(*n.currency) {
 			return config.OneRate
 		}
-		t.fail(currency, fmt.Sprintf("the first payment is in %s: write under rates what each currency is worth",
+		t.fail(column, fmt.Sprintf("the first payment is in %s: write under rates what each currency is worth",
 			ledger.Quote(*n.currency)))
 		return 0
 	}
@@ -267,20 +281,28 @@ func (n *network) rate(t *table) config.Rate {
 	return rate
 }
 
+// amount returns the size and the sign of the amount in a column.
 func (n *network) amount(t *table, column int) (m money, negative bool) {
-	text, negative := strings.CutPrefix(t.Text(column), "-")
-	m, err := amount(text, n.described.DecimalComma, n.rate(t))
-	if err != nil {
-		t.fail(column, err.Error())
+	number, err := t.Number(t.field[column])
+	if err == nil {
+		rate := config.OneRate
+		if !t.customers {
+			rate = n.rate(t, column, number)
+		}
+		m, err = convert(number, rate)
 	}
-	return m, negative && m > 0
+	if err != nil {
+		t.fail(column, withRemedy(err).Error())
+	}
+	return m, number.Negative && m > 0
 }
 
 func (n *network) day(t *table) day {
-	if !t.Has(timeColumn) {
+	if !t.has(timeColumn) {
 		return n.clock.day
 	}
-	d, err := n.clock.read(t.Text(timeColumn))
+	n.clock.dates.typed = t.Kind(t.field[timeColumn]) >= tabular.Date
+	d, err := n.clock.read(t.text(timeColumn))
 	switch {
 	case err != nil:
 		t.fail(timeColumn, err.Error())

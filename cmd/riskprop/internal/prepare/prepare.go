@@ -2,16 +2,17 @@
 // that a party reads. This is the only place where other forms than those of package ledger are
 // known.
 //
-//   - presets has descriptions of public data sets, in the form that package config reads.
-//   - input.go opens a file, whatever it is compressed with, and refuses what is not text.
-//   - table.go finds the columns of a table, and checks every row.
-//   - number.go has amounts, and times.go the periods.
-//   - network.go keeps what was read: accounts, and the payments between them.
+//   - presets.go has the mappings of public data sets; profile.go and suggest.go draft one for a table.
+//   - header.go finds the columns of a table, table.go reads its rows, and filter.go selects them.
+//   - payments.go turns a row into a payment, with number.go, times.go and dates.go.
+//   - network.go keeps accounts and payments, and banks.go finds the bank of an account.
+//   - netting.go adds up payments and nets reversals; periods.go assigns periods and the margin.
 //   - output.go chooses the banks, scores their accounts and writes their folders.
 //
 // # Rules
 //
-// Ids stay as they are, with their zeros, but without spaces around them. All payments of the same
+// exampledata/DATA.md has the rules.
+// Ids other than IBANs stay as they are, with their zeros. All payments of the same
 // two accounts, period and kind are added up. Payments of an account to itself, of an amount of 0,
 // and of cash that is paid out change no score and are left out. Cash that is paid in becomes own
 // funds of the account.
@@ -33,10 +34,7 @@ package prepare
 
 import (
 	"context"
-	"embed"
 	"fmt"
-	"slices"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/files"
@@ -47,45 +45,20 @@ import (
 
 // Options are those of the command prepare.
 type Options struct {
-	From  string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}."`
-	Map   string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
-	Out   files.Folder `required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
-	Bank  config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
-	Banks int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
-	Files []string     `arg:"" help:"Tables of transactions and of accounts, as CSV, also with gzip or zstd. The header tells which is which."`
-}
-
-//go:embed presets
-var presets embed.FS
-
-// Presets returns the names of the data sets that are known.
-func Presets() []string {
-	entries, err := presets.ReadDir("presets")
-	if err != nil {
-		panic("prepare: " + err.Error()) // they are embedded
-	}
-	names := make([]string, len(entries))
-	for i, entry := range entries {
-		names[i] = strings.TrimSuffix(entry.Name(), ".yaml")
-	}
-	return names
-}
-
-// preset returns the description of a data set.
-func preset(name string) (*config.Map, error) {
-	if !slices.Contains(Presets(), name) {
-		return nil, fmt.Errorf("there is no preset %s: choose one of %s, or describe your tables in a file for --map",
-			ui.Printable(name), strings.Join(Presets(), ", "))
-	}
-	text, err := presets.ReadFile("presets/" + name + ".yaml")
-	if err != nil {
-		return nil, err
-	}
-	return config.ParseMap(name+".yaml", text)
+	From    string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}."`
+	Map     string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
+	Suggest bool         `xor:"map,out" required:"" help:"Print a mapping for a table to start from, and write nothing."`
+	Out     files.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
+	Bank    config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
+	Banks   int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
+	Files   []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`
 }
 
 // Run reads the tables and writes the folders of the banks.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	if o.Suggest {
+		return suggest(u, o.Files, string(o.Bank))
+	}
 	described, err := preset(o.From)
 	if o.Map != "" {
 		described, err = config.LoadMap(o.Map)
@@ -97,6 +70,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return fmt.Errorf("--banks is %d: choose 1 to %d", o.Banks, schema.MaxMembers)
 	}
 	n := newNetwork(described, string(o.Bank), o.Banks)
+	n.preset = o.From
 	problems := new(ledger.Problems)
 	for _, path := range o.Files {
 		if err := read(ctx, u, n, path, problems); err != nil {

@@ -18,7 +18,7 @@ import (
 type counts struct {
 	rows, filtered, toItself, nothing, paidOut, nowhere, early, late, others, reversals int
 
-	twice, unbooked, unmatched, bothWays, conflicts, movedToUTC, unreadZone tally
+	twice, unbooked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
 
 	mirrored, unmatchedMoney float64
 }
@@ -114,6 +114,9 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 // warnOfRows names the rows that may have been meant otherwise.
 func (n *network) warnOfRows(u *ui.UI) {
 	twice := "rows that are the same as an earlier one in every column"
+	if n.repeats.partial {
+		twice += " that is mapped"
+	}
 	if n.repeats.mask > 0 {
 		twice += ", in a sample"
 	}
@@ -129,6 +132,7 @@ func (n *network) warnOfRows(u *ui.UI) {
 			"they are taken off the latest; export them with the original's payer and a negative amount to be exact"},
 		{n.left.conflicts, "accounts whose IBAN belongs to another bank than their row says",
 			"the row counts, so add its code under banks if both are the same bank"},
+		{n.left.dummies, "account ids that repeat one character", "if they stand for no account, list them under missing"},
 		{n.left.movedToUTC, "times that fall on another day in UTC", "that day counts unless time.zone names the consortium's zone"},
 		{n.left.unreadZone, "times that end in an unknown zone", "they count as written; export an offset such as +01:00"},
 	} {

@@ -7,69 +7,26 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/cmd/riskprop/internal/tables"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
 )
 
-// Columns of a table of transactions.
-const (
-	source = iota
-	sourceBank
-	destination
-	destinationBank
-	amountColumn
-	currency
-	timeColumn
-	kindColumn
-	label
-	holder // the account whose statement this is
-	counterparty
-	counterpartyBank
-	debitColumn
-	creditColumn
-	directionColumn
-	firstCondition // see conditions
-)
-
-// Columns of a table of accounts.
-const (
-	accountID = iota
-	accountBank
-	accountScore
-	accountFunds
-	accountBusiness
-	accountLabel
-)
-
-// columnsOf returns the names of the columns that a description gives to both kinds of tables.
-func columnsOf(m *config.Map) (transactions, accounts []string) {
-	t, a := m.Transactions, m.Accounts
-	transactions = []string{
-		t.Source, t.SourceBank, t.Destination, t.DestinationBank, t.Amount, t.Currency, t.Time, t.Kind, t.Label,
-		t.Account, t.Counterparty, t.CounterpartyBank, t.Debit, t.Credit, t.Direction,
-	}
-	for _, c := range conditions(m) {
-		transactions = append(transactions, c.Column)
-	}
-	if a.ID != "" {
-		accounts = []string{a.ID, a.Bank, a.Score, a.OwnFunds, a.Business, a.Label}
-	}
-	return transactions, accounts
-}
-
 // table reads the rows of a file. Columns without a name are not wanted.
 type table struct {
-	ledger.Table
-	in       *input
+	*tables.Table
+	columns  []string // as the mapping names them
+	field    []int    // of each column; -1: not wanted
 	problems *ledger.Problems
 	failed   bool // something is wrong with the row
 
+	missing   map[string]bool                      // see config.Map
+	blanks    map[string]bool                      // a cache for blank
 	customers bool                                 // this is a table of accounts
 	status    int                                  // the field with the status of a payment; -1: none
 	signs     [2]struct{ positive, negative bool } // seen on credits and on debits
@@ -77,106 +34,70 @@ type table struct {
 
 // read adds the rows of a file to the network. It returns an error only if the run is stopped.
 func read(ctx context.Context, u *ui.UI, n *network, path string, p *ledger.Problems) error {
-	in, err := openInput(path)
+	file, err := tables.Open(path, tableOptions(n.described))
 	if err != nil {
-		p.Add(err)
+		p.Add(withRemedy(err))
 		return nil
 	}
-	t := &table{Table: ledger.Table{Rows: ledger.NewRows(in, n.described.Delimiter), Name: path}, in: in, problems: p}
-	add, err := t.open(n)
+	t := &table{Table: file, problems: p, missing: n.described.Missing, blanks: make(map[string]bool)}
+	add, err := t.open(u, n)
 	if err != nil {
 		p.Add(err)
-		return in.close()
+		return t.Close()
 	}
-	return errors.Join(t.each(ctx, u, add), in.close())
+	err = t.each(ctx, u, add)
+	for _, note := range t.Notes() {
+		u.Warn("%s", note)
+	}
+	return errors.Join(err, t.Close())
 }
 
-// open reads the header, which tells what the table has. It returns what adds a row to the network.
-func (t *table) open(n *network) (add func(*table), err error) {
-	err = t.Next()
-	if err == io.EOF {
-		return nil, fmt.Errorf("%s: the file is empty: its first line names the columns", t.Name)
+// withRemedy adds what a mapping can do about an error of a table.
+func withRemedy(err error) error {
+	switch {
+	case errors.Is(err, tabular.ErrEmpty):
+		return fmt.Errorf("%w: its first line names the columns", err)
+	case errors.Is(err, tabular.ErrEncoding):
+		return fmt.Errorf("%w, or name its code page in the mapping, such as encoding: windows-1250", err)
+	case errors.Is(err, tabular.ErrAmbiguous):
+		return fmt.Errorf(`%w, or set decimal: "," or "." in the mapping`, err)
 	}
-	if err != nil {
-		return nil, err
+	return err
+}
+
+// open tells from the header what the table has. It returns what adds a row to the network.
+func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
+	if err := t.find(n.described); err != nil {
+		return nil, fmt.Errorf("%s: %w", t.place(), err)
 	}
-	if err := t.find(t.Row, n.described); err != nil {
-		return nil, fmt.Errorf("%s:%d: %w", t.Name, t.Line(0), err)
-	}
-	if !t.Has(sourceBank) && n.own == "" && (n.dealt == 0 || n.described.Transactions.Account != "") { // accountBank is the same column
+	if !t.has(sourceBank) && n.own == "" && (n.dealt == 0 || n.described.Transactions.Account != "") { // accountBank is the same column
 		return nil, fmt.Errorf("%s: the table does not say whose accounts these are: name the bank with --bank", t.Name)
 	}
-	if _, accounts := columnsOf(n.described); slices.Equal(t.Columns, accounts) {
-		t.customers = true
+	if len(namesIn(t.columns)) == 0 && n.described.Header == nil && t.Header[0] != "column 1" && t.Format != tables.Parquet {
+		u.Say("%s is taken for a header. If it is data, write header: false in the mapping.", t.place())
+	}
+	if t.customers {
+		t.Use(t.field...)
+		t.Keys(t.field[accountID])
 		return n.addAccount, nil
 	}
-	t.status = slices.IndexFunc(t.Row, isStatus)
-	return n.addPayment, n.startFile(filepath.Base(t.Name))
-}
-
-const notUTF8 = "this is not UTF-8: convert the file, for example with iconv -f WINDOWS-1252 -t UTF-8"
-
-// find finds the columns of one of the two kinds of tables.
-func (t *table) find(header []string, described *config.Map) (err error) {
-	transactions, accounts := columnsOf(described)
-	t.Columns = transactions
-	if t.Field, err = locate(header, transactions); err == nil {
-		return nil
-	}
-	bothSides := ledger.Column(header, transactions[source]+transactions[holder]) >= 0 &&
-		ledger.Column(header, transactions[destination]+transactions[counterparty]) >= 0
-	if accounts != nil && !bothSides {
-		field, other := locate(header, accounts)
-		if t.Columns, t.Field = accounts, field; other == nil {
-			return nil
-		}
-		err = fmt.Errorf("for a table of transactions %w; for one of accounts %w", err, other)
-	}
-	if !utf8.ValidString(strings.Join(header, "")) {
-		return errors.New(notUTF8)
-	}
-	return fmt.Errorf("%w; the header has %s%s", err, ledger.QuoteAll(header), fitting(header))
-}
-
-// locate returns where the columns are in a row.
-func locate(header, columns []string) ([]int, error) {
-	field := make([]int, len(columns))
-	var missing []string
-	for i, column := range columns {
-		field[i] = -1
-		if column == "" {
-			continue
-		}
-		field[i] = ledger.Column(header, column)
-		number, err := strconv.Atoi(strings.TrimPrefix(column, "column "))
-		switch {
-		case field[i] >= 0 && ledger.Column(header[field[i]+1:], column) >= 0:
-			return nil, fmt.Errorf("column %s is there twice: write column %d, for example, for the first one", column, field[i]+1)
-		case field[i] < 0 && err == nil && strings.HasPrefix(column, "column ") && number >= 1 && number <= len(header):
-			field[i] = number - 1
-		case field[i] < 0:
-			missing = append(missing, ledger.Quote(column))
-		}
-	}
-	if missing != nil {
-		return nil, fmt.Errorf("these columns are missing: %s", strings.Join(missing, ", "))
-	}
-	return field, nil
-}
-
-// fitting tells which preset a header fits, if there is one.
-func fitting(header []string) string {
-	for _, name := range Presets() {
-		described, err := preset(name)
+	if n.preset != "" {
+		unknown, err := checkHeader(n.preset, t.Header, t.columns, t.field)
 		if err != nil {
-			continue
+			return nil, fmt.Errorf("%s: %w", t.place(), err)
 		}
-		transactions, _ := columnsOf(described)
-		if _, err := locate(header, transactions); err == nil {
-			return fmt.Sprintf(", which fits --from %s", name)
+		if unknown != nil {
+			u.Warn("%s: --from %s ignores the columns %s, which its data set does not have: perhaps %s",
+				t.Name, n.preset, ledger.QuoteAll(unknown), notOfPreset)
 		}
 	}
-	return ""
+	t.status = slices.IndexFunc(t.Header, isStatus)
+	if t.Use(t.field...); t.Format == tables.Parquet { // unused columns would be empty
+		t.Use(append(slices.Clone(t.field), t.status)...)
+		n.repeats.partial = true
+	}
+	t.Keys(t.field[source], t.field[destination], t.field[holder], t.field[counterparty])
+	return n.addPayment, n.startFile(filepath.Base(t.Name))
 }
 
 // each calls add for every row below the header.
@@ -187,9 +108,8 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 			if err := context.Cause(ctx); err != nil {
 				return err
 			}
-			u.Show("  reading %s: %d rows  %s", t.Name, count, ui.Bar(t.in.progress()))
+			u.Show("  reading %s: %d rows  %s", t.Name, count, ui.Bar(t.Progress()))
 		}
-		t.in.nextRow()
 		switch err := t.Next(); err {
 		case nil:
 			t.failed = false
@@ -202,7 +122,7 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 		case io.EOF:
 			return nil
 		default:
-			t.problems.Add(err)
+			t.problems.Add(withRemedy(err))
 		}
 	}
 }
@@ -216,24 +136,55 @@ func isNull(text string) bool {
 	return false
 }
 
-// blank reports whether a column has no value.
-func (t *table) blank(column int) bool { return t.Text(column) == "" }
+// has reports whether the mapping names a column.
+func (t *table) has(column int) bool { return t.field[column] >= 0 }
+
+// text returns the value of a column in the current row.
+func (t *table) text(column int) string {
+	if !t.has(column) {
+		return ""
+	}
+	return t.Row[t.field[column]]
+}
+
+// blank reports whether a column is empty or has a placeholder such as N/A. A failed lookup in a
+// spreadsheet is not blank: there is a value, and it was lost.
+func (t *table) blank(column int) bool {
+	text := t.text(column)
+	if t.missing != nil && t.missing[strings.ToUpper(text)] {
+		return true
+	}
+	if text == "" || isDigit(text[len(text)-1]) {
+		return text == ""
+	}
+	blank, cached := t.blanks[text]
+	if !cached {
+		if blank = tabular.IsPlaceholder(text) && !isFailedLookup(text); len(t.blanks) < 1000 && len(text) <= ledger.MaxID {
+			t.blanks[strings.Clone(text)] = blank
+		}
+	}
+	return blank
+}
+
+func isFailedLookup(text string) bool {
+	return text == "#N/A" || text == "#NV" || text == "#REF!" || text == "#VALUE!"
+}
 
 // place returns the file and line of the current row.
-func (t *table) place() string { return fmt.Sprintf("%s:%d", t.Name, t.Line(0)) }
+func (t *table) place() string { return fmt.Sprintf("%s:%d", t.Name, t.Line) }
 
 // fail adds a problem with the value of a column.
 func (t *table) fail(column int, why string) {
 	t.failed = true
-	t.problems.Addf("%s:%d: column %s: %s, found %s", t.Name, t.Line(t.Field[column]), t.Columns[column], why, ledger.Quote(t.Text(column)))
+	t.problems.Addf("%s:%d: column %s: %s, found %s", t.Name, t.Line, t.columns[column], why, ledger.Quote(t.text(column)))
 }
 
 // clean returns the value of a column, which must be fit for a table of package ledger.
 func (t *table) clean(column int) string {
-	text := t.Text(column)
+	text := t.text(column)
 	switch {
 	case !utf8.ValidString(text):
-		t.fail(column, notUTF8)
+		t.fail(column, withRemedy(tabular.ErrEncoding).Error())
 	case len(text) > ledger.MaxID && utf8.RuneCountInString(text) > ledger.MaxID:
 		t.fail(column, fmt.Sprintf("this has more than %d characters", ledger.MaxID))
 	case strings.ContainsFunc(text, unicode.IsControl):
@@ -246,22 +197,25 @@ func (t *table) clean(column int) string {
 func (t *table) id(column int) string {
 	id := t.clean(column)
 	switch {
-	case id == "":
+	case t.blank(column):
 		t.fail(column, "an account id is missing")
-	case id == "#N/A", id == "#NV":
+	case isFailedLookup(id):
 		t.fail(column, "a spreadsheet has not found this account number: correct it there")
 	case ledger.IsRounded(id):
 		t.fail(column, ledger.Rounded)
 	}
-	return id
+	return ledger.NormalizeID(id)
 }
 
 // flag returns the value of a column that says yes or no.
 func (t *table) flag(column int) bool {
-	switch strings.ToLower(t.Text(column)) {
-	case "", "0", "false", "no":
+	if text := t.text(column); text == "" || text == "0" { // nearly all rows
 		return false
-	case "1", "true", "yes":
+	}
+	switch tabular.ClassifyLabel(t.text(column)) {
+	case tabular.Negative:
+		return false
+	case tabular.Positive:
 		return true
 	}
 	t.fail(column, "a label is 0 or 1, or true or false")

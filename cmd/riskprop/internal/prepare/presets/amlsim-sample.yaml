@@ -1,6 +1,7 @@
 # The sample data of AMLSim, the simulator of IBM: transactions.csv with times that are numbers of days.
 # The file names no banks.
 version: 1
+decimal: "."
 transactions:
   source: SENDER_ACCOUNT_ID
   destination: RECEIVER_ACCOUNT_ID

@@ -1,6 +1,7 @@
 # AMLSim, the simulator of IBM: transactions.csv as scripts/convert_logs.py writes it. The file names
 # no banks.
 version: 1
+decimal: "."
 transactions:
   source: orig_acct
   destination: bene_acct

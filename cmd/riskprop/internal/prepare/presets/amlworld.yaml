@@ -1,6 +1,7 @@
 # AMLworld, the synthetic data of Altman et al., Realistic Synthetic Financial Transactions for
 # Anti-Money Laundering Models (2023): HI-Small_Trans.csv and the like, with or without the accounts.
 version: 1
+decimal: "."
 transactions:
   source_bank: From Bank
   source: column 3        # the header has Account twice

@@ -1,6 +1,7 @@
 # PaySim, the simulation of mobile money by Lopez-Rojas et al. (2016). A step is an hour. There is one
 # operator, so the accounts are dealt out to banks.
 version: 1
+decimal: "."
 transactions:
   source: nameOrig
   destination: nameDest

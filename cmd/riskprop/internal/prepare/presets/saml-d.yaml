@@ -2,6 +2,7 @@
 # Synthetic Transaction Monitoring Dataset (2023). They name no banks. Amounts are
 # taken to be in one currency: there are no rates for the columns with currencies.
 version: 1
+decimal: "."
 transactions:
   source: Sender_account
   destination: Receiver_account

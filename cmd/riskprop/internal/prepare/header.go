@@ -1,0 +1,163 @@
+package prepare
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/cmd/riskprop/internal/tables"
+	"riskprop/internal/tabular"
+	"riskprop/party/ledger"
+)
+
+// Columns of a table of transactions.
+const (
+	source = iota
+	sourceBank
+	destination
+	destinationBank
+	amountColumn
+	currency
+	timeColumn
+	kindColumn
+	label
+	holder // the account whose statement this is
+	counterparty
+	counterpartyBank
+	debitColumn
+	creditColumn
+	directionColumn
+	firstCondition // see conditions
+)
+
+// Columns of a table of accounts.
+const (
+	accountID = iota
+	accountBank
+	accountScore
+	accountFunds
+	accountBusiness
+	accountLabel
+)
+
+// columnsOf returns the names of the columns that a description gives to both kinds of tables.
+func columnsOf(m *config.Map) (transactions, accounts []string) {
+	t, a := m.Transactions, m.Accounts
+	transactions = []string{
+		t.Source, t.SourceBank, t.Destination, t.DestinationBank, t.Amount, t.Currency, t.Time, t.Kind, t.Label,
+		t.Account, t.Counterparty, t.CounterpartyBank, t.Debit, t.Credit, t.Direction,
+	}
+	for _, c := range conditions(m) {
+		transactions = append(transactions, c.Column)
+	}
+	if a.ID != "" {
+		accounts = []string{a.ID, a.Bank, a.Score, a.OwnFunds, a.Business, a.Label}
+	}
+	return transactions, accounts
+}
+
+// tableOptions returns how to open the tables of a mapping.
+func tableOptions(m *config.Map) tables.Options {
+	transactions, accounts := columnsOf(m)
+	isHeader := func(row []string) bool {
+		return slices.ContainsFunc([][]string{transactions, accounts}, func(columns []string) bool {
+			names := namesIn(columns)
+			if len(names) == 1 && len(row) > 1 && tabular.LooksLikeData(row) { // a title such as "Account;NL01..."
+				return false
+			}
+			return len(names) > 0 && tabular.HasColumns(names...)(row)
+		})
+	}
+	return tables.Options{Sheet: m.Sheet, Options: tabular.Options{
+		Delimiter: m.Delimiter, Encoding: m.Encoding, Decimal: m.Decimal, MixedCurrencies: true, IsHeader: isHeader,
+		Headerless: func(row []string) bool {
+			return !isHeader(row) && (isFirstRow(m, transactions, row) || isFirstRow(m, accounts, row))
+		},
+	}}
+}
+
+// isFirstRow reports whether a table that begins with a row has no header. Only one whose columns
+// are all given by position can lack it.
+func isFirstRow(m *config.Map, columns, row []string) bool {
+	fields, err := locate(row, columns)
+	switch {
+	case columns == nil || len(namesIn(columns)) > 0:
+		return false
+	case m.Header != nil:
+		return !*m.Header
+	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}): // the names of a data frame
+		return false
+	}
+	return slices.ContainsFunc(fields, func(field int) bool { return field >= 0 && tabular.LooksLikeData(row[field:field+1]) })
+}
+
+// position returns the field that a name such as "column 3" stands for, or -1.
+func position(column string) int {
+	text, ok := strings.CutPrefix(strings.ToLower(column), "column ")
+	if number, err := strconv.Atoi(text); ok && err == nil && number > 0 {
+		return number - 1
+	}
+	return -1
+}
+
+// namesIn returns the columns that are given by name.
+func namesIn(columns []string) []string {
+	return slices.DeleteFunc(slices.Clone(columns), func(column string) bool { return column == "" || position(column) >= 0 })
+}
+
+// find finds the columns of one of the two kinds of tables.
+func (t *table) find(described *config.Map) (err error) {
+	transactions, accounts := columnsOf(described)
+	t.columns = transactions
+	t.field, err = locate(t.Header, transactions)
+	accountFields, other := locate(t.Header, accounts)
+	byName := other == nil && len(namesIn(accounts)) > 0 && len(namesIn(transactions)) == 0 &&
+		described.Header != nil && !*described.Header
+	if err == nil && !byName {
+		return nil
+	}
+	bothSides := tabular.HasColumns(transactions[source], transactions[destination], transactions[holder], transactions[counterparty])
+	if accounts != nil && (len(namesIn(transactions)) == 0 || !bothSides(t.Header)) {
+		if t.columns, t.field, t.customers = accounts, accountFields, true; other == nil {
+			return nil
+		}
+		err = fmt.Errorf("for a table of transactions %w; for one of accounts %w", err, other)
+	}
+	hint := "; riskprop prepare --suggest FILE prints a mapping for it"
+	if name := fittingPreset(t.Header); name != "" {
+		hint = ", which fits --from " + name
+	} else if tabular.LooksLikeData(t.Header) {
+		hint = `; if the file has no header, map its columns as "column 1" and so on`
+	} else if strings.ContainsFunc(err.Error(), func(r rune) bool { return r > 0x7f }) {
+		hint = "; if it is garbled, name the code page under encoding"
+	}
+	return fmt.Errorf("%w; the header has %s%s", err, ledger.QuoteAll(t.Header), hint)
+}
+
+// locate returns where the columns are in a row.
+func locate(header, columns []string) ([]int, error) {
+	field := make([]int, len(columns))
+	var missing []string
+	for i, column := range columns {
+		if field[i] = -1; column == "" {
+			continue
+		}
+		found := tabular.Columns(header, column)
+		switch at := position(column); {
+		case at >= 0 && at < len(header) && (found == nil || !strings.EqualFold(header[found[0]], column)):
+			field[i] = at
+		case len(found) > 1:
+			return nil, fmt.Errorf("column %s is there twice: write column %d, for example, for the first one", column, found[0]+1)
+		case found == nil:
+			missing = append(missing, ledger.Quote(column))
+		default:
+			field[i] = found[0]
+		}
+	}
+	if missing != nil {
+		return nil, fmt.Errorf("these columns are missing: %s", strings.Join(missing, ", "))
+	}
+	return field, nil
+}

@@ -1,0 +1,365 @@
+package prepare
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/internal/tabular"
+	"riskprop/party/ledger"
+)
+
+// suggest prints a mapping for a table of transactions and, if there is one, a table of accounts.
+func suggest(u *ui.UI, paths []string, own string) error {
+	if len(paths) > 2 {
+		return errors.New("--suggest takes a table of transactions and, after it, at most one of accounts")
+	}
+	s, err := readSample(paths[0])
+	if err != nil {
+		return err
+	}
+	d := &draft{sample: s}
+	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.", ledger.Quote(filepath.Base(paths[0])), s.rows)
+	d.addf("# All keys are explained in exampledata/DATA.md.")
+	if name := fittingPreset(s.header); name != "" {
+		d.addf("# The header fits --from %s, which needs no mapping.", name)
+	}
+	d.addf("version: 1")
+	if s.headerless {
+		d.add("header: false", "the first row looks like data")
+	}
+	d.transactions(own)
+	if len(paths) == 2 {
+		if d.sample, err = readSample(paths[1]); err != nil {
+			return err
+		}
+		d.addf("accounts:")
+		d.required("id", d.find(holderRole))
+		d.column("score", d.byName(scoreRole))
+		d.column("business", d.byName(businessRole))
+	}
+	u.Text(d.text.String())
+	return nil
+}
+
+// draft is a mapping that is being suggested.
+type draft struct {
+	*sample
+	text strings.Builder
+}
+
+func (d *draft) addf(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }
+
+// add adds a line, and marks it if there is a doubt.
+func (d *draft) add(line, doubt string) {
+	if doubt != "" {
+		line = fmt.Sprintf("%-38s # UNSURE: %s", line, doubt)
+	}
+	d.addf("%s", line)
+}
+
+// column adds the key for a column, if there is one.
+func (d *draft) column(key string, c choice) *profile {
+	if c.take().profile != nil {
+		d.add("  "+key+": "+scalar(c.name), c.doubt)
+	}
+	return c.profile
+}
+
+func (d *draft) required(key string, c choice) *profile {
+	return d.column(key, cmp.Or(c, choice{&profile{name: "FILL IN"}, "no column was recognised"}))
+}
+
+// isMappable reports whether a mapping can hold a text.
+func isMappable(text string) bool {
+	return text != "" && len(text) <= ledger.MaxID && utf8.ValidString(text) &&
+		!strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
+}
+
+var plainScalar = regexp.MustCompile(`^\pL([\pL\d_ ./-]*[\pL\d])?$`)
+
+// scalar returns a mappable text as YAML.
+func scalar(text string) string {
+	if plainScalar.MatchString(text) && !strings.EqualFold(text, "null") {
+		return text
+	}
+	return strconv.Quote(text)
+}
+
+func sequence(texts []string) string {
+	var list []string
+	for _, text := range texts {
+		list = append(list, scalar(text))
+	}
+	return "[" + strings.Join(list, ", ") + "]"
+}
+
+func isNegative(text string) bool {
+	n, _ := tabular.ParseNumber(text, 0) // the sign is known even if the decimal mark is not
+	return n.Negative
+}
+
+func (d *draft) transactions(own string) {
+	when := cmp.Or(d.byName(timeRole), d.byName(stepRole), d.byValues(isDate)).take()
+	direction := d.find(directionRole).take()
+	amount, debit, credit := d.byName(amountRole), d.byName(debitRole), d.byName(creditRole)
+	if debit.profile != nil && credit.profile != nil && debit != credit && (amount.profile == nil || amount.filled < d.rows) {
+		amount, direction, debit, credit = choice{}, choice{}, debit.take(), credit.take()
+	} else {
+		decimals := func(text string) bool { return isNumber(text) && strings.ContainsAny(text, ".,") }
+		amount, debit, credit = cmp.Or(amount, d.byValues(decimals), d.byValues(isNumber)).take(), choice{}, choice{}
+	}
+	signed := len(amount.some(isNegative)) > 0
+	d.addf("transactions:")
+	sides, statement := d.sides(signed || debit.profile != nil || direction.profile != nil)
+	if d.column("debit", debit) == nil {
+		d.required("amount", amount)
+	}
+	d.column("credit", credit)
+	d.column("direction", direction)
+	currencies := d.column("currency", d.currency())
+	d.column("time", when)
+	kinds := d.column("kind", d.byName(kindRole))
+	d.column("label", d.byName(labelRole))
+
+	d.decimal(amount.profile, debit.profile, credit.profile)
+	if signed && !statement && direction.profile == nil {
+		d.add("# negative: debit", "negative amounts are netted as reversals; set this if they are outgoing payments")
+	}
+	if words := direction.some(func(text string) bool { return !isDirection(text) }); len(words) > 0 {
+		d.add("# direction: {debit: [], credit: []}", "sort these values: "+ledger.QuoteAll(words))
+	}
+	d.filters(kinds)
+	d.time(when.profile)
+	d.rates(currencies)
+	d.cash(kinds)
+	d.banks(sides, own)
+	var unused []string
+	for _, c := range d.columns {
+		if !c.taken {
+			unused = append(unused, c.name)
+		}
+	}
+	if unused != nil {
+		d.addf("# Columns that are not used: %s", ledger.QuoteAll(unused))
+	}
+}
+
+// currency also accepts names such as "US Dollar", but not the German Valuta, which is a date.
+func (d *draft) currency() choice {
+	byName := currencyRole
+	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }
+	return cmp.Or(d.byName(byName), d.byValues(isCurrency))
+}
+
+// sides adds and returns the columns of accounts and banks. directed says that rows have a sign or a side.
+func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
+	payer, payee := d.byName(payerRole), d.byName(payeeRole)
+	named := payer.profile != nil && payee.profile != nil && payer.profile != payee.profile
+	if other := d.byName(counterpartyRole); !named && (directed || other.profile != nil) {
+		own := d.required("account", d.find(holderRole))
+		if other.profile == nil || other.taken || !other.mostly(isIBAN) {
+			other = cmp.Or(d.byValues(isIBAN), d.byName(counterpartyRole), d.anotherAccount())
+		}
+		return []*profile{own, d.required("counterparty", other), d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
+	}
+	side := func(key string, r role) *profile {
+		c := cmp.Or(d.find(r), d.anotherAccount())
+		if c.profile != nil && !c.mostly(func(text string) bool { return strings.ContainsAny(text, "0123456789") }) {
+			c.doubt = "the values look like names, not account numbers"
+		}
+		return d.required(key, c)
+	}
+	columns = []*profile{side("source", payerRole), side("destination", payeeRole)}
+	from := d.find(bankRole(payerWords)).take()
+	if to := d.find(bankRole(payeeWords)); from.profile != nil && to.profile != nil {
+		columns = append(columns, d.column("source_bank", from), d.column("destination_bank", to))
+	}
+	return columns, false
+}
+
+func (d *draft) anotherAccount() choice {
+	c := d.byName(holderRole)
+	if c.profile != nil {
+		c.doubt = "its name does not say whose account this is"
+	}
+	return c
+}
+
+func (d *draft) decimal(amounts ...*profile) {
+	var point, comma, ambiguous bool
+	for _, c := range amounts {
+		if c == nil || c.typed {
+			continue
+		}
+		for text := range c.values {
+			n, err := tabular.ParseNumber(text, 0)
+			point, comma = point || err == nil && n.Mark == '.', comma || err == nil && n.Mark == ','
+			ambiguous = ambiguous || errors.Is(err, tabular.ErrAmbiguous)
+		}
+	}
+	switch {
+	case comma && !point:
+		d.addf(`decimal: ","`)
+	case point && !comma:
+		d.addf(`decimal: "."`)
+	case point || ambiguous:
+		d.add(`# decimal: ","`, `or ".": the amounts do not show whether a separator marks decimals or thousands`)
+	}
+}
+
+var (
+	isReversal   = regexp.MustCompile(`(?i)revers|storn|^return|r(ü|ue)ck(buchung|last|überw)|terugboek|extourne|annulation`).MatchString
+	isCash       = regexp.MustCompile(`(?i)cash($|[^b])|\batm\b|^bar($|geld|ein|aus)|geldautoma|contant|^storting|esp[eè]ces`).MatchString
+	isWithdrawal = regexp.MustCompile(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`).MatchString
+)
+
+func (d *draft) filters(kinds *profile) {
+	condition := func(key string, c *profile, test func(string) bool, doubt string) bool {
+		values := c.some(test)
+		if len(values) > 0 {
+			c.taken = true
+			d.add(fmt.Sprintf("%s: {%s: %s}", key, scalar(c.name), sequence(values)), doubt)
+		}
+		return len(values) > 0
+	}
+	if at := slices.IndexFunc(d.header, isStatus); at >= 0 {
+		c := d.columns[at]
+		if doubt := "skip what was not booked, of " + ledger.QuoteAll(c.some(anyText)); !condition("skip", c, isUnbooked, doubt) {
+			d.add(fmt.Sprintf("# skip: {%s: []}", scalar(c.name)), doubt)
+		}
+	}
+	const doubt = "do these rows take back a payment?"
+	yes := func(text string) bool { return tabular.ClassifyLabel(text) == tabular.Positive }
+	if !condition("reversals", d.byName(reversalRole).profile, yes, doubt) {
+		condition("reversals", kinds, isReversal, doubt)
+	}
+}
+
+// layoutsOf returns the layouts that read the most dates of a column, each with another result.
+func layoutsOf(c *profile) (layouts []string, days span) {
+	most := 1
+	var results []span
+	for _, layout := range []string{
+		"YYYY-MM-DD", "DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY", "MM.DD.YYYY",
+		"DD-MMM-YY", "DD MMM YY", "DDMMMYY", "YY-MM-DD", "YY/MM/DD",
+	} {
+		clock, read, result := newClock(config.Time{Layout: layout}), 0, span{}
+		for text := range c.values {
+			if d, err := clock.read(text); err == nil {
+				result.add(d)
+				read++
+			}
+		}
+		if read > most {
+			most, layouts, results = read, nil, nil
+		}
+		if read == most && !slices.Contains(results, result) {
+			layouts, results = append(layouts, layout), append(results, result)
+			days = results[0]
+		}
+	}
+	return layouts, days
+}
+
+func (d *draft) time(c *profile) {
+	if c == nil {
+		d.addf("# UNSURE: no column with dates was recognised, so all rows are in one period.")
+		return
+	}
+	d.addf("time:")
+	layouts, days := layoutsOf(c)
+	switch {
+	case c.folded == "period" && layouts == nil:
+		d.addf("  layout: periods")
+		return
+	case layouts == nil:
+		d.add("  layout: days", "or hours, or the form of a date such as DD.MM.YYYY")
+		d.add("  period: 30d", "the same at all banks")
+		return
+	case len(layouts) > 1:
+		d.add("  layout: "+layouts[0], "the dates also fit "+strings.Join(layouts[1:], " and "))
+	default:
+		d.addf("  layout: %s", layouts[0])
+	}
+	d.addf("  period: month")
+	middle := ((days.first + days.last) / 2).date()
+	start := middle.AddDate(0, 0, 1-middle.Day())
+	d.add("  # start: "+start.Format(time.DateOnly), fmt.Sprintf("the same at all banks; these rows are from %s to %s",
+		days.first.date().Format(time.DateOnly), days.last.date().Format(time.DateOnly)))
+	d.addf("  # end: %s", start.AddDate(0, 1, -1).Format(time.DateOnly))
+	if c.mostly(func(text string) bool { return strings.Contains(text, ":") }) {
+		d.add("  # zone: Europe/Amsterdam", "the consortium's time zone")
+	}
+}
+
+func (d *draft) rates(currencies *profile) {
+	names := currencies.some(anyText)
+	if !slices.ContainsFunc(names, func(name string) bool { return !strings.EqualFold(name, names[0]) }) {
+		return
+	}
+	d.addf("rates:\n  %s: 1", scalar(names[0]))
+	for _, name := range names {
+		if !strings.EqualFold(name, names[0]) {
+			d.add("  # "+scalar(name)+":", "what one is worth, the same at all banks")
+		}
+	}
+}
+
+func (d *draft) cash(kinds *profile) {
+	in := kinds.some(func(text string) bool { return isCash(text) && !isWithdrawal(text) })
+	if len(in) == 0 {
+		d.add("# cash: {in: []}", "initial scores need the kinds that are cash deposits, or accounts.score")
+		return
+	}
+	line := "in: " + sequence(in)
+	if out := kinds.some(func(text string) bool { return isCash(text) && isWithdrawal(text) }); len(out) > 0 {
+		line += ", out: " + sequence(out)
+	}
+	d.add("cash: {"+line+"}", "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+}
+
+// banks lists the codes in the columns of accounts and banks. One in every row is likely the own.
+func (d *draft) banks(sides []*profile, own string) {
+	counts, inIBANs := make(map[string]int), make(map[string]int)
+	for i, c := range slices.DeleteFunc(sides, func(c *profile) bool { return c == nil }) {
+		for text, count := range c.values {
+			if code := bankCodeOf(ledger.NormalizeID(text)); code != (bankCode{}) {
+				inIBANs[code.country+code.code] += count
+			} else if i >= 2 {
+				counts[foldCode(text)] += count
+			}
+		}
+	}
+	for _, code := range mostFrequent(counts, isBIC) {
+		counts[code] = max(counts[code], inIBANs[code[4:6]+code[:4]])
+		delete(inIBANs, code[4:6]+code[:4])
+	}
+	for code, count := range inIBANs {
+		counts[code] += count
+	}
+	codes := mostFrequent(counts, anyText)
+	const doubt = "give each member's codes its name in the consortium; other banks need no line"
+	switch {
+	case len(codes) == 0:
+	case own == "" || counts[foldCode(own)] > 0 || counts[codes[0]] < d.rows:
+		d.add("# banks:", doubt)
+	default:
+		d.add("banks:", doubt)
+		d.add("  "+scalar(codes[0])+": "+scalar(own), "the most frequent code")
+		codes = codes[1:]
+	}
+	for _, code := range codes {
+		d.addf("  # %s: NAME", scalar(code))
+	}
+}
