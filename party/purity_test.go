@@ -43,6 +43,8 @@ func exceptions() []exception {
 		{"crypto/fixed Delta", floatText, "an error about a configuration"},
 		{"crypto/fixed Score", floatText, "an error about an input"},
 		{"crypto/fixed String", floatText, "a configuration's own text, shortest and exact"},
+		{"internal/tabular ", variable, "compiled patterns and word lists, which are never written"},
+		{"internal/tabular ParseScore", floating, "the scores of a bank's files"},
 		{"party/ledger", floating, "the scores of a bank's files"},
 		{"party/ledger decimals", floatText, "the file with the results"},
 		{"party/plain", floating, "the reference for the encrypted computation"},

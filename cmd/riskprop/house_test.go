@@ -107,7 +107,7 @@ func arrows() []row {
 		{command + "/status", shell, command + "/ui " + command + "/config " + command + "/passphrase " + command + "/member " + command + "/evidence " +
 			"bus bus/jet schema party party/* crypto/paillier", zerolog},
 		{command + "/audit", shell, command + "/ui " + command + "/page " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/member " +
-			command + "/answers " + command + "/status " + command + "/evidence bus bus/archive bus/jet schema party party/* crypto/fixed", zerolog},
+			command + "/answers " + command + "/status " + command + "/evidence internal/tabular bus bus/archive bus/jet schema party party/* crypto/fixed", zerolog},
 		{command + "/doctor", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " + command + "/member " +
 			"bus bus/disk bus/jet schema party party/*", zerolog},
 		{command + "/server", shell, command + "/ui " + command + "/config bus/natsserver", zerolog},

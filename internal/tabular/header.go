@@ -75,6 +75,9 @@ func (r *Reader) readHeader(sample []Record) error {
 	at := findHeader(sample, r.options)
 	if at < 0 {
 		at = guessHeader(sample, r.options.NoHeader, r.text == nil)
+	} else if line := dataAbove(sample, at); line > 0 {
+		return fmt.Errorf("%s:%d: this looks like data, and the header is in line %d: move the header to the top",
+			r.Name, line, sample[at].Line)
 	}
 	for range at {
 		title, _ := r.take()
@@ -108,6 +111,24 @@ func findHeader(sample []Record, o Options) int {
 		return -1
 	}
 	return slices.IndexFunc(sample, func(r Record) bool { return r.err == nil && o.IsHeader(r.Cells) })
+}
+
+// dataAbove returns the line of a data row above the header, where sorting can leave it, or 0.
+func dataAbove(sample []Record, header int) int {
+	below := sample[header+1:]
+	for _, above := range sample[:header] {
+		alike := func(r Record) bool {
+			return slices.EqualFunc(above.Cells, r.Cells, func(a, b string) bool {
+				return (a == "") == (b == "") && strings.ContainsAny(a, digits) == strings.ContainsAny(b, digits) &&
+					isNumber(a) == isNumber(b)
+			})
+		}
+		full := 2*filled(above.Cells) > len(sample[header].Cells)
+		if full && LooksLikeData(above.Cells) && (len(below) == 0 || slices.ContainsFunc(below[:min(5, len(below))], alike)) {
+			return above.Line
+		}
+	}
+	return 0
 }
 
 // guessHeader returns the record with which the table most likely begins. Titles are narrower than

@@ -302,17 +302,17 @@ func (r *Reader) accept(record Record) error {
 			return fmt.Errorf("column %.40q: %w", r.Header[fault.Field], fault.Err)
 		}
 	}
-	if r.text != nil {
-		if err := r.checkWidth(record); err != nil {
-			return err
-		}
-	}
 	for _, field := range record.foreign {
 		if r.Uses(field) {
 			if r.options.Encoding != "" || r.text.sawUTF8 || !isWestern(cells[field]) {
 				return ErrEncoding
 			}
 			r.notes.add(noteWindows, record.Line)
+		}
+	}
+	if r.text != nil {
+		if err := r.checkWidth(record); err != nil {
+			return err
 		}
 	}
 	if len(record.stray) > 0 {

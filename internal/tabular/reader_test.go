@@ -129,6 +129,11 @@ func TestDoubtfulRowsAreErrors(t *testing.T) {
 }
 
 func TestDataIsNotSkipped(t *testing.T) {
+	for _, sorted := range []string{body + header, body + clean} {
+		if got, _, err := payments(strings.NewReader(sorted), Options{}); err == nil {
+			t.Errorf("rows above the header are lost: %s", got)
+		}
+	}
 	got, _, err := payments(strings.NewReader(header+"Total,12,5,\n,Total Oil,6,\n#1,2,7,\n1,2,8,Total\n"), Options{})
 	if want := "Total>12:5 >Total Oil:6 #1>2:7 1>2:8"; err != nil || got != want {
 		t.Errorf("%s, %v", got, err)

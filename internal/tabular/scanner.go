@@ -146,7 +146,7 @@ func (s *scanner) repair(r *Record, at int) int {
 			if s.width > 0 {
 				width = s.width
 			}
-			switch wide, alike := SpansRows(lines, s.delimiter, width); {
+			switch wide, alike := spansRows(lines, s.delimiter, width); {
 			case alike:
 				r.err = fmt.Errorf("a quote opens here and closes in line %d, around what look like rows: "+
 					"remove the stray quotes or, if it is one value, its line breaks", r.Line+len(lines)-1)
@@ -275,10 +275,10 @@ func skipSpace(text, delimiter string) string {
 	return text
 }
 
-// SpansRows judges whether the lines of one record are really rows between two stray quotes. They
+// spansRows judges whether the lines of one record are really rows between two stray quotes. They
 // are wide if two of them have the fields of a row, and alike if those have digits in the same
 // fields, which prose does not.
-func SpansRows(lines []string, delimiter string, width int) (wide, alike bool) {
+func spansRows(lines []string, delimiter string, width int) (wide, alike bool) {
 	var first []string
 	for _, line := range lines {
 		cells, _ := split(nil, line, delimiter, false)

@@ -92,7 +92,7 @@ func (r *Reader) isTotal(cells []string, short bool) bool {
 	inKey := false
 	for _, key := range r.keys {
 		if !short && key < len(cells) && cells[key] != "" {
-			if inKey = true; !isCaption(cells[key]) {
+			if inKey = true; !IsCaption(cells[key]) {
 				return false
 			}
 		}
@@ -102,7 +102,7 @@ func (r *Reader) isTotal(cells []string, short bool) bool {
 		word, _, _ := strings.Cut(cell, " ")
 		switch {
 		case cell == "", cell == faulty:
-		case isCaption(cell), isCaption(word):
+		case IsCaption(cell), IsCaption(word):
 			captions++
 		case !isNumber(cell) && !isCurrency(cell):
 			others++
@@ -114,8 +114,8 @@ func (r *Reader) isTotal(cells []string, short bool) bool {
 	return captions > 0 || others == 0 && len(r.keys) > 1
 }
 
-// isCaption reports whether a cell is the caption of a total, such as "Total:" or "Sum (3 rows)".
-func isCaption(cell string) bool {
+// IsCaption reports whether a cell is the caption of a total, such as "Total:" or "Sum (3 rows)".
+func IsCaption(cell string) bool {
 	for i, c := range []byte(cell) {
 		if c == '(' || c == ':' && (i+1 == len(cell) || cell[i+1] == ' ') {
 			cell = cell[:i]

@@ -1,27 +1,95 @@
 package ledger
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"riskprop/internal/tabular"
 )
 
 // Banks returns the names of a bank and of all others in its file of transactions, sorted. Rows that
-// [Read] refuses may be missing, and so are names that differ from the bank's own only in case: Read
-// refuses these.
+// [Read] refuses may be missing, and so are names that differ from the bank's own only in case,
+// punctuation or character width, which are typing errors.
 func Banks(own string, transactions File) ([]string, error) {
 	t, err := open(transactions, []string{"bank_source", "bank_destination"}, 2)
 	if err != nil {
 		return nil, err
 	}
+	t.reader.Keys(tabular.Column(t.reader.Header, "id_source"), tabular.Column(t.reader.Header, "id_destination"))
 	banks := map[string]bool{own: true}
 	_ = t.each(func() error {
 		for column := range t.Columns {
-			if name := t.Text(column); name != "" && !banks[name] && !strings.EqualFold(name, own) {
+			if name := t.Text(column); name != "" && !banks[name] && tabular.Fold(name) != tabular.Fold(own) {
 				banks[strings.Clone(name)] = true
 			}
 		}
 		return nil
 	})
 	return slices.Sorted(maps.Keys(banks)), nil
+}
+
+// member is a bank that takes part.
+type member struct {
+	name     string
+	accounts map[string]uint32 // by id, the index in reader.endpoints
+}
+
+// member returns the bank that a column of the current row names, or nil if it does not take part.
+func (r *reader) member(t *Table, column int) (*member, error) {
+	text := t.Text(column)
+	if m, seen := r.banks[text]; seen {
+		return m, nil
+	}
+	if text == "" {
+		return nil, t.errorf(column, "the name of a bank is missing")
+	}
+	text = strings.Clone(text)
+	folded := tabular.Fold(text)
+	alike, others := r.members[folded], r.names
+	switch {
+	case slices.Contains(alike, text):
+		// The members may have been taken from this file by Banks, with its typing errors.
+		r.banks[text], others = &member{text, make(map[string]uint32)}, append([]string{r.ledger.Bank}, alike...)
+	case alike != nil && (r.ledger.Rules.Reconcile && folded != "" || Column(alike, text) >= 0):
+		return nil, t.errorf(column, "bank %s takes part as %s: write its name in the same way", Quote(text), printable(alike[0]))
+	case tabular.IsPlaceholder(text):
+		t.warn(fmt.Sprintf("bank %s counts as one that does not take part", Quote(text)))
+		fallthrough
+	default:
+		r.banks[text] = nil
+	}
+	for _, other := range others[:min(len(others), 100)] {
+		if other != text && resembles(folded, tabular.Fold(other)) {
+			t.warn(fmt.Sprintf("bank %s counts as another bank than %s: correct it if it is mistyped", Quote(text), Quote(other)))
+		}
+	}
+	return r.banks[text], nil
+}
+
+// printable quotes a name only if it needs it.
+func printable(name string) string {
+	if quoted := Quote(name); quoted != `"`+name+`"` {
+		return quoted
+	}
+	return name
+}
+
+// resembles reports whether two folded names are equal, or one letter or swap apart. Names that
+// differ in a digit or replace the first or last letter, like bank-a and bank-b, are a series.
+func resembles(a, b string) bool {
+	if a == b || max(len(a), len(b)) < 4 {
+		return a == b
+	}
+	size := len(a)
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
+	}
+	inner := len(a) < size && len(a) > 1
+	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
+	swapped := len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
+	return !strings.ContainsFunc(a+b, isDigit) && (len(a)+len(b) == 1 || swapped || inner && len(a) == 1 && len(b) == 1)
 }

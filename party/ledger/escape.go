@@ -19,7 +19,7 @@ func Unescape(text string) string { return tabular.Unescape(text) }
 // and cut after 40 characters.
 func Quote(text string) string {
 	const limit = 40
-	if runes := []rune(text); len(runes) > limit {
+	if runes := []rune(text[:min(len(text), 4*limit+1)]); len(runes) > limit {
 		return fmt.Sprintf("%q…", string(runes[:limit]))
 	}
 	return fmt.Sprintf("%q", text)

@@ -1,8 +1,13 @@
 package ledger
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
+
+	"riskprop/internal/tabular"
 )
 
 // Reported is the label of an account that its bank has reported already. Its initial score may say
@@ -10,29 +15,103 @@ import (
 const Reported = "reported"
 
 // ParseLabels parses a file with the columns id and label: accounts of which it is known what they
-// are, such as launderers. Accounts that are not in the file are not, nor those whose label is empty,
-// 0, false or no, also as databases and data frames write these.
+// are, such as launderers. It leaves out accounts whose label is negative or undecided, such as 0,
+// FALSCH, cleared or pending. Any other text counts: see [Ledger.ReadLabels] for a report of that.
 func ParseLabels(f File) (map[string]string, error) {
+	labels, err := new(Ledger).ReadLabels(f)
+	return labels.ByID, err
+}
+
+// Labels are the labelled accounts of a bank, and how their file was understood.
+type Labels struct {
+	ByID     map[string]string // as from ParseLabels
+	Summary  string            // for the user: which labels were counted, and which not
+	Warnings []string          // for the user: unknown words and skipped lines
+}
+
+// ReadLabels is like [ParseLabels], and spells each IBAN as the ledger's account does.
+func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	t, err := open(f, []string{"id", "label"}, 2)
 	if err != nil {
-		return nil, err
+		return Labels{}, err
 	}
-	labels, lines := make(map[string]string), make(map[string]int)
+	t.respell, t.ignored = l.speller(), nil
+	t.reader.IsData = func(row []string) bool { return l.hasAccount(row[t.Field[0]]) }
+	byID, lines, meanings := make(map[string]string), make(map[string]int), make(map[string]tabular.Label)
+	counted, ignored, unknown := make(tally), make(tally), make(tally)
 	err = t.each(func() error {
 		id, err := t.newID(0, lines)
 		if err != nil {
 			return err
 		}
-		switch label := t.Text(1); strings.ToLower(label) {
-		case "", "0", "0.0", "false", "f", "no", "n", "null", `\n`, "na":
-		case Reported:
-			labels[id] = Reported
+		label := t.Text(1)
+		if _, seen := meanings[label]; !seen {
+			meanings[label] = tabular.ClassifyLabel(label)
+		}
+		switch meaning := meanings[label]; {
+		case meaning == tabular.Positive && tabular.Fold(label) == Reported:
+			byID[id] = Reported
+			ignored[Reported]++
+		case meaning == tabular.Unknown:
+			unknown[label]++
+			fallthrough
+		case meaning == tabular.Positive:
+			byID[id] = label
+			counted[label]++
 		default:
-			labels[id] = label
+			ignored[label]++
 		}
 		return nil
 	})
+	labels := Labels{byID, fmt.Sprintf("%s: counted as launderers: %s; not counted: %s", f.Name, counted, ignored), t.warnings()}
+	if len(unknown) > 0 {
+		labels.Warnings = append(labels.Warnings, fmt.Sprintf(
+			"%s: unknown labels count as launderers: %s; write 0 or cleared for accounts that are none", f.Name, unknown))
+	}
 	return labels, err
+}
+
+func (l *Ledger) hasAccount(id string) bool {
+	_, found := slices.BinarySearchFunc(l.Accounts, id, func(a Account, id string) int { return strings.Compare(a.ID, id) })
+	return found
+}
+
+// speller returns a function that maps any spelling of an account's id to the ledger's.
+func (l *Ledger) speller() func(id string) string {
+	spelled := make(map[string]string) // a ledger of protocol 4 has ids as they were written
+	for _, a := range l.Accounts {
+		if normal := NormalizeID(a.ID); normal != a.ID {
+			spelled[normal] = a.ID
+		}
+	}
+	return func(id string) string {
+		switch normal := NormalizeID(id); {
+		case l.hasAccount(id):
+			return id
+		case l.hasAccount(normal):
+			return normal
+		default:
+			return cmp.Or(spelled[normal], id)
+		}
+	}
+}
+
+// tally counts accounts by label.
+type tally map[string]int
+
+// String lists the most frequent labels.
+func (t tally) String() string {
+	const limit = 20
+	labels := slices.Sorted(maps.Keys(t))
+	slices.SortStableFunc(labels, func(a, b string) int { return t[b] - t[a] })
+	var list []string
+	for _, label := range labels[:min(limit, len(labels))] {
+		list = append(list, fmt.Sprintf("%s (%d)", Quote(label), t[label]))
+	}
+	if len(labels) > limit {
+		list = append(list, fmt.Sprintf("and %d more", len(labels)-limit))
+	}
+	return cmp.Or(strings.Join(list, ", "), "none")
 }
 
 // Unreported returns a ranking of account ids without those that are reported already.

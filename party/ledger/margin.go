@@ -7,7 +7,7 @@ import (
 
 // margin reads the margin file. The edges have been added up.
 func (r *reader) margin(f File) error {
-	t, err := openTransactions(f)
+	t, err := openTransactions(f, open)
 	if err != nil {
 		return err
 	}
@@ -16,6 +16,7 @@ func (r *reader) margin(f File) error {
 	if err := t.each(func() error { return r.marginRow(t, counts) }); err != nil {
 		return err
 	}
+	l.Warnings = append(l.Warnings, t.warnings()...)
 	// A pair with a row that counts in the margin is not left out wholly.
 	l.Edges = slices.DeleteFunc(l.Edges, func(e Edge) bool {
 		return e.LeftOut && counts[Edge{Period: e.Period, Source: e.Source, Destination: e.Destination}]

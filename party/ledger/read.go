@@ -1,12 +1,11 @@
 package ledger
 
 import (
-	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
+
+	"riskprop/internal/tabular"
 )
 
 // Columns of the accounts file.
@@ -29,8 +28,8 @@ const (
 )
 
 // Read reads the files of a bank, which takes part with the others in the list banks. See the
-// package documentation for the files. Read takes O(n log n) time, and a small multiple of the
-// files' size in memory.
+// package documentation for the files. Read takes O(n log n) time. Its memory grows with the
+// accounts and edges, and by 8 bytes for each distinct row.
 func Read(rules Rules, bank string, banks []string, accounts, transactions File) (*Ledger, error) {
 	return Files{Accounts: accounts, Transactions: transactions}.Read(rules, bank, banks)
 }
@@ -40,18 +39,32 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	if !slices.Contains(banks, bank) {
 		return nil, fmt.Errorf("bank %s is none of those that take part: %s", Quote(bank), strings.Join(banks, ", "))
 	}
-	r := &reader{ledger: &Ledger{Bank: bank, Rules: rules}, members: banks, banks: make(map[string]string),
-		unscored: make(map[string]bool), known: make(map[string]known)}
-	for _, b := range banks {
-		r.banks[b] = b
+	// Protocol 4 reads each file as strict CSV if it can.
+	openers := []opener{openStrict, open}
+	if rules.Reconcile {
+		openers = openers[1:]
 	}
-	if err := r.accounts(f.Accounts); err != nil {
+	var r *reader
+	var err error
+	for _, second := range openers {
+		for _, first := range openers {
+			r = newReader(rules, bank, banks)
+			if err = r.accounts(f.Accounts, first); err == nil {
+				break
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		if err = r.transactions(f.Transactions, second); err == nil {
+			break
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
-	if err := r.transactions(f.Transactions); err != nil {
-		return nil, err
-	}
-	r.addUp()
+	r.ledger.Counts.Repeated = r.sums.repeated()
+	r.ledger.Edges = r.sums.edges(r.endpoints)
 	if rules.Reconcile && f.Margin.Data != nil {
 		if err := r.margin(f.Margin); err != nil {
 			return nil, err
@@ -62,10 +75,12 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 
 // reader reads the files of a bank into its ledger.
 type reader struct {
-	ledger  *Ledger
-	members []string          // the banks that take part
-	banks   map[string]string // by a bank's name: one copy of it for all edges, or nothing if it does not take part
-	known   map[string]known  // accounts by their ids
+	ledger    *Ledger
+	names     []string            // of the banks that take part
+	members   map[string][]string // the same by their folded form
+	banks     map[string]*member  // by the names seen so far; nil if the bank does not take part
+	endpoints []Endpoint          // the zero one, the accounts with a score, and then all others
+	sums      sums
 
 	currency       string          // of all amounts
 	unscored       map[string]bool // own source accounts without a score
@@ -73,62 +88,89 @@ type reader struct {
 	unscoredSample string          // the first of these accounts and its line
 }
 
-// known is what is known about all accounts with an id.
-type known struct {
-	id     string // one copy of it for all edges, which also makes them quick to compare
-	scored bool   // the bank itself has an account with this id, and a score for it
+func newReader(rules Rules, bank string, banks []string) *reader {
+	r := &reader{ledger: &Ledger{Bank: bank, Rules: rules}, names: banks, members: make(map[string][]string),
+		banks: map[string]*member{bank: {bank, make(map[string]uint32)}}, endpoints: []Endpoint{{}},
+		sums: sums{rules: rules}, unscored: make(map[string]bool)}
+	for _, name := range banks {
+		folded := tabular.Fold(name)
+		r.members[folded] = append(r.members[folded], name)
+	}
+	return r
 }
 
 // side is one side of a transaction.
 type side struct {
 	Endpoint
-	scored bool // see known
+	number  uint32 // index in reader.endpoints
+	scored  bool   // an account of the bank itself, with a score
+	unknown bool   // the id is a placeholder, and Endpoint is zero
+}
+
+// number returns the index of an account in endpoints, and adds it if it is new.
+func (r *reader) number(t *Table, bank *member, id string) uint32 {
+	number, found := bank.accounts[id]
+	if !found {
+		id, number = strings.Clone(id), uint32(len(r.endpoints)) // or the whole row would stay in memory
+		bank.accounts[id], r.endpoints = number, append(r.endpoints, Endpoint{bank.name, id})
+		if !r.ledger.Rules.Reconcile {
+			t.doubtID(id)
+		}
+	}
+	return number
 }
 
 // accounts adds the accounts and their own funds.
-func (r *reader) accounts(f File) error {
+func (r *reader) accounts(f File, open opener) error {
 	l := r.ledger
 	t, err := open(f, []string{accountID: "id", accountScore: "risk_score", accountFunds: "own_funds"}, accountScore+1)
 	if err != nil {
 		return err
 	}
-	l.Warnings = append(l.Warnings, t.warning()...)
+	if l.Rules.Reconcile {
+		t.respell = NormalizeID
+	}
 	lines := make(map[string]int)
 	err = t.each(func() error {
+		if l.Rules.Reconcile && tabular.IsPlaceholder(t.Text(accountID)) {
+			t.warn("skipped, since a placeholder such as N/A is not an account")
+			return nil
+		}
 		id, err := t.newID(accountID, lines)
 		if err != nil {
 			return err
 		}
-		r.known[id] = known{id, true}
 		score, err := t.score(accountScore)
 		if err != nil {
 			return err
 		}
-		l.Accounts = append(l.Accounts, Account{id, score})
-		if !t.Has(accountFunds) || strings.Trim(t.Text(accountFunds), "0.") == "" {
+		number := r.number(t, r.banks[l.Bank], id)
+		l.Accounts = append(l.Accounts, Account{r.endpoints[number].ID, score})
+		if t.isZero(accountFunds) {
 			return nil
 		}
-		return r.addFunds(t, accountFunds, 0, Endpoint{l.Bank, id})
+		return r.addFunds(t, accountFunds, 0, number)
 	})
+	l.Warnings = append(l.Warnings, t.warnings()...)
 	slices.SortFunc(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
 	return err
 }
 
 // addFunds adds money that an account did not get by a transaction, if the rules count it.
-func (r *reader) addFunds(t *Table, column, when int, account Endpoint) error {
-	money, err := t.money(column)
+func (r *reader) addFunds(t *Table, column, when int, account uint32) error {
+	money, err := t.money(column, r.currency)
 	if err != nil {
 		return err
 	}
 	r.ledger.Counts.OwnFunds++
 	if r.ledger.Rules.OwnFunds {
-		r.ledger.Edges = append(r.ledger.Edges, Edge{Period: when, Source: account, Destination: account, Amount: money})
+		r.sums.add(sum{source: account, destination: account, period: uint16(when), amount: money})
 	}
 	return nil
 }
 
 // openTransactions opens a file of transactions, or the margin.
-func openTransactions(f File) (*Table, error) {
+func openTransactions(f File, open opener) (*Table, error) {
 	columns := []string{
 		sourceID: "id_source", sourceBank: "bank_source",
 		destinationID: "id_destination", destinationBank: "bank_destination",
@@ -138,23 +180,22 @@ func openTransactions(f File) (*Table, error) {
 }
 
 // transactions adds the transactions, each as an edge.
-func (r *reader) transactions(f File) error {
-	t, err := openTransactions(f)
+func (r *reader) transactions(f File, open opener) error {
+	t, err := openTransactions(f, open)
 	if err != nil {
 		return err
 	}
 	l := r.ledger
-	l.Warnings = append(l.Warnings, t.warning()...)
+	if err := t.each(func() error { return r.row(t) }); err != nil {
+		return err
+	}
+	l.Warnings = append(l.Warnings, t.warnings()...)
 	if len(l.Rules.LeaveOut) > 0 && !t.Has(kind) {
 		l.Warnings = append(l.Warnings, fmt.Sprintf(
 			"%s: no column kind: transactions that the session leaves out (%s) are known from the other banks alone",
 			f.Name, strings.Join(l.Rules.LeaveOut, ", ")))
 	}
-	l.Edges = slices.Grow(l.Edges, bytes.Count(f.Data, []byte("\n")))
-	if err := t.each(func() error { return r.row(t) }); err != nil {
-		return err
-	}
-	if len(l.Rules.LeaveOut) > 0 && t.Has(kind) && l.Counts.LeftOut == 0 && len(l.Edges) > 0 {
+	if len(l.Rules.LeaveOut) > 0 && t.Has(kind) && l.Counts.LeftOut == 0 && r.sums.rows > 0 {
 		l.Warnings = append(l.Warnings, fmt.Sprintf(
 			"%s: no transaction is of a kind that the session leaves out (%s): are they called something else here?",
 			f.Name, strings.Join(l.Rules.LeaveOut, ", ")))
@@ -181,6 +222,10 @@ func (r *reader) row(t *Table) error {
 	if err != nil {
 		return err
 	}
+	if destination.unknown {
+		r.ledger.Counts.ToOutside++
+		return nil
+	}
 	if t.Text(sourceID) == "" && t.Text(sourceBank) == "" && destination.Bank == r.ledger.Bank {
 		if err := r.checkScored(t, destination); err != nil {
 			return err
@@ -188,17 +233,20 @@ func (r *reader) row(t *Table) error {
 		if r.leftOut(t) {
 			return nil
 		}
-		return r.addFunds(t, amount, when, destination.Endpoint)
+		return r.addFunds(t, amount, when, destination.number)
 	}
 	source, err := r.endpoint(t, sourceID, sourceBank)
 	if err != nil {
 		return err
 	}
-	money, err := t.money(amount)
+	money, err := t.money(amount, r.currency)
 	if err != nil {
 		return err
 	}
 	if own := r.ledger.Bank; source.Bank != own && destination.Bank != own {
+		if source.unknown && t.Text(sourceBank) == own {
+			return nil
+		}
 		return t.errorf(sourceBank,
 			"a transaction between %s and %s is not one of %s: its file has those with an account of %s on at least one side",
 			Quote(t.Text(sourceBank)), Quote(t.Text(destinationBank)), own, own)
@@ -214,7 +262,7 @@ func (r *reader) checkCurrency(t *Table) error {
 	if r.currency == "" {
 		r.currency = strings.Clone(t.Text(currency))
 	}
-	if t.Text(currency) != r.currency {
+	if text := t.Text(currency); text != r.currency && (t.strict() || !strings.EqualFold(text, r.currency)) {
 		return t.errorf(currency, "found %s after %s: amounts in several currencies cannot be added up; riskprop prepare converts them",
 			Quote(t.Text(currency)), Quote(r.currency))
 	}
@@ -249,13 +297,16 @@ func (r *reader) add(t *Table, source, destination side, e Edge) error {
 			return nil
 		}
 	}
-	l.Edges = append(l.Edges, e)
+	r.sums.add(sum{source.number, destination.number, uint16(e.Period), e.LeftOut, e.Amount})
 	return nil
 }
 
 // leftOut reports whether the rules leave out the current row, and counts it.
 func (r *reader) leftOut(t *Table) bool {
 	if !t.Has(kind) || !slices.Contains(r.ledger.Rules.LeaveOut, t.Text(kind)) {
+		if Column(r.ledger.Rules.LeaveOut, t.Text(kind)) >= 0 {
+			t.warn("a kind differs only in case from one that is left out, and counts: write it in the same way")
+		}
 		return false
 	}
 	r.ledger.Counts.LeftOut++
@@ -271,63 +322,27 @@ func (r *reader) checkScored(t *Table, account side) error {
 }
 
 // endpoint returns one side of the current transaction. It is zero for an account at a bank that
-// does not take part.
+// does not take part and, with Reconcile, for a placeholder.
 func (r *reader) endpoint(t *Table, id, bank int) (side, error) {
-	text := t.Text(bank)
-	name, takesPart := r.banks[text]
-	if !takesPart {
-		if i := slices.IndexFunc(r.members, func(m string) bool { return strings.EqualFold(m, text) }); i >= 0 {
-			return side{}, t.errorf(bank, "bank %s takes part as %s: write its name in the same way", Quote(text), r.members[i])
-		}
-		if text == "" {
-			return side{}, t.errorf(bank, "the name of a bank is missing")
-		}
-		r.banks[strings.Clone(text)] = ""
+	reconcile := r.ledger.Rules.Reconcile
+	if reconcile && tabular.IsPlaceholder(t.Text(id)) {
+		t.warn("a placeholder such as N/A is not an account: money from it counts as from outside, and money to it does not count")
+		return side{unknown: true}, nil
 	}
-	if name == "" {
-		return side{}, nil
-	}
-	account, err := t.id(id)
-	if err != nil {
+	m, err := r.member(t, bank)
+	if m == nil {
 		return side{}, err
 	}
-	one, found := r.known[account]
+	number, found := m.accounts[t.Text(id)]
 	if !found {
-		one.id = strings.Clone(account) // the row's text would stay in memory with it
-		r.known[one.id] = one
-	}
-	return side{Endpoint{name, one.id}, one.scored}, nil
-}
-
-// addUp sorts the edges and adds up those that differ only in the amount.
-func (r *reader) addUp() {
-	edges := r.ledger.Edges
-	slices.SortFunc(edges, func(a, b Edge) int { return cmp.Or(a.compare(b), a.Amount.Compare(b.Amount)) })
-	sums, previous := edges[:0], Edge{}
-	for _, e := range edges {
-		if e == previous {
-			r.ledger.Counts.Repeated++
+		account, err := t.id(id)
+		if err != nil {
+			return side{}, err
 		}
-		previous = e
-		if last := len(sums) - 1; last >= 0 && sums[last].compare(e) == 0 {
-			sums[last] = r.ledger.Rules.merge(sums[last], e)
-			continue
+		if reconcile {
+			account = NormalizeID(account)
 		}
-		sums = append(sums, e)
+		number = r.number(t, m, account)
 	}
-	r.ledger.Edges = slices.Clip(sums)
-}
-
-// periodOf returns the period of the current transaction, 0 if the file has no such column.
-func periodOf(t *Table) (int, error) {
-	if !t.Has(period) {
-		return 0, nil
-	}
-	text := t.Text(period)
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 0 || n > MaxPeriod || strconv.Itoa(n) != text {
-		return 0, t.errorf(period, "a period is a whole number from 0 to %d, without leading zeros, found %s",
-			MaxPeriod, Quote(text))
-	}
-	return n, nil
+	return side{Endpoint: r.endpoints[number], number: number, scored: int(number) <= len(r.ledger.Accounts)}, nil
 }

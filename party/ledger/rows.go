@@ -17,6 +17,9 @@ import (
 type Rows struct {
 	*csv.Reader
 	begun bool // a row was read
+
+	apostropheOnly bool // unescape as protocol 4 does
+	multiline      bool // the last row has a line break in a field
 }
 
 // NewRows returns a reader for text with this character between the values. If comma is 0, it is the
@@ -57,11 +60,17 @@ func Column(header []string, name string) int {
 
 // Read returns the next row.
 func (r *Rows) Read() ([]string, error) {
+	unescape := Unescape
+	if r.apostropheOnly {
+		unescape = cutApostrophe
+	}
 	for {
 		row, err := r.Reader.Read()
 		empty := err == nil || errors.Is(err, csv.ErrFieldCount)
+		r.multiline = false
 		for i, value := range row {
-			row[i] = Unescape(strings.TrimSpace(strings.ReplaceAll(value, "\u00a0", " ")))
+			r.multiline = r.multiline || strings.IndexByte(value, '\n') >= 0
+			row[i] = unescape(strings.TrimSpace(strings.ReplaceAll(value, "\u00a0", " ")))
 			empty = empty && row[i] == ""
 		}
 		if !empty {

@@ -69,6 +69,11 @@ func EachScore(f File, do func(line int, s Score) error) error {
 	if err != nil {
 		return err
 	}
+	// An account may be called Total. Its row has the numbers as they were written.
+	t.reader.IsData = func(row []string) bool {
+		text := row[t.Field[scoreInitial]]
+		return len(text) == len(decimals(0)) && text <= decimals(1)
+	}
 	lines := make(map[string]int)
 	return t.each(func() error {
 		var s Score

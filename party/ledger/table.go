@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"bytes"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -10,7 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"riskprop/crypto/fixed"
+	"riskprop/internal/tabular"
 )
 
 // Table reads the rows of a CSV file by the names of its columns.
@@ -23,69 +22,20 @@ type Table struct {
 	ignored []string // names of the other columns
 	last    int      // line on which the current row ends
 	ended   bool     // the text could not be read to its end
-}
 
-// maxHeader is the largest number of bytes in the first line.
-const maxHeader = 1 << 20
-
-// open reads the header. The first `required` of the wanted columns must be there, and no wanted
-// column may occur twice.
-func open(f File, columns []string, required int) (*Table, error) {
-	if line := firstInvalid(f.Data); line > 0 {
-		return nil, fmt.Errorf("%s:%d: not valid UTF-8: save the file in that encoding", f.Name, line)
-	}
-	if start := f.Data[:min(len(f.Data), maxHeader+1)]; len(start) > maxHeader && !bytes.ContainsAny(start, "\r\n") {
-		return nil, fmt.Errorf("%s:1: the first line has more than %d bytes: is this the right file?", f.Name, maxHeader)
-	}
-	t := &Table{Rows: f.Rows(), Name: f.Name, Columns: columns}
-	err := t.Next()
-	if err == io.EOF {
-		return nil, fmt.Errorf("%s: the file is empty: its first line names the columns %s",
-			f.Name, strings.Join(columns[:required], ","))
-	}
-	if err != nil {
-		return nil, err
-	}
-	header := t.Row
-	for i, column := range columns {
-		at := Column(header, column)
-		if at < 0 && i < required {
-			return nil, &ValueError{ // a file without a header has an account there
-				Where: fmt.Sprintf("%s:%d: column %s is missing", f.Name, t.Line(0), column),
-				Err:   fmt.Errorf("the header has %s", QuoteAll(header)),
-			}
-		}
-		if at >= 0 && Column(header[at+1:], column) >= 0 {
-			return nil, fmt.Errorf("%s:%d: column %s is there twice: remove one", f.Name, t.Line(0), column)
-		}
-		t.Field = append(t.Field, at)
-	}
-	for _, name := range header {
-		if Column(columns, name) < 0 {
-			t.ignored = append(t.ignored, name)
-		}
-	}
-	return t, nil
-}
-
-// each calls do for every row below the header. It returns what is wrong with all of them.
-func (t *Table) each(do func() error) error {
-	found := new(Problems)
-	for {
-		err := t.Next()
-		if err == io.EOF {
-			return found.err()
-		}
-		if err == nil {
-			err = do()
-		}
-		found.Add(err)
-	}
+	reader  *tabular.Reader        // if set, it takes the place of Rows
+	respell func(id string) string // if set, it is applied to the ids of newID
+	doubts  []doubt
 }
 
 // Next reads the next row; the first one is the header. Its error is io.EOF at the end, or says
 // which row cannot be read, and why.
 func (t *Table) Next() error {
+	if t.reader != nil {
+		err := t.reader.Next()
+		t.Row = t.reader.Row
+		return err
+	}
 	if t.ended {
 		return io.EOF
 	}
@@ -119,6 +69,9 @@ func (t *Table) Text(column int) string {
 
 // Line returns the line, from 1, on which a field of the current row begins.
 func (t *Table) Line(field int) int {
+	if t.reader != nil {
+		return t.reader.Line
+	}
 	line, _ := t.FieldPos(field)
 	return line
 }
@@ -190,27 +143,6 @@ func (t *Table) errorf(column int, format string, args ...any) error {
 	}
 }
 
-// score parses the value of a column as a score.
-func (t *Table) score(column int) (float64, error) {
-	x, err := fixed.ParseDecimal(t.Text(column))
-	if err != nil {
-		return 0, t.errorf(column, "%w, found %s", err, Quote(t.Text(column)))
-	}
-	if x < 0 || x > 1 {
-		return 0, t.errorf(column, "a score is from 0 to 1, found %s", Quote(t.Text(column)))
-	}
-	return x, nil
-}
-
-// money parses the value of a column as an amount.
-func (t *Table) money(column int) (fixed.Amount, error) {
-	money, err := fixed.ParseAmount(t.Text(column))
-	if err != nil {
-		return money, t.errorf(column, "%w, found %s", err, Quote(t.Text(column)))
-	}
-	return money, nil
-}
-
 // id checks the value of a column as an account id and returns it.
 func (t *Table) id(column int) (string, error) {
 	id := t.Text(column)
@@ -242,36 +174,12 @@ func (t *Table) newID(column int, lines map[string]int) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if t.respell != nil {
+		id = t.respell(id)
+	}
 	if line, double := lines[id]; double {
 		return "", t.errorf(column, "an account has one line, and %s is in line %d already", Quote(id), line)
 	}
 	lines[id] = t.lineOf(column)
 	return id, nil
-}
-
-// warning returns a warning about ignored columns, or nothing.
-func (t *Table) warning() []string {
-	if len(t.ignored) == 0 {
-		return nil
-	}
-	return []string{fmt.Sprintf("%s: columns ignored: %s", t.Name, QuoteAll(t.ignored))}
-}
-
-// firstInvalid returns the line, from 1, of the first byte that is not valid UTF-8, or 0.
-func firstInvalid(data []byte) int {
-	if utf8.Valid(data) {
-		return 0
-	}
-	at := 0
-	for {
-		r, size := utf8.DecodeRune(data[at:])
-		if r == utf8.RuneError && size <= 1 {
-			before, err := io.ReadAll(&lines{text: bytes.NewReader(data[:at])})
-			if err != nil {
-				panic(err) // a reader of bytes never fails
-			}
-			return 1 + bytes.Count(before, []byte("\n"))
-		}
-		at += size
-	}
 }

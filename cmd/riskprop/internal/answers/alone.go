@@ -3,10 +3,8 @@ package answers
 import (
 	"context"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
@@ -79,13 +77,8 @@ func (o AloneOptions) compute(u *ui.UI, bank string, delta []float64) (*Result, 
 	}
 	run := Run{Banks: banks, Delta: delta, Periods: l.Periods()}
 	result := NewResult(run, l, last(alone(l, run.terms())))
-	if result.Labels, err = ReadLabels(string(o.Data)); err != nil {
+	if result.Labels, err = ReadLabels(u, string(o.Data), l); err != nil {
 		return nil, err
-	}
-	for _, id := range slices.Sorted(maps.Keys(result.Labels)) {
-		if _, known := slices.BinarySearchFunc(l.Accounts, id, func(a ledger.Account, id string) int { return strings.Compare(a.ID, id) }); !known {
-			u.Warn("%s has no account %s, which is in %s: correct the id", folders.AccountsFile, ui.Printable(id), folders.LabelsFile)
-		}
 	}
 	return result, nil
 }

@@ -24,7 +24,8 @@ type CompareOptions struct {
 func (o CompareOptions) Run(u *ui.UI) error {
 	var runs [2]Run
 	var scores [2][]ledger.Score
-	for i, path := range []string{findScores(o.Run1), findScores(o.Run2)} {
+	paths := [2]string{findScores(o.Run1), findScores(o.Run2)}
+	for i, path := range paths {
 		u.Show("  reading %s …", path)
 		var err error
 		if runs[i], err = readRun(filepath.Dir(path)); err != nil {
@@ -33,10 +34,17 @@ func (o CompareOptions) Run(u *ui.UI) error {
 		if scores[i], err = folders.ReadScores(path); err != nil {
 			return err
 		}
+		if len(scores[i]) != runs[i].Data.Accounts {
+			return fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; use the file as it was written",
+				path, len(scores[i]), runs[i].Data.Accounts)
+		}
 	}
 	if runs[0].Bank != runs[1].Bank {
 		return fmt.Errorf("%s is a run of %s, and %s is one of %s: choose two runs of the same bank",
 			o.Run1, ui.Printable(runs[0].Bank), o.Run2, ui.Printable(runs[1].Bank))
+	}
+	if err := alignIDs(paths, scores, runs[0].Data == runs[1].Data); err != nil {
+		return err
 	}
 	u.Say("%s", sameness("parameters", runs[0].settings(), runs[1].settings()))
 	u.Say("%s", sameness("data", runs[0].contents(), runs[1].contents()))
@@ -44,6 +52,35 @@ func (o CompareOptions) Run(u *ui.UI) error {
 		u.Say("The files may be the same: with other banks or rules, other payments count.")
 	}
 	showMoves(u, scores)
+	return nil
+}
+
+// alignIDs gives an IBAN in the second run the spelling that it has in the first. It refuses ids
+// that a spreadsheet has changed, which would count as different accounts.
+func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
+	missing := func(run int, id string) bool {
+		_, found := slices.BinarySearchFunc(scores[run], id, func(s ledger.Score, id string) int { return strings.Compare(s.ID, id) })
+		return !found
+	}
+	onlyFirst := make(map[string]string)
+	for _, s := range scores[0] {
+		if missing(1, s.ID) {
+			onlyFirst[strings.TrimLeft(ledger.NormalizeID(s.ID), "0")] = s.ID
+		}
+	}
+	for i, s := range scores[1] {
+		switch first, similar := onlyFirst[strings.TrimLeft(ledger.NormalizeID(s.ID), "0")]; {
+		case !missing(0, s.ID):
+		case similar && ledger.NormalizeID(first) == ledger.NormalizeID(s.ID):
+			scores[1][i].ID = first
+		case similar:
+			return fmt.Errorf("%s has account %s where %s has %s: leading zeros were lost; use the files as they were written",
+				paths[0], ui.Printable(first), paths[1], ui.Printable(s.ID))
+		case sameData:
+			return fmt.Errorf("%s has account %s and %s does not, though the data were the same: use the files as they were written",
+				paths[1], ui.Printable(s.ID), paths[0])
+		}
+	}
 	return nil
 }
 
@@ -154,6 +191,9 @@ func placed(rank int) string {
 
 // correlation returns Spearman's rank correlation: 1 for the same order, -1 for the opposite one.
 func correlation(list []move) string {
+	if len(list) == 0 {
+		return "none, as no account has a score in both runs"
+	}
 	var ranks [2][]float64
 	for run := range ranks {
 		var given []float64

@@ -5,27 +5,70 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/ledger"
 )
 
 // ReadLabels reads the file labels.csv in the folder of a bank, if there is one: the known
-// launderers. It serves to judge a ranking, and nothing else.
-func ReadLabels(dir string) (map[string]string, error) {
+// launderers. It serves to judge a ranking, and nothing else. It says which labels count.
+func ReadLabels(u *ui.UI, dir string, l *ledger.Ledger) (map[string]string, error) {
+	labels, err := readLabels(dir, l)
+	if err != nil || labels.ByID == nil {
+		return nil, err
+	}
+	u.Note("%s", labels.Summary)
+	for _, w := range labels.Warnings {
+		u.Warn("%s", w)
+	}
+	return labels.ByID, nil
+}
+
+// ReadLabelsForLog is like [ReadLabels] for a process whose log must not name accounts, as warnings
+// and unknown labels may.
+func ReadLabelsForLog(u *ui.UI, dir string, l *ledger.Ledger) (map[string]string, error) {
+	labels, err := readLabels(dir, l)
+	switch {
+	case err != nil:
+		return nil, err
+	case labels.Warnings != nil:
+		u.Warn("%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
+			folders.LabelsFile, dir)
+	case labels.ByID != nil:
+		u.Note("%s", labels.Summary)
+	}
+	return labels.ByID, nil
+}
+
+func readLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	path := filepath.Join(dir, folders.LabelsFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return ledger.Labels{}, nil
 	}
 	if err != nil {
-		return nil, err
+		return ledger.Labels{}, err
 	}
-	return ledger.ParseLabels(ledger.File{Name: path, Data: text})
+	labels, err := l.ReadLabels(ledger.File{Name: path, Data: text})
+	unknown := maps.Clone(labels.ByID)
+	for _, a := range l.Accounts {
+		delete(unknown, a.ID)
+	}
+	const most = 20
+	for _, id := range slices.Sorted(maps.Keys(unknown))[:min(most, len(unknown))] {
+		labels.Warnings = append(labels.Warnings,
+			fmt.Sprintf("%s has no account %s, which is in %s: correct the id", folders.AccountsFile, ui.Printable(id), folders.LabelsFile))
+	}
+	if len(unknown) > most {
+		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s has %d more unknown accounts", path, len(unknown)-most))
+	}
+	return labels, err
 }
 
 // judged is a ranking, judged by the labels.

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 
 	"riskprop/bus"
 	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/crypto/fixed"
+	"riskprop/internal/tabular"
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
@@ -137,24 +139,29 @@ func (a *audit) lineOf(name string, values map[string]string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	file := input.Accounts
+	file, key := input.Accounts, "id"
 	if name == folders.TransactionsFile {
-		file = input.Transactions
+		file, key = input.Transactions, "id_destination"
 	}
-	rows := file.Rows()
-	header, err := rows.Header()
+	rows, err := openTable(file, key)
 	if err != nil {
-		return "", err
+		return file.Name, nil
 	}
-	for row, err := rows.Read(); err == nil; row, err = rows.Read() {
-		same := true
-		for column, value := range values {
-			at := ledger.Column(header, column)
-			same = same && (at < 0 || row[at] == value)
+	wanted := make(map[int]string) // by field
+	for column, value := range values {
+		if at := tabular.Column(rows.Header, column); at >= 0 {
+			wanted[at] = value
+		}
+	}
+	period := tabular.Column(rows.Header, "period")
+	for err := rows.Next(); err != io.EOF; err = rows.Next() {
+		same := err == nil
+		for at, value := range wanted {
+			same = same && (rows.Row[at] == value || ledger.NormalizeID(rows.Row[at]) == value ||
+				at == period && sameValue(rows.Row[at], value))
 		}
 		if same {
-			line, _ := rows.FieldPos(0)
-			return fmt.Sprintf("%s:%d", file.Name, line), nil
+			return fmt.Sprintf("%s:%d", file.Name, rows.Line), nil
 		}
 	}
 	return file.Name, nil

@@ -1,7 +1,9 @@
 package audit
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"regexp"
@@ -11,6 +13,7 @@ import (
 	"riskprop/cmd/riskprop/internal/answers"
 	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 )
@@ -31,6 +34,7 @@ func (a *audit) describeScores(b *Bank, described *evidence.Session, done *propa
 		return err
 	}
 	file := ledger.File{Name: a.Scores, Data: text}
+	a.warnSkipped(file)
 	if b.Scores.Difference = scoresDifference(file, done.Scores); b.Scores.Difference == "" {
 		l, err := a.bank.readLedger(described)
 		if err != nil {
@@ -50,15 +54,48 @@ var written = regexp.MustCompile(`^[01]\.[0-9]{12}$`)
 
 // resaved reports whether another program has written a file with scores.
 func resaved(f ledger.File) bool {
-	rows := f.Rows()
-	header, err := rows.Header()
-	for at := ledger.Column(header, "initial_score"); err == nil && at >= 0; {
-		var row []string
-		if row, err = rows.Read(); err == nil && !written.MatchString(row[at]) {
+	rows, err := openScores(f)
+	if err != nil {
+		return false
+	}
+	for at := tabular.Column(rows.Header, "initial_score"); at >= 0 && rows.Next() == nil; {
+		if !written.MatchString(rows.Row[at]) {
 			return true
 		}
 	}
 	return false
+}
+
+// openScores finds the same header and rows as [ledger.EachScore], and the totals too.
+func openScores(f ledger.File) (*tabular.Reader, error) {
+	rows, err := openTable(f, answers.Columns()[:3]...)
+	if err == nil {
+		rows.IsData = func([]string) bool { return true }
+	}
+	return rows, err
+}
+
+// openTable opens a file whose header has these columns. Its values have been checked already.
+func openTable(f ledger.File, columns ...string) (*tabular.Reader, error) {
+	rows, err := tabular.NewReader(f.Name, bytes.NewReader(f.Data), tabular.Options{IsHeader: tabular.HasColumns(columns...)})
+	if err == nil {
+		rows.Use()
+		rows.Keys(tabular.Column(rows.Header, columns[0]))
+	}
+	return rows, err
+}
+
+// warnSkipped names the lines of a file with scores that are not rows, and so are not checked.
+func (a *audit) warnSkipped(f ledger.File) {
+	rows, err := openTable(f, answers.Columns()[:3]...)
+	if err != nil {
+		return
+	}
+	for rows.Next() != io.EOF {
+	}
+	for _, note := range rows.Notes() {
+		a.ui.Warn("%s", note)
+	}
 }
 
 // scoresDifference says in what a file differs from the scores that a session gave, or returns "". The file
@@ -112,25 +149,31 @@ func reasonsDifference(f ledger.File, accounts []answers.Account) (difference st
 	for _, a := range accounts {
 		due[a.ID] = a
 	}
-	rows := f.Rows()
-	header, err := rows.Header()
+	rows, err := openScores(f)
+	if err != nil {
+		return err.Error(), nil
+	}
+	header := rows.Header
 	columns := make([]int, len(header)) // by field, as in answers.Columns
 	for at, name := range header {
-		if columns[at] = ledger.Column(answers.Columns(), name); columns[at] < 0 {
+		if columns[at] = tabular.Column(answers.Columns(), name); columns[at] < 0 {
 			others = append(others, ui.Printable(name))
 		}
 	}
-	for id := ledger.Column(header, "id"); err == nil; {
-		var row []string
-		if row, err = rows.Read(); err != nil {
-			break
+	id := tabular.Column(header, "id")
+	for err := rows.Next(); err != io.EOF; err = rows.Next() {
+		if err != nil {
+			return err.Error(), nil
 		}
-		wanted := due[row[id]].Row()
+		account, known := due[rows.Row[id]]
+		if !known { // a total: scoresDifference has refused all other ids
+			continue
+		}
+		row, wanted := rows.Row, account.Row()
 		for at, column := range columns {
 			if column >= 0 && at != id && !sameValue(row[at], ledger.Unescape(wanted[column])) {
-				line, _ := rows.FieldPos(at)
 				return fmt.Sprintf("%s:%d: the scores are right, and %s is %.40q where %q follows from them",
-					f.Name, line, answers.Columns()[column], row[at], wanted[column]), nil
+					f.Name, rows.Line, answers.Columns()[column], row[at], wanted[column]), nil
 			}
 		}
 	}
@@ -140,7 +183,7 @@ func reasonsDifference(f ledger.File, accounts []answers.Account) (difference st
 // sameValue reports whether two fields have the same text, or the same number. The last of twelve decimals may
 // differ, since processors round differently.
 func sameValue(a, b string) bool {
-	x, errX := strconv.ParseFloat(a, 64)
+	x, errX := tabular.ParseScore(a)
 	y, errY := strconv.ParseFloat(b, 64)
 	return a == b || errX == nil && errY == nil && math.Abs(x-y) < 1.5e-12
 }

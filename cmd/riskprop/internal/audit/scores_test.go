@@ -21,7 +21,7 @@ func TestScoresDifference(t *testing.T) {
 		header + "1,c,0.5,0.25\n":                        `S.csv:2: the session gave no such line: "c,0.500000000000,0.250000000000"`,
 		header + "1,'=a,0.5,0.25\n":                      `S.csv lacks 1 of 2 accounts. For the first, the session gave "b,0.500000000000,"`,
 		header + "1,b,0.5,\n2,b,0.5,\n":                  `S.csv:3: column id: an account has one line, and "b" is in line 2 already`,
-		"id,initial_score,risk_score\nb,0.5,,\n":         `S.csv:2: the line has 4 fields, the header has 3: put a field with the delimiter in quotes`,
+		"id,initial_score,risk_score\nb,0.5,,1\n":        `S.csv:2: the line has 4 fields, the header has 3: put a field with the delimiter in quotes`,
 		header + "2,b,0.5,\n1,'=a,0.5,0.2500000000001\n": `S.csv:3: a score has more than 12 decimals, and the session gave "'=a,0.500000000000,0.250000000000"`,
 	} {
 		if got := scoresDifference(ledger.File{Name: "S.csv", Data: []byte(text)}, gave); got != want {
@@ -59,6 +59,13 @@ func TestReasonsDifference(t *testing.T) {
 		got, _ := reasonsDifference(ledger.File{Name: "S.csv", Data: []byte(strings.Replace(right, from, to, 1))}, accounts)
 		if same := from == "" || to == ",50," || to == "0.0625"; same != (got == "") || !same && !strings.HasPrefix(got, "S.csv:3: the scores are right, and ") {
 			t.Errorf("%q in place of %q: %s in %s", to, from, got, right)
+		}
+	}
+	german := "October\n" + strings.NewReplacer(",", ";", ".", ",", "_", " ").Replace(right) + "Summe;1,125;;;;;;;;;;;;\n"
+	for text, holds := range map[string]bool{german: true, strings.Replace(german, ";2;3;", ";1;3;", 1): false} {
+		file := ledger.File{Data: []byte(text)}
+		if got, others := reasonsDifference(file, accounts); (got == "") != holds || others != nil || scoresDifference(file, gave) != "" {
+			t.Errorf("%s: %q, not checked %q", text, got, others)
 		}
 	}
 	if got, _ := reasonsDifference(ledger.File{Data: []byte("risk_score,initial_score,id\n0.25,0.125,=a\n")}, accounts); got != "" {

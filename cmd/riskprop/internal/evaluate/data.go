@@ -14,7 +14,7 @@ import (
 )
 
 // readData reads the banks' folders in dir, with their labels.
-func readData(dir string) (*experiment, error) {
+func readData(u *ui.UI, dir string) (*experiment, error) {
 	in, err := folders.Read(dir, rules(ownFunds))
 	if err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func readData(dir string) (*experiment, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the launderers of %s are not known: %w", l.Bank, err)
 		}
-		own, err := parseLabels(path, text, l.Accounts)
+		own, err := parseLabels(u, path, text, l)
 		if err != nil {
 			return nil, err
 		}
@@ -49,21 +49,25 @@ func readData(dir string) (*experiment, error) {
 }
 
 // parseLabels parses the file that lists the launderers among the accounts of a bank.
-func parseLabels(name string, text []byte, accounts []ledger.Account) (labels, error) {
-	own, err := ledger.ParseLabels(ledger.File{Name: name, Data: text})
+func parseLabels(u *ui.UI, name string, text []byte, l *ledger.Ledger) (labels, error) {
+	own, err := l.ReadLabels(ledger.File{Name: name, Data: text})
 	if err != nil {
 		return nil, err
 	}
-	known := make(map[string]bool, len(accounts))
-	for _, a := range accounts {
+	known := make(map[string]bool, len(l.Accounts))
+	for _, a := range l.Accounts {
 		known[a.ID] = true
 	}
-	for _, id := range slices.Sorted(maps.Keys(own)) {
+	for _, id := range slices.Sorted(maps.Keys(own.ByID)) {
 		if !known[id] {
 			return nil, fmt.Errorf("%s: no account %s is in %s: correct the id, or remove the line", name, ui.Printable(id), folders.AccountsFile)
 		}
 	}
-	return own, nil
+	u.Note("%s", own.Summary)
+	for _, w := range own.Warnings {
+		u.Warn("%s", w)
+	}
+	return own.ByID, nil
 }
 
 // report measures the data of a user. Cases of one period stand for all periods of the data.

@@ -51,7 +51,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 func (o Options) report(ctx context.Context, u *ui.UI) (*report, error) {
 	if o.Data != "" {
 		u.Show("  measuring %s …", o.Data)
-		e, err := readData(string(o.Data))
+		e, err := readData(u, string(o.Data))
 		if err != nil {
 			return nil, err
 		}

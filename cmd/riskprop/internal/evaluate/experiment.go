@@ -158,7 +158,7 @@ func (e *experiment) divide(periods int) error {
 		if err != nil {
 			return err
 		}
-		own, err := parseLabels(f.Bank+"/labels.csv", f.Labels, l.Accounts)
+		own, err := ledger.ParseLabels(ledger.File{Name: f.Bank + "/labels.csv", Data: f.Labels})
 		if err != nil {
 			return err
 		}

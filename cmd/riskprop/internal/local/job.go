@@ -40,9 +40,9 @@ func newJob(u *ui.UI, p Parameters, data string, out files.Output) (*job, error)
 	j := &job{in: in, terms: terms, out: out,
 		peers: make(map[string][]answers.Peer), labels: make(map[string]map[string]string)}
 	var paths []string
-	for _, bank := range in.Banks() {
+	for i, bank := range in.Banks() {
 		if data != "" {
-			if j.labels[bank], err = answers.ReadLabels(filepath.Join(data, bank)); err != nil {
+			if j.labels[bank], err = answers.ReadLabels(u, filepath.Join(data, bank), in.Ledgers[i]); err != nil {
 				return nil, err
 			}
 		}

@@ -62,7 +62,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	about.Consortium, about.LeftOut.Peers = r.consortium.Fingerprint(), answers.Peers(done.Report)
 	about.LeftOut.Dropped = done.Report.Dropped
 	result := answers.NewResult(about, l, done.Scores)
-	if result.Labels, err = answers.ReadLabels(r.config.Data); err != nil {
+	if result.Labels, err = answers.ReadLabelsForLog(r.ui, r.config.Data, l); err != nil {
 		r.ui.Warn("the report does without the labels in %s, which cannot be read: riskprop alone says why", r.config.Data)
 	}
 	return result.Files(r.session.ID)

@@ -1,0 +1,121 @@
+package ledger
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"riskprop/internal/tabular"
+)
+
+// An opener reads the header of a file. The first `required` of the wanted columns must be there,
+// and no wanted column may occur twice.
+type opener func(f File, columns []string, required int) (*Table, error)
+
+// open is the opener for all the forms in docs/formats.md.
+func open(f File, columns []string, required int) (*Table, error) {
+	isHeader := tabular.HasColumns(columns[:required]...)
+	r, err := tabular.NewReader(f.Name, bytes.NewReader(f.Data), tabular.Options{IsHeader: isHeader, Canonical: true})
+	if other := tabular.CheckFormat(f.Data); other != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(f.Data, 0) >= 0) {
+		return nil, fmt.Errorf("%s: %w", f.Name, other)
+	}
+	if errors.Is(err, tabular.ErrEmpty) {
+		return nil, fmt.Errorf("%w: its first line names the columns %s", err, strings.Join(columns[:required], ","))
+	}
+	if err != nil {
+		return nil, err
+	}
+	t := &Table{Name: f.Name, Columns: columns, reader: r}
+	if err := t.locate(r.Header, required, tabular.Columns); err != nil {
+		return nil, err
+	}
+	r.Use(t.Field...)
+	var keys []int
+	for i, column := range columns {
+		if strings.HasPrefix(column, "id") {
+			keys = append(keys, t.Field[i])
+		}
+	}
+	r.Keys(keys...)
+	return t, nil
+}
+
+// locate finds the wanted columns in the header.
+func (t *Table) locate(header []string, required int, find func(header []string, name string) []int) error {
+	for i, column := range t.Columns {
+		fields := find(header, column)
+		if len(fields) == 0 && i < required {
+			err := fmt.Errorf("the header has %s", QuoteAll(header))
+			if tabular.LooksLikeData(header) {
+				err = fmt.Errorf("%w, which looks like data: add a line that names the columns", err)
+			}
+			return &ValueError{Where: fmt.Sprintf("%s:%d: column %s is missing", t.Name, t.Line(0), column), Err: err}
+		}
+		if len(fields) > 1 {
+			return fmt.Errorf("%s:%d: column %s is there twice: remove one", t.Name, t.Line(0), column)
+		}
+		t.Field = append(t.Field, append(fields, -1)[0])
+	}
+	for field, name := range header {
+		if name != "" && !slices.Contains(t.Field, field) {
+			t.ignored = append(t.ignored, name)
+		}
+	}
+	return nil
+}
+
+// maxProblems is the number of faulty rows at which reading stops.
+const maxProblems = 100_000
+
+// each calls do for every row below the header. It returns what is wrong with all of them.
+func (t *Table) each(do func() error) error {
+	found := new(Problems)
+	for err := t.Next(); err != io.EOF && found.Count < maxProblems; err = t.Next() {
+		if err == nil {
+			err = do()
+		}
+		if t.strict() {
+			if err != nil {
+				return err
+			}
+			t.doubtQuotes()
+		}
+		found.Add(err)
+	}
+	return found.err()
+}
+
+// doubt is a warning that applies to some rows.
+type doubt struct {
+	text        string
+	line, count int
+}
+
+// warn adds a warning about the current row.
+func (t *Table) warn(text string) {
+	if at := slices.IndexFunc(t.doubts, func(d doubt) bool { return d.text == text }); at >= 0 {
+		t.doubts[at].count++
+	} else if len(t.doubts) < maxKept {
+		t.doubts = append(t.doubts, doubt{text, t.Line(0), 1})
+	}
+}
+
+// warnings returns what was ignored, skipped or doubtful in the rows so far.
+func (t *Table) warnings() (list []string) {
+	if len(t.ignored) > 0 {
+		list = append(list, fmt.Sprintf("%s: columns ignored: %s", t.Name, QuoteAll(t.ignored)))
+	}
+	if !t.strict() {
+		list = append(list, t.reader.Notes()...)
+	}
+	for _, d := range t.doubts {
+		if d.count > 1 {
+			d.text += fmt.Sprintf(" (%d times)", d.count)
+		}
+		list = append(list, fmt.Sprintf("%s:%d: %s", t.Name, d.line, d.text))
+	}
+	return list
+}

@@ -1,0 +1,89 @@
+package ledger
+
+import (
+	"errors"
+	"math/big"
+	"strconv"
+	"strings"
+
+	"riskprop/crypto/fixed"
+	"riskprop/internal/tabular"
+)
+
+// score parses the value of a column as a score.
+func (t *Table) score(column int) (float64, error) {
+	x, err := fixed.ParseDecimal(t.Text(column))
+	if err != nil && !t.strict() {
+		if other, failed := tabular.ParseScore(t.Text(column)); failed == nil {
+			x, err = other, nil
+		}
+	}
+	if err != nil {
+		return 0, t.errorf(column, "%w, found %s", err, Quote(t.Text(column)))
+	}
+	if x < 0 || x > 1 {
+		return 0, t.errorf(column, "a score is from 0 to 1, found %s", Quote(t.Text(column)))
+	}
+	return x, nil
+}
+
+// money parses the value of a column as a positive amount in a currency, which may be unknown.
+func (t *Table) money(column int, currency string) (money fixed.Amount, err error) {
+	text := t.Text(column)
+	if t.strict() {
+		t.doubtAmount(text)
+	} else if text != "" && len(text) <= MaxID {
+		text, err = t.plainAmount(column, currency)
+	}
+	if err == nil {
+		money, err = fixed.ParseAmount(text)
+	}
+	if err != nil {
+		return money, t.errorf(column, "%w, found %s", err, Quote(t.Text(column)))
+	}
+	return money, nil
+}
+
+// plainAmount respells an amount for [fixed.ParseAmount].
+func (t *Table) plainAmount(column int, currency string) (string, error) {
+	n, err := t.reader.Number(t.Field[column])
+	switch {
+	case err != nil:
+		return "", err
+	case currency != "" && !n.In(currency):
+		return "", errors.New("the column currency names another currency: correct one of them")
+	case len(n.Fraction) > 8 && (n.Fraction[4:8] == "0000" || n.Fraction[4:8] == "9999"): // as in 0.30000000000000004
+		exact, _ := new(big.Rat).SetString(n.String())
+		return exact.FloatString(4), nil
+	}
+	return n.String(), nil
+}
+
+// isZero reports whether an optional amount is missing or 0.
+func (t *Table) isZero(column int) bool {
+	text := t.Text(column)
+	if t.strict() || text == "" {
+		return strings.Trim(text, "0.") == ""
+	}
+	n, err := tabular.ParseNumber(text, 0)
+	return err == nil && n.IsZero() || text == "." || tabular.IsPlaceholder(text) && text[0] != '#' // not a failed lookup
+}
+
+// periodOf returns the period of the current transaction, 0 if the file has no such column.
+func periodOf(t *Table) (int, error) {
+	if !t.Has(period) {
+		return 0, nil
+	}
+	text := t.Text(period)
+	if len(text) > 2 && !t.strict() && strings.ContainsAny(text, ".,Ee") { // data frames write 0.0
+		if n, err := tabular.ParseNumber(text, 0); err == nil && n.Currency == "" {
+			text = n.String()
+		}
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 0 || n > MaxPeriod || strconv.Itoa(n) != text {
+		return 0, t.errorf(period, "a period is a whole number from 0 to %d, without leading zeros, found %s",
+			MaxPeriod, Quote(t.Text(period)))
+	}
+	return n, nil
+}
