@@ -86,7 +86,7 @@ func TestCheatsOfPropagate(t *testing.T) {
 		b.run(t, c)
 	}
 	b.manifest.FailOnMismatch = true
-	b.run(t, cheat{"agree: tags of other transactions", "propagate agree.match 2",
+	b.run(t, cheat{"agree: tags of other transactions", "propagate agreed.refusal 1",
 		by("bob", altering("agree", 0, func(tags []byte) []byte {
 			return append(slices.Clone(tags[:64]), bytes.Repeat([]byte{0xff}, 32)...)
 		})),

@@ -20,7 +20,7 @@ func checkingFunctions() map[string][]string {
 		".": {"applyHead", "checkHead", "checkVote", "errOutOfOrder", "errOtherTranscript", "checkRefs", "leave",
 			"applyPart", "openPart", "proceed", "nextRound", "newInbox", "verified", "join", "count", "countAll", "store"},
 		"keygen":    {"Verify", "Next", "open", "values", "checkUnits"},
-		"propagate": {"Verify", "Next", "match", "decrypt", "scoresOf", "Add", "checked"},
+		"propagate": {"Verify", "Next", "match", "refusal", "decrypt", "scoresOf", "Add", "checked"},
 		"../schema": {"Count", "Follows"},
 	}
 }
@@ -56,7 +56,9 @@ func errorsWithoutRow() map[string]string {
 		"propagate agree.Next 1":             checked,
 		"propagate agree.Next 2":             on,
 		"propagate agree.match 1":            own,
-		"propagate agree.match 3":            "the party's own data, see TestPolicies",
+		"propagate agree.Next 3":             on,
+		"propagate agreed.refusal 2":         "see TestMaxUnmatched and TestLyingTags in package propagate",
+		"propagate agreed.refusal 3":         "the party's own data, see TestPolicies",
 		"propagate scores.Next 1":            on,
 		"propagate final.Verify 1":           "the party's own message",
 		"propagate final.Next 1":             checked,

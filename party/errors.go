@@ -142,12 +142,16 @@ func (m *Machine) blameHead(event schema.Event, private bool, err error) error {
 
 // errOtherProtocol returns the error for a head of a program that speaks another protocol.
 func (m *Machine) errOtherProtocol(event schema.Event) error {
-	if event.Sender == m.self {
-		return fmt.Errorf("%w: it began this session with protocol %d, and runs %d now: go on with the program that it began with",
-			ErrInput, event.Head.Protocol, schema.Protocol)
+	cause, remedy := "program", "upgrade the older program first"
+	if schema.Speaks(int(event.Head.Protocol)) {
+		cause, remedy = "session file", "use session files with the same version"
 	}
-	return fmt.Errorf("%w: %s runs protocol %d, this party runs %d: upgrade the older program first",
-		schema.ErrDisagree, event.Slot.From, event.Head.Protocol, schema.Protocol)
+	if event.Sender == m.self {
+		return fmt.Errorf("%w: it began this session with protocol %d, and runs %d now: go on with the %s that it began with",
+			ErrInput, event.Head.Protocol, m.protocol, cause)
+	}
+	return fmt.Errorf("%w: %s runs protocol %d, this party runs %d: %s",
+		schema.ErrDisagree, event.Slot.From, event.Head.Protocol, m.protocol, remedy)
 }
 
 // errOtherTranscript returns the error for a head that signs another transcript than ours. In round

@@ -1,6 +1,7 @@
 package party
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -95,6 +96,9 @@ func (r *roundHeads) clone() roundHeads {
 // applyHead folds a head. If the session can go on without some members, a head that makes no
 // sense, and an abort, concern their sender alone.
 func (m *Machine) applyHead(event schema.Event) error {
+	if !m.Speaks(event.Head) { // its contents mean nothing in this session
+		event.Head = &schema.Head{Protocol: cmp.Or(event.Head.Protocol, schema.Protocol)}
+	}
 	abort := event.Head.Abort != nil && event.Slot.Round <= m.number+m.numbers()
 	switch {
 	case m.left.Has(event.Sender), !abort && m.isOld(event.Slot, event.Sender):
@@ -128,6 +132,17 @@ func (m *Machine) applyHead(event schema.Event) error {
 	return m.proceed()
 }
 
+// Speaks reports whether a head is of the session's protocol.
+func (m *Machine) Speaks(head *schema.Head) bool {
+	return cmp.Or(head.Protocol, schema.Protocol) == m.protocol
+}
+
+// signHead returns the record of a head of this party.
+func (m *Machine) signHead(slot schema.Slot, head schema.Head) []byte {
+	head.Protocol = m.protocol
+	return schema.SignHead(slot, head, m.sign)
+}
+
 // isOld reports whether a slot comes before the next one that is due from a member.
 func (m *Machine) isOld(slot schema.Slot, member int) bool {
 	due := m.due(member)
@@ -138,7 +153,7 @@ func (m *Machine) isOld(slot schema.Slot, member int) bool {
 func (m *Machine) checkHead(event schema.Event) error {
 	vote, pages := event.Head.Kind == schema.Vote, m.heads.byMember[event.Sender].pages
 	switch round := event.Slot.Round; {
-	case event.Head.Protocol != 0:
+	case !m.Speaks(event.Head):
 		return m.errOtherProtocol(event)
 	case round > m.number && (!vote || !m.plan.Majority || round != m.due(event.Sender)):
 		return m.errOutOfOrder(event, fmt.Sprintf("round %d is not complete", m.number))

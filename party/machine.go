@@ -1,6 +1,7 @@
 package party
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
@@ -26,10 +27,11 @@ type Machine struct {
 	// tests.
 	PerPage int
 
-	session Session
-	self    int                // index in the roster, or -1 for an auditor
-	sign    ed25519.PrivateKey // nil for an auditor, and in a replay
-	keys    SessionKeys        // zero for an auditor
+	session  Session
+	protocol uint8              // of every head that counts; never 0
+	self     int                // index in the roster, or -1 for an auditor
+	sign     ed25519.PrivateKey // nil for an auditor, and in a replay
+	keys     SessionKeys        // zero for an auditor
 
 	round  Round
 	plan   Plan // of round
@@ -94,6 +96,7 @@ func newMachine(session Session, self int, keys SessionKeys, first Round) (*Mach
 	}
 	m := &Machine{PerPage: schema.PerPage, session: session, self: self, keys: keys}
 	m.enter(first, schema.InitialTranscript(session.Proto, session.ID, session.Roster))
+	m.protocol = cmp.Or(m.plan.Protocol, schema.Protocol)
 	return m, nil
 }
 

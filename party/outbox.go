@@ -103,7 +103,7 @@ func (m *Machine) Abort(culprit, reason string) (Effect, bool) {
 		slot.Round++
 	}
 	head := schema.Head{Transcript: m.heads.transcript, Abort: &schema.Abort{Culprit: culprit, Reason: schema.Printable(reason)}, Software: schema.Version(m.Software)}
-	return Effect{Op: Append, Slot: slot, Data: schema.SignHead(slot, head, m.sign), FirstWins: true}, true
+	return Effect{Op: Append, Slot: slot, Data: m.signHead(slot, head), FirstWins: true}, true
 }
 
 // AbortFor returns the abort that is due after an error of Apply or Ready. It returns false after

@@ -47,6 +47,8 @@ func exceptions() []exception {
 		{"internal/tabular ParseScore", floating, "the scores of a bank's files"},
 		{"party/ledger", floating, "the scores of a bank's files"},
 		{"party/ledger decimals", floatText, "the file with the results"},
+		{"party/ledger margin", mapOrder, "the keys are sorted"},
+		{"party/ledger Match", mapOrder, "it only counts"},
 		{"party/plain", floating, "the reference for the encrypted computation"},
 		{"party/propagate current", floating, "passes an initial score on"},
 		{"party/propagate scoresOf", floating, "passes a final score on"},

@@ -53,6 +53,9 @@ type Plan struct {
 	// message to another member can be seen by that member alone, for whom the session ends.
 	Majority bool
 
+	// Protocol is that of the session; 0 means schema.Protocol. Only the first round's counts.
+	Protocol uint8
+
 	// For people who follow or measure a session.
 	Phase   string   // what the round is part of
 	Attempt int      // the attempt that the round belongs to, from 1; 0 if it belongs to none

@@ -74,9 +74,18 @@ func (w *world) begin(t *testing.T, session party.Session, member int, input [32
 
 // propagateSession returns a propagation between three banks, with a small key and two iterations.
 func propagateSession(t *testing.T) (partytest.Session, func(member int, alter alteration) *party.Machine) {
+	return propagateVersion(t, schema.ManifestVersion)
+}
+
+// propagateSession5 is the same in protocol 5.
+func propagateSession5(t *testing.T) (partytest.Session, func(member int, alter alteration) *party.Machine) {
+	return propagateVersion(t, schema.ManifestVersion2)
+}
+
+func propagateVersion(t *testing.T, version uint8) (partytest.Session, func(member int, alter alteration) *party.Machine) {
 	t.Helper()
 	w, keys := newWorld(t), smallKeys(t)
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: "run", KeySession: "keys",
+	manifest := schema.PropagateManifest{Version: version, Session: "run", KeySession: "keys",
 		Roster: w.roster.Digest(), Key: keys[0].ID,
 		Periods: 1, Delta: []uint64{fixed.Delta(0.5, 40), fixed.Delta(0.25, 40)}, ScoreBits: 32, WeightBits: 40,
 		MaxAccounts: 100, MaxEdges: 100}
@@ -89,7 +98,7 @@ func propagateSession(t *testing.T) (partytest.Session, func(member int, alter a
 		if member >= 0 {
 			transactions := ledger.File{Name: files[member].Name,
 				Data: append([]byte(transactionColumns), files[member].Data...)}
-			l, err := ledger.Read(ledger.Rules{}, w.roster.Member(member).Name, w.roster.Names(),
+			l, err := ledger.Read(propagate.Rules(manifest), w.roster.Member(member).Name, w.roster.Names(),
 				ledger.File{Name: "accounts.csv", Data: []byte(accountColumns + accounts[member])}, transactions)
 			if err != nil {
 				t.Fatal(err)

@@ -56,7 +56,7 @@ func TestStateAfterRefusal(t *testing.T) {
 type makeSession func(*testing.T) (partytest.Session, func(int, alteration) *party.Machine)
 
 func sessions() map[string]makeSession {
-	return map[string]makeSession{"keygen": keygenSession, "propagate": propagateSession}
+	return map[string]makeSession{"keygen": keygenSession, "propagate": propagateSession, "protocol 5": propagateSession5}
 }
 
 // headAt is a head with its slot.
@@ -147,6 +147,7 @@ func forged(t *testing.T, roster *schema.Roster, m *party.Machine, honest schema
 	}
 	var events []schema.Event
 	for _, h := range heads {
+		h.head.Protocol = honest.Head.Protocol
 		raw := partytest.SignHead(h.slot, h.head)
 		event, err := schema.Open(h.slot.Subject(), raw, roster)
 		if err != nil {
@@ -178,8 +179,9 @@ func TestStateAfterCheat(t *testing.T) {
 			}
 		}
 		want := map[string]string{
-			"keygen":    "agree sieve candidates moduli biprime confirm share product theta rescale product.2 theta.2 prove",
-			"propagate": "agree scores.0.0 scores.0.1 final open",
+			"keygen":     "agree sieve candidates moduli biprime confirm share product theta rescale product.2 theta.2 prove",
+			"propagate":  "agree scores.0.0 scores.0.1 final open",
+			"protocol 5": "agree scores.0.0 scores.0.1 final open",
 		}[name]
 		if got := strings.Join(rounds, " "); got != want {
 			t.Errorf("%s: wrong data are refused in the rounds %q, want %q", name, got, want)

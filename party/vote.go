@@ -74,7 +74,7 @@ func (m *Machine) Vote(overdue bool) (Effect, bool) {
 	slot := m.slot(m.self, schema.All, schema.HeadPart)
 	slot.Round = m.due(m.self)
 	head := schema.Head{Transcript: m.heads.transcript, Kind: schema.Vote, Absent: m.names(absent)}
-	return Effect{Op: Append, Slot: slot, Data: schema.SignHead(slot, head, m.sign), FirstWins: true}, true
+	return Effect{Op: Append, Slot: slot, Data: m.signHead(slot, head), FirstWins: true}, true
 }
 
 // Hold ends the session for this party if what it has read of a majority leads to a result. It is

@@ -99,7 +99,7 @@ func (w *writer) sign() {
 		if head.Parts = w.refs[at:min(at+m.PerPage, len(w.refs))]; at > 0 {
 			head.First = uint32(len(before.For(head.Parts[0].To)))
 		}
-		record := schema.SignHead(slot, head, m.sign)
+		record := m.signHead(slot, head)
 		if !w.yield(Effect{Op: Append, Slot: slot, Data: record}, nil) || slot.Page == 0 {
 			return
 		}

@@ -27,9 +27,8 @@ const (
 // They fit into MaxHead whatever the recipients are called.
 const PerPage = 750
 
-// Protocol is the number of the protocol that this program speaks. It rises with every change of
-// the messages, or of the rules for them. Every head begins with it, so that parties with different
-// programs find that out before anything else.
+// Protocol is the protocol of sessions with a version 1 manifest; see also [Protocol5]. Every head
+// begins with its session's protocol, so that parties find a difference before anything else.
 const Protocol = 4
 
 // Kind is the kind of a head.
@@ -54,7 +53,7 @@ type Head struct {
 	Abort      *Abort   // set if the member aborts the session instead of taking part in the round
 	Software   string   // the version of the sender's program, as it says itself; at most 64 bytes
 	Absent     []string `msgpack:"-"` // of a vote: the members that are absent for the sender, in the roster's order
-	Protocol   uint8    `msgpack:"-"` // 0 means this program's. If Open reads a head with another number, it sets only this field
+	Protocol   uint8    `msgpack:"-"` // 0 means [Protocol]. Of other heads that Open cannot read, it sets only this
 }
 
 // vote is the encoding of a head of kind Vote.
@@ -94,7 +93,7 @@ type Event struct {
 }
 
 // Open checks a record from the log and returns it as an Event. For a head, Open verifies the
-// signature and, if it is one of this protocol, the contents. For a part, it checks only the
+// signature and, if it is of a known protocol, the contents. For a part, it checks only the
 // subject and the size, since [Ref.Verify] compares the part with its sender's head. All errors
 // wrap [ErrUntrusted].
 func Open(subject string, raw []byte, roster *Roster) (Event, error) {
@@ -123,16 +122,20 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	if signed.Protocol == 0 {
 		return Event{}, fmt.Errorf("%w: protocol 0", ErrUntrusted)
 	}
-	if signed.Protocol != Protocol {
-		event.Head = &Head{Protocol: signed.Protocol}
-		return event, nil
-	}
 	head, err := decodeHead(signed.Payload)
-	if err != nil {
-		return Event{}, err
+	if err == nil {
+		if err = head.validate(slot, sender, roster); err != nil {
+			err = fmt.Errorf("%w: head of %s: %v", ErrUntrusted, slot.From, err)
+		}
 	}
-	if err := head.validate(slot, sender, roster); err != nil {
-		return Event{}, fmt.Errorf("%w: head of %s: %v", ErrUntrusted, slot.From, err)
+	switch {
+	case signed.Protocol == Protocol && err != nil:
+		return Event{}, err
+	case err != nil || !Speaks(int(signed.Protocol)):
+		// Not noise: in a protocol 4 session, parties that cannot read protocol 5 act on this head.
+		head = Head{Protocol: signed.Protocol}
+	case signed.Protocol != Protocol:
+		head.Protocol = signed.Protocol
 	}
 	event.Head = &head
 	return event, nil
@@ -161,7 +164,7 @@ func SameHead(a, b []byte) bool {
 	other, err := DecodeHead(b)
 	one.Software, other.Software = "", ""
 	one.Before, other.Before = [32]byte{}, [32]byte{}
-	return err == nil && bytes.Equal(encodeHead(one), encodeHead(other))
+	return err == nil && one.Protocol == other.Protocol && bytes.Equal(encodeHead(one), encodeHead(other))
 }
 
 // DecodeHead decodes the record of a head without verifying its signature or its fields.
@@ -170,7 +173,11 @@ func DecodeHead(raw []byte) (Head, error) {
 	if err != nil {
 		return Head{}, err
 	}
-	return decodeHead(signed.Payload)
+	head, err := decodeHead(signed.Payload)
+	if signed.Protocol != Protocol {
+		head.Protocol = signed.Protocol
+	}
+	return head, err
 }
 
 // encodeHead returns the payload of a head's record.

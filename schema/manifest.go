@@ -39,7 +39,7 @@ type PropagateManifest struct {
 	LeaveOut        []string // kinds of transactions that do not count, in ascending order
 	Outside         bool     // income from banks that do not take part counts, with a score of 0
 	MinSources      uint32   // accounts with fewer foreign sources than this, but not 0, do not learn their scores
-	FailOnMismatch  bool     // abort if an edge is not agreed; otherwise report such edges and leave them out
+	FailOnMismatch  bool     // abort if an edge is not agreed; otherwise report such edges
 	FullRandomizer  bool     // re-randomise ciphertexts with ρ^N instead of h_s^α
 	LimitDisclosure bool     // MaxSingleSource applies
 	MaxSingleSource uint32   // maximum number of a bank's accounts with a single foreign source; 0 if it does not apply
@@ -49,6 +49,10 @@ type PropagateManifest struct {
 	MaxEdges        uint32   // maximum number of edges between two banks
 	Grace           uint32   // seconds that the opening of the scores waits for missing members
 	Deadline        uint64   // as in KeygenManifest
+
+	// Fields of version 2, zero in version 1. The tag keeps them out of protocol 4; see manifest5.
+	LimitUnmatched bool   `msgpack:"-"` // MaxUnmatched applies
+	MaxUnmatched   uint32 `msgpack:"-"` // largest unmatched share with a peer; see ShareUnit
 }
 
 // Announcement is a member's broadcast in round 0 of a propagation.
@@ -58,8 +62,11 @@ type Announcement struct {
 	Commitment [32]byte // hiding commitment to the member's data
 }
 
-// ManifestVersion is the version of both manifests.
+// ManifestVersion is the version of both manifests in protocol 4. See also [ManifestVersion2].
 const ManifestVersion = 1
+
+// ShareUnit represents 100 % in the fields of a manifest that hold a share.
+const ShareUnit = 1_000_000
 
 // MaxAccounts is the largest number of accounts of a bank.
 const MaxAccounts = 1 << 24
@@ -103,14 +110,7 @@ func (m PropagateManifest) Fields() []Field {
 	for i, d := range m.Delta {
 		delta[i] = fraction(d, m.WeightBits)
 	}
-	limit := "none"
-	switch {
-	case m.LimitDisclosure:
-		limit = decimal(m.MaxSingleSource)
-	case m.MaxSingleSource != 0: // Validate refuses this, but another member may send it
-		limit = "none (" + decimal(m.MaxSingleSource) + ")"
-	}
-	return []Field{
+	fields := []Field{
 		{"version", decimal(uint32(m.Version))}, {"session", m.Session}, {"roster", hexText(m.Roster)},
 		{"key", hexText(m.Key)}, {"key_session", m.KeySession},
 		{"periods", decimal(m.Periods)}, {"delta", strings.Join(delta, " ")},
@@ -121,11 +121,27 @@ func (m PropagateManifest) Fields() []Field {
 		{"min_sources", decimal(m.MinSources)},
 		{"mismatch", map[bool]string{false: "ignore", true: "fail"}[m.FailOnMismatch]},
 		{"randomizer", map[bool]string{false: "short", true: "full"}[m.FullRandomizer]},
-		{"disclosure.max_single_source", limit},
+		{"disclosure.max_single_source", limitText(m.LimitDisclosure, decimal(m.MaxSingleSource))},
 		{"covers", m.Covers}, {"max_runs", decimal(m.MaxRuns)},
 		{"max_accounts", decimal(m.MaxAccounts)}, {"max_edges", decimal(m.MaxEdges)},
 		{"grace", decimal(m.Grace) + "s"}, {"deadline", deadlineText(m.Deadline)},
 	}
+	if m.Version != ManifestVersion2 {
+		return fields
+	}
+	share := strings.TrimSuffix(strings.TrimRight(big.NewRat(int64(m.MaxUnmatched), ShareUnit).FloatString(6), "0"), ".")
+	return append(fields, Field{"max_unmatched", limitText(m.LimitUnmatched, share)})
+}
+
+// limitText returns an optional limit as text.
+func limitText(applies bool, limit string) string {
+	switch {
+	case applies:
+		return limit
+	case limit != "0": // Validate refuses this, but another member may send it
+		return "none (" + limit + ")"
+	}
+	return "none"
 }
 
 // fraction returns d/2^bits as the shortest decimal number from which d can be recovered by
@@ -162,8 +178,8 @@ func keySizes() []uint32 { return []uint32{256, 512, 1024, 2048, 3072, 4096} }
 // does not check the digest of the roster.
 func (m KeygenManifest) Validate(members int) error {
 	switch {
-	case m.Version != ManifestVersion:
-		return fmt.Errorf("version %d, want %d", m.Version, ManifestVersion)
+	case m.Protocol() == 0:
+		return fmt.Errorf("version %d, want %d or %d", m.Version, ManifestVersion, ManifestVersion2)
 	case !slices.Contains(keySizes(), m.KeyBits):
 		return fmt.Errorf("key_bits is %d: choose one of %v", m.KeyBits, keySizes())
 	case m.Kappa < 40 || m.Kappa > 256:
@@ -185,8 +201,8 @@ func (m KeygenManifest) Validate(members int) error {
 // or whether the key exists.
 func (m PropagateManifest) Validate() error {
 	switch {
-	case m.Version != ManifestVersion:
-		return fmt.Errorf("version %d, want %d", m.Version, ManifestVersion)
+	case m.Protocol() == 0:
+		return fmt.Errorf("version %d, want %d or %d", m.Version, ManifestVersion, ManifestVersion2)
 	case m.Periods < 1 || m.Periods > 10000:
 		return fmt.Errorf("periods %d is not between 1 and 10000", m.Periods)
 	case len(m.Delta) < 1 || len(m.Delta) > MaxIterations:
@@ -205,6 +221,10 @@ func (m PropagateManifest) Validate() error {
 		return fmt.Errorf("deadline %d is after the year 9999", m.Deadline)
 	case !m.LimitDisclosure && m.MaxSingleSource != 0:
 		return fmt.Errorf("disclosure.max_single_source is %d, but must be 0 if there is no limit", m.MaxSingleSource)
+	case m.LimitUnmatched && m.Version == ManifestVersion:
+		return errors.New("max_unmatched needs version: 2")
+	case m.MaxUnmatched > ShareUnit || !m.LimitUnmatched && m.MaxUnmatched != 0:
+		return errors.New("max_unmatched is a share from 0 to 1, and must be 0 if there is no limit")
 	}
 	switch {
 	case len(m.Covers) > maxKind || m.Covers != Printable(m.Covers):
@@ -277,7 +297,7 @@ func (d *Disagreement) Unwrap() error { return ErrDisagree }
 // from our own, or nil if there are none.
 func Compare(own []Field, theirs []Field, member string) error {
 	var texts []string
-	for i := range own {
+	for i := range min(len(own), len(theirs)) { // lists of different lengths differ in the version
 		if own[i] != theirs[i] {
 			value := fmt.Sprintf("%.80s", Printable(theirs[i].Value))
 			if free := []string{"session", "key_session", "covers"}; slices.Contains(free, own[i].Name) && ValidateSession(value) != nil {

@@ -19,7 +19,7 @@ func TestKeygenManifestValidate(t *testing.T) {
 		ok     bool
 	}{
 		"version 0":                {func(m *KeygenManifest) { m.Version = 0 }, false},
-		"version 2":                {func(m *KeygenManifest) { m.Version = 2 }, false},
+		"version 3":                {func(m *KeygenManifest) { m.Version = 3 }, false},
 		"no session":               {func(m *KeygenManifest) { m.Session = "" }, false},
 		"a session with a dot":     {func(m *KeygenManifest) { m.Session = "a.b" }, false},
 		"the smallest key":         {func(m *KeygenManifest) { m.KeyBits = 256 }, true},
@@ -69,7 +69,7 @@ func TestPropagateManifestValidate(t *testing.T) {
 		ok     bool
 	}{
 		"version 0":              {func(m *PropagateManifest) { m.Version = 0 }, false},
-		"version 2":              {func(m *PropagateManifest) { m.Version = 2 }, false},
+		"version 3":              {func(m *PropagateManifest) { m.Version = 3 }, false},
 		"no session":             {func(m *PropagateManifest) { m.Session = "" }, false},
 		"no key session":         {func(m *PropagateManifest) { m.KeySession = "" }, false},
 		"a key session of two":   {func(m *PropagateManifest) { m.KeySession = "a.b" }, false},
@@ -212,7 +212,7 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 	for name, other := range changed(t, manifest) {
 		theirs := other.Fields()
 		var differs []int
-		for i := range own {
+		for i := range min(len(own), len(theirs)) {
 			if own[i] != theirs[i] {
 				differs = append(differs, i)
 			}
@@ -241,10 +241,11 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 
 func TestFieldsShowEveryField(t *testing.T) {
 	testFields(t, sampleKeygen, reflect.TypeFor[KeygenManifest]().NumField())
-	// LimitDisclosure and MaxSingleSource share a line.
-	lines := reflect.TypeFor[PropagateManifest]().NumField() - 1
-	testFields(t, sampleManifest, lines)
-	without := sampleManifest
+	// LimitDisclosure and MaxSingleSource share a line, as do LimitUnmatched and MaxUnmatched.
+	lines := reflect.TypeFor[PropagateManifest]().NumField() - 2
+	testFields(t, sampleManifest2(), lines)
+	without := sampleManifest2()
+	without.LimitUnmatched, without.MaxUnmatched = false, 0
 	without.LimitDisclosure, without.MaxSingleSource = false, 0
 	testFields(t, without, lines)
 }

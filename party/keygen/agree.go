@@ -27,6 +27,7 @@ type agree struct {
 
 func (r *agree) Plan() party.Plan {
 	plan := r.plan("agree", Stats{}, nil)
+	plan.Protocol = r.manifest.Protocol()
 	for from := range r.n {
 		plan.Messages = append(plan.Messages,
 			party.Message{From: from, To: from, Width: freshSize, Min: 1, Max: 1, Fresh: true},

@@ -19,7 +19,7 @@ func (r *reader) margin(f File) error {
 	l.Warnings = append(l.Warnings, t.warnings()...)
 	// A pair with a row that counts in the margin is not left out wholly.
 	l.Edges = slices.DeleteFunc(l.Edges, func(e Edge) bool {
-		return e.LeftOut && counts[Edge{Period: e.Period, Source: e.Source, Destination: e.Destination}]
+		return e.LeftOut && counts[e.pair()]
 	})
 	for _, e := range slices.SortedFunc(maps.Keys(counts), Edge.compare) {
 		if _, listed := slices.BinarySearchFunc(l.Edges, e, Edge.compare); !listed {

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 )
@@ -12,12 +13,13 @@ type Sources struct {
 	index  map[string]int // of the accounts
 	edges  iter.Seq[Edge]
 	payers sets
+	agreed *Sources // the same for the edges whose amounts agree; nil if all do
 }
 
 // Sources returns the sources for some of the ledger's edges, which can be gone through several
 // times. Payers counts up to most.
 func (l *Ledger) Sources(edges iter.Seq[Edge], most int) *Sources {
-	s := &Sources{l, make(map[string]int, len(l.Accounts)), edges, newSets(len(l.Accounts), most)}
+	s := &Sources{l, make(map[string]int, len(l.Accounts)), edges, newSets(len(l.Accounts), most), nil}
 	for i, account := range l.Accounts {
 		s.index[account.ID] = i
 	}
@@ -27,6 +29,36 @@ func (l *Ledger) Sources(edges iter.Seq[Edge], most int) *Sources {
 		}
 	}
 	return s
+}
+
+// MatchedSources returns the sources for the edges that count after matching. A payer counts
+// towards a minimum only if both banks list the same amount: by editing its own amounts, a bank
+// could otherwise shrink all payers of an account but one to nothing.
+func (l *Ledger) MatchedSources(m Matching, most int) *Sources {
+	counted := l.Income(m, Counted)
+	agreed := slices.DeleteFunc(slices.Clone(counted), func(i int) bool { return m.Status[i] != Agreed })
+	s := l.Sources(l.selected(counted), most)
+	if len(agreed) < len(counted) {
+		s.agreed = l.Sources(l.selected(agreed), most)
+	}
+	return s
+}
+
+// selected yields the edges with these indexes.
+func (l *Ledger) selected(indexes []int) iter.Seq[Edge] {
+	return func(yield func(Edge) bool) {
+		for _, i := range indexes {
+			if !yield(l.Edges[i]) {
+				return
+			}
+		}
+	}
+}
+
+// Few reports whether an account has a payer at another bank, but fewer than least that count
+// towards a minimum.
+func (s *Sources) Few(account, least int) bool {
+	return s.Payers(account) > 0 && cmp.Or(s.agreed, s).Payers(account) < least
 }
 
 // Payers returns how many accounts at other banks have paid an account.
@@ -42,8 +74,12 @@ func (s *Sources) Withheld(least, periods, iterations int) []bool {
 		return withheld
 	}
 	all := s.follow(least, periods, iterations)
+	agreed := all
+	if s.agreed != nil {
+		agreed = s.agreed.follow(least, periods, iterations)
+	}
 	for account := range withheld {
-		withheld[account] = s.payers.few(account, least) || all.few(account, least)
+		withheld[account] = s.Few(account, least) || len(all.of[account]) > 0 && len(agreed.of[account]) < least
 	}
 	return withheld
 }
@@ -52,20 +88,32 @@ func (s *Sources) Withheld(least, periods, iterations int) []bool {
 // its payers depended on before.
 func (s *Sources) follow(most, periods, iterations int) sets {
 	all, before := newSets(len(s.ledger.Accounts), most), make([]int, len(s.ledger.Accounts))
-	for period := range periods {
+	type link struct {
+		own, destination int // own is the source if it is an account of the bank, or else -1
+		foreign          Endpoint
+	}
+	links := make([][]link, periods)
+	for e := range s.edges {
+		switch {
+		case e.Period >= periods:
+		case s.fromOtherBank(e):
+			links[e.Period] = append(links[e.Period], link{-1, s.index[e.Destination.ID], e.Source})
+		case e.Source.Bank == e.Destination.Bank && !e.LeftOut:
+			links[e.Period] = append(links[e.Period], link{own: s.index[e.Source.ID], destination: s.index[e.Destination.ID]})
+		}
+	}
+	for _, period := range links {
 		for range iterations {
-			for account, set := range all.of {
-				before[account] = len(set)
-			}
-			for e := range s.edges {
-				if e.Period != period {
-					continue
+			for _, l := range period {
+				if l.own >= 0 {
+					before[l.own] = len(all.of[l.own])
 				}
-				if s.fromOtherBank(e) {
-					all.add(s.index[e.Destination.ID], e.Source)
-				} else if e.Source.Bank == e.Destination.Bank && !e.LeftOut {
-					source := s.index[e.Source.ID]
-					all.add(s.index[e.Destination.ID], all.of[source][:before[source]]...)
+			}
+			for _, l := range period {
+				if l.own >= 0 {
+					all.add(l.destination, all.of[l.own][:before[l.own]]...)
+				} else {
+					all.add(l.destination, l.foreign)
 				}
 			}
 		}
@@ -92,10 +140,4 @@ func (s sets) add(account int, sources ...Endpoint) {
 			s.of[account] = append(s.of[account], source)
 		}
 	}
-}
-
-// few reports whether a set has fewer accounts, but at least one.
-func (s sets) few(account, least int) bool {
-	count := len(s.of[account])
-	return count > 0 && count < least
 }

@@ -88,7 +88,7 @@ func (n *node) readAborts() error {
 			return readError(slot, err)
 		}
 		event, err := schema.Open(slot.Subject(), data, n.Roster)
-		if err != nil || event.Head.Abort == nil {
+		if err != nil || event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
 			continue // the reader will come to it
 		}
 		if err := n.Machine.Apply(event); err != nil {

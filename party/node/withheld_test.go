@@ -214,3 +214,30 @@ func TestAbortBeforeWithheldPart(t *testing.T) {
 	read("bob, reading again", 1)
 	read("auditor, afterwards", -1)
 }
+
+// While withheld parts are awaited, an abort of another protocol is not an abort of this session.
+func TestOtherProtocolBeforeWithheldPart(t *testing.T) {
+	w := newWorld(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	configs, ended := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)}, make(chan struct{})
+	go func() {
+		runAll(ctx, configs)
+		close(ended)
+	}()
+	charlie := w.config(t, 2, holdBack("charlie"))
+	_, err := node.Run(t.Context(), charlie)
+	cancel()
+	if <-ended; !errors.Is(err, errHeldBack) {
+		t.Fatal(err)
+	}
+	abort, _ := charlie.Machine.Abort("", "")
+	head := partytest.SignHead(abort.Slot, schema.Head{Protocol: schema.Protocol5, Abort: &schema.Abort{Culprit: "alice"}})
+	if err := w.store.Open(nil).Append(t.Context(), abort.Slot.Subject(), head); err != nil {
+		t.Fatal(err)
+	}
+	bob := w.config(t, 1, nil)
+	bob.ReadOnly = true
+	if _, err := node.Run(t.Context(), bob); !errors.Is(err, node.ErrIncomplete) {
+		t.Errorf("got %v, want the session to wait", err)
+	}
+}

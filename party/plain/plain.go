@@ -14,17 +14,18 @@
 package plain
 
 import (
+	"iter"
 	"slices"
 
-	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
 )
 
 // Result holds the scores of one bank.
 type Result struct {
-	Bank    string
-	Scores  []ledger.Score // sorted by account id
-	Dropped []int          // income that the paying bank does not list alike, or leaves out: indexes of the ledger's edges, ascending
+	Bank     string
+	Scores   []ledger.Score // sorted by account id
+	Dropped  []int          // income that the matching removes: indexes of the ledger's edges, ascending
+	Matching ledger.Matching
 }
 
 // Propagate returns the scores after the given number of periods, in the order of ledgers, which
@@ -39,6 +40,7 @@ type Network struct {
 	initial []float64 // scores of all accounts, bank after bank
 	periods [][]edge
 	dropped [][]int // by ledger; see Result
+	matched []ledger.Matching
 }
 
 // edge is a payment that counts. Accounts are numbered, bank after bank.
@@ -51,10 +53,9 @@ type edge struct {
 const outside = -1
 
 // Join returns the joint network of ledgers, which must be of different banks and have the same
-// rules. An edge between two banks counts only if both list it with the same amount, and if the
-// source has a score at its bank. So the edges from banks without a ledger do not count.
+// rules. [ledger.Ledger.Effect] says which edges between two banks count.
 func Join(ledgers []*ledger.Ledger) *Network {
-	n := &Network{ledgers: ledgers, dropped: make([][]int, len(ledgers))}
+	n := &Network{ledgers: ledgers, dropped: make([][]int, len(ledgers)), matched: ledger.Match(ledgers)}
 	numbers := make(map[string]map[string]int)
 	for _, l := range ledgers {
 		own := make(map[string]int, len(l.Accounts))
@@ -64,39 +65,25 @@ func Join(ledgers []*ledger.Ledger) *Network {
 		}
 		numbers[l.Bank] = own
 	}
-	sent := make(map[place]fixed.Amount) // to other banks
-	for _, l := range ledgers {
-		for _, e := range l.Edges {
-			if e.Source.Bank != l.Bank || e.Destination.Bank == l.Bank || e.LeftOut {
-				continue
-			}
-			if to, known := numbers[e.Destination.Bank][e.Destination.ID]; known {
-				sent[place{e.Period, numbers[l.Bank][e.Source.ID], to}] = e.Amount
-			}
-		}
-	}
 	for i, l := range ledgers {
 		for at, e := range l.Edges {
 			if e.Destination.Bank != l.Bank || e.LeftOut {
 				continue
 			}
-			from, to := outside, numbers[l.Bank][e.Destination.ID]
-			if !e.FromOutside() {
-				var known bool
-				from, known = numbers[e.Source.Bank][e.Source.ID]
-				if !known || e.Source.Bank != l.Bank && sent[place{e.Period, from, to}] != e.Amount {
-					n.dropped[i] = append(n.dropped[i], at)
-					continue
-				}
+			from, known := numbers[e.Source.Bank][e.Source.ID]
+			switch effect := l.Effect(n.matched[i], at); {
+			case e.FromOutside() || effect == ledger.Unconfirmed:
+				from = outside
+			case !known || effect == ledger.Ignored:
+				n.dropped[i] = append(n.dropped[i], at)
+				continue
 			}
+			to := numbers[l.Bank][e.Destination.ID]
 			n.add(e.Period, edge{from, to, e.Amount.Float()})
 		}
 	}
 	return n
 }
-
-// place is where an edge is in a network.
-type place struct{ period, source, destination int }
 
 func (n *Network) add(period int, e edge) {
 	for len(n.periods) <= period {
@@ -110,18 +97,12 @@ func (n *Network) add(period int, e edge) {
 // periods do not count.
 func (n *Network) Propagate(delta []float64, periods int) []Result {
 	scores := n.initial
-	for period := range periods {
-		var edges []edge
-		if period < len(n.periods) {
-			edges = n.periods[period]
-		}
-		for _, d := range delta {
-			scores = n.step(scores, edges, d)
-		}
+	for step := range n.Steps(delta, periods) {
+		scores = step
 	}
 	results := make([]Result, len(n.ledgers))
 	for i, l := range n.ledgers {
-		results[i].Bank, results[i].Dropped = l.Bank, n.dropped[i]
+		results[i].Bank, results[i].Dropped, results[i].Matching = l.Bank, n.dropped[i], n.matched[i]
 		results[i].Scores = slices.Grow(results[i].Scores, len(l.Accounts))
 		for j, a := range l.Accounts {
 			results[i].Scores = append(results[i].Scores, ledger.Score{ID: a.ID, Initial: a.Score, Final: scores[j]})
@@ -131,25 +112,48 @@ func (n *Network) Propagate(delta []float64, periods int) []Result {
 	return results
 }
 
-// step returns the scores after one iteration over the edges of a period.
-func (n *Network) step(old []float64, edges []edge, delta float64) []float64 {
-	risk, total := make([]float64, len(old)), make([]float64, len(old))
+// Steps yields the scores of all accounts, bank after bank, after each iteration of
+// [Network.Propagate]. The next iteration overwrites the slice.
+func (n *Network) Steps(delta []float64, periods int) iter.Seq[[]float64] {
+	return func(yield func([]float64) bool) {
+		scores, sums := slices.Clone(n.initial), make([]sum, len(n.initial))
+		for period := range periods {
+			var edges []edge
+			if period < len(n.periods) {
+				edges = n.periods[period]
+			}
+			for _, d := range delta {
+				n.step(scores, sums, edges, d)
+				if !yield(scores) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// sum is the numerator and denominator of an account's weighted mean.
+type sum struct{ risk, total float64 }
+
+// step runs one iteration over the edges of a period. The sums are zero before and after. With own
+// funds it touches only accounts with income, so that sparse periods are cheap.
+func (n *Network) step(scores []float64, sums []sum, edges []edge, delta float64) {
 	for _, e := range edges {
-		total[e.destination] += e.amount
+		sums[e.destination].total += e.amount
 		if e.source != outside {
-			risk[e.destination] += e.amount * old[e.source]
+			sums[e.destination].risk += e.amount * scores[e.source]
 		}
 	}
-	scores := make([]float64, len(old))
-	for a, x := range old {
-		switch {
-		case total[a] > 0:
-			scores[a] = (1-delta)*x + delta*risk[a]/total[a]
-		case n.ledgers[0].Rules.OwnFunds:
-			scores[a] = x
-		default:
-			scores[a] = (1 - delta) * x
+	if len(scores) > 0 && !n.ledgers[0].Rules.OwnFunds {
+		for a := range scores {
+			if sums[a].total == 0 {
+				scores[a] *= 1 - delta
+			}
 		}
 	}
-	return scores
+	for _, e := range edges {
+		if a := e.destination; sums[a].total > 0 {
+			scores[a], sums[a] = (1-delta)*scores[a]+delta*sums[a].risk/sums[a].total, sum{}
+		}
+	}
 }

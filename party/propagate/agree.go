@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"slices"
 
 	"riskprop/party"
+	"riskprop/party/ledger"
 	"riskprop/schema"
 )
 
@@ -21,7 +21,8 @@ type agree struct{ *setup }
 const maxAnnouncement = 16 << 10 // bytes
 
 func (r *agree) Plan() party.Plan {
-	plan := party.Plan{Name: "agree", Phase: Setup, Rest: r.roundsFrom(0)}
+	plan := party.Plan{Name: "agree", Phase: Setup, Protocol: r.Manifest.Protocol(),
+		Rest: append(firstRounds(r.Manifest)[1:], r.roundsFrom(0)...)}
 	maxEdges := int(r.Manifest.MaxEdges)
 	for from := range r.n {
 		plan.Messages = append(plan.Messages,
@@ -114,41 +115,39 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 		}
 		next.setup = r.withoutEdges()
 	}
+	if reconciles(r.Manifest) {
+		return &accept{next}, nil
+	}
+	if err := next.refusal(); err != nil {
+		return nil, err
+	}
 	return &scores{agreed: next}, nil
 }
 
-// match finds the edges that both sides list, and applies the policies of the manifest.
+// match finds the edges that both sides list.
 func (r *agree) match(next *agreed, in party.Inbox) error {
 	own, digest := in.Private[r.self], r.Ledger.Digest()
 	if !bytes.Equal(own[:tagWidth], digest[:]) {
 		return fmt.Errorf("%w: the data of %s have changed since this session began: use the files that it began with, or begin a new session",
 			party.ErrInput, r.Ledger.Bank)
 	}
-	var lists [][]sharedEdge
-	groups := r.byPeer()
+	groups, status := r.byPeer(), make([]ledger.Status, len(r.Ledger.Edges)+len(r.Ledger.Margin))
+	var peers []ledger.PeerMatch
 	for peer, group := range groups {
-		var list []sharedEdge
 		if peer != r.self {
-			var counts PeerCounts
-			var dropped []int
-			list, dropped, counts = r.intersect(own[tagWidth:], in.Private[peer], group)
-			next.report.Dropped = append(next.report.Dropped, dropped...)
-			counts.Peer, counts.Accounts = r.Roster.Member(peer).Name, next.announced[peer]
-			next.report.Peers = append(next.report.Peers, counts)
-			if r.Manifest.FailOnMismatch && counts.OnlyHere+counts.OnlyThere+counts.AmountsDiffer > 0 {
-				return &party.Refusal{Reason: "transactions do not match those of another bank",
-					Err: fmt.Errorf("the transactions with %s do not match: %s", counts.Peer, counts)}
-			}
+			rest := r.intersect(own[tagWidth:], in.Private[peer], group, status)
+			rest.Peer = r.Roster.Member(peer).Name
+			peers = append(peers, rest)
 		}
-		lists = append(lists, list)
 	}
-	slices.Sort(next.report.Dropped)
-	next.flows = r.sortFlows(groups[r.self], lists)
-	next.countSources(groups[r.self], lists)
-	if limit := int(r.Manifest.MaxSingleSource); r.Manifest.LimitDisclosure && next.report.SingleSource > limit {
-		return &party.Refusal{Reason: "more of its scores could reveal a single foreign one than disclosure.max_single_source allows",
-			Err: fmt.Errorf("%d accounts of %s have a single foreign source, whose score they could reveal; disclosure.max_single_source allows %d",
-				next.report.SingleSource, r.Ledger.Bank, limit)}
+	m := r.Ledger.Summarize(status, peers, int(r.Manifest.Periods))
+	next.report.Matching, next.report.Dropped = m, r.Ledger.Income(m, ledger.Ignored)
+	for _, p := range m.Peers {
+		peer, _ := r.Roster.Index(p.Peer)
+		next.report.Peers = append(next.report.Peers,
+			PeerCounts{p.Peer, next.announced[peer], p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut})
 	}
+	next.flows = r.sortFlows(m, groups)
+	next.countSources()
 	return nil
 }

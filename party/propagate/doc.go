@@ -10,6 +10,7 @@
 // # Rounds
 //
 //	agree        the manifest; every two banks find out which of their common transactions both list
+//	accept       protocol 5 only: every bank accepts the result of that matching, or aborts
 //	scores.z.i   re-randomized ciphertexts of the scores that others need, as they are before
 //	             iteration i of period z
 //	final        the final scores of every bank, several packed into one ciphertext c; only c mod N,

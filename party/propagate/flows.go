@@ -7,6 +7,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/modular"
+	"riskprop/party/ledger"
 )
 
 // agreed is what the rounds after agree have in common.
@@ -33,12 +34,12 @@ type income struct {
 	amount fixed.Amount
 }
 
-// outside is the source of income from banks that do not take part. Its score is 0.
+// outside is the source of unconfirmed income and of income from non-members. Its score is 0.
 const outside = math.MaxUint32
 
 // sortFlows sorts the edges into periods. Both sides of a pair go through their agreed edges in the
 // order of the tags, so they number the source accounts alike.
-func (s *setup) sortFlows(internal []listed, shared [][]sharedEdge) []flows {
+func (s *setup) sortFlows(m ledger.Matching, groups [][]listed) []flows {
 	index := make(map[string]int, s.accounts())
 	for i, account := range s.Ledger.Accounts {
 		index[account.ID] = i
@@ -47,19 +48,22 @@ func (s *setup) sortFlows(internal []listed, shared [][]sharedEdge) []flows {
 	for z := range builders {
 		builders[z] = newBuilder(s.n)
 	}
-	for _, one := range internal {
-		edge := s.Ledger.Edges[one.edge]
-		source := index[edge.Source.ID]
-		if edge.FromOutside() {
-			source = outside
-		}
-		if !edge.LeftOut {
-			builders[edge.Period].income(index[edge.Destination.ID], s.self, source, edge.Amount)
+	for i, edge := range s.Ledger.Edges {
+		switch effect := s.Ledger.Effect(m, i); {
+		case effect == ledger.Ignored:
+		case effect == ledger.Unconfirmed || edge.FromOutside():
+			builders[edge.Period].income(index[edge.Destination.ID], s.self, outside, edge.Amount)
+		case edge.Source.Bank == edge.Destination.Bank:
+			builders[edge.Period].income(index[edge.Destination.ID], s.self, index[edge.Source.ID], edge.Amount)
 		}
 	}
-	for peer, list := range shared {
-		for _, one := range list {
-			b, edge := &builders[one.edge.Period], one.edge
+	for peer, group := range groups {
+		for _, one := range group {
+			if s.Ledger.Effect(m, one.edge) != ledger.Counted {
+				continue
+			}
+			edge := s.Ledger.Entry(one.edge)
+			b := &builders[edge.Period]
 			if edge.Source.Bank == s.Ledger.Bank {
 				b.outgo(peer, index[edge.Source.ID])
 			} else {

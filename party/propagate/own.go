@@ -22,6 +22,7 @@ const (
 // CompareEdges compares two messages of a party to itself in agree: the one that follows from a
 // ledger, and the one that the party has sent. It returns the first edge of the ledger that was
 // added or altered. The log has only tags of the edges, so it does not tell which one was removed.
+// An entry of the margin has a zero amount.
 func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
 	now, then = now[tagWidth:], then[min(tagWidth, len(then)):] // without the digests of the data
 	known := make(map[[tagWidth / 2]byte][]byte)
@@ -29,9 +30,9 @@ func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
 		known[[tagWidth / 2]byte(then[at:])] = then[at : at+tagWidth]
 	}
 	at := 0
-	for _, edge := range l.Edges {
-		if l.Peer(edge) == l.Bank {
-			continue
+	for _, edge := range l.Shared(ledger.MaxPeriod + 1) {
+		if at == len(now) { // the rest is the margin of periods after the session's last
+			break
 		}
 		tags := now[at : at+tagWidth]
 		at += tagWidth

@@ -3,6 +3,8 @@ package propagate
 import (
 	"fmt"
 	"slices"
+
+	"riskprop/schema"
 )
 
 // The phases of a propagation, as the plans of its rounds name them. A party computes the scores of
@@ -15,6 +17,23 @@ const (
 	Packing    = "packing"
 	Opening    = "opening"
 )
+
+// PackingRound returns the number of the round in which members publish their final scores for
+// opening.
+func PackingRound(m schema.PropagateManifest) int {
+	return EncryptionRound(m) + int(m.Periods)*len(m.Delta)
+}
+
+// EncryptionRound returns the number of the first round of scores.
+func EncryptionRound(m schema.PropagateManifest) int { return len(firstRounds(m)) }
+
+// firstRounds are the rounds before the first scores.
+func firstRounds(m schema.PropagateManifest) []string {
+	if reconciles(m) {
+		return []string{"agree", "accept"}
+	}
+	return []string{"agree"}
+}
 
 // lastRounds are the rounds after the last scores, if no member is missing.
 func lastRounds() []string { return []string{"final", "open"} }

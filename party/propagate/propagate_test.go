@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +59,9 @@ func compare(t tb, ledgers []*ledger.Ledger, periods int, deltas []float64) {
 	t.Helper()
 	done := propagated(t, ledgers, periods, deltas...)
 	for i, want := range plain.Propagate(ledgers, deltas, periods) {
+		if got := done[i].Report; !reflect.DeepEqual(got.Matching, want.Matching) || !slices.Equal(got.Dropped, want.Dropped) {
+			t.Fatal(want.Bank, "matches", got.Matching, got.Dropped, "want", want.Matching, want.Dropped)
+		}
 		if len(done[i].Scores) != len(want.Scores) {
 			t.Fatal(want.Bank, "has", len(done[i].Scores), "scores, want", len(want.Scores))
 		}

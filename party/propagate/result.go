@@ -19,11 +19,12 @@ type Done struct {
 // Report is what a party should know about its run besides the scores.
 type Report struct {
 	Peers        []PeerCounts // one for each other bank
-	Dropped      []int        // income that the paying bank does not list alike, or leaves out: indexes of the ledger's edges, ascending
+	Dropped      []int        // income that the matching removes: indexes of the ledger's edges, ascending
 	SingleSource int          // own accounts whose foreign income comes from a single account, whose score they can reveal
 	Withheld     int          // own accounts whose scores stay closed, since they could reveal foreign ones
 	Excluded     []string     // other members without which the scores were opened
 	Left         []error      // why some of these have left; see party.Inbox
+	Matching     ledger.Matching
 }
 
 // scoresOf unpacks the scores. If one is out of range, it returns an error that names the rows of

@@ -27,7 +27,12 @@ type Config struct {
 
 // Rules returns the rules of a session, with which every party reads its data.
 func Rules(m schema.PropagateManifest) ledger.Rules {
-	return ledger.Rules{OwnFunds: m.OwnFunds, LeaveOut: m.LeaveOut, Outside: m.Outside}
+	return ledger.Rules{OwnFunds: m.OwnFunds, LeaveOut: m.LeaveOut, Outside: m.Outside, Reconcile: reconciles(m)}
+}
+
+// reconciles reports whether a session has the matching rules and the round accept of protocol 5.
+func reconciles(m schema.PropagateManifest) bool {
+	return m.Protocol() >= schema.Protocol5
 }
 
 // Validate checks everything that a party can check without the others. The error says which
@@ -73,9 +78,9 @@ func (c Config) Validate() error {
 // checkSizes checks the party's data against the limits of the manifest.
 func (c Config) checkSizes() error {
 	accounts, shared := len(c.Ledger.Accounts), make(map[string]int)
-	for _, edge := range c.Ledger.Edges {
+	for _, edge := range c.Ledger.Shared(int(c.Manifest.Periods)) {
 		bank := c.Ledger.Peer(edge)
-		if shared[bank]++; bank != c.Ledger.Bank && shared[bank] > int(c.Manifest.MaxEdges) {
+		if shared[bank]++; shared[bank] > int(c.Manifest.MaxEdges) {
 			return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more", c.Ledger.Bank,
 				c.Manifest.MaxEdges, bank)
 		}

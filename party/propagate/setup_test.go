@@ -104,6 +104,9 @@ func (c *consortium) configs(ledgers []*ledger.Ledger, periods int, deltas ...fl
 		ScoreBits: 32, WeightBits: 40, MaxAccounts: 1000, MaxEdges: 10000}
 	rules := ledgers[0].Rules
 	manifest.OwnFunds, manifest.LeaveOut, manifest.Outside = rules.OwnFunds, rules.LeaveOut, rules.Outside
+	if rules.Reconcile {
+		manifest.Version = schema.ManifestVersion2
+	}
 	for _, d := range deltas {
 		manifest.Delta = append(manifest.Delta, fixed.Delta(d, 40))
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"iter"
 	"slices"
 	"sort"
 
@@ -14,11 +15,17 @@ import (
 
 // tagWidth is the size of the tags of one edge in bytes: 16 for a keyed tag of period, source and
 // destination, and 16 for one that includes the amount. If the rules leave an edge out, the second
-// is zero, so that the other bank leaves it out too.
+// is zero, so that the other bank leaves it out too. For a pair in the margin it is marginTag.
 const tagWidth = 32
 
 // leftOut reports whether a tag of an amount says that the rules leave the edge out.
 func leftOut(tag [16]byte) bool { return tag == [16]byte{} }
+
+// marginTag replaces the tag of the amount for a pair in the margin, in protocol 5.
+func marginTag() [16]byte { return [16]byte{15: 1} }
+
+// shared yields the entries of the ledger that have tags, in the order of the party's own tags.
+func (s *setup) shared() iter.Seq2[int, ledger.Edge] { return s.Ledger.Shared(int(s.Manifest.Periods)) }
 
 // peerOf returns the member on the other side of one of the party's edges; see
 // [ledger.Ledger.Peer].
@@ -30,18 +37,16 @@ func (s *setup) peerOf(edge ledger.Edge) int {
 	return peer
 }
 
-// listed is an edge of the ledger, with the position of its tags among the party's own.
+// listed is an entry of the ledger, with the position of its tags among the party's own.
 type listed struct{ edge, tag int }
 
-// byPeer groups the edges by the other bank. Edges within the bank have no tags.
+// byPeer groups the entries that have tags by the other bank.
 func (s *setup) byPeer() [][]listed {
 	groups, tags := make([][]listed, s.n), 0
-	for i, edge := range s.Ledger.Edges {
+	for i, edge := range s.shared() {
 		peer := s.peerOf(edge)
 		groups[peer] = append(groups[peer], listed{i, tags})
-		if peer != s.self {
-			tags++
-		}
+		tags++
 	}
 	return groups
 }
@@ -53,17 +58,18 @@ func (s *setup) ownTags(secrets *party.Secrets) []byte {
 		taggers[peer] = seal.NewTagger(secrets.Shared(peer, "edges"))
 	}
 	tags := make([]byte, 0, len(s.Ledger.Edges)*tagWidth)
-	for _, edge := range s.Ledger.Edges {
+	for i, edge := range s.shared() {
 		peer := s.peerOf(edge)
-		if peer == s.self {
-			continue
-		}
 		period := binary.BigEndian.AppendUint64(nil, uint64(edge.Period))
 		amount := edge.Amount.Bytes()
 		edgeTag := taggers[peer].Tag([]byte("edge"), period, []byte(edge.Source.Bank), []byte(edge.Source.ID),
 			[]byte(edge.Destination.Bank), []byte(edge.Destination.ID))
 		var amountTag [16]byte
-		if !edge.LeftOut {
+		switch {
+		case edge.LeftOut:
+		case i >= len(s.Ledger.Edges):
+			amountTag = marginTag()
+		default:
 			amountTag = taggers[peer].Tag([]byte("amount"), edgeTag[:], amount[:])
 		}
 		tags = append(append(tags, edgeTag[:]...), amountTag[:]...)
@@ -97,21 +103,15 @@ func (b byTag) Swap(i, j int) {
 	copy(b.at(j), swapped[:])
 }
 
-// sharedEdge is an edge that both sides list with the same amount.
-type sharedEdge struct {
-	tag  [16]byte
-	edge ledger.Edge
-}
-
 // PeerCounts counts the edges between this bank and a peer, by whether both list them. An edge is
 // the sum of all transactions with the same source, destination and period.
 type PeerCounts struct {
 	Peer          string
 	Accounts      int // that the peer has announced; no more scores are opened for it
-	Agreed        int // edges that take part
-	OnlyHere      int // left out: the peer does not list them
-	OnlyThere     int // left out: this party does not list them
-	AmountsDiffer int // left out: both list them, with different amounts
+	Agreed        int // both list them with the same amount
+	OnlyHere      int // the peer does not list them
+	OnlyThere     int // this party does not list them
+	AmountsDiffer int // both list them, with different amounts; protocol 4 leaves them out
 	LeftOut       int // left out by the rules of the session, as one side or both have found
 }
 
@@ -124,44 +124,35 @@ func (c PeerCounts) String() string {
 	return text
 }
 
-// intersect compares the party's own tags with those of a peer. It returns the agreed edges sorted
-// by tag, so both sides have them in the same order. For dropped, see [Report].
-func (s *setup) intersect(own, theirs []byte, group []listed) (agreed []sharedEdge, dropped []int, counts PeerCounts) {
-	amounts := make(map[[16]byte][16]byte, len(theirs)/tagWidth)
-	for at := 0; at < len(theirs); at += tagWidth {
-		amounts[[16]byte(theirs[at:])] = [16]byte(theirs[at+16:])
-	}
-	agreed = make([]sharedEdge, 0, len(group))
+// intersect merges the party's own tags with those of a peer, which are sorted, and sets the status
+// of each entry in the group. It sorts the group by tag, so both sides have their common pairs in
+// the same order. It returns the counts of what only the peer lists.
+func (s *setup) intersect(own, theirs byTag, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
+	slices.SortFunc(group, func(a, b listed) int { return bytes.Compare(own.at(a.tag), own.at(b.tag)) })
 	for _, one := range group {
-		ours := byTag(own).at(one.tag)
-		tag, amount := [16]byte(ours), [16]byte(ours[16:])
-		theirs, known := amounts[tag]
-		delete(amounts, tag) // what remains is only there
-		switch {
-		case leftOut(amount) || known && leftOut(theirs):
-			counts.LeftOut++
-		case !known:
-			counts.OnlyHere++
-		case amount != theirs:
-			counts.AmountsDiffer++
-		default:
-			agreed = append(agreed, sharedEdge{tag, s.Ledger.Edges[one.edge]})
-			continue
+		status[one.edge] = ledger.Unlisted
+	}
+	for tags := range slices.Chunk(theirs, tagWidth) {
+		pair, amount := tags[:16], [16]byte(tags[16:])
+		listing := ledger.AmountDiffers
+		if leftOut(amount) {
+			listing = ledger.Excluded
+		} else if reconciles(s.Manifest) && amount == marginTag() {
+			listing = ledger.InMargin
 		}
-		if e := s.Ledger.Edges[one.edge]; e.Destination.Bank == s.Ledger.Bank && !e.LeftOut {
-			dropped = append(dropped, one.edge)
+		for len(group) > 0 && bytes.Compare(own.at(group[0].tag)[:16], pair) < 0 {
+			group = group[1:]
+		}
+		switch both := len(group) > 0 && bytes.HasPrefix(own.at(group[0].tag), pair); {
+		case both && listing == ledger.AmountDiffers && bytes.Equal(own.at(group[0].tag), tags):
+			status[group[0].edge] = ledger.Agreed
+		case both:
+			status[group[0].edge] = listing
+		case listing == ledger.Excluded:
+			rest.LeftOut++
+		case listing != ledger.InMargin:
+			rest.OnlyThere++
 		}
 	}
-	for at := 0; at < len(theirs); at += tagWidth {
-		amount, remains := amounts[[16]byte(theirs[at:])]
-		switch {
-		case remains && leftOut(amount):
-			counts.LeftOut++
-		case remains:
-			counts.OnlyThere++
-		}
-	}
-	slices.SortFunc(agreed, func(a, b sharedEdge) int { return bytes.Compare(a.tag[:], b.tag[:]) })
-	counts.Agreed = len(agreed)
-	return agreed, dropped, counts
+	return rest
 }

@@ -1,0 +1,215 @@
+package ledger
+
+import (
+	"iter"
+	"slices"
+
+	"riskprop/crypto/fixed"
+)
+
+// Status says how the other bank lists the pair of accounts of an edge.
+type Status uint8
+
+// The statuses. Edges that involve no other member are Agreed.
+const (
+	Agreed        Status = iota // in the period, with the same amount
+	AmountDiffers               // in the period, with another amount
+	InMargin                    // only in its margin
+	Excluded                    // only with kinds that the rules leave out
+	Unlisted                    // not at all
+)
+
+func (s Status) inPeriod() bool { return s == Agreed || s == AmountDiffers }
+
+// Matching is the result of comparing a ledger with those of the other members.
+type Matching struct {
+	Status []Status    // by entry; see [Ledger.Entry]
+	Peers  []PeerMatch // one for each other member
+}
+
+// PeerMatch summarizes the edges between a bank and one peer, in both directions. Each edge is in
+// one count. Money is by this bank's own amounts: it never learns the peer's.
+type PeerMatch struct {
+	Peer          string
+	Agreed        int
+	AmountsDiffer int
+	InMargin      int // one bank lists the edge in the period, the other in its margin
+	OnlyHere      int
+	OnlyThere     int
+	LeftOut       int // by either bank
+
+	Money         fixed.Amount // of all edges that are not left out
+	MoneyDiffers  fixed.Amount // of those counted in AmountsDiffer
+	MoneyOnlyHere fixed.Amount
+}
+
+// Edges returns the number of edges that either bank lists in the period, and neither leaves out.
+func (p PeerMatch) Edges() int {
+	return p.Agreed + p.AmountsDiffer + p.InMargin + p.OnlyHere + p.OnlyThere
+}
+
+// Unmatched returns the shares of edges and of money that only one bank lists, from 0 to 1.
+func (p PeerMatch) Unmatched() (edges, money float64) {
+	if !p.Money.IsZero() {
+		money = p.MoneyOnlyHere.Float() / p.Money.Float()
+	}
+	return float64(p.OnlyHere+p.OnlyThere) / float64(max(1, p.Edges())), money
+}
+
+// Entry returns entry i of the ledger. The entries are its edges, followed by its margin.
+func (l *Ledger) Entry(i int) Edge {
+	if i < len(l.Edges) {
+		return l.Edges[i]
+	}
+	return l.Margin[i-len(l.Edges)]
+}
+
+// Shared yields the entries that a session with this many periods compares with other members.
+func (l *Ledger) Shared(periods int) iter.Seq2[int, Edge] {
+	return func(yield func(int, Edge) bool) {
+		for i := range len(l.Edges) + len(l.Margin) {
+			if e := l.Entry(i); e.Period < periods && l.Peer(e) != l.Bank && !yield(i, e) {
+				return
+			}
+		}
+	}
+}
+
+// Summarize returns the matching for the statuses of all entries. On input, peers count what only
+// the other banks list, in OnlyThere and LeftOut.
+func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matching {
+	byName := make(map[string]*PeerMatch)
+	for i := range peers {
+		byName[peers[i].Peer] = &peers[i]
+	}
+	for i, e := range l.Shared(periods) {
+		if p := byName[l.Peer(e)]; p != nil {
+			p.add(e, status[i], i >= len(l.Edges))
+		}
+	}
+	return Matching{status, peers}
+}
+
+func (p *PeerMatch) add(e Edge, status Status, margin bool) {
+	switch {
+	case e.LeftOut || status == Excluded:
+		p.LeftOut++
+		return
+	case margin && !status.inPeriod():
+	case margin || status == InMargin:
+		p.InMargin++
+	case status == Agreed:
+		p.Agreed++
+	case status == AmountDiffers:
+		p.AmountsDiffer++
+		p.MoneyDiffers = p.MoneyDiffers.Add(e.Amount)
+	default:
+		p.OnlyHere++
+		p.MoneyOnlyHere = p.MoneyOnlyHere.Add(e.Amount)
+	}
+	p.Money = p.Money.Add(e.Amount)
+}
+
+// Effect is what an entry contributes to the score of its destination.
+type Effect uint8
+
+// The effects.
+const (
+	Ignored     Effect = iota // it is in neither the numerator nor the denominator
+	Counted                   // it carries the score of its source
+	Unconfirmed               // it is income with a score of 0
+)
+
+// Effect returns the effect of entry i. Two banks find the same pairs Counted.
+func (l *Ledger) Effect(m Matching, i int) Effect {
+	e, status := l.Entry(i), m.Status[i]
+	switch {
+	case e.LeftOut || status == Excluded || !l.Rules.Reconcile && status != Agreed:
+		return Ignored
+	case e.Destination.Bank != l.Bank && status.inPeriod():
+		return Counted
+	case e.Destination.Bank != l.Bank || i >= len(l.Edges):
+		return Ignored // the payee's bank has not booked it in the period
+	case status == Unlisted:
+		return Unconfirmed
+	}
+	return Counted
+}
+
+// Income returns the indexes of the edges into the bank that have an effect, in ascending order.
+// It omits those that the bank leaves out itself.
+func (l *Ledger) Income(m Matching, effect Effect) []int {
+	var list []int
+	for i, e := range l.Edges {
+		if e.Destination.Bank == l.Bank && !e.LeftOut && l.Effect(m, i) == effect {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// Match compares the ledgers of different banks in the clear, with the result that a session
+// reaches by exchanging tags. Banks without a ledger list nothing.
+func Match(ledgers []*Ledger) []Matching {
+	type entry struct{ ledger, index int }
+	periods, position := 1, make(map[string]int)
+	status, peers := make([][]Status, len(ledgers)), make([][]PeerMatch, len(ledgers))
+	for b, l := range ledgers {
+		position[l.Bank] = b
+		for _, e := range l.Edges {
+			periods = max(periods, e.Period+1)
+		}
+		status[b] = make([]Status, len(l.Edges)+len(l.Margin))
+		for _, peer := range ledgers {
+			peers[b] = append(peers[b], PeerMatch{Peer: peer.Bank})
+		}
+	}
+	waiting := make(map[Edge]entry) // by pair: listed by one bank so far
+	for b, l := range ledgers {
+		for i, e := range l.Shared(periods) {
+			if first, found := waiting[e.pair()]; found && first.ledger != b {
+				other := ledgers[first.ledger]
+				status[b][i] = other.lists(first.index, e)
+				status[first.ledger][first.index] = l.lists(i, other.Entry(first.index))
+				delete(waiting, e.pair())
+				continue
+			}
+			status[b][i] = Unlisted
+			if _, present := position[l.Peer(e)]; present {
+				waiting[e.pair()] = entry{b, i}
+			}
+		}
+	}
+	for pair, only := range waiting {
+		l := ledgers[only.ledger]
+		switch p := &peers[position[l.Peer(pair)]][only.ledger]; {
+		case l.Entry(only.index).LeftOut:
+			p.LeftOut++
+		case only.index < len(l.Edges):
+			p.OnlyThere++
+		}
+	}
+	all := make([]Matching, len(ledgers))
+	for b, l := range ledgers {
+		all[b] = l.Summarize(status[b], slices.Delete(peers[b], b, b+1), periods)
+	}
+	return all
+}
+
+// lists returns the status that entry i gives to another bank's entry for the same pair.
+func (l *Ledger) lists(i int, theirs Edge) Status {
+	switch e := l.Entry(i); {
+	case e.LeftOut:
+		return Excluded
+	case i >= len(l.Edges):
+		return InMargin
+	case e.Amount != theirs.Amount || theirs.LeftOut: // the amount of a left-out edge has no tag
+		return AmountDiffers
+	}
+	return Agreed
+}
+
+// pair returns the edge with only its period and accounts.
+func (e Edge) pair() Edge {
+	return Edge{Period: e.Period, Source: e.Source, Destination: e.Destination}
+}

@@ -1,0 +1,76 @@
+package propagate
+
+import (
+	"fmt"
+	"iter"
+	"math/big"
+
+	"riskprop/party"
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+// accept is the round of protocol 5 in which each member accepts the result of the matching by
+// signing a head without parts, or aborts; PROTOCOL.md, section 3.1. A mismatch is visible only to
+// the two banks concerned, so without this barrier the others would already be sending scores.
+type accept struct{ *agreed }
+
+func (r *accept) Plan() party.Plan {
+	return party.Plan{Name: "accept", Phase: Setup, Rest: r.roundsFrom(0)}
+}
+
+func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		if err := r.refusal(); err != nil {
+			yield(party.Chunk{}, err)
+		}
+	}
+}
+
+// Verify panics: the plan has no messages.
+func (r *accept) Verify(party.Message, []byte) error { panic("propagate: accept has no messages") }
+
+func (r *accept) Next(party.Inbox) (party.Round, error) { return &scores{agreed: r.agreed}, nil }
+
+// Unaccepted returns a member's matching if its machine has stopped in the round accept, where a
+// session of protocol 5 ends when the banks' data differ too much.
+func Unaccepted(m *party.Machine) (ledger.Matching, bool) {
+	if r, ok := m.Round().(*accept); ok && r.self >= 0 {
+		return r.report.Matching, true
+	}
+	return ledger.Matching{}, false
+}
+
+// refusal applies the policies of the manifest to the result of the matching.
+func (a *agreed) refusal() error {
+	m := a.Manifest
+	for i, p := range a.report.Matching.Peers {
+		if m.FailOnMismatch && p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {
+			return &party.Refusal{Reason: "transactions do not match those of another bank",
+				Err: fmt.Errorf("the transactions with %s do not match: %s", p.Peer, a.report.Peers[i])}
+		}
+		if ExceedsUnmatched(m, p) {
+			return &party.Refusal{Reason: "more of its payments with another bank are unmatched than max_unmatched allows",
+				Err: fmt.Errorf("more is unmatched with %s than max_unmatched allows: "+
+					"check that both exports cover the same days and spell accounts alike, then begin a new session", p.Peer)}
+		}
+	}
+	if limit := int(m.MaxSingleSource); m.LimitDisclosure && a.report.SingleSource > limit {
+		return &party.Refusal{
+			Reason: "more of its scores could reveal a single foreign one than disclosure.max_single_source allows",
+			Err: fmt.Errorf("%d accounts of %s have a single foreign source, whose score they could reveal; "+
+				"disclosure.max_single_source allows %d", a.report.SingleSource, a.Ledger.Bank, limit)}
+	}
+	return nil
+}
+
+// ExceedsUnmatched reports whether the unmatched share of edges or of money is above the limit of
+// the manifest. The comparison is exact, so that a replay decides alike on every processor.
+func ExceedsUnmatched(m schema.PropagateManifest, p ledger.PeerMatch) bool {
+	limit := big.NewRat(int64(m.MaxUnmatched), schema.ShareUnit)
+	above := func(part, whole *big.Int) bool {
+		return part.Sign() > 0 && new(big.Rat).SetFrac(part, whole).Cmp(limit) > 0
+	}
+	return m.LimitUnmatched && (above(p.MoneyOnlyHere.Big(), p.Money.Big()) ||
+		above(big.NewInt(int64(p.OnlyHere+p.OnlyThere)), big.NewInt(int64(p.Edges()))))
+}

@@ -1,0 +1,245 @@
+package propagate_test
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"riskprop/party"
+	"riskprop/party/ledger"
+	"riskprop/party/partytest"
+	"riskprop/party/plain"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+func three() []string { return []string{"alice", "bob", "charlie"} }
+
+// books are the rows of a bank's files. Payments end in amount, period and kind.
+type books struct{ accounts, transactions, margin string }
+
+func protocol5() ledger.Rules {
+	return ledger.Rules{OwnFunds: true, Outside: true, LeaveOut: []string{"wages"}, Reconcile: true}
+}
+
+// readBooks reads the books of alice, bob and charlie.
+func readBooks(t tb, rules ledger.Rules, banks [3]books) []*ledger.Ledger {
+	t.Helper()
+	const header = "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n"
+	var ledgers []*ledger.Ledger
+	for i, b := range banks {
+		l, err := ledger.Files{
+			Accounts:     ledger.File{Data: []byte("id,risk_score\n" + b.accounts)},
+			Transactions: ledger.File{Data: []byte(header + b.transactions)},
+			Margin:       ledger.File{Data: []byte(header + b.margin)},
+		}.Read(rules, three()[i], three())
+		if err != nil {
+			t.Fatal(err)
+		}
+		ledgers = append(ledgers, l)
+	}
+	return ledgers
+}
+
+// pays is a row in which an account of alice pays bob's account x.
+func pays(payer string, amount int, kind string) string {
+	return fmt.Sprintf("%s,alice,x,bob,%d,0,%s\n", payer, amount, kind)
+}
+
+// trial is a finished or failed session of three banks with one iteration and δ = 0.5.
+type trial struct {
+	machines []*party.Machine
+	errs     []error
+	sent     int // ciphertexts of scores that alice and charlie have sent to others
+}
+
+// try runs a trial. Both change and lie, which alters bob's messages, may be nil.
+func try(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest), lie alteration) *trial {
+	t.Helper()
+	c, r := newConsortium(t, three(), 512), new(trial)
+	log := partytest.NewLog(c.roster)
+	var readers []*partytest.Reader
+	for i, config := range c.configs(ledgers, 1, 0.5) {
+		if change != nil {
+			change(&config.Manifest)
+		}
+		alter := lie
+		if i != 1 {
+			alter = func(round string, chunk party.Chunk) party.Chunk {
+				if strings.HasPrefix(round, "scores") && chunk.To != i {
+					r.sent += len(chunk.Data) / config.Key.Ring().Width()
+				}
+				return chunk
+			}
+		}
+		r.machines = append(r.machines, c.altered(t, i, config, alter))
+		readers = append(readers, partytest.NewReader(log, r.machines[i]))
+	}
+	r.errs = runErrors(readers...)
+	return r
+}
+
+func (r *trial) done(t *testing.T, bank int) *propagate.Done {
+	t.Helper()
+	done, ok := r.machines[bank].Round().(*propagate.Done)
+	if !ok {
+		t.Fatal("no result:", r.errs)
+	}
+	return done
+}
+
+// Bob's x gets 100 from an account with a score of 0.2, and what each case lists from one with 1.
+func TestMatchingRules(t *testing.T) {
+	pay, wages := pays("a", 100, ""), pays("a", 700, "wages")
+	const counted, ignored, unconfirmed = 0.3, 0.1, 0.05
+	for name, c := range map[string]struct {
+		payer, payerMargin, payee, payeeMargin string
+		score, protocol4                       float64
+		sent                                   int     // beside the score of the other payer
+		edges, money                           float64 // unmatched at bob
+	}{
+		"agreed":                   {pay, "", pay, "", counted, counted, 1, 0, 0},
+		"fee":                      {pays("a", 115, ""), "", pay, "", counted, ignored, 1, 0, 0},
+		"only the payee":           {"", "", pay, "", unconfirmed, ignored, 0, 0.5, 0.5},
+		"only the payer":           {pay, "", "", "", ignored, ignored, 0, 0.5, 0},
+		"left last month":          {"", pay, pay, "", counted, ignored, 1, 0, 0},
+		"arrives next month":       {pay, "", "", pay, ignored, ignored, 0, 0, 0},
+		"one more arrives late":    {pay + pay, "", pay, pay, counted, ignored, 1, 0, 0},
+		"both margins":             {"", pay, "", pay, ignored, ignored, 0, 0, 0},
+		"the payer's margin":       {"", pay, "", "", ignored, ignored, 0, 0, 0},
+		"the payee's margin":       {"", "", "", pay, ignored, ignored, 0, 0, 0},
+		"wages beside a payment":   {wages + pay, "", pay + wages, "", counted, ignored, 1, 0, 0},
+		"wages at the payer":       {wages, "", pay, "", ignored, ignored, 0, 0, 0},
+		"wages at the payee":       {pay, "", wages, "", ignored, ignored, 0, 0, 0},
+		"late wages":               {"", wages, pay, "", ignored, ignored, 0, 0, 0},
+		"wages and a late payment": {wages, pay, wages + pay, "", counted, ignored, 1, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			other, rules := pays("b", 100, ""), protocol5()
+			banks := [3]books{{"a,1\nb,0.2\n", other + c.payer, c.payerMargin}, {"x,0\n", other + c.payee, c.payeeMargin}}
+			r := try(t, readBooks(t, rules, banks), nil, nil)
+			bob := r.done(t, 1)
+			edges, money := bob.Report.Matching.Peers[0].Unmatched()
+			if math.Abs(bob.Scores[0].Final-c.score) > 1e-9 || r.sent != 1+c.sent || edges != c.edges || money != c.money {
+				t.Errorf("score %v, %d sent, unmatched %v and %v", bob.Scores[0].Final, r.sent, edges, money)
+			}
+			if theirs, _ := r.done(t, 0).Report.Matching.Peers[0].Unmatched(); theirs != edges {
+				t.Errorf("alice finds %v of the edges unmatched", theirs)
+			}
+			rules.Reconcile = false
+			if got := try(t, readBooks(t, rules, banks), nil, nil).done(t, 1).Scores[0].Final; math.Abs(got-c.protocol4) > 1e-9 {
+				t.Errorf("protocol 4 gives %v", got)
+			}
+		})
+	}
+}
+
+// randomBooks draws payments in two periods. Unless the banks agree, each books them in its own way.
+func randomBooks(t *rapid.T, agree bool) (banks [3]books) {
+	for i := range banks {
+		banks[i] = books{accounts: "0,0.9\n1,0.3\n", transactions: fmt.Sprintf("0,%s,1,%[1]s,5,1,\n", three()[i])}
+	}
+	draw := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
+	for range draw(20) {
+		from, to := draw(3), draw(3)
+		pair, amount, period := fmt.Sprintf("%d,%s,%d,%s", draw(2), three()[from], draw(2), three()[to]), 1+draw(50), draw(2)
+		for _, bank := range []int{from, to} {
+			file, fee, kind := &banks[bank].transactions, 0, ""
+			if !agree {
+				file = []*string{file, file, &banks[bank].margin, new(string)}[draw(4)]
+				fee, kind = draw(3)/2, []string{"", "", "wages"}[draw(3)]
+			}
+			*file += fmt.Sprintf("%s,%d,%d,%s\n", pair, amount+fee, period, kind)
+		}
+	}
+	return banks
+}
+
+func randomRules(t *rapid.T) ledger.Rules {
+	rules := protocol5()
+	rules.OwnFunds, rules.Outside = rapid.Bool().Draw(t, "own funds"), rapid.Bool().Draw(t, "outside")
+	return rules
+}
+
+func TestRandomBooks(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) { compare(t, readBooks(t, randomRules(t), randomBooks(t, false)), 2, []float64{0.5}) })
+}
+
+func TestAgreeingBooksScoreAsInProtocol4(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		rules, banks := randomRules(t), randomBooks(t, true)
+		current := plain.Propagate(readBooks(t, rules, banks), []float64{0.8, 0.5}, 2)
+		rules.Reconcile = false
+		if old := plain.Propagate(readBooks(t, rules, banks), []float64{0.8, 0.5}, 2); !reflect.DeepEqual(old, current) {
+			t.Fatal(current, "want", old)
+		}
+	})
+}
+
+func limit(share uint32) func(*schema.PropagateManifest) {
+	return func(m *schema.PropagateManifest) { m.LimitUnmatched, m.MaxUnmatched = true, share }
+}
+
+// Half of the edges between alice and bob are unmatched, and three quarters of the money at bob.
+// Charlie sees nothing of it, and must not send a score either.
+func TestMaxUnmatched(t *testing.T) {
+	const third = "p,charlie,x,bob,1,0,\n"
+	ledgers := readBooks(t, protocol5(), [3]books{{"a,1\n", pays("a", 10, ""), ""},
+		{"x,0\n", pays("a", 10, "") + pays("b", 30, "") + third, ""}, {"p,1\n", third, ""}})
+	for share, want := range map[uint32][3]bool{750_000: {}, 749_999: {1: true}, 500_000: {1: true}, 499_999: {true, true}} {
+		r := try(t, ledgers, limit(share), nil)
+		var refused [3]bool
+		for i, err := range r.errs {
+			refused[i] = party.VerdictOf(err) == party.VerdictRefused
+		}
+		m, stopped := propagate.Unaccepted(r.machines[1])
+		if refused != want || stopped != want[1] || stopped != (r.sent == 0) || stopped && m.Peers[0].OnlyHere != 1 {
+			t.Errorf("limit %d: %v, %d scores sent, %+v", share, r.errs, r.sent, m)
+		}
+	}
+}
+
+func TestMismatchFailAcceptsTheMargin(t *testing.T) {
+	strict := func(m *schema.PropagateManifest) { m.FailOnMismatch = true }
+	pay := pays("a", 10, "")
+	try(t, readBooks(t, protocol5(), [3]books{{"a,1\n", "", pay}, {"x,0\n", pay, ""}}), strict, nil).done(t, 1)
+	r := try(t, readBooks(t, protocol5(), [3]books{{"a,1\n", pay + pay, ""}, {"x,0\n", pay, ""}}), strict, nil)
+	if party.VerdictOf(r.errs[1]) != party.VerdictRefused {
+		t.Errorf("different amounts: %v", r.errs)
+	}
+}
+
+func TestMixedVersionsBlameNobody(t *testing.T) {
+	c := newConsortium(t, three(), 512)
+	configs := c.configs(readBooks(t, protocol5(), [3]books{}), 1, 0.5)
+	configs[2] = c.configs(readBooks(t, ledger.Rules{}, [3]books{}), 1, 0.5)[2]
+	log := partytest.NewLog(c.roster)
+	var readers []*partytest.Reader
+	for i, config := range configs {
+		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
+	}
+	for i, err := range runErrors(readers...) {
+		if party.VerdictOf(err) != party.VerdictDisagree {
+			t.Errorf("%s: %v", three()[i], err)
+		}
+	}
+}
+
+func TestChangedMarginIsChangedInput(t *testing.T) {
+	c, pay := newConsortium(t, three(), 512), pays("a", 10, "")
+	banks, log := [3]books{{"a,1\n", "", pay}, {"x,0\n", pay, ""}}, partytest.NewLog(c.roster)
+	if _, err := c.run(t, log, c.configs(readBooks(t, protocol5(), banks), 1, 0.5)); err != nil {
+		t.Fatal(err)
+	}
+	for margin, want := range map[string]party.Verdict{pay + pay: party.VerdictDone, "": party.VerdictInput} {
+		banks[0].margin = margin
+		err := partytest.Run(log, c.machine(t, 0, c.configs(readBooks(t, protocol5(), banks), 1, 0.5)[0]))
+		if party.VerdictOf(err) != want {
+			t.Errorf("restarted with %q: %v", margin, err)
+		}
+	}
+}
