@@ -1,7 +1,7 @@
 # A propagation for each month, with the key of keys-2026. All members keep this very file, and nothing is sent around:
 # riskprop party --session monthly.yaml@2026-11 takes part in that of November, and monthly.yaml@last in that of the month before this one.
 # run-2026-q4.yaml explains the other fields.
-version: 1
+version: 2
 kind: propagate
 session: run-MONTH
 key_session: keys-2026
@@ -10,3 +10,4 @@ periods: 1                           # more of them find fewer launderers
 iterations: 3
 delta: 0.8
 covers: MONTH
+max_unmatched: 0.2                   # fail before any score is sent if two exports do not fit together

@@ -1,5 +1,5 @@
 # A propagation with the key of keys-2026, which serves any number of them. A session's id is never used again.
-version: 1
+version: 2
 kind: propagate
 session: run-2026-q4
 key_session: keys-2026
@@ -15,3 +15,4 @@ covers: 2026-Q4                      # what the data are about
 max_runs: 0                          # 2: a third session that covers the same does not begin; each reveals more
 min_sources: 0                       # 3: scores of accounts with only one or two payers at other banks stay closed
 mismatch: ignore                     # or fail: where two banks list different transactions with each other
+# max_unmatched: 0.2                 # fail if only one of two banks lists more than this share of their edges or money

@@ -66,8 +66,9 @@ func arrows() []row {
 		{"party/plain", pure, "party/ledger crypto/fixed", std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
-		// The only place where a party meets the world.
+		// The only places where a party meets the world.
 		{"party/node", shell, "party schema bus", zerolog},
+		{"party/session", shell, "party party/keygen party/propagate party/node schema bus", std},
 
 		// The log: opaque bytes, nothing of what they mean.
 		{"bus", shell, "", x},
@@ -95,15 +96,16 @@ func arrows() []row {
 		{command + "/metricstest", shell, "", "github.com/prometheus/client_golang"},
 		{command + "/page", shell, "", std},
 		{command + "/page/pagetest", shell, "", std},
-		{command + "/answers", shell, command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed", std},
+		{command + "/matching", shell, command + "/ui " + command + "/files party/ledger internal/tabular", std},
+		{command + "/answers", shell, command + "/matching " + command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed internal/tabular", std},
 		{command + "/prepare", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders " +
 			command + "/tables internal/tabular party/ledger schema crypto/fixed", std},
-		{command + "/check", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger schema crypto/fixed crypto/modular", std},
-		{command + "/member", shell, command + "/ui " + command + "/usage " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " +
+		{command + "/check", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger party/propagate schema crypto/fixed crypto/modular", std},
+		{command + "/member", shell, command + "/matching " + command + "/ui " + command + "/usage " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " +
 			"bus bus/jet schema party party/*", zerolog + " github.com/prometheus/client_golang"},
 		{command + "/setup", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/member " +
 			"bus bus/certificate bus/disk bus/jet bus/serverconf schema", zerolog + " github.com/prometheus/client_golang"},
-		{command + "/evidence", shell, command + "/ui " + command + "/config " + command + "/member bus bus/archive schema party party/keygen", std},
+		{command + "/evidence", shell, command + "/ui " + command + "/config bus bus/archive schema party party/session", std},
 		{command + "/status", shell, command + "/ui " + command + "/config " + command + "/passphrase " + command + "/member " + command + "/evidence " +
 			"bus bus/jet schema party party/* crypto/paillier", zerolog},
 		{command + "/audit", shell, command + "/ui " + command + "/page " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/member " +
@@ -111,11 +113,11 @@ func arrows() []row {
 		{command + "/doctor", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " + command + "/member " +
 			"bus bus/disk bus/jet schema party party/*", zerolog},
 		{command + "/server", shell, command + "/ui " + command + "/config bus/natsserver", zerolog},
-		{command + "/local", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders " + command + "/answers " + command + "/evidence " +
+		{command + "/local", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders " + command + "/answers " + command + "/evidence " +
 			"bus bus/jet bus/natsserver schema party party/* crypto/fixed", zerolog},
 		{command + "/naive", shell, "crypto/*", std}, // the straightforward computation, to measure against
 		{command + "/bench", shell, command + "/* cmd/internal/cluster exampledata bus party/* crypto/* schema", zerolog},
-		{command + "/evaluate", shell, command + "/ui " + command + "/files " + command + "/folders exampledata " + command + "/economy party/ledger party/plain", std},
+		{command + "/evaluate", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/folders exampledata " + command + "/economy party/ledger party/plain", std},
 		{command + "/testbed", shell, command + "/* bus bus/* schema party party/*", zerolog},
 		{"cmd/riskprop", shell, command + "/* party crypto/modular",
 			"github.com/alecthomas/kong " + x + " " + zerolog},
@@ -336,7 +338,8 @@ func TestArrowsRefuse(t *testing.T) {
 		}
 	}
 	for folder, r := range rows {
-		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || below(folder, "schema") || below(folder, "party") && folder != "party/node"
+		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || below(folder, "schema") || below(folder, "party") &&
+			folder != "party/node" && folder != "party/session"
 		if core = core || below(folder, "internal"); core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}

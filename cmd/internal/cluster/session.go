@@ -73,7 +73,7 @@ func (c *Cluster) NewSession(config SessionConfig) (*Session, error) {
 
 // terms returns the file on which the members agree.
 func (s *Session) terms() string {
-	text := fmt.Sprintf("version: 1\nsession: %s\n", s.ID)
+	text := fmt.Sprintf("version: 2\nsession: %s\n", s.ID)
 	if s.KeySession == "" {
 		return text + fmt.Sprintf("kind: keygen\nkey_bits: %d\n", s.KeyBits)
 	}

@@ -76,11 +76,28 @@ func (o AloneOptions) compute(u *ui.UI, bank string, delta []float64) (*Result, 
 		u.Warn("%s", w)
 	}
 	run := Run{Banks: banks, Delta: delta, Periods: l.Periods()}
-	result := NewResult(run, l, last(alone(l, run.terms())))
+	warnEmptyPeriods(u, l)
+	scores := make([]ledger.Score, len(l.Accounts))
+	for i, final := range last(alone(l, run.terms())) {
+		scores[i] = ledger.Score{ID: l.Accounts[i].ID, Initial: l.Accounts[i].Score, Final: final}
+	}
+	result := NewResult(run, l, scores)
 	if result.Labels, err = ReadLabels(u, string(o.Data), l); err != nil {
 		return nil, err
 	}
 	return result, nil
+}
+
+// warnEmptyPeriods warns if most periods have no payment, as when a date was taken for a period.
+func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
+	used := make(map[int]bool)
+	for _, e := range l.Edges {
+		used[e.Period] = true
+	}
+	if l.Periods() > 2*len(used)+1 {
+		u.Warn("%s: the last period is %d, but only %d periods have payments: number the periods 0, 1, 2, …",
+			folders.TransactionsFile, l.Periods()-1, len(used))
+	}
 }
 
 // readAlone reads the data of a bank, as if all banks in them took part.

@@ -17,13 +17,13 @@
 //	part_own_bank      what came from other accounts of the bank
 //	part_other_banks   the rest, which came from other banks, directly or through accounts of the bank.
 //	                   The three parts add up to risk_score
-//	foreign_payers     how many accounts at other banks have paid the account
+//	foreign_payers     how many accounts at other banks have paid the account, as their banks confirm
 //	main_payer_bank    the bank of the account that has paid most
 //	main_payer_share   the part of that account in the income, from 0 to 1
 //	list               new: the score has at least doubled; known: it has not
 //
-// Payments that two banks list differently, or that one of them leaves out, count in no column. So
-// rank_alone can differ from the rank of riskprop alone, which cannot know of them.
+// Payments that the other bank leaves out or, in protocol 4, lists differently count in no column.
+// So rank_alone can differ from the rank of riskprop alone, which cannot know of them.
 //
 // The columns rise, rank, percentile and list follow from the scores alone. riskprop audit checks
 // them, also in old files, so they keep their meaning.

@@ -5,8 +5,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-
-	"riskprop/party/ledger"
 )
 
 // chart is a picture with two axes. Its template draws it in a box of 480 by 330; the plot is
@@ -123,8 +121,8 @@ func (r *Result) aloneScores(accounts []Account) [][]float64 {
 	known := make([][]float64, len(accounts))
 	for scores := range alone(r.ledger, r.Run.terms()) {
 		for i, a := range accounts {
-			at, _ := slices.BinarySearchFunc(scores, a.ID, func(s ledger.Score, id string) int { return strings.Compare(s.ID, id) })
-			known[i] = append(known[i], scores[at].Final)
+			at, _ := findAccount(r.ledger, a.ID)
+			known[i] = append(known[i], scores[at])
 		}
 	}
 	return known

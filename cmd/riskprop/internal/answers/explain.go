@@ -30,6 +30,9 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 		return err
 	}
 	at := slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == o.ID })
+	if id := ledger.NormalizeID(o.ID); at < 0 {
+		at = slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == id })
+	}
 	if at < 0 {
 		return fmt.Errorf("%s has no account %s: write its id as it is there", scores, ui.Printable(o.ID))
 	}
@@ -66,10 +69,26 @@ func readResult(data, scoresFile string) (*Result, error) {
 	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
 		return nil, fmt.Errorf("%s has other data than those of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
 	}
-	if slices.ContainsFunc(run.LeftOut.Dropped, func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
+	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
 		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
 	}
+	if err := checkAccounts(l, scores); err != nil {
+		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
+	}
 	return NewResult(run, l, scores), nil
+}
+
+// checkAccounts returns an error unless the scores are those of exactly the ledger's accounts.
+func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
+	for _, s := range scores {
+		if _, known := findAccount(l, s.ID); !known {
+			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros", ledger.Quote(s.ID))
+		}
+	}
+	if len(scores) != len(l.Accounts) {
+		return fmt.Errorf("it has %d of the run's %d accounts, so rows were deleted or filtered", len(scores), len(l.Accounts))
+	}
+	return nil
 }
 
 // readRun reads the description of the run in a folder.
@@ -105,6 +124,9 @@ func (r *Result) explain(a Account) string {
 		t.Add(fmt.Sprintf("%.4f", a.Final), "in all")
 		text += "\n" + t.String()
 	}
+	if a.Unconfirmed > 0 {
+		text += "\n" + a.unconfirmedText() + "\n"
+	}
 	if a.ForeignPayers == 1 {
 		text += "\nOnly one account at another bank has paid it, whose score this one may reveal.\n"
 	}
@@ -122,6 +144,9 @@ func (r *Result) payersOf(id string) string {
 			t.Add(fmt.Sprint(period), "nobody")
 		}
 		for _, p := range payers {
+			if p.Unconfirmed {
+				p.Bank += " (unconfirmed)"
+			}
 			t.Add(fmt.Sprint(period), ui.Printable(p.Name), p.Bank, fmt.Sprintf("%.2f", p.Amount), percent(p.Share))
 		}
 	}

@@ -9,24 +9,20 @@ import (
 	"riskprop/party/plain"
 )
 
-// nobody is the id of an account that does not exist. It has the score 0 for ever, and stands for
-// payers whose scores are not to count. Their amounts do.
-const nobody = ""
-
 // alone returns the scores after every iteration where those of all other banks are 0. A bank can
 // compute that without the others. What leaves the bank and comes back counts as foreign.
-func alone(l *ledger.Ledger, terms Terms) iter.Seq[[]ledger.Score] {
+func alone(l *ledger.Ledger, terms Terms) iter.Seq[[]float64] {
 	return follow(l, terms, func(e ledger.Edge) bool { return e.Source.Bank == l.Bank })
 }
 
 // itself returns what has stayed of the initial scores in the accounts, after every iteration.
-func itself(l *ledger.Ledger, terms Terms) iter.Seq[[]ledger.Score] {
+func itself(l *ledger.Ledger, terms Terms) iter.Seq[[]float64] {
 	return follow(l, terms, func(e ledger.Edge) bool { return e.Source == e.Destination })
 }
 
 // last returns the final scores.
-func last(iterations iter.Seq[[]ledger.Score]) []ledger.Score {
-	var final []ledger.Score
+func last(iterations iter.Seq[[]float64]) []float64 {
+	var final []float64
 	for scores := range iterations {
 		final = scores
 	}
@@ -36,38 +32,17 @@ func last(iterations iter.Seq[[]ledger.Score]) []ledger.Score {
 // follow returns the scores after every iteration, where a payment passes on the payer's score only
 // if counts says so. Scores are linear in the initial ones: what does not count here is missing in
 // the sum.
-func follow(l *ledger.Ledger, terms Terms, counts func(ledger.Edge) bool) iter.Seq[[]ledger.Score] {
-	return func(yield func([]ledger.Score) bool) {
-		now := *l
-		now.Accounts = append([]ledger.Account{{ID: nobody}}, l.Accounts...)
-		now.Edges = make([]ledger.Edge, 0, len(l.Edges))
-		edges := l.Edges // sorted by period
-		for period := range terms.Periods {
-			now.Edges = now.Edges[:0]
-			for ; len(edges) > 0 && edges[0].Period == period; edges = edges[1:] {
-				if e := edges[0]; isIncome(l, e) {
-					if !counts(e) {
-						e.Source = ledger.Endpoint{Bank: l.Bank, ID: nobody}
-					}
-					e.Period = 0
-					now.Edges = append(now.Edges, e)
-				}
+func follow(l *ledger.Ledger, terms Terms, counts func(ledger.Edge) bool) iter.Seq[[]float64] {
+	own := &ledger.Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts}
+	for _, e := range l.Edges {
+		if isIncome(l, e) {
+			if !counts(e) {
+				e.Source = ledger.Endpoint{} // like income from outside, it has a score of 0
 			}
-			for i := range terms.Delta {
-				scores := plain.Propagate([]*ledger.Ledger{&now}, terms.Delta[i:i+1], 1)[0].Scores
-				for i, s := range scores {
-					now.Accounts[i].Score = s.Final
-				}
-				scores = scores[1:] // without nobody
-				for i, a := range l.Accounts {
-					scores[i].Initial = a.Score
-				}
-				if !yield(scores) {
-					return
-				}
-			}
+			own.Edges = append(own.Edges, e)
 		}
 	}
+	return plain.Join([]*ledger.Ledger{own}).Steps(terms.Delta, terms.Periods)
 }
 
 // isIncome reports whether an edge counts as income of an account of the bank.
@@ -81,19 +56,22 @@ type income struct {
 	own     float64 // of it, from the account itself
 	outside float64 // from banks that do not take part
 	payers  []payer // all others, the largest first
+
+	unconfirmed float64 // of what the payers have paid
 }
 
 // payer is an account that has paid another one.
 type payer struct {
 	ledger.Endpoint
-	amount float64
+	amount      float64
+	unconfirmed bool // its bank does not list the payments
 }
 
 // incomes returns the income of the bank's accounts by id, from those edges for which counts
-// returns true.
-func incomes(l *ledger.Ledger, counts func(ledger.Edge) bool) map[string]*income {
+// returns true. For unconfirmed, see [Run].
+func incomes(l *ledger.Ledger, unconfirmed []int, counts func(ledger.Edge) bool) map[string]*income {
 	all := make(map[string]*income)
-	for _, e := range l.Edges {
+	for i, e := range l.Edges {
 		if !isIncome(l, e) || !counts(e) {
 			continue
 		}
@@ -109,7 +87,11 @@ func incomes(l *ledger.Ledger, counts func(ledger.Edge) bool) map[string]*income
 		case e.FromOutside():
 			in.outside += amount
 		default:
-			in.payers = append(in.payers, payer{e.Source, amount})
+			_, found := slices.BinarySearch(unconfirmed, i)
+			in.payers = append(in.payers, payer{e.Source, amount, found})
+			if found {
+				in.unconfirmed += amount
+			}
 		}
 	}
 	for _, in := range all {
@@ -125,10 +107,16 @@ func addUp(payers []payer) []payer {
 	for _, p := range payers {
 		if last := len(sums) - 1; last >= 0 && sums[last].Endpoint == p.Endpoint {
 			sums[last].amount += p.amount
+			sums[last].unconfirmed = sums[last].unconfirmed && p.unconfirmed
 			continue
 		}
 		sums = append(sums, p)
 	}
 	slices.SortStableFunc(sums, func(a, b payer) int { return cmp.Compare(b.amount, a.amount) })
 	return sums
+}
+
+// findAccount returns the index of an account in the ledger.
+func findAccount(l *ledger.Ledger, id string) (int, bool) {
+	return slices.BinarySearchFunc(l.Accounts, id, func(a ledger.Account, id string) int { return cmp.Compare(a.ID, id) })
 }

@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"slices"
 
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/page"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/ledger"
@@ -22,6 +23,7 @@ func (r *Result) page() []byte {
 		"quality": r.quality, "curve": r.curveChart, "settings": r.settings, "alone": r.placeAlone, "most": func() int { return mostFirst },
 		"score": func(x float64) string { return fmt.Sprintf("%.4f", x) }, "percent": percent, "anchor": r.anchor,
 		"ordinal": func(rank int) string { return ordinal(rank, len(r.Accounts)) }, "story": r.Story, "list": ui.List,
+		"share":      matching.Percent,
 		"capitalize": ui.Capitalize, "parts": func(a Account) []string { return apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks) },
 		"head": func() int { return head(len(r.Accounts)) }, "new": func() List { return New }, "known": func() List { return Known },
 	}, r)
@@ -75,10 +77,19 @@ func (r *Result) reason(a Account) string {
 		text += fmt.Sprintf(" %s of its income of %.2f is from one account at %s.",
 			ui.Capitalize(nearly(a.MainShare)), a.Income, a.MainBank)
 	}
+	if a.Unconfirmed > 0 {
+		text += " " + a.unconfirmedText()
+	}
 	if r.Run.Session != "" && a.OtherBanks > 0 && r.placeAlone(a) > a.Rank {
 		text += fmt.Sprintf(" Alone, it would rank %s.", ordinal(r.placeAlone(a), len(r.Accounts)))
 	}
 	return text
+}
+
+// unconfirmedText says how much of the account's income the paying banks do not list.
+func (a Account) unconfirmedText() string {
+	return fmt.Sprintf("Of its income, %.2f (%s) is unconfirmed by the payer's bank and counts with a score of 0.",
+		a.Unconfirmed, percent(a.Unconfirmed/a.Income))
 }
 
 // row is a line of a table: what, and how much.
@@ -90,7 +101,9 @@ func (r *Result) allPayers(a Account) []source { return r.payers(a.ID, 0, r.Run.
 // payers returns who has paid an account in the periods before end, with amounts: the largest, up
 // to a number, and all others together.
 func (r *Result) payers(id string, begin, end, most int) []source {
-	in := incomes(r.ledger, func(e ledger.Edge) bool { return e.Period >= begin && e.Period < end && e.Destination.ID == id })[id]
+	in := incomes(r.ledger, r.Run.Unconfirmed, func(e ledger.Edge) bool {
+		return e.Period >= begin && e.Period < end && e.Destination.ID == id
+	})[id]
 	if in == nil {
 		return nil
 	}
@@ -102,7 +115,7 @@ func (r *Result) payers(id string, begin, end, most int) []source {
 			rest += p.amount
 			continue
 		}
-		s := source{Name: p.ID, Bank: p.Bank, Amount: p.amount}
+		s := source{Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed}
 		if p.Bank == r.Run.Bank {
 			s.Risk = r.risk(p.ID)
 		}
@@ -137,6 +150,7 @@ type source struct {
 	Name, Bank    string
 	Amount, Share float64 // share of all income
 	Risk          float64 // of an own account, against the highest score of the bank
+	Unconfirmed   bool
 }
 
 // risk returns the score of an own account against the highest of the bank, from 0 to 1.
@@ -157,6 +171,10 @@ func (r *Result) rows() []row {
 		{"left out: payments to banks that do not take part", fmt.Sprint(left.ToOutside)},
 		{"payments from banks that do not take part, which " + r.Run.Rules.outside(), fmt.Sprint(r.ledger.Counts.FromOutside)},
 		{"accounts without a score that have paid others; these payments do not count", fmt.Sprint(left.Unscored)},
+	}
+	if r.Run.Rules.Reconcile && r.Run.Session != "" {
+		return append(list, row{"left out: payments of a kind that the payer's bank leaves out", fmt.Sprint(len(left.Dropped))},
+			row{"payments that the payer's bank does not confirm, which count with a score of 0", fmt.Sprint(len(r.Run.Unconfirmed))})
 	}
 	if count := len(left.Dropped); count > 0 {
 		list = append(list, row{"left out: payments from other banks that are missing, different, or of a kind that the rules leave out there", fmt.Sprint(count)})

@@ -12,9 +12,9 @@ import (
 
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/ledger"
-	"riskprop/party/propagate"
 	"riskprop/schema"
 )
 
@@ -39,6 +39,12 @@ type Run struct {
 	Data       Data              `json:"data"`
 	LeftOut    LeftOut           `json:"left_out"`
 	Withheld   int               `json:"withheld"` // scores that were not opened, since they could reveal foreign ones
+
+	Protocol int             `json:"protocol,omitempty"`
+	Matching []matching.Peer `json:"matching,omitempty"`
+	// Unconfirmed is income that the paying bank does not list, as indexes of the ledger's edges.
+	// It counts with a score of 0.
+	Unconfirmed []int `json:"unconfirmed_income,omitempty"`
 }
 
 // Rules are [ledger.Rules].
@@ -75,16 +81,15 @@ type LeftOut struct {
 	ToOutside   int    `json:"payments_to_other_banks"`    // that do not take part
 	Peers       []Peer `json:"payments_not_agreed,omitempty"`
 
-	// Dropped is income that the paying bank does not list alike, or leaves out, as indexes of the
-	// ledger's edges. The bank's own data do not tell that.
+	// Dropped is income that the paying bank leaves out or, in protocol 4, does not list alike, as
+	// indexes of the ledger's edges. The bank's own data do not tell that.
 	Dropped []int `json:"income_not_agreed,omitempty"`
 }
 
-// Peer counts the payments with a bank of which some were left out, since the two banks list them
-// differently.
+// Peer counts the payments with a bank that lists some of them differently.
 type Peer struct {
 	Bank          string `json:"bank"`
-	Agreed        int    `json:"agreed"` // these count
+	Agreed        int    `json:"agreed"`
 	OnlyHere      int    `json:"only_here"`
 	OnlyThere     int    `json:"only_there"`
 	AmountsDiffer int    `json:"amounts_differ"`
@@ -102,6 +107,7 @@ func (p Peer) Doubtful() bool { return p.Lost() > p.Agreed }
 // NewRun describes a run with the parameters of a session.
 func NewRun(m schema.PropagateManifest, banks []string) Run {
 	run := Run{Session: m.Session, Banks: banks, Periods: int(m.Periods), Parameters: make(map[string]string)}
+	run.Protocol = int(m.Protocol())
 	for _, d := range m.Delta {
 		run.Delta = append(run.Delta, math.Ldexp(float64(d), -int(m.WeightBits)))
 	}
@@ -111,15 +117,15 @@ func NewRun(m schema.PropagateManifest, banks []string) Run {
 	return run
 }
 
-// Peers returns the payments that a propagation has left out.
-func Peers(report propagate.Report) []Peer {
-	var list []Peer
-	for _, p := range report.Peers {
+// SetMatching records how the bank's ledger matched those of the other banks.
+func (r *Run) SetMatching(l *ledger.Ledger, m ledger.Matching) {
+	r.Matching = matching.Peers(l.Rules, m)
+	r.LeftOut.Dropped, r.Unconfirmed = l.Income(m, ledger.Ignored), l.Income(m, ledger.Unconfirmed)
+	for _, p := range m.Peers {
 		if p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {
-			list = append(list, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer})
+			r.LeftOut.Peers = append(r.LeftOut.Peers, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer})
 		}
 	}
-	return list
 }
 
 // deltas returns the δ of each iteration in words. A session rounds them to binary fractions, which
@@ -133,7 +139,7 @@ func (r Run) deltas() string {
 }
 
 // terms returns the parameters of the computation.
-func (r Run) terms() Terms { return Terms{r.Delta, r.Periods} }
+func (r Run) terms() Terms { return Terms{r.Delta, r.Periods, r.Unconfirmed} }
 
 // Result is what a bank gets from a run.
 type Result struct {
@@ -178,6 +184,11 @@ func without(l *ledger.Ledger, dropped []int) *ledger.Ledger {
 // Paths returns the paths of the files of a result in a folder.
 func Paths(folder string) []string {
 	return []string{filepath.Join(folder, folders.ScoresFile), filepath.Join(folder, RunFile), filepath.Join(folder, ReportFile)}
+}
+
+// JointPaths is like Paths for a run with other banks, which also writes unmatched.csv.
+func JointPaths(folder string) []string {
+	return append(Paths(folder), filepath.Join(folder, matching.FileName))
 }
 
 // Size returns how many bytes the files of a result take, or a bit more.

@@ -24,6 +24,7 @@ type Account struct {
 
 	Income        float64 // in all periods
 	OwnFunds      float64 // the part of it that did not come from others, from 0 to 1
+	Unconfirmed   float64 // income that the paying banks do not list
 	ForeignPayers int     // accounts at other banks that have paid the account
 	MainBank      string  // of the account that has paid most; empty if nobody has paid
 	MainShare     float64 // of that account in all income, from 0 to 1
@@ -48,15 +49,16 @@ func (a Account) Alone() float64 { return a.Self + a.OwnBank }
 
 // Terms are what a session says about the computation.
 type Terms struct {
-	Delta   []float64 // δ of each iteration of a period
-	Periods int
+	Delta       []float64 // δ of each iteration of a period
+	Periods     int
+	Unconfirmed []int // see Run
 }
 
 // Table returns the accounts of a bank, sorted by rank, then id. Accounts with a withheld score
 // come last.
 func Table(l *ledger.Ledger, scores []ledger.Score, terms Terms) []Account {
 	alone, self := last(alone(l, terms)), last(itself(l, terms))
-	income := incomes(l, func(e ledger.Edge) bool { return e.Period < terms.Periods })
+	income := incomes(l, terms.Unconfirmed, func(e ledger.Edge) bool { return e.Period < terms.Periods })
 	list := make([]Account, len(scores))
 	byID := make(map[string]int, len(scores))
 	for i, s := range scores {
@@ -67,8 +69,8 @@ func Table(l *ledger.Ledger, scores []ledger.Score, terms Terms) []Account {
 	aloneScores := make([]float64, len(list))
 	for i, a := range l.Accounts {
 		at := byID[a.ID]
-		aloneScores[at] = alone[i].Final
-		list[at].split(round(self[i].Final), round(alone[i].Final))
+		aloneScores[at] = alone[i]
+		list[at].split(round(self[i]), round(alone[i]))
 		if in := income[a.ID]; in != nil {
 			list[at].paid(l.Bank, in)
 		}
@@ -127,9 +129,9 @@ func (a *Account) split(self, alone float64) {
 
 // paid fills in who has paid the account.
 func (a *Account) paid(bank string, in *income) {
-	a.Income, a.OwnFunds = in.total, in.own/in.total
+	a.Income, a.OwnFunds, a.Unconfirmed = in.total, in.own/in.total, in.unconfirmed
 	for _, p := range in.payers {
-		if p.Bank != bank {
+		if p.Bank != bank && !p.unconfirmed {
 			a.ForeignPayers++
 		}
 	}

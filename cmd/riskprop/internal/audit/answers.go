@@ -217,6 +217,12 @@ func (s *Session) leftOut() []string {
 	}
 	var list []string
 	for _, p := range s.Bank.Peers {
+		if s.Bank.reconciled {
+			list = append(list, fmt.Sprintf("Edges with %s: %d matched, of which %d with different amounts and %d through the margin. "+
+				"Unmatched: %d listed only by %s, %d listed only by %s. Of kinds that the session leaves out: %d.", p.Peer,
+				p.Agreed+p.AmountsDiffer+p.InMargin, p.AmountsDiffer, p.InMargin, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.LeftOut))
+			continue
+		}
 		list = append(list, fmt.Sprintf("Transactions with %s: %d counted. Not counted: %d listed only by %s, %d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
 			p.Peer, p.Agreed, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.AmountsDiffer, p.LeftOut))
 	}

@@ -14,18 +14,18 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/propagate"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
 // grant writes a grant of a member for a session, after change has altered its keys, and returns
 // the options for an audit with it.
-func (s *scene) grant(member int, session party.Session, change func([]byte)) Options {
+func (s *scene) grant(member int, named party.Session, change func([]byte)) Options {
 	s.T.Helper()
 	ids, _ := testbed.KnownIdentities(s.T)
 	name := ids[member].Name
@@ -38,8 +38,8 @@ func (s *scene) grant(member int, session party.Session, change func([]byte)) Op
 		s.T.Fatal(err)
 	}
 	input := keygen.Input(manifest)
-	if session.Proto == schema.Propagate {
-		described, err := evidence.Describe(s.T.Context(), s.Store().Open(nil), session)
+	if named.Proto == schema.Propagate {
+		described, err := session.Describe(s.T.Context(), s.Store().Open(nil), named)
 		if err != nil {
 			s.T.Fatal(err)
 		}
@@ -49,20 +49,20 @@ func (s *scene) grant(member int, session party.Session, change func([]byte)) Op
 		}
 		input = propagate.Config{Manifest: described.Propagate, Ledger: l}.Input()
 	}
-	keys, err := party.NewSessionKeys(id, session, input)
+	keys, err := party.NewSessionKeys(id, named, input)
 	if err != nil {
 		s.T.Fatal(err)
 	}
 	raw := keys.Bytes()
 	change(raw)
-	if keys, err = party.ParseSessionKeys(raw, session.Roster); err != nil {
+	if keys, err = party.ParseSessionKeys(raw, named.Roster); err != nil {
 		s.T.Fatal(err)
 	}
-	if err := config.WriteGrant(name+session.ID+".grant", config.Grant{Name: name, Session: session, Keys: keys}, []byte("correct horse")); err != nil {
+	if err := config.WriteGrant(name+named.ID+".grant", config.Grant{Name: name, Session: named, Keys: keys}, []byte("correct horse")); err != nil {
 		s.T.Fatal(err)
 	}
 	s.write("passphrase", "correct horse\n")
-	return Options{File: []string{s.export(name+session.ID+".rplog", name)}, Grant: name + session.ID + ".grant", PassphraseFile: "passphrase", Data: "data"}
+	return Options{File: []string{s.export(name+named.ID+".rplog", name)}, Grant: name + named.ID + ".grant", PassphraseFile: "passphrase", Data: "data"}
 }
 
 // refuted checks that an audit finds something.

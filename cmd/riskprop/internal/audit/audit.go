@@ -33,10 +33,10 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/archive"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/keygen"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -203,7 +203,7 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 			if err != nil {
 				return nil, err
 			}
-			r.Sessions = append(r.Sessions, one)
+			r.Sessions, r.Protocol = append(r.Sessions, one), max(r.Protocol, session.Protocol())
 		}
 	}
 	if len(r.Sessions) == 0 {
@@ -249,21 +249,21 @@ func (a *audit) checkUse(r *Report) error {
 }
 
 // sessionsOf returns the sessions of a source that are to be audited.
-func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*evidence.Session, error) {
+func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Description, error) {
 	if a.Follow {
 		return a.follow(ctx, s)
 	}
 	if s.sessions == nil {
-		return evidence.Find(ctx, s.log, s.consortium.Roster(), a.Session)
+		return session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
 	}
-	var found []*evidence.Session
-	for _, session := range s.sessions {
-		if a.Session != "" && a.Session != session.ID {
+	var found []*session.Description
+	for _, named := range s.sessions {
+		if a.Session != "" && a.Session != named.ID {
 			continue
 		}
-		described, err := evidence.Describe(ctx, s.log, session)
+		described, err := session.Describe(ctx, s.log, named)
 		if errors.Is(err, bus.ErrNone) {
-			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it", ErrRefuted, s.name, session.ID)
+			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it", ErrRefuted, s.name, named.ID)
 		}
 		if err != nil {
 			return nil, err
@@ -274,7 +274,7 @@ func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*evidence.Session,
 }
 
 // session audits one session.
-func (a *audit) session(ctx context.Context, s *source, described *evidence.Session) (*Session, error) {
+func (a *audit) session(ctx context.Context, s *source, described *session.Description) (*Session, error) {
 	a.ui.Show("  replaying %s …", described.ID)
 	one := newSession(described)
 	log, x, reader := s.log, s.index, s.reader
@@ -308,7 +308,7 @@ func (a *audit) session(ctx context.Context, s *source, described *evidence.Sess
 }
 
 // newSession returns what a manifest says of a session.
-func newSession(s *evidence.Session) *Session {
+func newSession(s *session.Description) *Session {
 	one := &Session{Session: s.ID, Protocol: s.Proto, members: s.Roster.Names(), Accounts: s.Accounts, Findings: []Finding{}}
 	for _, field := range s.Fields() {
 		if field.Name == "deadline" && s.Deadline() != 0 {

@@ -9,7 +9,6 @@ import (
 
 	"riskprop/bus"
 	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/passphrase"
@@ -19,6 +18,7 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/node"
 	"riskprop/party/propagate"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -83,7 +83,7 @@ func (a *audit) checkReaders() error {
 }
 
 // replayBank replays the member's side of a session.
-func (a *audit) replayBank(ctx context.Context, src *source, s *Session, described *evidence.Session) error {
+func (a *audit) replayBank(ctx context.Context, src *source, s *Session, described *session.Description) error {
 	a.ui.Show("  replaying %s as %s …", s.Session, a.bank.name)
 	b := &Bank{Party: a.bank.name, Granted: a.bank.grant != nil}
 	if s.Protocol == schema.Propagate {
@@ -166,7 +166,7 @@ func (b *Bank) problem() string {
 
 // runBank runs the member's party again, up to the first record that differs, or up to the end of
 // the first round only. Failure is why its run ended.
-func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *evidence.Session, firstRound bool) (m *party.Machine, failure, err error) {
+func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *session.Description, firstRound bool) (m *party.Machine, failure, err error) {
 	machine, l, err := a.bankMachine(ctx, src, s)
 	if err != nil {
 		return nil, nil, err
@@ -195,7 +195,7 @@ func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *evide
 }
 
 // bankMachine returns the machine of the member's party in a session, and its data for a propagation.
-func (a *audit) bankMachine(ctx context.Context, src *source, s *evidence.Session) (*party.Machine, *ledger.Ledger, error) {
+func (a *audit) bankMachine(ctx context.Context, src *source, s *session.Description) (*party.Machine, *ledger.Ledger, error) {
 	if s.Proto == schema.Keygen {
 		if a.bank.member == nil {
 			first, err := keygen.Start(s.Keygen, s.Roster)
@@ -228,7 +228,7 @@ func (a *audit) bankMachine(ctx context.Context, src *source, s *evidence.Sessio
 }
 
 // granted returns the machine of a member that has granted the keys of a session.
-func (b *bank) granted(s *evidence.Session, first party.Round, err error) (*party.Machine, error) {
+func (b *bank) granted(s *session.Description, first party.Round, err error) (*party.Machine, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -238,7 +238,7 @@ func (b *bank) granted(s *evidence.Session, first party.Round, err error) (*part
 
 // keyLog returns the log that has the key generation of a propagation, or that of the propagation
 // if none is known to have it: the member may have a backup of its share.
-func (a *audit) keyLog(src *source, s *evidence.Session) bus.Log {
+func (a *audit) keyLog(src *source, s *session.Description) bus.Log {
 	if found, err := a.source(s.KeySession()); err == nil {
 		return found.log
 	}
@@ -246,7 +246,7 @@ func (a *audit) keyLog(src *source, s *evidence.Session) bus.Log {
 }
 
 // readLedger reads the member's data with the rules of a session.
-func (b *bank) readLedger(s *evidence.Session) (*ledger.Ledger, error) {
+func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
 	input, err := folders.ReadBank(b.folder)
 	if err != nil {
 		return nil, err

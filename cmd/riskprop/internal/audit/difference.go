@@ -9,7 +9,6 @@ import (
 	"strconv"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/crypto/fixed"
 	"riskprop/internal/tabular"
@@ -17,14 +16,15 @@ import (
 	"riskprop/party/ledger"
 	"riskprop/party/node"
 	"riskprop/party/propagate"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
 // dataDifference finds the first difference between the member's data and those with which it has
 // taken part, or returns "". These are on the log, sealed by the member for itself: the digest of
-// its data and the tags of its edges in the first round, and its initial scores in the second. own
+// its data and the tags of its edges in the first round, and its initial scores later on. own
 // is what it would have sent itself in the first round with its data of now.
-func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *evidence.Session, l *ledger.Ledger, own []bus.Record) (string, error) {
+func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger, own []bus.Record) (string, error) {
 	keys, err := a.bank.sessionKeys(s)
 	if err != nil {
 		return "", err
@@ -50,9 +50,9 @@ func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *evidence.Ses
 		return "", nil
 	}
 	if change, edge := propagate.CompareEdges(l, now, then); change != propagate.Unchanged {
-		return a.describeEdge(change, edge)
+		return a.describeEdge(change, edge, l.Rules)
 	}
-	scores, err := a.bank.ownMessage(ctx, log, keys, s, 1)
+	scores, err := a.bank.ownMessage(ctx, log, keys, s, propagate.EncryptionRound(s.Propagate))
 	if errors.Is(err, bus.ErrNone) || err == nil && len(scores) == 0 {
 		return "the log has no scores of the bank, so it does not tell what differs", nil
 	}
@@ -63,7 +63,7 @@ func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *evidence.Ses
 }
 
 // sessionKeys returns keys that open what the member has sealed for itself.
-func (b *bank) sessionKeys(s *evidence.Session) (party.SessionKeys, error) {
+func (b *bank) sessionKeys(s *session.Description) (party.SessionKeys, error) {
 	if b.grant != nil {
 		return b.grant.Keys, nil
 	}
@@ -71,7 +71,7 @@ func (b *bank) sessionKeys(s *evidence.Session) (party.SessionKeys, error) {
 }
 
 // ownMessage returns what the member has sent itself in a round.
-func (b *bank) ownMessage(ctx context.Context, log bus.Log, keys party.SessionKeys, s *evidence.Session, round int) ([]byte, error) {
+func (b *bank) ownMessage(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description, round int) ([]byte, error) {
 	head := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: b.name, Part: schema.HeadPart}
 	event, err := node.ReadHead(ctx, log, s.Roster, head)
 	if err != nil {
@@ -96,9 +96,16 @@ func (b *bank) ownMessage(ctx context.Context, log bus.Log, keys party.SessionKe
 }
 
 // describeEdge says which transactions have changed.
-func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge) (string, error) {
+func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
+	if change == propagate.Removed && rules.Reconcile {
+		return folders.TransactionsFile + " or " + folders.MarginFile + ": payments with other banks are missing that were there then", nil
+	}
 	if change == propagate.Removed {
 		return folders.TransactionsFile + ": transactions with other banks are missing that were there then", nil
+	}
+	if edge.Amount.IsZero() {
+		return fmt.Sprintf("%s: the payment from %.40q at %s to %.40q at %s was not listed in this way then",
+			folders.MarginFile, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank), nil
 	}
 	where, err := a.lineOf(folders.TransactionsFile, map[string]string{
 		"id_source": edge.Source.ID, "bank_source": edge.Source.Bank, "id_destination": edge.Destination.ID, "bank_destination": edge.Destination.Bank,
@@ -112,7 +119,7 @@ func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge) (string,
 }
 
 // accountDifference compares the member's accounts with the initial scores that it has sent itself.
-func (a *audit) accountDifference(ctx context.Context, s *evidence.Session, l *ledger.Ledger, own []byte) (string, error) {
+func (a *audit) accountDifference(ctx context.Context, s *session.Description, l *ledger.Ledger, own []byte) (string, error) {
 	key, err := a.key(ctx, s.KeySession())
 	if err != nil {
 		return "", err

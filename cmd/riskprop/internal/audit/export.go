@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -37,7 +38,7 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	sessions := sessionsFor(found, o.Alone)
-	if _, err := evidence.Describe(ctx, log.log, sessions[0]); errors.Is(err, bus.ErrNone) {
+	if _, err := session.Describe(ctx, log.log, sessions[0]); errors.Is(err, bus.ErrNone) {
 		return fmt.Errorf("the key generation %s is not in %s: export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
 	}
 	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.partTimeout}
@@ -72,7 +73,7 @@ func incomplete(ctx context.Context, err error) error {
 }
 
 // sessionsFor returns sessions, each propagation after its key generation unless alone is set.
-func sessionsFor(found []*evidence.Session, alone bool) []party.Session {
+func sessionsFor(found []*session.Description, alone bool) []party.Session {
 	var sessions []party.Session
 	for _, s := range found {
 		if key := s.KeySession(); s.Proto == schema.Propagate && !alone && (len(sessions) == 0 || sessions[0] != key) {

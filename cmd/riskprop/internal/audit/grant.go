@@ -8,13 +8,13 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/passphrase"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/propagate"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -74,7 +74,7 @@ func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 
 // grant returns the member's keys for a session. They depend on the data with which the member has taken
 // part, so a replay of the first round must find these first.
-func (a *audit) grant(ctx context.Context, log *source, s *evidence.Session) (config.Grant, error) {
+func (a *audit) grant(ctx context.Context, log *source, s *session.Description) (config.Grant, error) {
 	input := keygen.Input(s.Keygen)
 	if s.Proto == schema.Propagate {
 		l, err := a.bank.readLedger(s)

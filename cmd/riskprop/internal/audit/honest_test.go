@@ -11,11 +11,11 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/keygen"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -180,7 +180,7 @@ func TestSquatter(t *testing.T) {
 		t.Fatal("bob has sent nothing")
 	}
 	s.put("risk.run-2026.keygen.0.all.charlie.0", "no manifest")
-	sessions, err := evidence.Find(t.Context(), s.Store().Open(nil), s.Consortium.Roster(), "run-2026")
+	sessions, err := session.Find(t.Context(), s.Store().Open(nil), s.Consortium.Roster(), "run-2026")
 	if err != nil || len(sessions) != 1 || sessions[0].Proto != schema.Propagate {
 		t.Errorf("%v, %v", sessions, err)
 	}
@@ -201,7 +201,7 @@ func TestLargerConsortium(t *testing.T) {
 	})
 	s.BeginKeys()
 	s.Play(map[string]int{"alice": 1, "bob": 0, "charlie": 0})
-	_, err := evidence.Find(t.Context(), s.Store().Open(nil), s.Consortium.Roster(), "keys-2026")
+	_, err := session.Find(t.Context(), s.Store().Open(nil), s.Consortium.Roster(), "keys-2026")
 	if err == nil || !strings.Contains(err.Error(), "keys-2026 began with other members or keys") {
 		t.Error(err)
 	}

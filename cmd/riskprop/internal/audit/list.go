@@ -12,9 +12,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -130,15 +130,15 @@ func shorten(names []string) string {
 
 // outcome replays a session for the list. What cannot be replayed is listed with the reason. If nobody has
 // sent a manifest, the error wraps bus.ErrNone.
-func (a *audit) outcome(ctx context.Context, log *source, session party.Session) (*Session, error) {
-	described, err := evidence.Describe(ctx, log.log, session)
+func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (*Session, error) {
+	described, err := session.Describe(ctx, log.log, named)
 	if err != nil {
 		return nil, err
 	}
 	one := newSession(described)
 	end, err := a.replay(ctx, log.log, one, described)
 	if err == nil {
-		err = one.inspect(ctx, log.log, session, nil, "")
+		err = one.inspect(ctx, log.log, named, nil, "")
 	}
 	switch {
 	case err == nil:

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/status"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/propagate"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -26,7 +26,7 @@ type end struct {
 }
 
 // replay replays a session with an auditor's machine. An error means that the session could not be audited.
-func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *evidence.Session) (*end, error) {
+func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *session.Description) (*end, error) {
 	machine, err := a.auditor(ctx, described)
 	if err != nil {
 		return nil, err
@@ -44,12 +44,12 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *
 
 // auditor returns the machine of an auditor for a session. For a propagation it first replays the key
 // generation.
-func (a *audit) auditor(ctx context.Context, s *evidence.Session) (*party.Machine, error) {
+func (a *audit) auditor(ctx context.Context, s *session.Description) (*party.Machine, error) {
 	if err := s.CheckRoster(); err != nil {
 		return nil, err
 	}
 	if s.Proto == schema.Keygen {
-		return keygen.NewMachine(s.Keygen, s.Roster, nil, [32]byte{})
+		return s.Auditor(nil)
 	}
 	key, err := a.key(ctx, s.KeySession())
 	if err != nil {
@@ -59,7 +59,7 @@ func (a *audit) auditor(ctx context.Context, s *evidence.Session) (*party.Machin
 		return nil, fmt.Errorf("%w: the key generation %s has led to another key here than the members of %s name", errNoKey, s.Propagate.KeySession, s.ID)
 	}
 	limitHeap(s.Accounts)
-	return propagate.NewMachine(propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID}, nil)
+	return s.Auditor(key)
 }
 
 // manyAccounts is the number of accounts of all members from which on the garbage collector runs
@@ -82,20 +82,20 @@ func limitHeap(accounts map[string]int) {
 var errNoKey = errors.New("without its key, nothing of this session can be replayed")
 
 // key returns the public key that a session has generated.
-func (a *audit) key(ctx context.Context, session party.Session) (*keygen.Done, error) {
-	if key := a.keys[session.ID]; key != nil {
+func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, error) {
+	if key := a.keys[named.ID]; key != nil {
 		return key, nil
 	}
-	if err := a.failed[session.ID]; err != nil {
+	if err := a.failed[named.ID]; err != nil {
 		return nil, err
 	}
-	s, err := a.source(session)
+	s, err := a.source(named)
 	if err != nil {
 		return nil, err
 	}
-	described, err := evidence.Describe(ctx, s.log, session)
+	described, err := session.Describe(ctx, s.log, named)
 	if errors.Is(err, bus.ErrNone) {
-		return nil, fmt.Errorf("the key generation %s is not in %s: export the session with --alone, and audit that file together with an earlier one that has the key generation", session.ID, s.name)
+		return nil, fmt.Errorf("the key generation %s is not in %s: export the session with --alone, and audit that file together with an earlier one that has the key generation", named.ID, s.name)
 	}
 	if err != nil {
 		return nil, err
@@ -111,10 +111,10 @@ func (a *audit) key(ctx context.Context, session party.Session) (*keygen.Done, e
 		if one.status.State == status.Running {
 			reason = "has not ended, and waits for " + one.awaited()
 		}
-		a.failed[session.ID] = fmt.Errorf("%w: the key generation %s %s", errNoKey, session.ID, reason)
-		return nil, a.failed[session.ID]
+		a.failed[named.ID] = fmt.Errorf("%w: the key generation %s %s", errNoKey, named.ID, reason)
+		return nil, a.failed[named.ID]
 	}
-	a.keys[session.ID] = key
+	a.keys[named.ID] = key
 	return key, nil
 }
 
@@ -270,7 +270,7 @@ func (s *Session) gap() string {
 }
 
 // describeResult fills in what is known of the session's key, and of how the scores were opened.
-func (a *audit) describeResult(s *Session, described *evidence.Session, machine *party.Machine) {
+func (a *audit) describeResult(s *Session, described *session.Description, machine *party.Machine) {
 	id := described.ID
 	if s.Protocol == schema.Propagate {
 		id = described.Propagate.KeySession

@@ -19,7 +19,7 @@ type Report struct {
 	Source     string     `json:"source"`          // the files, or the log, that were audited
 	Reader     string     `json:"reader"`          // who could read what was audited
 	Software   string     `json:"software"`        // version of this program
-	Protocol   int        `json:"protocol"`        // number of the protocol that it speaks
+	Protocol   int        `json:"protocol"`        // the highest protocol of the sessions
 	Now        time.Time  `json:"now"`             // by the clock of this machine
 	Files      []File     `json:"files,omitempty"` // that were read, with their digests
 	Consortium Consortium `json:"consortium"`
@@ -134,7 +134,8 @@ type Bank struct {
 	Peers        []Peer  `json:"peers,omitempty"`
 	Scores       *Scores `json:"scores,omitempty"`
 
-	opened bool // the replay has come to scores
+	opened     bool // the replay has come to scores
+	reconciled bool // by the matching rules of protocol 5
 }
 
 // Peer counts the transactions with another bank.
@@ -144,7 +145,8 @@ type Peer struct {
 	OnlyHere      int    `json:"only_here"`
 	OnlyThere     int    `json:"only_there"`
 	AmountsDiffer int    `json:"amounts_differ"`
-	LeftOut       int    `json:"left_out"` // by the rules of the session
+	LeftOut       int    `json:"left_out"`  // by the rules of the session
+	InMargin      int    `json:"in_margin"` // listed by one bank in the period, and by the other in its margin
 }
 
 // Scores is what the replay says of the bank's scores.

@@ -11,19 +11,20 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/answers"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
+	"riskprop/party/session"
 )
 
 // describeScores fills in what the replay of a member's side has come to, and compares its scores with the
 // file that was given.
-func (a *audit) describeScores(b *Bank, described *evidence.Session, done *propagate.Done) error {
+func (a *audit) describeScores(b *Bank, described *session.Description, done *propagate.Done) error {
 	b.opened, b.SingleSource, b.Withheld = true, done.Report.SingleSource, done.Report.Withheld
-	for _, p := range done.Report.Peers {
-		b.Peers = append(b.Peers, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut})
+	b.reconciled = propagate.Rules(described.Propagate).Reconcile
+	for _, p := range done.Report.Matching.Peers {
+		b.Peers = append(b.Peers, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut, p.InMargin})
 	}
 	b.Scores = &Scores{Accounts: len(done.Scores), File: a.Scores}
 	if a.Scores == "" {
@@ -137,7 +138,7 @@ func isShort(x float64) bool {
 
 // checkReasons is [reasonsDifference] for the result of a session.
 func checkReasons(f ledger.File, run answers.Run, l *ledger.Ledger, done *propagate.Done) (difference string, others []string) {
-	run.LeftOut.Dropped = done.Report.Dropped
+	run.SetMatching(l, done.Report.Matching)
 	return reasonsDifference(f, answers.NewResult(run, l, done.Scores).Accounts)
 }
 

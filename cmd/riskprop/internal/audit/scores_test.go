@@ -114,7 +114,7 @@ func TestReasonsWithDroppedIncome(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := answers.Run{Delta: []float64{0.5}, Periods: 1}
-	done := &propagate.Done{Report: propagate.Report{Dropped: []int{0}},
+	done := &propagate.Done{Report: propagate.Report{Matching: ledger.Matching{Status: []ledger.Status{ledger.Unlisted, ledger.Agreed}}},
 		Scores: []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}, {ID: "b", Initial: 0.5, Final: 0.5}}}
 	for _, c := range []struct {
 		dropped []int

@@ -20,6 +20,7 @@ import (
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/passphrase"
 	"riskprop/party"
+	"riskprop/party/session"
 )
 
 // partTimeout is how long to wait for a part that a head lists and the servers' log does not hold,
@@ -47,8 +48,8 @@ func (s *source) has(session party.Session) bool {
 func same(a, b party.Session) bool { return a.ID == b.ID && a.Proto == b.Proto }
 
 // find returns the sessions with an id, of which there must be one.
-func (s *source) find(ctx context.Context, id string) ([]*evidence.Session, error) {
-	found, err := evidence.Find(ctx, s.log, s.consortium.Roster(), id)
+func (s *source) find(ctx context.Context, id string) ([]*session.Description, error) {
+	found, err := session.Find(ctx, s.log, s.consortium.Roster(), id)
 	if err == nil && len(found) == 0 {
 		err = errNoSession(id, s.name)
 	}

@@ -57,7 +57,7 @@ func TestPhases(t *testing.T) {
 		got[c.Name] = c.Phase
 	}
 	want := map[string]string{"agree": "setup", "scores.0.0": "encryption", "scores.0.1": "scores", "final": "packing",
-		"open": "opening"}
+		"open": "opening", "accept": "setup"}
 	if !maps.Equal(got, want) || len(r.rounds.list) != 3*len(want) {
 		t.Errorf("%d lines of the rounds %v", len(r.rounds.list), got)
 	}

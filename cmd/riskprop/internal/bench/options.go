@@ -11,7 +11,6 @@ import (
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/local"
 	"riskprop/exampledata"
-	"riskprop/party/ledger"
 )
 
 // Options are those of the command bench.
@@ -121,7 +120,7 @@ func (d dataset) input() (*folders.Input, error) {
 	if err != nil {
 		return nil, err
 	}
-	return folders.New("random data", "random", banks, ledger.DefaultRules())
+	return folders.New("random data", "random", banks, folders.DefaultRules())
 }
 
 // write writes the data into a folder.

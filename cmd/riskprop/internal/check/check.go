@@ -19,9 +19,11 @@ import (
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
+	"riskprop/party/propagate"
 	"riskprop/schema"
 )
 
@@ -38,7 +40,7 @@ type bank struct{ name, folder string }
 
 // Run looks at the data. It returns an error if they cannot be used.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
-	terms, err := termsOf(o.Session)
+	terms, err := termsOf(u, o.Session)
 	if err != nil {
 		return err
 	}
@@ -47,20 +49,42 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	bad := 0
+	var ledgers []*ledger.Ledger
 	for _, b := range banks {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		problems, err := look(u, b, members, terms)
+		l, problems, err := look(u, b, members, terms)
 		if err != nil {
 			return err
 		}
-		bad += problems
+		if bad += problems; l != nil {
+			ledgers = append(ledgers, l)
+		}
+	}
+	if len(ledgers) > 1 {
+		bad += match(u, ledgers, terms)
 	}
 	if bad > 0 {
 		return fmt.Errorf("problems in the data: %d; correct them before a run", bad)
 	}
 	return nil
+}
+
+// match shows how the data of several banks match, and returns the number of problems with that.
+func match(u *ui.UI, ledgers []*ledger.Ledger, t terms) (problems int) {
+	matched := ledger.Match(ledgers)
+	u.Say("")
+	matching.Of(ledgers, matched).Show(u)
+	for i, m := range matched {
+		for _, p := range m.Peers {
+			if propagate.ExceedsUnmatched(t.PropagateManifest, p) {
+				u.Note("%s: more is unmatched with %s than max_unmatched of the session allows", ledgers[i].Bank, p.Peer)
+				problems++
+			}
+		}
+	}
+	return problems
 }
 
 // terms are the parameters of the run that is planned.
@@ -72,11 +96,12 @@ type terms struct {
 // iterations is the number of iterations where no session says another.
 const iterations = 3
 
-func termsOf(path string) (terms, error) {
+func termsOf(u *ui.UI, path string) (terms, error) {
 	if path == "" {
 		rules := ledger.DefaultRules()
 		return terms{PropagateManifest: schema.PropagateManifest{
-			Delta: make([]uint64, iterations), ScoreBits: config.DefaultScoreBits, WeightBits: config.DefaultWeightBits,
+			Version: schema.ManifestVersion2,
+			Delta:   make([]uint64, iterations), ScoreBits: config.DefaultScoreBits, WeightBits: config.DefaultWeightBits,
 			OwnFunds: rules.OwnFunds, Outside: rules.Outside, MaxEdges: config.DefaultMaxEdges,
 		}}, nil
 	}
@@ -85,6 +110,9 @@ func termsOf(path string) (terms, error) {
 		return terms{}, err
 	}
 	manifest, err := session.Propagation()
+	if notice := session.Notice(); err == nil && notice != "" {
+		u.Say("%s", notice)
+	}
 	return terms{manifest, true}, err
 }
 
@@ -142,40 +170,45 @@ func (o Options) configured(members []string) ([]bank, []string, error) {
 	return []bank{{party.Name, party.Data}}, members, nil
 }
 
-// look says what is in the data of a bank, and returns the number of problems with them.
-func look(u *ui.UI, b bank, members []string, t terms) (problems int, err error) {
+// look says what is in the data of a bank, and returns them, if readable, and the number of
+// problems with them.
+func look(u *ui.UI, b bank, members []string, t terms) (l *ledger.Ledger, problems int, err error) {
 	u.Show("  reading %s …", b.folder)
 	input, err := folders.ReadBank(b.folder)
 	if err != nil {
-		return 0, err
+		return nil, 0, err
 	}
 	guessed := members == nil
 	if guessed {
 		if members, err = ledger.Banks(b.name, input.Transactions); err != nil {
-			return 0, err
+			return nil, 0, err
 		}
 	}
 	members = append(slices.Clone(members), b.name)
 	slices.Sort(members)
 	members = slices.Compact(members)
 	// All that can count is read, so that it can be said how much of it does.
-	all := ledger.Rules{OwnFunds: true, Outside: true, LeaveOut: t.LeaveOut, Reconcile: !t.fromFile}
-	l, err := input.Read(all, b.name, members)
+	all := propagate.Rules(t.PropagateManifest)
+	all.OwnFunds, all.Outside = true, true
+	l, err = input.Read(all, b.name, members)
 	if err != nil {
-		return tell(u, err), nil
+		return nil, tell(u, err), nil
 	}
 	if !t.fromFile {
 		t.Periods = uint32(l.Periods())
 	}
 	f := factsOf(l)
+	f.addMargin(t)
 	f.say(u, b.folder, t)
+	if !guessed {
+		matching.WarnIdle(u, l, members)
+	}
 	if guessed && len(f.peers) > 0 {
 		u.Say("This is as if all other banks in the data (%d) took part. Say with --with which do.", len(f.peers))
 	}
 	if t.fromFile && f.periods > int(t.Periods) { // the later ones may have only what the session does not count
-		rules := ledger.Rules{OwnFunds: t.OwnFunds, LeaveOut: t.LeaveOut, Outside: t.Outside}
-		if l, err = input.Read(rules, b.name, members); err != nil {
-			return 0, err
+		if l, err = input.Read(propagate.Rules(t.PropagateManifest), b.name, members); err != nil {
+			return nil, 0, err
 		}
 		f.periods = l.Periods()
 	}
@@ -183,7 +216,7 @@ func look(u *ui.UI, b bank, members []string, t terms) (problems int, err error)
 	for _, refusal := range refusals {
 		u.Note("%s: %s", b.name, refusal)
 	}
-	return len(refusals), nil
+	return l, len(refusals), nil
 }
 
 // tell says what is wrong with files that cannot be read, and returns the number of problems.

@@ -20,7 +20,7 @@ func TestWritten(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		terms, err := termsOf("")
+		terms, err := termsOf(nil, "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -117,3 +117,16 @@ func (f *facts) withheld(minSources int, t terms) int {
 	}
 	return n
 }
+
+// addMargin adds the margin to the edges with each peer: it has tags too, and max_edges counts it.
+func (f *facts) addMargin(t terms) {
+	margin := make(map[string]int)
+	for _, e := range f.ledger.Margin {
+		if e.Period < int(t.Periods) {
+			margin[f.ledger.Peer(e)]++
+		}
+	}
+	for i, p := range f.peers {
+		f.peers[i].edges += margin[p.name]
+	}
+}

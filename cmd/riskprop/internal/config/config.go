@@ -81,7 +81,7 @@ type Hex32 [32]byte
 // String returns the 64 digits.
 func (h Hex32) String() string { return hex.EncodeToString(h[:]) }
 
-// fileVersion is the version of all files.
+// fileVersion is the version of all files. A session file may also have version 2.
 const fileVersion = 1
 
 // Load reads a regular file of at most 64 KiB and parses it.

@@ -27,6 +27,7 @@ type document struct {
 	file   string
 	secret bool   // no error may contain a value or a key of the file
 	limits limits // zero: fileLimits
+	newest uint8  // the highest version of this kind of file; 0 means fileVersion
 	err    error
 }
 
@@ -62,8 +63,12 @@ func open(doc *document, data []byte, keys []string) *mapping {
 	m := doc.mapping("", top, append([]string{"version"}, keys...))
 	other := doc.err // if the version is another one, that is the error to report
 	doc.err = nil
-	if version := m.count("version", 1<<31-1); doc.err == nil && version != fileVersion {
+	switch version := int(m.count("version", 1<<31-1)); {
+	case doc.err != nil || version == fileVersion:
+	case doc.newest == 0:
 		m.refuse("version", fmt.Sprintf("%d is unknown: this program reads version %d", version, fileVersion))
+	case version < fileVersion || version > int(doc.newest):
+		m.refuse("version", fmt.Sprintf("%d is unknown: this program reads version %d to %d", version, fileVersion, doc.newest))
 	}
 	if other != nil && (doc.err == nil || !m.has("version")) {
 		doc.err = other

@@ -46,6 +46,7 @@ const (
 
 // Session is the parameters of a session, which are the same at all parties.
 type Session struct {
+	Version  uint8  // of the file, and so of the manifest: it selects the protocol
 	Kind     string // schema.Keygen or schema.Propagate
 	ID       string
 	Deadline time.Time     // UTC; zero: none
@@ -61,9 +62,9 @@ func ParseSession(file string, data []byte) (*Session, error) {
 	common := []string{"kind", "session", "deadline"}
 	keygen := []string{"key_bits", "threshold", "kappa", "batch", "trial_to"}
 	propagate := []string{"key_session", "periods", "iterations", "delta", "score_bits", "weight_bits", "rules", "leave_out", "outside", "min_sources", "covers", "max_runs",
-		"mismatch", "randomizer", "disclosure", "max_accounts", "max_edges", "grace"}
-	m := parse(file, data, append(append(common, keygen...), propagate...)...)
-	s := &Session{file: file}
+		"mismatch", "max_unmatched", "randomizer", "disclosure", "max_accounts", "max_edges", "grace"}
+	m := open(&document{file: file, newest: schema.ManifestVersion2}, data, slices.Concat(common, keygen, propagate))
+	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
 	if !m.has("kind") {
 		m.missing("kind")
 	}
@@ -77,11 +78,11 @@ func ParseSession(file string, data []byte) (*Session, error) {
 	if s.Kind == schema.Keygen {
 		m.refuseFields(s.Kind, propagate)
 		s.keygen = m.keygen()
-		s.keygen.Session, s.keygen.Deadline = s.ID, deadline
+		s.keygen.Version, s.keygen.Session, s.keygen.Deadline = s.Version, s.ID, deadline
 	} else {
 		m.refuseFields(s.Kind, keygen)
 		s.propagate = schema.PropagateManifest{
-			Version: schema.ManifestVersion, Session: s.ID, Deadline: deadline,
+			Version: s.Version, Session: s.ID, Deadline: deadline,
 		}
 		m.propagate(&s.propagate)
 		s.Grace = time.Duration(s.propagate.Grace) * time.Second
@@ -118,7 +119,6 @@ func (m *mapping) count32Or(key string, otherwise uint32) uint32 {
 // keygen reads the fields of a key generation.
 func (m *mapping) keygen() schema.KeygenManifest {
 	k := schema.KeygenManifest{
-		Version: schema.ManifestVersion,
 		KeyBits: m.count32Or("key_bits", DefaultKeyBits), Threshold: m.count32Or("threshold", 0),
 		Kappa: m.count32Or("kappa", DefaultKappa), Batch: m.count32Or("batch", DefaultBatch),
 		TrialTo: m.count32Or("trial_to", DefaultTrialTo),
@@ -153,6 +153,12 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 		p.LeaveOut = slices.Sorted(slices.Values(m.texts("leave_out", schema.MaxKinds, schema.ValidateKind)))
 	}
 	p.FailOnMismatch = m.choice("mismatch", "ignore", "fail") == "fail"
+	if p.LimitUnmatched = m.has("max_unmatched"); p.LimitUnmatched {
+		if p.Version == schema.ManifestVersion {
+			m.refuse("max_unmatched", "this needs version: 2 at the top of the file")
+		}
+		p.MaxUnmatched = m.share("max_unmatched")
+	}
 	p.FullRandomizer = m.choice("randomizer", "short", "full") == "full"
 	if m.has("disclosure") {
 		p.LimitDisclosure = true
@@ -225,6 +231,29 @@ func (m *mapping) decimal(key string) string {
 		m.check(key, checkDecimal(text))
 	}
 	return text
+}
+
+// share is a field with a fraction or a percentage, in units of 1/schema.ShareUnit.
+func (m *mapping) share(key string) uint32 {
+	text, percent := strings.CutSuffix(m.text(key), "%")
+	x, err := fixed.ParseDecimal(strings.TrimSpace(text))
+	if percent {
+		x /= 100
+	}
+	if m.doc.err == nil && (err != nil || x < 0 || x > 1) {
+		m.refuse(key, "write a share from 0 to 1, such as 0.2 or 20%")
+		return 0
+	}
+	return uint32(math.Round(x * schema.ShareUnit))
+}
+
+// Notice returns one line on what version 2 corrects, or "" if the file has that version.
+func (s *Session) Notice() string {
+	if s.Version != schema.ManifestVersion {
+		return ""
+	}
+	return "This session file has version: 1 (protocol 4). With version: 2 (protocol 5), a fee or a late booking " +
+		"no longer drops all payments between two accounts; keys serve both."
 }
 
 // checkDecimal returns an error if a text is not a decimal fraction.

@@ -116,6 +116,15 @@ func (c *checker) checkData() {
 		return
 	}
 	l, err := input.Read(ledger.DefaultRules(), c.party.Name, c.roster.Names())
+	switch current, refused := input.Read(folders.DefaultRules(), c.party.Name, c.roster.Names()); {
+	case refused == nil && err == nil:
+		l = current
+	case refused == nil:
+		current.Warnings = []string{"sessions with version: 1 refuse these data: " + err.Error()}
+		l, err = current, nil
+	case err == nil:
+		l.Warnings = []string{"sessions with version: 2 refuse these data: " + refused.Error()}
+	}
 	if err != nil {
 		c.fail("data", "correct the file: riskprop check --config "+c.config+" lists its problems", "%v", err)
 		return

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
@@ -88,6 +89,7 @@ func (e *experiment) report(name string) (*report, error) {
 	for c, q := range result {
 		r.samples[c] = []Quality{q}
 	}
+	r.Matching = matching.Of(e.ledgers, ledger.Match(e.ledgers))
 	r.list()
 	return r, nil
 }

@@ -40,6 +40,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
+	if report.Matching != nil {
+		report.Matching.Show(u)
+	}
 	report.show(u)
 	if o.JSON {
 		return u.JSON(report)

@@ -82,7 +82,7 @@ func TestRestrict(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := restrict(e.read(rules(name))[0], rules(name), false)
+		got := restrict(e.read(rules(name))[0], rules(name), Joint)
 		if !slices.Equal(got.Edges, want.Edges) || !reflect.DeepEqual(got.Rules, want.Rules) {
 			t.Errorf("%s: %d edges, want %d", name, len(got.Edges), len(want.Edges))
 		}

@@ -45,7 +45,7 @@ const (
 
 // rules returns the rules with a name.
 func rules(name string) ledger.Rules {
-	r := ledger.Rules{OwnFunds: name != reference, Outside: name != noOutside}
+	r := ledger.Rules{OwnFunds: name != reference, Outside: name != noOutside, Reconcile: true}
 	if name == noWages {
 		r.LeaveOut = []string{"wages"}
 	}
@@ -108,9 +108,9 @@ func (e *experiment) measure(c Case) (Quality, error) {
 		}
 		withheld := 0
 		if c.MinSources > 0 {
-			l := restrict(e.read(rules(c.Rules))[i], rules(c.Rules), false)
+			l := restrict(e.read(rules(c.Rules))[i], rules(c.Rules), Joint)
 			withheld = withhold(result.Scores, e.join(c.Rules, AloneIncome)[i].Propagate(delta, periods)[0].Scores,
-				l.Sources(slices.Values(l.Edges), c.MinSources), c.MinSources)
+				l.MatchedSources(result.Matching, c.MinSources), c.MinSources)
 		}
 		q := qualityOf(rank(result.Scores), e.labels[i])
 		q[Withheld] = float64(withheld) / float64(len(result.Scores))
@@ -124,7 +124,7 @@ func (e *experiment) measure(c Case) (Quality, error) {
 func withhold(scores, alone []ledger.Score, sources *ledger.Sources, least int) int {
 	n := 0
 	for i := range scores {
-		if count := sources.Payers(i); count > 0 && count < least {
+		if sources.Few(i, least) {
 			scores[i].Final = alone[i].Final
 			n++
 		}
@@ -178,7 +178,7 @@ func (e *experiment) join(name string, view View) []*plain.Network {
 	}
 	var ledgers []*ledger.Ledger
 	for _, l := range e.read(rules(name)) {
-		ledgers = append(ledgers, restrict(l, rules(name), key.view == AloneIncome))
+		ledgers = append(ledgers, restrict(l, rules(name), key.view))
 	}
 	if key.view == Joint {
 		e.joined[key] = []*plain.Network{plain.Join(ledgers)}
@@ -191,15 +191,18 @@ func (e *experiment) join(name string, view View) []*plain.Network {
 }
 
 // restrict returns the ledger that [ledger.Read] would return if less counted as income than in l.
-// That is much quicker. If alone, income from other members counts with a score of 0.
-func restrict(l *ledger.Ledger, r ledger.Rules, alone bool) *ledger.Ledger {
+// That is much quicker. The view says what becomes of income from other members.
+func restrict(l *ledger.Ledger, r ledger.Rules, view View) *ledger.Ledger {
 	own := *l
 	own.Rules, own.Edges = r, make([]ledger.Edge, 0, len(l.Edges))
 	for _, e := range l.Edges {
 		if e.Source == e.Destination && !r.OwnFunds || e.FromOutside() && !r.Outside {
 			continue
 		}
-		if alone && e.Source.Bank != l.Bank { // as if it came from outside
+		if view == AloneIgnore && l.Peer(e) != l.Bank {
+			continue
+		}
+		if view == AloneIncome && e.Source.Bank != l.Bank { // as if it came from outside
 			e.Source = ledger.Endpoint{}
 		}
 		own.Edges = append(own.Edges, e)

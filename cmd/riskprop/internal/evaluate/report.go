@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"riskprop/cmd/riskprop/internal/economy"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
 )
 
@@ -15,6 +16,8 @@ type report struct {
 	Accounts int      `json:"accounts"`
 	Banks    int      `json:"banks"`
 	Cases    []figure `json:"cases"`
+
+	Matching matching.Consortium `json:"matching,omitempty"` // of a user's data
 
 	periods int  // of a user's data
 	layers  bool // the labels tell for which launderers no bank has seen cash

@@ -48,7 +48,7 @@ const maxSessions = 8
 // Contents says what is in a file.
 type Contents struct {
 	Version  int    `json:"version"`  // of this document
-	Protocol int    `json:"protocol"` // number of the protocol that the members' programs speak
+	Protocol int    `json:"protocol"` // the highest protocol of the sessions
 	Software string `json:"software"` // version of the program that has written the file
 	Reader   string `json:"reader"`   // who has exported the file, and could read what is in it
 	Sessions []Name `json:"sessions"` // a key generation comes before the propagation that uses its key
@@ -110,9 +110,10 @@ func (f *File) readDocuments() error {
 	if err := json.Unmarshal(text, &f.Contents); err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
 	}
-	if f.Version != version || f.Protocol != schema.Protocol {
-		return fmt.Errorf("%w: it has version %d and protocol %d, and this program reads version %d and protocol %d: use riskprop %s, which has written it",
-			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Version(f.Software))
+	if f.Version != version || !schema.Speaks(f.Protocol) {
+		return fmt.Errorf("%w: it has version %d and protocol %d, and this program reads version %d and protocols %d to %d: "+
+			"use riskprop %s, which has written it",
+			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol5, schema.Version(f.Software))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()

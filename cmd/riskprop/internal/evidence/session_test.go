@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/party"
+	lookup "riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -36,8 +36,8 @@ func TestDescribe(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			session := party.Session{Proto: schema.Keygen, ID: "keys-2026", Roster: s.Consortium.Roster()}
-			got, err := evidence.Describe(t.Context(), s.Store().Open(nil), session)
+			named := party.Session{Proto: schema.Keygen, ID: "keys-2026", Roster: s.Consortium.Roster()}
+			got, err := lookup.Describe(t.Context(), s.Store().Open(nil), named)
 			if !errors.Is(err, c.err) || err == nil && got.Keygen != want {
 				t.Errorf("%+v %v", got, err)
 			}

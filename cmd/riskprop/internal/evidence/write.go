@@ -10,6 +10,7 @@ import (
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -21,6 +22,11 @@ func Write(ctx context.Context, path string, c *config.Consortium, reader Reader
 	contents := Contents{Version: version, Protocol: schema.Protocol, Software: ui.Build(), Reader: reader.Name}
 	for _, s := range sessions {
 		contents.Sessions = append(contents.Sessions, Name{s.Proto, s.ID})
+		if described, err := session.Describe(ctx, reader.Log, s); err == nil {
+			contents.Protocol = max(contents.Protocol, described.Protocol())
+		} else if !errors.Is(err, bus.ErrNone) {
+			return err
+		}
 	}
 	text, err := json.MarshalIndent(contents, "", "  ")
 	if err != nil {

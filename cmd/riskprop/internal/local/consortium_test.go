@@ -15,7 +15,6 @@ import (
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/exampledata"
 	"riskprop/party"
-	"riskprop/party/ledger"
 	"riskprop/party/node"
 	"riskprop/schema"
 )
@@ -35,7 +34,7 @@ func smallInput(t *testing.T, bobLists string) *folders.Input {
 		{Bank: "charlie", Accounts: []byte("id,risk_score\nc,0.3\n"), Transactions: []byte(header)},
 		{Bank: "alice", Accounts: []byte("id,risk_score\na,0.9\n"), Transactions: []byte(header + "a,alice,b,bob,10\n")},
 		{Bank: "bob", Accounts: []byte("id,risk_score\nb,0.1\n"), Transactions: []byte(header + bobLists)},
-	}, ledger.DefaultRules())
+	}, folders.DefaultRules())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/answers"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -63,7 +62,7 @@ func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 		return nil
 	}
 	report.MaxError = &worst
-	report.Seconds.Total = time.Since(start).Seconds()
+	report.Matching, report.Seconds.Total = j.matching, time.Since(start).Seconds()
 	return u.JSON(report)
 }
 
@@ -91,13 +90,11 @@ func (j *job) encrypted(ctx context.Context, u *ui.UI, logger zerolog.Logger, re
 	}
 	progress.openDone()
 
-	warnMismatches(u, c, done)
 	showDisclosure(u, c, done)
 	report.Seconds, report.BytesWritten = progress.seconds(), c.bytesWritten()
 	report.Keygen = &keys[0].Stats
 	for i, m := range c.Members {
-		results = append(results, plain.Result{Bank: m.Bank, Scores: done[i].Scores, Dropped: done[i].Report.Dropped})
-		j.peers[m.Bank] = answers.Peers(done[i].Report)
+		results = append(results, plain.Result{Bank: m.Bank, Scores: done[i].Scores, Matching: done[i].Report.Matching})
 	}
 	if file != "" {
 		return results, c.writeEvidence(ctx, u, server, file)
@@ -121,6 +118,6 @@ func (o PlainOptions) Run(ctx context.Context, u *ui.UI) error {
 		return nil
 	}
 	report := newReport(j)
-	report.Seconds.Total = time.Since(start).Seconds()
+	report.Matching, report.Seconds.Total = j.matching, time.Since(start).Seconds()
 	return u.JSON(report)
 }

@@ -8,6 +8,7 @@ import (
 	"riskprop/cmd/riskprop/internal/answers"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/plain"
 )
@@ -19,8 +20,8 @@ type job struct {
 	terms *Terms
 	out   files.Output
 	// By bank:
-	peers  map[string][]answers.Peer // payments that were left out
-	labels map[string]map[string]string
+	matching matching.Consortium // set by finish
+	labels   map[string]map[string]string
 }
 
 // newJob reads the data, and checks everything that can be checked before the work begins.
@@ -37,8 +38,8 @@ func newJob(u *ui.UI, p Parameters, data string, out files.Output) (*job, error)
 	if err != nil {
 		return nil, err
 	}
-	j := &job{in: in, terms: terms, out: out,
-		peers: make(map[string][]answers.Peer), labels: make(map[string]map[string]string)}
+	j := &job{in: in, terms: terms, out: out, matching: make(matching.Consortium),
+		labels: make(map[string]map[string]string)}
 	var paths []string
 	for i, bank := range in.Banks() {
 		if data != "" {
@@ -46,7 +47,7 @@ func newJob(u *ui.UI, p Parameters, data string, out files.Output) (*job, error)
 				return nil, err
 			}
 		}
-		paths = append(paths, answers.Paths(bank)...)
+		paths = append(paths, answers.JointPaths(bank)...)
 	}
 	if err := j.out.Check(paths...); err != nil {
 		return nil, err
@@ -68,10 +69,12 @@ func (j *job) finish(ctx context.Context, u *ui.UI, results []plain.Result) erro
 	for i, r := range results {
 		u.Show("  working out the ranks and reasons of %s …", r.Bank)
 		run := answers.NewRun(j.terms.Propagate, j.in.Banks())
-		run.LeftOut.Peers, run.LeftOut.Dropped = j.peers[r.Bank], r.Dropped
+		run.SetMatching(j.in.Ledgers[i], r.Matching)
+		j.matching[r.Bank] = run.Matching
 		result := answers.NewResult(run, j.in.Ledgers[i], r.Scores)
 		result.Labels = j.labels[r.Bank]
 		list = append(list, result.Files(r.Bank)...)
+		list = append(list, matching.File(r.Bank, j.in.Ledgers[i], r.Matching))
 		if story := result.Story(); story != "" {
 			stories = append(stories, story)
 		}
@@ -82,11 +85,13 @@ func (j *job) finish(ctx context.Context, u *ui.UI, results []plain.Result) erro
 	if err := j.out.Write(list...); err != nil {
 		return err
 	}
+	j.matching.Show(u)
 	showRises(u, results)
 	if len(stories) > 0 {
 		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
 	}
 	u.Say("Wrote %s", j.out.Path("<bank>", folders.ScoresFile))
+	u.Say("Wrote %s", j.out.Path("<bank>", matching.FileName))
 	u.Say("Wrote %s: open it in a browser", j.out.Path("<bank>", answers.ReportFile))
 	return nil
 }

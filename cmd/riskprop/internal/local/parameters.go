@@ -40,7 +40,7 @@ type Terms struct {
 
 func (p Parameters) rules() ledger.Rules {
 	kinds := slices.Compact(slices.Sorted(slices.Values(p.LeaveOut)))
-	return ledger.Rules{OwnFunds: p.Rules == "own_funds", LeaveOut: kinds, Outside: p.Outside == "income"}
+	return ledger.Rules{OwnFunds: p.Rules == "own_funds", LeaveOut: kinds, Outside: p.Outside == "income", Reconcile: true}
 }
 
 // Terms returns the terms for some data. An error says which parameter to change.
@@ -55,12 +55,12 @@ func (p Parameters) Terms(in *folders.Input) (*Terms, error) {
 	banks, rules := len(in.Ledgers), in.Ledgers[0].Rules
 	t := &Terms{
 		Keygen: schema.KeygenManifest{
-			Version: schema.ManifestVersion, Session: keygenSession,
+			Version: schema.ManifestVersion2, Session: keygenSession,
 			KeyBits: p.KeyBits, Threshold: uint32(banks-1) / 2,
 			Kappa: config.DefaultKappa, Batch: config.DefaultBatch, TrialTo: config.DefaultTrialTo,
 		},
 		Propagate: schema.PropagateManifest{
-			Version: schema.ManifestVersion, Session: propagateSession, KeySession: keygenSession,
+			Version: schema.ManifestVersion2, Session: propagateSession, KeySession: keygenSession,
 			Periods: uint32(in.Periods()), ScoreBits: config.DefaultScoreBits, WeightBits: config.DefaultWeightBits,
 			OwnFunds: rules.OwnFunds, LeaveOut: rules.LeaveOut, Outside: rules.Outside,
 			MaxEdges: config.DefaultMaxEdges, Grace: uint32(config.DefaultGrace / time.Second),

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
@@ -31,6 +32,8 @@ type Report struct {
 	MaxError     *float64         `json:"max_error,omitempty"`     // against the computation in the clear
 	BytesWritten map[string]int64 `json:"bytes_written,omitempty"` // on the log, by bank
 	Keygen       *keygen.Stats    `json:"keygen,omitempty"`
+
+	Matching matching.Consortium `json:"matching"`
 }
 
 // Seconds are how long the phases of a run took.
@@ -82,19 +85,6 @@ func largestRises(scores []ledger.Score) []ledger.Score {
 	sorted := slices.DeleteFunc(slices.Clone(scores), func(s ledger.Score) bool { return rise(s) <= 0 })
 	slices.SortStableFunc(sorted, func(a, b ledger.Score) int { return cmp.Compare(rise(b), rise(a)) })
 	return sorted[:min(len(sorted), risesShown)]
-}
-
-// warnMismatches warns of transactions that were left out, as the two banks list them differently.
-func warnMismatches(u *ui.UI, c *Consortium, done []*propagate.Done) {
-	for i, m := range c.Members {
-		bank := m.Bank
-		for _, a := range done[i].Report.Peers {
-			if bank < a.Peer && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
-				u.Warn("transactions between %s and %s left out: %d that only %s lists, %d that only %s lists, %d with different amounts",
-					bank, a.Peer, a.OnlyHere, bank, a.OnlyThere, a.Peer, a.AmountsDiffer)
-			}
-		}
-	}
 }
 
 // showDisclosure shows how many scores of every bank may reveal one of another bank.

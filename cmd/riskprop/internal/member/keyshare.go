@@ -15,6 +15,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/node"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -129,46 +130,10 @@ func (m *Member) manifestOfKey(ctx context.Context, log bus.Log, session string)
 
 // manifestOf returns the manifest of a key generation that a member has signed. The error wraps
 // bus.ErrNone if the member has sent none.
-func (m *Member) manifestOf(ctx context.Context, log bus.Log, member, session string) (schema.KeygenManifest, error) {
-	data, err := FirstBroadcast(ctx, log, m.roster(), member, party.Session{Proto: schema.Keygen, ID: session})
-	if errors.Is(err, bus.ErrNone) {
-		return schema.KeygenManifest{}, err
-	}
-	var manifest schema.KeygenManifest
-	if err == nil {
-		manifest, err = keygen.ReadManifest(data)
-	}
-	if err == nil && manifest.Session != session {
-		err = fmt.Errorf("it is for the session %s", manifest.Session)
-	}
+func (m *Member) manifestOf(ctx context.Context, log bus.Log, member, id string) (schema.KeygenManifest, error) {
+	signed, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Keygen, ID: id, Roster: m.roster()}, member)
 	if err != nil {
-		return schema.KeygenManifest{}, fmt.Errorf("the manifest of the key generation %s that %s has signed: %w", session, member, err)
+		return schema.KeygenManifest{}, fmt.Errorf("the manifest of the key generation %s that %s has signed: %w", id, member, err)
 	}
-	return manifest, nil
-}
-
-// FirstBroadcast returns what a member has sent to all in the first round of a session, and signed.
-// It has the manifest. The error wraps bus.ErrNone if the member has sent nothing.
-func FirstBroadcast(ctx context.Context, log bus.Log, roster *schema.Roster, member string, session party.Session) ([]byte, error) {
-	slot := schema.Slot{Session: session.ID, Proto: session.Proto, To: schema.All, From: member, Part: schema.HeadPart}
-	event, err := node.ReadHead(ctx, log, roster, slot)
-	if err != nil && !errors.Is(err, schema.ErrUntrusted) {
-		return nil, err
-	}
-	if err != nil || len(event.Head.For(schema.All)) != 1 {
-		return nil, fmt.Errorf("%w: %s states no manifest", bus.ErrNone, slot.Subject()) // noise, or an abort
-	}
-	slot.Part = 0
-	raw, err := log.Get(ctx, slot.Subject())
-	if err != nil {
-		return nil, err
-	}
-	if err := event.Head.For(schema.All)[0].Verify(raw); err != nil {
-		return nil, fmt.Errorf("%s: %w", slot.Subject(), err)
-	}
-	body, err := schema.Decode[schema.PartBody](raw, schema.MaxRecord)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", slot.Subject(), err)
-	}
-	return body.Data, nil
+	return signed.Keygen, nil
 }

@@ -37,8 +37,8 @@ func outline(manifest []schema.Field) string {
 // there is an outline. The result is false if that cannot be said.
 func differences(manifest []schema.Field, other string) (names []string, ok bool) {
 	own := outline(manifest)
-	if len(own) != len(other) {
-		return nil, false
+	if len(own) != len(other) { // the first field is the version, which decides which others there are
+		return []string{manifest[0].Name}, len(other) >= 4 && own[:4] != other[:4]
 	}
 	for i, f := range manifest {
 		if own[4*i:4*i+4] != other[4*i:4*i+4] {

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/answers"
 	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
@@ -38,6 +39,8 @@ type Outcome struct {
 	Single   *int          `json:"single_source,omitempty"` // accounts with a single foreign source, whose score theirs may reveal
 	Excluded []string      `json:"excluded,omitempty"`      // members without which the scores were opened
 	Left     []abort       `json:"left,omitempty"`          // why members have left; the session went on
+
+	Matching []matching.Peer `json:"matching,omitempty"`
 }
 
 // abort is a member's abort, or what is wrong with its records.
@@ -50,22 +53,55 @@ type abort struct {
 // results returns the files with the scores and what they mean. For the latter it reads the data
 // again. If that fails, the scores alone are written, which nothing else can give.
 func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) []files.File {
-	l, err := r.loadLedger(propagate.Rules(manifest))
-	if err == nil && l.Digest() != digest {
-		err = fmt.Errorf("the data in %s have changed since the session began", r.config.Data)
-	}
+	l, err := r.reloadLedger(manifest, digest)
 	if err != nil {
 		r.ui.Warn("there is nothing but the scores, without ranks and reasons: %v. Put the files back as they were and start the party again: it gets the rest", err)
 		return []files.File{{Path: r.scoresPath(), Data: ledger.FormatScores(done.Scores)}}
 	}
 	about := answers.NewRun(manifest, r.roster().Names())
-	about.Consortium, about.LeftOut.Peers = r.consortium.Fingerprint(), answers.Peers(done.Report)
-	about.LeftOut.Dropped = done.Report.Dropped
+	about.Consortium = r.consortium.Fingerprint()
+	about.SetMatching(l, done.Report.Matching)
 	result := answers.NewResult(about, l, done.Scores)
 	if result.Labels, err = answers.ReadLabelsForLog(r.ui, r.config.Data, l); err != nil {
 		r.ui.Warn("the report does without the labels in %s, which cannot be read: riskprop alone says why", r.config.Data)
 	}
-	return result.Files(r.session.ID)
+	return append(result.Files(r.session.ID), matching.File(r.session.ID, l, done.Report.Matching))
+}
+
+// reloadLedger reads the data again, and checks that they are those with which the session began.
+func (r *run) reloadLedger(manifest schema.PropagateManifest, digest [32]byte) (*ledger.Ledger, error) {
+	l, err := r.loadLedger(propagate.Rules(manifest))
+	if err == nil && l.Digest() != digest {
+		err = fmt.Errorf("the data in %s have changed since the session began", r.config.Data)
+	}
+	return l, err
+}
+
+// writeUnmatched writes unmatched.csv for a session that ended after the matching, so that the
+// banks can find the cause.
+func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte, m ledger.Matching) {
+	l, err := r.reloadLedger(manifest, digest)
+	if err == nil {
+		err = r.output.Write(matching.File(r.session.ID, l, m))
+	}
+	if err != nil {
+		r.ui.Warn("cannot write %s: %v", matching.FileName, err)
+		return
+	}
+	r.ui.Say("No score was sent. Wrote the unmatched payments to %s", r.output.Path(r.session.ID, matching.FileName))
+}
+
+// reportMatching says how the bank's payments match those of each peer.
+func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matching) {
+	rules := propagate.Rules(manifest)
+	r.outcome.Matching = matching.Peers(rules, m)
+	for _, p := range r.outcome.Matching {
+		r.ui.Say("Unmatched with %s: %s (of %d edges, %d only here, %d only there, %d with different amounts)",
+			p.Bank, p.Shares(), p.Edges, p.OnlyHere, p.OnlyThere, p.AmountsDiffer)
+		if rules.Reconcile {
+			p.Warn(r.ui, r.config.Name)
+		}
+	}
 }
 
 // finish writes the results, and says what is worth knowing about them.
@@ -88,7 +124,7 @@ func (r *run) finish(ctx context.Context, done *propagate.Done, results []files.
 // reportPayments says which payments were left out.
 func (r *run) reportPayments(peers []propagate.PeerCounts) {
 	for _, a := range peers {
-		if a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
+		if r.session.Version == schema.ManifestVersion && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
 			r.ui.Warn("transactions with %s left out: %d that only %s lists, %d that only %s lists, %d with different amounts",
 				a.Peer, a.OnlyHere, r.config.Name, a.OnlyThere, a.Peer, a.AmountsDiffer)
 			if a.Agreed == 0 {

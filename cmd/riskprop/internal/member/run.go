@@ -20,6 +20,7 @@ import (
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/cmd/riskprop/internal/usage"
 	"riskprop/party"
@@ -131,6 +132,9 @@ func (r *run) connectAndRun(ctx context.Context) error {
 		return err
 	}
 	defer stop()
+	if notice := r.session.Notice(); notice != "" {
+		r.ui.Say("%s", notice)
+	}
 	timeout := jet.Forever
 	if r.dry {
 		timeout = KeyTimeout
@@ -179,6 +183,9 @@ func (r *run) prepare() error {
 	if r.ledger, err = r.readLedger(propagate.Rules(manifest)); err != nil {
 		return err
 	}
+	if r.dry {
+		matching.WarnIdle(r.ui, r.ledger, r.roster().Names())
+	}
 	if err := r.checkFresh(manifest.Covers); err != nil {
 		return err
 	}
@@ -186,7 +193,7 @@ func (r *run) prepare() error {
 		return fmt.Errorf("cannot make the folder for the scores: %w", err)
 	}
 	r.output = files.Output{Dir: r.config.Scores, Private: true, Shared: true}
-	return prepareOutput(r.output, answers.Paths(r.session.ID)...)
+	return prepareOutput(r.output, answers.JointPaths(r.session.ID)...)
 }
 
 // prepareOutput removes what killed copies of the party have left behind, and checks that files can
@@ -275,9 +282,14 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	}
 	r.outcome.Key = fmt.Sprintf("%x", setup.KeyID)
 	if err := r.runNode(ctx, log, machine); err != nil {
+		if m, ok := propagate.Unaccepted(machine); ok && party.VerdictOf(err).Ended() {
+			r.reportMatching(setup.Manifest, m)
+			r.writeUnmatched(setup.Manifest, digest, m)
+		}
 		return err
 	}
 	done := machine.Round().(*propagate.Done)
+	r.reportMatching(setup.Manifest, done.Report.Matching)
 	return r.finish(ctx, done, r.results(setup.Manifest, digest, done))
 }
 

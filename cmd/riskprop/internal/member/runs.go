@@ -10,6 +10,8 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -50,22 +52,18 @@ func (r *run) checkRuns(ctx context.Context, log bus.Log, manifest schema.Propag
 
 // opens reports whether a session that this member has begun covers the same data, and has opened
 // scores or still can. It cannot if somebody has ended it before, or if its deadline has passed.
-func (r *run) opens(ctx context.Context, log bus.Log, session, covers string) (bool, error) {
-	data, err := FirstBroadcast(ctx, log, r.roster(), r.config.Name, party.Session{Proto: schema.Propagate, ID: session})
+func (r *run) opens(ctx context.Context, log bus.Log, id, covers string) (bool, error) {
+	own, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Propagate, ID: id, Roster: r.roster()}, r.config.Name)
 	if errors.Is(err, bus.ErrNone) {
 		return false, nil
 	}
-	if err != nil {
+	if err != nil || own.Propagate.Covers != covers {
 		return false, err
 	}
-	own, err := schema.Decode[schema.Announcement](data, schema.MaxRecord)
-	if err != nil || own.Manifest.Covers != covers {
-		return false, err
-	}
-	final := 1 + int(own.Manifest.Periods)*len(own.Manifest.Delta) // the rounds before are agree and those of the scores
-	ended := own.Manifest.Deadline > 0 && time.Now().Unix() > int64(own.Manifest.Deadline)
+	final := propagate.PackingRound(own.Propagate)
+	ended := own.Propagate.Deadline > 0 && time.Now().Unix() > int64(own.Propagate.Deadline)
 	opens := false
-	err = bus.ReadAll(ctx, log, 0, schema.HeadFilter(session, schema.Propagate), func(record bus.Record) error {
+	err = bus.ReadAll(ctx, log, 0, schema.HeadFilter(id, schema.Propagate), func(record bus.Record) error {
 		event, err := schema.Open(record.Subject, record.Data, r.roster())
 		switch {
 		case err != nil || event.Slot.Round > final:

@@ -22,13 +22,13 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/passphrase"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/propagate"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -162,12 +162,12 @@ func (r *run) track(machine *party.Machine, deadline uint64) *Tracker {
 // and the text says why. With Watch it waits for the end of a key generation that has begun. If
 // that is not on the log, a member can have a backup of its share, which has the public key as
 // well.
-func (r *run) readKey(ctx context.Context, session string) (*keygen.Done, string, error) {
-	described, err := evidence.Describe(ctx, r.log, party.Session{Proto: schema.Keygen, ID: session, Roster: r.roster})
+func (r *run) readKey(ctx context.Context, named string) (*keygen.Done, string, error) {
+	described, err := session.Describe(ctx, r.log, party.Session{Proto: schema.Keygen, ID: named, Roster: r.roster})
 	if errors.Is(err, bus.ErrNone) {
-		share, err := member.Backup(ctx, r.ui, r.party, r.roster, session)
+		share, err := member.Backup(ctx, r.ui, r.party, r.roster, named)
 		if errors.Is(err, member.ErrNoBackup) {
-			return nil, fmt.Sprintf("the key generation %s is not on the log", session), nil
+			return nil, fmt.Sprintf("the key generation %s is not on the log", named), nil
 		}
 		return &keygen.Done{Key: share.Key, ID: share.ID}, "", err
 	}
@@ -176,9 +176,9 @@ func (r *run) readKey(ctx context.Context, session string) (*keygen.Done, string
 	}
 	t, err := r.trackKeygen(described.Keygen)
 	if err != nil {
-		return nil, "", fmt.Errorf("the key generation %s: %w", session, err)
+		return nil, "", fmt.Errorf("the key generation %s: %w", named, err)
 	}
-	r.ui.Show("  reading the key generation %s …", session)
+	r.ui.Show("  reading the key generation %s …", named)
 	if err := t.Run(ctx, r.logger); err != nil {
 		return nil, "", err
 	}
@@ -195,9 +195,9 @@ func (r *run) readKey(ctx context.Context, session string) (*keygen.Done, string
 		return key, "", nil
 	}
 	if t.failure != nil {
-		return nil, fmt.Sprintf("the key generation %s ended without a key: %v", session, t.failure), nil
+		return nil, fmt.Sprintf("the key generation %s ended without a key: %v", named, t.failure), nil
 	}
-	return nil, fmt.Sprintf("the key generation %s has not ended", session), nil
+	return nil, fmt.Sprintf("the key generation %s has not ended", named), nil
 }
 
 // showWithoutKey shows a propagation that has no key for the given reason. No member can have sent

@@ -1,4 +1,6 @@
-package evidence
+// Package session looks up sessions on a log. It finds the manifest that the members have signed,
+// whatever its version, and builds the machine that replays the session in the matching protocol.
+package session
 
 import (
 	"context"
@@ -6,14 +8,15 @@ import (
 	"fmt"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/party"
 	"riskprop/party/keygen"
+	"riskprop/party/node"
+	"riskprop/party/propagate"
 	"riskprop/schema"
 )
 
-// Session is a session as its members have described it in its first round.
-type Session struct {
+// Description is a session as its members have described it in its first round.
+type Description struct {
 	party.Session
 	Keygen    schema.KeygenManifest    // of a key generation
 	Propagate schema.PropagateManifest // of a propagation
@@ -27,11 +30,11 @@ const maxAnnouncement = 16 << 10
 // Find returns the sessions with an id, as a log describes them: none, a key generation, a
 // propagation, or both, all of the roster's consortium. A single member can begin a session of
 // the other kind with the same id. So only those count in which most members have taken part.
-func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([]*Session, error) {
+func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([]*Description, error) {
 	if err := schema.ValidateSession(id); err != nil { // such as the name of its file
 		return nil, fmt.Errorf("%w: riskprop audit sessions lists the sessions of a log", err)
 	}
-	var found []*Session
+	var found []*Description
 	most := 0
 	for _, proto := range []string{schema.Keygen, schema.Propagate} {
 		s, err := Describe(ctx, log, party.Session{Proto: proto, ID: id, Roster: roster})
@@ -60,18 +63,17 @@ func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([
 // Describe returns a session as a log describes it. The manifest is the one that most members have
 // sent, if it can be one for this roster; a replay finds out whether the others agree. What is no
 // manifest of this session does not count. If no member has sent one, the error wraps bus.ErrNone.
-func Describe(ctx context.Context, log bus.Log, session party.Session) (*Session, error) {
-	s := &Session{Session: session, Accounts: make(map[string]int)}
+func Describe(ctx context.Context, log bus.Log, session party.Session) (*Description, error) {
+	s := &Description{Session: session, Accounts: make(map[string]int)}
 	most, same := 0, make(map[string]int) // number of members with the same manifest
 	for _, name := range session.Roster.Names() {
-		one := &Session{Session: session, Accounts: s.Accounts}
-		data, err := member.FirstBroadcast(ctx, log, session.Roster, name, session)
-		if err == nil {
-			err = one.read(name, data)
-		}
+		one, err := SignedBy(ctx, log, session, name)
 		switch {
 		case err == nil:
 			s.members++
+			if session.Proto == schema.Propagate {
+				s.Accounts[name] = one.Accounts[name]
+			}
 			text := fmt.Sprint(one.Fields())
 			same[text]++
 			weight := same[text]
@@ -91,8 +93,42 @@ func Describe(ctx context.Context, log bus.Log, session party.Session) (*Session
 	return s, nil
 }
 
+// SignedBy returns a session as one member has described it. The error wraps bus.ErrNone if the
+// member has sent no manifest, and schema.ErrUntrusted if the manifest is invalid.
+func SignedBy(ctx context.Context, log bus.Log, session party.Session, member string) (*Description, error) {
+	data, err := firstBroadcast(ctx, log, session, member)
+	if err != nil {
+		return nil, err
+	}
+	s := &Description{Session: session, Accounts: make(map[string]int)}
+	if err := s.read(member, data); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Protocol returns the protocol of the session.
+func (s *Description) Protocol() int {
+	if s.Proto == schema.Keygen {
+		return int(s.Keygen.Protocol())
+	}
+	return int(s.Propagate.Protocol())
+}
+
+// Auditor returns a machine that replays the session without secrets. A propagation needs the
+// result of its key generation; a key generation takes nil.
+func (s *Description) Auditor(key *keygen.Done) (*party.Machine, error) {
+	if s.Proto == schema.Keygen {
+		return keygen.NewMachine(s.Keygen, s.Roster, nil, [32]byte{})
+	}
+	if key == nil {
+		return nil, fmt.Errorf("%s needs the key of %s", s.ID, s.Propagate.KeySession)
+	}
+	return propagate.NewMachine(propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID}, nil)
+}
+
 // read reads what a member has sent to all in the first round.
-func (s *Session) read(name string, data []byte) (err error) {
+func (s *Description) read(name string, data []byte) (err error) {
 	if s.Proto == schema.Keygen {
 		if s.Keygen, err = keygen.ReadManifest(data); err != nil {
 			return err
@@ -115,7 +151,7 @@ func (s *Session) read(name string, data []byte) (err error) {
 
 // check returns an error if a manifest is for another session, or invalid: then no party has begun
 // with it.
-func (s *Session) check(id string, invalid error) error {
+func (s *Description) check(id string, invalid error) error {
 	if id != s.ID || invalid != nil {
 		return fmt.Errorf("%w: no manifest for this session", schema.ErrUntrusted)
 	}
@@ -123,7 +159,7 @@ func (s *Session) check(id string, invalid error) error {
 }
 
 // Fields returns the manifest's fields as text.
-func (s *Session) Fields() []schema.Field {
+func (s *Description) Fields() []schema.Field {
 	if s.Proto == schema.Keygen {
 		return s.Keygen.Fields()
 	}
@@ -132,7 +168,7 @@ func (s *Session) Fields() []schema.Field {
 
 // CheckRoster returns an error if the session is that of another consortium than the one with
 // which the log was read: of an earlier one, for example.
-func (s *Session) CheckRoster() error {
+func (s *Description) CheckRoster() error {
 	if known := s.Roster.Digest(); s.Keygen.Roster == known || s.Propagate.Roster == known {
 		return nil
 	}
@@ -140,7 +176,7 @@ func (s *Session) CheckRoster() error {
 }
 
 // Deadline returns the session's deadline as a Unix time in seconds, or 0.
-func (s *Session) Deadline() uint64 {
+func (s *Description) Deadline() uint64 {
 	if s.Proto == schema.Keygen {
 		return s.Keygen.Deadline
 	}
@@ -148,6 +184,32 @@ func (s *Session) Deadline() uint64 {
 }
 
 // KeySession returns the key generation of a propagation.
-func (s *Session) KeySession() party.Session {
+func (s *Description) KeySession() party.Session {
 	return party.Session{Proto: schema.Keygen, ID: s.Propagate.KeySession, Roster: s.Roster}
+}
+
+// firstBroadcast returns what a member has sent to all in the first round of a session, and signed.
+// It has the manifest. The error wraps bus.ErrNone if the member has sent nothing.
+func firstBroadcast(ctx context.Context, log bus.Log, session party.Session, member string) ([]byte, error) {
+	slot := schema.Slot{Session: session.ID, Proto: session.Proto, To: schema.All, From: member, Part: schema.HeadPart}
+	event, err := node.ReadHead(ctx, log, session.Roster, slot)
+	if err != nil && !errors.Is(err, schema.ErrUntrusted) {
+		return nil, err
+	}
+	if err != nil || len(event.Head.For(schema.All)) != 1 {
+		return nil, fmt.Errorf("%w: %s states no manifest", bus.ErrNone, slot.Subject()) // noise, or an abort
+	}
+	slot.Part = 0
+	raw, err := log.Get(ctx, slot.Subject())
+	if err != nil {
+		return nil, err
+	}
+	if err := event.Head.For(schema.All)[0].Verify(raw); err != nil {
+		return nil, fmt.Errorf("%s: %w", slot.Subject(), err)
+	}
+	body, err := schema.Decode[schema.PartBody](raw, schema.MaxRecord)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", slot.Subject(), err)
+	}
+	return body.Data, nil
 }
