@@ -90,7 +90,7 @@ func arrows() []row {
 				"github.com/andybalholm/brotli github.com/pierrec/lz4/v4"},
 		{command + "/usage", shell, "", x},
 		{command + "/config", shell, command + "/files internal/tabular schema party party/keygen crypto/*",
-			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys"},
+			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{command + "/passphrase", shell, command + "/ui " + command + "/config", x},
 		{command + "/folders", shell, command + "/ui " + command + "/files exampledata " + command + "/economy party/ledger party/plain schema", std},
 		{command + "/metricstest", shell, "", "github.com/prometheus/client_golang"},

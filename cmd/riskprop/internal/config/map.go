@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/ast"
+	"golang.org/x/text/unicode/norm"
 
 	"riskprop/crypto/fixed"
 	"riskprop/internal/tabular"
@@ -62,6 +63,10 @@ const (
 	NegativeDebit    Negative = "debit"
 	NegativeCredit   Negative = "credit"
 )
+
+// FoldValue returns the spelling in which the values that a mapping lists are kept and compared:
+// upper case, in one Unicode form.
+func FoldValue(text string) string { return strings.ToUpper(norm.NFKC.String(text)) }
 
 // Condition holds for a row whose column has one of the values.
 type Condition struct {
@@ -216,7 +221,7 @@ func (m *mapping) conditions(key string) (all []Condition) {
 			if !ok || text != "" { // "" matches an empty cell
 				text = table.scalar(column, node)
 			}
-			c.Values = append(c.Values, strings.ToUpper(text))
+			c.Values = append(c.Values, FoldValue(text))
 		}
 		all = append(all, c)
 	}
@@ -298,7 +303,7 @@ func (m *mapping) pairs(key string, add func(key, value string) error) {
 func (m *mapping) set(key string) map[string]bool {
 	set := make(map[string]bool)
 	if m.has(key) {
-		m.texts(key, maxPairs, func(text string) error { set[strings.ToUpper(text)] = true; return nil })
+		m.texts(key, maxPairs, func(text string) error { set[FoldValue(text)] = true; return nil })
 	}
 	return set
 }

@@ -56,6 +56,7 @@ func TestIdentifierSpellings(t *testing.T) {
 		{name: "IBANs", rows: "1,,NL02 BBBB 0000 0000 02,,1 / 1,,nl02bbbb0000000002,NOTPROVIDED,2", want: "1,a," + nlB + ",b,3,0,"},
 		{name: "no account", rows: "2,,N/A,,1 / n/a,,1,,1 / NOTPROVIDED,BBBBNL2A,1,,1", want: fromNobody},
 		{name: "no bank", rows: "1,,2,unknown,1", want: "1,a,2,(outside),1,0,", warning: `"2"`},
+		{name: "masked IBAN", rows: nlA + ",,NL02BBBB***2,,1", want: nlA + ",a,NL02BBBB***2,a,1,0,", warning: "***"},
 		{name: "dummy", rows: "00000000,,1,,2", want: "00000000,a,1,a,2,0,", warning: "t1.csv:2"},
 		{name: "listed dummy", mapping: "missing: [00000000]", rows: "00000000,,1,,2", want: fromNobody},
 	})

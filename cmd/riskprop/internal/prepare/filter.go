@@ -19,7 +19,7 @@ func (n *network) classify(t *table) (counts, reversal bool) {
 	column := firstCondition
 	met := func(list []config.Condition) (count int) {
 		for _, c := range list {
-			text := strings.ToUpper(t.text(column))
+			text := config.FoldValue(t.text(column))
 			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) {
 				count++
 			}

@@ -151,7 +151,9 @@ func locate(header, columns []string) ([]int, error) {
 		case len(found) > 1:
 			return nil, fmt.Errorf("column %s is there twice: write column %d, for example, for the first one", column, found[0]+1)
 		case found == nil:
-			missing = append(missing, ledger.Quote(column))
+			if !slices.Contains(columns[:i], column) {
+				missing = append(missing, ledger.Quote(column))
+			}
 		default:
 			field[i] = found[0]
 		}

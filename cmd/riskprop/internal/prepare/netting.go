@@ -52,9 +52,29 @@ func byPeriod(a, b payment) int {
 	return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.kind, b.kind), cmp.Compare(a.flags, b.flags))
 }
 
+// resort sorts payments. If most are in order already, it sorts only the rest and merges it in.
+func resort(payments []payment, order func(a, b payment) int) {
+	sorted := min(1, len(payments))
+	for sorted < len(payments) && order(payments[sorted-1], payments[sorted]) <= 0 {
+		sorted++
+	}
+	if sorted < len(payments)/2 {
+		slices.SortFunc(payments, order)
+		return
+	}
+	rest := slices.Clone(payments[sorted:])
+	slices.SortFunc(rest, order)
+	for i, p := range slices.Backward(rest) {
+		for ; sorted > 0 && order(payments[sorted-1], p) > 0; sorted-- {
+			payments[sorted+i] = payments[sorted-1]
+		}
+		payments[sorted+i] = p
+	}
+}
+
 // addUp sorts payments and adds up those of the same booking, in place.
 func addUp(payments []payment, order func(a, b payment) int) []payment {
-	slices.SortFunc(payments, order)
+	resort(payments, order)
 	sums := payments[:0]
 	for _, p := range payments {
 		if last := len(sums) - 1; last >= 0 && sums[last].booking == p.booking && sums[last].amount+p.amount <= math.MaxInt64 {

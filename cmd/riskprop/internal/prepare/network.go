@@ -83,7 +83,7 @@ func newNetwork(described *config.Map, own string, banks int) *network {
 		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate),
 	}
 	for name, rate := range described.Rates {
-		name = strings.ToUpper(name)
+		name = config.FoldValue(name)
 		if other, twice := n.rates[name]; twice && other != rate {
 			rate = 0 // only the exact spelling tells them apart
 		}

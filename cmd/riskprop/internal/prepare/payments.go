@@ -66,6 +66,9 @@ func (n *network) countRow(t *table, p payment, paidOut bool) {
 		n.left.toItself++
 	default:
 		n.counted.add(p.day)
+		if n.kinds[p.kind].suspect {
+			n.left.unmarked.add(t)
+		}
 		if a := &n.accounts[p.destination]; a.line == 0 {
 			a.line = uint32(t.Line)
 		}
@@ -205,7 +208,7 @@ var directions = map[string]flags{
 }
 
 func (n *network) direction(t *table) flags {
-	text := strings.ToUpper(t.text(directionColumn))
+	text := config.FoldValue(t.text(directionColumn))
 	f, usual := directions[text]
 	switch {
 	case n.described.Debits[text]:
@@ -224,6 +227,7 @@ const maxKinds = 10_000
 // kind is a kind of transaction.
 type kind struct {
 	name                      string
+	suspect                   bool // its name suggests a reversal, and the mapping marks none
 	cashIn, cashOut           bool
 	withoutPayer, takenAsCash int // rows without a payer that count as income, and as cash for want of cash.in
 }
@@ -236,7 +240,7 @@ func (n *network) kind(t *table) uint16 {
 	if text = strings.Clone(t.clean(kindColumn)); len(n.kinds) > maxKinds {
 		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?", maxKinds))
 	}
-	upper := strings.ToUpper(text)
+	upper := config.FoldValue(text)
 	if all := dataSets[n.preset].kinds; all != nil && !slices.Contains(all, upper) {
 		t.fail(kindColumn, "--from "+n.preset+" has no such kind: "+notOfPreset)
 	}
@@ -244,7 +248,10 @@ func (n *network) kind(t *table) uint16 {
 		return 0
 	}
 	n.kindOf[text] = uint16(len(n.kinds))
-	n.kinds = append(n.kinds, kind{name: text, cashIn: n.described.CashIn[upper], cashOut: n.described.CashOut[upper]})
+	n.kinds = append(n.kinds, kind{
+		name: text, suspect: n.described.Reversals == nil && isReversal(text),
+		cashIn: n.described.CashIn[upper], cashOut: n.described.CashOut[upper],
+	})
 	return n.kindOf[text]
 }
 
@@ -264,7 +271,8 @@ func (n *network) rate(t *table, column int, number tabular.Number) config.Rate 
 		if n.currency == nil {
 			n.currency = new(strings.Clone(text))
 		}
-		if strings.EqualFold(text, *n.currency) || column != currency && number.In(*n.currency) {
+		if text == *n.currency || config.FoldValue(text) == config.FoldValue(*n.currency) ||
+			column != currency && number.In(*n.currency) {
 			return config.OneRate
 		}
 		t.fail(column, fmt.Sprintf("the first payment is in %s: write under rates what each currency is worth",
@@ -273,7 +281,7 @@ func (n *network) rate(t *table, column int, number tabular.Number) config.Rate 
 	}
 	rate, exact := n.described.Rates[text]
 	if !exact && text != "GBp" { // pence
-		rate = n.rates[strings.ToUpper(text)]
+		rate = n.rates[config.FoldValue(text)]
 	}
 	if rate == 0 {
 		t.fail(currency, "there is no rate for this currency: add it under rates")

@@ -103,6 +103,8 @@ func TestReversals(t *testing.T) {
 		{name: "of a payment before the start", rows: paid + "1,2,4,30.9.26,rent / 1,2,-4,6.10.26,rent", want: "1,a,2,a,9,0,rent"},
 		{name: "not of a later payment", rows: paid + "1,2,-9,1.10.26,rent", want: "1,a,2,a,9,0,rent", warning: "t1.csv:3"},
 		{name: "unmatched", rows: paid + "2,1,-3,6.10.26,", want: "1,a,2,a,9,0,rent", warning: "3.00"},
+		{name: "not marked", rows: "1,2,2,6.10.26,Storno", want: "1,a,2,a,2,0,Storno", warning: "t1.csv:2"},
+		{name: "decomposed", mapping: "reversals: {kind: Rück}", rows: paid + "1,2,9,6.10.26,Ru\u0308ck"},
 		{name: "marked", mapping: marked, rows: paid + "1,2,2,6.10.26,Storno 1", want: "1,a,2,a,7,0,rent"},
 		{name: "marked and swapped", mapping: marked, rows: paid + "2,1,2,6.10.26,storno", want: "1,a,2,a,7,0,rent"},
 		{name: "marked and negative", mapping: marked, rows: paid + "1,2,-2,6.10.26,storno", want: "1,a,2,a,7,0,rent"},
@@ -149,11 +151,18 @@ func TestCurrencyCase(t *testing.T) {
 }
 
 func TestMemoryFollowsBookings(t *testing.T) {
+	const bookings, rows = 5000, 40
 	var payments []payment
-	for i := range uint32(100_000) {
-		payments = collect(payments, payment{booking{source: i % 100}, 1})
+	for i := range uint32(bookings * rows) {
+		payments = collect(payments, payment{booking{source: i * 7919 % bookings}, 1})
 	}
-	if sums := addUp(payments, byPair); cap(payments) > 4096 || len(sums) != 100 || sums[7].amount != 1000 {
-		t.Errorf("%d sums in room for %d", len(sums), cap(payments))
+	sums := addUp(payments, byPair)
+	if cap(payments) > 3*bookings || len(sums) != bookings {
+		t.Fatalf("%d sums in room for %d", len(sums), cap(payments))
+	}
+	for i, p := range sums {
+		if p.source != uint32(i) || p.amount != rows {
+			t.Fatalf("sum %d is %+v", i, p)
+		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 type counts struct {
 	rows, filtered, toItself, nothing, paidOut, nowhere, early, late, others, reversals int
 
-	twice, unbooked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
+	twice, unbooked, unmarked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
 
 	mirrored, unmatchedMoney float64
 }
@@ -100,6 +100,7 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 	}
 	n.warnOfRows(u)
 	n.warnOfCodes(u)
+	n.warnOfOddIDs(u)
 	n.warnOfBanks(u)
 	table := ui.Table{}
 	table.Add("bank", "accounts", "transactions, added up")
@@ -126,6 +127,7 @@ func (n *network) warnOfRows(u *ui.UI) {
 	}{
 		{n.left.twice, twice, "they count, so check that nothing was exported twice"},
 		{n.left.unbooked, "rows whose status says that they were not booked", "they count unless you list that status under skip"},
+		{n.left.unmarked, "rows whose kind suggests a reversal", "they count as payments unless you list that kind under reversals"},
 		{n.left.unmatched, "reversals that exceed the earlier payments between their accounts",
 			fmt.Sprintf("the excess of %.2f is left out; if a minus marks a debit, write negative: debit", n.left.unmatchedMoney)},
 		{n.left.bothWays, "reversals that fit a payment in either direction",
@@ -219,6 +221,25 @@ func (n *network) warnOfCodes(u *ui.UI) {
 	if count > 0 {
 		u.Warn("accounts with neither a bank nor an IBAN: %d, the first %s; they count as outside the consortium "+
 			"unless a table of accounts lists them", count, ledger.Quote(first))
+	}
+}
+
+// warnOfOddIDs names customers without an IBAN at a bank whose others have one. They may be foreign
+// accounts whose bank was left empty.
+func (n *network) warnOfOddIDs(u *ui.UI) {
+	ibans, odd := 0, tally{}
+	for _, a := range n.all {
+		switch {
+		case n.banks[a.bank] != n.own:
+		case bankCodeOf(a.id) != bankCode{}:
+			ibans++
+		default:
+			odd.addAt(a.id)
+		}
+	}
+	if odd.count > 0 && ibans > 0 && len(n.listed) == 0 {
+		u.Warn("accounts of %s that have no IBAN, unlike its others: %d, the first %s; if they are no customers, "+
+			"fill in their bank, or list placeholders under missing", n.own, odd.count, ledger.Quote(odd.first))
 	}
 }
 

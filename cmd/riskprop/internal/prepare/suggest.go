@@ -219,7 +219,7 @@ func (d *draft) decimal(amounts ...*profile) {
 }
 
 var (
-	isReversal   = regexp.MustCompile(`(?i)revers|storn|^return|r(ü|ue)ck(buchung|last|überw)|terugboek|extourne|annulation`).MatchString
+	isReversal   = regexp.MustCompile(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|terugboek|extourne|annulation`).MatchString
 	isCash       = regexp.MustCompile(`(?i)cash($|[^b])|\batm\b|^bar($|geld|ein|aus)|geldautoma|contant|^storting|esp[eè]ces`).MatchString
 	isWithdrawal = regexp.MustCompile(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`).MatchString
 )
@@ -289,15 +289,18 @@ func (d *draft) time(c *profile) {
 		return
 	case len(layouts) > 1:
 		d.add("  layout: "+layouts[0], "the dates also fit "+strings.Join(layouts[1:], " and "))
+	case layouts[0] == "YYYY-MM-DD" && c.mostly(dayAndName.pattern.MatchString):
+		d.addf("  layout: DD-MMM-YYYY")
 	default:
 		d.addf("  layout: %s", layouts[0])
 	}
 	d.addf("  period: month")
-	middle := ((days.first + days.last) / 2).date()
-	start := middle.AddDate(0, 0, 1-middle.Day())
+	margin := min(7, (days.last-days.first)/2) // an export may reach into the months around it
+	first, last := (days.first + margin).date(), (days.last - margin).date()
+	start, end := first.AddDate(0, 0, 1-first.Day()), last.AddDate(0, 0, 1-last.Day()).AddDate(0, 1, -1)
 	d.add("  # start: "+start.Format(time.DateOnly), fmt.Sprintf("the same at all banks; these rows are from %s to %s",
 		days.first.date().Format(time.DateOnly), days.last.date().Format(time.DateOnly)))
-	d.addf("  # end: %s", start.AddDate(0, 1, -1).Format(time.DateOnly))
+	d.addf("  # end: %s", end.Format(time.DateOnly))
 	if c.mostly(func(text string) bool { return strings.Contains(text, ":") }) {
 		d.add("  # zone: Europe/Amsterdam", "the consortium's time zone")
 	}

@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/tables"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/internal/tabular"
@@ -151,7 +152,7 @@ func (t *table) text(column int) string {
 // spreadsheet is not blank: there is a value, and it was lost.
 func (t *table) blank(column int) bool {
 	text := t.text(column)
-	if t.missing != nil && t.missing[strings.ToUpper(text)] {
+	if t.missing != nil && t.missing[config.FoldValue(text)] {
 		return true
 	}
 	if text == "" || isDigit(text[len(text)-1]) {

@@ -20,15 +20,17 @@ const secondsPerDay = 24 * 60 * 60
 // clock reads the times of a table.
 type clock struct {
 	config.Time
-	text   string // the last one
-	day    day
-	unread bool // it ends in text that is no known zone
+	day    day  // of all rows, if there is no column with times
+	unread bool // the last time ends in text that is no known zone
 	moved  bool // it is on another day in UTC, and the mapping names no zone
 
 	dates *dates
+	cache map[string]day
 }
 
-func newClock(t config.Time) clock { return clock{Time: t, dates: newDates(t.Layout)} }
+func newClock(t config.Time) clock {
+	return clock{Time: t, dates: newDates(t.Layout), cache: make(map[string]day)}
+}
 
 // hasDays reports whether the tables have days, and not just periods.
 func (c *clock) hasDays() bool { return c.Layout != "" || c.Unit > 0 }
@@ -38,17 +40,20 @@ func (c *clock) before(d day) bool { return !c.Start.IsZero() && d < dayOf(c.Sta
 // covers reports whether a day is from time.start to time.end.
 func (c *clock) covers(d day) bool { return !c.before(d) && (c.End.IsZero() || d <= dayOf(c.End)) }
 
-// read parses a time. Rows that follow each other often have the same.
+// read parses a time. Many rows have the same.
 func (c *clock) read(text string) (day, error) {
-	if text == c.text && text != "" {
-		return c.day, nil
+	c.unread, c.moved = false, false
+	if d, cached := c.cache[text]; cached {
+		return d, nil
 	}
 	d, err := c.parse(text)
-	if err != nil {
-		return 0, err
+	if err == nil && !c.unread && !c.moved {
+		if len(c.cache) == 4096 {
+			clear(c.cache)
+		}
+		c.cache[strings.Clone(text)] = d
 	}
-	c.text, c.day = strings.Clone(text), d
-	return d, nil
+	return d, err
 }
 
 func (c *clock) parse(text string) (day, error) {

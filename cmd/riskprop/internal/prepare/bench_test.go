@@ -1,0 +1,36 @@
+package prepare
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/ui"
+)
+
+// BenchmarkPrepare reads a million rows between few accounts and between many.
+func BenchmarkPrepare(b *testing.B) {
+	for _, accounts := range []int{1, 150_000} {
+		b.Run(fmt.Sprint(accounts), func(b *testing.B) {
+			r, dir, text := rand.New(rand.NewPCG(1, 1)), b.TempDir(), []byte(header)
+			for range 1_000_000 {
+				text = fmt.Appendf(text, "NL01AAAA%010d,AAAANL2A,NL02BBBB%010d,BBBBNL2A,12.50,2026-10-%02d\n",
+					r.IntN(accounts), r.IntN(accounts), 1+r.IntN(accounts)%7)
+			}
+			for name, data := range map[string][]byte{"/t.csv": text, "/m.yaml": []byte(plainMap + bics)} {
+				if err := os.WriteFile(dir+name, data, 0o600); err != nil {
+					b.Fatal(err)
+				}
+			}
+			for b.Loop() {
+				u, _, _ := ui.Screens(nil)
+				o := Options{Map: dir + "/m.yaml", Bank: "a", Banks: 3, Out: files.Folder(b.TempDir()), Files: []string{dir + "/t.csv"}}
+				if err := o.Run(b.Context(), u); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
