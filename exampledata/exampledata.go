@@ -15,7 +15,7 @@ import (
 	"io/fs"
 )
 
-//go:embed alice bob charlie
+//go:embed alice/*.csv bob/*.csv charlie/*.csv
 var files embed.FS
 
 // Folder contains the data of one bank.
