@@ -29,7 +29,7 @@
 // # What a bank learns
 //
 // A bank learns its own final scores. With every other bank it learns which of their common
-// transactions both list, how many only one of them lists, and how many differ in the amount. No
+// transactions both list, how many only one of them lists, and which differ in the amount. No
 // account id is ever sent: the banks compare tags under a key that only the two of them have. The
 // other bank can test guesses with that key: whether this bank lists a transaction between two
 // accounts that the other one names, and, where the amounts differ, which amount it lists. That is
