@@ -132,6 +132,25 @@ func (o *operator) restore(ctx context.Context, s Saved, progress func(int64)) e
 	return o.sendSnapshot(ctx, answer.Chunks, file, progress)
 }
 
+// sendFirstChunk repeats a chunk while nobody receives it. In a cluster, the reply that names the
+// subject can arrive before this server has learned of the subscription.
+func (o *operator) sendFirstChunk(ctx context.Context, subject string, chunk []byte) error {
+	wait, cancel := context.WithTimeout(ctx, maxStall)
+	defer cancel()
+	for pauses := new(backoff); ; {
+		answer, err := o.nc.RequestWithContext(wait, subject, chunk)
+		switch {
+		case errors.Is(err, nats.ErrNoResponders) && pauses.pause(wait):
+		case ctx.Err() != nil:
+			return ended(ctx)
+		case err != nil || len(answer.Data) == 0:
+			return translate(err)
+		default:
+			return readAnswer(answer.Data, &struct{}{})
+		}
+	}
+}
+
 // sendSnapshot sends a snapshot in chunks, and after them an empty message. The server answers to
 // each.
 func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader, progress func(int64)) error {
@@ -152,6 +171,14 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 			}
 			if n == 0 {
 				break
+			}
+			if sent == 0 {
+				if err := o.sendFirstChunk(ctx, subject, chunk[:n]); err != nil {
+					return err
+				}
+				sent = int64(n)
+				progress(sent)
+				continue
 			}
 			if err := o.nc.PublishRequest(subject, answers.Subject, chunk[:n]); err != nil {
 				return translate(err)

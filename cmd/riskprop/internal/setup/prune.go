@@ -19,7 +19,8 @@ import (
 var errDiverged = errors.New("the log was lost or rolled back")
 
 // history compares the backups of a log. A log only grows, so each backup must contain every record
-// of the earlier ones, at the same position. Counts cannot show that: a new log can outgrow a lost one.
+// of the earlier ones, at the same position. Counts cannot show that: a new log can outgrow a lost
+// one.
 type history struct {
 	ui        *ui.UI
 	log       string
