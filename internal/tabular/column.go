@@ -52,7 +52,8 @@ func (r *Reader) Number(field int) (Number, error) {
 		c.currency = n.Currency
 	}
 	if !n.In(c.currency) && !(Number{Currency: c.currency}).In(n.Currency) {
-		return n, fmt.Errorf("amounts in %s and %s cannot be added up: put the currency in a column of its own", c.currency, n.Currency)
+		return n, fmt.Errorf("amounts in %s and %s cannot be added up: put the currency in a column of its own",
+			c.currency, n.Currency)
 	}
 	return n, nil
 }

@@ -11,7 +11,18 @@ import (
 
 // Fold reduces a name to its lower-case letters and digits, without accents or full-width forms:
 // "Risk Score", "risk_score" and "RiskScore" fold alike.
-func Fold(name string) string { return strings.Join(words(name), "") }
+func Fold(name string) string {
+	if !isASCII(name) {
+		return strings.Join(words(name), "")
+	}
+	folded := make([]byte, 0, 32)
+	for _, c := range []byte(name) {
+		if lower := c | ' '; isDigit(c) || lower >= 'a' && lower <= 'z' {
+			folded = append(folded, lower)
+		}
+	}
+	return string(folded)
+}
 
 // words splits a text into folded words.
 func words(text string) []string {

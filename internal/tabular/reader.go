@@ -27,7 +27,7 @@ const (
 
 	maxTitles    = 100       // rows searched for the header
 	maxAhead     = 4 << 20   // bytes read ahead for the header or a decimal mark
-	maxBlank     = 64 << 20  // bytes of consecutive empty lines
+	maxBlank     = 32 << 20  // bytes of consecutive empty lines
 	maxSkipped   = 1_100_000 // consecutive rows without data; more than a worksheet holds
 	maxMalformed = 10_000    // malformed rows before reading stops
 )

@@ -161,7 +161,8 @@ func TestThreeDigitsAfterAMark(t *testing.T) {
 
 func TestHeaderIsGuessed(t *testing.T) {
 	r, err := NewReader("t", strings.NewReader("Statement, May\nAccount:;123\nWho;;What;\n"+edit(",", ";")), Options{})
-	if err != nil || r.HeaderLine != 4 || r.Delimiter != ';' || LooksLikeData(r.Header) || r.Next() != nil || !LooksLikeData(r.Row) {
+	if err != nil || r.HeaderLine != 4 || r.Delimiter != ';' ||
+		LooksLikeData(r.Header) || r.Next() != nil || !LooksLikeData(r.Row) {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -10,6 +11,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 )
+
+var errBlank = errors.New("over 8 MB of rows in succession are empty: remove them")
 
 var errWide = fmt.Errorf("the row has more than %d fields: is this the right file, and does it have line breaks?", MaxColumns)
 
@@ -103,9 +106,9 @@ func (s *scanner) next() (Record, error) {
 		if record.err != nil || !isEmpty(record.Cells) {
 			return record, nil
 		}
-		size += 8 * n
+		size += 4*n + 2*len(line) // these took longer to recognise
 	}
-	return Record{Line: s.consumed}, fmt.Errorf("more than %d MB of rows in succession are empty: remove them", maxBlank>>20)
+	return Record{Line: s.consumed}, errBlank
 }
 
 // record parses the record that begins at a peeked line, and returns how many lines it has.

@@ -35,7 +35,8 @@ func TestParseNumber(t *testing.T) {
 }
 
 func TestParseScore(t *testing.T) {
-	for text, want := range map[string]float64{"0,25": .25, "1.000": 1, "1,000": 1, "12,345 %": .12345, "7%": .07, "2,5E-03": .0025} {
+	for text, want := range map[string]float64{"0,25": .25, "1.000": 1, "1,000": 1,
+		"12,345 %": .12345, "7%": .07, "2,5E-03": .0025} {
 		if got, err := ParseScore(text); err != nil || got != want {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}
@@ -76,7 +77,8 @@ func TestClassifyLabel(t *testing.T) {
 }
 
 func TestIsPlaceholder(t *testing.T) {
-	for want, texts := range map[bool]string{true: `N/A|n.a.|#N/A|#NV|NOTPROVIDED|Not provided|(null)|\N|--|?`, false: "|0|n|NA1|nb|anna"} {
+	for want, texts := range map[bool]string{true: `N/A|n.a.|#N/A|#NV|NOTPROVIDED|Not provided|(null)|\N|--|?`,
+		false: "|0|n|NA1|nb|anna"} {
 		for text := range strings.SplitSeq(texts, "|") {
 			if IsPlaceholder(text) != want {
 				t.Errorf("%q: want %v", text, want)
@@ -95,7 +97,8 @@ func TestOrdinaryOutputIsPlainCSV(t *testing.T) {
 }
 
 func FuzzTextStaysText(f *testing.F) {
-	for _, text := range []string{"=1+2", " =1", "x;=1+2;", `x;"@A1`, "x\t=1", "\x1b[2J", "a\u202eb", "'", `=\u{41}`, "a\r\n=1", `="1"`} {
+	for _, text := range []string{"=1+2", " =1", "x;=1+2;", `x;"@A1`, "x\t=1", "\x1b[2J",
+		"a\u202eb", "'", `=\u{41}`, "a\r\n=1", `="1"`} {
 		f.Add(text)
 	}
 	active := regexp.MustCompile(`(^k,|;)[" ]*[-=+@]|[\x00-\x1f\x7f-\x9f\x{202a}-\x{202e}]`)

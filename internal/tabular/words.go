@@ -47,7 +47,8 @@ var (
 		money-laundering money-launderer mule money-mule fraud illicit suspicious sar str reported`)
 	undecided = phrases(`open new closed review tbd todo maybe offen geschlossen gesloten`)
 	// A negation counts alone, or before a word of suspicion.
-	negations = phrases(`no not non never nothing kein keine nicht geen niet pas aucun sans sin nao false falsch faux falso falsk vals`)
+	negations = phrases(`no not non never nothing kein keine nicht geen niet pas aucun sans sin nao
+		false falsch faux falso falsk vals`)
 	suspicion = phrases(`launderer laundering ml aml mule fraud fraudulent suspicious suspicion suspect suspected sar str illicit
 		confirmed hit match action issue issues finding findings concern concerns risk case evidence found relevant guilty flagged
 		alert alarm positive positives positiv positif positivo positief verdacht verdachtig geldwasche geldwascher treffer befund

@@ -53,10 +53,10 @@ func Escape(text string) string {
 		return ""
 	}
 	needed := strings.IndexByte(formula, text[0]) >= 0
-	if !needed && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c == ';' || c > '~' }) {
+	if !needed && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c == '"' || c == ';' || c > '~' }) {
 		return text
 	}
-	out, cellStart := []byte{'\''}, false
+	out, cellStart := []byte{'\''}, text[0] == '"'
 	for i, c := range text {
 		outer := i == 0 || i+len(string(c)) == len(text)
 		unsafe := unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) || c == '\u00a0' ||

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,9 @@ import (
 // punctuation or character width, which are typing errors.
 func Banks(own string, transactions File) ([]string, error) {
 	t, err := open(transactions, []string{"bank_source", "bank_destination"}, 2)
+	if errors.Is(err, tabular.ErrEmpty) {
+		t, err = openTransactions(transactions, open) // its error names all columns
+	}
 	if err != nil {
 		return nil, err
 	}

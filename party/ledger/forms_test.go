@@ -82,12 +82,14 @@ func TestProtocol4KeepsIDsAsTheyAre(t *testing.T) {
 }
 
 func TestNormalizeID(t *testing.T) {
-	for _, id := range []string{iban, spacedIBAN, strings.ToLower(iban), "IBAN " + iban, "iban: " + spacedIBAN, "NL91-ABNA-0417-1643-00"} {
+	for _, id := range []string{iban, spacedIBAN, strings.ToLower(iban), "IBAN " + iban,
+		"iban: " + spacedIBAN, "NL91-ABNA-0417-1643-00"} {
 		if got := NormalizeID(id); got != iban {
 			t.Errorf("%q: %q", id, got)
 		}
 	}
-	for _, id := range []string{"NL-ALICE-0017", "be12f0a9c3d4e5b6", "NL00-alice-000000017", "aZ09kLmNoPqRsTuVwXyZ", "0012 3456 7890 1234"} {
+	for _, id := range []string{"NL-ALICE-0017", "be12f0a9c3d4e5b6", "NL00-alice-000000017",
+		"aZ09kLmNoPqRsTuVwXyZ", "0012 3456 7890 1234"} {
 		if got := NormalizeID(id); got != id {
 			t.Errorf("%q: %q", id, got)
 		}

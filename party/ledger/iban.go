@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -41,7 +42,7 @@ func NormalizeID(id string) string {
 	if len(iban) < 15 || len(iban) > 34 || strings.ContainsFunc(iban[:2], isDigit) || strings.ContainsFunc(iban[2:4], isUpper) {
 		return id
 	}
-	registered := strings.Contains(ibanLengths, string([]byte{iban[0], iban[1], '0' + byte(len(iban)/10), '0' + byte(len(iban)%10)}))
+	registered := strings.Contains(ibanLengths, iban[:2]+strconv.Itoa(len(iban)))
 	typical := prefixed || !punctuated && (spaced || !strings.ContainsFunc(iban[8:], isUpper))
 	if registered && typical || (registered || typical) && validChecksum(iban) {
 		return strings.Clone(iban)

@@ -19,7 +19,8 @@ type opener func(f File, columns []string, required int) (*Table, error)
 func open(f File, columns []string, required int) (*Table, error) {
 	isHeader := tabular.HasColumns(columns[:required]...)
 	r, err := tabular.NewReader(f.Name, bytes.NewReader(f.Data), tabular.Options{IsHeader: isHeader, Canonical: true})
-	if other := tabular.CheckFormat(f.Data); other != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(f.Data, 0) >= 0) {
+	other := tabular.CheckFormat(f.Data) // a title can look like markup, and an archive can show a header
+	if other != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(f.Data, 0) >= 0) {
 		return nil, fmt.Errorf("%s: %w", f.Name, other)
 	}
 	if errors.Is(err, tabular.ErrEmpty) {

@@ -31,7 +31,8 @@ func (s sum) fingerprint() (h uint64) {
 		h = 1 << 63
 	}
 	amount := s.amount.Bytes()
-	for _, word := range [...]uint64{uint64(s.period), s.pair(), binary.BigEndian.Uint64(amount[:]), binary.BigEndian.Uint64(amount[8:])} {
+	high, low := binary.BigEndian.Uint64(amount[:]), binary.BigEndian.Uint64(amount[8:])
+	for _, word := range [...]uint64{uint64(s.period), s.pair(), high, low} {
 		h += word + 0x9e3779b97f4a7c15
 		h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
 		h = (h ^ h>>27) * 0x94d049bb133111eb

@@ -62,8 +62,8 @@ func readLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	}
 	const most = 20
 	for _, id := range slices.Sorted(maps.Keys(unknown))[:min(most, len(unknown))] {
-		labels.Warnings = append(labels.Warnings,
-			fmt.Sprintf("%s has no account %s, which is in %s: correct the id", folders.AccountsFile, ui.Printable(id), folders.LabelsFile))
+		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s has no account %s, which is in %s: correct the id",
+			folders.AccountsFile, ui.Printable(id), folders.LabelsFile))
 	}
 	if len(unknown) > most {
 		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s has %d more unknown accounts", path, len(unknown)-most))

@@ -29,7 +29,8 @@ const (
 	maxPages  = 64 << 20 // bytes of the pages that are open at a time, unless the file itself is large
 )
 
-var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups", maxPages>>20)
+var errPages = fmt.Errorf("the pages of a row group unpack to more than %d MB: write the file with smaller row groups",
+	maxPages>>20)
 
 func checkFooter(data *io.SectionReader) error {
 	var tail [8]byte

@@ -150,7 +150,8 @@ type booking struct {
 
 func bookings() []booking {
 	when := time.Date(2026, 10, 31, 23, 30, 0, 0, time.UTC)
-	b := booking{Kind: "wages", Note: "May", Small: -1234, Large: 900000, Fixed: [2]byte{0xff, 0xfb}, Day: int32(when.Unix() / 86400),
+	b := booking{Kind: "wages", Note: "May", Small: -1234, Large: 900000, Fixed: [2]byte{0xff, 0xfb},
+		Day: int32(when.Unix() / 86400),
 		UTC: when.UnixMilli(), Local: when.UnixMicro(), Old: deprecated.Int96{1e9, 0, 2461345}, Real: 0.1, Serial: 4e9, Flag: true}
 	other := b
 	other.Payer.IBAN, other.Real, other.Tags = new("A1"), 1234567890123456789, []string{"x", "y"}
@@ -158,9 +159,11 @@ func bookings() []booking {
 }
 
 func TestParquet(t *testing.T) {
-	const same = "|wages|May|n:-1.234|n:9000|n:-0.05|d:2026-10-31|i:2026-10-31T23:30:00Z|l:2026-10-31T23:30:00|i:2026-10-31T00:00:01Z|"
+	const same = "|wages|May|n:-1.234|n:9000|n:-0.05|d:2026-10-31|" +
+		"i:2026-10-31T23:30:00Z|l:2026-10-31T23:30:00|i:2026-10-31T00:00:01Z|"
 	const first = same + "n:0.1|n:4000000000|true|"
-	codecs := []compress.Codec{&parquet.Uncompressed, &parquet.Snappy, &parquet.Gzip, &parquet.Zstd, &parquet.Brotli, &parquet.Lz4Raw}
+	codecs := []compress.Codec{&parquet.Uncompressed, &parquet.Snappy, &parquet.Gzip, &parquet.Zstd,
+		&parquet.Brotli, &parquet.Lz4Raw}
 	for i, codec := range codecs {
 		data := parquetOf(t, bookings(), parquet.Compression(codec), parquet.DataPageVersion(1+i%2), parquet.MaxRowsPerRowGroup(2))
 		for _, data := range [][]byte{data, gzipped(t, data)} {
@@ -210,10 +213,19 @@ func TestHugeCountsInParquet(t *testing.T) {
 	}
 }
 
-func FuzzOpen(f *testing.F) {
+func FuzzParquet(f *testing.F) {
 	f.Add(parquetOf(f, bookings()))
 	f.Add(parquetOf(f, bookings(), parquet.DataPageVersion(1), parquet.Compression(&parquet.Snappy)))
-	f.Fuzz(readBounded)
+	f.Fuzz(func(t *testing.T, data []byte) {
+		table := new(Table)
+		err := table.openParquet("t", io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), Options{})
+		for rows := 0; err == nil && rows < 100; rows++ {
+			table.Use()
+			if err = table.Next(); err == nil && len(table.Row) != len(table.Header) {
+				t.Fatalf("%q under %q", table.Row, table.Header)
+			}
+		}
+	})
 }
 
 // workbookOf returns a workbook with a title, a header and two rows, after an edit.
@@ -247,10 +259,12 @@ func TestWorkbook(t *testing.T) {
 	wantRows(t, two, Options{Sheet: "notes"}, "read me")
 	wantError(t, two, Options{}, "Notes")
 	wantError(t, two, Options{Sheet: "May"}, "Sheet1")
-	wantError(t, workbookOf(t, func(f *excelize.File) error { return f.MergeCell("Sheet1", "C4", "C5") }), Options{}, `:4: column "date"`)
+	wantError(t, workbookOf(t, func(f *excelize.File) error { return f.MergeCell("Sheet1", "C4", "C5") }),
+		Options{}, `:4: column "date"`)
 }
 
-const firstSheet, sheetStart = "xl/worksheets/sheet1.xml", `<worksheet><sheetData><row><c t="inlineStr"><is><t>id</t></is></c></row>`
+const firstSheet = "xl/worksheets/sheet1.xml"
+const sheetStart = `<worksheet><sheetData><row><c t="inlineStr"><is><t>id</t></is></c></row>`
 
 func TestDamagedWorksheets(t *testing.T) {
 	for word, rest := range map[string]string{
