@@ -146,7 +146,7 @@ func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, le
 	ok, expanded, body := levelBits == 0 || runsFit(levels, levelBits, values), int64(0), c.rest
 	switch {
 	case !ok || len(body) == 0:
-	case encoding == format.RLEDictionary, encoding == format.PlainDictionary:
+	case encoding == format.RLEDictionary, encoding == parquet.PlainDictionary.Encoding():
 		ok = runsFit(body[1:], uint64(body[0]), values)
 	case encoding == format.RLE:
 		ok = runsFit(body[4:], 1, values)
