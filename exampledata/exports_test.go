@@ -75,7 +75,8 @@ func records(t *testing.T, text []byte) [][]string {
 	return rows[1:]
 }
 
-// transfers dates the story's payments in the fourth quarter of 2026, and adds what real books have.
+// transfers dates the story's payments in the fourth quarter of 2026, and adds what real
+// books have.
 // Every payment of the story arrives in its own period, so only the fees change a score.
 func transfers(t *testing.T) []transfer {
 	date := func(period, day int) time.Time {
@@ -139,10 +140,12 @@ func aliceExport(all []transfer) []byte {
 }
 
 func bobExport(all []transfer) []byte {
-	text := []byte("Umsätze aller Konten, 26.09.2026 bis 05.01.2027\n\nBuchungstag;Konto;Gegenkonto;Buchungstext;Betrag;Soll/Haben\n")
+	text := []byte("Umsätze aller Konten, 26.09.2026 bis 05.01.2027\n\nBuchungstag;Konto;Gegenkonto;" +
+		"Buchungstext;Betrag;Soll/Haben\n")
 	four, thousands := regexp.MustCompile(`.{4}`), regexp.MustCompile(`\B\d{3},`)
 	entry := func(date time.Time, own, other holder, kind string, cents int, side string) {
-		text = fmt.Appendf(text, "%s;%s;%s;%s;%s;%s\n", date.Format("02.01.06"), own.iban(), four.ReplaceAllString(other.iban(), "$0 "),
+		text = fmt.Appendf(text, "%s;%s;%s;%s;%s;%s\n", date.Format("02.01.06"), own.iban(),
+			four.ReplaceAllString(other.iban(), "$0 "),
 			kind, thousands.ReplaceAllString(fmt.Sprintf("%d,%02d", cents/100, cents%100), ".$0"), side)
 	}
 	for _, p := range all {

@@ -71,7 +71,7 @@ exec %q "$@"
 	); err != nil {
 		t.Fatal(err)
 	}
-	const prelude = "set -euxo pipefail\ngo() { :; }\ntrap 'kill $(jobs -p) || true; wait' EXIT\n" // the program is built already
+	const prelude = "set -euxo pipefail\ngo() { :; }\ntrap 'kill $(jobs -p) || true; wait' EXIT\n" // built already
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-c", prelude+strings.Join(commands, "\n"))

@@ -151,7 +151,8 @@ func ParseMap(file string, data []byte) (*Map, error) {
 // mapTransactions reads the columns of a list of payments or of a statement.
 func (m *mapping) mapTransactions() TransactionColumns {
 	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
-		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time", "kind", "label")
+		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time",
+		"kind", "label")
 	exclude := func(why string, keys ...string) {
 		for _, key := range keys {
 			if t.has(key) {
@@ -165,7 +166,8 @@ func (m *mapping) mapTransactions() TransactionColumns {
 	if t.has("account") || t.has("counterparty") || t.has("counterparty_bank") {
 		exclude("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
-		c.Account, c.Counterparty, c.CounterpartyBank = t.text("account"), t.text("counterparty"), t.textOr("counterparty_bank", "")
+		c.Account, c.Counterparty, c.CounterpartyBank = t.text("account"), t.text("counterparty"),
+			t.textOr("counterparty_bank", "")
 	} else {
 		c.Source, c.SourceBank = t.text("source"), t.textOr("source_bank", "")
 		c.Destination, c.DestinationBank = t.text("destination"), t.textOr("destination_bank", "")
@@ -269,7 +271,8 @@ func (m *mapping) mapMoney(described *Map) {
 // maxPairs is the largest number of pairs in a field with any keys.
 const maxPairs = 10_000
 
-// anyKeys is a field with a mapping of up to limit keys of the user's choice, which it also returns.
+// anyKeys is a field with a mapping of up to limit keys of the user's choice, which it
+// also returns.
 func (m *mapping) anyKeys(key string, limit int) (*mapping, []string) {
 	all := entries(m.fields[key])
 	switch {

@@ -21,7 +21,7 @@ type Time struct {
 	Layout string        // of the date, such as DD.MM.YYYY; empty: numbers
 	Unit   time.Duration // of the numbers; 0: they are periods
 	Days   int           // length of a period; 0: a month of the calendar
-	Start  time.Time     // when period 0 begins; zero: on the first day in the tables, or day 0 if these are numbers from one bank
+	Start  time.Time     // when period 0 begins; zero: the first day in the tables, or day 0 of one bank's numbers
 	End    time.Time     // the last day that counts; zero: no limit
 	Margin int           // days before and after a period whose payments confirm pairs of accounts
 
@@ -119,7 +119,8 @@ var layoutForm = regexp.MustCompile(`^[hms:./ TZ-]*((?:(?:YYYY|YY|M{1,4}|DD?)[-/
 func dateLayout(layout string) (string, error) {
 	found := layoutForm.FindStringSubmatch(layout)
 	if found == nil || !strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
-		return "", errors.New("this must be days, hours, periods, or the form of a date made of YYYY or YY, MM or MMM, and DD, " +
+		return "", errors.New("this must be days, hours, periods, or the form of a date made of YYYY or YY, MM " +
+			"or MMM, and DD, " +
 			"such as YYYY-MM-DD or DD-MMM-YY")
 	}
 	return strings.TrimRight(found[1], "-/.,: "), nil

@@ -20,7 +20,8 @@ const (
 	maxTokens = 8192
 	maxNested = 4 // brackets and braces around a value
 
-	// The parser stores the path of every node, so its memory grows with the length of keys and their depth.
+	// The parser stores the path of every node, so its memory grows with the length of keys
+	// and their depth.
 	maxKey    = 200 // bytes
 	maxIndent = 24
 )
@@ -114,8 +115,10 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 			nested--
 		case token.MappingValueType:
 			key := t.Prev
-			if limit == mapLimits && key != nil && (len(key.Value) > maxKey || nested <= 0 && key.Position.Column > maxIndent+1) {
-				return errorAt(file, key, fmt.Sprintf("a key has at most %d bytes and is indented by at most %d spaces", maxKey, maxIndent))
+			if limit == mapLimits && key != nil &&
+				(len(key.Value) > maxKey || nested <= 0 && key.Position.Column > maxIndent+1) {
+				return errorAt(file, key, fmt.Sprintf("a key has at most %d bytes and is indented by at most %d spaces", maxKey,
+					maxIndent))
 			}
 		case token.SequenceEntryType:
 			if t.Position.Line == entryLine {

@@ -112,7 +112,8 @@ func newDirectory(banks map[string]string, own string) directory {
 func (d directory) isMember(name string) bool { return d.countries[name] != nil }
 
 // byText returns the member that the text of a bank column stands for, or "". A head office stands
-// for its branches, but a branch only for itself: independent banks may share the first 8 characters.
+// for its branches, but a branch only for itself: independent banks may share the first 8
+// characters.
 func (d directory) byText(text string) string {
 	for _, code := range []string{text, text + "XXX", strings.TrimSuffix(text, "XXX")} {
 		if name := d.exact[code]; name != "" {
@@ -203,7 +204,8 @@ func (n *network) bankWithCode(c bankCode) uint32 {
 	return bank
 }
 
-// placeAccounts finds the banks of the accounts that are at a stand-in, from what the other rows say
+// placeAccounts finds the banks of the accounts that are at a stand-in, from what the
+// other rows say
 // about the same account or bank code. Those that remain are outside the consortium.
 func (n *network) placeAccounts() {
 	if len(n.standIn) == 0 {
@@ -246,7 +248,8 @@ func (n *network) placeAccounts() {
 }
 
 // learnCodes returns up to two banks with which each bank code has appeared. If nothing tells the
-// codes of the bank whose tables these are, it infers them: every payment has a customer on one side.
+// codes of the bank whose tables these are, it infers them: every payment has a customer
+// on one side.
 func (n *network) learnCodes() map[bankCode][]uint32 {
 	learned, ownKnown := make(map[bankCode][]uint32), n.own == ""
 	for _, a := range n.accounts[1:] {

@@ -15,7 +15,8 @@ func TestBICs(t *testing.T) {
 		{name: "spellings", mapping: bics, rows: "1,aaaanl2axxx,2,bbbbnl2a,1 / 1,AAAANL2A210,2,BBBB NL 2A 001,2 / 1,a,2,B,4",
 			want: "1,a,2,b,7,0,"},
 		{name: "another country", mapping: bics, rows: "1,,2,BBBBBEBB,1", want: "1,a,2,BBBBBEBB,1,0,"},
-		{name: "a listed branch wins", mapping: "banks: {COOPDEF1: b, coopdef1s01: c}", rows: "1,,2,COOPDEF1S01,1", want: "1,a,2,c,1,0,"},
+		{name: "a listed branch wins", mapping: "banks: {COOPDEF1: b, coopdef1s01: c}", rows: "1,,2,COOPDEF1S01,1",
+			want: "1,a,2,c,1,0,"},
 		{name: "a branch is only itself", mapping: "banks: {COOPDEF1S01: b}", rows: "1,,2,COOPDEF1M04,1",
 			want: "1,a,2,COOPDEF1M04,1,0,", warning: "COOPDEF1M04"},
 		{name: "national code", mapping: "banks: {DE20000002: b}", rows: "1,,2,200 000 02,1", want: "1,a,2,b,1,0,"},
@@ -34,11 +35,13 @@ func TestBankFromIBAN(t *testing.T) {
 			want: "1,a," + french + ",FR 20041,1,0,", warning: "FR 20041"},
 		{name: "from later rows", rows: deA + ",," + deB + ",,1 / " + deA + ",," + deB2 + ",,2 / " + deA + ",a," + deB + ",b,4",
 			want: deA + ",a," + deB2 + ",b,2,0, / " + deA + ",a," + deB + ",b,5,0,"},
-		{name: "own bank left empty", rows: deA + ",," + deB + ",b,1", want: deA + ",a," + deB + ",b,1,0,", warning: "DE 10000001"},
+		{name: "own bank left empty", rows: deA + ",," + deB + ",b,1", want: deA + ",a," + deB + ",b,1,0,",
+			warning: "DE 10000001"},
 	})
 	runExamples(t, "transactions: {source: f, destination: t, amount: x}", "f,t,x / "+deA+","+deB+",1", []example{
 		{name: "by code", mapping: "banks: {10000001: a, DE200: b}", want: deA + ",a," + deB + ",b,1,0,"},
-		{name: "unlisted", mapping: "banks: {10000001: a}", want: deA + ",a," + deB + ",DE 20000002,1,0,", warning: "DE 20000002"},
+		{name: "unlisted", mapping: "banks: {10000001: a}", want: deA + ",a," + deB + ",DE 20000002,1,0,",
+			warning: "DE 20000002"},
 		{name: "no clue", problem: "DE 10000001"},
 	})
 }
@@ -53,7 +56,8 @@ func TestCustomerListTellsOwnIBANs(t *testing.T) {
 func TestIdentifierSpellings(t *testing.T) {
 	const fromNobody = "(no payer),(outside),1,a,2,0,"
 	runExamples(t, withBanks+" / "+bics, "f,fb,t,tb,x", []example{
-		{name: "IBANs", rows: "1,,NL02 BBBB 0000 0000 02,,1 / 1,,nl02bbbb0000000002,NOTPROVIDED,2", want: "1,a," + nlB + ",b,3,0,"},
+		{name: "IBANs", rows: "1,,NL02 BBBB 0000 0000 02,,1 / 1,,nl02bbbb0000000002,NOTPROVIDED,2", want: "1,a," + nlB +
+			",b,3,0,"},
 		{name: "no account", rows: "2,,N/A,,1 / n/a,,1,,1 / NOTPROVIDED,BBBBNL2A,1,,1", want: fromNobody},
 		{name: "no bank", rows: "1,,2,unknown,1", want: "1,a,2,(outside),1,0,", warning: `"2"`},
 		{name: "masked IBAN", rows: nlA + ",,NL02BBBB***2,,1", want: nlA + ",a,NL02BBBB***2,a,1,0,", warning: "***"},

@@ -26,7 +26,8 @@ func BenchmarkPrepare(b *testing.B) {
 			}
 			for b.Loop() {
 				u, _, _ := ui.Screens(nil)
-				o := Options{Map: dir + "/m.yaml", Bank: "a", Banks: 3, Out: files.Folder(b.TempDir()), Files: []string{dir + "/t.csv"}}
+				o := Options{Map: dir + "/m.yaml", Bank: "a", Banks: 3, Out: files.Folder(b.TempDir()),
+					Files: []string{dir + "/t.csv"}}
 				if err := o.Run(b.Context(), u); err != nil {
 					b.Fatal(err)
 				}

@@ -113,7 +113,8 @@ func parseISO(text string) (stamp, bool) {
 }
 
 var (
-	timeOfDay  = regexp.MustCompile(`(?i)^[T ,_:./-]*(\d\d?)(?:[:.h]?(\d\d)(?:[:.]?\d\d(?:[.,:]\d+)?)?)?\pZ*([AP]M\b)?(?:Uhr)? *(.*)$`)
+	timeOfDay = regexp.MustCompile(`(?i)^[T ,_:./-]*(\d\d?)(?:[:.h]?(\d\d)(?:[:.]?\d\d(?:[.,:]\d+)?)?)?` +
+		`\pZ*([AP]M\b)?(?:Uhr)? *(.*)$`)
 	zoneOffset = regexp.MustCompile(`^(?:UTC|GMT)? ?([+-])(1[0-4]|0?\d)(?::?([0-5]\d))?(?:[ \[(].*)?$`)
 )
 
@@ -138,7 +139,8 @@ func (d *dates) withTime(date time.Time, text string) (stamp, bool) {
 	return stamp{date.Add(time.Duration(minutes) * time.Minute), true, zone, zone == nil && found[4] != ""}, true
 }
 
-// zoneHours are the offsets of abbreviations. Those with several meanings, such as IST, are left out.
+// zoneHours are the offsets of abbreviations. Those with several meanings, such as IST,
+// are left out.
 var zoneHours = map[string]int{
 	"Z": 0, "UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "MEZ": 1, "CEST": 2, "MESZ": 2, "EET": 2, "EEST": 3,
 	"EST": -5, "EDT": -4,
@@ -171,7 +173,8 @@ func digits(text string) int {
 
 // monthNames are English, German, Dutch and French.
 var monthNames = [12]string{
-	" january januar jänner januari janvier", " february februar februari février fevrier", " march märz maerz mrz maart mrt mars",
+	" january januar jänner januari janvier", " february februar februari février fevrier",
+	" march märz maerz mrz maart mrt mars",
 	" april avril", " may mai mei", " june juni juin", " july juli juillet", " augustus août aout", " september septembre",
 	" october oktober octobre", " november novembre", " december dezember décembre decembre",
 }

@@ -75,7 +75,8 @@ func isUnbooked(status string) bool {
 // maxHashes bounds the memory for finding repeated rows.
 const maxHashes = 1 << 20
 
-// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a sample,
+// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks
+// a sample,
 // which still reveals a day or a file that was exported twice.
 type repeats struct {
 	hash    maphash.Hash

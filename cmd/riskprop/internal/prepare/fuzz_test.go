@@ -24,7 +24,8 @@ func FuzzPrepare(f *testing.F) {
 	const header = "from,from bank,to,to bank,amount,date,kind\n"
 	f.Add(header + "007,a,\"x, \"\"y\"\"\",b,1.50,2026-10-01,wages\n,,2,a,1000,2026-11-01,cash\n")
 	f.Add(header + "счёт 1,b, 00 ,a,0.00004,2026-10-01,\r\n1,,2,,99999999999999,2026-10-01,\n")
-	f.Add(header + nlA + ",," + deB + ",N/A,9,2026-10-07T23:00-05,\nn/a,," + nlA + ",a,5,1 Oct 2026,x\n,," + nlA + ",,-2,20261002,\n")
+	f.Add(header + nlA + ",," + deB + ",N/A,9,2026-10-07T23:00-05,\nn/a,," + nlA + ",a,5,1 Oct 2026,x\n,," + nlA +
+		",,-2,20261002,\n")
 	f.Add("\x1f\x8b\x08")
 	f.Fuzz(func(t *testing.T, table string) {
 		dir := t.TempDir()

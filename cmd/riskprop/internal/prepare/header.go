@@ -118,7 +118,8 @@ func (t *table) find(described *config.Map) (err error) {
 	if err == nil && !byName {
 		return nil
 	}
-	bothSides := tabular.HasColumns(transactions[source], transactions[destination], transactions[holder], transactions[counterparty])
+	bothSides := tabular.HasColumns(transactions[source], transactions[destination], transactions[holder],
+		transactions[counterparty])
 	if accounts != nil && (len(namesIn(transactions)) == 0 || !bothSides(t.Header)) {
 		if t.columns, t.field, t.customers = accounts, accountFields, true; other == nil {
 			return nil
@@ -149,7 +150,8 @@ func locate(header, columns []string) ([]int, error) {
 		case at >= 0 && at < len(header) && (found == nil || !strings.EqualFold(header[found[0]], column)):
 			field[i] = at
 		case len(found) > 1:
-			return nil, fmt.Errorf("column %s is there twice: write column %d, for example, for the first one", column, found[0]+1)
+			return nil, fmt.Errorf("column %s is there twice: write column %d, for example, for the first one", column,
+				found[0]+1)
 		case found == nil:
 			if !slices.Contains(columns[:i], column) {
 				missing = append(missing, ledger.Quote(column))

@@ -99,7 +99,8 @@ func collect(payments []payment, p payment) []payment {
 const (
 	// settlementDays is how far apart two statements of one bank may date the same payment.
 	settlementDays = 5
-	// maxLookBack is how many bookings between two accounts are searched for the counterpart of one.
+	// maxLookBack is how many bookings between two accounts are searched for the counterpart
+	// of one.
 	maxLookBack = 1000
 )
 
@@ -144,7 +145,8 @@ func (n *network) dropMirrored(pair []payment) {
 			near := upTo(credits, d.day+days)
 			for j := 0; j < len(near) && isDebit(*d) && d.amount > 0; j++ {
 				c := &near[j]
-				if c.source == d.source && c.flags == d.flags&^debited && c.day >= d.day-days && (!exact || c.amount == d.amount) {
+				if c.source == d.source && c.flags == d.flags&^debited && c.day >= d.day-days &&
+					(!exact || c.amount == d.amount) {
 					n.left.mirrored += offset(d, c).float()
 				}
 			}
@@ -165,7 +167,8 @@ func offset(a, b *payment) money {
 	return m
 }
 
-// fit rates a payment as the original of a reversal; 0 rules it out. Being large enough weighs most,
+// fit rates a payment as the original of a reversal; 0 rules it out. Being large enough
+// weighs most,
 // then the same kind, then the same amount.
 func fit(r, p *payment) int {
 	if p.amount == 0 || p.flags&reverses != 0 || p.source != r.source && r.flags&eitherWay == 0 {

@@ -224,8 +224,10 @@ func (n *network) settle(problems *ledger.Problems) {
 		}
 	}
 	m, unmatched := n.described, n.left.unmatched
-	if m.Negative == "" && m.Reversals == nil && unmatched.count > 0 && (!n.counted.set || unmatched.count > max(2, n.left.rows/10)) {
+	if m.Negative == "" && m.Reversals == nil && unmatched.count > 0 &&
+		(!n.counted.set || unmatched.count > max(2, n.left.rows/10)) {
 		problems.Addf("%s: negative amounts that reverse no payment: %d; if this is a statement, map account and counterparty; "+
-			"if a minus only marks outgoing payments, write negative: debit; or else negative: reversal", unmatched.first, unmatched.count)
+			"if a minus only marks outgoing payments, write negative: debit; or else negative: reversal", unmatched.first,
+			unmatched.count)
 	}
 }

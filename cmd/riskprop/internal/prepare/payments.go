@@ -203,7 +203,8 @@ func (n *network) againstSign(t *table, f flags, negative bool) bool {
 var directions = map[string]flags{
 	"D": debited, "DR": debited, "DB": debited, "DBIT": debited, "DEBIT": debited, "DÉBIT": debited, "DEBET": debited,
 	"S": debited, "SOLL": debited, "AF": debited, "OUT": debited, "OUTGOING": debited, "AUSGANG": debited, "-": debited,
-	"C": 0, "CR": 0, "CRDT": 0, "CREDIT": 0, "CRÉDIT": 0, "H": 0, "HABEN": 0, "BIJ": 0, "IN": 0, "INCOMING": 0, "EINGANG": 0, "+": 0,
+	"C": 0, "CR": 0, "CRDT": 0, "CREDIT": 0, "CRÉDIT": 0, "H": 0, "HABEN": 0, "BIJ": 0, "IN": 0, "INCOMING": 0,
+	"EINGANG": 0, "+": 0,
 	"RD": debited | reverses, "RC": reverses,
 }
 

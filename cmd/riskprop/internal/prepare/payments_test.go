@@ -48,7 +48,8 @@ func runExamples(t *testing.T, mapping, header string, examples []example) {
 const months = "time: {layout: DD.MM.YY, period: month, start: 2026-10-01, margin: 0}"
 
 func TestStatements(t *testing.T) {
-	const mapping = "transactions: {account: own, counterparty: other, counterparty_bank: bank, amount: amount, time: day, kind: kind}"
+	const mapping = "transactions: {account: own, counterparty: other, counterparty_bank: bank, amount: " +
+		"amount, time: day, kind: kind}"
 	runExamples(t, mapping+" / "+months, "own,other,bank,amount,day,kind", []example{
 		{name: "signs", rows: "1,2,b,-5,1.10.26, / 1,2,b,7,1.10.26,", want: "2,b,1,a,7,0, / 1,a,2,b,5,0,"},
 		{name: "inverted signs", mapping: "negative: credit", rows: "1,2,b,-5,1.10.26,", want: "2,b,1,a,5,0,"},
@@ -62,7 +63,8 @@ func TestStatements(t *testing.T) {
 		{name: "unknown counterparty", rows: "1,2,,-5,1.10.26,", want: "1,a,2,(outside),5,0,", warning: `"2"`},
 		{name: "cash", mapping: "cash: {in: [ATM]}", rows: "1,9,a,5,1.10.26,atm / 1,,,-3,1.10.26,atm / 1,,,2,1.10.26,interest",
 			want: ",,1,a,5,0,atm / (no payer),(outside),1,a,2,0,interest"},
-		{name: "reversal", mapping: "reversals: {kind: return}", rows: "1,2,b,-5,1.10.26, / 1,2,b,2,1.10.26, / 1,2,b,2,3.10.26,return",
+		{name: "reversal", mapping: "reversals: {kind: return}",
+			rows: "1,2,b,-5,1.10.26, / 1,2,b,2,1.10.26, / 1,2,b,2,3.10.26,return",
 			want: "2,b,1,a,2,0, / 1,a,2,b,3,0,"},
 		{name: "reversal in two statements", mapping: "reversals: {kind: r}",
 			rows: "1,2,a,-5,1.10.26, / 2,1,a,5,1.10.26, / 1,2,a,2,3.10.26,r / 2,1,a,-2,3.10.26,r", want: "1,a,2,a,3,0,"},
@@ -100,7 +102,8 @@ func TestReversals(t *testing.T) {
 		{name: "same amount first", rows: paid + "1,2,4,2.10.26,wages / 1,2,-4,6.10.26,r", want: "1,a,2,a,9,0,rent"},
 		{name: "of two payments", rows: paid + "1,2,4,2.10.26,wages / 1,2,-10,6.10.26,r", want: "1,a,2,a,3,0,wages"},
 		{name: "next period", rows: paid + "1,2,20,1.11.26,rent / 1,2,-9,2.11.26,rent", want: "1,a,2,a,20,1,rent"},
-		{name: "of a payment before the start", rows: paid + "1,2,4,30.9.26,rent / 1,2,-4,6.10.26,rent", want: "1,a,2,a,9,0,rent"},
+		{name: "of a payment before the start", rows: paid + "1,2,4,30.9.26,rent / 1,2,-4,6.10.26,rent",
+			want: "1,a,2,a,9,0,rent"},
 		{name: "not of a later payment", rows: paid + "1,2,-9,1.10.26,rent", want: "1,a,2,a,9,0,rent", warning: "t1.csv:3"},
 		{name: "unmatched", rows: paid + "2,1,-3,6.10.26,", want: "1,a,2,a,9,0,rent", warning: "3.00"},
 		{name: "not marked", rows: "1,2,2,6.10.26,Storno", want: "1,a,2,a,2,0,Storno", warning: "t1.csv:2"},
@@ -112,7 +115,8 @@ func TestReversals(t *testing.T) {
 			want: "1,a,2,a,9,0,rent", warning: "t1.csv:4"},
 		{name: "of cash", mapping: "cash: {in: [cash]}", rows: ",1,9,5.10.26,cash / ,1,-2,6.10.26,r", want: ",,1,a,7,0,cash"},
 		{name: "a statement after all", rows: paid + "1,3,-1,6.10.26, / 1,4,-1,6.10.26, / 1,5,-1,6.10.26,", problem: "t1.csv:3"},
-		{name: "minus marks a debit", mapping: "negative: debit", rows: paid + "2,1,-3,6.10.26,", want: "2,a,1,a,3,0, / 1,a,2,a,9,0,rent"},
+		{name: "minus marks a debit", mapping: "negative: debit", rows: paid + "2,1,-3,6.10.26,",
+			want: "2,a,1,a,3,0, / 1,a,2,a,9,0,rent"},
 	})
 }
 
@@ -137,7 +141,8 @@ func TestFilters(t *testing.T) {
 func TestWithoutPayer(t *testing.T) {
 	const rows = ",1,5,Cash / ,1,7,loan"
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount, kind: kind}", "from,to,amount,kind", []example{
-		{name: "cash is listed", mapping: "cash: {in: [cash]}", rows: rows, want: ",,1,a,5,0,Cash / (no payer),(outside),1,a,7,0,loan"},
+		{name: "cash is listed", mapping: "cash: {in: [cash]}", rows: rows,
+			want: ",,1,a,5,0,Cash / (no payer),(outside),1,a,7,0,loan"},
 		{name: "nothing is listed", rows: rows, want: ",,1,a,5,0,Cash / ,,1,a,7,0,loan", warning: `"loan"`},
 	})
 }

@@ -2,7 +2,8 @@
 // that a party reads. This is the only place where other forms than those of package ledger are
 // known.
 //
-//   - presets.go has the mappings of public data sets; profile.go and suggest.go draft one for a table.
+//   - presets.go has the mappings of public data sets.
+//   - profile.go and suggest.go draft one for a table.
 //   - header.go finds the columns of a table, table.go reads its rows, and filter.go selects them.
 //   - payments.go turns a row into a payment, with number.go, times.go and dates.go.
 //   - network.go keeps accounts and payments, and banks.go finds the bank of an account.
@@ -28,7 +29,7 @@
 //
 // # Problems
 //
-// All problems of all files are counted, and the first 20 are shown. If there is one, nothing is
+// Up to 10,000 problems are counted, and the first 20 are shown. If there is one, nothing is
 // written. A file is read row by row, and no row may have more than a megabyte.
 package prepare
 

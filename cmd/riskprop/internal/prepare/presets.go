@@ -52,7 +52,8 @@ type dataSet struct {
 
 var dataSets = map[string]dataSet{
 	"paysim": {
-		unused:  []string{"oldbalanceOrg", "oldbalanceOrig", "newbalanceOrig", "oldbalanceDest", "newbalanceDest", "isFlaggedFraud"},
+		unused: []string{"oldbalanceOrg", "oldbalanceOrig", "newbalanceOrig", "oldbalanceDest", "newbalanceDest",
+			"isFlaggedFraud"},
 		foreign: []string{"alertID", "isSAR", "bankOrig", "isMoneyLaundering"}, // AMLSim's log, AMLGentex, AMLNet
 		kinds:   []string{"CASH_IN", "CASH_OUT", "DEBIT", "PAYMENT", "TRANSFER"},
 	},

@@ -71,7 +71,8 @@ func readSample(path string) (*sample, error) {
 		}
 	}
 	if s.rows == 0 {
-		return nil, errors.Join(cmp.Or(first, fmt.Errorf("%s: the table has no rows: export some to get a mapping", path)), t.Close())
+		return nil, errors.Join(cmp.Or(first,
+			fmt.Errorf("%s: the table has no rows: export some to get a mapping", path)), t.Close())
 	}
 	return s, t.Close()
 }
@@ -109,7 +110,8 @@ func (c *profile) some(test func(string) bool) []string {
 }
 
 func mostFrequent(counts map[string]int, test func(string) bool) []string {
-	list := slices.DeleteFunc(slices.Collect(maps.Keys(counts)), func(text string) bool { return !isMappable(text) || !test(text) })
+	list := slices.DeleteFunc(slices.Collect(maps.Keys(counts)),
+		func(text string) bool { return !isMappable(text) || !test(text) })
 	slices.SortFunc(list, func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) })
 	return list[:min(len(list), 20)]
 }
@@ -147,13 +149,16 @@ var (
 
 	amountRole = newRole(`amount|amt|betrag|umsatz|bedrag|montant|^value$|^sum`, `^(amount|betrag|bedrag|montant)(eur)?$`,
 		`orig|ursprung|oorspr|fee|balance`, isNumber, true)
-	debitRole     = newRole(`deb[ie]t|soll|belastung|^af$|(paid|money)out|withdraw|ausgang`, "", accountWords, isNumber, true)
-	creditRole    = newRole(`credit|haben|gutschrift|^bij$|(paid|money)in|deposit|eingang`, "", accountWords+"|creditor", isNumber, true)
-	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`, "", "", isDirection, false)
-	currencyRole  = newRole(`currency|ccy|wae?hrung|munt|valuta$|devise`, "", `orig|oorspr`, isCurrency, true)
-	timeRole      = newRole(`dat|time|tag$|^day|booked|valuta`, `book|buchung|boek|compta|post|^dat(e|um)$`, `birth`, isDate, true)
-	stepRole      = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
-	kindRole      = newRole(`kind|type|categor|kategorie|buchungstext|art$|soort|nature|^code$|format$`,
+	debitRole  = newRole(`deb[ie]t|soll|belastung|^af$|(paid|money)out|withdraw|ausgang`, "", accountWords, isNumber, true)
+	creditRole = newRole(`credit|haben|gutschrift|^bij$|(paid|money)in|deposit|eingang`, "",
+		accountWords+"|creditor", isNumber, true)
+	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`,
+		"", "", isDirection, false)
+	currencyRole = newRole(`currency|ccy|wae?hrung|munt|valuta$|devise`, "", `orig|oorspr`, isCurrency, true)
+	timeRole     = newRole(`dat|time|tag$|^day|booked|valuta`, `book|buchung|boek|compta|post|^dat(e|um)$`, `birth`,
+		isDate, true)
+	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
+	kindRole = newRole(`kind|type|categor|kategorie|buchungstext|art$|soort|nature|^code$|format$`,
 		`^(kind|type)$|trans|payment|buchung|soort`, accountWords, nil, false)
 	reversalRole = newRole(`revers|rvsl|storno|extourne`, "", "", nil, false)
 	labelRole    = newRole(`^is(sar|fraud|.*laundering)`, `laundering`, "", nil, false)
@@ -163,7 +168,8 @@ var (
 
 // bankRole is the role of the bank of one side.
 func bankRole(side string) role {
-	return newRole(fmt.Sprintf(`(%s).*(%s)|(bic|swift|blz|^bank|banque).*(%[1]s)`, side, bankWords), `bic`, notAnID+"|"+accountWords, isBIC, false)
+	return newRole(fmt.Sprintf(`(%s).*(%s)|(bic|swift|blz|^bank|banque).*(%[1]s)`, side, bankWords), `bic`,
+		notAnID+"|"+accountWords, isBIC, false)
 }
 
 func isIBAN(text string) bool { return bankCodeOf(ledger.NormalizeID(text)) != bankCode{} }

@@ -126,16 +126,20 @@ func (n *network) warnOfRows(u *ui.UI) {
 		what, remedy string
 	}{
 		{n.left.twice, twice, "they count, so check that nothing was exported twice"},
-		{n.left.unbooked, "rows whose status says that they were not booked", "they count unless you list that status under skip"},
-		{n.left.unmarked, "rows whose kind suggests a reversal", "they count as payments unless you list that kind under reversals"},
+		{n.left.unbooked, "rows whose status says that they were not booked",
+			"they count unless you list that status under skip"},
+		{n.left.unmarked, "rows whose kind suggests a reversal",
+			"they count as payments unless you list that kind under reversals"},
 		{n.left.unmatched, "reversals that exceed the earlier payments between their accounts",
-			fmt.Sprintf("the excess of %.2f is left out; if a minus marks a debit, write negative: debit", n.left.unmatchedMoney)},
+			fmt.Sprintf("the excess of %.2f is left out; if a minus marks a debit, write negative: debit",
+				n.left.unmatchedMoney)},
 		{n.left.bothWays, "reversals that fit a payment in either direction",
 			"they are taken off the latest; export them with the original's payer and a negative amount to be exact"},
 		{n.left.conflicts, "accounts whose IBAN belongs to another bank than their row says",
 			"the row counts, so add its code under banks if both are the same bank"},
 		{n.left.dummies, "account ids that repeat one character", "if they stand for no account, list them under missing"},
-		{n.left.movedToUTC, "times that fall on another day in UTC", "that day counts unless time.zone names the consortium's zone"},
+		{n.left.movedToUTC, "times that fall on another day in UTC",
+			"that day counts unless time.zone names the consortium's zone"},
 		{n.left.unreadZone, "times that end in an unknown zone", "they count as written; export an offset such as +01:00"},
 	} {
 		if w.count > 0 {

@@ -29,7 +29,8 @@ func suggest(u *ui.UI, paths []string, own string) error {
 		return err
 	}
 	d := &draft{sample: s}
-	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.", ledger.Quote(filepath.Base(paths[0])), s.rows)
+	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.",
+		ledger.Quote(filepath.Base(paths[0])), s.rows)
 	d.addf("# All keys are explained in exampledata/DATA.md.")
 	if name := fittingPreset(s.header); name != "" {
 		d.addf("# The header fits --from %s, which needs no mapping.", name)
@@ -162,7 +163,8 @@ func (d *draft) currency() choice {
 	return cmp.Or(d.byName(byName), d.byValues(isCurrency))
 }
 
-// sides adds and returns the columns of accounts and banks. directed says that rows have a sign or a side.
+// sides adds and returns the columns of accounts and banks. directed says that rows have a
+// sign or a side.
 func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	payer, payee := d.byName(payerRole), d.byName(payeeRole)
 	named := payer.profile != nil && payee.profile != nil && payer.profile != payee.profile
@@ -171,7 +173,8 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 		if other.profile == nil || other.taken || !other.mostly(isIBAN) {
 			other = cmp.Or(d.byValues(isIBAN), d.byName(counterpartyRole), d.anotherAccount())
 		}
-		return []*profile{own, d.required("counterparty", other), d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
+		return []*profile{own, d.required("counterparty", other),
+			d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
 	}
 	side := func(key string, r role) *profile {
 		c := cmp.Or(d.find(r), d.anotherAccount())
@@ -219,8 +222,10 @@ func (d *draft) decimal(amounts ...*profile) {
 }
 
 var (
-	isReversal   = regexp.MustCompile(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|terugboek|extourne|annulation`).MatchString
-	isCash       = regexp.MustCompile(`(?i)cash($|[^b])|\batm\b|^bar($|geld|ein|aus)|geldautoma|contant|^storting|esp[eè]ces`).MatchString
+	isReversal = regexp.MustCompile(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
+		`terugboek|extourne|annulation`).MatchString
+	isCash = regexp.MustCompile(`(?i)cash($|[^b])|\batm\b|^bar($|geld|ein|aus)|geldautoma|contant|` +
+		`^storting|esp[eè]ces`).MatchString
 	isWithdrawal = regexp.MustCompile(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`).MatchString
 )
 
@@ -235,7 +240,8 @@ func (d *draft) filters(kinds *profile) {
 	}
 	if at := slices.IndexFunc(d.header, isStatus); at >= 0 {
 		c := d.columns[at]
-		if doubt := "skip what was not booked, of " + ledger.QuoteAll(c.some(anyText)); !condition("skip", c, isUnbooked, doubt) {
+		if doubt := "skip what was not booked, of " +
+			ledger.QuoteAll(c.some(anyText)); !condition("skip", c, isUnbooked, doubt) {
 			d.add(fmt.Sprintf("# skip: {%s: []}", scalar(c.name)), doubt)
 		}
 	}

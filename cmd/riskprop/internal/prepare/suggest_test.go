@@ -22,15 +22,19 @@ func TestSuggestedMappingsWork(t *testing.T) {
 	ids := strings.NewReplacer("@A", nlA, "@B", nlB, "@C", nlOther)
 	for name, table := range map[string]string{
 		"English": "Value date,Booking date,Creditor name,Creditor IBAN,Debtor IBAN,Fee amount,Amount,Status / " +
-			"10/25/2026,10/25/2026,B,@B,@A,1,1250.50,ok / 11/01/2026,10/26/2026,A,@A,@C,0,7,ok / 10/26/2026,10/26/2026,A,@A,@C,0,9,Rejected",
-		"German": "Auftragskonto;Buchungstag;Valuta;Beguenstigter/Zahlungspflichtiger;Kontonummer/IBAN;BIC (SWIFT-Code);Betrag;Währung / " +
+			"10/25/2026,10/25/2026,B,@B,@A,1,1250.50,ok / 11/01/2026,10/26/2026,A,@A,@C,0,7,ok / 10/26/2026," +
+			"10/26/2026,A,@A,@C,0,9,Rejected",
+		"German": "Auftragskonto;Buchungstag;Valuta;Beguenstigter/Zahlungspflichtiger;Kontonummer/IBAN;BIC " +
+			"(SWIFT-Code);Betrag;Währung / " +
 			"@A;25.10.26;25.10.26;B;@B;BBBBNL2A;-1.250,50;EUR / @A;26.10.26;01.11.26;C;@C;;7,00;EUR",
 		"German, both sides": "Buchungstag;IBAN Empfänger;BIC Empfänger;IBAN Auftraggeber;BIC Auftraggeber;Betrag / " +
 			"25. Okt 2026;@B;BBBBNL2A;@A;AAAANL2A;1250,50 / 26. Okt 2026;@A;AAAANL2A;@C;ZZZZNL2A;7",
 		"Dutch": "Datum;Naam;Rekening;Tegenrekening;Af Bij;Bedrag (EUR);Saldo na mutatie / " +
 			"20261025;B;@A;@B;Af;1250,50;1 / 20261026;C;@A;@C;Bij;7,00;8",
-		"Dutch, own BIC": "IBAN/BBAN;Munt;BIC;Datum;Rentedatum;Bedrag;Tegenrekening IBAN/BBAN;Naam tegenpartij;BIC tegenpartij / " +
-			"@A;EUR;AAAANL2A;2026-10-25;2026-10-25;-1250,50;@B;B;BBBBNL2A / @A;EUR;AAAANL2A;2026-10-26;2026-11-01;+7,00;@C;C;ZZZZNL2A",
+		"Dutch, own BIC": "IBAN/BBAN;Munt;BIC;Datum;Rentedatum;Bedrag;Tegenrekening IBAN/BBAN;Naam tegenpartij;" +
+			"BIC tegenpartij / " +
+			"@A;EUR;AAAANL2A;2026-10-25;2026-10-25;-1250,50;@B;B;BBBBNL2A / @A;EUR;AAAANL2A;2026-10-26;2026-11-01;" +
+			"+7,00;@C;C;ZZZZNL2A",
 		"French": "Relevé / Compte;Date comptable;Nom contrepartie;Compte contrepartie;Débit;Crédit;Devise / " +
 			"@A;25/10/2026;B;@B;1 250,50;;EUR / @A;26/10/2026;C;@C;;7,00;EUR",
 		"no header": "1,25-OCT-26,@A,@B,1250.50 / 2,26-OCT-26,@C,@A,7.00",

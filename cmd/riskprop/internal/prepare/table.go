@@ -71,7 +71,8 @@ func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
 	if err := t.find(n.described); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.place(), err)
 	}
-	if !t.has(sourceBank) && n.own == "" && (n.dealt == 0 || n.described.Transactions.Account != "") { // accountBank is the same column
+	// accountBank is the same column as sourceBank.
+	if !t.has(sourceBank) && n.own == "" && (n.dealt == 0 || n.described.Transactions.Account != "") {
 		return nil, fmt.Errorf("%s: the table does not say whose accounts these are: name the bank with --bank", t.Name)
 	}
 	if len(namesIn(t.columns)) == 0 && n.described.Header == nil && t.Header[0] != "column 1" && t.Format != tables.Parquet {
@@ -101,10 +102,17 @@ func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
 	return n.addPayment, n.startFile(filepath.Base(t.Name))
 }
 
+// maxProblems ends the reading, so that a wrong mapping of a large table is refused quickly.
+const maxProblems = 10_000
+
 // each calls add for every row below the header.
 func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 	const often = 1 << 17
 	for count := 1; ; count++ {
+		if t.problems.Count >= maxProblems {
+			u.Note("%s: reading stops here, after %d problems", t.place(), t.problems.Count)
+			return nil
+		}
 		if count%often == 0 {
 			if err := context.Cause(ctx); err != nil {
 				return err

@@ -1,8 +1,12 @@
 package prepare
 
 import (
+	"errors"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/xuri/excelize/v2"
 
 	"riskprop/cmd/riskprop/internal/files"
 )
@@ -12,6 +16,7 @@ func TestForms(t *testing.T) {
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount}", "", []example{
 		{name: "title and total", rows: "October / " + head + "1;2;1250 / Total;;1250", want: want, warning: "line 4"},
 		{name: "empty rows", rows: head + "1;2;1250" + strings.Repeat("\n;;;;;;;;", 200_000), want: want},
+		{name: "wrong throughout", rows: head + strings.Repeat("1;2;x\n", 2*maxProblems), problem: "problems: 10000,"},
 		{name: "spellings", rows: head + "1;2;+1 000 / 1;2;2.6e2 / 1;2;(7) / 1;2;3.50- / 1;2;€ .50", want: want},
 		{name: "unrounded", rows: head + "1;2;123456789.123456789012345 / 1;2;3.4e-05", want: "1,a,2,a,123456789.1235,0,"},
 		{name: "ambiguous", rows: head + "1;2;1.250", problem: "decimal:"},
@@ -19,6 +24,29 @@ func TestForms(t *testing.T) {
 		{name: "two currencies", rows: head + "1;2;€5 / 1;2;$5", problem: "t1.csv:3"},
 		{name: "code page", mapping: "encoding: windows-1251", rows: head + "\xf1\xf7\xb8\xf2;2;5", want: "счёт,a,2,a,5,0,"},
 	})
+}
+
+// The decimal mark and the layout do not apply to typed cells.
+func TestWorkbook(t *testing.T) {
+	book := excelize.NewFile()
+	for sheet, amount := range map[string]float64{"draft": 7, "final": 1.125} {
+		_, err := book.NewSheet(sheet)
+		if err := errors.Join(err,
+			book.SetSheetRow(sheet, "A1", &[]string{"from", "to", "amount", "day"}),
+			book.SetSheetRow(sheet, "A2", &[]any{1, "02", amount, time.Date(2026, time.November, 3, 0, 0, 0, 0, time.UTC)}),
+		); err != nil {
+			t.Fatal(err)
+		}
+	}
+	file, err := book.WriteToBuffer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	mapping := lines(`version: 1 / decimal: "," / transactions: {source: from, destination: to, amount: ` +
+		`amount, time: day} / ` + months)
+	prepare(t, mapping, file.String()).wantProblem(t, "final")
+	prepare(t, mapping+"sheet: final", file.String()).wantSuccess(t)
+	wantFile(t, "a/transactions.csv", transactions+"1,a,02,a,1.125,1,\n")
 }
 
 func TestColumnsByPosition(t *testing.T) {
@@ -44,7 +72,8 @@ func TestPresetsRefuseLookAlikes(t *testing.T) {
 		{"paysim", paysim + "bankOrig" + row, "t.csv:1"},
 		{"paysim", paysim + "isFlaggedFraud / 1,CASH-IN,5,1,2,0,0", "t.csv:2"},
 		{"paysim", paysim + "weather" + row, ""},
-		{"amlworld", "id,Timestamp,From Bank,Account,To Bank,Account,Amount Received,Receiving Currency,Payment Format,Is Laundering",
+		{"amlworld", "id,Timestamp,From Bank,Account,To Bank,Account,Amount Received,Receiving Currency," +
+			"Payment Format,Is Laundering",
 			"as column 3"},
 	} {
 		dir := t.TempDir()

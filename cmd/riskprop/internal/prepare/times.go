@@ -43,7 +43,13 @@ func (c *clock) covers(d day) bool { return !c.before(d) && (c.End.IsZero() || d
 // read parses a time. Many rows have the same.
 func (c *clock) read(text string) (day, error) {
 	c.unread, c.moved = false, false
-	if d, cached := c.cache[text]; cached {
+	key := text
+	if date, at, ok := strings.Cut(text, " "); ok && c.ExportZone == nil && len(at) >= len("15:04") {
+		if _, err := time.Parse(time.TimeOnly[:min(len(at), len(time.TimeOnly))], at); err == nil {
+			key = text[:len(date)+1] // a time without a zone does not change the day
+		}
+	}
+	if d, cached := c.cache[key]; cached {
 		return d, nil
 	}
 	d, err := c.parse(text)
@@ -51,7 +57,7 @@ func (c *clock) read(text string) (day, error) {
 		if len(c.cache) == 4096 {
 			clear(c.cache)
 		}
-		c.cache[strings.Clone(text)] = d
+		c.cache[strings.Clone(key)] = d
 	}
 	return d, err
 }
@@ -75,7 +81,8 @@ func (c *clock) parse(text string) (day, error) {
 var exampleDate = strings.NewReplacer("YYYY", "2026", "YY", "26", "MMMM", "December", "MMM", "Dec",
 	"MM", "12", "M", "12", "DD", "31", "D", "31")
 
-// parseDate returns the day in the consortium's zone. A date without a time of day is not converted.
+// parseDate returns the day in the consortium's zone. A date without a time of day is not
+// converted.
 func (c *clock) parseDate(text string) (day, error) {
 	s, ok := c.dates.parse(text)
 	switch {

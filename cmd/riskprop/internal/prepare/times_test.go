@@ -8,7 +8,8 @@ import (
 )
 
 func TestMargin(t *testing.T) {
-	const mapping = "transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, amount: x, time: d, kind: k}"
+	const mapping = "transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, " +
+		"amount: x, time: d, kind: k}"
 	const from = "time: {layout: DD.MM.YY, start: 2026-10-01, period: "
 	const october = from + "month, end: 2026-10-31"
 	const ends = "1,a,2,b,1,25.9.26, / 1,a,2,b,2,26.9.26, / 1,a,3,a,4,31.10.26, / 1,a,2,b,8,5.11.26, / 1,a,2,b,16,6.11.26,"
@@ -16,7 +17,8 @@ func TestMargin(t *testing.T) {
 		{name: "both ends", mapping: october + "}", rows: ends, want: "1,a,3,a,4,0,", margin: "1,a,2,b,10,0,"},
 		{name: "wider", mapping: october + ", margin: 6d}", rows: ends, want: "1,a,3,a,4,0,", margin: "1,a,2,b,27,0,"},
 		{name: "off", mapping: october + ", margin: 0}", rows: ends, want: "1,a,3,a,4,0,"},
-		{name: "listed in the period", mapping: october + "}", rows: "2,b,1,a,1,30.9.26, / 2,b,1,a,2,9.10.26, / 2,b,1,a,4,1.11.26,x",
+		{name: "listed in the period", mapping: october + "}",
+			rows: "2,b,1,a,1,30.9.26, / 2,b,1,a,2,9.10.26, / 2,b,1,a,4,1.11.26,x",
 			want: "2,b,1,a,2,0,", margin: "2,b,1,a,4,0,x"},
 		{name: "not within the bank", mapping: october + "}", rows: ",,1,a,1,30.9.26, / 2,b,1,a,2,9.10.26, / 3,a,1,a,4,1.11.26,",
 			want: "2,b,1,a,2,0,"},
@@ -43,7 +45,8 @@ func TestZones(t *testing.T) {
 		{name: "naive", mapping: months + ", zone: Europe/Berlin}", rows: naive, want: "1,a,2,a,3,0,"},
 		{name: "naive in UTC", mapping: months + ", zone: Europe/Berlin, export_zone: UTC}", rows: naive,
 			want: "1,a,2,a,6,0, / 1,a,2,a,1,1,"},
-		{name: "ambiguous", mapping: months + ", zone: UTC}", rows: "1,2,1,2026-10-31 23:30 IST", problem: "t1.csv:2: column at"},
+		{name: "ambiguous", mapping: months + ", zone: UTC}", rows: "1,2,1,2026-10-31 23:30 IST",
+			problem: "t1.csv:2: column at"},
 		{name: "unread", mapping: months + "}", rows: "1,2,1,2026-10-31 23:30 IST", want: "1,a,2,a,1,0,", warning: "t1.csv:2"},
 	})
 }
@@ -52,10 +55,13 @@ func TestDateSpellings(t *testing.T) {
 	for layout, c := range map[string]struct{ read, refused []string }{
 		"YYYY-MM-DD": {
 			[]string{"2026-3-5", "2026/03/05", "20260305", "5 March 2026", "March 5th, 2026", "05-MAR-2026", "5. März 2026",
-				"5 mrt. 2026", "jeudi 5 mars 2026", "Thu, 05 Mar 2026 10:00:00 GMT", "05MAR2026:10:00:00", "2026-03-05-10.00.00.000000"},
-			[]string{"05.03.2026", "03/05/2026", "05-03-26", "2026-13-05", "2026-03-051", "5 jui 2026", "46086", "2026-03-05 25:00", ""},
+				"5 mrt. 2026", "jeudi 5 mars 2026", "Thu, 05 Mar 2026 10:00:00 GMT", "05MAR2026:10:00:00",
+				"2026-03-05-10.00.00.000000"},
+			[]string{"05.03.2026", "03/05/2026", "05-03-26", "2026-13-05", "2026-03-051", "5 jui 2026", "46086",
+				"2026-03-05 25:00", ""},
 		},
-		"DD.MM.YY":            {[]string{"05.03.26", "5.3.2026", "2026-03-05", "05.03.26 24:00 Uhr"}, []string{"03/05/26", "5.3.202"}},
+		"DD.MM.YY": {[]string{"05.03.26", "5.3.2026", "2026-03-05", "05.03.26 24:00 Uhr"},
+			[]string{"03/05/26", "5.3.202"}},
 		"DD-MMM-YYYY":         {[]string{"05-Mar-2026", "5-MRZ-26"}, []string{"05-03-2026", "30-Feb-2026"}},
 		"MM/DD/YYYY hh:mm":    {[]string{"3/5/2026 12:10 AM", "03/05/2026"}, []string{"13/05/2026"}},
 		"hh:mm DD.MM.YYYY":    {read: []string{"10:30 05.03.2026"}},
