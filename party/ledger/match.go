@@ -25,6 +25,10 @@ func (s Status) inPeriod() bool { return s == Agreed || s == AmountDiffers }
 type Matching struct {
 	Status []Status    // by entry; see [Ledger.Entry]
 	Peers  []PeerMatch // one for each other member
+
+	// Payers has, by entry, the source's id at its own bank where this ledger spells it
+	// differently. Only [Match] sets it: in a session no bank learns another's spelling.
+	Payers map[int]string
 }
 
 // PeerMatch summarizes the edges between a bank and one peer, in both directions. Each edge is in
@@ -87,7 +91,7 @@ func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matc
 			p.add(e, status[i], i >= len(l.Edges))
 		}
 	}
-	return Matching{status, peers}
+	return Matching{Status: status, Peers: peers}
 }
 
 func (p *PeerMatch) add(e Edge, status Status, margin bool) {
@@ -154,7 +158,9 @@ func Match(ledgers []*Ledger) []Matching {
 	type entry struct{ ledger, index int }
 	periods, position := 1, make(map[string]int)
 	status, peers := make([][]Status, len(ledgers)), make([][]PeerMatch, len(ledgers))
+	payers := make([]map[int]string, len(ledgers))
 	for b, l := range ledgers {
+		payers[b] = make(map[int]string)
 		position[l.Bank] = b
 		for _, e := range l.Edges {
 			periods = max(periods, e.Period+1)
@@ -166,11 +172,18 @@ func Match(ledgers []*Ledger) []Matching {
 	}
 	waiting := make(map[Edge]entry) // by pair: listed by one bank so far
 	for b, l := range ledgers {
-		for i, e := range l.Shared(periods) {
+		for i, e := range l.Canonical(periods) {
 			if first, found := waiting[e.pair()]; found && first.ledger != b {
 				other := ledgers[first.ledger]
 				status[b][i] = other.lists(first.index, e)
 				status[first.ledger][first.index] = l.lists(i, other.Entry(first.index))
+				switch here, there := l.Entry(i).Source, other.Entry(first.index).Source; {
+				case here == there:
+				case here.Bank == l.Bank:
+					payers[first.ledger][first.index] = here.ID
+				default:
+					payers[b][i] = there.ID
+				}
 				delete(waiting, e.pair())
 				continue
 			}
@@ -192,6 +205,7 @@ func Match(ledgers []*Ledger) []Matching {
 	all := make([]Matching, len(ledgers))
 	for b, l := range ledgers {
 		all[b] = l.Summarize(status[b], slices.Delete(peers[b], b, b+1), periods)
+		all[b].Payers = payers[b]
 	}
 	return all
 }

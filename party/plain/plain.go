@@ -14,6 +14,7 @@
 package plain
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -70,7 +71,7 @@ func Join(ledgers []*ledger.Ledger) *Network {
 			if e.Destination.Bank != l.Bank || e.LeftOut {
 				continue
 			}
-			from, known := numbers[e.Source.Bank][e.Source.ID]
+			from, known := numbers[e.Source.Bank][cmp.Or(n.matched[i].Payers[at], e.Source.ID)]
 			switch effect := l.Effect(n.matched[i], at); {
 			case e.FromOutside() || effect == ledger.Unconfirmed:
 				from = outside

@@ -104,6 +104,7 @@ func TestMatchingRules(t *testing.T) {
 	}{
 		"agreed":                   {pay, "", pay, "", counted, counted, 1, 0, 0},
 		"fee":                      {pays("a", 115, ""), "", pay, "", counted, ignored, 1, 0, 0},
+		"another case":             {pay, "", pays("A", 100, ""), "", counted, ignored, 1, 0, 0},
 		"only the payee":           {"", "", pay, "", unconfirmed, ignored, 0, 0.5, 0.5},
 		"only the payer":           {pay, "", "", "", ignored, ignored, 0, 0.5, 0},
 		"left last month":          {"", pay, pay, "", counted, ignored, 1, 0, 0},
@@ -130,6 +131,7 @@ func TestMatchingRules(t *testing.T) {
 			if theirs, _ := r.done(t, 0).Report.Matching.Peers[0].Unmatched(); theirs != edges {
 				t.Errorf("alice finds %v of the edges unmatched", theirs)
 			}
+			compare(t, readBooks(t, rules, banks), 1, []float64{0.5})
 			rules.Reconcile = false
 			if got := try(t, readBooks(t, rules, banks), nil, nil).done(t, 1).Scores[0].Final; math.Abs(got-c.protocol4) > 1e-9 {
 				t.Errorf("protocol 4 gives %v", got)
@@ -141,12 +143,13 @@ func TestMatchingRules(t *testing.T) {
 // randomBooks draws payments in two periods. Unless the banks agree, each books them in its own way.
 func randomBooks(t *rapid.T, agree bool) (banks [3]books) {
 	for i := range banks {
-		banks[i] = books{accounts: "0,0.9\n1,0.3\n", transactions: fmt.Sprintf("0,%s,1,%[1]s,5,1,\n", three()[i])}
+		banks[i] = books{accounts: "a,0.9\nA,0.6\nb,0.3\n", transactions: fmt.Sprintf("a,%s,b,%[1]s,5,1,\n", three()[i])}
 	}
 	draw := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
 	for range draw(20) {
 		from, to := draw(3), draw(3)
-		pair, amount, period := fmt.Sprintf("%d,%s,%d,%s", draw(2), three()[from], draw(2), three()[to]), 1+draw(50), draw(2)
+		pair := fmt.Sprintf("%c,%s,%c,%s", "aAb"[draw(3)], three()[from], "aAb"[draw(3)], three()[to])
+		amount, period := 1+draw(50), draw(2)
 		for _, bank := range []int{from, to} {
 			file, fee, kind := &banks[bank].transactions, 0, ""
 			if !agree {

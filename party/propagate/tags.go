@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"iter"
 	"slices"
 	"sort"
 
@@ -24,9 +23,6 @@ func leftOut(tag [16]byte) bool { return tag == [16]byte{} }
 // marginTag replaces the tag of the amount for a pair in the margin, in protocol 5.
 func marginTag() [16]byte { return [16]byte{15: 1} }
 
-// shared yields the entries of the ledger that have tags, in the order of the party's own tags.
-func (s *setup) shared() iter.Seq2[int, ledger.Edge] { return s.Ledger.Shared(int(s.Manifest.Periods)) }
-
 // peerOf returns the member on the other side of one of the party's edges; see
 // [ledger.Ledger.Peer].
 func (s *setup) peerOf(edge ledger.Edge) int {
@@ -43,7 +39,7 @@ type listed struct{ edge, tag int }
 // byPeer groups the entries that have tags by the other bank.
 func (s *setup) byPeer() [][]listed {
 	groups, tags := make([][]listed, s.n), 0
-	for i, edge := range s.shared() {
+	for i, edge := range s.Ledger.Shared(int(s.Manifest.Periods)) {
 		peer := s.peerOf(edge)
 		groups[peer] = append(groups[peer], listed{i, tags})
 		tags++
@@ -58,7 +54,7 @@ func (s *setup) ownTags(secrets *party.Secrets) []byte {
 		taggers[peer] = seal.NewTagger(secrets.Shared(peer, "edges"))
 	}
 	tags := make([]byte, 0, len(s.Ledger.Edges)*tagWidth)
-	for i, edge := range s.shared() {
+	for i, edge := range s.Ledger.Canonical(int(s.Manifest.Periods)) {
 		peer := s.peerOf(edge)
 		period := binary.BigEndian.AppendUint64(nil, uint64(edge.Period))
 		amount := edge.Amount.Bytes()
