@@ -69,7 +69,7 @@ func (n *network) countRow(t *table, p payment, paidOut bool) {
 		if n.kinds[p.kind].suspect {
 			n.left.unmarked.add(t)
 		}
-		if a := &n.accounts[p.destination]; a.line == 0 {
+		if a := &n.accounts[p.destination]; n.described.Accounts.Score != "" && a.line == 0 {
 			a.line = uint32(t.Line)
 		}
 		if k := &n.kinds[p.kind]; p.flags&notCash != 0 {
