@@ -53,7 +53,7 @@ func arrows() []row {
 		{"crypto/seal", pure, "crypto/*", x},
 
 		// Rows and values from the bytes of users' tables.
-		{"internal/tabular", pure, "", x},
+		{"party/ledger/tabular", pure, "", x},
 
 		// What lies on the log.
 		{"schema", pure, "", "github.com/vmihailenco/msgpack/v5"},
@@ -62,7 +62,7 @@ func arrows() []row {
 		{"party", pure, "schema crypto/sample crypto/seal", std},
 		{"party/keygen", pure, "party schema crypto/*", std},
 		{"party/propagate", pure, "party schema crypto/* party/ledger", std},
-		{"party/ledger", pure, "crypto/fixed internal/tabular", x},
+		{"party/ledger", pure, "crypto/fixed party/ledger/tabular", x},
 		{"party/plain", pure, "party/ledger crypto/fixed", std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
@@ -85,21 +85,21 @@ func arrows() []row {
 		// The command, from the bottom up. A package may import those above it, as its row says.
 		{command + "/files", shell, "bus/disk", std},
 		{command + "/ui", shell, "", zerolog},
-		{command + "/tables", shell, "internal/tabular",
+		{command + "/tables", shell, "party/ledger/tabular",
 			"github.com/klauspost/compress/zstd github.com/parquet-go/parquet-go github.com/xuri/excelize/v2 " +
 				"github.com/andybalholm/brotli github.com/pierrec/lz4/v4"},
 		{command + "/usage", shell, "", x},
-		{command + "/config", shell, command + "/files internal/tabular schema party party/keygen crypto/*",
+		{command + "/config", shell, command + "/files party/ledger/tabular schema party party/keygen crypto/*",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{command + "/passphrase", shell, command + "/ui " + command + "/config", x},
 		{command + "/folders", shell, command + "/ui " + command + "/files exampledata " + command + "/economy party/ledger party/plain schema", std},
 		{command + "/metricstest", shell, "", "github.com/prometheus/client_golang"},
 		{command + "/page", shell, "", std},
 		{command + "/page/pagetest", shell, "", std},
-		{command + "/matching", shell, command + "/ui " + command + "/files party/ledger internal/tabular", std},
-		{command + "/answers", shell, command + "/matching " + command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed internal/tabular", std},
+		{command + "/matching", shell, command + "/ui " + command + "/files party/ledger party/ledger/tabular", std},
+		{command + "/answers", shell, command + "/matching " + command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed party/ledger/tabular", std},
 		{command + "/prepare", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders " +
-			command + "/tables internal/tabular party/ledger schema crypto/fixed", std},
+			command + "/tables party/ledger/tabular party/ledger schema crypto/fixed", std},
 		{command + "/check", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger party/propagate schema crypto/fixed crypto/modular", std},
 		{command + "/member", shell, command + "/matching " + command + "/ui " + command + "/usage " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " +
 			"bus bus/jet schema party party/*", zerolog + " github.com/prometheus/client_golang"},
@@ -109,7 +109,7 @@ func arrows() []row {
 		{command + "/status", shell, command + "/ui " + command + "/config " + command + "/passphrase " + command + "/member " + command + "/evidence " +
 			"bus bus/jet schema party party/* crypto/paillier", zerolog},
 		{command + "/audit", shell, command + "/ui " + command + "/page " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/member " +
-			command + "/answers " + command + "/status " + command + "/evidence internal/tabular bus bus/archive bus/jet schema party party/* crypto/fixed", zerolog},
+			command + "/answers " + command + "/status " + command + "/evidence party/ledger/tabular bus bus/archive bus/jet schema party party/* crypto/fixed", zerolog},
 		{command + "/doctor", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " + command + "/member " +
 			"bus bus/disk bus/jet schema party party/*", zerolog},
 		{command + "/server", shell, command + "/ui " + command + "/config bus/natsserver", zerolog},
@@ -157,7 +157,7 @@ func owners() map[string]string {
 // binaries of go test.
 func topLevel() []string {
 	return []string{
-		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "internal", "party", "schema",
+		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "party", "schema",
 		"go.mod", "go.sum", "CHANGELOG.md", "LICENSE", "README.md",
 		"scores", "riskprop", // written by the demo and by go build; see .gitignore
 	}
@@ -340,7 +340,7 @@ func TestArrowsRefuse(t *testing.T) {
 	for folder, r := range rows {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || below(folder, "schema") || below(folder, "party") &&
 			folder != "party/node" && folder != "party/session"
-		if core = core || below(folder, "internal"); core != (r.kind == pure) {
+		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // Banks returns the names of a bank and of all others in its file of transactions, sorted. Rows that

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // Escape returns text for a CSV cell that is safe in spreadsheets and terminals. Text that could be

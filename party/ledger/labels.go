@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // Reported is the label of an account that its bank has reported already. Its initial score may say

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // An opener reads the header of a file. The first `required` of the wanted columns must be there,

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // Columns of the accounts file.

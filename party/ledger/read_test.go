@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"riskprop/crypto/fixed"
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 var (

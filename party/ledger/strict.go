@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // errNotStrict never reaches users: the file is read again with [open].

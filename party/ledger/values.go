@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // score parses the value of a column as a score.

@@ -12,8 +12,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/answers"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
 )

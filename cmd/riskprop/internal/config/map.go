@@ -11,7 +11,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"riskprop/crypto/fixed"
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 	"riskprop/schema"
 )
 

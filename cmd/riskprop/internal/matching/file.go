@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // FileName is that of the list of edges to reconcile. It names accounts of other banks.

@@ -8,8 +8,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/tables"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // Columns of a table of transactions.

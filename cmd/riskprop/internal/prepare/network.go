@@ -10,8 +10,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/crypto/fixed"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // network is what the tables say, in as little memory as possible.

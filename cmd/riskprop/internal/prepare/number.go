@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // money is an amount in ten-thousandths of the currency of the result.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // addPayment adds a row of a table of transactions.

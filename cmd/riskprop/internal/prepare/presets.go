@@ -8,8 +8,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 //go:embed presets

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/tables"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // Limits of the sample from which a mapping is suggested.

@@ -15,8 +15,8 @@ import (
 
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // suggest prints a mapping for a table of transactions and, if there is one, a table of accounts.

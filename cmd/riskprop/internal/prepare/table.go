@@ -14,8 +14,8 @@ import (
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/tables"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/internal/tabular"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // table reads the rows of a file. Columns without a name are not wanted.

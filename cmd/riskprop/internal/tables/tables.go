@@ -1,6 +1,6 @@
 // Package tables opens a file as a table: delimited text (plain, gzip or zstd, also from a pipe),
 // Parquet or xlsx. The format is recognised by content, and other formats are refused by name.
-// Package riskprop/internal/tabular describes how to read the rows and their values.
+// Package riskprop/party/ledger/tabular describes how to read the rows and their values.
 package tables
 
 import (
@@ -17,7 +17,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 // Options describe a table. Those that do not apply to its format are ignored.

@@ -22,7 +22,7 @@ import (
 	"github.com/parquet-go/parquet-go/deprecated"
 	"github.com/xuri/excelize/v2"
 
-	"riskprop/internal/tabular"
+	"riskprop/party/ledger/tabular"
 )
 
 func check(t testing.TB, errs ...error) {
