@@ -138,12 +138,18 @@ func (r *Result) payersOf(id string) string {
 	const most = 3 // in a period
 	t := &ui.Table{Left: []int{0, 1, 2}}
 	t.Add("period", "paid in by", "bank", "amount", "of the income")
-	for period := range r.Run.Periods {
-		payers := r.payers(id, period, period+1, most)
-		if payers == nil {
-			t.Add(fmt.Sprint(period), "nobody")
+	paid := make(map[int]bool)
+	for _, e := range r.ledger.Edges {
+		if isIncome(r.ledger, e) && e.Destination.ID == id {
+			paid[e.Period] = true
 		}
-		for _, p := range payers {
+	}
+	for period := range r.Run.Periods {
+		if !paid[period] {
+			t.Add(fmt.Sprint(period), "nobody")
+			continue
+		}
+		for _, p := range r.payers(id, period, period+1, most) {
 			if p.Unconfirmed {
 				p.Bank += " (unconfirmed)"
 			}

@@ -24,6 +24,7 @@ func readData(u *ui.UI, dir string) (*experiment, error) {
 	if err != nil {
 		return nil, err
 	}
+	in.Warn(u)
 	e := &experiment{periods: 1, all: in.Periods(), ledgers: in.Ledgers, wageless: wageless.Ledgers, joined: make(map[joinedKey][]*plain.Network)}
 	launderers, risky := 0, false
 	for _, l := range in.Ledgers {
