@@ -20,8 +20,7 @@
 // booked shortly before or after their line's period. They confirm pairs and carry no weight.
 //
 // Columns are found by their names in the header, in any order, and in upper or lower case. Other
-// columns are ignored with a warning. The text is UTF-8, with or without a byte order mark. Fields
-// may be quoted. See [Rows] for what does not matter.
+// columns are ignored with a warning. docs/formats.md lists the accepted forms.
 //
 // # Rules
 //
