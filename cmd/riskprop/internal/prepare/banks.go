@@ -226,13 +226,13 @@ func (n *network) placeAccounts() {
 		}
 		banks := learned[bankCodeOf(a.id)]
 		if len(banks) != 1 {
-			banks = slices.DeleteFunc(slices.Clone(members), func(bank uint32) bool { return n.known[key{bank, a.id}] == 0 })
+			banks = slices.DeleteFunc(slices.Clone(members), func(bank uint32) bool { return n.known.get(key{bank, a.id}) == 0 })
 		}
 		if len(banks) != 1 {
 			continue
 		}
 		a.bank = banks[0]
-		if same := n.known[key{a.bank, a.id}]; same != 0 {
+		if same := n.known.get(key{a.bank, a.id}); same != 0 {
 			moved[i] = same
 			n.merge(uint32(i), same)
 		}

@@ -75,25 +75,27 @@ func isUnbooked(status string) bool {
 // maxHashes bounds the memory for finding repeated rows.
 const maxHashes = 1 << 20
 
-// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks
-// a sample,
+// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a sample,
 // which still reveals a day or a file that was exported twice.
 type repeats struct {
-	hash    maphash.Hash
+	seed    maphash.Seed
+	text    []byte // of the current row
 	seen    map[uint64]struct{}
 	mask    uint64 // the bits that are 0 in the hashes of the sample
 	partial bool   // rows have only the mapped columns
 }
 
 func (r *repeats) add(row []string) (repeated bool) {
-	r.hash.Reset()
+	r.text = r.text[:0]
 	for _, text := range row {
-		_, _ = r.hash.WriteString(text) // never fails
-		_ = r.hash.WriteByte(0)
+		r.text = append(append(r.text, text...), 0)
 	}
-	sum := r.hash.Sum64()
-	if _, repeated = r.seen[sum]; repeated || sum&r.mask != 0 {
-		return repeated
+	sum := maphash.Bytes(r.seed, r.text)
+	if sum&r.mask != 0 {
+		return false
+	}
+	if _, repeated = r.seen[sum]; repeated {
+		return true
 	}
 	if r.seen[sum] = struct{}{}; len(r.seen) > maxHashes {
 		r.mask = r.mask<<1 | 1

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"hash/maphash"
 	"math"
 	"strconv"
 	"strings"
@@ -25,7 +26,7 @@ type network struct {
 	bankOf   map[string]uint32 // by the name in the tables
 	named    map[string]uint32 // by the name in the result
 	accounts []account         // the first one stands for no account
-	known    map[key]uint32    // by bank and id
+	known    *index            // by bank and id
 	listed   map[uint32]listed // accounts that are in a table of accounts
 	labelled map[uint32]bool   // accounts with a label, or with a transaction that has one
 	business map[string]int32  // lines of business; 0: not known
@@ -75,10 +76,10 @@ type listed struct {
 func newNetwork(described *config.Map, own string, banks int) *network {
 	n := &network{
 		described: described, own: own, bankOf: make(map[string]uint32), named: make(map[string]uint32),
-		accounts: make([]account, 1), known: make(map[key]uint32), listed: make(map[uint32]listed),
+		accounts: make([]account, 1), known: newIndex(), listed: make(map[uint32]listed),
 		labelled: make(map[uint32]bool),
 		business: map[string]int32{"": 0}, kinds: make([]kind, 1), kindOf: map[string]uint16{"": 0},
-		clock: newClock(described.Time), repeats: repeats{seen: make(map[uint64]struct{})},
+		clock: newClock(described.Time), repeats: repeats{seed: maphash.MakeSeed(), seen: make(map[uint64]struct{})},
 		directory: newDirectory(described.Banks, own), coded: make(map[bankCode]uint32), standIn: make(map[uint32]bool),
 		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate),
 	}
@@ -134,7 +135,7 @@ func (n *network) account(t *table, idColumn, bankColumn int) uint32 {
 
 // accountAt returns the index of an account, and adds it if it is new.
 func (n *network) accountAt(t *table, k key) uint32 {
-	if i, there := n.known[k]; there || t.failed {
+	if i := n.known.get(k); i != 0 || t.failed {
 		return i
 	}
 	n.checkBank(t, k)
@@ -143,7 +144,8 @@ func (n *network) accountAt(t *table, k key) uint32 {
 	}
 	i := uint32(len(n.accounts))
 	k.id = strings.Clone(k.id) // or else it would keep the whole row
-	n.accounts, n.known[k] = append(n.accounts, account{id: k.id, bank: k.bank}), i
+	n.accounts = append(n.accounts, account{id: k.id, bank: k.bank})
+	n.known.add(k, i)
 	return i
 }
 

@@ -188,7 +188,10 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment) e
 	w.Write("id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "kind")
 	row := make([]string, 7)
 	var number []byte
-	for _, p := range payments {
+	for i, p := range payments {
+		if i%prefetched == 0 {
+			n.prefetch(payments[i:min(i+prefetched, len(payments))])
+		}
 		from, into := n.accounts[p.source], n.accounts[p.destination]
 		if !n.involves(p, bank) {
 			continue
@@ -205,6 +208,22 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment) e
 		w.Write(row...)
 	}
 	return w.Flush()
+}
+
+// prefetched is the number of payments for one call of prefetch.
+const prefetched = 128
+
+// prefetch loads the payers' ids into the CPU cache. They are scattered in memory, and only in a
+// loop as short as this do the cache misses overlap. The result keeps the loads from being removed.
+//
+//go:noinline
+func (n *network) prefetch(payments []payment) (sum byte) {
+	for _, p := range payments {
+		if id := n.accounts[p.source].id; id != "" {
+			sum += id[0] + id[len(id)-1]
+		}
+	}
+	return sum
 }
 
 // writeLabels writes the accounts of a bank that have a label.

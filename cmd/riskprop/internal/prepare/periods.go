@@ -79,9 +79,9 @@ func (n *network) finish() {
 		if c.covers(p.day) {
 			period = c.period(p.day)
 		}
-		if c.Margin > 0 && p.source != 0 && n.accounts[p.source].bank != n.accounts[p.destination].bank {
+		if c.Margin > 0 && p.source != 0 {
 			for other, last := c.near(p.day); other <= last; other++ {
-				if other != period {
+				if other != period && n.accounts[p.source].bank != n.accounts[p.destination].bank {
 					n.margin = collect(n.margin, payment{booking{p.source, p.destination, day(other), p.kind, 0}, p.amount})
 				}
 			}

@@ -6,7 +6,7 @@
 //   - profile.go and suggest.go draft one for a table.
 //   - header.go finds the columns of a table, table.go reads its rows, and filter.go selects them.
 //   - payments.go turns a row into a payment, with number.go, times.go and dates.go.
-//   - network.go keeps accounts and payments, and banks.go finds the bank of an account.
+//   - network.go keeps accounts and payments, index.go finds an account, and banks.go its bank.
 //   - netting.go adds up payments and nets reversals; periods.go assigns periods and the margin.
 //   - output.go chooses the banks, scores their accounts and writes their folders.
 //
