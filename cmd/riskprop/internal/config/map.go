@@ -45,6 +45,9 @@ type Map struct {
 	ScoreConstant   float64         // see package prepare
 }
 
+// OutsideBank stands in for a bank that an export does not name. No member can have this name.
+const OutsideBank = "(outside)"
+
 // TransactionColumns are the columns of a table of transactions.
 type TransactionColumns struct {
 	Source, SourceBank, Destination, DestinationBank, Amount, Currency, Time, Kind, Label string
@@ -52,6 +55,7 @@ type TransactionColumns struct {
 	Account, Counterparty, CounterpartyBank string // of a statement, in place of source and destination
 	Debit, Credit                           string // in place of Amount
 	Direction                               string // says whether Amount is a debit or a credit
+	TimeOfDay                               string // if Time has only the date
 }
 
 // Negative says what a negative amount means. It is empty if the mapping does not say.
@@ -152,7 +156,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 func (m *mapping) mapTransactions() TransactionColumns {
 	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
 		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time",
-		"kind", "label")
+		"time_of_day", "kind", "label")
 	exclude := func(why string, keys ...string) {
 		for _, key := range keys {
 			if t.has(key) {
@@ -162,6 +166,9 @@ func (m *mapping) mapTransactions() TransactionColumns {
 	}
 	c := TransactionColumns{
 		Currency: t.textOr("currency", ""), Time: t.textOr("time", ""), Kind: t.textOr("kind", ""), Label: t.textOr("label", ""),
+	}
+	if c.TimeOfDay = t.textOr("time_of_day", ""); c.Time == "" {
+		exclude("name the column with the date, too: transactions.time", "time_of_day")
 	}
 	if t.has("account") || t.has("counterparty") || t.has("counterparty_bank") {
 		exclude("name either source and destination, or account and counterparty",

@@ -117,7 +117,10 @@ var layoutForm = regexp.MustCompile(`^[hms:./ TZ-]*((?:(?:YYYY|YY|M{1,4}|DD?)[-/
 // dateLayout returns the date part of a layout such as YYYY-MM-DD hh:mm. A time of day needs no
 // layout.
 func dateLayout(layout string) (string, error) {
-	found := layoutForm.FindStringSubmatch(layout)
+	if strings.Contains(layout, "yy") { // as in Java and spreadsheets
+		layout = strings.ToUpper(layout)
+	}
+	found := layoutForm.FindStringSubmatch(strings.Replace(layout, "MON", "MMM", 1))
 	if found == nil || !strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
 		return "", errors.New("this must be days, hours, periods, or the form of a date made of YYYY or YY, MM " +
 			"or MMM, and DD, " +

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/party/ledger"
 )
 
@@ -141,11 +142,8 @@ func (d directory) byIBAN(c bankCode) string {
 	return name
 }
 
-// Stand-ins for a bank and a payer that the tables do not name. No member can have such a name.
-const (
-	outsideBank = "(outside)"
-	noPayer     = "(no payer)"
-)
+// noPayer stands in for a payer that the tables do not name.
+const noPayer = "(no payer)"
 
 // maxBanks is the largest number of different values in the bank columns.
 const maxBanks = 200_000
@@ -192,7 +190,7 @@ func (n *network) bankWithCode(c bankCode) uint32 {
 	c = bankCode{strings.Clone(c.country), strings.Clone(c.code)}
 	switch member := n.directory.byIBAN(c); {
 	case c == bankCode{}:
-		bank = n.name(outsideBank)
+		bank = n.name(config.OutsideBank)
 		n.standIn[bank] = true
 	case member == "":
 		bank = n.name(c.String())

@@ -46,6 +46,10 @@ func TestBankFromIBAN(t *testing.T) {
 	})
 }
 
+func TestBankColumnsAreMissing(t *testing.T) {
+	prepare(t, "version: 1\n"+withBanks, "f,t,x\n1,2,3\n").wantProblem(t, "source_bank")
+}
+
 func TestCustomerListTellsOwnIBANs(t *testing.T) {
 	const mapping = "version: 1\ntransactions: {source: f, destination: t, amount: x}\naccounts: {id: id, score: score}\n"
 	prepare(t, mapping, "f,t,x\n"+deB+","+deA+",1\n", "id,score\n"+deA+",0.5\n").wantSuccess(t)
@@ -61,6 +65,9 @@ func TestIdentifierSpellings(t *testing.T) {
 		{name: "no account", rows: "2,,N/A,,1 / n/a,,1,,1 / NOTPROVIDED,BBBBNL2A,1,,1", want: fromNobody},
 		{name: "no bank", rows: "1,,2,unknown,1", want: "1,a,2,(outside),1,0,", warning: `"2"`},
 		{name: "masked IBAN", rows: nlA + ",,NL02BBBB***2,,1", want: nlA + ",a,NL02BBBB***2,a,1,0,", warning: "***"},
+		{name: "text marker", rows: "1,,'" + nlB + ",,1", want: "1,a," + nlB + ",b,1,0,"},
+		{name: "no IBAN at a peer", rows: nlA + ",,DIVERSE,b,1", want: nlA + ",a,DIVERSE,b,1,0,", warning: "DIVERSE"},
+		{name: "no IBAN outside", rows: nlA + ",,2,z,1", want: nlA + ",a,2,z,1,0,"},
 		{name: "dummy", rows: "00000000,,1,,2", want: "00000000,a,1,a,2,0,", warning: "t1.csv:2"},
 		{name: "listed dummy", mapping: "missing: [00000000]", rows: "00000000,,1,,2", want: fromNobody},
 	})

@@ -29,6 +29,7 @@ const (
 	debitColumn
 	creditColumn
 	directionColumn
+	timeOfDayColumn
 	firstCondition // see conditions
 )
 
@@ -47,7 +48,7 @@ func columnsOf(m *config.Map) (transactions, accounts []string) {
 	t, a := m.Transactions, m.Accounts
 	transactions = []string{
 		t.Source, t.SourceBank, t.Destination, t.DestinationBank, t.Amount, t.Currency, t.Time, t.Kind, t.Label,
-		t.Account, t.Counterparty, t.CounterpartyBank, t.Debit, t.Credit, t.Direction,
+		t.Account, t.Counterparty, t.CounterpartyBank, t.Debit, t.Credit, t.Direction, t.TimeOfDay,
 	}
 	for _, c := range conditions(m) {
 		transactions = append(transactions, c.Column)
@@ -127,8 +128,12 @@ func (t *table) find(described *config.Map) (err error) {
 		err = fmt.Errorf("for a table of transactions %w; for one of accounts %w", err, other)
 	}
 	hint := "; riskprop prepare --suggest FILE prints a mapping for it"
+	bankless := slices.Clone(transactions)
+	bankless[sourceBank], bankless[destinationBank], bankless[counterpartyBank] = "", "", ""
 	if name := fittingPreset(t.Header); name != "" {
 		hint = ", which fits --from " + name
+	} else if _, err := locate(t.Header, bankless); err == nil {
+		hint = "; without source_bank, destination_bank and counterparty_bank in the mapping, banks are taken from the IBANs"
 	} else if tabular.LooksLikeData(t.Header) {
 		hint = `; if the file has no header, map its columns as "column 1" and so on`
 	} else if strings.ContainsFunc(err.Error(), func(r rune) bool { return r > 0x7f }) {

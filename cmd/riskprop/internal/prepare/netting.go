@@ -21,6 +21,7 @@ const (
 	debited   flags = 1 << iota // from the payer's statement; the payee's may have it too
 	reverses                    // takes back a payment from source to destination
 	eitherWay                   // or one from destination to source
+	orSwapped                   // the same, but only if there is none from source to destination
 	notCash                     // has no payer, and is no cash either
 )
 
@@ -197,6 +198,10 @@ func (n *network) reverse(r *payment, earlier []payment) {
 				bothWays = true
 			}
 		}
+		if best == nil && r.flags&orSwapped != 0 {
+			r.flags ^= orSwapped | eitherWay
+			continue
+		}
 		if best == nil {
 			if relevant {
 				n.left.unmatched.addAt(where)
@@ -207,7 +212,7 @@ func (n *network) reverse(r *payment, earlier []payment) {
 		if bothWays {
 			n.left.bothWays.addAt(where)
 		}
-		r.source, r.destination, r.flags = best.source, best.destination, r.flags&^eitherWay
+		r.source, r.destination, r.flags = best.source, best.destination, r.flags&^(eitherWay|orSwapped)
 		offset(r, best)
 	}
 }

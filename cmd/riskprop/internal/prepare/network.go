@@ -45,6 +45,8 @@ type network struct {
 	clock    clock
 	exported span                   // the days of all rows
 	counted  span                   // the days of those that count
+	latest   string                 // file and line of the last of these
+	idle     bool                   // all payments are in the margin
 	rates    map[string]config.Rate // by currency in upper case
 	currency *string                // of the first payment, if there are no rates
 	signed   bool                   // a minus has given the direction of a row

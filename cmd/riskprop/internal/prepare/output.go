@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/party/ledger"
@@ -23,10 +24,18 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	if p.Count > 0 {
 		return nil // the tables are not complete
 	}
+	if !n.counted.set && n.left.early+n.left.late > 0 {
+		if !n.withinMargin() {
+			p.Addf("no payments were found from time.start to time.end: the rows are from %s to %s; check these and time.layout",
+				n.when(n.exported.first), n.when(n.exported.last))
+			return nil
+		}
+		n.counted, n.idle = n.exported, true
+	}
 	if !n.counted.set {
 		p.Addf("no payments were found: " +
 			"is there a table of transactions among the files, with payments between two accounts, " +
-			"from time.start to time.end, that pass only and skip?")
+			"that pass only and skip?")
 		return nil
 	}
 	if _, there := n.named[n.own]; !there && n.own != "" {
@@ -45,8 +54,8 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		}
 	}
 	if periods := n.calendar().period(n.counted.last); periods > ledger.MaxPeriod {
-		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: is a date wrong, or the period too short?",
-			periods+1, n.when(n.counted.first), n.when(n.counted.last), ledger.MaxPeriod+1)
+		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: is a date wrong, or the period too short? "+
+			"The last is in %s", periods+1, n.when(n.counted.first), n.when(n.counted.last), ledger.MaxPeriod+1, n.latest)
 	}
 	if n.described.Accounts.Score != "" {
 		for i, a := range n.all {
@@ -200,7 +209,7 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment) e
 		if p.source > 0 {
 			row[0], row[1] = from.id, n.banks[from.bank]
 		} else if p.flags&notCash != 0 {
-			row[0], row[1] = noPayer, outsideBank
+			row[0], row[1] = noPayer, config.OutsideBank
 		}
 		number = p.amount.append(number[:0])
 		row[2], row[3], row[4] = into.id, n.banks[into.bank], string(number)

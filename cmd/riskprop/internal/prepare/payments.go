@@ -65,6 +65,9 @@ func (n *network) countRow(t *table, p payment, paidOut bool) {
 	case p.source == p.destination:
 		n.left.toItself++
 	default:
+		if !n.counted.set || p.day > n.counted.last {
+			n.latest = t.place()
+		}
 		n.counted.add(p.day)
 		if n.kinds[p.kind].suspect {
 			n.left.unmarked.add(t)
@@ -152,6 +155,8 @@ func (n *network) entry(t *table, marked bool) (m money, f flags) {
 		m, reversed = n.amount(t, amountColumn)
 	}
 	switch {
+	case reversed && marked && !t.has(holder):
+		f |= reverses | orSwapped
 	case reversed:
 		f |= reverses
 	case marked && t.has(holder): // a credit takes back a debit, and the other way round
@@ -311,10 +316,15 @@ func (n *network) day(t *table) day {
 		return n.clock.day
 	}
 	n.clock.dates.typed = t.Kind(t.field[timeColumn]) >= tabular.Date
-	d, err := n.clock.read(t.text(timeColumn))
+	column := timeColumn
+	d, err := n.clock.read(t.text(column))
+	if err == nil && !t.blank(timeOfDayColumn) {
+		column = timeOfDayColumn
+		d, err = n.clock.readAt(t.text(timeColumn), t.text(column))
+	}
 	switch {
 	case err != nil:
-		t.fail(timeColumn, err.Error())
+		t.fail(column, err.Error())
 	case n.clock.unread:
 		n.left.unreadZone.add(t)
 	case n.clock.moved:

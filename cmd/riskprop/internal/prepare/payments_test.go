@@ -71,6 +71,21 @@ func TestStatements(t *testing.T) {
 	})
 }
 
+func TestSkipMissesAStatus(t *testing.T) {
+	runExamples(t, "transactions: {source: f, destination: t, amount: x} / skip: {outcome: [rejected]}", "f,t,x,outcome",
+		[]example{{name: "code", rows: "1,2,1,rejected / 1,2,2,RJCT", want: "1,a,2,a,2,0,", warning: "t1.csv:3"}})
+}
+
+func TestTellingKinds(t *testing.T) {
+	const mapping = "transactions: {source: f, destination: t, amount: x, kind: k} / cash: {in: [cash]} / reversals: {k: r}"
+	runExamples(t, mapping, "f,t,x,k", []example{
+		{name: "rejected", rows: "1,2,1,rejected", want: "1,a,2,a,1,0,rejected", warning: "t1.csv:2"},
+		{name: "unlisted cash", rows: ",2,1,ATM", want: "(no payer),(outside),2,a,1,0,ATM", warning: "ATM"},
+		{name: "negative and swapped", rows: "1,2,5, / 2,1,-2,r", want: "1,a,2,a,3,0,"},
+		{name: "negative, paid both ways", rows: "1,2,5, / 2,1,1, / 2,1,-2,r", want: "1,a,2,a,5,0,", warning: "t1.csv:4"},
+	})
+}
+
 func TestDebitAndCredit(t *testing.T) {
 	const columns = "transactions: {account: own, counterparty: other, counterparty_bank: bank, "
 	const both = "2,b,1,a,7,0, / 1,a,2,b,5,0,"

@@ -56,6 +56,16 @@ func (c calendar) near(d day) (first, last int) {
 	return c.period(from), min(c.period(to), ledger.MaxPeriod)
 }
 
+// withinMargin reports whether there are payments, and none is beyond the margin. That tells a bank
+// without payments in the period from the export of another month.
+func (n *network) withinMargin() bool {
+	c := n.calendar()
+	return !c.Start.IsZero() && len(n.payments) > 0 && !slices.ContainsFunc(n.payments, func(p payment) bool {
+		first, last := c.near(p.day)
+		return first > last
+	})
+}
+
 // span is a range of days.
 type span struct {
 	first, last day

@@ -155,8 +155,10 @@ var (
 	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`,
 		"", "", isDirection, false)
 	currencyRole = newRole(`currency|ccy|wae?hrung|munt|valuta$|devise`, "", `orig|oorspr`, isCurrency, true)
-	timeRole     = newRole(`dat|time|tag$|^day|booked|valuta`, `book|buchung|boek|compta|post|^dat(e|um)$`, `birth`,
+	timeRole     = newRole(`dat|dt(tm)?$|time|tag$|^day|booked|valuta`, `book|buchung|boek|compta|post|^dat(e|um)$`, `birth`,
 		isDate, true)
+	clockRole = newRole(`time|zeit|tijd|heure`, "", "",
+		func(text string) bool { return isTimeOfDay(text) && strings.Contains(text, ":") && !isDate(text) }, true)
 	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
 	kindRole = newRole(`kind|type|categor|kategorie|buchungstext|art$|soort|nature|^code$|format$`,
 		`^(kind|type)$|trans|payment|buchung|soort`, accountWords, nil, false)

@@ -98,6 +98,7 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 			"check that both tables write them in the same way: spreadsheets remove zeros at the beginning",
 			count, ledger.Quote(n.accounts[first].id), ui.Printable(n.banks[n.accounts[first].bank]))
 	}
+	n.warnOfPeriods(u)
 	n.warnOfRows(u)
 	n.warnOfCodes(u)
 	n.warnOfOddIDs(u)
@@ -110,6 +111,21 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 	}
 	table.Say(u)
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
+}
+
+// warnOfPeriods warns of dates that leave all periods empty, or more than a year in a row.
+func (n *network) warnOfPeriods(u *ui.UI) {
+	c := n.calendar()
+	if n.idle {
+		u.Warn("no payment is from time.start to time.end: all are in the margin")
+	}
+	for i := 1; i < len(n.payments) && c.Layout != ""; i++ {
+		if a, b := int(n.payments[i-1].day), int(n.payments[i].day); a < b && c.lastDay(b-1)-c.lastDay(a) > 366 {
+			u.Warn("no payment is from %s to %s, and the last is in %s: correct wrong dates, or set time.start and time.end",
+				n.when(c.lastDay(a)+1), n.when(c.lastDay(b-1)), n.latest)
+			return
+		}
+	}
 }
 
 // warnOfRows names the rows that may have been meant otherwise.
@@ -154,11 +170,14 @@ func (n *network) warnOfRows(u *ui.UI) {
 
 // reportPayerless says what became of money without a payer.
 func (n *network) reportPayerless(u *ui.UI) {
-	var income, cash []string
+	var income, cash, unlisted []string
 	rows := 0
 	for _, k := range n.kinds {
 		if k.withoutPayer > 0 {
 			income, rows = append(income, k.name), rows+k.withoutPayer
+			if isCash(k.name) && !k.cashOut {
+				unlisted = append(unlisted, k.name)
+			}
 		}
 		if k.takenAsCash > 0 && k.name != "" {
 			cash = append(cash, k.name)
@@ -167,6 +186,9 @@ func (n *network) reportPayerless(u *ui.UI) {
 	if rows > 0 {
 		u.Say("Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
 			rows, ledger.QuoteAll(income))
+	}
+	if unlisted != nil {
+		u.Warn("the kinds %s look like cash and raise no score: list deposits under cash.in", ledger.QuoteAll(unlisted))
 	}
 	if cash != nil {
 		u.Warn("money without a payer counts as cash, also of the kinds %s: list the kinds that are cash under cash.in",
@@ -229,17 +251,24 @@ func (n *network) warnOfCodes(u *ui.UI) {
 }
 
 // warnOfOddIDs names customers without an IBAN at a bank whose others have one. They may be foreign
-// accounts whose bank was left empty.
+// accounts whose bank was left empty. It also names such accounts at peers, who will not match them.
 func (n *network) warnOfOddIDs(u *ui.UI) {
-	ibans, odd := 0, tally{}
+	ibans, odd, atPeers := 0, tally{}, tally{}
 	for _, a := range n.all {
 		switch {
 		case n.banks[a.bank] != n.own:
+			if n.directory.isMember(n.banks[a.bank]) && bankCodeOf(a.id) == (bankCode{}) {
+				atPeers.addAt(a.id)
+			}
 		case bankCodeOf(a.id) != bankCode{}:
 			ibans++
 		default:
 			odd.addAt(a.id)
 		}
+	}
+	if atPeers.count > 0 && ibans > 0 {
+		u.Warn("accounts of other members that have no IBAN: %d, the first %s; they match only if their bank writes "+
+			"the same, so export IBANs, or list placeholders under missing", atPeers.count, ledger.Quote(atPeers.first))
 	}
 	if odd.count > 0 && ibans > 0 && len(n.listed) == 0 {
 		u.Warn("accounts of %s that have no IBAN, unlike its others: %d, the first %s; if they are no customers, "+

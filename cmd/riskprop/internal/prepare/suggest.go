@@ -120,6 +120,11 @@ func (d *draft) transactions(own string) {
 		decimals := func(text string) bool { return isNumber(text) && strings.ContainsAny(text, ".,") }
 		amount, debit, credit = cmp.Or(amount, d.byValues(decimals), d.byValues(isNumber)).take(), choice{}, choice{}
 	}
+	for _, c := range []*choice{&amount, &debit, &credit} {
+		if c.profile != nil && isMinorUnit(c.folded) {
+			c.doubt = "if these are cents, map a currency column and give it a rate of 0.01"
+		}
+	}
 	signed := len(amount.some(isNegative)) > 0
 	d.addf("transactions:")
 	sides, statement := d.sides(signed || debit.profile != nil || direction.profile != nil)
@@ -129,7 +134,8 @@ func (d *draft) transactions(own string) {
 	d.column("credit", credit)
 	d.column("direction", direction)
 	currencies := d.column("currency", d.currency())
-	d.column("time", when)
+	timed := d.column("time", when) != nil && (when.mostly(func(text string) bool { return strings.Contains(text, ":") }) ||
+		d.column("time_of_day", d.byName(clockRole)) != nil)
 	kinds := d.column("kind", d.byName(kindRole))
 	d.column("label", d.byName(labelRole))
 
@@ -141,7 +147,7 @@ func (d *draft) transactions(own string) {
 		d.add("# direction: {debit: [], credit: []}", "sort these values: "+ledger.QuoteAll(words))
 	}
 	d.filters(kinds)
-	d.time(when.profile)
+	d.time(when.profile, timed)
 	d.rates(currencies)
 	d.cash(kinds)
 	d.banks(sides, own)
@@ -169,11 +175,14 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 	payer, payee := d.byName(payerRole), d.byName(payeeRole)
 	named := payer.profile != nil && payee.profile != nil && payer.profile != payee.profile
 	if other := d.byName(counterpartyRole); !named && (directed || other.profile != nil) {
-		own := d.required("account", d.find(holderRole))
+		own := d.find(holderRole).take()
 		if other.profile == nil || other.taken || !other.mostly(isIBAN) {
 			other = cmp.Or(d.byValues(isIBAN), d.byName(counterpartyRole), d.anotherAccount())
 		}
-		return []*profile{own, d.required("counterparty", other),
+		if own.profile != nil && other.profile == nil {
+			own.doubt = "this may be the counterparty; every row needs both accounts"
+		}
+		return []*profile{d.required("account", own), d.required("counterparty", other),
 			d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
 	}
 	side := func(key string, r role) *profile {
@@ -226,6 +235,7 @@ var (
 		`terugboek|extourne|annulation`).MatchString
 	isCash = regexp.MustCompile(`(?i)cash($|[^b])|\batm\b|^bar($|geld|ein|aus)|geldautoma|contant|` +
 		`^storting|esp[eè]ces`).MatchString
+	isMinorUnit  = regexp.MustCompile(`cent|minor|pence`).MatchString
 	isWithdrawal = regexp.MustCompile(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`).MatchString
 )
 
@@ -278,7 +288,7 @@ func layoutsOf(c *profile) (layouts []string, days span) {
 	return layouts, days
 }
 
-func (d *draft) time(c *profile) {
+func (d *draft) time(c *profile, timed bool) {
 	if c == nil {
 		d.addf("# UNSURE: no column with dates was recognised, so all rows are in one period.")
 		return
@@ -307,7 +317,7 @@ func (d *draft) time(c *profile) {
 	d.add("  # start: "+start.Format(time.DateOnly), fmt.Sprintf("the same at all banks; these rows are from %s to %s",
 		days.first.date().Format(time.DateOnly), days.last.date().Format(time.DateOnly)))
 	d.addf("  # end: %s", end.Format(time.DateOnly))
-	if c.mostly(func(text string) bool { return strings.Contains(text, ":") }) {
+	if timed {
 		d.add("  # zone: Europe/Amsterdam", "the consortium's time zone")
 	}
 }

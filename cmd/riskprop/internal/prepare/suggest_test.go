@@ -59,6 +59,18 @@ func TestSuggestMarksDoubts(t *testing.T) {
 	}
 }
 
+func TestSuggestedLines(t *testing.T) {
+	for want, table := range map[string]string{
+		`amount: amount_cents +# UNSURE`:                  "from,to,amount_cents / 1,2,300",
+		`account: Kontonummer +# UNSURE`:                  "Kontonummer;Betrag / " + deA + ";-5,00 / " + deB + ";7,00",
+		`(?s)time: BookgDt\n  time_of_day: Time\n.*zone:`: "ValDt,BookgDt,Time,from,to,Amt / 2026-10-01,2026-10-02,23:30,1,2,3",
+	} {
+		if o := suggestFor(t, lines(table)); !regexp.MustCompile(want).MatchString(o.stdout) {
+			t.Errorf("want %s in\n%s", want, o.stdout)
+		}
+	}
+}
+
 // FuzzSuggest checks that every suggestion parses and is safe to print.
 func FuzzSuggest(f *testing.F) {
 	f.Add("payer: #x,\"payee\nversion: 2\",amount\x1b[2J,kind,status\n1,2,3,\"cash], \"\"x\\\",\u202e\n")

@@ -93,7 +93,11 @@ func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
 				t.Name, n.preset, ledger.QuoteAll(unknown), notOfPreset)
 		}
 	}
-	t.status = slices.IndexFunc(t.Header, isStatus)
+	if t.status = slices.IndexFunc(t.Header, isStatus); t.status < 0 && len(n.described.Skip) > 0 {
+		t.status = t.field[firstCondition+len(n.described.Only)]
+	} else if t.status < 0 {
+		t.status = t.field[kindColumn]
+	}
 	if t.Use(t.field...); t.Format == tables.Parquet { // unused columns would be empty
 		t.Use(append(slices.Clone(t.field), t.status)...)
 		n.repeats.partial = true
@@ -212,6 +216,9 @@ func (t *table) id(column int) string {
 		t.fail(column, "a spreadsheet has not found this account number: correct it there")
 	case ledger.IsRounded(id):
 		t.fail(column, ledger.Rounded)
+	}
+	if rest, marked := strings.CutPrefix(id, "'"); marked && isIBAN(rest) { // a spreadsheet's mark for text
+		id = rest
 	}
 	return ledger.NormalizeID(id)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -81,17 +82,39 @@ func (c *clock) parse(text string) (day, error) {
 var exampleDate = strings.NewReplacer("YYYY", "2026", "YY", "26", "MMMM", "December", "MMM", "Dec",
 	"MM", "12", "M", "12", "DD", "31", "D", "31")
 
-// parseDate returns the day in the consortium's zone. A date without a time of day is not
-// converted.
 func (c *clock) parseDate(text string) (day, error) {
 	s, ok := c.dates.parse(text)
-	switch {
-	case !ok:
+	if !ok {
 		return 0, fmt.Errorf("a time looks like %s here (see time.layout)", exampleDate.Replace(c.Layout))
-	case s.unread && c.Zone != nil:
+	}
+	return c.inZone(s)
+}
+
+// isTimeOfDay rejects fewer than six bare digits: 1500 may be 00:15:00 without its zeros.
+var isTimeOfDay = regexp.MustCompile(`^(\d\d?[:h]\d\d|\d\d\.?\d\d\.?\d\d)`).MatchString
+
+// readAt parses a date that read accepts, with a time of day from another column.
+func (c *clock) readAt(date, at string) (day, error) {
+	if c.Layout == "" {
+		return c.read(date)
+	}
+	s, _ := c.dates.parse(date)
+	s, ok := c.dates.withTime(dayOf(s.wall).date(), at)
+	if !ok || !isTimeOfDay(at) {
+		return 0, errors.New("a time of day looks like 23:30, 23:30:00 or 233000")
+	}
+	return c.inZone(s)
+}
+
+// inZone returns the day in the consortium's zone. A date without a time of day is not converted.
+func (c *clock) inZone(s stamp) (day, error) {
+	if s.unread && c.Zone != nil {
 		return 0, errors.New("the time zone is unknown or ambiguous: export an offset such as +01:00")
 	}
 	at := s.wall
+	if c.Zone == nil && at.Hour() == 0 && at.Minute() == 0 { // databases export a date as local midnight
+		s.timed = false
+	}
 	if zone := cmp.Or(s.zone, c.ExportZone); s.timed && zone != nil {
 		at = time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), 0, 0, zone).In(cmp.Or(c.Zone, time.UTC))
 	}

@@ -24,6 +24,12 @@ func TestMargin(t *testing.T) {
 			want: "2,b,1,a,2,0,"},
 		{name: "not covered", mapping: october + "}", rows: "1,a,2,b,1,31.10.26,", want: "1,a,2,b,1,0,",
 			warning: "2026-09-26 to 2026-11-05"},
+		{name: "only the margin", mapping: october + "}", rows: "2,b,1,a,1,1.11.26,", margin: "2,b,1,a,1,0,",
+			warning: "no payment"},
+		{name: "another month", mapping: october + "}", rows: "2,b,1,a,1,1.11.26, / 2,b,1,a,1,20.11.26,", problem: "2026-11-20"},
+		{name: "mistyped year", mapping: from + "month}", rows: "1,a,2,a,1,9.10.62, / 1,a,2,a,1,9.10.26,",
+			want: "1,a,2,a,1,0, / 1,a,2,a,1,432,", warning: "t1.csv:2"},
+		{name: "dummy date", mapping: from + "month}", rows: "1,a,2,a,1,31.12.9999,", problem: "t1.csv:2"},
 		{name: "no end", mapping: from + "month}", rows: "1,a,2,b,1,31.10.26, / 1,a,3,b,2,1.10.26,",
 			want: "1,a,2,b,1,0, / 1,a,3,b,2,0,", margin: "1,a,2,b,1,1,"},
 		{name: "short periods", mapping: from + "3d}", rows: "1,a,2,b,1,5.10.26,",
@@ -40,6 +46,7 @@ func TestZones(t *testing.T) {
 	const naive = "1,2,1,2026-10-31 23:30:00 / 1,2,2,2026-10-31 / 1,2,4,2026-09-30 22:30"
 	runExamples(t, "transactions: {source: from, destination: to, amount: amount, time: at}", "from,to,amount,at", []example{
 		{name: "UTC by default", mapping: months + "}", rows: instant, want: "1,a,2,a,63,0,", warning: "time.zone"},
+		{name: "date as local midnight", mapping: months + "}", rows: "1,2,1,2026-10-01T00:00:00+02:00", want: "1,a,2,a,1,0,"},
 		{name: "consortium", mapping: months + ", zone: Europe/Berlin}", rows: instant, want: "1,a,2,a,63,1,"},
 		{name: "offset", mapping: months + `, zone: "+01:00"}`, rows: instant, want: "1,a,2,a,63,1,"},
 		{name: "naive", mapping: months + ", zone: Europe/Berlin}", rows: naive, want: "1,a,2,a,3,0,"},
@@ -49,6 +56,19 @@ func TestZones(t *testing.T) {
 			problem: "t1.csv:2: column at"},
 		{name: "unread", mapping: months + "}", rows: "1,2,1,2026-10-31 23:30 IST", want: "1,a,2,a,1,0,", warning: "t1.csv:2"},
 	})
+}
+
+func TestTimeOfDayColumn(t *testing.T) {
+	const columns = "transactions: {source: f, destination: t, amount: x, time_of_day: at"
+	const zones = "time: {layout: DD.MM.YY, period: month, start: 2026-10-01, zone: Europe/Berlin, export_zone: UTC}"
+	runExamples(t, columns+", time: day} / "+zones, "f,t,x,day,at", []example{
+		{name: "before midnight", rows: "1,2,1,31.10.26,22:59 / 1,2,2,31.10.26, / 1,2,4,31.10.26,23:30+01:00",
+			want: "1,a,2,a,7,0,"},
+		{name: "after midnight", rows: "1,2,1,31.10.26,11:00 PM / 1,2,2,2026-10-31T00:00:00,233000", want: "1,a,2,a,3,1,"},
+		{name: "lost zeros", rows: "1,2,1,31.10.26,2330", problem: "t1.csv:2: column at"},
+		{name: "no time", rows: "1,2,1,31.10.26,25:00", problem: "t1.csv:2: column at"},
+	})
+	prepare(t, "version: 1\n"+columns+"}", "f,t,x,at\n1,2,3,10:00\n").wantProblem(t, "time_of_day")
 }
 
 func TestDateSpellings(t *testing.T) {
@@ -66,6 +86,9 @@ func TestDateSpellings(t *testing.T) {
 		"MM/DD/YYYY hh:mm":    {[]string{"3/5/2026 12:10 AM", "03/05/2026"}, []string{"13/05/2026"}},
 		"hh:mm DD.MM.YYYY":    {read: []string{"10:30 05.03.2026"}},
 		"YYYYMMDDhhmmss":      {read: []string{"20260305103000", "20260305T103000Z"}},
+		"dd/MM/yyyy HH:mm":    {read: []string{"05/03/2026 10:30"}},
+		"dd.mm.yyyy":          {read: []string{"05.03.2026"}},
+		"DD-MON-YY":           {read: []string{"05-MAR-26"}},
 		"YYMMDD":              {[]string{"260305"}, []string{"20260305"}},
 		"YY-MM-DD":            {read: []string{"26-03-05"}},
 		"YYYY-DD-MM HH:MM:SS": {read: []string{"2026-05-03"}},
