@@ -183,6 +183,7 @@ func look(u *ui.UI, b bank, members []string, t terms) (l *ledger.Ledger, proble
 		if members, err = ledger.Banks(b.name, input.Transactions); err != nil {
 			return nil, 0, err
 		}
+		members = slices.DeleteFunc(members, func(name string) bool { return name == config.OutsideBank })
 	}
 	members = append(slices.Clone(members), b.name)
 	slices.Sort(members)

@@ -39,6 +39,28 @@ func TestPeriodsThatDoNotCount(t *testing.T) {
 	}
 }
 
+func TestStandInIsNoMember(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"/accounts.csv": "id,risk_score\na,0.5\n",
+		"/transactions.csv": "id_source,bank_source,id_destination,bank_destination,amount\n" +
+			"b,bob,a,alice,5\n(no payer),(outside),a,alice,7\n",
+	} {
+		if err := os.WriteFile(dir+name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	u, _, _ := ui.Screens(nil)
+	defaults, _ := termsOf(u, "")
+	l, problems, err := look(u, bank{"alice", dir}, nil, defaults)
+	if err != nil || problems > 0 {
+		t.Fatal(problems, err)
+	}
+	if f := factsOf(l); len(f.peers) != 1 || f.outside != 7 {
+		t.Errorf("peers %v, income from outside %v", f.peers, f.outside)
+	}
+}
+
 // TestProgress: on a terminal, somebody who waits for a large folder sees what is going on.
 func TestProgress(t *testing.T) {
 	u, stdout, _ := ui.Screens(nil)
