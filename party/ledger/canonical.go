@@ -5,43 +5,14 @@ import (
 	"strings"
 )
 
-// Canonical is like [Ledger.Shared], with the ids spelled as two banks compare them. With
-// Reconcile that is in ASCII upper case. Ids that differ only in case within the entries with one
-// peer may be different accounts, and keep their spelling.
-//
-// So distinct ids stay distinct, and both banks count the same number of sources on their common
-// edges. If they did not, one would blame the other for a message of the wrong length.
+// Canonical is like [Ledger.Shared], with the ids spelled as two banks compare them: with
+// Reconcile, an id in lower case is in upper case. The reader has merged such twins, so distinct
+// ids stay distinct, and both banks count the same number of sources on their common edges.
 func (l *Ledger) Canonical(periods int) iter.Seq2[int, Edge] {
-	type account struct{ peer, bank, upper string }
-	key := func(e Edge, end Endpoint) account { return account{l.Peer(e), end.Bank, upperASCII(end.ID)} }
-	shared := l.Shared(periods)
-	if !l.Rules.Reconcile {
-		return shared
-	}
-	sole := make(map[account]string) // the only spelling of an account, if that is not upper case
-	for _, e := range shared {
-		for _, end := range [2]Endpoint{e.Source, e.Destination} {
-			if a := key(e, end); a.upper != end.ID {
-				sole[a] = end.ID
-			}
-		}
-	}
-	if len(sole) == 0 {
-		return shared
-	}
-	for _, e := range shared {
-		for _, end := range [2]Endpoint{e.Source, e.Destination} {
-			if a := key(e, end); sole[a] != end.ID {
-				delete(sole, a)
-			}
-		}
-	}
 	return func(yield func(int, Edge) bool) {
-		for i, e := range shared {
-			for _, end := range [2]*Endpoint{&e.Source, &e.Destination} {
-				if a := key(e, *end); sole[a] != "" {
-					end.ID = a.upper
-				}
+		for i, e := range l.Shared(periods) {
+			if l.Rules.Reconcile {
+				e.Source.ID, e.Destination.ID = canonical(e.Source.ID), canonical(e.Destination.ID)
 			}
 			if !yield(i, e) {
 				return
@@ -50,12 +21,39 @@ func (l *Ledger) Canonical(periods int) iter.Seq2[int, Edge] {
 	}
 }
 
-// upperASCII leaves other letters alone, so that tags do not depend on the version of Unicode.
-func upperASCII(id string) string {
+// canonical depends on the id alone, so that no other row can change whether a pair matches.
+func canonical(id string) string {
+	if strings.ContainsFunc(id, isUpperASCII) {
+		return id
+	}
+	return twin(id)
+}
+
+// twin returns an id in the opposite case. An id in mixed case, such as a base64 pseudonym, is its
+// own twin. Only ASCII letters count, so that tags do not depend on the version of Unicode.
+func twin(id string) string {
+	if strings.ContainsFunc(id, isUpperASCII) && strings.ContainsFunc(id, isLowerASCII) {
+		return id
+	}
 	return strings.Map(func(r rune) rune {
-		if 'a' <= r && r <= 'z' {
-			return r - 'a' + 'A'
+		if isUpperASCII(r) || isLowerASCII(r) {
+			return r ^ ('a' - 'A')
 		}
 		return r
 	}, id)
+}
+
+func isUpperASCII(r rune) bool { return 'A' <= r && r <= 'Z' }
+func isLowerASCII(r rune) bool { return 'a' <= r && r <= 'z' }
+
+// mergeTwin makes a new id an alias of its twin, if the reader knows that. A foreign account with
+// both spellings gets the canonical one, whatever the order of the rows.
+func (r *reader) mergeTwin(bank *member, id string) (number uint32, found bool) {
+	if number, found = bank.accounts[twin(id)]; found {
+		id = strings.Clone(id)
+		if bank.accounts[id] = number; bank.name != r.ledger.Bank && !r.inMargin {
+			r.endpoints[number].ID = canonical(id)
+		}
+	}
+	return number, found
 }

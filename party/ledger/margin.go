@@ -12,6 +12,7 @@ func (r *reader) margin(f File) error {
 		return err
 	}
 	l := r.ledger
+	r.inMargin = true
 	counts := make(map[Edge]bool) // by pair and period: one of its rows is not left out
 	if err := t.each(func() error { return r.marginRow(t, counts) }); err != nil {
 		return err

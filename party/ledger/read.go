@@ -81,6 +81,7 @@ type reader struct {
 	banks     map[string]*member  // by the names seen so far; nil if the bank does not take part
 	endpoints []Endpoint          // the zero one, the accounts with a score, and then all others
 	sums      sums
+	inMargin  bool // the edges are final, and so are the spellings in them
 
 	currency       string          // of all amounts
 	unscored       map[string]bool // own source accounts without a score
@@ -110,7 +111,13 @@ type side struct {
 // number returns the index of an account in endpoints, and adds it if it is new.
 func (r *reader) number(t *Table, bank *member, id string) uint32 {
 	number, found := bank.accounts[id]
+	if !found && r.ledger.Rules.Reconcile {
+		number, found = r.mergeTwin(bank, id)
+	}
 	if !found {
+		if r.inMargin {
+			id = canonical(id)
+		}
 		id, number = strings.Clone(id), uint32(len(r.endpoints)) // or the whole row would stay in memory
 		bank.accounts[id], r.endpoints = number, append(r.endpoints, Endpoint{bank.name, id})
 		if !r.ledger.Rules.Reconcile {
@@ -145,6 +152,10 @@ func (r *reader) accounts(f File, open opener) error {
 			return err
 		}
 		number := r.number(t, r.banks[l.Bank], id)
+		if other := r.endpoints[number].ID; other != id {
+			return t.errorf(accountID, "%s and %s in line %d match as one account: remove one, or agree on distinct ids",
+				Quote(id), Quote(other), lines[other])
+		}
 		l.Accounts = append(l.Accounts, Account{r.endpoints[number].ID, score})
 		if t.isZero(accountFunds) {
 			return nil

@@ -105,6 +105,8 @@ func TestMatchingRules(t *testing.T) {
 		"agreed":                   {pay, "", pay, "", counted, counted, 1, 0, 0},
 		"fee":                      {pays("a", 115, ""), "", pay, "", counted, ignored, 1, 0, 0},
 		"another case":             {pay, "", pays("A", 100, ""), "", counted, ignored, 1, 0, 0},
+		"a row in another case":    {pay + "a,alice,X,bob,1,0,\n", "", pay, "", counted, counted, 1, 0, 0},
+		"a margin in another case": {pay, "a,alice,X,bob,1,0,\n", pay, pays("A", 1, ""), counted, counted, 1, 0, 0},
 		"only the payee":           {"", "", pay, "", unconfirmed, ignored, 0, 0.5, 0.5},
 		"only the payer":           {pay, "", "", "", ignored, ignored, 0, 0.5, 0},
 		"left last month":          {"", pay, pay, "", counted, ignored, 1, 0, 0},
@@ -143,19 +145,22 @@ func TestMatchingRules(t *testing.T) {
 // randomBooks draws payments in two periods. Unless the banks agree, each books them in its own way.
 func randomBooks(t *rapid.T, agree bool) (banks [3]books) {
 	for i := range banks {
-		banks[i] = books{accounts: "a,0.9\nA,0.6\nb,0.3\n", transactions: fmt.Sprintf("a,%s,b,%[1]s,5,1,\n", three()[i])}
+		banks[i] = books{accounts: "a,0.9\nC,0.6\nb,0.3\n", transactions: fmt.Sprintf("a,%s,b,%[1]s,5,1,\n", three()[i])}
 	}
 	draw := func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
 	for range draw(20) {
 		from, to := draw(3), draw(3)
-		pair := fmt.Sprintf("%c,%s,%c,%s", "aAb"[draw(3)], three()[from], "aAb"[draw(3)], three()[to])
+		payer, payee := draw(3), draw(3)
 		amount, period := 1+draw(50), draw(2)
 		for _, bank := range []int{from, to} {
 			file, fee, kind := &banks[bank].transactions, 0, ""
+			ids := "aCb"
 			if !agree {
+				ids = []string{ids, "AcB"}[draw(2)]
 				file = []*string{file, file, &banks[bank].margin, new(string)}[draw(4)]
 				fee, kind = draw(3)/2, []string{"", "", "wages"}[draw(3)]
 			}
+			pair := fmt.Sprintf("%c,%s,%c,%s", ids[payer], three()[from], ids[payee], three()[to])
 			*file += fmt.Sprintf("%s,%d,%d,%s\n", pair, amount+fee, period, kind)
 		}
 	}
