@@ -97,7 +97,8 @@ func arrows() []row {
 		{command + "/page", shell, "", std},
 		{command + "/page/pagetest", shell, "", std},
 		{command + "/matching", shell, command + "/ui " + command + "/files party/ledger party/ledger/tabular", std},
-		{command + "/answers", shell, command + "/matching " + command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed party/ledger/tabular", std},
+		{command + "/answers", shell, command + "/config " +
+			command + "/matching " + command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed party/ledger/tabular", std},
 		{command + "/prepare", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders " +
 			command + "/tables party/ledger/tabular party/ledger schema crypto/fixed", std},
 		{command + "/check", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger party/propagate schema crypto/fixed crypto/modular", std},

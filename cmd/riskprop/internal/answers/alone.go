@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -110,6 +111,7 @@ func readAlone(dir, bank string, rules ledger.Rules) (*ledger.Ledger, []string, 
 	if err != nil {
 		return nil, nil, err
 	}
+	banks = slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank })
 	l, err := input.Read(rules, bank, banks)
 	return l, banks, err
 }

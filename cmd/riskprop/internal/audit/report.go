@@ -135,6 +135,7 @@ type Bank struct {
 	Scores       *Scores `json:"scores,omitempty"`
 
 	opened     bool // the replay has come to scores
+	margin     bool // the replay has used margin.csv
 	reconciled bool // by the matching rules of protocol 5
 }
 

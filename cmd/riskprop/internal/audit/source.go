@@ -203,6 +203,9 @@ func (a *audit) identifyFiles(r *Report) ([]File, error) {
 	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.Data != "" }) {
 		paths = append(paths, filepath.Join(a.bank.folder, folders.AccountsFile), filepath.Join(a.bank.folder, folders.TransactionsFile))
 	}
+	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.margin }) {
+		paths = append(paths, filepath.Join(a.bank.folder, folders.MarginFile))
+	}
 	if a.Scores != "" {
 		paths = append(paths, a.Scores)
 	}

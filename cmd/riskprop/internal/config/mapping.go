@@ -288,7 +288,11 @@ func parseNumber(text string) (*big.Int, error) {
 // instant is a field with a time.
 func (m *mapping) instant(key string) time.Time {
 	text := m.text(key)
+	text = strings.Replace(text, " ", "T", 1)
 	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		at, err = time.Parse("2006-01-02T15:04Z07:00", text)
+	}
 	if m.doc.err == nil && (err != nil || at.Nanosecond() != 0 || at.Unix() < 1 || at.Unix() > schema.MaxDeadline) {
 		m.refuse(key, "this must be a time with a zone and no fraction of a second, "+
 			"such as 2026-12-31T18:00:00Z or 2026-12-31T19:00:00+01:00")

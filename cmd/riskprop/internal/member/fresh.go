@@ -24,11 +24,22 @@ func (r *run) checkFresh(covers string) error {
 	if err != nil {
 		return nil // the folder's name is a pattern
 	}
-	digest := fmt.Sprintf("%x", r.ledger.Digest())
+	// The digest depends on the protocol, and last month's run may have had the other one.
+	rules := r.ledger.Rules
+	digests := map[bool]string{rules.Reconcile: fmt.Sprintf("%x", r.ledger.Digest())}
+	digest := func(reconcile bool) string {
+		if rules.Reconcile = reconcile; digests[reconcile] == "" {
+			digests[reconcile] = "unreadable"
+			if l, err := r.loadLedger(rules); err == nil {
+				digests[reconcile] = fmt.Sprintf("%x", l.Digest())
+			}
+		}
+		return digests[reconcile]
+	}
 	for _, path := range earlier {
 		var run answers.Run
 		text, err := os.ReadFile(path)
-		if err != nil || json.Unmarshal(text, &run) != nil || run.Data.Digest != digest {
+		if err != nil || json.Unmarshal(text, &run) != nil || run.Data.Digest != digest(run.Rules.Reconcile) {
 			continue
 		}
 		if about := run.Parameters["covers"]; isMonth(about) && about != covers {
