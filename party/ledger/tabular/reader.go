@@ -277,7 +277,7 @@ func (r *Reader) read() (Record, bool) {
 
 // readAhead buffers up to this many records, within maxAhead bytes.
 func (r *Reader) readAhead(records int) {
-	r.Row, r.kinds = slices.Clone(r.Row), slices.Clone(r.kinds)
+	r.kinds = slices.Clone(r.kinds)
 	for size := 0; len(r.ahead) < records && size < maxAhead; {
 		record, ok := r.read()
 		if !ok {
@@ -321,7 +321,8 @@ func (r *Reader) accept(record Record) error {
 	for len(cells) < len(r.Header) {
 		cells = append(cells, "")
 	}
-	r.Row, r.kinds = cells[:len(r.Header)], record.Kinds
+	// A copy: reading ahead overwrites the cells while callers still hold Row.
+	r.Row, r.kinds = append(r.Row[:0], cells[:len(r.Header)]...), record.Kinds
 	return nil
 }
 
