@@ -34,6 +34,7 @@
 //   - bus/serverconf: the configuration of the servers that a consortium shares
 //   - bus/serverconf/servertest: runs such servers in tests
 //   - bus/bustest: the conformance tests that every Log must pass
+//   - bus/linktest: a slow or broken network link, for tests
 package bus
 
 import (

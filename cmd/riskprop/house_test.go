@@ -80,6 +80,7 @@ func arrows() []row {
 		{"bus/natsserver", shell, "bus bus/certificate bus/disk", "github.com/nats-io/nats-server/v2 " + x + " " + zerolog},
 		{"bus/serverconf", shell, "bus bus/jet", std},
 		{"bus/serverconf/servertest", shell, "bus/certificate bus/natsserver bus/serverconf bus/jet", "github.com/nats-io/nkeys " + zerolog},
+		{"bus/linktest", shell, "", std},
 		{"bus/bustest", shell, "bus", "pgregory.net/rapid"},
 
 		// The command, from the bottom up. A package may import those above it, as its row says.
