@@ -159,6 +159,8 @@ func readFile(path string) (*server.Options, error) {
 		return nil, fmt.Errorf("%w: %s: it admits clients without a key: is the file with the accounts complete?", ErrConfig, path)
 	case (opts.TLSConfig == nil || opts.AllowNonTLS) && !loopback(opts.Host):
 		return nil, fmt.Errorf("%w: %s: clients of other machines need TLS: set tls, and not allow_non_tls", ErrConfig, path)
+	case opts.Websocket.Port != 0 && opts.Websocket.TLSConfig == nil && !loopback(opts.Websocket.Host):
+		return nil, fmt.Errorf("%w: %s: clients of other machines need TLS: set tls in the websocket block", ErrConfig, path)
 	}
 	return opts, nil
 }
@@ -166,7 +168,8 @@ func readFile(path string) (*server.Options, error) {
 // admitsAnybody reports whether a server lets clients in that do not authenticate.
 func admitsAnybody(opts *server.Options) bool {
 	users := len(opts.Nkeys) + len(opts.Users) + len(opts.TrustedOperators) + len(opts.TrustedKeys)
-	return opts.NoAuthUser != "" || users == 0 && opts.Username == "" && opts.Authorization == ""
+	return opts.NoAuthUser != "" || opts.Websocket.NoAuthUser != "" ||
+		users == 0 && opts.Username == "" && opts.Authorization == ""
 }
 
 // loopback reports whether a server that listens on host can be reached from this machine alone.
@@ -183,16 +186,19 @@ func CheckCertificates(path string, now time.Time) (warnings []string, err error
 	if err != nil {
 		return nil, err
 	}
-	clients := certificate.Use{}
-	if host, _, err := net.SplitHostPort(opts.ClientAdvertise); err == nil {
-		clients.Hosts = []string{host}
+	clients := func(advertised string) (use certificate.Use) {
+		if host, _, err := net.SplitHostPort(advertised); err == nil {
+			use.Hosts = []string{host}
+		}
+		return use
 	}
 	for _, c := range []struct {
 		name string
 		use  certificate.Use
 		tls  *tls.Config
 	}{
-		{"the certificate for clients", clients, opts.TLSConfig},
+		{"the certificate for clients", clients(opts.ClientAdvertise), opts.TLSConfig},
+		{"the certificate for websocket clients", clients(opts.Websocket.Advertise), opts.Websocket.TLSConfig},
 		{"the certificate for the other servers", certificate.Use{Route: true}, opts.Cluster.TLSConfig},
 	} {
 		if c.tls == nil || len(c.tls.Certificates) == 0 {

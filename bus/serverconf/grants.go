@@ -13,16 +13,22 @@ type Grants struct {
 	Streams  []string // where to listen
 }
 
+// Prefixes of the granted subjects. heads and parts are followed by recipient, sender and part.
+const (
+	get   = jet.DefaultAPIPrefix + ".DIRECT.GET.*."
+	heads = jet.HeadsPrefix + "*.risk.*.*.*."
+	parts = jet.PartsPrefix + "*.risk.*.*.*."
+)
+
 // grants returns what a party may do. With the first services it reads what is for all, and its own
 // consumer; with the others a member writes in its own name, and reads the records that it sent or
 // received.
 func (c Config) grants(u User) Grants {
-	const get = jet.DefaultAPIPrefix + ".DIRECT.GET.*."
-	const heads, parts = jet.HeadsPrefix + "*.risk.*.*.*.", jet.PartsPrefix + "*.risk.*.*.*."
 	g := Grants{
 		Services: []string{
 			jet.DefaultAPIPrefix + ".CONSUMER.RESET.*." + u.Name,
 			"$JS.FC.*." + u.Name + ".*",
+			"$JS.FC.*.*.*." + u.Name + ".*", // with the server's feature flag js_ack_fc_v2
 			get + heads + "all.*.head",
 			get + parts + "all.*.*",
 		},
@@ -35,9 +41,27 @@ func (c Config) grants(u User) Grants {
 		heads+"all."+u.Name+".head",
 		parts+"*."+u.Name+".*",
 		get+parts+u.Name+".*.*",
-		get+parts+"*."+u.Name+".*",
+		getSent(u),
 	)
 	return g
+}
+
+// getSent returns the service with which a member reads the parts that it sent.
+func getSent(u User) string { return get + parts + "*." + u.Name + ".*" }
+
+// imported returns the subject under which u's account imports a service.
+//
+// The server answers a request once for each matching import, and getSent overlaps the services for
+// parts to all and to u. Subjects cannot express "any other recipient", and a list of recipients
+// would miss former members. So a subject mapping in the account swaps stream ($1) and recipient ($6)
+// in these requests, which then match no other import, and this import swaps them back. The swapped
+// subject needs no further permission.
+func imported(u User, service string) string {
+	subject := numbered(local(service))
+	if service == getSent(u) {
+		return strings.NewReplacer("$1", "$6", "$6", "$1").Replace(subject)
+	}
+	return subject
 }
 
 // local returns the subject of a service in the party's own account.

@@ -22,7 +22,6 @@ import (
 // theirs is what the configuration of a server that others operate has anyway.
 const theirs = `
 listen: "127.0.0.1:-1"
-max_payload: 8MB
 jetstream: {store_dir: %q, sync_interval: always}
 `
 
@@ -58,6 +57,7 @@ func shared(t *testing.T, s *servertest.Site) {
 			t.Errorf("stats are %+v, want zeros", stats)
 		}
 	}
+	answeredOnce(t, s)
 	_, private := auditor.Get(t.Context(), part("alice", "bob", 0))
 	for call, err := range map[string]error{
 		"Append of another's head":      bob.Append(t.Context(), head("alice", heads), []byte("x")),
@@ -188,6 +188,15 @@ func TestAccountsMadeByScript(t *testing.T) {
 	old, s := servertest.New(t, 1, false, "bob"), servertest.New(t, 1, false, "alice", "bob")
 	old.Config.Operator, old.Config.Auditor = s.Config.Operator, s.Config.Auditor
 	old.JWTs = o.jwts(old.Config)
+	// Alice's account and user are as an earlier version made them, as far as they differ.
+	o.run(`set -e
+		nsc delete export --account RISKPROP --subject '$JS.FC.*.*.*.*.*'
+		nsc add account --name RISKPROP-alice
+		nsc generate activation --account RISKPROP --target-account RISKPROP-alice --output-file token \
+			--subject '$JS.API.DIRECT.GET.*.parts.*.risk.*.*.*.*.alice.*'
+		nsc add import --account RISKPROP-alice --token token \
+			--local-subject 'RISK.API.DIRECT.GET.$1.parts.$2.risk.$3.$4.$5.$6.alice.$7'
+		nsc add user --account RISKPROP-alice --name alice --allow-pub '$JS.FC.*.alice.*' -k ` + s.Credentials("alice").NKey)
 	o.run("nsc delete user --revoke --account RISKPROP-bob --name bob")
 	s.JWTs = o.jwts(s.Config)
 	o.run(`nsc add account --name SHOP

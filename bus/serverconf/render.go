@@ -3,6 +3,7 @@ package serverconf
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -45,7 +46,7 @@ func (c Config) Render(server int) (string, error) {
 	s := c.Servers[server]
 	w := &writer{}
 	w.line("# Server %d of %d. Made by riskprop from the consortium's file: do not edit it, but make it anew.", server+1, len(c.Servers))
-	w.line("# It needs nats-server 2.14 or newer. Older ones do not know all of its fields.")
+	w.line("# It needs nats-server 2.14.4 or newer. Older ones do not know all of its fields.")
 	if len(c.Servers) > 1 {
 		w.line("# Keep it to yourself: it holds the servers' common secret.")
 	}
@@ -60,8 +61,19 @@ func (c Config) Render(server int) (string, error) {
 	if s.Cert != "" {
 		w.block("tls", func() { w.tls(s.Cert, s.Key, c.CA) })
 	}
+	if s.WebsocketPort != 0 {
+		w.block("websocket", func() {
+			w.line("listen: %s", quote(address(s.listen(), s.WebsocketPort)))
+			w.line("advertise: %s", quote(address(s.Host, s.WebsocketPort)))
+			w.line(`handshake_timeout: "5s"`)
+			w.block("tls", func() { w.tls(s.Cert, s.Key, c.CA) })
+		})
+	}
 	w.block("jetstream", func() {
 		w.line("store_dir: %s", quote(s.StoreDir))
+		if s.MaxStore != 0 {
+			w.line("max_file_store: %d", s.MaxStore)
+		}
 		w.line("sync_interval: always")
 		w.line("max_buffered_msgs: %d", maxQueued)
 	})
@@ -144,9 +156,12 @@ func (c Config) account(w *writer, u User) {
 	w.user(u, g.publish(), g.subscribe(u))
 	w.line("limits: {max_connections: %d, max_subscriptions: %d, max_payload: %d}",
 		accountConnections, accountSubscriptions, jet.MaxPartMessage)
+	if sent := getSent(u); slices.Contains(g.Services, sent) {
+		w.line("mappings: {%s: %s}", quote(local(sent)), quote(imported(u, sent)))
+	}
 	w.list("imports", func() {
 		for _, subject := range g.Services {
-			w.line("{service: {account: %s, subject: %s}, to: %s}", quote(Owner), quote(subject), quote(numbered(local(subject))))
+			w.line("{service: {account: %s, subject: %s}, to: %s}", quote(Owner), quote(subject), quote(imported(u, subject)))
 		}
 		for _, subject := range g.Streams {
 			w.line("{stream: {account: %s, subject: %s}}", quote(Owner), quote(subject))
@@ -205,7 +220,7 @@ func (w *writer) tls(cert, key, ca string) {
 // user writes the only user of an account.
 func (w *writer) user(u User, publish, subscribe []string) {
 	w.list("users", func() {
-		w.line("{nkey: %s, permissions: {publish: [%s], subscribe: [%s]}, allowed_connection_types: [STANDARD]}",
+		w.line("{nkey: %s, permissions: {publish: [%s], subscribe: [%s]}, allowed_connection_types: [STANDARD, WEBSOCKET]}",
 			quote(u.NKey), quotes(publish), quotes(subscribe))
 	})
 }

@@ -64,8 +64,8 @@
 //
 // # Encryption and storage
 //
-// Users authenticate with nkeys. They connect as ordinary clients only: servers that others operate
-// may also offer leaf nodes, MQTT or WebSockets. Clients and routes use TLS 1.3. Only a server that
+// Users authenticate with nkeys. They connect as ordinary or WebSocket clients only: servers that
+// others operate may also offer leaf nodes or MQTT. Clients and routes use TLS 1.3. Only a server that
 // listens on the loopback interface can do without it. For clients, a server has a certificate of
 // any CA that they trust. For routes, the connections between the servers, it has another one, of a
 // CA that has certified these servers and nobody else. Both sides verify it, and need a shared
@@ -103,6 +103,9 @@ type Server struct {
 	StoreDir    string // directory for the streams; no other server may use it
 	Cert, Key   string // PEM files, for clients; if both are empty there is no TLS, which requires the loopback interface
 	RouteCert   string // PEM file of certificate.Routes; required for TLS with several servers
+
+	WebsocketPort int   // for clients that use wss://, with the same certificate; 0 disables it
+	MaxStore      int64 // bytes that the streams may take; if 0, the server takes 75 % of the free disk space
 }
 
 // Config describes a consortium and its servers. Paths are those on the servers. Relative paths are
@@ -159,7 +162,7 @@ func (c Config) checkServers() (wrong problems) {
 		if err := s.check(len(c.Servers) > 1); err != nil {
 			wrong.add("server %d: %w", i+1, err)
 		}
-		for _, port := range []int{s.Port, s.RoutePort, s.MonitorPort} {
+		for _, port := range []int{s.Port, s.RoutePort, s.MonitorPort, s.WebsocketPort} {
 			address := fmt.Sprint(s.Host, " ", port)
 			if port != 0 && taken[address] {
 				wrong.add("server %d: port %d of %s has two uses", i+1, port, s.Host)
@@ -196,6 +199,12 @@ func (s Server) check(routes bool) error {
 	case s.Port < 0 || s.Port > 65535 || s.MonitorPort < 0 || s.MonitorPort > 65535 ||
 		s.RoutePort < 0 || s.RoutePort > 65535:
 		return fmt.Errorf("ports %d, %d, %d, want 0 to 65535", s.Port, s.RoutePort, s.MonitorPort)
+	case s.WebsocketPort < 0 || s.WebsocketPort > 65535:
+		return fmt.Errorf("websocket port %d, want 0 to 65535", s.WebsocketPort)
+	case s.WebsocketPort != 0 && s.Cert == "":
+		return errors.New("no certificate for the websocket port")
+	case s.MaxStore < 0:
+		return fmt.Errorf("storage limit of %d bytes, want 0 or more", s.MaxStore)
 	case routes && s.RoutePort == 0:
 		return errors.New("no port for routes")
 	case s.StoreDir == "" || !plain(s.StoreDir):

@@ -35,6 +35,8 @@ type ServerOptions struct {
 	Port        int          `default:"4222" help:"Port for the parties."`
 	RoutePort   int          `default:"6222" help:"Port for the other servers."`
 	MonitorPort int          `default:"8222" help:"Port for monitoring, on the loopback interface; 0: none."`
+	WSSPort     int          `name:"websocket-port" placeholder:"PORT" help:"Additional port for parties that use wss://, such as 443."`
+	MaxStore    byteSize     `placeholder:"SIZE" help:"Storage limit of each server, such as 90GB (default: 75% of the free space)."`
 	Home        string       `placeholder:"DIR" help:"Where the servers find the files and keep their store (default: the folder of --out)."`
 	DevCA       bool         `name:"dev-ca" help:"Make certificates for a year, and a CA for nothing else: for development."`
 	TLSCert     string       `name:"tls-cert" placeholder:"FILE" help:"The certificate that each server shows to the parties, as it finds it, in --home if the path is relative: for a server (serverAuth), with its name, and followed by the CA's intermediate ones."`
@@ -90,9 +92,14 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		another = " With --home it is another folder."
 	}
 	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
-	u.Say("Each server has %s beside its own file. When members or keys change, --accounts conf writes it anew: send SIGHUP to the servers then.", accountsFile)
+	u.Say("Each server has %s beside its own file. When members or keys change, --accounts conf writes it anew: "+
+		"send SIGHUP to the servers then, twice to a stock nats-server.", accountsFile)
 	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. The parties' configurations say:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
+	if c.WSSPort != 0 {
+		u.Say("or, behind a firewall that passes only HTTPS:")
+		u.Say("  servers: [%s]", strings.Join(c.websockets(), ", "))
+	}
 	c.sayNext(u)
 	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
 		if _, err := os.Stat(store); err == nil {
@@ -156,6 +163,9 @@ func (c *ServerOptions) checkCertificate(u *ui.UI) error {
 func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) error {
 	if c.DevCA || c.TLSCert != "" || c.TLSKey != "" || c.CA != "" {
 		return errors.New("--accounts writes only accounts: leave out the certificates")
+	}
+	if c.WSSPort != 0 || c.MaxStore != 0 {
+		return errors.New("--accounts writes only accounts: leave out --websocket-port and --max-store")
 	}
 	name, guide, render := accountsFile, serverconf.AccountsGuide, usersOf(consortium).RenderAccounts
 	if c.Accounts == "nsc" {
@@ -271,24 +281,38 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	if c.DevCA {
 		servers.CA = filepath.Join(home, "ca.pem")
 	}
-	for i := range c.Servers {
-		host := c.Host[0]
-		if len(c.Host) > 1 {
-			host = c.Host[i]
-		}
-		servers.Servers = append(servers.Servers, c.server(i, host, countHost(servers.Servers, host), home))
-	}
+	servers.Servers = c.servers(home)
 	return servers, nil
+}
+
+// servers returns the configuration of each server.
+func (c *ServerOptions) servers(home string) (list []serverconf.Server) {
+	for i := range c.Servers {
+		host := c.Host[i%len(c.Host)]
+		list = append(list, c.server(i, host, countHost(list, host), home))
+	}
+	return list
+}
+
+// websockets returns the wss:// addresses of the servers.
+func (c *ServerOptions) websockets() (addresses []string) {
+	for _, s := range c.servers("") {
+		addresses = append(addresses, "wss://"+net.JoinHostPort(s.Host, strconv.Itoa(s.WebsocketPort)))
+	}
+	return addresses
 }
 
 // server returns the configuration of server i, on a host that already has some servers.
 func (c *ServerOptions) server(i int, host string, earlier int, home string) serverconf.Server {
 	s := serverconf.Server{
 		Host: host, Listen: c.Listen, Port: c.Port + earlier, StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)),
-		Cert: c.asFound(c.TLSCert), Key: c.asFound(c.TLSKey),
+		Cert: c.asFound(c.TLSCert), Key: c.asFound(c.TLSKey), MaxStore: int64(c.MaxStore),
 	}
 	if c.Servers > 1 {
 		s.RoutePort, s.RouteCert = c.RoutePort+earlier, filepath.Join(home, routeFile(i))
+	}
+	if c.WSSPort != 0 {
+		s.WebsocketPort = c.WSSPort + earlier
 	}
 	if c.MonitorPort != 0 {
 		s.MonitorPort = c.MonitorPort + earlier
