@@ -10,3 +10,4 @@ monitor: [http://127.0.0.1:8222]     # for riskprop doctor, where it can be reac
 data: data/alice                    # accounts.csv and transactions.csv
 scores: scores/alice                # results go to scores/alice/<session>/scores.csv
 keys: keys/alice                    # imported backups of key shares, if there are any
+# Behind a firewall (wss://, proxy) or on a provider's servers (creds), see docs/network.md.

@@ -1,15 +1,14 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"net/netip"
-	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -49,23 +48,26 @@ type Credentials struct {
 	// These are called for each connection, so that what they read can be renewed meanwhile.
 	JWT func() (string, error) // returns a document about the key, for servers in operator mode; otherwise nil
 	CA  func() ([]byte, error) // returns root certificates in PEM; if nil, the system's count
+
+	Proxy Proxy // through which the servers are reached
 }
 
 // Dial connects to the first of servers that admits the party. If the connection is lost later, it
 // reconnects to any of them, and tries forever. It ignores other servers that these advertise.
 // handlers are called for asynchronous errors.
 //
-// Servers have the form tls://host:port, and must support TLS 1.3. On the loopback interface,
+// Servers all have the form tls://host:port, or all wss://host[:port][/path], and must support TLS
+// 1.3. Those that expect the TLS handshake first are detected. On the loopback interface,
 // nats://host:port is also allowed, without TLS.
 //
 // The error says for each server why it cannot be used and what to do. Where the reason is known,
-// the error wraps ErrUnreachable, ErrCertificate, ErrNoTLS, ErrNotAdmitted or ErrCrowded. It wraps
-// bus.ErrInvalid if servers or credentials are malformed.
+// the error wraps ErrUnreachable, ErrCertificate, ErrNoTLS, ErrNotAdmitted, ErrCrowded or ErrProxy.
+// It wraps bus.ErrInvalid if servers or credentials are malformed.
 func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func(error)) (*nats.Conn, error) {
 	if err := checkToken("party", c.Name); err != nil {
 		return nil, err
 	}
-	secure, err := checkServers(servers)
+	scheme, err := checkServers(servers)
 	if err != nil {
 		return nil, err
 	}
@@ -76,16 +78,25 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 	if c.JWT != nil {
 		login = nats.UserJWT(c.JWT, c.Sign)
 	}
-	d := &dialer{ctx: ctx}
+	d := &dialer{ctx: ctx, scheme: scheme, credentials: c}
 	options := append(Options(c.Name, handlers...),
 		login,
 		nats.Timeout(dialTimeout),
 		nats.SetCustomDialer(d),
+		nats.SkipHostLookup(), // left to the dialer or the proxy
+		nats.ReconnectErrHandler(func(_ *nats.Conn, err error) {
+			if errors.Is(err, ErrProxy) {
+				for _, handle := range handlers {
+					handle(err)
+				}
+			}
+		}),
 		nats.DontRandomize(),
 		nats.IgnoreDiscoveredServers(),
 		nats.IgnoreAuthErrorAbort(), // a server that is being reconfigured may not know us for a while
 		func(o *nats.Options) error {
-			o.Secure = secure // if false, the server may still require TLS
+			o.CustomDialer = securingDialer{o.CustomDialer, d}
+			o.Secure = scheme != "nats" // if false, the server may still require TLS
 			o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13}
 			o.RootCAsCB = c.roots
 			return nil
@@ -102,10 +113,11 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 			}
 			return nc, nil
 		}
+		d.last.close() // the client library leaves it open after a failed WebSocket upgrade
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		errs = append(errs, fmt.Errorf("%s cannot connect to %s: %w", c.Name, server, d.explain(err)))
+		errs = append(errs, fmt.Errorf("%s cannot connect to %s: %w", c.Name, server, explainDial(cmp.Or(d.last.err, err), d.last.raw != nil)))
 	}
 	return nil, errors.Join(errs...)
 }
@@ -122,52 +134,27 @@ func CertificateEnd(ctx context.Context, server string, c Credentials) (time.Tim
 	}
 	defer nc.Close()
 	state, err := nc.TLSConnectionState()
+	if err != nil { // the library does not know of a handshake that the dialer performed
+		if route, _ := Probe(ctx, server, c.Proxy); route.TLS != nil {
+			state, err = *route.TLS, nil
+		}
+	}
 	if err != nil {
 		return time.Time{}, fmt.Errorf("the certificate of %s: %w", server, err)
 	}
 	return state.PeerCertificates[0].NotAfter, nil
 }
 
-// checkServers checks the addresses and reports whether they require TLS.
-func checkServers(servers []string) (secure bool, err error) {
-	if len(servers) == 0 {
-		return false, fmt.Errorf("%w: no servers", bus.ErrInvalid)
-	}
-	for i, server := range servers {
-		u, err := url.Parse(server)
-		if err != nil || u.Port() == "" || u.Hostname() == "" ||
-			u.User != nil || u.Path != "" || u.RawQuery != "" || u.Fragment != "" {
-			return false, fmt.Errorf("%w: server %q, want tls://host:port", bus.ErrInvalid, server)
-		}
-		switch {
-		case u.Scheme == "tls":
-		case u.Scheme != "nats":
-			return false, fmt.Errorf("%w: server %q, want tls://host:port", bus.ErrInvalid, server)
-		case !loopback(u.Hostname()):
-			return false, fmt.Errorf("%w: server %q, want tls://host:port, or nats:// on the loopback interface",
-				bus.ErrInvalid, server)
-		}
-		if tls := u.Scheme == "tls"; i > 0 && tls != secure {
-			return false, fmt.Errorf("%w: servers with tls:// and with nats://, want tls:// for all", bus.ErrInvalid)
-		}
-		secure = u.Scheme == "tls"
-	}
-	return secure, nil
-}
-
-// loopback reports whether host is an address of the loopback interface, or localhost.
-func loopback(host string) bool {
-	addr, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && addr.IsLoopback()
-}
-
 // roots returns the root certificates. As in package tls, nil stands for the system's, which are
 // read only once.
-func (c Credentials) roots() (*x509.CertPool, error) {
-	if c.CA == nil {
+func (c Credentials) roots() (*x509.CertPool, error) { return readRoots(c.CA) }
+
+// readRoots parses the certificates that read returns. Without read, it returns nil.
+func readRoots(read func() ([]byte, error)) (*x509.CertPool, error) {
+	if read == nil {
 		return nil, nil
 	}
-	pem, err := c.CA()
+	pem, err := read()
 	if err != nil {
 		return nil, err
 	}
@@ -178,13 +165,18 @@ func (c Credentials) roots() (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// explain wraps an error of the client library with its reason, if that is known.
-func (d *dialer) explain(err error) error {
+// explainDial wraps an error with its reason, if that is known. connected says whether there was a
+// TCP connection.
+func explainDial(err error, connected bool) error {
 	var certificate *tls.CertificateVerificationError
 	var header tls.RecordHeaderError
 	var network net.Error
 	meaning := ErrUnreachable
 	switch {
+	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrNoTLS), errors.Is(err, ErrProxy):
+		return err
+	case strings.Contains(err.Error(), "invalid websocket connection"): // also if a reverse proxy's server is down
+		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
 	case errors.Is(err, nats.ErrAuthorization):
 		meaning = ErrNotAdmitted
 	case errors.Is(err, nats.ErrMaxAccountConnectionsExceeded):
@@ -194,10 +186,10 @@ func (d *dialer) explain(err error) error {
 	case errors.Is(err, nats.ErrSecureConnWanted), errors.Is(err, nats.ErrNoInfoReceived), errors.As(err, &header):
 		meaning = ErrNoTLS
 	case errors.As(err, &network):
-		if d.connected && !network.Timeout() { // such as a TLS alert
+		if connected && !network.Timeout() { // such as a TLS alert
 			meaning = ErrNoTLS
 		}
-	case errors.Is(err, nats.ErrNoServers), errors.Is(err, nats.ErrTimeout), errors.Is(err, io.EOF):
+	case errors.Is(err, nats.ErrNoServers), errors.Is(err, nats.ErrTimeout), interrupted(err):
 	default:
 		return err
 	}
@@ -206,32 +198,51 @@ func (d *dialer) explain(err error) error {
 
 // dialer makes network connections. Until established is called, they end with Dial's context.
 type dialer struct {
+	scheme      string
+	credentials Credentials
+
 	mu   sync.Mutex
 	ctx  context.Context // nil after established
 	stop []func() bool
 
-	connected bool // the last attempt succeeded; read by Dial only, while no attempt is running
+	last link // the latest attempt; the client library makes one at a time
 }
 
+// securingDialer tells the client library whether TLS has been started already.
+type securingDialer struct {
+	nats.CustomDialer
+	inner *dialer
+}
+
+func (d securingDialer) SkipTLSHandshake() bool { return d.inner.last.tls != nil }
+
 // Dial implements nats.CustomDialer.
-func (d *dialer) Dial(network, address string) (net.Conn, error) {
+func (d *dialer) Dial(_, address string) (net.Conn, error) {
 	d.mu.Lock()
 	ctx := d.ctx
 	d.mu.Unlock()
 	if ctx == nil {
 		ctx = context.Background()
 	}
-	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.connected = err == nil
+	d.last.close()
+	d.last = link{}
+	roots, err := d.credentials.roots()
 	if err != nil {
 		return nil, err
 	}
-	if d.ctx != nil {
-		d.stop = append(d.stop, context.AfterFunc(d.ctx, func() { conn.Close() }))
+	l := target{d.scheme, address, d.credentials.Proxy, &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots}}.reach(ctx)
+	if d.last = l; l.err != nil {
+		return nil, l.err
 	}
-	return conn, nil
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.ctx != nil {
+		d.stop = append(d.stop, context.AfterFunc(d.ctx, l.close))
+	}
+	if l.greeted != nil {
+		return unread(l.conn, l.greeted.line), nil
+	}
+	return l.conn, nil
 }
 
 // established detaches the connections from Dial's context.

@@ -103,7 +103,7 @@ func TestDialExplainsErrors(t *testing.T) {
 		"no port":              {alice, "tls://127.0.0.1", bus.ErrInvalid},
 		"a path":               {alice, "tls://127.0.0.1:4222/x", bus.ErrInvalid},
 		"a password":           {alice, "tls://a:b@127.0.0.1:4222", bus.ErrInvalid},
-		"another scheme":       {alice, "wss://127.0.0.1:4222", bus.ErrInvalid},
+		"another scheme":       {alice, "ws://127.0.0.1:4222", bus.ErrInvalid},
 		"no TLS on the net":    {alice, "nats://192.0.2.1:4222", bus.ErrInvalid},
 		"no TLS by name":       {alice, "nats://example.com:4222", bus.ErrInvalid},
 		"no URL":               {alice, "127.0.0.1:4222", bus.ErrInvalid},

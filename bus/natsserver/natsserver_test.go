@@ -121,6 +121,7 @@ func TestConfigurationFilesAreChecked(t *testing.T) {
 		"no users":     {strings.Replace(good, key, "accounts: {SYS: {}}\n", 1), "admits clients without a key", ErrConfig},
 		"no_auth_user": {strings.Replace(good, key, "accounts: {A: {users: [{user: a, password: b}]}}\nno_auth_user: a\n", 1), "admits clients without a key", ErrConfig},
 		"no TLS":       {strings.Replace(good, "127.0.0.1", "0.0.0.0", 1), "need TLS", ErrConfig},
+		"plain ws":     {good + "websocket: {port: -1, no_tls: true}\n", "need TLS", ErrConfig},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "nats.conf")

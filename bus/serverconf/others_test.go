@@ -205,6 +205,12 @@ func TestAccountsMadeByScript(t *testing.T) {
 	bob, shop := o.intruder("RISKPROP-bob"), o.intruder("SHOP")
 	configure(t, s, o.run("nsc generate config --mem-resolver"))
 	shared(t, s)
+	for _, name := range []string{"alice", "bob"} {
+		user := o.run("nsc describe user --json --account RISKPROP-" + name + " --name " + name)
+		if !strings.Contains(user, `"WEBSOCKET"`) {
+			t.Errorf("%s may not use websockets: %s", name, user)
+		}
+	}
 	if _, err := jet.Dial(t.Context(), s.URLs(), old.Credentials("bob")); !errors.Is(err, jet.ErrNotAdmitted) {
 		t.Errorf("bob's old key: %v, want ErrNotAdmitted", err)
 	}

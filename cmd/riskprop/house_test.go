@@ -104,7 +104,7 @@ func arrows() []row {
 			command + "/tables party/ledger/tabular party/ledger schema crypto/fixed", std},
 		{command + "/check", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger party/propagate schema crypto/fixed crypto/modular", std},
 		{command + "/member", shell, command + "/matching " + command + "/ui " + command + "/usage " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " +
-			"bus bus/jet schema party party/*", zerolog + " github.com/prometheus/client_golang"},
+			"bus bus/jet schema party party/*", zerolog + " github.com/prometheus/client_golang " + x},
 		{command + "/setup", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/member " +
 			"bus bus/certificate bus/disk bus/jet bus/serverconf schema", zerolog + " github.com/prometheus/client_golang"},
 		{command + "/evidence", shell, command + "/ui " + command + "/config bus bus/archive schema party party/session", std},

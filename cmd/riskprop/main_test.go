@@ -67,6 +67,7 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 		"discreet": discreet,
 
 		"crash-old": crashOld,
+		"daemon":    daemon,
 	}
 	testscript.Run(t, scripts)
 }

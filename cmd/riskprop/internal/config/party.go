@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,6 +24,8 @@ type Party struct {
 	Servers       []string
 	Log           string   // its name
 	JWT           string   // file with the party's JWT, for servers that want one; empty: none
+	Creds         string   // a provider's file with a JWT and its seed, in place of JWT
+	Proxy         Proxy    // through which the servers are reached
 	CA            string   // file with the certificate of the servers' authority; empty: the system's roots
 	Monitor       []string // addresses of the servers' monitoring, without a slash at the end
 	Data          string   // folder with accounts.csv and transactions.csv; members only
@@ -45,13 +48,21 @@ const (
 // ParseParty parses the configuration of a party. Relative paths in the file start from its folder.
 func ParseParty(file string, data []byte) (*Party, error) {
 	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers", "ca", "monitor",
-		"data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder")
+		"data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
+		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca")
 	p := &Party{
 		Name:     m.name("name"),
 		Identity: m.path("identity"), Passphrase: m.passphrase(), Consortium: m.path("consortium"),
 		Servers: m.texts("servers", maxServers, checkServer), Log: m.textOr("log", DefaultLog), JWT: m.pathOr("jwt"), CA: m.pathOr("ca"),
 		Data: m.pathOr("data"), Scores: m.pathOr("scores"), Keys: m.pathOr("keys"),
 		Metrics: m.textOr("metrics", ""), MetricsFolder: m.pathOr("metrics_folder"),
+		Creds: m.pathOr("creds"), Proxy: m.proxy(),
+	}
+	if p.Creds != "" && p.JWT != "" {
+		m.refuse("creds", "there is jwt as well: remove one")
+	}
+	if slices.ContainsFunc(p.Servers, func(s string) bool { return websocket(s) != websocket(p.Servers[0]) }) {
+		m.refuse("servers", "write wss:// for all servers or for none")
 	}
 	if m.has("monitor") {
 		p.Monitor = m.texts("monitor", maxServers, checkMonitor)
@@ -112,9 +123,11 @@ func checkLog(name string) error {
 // checkServer returns an error if a text is not the address of a NATS server. Only a server on this
 // machine may do without TLS.
 func checkServer(text string) error {
-	const form = "this must be a server's address such as tls://nats-1.example.com:4222"
+	const form = "this must be a server's address such as tls://nats-1.example.com:4222 or wss://nats-1.example.com"
 	address, err := bareURL(text)
 	switch {
+	case err == nil && address.Scheme == "wss":
+		return nil
 	case err != nil || address.Path != "":
 		return errors.New(form)
 	case address.Scheme == "tls":
@@ -125,6 +138,14 @@ func checkServer(text string) error {
 		return errors.New("a connection to another machine needs TLS: write tls:// instead of nats://")
 	}
 	return errors.New(form)
+}
+
+// websocket reports whether a server's address has the scheme wss.
+func websocket(server string) bool { return strings.HasPrefix(strings.ToLower(server), "wss:") }
+
+// hostAndOptionalPort reports whether a URL has a host, and a valid port or none.
+func hostAndOptionalPort(u *url.URL) bool {
+	return checkAddress(u.Host) == nil || checkAddress(u.Host+":443") == nil
 }
 
 // checkMonitor returns an error if a text is not the address of a server's monitoring.
@@ -145,6 +166,9 @@ func bareURL(text string) (*url.URL, error) {
 	}
 	if address.User != nil || address.RawQuery != "" || address.ForceQuery || address.Fragment != "" {
 		return nil, errors.New("more than scheme, host and port")
+	}
+	if address.Scheme == "wss" && hostAndOptionalPort(address) {
+		return address, nil
 	}
 	return address, checkAddress(address.Host)
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"syscall"
 )
 
@@ -90,7 +89,8 @@ func ReadJWT(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	jwt := regexp.MustCompile(`eyJ[\w-]+\.[\w-]+\.[\w-]+`).Find(data)
+	defer clear(data) // it may be a .creds file
+	jwt := jwtPattern.Find(data)
 	if jwt == nil {
 		return "", fmt.Errorf("%s: there is no JWT in this file: get it from those who operate the servers", path)
 	}

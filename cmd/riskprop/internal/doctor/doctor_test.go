@@ -34,6 +34,7 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	t.Helper()
+	t.Setenv("NO_PROXY", "*")
 	return &site{Site: testbed.NewSite(t), now: time.Now, timeout: 30 * time.Second, free: 1 << 40}
 }
 
@@ -343,7 +344,7 @@ func TestGreetings(t *testing.T) {
 		"220 mail.example.com\r\n":                               "tls FAILED not a NATS server",
 		"INFO {}\r\n":                                            "tls FAILED does not require TLS",
 		"INFO not JSON\r\n":                                      "tls FAILED not a NATS server",
-		strings.Repeat("x", maxGreeting+1):                       "tls FAILED not a NATS server",
+		strings.Repeat("x", 64<<10+1):                            "tls FAILED not a NATS server",
 		"":                                                       "tls FAILED EOF",
 	} {
 		listener, err := net.Listen("tcp", "127.0.0.1:0")

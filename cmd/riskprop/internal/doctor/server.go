@@ -21,8 +21,7 @@ import (
 )
 
 const (
-	maxGreeting = 64 << 10 // bytes of the first line that a server sends
-	maxMonitor  = 1 << 20  // bytes of a page of a server's monitoring
+	maxMonitor = 1 << 20 // bytes of a page of a server's monitoring
 
 	expiresSoon = 30 * 24 * time.Hour // warn about a certificate that expires earlier
 	almostFull  = 80                  // percent; warn about a server that has used more of its storage
@@ -74,85 +73,59 @@ func (c *checker) readRoots() (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// checkAddress resolves the server's name, connects, and checks TLS.
+// checkAddress reaches the server as a party does, and checks TLS.
 func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509.CertPool) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	addresses, err := net.DefaultResolver.LookupHost(ctx, server.Hostname())
-	if err != nil {
+	route, err := jet.Probe(ctx, server.String(), member.Proxy(c.party))
+	if !c.checkRoute(ctx, server, route, err) {
+		return false
+	}
+	switch {
+	case err != nil:
+		c.fail("tls", "check that this is the server's port for "+server.Scheme+":// clients, that the server has TLS, "+
+			"and that nothing on the way changes the traffic", "%v", err)
+	case route.TLS == nil:
+		c.warn("tls", "write tls://, except for a test on one machine", "%s does not use TLS", server)
+		return true
+	case route.TLSOptional:
+		c.fail("tls", reconfigure, "the server does not require TLS")
+	case route.TLS.Version < tls.VersionTLS13:
+		c.fail("tls", reconfigure, "the server uses %s, not TLS 1.3", tls.VersionName(route.TLS.Version))
+	default:
+		name := "the server"
+		if route.Version != "" {
+			name = "nats-server " + ui.Printable(route.Version)
+		}
+		return c.checkCertificate(route.TLS.PeerCertificates, server.Hostname(), roots, name)
+	}
+	return false
+}
+
+// checkRoute reports a probe's steps before TLS: the proxy's tunnel, or the name and the connection.
+func (c *checker) checkRoute(ctx context.Context, server *url.URL, route jet.Route, err error) bool {
+	if route.Proxy != "" || errors.Is(err, jet.ErrProxy) {
+		if !route.Connected {
+			c.fail("proxy", "correct proxy in the configuration or HTTPS_PROXY, or ask the proxy's administrator", "%v", err)
+			return false
+		}
+		c.ok("proxy", "%s opens a tunnel to %s", route.Proxy, server.Host)
+		return true
+	}
+	if _, unresolved := errors.AsType[*net.DNSError](err); unresolved {
 		c.fail("name", "correct the server's name in the configuration, or check the DNS", "%v", err)
 		return false
 	}
-	c.ok("name", "%s has the address %s", server.Hostname(), strings.Join(addresses, ", "))
-	connection, err := new(net.Dialer).DialContext(ctx, "tcp", server.Host)
-	if err != nil {
+	if addresses, err := net.DefaultResolver.LookupHost(ctx, server.Hostname()); err == nil {
+		c.ok("name", "%s has the address %s", server.Hostname(), strings.Join(addresses, ", "))
+	}
+	if !route.Connected {
 		c.fail("tcp", "check that the server is running, that the port is right, and that no firewall is in the way",
 			"%v", err)
 		return false
 	}
-	defer connection.Close()
 	c.ok("tcp", "%s answers", server.Host)
-	if server.Scheme != "tls" {
-		c.warn("tls", "write tls://, except for a test on one machine", "%s does not use TLS", server)
-		return true
-	}
-	if err := connection.SetDeadline(time.Now().Add(c.timeout)); err != nil {
-		c.fail("tls", "try again", "%v", err)
-		return false
-	}
-	return c.checkTLS(ctx, connection, server.Hostname(), roots)
-}
-
-// greeting is what the checks need of a server's first line.
-type greeting struct {
-	Version     string `json:"version"`
-	TLSRequired bool   `json:"tls_required"`
-}
-
-// readGreeting reads a server's first line, which comes before TLS. It reads byte by byte, since
-// what follows the line belongs to TLS.
-func readGreeting(r io.Reader) (greeting, error) {
-	var g greeting
-	var text []byte
-	for one := make([]byte, 1); len(text) < maxGreeting; {
-		if _, err := r.Read(one); err != nil {
-			return g, err
-		}
-		if one[0] == '\n' {
-			break
-		}
-		text = append(text, one[0])
-	}
-	body, ok := strings.CutPrefix(strings.TrimSpace(string(text)), "INFO ")
-	if !ok || json.Unmarshal([]byte(body), &g) != nil {
-		return g, errors.New("this is not a NATS server")
-	}
-	return g, nil
-}
-
-// checkTLS checks the connection and the server's certificate. The handshake verifies nothing, so
-// that each thing that is wrong can be named. Nothing is sent after it.
-func (c *checker) checkTLS(ctx context.Context, connection net.Conn, host string, roots *x509.CertPool) bool {
-	g, err := readGreeting(connection)
-	if err != nil {
-		c.fail("tls", "check that the port is the one for clients of the NATS server", "%v", err)
-		return false
-	}
-	if !g.TLSRequired {
-		c.fail("tls", reconfigure, "the server does not require TLS")
-		return false
-	}
-	client := tls.Client(connection, &tls.Config{ServerName: host, InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
-	if err := client.HandshakeContext(ctx); err != nil {
-		c.fail("tls", "check whether something between this machine and the server changes the traffic", "%v", err)
-		return false
-	}
-	state := client.ConnectionState()
-	if state.Version < tls.VersionTLS13 {
-		c.fail("tls", reconfigure, "the server uses %s, not TLS 1.3", tls.VersionName(state.Version))
-		return false
-	}
-	return c.checkCertificate(state.PeerCertificates, host, roots, "nats-server "+ui.Printable(g.Version))
+	return true
 }
 
 // checkCertificate verifies the dates, the chain and the name of a certificate.
@@ -197,6 +170,10 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	}
 	connection, err := jet.Dial(ctx, []string{server}, credentials, c.logError)
 	switch {
+	case errors.Is(err, jet.ErrNotAdmitted) && credentials.JWT != nil:
+		c.fail("account", "ask the servers' provider whether the JWT has expired, was revoked, or forbids this connection type",
+			"%s does not admit the JWT of %s", server, c.id.Name)
+		return false
 	case errors.Is(err, jet.ErrNotAdmitted):
 		c.fail("account", reconfigure+" from the current consortium.yaml, and to load it",
 			"%s does not admit the key of %s", server, c.id.Name)

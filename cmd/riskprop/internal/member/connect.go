@@ -29,7 +29,13 @@ func DialWith(ctx context.Context, p *config.Party, id *config.Identity, handle 
 	if err != nil {
 		return nil, nil, err
 	}
-	connection, err := jet.Dial(ctx, p.Servers, credentials, func(err error) { logger.Debug().Err(err).Msg("nats") })
+	connection, err := jet.Dial(ctx, p.Servers, credentials, func(err error) {
+		level := zerolog.DebugLevel
+		if errors.Is(err, jet.ErrProxy) { // reconnecting fails until somebody acts
+			level = zerolog.WarnLevel
+		}
+		logger.WithLevel(level).Err(err).Msg("nats")
+	})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -52,7 +58,7 @@ func DescribeLog(p *config.Party, c *config.Consortium) jet.LogConfig {
 }
 
 // Credentials returns what a party needs to log in to a server, and to recognise it. The files with
-// the JWT and the CA are read again for each connection.
+// the JWT, the seed, the proxy's password and the CAs are read again for each connection.
 func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) {
 	if p.Name != id.Name {
 		return jet.Credentials{}, errOtherIdentity(p, id)
@@ -61,10 +67,20 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 	if err != nil {
 		return jet.Credentials{}, err
 	}
-	c := jet.Credentials{Name: id.Name, NKey: nkey, Sign: sign}
+	c := jet.Credentials{Name: id.Name, NKey: nkey, Sign: sign, Proxy: Proxy(p)}
+	creds := p.Creds
 	if p.JWT != "" {
 		c.JWT = func() (string, error) { return config.ReadJWT(p.JWT) }
-		if _, err := c.JWT(); err != nil {
+		jwt, err := c.JWT()
+		if err != nil {
+			return c, err
+		}
+		if config.JWTUser(jwt) != nkey && config.HasSeed(p.JWT) {
+			creds = p.JWT
+		}
+	}
+	if creds != "" {
+		if err := useCreds(&c, creds); err != nil {
 			return c, err
 		}
 	}
@@ -72,6 +88,27 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 		c.CA = func() ([]byte, error) { return ReadRoots(p.CA) }
 	}
 	return c, nil
+}
+
+// useCreds makes c log in with a .creds file instead of the identity's key.
+func useCreds(c *jet.Credentials, path string) error {
+	c.JWT = func() (string, error) {
+		jwt, key, err := config.ReadCreds(path)
+		if err == nil {
+			key.Wipe()
+		}
+		return jwt, err
+	}
+	c.Sign = func(nonce []byte) ([]byte, error) {
+		_, key, err := config.ReadCreds(path)
+		if err != nil {
+			return nil, err
+		}
+		defer key.Wipe()
+		return key.Sign(nonce)
+	}
+	_, err := c.JWT()
+	return err
 }
 
 // errOtherIdentity is the error for an identity of another party than the configuration names.

@@ -1,0 +1,59 @@
+package jet
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+
+	"riskprop/bus"
+)
+
+// checkServers verifies the addresses and returns their common scheme.
+func checkServers(servers []string) (scheme string, err error) {
+	if len(servers) == 0 {
+		return "", fmt.Errorf("%w: no servers", bus.ErrInvalid)
+	}
+	for _, server := range servers {
+		next, _, err := parseServer(server)
+		if err != nil {
+			return "", err
+		}
+		if scheme != "" && next != scheme {
+			return "", fmt.Errorf("%w: servers with %s:// and with %s://, want the same for all", bus.ErrInvalid, scheme, next)
+		}
+		scheme = next
+	}
+	return scheme, nil
+}
+
+// parseServer returns the scheme of a server's URL, and its host:port.
+func parseServer(server string) (scheme, address string, err error) {
+	u, err := url.Parse(server)
+	switch {
+	case err != nil || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "":
+	case u.Scheme == "wss":
+		return u.Scheme, hostPort(u), nil
+	case u.Port() == "" || u.Path != "":
+	case u.Scheme == "tls", u.Scheme == "nats" && loopback(u.Hostname()):
+		return u.Scheme, u.Host, nil
+	}
+	return "", "", fmt.Errorf("%w: server %q, want tls://host:port, wss://host[:port][/path], "+
+		"or nats:// on the loopback interface", bus.ErrInvalid, server)
+}
+
+// hostPort returns the host:port of an http, https or wss URL.
+func hostPort(u *url.URL) string {
+	port := "443"
+	if u.Scheme == "http" {
+		port = "80"
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
+}
+
+// loopback reports whether host is an address of the loopback interface, or localhost.
+func loopback(host string) bool {
+	addr, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && addr.IsLoopback()
+}

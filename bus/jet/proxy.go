@@ -1,0 +1,127 @@
+package jet
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+)
+
+// ErrProxy means that a proxy refuses the tunnel or is configured wrongly. A proxy that is down, or
+// cannot reach the server, causes ErrUnreachable instead.
+var ErrProxy = errors.New("cannot use the proxy")
+
+// Proxy selects an HTTP proxy, through which tls:// and wss:// connections are tunnelled with CONNECT.
+// The zero value means none. The functions are called for each connection.
+type Proxy struct {
+	// URL returns the http:// or https:// proxy for a server's host:port, or nil for none. A user and
+	// password in it are sent with Basic authentication.
+	URL func(server string) (*url.URL, error)
+	// CA returns the root certificates of an https:// proxy in PEM. If nil, the system's are used.
+	CA func() ([]byte, error)
+	// Optional also permits direct connections: tls:// prefers them, and wss:// falls back to them.
+	Optional bool
+}
+
+// maxProxyReply is the maximum size of the headers in a proxy's reply, in bytes.
+const maxProxyReply = 64 << 10
+
+// proxyName returns a proxy's URL without credentials.
+func proxyName(proxy *url.URL) string { return proxy.Scheme + "://" + hostPort(proxy) }
+
+// tunnel returns a connection to address through a proxy, which resolves the name.
+func (p Proxy) tunnel(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
+	raw, err := dialTCP(ctx, hostPort(proxy))
+	if err != nil {
+		return nil, proxyDown(proxy, err)
+	}
+	defer context.AfterFunc(ctx, func() { raw.Close() })()
+	_ = raw.SetDeadline(time.Now().Add(2 * dialTimeout)) // the proxy has to connect, too
+	conn := raw
+	if proxy.Scheme == "https" {
+		conn, err = p.secure(raw, proxy)
+	}
+	if err == nil {
+		conn, err = requestTunnel(conn, proxy, address)
+	}
+	if err != nil {
+		raw.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// secure performs the TLS handshake with a proxy.
+func (p Proxy) secure(conn net.Conn, proxy *url.URL) (net.Conn, error) {
+	roots, err := readRoots(p.CA)
+	if err != nil {
+		return nil, fmt.Errorf("%w %s: %w", ErrProxy, proxyName(proxy), err)
+	}
+	client := tls.Client(conn, &tls.Config{ServerName: proxy.Hostname(), RootCAs: roots})
+	switch err := client.Handshake(); {
+	case err == nil:
+		return client, nil
+	case interrupted(err):
+		return nil, proxyDown(proxy, err)
+	default: // not wrapped, or the proxy's certificate would be taken for the server's
+		return nil, fmt.Errorf("%w %s: %v: check its CA (proxy_ca), or write http:// if it does not use TLS",
+			ErrProxy, proxyName(proxy), err)
+	}
+}
+
+// requestTunnel sends CONNECT. Its errors quote nothing of the reply, which could echo the password.
+func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, error) {
+	request := &http.Request{
+		Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address,
+		Header: http.Header{"User-Agent": {"riskprop"}},
+	}
+	if user := proxy.User; user != nil {
+		password, _ := user.Password()
+		request.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
+	}
+	if err := request.Write(conn); err != nil {
+		return nil, proxyDown(proxy, err)
+	}
+	r := bufio.NewReader(io.LimitReader(conn, maxProxyReply))
+	reply, err := http.ReadResponse(r, request)
+	if interrupted(err) {
+		return nil, proxyDown(proxy, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w %s: its reply is not HTTP: check its address", ErrProxy, proxyName(proxy))
+	}
+	code := reply.StatusCode
+	status := fmt.Sprintf("%d %s", code, http.StatusText(code))
+	remedy := "ask its administrator to allow CONNECT to " + address + ", or use wss:// on port 443"
+	switch {
+	case code/100 == 2:
+		early, _ := r.Peek(r.Buffered()) // the server's greeting can arrive with the reply
+		return unread(conn, early), nil
+	case code >= 500, code == http.StatusRequestTimeout, code == http.StatusTooManyRequests:
+		return nil, fmt.Errorf("%w (the proxy %s answers %s)", ErrUnreachable, proxyName(proxy), status)
+	case code == http.StatusProxyAuthRequired, code == http.StatusUnauthorized: // tinyproxy sends both
+		remedy = "check the user and password; only Basic authentication is supported"
+		if proxy.User == nil {
+			remedy = "configure proxy, proxy_user and proxy_password_file"
+		}
+	}
+	return nil, fmt.Errorf("%w %s: it answers %s: %s", ErrProxy, proxyName(proxy), status, remedy)
+}
+
+// proxyDown returns the error for a proxy that may work later.
+func proxyDown(proxy *url.URL, err error) error {
+	return fmt.Errorf("%w (the proxy %s does not answer: %w)", ErrUnreachable, proxyName(proxy), err)
+}
+
+// interrupted reports whether a connection failed, as opposed to what was sent on it.
+func interrupted(err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	return network || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+}

@@ -1,0 +1,237 @@
+package jet_test
+
+import (
+	"bufio"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/nats-io/nats.go"
+
+	"riskprop/bus/jet"
+	"riskprop/bus/serverconf/servertest"
+)
+
+const proxyPassword = "p@ss:/#word"
+
+// unusedAddress returns an address on which nothing listens.
+func unusedAddress(t *testing.T) *net.TCPAddr {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	return l.Addr().(*net.TCPAddr)
+}
+
+// splice connects a client to a server until either closes. It reads the client's bytes from r.
+func splice(client net.Conn, r io.Reader, address string) {
+	defer client.Close()
+	server, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	go func() { _, _ = io.Copy(server, r); server.Close() }()
+	_, _ = io.Copy(client, server)
+}
+
+func proxyAt(scheme, address string) jet.Proxy {
+	u := &url.URL{Scheme: scheme, Host: address, User: url.UserPassword("alice", proxyPassword)}
+	return jet.Proxy{URL: func(string) (*url.URL, error) { return u, nil }}
+}
+
+// tunnelTo starts a proxy whose tunnels all lead to one address, and counts them.
+func tunnelTo(t *testing.T, scheme, address string) (jet.Proxy, *atomic.Int32) {
+	tunnels := new(atomic.Int32)
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set("Authorization", r.Header.Get("Proxy-Authorization"))
+		if _, password, _ := r.BasicAuth(); password != proxyPassword {
+			w.WriteHeader(http.StatusProxyAuthRequired)
+		} else if conn, rw, err := http.NewResponseController(w).Hijack(); err == nil {
+			tunnels.Add(1)
+			fmt.Fprint(conn, "HTTP/1.1 200 OK\r\n\r\n")
+			splice(conn, rw, address)
+		}
+	}))
+	t.Cleanup(s.Close)
+	proxy := proxyAt(scheme, s.Listener.Addr().String())
+	if scheme == "http" {
+		s.Start()
+		return proxy, tunnels
+	}
+	s.StartTLS()
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
+	proxy.CA = func() ([]byte, error) { return ca, nil }
+	return proxy, tunnels
+}
+
+// answering starts a proxy that always sends the same reply.
+func answering(t *testing.T, reply string) jet.Proxy {
+	return proxyAt("http", stranger(t, func(conn net.Conn) {
+		_, _ = http.ReadRequest(bufio.NewReader(conn))
+		fmt.Fprint(conn, reply+"\r\n\r\n")
+	}))
+}
+
+// listening starts a server of a kind, and returns its URL and its host:port.
+func listening(t *testing.T, kind string) (s *servertest.Site, server, address string) {
+	s = servertest.New(t, 1, true, "alice")
+	if kind == "websocket" {
+		at := unusedAddress(t)
+		s.Config.Servers[0].WebsocketPort = at.Port
+		s.Start(t, 0)
+		return s, "wss://" + at.String() + "/nats", at.String()
+	}
+	if strings.HasPrefix(kind, "handshake_first") {
+		s.Edit = func(text string) string { return strings.Replace(text, "tls: {", "tls: {"+kind, 1) }
+	}
+	address = strings.TrimPrefix(s.Start(t, 0).URL(), "tls://")
+	if behind := address; kind == "late greeting" {
+		address = stranger(t, func(conn net.Conn) {
+			r := bufio.NewReader(conn)
+			_, _ = r.Peek(1)
+			splice(conn, r, behind)
+		})
+	}
+	return s, "tls://" + address, address
+}
+
+// On every route the certificate is verified, and a connection comes back after it was renewed.
+func TestRoutes(t *testing.T) {
+	t.Parallel()
+	for kind, schemes := range map[string][]string{
+		"greeting": {"http", "https"}, "websocket": {"", "http", "https"}, "late greeting": {""},
+		"handshake_first: true": {"", "https"}, "handshake_first: auto": {""},
+	} {
+		for _, scheme := range schemes {
+			t.Run(kind+" "+scheme, func(t *testing.T) {
+				t.Parallel()
+				s, server, address := listening(t, kind)
+				alice := s.Credentials("alice")
+				var tunnels *atomic.Int32
+				if scheme != "" {
+					alice.Proxy, tunnels = tunnelTo(t, scheme, address)
+				}
+				nc, err := jet.Dial(t.Context(), []string{server}, alice)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer nc.Close()
+				oldCA, again := s.CA, nc.StatusChanged(nats.CONNECTED)
+				s.Certify(t)
+				if err := errors.Join(s.Servers[0].Reload(s.Write(t, 0)), nc.ForceReconnect()); err != nil {
+					t.Fatal(err)
+				}
+				<-again
+				if tunnels != nil && tunnels.Load() < 2 {
+					t.Error("a connection bypassed the proxy")
+				}
+				if end, err := jet.CertificateEnd(t.Context(), server, alice); err != nil || end.IsZero() {
+					t.Errorf("CertificateEnd = %v, %v", end, err)
+				}
+				alice.CA = func() ([]byte, error) { return oldCA, nil }
+				if _, err := jet.Dial(t.Context(), []string{server}, alice); !errors.Is(err, jet.ErrCertificate) {
+					t.Errorf("Dial with the old CA = %v", err)
+				}
+			})
+		}
+	}
+}
+
+// A broken proxy is explained if it is mandatory, and does no harm if it is optional.
+func TestBrokenProxies(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"greeting", "websocket"} {
+		s, server, address := listening(t, kind)
+		untrusted, _ := tunnelTo(t, "https", address)
+		untrusted.CA = nil
+		for name, c := range map[string]struct {
+			proxy jet.Proxy
+			want  error
+		}{
+			"407":         {answering(t, "HTTP/1.1 407 "+proxyPassword), jet.ErrProxy},
+			"403":         {answering(t, "HTTP/1.0 403 No"), jet.ErrProxy},
+			"503":         {answering(t, "HTTP/1.1 503 Later"), jet.ErrUnreachable},
+			"not HTTP":    {answering(t, proxyPassword), jet.ErrProxy},
+			"refused":     {proxyAt("http", unusedAddress(t).String()), jet.ErrUnreachable},
+			"certificate": {untrusted, jet.ErrProxy},
+			"malformed":   {jet.Proxy{URL: func(string) (*url.URL, error) { return nil, errors.New("malformed") }}, jet.ErrProxy},
+		} {
+			alice := s.Credentials("alice")
+			alice.Proxy = c.proxy
+			_, err := jet.Dial(t.Context(), []string{server}, alice)
+			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), name) || strings.Contains(err.Error(), proxyPassword) {
+				t.Errorf("%s, %s: %v, want %v", kind, name, err, c.want)
+			}
+			alice.Proxy.Optional = true
+			nc, err := jet.Dial(t.Context(), []string{server}, alice)
+			if err != nil {
+				t.Fatalf("%s, %s, optional: %v", kind, name, err)
+			}
+			nc.Close()
+		}
+	}
+}
+
+func TestOptionalProxy(t *testing.T) {
+	t.Parallel()
+	s, _, address := listening(t, "greeting")
+	alice, closed := s.Credentials("alice"), unusedAddress(t).String()
+	alice.Proxy, _ = tunnelTo(t, "http", address)
+	alice.Proxy.Optional = true
+	for firewall, at := range map[string]string{
+		"is open": address, "refuses": closed, "hangs up": stranger(t, func(net.Conn) {}),
+		"drops packets": stranger(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }),
+	} {
+		if route, err := jet.Probe(t.Context(), "tls://"+at, alice.Proxy); err != nil || (route.Proxy == "") != (at == address) {
+			t.Errorf("the firewall %s: proxy %q, %v", firewall, route.Proxy, err)
+		}
+	}
+	alice.Proxy.URL = answering(t, "HTTP/1.1 403 No").URL
+	if _, err := jet.Dial(t.Context(), []string{"tls://" + closed}, alice); !errors.Is(err, jet.ErrUnreachable) {
+		t.Errorf("a party would not wait for its server: %v", err)
+	}
+}
+
+// A proxy can pass on the server's greeting in the same packet as its own reply.
+func TestGreetingBehindProxyReply(t *testing.T) {
+	t.Parallel()
+	proxy := answering(t, "HTTP/1.1 200 OK\r\n\r\nINFO {}")
+	if _, err := jet.Probe(t.Context(), "tls://"+unusedAddress(t).String(), proxy); !errors.Is(err, jet.ErrNoTLS) {
+		t.Errorf("Probe = %v, want the greeting to be read", err)
+	}
+}
+
+func TestWebsocketPortAndPath(t *testing.T) {
+	t.Parallel()
+	asked := make(chan string, 2)
+	web := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked <- r.URL.Path
+		w.WriteHeader(http.StatusBadGateway)
+	}))
+	defer web.Close()
+	alice := servertest.New(t, 1, false, "alice").Credentials("alice")
+	alice.CA = func() ([]byte, error) {
+		return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw}), nil
+	}
+	alice.Proxy = proxyAt("http", stranger(t, func(conn net.Conn) {
+		if r, err := http.ReadRequest(bufio.NewReader(conn)); err == nil {
+			asked <- r.Host
+			fmt.Fprint(conn, "HTTP/1.1 200 OK\r\n\r\n")
+			splice(conn, conn, web.Listener.Addr().String())
+		}
+	}))
+	_, err := jet.Dial(t.Context(), []string{"wss://127.0.0.1/risk/nats"}, alice)
+	if !errors.Is(err, jet.ErrUnreachable) || len(asked) != 2 || <-asked != "127.0.0.1:443" || <-asked != "/risk/nats" {
+		t.Errorf("Dial = %v, or it asked for the wrong port or path", err)
+	}
+}

@@ -1,0 +1,91 @@
+package config
+
+import (
+	"encoding/base64"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/nats-io/nkeys"
+)
+
+func TestProxySettings(t *testing.T) {
+	const party = "version: 1\nname: alice\nidentity: i\nconsortium: c\nservers: [wss://a, 'wss://[::1]', wss://b:8443/nats]\n"
+	for fields, want := range map[string]string{
+		"proxy: none": "", "proxy: p:3128": "", "proxy: HTTP://p:3128/": "", "proxy: https://p\nproxy_ca: ca": "",
+		"proxy: http://u:s3cret@p:1":          ":6:8: proxy:",
+		"proxy: socks5://p:1080":              ":6:8: proxy:",
+		"proxy: http://p/proxy.pac":           ":6:8: proxy:",
+		"proxy: off":                          ":6:8: proxy:",
+		"proxy_user: u":                       ":6:13: proxy_user:",
+		"proxy: p:1\nproxy_user: u:s3cret":    ":7:13: proxy_user:",
+		"proxy: p:1\nproxy_password: s3cret":  ":7:",
+		"proxy: p:1\nproxy_password_file: pw": ":7:22: proxy_password_file:",
+		"proxy: p:1\nproxy_ca: ca":            ":7:11: proxy_ca:",
+		"jwt: a\ncreds: b":                    ":7:8: creds:",
+	} {
+		_, err := ParseParty("p.yaml", []byte(party+fields))
+		if (err == nil) != (want == "") ||
+			err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret")) {
+			t.Errorf("%q: %v, want %q", fields, err, want)
+		}
+	}
+}
+
+func TestProxyPassword(t *testing.T) {
+	p := Proxy{User: `BANK\alice`, PasswordFile: filepath.Join(t.TempDir(), "password")}
+	p.URL, _ = ParseProxy("p:1")
+	for text, want := range map[string]string{"a b@": "a b@", "\ufeffab\r\nc": "ab", "\nab": "", "\xff\xfea\x00": ""} {
+		writeFile(t, p.PasswordFile, text, 0o600)
+		got := ""
+		u, err := p.Login()
+		if err == nil {
+			got, _ = u.User.Password()
+		}
+		if got != want || (err != nil) != (want == "") {
+			t.Errorf("%q is read as %q, %v", text, got, err)
+		}
+	}
+	writeFile(t, p.PasswordFile, "ab", 0o644)
+	_, err := p.Login()
+	wantError(t, err, "chmod 600")
+}
+
+// testCreds returns an unsigned JWT, and the seed of its user.
+func testCreds(name string) (jwt, seed string) {
+	key, _ := nkeys.FromRawSeed(nkeys.PrefixByteUser, testSeed(name))
+	public, _ := key.PublicKey()
+	encoded, _ := key.Seed()
+	return "eyJ0." + base64.RawURLEncoding.EncodeToString([]byte(`{"sub":"`+public+`"}`)) + ".sig", string(encoded)
+}
+
+func TestBadCreds(t *testing.T) {
+	jwt, seed := testCreds("alice")
+	_, other := testCreds("bob")
+	path := filepath.Join(t.TempDir(), "alice.creds")
+	for text, want := range map[string]string{
+		seed: "no JWT", jwt: "no valid user seed", jwt + "\n" + seed[:50]: "no valid user seed", jwt + "\n" + other: "different users",
+	} {
+		writeFile(t, path, text, 0o600)
+		_, _, err := ReadCreds(path)
+		wantError(t, err, path, want)
+	}
+	writeFile(t, path, jwt+"\n"+seed, 0o644)
+	_, _, err := ReadCreds(path)
+	wantError(t, err, "chmod 600")
+}
+
+func FuzzCreds(f *testing.F) {
+	jwt, seed := testCreds("alice")
+	f.Add(jwt + "\r\n" + seed)
+	f.Fuzz(func(t *testing.T, text string) {
+		jwt, key, err := parseCreds("f", []byte(text))
+		if err != nil {
+			if seedPattern.MatchString(err.Error()) {
+				t.Fatal("the error quotes a seed")
+			}
+		} else if public, _ := key.PublicKey(); public != JWTUser(jwt) {
+			t.Fatal("the key is not the JWT's")
+		}
+	})
+}

@@ -1,0 +1,86 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+// Proxy is a party's proxy settings. The zero value leaves the choice to the environment.
+type Proxy struct {
+	None         bool     // connect directly, whatever the environment says
+	URL          *url.URL // without credentials
+	User         string
+	PasswordFile string
+	CA           string // file with the root certificates of an https:// proxy; empty: the system's
+}
+
+// proxy is the fields about the proxy. All may be missing.
+func (m *mapping) proxy() Proxy {
+	p := Proxy{User: m.textOr("proxy_user", ""), PasswordFile: m.pathOr("proxy_password_file"), CA: m.pathOr("proxy_ca")}
+	switch text := m.textOr("proxy", ""); {
+	case strings.EqualFold(text, "none"):
+		p.None = true
+	case strings.Contains(text, "@"):
+		m.refuse("proxy", "this file is not secret: move the credentials to proxy_user and proxy_password_file")
+	case text != "" && !strings.Contains(text, ":"): // "off" or "false" is not meant as a host
+		m.refuse("proxy", errProxyForm.Error()+", or none")
+	case text != "":
+		var err error
+		p.URL, err = ParseProxy(text)
+		m.check("proxy", err)
+	}
+	switch {
+	case p.User != "" && p.URL == nil:
+		m.refuse("proxy_user", "add the proxy's address under proxy, or remove this line")
+	case p.User != "" && p.PasswordFile == "":
+		m.refuse("proxy_user", "add proxy_password_file")
+	case p.User == "" && p.PasswordFile != "":
+		m.refuse("proxy_password_file", "add proxy_user")
+	case strings.Contains(p.User, ":"):
+		m.refuse("proxy_user", "a user name cannot contain a colon: the password belongs in proxy_password_file")
+	case p.CA != "" && (p.None || p.URL != nil && p.URL.Scheme != "https"):
+		m.refuse("proxy_ca", "this is only for an https:// proxy: the CA of a proxy that inspects TLS belongs in ca")
+	}
+	return p
+}
+
+var errProxyForm = errors.New("this must be an http:// or https:// address such as http://proxy.example.com:3128")
+
+// ParseProxy parses the address of a proxy, in which http:// may be omitted. The error does not quote
+// the text, which may contain a password.
+func ParseProxy(text string) (*url.URL, error) {
+	if !strings.Contains(text, "://") {
+		text = "http://" + text
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !hostAndOptionalPort(u) ||
+		u.Path != "" && u.Path != "/" || strings.ContainsAny(text, "?#") {
+		return nil, errProxyForm
+	}
+	return u, nil
+}
+
+// Login returns the URL with the user and the current password, which is the first line of its file.
+func (p Proxy) Login() (*url.URL, error) {
+	if p.User == "" {
+		return p.URL, nil
+	}
+	data, err := readFile(p.PasswordFile, checkPrivate)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(data)
+	line := bytes.TrimPrefix(data, []byte("\ufeff"))
+	if end := bytes.IndexAny(line, "\r\n"); end >= 0 {
+		line = line[:end]
+	}
+	if len(line) == 0 || bytes.ContainsFunc(line, isControl) {
+		return nil, fmt.Errorf("%s:1: write the proxy's password in the first line, and save the file as UTF-8", p.PasswordFile)
+	}
+	u := *p.URL
+	u.User = url.UserPassword(p.User, string(line))
+	return &u, nil
+}

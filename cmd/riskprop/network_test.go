@@ -1,0 +1,59 @@
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// TestNetwork runs a consortium on a stock nats-server, behind tinyproxy.
+func TestNetwork(t *testing.T) {
+	if _, err := exec.LookPath("tinyproxy"); err != nil {
+		t.Skip("tinyproxy is not installed: apt-get install tinyproxy-bin")
+	}
+	server := filepath.Join(t.TempDir(), "nats-server")
+	if out, err := exec.Command("go", "build", "-o", server, "github.com/nats-io/nats-server/v2").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	runScripts(t, testscript.Params{Dir: "testdata/network"}, func(env *testscript.Env) error {
+		env.Setenv("NATS_SERVER", server)
+		for _, name := range []string{"TLS", "WSS", "PROXY", "DEAD"} {
+			l, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				return err
+			}
+			defer l.Close()
+			env.Setenv(name, strconv.Itoa(l.Addr().(*net.TCPAddr).Port))
+		}
+		return nil
+	})
+}
+
+// daemon: daemon LOG READY PROGRAM ARGS... starts a program and waits until it prints READY. Its
+// output goes to the file LOG, and it ends with the script.
+func daemon(ts *testscript.TestScript, _ bool, args []string) {
+	log, err := os.Create(ts.MkAbs(args[0]))
+	ts.Check(err)
+	cmd := exec.Command(args[2], args[3:]...)
+	out, err := cmd.StdoutPipe()
+	ts.Check(err)
+	cmd.Dir, cmd.Stderr = ts.MkAbs("."), cmd.Stdout
+	ts.Check(cmd.Start())
+	ts.Defer(func() { _, _, _ = cmd.Process.Kill(), cmd.Wait(), log.Close() })
+	for lines := bufio.NewScanner(io.TeeReader(out, log)); lines.Scan(); {
+		if strings.Contains(lines.Text(), args[1]) {
+			go io.Copy(log, out)
+			return
+		}
+	}
+	ts.Check(fmt.Errorf("%s has ended: %s", args[2], ts.ReadFile(args[0])))
+}
