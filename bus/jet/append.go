@@ -41,8 +41,12 @@ func (l *Log) Append(ctx context.Context, subject string, data []byte) error {
 	case <-ctx.Done():
 		return fmt.Errorf("append %s: %w", subject, ctx.Err())
 	}
-	try := func(ctx context.Context) error { return l.publish(ctx, at, data) }
-	if err := l.persist(ctx, try, at.subject, l.directGet(at)); err != nil {
+	w := l.writes
+	if len(data) <= bus.MaxHead {
+		w = nil
+	}
+	try := func(ctx context.Context) (int, error) { return len(data), l.publish(ctx, at, data) }
+	if err := l.transfer(ctx, w, try, at.subject, l.directGet(at)); err != nil {
 		return fmt.Errorf("%s appends %s: %w", l.cfg.Party, subject, err)
 	}
 	l.underway.add(subject)

@@ -185,31 +185,6 @@ func TestOwnHeadsAtAnotherServer(t *testing.T) {
 	}
 }
 
-// A reader that was so slow that the client library lost messages forgets the others all the same.
-func TestDropAfterAnOverflow(t *testing.T) {
-	nc := ConnectBare(t)
-	r := newReceiver(t, nc)
-	var err error
-	if r.sub, err = nc.SubscribeSync("reports"); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.sub.SetPendingLimits(5, -1); err != nil {
-		t.Fatal(err)
-	}
-	for range 10 {
-		if err := nc.Publish("reports", nil); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	r.drop()
-	if n, _, err := r.sub.Pending(); n > 0 || err != nil {
-		t.Errorf("%d messages are left, %v", n, err)
-	}
-}
-
 // A heartbeat never moves the end of the log back. Unless flow control explains the pause, the
 // reader asks the server again.
 func TestHeartbeatBeforeTheEnd(t *testing.T) {

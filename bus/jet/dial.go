@@ -83,6 +83,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		login,
 		nats.Timeout(dialTimeout),
 		nats.SetCustomDialer(d),
+		closeWhenIdle,
 		nats.SkipHostLookup(), // left to the dialer or the proxy
 		nats.ReconnectErrHandler(func(_ *nats.Conn, err error) {
 			if errors.Is(err, ErrProxy) {

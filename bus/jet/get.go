@@ -26,11 +26,15 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 	if err != nil {
 		return nil, err
 	}
-	try := func(ctx context.Context) (err error) {
-		data, err = l.read(ctx, at)
-		return err
+	w := l.reads
+	if bus.Match(bus.Heads, subject) {
+		w = nil
 	}
-	if err := l.persist(ctx, try, l.directGet(at)); err != nil {
+	try := func(ctx context.Context) (size int, err error) {
+		data, err = l.read(ctx, at)
+		return len(data), err
+	}
+	if err := l.transfer(ctx, w, try, l.directGet(at)); err != nil {
 		return nil, fmt.Errorf("%s gets %s: %w", l.cfg.Party, subject, err)
 	}
 	return data, nil

@@ -22,7 +22,7 @@
 // Tail listens, and asks the consumer to begin again after the last head that it has handled: at
 // the start, after an interruption, and when it sees a gap. Others ignore what they get twice. So
 // the server keeps nothing that matters for a reader, and any number of processes of a party can
-// read at the same time.
+// read at the same time. A handle caches the heads, so that a later Tail downloads only new ones.
 //
 // After an interruption, Tail first checks that the log still has the last head that it handled,
 // byte for byte, and otherwise returns bus.ErrRollback.
@@ -33,6 +33,11 @@
 //
 // All other records are read by their subject. In a cluster, a replica that lags behind may answer
 // Get with bus.ErrNone for a record that is there. Call Get again in that case.
+//
+// # Slow links
+//
+// Timeouts exclude the time that a request and its answer spend on the link. Concurrent transfers
+// of parts share a window that adapts to the link, see [Log.Window].
 //
 // # Noise
 //
@@ -91,7 +96,7 @@ func checkVersion(version string) error {
 }
 
 // maxInFlight is the maximum number of concurrent Appends of one handle. Others wait.
-const maxInFlight = 8
+const maxInFlight = maxWindow
 
 // Config configures a handle on a log.
 type Config struct {
@@ -151,6 +156,10 @@ type Log struct {
 	cfg      Config
 	guard    *guard
 	inFlight chan struct{} // holds a token for every running Append
+	reads    *partWindow
+	writes   *partWindow
+	cache    headCache
+	damage   atomic.Pointer[damage] // nil unless Tail is stuck at a gap
 	noise    atomic.Uint64
 	rebuilt  atomic.Uint64
 	retries  atomic.Uint64
@@ -191,6 +200,8 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 		cfg:      cfg,
 		guard:    newGuard(nc),
 		inFlight: make(chan struct{}, maxInFlight),
+		reads:    newWindow(),
+		writes:   newWindow(),
 	}
 	return l, nil
 }

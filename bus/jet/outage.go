@@ -101,6 +101,9 @@ func (u *underway) late(filter string, seen map[string]bool) (first time.Time) {
 func (l *Log) Outage() (Outage, bool) {
 	connected := l.nc.IsConnected()
 	present, out := l.outages.Present()
+	if d := l.damage.Load(); !out && connected && d != nil {
+		return d.Outage, true
+	}
 	if since := l.behind.Load(); !out && connected && since != nil {
 		return Outage{Err: ErrBehind, Since: *since}, true
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"time"
 
@@ -12,8 +13,6 @@ import (
 )
 
 const (
-	// tryTimeout is the maximum time for one request. A server that has just died never answers.
-	tryTimeout = 3 * time.Second
 	// minWait and maxWait limit the pause between two attempts.
 	minWait = 20 * time.Millisecond
 	maxWait = time.Second
@@ -74,14 +73,29 @@ func (l *Log) noAnswer(s *stay, err error) {
 // persist calls try until it succeeds, fails with an error that is not transient, or
 // Config.RetryFor has passed. try sends requests to subjects.
 func (l *Log) persist(ctx context.Context, try func(context.Context) error, subjects ...string) error {
+	return l.transfer(ctx, nil, func(ctx context.Context) (int, error) { return 0, try(ctx) }, subjects...)
+}
+
+// transfer is persist for a record whose attempts take their turns in a window. try returns the
+// record's size. Config.RetryFor counts from the first turn.
+func (l *Log) transfer(ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string) error {
+	release, err := w.acquire(ctx)
+	if err != nil {
+		return err
+	}
 	limited, cancel := context.WithTimeout(ctx, l.cfg.RetryFor)
 	defer cancel()
 	var b backoff
 	var here stay
 	var last error // the last answer; a timeout only if there is none
-	for {
-		err := l.once(limited, try, subjects...)
+	for timeout := tryTimeout; ; l.retries.Add(1) {
+		var size int
+		err := l.attempt(limited, timeout, func(ctx context.Context) (err error) {
+			size, err = try(ctx)
+			return err
+		}, subjects...)
 		if err == nil || !transient(err) {
+			release(size, true)
 			l.outages.Over()
 			return err
 		}
@@ -89,23 +103,36 @@ func (l *Log) persist(ctx context.Context, try func(context.Context) error, subj
 			l.outages.Met(err)
 		}
 		l.noAnswer(&here, err)
-		if last == nil || !errors.Is(err, context.DeadlineExceeded) {
+		timedOut := errors.Is(err, context.DeadlineExceeded)
+		if last == nil || !timedOut {
 			last = err
 		}
-		if !b.pause(limited) {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			return fmt.Errorf("gave up after %v: %w", l.cfg.RetryFor, last)
+		if timedOut && w != nil { // the links between the servers may be slow, or their disks
+			timeout = min(timeout*3/2, maxTryTimeout)
 		}
-		l.retries.Add(1)
+		again := b.pause(limited) // within the turn, so that failing transfers do not fill the link
+		release(size, false)
+		if again {
+			if release, err = w.acquire(limited); err == nil {
+				continue
+			}
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return fmt.Errorf("gave up after %v: %w", l.cfg.RetryFor, last)
 	}
 }
 
-// once calls try with a context that ends after tryTimeout, or when the server does not permit
-// subjects.
+// once makes one attempt with tryTimeout.
 func (l *Log) once(ctx context.Context, try func(context.Context) error, subjects ...string) error {
-	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
+	return l.attempt(ctx, tryTimeout, try, subjects...)
+}
+
+// attempt calls try with a context that ends after the timeout, see withTimeout, or when the server
+// does not permit subjects.
+func (l *Log) attempt(ctx context.Context, timeout time.Duration, try func(context.Context) error, subjects ...string) error {
+	ctx, cancel := l.withTimeout(ctx, timeout)
 	defer cancel()
 	ctx, done := l.guard.watch(ctx, subjects...)
 	defer done()
@@ -121,6 +148,8 @@ func (l *Log) once(ctx context.Context, try func(context.Context) error, subject
 func ended(ctx context.Context) error {
 	if cause := context.Cause(ctx); errors.Is(cause, nats.ErrPermissionViolation) {
 		return fmt.Errorf("%w: %w", ErrDenied, cause)
+	} else if cause == context.DeadlineExceeded {
+		return cause
 	}
 	return ctx.Err()
 }
@@ -141,6 +170,9 @@ func transient(err error) bool {
 		if errors.Is(err, target) {
 			return true
 		}
+	}
+	if _, broken := errors.AsType[*net.OpError](err); broken { // a write on a connection that was just lost
+		return true
 	}
 	api := apiError(err)
 	if api.ErrorCode == codeNoRoom {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
 
 	"riskprop/bus"
 )
@@ -35,17 +34,28 @@ var errLost = errors.New("reading was interrupted")
 // Tail implements bus.Log.
 //
 // Tail returns an error if it gets no first answer within Config.RetryFor. After that it continues
-// through lost connections and restarts of the server, however long they take.
+// through lost connections and restarts of the server, however long they take. A gap in the log is
+// an [Outage], and after Config.RetryFor an error; both wrap [ErrDamaged].
 func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error,
 ) error {
 	if err := bus.CheckFilter(filter); err != nil {
 		return err
 	}
-	r := &reader{log: l, after: after, filter: filter, record: record, caughtUp: caughtUp, begun: time.Now(), seen: make(map[string]bool)}
+	r := &reader{log: l, after: after, filter: filter, caughtUp: caughtUp, begun: time.Now(), seen: make(map[string]bool)}
+	r.record = func(next bus.Record) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		next.Data = bytes.Clone(next.Data) // the cache keeps the original
+		return record(next)
+	}
+	r.skipCached()
+	defer r.unsubscribe()
 	err := r.run(ctx)
 	var own *userError
 	if errors.As(err, &own) {
+		r.cacheInTransit(ctx)
 		return own.err
 	}
 	if ctx.Err() != nil {
@@ -68,7 +78,9 @@ type reader struct {
 	filter   string
 	record   func(bus.Record) error
 	caughtUp func() error
-	sub      *nats.Subscription // to what the server delivers
+	sub      *nats.Subscription // to what the server delivers; not nil while synced
+	peeked   *nats.Msg          // taken from sub, but not handled yet
+	cached   []bus.Record       // messages up to last, to be delivered once it is verified
 
 	last       uint64          // all messages up to this sequence number were handled
 	digest     []byte          // SHA-256 of the data of the last message
@@ -85,6 +97,11 @@ type reader struct {
 	trouble  backoff   // before the next reset; it begins anew when a message was handled
 	answered bool      // the log has answered at least once
 	doubtful time.Time // when the log was first found to be too short; zero if it is not
+
+	gap        gap
+	previous   nats.SequencePair // of the last message received since the last reset
+	leader     string            // the server that delivers; empty outside a cluster
+	replicated bool              // other servers have the stream as well
 }
 
 // ownHead is the last head that this party had written before.
@@ -97,15 +114,8 @@ type ownHead struct {
 // run reads until a callback fails, ctx ends or the log reports a final error.
 func (r *reader) run(ctx context.Context) error {
 	l := r.log
-	subject := Deliveries(l.cfg.Stream, l.cfg.Party)
-	ctx, done := l.guard.watch(ctx, subject)
+	ctx, done := l.guard.watch(ctx, Deliveries(l.cfg.Stream, l.cfg.Party))
 	defer done()
-	sub, err := l.nc.SubscribeSync(subject)
-	if err != nil {
-		return translate(err)
-	}
-	defer sub.Unsubscribe() // fails only on a closed connection, which has no subscriptions
-	r.sub = sub
 	for {
 		if !r.synced || l.reconnects() != r.connection {
 			if err := r.sync(ctx); err != nil {
@@ -126,9 +136,7 @@ func (r *reader) run(ctx context.Context) error {
 
 // receive waits for the next message and handles it.
 func (r *reader) receive(ctx context.Context) error {
-	wait, cancel := context.WithTimeout(ctx, maxSilence)
-	defer cancel()
-	m, err := r.sub.NextMsgWithContext(wait)
+	m, err := r.next(ctx, maxSilence)
 	switch {
 	case ctx.Err() != nil:
 		return ended(ctx)
@@ -148,26 +156,36 @@ func (r *reader) receive(ctx context.Context) error {
 		return err
 	}
 	if (!r.verified || r.last < r.end) && time.Since(r.moved) > maxSilence { // the messages are for another process
+		if r.synced && meta.Sequence.Stream > r.last {
+			return r.missed(false)
+		}
 		r.synced = false
 	}
 	return nil
 }
 
-// drop forgets what was delivered before a reset. While a callback computes, reports pile up, and
-// each would ask for another reset.
-func (r *reader) drop() {
-	for n, _, err := r.sub.Pending(); err == nil && n > 0; n-- {
-		m, err := r.sub.NextMsg(maxSilence)
-		if errors.Is(err, nats.ErrSlowConsumer) { // said once, before the messages that are left
-			m, err = r.sub.NextMsg(maxSilence)
-		}
-		if err != nil {
-			return // on a closed connection, as the reset will find out
-		}
-		if _, err := m.Metadata(); err != nil {
-			r.answer(m)
+// next returns the next message. The timeout excludes the time for which it queues behind parts.
+func (r *reader) next(ctx context.Context, timeout time.Duration) (*nats.Msg, error) {
+	if m := r.peeked; m != nil {
+		r.peeked = nil
+		return m, nil
+	}
+	wait, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	m, err := r.sub.NextMsgWithContext(wait)
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		if r.log.barrier(ctx); r.pending() {
+			r.moved = time.Now()
+			return r.sub.NextMsgWithContext(ctx)
 		}
 	}
+	return m, err
+}
+
+// pending reports whether a message is waiting.
+func (r *reader) pending() bool {
+	n, _, err := r.sub.Pending()
+	return err == nil && n > 0
 }
 
 // answer tells the server that the reader keeps up, if a report asks.
@@ -183,17 +201,22 @@ func (r *reader) answer(m *nats.Msg) {
 
 // report handles a report of the server: a heartbeat, or the question whether the reader keeps up.
 func (r *reader) report(m *nats.Msg) error {
-	r.answer(m)
 	last, err := strconv.ParseUint(m.Header.Get(lastHeader), 10, 64)
+	stalled := m.Header.Get(stalledHeader) != ""
 	switch {
 	case err != nil:
-	case last != r.last || !r.verified:
+		r.answer(m)
+	case last > r.last, last == r.last && !r.verified: // an answer would only release what follows the gap
+		return r.missed(false)
+	case stalled: // paused by flow control
+		r.answer(m)
+	case last < r.last:
 		r.synced = false
-	case m.Header.Get(stalledHeader) != "": // paused by flow control
 	case last < r.end: // paused for another reason, or the estimate was too high: ask again
-		r.synced = false
+		return r.missed(false)
 	default: // the end of the log
 		r.end = last
+		r.intact(last + 1)
 		late := r.log.underway.late(r.filter, r.seen)
 		if !r.own.seen && time.Since(r.begun) > maxBehind {
 			late = r.begun
@@ -210,11 +233,14 @@ func (r *reader) report(m *nats.Msg) error {
 func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	seq := meta.Sequence.Stream
 	r.end = seq + meta.NumPending
-	// The subject is that under which the member's stream took the message. Do not look at the
-	// headers, which are the member's.
-	subject, whole := strings.CutPrefix(m.Subject, HeadsPrefix+r.log.cfg.Stream+".")
-	r.own.seen = r.own.seen || subject == r.own.last
+	next, whole := r.recordOf(m, meta)
+	// The consumer numbers its deliveries without gaps.
+	follows := r.previous.Consumer > 0 && r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
+	r.previous = meta.Sequence
+	r.own.seen = r.own.seen || next.Subject == r.own.last
 	switch {
+	case r.cached != nil && seq == r.last:
+		return r.replayCached(next)
 	case !r.verified && seq == r.last:
 		if !bytes.Equal(digest(m.Data), r.digest) {
 			return fmt.Errorf("%w: record %d was changed", bus.ErrRollback, seq)
@@ -224,16 +250,31 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	case !r.verified || seq <= r.last: // sent before the last sync, or for another process of this party
 		return nil
 	case seq > r.last+1, !whole:
-		r.synced = r.last == 0 // then the message was sent for another process, before the first sync
-		return nil
+		if r.last == 0 { // sent for another process, before the first sync
+			return nil
+		}
+		return r.missed(follows)
 	}
-	next := bus.Record{Seq: seq, Subject: subject, Data: m.Data, Time: meta.Timestamp}
-	sum := digest(m.Data)
+	r.log.cache.add(next)
+	r.intact(seq)
 	if err := r.deliver(next); err != nil {
 		return err
 	}
-	r.last, r.digest, r.moved, r.trouble = seq, sum, time.Now(), backoff{}
+	r.advance(next)
 	return nil
+}
+
+// recordOf returns the record in a message, and whether its subject is that of a head.
+func (r *reader) recordOf(m *nats.Msg, meta *nats.MsgMetadata) (bus.Record, bool) {
+	// The subject is that under which the member's stream took the message. Do not look at the
+	// headers, which are the member's.
+	subject, whole := strings.CutPrefix(m.Subject, HeadsPrefix+r.log.cfg.Stream+".")
+	return bus.Record{Seq: meta.Sequence.Stream, Subject: subject, Data: m.Data, Time: meta.Timestamp}, whole
+}
+
+// advance notes that a record was handled.
+func (r *reader) advance(to bus.Record) {
+	r.last, r.digest, r.moved, r.trouble = to.Seq, digest(to.Data), time.Now(), backoff{}
 }
 
 // deliver passes a record to the callback if it is the first one under a subject that matches the
@@ -254,112 +295,6 @@ func (r *reader) deliver(next bus.Record) error {
 	if err := r.record(next); err != nil {
 		return &userError{err}
 	}
-	return nil
-}
-
-// sync asks the server to deliver everything from the last message handled, however often that
-// takes.
-func (r *reader) sync(ctx context.Context) error {
-	var here stay
-	for first := true; ; first = false {
-		if !first || r.answered {
-			r.log.rebuilt.Add(1)
-			if !r.trouble.pause(ctx) {
-				return ended(ctx)
-			}
-		}
-		err := r.reset(ctx)
-		switch {
-		case err == nil:
-			return nil
-		case !transient(err) && !errors.Is(err, errLost) || errors.Is(err, bus.ErrClosed):
-			return err
-		case !r.answered && time.Since(r.begun) >= r.log.cfg.RetryFor:
-			return fmt.Errorf("gave up after %v: %w", r.log.cfg.RetryFor, err)
-		}
-		r.log.outages.Met(err)
-		r.log.noAnswer(&here, err)
-	}
-}
-
-// reset makes one attempt to sync. If the log is too short, reset reports a rollback only after
-// Config.ReplicaLag, because a replica may lag behind.
-func (r *reader) reset(ctx context.Context) error {
-	l, from := r.log, max(r.last, 1)
-	connection := l.reconnects()
-	if err := r.findOwn(ctx); err != nil {
-		return err
-	}
-	r.drop()
-	var info *jetstream.ConsumerResetResponse
-	try := func(ctx context.Context) (err error) {
-		info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, from)
-		return err
-	}
-	err := l.once(ctx, try, l.api("CONSUMER.RESET."+l.cfg.Stream+"."+l.cfg.Party))
-	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%w: too few servers are running, or there is no log %s that is prepared for %s (riskprop log create)",
-			err, l.cfg.Stream, l.cfg.Party)
-	}
-	if err != nil {
-		return err
-	}
-	r.answered = true
-	l.outages.Over()
-	l.single.Store(info.Cluster != nil && info.Cluster.Name != "" && len(info.Cluster.Replicas) == 0)
-	r.end = info.Delivered.Stream + info.NumPending
-	if need := max(r.last, r.after); r.end < need {
-		if r.doubtful.IsZero() {
-			r.doubtful = time.Now()
-		}
-		if time.Since(r.doubtful) >= l.cfg.ReplicaLag {
-			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, need)
-		}
-		return fmt.Errorf("%w: record %d is missing, perhaps because a replica lags behind", errLost, need)
-	}
-	// Call caughtUp again, because what it found at the end of the log may have been stale.
-	r.synced, r.verified, r.due, r.doubtful, r.connection = true, r.last == 0, true, time.Time{}, connection
-	r.moved = time.Now()
-	return nil
-}
-
-// findOwn finds out which head this party had written last before Tail began. Tail calls caughtUp
-// only after it: a server that has just come back can deliver an earlier end of the log first, and
-// a party must not forget what it has said. Until the reader has got a message, findOwn asks before
-// each reset: a server that is cut off knows only earlier heads, but can answer for some seconds.
-func (r *reader) findOwn(ctx context.Context) error {
-	l := r.log
-	if r.last > 0 || l.cfg.Auditor {
-		r.own.seen = r.own.seen || r.own.last == ""
-		return nil
-	}
-	at, err := l.placeOf("risk.*.*.*.all." + l.cfg.Party + ".head")
-	if err != nil {
-		return err
-	}
-	try := func(ctx context.Context) error {
-		m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil) // the last message that matches
-		if err != nil {
-			return err
-		}
-		switch status := m.Header.Get(statusHeader); status {
-		case "":
-			seq, _ := strconv.ParseUint(m.Header.Get(jetstream.SequenceHeader), 10, 64)
-			if seq >= r.own.seq {
-				r.own.seq = seq
-				r.own.last, _ = strings.CutPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+".")
-			}
-			return nil
-		case statusNotFound:
-			return nil
-		default:
-			return fmt.Errorf("%w: direct get has status %s", errAgain, status)
-		}
-	}
-	if err := l.once(ctx, try, l.directGet(at)); err != nil {
-		return err
-	}
-	r.own.seen = r.own.last == ""
 	return nil
 }
 

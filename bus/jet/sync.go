@@ -1,0 +1,168 @@
+package jet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus"
+)
+
+// sync asks the server to deliver everything from the last message handled, however often that
+// takes.
+func (r *reader) sync(ctx context.Context) error {
+	var here stay
+	for first := true; ; first = false {
+		if !first || r.answered {
+			r.log.rebuilt.Add(1)
+			if !r.trouble.pause(ctx) {
+				return ended(ctx)
+			}
+		}
+		err := r.reset(ctx)
+		switch {
+		case err == nil:
+			return nil
+		case !transient(err) && !errors.Is(err, errLost) || errors.Is(err, bus.ErrClosed):
+			return err
+		case !r.answered && time.Since(r.begun) >= r.log.cfg.RetryFor:
+			return fmt.Errorf("gave up after %v: %w", r.log.cfg.RetryFor, err)
+		}
+		r.log.outages.Met(err)
+		r.log.noAnswer(&here, err)
+	}
+}
+
+// reset makes one attempt to sync. If the log is too short, reset reports a rollback only after
+// Config.ReplicaLag, because a replica may lag behind.
+func (r *reader) reset(ctx context.Context) error {
+	l := r.log
+	connection := l.reconnects()
+	r.unsubscribe()
+	if err := r.findOwn(ctx); err != nil {
+		return err
+	}
+	info, err := r.subscribe(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%w: too few servers are running, or there is no log %s that is prepared for %s (riskprop log create)",
+			err, l.cfg.Stream, l.cfg.Party)
+	}
+	if err != nil {
+		return err
+	}
+	r.answered = true
+	l.outages.Over()
+	l.single.Store(info.Cluster != nil && info.Cluster.Name != "" && len(info.Cluster.Replicas) == 0)
+	r.end = info.Delivered.Stream + info.NumPending
+	if info.Cluster != nil {
+		r.leader, r.replicated = info.Cluster.Leader, len(info.Cluster.Replicas) > 0
+	}
+	if r.cached != nil && r.end < r.last {
+		r.discardCached()
+		return r.reset(ctx)
+	}
+	if need := max(r.last, r.after); r.end < need {
+		if r.doubtful.IsZero() {
+			r.doubtful = time.Now()
+		}
+		if time.Since(r.doubtful) >= l.cfg.ReplicaLag {
+			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, need)
+		}
+		return fmt.Errorf("%w: record %d is missing, perhaps because a replica lags behind", errLost, need)
+	}
+	// Call caughtUp again, because what it found at the end of the log may have been stale.
+	r.synced, r.verified, r.due, r.doubtful, r.connection = true, r.last == 0, true, time.Time{}, connection
+	r.moved = time.Now()
+	return nil
+}
+
+// subscribe moves the consumer to the last message handled, and then listens. In the other order,
+// the server would first send up to 32 MB from wherever the consumer stood.
+func (r *reader) subscribe(ctx context.Context) (info *jetstream.ConsumerResetResponse, err error) {
+	l := r.log
+	move := func() error {
+		return l.once(ctx, func(ctx context.Context) (err error) {
+			info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, max(r.last, 1))
+			return err
+		}, l.api("CONSUMER.RESET."+l.cfg.Stream+"."+l.cfg.Party))
+	}
+	if err := move(); err != nil {
+		return nil, err
+	}
+	if r.sub, err = l.nc.SubscribeSync(Deliveries(l.cfg.Stream, l.cfg.Party)); err != nil {
+		return nil, translate(err)
+	}
+	if info.PushBound || info.NumPending == 0 || !r.getsBeginning(ctx) { // another process may have got it
+		err = move()
+	}
+	return info, err
+}
+
+// getsBeginning reports whether deliveries promptly start where the reader has asked for them.
+func (r *reader) getsBeginning(ctx context.Context) bool {
+	m, err := r.next(ctx, heartbeat/4)
+	if err != nil {
+		return false
+	}
+	meta, err := m.Metadata()
+	if err != nil || meta.Sequence.Stream != max(r.last, 1) {
+		return false
+	}
+	r.peeked = m
+	return true
+}
+
+// unsubscribe also discards the reports that piled up while a callback computed, each of which
+// would ask for another reset.
+func (r *reader) unsubscribe() {
+	if r.sub != nil {
+		r.sub.Unsubscribe() // fails only on a closed connection, which has no subscriptions
+	}
+	r.sub, r.peeked, r.previous = nil, nil, nats.SequencePair{}
+}
+
+// findOwn finds out which head this party had written last before Tail began. Tail calls caughtUp
+// only after it: a server that has just come back can deliver an earlier end of the log first, and
+// a party must not forget what it has said. Until the reader has got a message, findOwn asks before
+// each reset: a server that is cut off knows only earlier heads, but can answer for some seconds.
+func (r *reader) findOwn(ctx context.Context) error {
+	l := r.log
+	if r.last > 0 && r.cached == nil || l.cfg.Auditor {
+		r.own.seen = r.own.seen || r.own.last == ""
+		return nil
+	}
+	at, err := l.placeOf("risk.*.*.*.all." + l.cfg.Party + ".head")
+	if err != nil {
+		return err
+	}
+	try := func(ctx context.Context) error {
+		m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil) // the last message that matches
+		if err != nil {
+			return err
+		}
+		switch status := m.Header.Get(statusHeader); status {
+		case "":
+			seq, _ := strconv.ParseUint(m.Header.Get(jetstream.SequenceHeader), 10, 64)
+			if seq >= r.own.seq {
+				r.own.seq = seq
+				r.own.last, _ = strings.CutPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+".")
+			}
+			return nil
+		case statusNotFound:
+			return nil
+		default:
+			return fmt.Errorf("%w: direct get has status %s", errAgain, status)
+		}
+	}
+	if err := l.once(ctx, try, l.directGet(at)); err != nil {
+		return err
+	}
+	r.own.seen = r.own.last == ""
+	return nil
+}
