@@ -79,6 +79,10 @@ func (n *node) tick(now time.Time) error {
 		if waits, err = n.waitForVotes(now); err != nil {
 			return err
 		}
+	} else if n.backlog {
+		if err := n.prefetch(); err != nil {
+			return err
+		}
 	}
 	patient := m.Majority() && now.Sub(w.since) < n.Grace // the round may have begun after the deadline
 	if !waits && (n.clock.aborted > 0 || !n.clock.observing.IsZero() || !patient && n.deadlinePassed(now)) {
@@ -134,7 +138,8 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 	if w.enough.IsZero() {
 		w.enough = now
 	}
-	if w.over.IsZero() && (now.Sub(w.enough) >= n.Grace || n.deadlinePassed(now)) {
+	// While this party is still downloading, it is not the others who are late.
+	if w.over.IsZero() && (now.Sub(w.enough) >= n.Grace && !n.backlog || n.deadlinePassed(now)) {
 		w.over = now
 	}
 	if err := n.prefetch(); err != nil {
@@ -167,8 +172,10 @@ func (n *node) hold(cause error) (held bool, err error) {
 	if !n.Machine.Majority() {
 		return false, nil
 	}
-	if err := n.prefetch(); err != nil {
-		return false, err // started again, the party tries again
+	for more := true; more; more = n.backlog {
+		if err := n.prefetch(); err != nil {
+			return false, err // started again, the party tries again
+		}
 	}
 	if !n.Machine.Done() && !n.Machine.Hold() {
 		return false, nil

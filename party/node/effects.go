@@ -10,44 +10,43 @@ import (
 	"riskprop/schema"
 )
 
-// perform performs the effects that are due. While a part is being written, the machine computes
-// the next one; everything else waits for the write.
-func (n *node) perform() (err error) {
-	var w writing
-	defer func() {
-		if failure := w.wait(n); err == nil {
-			err = failure
-		}
-	}()
+// perform performs the effects that are due. While parts are being written, the machine computes
+// the next one; everything else waits for the writes.
+func (n *node) perform() error {
+	w := n.newWriting()
+	defer w.close()
+	var fetches []schema.Slot // they come last
+	withheld := make(map[schema.Slot]bool)
 	for effect, err := range n.Machine.Ready() {
-		if failure := w.wait(n); failure != nil {
-			return failure
+		part := err == nil && effect.Op == party.Append && effect.Slot.Part != schema.HeadPart
+		if !part {
+			if failure := w.drainTo(0); failure != nil {
+				return failure
+			}
 		}
-		if err != nil {
+		switch {
+		case err != nil:
 			return n.settle(err)
-		}
-		switch effect.Op {
-		case party.Append:
-			if n.ReadOnly {
-				continue // a part of an old round, which is on the log
-			}
-			if effect.Slot.Part != schema.HeadPart {
-				w.begin(n, effect)
-				continue
-			}
+		case effect.Op == party.Append && n.ReadOnly: // a part of an old round, which is on the log
+		case part:
+			err = w.begin(effect)
+		case effect.Op == party.Append:
 			err = n.append(effect)
-		case party.Fetch:
-			err = n.fetch(effect)
-		case party.Lookup:
+		case effect.Op == party.Fetch:
+			fetches, withheld[effect.Slot] = append(fetches, effect.Slot), effect.Withheld
+		case effect.Op == party.Lookup:
 			err = n.lookup(effect.Slot)
-		case party.Finish:
+		case effect.Op == party.Finish:
 			err = errFinished
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return nil
+	if err := w.drainTo(0); err != nil {
+		return err
+	}
+	return n.fetch(fetches, withheld)
 }
 
 func (n *node) append(effect party.Effect) error {
@@ -89,23 +88,6 @@ func (n *node) conflict(effect party.Effect, err error) error {
 	return fmt.Errorf("writing %s: %w: %w", slot.Subject(), judged, err)
 }
 
-// lookup restores a part that this party wrote before a restart. There can only be one in the first
-// round in which this run sends.
-func (n *node) lookup(slot schema.Slot) error {
-	if n.sentRound >= 0 {
-		return nil
-	}
-	data, err := n.Log.Get(n.ctx, slot.Subject())
-	if errors.Is(err, bus.ErrNone) {
-		return nil
-	}
-	if err != nil {
-		return readError(slot, err)
-	}
-	n.Machine.Restore(slot, data)
-	return nil
-}
-
 // recall restores a part that this party's head lists.
 func (n *node) recall(slot schema.Slot) error {
 	data, err := n.get(slot)
@@ -117,34 +99,6 @@ func (n *node) recall(slot schema.Slot) error {
 	}
 	n.Machine.Restore(slot, data)
 	return nil
-}
-
-// fetch applies a part that a head lists. Unless it is withheld, it was written before the head, so
-// it must be there.
-func (n *node) fetch(effect party.Effect) error {
-	slot, get := effect.Slot, n.get
-	if effect.Withheld {
-		get = func(slot schema.Slot) ([]byte, error) { return n.Log.Get(n.ctx, slot.Subject()) }
-	}
-	data, err := get(slot)
-	if effect.Withheld && errors.Is(err, bus.ErrNone) {
-		n.withheld = true
-		return nil
-	}
-	if errors.Is(err, bus.ErrNone) {
-		return n.settle(fmt.Errorf("%w: %s of %s is not there", party.ErrMissing, slot.Subject(), slot.From))
-	}
-	if err != nil {
-		return readError(slot, err)
-	}
-	event, err := schema.Open(slot.Subject(), data, n.Roster)
-	if err == nil {
-		err = n.Machine.Apply(event)
-	}
-	if errors.Is(err, schema.ErrUntrusted) {
-		err = fmt.Errorf("%w: %s of %s has other bytes: %w", party.ErrMissing, slot.Subject(), slot.From, err)
-	}
-	return n.settle(err)
 }
 
 // get reads a record, and tries again if it is not there: for PartTimeout, or until the deadline if

@@ -6,6 +6,9 @@
 // to send. It keeps no state that matters. After a restart it reads the log from the beginning, and
 // goes on where the log ends.
 //
+// On a [bus.Remote] log, the node keeps a window of parts in flight, and applies parts while it
+// reads others. It uses any other log one call at a time.
+//
 // Records that no member signed, and repetitions, are noise: they are counted, logged and ignored.
 // Noise in the slot of a member's next head is a warning, as the slot cannot be written again: the
 // session will wait for that member in vain.
@@ -103,6 +106,7 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 	inner, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	n := &node{Config: config, ctx: inner, sentRound: -1, shown: -1, warned: make(map[string]int), pages: make(map[string]listed)}
+	n.found, n.rejected = make(map[schema.Slot]foundPart), make(map[schema.Slot]bool)
 	session := config.Machine.Session()
 	n.Logger = config.Logger.With().Str("session", session.ID).Str("protocol", session.Proto).Str("party", config.Machine.Self()).Logger()
 	if err := n.reportRounds(); err != nil {
@@ -151,6 +155,10 @@ type node struct {
 	pages     map[string]listed // by member, as long as its head is missing
 	clock     clock
 	warned    map[string]int // by member: one more than the last round in which its noise was a warning
+
+	found    map[schema.Slot]foundPart // by lookup
+	rejected map[schema.Slot]bool      // parts that prefetch could not apply
+	backlog  bool                      // prefetch ran out of time, and continues at the next tick
 }
 
 // locked calls f with the machine to itself. After an error it does nothing any more.
@@ -247,39 +255,6 @@ func (n *node) caughtUp() error {
 		return err
 	}
 	return n.vote(false)
-}
-
-// prefetchFor is how long prefetch runs at a time. The clock waits meanwhile.
-const prefetchFor = 3 * time.Second
-
-// prefetch fetches parts of a round that is not complete. Parts that are not there or not valid yet
-// are fetched again later.
-func (n *node) prefetch() error {
-	begun, incomplete := time.Now(), ""
-	for _, slot := range n.Machine.Prefetch() {
-		if time.Since(begun) > prefetchFor {
-			break // the rest follows after the next head or tick
-		}
-		if slot.From == incomplete {
-			continue // parts are written in order
-		}
-		data, err := n.Log.Get(n.ctx, slot.Subject())
-		if errors.Is(err, bus.ErrNone) {
-			incomplete = slot.From
-			continue
-		}
-		if err != nil {
-			return readError(slot, err)
-		}
-		event, err := schema.Open(slot.Subject(), data, n.Roster)
-		if err == nil {
-			err = n.Machine.Apply(event)
-		}
-		if err != nil {
-			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).Msg("to be fetched again when the round is complete")
-		}
-	}
-	return nil
 }
 
 // send writes this party's messages and its head in the round.

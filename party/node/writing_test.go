@@ -54,7 +54,7 @@ func (r *bulk) Next(party.Inbox) (party.Round, error) {
 }
 
 // bulkNode returns the configuration of member i in a session of bulk.
-func (w *world) bulkNode(t testing.TB, i int, round *bulk) node.Config {
+func (w *world) bulkNode(t testing.TB, i int, round party.Round) node.Config {
 	t.Helper()
 	m, err := party.NewMachine(party.Session{Proto: schema.Keygen, ID: "s", Roster: w.roster}, w.ids[i], [32]byte{}, round)
 	if err != nil {

@@ -46,6 +46,9 @@ type indexed struct {
 	index *index
 }
 
+// Window implements bus.Remote.
+func (l indexed) Window() (reads, writes int) { return bus.Window(l.Log) }
+
 // Get implements bus.Log.
 func (l indexed) Get(ctx context.Context, subject string) ([]byte, error) {
 	data, err := l.Log.Get(ctx, subject)

@@ -124,17 +124,20 @@ func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine) (bool
 	if machine.Done() || !machine.Majority() {
 		return false, nil
 	}
-	for _, slot := range machine.Prefetch() {
-		data, err := log.Get(ctx, slot.Subject())
+	err := bus.GetEach(ctx, log, slices.Values(machine.Prefetch()), func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) {
-			continue
+			return nil
 		}
 		if err != nil {
-			return false, err
+			return err
 		}
 		if event, err := schema.Open(slot.Subject(), data, machine.Session().Roster); err == nil {
 			_ = machine.Apply(event) // a part that is wrong is not counted
 		}
+		return nil
+	})
+	if err != nil {
+		return false, err
 	}
 	return machine.Done() || machine.Hold(), nil
 }

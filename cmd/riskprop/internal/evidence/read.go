@@ -64,44 +64,50 @@ const mostMissing = 10
 // readParts adds the parts that a head lists.
 func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) error {
 	missing := make(map[string]int) // by recipient
-	for slot := range head.Listed() {
+	slots := func(yield func(schema.Slot) bool) {
+		for slot := range head.Listed() {
+			switch {
+			case !MayRead(slot, r.Name) || missing[slot.To] >= mostMissing:
+			case out.Has(slot.Subject()):
+				missing[slot.To] = 0
+			case !yield(slot):
+				return
+			}
+		}
+	}
+	return bus.GetEach(ctx, r.Log, slots, func(slot schema.Slot, data []byte, err error) error {
 		subject := slot.Subject()
-		if !MayRead(slot, r.Name) || missing[slot.To] == mostMissing {
-			continue
+		if missing[slot.To] >= mostMissing {
+			return nil // the result must not depend on how far the log was read ahead
 		}
-		if out.Has(subject) {
-			missing[slot.To] = 0
-			continue
+		if errors.Is(err, bus.ErrNone) {
+			data, err = r.await(ctx, subject)
 		}
-		data, err := r.get(ctx, subject)
 		if errors.Is(err, bus.ErrNone) {
 			missing[slot.To]++ // the audit will find that out
-			continue
+			return nil
 		}
 		if err != nil {
 			return fmt.Errorf("reading %s: %w", subject, err)
 		}
 		missing[slot.To] = 0
-		if err := out.Add(bus.Record{Subject: subject, Data: data}); err != nil {
-			return err
-		}
-	}
-	return nil
+		return out.Add(bus.Record{Subject: subject, Data: data})
+	})
 }
 
-// get reads a part, and looks for it again as long as there is patience.
-func (r *Reader) get(ctx context.Context, subject string) ([]byte, error) {
+// await looks for a missing part again as long as there is patience.
+func (r *Reader) await(ctx context.Context, subject string) ([]byte, error) {
 	const pause = 50 * time.Millisecond
-	for {
-		data, err := r.Log.Get(ctx, subject)
-		if !errors.Is(err, bus.ErrNone) || r.Patience <= 0 {
-			return data, err
-		}
+	for r.Patience > 0 {
 		r.Patience -= pause
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
+		if data, err := r.Log.Get(ctx, subject); !errors.Is(err, bus.ErrNone) {
+			return data, err
+		}
 	}
+	return nil, bus.ErrNone
 }

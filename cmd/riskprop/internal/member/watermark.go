@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"sync"
 	"time"
 
 	"riskprop/bus"
@@ -28,6 +29,7 @@ import (
 // file takes the log as it is.
 type watermark struct {
 	bus.Log
+	mu      sync.Mutex // serializes the checks of concurrent appends
 	member  *Member
 	machine *party.Machine
 	output  files.Output
@@ -70,14 +72,20 @@ func stateOf(p *config.Party) files.Output {
 // CheckState returns an error if a member's party could not write its watermark.
 func CheckState(p *config.Party) error { return stateOf(p).Check(p.Name + "-doctor.watermark") }
 
-// Append writes a record, unless the session has been set back. The node writes one record at a
-// time, and does not change its machine meanwhile.
+// Window implements bus.Remote.
+func (w *watermark) Window() (reads, writes int) { return bus.Window(w.Log) }
+
+// Append writes a record, unless the session has been set back. The node does not change its
+// machine while it writes.
 func (w *watermark) Append(ctx context.Context, subject string, data []byte) error {
+	w.mu.Lock()
 	if w.refused == nil {
 		w.refused = w.advance()
 	}
-	if w.refused != nil {
-		return w.refused
+	refused := w.refused
+	w.mu.Unlock()
+	if refused != nil {
+		return refused
 	}
 	return w.Log.Append(ctx, subject, data)
 }

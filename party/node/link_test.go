@@ -1,0 +1,101 @@
+package node_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"iter"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/bus/linktest"
+	"riskprop/bus/serverconf/servertest"
+	"riskprop/party"
+	"riskprop/party/node"
+	"riskprop/schema"
+)
+
+// transfer is a protocol of one round, in which alice sends parts to one recipient.
+type transfer struct {
+	bulk
+	to     int
+	fresh  bool
+	fill   byte
+	silent bool // in the machines of the others
+}
+
+func (r *transfer) Plan() party.Plan {
+	count := r.parts * schema.PerPart(bulkWidth)
+	return party.Plan{Name: "transfer", Messages: []party.Message{{To: r.to, Width: bulkWidth, Min: count, Max: count, Fresh: r.fresh}}}
+}
+
+func (r *transfer) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		data := bytes.Repeat([]byte{r.fill}, schema.PerPart(bulkWidth)*bulkWidth)
+		for i := 0; !r.silent && i < r.parts && yield(party.Chunk{To: r.to, Data: data}, nil); i++ {
+		}
+	}
+}
+
+// BenchmarkLink runs a party over TLS and a link with a round trip of 40 ms. It reports the share
+// of the link that its parts fill, and the gain over one part at a time.
+func BenchmarkLink(b *testing.B) {
+	for _, c := range []struct{ mbit, parts int }{{1, 4}, {10, 24}, {100, 200}, {1000, 600}} {
+		b.Run(fmt.Sprint(c.mbit, "Mbit"), func(b *testing.B) {
+			for b.Loop() {
+				up, down := linkRates(b, c.mbit, c.parts, func(log bus.Log) bus.Log { return log })
+				oneUp, oneDown := linkRates(b, c.mbit, min(c.parts, 50), func(log bus.Log) bus.Log { return struct{ bus.Log }{log} })
+				b.ReportMetric(100*up/float64(c.mbit), "%up")
+				b.ReportMetric(100*down/float64(c.mbit), "%down")
+				b.ReportMetric(up/oneUp, "x-up")
+				b.ReportMetric(down/oneDown, "x-down")
+			}
+		})
+	}
+}
+
+// linkRates returns the Mbit/s at which alice writes a sealed message to herself and reads it back.
+func linkRates(b *testing.B, mbit, parts int, wrap func(bus.Log) bus.Log) (up, down float64) {
+	w := newWorld(b)
+	site := servertest.New(b, 1, true, w.roster.Names()...)
+	site.StartAll(b)
+	defer site.Servers[0].Shutdown()
+	link := linktest.New(linktest.Shape{Mbit: float64(mbit), RoundTrip: 40 * time.Millisecond})
+	defer link.Close()
+	address, err := link.To(strings.TrimPrefix(site.URLs()[0], "tls://"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	nc, err := jet.Dial(b.Context(), []string{"tls://" + address}, site.Credentials("alice"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer nc.Close()
+	log, err := jet.New(b.Context(), nc, jet.Config{Stream: servertest.Stream, Party: "alice", APIPrefix: jet.MemberAPIPrefix})
+	if err != nil {
+		b.Fatal(err)
+	}
+	configs := w.transferNodes(b, &transfer{bulk: bulk{parts: parts}})
+	configs[0].Log, configs[1].Log, configs[2].Log = wrap(log), site.Open(b, "bob"), site.Open(b, "charlie")
+	var sent time.Time
+	var megabits float64
+	configs[0].Observe = func(e node.Event) {
+		if e.Kind == node.Sent {
+			sent, megabits = time.Now(), float64(e.Bytes)*8/1e6
+			up = megabits / e.Duration.Seconds()
+		}
+	}
+	if _, errs := runAll(b.Context(), configs); errors.Join(errs...) != nil {
+		b.Fatal(errs)
+	}
+	return up, megabits / time.Since(sent).Seconds()
+}
+
+func (w *world) transferNodes(t testing.TB, round *transfer) []node.Config {
+	silent := *round
+	silent.silent = true
+	return []node.Config{w.bulkNode(t, 0, round), w.bulkNode(t, 1, &silent), w.bulkNode(t, 2, &silent)}
+}

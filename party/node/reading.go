@@ -1,0 +1,155 @@
+package node
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/schema"
+)
+
+// foundPart is a part that this party wrote to a remote log before a restart.
+type foundPart struct {
+	digest [sha256.Size]byte // so that it is not uploaded again
+	data   []byte            // so that it is not downloaded again; nil if it is for another member
+}
+
+// lookup restores what this party wrote before a restart: a part, and from a remote log the rest
+// of its message. There can only be any in the first round in which this run sends.
+func (n *node) lookup(first schema.Slot) error {
+	if n.sentRound >= 0 {
+		return nil
+	}
+	ahead, _ := bus.Window(n.Log)
+	remote, whole := ahead > 0, true
+	slots := func(yield func(schema.Slot) bool) {
+		for slot := first; whole && slot.Part <= schema.MaxPart; slot.Part++ {
+			if _, found := n.found[slot]; found || !yield(slot) || !remote {
+				return
+			}
+		}
+	}
+	return bus.GetEach(n.ctx, n.Log, slots, func(slot schema.Slot, data []byte, err error) error {
+		if err != nil && !errors.Is(err, bus.ErrNone) {
+			return readError(slot, err)
+		}
+		whole = whole && err == nil && n.Machine.Restore(slot, data)
+		if remote && err == nil {
+			part := foundPart{digest: sha256.Sum256(data)}
+			if slot.To == slot.From || slot.To == schema.All {
+				part.data = data
+			}
+			n.found[slot] = part
+		}
+		return nil
+	})
+}
+
+// getEach is bus.GetEach, except that it takes the parts that lookup has found from memory.
+func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
+	var failure error
+	missing := func(yield func(schema.Slot) bool) {
+		for slot := range slots {
+			data := n.found[slot].data
+			delete(n.found, slot)
+			if data != nil {
+				failure = each(slot, data, nil)
+			}
+			if failure != nil || data == nil && !yield(slot) {
+				return
+			}
+		}
+	}
+	err := bus.GetEach(n.ctx, n.Log, missing, func(slot schema.Slot, data []byte, err error) error {
+		if failure != nil {
+			return failure
+		}
+		return each(slot, data, err)
+	})
+	return cmp.Or(err, failure)
+}
+
+// fetch applies the parts that heads list. Unless a part is withheld, it was written before its
+// head, so it must be there.
+func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
+	return n.getEach(slices.Values(slots), func(slot schema.Slot, data []byte, err error) error {
+		if errors.Is(err, bus.ErrNone) && withheld[slot] {
+			n.withheld = true
+			return nil
+		}
+		if errors.Is(err, bus.ErrNone) {
+			data, err = n.get(slot)
+		}
+		if errors.Is(err, bus.ErrNone) {
+			return n.settle(fmt.Errorf("%w: %s of %s is not there", party.ErrMissing, slot.Subject(), slot.From))
+		}
+		if err != nil {
+			return readError(slot, err)
+		}
+		err = n.applyPart(slot, data)
+		if errors.Is(err, schema.ErrUntrusted) {
+			err = fmt.Errorf("%w: %s of %s has other bytes: %w", party.ErrMissing, slot.Subject(), slot.From, err)
+		}
+		return n.settle(err)
+	})
+}
+
+func (n *node) applyPart(slot schema.Slot, data []byte) error {
+	event, err := schema.Open(slot.Subject(), data, n.Roster)
+	if err != nil {
+		return err
+	}
+	return n.Machine.Apply(event)
+}
+
+// prefetchFor is how long prefetch runs at a time. The clock waits meanwhile.
+const prefetchFor = 3 * time.Second
+
+// prefetch fetches parts of a round that is not complete. Parts that are not there yet are fetched
+// again later. So are invalid ones, but last, or on a slow link they would starve all others.
+func (n *node) prefetch() error {
+	var untried, rejected []schema.Slot
+	for _, slot := range n.Machine.Prefetch() {
+		if !n.rejected[slot] {
+			untried = append(untried, slot)
+		} else if n.Machine.Majority() { // this party's vote depends on it
+			rejected = append(rejected, slot)
+		}
+	}
+	begun, incomplete := time.Now(), ""
+	n.backlog = false
+	slots := func(yield func(schema.Slot) bool) {
+		for _, slot := range slices.Concat(untried, rejected) {
+			if slot.From == incomplete {
+				continue
+			}
+			if time.Since(begun) > prefetchFor {
+				n.backlog = !n.rejected[slot]
+				return
+			}
+			if !yield(slot) {
+				return
+			}
+		}
+	}
+	return n.getEach(slots, func(slot schema.Slot, data []byte, err error) error {
+		if errors.Is(err, bus.ErrNone) {
+			incomplete = slot.From
+			return nil
+		}
+		if err != nil {
+			return readError(slot, err)
+		}
+		if err := n.applyPart(slot, data); err != nil {
+			n.rejected[slot] = true
+			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).Msg("to be fetched again when the round is complete")
+		}
+		return nil
+	})
+}

@@ -1,0 +1,151 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/node"
+	"riskprop/schema"
+)
+
+const testWindow = 4
+
+// remoteLog is a bus.Remote on which a part takes about a second of synctest's time. Parts overtake
+// each other.
+type remoteLog struct {
+	bus.Log
+	failing       string // the append of a subject with this suffix fails
+	reads, writes traffic
+}
+
+// traffic counts the parts in one direction.
+type traffic struct {
+	mu                    sync.Mutex
+	inFlight, peak, moved int
+}
+
+func (c *traffic) pass(subject string, do func() error) error {
+	slot, _ := schema.ParseSubject(subject)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if slot.Part == schema.HeadPart {
+		if c.inFlight > 0 {
+			return errors.New("a head overtakes its parts")
+		}
+		return do()
+	}
+	c.inFlight++
+	c.peak = max(c.peak, c.inFlight)
+	c.mu.Unlock()
+	time.Sleep(time.Second - time.Duration(slot.Part)*time.Millisecond)
+	c.mu.Lock()
+	c.inFlight--
+	err := do()
+	if err == nil {
+		c.moved++
+	}
+	return err
+}
+
+func (l *remoteLog) Window() (reads, writes int) { return testWindow, testWindow }
+
+func (l *remoteLog) Append(ctx context.Context, subject string, data []byte) error {
+	return l.writes.pass(subject, func() error {
+		if l.failing != "" && strings.HasSuffix(subject, l.failing) {
+			return errWrite
+		}
+		return l.Log.Append(ctx, subject, data)
+	})
+}
+
+func (l *remoteLog) Get(ctx context.Context, subject string) (data []byte, err error) {
+	err = l.reads.pass(subject, func() (err error) {
+		data, err = l.Log.Get(ctx, subject)
+		return err
+	})
+	return data, err
+}
+
+// runRemote runs a transfer with alice on a remote log, and the others if it is to complete.
+func (w *world) runRemote(t *testing.T, round transfer, failing string, want error) *remoteLog {
+	t.Helper()
+	configs := w.transferNodes(t, &round)
+	log := &remoteLog{Log: configs[0].Log, failing: failing}
+	if configs[0].Log = log; want != nil {
+		configs = configs[:1]
+	}
+	if _, errs := runAll(t.Context(), configs); !errors.Is(errors.Join(errs...), want) {
+		t.Fatalf("%v, want %v", errs, want)
+	}
+	return log
+}
+
+// The window is filled but not exceeded, except by the part that is ready to go next. Fresh
+// randomness is written one part at a time.
+func TestWindow(t *testing.T) {
+	for fresh, peak := range map[bool]int{false: testWindow + 1, true: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			log := newWorld(t).runRemote(t, transfer{bulk: bulk{parts: 12}, fresh: fresh}, "", nil)
+			if log.writes.peak != peak || log.reads.peak != testWindow+1 || log.writes.moved != 12 || log.reads.moved != 12 {
+				t.Errorf("fresh %t: writes %+v, reads %+v", fresh, &log.writes, &log.reads)
+			}
+		})
+	}
+}
+
+// After a failure that leaves a hole in a message, a restart moves no part twice.
+func TestRestartFillsAHole(t *testing.T) {
+	for hole := range 8 {
+		synctest.Test(t, func(t *testing.T) {
+			w, round := newWorld(t), transfer{bulk: bulk{parts: 8}}
+			first := w.runRemote(t, round, fmt.Sprint(".", hole), errWrite)
+			second := w.runRemote(t, round, "", nil)
+			if first.writes.moved+second.writes.moved != 8 || second.reads.moved != 8 {
+				t.Errorf("hole %d: %d and %d parts written, %d read", hole, first.writes.moved, second.writes.moved, second.reads.moved)
+			}
+		})
+	}
+}
+
+// A restart with other input writes nothing, so the session can go on with the right input.
+func TestChangedInputSpoilsNoSlot(t *testing.T) {
+	for _, to := range []int{1, party.Everybody} {
+		synctest.Test(t, func(t *testing.T) {
+			w, round := newWorld(t), transfer{bulk: bulk{parts: 12}, to: to}
+			w.runRemote(t, round, ".1", errWrite)
+			changed := round
+			changed.fill = 1
+			if log := w.runRemote(t, changed, "", party.ErrInput); log.writes.moved > 0 {
+				t.Errorf("to %d: %d parts of the changed input were written", to, log.writes.moved)
+			}
+			w.runRemote(t, round, "", nil)
+		})
+	}
+}
+
+// While bob waits for charlie, he downloads all that alice has sent, however long that takes.
+func TestPrefetchContinuesOnTicks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const parts = 40
+		configs := newWorld(t).transferNodes(t, &transfer{bulk: bulk{parts: parts}, to: 1})
+		log, ticks := &remoteLog{Log: configs[1].Log}, make(chan time.Time)
+		configs[1].Log, configs[1].Ticks = log, ticks
+		go runAll(t.Context(), []node.Config{configs[0], configs[1]})
+		for range 5 {
+			time.Sleep(time.Minute)
+			ticks <- time.Now()
+		}
+		synctest.Wait()
+		if log.reads.moved != parts {
+			t.Errorf("%d of %d parts were prefetched", log.reads.moved, parts)
+		}
+	})
+}
