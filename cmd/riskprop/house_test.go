@@ -130,7 +130,7 @@ func arrows() []row {
 
 		// The binary as people see it: files, lines and exit statuses.
 		{"cmd/internal/cluster", shell, "", std},
-		{"cmd/soak", shell, "cmd/internal/cluster party/ledger", "github.com/alecthomas/kong"},
+		{"cmd/soak", shell, "cmd/internal/cluster bus/linktest party/ledger", "github.com/alecthomas/kong"},
 	}
 }
 

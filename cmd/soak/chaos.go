@@ -33,8 +33,14 @@ const recovery = 20 * time.Second
 
 // disturb kills parties and servers until the context is done, and starts them again.
 func (c *chaos) disturb(ctx context.Context) {
+	if c.soak.network != nil {
+		var links sync.WaitGroup
+		defer links.Wait()
+		random := rand.New(rand.NewPCG(c.random.Uint64(), 0))
+		links.Go(func() { c.disturbLinks(ctx, random) })
+	}
 	var next time.Time // when servers can be disturbed again
-	for pause(ctx, c.upTo(1500*time.Millisecond)) {
+	for pause(ctx, c.upTo(c.soak.options.Pace)) {
 		if c.random.IntN(2) == 0 || time.Now().Before(next) {
 			c.disturbParty(ctx, banks()[c.random.IntN(len(banks()))])
 			continue
@@ -145,7 +151,7 @@ func (c *chaos) total() int {
 
 // summary lists the kills, with a line for each target.
 func (c *chaos) summary() string {
-	text, target := fmt.Sprintf("%d kills", c.total()), ""
+	text, target := fmt.Sprintf("%d faults", c.total()), ""
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	order := slices.SortedFunc(maps.Keys(c.kills), func(a, b kill) int {

@@ -29,7 +29,7 @@ func TestDisturb(t *testing.T) {
 		up = append(up, parties[bank])
 	}
 	now := newSession(&cluster.Session{Parties: parties}, func() {})
-	s := &soak{Cluster: inner, options: options{Grace: time.Millisecond}, now: now}
+	s := &soak{Cluster: inner, options: options{Grace: time.Millisecond, Pace: time.Second}, now: now}
 	c := &chaos{soak: s, random: rand.New(rand.NewPCG(1, 0)), kills: make(map[kill]int)}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	over := make(chan struct{})
@@ -74,7 +74,7 @@ func TestSummary(t *testing.T) {
 	c := &chaos{kills: map[kill]int{
 		{"server", "after final"}: 1, {"party", "after share"}: 20, {"party", "after agree"}: 300,
 	}}
-	const want = "321 kills\n  party: 300 after agree; 20 after share;\n  server: 1 after final;\n"
+	const want = "321 faults\n  party: 300 after agree; 20 after share;\n  server: 1 after final;\n"
 	if got := c.summary(); got != want {
 		t.Errorf("%q, not %q", got, want)
 	}

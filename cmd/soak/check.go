@@ -1,9 +1,12 @@
 package main
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
 	"math"
 	"os"
+	"strings"
 
 	"riskprop/party/ledger"
 )
@@ -49,6 +52,49 @@ func same(got, want []ledger.Score) error {
 	for i := range got {
 		if got[i].ID != want[i].ID || !(math.Abs(got[i].Final-want[i].Final) <= 1e-9) {
 			return fmt.Errorf("account %d has the score %v, not %v", i, got[i].Final, want[i].Final)
+		}
+	}
+	return nil
+}
+
+// checkLog verifies that the log has lost nothing: it has every part that a head lists, and the
+// replay of every finished session leads to a result.
+func (s *soak) checkLog(ctx context.Context) error {
+	if len(s.finished) == 0 {
+		return nil
+	}
+	if err := s.CreateLog(ctx); err != nil { // waits for the servers to recover
+		return err
+	}
+	if _, err := s.Run(ctx, "log", "check", "--config", s.Path("nats", "operator.yaml")); err != nil {
+		return err
+	}
+	text, err := s.Run(ctx, "audit", "sessions", "--json", "--config", s.Path(s.finished[0], banks()[0]+".yaml"))
+	if err != nil {
+		return err
+	}
+	return allVerified([]byte(text), s.finished)
+}
+
+// allVerified returns an error unless the output of audit sessions verifies all wanted sessions.
+// One may lack a common end if it has reached the opening: parties that hold their result leave.
+func allVerified(audit []byte, want []string) error {
+	var sessions []struct {
+		Session           string
+		Holds, Unfinished bool
+		Rounds            []struct{ Name string }
+	}
+	if err := json.Unmarshal(audit, &sessions); err != nil {
+		return err
+	}
+	verified := make(map[string]bool)
+	for _, s := range sessions {
+		opening := len(s.Rounds) > 0 && strings.HasPrefix(s.Rounds[len(s.Rounds)-1].Name, "open")
+		verified[s.Session] = s.Holds || s.Unfinished && opening
+	}
+	for _, id := range want {
+		if !verified[id] {
+			return fmt.Errorf("the audit does not verify session %s", id)
 		}
 	}
 	return nil

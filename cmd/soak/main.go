@@ -12,6 +12,9 @@
 // 1 is started again, too. A killed party may be away for longer than the others wait for it in the
 // opening.
 //
+// At the same time, the links of the banks and the routes between the servers are slowed down, cut
+// or reset, for up to 30 seconds each. In the end, log check and audit sessions verify the log.
+//
 // The keys of all parties must be the same, and their scores those that are computed in the clear.
 // The soak ends with status 1 at the first difference, and if a session ends without a result or
 // makes no progress. The folder with all files and logs is kept then.
@@ -39,6 +42,9 @@ type options struct {
 	Accounts     int           `default:"600" help:"Accounts of all banks together."`
 	Propagations int           `default:"4" help:"Propagations with one key."`
 	Grace        time.Duration `default:"1s" help:"How long the opening waits for all members once a majority has sent."`
+	Pace         time.Duration `default:"1.5s" help:"Longest pause between two kills. Raise it with --accounts."`
+	Links        bool          `default:"true" negatable:"" help:"Slow down and cut network links."`
+	Quota        int           `help:"GB that each bank may write (default: that of a new log)."`
 	Seed         uint64        `help:"Seed of the random kills (default: the present time)."`
 	Dir          string        `placeholder:"DIR" help:"New folder for all files (default: a temporary one)."`
 }
@@ -57,6 +63,9 @@ func main() {
 
 // run runs sessions until the time is over.
 func (o options) run(ctx context.Context) error {
+	if o.Pace <= 0 {
+		return fmt.Errorf("--pace is %v, want a positive duration", o.Pace)
+	}
 	if o.Seed == 0 {
 		o.Seed = uint64(time.Now().UnixNano())
 	}
@@ -86,6 +95,11 @@ func (o options) run(ctx context.Context) error {
 	fmt.Printf("%d sessions had the right result. Parties failed %d times and went on after a restart; "+
 		"%d results were opened without all members.\n", sessions, s.retries, s.excluded)
 	fmt.Print(chaos.summary())
+	if err == nil {
+		if err = s.checkLog(ctx); err == nil {
+			fmt.Println("The log has every session and every signed part.")
+		}
+	}
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("%w (files and logs are in %s)", err, o.Dir)
 	}
@@ -109,7 +123,7 @@ func (o options) useKey(ctx context.Context, chaos *chaos, number int, end time.
 		if err := chaos.soak.runSession(ctx, id, key, chaos.disturb); err != nil {
 			return i, err
 		}
-		fmt.Printf("%s  %-10s  %5.1f s  %2d kills\n",
+		fmt.Printf("%s  %-10s  %5.1f s  %2d faults\n",
 			time.Now().Format(time.TimeOnly), id, time.Since(start).Seconds(), chaos.total()-before)
 	}
 	return o.Propagations + 1, nil

@@ -32,7 +32,9 @@ const (
 type soak struct {
 	*cluster.Cluster
 	options   options
+	network   *network        // nil without options.Links
 	completed chan completion // gets the rounds of all parties while there is room; may be nil
+	finished  []string        // the sessions that all parties have finished
 
 	mu       sync.Mutex
 	now      *session
@@ -60,10 +62,21 @@ func newSession(s *cluster.Session, progress func()) *session {
 
 // newSoak starts three servers, makes data, and computes the scores that the parties must get.
 func newSoak(ctx context.Context, o options) (*soak, error) {
-	c, err := cluster.New(ctx, cluster.Config{Binary: o.Riskprop, Dir: o.Dir, Banks: banks(), ServerCount: 3})
+	s := &soak{options: o}
+	config := cluster.Config{Binary: o.Riskprop, Dir: o.Dir, Banks: banks(), ServerCount: 3, Quota: o.Quota}
+	if o.Links {
+		var err error
+		if s.network, err = newNetwork(); err != nil {
+			return nil, err
+		}
+		config.Network = s.network
+		defer context.AfterFunc(ctx, s.network.close) // once all links exist
+	}
+	c, err := cluster.New(ctx, config)
 	if err != nil {
 		return nil, err
 	}
+	s.Cluster = c
 	for _, args := range [][]string{
 		{"gen", "--out", c.Path("data"), "--periods", strconv.Itoa(periods),
 			"--accounts", strconv.Itoa(o.Accounts), "--transactions", strconv.Itoa(3 * o.Accounts)},
@@ -74,7 +87,7 @@ func newSoak(ctx context.Context, o options) (*soak, error) {
 			return nil, err
 		}
 	}
-	return &soak{Cluster: c, options: o}, nil
+	return s, nil
 }
 
 // runSession generates a key, if both names are the same, or propagates scores with one. It calls
@@ -107,6 +120,7 @@ func (s *soak) runSession(ctx context.Context, id, key string, disturb func(cont
 	if err != nil {
 		return fmt.Errorf("%w; the last completed rounds were %v", err, now.rounds)
 	}
+	s.finished = append(s.finished, id)
 	return s.check(now)
 }
 

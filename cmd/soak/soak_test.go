@@ -73,3 +73,14 @@ func TestRetry(t *testing.T) {
 		t.Errorf("started again after %d times", s.retries)
 	}
 }
+
+func TestAllVerified(t *testing.T) {
+	const audit = `[{"session":"ended","holds":true}, {"session":"refuted","rounds":[{"name":"open"}]},
+		{"session":"opened","unfinished":true,"rounds":[{"name":"final"},{"name":"open"}]},
+		{"session":"truncated","unfinished":true,"rounds":[{"name":"agree"}]}]`
+	for id, ok := range map[string]bool{"ended": true, "opened": true, "refuted": false, "truncated": false, "lost": false} {
+		if err := allVerified([]byte(audit), []string{"ended", id}); (err == nil) != ok {
+			t.Errorf("%s: %v", id, err)
+		}
+	}
+}

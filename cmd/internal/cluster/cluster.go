@@ -27,14 +27,25 @@ type Config struct {
 	Banks       []string // names of the members, at least three
 	ServerCount int      // 1, or 3, of which one may fail
 	Quota       int      // GB that each member may write; 0: the default of a new log
+	Network     Network  // nil: all connections are direct
+}
+
+// Network carries the connections of the banks and the routes between the servers.
+type Network interface {
+	// Via returns the host:port by which from, a bank or a server such as nats-1, reaches an
+	// address of the server to.
+	Via(from, to, address string) (string, error)
+	// Blackhole returns a host:port that never answers.
+	Blackhole() string
 }
 
 // Cluster is a consortium whose servers run on this machine.
 type Cluster struct {
 	Config
 	Servers   []*Process
-	Addresses []string // URLs of the servers
-	watch     *Process // watches the log, if there are several servers
+	Addresses []string            // URLs of the servers
+	via       map[string][]string // by bank: the URLs of the servers over Network
+	watch     *Process            // watches the log, if there are several servers
 
 	alive context.Context
 	fail  context.CancelCauseFunc // ends alive, with the error of a server
@@ -55,7 +66,7 @@ func New(ctx context.Context, config Config) (*Cluster, error) {
 		return nil, err
 	}
 	for i := range c.ServerCount {
-		name := fmt.Sprintf("nats-%d", i+1)
+		name := ServerName(i)
 		server := c.process(c.Path("nats", name), "server", "--config", c.Path("nats", name+".conf"))
 		server.Ended = func(err error) { c.fail(fmt.Errorf("%s has ended by itself: %w", name, err)) }
 		c.Servers = append(c.Servers, server)
@@ -70,6 +81,9 @@ func New(ctx context.Context, config Config) (*Cluster, error) {
 	}
 	return c, nil
 }
+
+// ServerName returns the name of a server, counted from 0.
+func ServerName(i int) string { return fmt.Sprintf("nats-%d", i+1) }
 
 // startWatch watches the log, as an operator does, until the cluster stops.
 func (c *Cluster) startWatch() {

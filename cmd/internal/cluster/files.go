@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -45,13 +47,67 @@ func (c *Cluster) writeFiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if c.Network != nil {
+		if err := errors.Join(c.divertBanks(), c.divertRoutes(port+c.ServerCount)); err != nil {
+			return err
+		}
+	}
 	return c.configure("nats", operator, "")
+}
+
+// divertBanks makes the banks connect over the network.
+func (c *Cluster) divertBanks() error {
+	c.via = make(map[string][]string)
+	for _, bank := range c.Banks {
+		for i, url := range c.Addresses {
+			address, err := c.Network.Via(bank, ServerName(i), strings.TrimPrefix(url, "tls://"))
+			if err != nil {
+				return err
+			}
+			c.via[bank] = append(c.via[bank], "tls://"+address)
+		}
+	}
+	return nil
+}
+
+// divertRoutes makes the servers connect over the network. They advertise a black hole, or they
+// would discover each other's direct addresses.
+func (c *Cluster) divertRoutes(firstPort int) error {
+	for i := range c.ServerCount {
+		path := c.Path("nats", ServerName(i)+".conf")
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		for j := range c.ServerCount {
+			direct := fmt.Sprintf("127.0.0.1:%d", firstPort+j)
+			prefix, diverted := `advertise: "`, c.Network.Blackhole()
+			if j != i {
+				prefix = "@"
+				if diverted, err = c.Network.Via(ServerName(i), ServerName(j), direct); err != nil {
+					return err
+				}
+			}
+			if !bytes.Contains(text, []byte(prefix+direct)) {
+				return fmt.Errorf("%s lacks %s%s", path, prefix, direct)
+			}
+			text = bytes.ReplaceAll(text, []byte(prefix+direct), []byte(prefix+diverted))
+		}
+		if err := os.WriteFile(path, text, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // configure writes the configuration NAME.yaml of a party into a folder of the cluster.
 func (c *Cluster) configure(folder, name, more string) error {
+	servers, diverted := c.via[name]
+	if !diverted {
+		servers = c.Addresses
+	}
 	text := fmt.Sprintf("version: 1\nname: %[1]s\nidentity: ../identities/%[1]s/identity.yaml\n"+
 		"consortium: ../consortium.yaml\nca: ../nats/ca.pem\nservers: [%[2]s]\n%[3]s",
-		name, strings.Join(c.Addresses, ", "), more)
+		name, strings.Join(servers, ", "), more)
 	return os.WriteFile(c.Path(folder, name+".yaml"), []byte(text), 0o600)
 }
