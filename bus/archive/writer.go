@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -125,14 +124,14 @@ func (w *Writer) Finish() error {
 	if err := errors.Join(file.Truncate(end+int64(len(member))), file.Sync()); err != nil {
 		return err
 	}
-	err = os.Link(file.Name(), w.path) // unlike a rename, this fails if the file exists
+	err = disk.RenameNew(file.Name(), w.path)
 	if errors.Is(err, fs.ErrExist) {
 		return errExists(w.path)
 	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.Remove(file.Name()), disk.SyncFolder(filepath.Dir(w.path)), file.Close())
+	return errors.Join(disk.SyncFolder(filepath.Dir(w.path)), file.Close())
 }
 
 // Close leaves the unfinished file for a later Create. After Finish it does nothing.

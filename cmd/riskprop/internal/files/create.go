@@ -43,9 +43,11 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	_, err = temporary.Write(data)
 	err = errors.Join(err, temporary.Chmod(mode), temporary.Sync(), temporary.Close())
 	if err == nil {
-		err = os.Link(temporary.Name(), path) // unlike a rename, this fails if the file exists
+		err = disk.RenameNew(temporary.Name(), path)
 	}
-	err = errors.Join(err, os.Remove(temporary.Name()))
+	if err != nil {
+		err = errors.Join(err, os.Remove(temporary.Name()))
+	}
 	switch {
 	case errors.Is(err, fs.ErrExist):
 		return errExists(path)

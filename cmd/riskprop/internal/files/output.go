@@ -139,10 +139,16 @@ func (s *staged) mode(mode fs.FileMode) fs.FileMode {
 
 // commit gives all files their names.
 func (s *staged) commit() error {
+	move := os.Rename
+	if s.New {
+		move = disk.RenameNew
+	}
 	for len(s.pending) > 0 {
 		r := s.pending[0]
 		_, err := os.Lstat(r.to)
-		if err := os.Rename(r.from, r.to); err != nil {
+		if err := move(r.from, r.to); s.New && errors.Is(err, fs.ErrExist) {
+			return errExists(r.to)
+		} else if err != nil {
 			return fmt.Errorf("give %s its name: %w", r.to, err)
 		}
 		s.pending = s.pending[1:]

@@ -1,6 +1,8 @@
 package files
 
 import (
+	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -166,4 +168,16 @@ func TestScoresAreForTheUserAlone(t *testing.T) {
 			t.Errorf("private %v: others may %v", private, got)
 		}
 	}
+}
+
+// A file that appears while the results are being written is not overwritten.
+func TestNewOutputLosesARace(t *testing.T) {
+	o := Output{Dir: t.TempDir(), New: true}
+	err := o.Write(File{Path: "a"}, File{Path: "b", Text: func(io.Writer) error {
+		return os.WriteFile(o.Path("b"), []byte("first"), Secret)
+	}})
+	if text, _ := os.ReadFile(o.Path("b")); !errors.Is(err, fs.ErrExist) || string(text) != "first" {
+		t.Errorf("%q, %v", text, err)
+	}
+	alone(t, o.Dir, "b")
 }
