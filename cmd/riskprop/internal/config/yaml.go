@@ -56,7 +56,7 @@ func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error)
 		return nil, fmt.Errorf("%s: this is not UTF-8 text", file)
 	}
 	if i := bytes.IndexFunc(data, isControl); i >= 0 {
-		line := 1 + bytes.Count(data[:i], []byte("\n"))
+		line := 1 + strings.Count(plainSpace.Replace(string(data[:i])), "\n")
 		return nil, fmt.Errorf("%s:%d: there is a control character in this line: remove it", file, line)
 	}
 	tokens := lexer.Tokenize(plainSpace.Replace(string(data)))
