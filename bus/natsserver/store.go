@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/nats-io/nats-server/v2/server"
 )
@@ -20,17 +21,38 @@ func checkStore(opts *server.Options) error {
 	store := os.DirFS(filepath.Join(opts.StoreDir, server.JetStreamStoreDir))
 	streams, _ := fs.Glob(store, "*/streams/[^.]*") // Glob fails only on a malformed pattern
 	if opts.Cluster.Port != 0 || opts.Gateway.Port != 0 {
-		if metadata, _ := fs.Glob(store, "*/_js_/_meta_"); len(streams) > 0 && len(metadata) == 0 {
+		if hasOrphans(store, streams) {
 			return fmt.Errorf("%w: %s is the store of a single server, and a cluster would delete its log: %s", ErrConfig, opts.StoreDir, remedy)
 		}
 		return nil
 	}
 	for _, stream := range streams {
-		var config server.StreamConfig
-		text, err := fs.ReadFile(store, path.Join(stream, server.JetStreamMetaFile))
-		if err == nil && json.Unmarshal(text, &config) == nil && config.Replicas > 1 {
+		if readInfo(store, stream).Replicas > 1 {
 			return fmt.Errorf("%w: %s is the store of a cluster, and a single server cannot load its log: %s", ErrConfig, opts.StoreDir, remedy)
 		}
 	}
 	return nil
+}
+
+// hasOrphans reports whether some streams were not created by a cluster. Any start in a cluster
+// writes its metadata, so an unreplicated stream that is older than the metadata counts, too.
+func hasOrphans(store fs.FS, streams []string) bool {
+	metadata, _ := fs.Glob(store, "*/_js_/_meta_")
+	if len(metadata) == 0 {
+		return len(streams) > 0
+	}
+	joined := readInfo(store, metadata[0]).Created
+	return slices.ContainsFunc(streams, func(stream string) bool {
+		info := readInfo(store, stream)
+		return info.Replicas == 1 && (joined.IsZero() || info.Created.Before(joined))
+	})
+}
+
+// readInfo returns the description of the stream in a folder, or the zero value if it is unreadable.
+func readInfo(store fs.FS, folder string) (info server.FileStreamInfo) {
+	text, err := fs.ReadFile(store, path.Join(folder, server.JetStreamMetaFile))
+	if err != nil || json.Unmarshal(text, &info) != nil {
+		return server.FileStreamInfo{}
+	}
+	return info
 }

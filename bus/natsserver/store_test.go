@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	stock "github.com/nats-io/nats-server/v2/server"
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
@@ -38,4 +39,34 @@ func TestStoreOfAnotherTopology(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A brief start in a cluster, by a server without the guard, leaves cluster metadata in a single
+// server's store. It is still refused.
+func TestSingleStoreOnceInACluster(t *testing.T) {
+	t.Parallel()
+	old, next := servertest.New(t, 1, false, "alice"), servertest.New(t, 3, false, "alice")
+	old.StartAll(t)
+	old.Servers[0].Shutdown()
+	next.Config.Servers[0].StoreDir = old.Config.Servers[0].StoreDir
+	opts, err := stock.ProcessConfigFile(next.Write(t, 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	opts.NoSigs = true
+	unguarded, err := stock.NewServer(opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	unguarded.Start()
+	unguarded.Shutdown()
+	server, err := natsserver.StartFile(next.Write(t, 0), zerolog.Nop())
+	if err == nil {
+		server.Shutdown()
+	}
+	if !errors.Is(err, natsserver.ErrConfig) {
+		t.Fatalf("StartFile = %v", err)
+	}
+	old.Start(t, 0)
+	old.Settle(t) // fails without the streams
 }
