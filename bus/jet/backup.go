@@ -16,14 +16,8 @@ import (
 	"riskprop/bus"
 )
 
-// Chunks in which a snapshot goes over a connection.
-const (
-	chunkSize = 256 << 10
-	// window is how many chunks are sent before the first of them is acknowledged.
-	window = 16
-	// maxStall is how long to wait for the next chunk or acknowledgement.
-	maxStall = 30 * time.Second
-)
+// maxStall is how long to wait for the next chunk or acknowledgement.
+const maxStall = 30 * time.Second
 
 // restoring is the prefix of the one subject that a common stream has until the log is restored.
 const restoring = "RESTORING."
@@ -108,15 +102,12 @@ func Save(ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writ
 	if err != nil {
 		return contents, 0, err
 	}
-	var chunks *nats.Subscription
-	err = o.persist(ctx, func(ctx context.Context) (err error) {
-		chunks, quota, err = o.requestSnapshot(ctx, stream)
-		return err
-	}, o.api("STREAM.SNAPSHOT."+stream))
+	chunks, quota, err := o.startSnapshot(ctx, stream)
 	if err != nil {
 		return contents, 0, fmt.Errorf("save the stream %s: %w", stream, err)
 	}
 	defer chunks.Unsubscribe() // fails only on a closed connection, which has no subscriptions
+	connection := o.reconnects()
 	in, out := io.Pipe()
 	read := make(chan error)
 	go func() {
@@ -132,6 +123,9 @@ func Save(ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writ
 	} else if err == nil {
 		err = wrong
 	}
+	if errors.Is(err, ErrSnapshot) && o.reconnects() != connection { // chunks were lost, which says nothing of the stream
+		err = errors.New("the connection was interrupted: try again")
+	}
 	if err != nil {
 		return contents, 0, fmt.Errorf("save the stream %s: %w", stream, err)
 	}
@@ -139,20 +133,23 @@ func Save(ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writ
 }
 
 // requestSnapshot makes one attempt to make the server send a snapshot.
-func (o *operator) requestSnapshot(ctx context.Context, stream string) (chunks *nats.Subscription, quota int64, err error) {
+func (o *operator) requestSnapshot(ctx context.Context, stream string, window int) (
+	chunks *nats.Subscription, quota int64, size uint64, err error,
+) {
 	if chunks, err = o.nc.SubscribeSync(o.nc.NewInbox()); err != nil {
-		return nil, 0, err
+		return nil, 0, 0, err
 	}
 	var answer struct {
 		Config struct {
 			MaxBytes int64 `json:"max_bytes"`
 		} `json:"config"`
+		State struct{ Bytes uint64 }
 	}
 	request := map[string]any{"deliver_subject": chunks.Subject, "no_consumers": true, "chunk_size": chunkSize, "window_size": window * chunkSize}
 	if err := o.call(ctx, "STREAM.SNAPSHOT."+stream, request, &answer); err != nil {
-		return nil, 0, errors.Join(err, chunks.Unsubscribe())
+		return nil, 0, 0, errors.Join(err, chunks.Unsubscribe())
 	}
-	return chunks, answer.Config.MaxBytes, nil
+	return chunks, answer.Config.MaxBytes, answer.State.Bytes, nil
 }
 
 // receiveSnapshot writes the chunks of a snapshot.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -163,7 +164,8 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 	defer answers.Unsubscribe() // fails only on a closed connection, which has no subscriptions
 	chunk := make([]byte, chunkSize)
 	var sent int64
-	for open, last := 0, false; ; {
+	var pace uploadPace
+	for open, window, last := 0, narrowWindow, false; ; {
 		for open < window && !last {
 			n, err := io.ReadFull(r, chunk)
 			if last = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF); err != nil && !last {
@@ -196,7 +198,7 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 		if len(answer.Data) > 0 {
 			return readAnswer(answer.Data, &struct{}{})
 		}
-		open--
+		open, window = open-1, pace.acknowledged(time.Now())
 		progress(sent)
 	}
 	if err := o.nc.PublishRequest(subject, answers.Subject, nil); err != nil {
