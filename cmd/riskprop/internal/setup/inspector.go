@@ -37,12 +37,18 @@ type inspector struct {
 	harmless  int      // those of problems that are no reason not to restore a backup
 	strangers []string // who has written such heads, and is in none of the rosters
 	members   []string // whose streams were inspected
+	files     []string // in the folder of a backup
 	lost      int      // problems that are missing records
 	quiet     bool     // report nothing but problems
+
+	writers   map[string]bool   // members whose streams have heads
+	witnesses map[string]string // by member: a head of another one that shows it has taken part
+	reached   map[string]int    // by key generation: the last round in which the current member has sent parts
 }
 
 func newInspector(u *ui.UI, log string, rosters []*schema.Roster) *inspector {
-	return &inspector{ui: u, log: log, rosters: rosters, common: make(map[string][32]byte)}
+	return &inspector{ui: u, log: log, rosters: rosters, common: make(map[string][32]byte),
+		writers: make(map[string]bool), witnesses: make(map[string]string)}
 }
 
 // problem reports something that is wrong.
@@ -52,12 +58,18 @@ func (x *inspector) problem(format string, args ...any) {
 	}
 }
 
-// finish reports the heads that only the common stream has, and fails if anything is damaged or a
-// member's streams are absent. Call it once, after the last stream.
+// finish reports the heads that only the common stream has, and fails if anything is damaged. A
+// member without streams is new, unless a head says otherwise. Call it once, after the last stream.
 func (x *inspector) finish(what string) error {
 	for _, subject := range slices.Sorted(maps.Keys(x.common)) {
 		x.lost++
 		x.problem("the stream of %s lacks %s, which the common stream has", strings.Split(subject, ".")[5], subject)
+	}
+	for _, name := range slices.Sorted(maps.Keys(x.witnesses)) {
+		if !x.writers[name] {
+			x.lost++
+			x.problem("all heads of %s are missing, although %s shows that it has taken part", name, x.witnesses[name])
+		}
 	}
 	if x.problems > 0 {
 		return fmt.Errorf("%w: problems in %s: %d", ErrDamaged, what, x.problems)
@@ -69,8 +81,17 @@ func (x *inspector) finish(what string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s has no streams of %s: add new members to the log with riskprop log create; "+
-		"to check a backup from before they joined, name its consortium with --earlier", what, strings.Join(absent, ", "))
+	for _, name := range absent {
+		if file := (savedStream{Name: jet.HeadsStream(x.log, name)}).file(); slices.Contains(x.files, file) {
+			return fmt.Errorf("%s has the file %s, but %s does not list it: use another backup", what, file, manifestFile)
+		}
+	}
+	if len(x.members) == 0 {
+		return fmt.Errorf("%w: %s has no streams of any member", ErrDamaged, what)
+	}
+	x.ui.Warn("%s has no streams of %s, and no sign that it ever had: riskprop log create adds new members",
+		what, strings.Join(absent, ", "))
+	return nil
 }
 
 // conclude says what has come out.
@@ -95,7 +116,7 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	member, heads := strings.CutPrefix(stream, jet.HeadsStream(x.log, ""))
 	if heads {
 		x.members = append(x.members, member)
-		x.listed, x.unfit = make(map[string]schema.Ref), 0
+		x.listed, x.reached, x.unfit = make(map[string]schema.Ref), make(map[string]int), 0
 		check, complete = x.head, x.completeHeads
 	} else if stream != x.log {
 		member = strings.TrimPrefix(stream, jet.PartsStream(x.log, ""))
@@ -129,6 +150,7 @@ func (x *inspector) commonHead(r bus.Record) {
 
 // head checks a head in its member's stream.
 func (x *inspector) head(r bus.Record) {
+	x.writers[x.members[len(x.members)-1]] = true
 	digest, there := x.common[r.Subject]
 	delete(x.common, r.Subject)
 	switch {
@@ -145,6 +167,13 @@ func (x *inspector) head(r bus.Record) {
 	}
 	for slot, ref := range event.Listed() {
 		x.listed[slot.Subject()] = ref
+		if slot.Proto == schema.Keygen {
+			x.reached[slot.Session] = max(x.reached[slot.Session], slot.Round)
+		}
+		// Round 0 needs a head of everyone. A session that began during the backup proves nothing.
+		if ref.To != schema.All && slot.Round > 0 && (there || r.Time.Before(x.taken)) {
+			x.witnesses[ref.To] = r.Subject
+		}
 	}
 }
 
@@ -181,11 +210,12 @@ func (x *inspector) part(r bus.Record) {
 	}
 }
 
-// lostParts reports the parts that are missing. Those for all can be missing: a sender withholds
-// some until it has all heads, and the session can end before that. An audit finds out.
+// lostParts reports the parts that are missing. Only the last broadcast in a key generation may
+// be: its sender can withhold it until it has all heads, and the session can end before that.
 func (x *inspector) lostParts(member string) {
 	for subject, ref := range x.listed {
-		if ref.To != schema.All {
+		slot, _ := schema.ParseSubject(subject) // it was made from a slot
+		if ref.To != schema.All || slot.Proto != schema.Keygen || slot.Round < x.reached[slot.Session] {
 			x.lost++
 			x.problem("%s is missing, and %s has signed that it is there", subject, member)
 		}

@@ -128,3 +128,26 @@ func TestInspectorIgnoresNoise(t *testing.T) {
 		}
 	}
 }
+
+// Only a key generation withholds broadcasts, and only until its sender's next round.
+func TestInspectorMissesBroadcasts(t *testing.T) {
+	roster, key := consortiumOf(t, 0)
+	for _, c := range []struct {
+		proto string
+		next  bool // the sender has gone on
+		lost  int
+	}{{schema.Keygen, false, 0}, {schema.Keygen, true, 1}, {schema.Propagate, false, 1}} {
+		at := schema.Slot{Session: "s", Proto: c.proto, To: schema.All, From: "alice", Part: schema.HeadPart}
+		head := schema.Head{Parts: []schema.Ref{schema.NewRef(schema.All, []byte("for all"))}}
+		heads := []bus.Record{{Subject: at.Subject(), Data: schema.SignHead(at, head, key)}}
+		if at.Round++; c.next {
+			heads = append(heads, bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, key)})
+		}
+		u, _, _ := ui.Screens(func(error) {})
+		x := newInspector(u, "RISK", []*schema.Roster{roster})
+		inspectStreams(t, x, "alice", time.Time{}, heads, heads, nil)
+		if err := x.finish("the log"); x.lost != c.lost || errors.Is(err, ErrDamaged) != (c.lost > 0) {
+			t.Errorf("%+v: %d lost, %v", c, x.lost, err)
+		}
+	}
+}

@@ -167,6 +167,7 @@ func (b *backup) open(name string) (*os.File, error) {
 // inspect reads the whole backup, and has every stream inspected.
 func (b *backup) inspect(ctx context.Context, x *inspector) error {
 	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.", b.folder.Name(), ui.Size(b.size()))
+	x.files, _ = fs.Glob(b.folder.FS(), "*") // the pattern is valid
 	for _, s := range b.Streams {
 		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) { return b.read(ctx, x.ui, s, each) })
 		if err != nil {
