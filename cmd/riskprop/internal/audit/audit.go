@@ -34,6 +34,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/archive"
 	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/keygen"
 	"riskprop/party/session"
@@ -65,6 +66,8 @@ type Options struct {
 	HTML    string `name:"html" placeholder:"FILE" help:"Write the report as a page, too, to be filed or printed."`
 	JSON    bool   `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
 	All     bool   `help:"Show every question of an auditor with its answer, and every round, as --verbose does, too."`
+
+	member.LagOptions
 }
 
 // Validate returns an error if the options do not go together.
@@ -177,6 +180,9 @@ func (a *audit) close() {
 func (a *audit) run(ctx context.Context) (*Report, error) {
 	if err := a.open(ctx); err != nil {
 		return nil, err
+	}
+	if err := a.checkLag(ctx, a.Session); err != nil && !(a.Follow && errors.Is(err, member.ErrLagging)) {
+		return nil, err // --follow waits for the missing heads
 	}
 	return a.report(ctx)
 }

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/cmd/riskprop/internal/evidence"
+	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/session"
@@ -23,13 +24,17 @@ type ExportOptions struct {
 	File       string `required:"" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. If an export to it was interrupted, this one goes on."`
 	Consortium string `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
 	Alone      bool   `help:"Leave out the key generation of a propagation."`
+	member.LagOptions
 }
 
 // Run writes a session to a file.
 func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	a := newAudit(u, logger, Options{Config: o.Config, Consortium: o.Consortium})
+	a := newAudit(u, logger, Options{Config: o.Config, Consortium: o.Consortium, LagOptions: o.LagOptions})
 	defer a.close()
 	if err := a.open(ctx); err != nil {
+		return err
+	}
+	if err := a.checkLag(ctx, o.Session); err != nil {
 		return err
 	}
 	log := a.sources[0]
@@ -38,6 +43,11 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	sessions := sessionsFor(found, o.Alone)
+	if key := sessions[0].ID; key != o.Session {
+		if err := a.checkLag(ctx, key); err != nil {
+			return err
+		}
+	}
 	if _, err := session.Describe(ctx, log.log, sessions[0]); errors.Is(err, bus.ErrNone) {
 		return fmt.Errorf("the key generation %s is not in %s: export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
+	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
 	"riskprop/party/session"
@@ -25,6 +26,7 @@ type ListOptions struct {
 	Since      time.Time `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day."`
 	All        bool      `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
 	JSON       bool      `name:"json" help:"Write one JSON array to standard output, and all text to standard error."`
+	member.LagOptions
 }
 
 // Run replays the sessions of a log, and shows what they were and how they ended.
@@ -32,9 +34,12 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 	if o.JSON {
 		u.OnlyJSON()
 	}
-	a := newAudit(u, logger, Options{Config: o.Config, Consortium: o.Consortium, All: o.All})
+	a := newAudit(u, logger, Options{Config: o.Config, Consortium: o.Consortium, All: o.All, LagOptions: o.LagOptions})
 	defer a.close()
 	if err := a.open(ctx); err != nil {
+		return err
+	}
+	if err := a.checkLag(ctx, member.AnySession); err != nil {
 		return err
 	}
 	log := a.sources[0]

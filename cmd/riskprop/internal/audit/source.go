@@ -21,6 +21,7 @@ import (
 	"riskprop/cmd/riskprop/internal/passphrase"
 	"riskprop/party"
 	"riskprop/party/session"
+	"riskprop/schema"
 )
 
 // partTimeout is how long to wait for a part that a head lists and the servers' log does not hold,
@@ -34,6 +35,7 @@ type source struct {
 	consortium *config.Consortium
 	compared   bool // the consortium is not only what the source says itself
 	log        bus.Log
+	live       *jet.Log                  // nil for a file
 	outage     func() (jet.Outage, bool) // of a log on servers
 	sessions   []party.Session           // nil: any
 	index      *index                    // of a file; a log is read for each session
@@ -145,8 +147,18 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 		return err
 	}
 	a.closers = append(a.closers, done)
-	a.sources = []*source{{name: "the log " + p.Log, reader: p.Name, consortium: known, compared: true, log: log, outage: log.Outage}}
+	a.sources = []*source{{name: "the log " + p.Log, reader: p.Name, consortium: known, compared: true,
+		live: log, log: log, outage: log.Outage}}
 	return nil
+}
+
+// checkLag verifies that a log on servers delivers all heads of a session.
+func (a *audit) checkLag(ctx context.Context, session string) error {
+	s := a.sources[0]
+	if s.live == nil || session != member.AnySession && schema.ValidateSession(session) != nil { // the search reports that
+		return nil
+	}
+	return a.CheckLag(ctx, a.ui, s.live, s.consortium.Roster(), session)
 }
 
 // connect connects as the member whose side is replayed, or else with the configuration's identity.

@@ -19,7 +19,7 @@ func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zero
 	if id.Role == config.Operator {
 		return nil, nil, fmt.Errorf("the operator %s cannot read sessions: use the configuration of a member or of the auditor", id.Name)
 	}
-	return DialWith(ctx, p, id, jet.Config{}, logger)
+	return DialWith(ctx, p, id, jet.Config{Auditor: true}, logger) // a reader must not wait for its own heads
 }
 
 // DialWith is Dial with a configuration for the log, of which it sets the name, the party and the
@@ -39,7 +39,8 @@ func DialWith(ctx context.Context, p *config.Party, id *config.Identity, handle 
 	if err != nil {
 		return nil, nil, err
 	}
-	handle.Stream, handle.Party, handle.Auditor, handle.APIPrefix = p.Log, id.Name, id.Role == config.Auditor, jet.MemberAPIPrefix
+	handle.Stream, handle.Party, handle.APIPrefix = p.Log, id.Name, jet.MemberAPIPrefix
+	handle.Auditor = handle.Auditor || id.Role == config.Auditor
 	log, err := jet.New(ctx, connection, handle)
 	if err != nil {
 		connection.Close()
@@ -148,7 +149,7 @@ func (m *Member) Connect(ctx context.Context, timeout time.Duration) (*jet.Log, 
 	pause := time.NewTicker(dialPause)
 	defer pause.Stop()
 	for begun := time.Now(); ; {
-		log, done, err := DialWith(ctx, m.config, m.secret, jet.Config{RetryFor: timeout}, m.logger)
+		log, done, err := DialWith(ctx, m.config, m.secret, jet.Config{RetryFor: timeout, Auditor: m.session == nil}, m.logger)
 		if err != nil && ctx.Err() != nil {
 			return nil, nil, errors.Join(context.Cause(ctx), err)
 		}

@@ -46,6 +46,7 @@ type Options struct {
 	All     bool   `help:"A line for every round, also where many of a kind have ended."`
 	Watch   bool   `xor:"watch" help:"Go on until the session has ended."`
 	JSON    bool   `xor:"watch" name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
+	member.LagOptions
 }
 
 // Run shows where a session stands.
@@ -82,7 +83,18 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if o.Watch && !u.Live() { // on a terminal the table reports outages
 		defer member.ReportOutages(ctx, u, logger, log.Outage)()
 	}
-	return r.showSession(ctx, session, consortium)
+	sessions := []string{session.ID}
+	if session.Kind == schema.Propagate {
+		sessions = append(sessions, session.KeySession())
+	}
+	lag := o.CheckLag(ctx, u, log, r.roster, sessions...)
+	if lag != nil && !errors.Is(lag, member.ErrLagging) {
+		return lag
+	}
+	if err := r.showSession(ctx, session, consortium); err != nil || o.Watch { // Watch has seen the end
+		return err
+	}
+	return lag
 }
 
 // run is one call of [Options.Run], connected to the log.

@@ -1,0 +1,48 @@
+package jet
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus"
+)
+
+// LastHead returns a member's last head in a session, or in any session for "*". It reads the
+// member's own stream, so the head may not have reached Tail yet. The member can forge the subject:
+// verify the signature. The error wraps bus.ErrNone if there is no head.
+//
+// LastHead gives up early, because a stream that does not exist never answers.
+func (l *Log) LastHead(ctx context.Context, member, session string) (subject string, data []byte, err error) {
+	filter := "risk." + session + ".*.*.all." + member + ".head"
+	if err := bus.CheckFilter(filter); err != nil {
+		return "", nil, err
+	}
+	at, err := l.placeOf(filter)
+	if err != nil {
+		return "", nil, err
+	}
+	try := func(ctx context.Context) error {
+		m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil)
+		if err != nil {
+			return err
+		}
+		if status := m.Header.Get(statusHeader); len(m.Data) == 0 && status != "" && status != statusNotFound {
+			return fmt.Errorf("%w: direct get has status %s", errAgain, status)
+		}
+		subject, data = strings.TrimPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+"."), m.Data
+		if bus.CheckRecord(subject, data) != nil || !bus.Match(filter, subject) {
+			return bus.ErrNone
+		}
+		return nil
+	}
+	if err = l.once(ctx, try, l.directGet(at)); transient(err) && new(backoff).pause(ctx) {
+		err = l.once(ctx, try, l.directGet(at))
+	}
+	if err != nil {
+		return "", nil, fmt.Errorf("read the stream %s: %w", at.stream, err)
+	}
+	return subject, data, nil
+}
