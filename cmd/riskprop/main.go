@@ -36,6 +36,8 @@
 //	2  the command line is wrong
 //	3  a session ended without a result. That is the same for every honest party.
 //
+// A crash ends the process with SIGABRT (status 134 in a shell), without a core dump.
+//
 // An interrupt (SIGINT, SIGTERM) ends a run cleanly with status 1, a server and a watch with status 0.
 // A second one ends the process at once.
 //
@@ -56,6 +58,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"syscall"
 
@@ -157,6 +160,7 @@ type auditCommand struct {
 
 func main() {
 	harden()                       // before anything secret is read
+	debug.SetTraceback("crash")    // die of SIGABRT: by default a crash exits with statusUsage
 	signal.Ignore(syscall.SIGPIPE) // so that a write to a closed pipe returns an error, and the run cleans up
 	signal.Ignore(syscall.SIGHUP)  // see the package comment
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

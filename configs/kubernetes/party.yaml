@@ -3,7 +3,8 @@
 #     kubectl create secret generic riskprop-party --from-file=party.yaml --from-file=identity.yaml --from-file=passphrase \
 #       --from-file=consortium.yaml --from-file=ca.pem --from-file=monthly.yaml
 #
-# party.yaml is that of the folder systemd. For the first key, make a Job from this one, with --session /etc/riskprop/keygen.yaml.
+# party.yaml is that of the folder systemd, without metrics_folder: the alert on a killed party uses kube-state-metrics.
+# For the first key, make a Job from this one, with --session /etc/riskprop/keygen.yaml.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -15,7 +16,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 1000
-      podFailurePolicy: # 3 is the end of a session, 2 a wrong command line; after 1 it goes on where it was
+      podFailurePolicy: # 3 is the end of a session, 2 a wrong command line; after 1 or a crash it resumes
         rules:
           - action: FailJob
             onExitCodes: {operator: In, values: [2, 3]}
@@ -24,17 +25,19 @@ spec:
           labels: {app: riskprop-party}
         spec:
           restartPolicy: Never
+          shareProcessNamespace: true # process 1 cannot die of its own SIGABRT, so a crash would exit with 2
           automountServiceAccountToken: false
           securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
           containers:
             - name: party
               image: riskprop:0.1.0
               args: [party, --config, /etc/riskprop/party.yaml, --session, /etc/riskprop/monthly.yaml@last, --json-logs, --metrics, "0.0.0.0:9101"]
+              env: [{name: GOTRACEBACK, value: crash}]
               ports: [{name: metrics, containerPort: 9101}]
-              startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, failureThreshold: 60} # while it reads the data
-              livenessProbe: {httpGet: {path: /livez, port: metrics}}
+              startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, failureThreshold: 60} # answers before the data are read
+              livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 10, failureThreshold: 12}
               readinessProbe: {httpGet: {path: /readyz, port: metrics}}
-              resources: {requests: {cpu: "1", memory: 1Gi}}
+              resources: {requests: {cpu: "1", memory: 1Gi}} # riskprop bench --estimate says what a large run needs
               securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
               volumeMounts:
                 - {name: files, mountPath: /etc/riskprop, readOnly: true}

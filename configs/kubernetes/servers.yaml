@@ -1,12 +1,14 @@
 # The three servers with the log, nats-1 to nats-3, for the operator. Their files are one Secret:
 #
 #     riskprop server-config --consortium consortium.yaml --out nats --servers 3 --host nats-1.example.com,nats-2.example.com,nats-3.example.com \
-#       --home /etc/riskprop --tls-cert /tls/tls.crt --tls-key /tls/tls.key
+#       --home /etc/riskprop --tls-cert /tls/tls.crt --tls-key /tls/tls.key --max-store 135GB
 #     sed -i 's|/etc/riskprop/store-|/store/|; s|http: "127.0.0.1|http: "0.0.0.0|' nats/*.conf
 #     kubectl create secret generic riskprop-servers --from-file=nats
 #
-# The names are those that the banks use, and the servers among one another. How they lead to the pods is up to the cluster: one
-# Service of type LoadBalancer for each pod, with the ports 4222 and 6222. The certificate is the Secret riskprop-tls.
+# The names are those that the banks use, and the servers among one another. Point each at the load balancer of the same
+# name below, and restrict port 6222 to the servers. The certificate is the Secret riskprop-tls.
+#
+# The sizes suit three banks with a quota of 40 GB. For each further one, add 45GB to --max-store and 50Gi to the volume.
 #
 # After a certificate was renewed, or accounts.conf has changed in the Secret, one server after the other reads it anew:
 #
@@ -22,6 +24,36 @@ spec:
   ports:
     - {name: parties, port: 4222}
     - {name: routes, port: 6222}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: nats-1
+spec:
+  type: LoadBalancer
+  publishNotReadyAddresses: true # routes pass through here, and a server without routes is never ready
+  selector: {statefulset.kubernetes.io/pod-name: nats-1}
+  ports: [{name: parties, port: 4222}, {name: routes, port: 6222}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: nats-2
+spec:
+  type: LoadBalancer
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: nats-2}
+  ports: [{name: parties, port: 4222}, {name: routes, port: 6222}]
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: nats-3
+spec:
+  type: LoadBalancer
+  publishNotReadyAddresses: true
+  selector: {statefulset.kubernetes.io/pod-name: nats-3}
+  ports: [{name: parties, port: 4222}, {name: routes, port: 6222}]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -74,7 +106,7 @@ spec:
         name: store
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: 100Gi}}
+        resources: {requests: {storage: 150Gi}}
 ---
 # At most one server is away while the nodes of the cluster are renewed.
 apiVersion: policy/v1

@@ -66,3 +66,41 @@ tests:
         exp_samples:
           - {labels: '{alertname="RiskpropLogDoesNotAnswer"}', value: 1}
           - {labels: '{alertname="RiskpropNoSuccess"}', value: 1}
+  - name: parties under systemd are killed on their first run
+    interval: 1m
+    input_series:
+      - {series: 'riskprop_heartbeat_timestamp_seconds{session="healthy"}', values: '0+60x10'}
+      - {series: 'riskprop_restarted_after_crash{session="healthy"}', values: '0x10'}
+      - {series: 'riskprop_heartbeat_timestamp_seconds{session="finished"}', values: '0 60 stale'}
+      - {series: 'riskprop_heartbeat_timestamp_seconds{session="dead"}', values: '0x10'}
+      - {series: 'riskprop_restarted_after_crash{session="dead"}', values: '0x10'}
+      - {series: 'riskprop_heartbeat_timestamp_seconds{session="looping"}', values: '0+60x10'}
+      - {series: 'riskprop_restarted_after_crash{session="looping"}', values: '0 1x9'}
+      - {series: 'riskprop_heartbeat_timestamp_seconds{session="dead twice"}', values: '0 60x9'}
+      - {series: 'riskprop_restarted_after_crash{session="dead twice"}', values: '0 1x9'}
+      - {series: 'riskprop_connected{session="reading"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+    promql_expr_test:
+      - expr: count by (alertname, session) (ALERTS{alertstate="firing", session!=""})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="RiskpropPartyKilled", session="dead"}', value: 1}
+          - {labels: '{alertname="RiskpropPartyKilled", session="looping"}', value: 1}
+          - {labels: '{alertname="RiskpropPartyKilled", session="dead twice"}', value: 1}
+  - name: under Kubernetes one job is healthy, one has recovered, one loops, and one has given up
+    interval: 1m
+    input_series:
+      - {series: 'kube_pod_status_phase{namespace="n", pod="riskprop-party-1-aaaaa", phase="Failed"}', values: '0x5'}
+      - {series: 'kube_pod_status_phase{namespace="n", pod="riskprop-party-2-aaaaa", phase="Failed"}', values: '1x5'}
+      - {series: 'kube_job_status_failed{namespace="n", job_name="riskprop-party-2"}', values: '1x5'}
+      - {series: 'kube_job_status_succeeded{namespace="n", job_name="riskprop-party-2"}', values: '0 1x4'}
+      - {series: 'kube_pod_status_phase{namespace="n", pod="riskprop-party-3-aaaaa", phase="Failed"}', values: '1x5'}
+      - {series: 'kube_pod_status_phase{namespace="n", pod="riskprop-party-3-bbbbb", phase="Failed"}', values: '0 1x4'}
+      - {series: 'kube_job_status_succeeded{namespace="n", job_name="riskprop-party-3"}', values: '0x5'}
+      - {series: 'kube_job_status_failed{namespace="n", job_name="riskprop-party-4"}', values: '1x5'}
+      - {series: 'kube_job_status_failed{namespace="n", job_name="unrelated"}', values: '1x5'}
+    promql_expr_test:
+      - expr: count by (job_name) (ALERTS{alertstate="firing", alertname="RiskpropPodFailed"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{job_name="riskprop-party-3"}', value: 1}
+          - {labels: '{job_name="riskprop-party-4"}', value: 1}

@@ -12,4 +12,4 @@ scores: /var/lib/riskprop/scores
 keys: /var/lib/riskprop/keys
 state: /var/lib/riskprop/state
 metrics: 127.0.0.1:9101
-# metrics_folder: /var/lib/prometheus/node-exporter  # tells node_exporter how the last session has ended
+metrics_folder: /var/lib/prometheus/node-exporter # for alerts on a killed or failed party; remove under Kubernetes

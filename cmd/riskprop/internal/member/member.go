@@ -36,6 +36,15 @@ type Member struct {
 
 // Load reads the configuration of a member and the file of a session. The caller calls Wipe in the end.
 func Load(ctx context.Context, u *ui.UI, logger zerolog.Logger, configFile, sessionFile string) (*Member, error) {
+	m, err := loadSession(u, logger, configFile, sessionFile)
+	if err != nil {
+		return nil, err
+	}
+	return m, m.loadIdentity(ctx)
+}
+
+// loadSession is Load without the identity.
+func loadSession(u *ui.UI, logger zerolog.Logger, configFile, sessionFile string) (*Member, error) {
 	p, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
 		return nil, err
@@ -44,10 +53,8 @@ func Load(ctx context.Context, u *ui.UI, logger zerolog.Logger, configFile, sess
 	if err != nil {
 		return nil, err
 	}
-	if m.session, err = config.LoadSession(sessionFile); err != nil {
-		return nil, err
-	}
-	return m, m.loadIdentity(ctx)
+	m.session, err = config.LoadSession(sessionFile)
+	return m, err
 }
 
 // LoadConfig reads the files that the configuration of a member names, for a purpose that needs no

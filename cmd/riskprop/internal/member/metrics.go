@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"net"
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -34,6 +36,7 @@ type metrics struct {
 	now       func() time.Time
 	self      string
 	connected func() bool // reports whether the log answers; nil: it always does
+	preparing atomic.Bool // the party reads its data, and has not tried to connect yet
 	deadline  time.Time   // of the session; zero: none
 
 	mu           sync.Mutex
@@ -72,7 +75,12 @@ func newMetrics(session, protocol, party string) *metrics {
 	gauge := func(name, help string, value func() float64) {
 		own.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help}, value))
 	}
-	gauge("connected", "Whether the log answers.", func() float64 { return number(m.isConnected()) })
+	gauge("connected", "Whether the log answers; NaN while the party reads its data.", func() float64 {
+		if m.preparing.Load() {
+			return math.NaN()
+		}
+		return number(m.isConnected())
+	})
 	gauge("deadline_timestamp_seconds", "When the session ends for those who still wait; 0: never.", func() float64 { return float64(max(0, m.deadline.Unix())) })
 	m.awaited = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "riskprop_awaited_since_timestamp_seconds", Help: "Since when this party has been waiting for a peer, if it has for some time.",

@@ -1,10 +1,13 @@
 package member
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"riskprop/cmd/riskprop/internal/metricstest"
@@ -19,8 +22,9 @@ func TestSeriesOfBanks(t *testing.T) {
 	if err := writeEnd(folder, Outcome{Party: "alice", Session: "s", Protocol: "keygen", Verdict: party.VerdictDone}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
+	defer startHeartbeat(folder, Outcome{}, func(err error) { t.Error(err) })()
 	files, err := filepath.Glob(folder + "/*.prom")
-	if err != nil || len(files) != 2 {
+	if err != nil || len(files) != 3 {
 		t.Fatal(files, err)
 	}
 	var others []string
@@ -29,7 +33,21 @@ func TestSeriesOfBanks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		others = append(others, regexp.MustCompile(`riskprop_\w+`).FindString(string(text)))
+		others = append(others, regexp.MustCompile(`riskprop_\w+`).FindAllString(string(text), -1)...)
 	}
 	metricstest.Compare(t, "bank", m.registry, others...)
+}
+
+// The heartbeat of a running party stays fresh.
+func TestHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		folder := t.TempDir()
+		defer startHeartbeat(folder, Outcome{Party: "a", Protocol: "p", Session: "s"}, func(err error) { t.Error(err) })()
+		<-time.After(time.Minute)
+		synctest.Wait()
+		text, err := os.ReadFile(folder + "/riskprop-a-p-s-running.prom")
+		if want := fmt.Sprintf("} %g\n", float64(time.Now().Unix())); !strings.Contains(string(text), want) {
+			t.Errorf("%s, %v, want %s", text, err, want)
+		}
+	})
 }

@@ -70,28 +70,32 @@ func (c Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		u.OnlyJSON()
 	}
 	logger = u.LogWith(logger, c.LogOptions)
-	m, err := Load(ctx, u, logger, c.Config, c.Session)
+	m, err := loadSession(u, logger, c.Config, c.Session)
 	if err != nil {
 		return err
 	}
-	defer m.Wipe()
 	u.LogWith(logger.With().Str("party", m.config.Name).Str("session", m.session.ID).Logger(), c.LogOptions) // a node adds them to its own lines
 	if c.Metrics != "" {
 		m.config.Metrics = c.Metrics
 	}
 	if c.DryRun {
-		m.config.Metrics = ""
+		m.config.Metrics, m.config.MetricsFolder = "", ""
 	}
 	run := &run{Member: m, dry: c.DryRun, outcome: Outcome{Party: m.config.Name, Session: m.session.ID, Protocol: m.session.Kind}}
-	begun := time.Now()
-	err = run.connectAndRun(ctx)
-	run.conclude(begun, err)
-	if !c.DryRun {
-		if err := writeEnd(m.config.MetricsFolder, run.outcome, time.Now()); err != nil {
-			u.Warn("cannot write to the folder for metrics: %v", err)
-		}
+	warn := func(err error) { u.Warn("cannot write to the folder for metrics: %v", err) }
+	stopHeartbeat := startHeartbeat(m.config.MetricsFolder, run.outcome, warn)
+	err = m.loadIdentity(ctx)
+	begun, loaded := time.Now(), err == nil
+	if loaded {
+		defer m.Wipe()
+		err = run.connectAndRun(ctx)
 	}
-	if !c.JSON {
+	run.conclude(begun, err)
+	if err := writeEnd(m.config.MetricsFolder, run.outcome, time.Now()); err != nil {
+		warn(err)
+	}
+	stopHeartbeat() // not deferred: a panic must leave the file behind
+	if !c.JSON || !loaded {
 		return err
 	}
 	return errors.Join(err, u.JSON(run.outcome))
@@ -124,14 +128,15 @@ func (r *run) conclude(begun time.Time, err error) {
 
 // connectAndRun connects to the log and runs the session.
 func (r *run) connectAndRun(ctx context.Context) error {
-	if err := r.prepare(); err != nil {
-		return err
-	}
 	stop, err := r.serveMetrics()
 	if err != nil {
 		return err
 	}
 	defer stop()
+	if err := r.prepare(); err != nil {
+		return err
+	}
+	r.metrics.preparing.Store(false)
 	if notice := r.session.Notice(); notice != "" {
 		r.ui.Say("%s", notice)
 	}
@@ -159,6 +164,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 // serveMetrics serves /metrics, /livez and /readyz if an address is configured, until stop is called.
 func (r *run) serveMetrics() (stop func(), err error) {
 	r.metrics = newMetrics(r.session.ID, r.session.Kind, r.config.Name)
+	r.metrics.preparing.Store(true)
 	r.metrics.deadline = r.session.Deadline
 	r.metrics.connected = func() bool { return r.log.Load() != nil && r.connected() }
 	if r.config.Metrics == "" {
