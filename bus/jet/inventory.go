@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -95,6 +96,49 @@ func related(log, stream string) []string {
 		}
 	}
 	return nil
+}
+
+// deleteCopy deletes a copy of a member's heads, unless the original lacks its last head.
+func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
+	heads := o.heads(member)
+	err := o.each(ctx, name, func(ctx context.Context) error {
+		last, err := o.last(ctx, name, heads.Subjects[0])
+		if err != nil || last.Seq == 0 {
+			return err
+		}
+		if original, err := o.last(ctx, heads.Name, last.Subject); err != nil || original.Seq > 0 {
+			return err
+		}
+		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: restore a backup", ErrIncomplete, heads.Name)
+	})
+	if err != nil {
+		return err
+	}
+	return o.js.DeleteStream(ctx, name)
+}
+
+// WrittenSince reports whether the sender of a head on this log has later written a head to another
+// log, by the servers' clocks. Only the operator can call it.
+func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other string) (bool, error) {
+	o, err := newOperator(ctx, nc, cfg)
+	if err != nil {
+		return false, err
+	}
+	at, err := o.placeOf(head)
+	if err != nil {
+		return false, err
+	}
+	var answer struct{ Message struct{ Time time.Time } }
+	err = o.each(ctx, at.stream, func(ctx context.Context) error {
+		return o.call(ctx, "STREAM.MSG.GET."+at.stream, map[string]string{"last_by_subj": at.subject}, &answer)
+	})
+	if err != nil {
+		return false, err
+	}
+	o.want.Name = other
+	all, err := o.streams(ctx)
+	heads := find(all, other+strings.TrimPrefix(at.stream, cfg.Name))
+	return heads != nil && heads.State.Msgs > 0 && heads.State.LastTime.After(answer.Message.Time), err
 }
 
 // lostError lists the streams that a log has lost.

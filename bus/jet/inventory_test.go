@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -78,5 +79,34 @@ func TestLostStreams(t *testing.T) {
 	}
 	if err := jet.Settle(ctx, nc, description); !errors.Is(err, jet.ErrIncomplete) {
 		t.Errorf("Settle with an empty replacement = %v", err)
+	}
+}
+
+// Retake keeps an earlier copy that has heads which the member's own stream has lost.
+func TestRetakeKeepsTheLastCopy(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	ctx, nc := t.Context(), s.connect(t, "operator")
+	js, err := jetstream.New(nc)
+	if err = errors.Join(err, jet.Retake(ctx, nc, description, "a")); err != nil {
+		t.Fatal(err)
+	}
+	write(t, s.open(t), 1, 3)
+	err = errors.Join(jet.Settle(ctx, nc, description), js.DeleteStream(ctx, jet.HeadsStream(stream, "a")),
+		jet.Prepare(ctx, nc, description))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := jet.Retake(ctx, nc, description, "a"); !errors.Is(err, jet.ErrIncomplete) {
+		t.Errorf("Retake = %v", err)
+	}
+	var kept uint64
+	for info := range js.ListStreams(ctx).Info() {
+		if strings.HasPrefix(info.Config.Name, jet.CopyStream(stream, "a", "")) {
+			kept += info.State.Msgs
+		}
+	}
+	if kept != 3 {
+		t.Errorf("the copies have %d of 3 heads", kept)
 	}
 }

@@ -248,7 +248,7 @@ func (o *operator) retake(ctx context.Context, member string) error {
 	if err != nil || before == "" || before == HeadsStream(o.want.Name, member) {
 		return err
 	}
-	return o.js.DeleteStream(ctx, before) // an earlier copy
+	return o.deleteCopy(ctx, member, before)
 }
 
 // watcher knows for each member how long the common stream has taken nothing from it.

@@ -175,3 +175,24 @@ func TestPruneKeeps(t *testing.T) {
 	}
 	s.log(statusOK, "check", "--from=backups")
 }
+
+// A consent does not cover what its member wrote afterwards, such as a new log with the old name.
+func TestRetireAfterLaterRecords(t *testing.T) {
+	s := newLossSite(t)
+	old := openAs(t, "alice")
+	s.Configure("oscar", "log: NEXT")
+	s.log(statusOK, "create")
+	for _, name := range []string{"alice", "bob", "charlie"} {
+		s.Configure(name, "log: NEXT")
+		got := runHere(t, "log", "retire", "--config="+name+".yaml", "RISK")
+		if got.status != statusOK || !strings.Contains(got.stderr, "key export") { // no share was imported
+			t.Errorf("%+v", got)
+		}
+	}
+	s.must(old.Append(t.Context(), "risk.later.keygen.0.all.alice.head", []byte("x")))
+	records := s.Records()
+	if got := s.log(statusFailed, "retire", "RISK"); !strings.Contains(got.stderr, "alice") || s.Records() != records {
+		t.Errorf("%+v", got)
+	}
+	s.log(statusOK, "retire", "RISK", "--force")
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/rs/zerolog"
@@ -21,6 +22,7 @@ import (
 type RetireOptions struct {
 	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or of the operator, which names the present log."`
 	Log    string `arg:"" help:"Name of the log that is not needed any more."`
+	Force  bool   `help:"Delete the log even if members have written to it after they consented. All consents are still needed."`
 }
 
 // Run writes a member's consent to the deletion of an old log on the present one, or deletes the
@@ -34,7 +36,7 @@ func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return fmt.Errorf("%s names %s as the present log: begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
 	}
 	if s.party.Name == s.consortium.Operator.Name {
-		return s.deleteLog(ctx, u, logger, c.Log)
+		return s.deleteLog(ctx, u, logger, c.Log, c.Force)
 	}
 	return s.consent(ctx, u, logger, c.Log)
 }
@@ -69,18 +71,21 @@ func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old
 	if err := log.Append(ctx, slot.Subject(), data); err != nil {
 		return err
 	}
+	if shares, _ := os.ReadDir(p.Keys); len(shares) == 0 {
+		u.Warn("%s has imported no key share: shares are deleted with the log %s unless riskprop key export has saved them", p.Name, old)
+	}
 	u.Say("%s has consented: the operator can delete the log %s when all members have.", p.Name, old)
 	return nil
 }
 
 // deleteLog deletes a log for the operator.
-func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, old string) error {
+func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, old string, force bool) error {
 	if err := s.dial(ctx, u, logger, 0); err != nil {
 		return err
 	}
 	defer s.done()
 	session, text := consentTo(old)
-	var missing []string
+	var missing, active []string
 	for _, name := range s.log.Members {
 		subject := member.NoteSlot(session, name).Subject()
 		data, err := jet.ReadHead(ctx, s.connection, s.log, subject)
@@ -90,11 +95,23 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 		event, err := schema.Open(subject, data, s.consortium.Roster())
 		if err != nil || event.Head.Abort == nil || event.Head.Abort.Reason != text {
 			missing = append(missing, name)
+			continue
+		}
+		later, err := jet.WrittenSince(ctx, s.connection, s.log, subject, old)
+		if err != nil {
+			return err
+		}
+		if later {
+			active = append(active, name)
 		}
 	}
 	if len(missing) > 0 {
 		return fmt.Errorf("nothing was deleted: %s must consent first, each with riskprop log retire %s and a configuration that names the log %s",
 			strings.Join(missing, ", "), old, s.log.Name)
+	}
+	if len(active) > 0 && !force {
+		return fmt.Errorf("nothing was deleted: %s wrote to the log %s after consenting: once those sessions are exported, add --force",
+			strings.Join(active, ", "), old)
 	}
 	size, err := jet.Delete(ctx, s.connection, old)
 	if errors.Is(err, jet.ErrIncomplete) {
