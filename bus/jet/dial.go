@@ -118,7 +118,8 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		errs = append(errs, fmt.Errorf("%s cannot connect to %s: %w", c.Name, server, explainDial(cmp.Or(d.last.err, err), d.last.raw != nil)))
+		err = explainDial(cmp.Or(d.last.err, err), d.last.raw != nil) // the library drops some dial errors
+		errs = append(errs, fmt.Errorf("%s cannot connect to %s: %w", c.Name, server, err))
 	}
 	return nil, errors.Join(errs...)
 }

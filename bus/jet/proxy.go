@@ -107,7 +107,7 @@ func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, err
 	case code >= 500, code == http.StatusRequestTimeout, code == http.StatusTooManyRequests:
 		return nil, fmt.Errorf("%w (the proxy %s answers %s)", ErrUnreachable, proxyName(proxy), status)
 	case code == http.StatusProxyAuthRequired, code == http.StatusUnauthorized: // tinyproxy sends both
-		remedy = "check the user and password; only Basic authentication is supported"
+		remedy = "check the user and password, in which spaces count; only Basic authentication is supported"
 		if proxy.User == nil {
 			remedy = "configure proxy, proxy_user and proxy_password_file"
 		}
