@@ -58,7 +58,8 @@ func TestBackupOverASlowLine(t *testing.T) {
 			if _, _, err := jet.Save(t.Context(), from, old.Log(), name, &file, nil); err != nil {
 				t.Fatal(err)
 			}
-			streams = append(streams, jet.Saved{Name: name, Open: func() (io.ReadCloser, error) { return io.NopCloser(&file), nil }})
+			open := func() (io.ReadCloser, error) { return io.NopCloser(&file), nil }
+			streams = append(streams, jet.Saved{Name: name, Open: open})
 		}
 		next, to := operatorOver(t, up)
 		if err := jet.Restore(t.Context(), to, next.Log(), streams, ignore); err != nil {

@@ -53,7 +53,7 @@ func (o LagOptions) CheckLag(ctx context.Context, u *ui.UI, log *jet.Log, roster
 		}
 	}
 	if len(lagging) > 0 {
-		return fmt.Errorf("%w: ask the operator to run riskprop log watch and riskprop log check, or accept it with --ignore-lag %s",
+		return fmt.Errorf("%w: ask the operator to run riskprop log watch and log check, or accept it with --ignore-lag %s",
 			ErrLagging, strings.Join(lagging, ","))
 	}
 	return nil

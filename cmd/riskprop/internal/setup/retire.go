@@ -72,7 +72,8 @@ func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old
 		return err
 	}
 	if shares, _ := os.ReadDir(p.Keys); len(shares) == 0 {
-		u.Warn("%s has imported no key share: shares are deleted with the log %s unless riskprop key export has saved them", p.Name, old)
+		u.Warn("%s has imported no key share: shares are deleted with the log %s unless riskprop key export has saved them",
+			p.Name, old)
 	}
 	u.Say("%s has consented: the operator can delete the log %s when all members have.", p.Name, old)
 	return nil
@@ -110,7 +111,7 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 			strings.Join(missing, ", "), old, s.log.Name)
 	}
 	if len(active) > 0 && !force {
-		return fmt.Errorf("nothing was deleted: %s wrote to the log %s after consenting: once those sessions are exported, add --force",
+		return fmt.Errorf("nothing was deleted: %s wrote to the log %s after consenting: export those sessions, then add --force",
 			strings.Join(active, ", "), old)
 	}
 	size, err := jet.Delete(ctx, s.connection, old)
