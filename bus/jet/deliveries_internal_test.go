@@ -140,16 +140,15 @@ func TestReports(t *testing.T) {
 // at another server must ask again, or it calls caughtUp before it has seen all heads of its own.
 func TestOwnHeadsAtAnotherServer(t *testing.T) {
 	nc := ConnectBare(t)
-	var resets atomic.Int32
+	var asked atomic.Int32
 	for subject, answer := range map[string]func(*nats.Msg) error{
 		"$JS.API.DIRECT.GET.>": func(m *nats.Msg) error {
-			last := fmt.Sprintf("%sRISK.risk.s.p.%d.all.a.head", HeadsPrefix, resets.Load()+1)
+			last := fmt.Sprintf("%sRISK.risk.s.p.%d.all.a.head", HeadsPrefix, asked.Add(1))
 			return m.RespondMsg(&nats.Msg{Header: nats.Header{
-				jetstream.SubjectHeader: {last}, jetstream.SequenceHeader: {fmt.Sprint(resets.Load() + 1)},
+				jetstream.SubjectHeader: {last}, jetstream.SequenceHeader: {fmt.Sprint(asked.Load())},
 			}, Data: []byte("x")})
 		},
 		"$JS.API.CONSUMER.RESET.>": func(m *nats.Msg) error {
-			resets.Add(1)
 			return m.Respond([]byte(`{"stream_name":"RISK","name":"a","num_pending":2}`))
 		},
 	} {

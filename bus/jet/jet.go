@@ -106,7 +106,7 @@ type Config struct {
 	APIPrefix string // prefix of the JetStream API; DefaultAPIPrefix if empty
 
 	// RetryFor is how long Append and Get retry before they give up, and how long Tail waits for
-	// its first answer. The default is 30 seconds. See Forever.
+	// its first answer. Time in transit does not count. The default is 30 seconds. See Forever.
 	RetryFor time.Duration
 	// ReplicaLag is how long the last record that Tail handled may be missing after an
 	// interruption, because a replica lags behind, before Tail reports a rollback. The default is

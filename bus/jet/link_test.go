@@ -32,7 +32,7 @@ func startConsortium(t testing.TB) *servertest.Site {
 }
 
 // overLink returns a handle of member a that reaches the server over a link.
-func overLink(t testing.TB, s *servertest.Site, mbit float64) (*jet.Log, *linktest.Link) {
+func overLink(t testing.TB, s *servertest.Site, mbit float64, retryFor time.Duration) (*jet.Log, *linktest.Link) {
 	t.Helper()
 	link := linktest.New(linktest.Shape{Mbit: mbit, RoundTrip: roundTrip})
 	t.Cleanup(link.Close)
@@ -45,7 +45,7 @@ func overLink(t testing.TB, s *servertest.Site, mbit float64) (*jet.Log, *linkte
 		t.Fatal(err)
 	}
 	t.Cleanup(nc.Close)
-	log, err := jet.New(t.Context(), nc, jet.Config{Stream: stream, Party: "a", APIPrefix: jet.MemberAPIPrefix})
+	log, err := jet.New(t.Context(), nc, jet.Config{Stream: stream, Party: "a", APIPrefix: jet.MemberAPIPrefix, RetryFor: retryFor})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,13 +86,13 @@ func concurrently(t *testing.T, n int, f func(partNumber) error) {
 	running.Wait()
 }
 
-// Parts that take longer than the timeout cross the link once, and do not interrupt a reader.
+// Parts that take longer than all timeouts cross the link once, and do not interrupt a reader.
 func TestSlowLink(t *testing.T) {
 	t.Parallel()
 	for mbit, parts := range map[float64]int{1: 1, 10: 10} {
 		t.Run(fmt.Sprint(mbit), func(t *testing.T) {
 			t.Parallel()
-			log, link := overLink(t, startConsortium(t), mbit)
+			log, link := overLink(t, startConsortium(t), mbit, 3*time.Second)
 			<-tail(t, log).caughtUp
 			data := random(partSize)
 			concurrently(t, parts, func(p partNumber) error { return log.Append(t.Context(), p.Subject(), data) })
@@ -114,7 +114,7 @@ func TestSlowLink(t *testing.T) {
 // A link that silently stops passing data is an outage, after which the transfers complete.
 func TestCutLink(t *testing.T) {
 	t.Parallel()
-	log, link := overLink(t, startConsortium(t), 0)
+	log, link := overLink(t, startConsortium(t), 0, jet.Forever)
 	x := tail(t, log)
 	<-x.caughtUp
 	link.Set(linktest.Shape{Cut: true})
@@ -134,7 +134,7 @@ func TestHeadsAreDownloadedOnce(t *testing.T) {
 	t.Parallel()
 	s := startConsortium(t)
 	size := writeSessions(t, s, 4, 25)
-	log, link := overLink(t, s, 100)
+	log, link := overLink(t, s, 100, 0)
 	stop := errors.New("stop")
 	err := bus.ReadAll(t.Context(), log, 0, bus.Heads, func(r bus.Record) error {
 		clear(r.Data) // the receiver owns them
@@ -192,7 +192,7 @@ func BenchmarkHistory(b *testing.B) {
 	for _, mbit := range []float64{100, 10} {
 		b.Run(fmt.Sprint(mbit, "Mbit"), func(b *testing.B) {
 			for b.Loop() {
-				log, link := overLink(b, s, mbit)
+				log, link := overLink(b, s, mbit, 0)
 				begun := time.Now()
 				for range 3 {
 					if got := countHeads(b, log, "risk.s11.p.*.all.*.head"); got != heads {

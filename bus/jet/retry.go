@@ -77,20 +77,20 @@ func (l *Log) persist(ctx context.Context, try func(context.Context) error, subj
 }
 
 // transfer is persist for a record whose attempts take their turns in a window. try returns the
-// record's size. Config.RetryFor counts from the first turn.
+// record's size. Config.RetryFor counts from the first turn, and excludes time on the link.
 func (l *Log) transfer(ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string) error {
 	release, err := w.acquire(ctx)
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, l.cfg.RetryFor)
-	defer cancel()
+	deadline := time.Now().Add(l.cfg.RetryFor)
 	var b backoff
 	var here stay
 	var last error // the last answer; a timeout only if there is none
 	for timeout := tryTimeout; ; l.retries.Add(1) {
 		var size int
-		err := l.attempt(limited, timeout, func(ctx context.Context) (err error) {
+		begun, allowed := time.Now(), min(timeout, time.Until(deadline))
+		err := l.attempt(ctx, allowed, func(ctx context.Context) (err error) {
 			size, err = try(ctx)
 			return err
 		}, subjects...)
@@ -99,23 +99,28 @@ func (l *Log) transfer(ctx context.Context, w *partWindow, try func(context.Cont
 			l.outages.Over()
 			return err
 		}
+		timedOut := errors.Is(err, context.DeadlineExceeded)
+		if timedOut {
+			err = fmt.Errorf("%w: the servers are electing a leader, overloaded or cut off (riskprop doctor)", err)
+		}
 		if !errors.Is(err, errAgain) {
 			l.outages.Met(err)
 		}
 		l.noAnswer(&here, err)
-		timedOut := errors.Is(err, context.DeadlineExceeded)
 		if last == nil || !timedOut {
 			last = err
 		}
 		if timedOut && w != nil { // the links between the servers may be slow, or their disks
 			timeout = min(timeout*3/2, maxTryTimeout)
 		}
-		again := b.pause(limited) // within the turn, so that failing transfers do not fill the link
+		deadline = deadline.Add(max(0, time.Since(begun)-allowed))
+		limited, cancel := context.WithDeadline(ctx, deadline)
+		b.pause(limited) // within the turn, so that failing transfers do not fill the link
 		release(size, false)
-		if again {
-			if release, err = w.acquire(limited); err == nil {
-				continue
-			}
+		release, err = w.acquire(limited)
+		cancel()
+		if err == nil {
+			continue
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -31,7 +31,7 @@ const (
 func (l *Log) withTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, maxTransit)
 	ctx, expire := context.WithCancelCause(ctx)
-	const prompt = 500 * time.Millisecond // most answers come earlier, and need no ping
+	prompt := min(timeout, 500*time.Millisecond) // most answers come earlier, and need no ping
 	timer := time.AfterFunc(prompt, func() {
 		l.barrier(ctx)
 		if sleep(ctx, timeout-prompt) {

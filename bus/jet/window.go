@@ -44,6 +44,9 @@ func (w *partWindow) limit() int {
 // acquire waits for a place in the window. The caller must call release once, with the size of the
 // record and whether the server gave a final answer.
 func (w *partWindow) acquire(ctx context.Context) (release func(size int, answered bool), err error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	if w == nil {
 		return func(int, bool) {}, nil
 	}
