@@ -57,10 +57,7 @@ func TestKillsInEveryPhase(t *testing.T) {
 // startSoak builds the binary, and starts servers that end with the test.
 func startSoak(t *testing.T) *soak {
 	t.Helper()
-	binary := filepath.Join(t.TempDir(), "riskprop")
-	if out, err := exec.Command("go", "build", "-o", binary, "../riskprop").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	binary := buildRiskprop(t)
 	// Keys of 512 bits are found in seconds. The opening waits for all members: the bytes of the
 	// log would depend on who is excluded.
 	s, err := newSoak(t.Context(), options{Riskprop: binary, Dir: t.TempDir(), KeyBits: 512, Accounts: 60, Grace: time.Hour})

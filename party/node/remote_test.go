@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -148,4 +149,66 @@ func TestPrefetchContinuesOnTicks(t *testing.T) {
 			t.Errorf("%d of %d parts were prefetched", log.reads.moved, parts)
 		}
 	})
+}
+
+// votedBulk is bulk in a round that is decided by votes.
+type votedBulk struct{ bulk }
+
+func (r *votedBulk) Plan() party.Plan {
+	plan := r.bulk.Plan()
+	plan.Majority = true
+	return plan
+}
+
+// slowReads is a log on which a part takes longer than a call of prefetch. It garbles the parts of
+// one member.
+type slowReads struct {
+	bus.Log
+	garbled string
+}
+
+func (l slowReads) Get(ctx context.Context, subject string) ([]byte, error) {
+	time.Sleep(4 * time.Second)
+	if slot, _ := schema.ParseSubject(subject); slot.From == l.garbled {
+		return []byte("other bytes"), nil
+	}
+	return l.Log.Get(ctx, subject)
+}
+
+// A party on a slow link votes against nobody for what it has not downloaded yet. Wrong parts of
+// one member do not keep it from reading those of the others.
+func TestSlowReaderVotesFairly(t *testing.T) {
+	for garbled, want := range map[string][]string{"": nil, "bob": {"bob"}} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			ticks := make(chan time.Time)
+			for i := range 3 {
+				config := w.bulkNode(t, i, &votedBulk{bulk{parts: 3, compute: func(int) {}}})
+				config.Log, config.Grace = slowReads{withoutVotes{config.Log, w.roster}, garbled}, time.Second
+				if i == 0 {
+					config.Ticks = ticks
+				}
+				go node.Run(t.Context(), config)
+				time.Sleep(time.Minute)
+			}
+			for range 10 {
+				time.Sleep(time.Minute)
+				select {
+				case ticks <- time.Now():
+				default: // alice has left with her result
+				}
+			}
+			time.Sleep(time.Minute)
+			for _, r := range w.store.Records() {
+				event, err := schema.Open(r.Subject, r.Data, w.roster)
+				if err == nil && event.Sender == 0 && event.Head != nil && event.Head.Kind == schema.Vote {
+					if !slices.Equal(event.Head.Absent, want) {
+						t.Errorf("garbled %q: alice votes without %v", garbled, event.Head.Absent)
+					}
+					return
+				}
+			}
+			t.Errorf("garbled %q: alice has not voted", garbled)
+		})
+	}
 }

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"riskprop/bus/linktest"
+)
+
+func buildRiskprop(t testing.TB) string {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "riskprop")
+	if out, err := exec.Command("go", "build", "-o", binary, "../riskprop").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return binary
+}
+
+// slowRun runs a propagation with all banks at 1 Mbit/s, and checks the scores and the log. It
+// returns the duration of the run and the bytes on alice's link.
+func slowRun(t testing.TB, accounts int) (took time.Duration, up, down int64) {
+	s, err := newSoak(t.Context(), options{
+		Riskprop: buildRiskprop(t), Dir: t.TempDir(), KeyBits: 512, Accounts: accounts, Grace: time.Minute, Links: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Stop()
+	run := func(id string, shape linktest.Shape) (up, down int64) {
+		for _, bank := range banks() {
+			s.network.set(bank, shape, false)
+			defer s.network.set(bank, linktest.Shape{}, false)
+		}
+		if err := s.runSession(t.Context(), id, "key", func(context.Context) {}); err != nil {
+			t.Fatal(err)
+		}
+		return s.network.links[linkEnds{"alice"}].Bytes()
+	}
+	keyUp, keyDown := run("key", linktest.Shape{})
+	begun := time.Now()
+	up, down = run("run", linktest.Shape{Mbit: 1, RoundTrip: bankRoundTrip})
+	took = time.Since(begun)
+	if err := s.checkLog(t.Context()); err != nil || s.retries > 0 || s.excluded > 0 {
+		t.Errorf("%d parties failed, %d results lack a member: %v", s.retries, s.excluded, err)
+	}
+	for ends, link := range s.network.links {
+		if bytes, _ := link.Bytes(); bytes == 0 {
+			t.Errorf("the link %v was bypassed", ends)
+		}
+	}
+	return took, up - keyUp, down - keyDown
+}
+
+// BenchmarkSlowRun is a whole run with full parts at 1 Mbit/s. %transfer is the share of its time
+// that the bytes on alice's link take at that rate.
+func BenchmarkSlowRun(b *testing.B) {
+	for b.Loop() {
+		took, up, down := slowRun(b, 15_000)
+		b.ReportMetric(took.Seconds(), "s/run")
+		b.ReportMetric(float64(up)/1e6, "MB-up")
+		b.ReportMetric(float64(down)/1e6, "MB-down")
+		b.ReportMetric(100*float64(up+down)*8/1e6/took.Seconds(), "%transfer")
+	}
+}
