@@ -79,7 +79,9 @@ func (o *operator) common() jetstream.StreamConfig {
 	for _, member := range o.want.Members {
 		sources = append(sources, HeadsStream(o.want.Name, member))
 	}
-	return o.taking(o.want.Name, sources...)
+	c := o.taking(o.want.Name, sources...)
+	c.MaxBytes = o.commonSize(len(sources), o.restored)
+	return c
 }
 
 // taking returns the configuration of a stream that takes over the messages of others. It must not
@@ -132,7 +134,8 @@ func (o *operator) consumer(reader string) jetstream.ConsumerConfig {
 // adapted returns a wanted configuration with what an existing stream keeps: what an operator may
 // choose, its quota if no other one is wanted, further replicas, the sources of members that are
 // not listed any more, and copies as sources.
-func (o *operator) adapted(want, have jetstream.StreamConfig) jetstream.StreamConfig {
+func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamInfo) jetstream.StreamConfig {
+	have := info.Config
 	if o.want.Quota == 0 {
 		want.MaxBytes = have.MaxBytes
 	}
@@ -144,6 +147,9 @@ func (o *operator) adapted(want, have jetstream.StreamConfig) jetstream.StreamCo
 		}
 	}
 	want.Sources = sources
+	if size := o.commonSize(len(sources), int64(info.State.Bytes)); size > 0 && want.Name == o.want.Name {
+		want.MaxBytes = max(size, have.MaxBytes)
+	}
 	want.Description, want.Placement, want.Metadata, want.Compression = have.Description, have.Placement, have.Metadata, have.Compression
 	return want
 }

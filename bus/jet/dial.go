@@ -175,14 +175,14 @@ func explainDial(err error, connected bool) error {
 	var network net.Error
 	meaning := ErrUnreachable
 	switch {
+	case crowded(err) != nil:
+		return crowded(err)
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrNoTLS), errors.Is(err, ErrProxy):
 		return err
 	case strings.Contains(err.Error(), "invalid websocket connection"): // also if a reverse proxy's server is down
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
 	case errors.Is(err, nats.ErrAuthorization):
 		meaning = ErrNotAdmitted
-	case errors.Is(err, nats.ErrMaxAccountConnectionsExceeded):
-		meaning = ErrCrowded
 	case errors.As(err, &certificate):
 		meaning = ErrCertificate
 	case errors.Is(err, nats.ErrSecureConnWanted), errors.Is(err, nats.ErrNoInfoReceived), errors.As(err, &header):

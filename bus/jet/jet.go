@@ -60,8 +60,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -82,18 +80,6 @@ const Forever = 100 * 365 * 24 * time.Hour
 
 // ErrDenied means that the server does not permit an operation.
 var ErrDenied = errors.New("the server does not permit this")
-
-// ErrVersion means that a server is too old for this package.
-var ErrVersion = errors.New("this needs nats-server 2.14 or newer")
-
-// checkVersion returns an error unless the server's version is 2.14 or newer.
-func checkVersion(version string) error {
-	var major, minor int
-	if _, err := fmt.Sscanf(version, "%d.%d.", &major, &minor); err != nil || major < 2 || major == 2 && minor < 14 {
-		return fmt.Errorf("%w: the server has version %.20q", ErrVersion, version)
-	}
-	return nil
-}
 
 // maxInFlight is the maximum number of concurrent Appends of one handle. Others wait.
 const maxInFlight = maxWindow
@@ -165,6 +151,7 @@ type Log struct {
 	retries  atomic.Uint64
 	outages  Outages
 	underway underway
+	absence  absence
 	single   atomic.Bool               // see Log.Unreplicated
 	heard    atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
 	behind   atomic.Pointer[time.Time] // since when the common stream lacks a head of this handle; nil if it does not
@@ -184,11 +171,20 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 	cfg = cfg.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, cfg.RetryFor)
 	defer cancel()
-	if err := nc.FlushWithContext(ctx); err != nil {
-		return nil, fmt.Errorf("reach the NATS server: %w", translate(err))
+	var version, cluster string
+	// If the connection drops, a flush fails as if it were closed, and the version is empty.
+	for try := 0; version == "" && try < 3; try++ {
+		if err := nc.FlushWithContext(ctx); err != nil && (nc.IsClosed() || !errors.Is(err, nats.ErrConnectionClosed)) {
+			return nil, fmt.Errorf("reach the NATS server: %w", translate(err))
+		}
+		cluster, version = nc.ConnectedClusterName(), nc.ConnectedServerVersion()
 	}
-	if err := checkVersion(nc.ConnectedServerVersion()); err != nil {
+	if err := checkVersion(version); err != nil {
 		return nil, err
+	}
+	old := memberVersion(version, cluster != "")
+	if old != nil && !old.Warning && cfg.APIPrefix == MemberAPIPrefix {
+		return nil, old
 	}
 	js, err := jetstream.NewWithAPIPrefix(nc, cfg.APIPrefix)
 	if err != nil {
@@ -229,27 +225,4 @@ func checkToken(kind, s string) error {
 		return fmt.Errorf("%w: %s name %q, want a name without dots", bus.ErrInvalid, kind, s)
 	}
 	return nil
-}
-
-// translate adds an explanation to an error of the client library.
-func translate(err error) error {
-	switch {
-	case errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrConnectionDraining):
-		return fmt.Errorf("%w: %w", bus.ErrClosed, err)
-	case errors.Is(err, nats.ErrReconnectBufExceeded): // Options disables this buffer
-		return errDisconnected
-	case errors.Is(err, nats.ErrNoResponders), errors.Is(err, jetstream.ErrNoStreamResponse):
-		return fmt.Errorf("%w: too few servers are running, or there is no such log", err)
-	case apiError(err).ErrorCode == codeNoRoom, strings.Contains(apiError(err).Description, "insufficient storage"): // a cluster says so with codeNoPeers
-		return fmt.Errorf("the servers' disks are too small for the quotas of all members: choose a smaller one (riskprop log create --quota), "+
-			"or free disk space and restart the servers: %w", err)
-	case apiError(err).ErrorCode == codeNoPeers:
-		return fmt.Errorf("fewer than %d servers of the cluster are running: %w", clusterReplicas, err)
-	case apiError(err).ErrorCode == codeStorageFull:
-		return fmt.Errorf("the servers' storage is full: free disk space, then restart the servers, "+
-			"which read the available space only when they start: %w", err)
-	case apiError(err).Code == http.StatusTooManyRequests:
-		return fmt.Errorf("the log is overloaded: %w", err)
-	}
-	return err
 }

@@ -113,12 +113,18 @@ func (l *Log) Outage() (Outage, bool) {
 	if !connected && errors.Is(l.nc.LastError(), nats.ErrAuthorization) {
 		present.Err = ErrNotAdmitted
 	}
+	if err := crowded(l.nc.LastError()); !connected && err != nil {
+		present.Err = err
+	}
+	if !out {
+		return l.absence.outage(time.Now())
+	}
 	return present, out
 }
 
 // Connected reports whether the log is currently answering. Data read before an outage may be
 // stale.
 func (l *Log) Connected() bool {
-	_, out := l.Outage()
-	return !out
+	outage, out := l.Outage()
+	return !out || errors.Is(outage.Err, errAbsent)
 }

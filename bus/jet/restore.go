@@ -34,6 +34,9 @@ func Restore(ctx context.Context, nc *Conn, cfg LogConfig, streams []Saved, prog
 	if err != nil {
 		return err
 	}
+	if err := o.admitBackup(ctx, streams[0]); err != nil {
+		return err
+	}
 	if err := o.clear(ctx); err != nil {
 		return err
 	}
@@ -162,7 +165,7 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 		return translate(err)
 	}
 	defer answers.Unsubscribe() // fails only on a closed connection, which has no subscriptions
-	chunk := make([]byte, chunkSize)
+	chunk := make([]byte, min(chunkSize, o.nc.MaxPayload()))
 	var sent int64
 	var pace uploadPace
 	for open, window, last := 0, narrowWindow, false; ; {

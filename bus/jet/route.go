@@ -1,6 +1,7 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -163,7 +164,7 @@ func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	if l.tls == nil {
 		defer context.AfterFunc(ctx, l.close)()
 		if err := l.secure(t.config); err != nil {
-			return route, err
+			return route, cmp.Or(crowded(err), err)
 		}
 	}
 	if g := l.greeted; g != nil && g.line != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -78,10 +79,13 @@ func (s StreamState) AlmostFull() bool {
 // So it also adds a member to a log that is in use, and changes the quotas and the number of
 // replicas. It takes nothing away: a member that is not listed any more keeps its streams. The
 // error wraps a *ConfigError for each stream and consumer that the server does not let it correct.
-// Only the operator can call Prepare.
+// It wraps [ErrLimit] if the account is too small. Only the operator can call Prepare.
 func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
+		return err
+	}
+	if err := o.admit(ctx); err != nil {
 		return err
 	}
 	for _, member := range cfg.Members {
@@ -115,33 +119,42 @@ func Check(ctx context.Context, nc *Conn, cfg LogConfig) ([]StreamState, error) 
 	if err != nil {
 		return nil, err
 	}
-	var states []StreamState
-	var errs []error
-	inspect := func(member string, want jetstream.StreamConfig) {
-		errs = append(errs, o.each(ctx, want.Name, func(ctx context.Context) error {
-			info, err := o.inspect(ctx, want)
-			if info != nil {
-				states = append(states, stateOf(member, info))
-			}
-			return err
-		}))
+	if err := o.once(ctx, o.readAccount, o.api("INFO")); errors.Is(err, ErrLimit) { // other errors recur below
+		return nil, err
 	}
+	var wanted []jetstream.StreamConfig
+	var owners []string
 	for _, member := range cfg.Members {
-		inspect(member, o.heads(member))
-		inspect(member, o.parts(member))
+		wanted, owners = append(wanted, o.heads(member), o.parts(member)), append(owners, member, member)
 	}
-	inspect("", o.common())
-	for _, reader := range cfg.readers() {
-		errs = append(errs, o.eachConsumer(ctx, reader, func(ctx context.Context) error {
-			behind, err := o.inspectConsumer(ctx, reader)
-			if err == nil && len(states) > 0 {
-				common := &states[len(states)-1]
-				common.Behind = max(common.Behind, behind)
-			}
-			return err
-		}))
+	wanted, owners = append(wanted, o.common()), append(owners, "")
+	readers := cfg.readers()
+	states, behind := make([]StreamState, len(wanted)), make([]int, len(readers))
+	errs := make([]error, len(wanted)+len(readers))
+	var running sync.WaitGroup // concurrently, so that an outage costs RetryFor only once
+	for i, want := range wanted {
+		running.Go(func() {
+			errs[i] = o.each(ctx, want.Name, func(ctx context.Context) error {
+				info, err := o.inspect(ctx, want)
+				if info != nil {
+					states[i] = stateOf(owners[i], info)
+				}
+				return err
+			})
+		})
 	}
-	return states, errors.Join(errs...)
+	for i, reader := range readers {
+		running.Go(func() {
+			errs[len(wanted)+i] = o.eachConsumer(ctx, reader, func(ctx context.Context) (err error) {
+				behind[i], err = o.inspectConsumer(ctx, reader)
+				return err
+			})
+		})
+	}
+	running.Wait()
+	common := &states[len(states)-1]
+	common.Behind = slices.Max(append(behind, common.Behind))
+	return slices.DeleteFunc(states, func(s StreamState) bool { return s.Name == "" }), errors.Join(errs...)
 }
 
 // ReadHead returns the head under a subject. It is for the operator; members use Log.Get.
@@ -203,6 +216,8 @@ type operator struct {
 	*Log
 	want     LogConfig
 	replicas int // as many as the servers can have
+	account  account
+	restored int64 // bytes that Restore puts into the common stream
 }
 
 func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error) {
@@ -214,9 +229,9 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 		return nil, err
 	}
 	if nc.ConnectedClusterName() == "" {
-		return &operator{l, cfg, 1}, nil
+		return &operator{Log: l, want: cfg, replicas: 1}, nil
 	}
-	return &operator{l, cfg, clusterReplicas}, nil
+	return &operator{Log: l, want: cfg, replicas: clusterReplicas}, nil
 }
 
 // each calls do for a stream, and again while its error is transient.
@@ -250,7 +265,7 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 	case !errors.As(err, &wrong):
 		return err
 	}
-	_, err = o.js.UpdateStream(ctx, o.adapted(want, info.Config))
+	_, err = o.js.UpdateStream(ctx, o.adapted(want, info))
 	if apiError(err).ErrorCode == codeUpdateRefused {
 		return fmt.Errorf("%w (the server does not correct that: %v)", wrong, err)
 	}
@@ -261,7 +276,7 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*jetstream.StreamInfo, error) {
 	s, err := o.js.Stream(ctx, want.Name)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		return nil, fmt.Errorf("%w: %w", bus.ErrNone, err)
+		return nil, missingError{err}
 	}
 	if err != nil {
 		return nil, err
@@ -273,7 +288,7 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 	if len(want.Subjects) == 0 && len(info.Config.Subjects) > 0 {
 		return nil, ErrOld
 	}
-	if d := differences(o.adapted(want, info.Config), info.Config); len(d) > 0 {
+	if d := differences(o.adapted(want, info), info.Config); len(d) > 0 {
 		return info, &ConfigError{Name: want.Name, Differences: d}
 	}
 	if info.Cluster != nil && info.Cluster.Leader == "" {
@@ -286,7 +301,7 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 func (o *operator) inspectConsumer(ctx context.Context, reader string) (behind int, err error) {
 	consumer, err := o.js.PushConsumer(ctx, o.want.Name, reader)
 	if errors.Is(err, jetstream.ErrConsumerNotFound) || errors.Is(err, jetstream.ErrStreamNotFound) {
-		return 0, fmt.Errorf("%w: %w", bus.ErrNone, err)
+		return 0, missingError{err}
 	}
 	if err != nil {
 		return 0, err

@@ -247,6 +247,7 @@ func TestPrepareWaitsForTheCluster(t *testing.T) {
 	refused := func(code, number int) any {
 		return map[string]any{"error": map[string]any{"code": code, "err_code": number}}
 	}
+	answer("$JS.API.INFO", func(*nats.Msg) any { return struct{}{} })
 	answer("$JS.API.STREAM.CREATE.R", func(m *nats.Msg) any {
 		created = true
 		return refused(400, int(jetstream.JSErrCodeStreamNameInUse))

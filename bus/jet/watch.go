@@ -142,7 +142,8 @@ func (o *operator) last(ctx context.Context, stream, subject string) (position, 
 // it. When a server fails, the stream can stop taking the heads of a member for half a minute or
 // longer. If it lacks heads and has taken none for some seconds, Watch makes another server lead
 // it, which ends that. If that does not help, or there is no other server, it calls [Retake]. It
-// reports either as mended.
+// reports either as mended. If the account requires a size for the common stream, Watch raises it
+// before the stream is full.
 func Watch(ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[string]Progress, mended bool, err error)) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -156,6 +157,7 @@ func Watch(ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[str
 		all, err := o.look(ctx)
 		if len(all) > 0 {
 			here = stay{}
+			err = errors.Join(err, o.once(ctx, o.grow))
 		} else if err != nil {
 			o.noAnswer(&here, err)
 		}

@@ -1,0 +1,197 @@
+package jet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/klauspost/compress/s2"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// commonShare is the room for a member in the common stream, as a multiple of its quota of heads.
+// The header that the server adds can triple the size of the smallest message.
+const commonShare = 4
+
+// account holds the limits and the usage of the log's account. The zero value has no limits.
+type account struct {
+	jetstream.Tier
+	weight int64 // how often a byte of a stream counts: once in a tier, otherwise for each replica
+}
+
+// readAccount makes one attempt to read the account.
+func (o *operator) readAccount(ctx context.Context) error {
+	var info jetstream.AccountInfo
+	m, err := o.nc.RequestWithContext(ctx, o.api("INFO"), nil)
+	if err == nil {
+		err = readAnswer(m.Data, &info)
+	}
+	if err != nil {
+		return err
+	}
+	o.account = account{info.Tier, int64(o.replicas)}
+	if tier, ok := info.Tiers[fmt.Sprint("R", o.replicas)]; ok {
+		tier.Store /= uint64(o.replicas)
+		o.account = account{tier, 1}
+	}
+	return nil
+}
+
+// loadAccount reads the account, unless the operator is not permitted to.
+func (o *operator) loadAccount(ctx context.Context) error {
+	if err := o.persist(ctx, o.readAccount, o.api("INFO")); err != nil && !errors.Is(err, ErrDenied) {
+		return fmt.Errorf("read the account's limits: %w", err)
+	}
+	return nil
+}
+
+// commonSize returns the size limit of a common stream with so many sources and bytes. It has none
+// unless the account requires one. Second copies have no bound, so the limit grows in steps that
+// keep a quarter of a step free.
+func (o *operator) commonSize(sources int, used int64) int64 {
+	if !o.account.Limits.MaxBytesRequired {
+		return -1
+	}
+	step := commonShare * max(headsQuota, o.heads("").MaxBytes) * int64(max(sources, 1))
+	size := ((used+step/4)/step + 1) * step
+	if most := o.account.Limits.StoreMaxStreamBytes; most > 0 {
+		return min(size, most)
+	}
+	return size
+}
+
+// grow raises the size limit of the common stream if it is nearly reached.
+func (o *operator) grow(ctx context.Context) error {
+	common, err := o.js.Stream(ctx, o.want.Name)
+	if err != nil {
+		return err
+	}
+	info := common.CachedInfo()
+	config := info.Config
+	if isParked(config) || !stateOf("", info).AlmostFull() {
+		return nil
+	}
+	if err := o.readAccount(ctx); err != nil {
+		return err
+	}
+	config.MaxBytes = o.commonSize(len(config.Sources), int64(info.State.Bytes))
+	if config.MaxBytes <= info.Config.MaxBytes {
+		return nil
+	}
+	if err := o.account.checkStorage(0, config.MaxBytes-info.Config.MaxBytes); err != nil {
+		return err
+	}
+	_, err = o.js.UpdateStream(ctx, config)
+	return err
+}
+
+// admitBackup is admit for a log whose common stream must hold a snapshot.
+func (o *operator) admitBackup(ctx context.Context, common Saved) error {
+	if err := CheckSnapshots(o.nc); err != nil {
+		return err
+	}
+	if err := o.admit(ctx); err != nil || !o.account.Limits.MaxBytesRequired {
+		return err
+	}
+	file, err := common.Open()
+	if err != nil {
+		return err
+	}
+	defer file.Close() // it is only read
+	size, err := io.Copy(io.Discard, s2.NewReader(file))
+	o.restored = size + size/4 // the store needs more for each message than a snapshot
+	return err
+}
+
+// admit fails if the account cannot take what Prepare would add. The server would refuse only half
+// way, and it reports the account's storage limit as a lack of disk space.
+func (o *operator) admit(ctx context.Context) error {
+	if err := o.loadAccount(ctx); err != nil {
+		return err
+	}
+	limits := o.account.Limits
+	if max(limits.MaxStore, limits.StoreMaxStreamBytes) <= 0 && max(limits.MaxStreams, limits.MaxConsumers) <= 0 {
+		return nil
+	}
+	have, err := o.streams(ctx)
+	if errors.Is(err, ErrDenied) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	wanted := []jetstream.StreamConfig{o.common()}
+	for _, member := range o.want.Members {
+		wanted = append(wanted, o.heads(member), o.parts(member))
+	}
+	var reserved, added, largest int64
+	streams, consumers := o.account.Streams, 0
+	for _, want := range wanted {
+		var before int64
+		if info := find(have, want.Name); info != nil {
+			want, before = o.adapted(want, info), max(0, info.Config.MaxBytes)
+		} else {
+			streams++
+			if want.Name == o.want.Name && want.MaxBytes < 0 {
+				want.MaxBytes = 1 // as the server counts it
+			}
+		}
+		reserved += before
+		if after := max(0, want.MaxBytes); after != before {
+			added, largest = added+after-before, max(largest, after)
+		}
+	}
+	if common := find(have, o.want.Name); common != nil {
+		consumers = common.State.Consumers
+	}
+	errs := []error{o.account.checkStorage(reserved, added)}
+	if limits.MaxStreams > 0 && streams > max(limits.MaxStreams, o.account.Streams) {
+		errs = append(errs, exceeded(codeMaxStreams, "%d streams, and needs %d", limits.MaxStreams, streams))
+	}
+	if need := len(o.want.readers()); limits.MaxConsumers > 0 && need > max(limits.MaxConsumers, consumers) {
+		errs = append(errs, exceeded(codeMaxConsumers, "%d consumers, and needs %d", limits.MaxConsumers, need))
+	}
+	if most := limits.StoreMaxStreamBytes; most > 0 && largest > most {
+		errs = append(errs, exceeded(codeStreamSize, "%d bytes per stream, and needs %d", most, largest))
+	}
+	return errors.Join(errs...)
+}
+
+func exceeded[N int | int64](code jetstream.ErrorCode, format string, limit, need N) *Problem {
+	return problem("the log's NATS account is limited to "+fmt.Sprintf(format, limit, need), accountLimits[code].remedy, ErrLimit)
+}
+
+// checkStorage fails if a log that has reserved some bytes cannot add more. The replicas of other
+// streams are unknown, so those count once.
+func (a account) checkStorage(reserved, added int64) error {
+	need := max(0, int64(a.ReservedStore)-reserved) + (reserved+added)*a.weight
+	if added <= 0 || a.Limits.MaxStore <= 0 || need <= a.Limits.MaxStore {
+		return nil
+	}
+	p := exceeded(codeAccountFull, "%d bytes of storage, and needs %d for the quotas", a.Limits.MaxStore, need)
+	p.Remedy += smallerQuota
+	return p
+}
+
+// CheckAccount compares the limits of the operator's account with what the log needs, whether or not
+// it exists. If one is too low, the error wraps a [*Problem] and [ErrLimit].
+func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
+	o, err := newOperator(ctx, nc, cfg)
+	if err != nil {
+		return err
+	}
+	if err := o.admit(ctx); err != nil {
+		return err
+	}
+	limits, used := o.account.Limits, int64(o.account.Store)
+	switch most := limits.MaxStore; {
+	case most > 0 && used > min(most-MaxPartMessage, most/5*4):
+		p := exceeded(codeAccountFull, "%d bytes of storage, and has used %d", most, used)
+		p.Warning = used <= most-MaxPartMessage
+		return p
+	case limits.MaxStreams > 0 && o.account.Streams >= limits.MaxStreams:
+		return warning("the log's NATS account has no stream left for the repairs of riskprop log watch",
+			accountLimits[codeMaxStreams].remedy, ErrLimit)
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package jet
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus"
+)
+
+// ErrLimit means that a limit of the NATS server or account is too low for the log.
+var ErrLimit = errors.New("a limit of the NATS server or account is too low")
+
+// Problem is an error with a known remedy. It wraps errors such as [ErrLimit] or [ErrVersion].
+type Problem struct {
+	Cause, Remedy string
+	Warning       bool // sessions may still work
+
+	wraps []error
+}
+
+// Error returns the cause and the remedy.
+func (p *Problem) Error() string { return p.Cause + ": " + p.Remedy }
+
+// Unwrap returns the kind of the problem, and the underlying error if there is one.
+func (p *Problem) Unwrap() []error { return p.wraps }
+
+func problem(cause, remedy string, wraps ...error) *Problem {
+	return &Problem{Cause: cause, Remedy: remedy, wraps: wraps}
+}
+
+func warning(cause, remedy string, wraps ...error) *Problem {
+	return &Problem{Cause: cause, Remedy: remedy, Warning: true, wraps: wraps}
+}
+
+// missingError means that a stream or a consumer does not exist, or that the server cannot load it.
+type missingError struct{ err error }
+
+func (missingError) Error() string     { return "not found" }
+func (e missingError) Unwrap() []error { return []error{bus.ErrNone, e.err} }
+
+// Error codes of the server for the limits of an account.
+const (
+	codeAccountFull  jetstream.ErrorCode = 10002
+	codeMaxConsumers jetstream.ErrorCode = 10026
+	codeMaxStreams   jetstream.ErrorCode = 10027
+	codeNoJetStream  jetstream.ErrorCode = 10039
+	codeSizeRequired jetstream.ErrorCode = 10113
+	codeNoTier       jetstream.ErrorCode = 10120
+	codeStreamSize   jetstream.ErrorCode = 10122
+)
+
+const (
+	askAdmin     = "ask the servers' administrator to "
+	smallerQuota = ", or choose a smaller quota (riskprop log create --quota)"
+	raiseStorage = askAdmin + "raise the account's max_file, or delete an old log (riskprop log retire)"
+	raisePayload = askAdmin + "set max_payload to 1MB or more, for the servers and for this party's account"
+)
+
+// accountLimits explains the refusals that are due to the log's account.
+var accountLimits = map[jetstream.ErrorCode]struct{ cause, remedy string }{
+	codeAccountFull:  {"has reached its storage limit", raiseStorage},
+	codeMaxConsumers: {"has reached its consumer limit", askAdmin + "raise max_consumers"},
+	codeMaxStreams:   {"has reached its stream limit", askAdmin + "raise max_streams"},
+	codeNoJetStream:  {"has no JetStream", askAdmin + "enable JetStream for it"},
+	codeSizeRequired: {"requires a size for every stream (max_bytes_required)", "run riskprop log create --quota"},
+	codeNoTier:       {"has no limits for this number of replicas", askAdmin + "add the tiers R1 and, on a cluster, R3"},
+	codeStreamSize:   {"limits the size of a stream", askAdmin + "raise disk_max_stream_bytes" + smallerQuota},
+}
+
+// crowded returns an error that wraps ErrCrowded if err is due to a connection limit, otherwise nil.
+func crowded(err error) error {
+	header, plain := errors.AsType[tls.RecordHeaderError](err) // a full server refuses before the TLS handshake
+	switch {
+	case errors.Is(err, nats.ErrMaxAccountConnectionsExceeded):
+		return fmt.Errorf("%w, or have the account's max_connections raised (%w)", ErrCrowded, err)
+	case errors.Is(err, nats.ErrMaxConnectionsExceeded), plain && string(header.RecordHeader[:]) == "-ERR ":
+		return problem("the server has reached its connection limit", askAdmin+"raise max_connections", ErrCrowded, ErrLimit, err)
+	}
+	return nil
+}
+
+// translate adds an explanation to an error of the client library.
+func translate(err error) error {
+	if _, explained := errors.AsType[*Problem](err); explained {
+		return err
+	}
+	api := apiError(err)
+	if limit, ok := accountLimits[api.ErrorCode]; ok {
+		p := problem("the log's NATS account "+limit.cause, limit.remedy, ErrLimit, err)
+		if api.ErrorCode == codeAccountFull { // a writer waits, as it does for its own quota
+			p.wraps = append(p.wraps, ErrFull)
+		}
+		return p
+	}
+	switch {
+	case errors.Is(err, nats.ErrConnectionClosed) || errors.Is(err, nats.ErrConnectionDraining):
+		return fmt.Errorf("%w: %w", bus.ErrClosed, err)
+	case errors.Is(err, nats.ErrReconnectBufExceeded): // Options disables this buffer
+		return errDisconnected
+	case errors.Is(err, nats.ErrMaxPayload):
+		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
+	case errors.Is(err, nats.ErrNoResponders), errors.Is(err, jetstream.ErrNoStreamResponse):
+		return fmt.Errorf("%w: too few servers are running, or there is no such log, or it lacks a stream or consumer: "+
+			"check the log's name, and ask the operator to run riskprop doctor and riskprop log create", err)
+	case api.ErrorCode == codeNoRoom, strings.Contains(api.Description, "insufficient storage"): // a cluster sends codeNoPeers
+		return fmt.Errorf("the servers' disks are too small for the quotas of all members: choose a smaller one "+
+			"(riskprop log create --quota), or free disk space and restart the servers: %w", err)
+	case api.ErrorCode == codeNoPeers:
+		return fmt.Errorf("fewer than %d servers of the cluster are running: %w", clusterReplicas, err)
+	case api.ErrorCode == codeStorageFull:
+		return fmt.Errorf("the servers' storage is full: free disk space, then restart the servers, "+
+			"which read the available space only when they start: %w", err)
+	case api.Code == http.StatusTooManyRequests:
+		return fmt.Errorf("the log is overloaded: %w", err)
+	}
+	return err
+}

@@ -1,0 +1,92 @@
+package jet
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// ErrVersion means that a server is too old for this package, or for one of its operations.
+var ErrVersion = errors.New("this needs a newer nats-server")
+
+// headerRoom bounds the headers of an Append, which count towards max_payload.
+const headerRoom = 64
+
+// needVersion returns a problem if version is older than 2.minor.patch, or malformed.
+func needVersion(version string, minor, patch int, purpose string) *Problem {
+	have := make([]int, 3)
+	_, err := fmt.Sscanf(version, "%d.%d.%d", &have[0], &have[1], &have[2])
+	if err == nil && slices.Compare(have, []int{2, minor, patch}) >= 0 {
+		return nil
+	}
+	cause := fmt.Sprintf("the server has version %.20q, and %s nats-server 2.%d.%d or newer", version, purpose, minor, patch)
+	return problem(cause, askAdmin+"upgrade to 2.15 or newer", ErrVersion)
+}
+
+// checkVersion fails for a server that cannot reset consumers.
+func checkVersion(version string) error {
+	if p := needVersion(version, 14, 0, "a log needs"); p != nil {
+		return p
+	}
+	return nil
+}
+
+// memberVersion returns a problem if the server drops its reply to a consumer reset that comes from
+// another account. In a cluster that is a warning: the reply arrives through any other server than
+// the consumer's leader, and Tail tries the servers in turn.
+func memberVersion(version string, cluster bool) *Problem {
+	p := needVersion(version, 14, 4, "reading from a member's account needs")
+	if p != nil && cluster && checkVersion(version) == nil {
+		p.Cause += " (it stalls while a party is connected to the leader of its consumer)"
+		p.Warning = true
+	}
+	return p
+}
+
+// CheckSnapshots returns an error that wraps [ErrVersion] if the connected server is too old for
+// [Save] and [Restore].
+func CheckSnapshots(nc *Conn) error {
+	version := nc.ConnectedServerVersion() // empty while reconnecting
+	if p := needVersion(version, 15, 0, "log backup, log check and log restore need"); p != nil && version != "" {
+		return p
+	}
+	return nil
+}
+
+// CheckServer returns the problems that the connected server poses for members that have their own
+// accounts and write records of up to size bytes.
+func CheckServer(nc *Conn, size int) (problems []*Problem) {
+	err := nc.Flush() // the account's max_payload arrives after the login
+	version := nc.ConnectedServerVersion()
+	if err != nil || version == "" {
+		return nil // the next request reports the outage
+	}
+	if p := memberVersion(version, nc.ConnectedClusterName() != ""); p != nil {
+		problems = append(problems, p)
+	}
+	if have := nc.MaxPayload(); have < int64(size+headerRoom) {
+		cause := fmt.Sprintf("max_payload is %d bytes, and a full part needs %d, so only small sessions work", have, size+headerRoom)
+		problems = append(problems, warning(cause, raisePayload, ErrLimit))
+	}
+	return problems
+}
+
+// CheckServer calls [CheckServer] with the handle's connection.
+func (l *Log) CheckServer(size int) []*Problem { return CheckServer(l.nc, size) }
+
+// TimeUpload sends size bytes to a member's stream, or as many as max_payload allows, and returns
+// their number and the time until the reply. Nothing is stored: they are the body of a read request.
+func (l *Log) TimeUpload(ctx context.Context, member string, size int) (sent int, took time.Duration, err error) {
+	at, err := l.placeOf("risk.probe.probe.0.all." + member + ".head")
+	if err != nil {
+		return 0, 0, err
+	}
+	body := make([]byte, max(0, min(int64(size), l.nc.MaxPayload())))
+	rand.Read(body) // incompressible, like a part
+	begun := time.Now()
+	_, err = l.nc.RequestWithContext(ctx, l.directGet(at), body)
+	return len(body), time.Since(begun), translate(err)
+}

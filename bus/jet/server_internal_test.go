@@ -1,0 +1,60 @@
+package jet
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"net"
+	"testing"
+)
+
+// greeter is a server that only sends its greeting and answers pings.
+type greeter struct{ version, cluster string }
+
+func (g greeter) InProcessConn() (net.Conn, error) {
+	client, server := net.Pipe()
+	go func() {
+		defer server.Close()
+		fmt.Fprintf(server, "INFO {\"version\":%q,\"cluster\":%q,\"max_payload\":1048576}\r\n", g.version, g.cluster)
+		for lines := bufio.NewScanner(server); lines.Scan(); {
+			if lines.Text() == "PING" {
+				fmt.Fprint(server, "PONG\r\n")
+			}
+		}
+	}()
+	return client, nil
+}
+
+func TestVersionByUse(t *testing.T) {
+	type works struct{ oneAccount, member, withoutProblem, snapshots bool }
+	for server, want := range map[greeter]works{
+		{"2.12.9", "c"}:     {},
+		{"2.14.0", ""}:      {true, false, false, false},
+		{"2.14.3", ""}:      {true, false, false, false},
+		{"2.14.3", "c"}:     {true, true, false, false},
+		{"2.14.4", ""}:      {true, true, true, false},
+		{"2.14.11", ""}:     {true, true, true, false},
+		{"2.15.0-RC.1", ""}: {true, true, true, true},
+	} {
+		nc, err := ConnectInProcess(server, "alice")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer nc.Close()
+		accepted := func(_ *Log, err error) bool {
+			if err != nil && !errors.Is(err, ErrVersion) {
+				t.Errorf("%v: %v", server, err)
+			}
+			return err == nil
+		}
+		got := works{
+			accepted(New(t.Context(), nc, Config{Stream: "RISK", Party: "alice"})),
+			accepted(New(t.Context(), nc, Config{Stream: "RISK", Party: "alice", APIPrefix: MemberAPIPrefix})),
+			len(CheckServer(nc, 512<<10)) == 0,
+			accepted(nil, CheckSnapshots(nc)),
+		}
+		if got != want {
+			t.Errorf("%v: %+v, want %+v", server, got, want)
+		}
+	}
+}
