@@ -6,6 +6,8 @@
 //   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
+//   - line.go times the line, and reads the latest records.
+//   - operator.go checks what only the operator sees: account limits, streams and replicas.
 //
 // A check is left out if it needs something that an earlier one found to be missing. So the first
 // failure is the one to correct first.
@@ -16,12 +18,14 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/disk"
+	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/schema"
@@ -153,6 +157,28 @@ func (c *checker) warn(check, remedy, format string, args ...any) {
 
 func (c *checker) fail(check, remedy, format string, args ...any) {
 	c.add(finding{check, verdictFailed, fmt.Sprintf(format, args...), remedy})
+}
+
+// report adds the findings for an error. remedy is for errors that do not bring their own.
+func (c *checker) report(check, remedy string, err error) {
+	problem, known := errors.AsType[*jet.Problem](err)
+	joined, several := err.(interface{ Unwrap() []error })
+	switch {
+	case known && several && err != error(problem):
+		for _, err := range joined.Unwrap() {
+			c.report(check, remedy, err)
+		}
+	case known && problem.Warning:
+		c.warn(check, problem.Remedy, "%s", problem.Cause)
+	case known:
+		c.fail(check, problem.Remedy, "%s", problem.Cause)
+	case errors.Is(err, jet.ErrCrowded):
+		c.fail(check, "stop other processes of this party, or ask the servers' administrator to raise max_connections", "%v", err)
+	case errors.Is(err, jet.ErrFull):
+		c.fail(check, "ask the operator to run riskprop log create --quota", "%v", err)
+	default:
+		c.fail(check, remedy, "%v", err)
+	}
 }
 
 // checkClock checks that the local clock was set at all. checkSkew compares it with the log's.

@@ -32,9 +32,10 @@ type logCheck struct {
 	slot   schema.Slot // of the record
 	data   []byte      // the record, an abort; nil for an auditor, who signs nothing
 
-	before, after time.Time       // the local time before and after the record was written
+	before, after time.Time       // the local time before the record was written, and after it was read
 	own           bus.Record      // the record as the log delivers it
 	peers         map[string]peer // the latest valid head of every other member
+	latest        []bus.Record    // the last heads on the log
 }
 
 // peer is what a member's head tells about its program.
@@ -52,26 +53,37 @@ type rights interface {
 
 // checkLog checks the log, through the servers that admit the party.
 func (c *checker) checkLog(ctx context.Context, servers []string) {
-	admitted := *c.party
-	admitted.Servers = servers
-	if c.id.Role == config.Operator {
-		c.checkStream(ctx, &admitted)
-		return
-	}
-	handle := jet.Config{RetryFor: c.timeout}
-	log, closeLog, err := member.DialWith(ctx, &admitted, c.id, handle, c.logger)
+	credentials, err := member.Credentials(c.party, c.id)
 	if err != nil {
-		c.fail("log", readServerLog, "%v", err)
+		c.fail("log", "correct the configuration", "%v", err)
 		return
 	}
-	defer closeLog()
+	connection, err := jet.Dial(ctx, servers, credentials, c.logError)
+	if err != nil {
+		c.report("log", readServerLog, err)
+		return
+	}
+	defer connection.Close()
+	if c.id.Role == config.Operator {
+		c.checkStream(ctx, connection)
+		return
+	}
+	log, err := c.openLine(ctx, connection)
+	if err != nil {
+		c.report("log", readServerLog, err)
+		return
+	}
 	l, err := newLogCheck(c, log, func(ctx context.Context) (rights, error) { return log.Rights(ctx) })
 	if err != nil {
 		c.fail("log", "check that the identity and the consortium file are from the same version of riskprop", "%v", err)
 		return
 	}
-	l.checkAll(ctx)
-	if log.Unreplicated() {
+	failed := c.Failed
+	if l.checkAll(ctx); c.Failed == failed {
+		c.checkLine(ctx, log)
+		l.checkLatest(ctx)
+	}
+	if log.reader.Unreplicated() {
 		c.warn("log", "ask the operator to run riskprop log create, which makes copies on the other servers",
 			"the log is on a single server of the cluster: if that loses its disk, the log is lost")
 	}
@@ -105,33 +117,39 @@ func (l *logCheck) checkAll(ctx context.Context) {
 	l.checkPeers()
 }
 
-// checkAnswers asks a member's streams for records that do not exist.
+// checkAnswers asks the streams of all members for records that do not exist.
 func (l *logCheck) checkAnswers(ctx context.Context) bool {
-	private := l.slot
-	private.To, private.Part = l.id.Name, 0
-	slots := []schema.Slot{l.slot, private}
-	if l.id.Role != config.Member {
-		slots = []schema.Slot{member.NoteSlot(l.slot.Session, l.others()[0])} // only members have streams
-	}
-	for _, slot := range slots {
-		if _, err := l.log.Get(ctx, slot.Subject()); !errors.Is(err, bus.ErrNone) {
-			l.fail("log", "check the name of the log in the configuration, and ask the operator whether the servers are running, and the log was created (riskprop log create)",
-				"the log %s does not answer: %v", l.party.Log, err)
-			return false
+	const remedy = "check the name of the log in the configuration, and ask the operator whether the servers are running, " +
+		"and the log was created (riskprop log create)"
+	for _, name := range l.roster.Names() {
+		head := member.NoteSlot(l.slot.Session, name)
+		part := head
+		if part.Part = 0; l.id.Role == config.Member {
+			part.To = l.id.Name
+		}
+		streams := []string{jet.HeadsStream(l.party.Log, name), jet.PartsStream(l.party.Log, name)}
+		for i, slot := range []schema.Slot{head, part} {
+			if _, err := l.log.Get(ctx, slot.Subject()); !errors.Is(err, bus.ErrNone) {
+				l.fail("log", remedy, "the log %s does not answer for its stream %s: %v", l.party.Log, streams[i], err)
+				return false
+			}
 		}
 	}
 	l.ok("log", "the log %s answers; only the operator's doctor can check its settings", l.party.Log)
 	return true
 }
 
-// readHeads reads the first heads of all sessions, up to the end of the log. With own, it goes on
+// readHeads reads the heads of all sessions, up to the end of the log. With own, it goes on
 // until it has read the record of this run.
 func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
-	ctx, cancel := context.WithTimeout(ctx, 2*l.timeout)
-	defer cancel()
 	errCaughtUp := errors.New("everything on the log has been read")
-	err := l.log.Tail(ctx, 0, schema.FirstHeads, func(record bus.Record) error {
-		l.keep(record)
+	err := l.log.Tail(ctx, 0, bus.Heads, func(record bus.Record) error {
+		if bus.Match(schema.FirstHeads, record.Subject) {
+			l.keep(record)
+		}
+		if !own {
+			l.latest = append(l.latest[max(0, len(l.latest)+1-latestHeads):], record)
+		}
 		return nil
 	}, func() error {
 		if own && l.own.Seq == 0 {
@@ -143,8 +161,13 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 		return true
 	}
 	remedy := "ask the operator whether the servers are running, and to run riskprop log create"
-	if errors.Is(err, jet.ErrDenied) {
+	switch {
+	case errors.Is(err, jet.ErrDenied):
 		remedy = reconfigure
+	case errors.Is(err, jet.ErrDamaged):
+		remedy = findDamage
+	case own:
+		remedy = "ask the operator to run riskprop doctor, and to keep riskprop log watch running"
 	}
 	l.fail("read", remedy, "the heads on the log cannot be read: %v", err)
 	return false
@@ -159,7 +182,7 @@ func (l *logCheck) keep(record bus.Record) {
 	event, err := schema.Open(record.Subject, record.Data, l.roster)
 	switch {
 	case record.Subject == l.slot.Subject() && err == nil:
-		l.own = record
+		l.own, l.after = record, l.now() // the common stream stamps it, which can be seconds after Append
 	case slot.From == l.id.Name:
 	case err != nil:
 		l.peers[slot.From] = peer{record.Time, ui.Unknown, "has written for a consortium with other members or keys than " + l.party.Consortium + " lists"}
@@ -212,9 +235,8 @@ func (l *logCheck) checkRights(ctx context.Context) {
 func (l *logCheck) checkPublish(ctx context.Context) bool {
 	l.before = l.now()
 	err := l.log.Append(ctx, l.slot.Subject(), l.data)
-	l.after = l.now()
 	if err != nil {
-		l.fail("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full", "%v", err)
+		l.report("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full", err)
 		return false
 	}
 	l.ok("publish", "the log has accepted the record %s", l.slot.Subject())
@@ -294,78 +316,4 @@ func (l *logCheck) checkPeers() {
 		return
 	}
 	l.ok("peers", "%s", detail)
-}
-
-// checkStream checks the streams and consumers of the log, which only the operator can see.
-func (c *checker) checkStream(ctx context.Context, p *config.Party) {
-	credentials, err := member.Credentials(p, c.id)
-	if err != nil {
-		c.fail("log", "correct the configuration", "%v", err)
-		return
-	}
-	connection, err := jet.Dial(ctx, p.Servers, credentials, c.logError)
-	if err != nil {
-		c.fail("log", readServerLog, "%v", err)
-		return
-	}
-	defer connection.Close()
-	log := member.DescribeLog(p, c.consortium)
-	log.RetryFor = c.timeout
-	states, err := jet.Check(ctx, connection, log)
-	var wrong *jet.ConfigError
-	switch {
-	case errors.Is(err, bus.ErrNone) && len(states) == 0:
-		c.fail("log", "create it with riskprop log create, or correct its name in the configuration", "there is no log %s on these servers", p.Log)
-		return
-	case errors.Is(err, bus.ErrNone), errors.As(err, &wrong):
-		c.fail("log", "run riskprop log create: it creates what is missing, and corrects the rest", "%v", err)
-		return
-	case errors.Is(err, jet.ErrOld):
-		c.fail("log", "write the name of a new log into the configurations of all parties, under log", "%v", err)
-		return
-	case err != nil:
-		c.fail("log", readServerLog, "%v", err)
-		return
-	}
-	for _, s := range states {
-		c.checkQuota(s)
-	}
-	c.checkReplicas(states)
-	c.checkOrder(ctx, connection, log)
-}
-
-// checkQuota says how full a stream is.
-func (c *checker) checkQuota(s jet.StreamState) {
-	if s.AlmostFull() {
-		c.warn("log", "give each member more room with riskprop log create --quota, or begin a new log",
-			"%s has used %.0f %% of its quota of %s: when it is full, %s cannot write", s.Name, 100*float64(s.Bytes)/float64(s.Quota), ui.Size(s.Quota), s.Member)
-		return
-	}
-	c.ok("log", "%s has the right settings (records: %d, %s, replicas: %d)", s.Name, s.Messages, ui.Size(int64(s.Bytes)), s.Replicas)
-}
-
-// checkReplicas warns if another server must not fail, or be restarted, yet.
-func (c *checker) checkReplicas(states []jet.StreamState) {
-	behind := 0
-	for _, s := range states {
-		if s.Behind > 0 {
-			behind++
-		}
-	}
-	if behind > 0 {
-		c.warn("log", "start the server that is missing, see that no firewall is between the servers, or wait until it has caught up",
-			"%d of %d streams are not on all servers: until they are, no other server may fail", behind, len(states))
-	}
-}
-
-// checkOrder checks that everybody gets the heads of each member.
-func (c *checker) checkOrder(ctx context.Context, connection *jet.Conn, log jet.LogConfig) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	if err := jet.Settle(ctx, connection, log); err != nil {
-		c.fail("log", "run riskprop log watch, which mends that within half a minute; with a single server, restart it",
-			"the common stream does not take the heads of all members: %v", err)
-		return
-	}
-	c.ok("log", "the common stream has the heads of all members")
 }

@@ -82,6 +82,8 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 		return false
 	}
 	switch {
+	case errors.Is(err, jet.ErrCrowded):
+		c.report("server", readServerLog, err)
 	case err != nil:
 		c.fail("tls", "check that this is the server's port for "+server.Scheme+":// clients, that the server has TLS, "+
 			"and that nothing on the way changes the traffic", "%v", err)
@@ -179,12 +181,12 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 			"%s does not admit the key of %s", server, c.id.Name)
 		return false
 	case err != nil:
-		c.fail("account", readServerLog, "%v", err)
+		c.report("account", readServerLog, err)
 		return false
 	}
-	connection.Close()
+	defer connection.Close()
 	c.ok("account", "%s admits %s", server, c.id.Name)
-	return true
+	return c.checkServer(server, connection)
 }
 
 // logError logs what a connection reports apart from any call.

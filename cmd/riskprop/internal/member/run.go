@@ -149,6 +149,9 @@ func (r *run) connectAndRun(ctx context.Context) error {
 		return err
 	}
 	defer done()
+	for _, problem := range log.CheckServer(schema.MaxRecord) {
+		r.ui.Warn("%v", problem)
+	}
 	r.metrics.addLog(log)
 	r.log.Store(log)
 	defer ReportOutages(ctx, r.ui, r.logger, log.Outage)()

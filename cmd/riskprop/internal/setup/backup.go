@@ -57,6 +57,9 @@ func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	defer s.done()
+	if err := jet.CheckSnapshots(s.connection); err != nil {
+		return err
+	}
 	partial, release, err := beginBackup(string(o.Out), s.log.Name)
 	if err != nil {
 		return err
@@ -186,6 +189,9 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 		return err
 	}
 	defer s.done()
+	if err := jet.CheckSnapshots(s.connection); err != nil {
+		return unchanged(err)
+	}
 	if err := jet.CheckUnused(ctx, s.connection, s.log); err != nil { // before a large backup is read
 		return unchanged(err)
 	}

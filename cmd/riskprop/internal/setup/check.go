@@ -77,14 +77,24 @@ func (s *site) inspector(u *ui.UI) *inspector {
 	return x
 }
 
-// check checks the streams on the servers, as a backup would have them.
+// check verifies every replica, and then checks the streams as a backup would have them.
 func (s *site) check(ctx context.Context, x *inspector) error {
+	if err := jet.CheckSnapshots(s.connection); err != nil {
+		return err
+	}
 	names, err := jet.SavedStreams(ctx, s.connection, s.log)
 	if errors.Is(err, jet.ErrIncomplete) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if err != nil {
 		return err
+	}
+	x.ui.Show("  verifying the replicas …")
+	switch err := jet.Verify(ctx, s.connection, s.log, names...); {
+	case errors.Is(err, jet.ErrDamaged):
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	case err != nil && ctx.Err() == nil && s.connection.ConnectedClusterName() != "":
+		x.ui.Warn("not every replica was verified, so the result covers only the leader of each stream: %v", err)
 	}
 	for _, name := range names {
 		out := &meter{w: io.Discard, progress: func(n int64) { x.ui.Show("  reading %s: %s …", name, ui.Size(n)) }}

@@ -14,10 +14,8 @@ import (
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/passphrase"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/schema"
 )
-
-// firstQuota is what each member may store on a new log, in GB.
-const firstQuota = 1
 
 // CreateOptions are those of the command log create.
 type CreateOptions struct {
@@ -154,6 +152,9 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 	case err != nil:
 		return err
 	}
+	for _, problem := range jet.CheckServer(s.connection, schema.MaxRecord) {
+		u.Warn("%v", problem)
+	}
 	lost := false
 	if errors.Is(err, bus.ErrNone) {
 		_, err := jet.SavedStreams(ctx, s.connection, log)
@@ -200,7 +201,7 @@ func quotaOf(log jet.LogConfig, states []jet.StreamState) (quota int64) {
 		}
 	}
 	if !known {
-		return firstQuota * 1e9
+		return member.FirstQuota
 	}
 	return quota
 }
@@ -216,7 +217,9 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 		}
 	}
 	for _, s := range states {
-		if s.AlmostFull() {
+		if s.AlmostFull() && s.Member == "" {
+			u.Warn("the common stream is nearly full, and all members wait when it is: %s", member.EnlargeCommon)
+		} else if s.AlmostFull() {
 			u.Warn("%s has used most of its quota, and waits when that is used up: raise it with --quota, or begin a new log", s.Member)
 		}
 	}

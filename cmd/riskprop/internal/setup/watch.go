@@ -45,6 +45,10 @@ func newWatcher(u *ui.UI) *watcher {
 // metrics, it serves them.
 func (s *site) watch(ctx context.Context, u *ui.UI) error {
 	w := newWatcher(u)
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
 	if s.party.Metrics != "" {
 		surveys := newSurvey()
 		surveys.take(ctx, s)
@@ -55,13 +59,10 @@ func (s *site) watch(ctx context.Context, u *ui.UI) error {
 			return err
 		}
 		defer stop()
-		ctx, cancel := context.WithCancel(ctx)
-		var running sync.WaitGroup
 		running.Go(func() { surveys.repeat(ctx, s) })
-		defer running.Wait()
-		defer cancel()
 	}
 	u.Say("Watching the log. Interrupt this to stop.")
+	running.Go(func() { s.patrol(ctx, u) })
 	err := jet.Watch(ctx, s.connection, s.log, func(all map[string]jet.Progress, mended bool, err error) {
 		w.report(time.Now(), s.log.Name, all, mended, err)
 	})
@@ -69,6 +70,27 @@ func (s *site) watch(ctx context.Context, u *ui.UI) error {
 		return nil
 	}
 	return err
+}
+
+// patrolEvery is the time between two rounds of patrol.
+const patrolEvery = 5 * time.Minute
+
+// patrol warns of what stops all members: a full account, or a damaged replica of the common stream.
+// Outages are left to the watcher.
+func (s *site) patrol(ctx context.Context, u *ui.UI) {
+	for {
+		if err := jet.CheckAccount(ctx, s.connection, s.log); errors.Is(err, jet.ErrLimit) {
+			u.Warn("%s", member.OneLine(err))
+		}
+		if err := jet.Verify(ctx, s.connection, s.log, s.log.Name); errors.Is(err, jet.ErrDamaged) {
+			u.Warn("%v (first run riskprop log check, which covers all streams)", err)
+		}
+		select {
+		case <-time.After(patrolEvery):
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // registryOf returns the series of a watch and its surveys.

@@ -1,0 +1,167 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/schema"
+)
+
+const (
+	latestHeads = 64      // how many heads checkLatest follows
+	minProgress = 8 << 10 // bytes; heartbeats and retries stay below that
+	slowLine    = 0.5     // Mbit/s
+
+	findDamage = "ask the operator to run riskprop log check, which names the damaged server and the repair"
+)
+
+// checkServer checks a server's version and max_payload, and reports whether the party can use it.
+func (c *checker) checkServer(server string, connection *jet.Conn) bool {
+	size, failed := schema.MaxRecord, c.Failed
+	if c.id.Role == config.Auditor { // max_payload does not limit reading
+		size = 0
+	}
+	problems := jet.CheckServer(connection, size)
+	if p, old := errors.AsType[*jet.Problem](jet.CheckSnapshots(connection)); old && c.id.Role == config.Operator {
+		p.Warning = true
+		problems = append(problems, p)
+	}
+	for _, p := range problems {
+		p.Cause = server + ": " + p.Cause
+		c.report("server", "", p)
+	}
+	if len(problems) == 0 {
+		c.ok("server", "%s runs nats-server %s, with a max_payload of %s",
+			server, ui.Printable(connection.ConnectedServerVersion()), ui.Size(connection.MaxPayload()))
+	}
+	return c.Failed == failed
+}
+
+// line is a log whose Tail takes as long as the line needs, but gives up when no data arrive.
+type line struct {
+	*jet.Log
+	reader     *jet.Log // for Tail: it retries for longer
+	connection *jet.Conn
+	idle       time.Duration
+}
+
+func (c *checker) openLine(ctx context.Context, connection *jet.Conn) (l *line, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	l = &line{connection: connection, idle: 3 * c.timeout}
+	handle := jet.Config{Stream: c.party.Log, Party: c.id.Name, Auditor: c.id.Role == config.Auditor,
+		APIPrefix: jet.MemberAPIPrefix, RetryFor: c.timeout}
+	if l.Log, err = jet.New(ctx, connection, handle); err != nil {
+		return nil, err
+	}
+	handle.RetryFor = 5 * time.Minute
+	l.reader, err = jet.New(ctx, connection, handle)
+	return l, err
+}
+
+// Tail implements bus.Log.
+func (l *line) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error,
+) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel(nil)
+	running.Go(func() { cancel(l.stalled(ctx)) })
+	limit := 8 * l.idle // data can also keep arriving without a new head among them
+	circling := time.AfterFunc(limit, func() { cancel(fmt.Errorf("the server has only repeated heads for %v", limit)) })
+	defer circling.Stop()
+	err := l.reader.Tail(ctx, after, filter, func(r bus.Record) error {
+		circling.Reset(limit)
+		return record(r)
+	}, caughtUp)
+	if errors.Is(err, context.Canceled) {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// stalled waits until the reader makes no progress, and returns why.
+func (l *line) stalled(ctx context.Context) error {
+	received, moved := l.connection.Stats().InBytes, time.Now()
+	for ticks := time.Tick(100 * time.Millisecond); ; {
+		select {
+		case <-ticks:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if now := l.connection.Stats().InBytes; now >= received+minProgress {
+			received, moved = now, time.Now()
+		}
+		outage, out := l.reader.Outage()
+		switch idle := time.Since(moved) >= l.idle; {
+		case errors.Is(outage.Err, jet.ErrDamaged), idle && out:
+			return outage.Err
+		case idle:
+			return fmt.Errorf("the next head has not arrived for %v", l.idle)
+		}
+	}
+}
+
+// checkLine times the upload of a full part.
+func (c *checker) checkLine(ctx context.Context, l *line) {
+	const remedy = "check the network between this machine and the servers: sessions need 1 Mbit/s or more"
+	ctx, cancel := context.WithTimeout(ctx, 4*c.timeout)
+	defer cancel()
+	sent, took, err := l.TimeUpload(ctx, c.roster.Names()[0], schema.MaxRecord)
+	rate := 8 * float64(sent) / float64(max(1, took.Microseconds()))
+	detail := fmt.Sprintf("%.1f Mbit/s: sending a part of %s takes %v, including one round trip",
+		rate, ui.Size(int64(sent)), took.Round(time.Millisecond))
+	switch {
+	case err != nil:
+		c.warn("line", remedy, "a part of %s has not arrived after %v: %v", ui.Size(int64(sent)), took.Round(time.Second), err)
+	case rate < slowLine:
+		c.warn("line", remedy, "%s", detail)
+	default:
+		c.ok("line", "%s", detail)
+	}
+}
+
+// checkLatest reads the latest heads from their senders' streams, and the parts that they list for
+// this party, until the timeout. A server reports a damaged record as absent. Parts for all are left
+// out, since a sender may withhold them.
+func (l *logCheck) checkLatest(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, l.timeout)
+	defer cancel()
+	absent := func(subject string) bool {
+		_, err := l.log.Get(ctx, subject)
+		return errors.Is(err, bus.ErrNone)
+	}
+	for _, head := range slices.Backward(l.latest) {
+		event, err := schema.Open(head.Subject, head.Data, l.roster)
+		if err != nil {
+			continue
+		}
+		subjects := []string{head.Subject}
+		for slot := range event.Listed() {
+			if slot.To == l.id.Name {
+				subjects = append(subjects, slot.Subject())
+			}
+		}
+		for _, subject := range subjects {
+			if ctx.Err() != nil {
+				return
+			}
+			if !absent(subject) {
+				continue
+			}
+			if time.Sleep(500 * time.Millisecond); absent(subject) { // a replica may lag behind
+				l.fail("store", findDamage, "the server cannot read %s, which its sender has signed: a store may be damaged", subject)
+				return
+			}
+		}
+	}
+}
