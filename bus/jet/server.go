@@ -68,7 +68,8 @@ func CheckServer(nc *Conn, size int) (problems []*Problem) {
 		problems = append(problems, p)
 	}
 	if have := nc.MaxPayload(); have < int64(size+headerRoom) {
-		cause := fmt.Sprintf("max_payload is %d bytes, and a full part needs %d, so only small sessions work", have, size+headerRoom)
+		cause := fmt.Sprintf("max_payload is %d bytes, and a full part needs %d, so only small sessions work",
+			have, size+headerRoom)
 		problems = append(problems, warning(cause, raisePayload, ErrLimit))
 	}
 	return problems

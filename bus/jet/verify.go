@@ -117,7 +117,8 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 			left = slices.Delete(left, i, i+1)
 			var lost uint64
 			if lost, err = v.firstLost(ctx, consumer.Config.DeliverSubject, first, s.last); lost > 0 {
-				v.damage[server] = cmp.Or(v.damage[server], fmt.Sprintf("the server %q cannot read message %d of %s", server, lost, s.stream))
+				v.damage[server] = cmp.Or(v.damage[server],
+					fmt.Sprintf("the server %q cannot read message %d of %s", server, lost, s.stream))
 				v.onlyCopy = v.onlyCopy || s.replicas == 1
 			}
 		}

@@ -25,7 +25,8 @@ func TestVerify(t *testing.T) {
 			alice, victim := h.Open(t, "alice"), servers-1
 			for i := 1; i <= 6; i++ {
 				for _, part := range []string{"0", "head"} {
-					h.must(alice.Append(t.Context(), fmt.Sprintf("risk.s.keygen.%d.all.alice.%s", i, part), fmt.Append(nil, "payload", i)))
+					subject := fmt.Sprintf("risk.s.keygen.%d.all.alice.%s", i, part)
+					h.must(alice.Append(t.Context(), subject, fmt.Append(nil, "payload", i)))
 				}
 			}
 			h.Settle(t)

@@ -159,7 +159,8 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 				continue
 			}
 			if time.Sleep(500 * time.Millisecond); absent(subject) { // a replica may lag behind
-				l.fail("store", findDamage, "the server cannot read %s, which its sender has signed: a store may be damaged", subject)
+				l.fail("store", findDamage,
+					"the server cannot read %s, which its sender has signed: a store may be damaged", subject)
 				return
 			}
 		}

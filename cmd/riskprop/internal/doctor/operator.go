@@ -29,7 +29,8 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	var wrong *jet.ConfigError
 	switch {
 	case errors.Is(err, bus.ErrNone) && len(states) == 0:
-		c.fail("log", "create it with riskprop log create, or correct its name in the configuration", "there is no log %s on these servers", p.Log)
+		c.fail("log", "create it with riskprop log create, or correct its name in the configuration",
+			"there is no log %s on these servers", p.Log)
 		return
 	case errors.Is(err, bus.ErrNone), errors.As(err, &wrong):
 		c.fail("log", "run riskprop log create: it creates what is missing, and corrects the rest", "%s", member.OneLine(err))
@@ -79,10 +80,12 @@ func (c *checker) checkQuota(s jet.StreamState) {
 	}
 	if s.AlmostFull() {
 		c.warn("log", "give each member more room with riskprop log create --quota, or begin a new log",
-			"%s has used %.0f %% of its quota of %s: when it is full, %s cannot write", s.Name, 100*float64(s.Bytes)/float64(s.Quota), ui.Size(s.Quota), s.Member)
+			"%s has used %.0f %% of its quota of %s: when it is full, %s cannot write",
+			s.Name, 100*float64(s.Bytes)/float64(s.Quota), ui.Size(s.Quota), s.Member)
 		return
 	}
-	c.ok("log", "%s has the right settings (records: %d, %s, replicas: %d)", s.Name, s.Messages, ui.Size(int64(s.Bytes)), s.Replicas)
+	c.ok("log", "%s has the right settings (records: %d, %s, replicas: %d)",
+		s.Name, s.Messages, ui.Size(int64(s.Bytes)), s.Replicas)
 }
 
 // checkReplicas warns if another server must not fail, or be restarted, yet.
@@ -94,7 +97,8 @@ func (c *checker) checkReplicas(states []jet.StreamState) {
 		}
 	}
 	if behind > 0 {
-		c.warn("log", "start the server that is missing, see that no firewall is between the servers, or wait until it has caught up",
+		c.warn("log",
+			"start the server that is missing, see that no firewall is between the servers, or wait until it has caught up",
 			"%d of %d streams are not on all servers: until they are, no other server may fail", behind, len(states))
 	}
 }
