@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"riskprop/bus"
 )
@@ -35,9 +34,7 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 		data, err = l.read(ctx, at)
 		return len(data), err
 	}
-	err = l.transfer(ctx, w, try, l.directGet(at))
-	l.absence.note(time.Now(), subject, err)
-	if err != nil {
+	if err := l.transfer(ctx, w, try, l.directGet(at)); err != nil {
 		return nil, fmt.Errorf("%s gets %s: %w", l.cfg.Party, subject, err)
 	}
 	return data, nil

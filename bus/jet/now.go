@@ -15,7 +15,7 @@ const AskServer = "$SYS.REQ.USER.INFO"
 const maxServerInfo = 64 << 10 // maximum size of the answer in bytes
 
 // Now returns the time by the clock of the server that the log is connected to. It writes nothing
-// to the log. It makes one attempt, which takes at most 3 seconds. The error wraps ErrDenied if the
+// to the log. It makes one attempt, with a timeout of 3 seconds. The error wraps ErrDenied if the
 // server's configuration does not permit the request.
 //
 // A server can return any time. Use it only for decisions that this party could also base on its

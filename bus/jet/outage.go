@@ -116,15 +116,12 @@ func (l *Log) Outage() (Outage, bool) {
 	if err := crowded(l.nc.LastError()); !connected && err != nil {
 		present.Err = err
 	}
-	if !out {
-		return l.absence.outage(time.Now())
-	}
 	return present, out
 }
 
 // Connected reports whether the log is currently answering. Data read before an outage may be
 // stale.
 func (l *Log) Connected() bool {
-	outage, out := l.Outage()
-	return !out || errors.Is(outage.Err, errAbsent)
+	_, out := l.Outage()
+	return !out
 }

@@ -13,9 +13,10 @@ import (
 // Both doctors and log check find a flipped bit in each kind of stream, and a backup cures it.
 func TestFlippedBit(t *testing.T) {
 	for stream, c := range map[string]struct{ subject, check string }{
-		"RISK":           {".all.bob.head", "read"},
-		"RISK-HEADS-bob": {".all.bob.head", "store"},
-		"RISK-PARTS-bob": {".alice.bob.", "store"},
+		"RISK":             {".all.bob.head", "read"},
+		"RISK-HEADS-bob":   {".all.bob.head", "store"},
+		"RISK-PARTS-bob":   {".alice.bob.", "store"},
+		"RISK-PARTS-alice": {".all.alice.", "store"},
 	} {
 		t.Run(stream, func(t *testing.T) {
 			s := newLossSite(t)

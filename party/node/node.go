@@ -107,6 +107,7 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 	defer cancel(nil)
 	n := &node{Config: config, ctx: inner, sentRound: -1, shown: -1, warned: make(map[string]int), pages: make(map[string]listed)}
 	n.found, n.rejected = make(map[schema.Slot]foundPart), make(map[schema.Slot]bool)
+	n.absent = make(map[string]*absence)
 	session := config.Machine.Session()
 	n.Logger = config.Logger.With().Str("session", session.ID).Str("protocol", session.Proto).Str("party", config.Machine.Self()).Logger()
 	if err := n.reportRounds(); err != nil {
@@ -157,6 +158,7 @@ type node struct {
 	warned    map[string]int // by member: one more than the last round in which its noise was a warning
 
 	found    map[schema.Slot]foundPart // by lookup
+	absent   map[string]*absence       // by sender
 	rejected map[schema.Slot]bool      // parts that prefetch could not apply
 	backlog  bool                      // prefetch ran out of time, and continues at the next tick
 }
@@ -297,7 +299,8 @@ func (n *node) settle(err error) error {
 	if !due || n.ReadOnly {
 		return err
 	}
-	if failure := n.append(effect); failure != nil {
+	// A log that refuses the abort because the session once went further has lost that very part.
+	if failure := n.append(effect); failure != nil && !(errors.Is(err, party.ErrMissing) && errors.Is(failure, party.ErrSplit)) {
 		return errors.Join(err, fmt.Errorf("telling the others: %w", failure))
 	}
 	return err

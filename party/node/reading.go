@@ -100,6 +100,29 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 	})
 }
 
+// replicaLag is how long a signed part may be absent without a warning.
+const replicaLag = 5 * time.Second
+
+// absence is the first signed part of a member that the log does not return.
+type absence struct {
+	slot   schema.Slot
+	since  time.Time
+	warned bool
+}
+
+// noteAbsent warns once if a signed part stays absent. That is how NATS reports a damaged one.
+func (n *node) noteAbsent(slot schema.Slot) {
+	a := n.absent[slot.From]
+	switch {
+	case a == nil || a.slot != slot:
+		n.absent[slot.From] = &absence{slot: slot, since: time.Now()}
+	case !a.warned && time.Since(a.since) >= replicaLag:
+		a.warned = true
+		n.Logger.Warn().Str("subject", slot.Subject()).Msg("the log does not return a signed part: a store is damaged, " +
+			"or the sender has not written it: ask the operator to run riskprop log check")
+	}
+}
+
 func (n *node) applyPart(slot schema.Slot, data []byte) error {
 	event, err := schema.Open(slot.Subject(), data, n.Roster)
 	if err != nil {
@@ -140,6 +163,9 @@ func (n *node) prefetch() error {
 	}
 	return n.getEach(slots, func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) {
+			if incomplete != slot.From {
+				n.noteAbsent(slot)
+			}
 			incomplete = slot.From
 			return nil
 		}

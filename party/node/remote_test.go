@@ -1,7 +1,9 @@
 package node_test
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"riskprop/bus"
+	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
 	"riskprop/schema"
@@ -209,6 +214,35 @@ func TestSlowReaderVotesFairly(t *testing.T) {
 				}
 			}
 			t.Errorf("garbled %q: alice has not voted", garbled)
+		})
+	}
+}
+
+// A signed part that the log does not return is named once, before the session ends for it.
+func TestAbsentPartIsNamed(t *testing.T) {
+	for to, name := range map[int]string{1: "bob", party.Everybody: schema.All} {
+		synctest.Test(t, func(t *testing.T) {
+			w, round := newWorld(t), transfer{bulk: bulk{parts: 2}, to: to}
+			w.runRemote(t, round, "", nil)
+			subject := schema.Slot{Session: "s", Proto: schema.Keygen, To: name, From: "alice", Part: 1}.Subject()
+			var logged bytes.Buffer
+			config := w.transferNodes(t, &round)[1]
+			config.Logger = zerolog.New(&logged).Level(zerolog.WarnLevel)
+			config.Log = w.store.Open(func(step mem.Step) error {
+				if step.Subject == subject {
+					return bus.ErrNone
+				}
+				return nil
+			})
+			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+			defer cancel()
+			if _, err := node.Run(ctx, config); !errors.Is(err, context.DeadlineExceeded) {
+				t.Error(err)
+			}
+			var warning struct{ Subject string }
+			if err := json.Unmarshal(logged.Bytes(), &warning); err != nil || warning.Subject != subject {
+				t.Errorf("%v: %s", err, &logged)
+			}
 		})
 	}
 }

@@ -131,8 +131,8 @@ func (c *checker) checkLine(ctx context.Context, l *line) {
 }
 
 // checkLatest reads the latest heads from their senders' streams, and the parts that they list for
-// this party, until the timeout. A server reports a damaged record as absent. Parts for all are left
-// out, since a sender may withhold them.
+// this party, until the timeout. A server reports a damaged record as absent. Broadcasts of a key
+// generation count only after it has moved on, since their senders may withhold them.
 func (l *logCheck) checkLatest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
@@ -140,14 +140,20 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 		_, err := l.log.Get(ctx, subject)
 		return errors.Is(err, bus.ErrNone)
 	}
+	reached := make(map[string]int) // by session: the highest round
 	for _, head := range slices.Backward(l.latest) {
 		event, err := schema.Open(head.Subject, head.Data, l.roster)
 		if err != nil {
 			continue
 		}
+		at := event.Slot
+		if event.Head.Abort == nil {
+			reached[at.Session] = max(reached[at.Session], at.Round)
+		}
+		published := at.Proto != schema.Keygen || at.Round < reached[at.Session]
 		subjects := []string{head.Subject}
 		for slot := range event.Listed() {
-			if slot.To == l.id.Name {
+			if slot.To == l.id.Name || slot.To == schema.All && published {
 				subjects = append(subjects, slot.Subject())
 			}
 		}

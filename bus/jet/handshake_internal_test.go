@@ -1,0 +1,25 @@
+package jet
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+	"slices"
+	"testing"
+)
+
+// A greeting is accepted only if it offers TLS, and no byte is lost around it.
+func FuzzGreeting(f *testing.F) {
+	f.Add([]byte("INFO {}\r\n"))
+	f.Add([]byte{recordHandshake, 3, 3})
+	f.Fuzz(func(t *testing.T, data []byte) {
+		c := &greetedConn{r: bufio.NewReaderSize(bytes.NewReader(data), maxGreeting)}
+		rest, err := io.ReadAll(c)
+		if err != nil || c.line == nil && len(rest) == 0 {
+			return
+		}
+		if !bytes.Equal(slices.Concat(c.line, rest), data) || c.line != nil && !c.info.TLSRequired && !c.info.TLSAvailable {
+			t.Errorf("greeting %q, then %q", c.line, rest)
+		}
+	})
+}
