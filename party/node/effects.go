@@ -120,7 +120,7 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 		if !errors.Is(err, bus.ErrNone) {
 			return data, err
 		}
-		n.noteAbsent(slot)
+		n.noteFailure(slot, err)
 		select {
 		case <-pause.C:
 		case now, ok := <-ticks:

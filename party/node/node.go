@@ -106,8 +106,7 @@ func Run(ctx context.Context, config Config) (Stats, error) {
 	inner, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	n := &node{Config: config, ctx: inner, sentRound: -1, shown: -1, warned: make(map[string]int), pages: make(map[string]listed)}
-	n.found, n.rejected = make(map[schema.Slot]foundPart), make(map[schema.Slot]bool)
-	n.absent = make(map[string]*absence)
+	n.found, n.failures = make(map[schema.Slot]foundPart), make(map[schema.Slot]failedPart)
 	session := config.Machine.Session()
 	n.Logger = config.Logger.With().Str("session", session.ID).Str("protocol", session.Proto).Str("party", config.Machine.Self()).Logger()
 	if err := n.reportRounds(); err != nil {
@@ -157,10 +156,10 @@ type node struct {
 	clock     clock
 	warned    map[string]int // by member: one more than the last round in which its noise was a warning
 
-	found    map[schema.Slot]foundPart // by lookup
-	absent   map[string]*absence       // by sender
-	rejected map[schema.Slot]bool      // parts that prefetch could not apply
-	backlog  bool                      // prefetch ran out of time, and continues at the next tick
+	found        map[schema.Slot]foundPart // by lookup
+	failures     map[schema.Slot]failedPart
+	warnedAbsent int  // one more than the last round with a warning of an absent part
+	backlog      bool // prefetch has left parts untried; false after finitely many calls
 }
 
 // locked calls f with the machine to itself. After an error it does nothing any more.

@@ -103,21 +103,22 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 // replicaLag is how long a signed part may be absent without a warning.
 const replicaLag = 5 * time.Second
 
-// absence is the first signed part of a member that the log does not return.
-type absence struct {
-	slot   schema.Slot
-	since  time.Time
-	warned bool
+// failedPart is a signed part that was absent or invalid.
+type failedPart struct {
+	attempts int
+	since    time.Time
 }
 
-// noteAbsent warns once if a signed part stays absent. That is how NATS reports a damaged one.
-func (n *node) noteAbsent(slot schema.Slot) {
-	a := n.absent[slot.From]
-	switch {
-	case a == nil || a.slot != slot:
-		n.absent[slot.From] = &absence{slot: slot, since: time.Now()}
-	case !a.warned && time.Since(a.since) >= replicaLag:
-		a.warned = true
+// noteFailure counts a failed attempt to read a part. It warns once a round if parts stay absent,
+// which is how NATS reports damaged ones.
+func (n *node) noteFailure(slot schema.Slot, err error) {
+	part := n.failures[slot]
+	if part.attempts++; part.attempts == 1 {
+		part.since = time.Now()
+	}
+	n.failures[slot] = part
+	if errors.Is(err, bus.ErrNone) && time.Since(part.since) >= replicaLag && n.warnedAbsent <= slot.Round {
+		n.warnedAbsent = slot.Round + 1
 		n.Logger.Warn().Str("subject", slot.Subject()).Msg("the log does not return a signed part: a store is damaged, " +
 			"or the sender has not written it: ask the operator to run riskprop log check")
 	}
@@ -134,26 +135,21 @@ func (n *node) applyPart(slot schema.Slot, data []byte) error {
 // prefetchFor is how long prefetch runs at a time. The clock waits meanwhile.
 const prefetchFor = 3 * time.Second
 
-// prefetch fetches parts of a round that is not complete. Parts that are not there yet are fetched
-// again later. So are invalid ones, but last, or on a slow link they would starve all others.
+// prefetch fetches parts of a round that is not complete. Absent and invalid parts are tried again
+// only if this party's vote depends on them, and last, or they could starve the others.
 func (n *node) prefetch() error {
-	var untried, rejected []schema.Slot
-	for _, slot := range n.Machine.Prefetch() {
-		if !n.rejected[slot] {
-			untried = append(untried, slot)
-		} else if n.Machine.Majority() { // this party's vote depends on it
-			rejected = append(rejected, slot)
-		}
-	}
+	attempts := func(slot schema.Slot) int { return n.failures[slot].attempts }
+	due := slices.DeleteFunc(n.Machine.Prefetch(), func(slot schema.Slot) bool { return attempts(slot) > 0 && !n.Machine.Majority() })
+	slices.SortStableFunc(due, func(a, b schema.Slot) int { return cmp.Compare(attempts(a), attempts(b)) })
 	begun, incomplete := time.Now(), ""
 	n.backlog = false
 	slots := func(yield func(schema.Slot) bool) {
-		for _, slot := range slices.Concat(untried, rejected) {
+		for _, slot := range due {
 			if slot.From == incomplete {
 				continue
 			}
 			if time.Since(begun) > prefetchFor {
-				n.backlog = !n.rejected[slot]
+				n.backlog = attempts(slot) == 0
 				return
 			}
 			if !yield(slot) {
@@ -163,9 +159,7 @@ func (n *node) prefetch() error {
 	}
 	return n.getEach(slots, func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) {
-			if incomplete != slot.From {
-				n.noteAbsent(slot)
-			}
+			n.noteFailure(slot, err)
 			incomplete = slot.From
 			return nil
 		}
@@ -173,7 +167,7 @@ func (n *node) prefetch() error {
 			return readError(slot, err)
 		}
 		if err := n.applyPart(slot, data); err != nil {
-			n.rejected[slot] = true
+			n.noteFailure(slot, err)
 			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).Msg("to be fetched again when the round is complete")
 		}
 		return nil

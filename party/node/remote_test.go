@@ -170,12 +170,13 @@ func (r *votedBulk) Plan() party.Plan {
 type slowReads struct {
 	bus.Log
 	garbled string
+	err     error // for those: bus.ErrNone if they are oversized
 }
 
 func (l slowReads) Get(ctx context.Context, subject string) ([]byte, error) {
 	time.Sleep(4 * time.Second)
 	if slot, _ := schema.ParseSubject(subject); slot.From == l.garbled {
-		return []byte("other bytes"), nil
+		return []byte("other bytes"), l.err
 	}
 	return l.Log.Get(ctx, subject)
 }
@@ -183,13 +184,14 @@ func (l slowReads) Get(ctx context.Context, subject string) ([]byte, error) {
 // A party on a slow link votes against nobody for what it has not downloaded yet. Wrong parts of
 // one member do not keep it from reading those of the others.
 func TestSlowReaderVotesFairly(t *testing.T) {
-	for garbled, want := range map[string][]string{"": nil, "bob": {"bob"}} {
+	for _, lie := range []slowReads{{}, {garbled: "bob"}, {garbled: "bob", err: bus.ErrNone}} {
+		garbled, want := lie.garbled, strings.Fields(lie.garbled)
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			ticks := make(chan time.Time)
 			for i := range 3 {
 				config := w.bulkNode(t, i, &votedBulk{bulk{parts: 3, compute: func(int) {}}})
-				config.Log, config.Grace = slowReads{withoutVotes{config.Log, w.roster}, garbled}, time.Second
+				config.Log, config.Grace = slowReads{withoutVotes{config.Log, w.roster}, garbled, lie.err}, time.Second
 				if i == 0 {
 					config.Ticks = ticks
 				}
