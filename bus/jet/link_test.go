@@ -129,6 +129,34 @@ func TestCutLink(t *testing.T) {
 	x.expect(t, 1, 1)
 }
 
+// After a reconnect, a transfer does not give up while it waits for its next turn.
+func TestRetryBehindOtherParts(t *testing.T) {
+	t.Parallel()
+	log, link := overLink(t, startConsortium(t), 8, 5*time.Second)
+	data := random(partSize)
+	var writing sync.WaitGroup
+	defer writing.Wait()
+	writing.Go(func() {
+		concurrently(t, 16, func(p partNumber) error { return log.Append(t.Context(), p.Subject(), data) })
+	})
+	until(t, func() bool { up, _ := link.Bytes(); return up > partSize/4 })
+	link.Reset()
+}
+
+// A fast process of the same party, which answers flow control, does not make a slow one download
+// the log twice.
+func TestSlowReaderBesideAFastOne(t *testing.T) {
+	t.Parallel()
+	s := startConsortium(t)
+	size := writeSessions(t, s, 1, 400)
+	<-tail(t, s.Open(t, "a")).caughtUp
+	log, link := overLink(t, s, 200, 0)
+	got := countHeads(t, log, bus.Heads)
+	if _, down := link.Bytes(); got != 400 || down > size*11/10 {
+		t.Errorf("%d heads, %d bytes for %d", got, down, size)
+	}
+}
+
 // A handle downloads each head once, however often it reads and wherever a reader stops.
 func TestHeadsAreDownloadedOnce(t *testing.T) {
 	t.Parallel()

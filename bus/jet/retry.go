@@ -115,17 +115,19 @@ func (l *Log) transfer(ctx context.Context, w *partWindow, try func(context.Cont
 		}
 		deadline = deadline.Add(max(0, time.Since(begun)-allowed))
 		limited, cancel := context.WithDeadline(ctx, deadline)
-		b.pause(limited) // within the turn, so that failing transfers do not fill the link
-		release(size, false)
-		release, err = w.acquire(limited)
+		again := b.pause(limited) // within the turn, so that failing transfers do not fill the link
 		cancel()
-		if err == nil {
-			continue
+		release(size, false)
+		if !again && ctx.Err() == nil {
+			return fmt.Errorf("gave up after %v: %w", l.cfg.RetryFor, last)
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
+		queued := time.Now()
+		if release, err = w.acquire(ctx); err != nil {
+			return err
 		}
-		return fmt.Errorf("gave up after %v: %w", l.cfg.RetryFor, last)
+		if _, out := l.outages.Present(); !out { // it has waited for transfers that succeed
+			deadline = deadline.Add(time.Since(queued))
+		}
 	}
 }
 

@@ -56,7 +56,6 @@ func (r *reader) reset(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.answered = true
 	l.outages.Over()
 	l.single.Store(info.Cluster != nil && info.Cluster.Name != "" && len(info.Cluster.Replicas) == 0)
 	r.end = info.Delivered.Stream + info.NumPending
@@ -82,40 +81,30 @@ func (r *reader) reset(ctx context.Context) error {
 	return nil
 }
 
-// subscribe moves the consumer to the last message handled, and then listens. In the other order,
-// the server would first send up to 32 MB from wherever the consumer stood.
-func (r *reader) subscribe(ctx context.Context) (info *jetstream.ConsumerResetResponse, err error) {
-	l := r.log
-	move := func() error {
-		return l.once(ctx, func(ctx context.Context) (err error) {
-			info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, max(r.last, 1))
-			return err
-		}, l.api("CONSUMER.RESET."+l.cfg.Stream+"."+l.cfg.Party))
+// subscribe listens to the consumer and moves it to the last message handled. It first parks the
+// consumer at the end of the log, or the server would send up to 32 MB from wherever it stood.
+func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetResponse, error) {
+	info, err := r.moveConsumer(ctx, 0) // stays in place; members may not ask for its info otherwise
+	if err == nil && info.NumPending > 0 {
+		_, err = r.moveConsumer(ctx, info.Delivered.Stream+info.NumPending+1)
 	}
-	if err := move(); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	if r.sub, err = l.nc.SubscribeSync(Deliveries(l.cfg.Stream, l.cfg.Party)); err != nil {
+	r.answered = true
+	if r.sub, err = r.log.nc.SubscribeSync(Deliveries(r.log.cfg.Stream, r.log.cfg.Party)); err != nil {
 		return nil, translate(err)
 	}
-	if info.PushBound || info.NumPending == 0 || !r.getsBeginning(ctx) { // another process may have got it
-		err = move()
-	}
-	return info, err
+	return r.moveConsumer(ctx, max(r.last, 1))
 }
 
-// getsBeginning reports whether deliveries promptly start where the reader has asked for them.
-func (r *reader) getsBeginning(ctx context.Context) bool {
-	m, err := r.next(ctx, heartbeat/4)
-	if err != nil {
-		return false
-	}
-	meta, err := m.Metadata()
-	if err != nil || meta.Sequence.Stream != max(r.last, 1) {
-		return false
-	}
-	r.peeked = m
-	return true
+func (r *reader) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.ConsumerResetResponse, err error) {
+	l := r.log
+	err = l.once(ctx, func(ctx context.Context) (err error) {
+		info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, seq)
+		return err
+	}, l.api("CONSUMER.RESET."+l.cfg.Stream+"."+l.cfg.Party))
+	return info, err
 }
 
 // unsubscribe also discards the reports that piled up while a callback computed, each of which
@@ -124,7 +113,7 @@ func (r *reader) unsubscribe() {
 	if r.sub != nil {
 		r.sub.Unsubscribe() // fails only on a closed connection, which has no subscriptions
 	}
-	r.sub, r.peeked, r.previous = nil, nil, nats.SequencePair{}
+	r.sub, r.previous = nil, nats.SequencePair{}
 }
 
 // findOwn finds out which head this party had written last before Tail began. Tail calls caughtUp

@@ -79,7 +79,6 @@ type reader struct {
 	record   func(bus.Record) error
 	caughtUp func() error
 	sub      *nats.Subscription // to what the server delivers; not nil while synced
-	peeked   *nats.Msg          // taken from sub, but not handled yet
 	cached   []bus.Record       // messages up to last, to be delivered once it is verified
 
 	last       uint64          // all messages up to this sequence number were handled
@@ -136,7 +135,7 @@ func (r *reader) run(ctx context.Context) error {
 
 // receive waits for the next message and handles it.
 func (r *reader) receive(ctx context.Context) error {
-	m, err := r.next(ctx, maxSilence)
+	m, err := r.next(ctx)
 	switch {
 	case ctx.Err() != nil:
 		return ended(ctx)
@@ -164,13 +163,9 @@ func (r *reader) receive(ctx context.Context) error {
 	return nil
 }
 
-// next returns the next message. The timeout excludes the time for which it queues behind parts.
-func (r *reader) next(ctx context.Context, timeout time.Duration) (*nats.Msg, error) {
-	if m := r.peeked; m != nil {
-		r.peeked = nil
-		return m, nil
-	}
-	wait, cancel := context.WithTimeout(ctx, timeout)
+// next waits for a message for maxSilence, and for as long as one can be queued behind parts.
+func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
+	wait, cancel := context.WithTimeout(ctx, maxSilence)
 	defer cancel()
 	m, err := r.sub.NextMsgWithContext(wait)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
