@@ -10,6 +10,8 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -85,20 +87,15 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		nats.SetCustomDialer(d),
 		closeWhenIdle,
 		nats.SkipHostLookup(), // left to the dialer or the proxy
-		nats.ReconnectErrHandler(func(_ *nats.Conn, err error) {
-			if errors.Is(err, ErrProxy) {
-				for _, handle := range handlers {
-					handle(err)
-				}
-			}
-		}),
+		nats.ReconnectErrHandler(func(_ *nats.Conn, err error) { d.failure.Store(new(d.explain(err))) }),
+		nats.ReconnectHandler(func(*nats.Conn) { d.failure.Store(nil) }),
 		nats.DontRandomize(),
 		nats.IgnoreDiscoveredServers(),
 		nats.IgnoreAuthErrorAbort(), // a server that is being reconfigured may not know us for a while
 		func(o *nats.Options) error {
 			o.CustomDialer = securingDialer{o.CustomDialer, d}
 			o.Secure = scheme != "nats" // if false, the server may still require TLS
-			o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13}
+			o.TLSConfig = d.tlsConfig(nil)
 			o.RootCAsCB = c.roots
 			return nil
 		},
@@ -118,7 +115,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		err = explainDial(cmp.Or(d.last.err, err), d.last.raw != nil) // the library drops some dial errors
+		err = d.explain(cmp.Or(d.last.err, err)) // the library drops some dial errors
 		errs = append(errs, fmt.Errorf("%s cannot connect to %s: %w", c.Name, server, err))
 	}
 	return nil, errors.Join(errs...)
@@ -167,12 +164,26 @@ func readRoots(read func() ([]byte, error)) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// explainDial wraps an error with its reason, if that is known. connected says whether there was a
-// TCP connection.
-func explainDial(err error, connected bool) error {
+// reconnectError returns why the latest attempt to reconnect failed, or nil.
+func reconnectError(nc *nats.Conn) error {
+	d, dialed := nc.Opts.CustomDialer.(securingDialer)
+	if !dialed || nc.IsClosed() {
+		return nil
+	}
+	if err := nc.LastError(); err != nil { // the library keeps only errors from the greeting onwards
+		return d.inner.explain(err)
+	}
+	if err := d.inner.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// explain wraps the error of the latest attempt with its reason, if that is known.
+func (d *dialer) explain(err error) error {
 	var certificate *tls.CertificateVerificationError
 	var header tls.RecordHeaderError
-	var network net.Error
+	var op *net.OpError
 	meaning := ErrUnreachable
 	switch {
 	case crowded(err) != nil:
@@ -183,14 +194,17 @@ func explainDial(err error, connected bool) error {
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
 	case errors.Is(err, nats.ErrAuthorization):
 		meaning = ErrNotAdmitted
+		if d.scheme == "wss" {
+			err = fmt.Errorf("%w; wss:// needs the connection type WEBSOCKET: regenerate accounts that lack it", err)
+		}
 	case errors.As(err, &certificate):
 		meaning = ErrCertificate
-	case errors.Is(err, nats.ErrSecureConnWanted), errors.Is(err, nats.ErrNoInfoReceived), errors.As(err, &header):
-		meaning = ErrNoTLS
-	case errors.As(err, &network):
-		if connected && !network.Timeout() { // such as a TLS alert
-			meaning = ErrNoTLS
+	case errors.Is(err, nats.ErrSecureConnWanted), errors.Is(err, nats.ErrNoInfoReceived), errors.As(err, &header),
+		errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error"): // TLS alerts
+		if d.verified.Load() {
+			return err
 		}
+		meaning = ErrNoTLS
 	case errors.Is(err, nats.ErrNoServers), errors.Is(err, nats.ErrTimeout), interrupted(err):
 	default:
 		return err
@@ -208,6 +222,16 @@ type dialer struct {
 	stop []func() bool
 
 	last link // the latest attempt; the client library makes one at a time
+
+	verified atomic.Bool           // the latest attempt negotiated TLS 1.3 with a valid certificate
+	failure  atomic.Pointer[error] // of the latest reconnect that failed before the greeting
+}
+
+func (d *dialer) tlsConfig(roots *x509.CertPool) *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, VerifyConnection: func(tls.ConnectionState) error {
+		d.verified.Store(true)
+		return nil
+	}}
 }
 
 // securingDialer tells the client library whether TLS has been started already.
@@ -228,11 +252,12 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 	}
 	d.last.close()
 	d.last = link{}
+	d.verified.Store(false)
 	roots, err := d.credentials.roots()
 	if err != nil {
 		return nil, err
 	}
-	l := target{d.scheme, address, d.credentials.Proxy, &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots}}.reach(ctx)
+	l := target{d.scheme, address, d.credentials.Proxy, d.tlsConfig(roots)}.reach(ctx)
 	if d.last = l; l.err != nil {
 		return nil, l.err
 	}
@@ -242,9 +267,21 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 		d.stop = append(d.stop, context.AfterFunc(d.ctx, l.close))
 	}
 	if l.greeted != nil {
-		return unread(l.conn, l.greeted.line), nil
+		l.conn = unread(l.conn, l.greeted.line)
 	}
-	return l.conn, nil
+	return drainedConn{l.conn}, nil
+}
+
+// drainedConn leaves it to Read to report that the server has hung up. The client library writes
+// CONNECT and PING separately, and would miss a refusal that arrives between them.
+type drainedConn struct{ net.Conn }
+
+func (c drainedConn) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
+		return len(p), nil
+	}
+	return n, err
 }
 
 // established detaches the connections from Dial's context.

@@ -110,7 +110,9 @@ func (l *Log) Outage() (Outage, bool) {
 	if !out && !connected { // no attempt has failed yet
 		present, out = Outage{Err: errDisconnected, Since: time.Now()}, true
 	}
-	if !connected && errors.Is(l.nc.LastError(), nats.ErrAuthorization) {
+	if err := reconnectError(l.nc); !connected && err != nil {
+		present.Err = fmt.Errorf("%w: %w", errDisconnected, err)
+	} else if !connected && errors.Is(l.nc.LastError(), nats.ErrAuthorization) {
 		present.Err = ErrNotAdmitted
 	}
 	if err := crowded(l.nc.LastError()); !connected && err != nil {

@@ -88,13 +88,14 @@ func listening(t *testing.T, kind string) (s *servertest.Site, server, address s
 	if kind == "websocket" {
 		at := unusedAddress(t)
 		s.Config.Servers[0].WebsocketPort = at.Port
-		s.Start(t, 0)
+		s.StartAll(t)
 		return s, "wss://" + at.String() + "/nats", at.String()
 	}
 	if strings.HasPrefix(kind, "handshake_first") {
 		s.Edit = func(text string) string { return strings.Replace(text, "tls: {", "tls: {"+kind, 1) }
 	}
-	address = strings.TrimPrefix(s.Start(t, 0).URL(), "tls://")
+	s.StartAll(t)
+	address = strings.TrimPrefix(s.URLs()[0], "tls://")
 	if behind := address; kind == "late greeting" {
 		address = stranger(t, func(conn net.Conn) {
 			r := bufio.NewReader(conn)

@@ -29,13 +29,7 @@ func DialWith(ctx context.Context, p *config.Party, id *config.Identity, handle 
 	if err != nil {
 		return nil, nil, err
 	}
-	connection, err := jet.Dial(ctx, p.Servers, credentials, func(err error) {
-		level := zerolog.DebugLevel
-		if errors.Is(err, jet.ErrProxy) { // reconnecting fails until somebody acts
-			level = zerolog.WarnLevel
-		}
-		logger.WithLevel(level).Err(err).Msg("nats")
-	})
+	connection, err := jet.Dial(ctx, p.Servers, credentials, func(err error) { logger.Debug().Err(err).Msg("nats") })
 	if err != nil {
 		return nil, nil, err
 	}

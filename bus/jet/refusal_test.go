@@ -1,0 +1,129 @@
+package jet_test
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"riskprop/bus/certificate"
+	"riskprop/bus/jet"
+	"riskprop/bus/serverconf/servertest"
+)
+
+// A reset is retried, and nothing that follows the handshake is blamed on TLS.
+func TestDialInterrupted(t *testing.T) {
+	t.Parallel()
+	ca, certificates, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := tls.X509KeyPair(certificates[0].Cert, certificates[0].Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	secure := func(conn net.Conn, auth tls.ClientAuthType) net.Conn {
+		return tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: auth})
+	}
+	const info = `INFO {"tls_required":true,"nonce":"x"}` + "\r\n"
+	alice := servertest.New(t, 1, false, "alice").Credentials("alice")
+	alice.CA = func() ([]byte, error) { return ca, nil }
+	for name, c := range map[string]struct {
+		serve func(net.Conn)
+		retry bool
+	}{
+		"reset in the handshake": {func(conn net.Conn) { _, _ = conn.Read(make([]byte, 1)) }, true},
+		"reset after it":         {func(conn net.Conn) { _, _ = secure(conn, tls.NoClientCert).Write(nil) }, true},
+		"alert after it": {func(conn net.Conn) {
+			_, _ = secure(conn, tls.RequireAnyClientCert).Write(nil)
+			_, _ = io.Copy(io.Discard, conn)
+		}, false},
+	} {
+		for scheme, greeting := range map[string]string{"tls://": info, "wss://": ""} {
+			server := scheme + stranger(t, func(conn net.Conn) {
+				_ = conn.(*net.TCPConn).SetLinger(0)
+				fmt.Fprint(conn, greeting)
+				c.serve(conn)
+			})
+			_, err := jet.Dial(t.Context(), []string{server}, alice)
+			if err == nil || errors.Is(err, jet.ErrNoTLS) || errors.Is(err, jet.ErrUnreachable) != c.retry {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	}
+
+	// The server refuses and hangs up before the client has finished writing.
+	reset := make(chan struct{})
+	server := "tls://" + stranger(t, func(conn net.Conn) {
+		defer close(reset)
+		fmt.Fprint(conn, info)
+		fmt.Fprint(secure(conn, tls.NoClientCert), "-ERR 'Authorization Violation'\r\n")
+		conn.Close()
+	})
+	alice.Sign = func(nonce []byte) ([]byte, error) { <-reset; return nonce, nil }
+	if _, err := jet.Dial(t.Context(), []string{server}, alice); !errors.Is(err, jet.ErrNotAdmitted) {
+		t.Errorf("early refusal: %v", err)
+	}
+}
+
+func TestRefusedWebsocketLogin(t *testing.T) {
+	t.Parallel()
+	s, server, _ := listening(t, "websocket")
+	_, err := jet.Dial(t.Context(), []string{server}, s.Credentials("nobody"))
+	if !errors.Is(err, jet.ErrNotAdmitted) || !strings.Contains(err.Error(), "WEBSOCKET") {
+		t.Errorf("Dial = %v", err)
+	}
+}
+
+func TestOutageNamesFailedReconnect(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"greeting", "websocket"} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			s, server, address := listening(t, kind)
+			_, _, untrusted := listening(t, kind)
+			working, _ := tunnelTo(t, "http", address)
+			misled, _ := tunnelTo(t, "http", untrusted)
+			var proxy atomic.Pointer[jet.Proxy]
+			proxy.Store(&working)
+			alice := s.Credentials("alice")
+			alice.Proxy.URL = func(server string) (*url.URL, error) { return proxy.Load().URL(server) }
+			nc, err := jet.Dial(t.Context(), []string{server}, alice)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer nc.Close()
+			log, err := jet.New(t.Context(), nc, jet.Config{Stream: servertest.Stream, Party: "alice", APIPrefix: jet.MemberAPIPrefix})
+			if err != nil {
+				t.Fatal(err)
+			}
+			await := func(want error) {
+				tick, limit := time.Tick(10*time.Millisecond), time.After(20*time.Second)
+				for outage, _ := log.Outage(); !errors.Is(outage.Err, want); outage, _ = log.Outage() {
+					select {
+					case <-tick:
+					case <-limit:
+						t.Fatalf("the outage is %v, want %v", outage.Err, want)
+					}
+				}
+			}
+			proxy.Store(new(proxyAt("http", stranger(t, func(net.Conn) {}))))
+			if err := nc.ForceReconnect(); err != nil {
+				t.Fatal(err)
+			}
+			await(jet.ErrUnreachable)
+			proxy.Store(&misled)
+			await(jet.ErrCertificate)
+			proxy.Store(new(answering(t, "HTTP/1.1 407 No")))
+			await(jet.ErrProxy)
+			proxy.Store(&working)
+			await(nil)
+		})
+	}
+}
