@@ -44,7 +44,7 @@ func (r *reader) missed(skipped bool) error {
 	if r.verified {
 		seq++
 	}
-	remedy := "restore the log from a backup (riskprop log restore)"
+	remedy := "follow its advice on keeping newer sessions and keys before any riskprop log restore"
 	if r.replicated {
 		remedy = "restart that server with an empty store, if the others are intact"
 	}

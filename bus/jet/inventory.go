@@ -109,7 +109,7 @@ func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 		if original, err := o.last(ctx, heads.Name, last.Subject); err != nil || original.Seq > 0 {
 			return err
 		}
-		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: restore a backup", ErrIncomplete, heads.Name)
+		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: %s", ErrIncomplete, heads.Name, RestoreAdvice)
 	})
 	if err != nil {
 		return err
@@ -145,8 +145,9 @@ func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other stri
 type lostError []string
 
 func (e lostError) Error() string {
-	return fmt.Sprintf("%v: the servers have lost or cannot load %s: recover what is still on disk with riskprop log create, or restore a backup",
-		ErrIncomplete, strings.Join(e, ", "))
+	return fmt.Sprintf("%v: the servers have lost or cannot load %s: recover what is still on disk with riskprop log create, "+
+		"or else use a backup: %s",
+		ErrIncomplete, strings.Join(e, ", "), RestoreAdvice)
 }
 
 func (lostError) Unwrap() []error { return []error{ErrIncomplete, bus.ErrNone} }

@@ -16,6 +16,11 @@ import (
 // ErrLimit means that a limit of the NATS server or account is too low for the log.
 var ErrLimit = errors.New("a limit of the NATS server or account is too low")
 
+// RestoreAdvice tells an operator how to replace a log with a backup. Its wording may change.
+const RestoreAdvice = "a restore drops everything newer than the backup, so first have the parties export newer sessions " +
+	"and keys (riskprop audit export, riskprop key export); then stop the servers, move their stores away and keep them, " +
+	"start the servers and run riskprop log restore"
+
 // Problem is an error with a known remedy. It wraps errors such as [ErrLimit] or [ErrVersion].
 type Problem struct {
 	Cause, Remedy string

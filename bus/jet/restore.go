@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,8 @@ import (
 
 // Restore makes a log from streams that were saved, with the settings that [Prepare] gives a new one.
 // The caller has checked their snapshots with [ReadSnapshot]. If the log exists and has records,
-// Restore changes nothing, and its error wraps [ErrInUse].
+// Restore changes nothing, and its error wraps [ErrInUse]. The probes of riskprop doctor and of
+// dry runs do not count as records.
 //
 // Until all is there, the common stream takes no heads, and nobody can read it. If Restore is
 // interrupted, the next call finds that out, and begins again.
@@ -65,20 +67,41 @@ func CheckUnused(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	if err != nil {
 		return err
 	}
-	return checkUnused(all)
+	return o.checkUnused(ctx, all)
 }
 
 // checkUnused returns an error if the streams of a log have records, and it was not being restored.
-func checkUnused(all []*jetstream.StreamInfo) error {
+func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo) error {
 	if slices.ContainsFunc(all, func(s *jetstream.StreamInfo) bool { return isParked(s.Config) }) {
 		return nil
 	}
 	for _, s := range all {
-		if s.State.LastSeq > 0 {
+		if s.State.LastSeq > 0 && !o.onlyProbes(ctx, s) {
 			return fmt.Errorf("%w: the stream %s has %d messages", ErrInUse, s.Config.Name, s.State.Msgs)
 		}
 	}
 	return nil
+}
+
+// probeSubject matches the head that riskprop doctor or a dry run writes, in a session of its own.
+var probeSubject = regexp.MustCompile(`\.risk\.note-[0-9a-f]{12}\.keygen\.0\.all\.[^.]+\.head$`)
+
+// onlyProbes reports whether a stream is known to have never had anything but probes.
+func (o *operator) onlyProbes(ctx context.Context, s *jetstream.StreamInfo) bool {
+	const maxProbes = 5000 // bounds the size of the answer
+	var info jetstream.StreamInfo
+	if s.State.LastSeq > maxProbes || o.each(ctx, s.Config.Name, func(ctx context.Context) error {
+		return o.call(ctx, "STREAM.INFO."+s.Config.Name, map[string]string{"subjects_filter": ">"}, &info)
+	}) != nil {
+		return false
+	}
+	var probes uint64
+	for subject, n := range info.State.Subjects {
+		if probeSubject.MatchString(subject) {
+			probes += n
+		}
+	}
+	return probes == max(info.State.LastSeq, s.State.LastSeq)
 }
 
 // clear deletes the log if it has no records, or was not restored to the end.
@@ -87,7 +110,7 @@ func (o *operator) clear(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := checkUnused(all); err != nil {
+	if err := o.checkUnused(ctx, all); err != nil {
 		return err
 	}
 	slices.SortFunc(all, func(a, b *jetstream.StreamInfo) int { // the common stream comes last: it says that the others may go

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,6 +25,10 @@ const (
 	// A replica that is up to date, but idle for scanIdle heartbeats, lacks the next message.
 	scanBeat = 250 * time.Millisecond
 	scanIdle = 20
+	// scanWait is how long to wait for replicas that are starting.
+	scanWait = 5 * time.Second
+	// A replica that is silent for scanSilence counts as offline: a killed server does not sign off.
+	scanSilence = 3 * time.Second
 )
 
 // Verify makes every replica of the named streams read its messages, which verifies their checksums.
@@ -31,7 +36,8 @@ const (
 // useful with a deadline. It needs one temporary consumer, and only the operator can call it.
 //
 // If a replica cannot read a message, the error is a [*Problem] that wraps [ErrDamaged] and names
-// the server. Any other error means that no damage was found, but the scan is incomplete.
+// the server. Any other error means that no damage was found, but the scan is incomplete. It is a
+// Problem marked as a warning if a server is offline, or the account allows no further consumer.
 func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
@@ -40,28 +46,31 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 	if err := o.loadAccount(ctx); err != nil {
 		return err
 	}
-	v := &verifier{operator: o, page: scanPage, damage: make(map[string]string)}
+	v := &verifier{operator: o, page: scanPage, damage: make(map[string]string), behind: make(map[string]string)}
 	if most := o.account.Limits.MaxAckPending; most > 0 {
 		v.page = min(v.page, uint64(most))
 	}
-	var queue []*scan
+	ready := time.Now().Add(scanWait)
 	for _, name := range streams {
-		v.skip(o.each(ctx, name, func(ctx context.Context) error {
-			s, err := o.js.Stream(ctx, name)
-			if err == nil && s.CachedInfo().State.LastSeq > 0 {
-				queue = append(queue, v.plan(s.CachedInfo()))
-			}
-			return err
-		}))
+		s := &scan{stream: name}
+		v.scans = append(v.scans, s)
+		v.skip(v.plan(ctx, s, ready))
 	}
-	for ; len(queue) > 0; queue = queue[1:] {
+	for queue := slices.Clone(v.scans); len(queue) > 0; queue = queue[1:] {
 		s := queue[0]
-		first := s.last - min(s.last, v.page) + 1
-		if err := v.scanReplicas(ctx, s, first); err != nil {
-			v.skip(fmt.Errorf("stream %s: %w", s.stream, err))
-		} else if s.last = first - 1; s.last > 0 {
-			queue = append(queue, s)
+		if s.last == 0 {
+			continue
 		}
+		first := s.last - min(s.last, v.page) + 1
+		err := v.scanReplicas(ctx, s, first)
+		if err != nil && v.plan(ctx, s, ready) == nil { // a server may just have stopped or started
+			err = v.scanReplicas(ctx, s, first)
+		}
+		if err != nil {
+			v.skip(fmt.Errorf("stream %s: %w", s.stream, err))
+			continue
+		}
+		s.last, queue = first-1, append(queue, s)
 	}
 	return v.result()
 }
@@ -69,21 +78,30 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 // verifier is one call of Verify.
 type verifier struct {
 	*operator
-	page       uint64
-	damage     map[string]string // the first finding for each server
-	onlyCopy   bool              // a damaged stream has no other replica
-	incomplete error             // the first reason why something was not scanned
+	page           uint64
+	scans          []*scan
+	damage, behind map[string]string // the first finding for each server
+	unavailable    error             // the first warning: something cannot be scanned
+	failed         error             // the first other reason why something was not scanned
 }
 
 // scan is what remains to be verified of a stream.
 type scan struct {
 	stream   string
 	replicas int
-	servers  []string // those that are up to date
+	servers  []string // those that are running, the leader first
 	last     uint64
 }
 
-func (v *verifier) skip(err error) { v.incomplete = cmp.Or(v.incomplete, err) }
+func (v *verifier) skip(err error) {
+	if p, ok := errors.AsType[*Problem](err); ok && errors.Is(err, ErrLimit) {
+		v.unavailable = cmp.Or[error](v.unavailable, warning(p.Cause, p.Remedy, err))
+	} else if errors.Is(err, ErrDenied) {
+		v.unavailable = cmp.Or[error](v.unavailable, warning(err.Error(), askAdmin+"let the operator create consumers", err))
+	} else {
+		v.failed = cmp.Or(v.failed, err)
+	}
+}
 
 func (v *verifier) leader(c *jetstream.ClusterInfo) string {
 	if c == nil {
@@ -92,21 +110,46 @@ func (v *verifier) leader(c *jetstream.ClusterInfo) string {
 	return c.Leader
 }
 
-func (v *verifier) plan(info *jetstream.StreamInfo) *scan {
-	s := &scan{info.Config.Name, info.Config.Replicas, []string{v.leader(info.Cluster)}, info.State.LastSeq}
-	for _, replica := range cmp.Or(info.Cluster, &jetstream.ClusterInfo{}).Replicas {
-		if replica.Current && !replica.Offline {
-			s.servers = append(s.servers, replica.Name)
-		} else {
-			v.skip(fmt.Errorf("the replica of %s on the server %q is offline or behind", s.stream, replica.Name))
-		}
+// plan finds the running replicas of a stream. Until ready, it waits for all to be up to date.
+func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
+	offline := func(r *jetstream.PeerInfo) bool {
+		return r.Offline || r.Active > scanSilence || r.Active == 0 && !r.Current
 	}
-	return s
+	unready := func(r *jetstream.PeerInfo) bool { return offline(r) || !r.Current }
+	for pauses := new(backoff); ; {
+		var info jetstream.StreamInfo
+		err := v.each(ctx, s.stream, func(ctx context.Context) error {
+			stream, err := v.js.Stream(ctx, s.stream)
+			if err != nil {
+				return err
+			}
+			if info = *stream.CachedInfo(); v.leader(info.Cluster) == "" {
+				return fmt.Errorf("%w: no server leads it", errAgain)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		followers := cmp.Or(info.Cluster, &jetstream.ClusterInfo{}).Replicas
+		if slices.ContainsFunc(followers, unready) && time.Now().Before(ready) && pauses.pause(ctx) {
+			continue
+		}
+		s.replicas, s.servers, s.last = info.Config.Replicas, []string{v.leader(info.Cluster)}, cmp.Or(s.last, info.State.LastSeq)
+		for _, r := range followers {
+			if !offline(r) {
+				s.servers = append(s.servers, r.Name)
+			} else if v.unavailable == nil {
+				v.unavailable = warning(fmt.Sprintf("the server %q is offline", r.Name), "start it and check again")
+			}
+		}
+		return nil
+	}
 }
 
 // scanReplicas scans the messages from first to s.last on each server.
 func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) error {
-	left := slices.Clone(s.servers)
+	left := slices.DeleteFunc(slices.Clone(s.servers), func(server string) bool { return v.behind[server] != "" })
 	for range scanDraws {
 		consumer, err := v.draw(ctx, s.stream, first)
 		if err != nil {
@@ -116,10 +159,13 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 		if i := slices.Index(left, server); i >= 0 {
 			left = slices.Delete(left, i, i+1)
 			var lost uint64
-			if lost, err = v.firstLost(ctx, consumer.Config.DeliverSubject, first, s.last); lost > 0 {
+			lost, err = v.firstLost(ctx, consumer.Config.DeliverSubject, first, s.last)
+			// The leader can report a follower as current while it is still copying the stream.
+			if server != s.servers[0] && lost >= first+consumer.NumPending {
+				v.behind[server] = fmt.Sprintf("the server %q has not caught up with %s", server, s.stream)
+			} else if lost > 0 {
 				v.damage[server] = cmp.Or(v.damage[server],
 					fmt.Sprintf("the server %q cannot read message %d of %s", server, lost, s.stream))
-				v.onlyCopy = v.onlyCopy || s.replicas == 1
 			}
 		}
 		_ = v.once(context.WithoutCancel(ctx), func(ctx context.Context) error { // otherwise it expires
@@ -186,14 +232,38 @@ func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last
 }
 
 func (v *verifier) result() error {
-	if len(v.damage) == 0 {
-		return v.incomplete
+	cause := strings.Join(append(slices.Sorted(maps.Values(v.damage)), slices.Sorted(maps.Values(v.behind))...), ", ")
+	switch {
+	case len(v.damage) > 0:
+		return problem(cause, v.remedy(), ErrDamaged)
+	case len(v.behind) > 0:
+		return problem(cause, "check again later; if it stays behind, restart it with an empty store and keep the old one")
 	}
-	remedy := "stop that server, move its damaged store away and start it again: it copies the log from the others"
-	if v.onlyCopy || len(v.damage) > 1 {
-		remedy = "stop the servers, move their stores away, start them again and restore a backup (riskprop log restore)"
-	} else if v.incomplete != nil {
-		remedy = "verify the other replicas with riskprop log check while all servers run; then " + remedy
+	return cmp.Or(v.failed, v.unavailable)
+}
+
+// remedy advises a restore only if all servers of a stream are known to be damaged.
+func (v *verifier) remedy() string {
+	known := v.failed == nil && v.unavailable == nil
+	var intact []string
+	for _, s := range v.scans {
+		sound := slices.DeleteFunc(slices.Clone(s.servers), func(server string) bool { return v.damage[server] != "" })
+		if len(sound) == 0 && len(s.servers) >= max(s.replicas, 1) {
+			return RestoreAdvice
+		}
+		sound = slices.DeleteFunc(sound, func(server string) bool { return v.behind[server] != "" })
+		known, intact = known && len(sound) > 0, append(intact, sound...)
 	}
-	return problem(strings.Join(slices.Sorted(maps.Values(v.damage)), ", "), remedy, ErrDamaged)
+	switch {
+	case !known:
+		return "keep all stores, and run riskprop log check when all servers are up to date: another one may be intact"
+	case len(v.damage)+len(v.behind) == 1:
+		return "stop that server, move its damaged store away and start it again: it copies the log from the others"
+	}
+	if slices.Sort(intact); len(slices.Compact(intact)) > 1 { // more than three servers, with different streams
+		return "keep all stores, and ask the servers' administrator to replace those replicas from the intact ones"
+	}
+	// Two empty servers can form a new cluster without the log.
+	return fmt.Sprintf("the server %q is intact: stop the parties and all servers, move the other two stores away, "+
+		"put a copy of its store in place of each (never empty two stores), and start all again", intact[0])
 }

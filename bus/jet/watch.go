@@ -56,6 +56,7 @@ func (o *operator) follow(ctx context.Context) (map[string]Progress, error) {
 func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
 	all := make(map[string]Progress)
 	var errs []error
+	var lost error
 	for _, member := range o.want.Members {
 		err := o.once(ctx, func(ctx context.Context) error {
 			p, err := o.progress(ctx, member)
@@ -64,11 +65,15 @@ func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
 			}
 			return err
 		})
-		if err != nil {
+		if errors.Is(err, jetstream.ErrStreamNotFound) {
+			lost = problem("the servers no longer have the log "+o.want.Name+", or one of its streams",
+				"if their stores were lost, run riskprop log restore before any session; otherwise riskprop log check",
+				ErrIncomplete, err)
+		} else if err != nil {
 			errs = append(errs, fmt.Errorf("stream %s: %w", HeadsStream(o.want.Name, member), err))
 		}
 	}
-	return all, errors.Join(errs...)
+	return all, errors.Join(append(errs, lost)...)
 }
 
 // Settle waits until the common stream has all heads that were written before the call.
@@ -104,7 +109,7 @@ func (o *operator) progress(ctx context.Context, member string) (p Progress, err
 	}
 	p.Written = own.CachedInfo().State.LastSeq
 	if some && p.Written == 0 {
-		return p, fmt.Errorf("%w: the stream has lost the heads of %s: restore a backup", ErrIncomplete, member)
+		return p, fmt.Errorf("%w: the stream has lost the heads of %s: %s", ErrIncomplete, member, RestoreAdvice)
 	}
 	return p, nil
 }

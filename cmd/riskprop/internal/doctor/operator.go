@@ -29,7 +29,8 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	var wrong *jet.ConfigError
 	switch {
 	case errors.Is(err, bus.ErrNone) && len(states) == 0:
-		c.fail("log", "create it with riskprop log create, or correct its name in the configuration",
+		c.fail("log", "if a store was lost, run riskprop log restore; otherwise "+
+			"create it with riskprop log create, or correct its name in the configuration",
 			"there is no log %s on these servers", p.Log)
 		return
 	case errors.Is(err, bus.ErrNone), errors.As(err, &wrong):

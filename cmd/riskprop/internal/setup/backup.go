@@ -142,7 +142,12 @@ func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string) 
 			saved.Messages, saved.Quota = contents.Messages, quota
 			return contents, err
 		})
-		if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		if err := errors.Join(err, file.Sync(), file.Close()); errors.Is(err, jet.ErrSnapshot) {
+			if damage := jet.Verify(ctx, s.connection, s.log, names...); errors.Is(damage, jet.ErrDamaged) {
+				return nil, fmt.Errorf("nothing was saved: a store is damaged: %w", damage)
+			}
+			return nil, fmt.Errorf("nothing was saved: %w: a store may be damaged: run riskprop log check", err)
+		} else if err != nil {
 			return nil, err
 		}
 		saved.Bytes, saved.SHA256 = out.n, fmt.Sprintf("%x", digest.Sum(nil))
@@ -221,7 +226,7 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 // unchanged adds what to do to an error before anything was written.
 func unchanged(err error) error {
 	if errors.Is(err, jet.ErrInUse) {
-		err = fmt.Errorf("%w: to set it back, stop the servers, move their stores away, and start them again", err)
+		err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice)
 	}
 	return fmt.Errorf("nothing was changed: %w", err)
 }

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -90,11 +91,9 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 		return err
 	}
 	x.ui.Show("  verifying the replicas …")
-	switch err := jet.Verify(ctx, s.connection, s.log, names...); {
-	case errors.Is(err, jet.ErrDamaged):
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
-	case err != nil && ctx.Err() == nil && s.connection.ConnectedClusterName() != "":
-		x.ui.Warn("not every replica was verified, so the result covers only the leader of each stream: %v", err)
+	scope, unverified := coverage(x.ui, jet.Verify(ctx, s.connection, s.log, names...), s.connection.ConnectedClusterName() != "")
+	if errors.Is(unverified, ErrDamaged) {
+		return unverified
 	}
 	for _, name := range names {
 		out := &meter{w: io.Discard, progress: func(n int64) { x.ui.Show("  reading %s: %s …", name, ui.Size(n)) }}
@@ -109,5 +108,22 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 			return err
 		}
 	}
-	return x.conclude("the log " + s.log.Name)
+	if unverified != nil {
+		return cmp.Or(x.finish("the log "+s.log.Name), unverified)
+	}
+	return x.conclude("the log " + s.log.Name + scope)
+}
+
+// coverage turns the result of jet.Verify into an error, or a qualifier for the closing line.
+func coverage(u *ui.UI, verified error, cluster bool) (scope string, err error) {
+	switch p, _ := errors.AsType[*jet.Problem](verified); {
+	case errors.Is(verified, jet.ErrDamaged):
+		return "", fmt.Errorf("%w: %w", ErrDamaged, verified)
+	case verified == nil, !cluster: // the snapshots cover a single server
+		return "", nil
+	case p == nil || !p.Warning:
+		return "", fmt.Errorf("not every running replica could be verified: %w", verified)
+	}
+	u.Warn("%v", verified)
+	return " on the leader of each stream; not every replica was verified", nil
 }

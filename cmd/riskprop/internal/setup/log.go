@@ -180,8 +180,12 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		return err
 	}
 	if lost {
-		if err := s.check(ctx, s.inspector(u)); err != nil {
-			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w: restore a backup", err)
+		err := s.check(ctx, s.inspector(u))
+		if _, hasRemedy := errors.AsType[*jet.Problem](err); errors.Is(err, ErrDamaged) && !hasRemedy {
+			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice)
+		}
+		if err != nil {
+			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w", err)
 		}
 	}
 	if did == "Created" && !repair {

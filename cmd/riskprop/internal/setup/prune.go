@@ -117,7 +117,8 @@ func prune(ctx context.Context, u *ui.UI, log, latest, trash string, keep int) e
 	for i, folder := range expired {
 		if results[i] != nil {
 			u.Warn("kept %s: %v", folder, results[i])
-			kept = fmt.Errorf("%w: expired backups may hold the only copy of some records: restore them, or move them to another folder", ErrDamaged)
+			kept = fmt.Errorf("%w: expired backups may hold the only copy of some records: move them to another "+
+				"folder, or go back to one: %s", ErrDamaged, jet.RestoreAdvice)
 			continue
 		}
 		if err := errors.Join(os.Rename(folder, trash), os.RemoveAll(trash)); err != nil {

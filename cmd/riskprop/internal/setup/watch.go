@@ -28,6 +28,7 @@ type watcher struct {
 	since    map[string]time.Time // by member: when heads were first found missing
 	reported map[string]bool
 	failed   bool
+	lost     bool // a loss was reported since the log last answered
 }
 
 func newWatcher(u *ui.UI) *watcher {
@@ -102,13 +103,14 @@ func registryOf(w *watcher, s *survey) *prometheus.Registry {
 
 // report says what has changed since the last report. With an error, it has what could be seen.
 func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress, mended bool, err error) {
+	lost := errors.Is(err, jet.ErrIncomplete)
 	switch {
-	case err != nil && !w.failed:
+	case err != nil && !w.failed, lost && !w.lost:
 		w.ui.Warn("cannot look at the whole log: %s", member.OneLine(err))
 	case err == nil && w.failed:
 		w.ui.Say("The log answers again.")
 	}
-	w.failed = err != nil
+	w.failed, w.lost = err != nil, err != nil && (lost || w.lost)
 	w.answers.Set(0)
 	if err == nil {
 		w.answers.Set(1)

@@ -25,3 +25,15 @@ func TestPartialReport(t *testing.T) {
 		}
 	}
 }
+
+// A lost store is reported once, even though the server's restart was reported as an outage.
+func TestLossAfterOutage(t *testing.T) {
+	var out bytes.Buffer
+	w := newWatcher(ui.New(&out, &out, func(error) {}))
+	for _, err := range []error{jet.ErrUnreachable, jet.ErrIncomplete, jet.ErrIncomplete} {
+		w.report(time.Now(), "RISK", nil, false, err)
+	}
+	if strings.Count(out.String(), jet.ErrIncomplete.Error()) != 1 {
+		t.Error(&out)
+	}
+}

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// corrupt restarts the server with one bit changed in a stream's first record under a subject.
+func (s *lossSite) corrupt(stream, subject string) {
+	s.Server.Shutdown()
+	path := "store/jetstream/RISKPROP/streams/" + stream + "/msgs/1.blk"
+	block, err := os.ReadFile(path)
+	s.must(err)
+	block[bytes.Index(block, []byte(subject))+100] ^= 1
+	s.must(os.WriteFile(path, block, 0o600))
+	s.Start(false)
+	s.Configure("oscar")
+}
+
+// wantInOrder checks that one line of text matches all patterns, in that order.
+func wantInOrder(t *testing.T, text string, patterns ...string) {
+	t.Helper()
+	if !regexp.MustCompile(strings.Join(patterns, ".*")).MatchString(text) {
+		t.Errorf("want %q in:\n%s", patterns, text)
+	}
+}
+
+func TestRepairKeepsNewerSessions(t *testing.T) {
+	s := newLossSite(t)
+	s.corrupt("RISK-PARTS-bob", ".alice.bob.")
+	for _, got := range []outcome{s.log(statusFailed, "backup", "--out=backups", "--keep=1"), s.log(statusEnded, "check")} {
+		wantInOrder(t, got.stderr, `message \d+ of RISK-PARTS-bob`, "audit export", "key export", "log restore")
+	}
+	if all := s.backups(); len(all) != 1 || all[0] != s.good {
+		t.Error(all)
+	}
+	wantInOrder(t, s.log(statusFailed, "restore", "--from=backups").stderr, "audit export", "key export", "log restore")
+	s.lose("store/jetstream/RISKPROP/streams/RISK-PARTS-bob")
+	for _, command := range []string{"check", "create"} {
+		wantInOrder(t, s.log(statusEnded, command).stderr, "audit export", "key export", "log restore")
+	}
+}
+
+func TestRepairReplacesProbes(t *testing.T) {
+	s := newLossSite(t)
+	records := s.Records()
+	for subject, status := range map[string]int{
+		"risk.note-0123456789ab.keygen.0.all.alice.head": statusOK,
+		"risk.note-0123456789ab.keygen.0.all.alice.0":    statusFailed,
+		"risk.note-2026.keygen.0.all.alice.head":         statusFailed,
+	} {
+		s.lose("store")
+		got := runHere(t, "doctor", "--json", "--config=oscar.yaml")
+		wantInOrder(t, got.stdout, "log restore", "log create")
+		s.log(statusOK, "create")
+		mustRun(t, "doctor", "--config=alice.yaml")
+		s.must(openAs(t, "alice").Append(t.Context(), subject, []byte("x")))
+		s.log(status, "restore", "--from=backups")
+		if got := s.Records(); (got == records) != (status == statusOK) {
+			t.Errorf("%s: %d records, the backup has %d", subject, got, records)
+		}
+	}
+}
+
+func TestRepairAdviceOfWatch(t *testing.T) {
+	s := newLossSite(t)
+	s.corrupt("RISK", ".all.bob.head")
+	watch := speak(t, "log", "watch", "--config=oscar.yaml")
+	watch.until("cannot read message")
+	watch.until("log check")
+}
