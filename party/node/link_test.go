@@ -29,8 +29,16 @@ type transfer struct {
 
 func (r *transfer) Plan() party.Plan {
 	count := r.parts * schema.PerPart(bulkWidth)
-	return party.Plan{Name: "transfer", Messages: []party.Message{{To: r.to, Width: bulkWidth, Min: count, Max: count, Fresh: r.fresh}}}
+	return party.Plan{
+		Name:     "transfer",
+		Messages: []party.Message{{To: r.to, Width: bulkWidth, Min: count, Max: count, Fresh: r.fresh}},
+		Collect:  func() party.Collector { return r },
+	}
 }
+
+// Add takes each part as it arrives, as the rounds of scores do. Otherwise the machine would join
+// and hash the whole message after the last part, which is no time on the link.
+func (r *transfer) Add(party.Message, int, []byte) error { return nil }
 
 func (r *transfer) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
