@@ -139,7 +139,9 @@ const prefetchFor = 3 * time.Second
 // only if this party's vote depends on them, and last, or they could starve the others.
 func (n *node) prefetch() error {
 	attempts := func(slot schema.Slot) int { return n.failures[slot].attempts }
-	due := slices.DeleteFunc(n.Machine.Prefetch(), func(slot schema.Slot) bool { return attempts(slot) > 0 && !n.Machine.Majority() })
+	due := slices.DeleteFunc(n.Machine.Prefetch(), func(slot schema.Slot) bool {
+		return attempts(slot) > 0 && !n.Machine.Majority()
+	})
 	slices.SortStableFunc(due, func(a, b schema.Slot) int { return cmp.Compare(attempts(a), attempts(b)) })
 	begun, incomplete := time.Now(), ""
 	n.backlog = false
