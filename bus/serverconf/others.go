@@ -10,16 +10,20 @@ import (
 	"riskprop/bus/jet"
 )
 
-// AccountsGuide and ScriptGuide tell those who operate the servers what to do with the texts of
-// [Config.RenderAccounts] and [Config.RenderScript].
+// AccountsInstructions tells the servers' administrator what to do with [Config.RenderAccounts].
+func AccountsInstructions() string { return accountsGuide }
+
+// ScriptInstructions tells the servers' administrator what to do with [Config.RenderScript].
+func ScriptInstructions() string { return scriptGuide }
+
 const (
-	AccountsGuide = `Put this file beside the configuration of each server, which includes it among its other accounts:
+	accountsGuide = `Put this file beside the configuration of each server, which includes it among its other accounts:
   accounts { include "accounts.conf" }
 Send SIGHUP to running servers twice: nats-server activates the imports of a new account only on the second reload.
 If a server has no accounts so far, give its other clients one first: otherwise they lose their streams.
 ` + requirements
 
-	ScriptGuide = `Run this script where nsc has the operator of the servers. It makes accounts, and writes a JWT for each party,
+	scriptGuide = `Run this script where nsc has the operator of the servers. It makes accounts, and writes a JWT for each party,
 which names the file in its configuration (jwt: alice.jwt).
 Then bring the accounts to the servers: nsc push --all, or a new configuration if they have a memory resolver.
 The script adds what is missing, and updates what an earlier version made. If a party has left or has a new key, delete
@@ -46,7 +50,7 @@ func (c Config) RenderAccounts() (string, error) {
 		return "", err
 	}
 	w := &writer{}
-	w.comment(origin + AccountsGuide)
+	w.comment(origin + accountsGuide)
 	c.accounts(w)
 	return w.String(), nil
 }
@@ -64,7 +68,7 @@ func (c Config) RenderScript() (string, error) {
 	}
 	w := &writer{}
 	w.line("#!/bin/sh")
-	w.comment(origin + ScriptGuide)
+	w.comment(origin + scriptGuide)
 	w.WriteString(scriptFunctions)
 	w.line("\naccount %s --js-enable 0", Owner)
 	exports := c.grants(User{Name: "*"})

@@ -167,9 +167,9 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	if c.WSSPort != 0 || c.MaxStore != 0 {
 		return errors.New("--accounts writes only accounts: leave out --websocket-port and --max-store")
 	}
-	name, guide, render := accountsFile, serverconf.AccountsGuide, usersOf(consortium).RenderAccounts
+	name, guide, render := accountsFile, serverconf.AccountsInstructions(), usersOf(consortium).RenderAccounts
 	if c.Accounts == "nsc" {
-		name, guide, render = "accounts.sh", serverconf.ScriptGuide, usersOf(consortium).RenderScript
+		name, guide, render = "accounts.sh", serverconf.ScriptInstructions(), usersOf(consortium).RenderScript
 	}
 	text, err := render()
 	if err != nil {
