@@ -70,9 +70,11 @@ func newSoak(ctx context.Context, o options) (*soak, error) {
 			return nil, err
 		}
 		config.Network = s.network
-		defer context.AfterFunc(ctx, s.network.close) // once all links exist
 	}
 	c, err := cluster.New(ctx, config)
+	if o.Links {
+		context.AfterFunc(ctx, s.network.close)
+	}
 	if err != nil {
 		return nil, err
 	}
