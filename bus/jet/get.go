@@ -34,7 +34,13 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 		data, err = l.read(ctx, at)
 		return len(data), err
 	}
-	if err := l.transfer(ctx, w, try, l.directGet(at)); err != nil {
+	err = l.transfer(ctx, w, try, l.directGet(at))
+	if errors.Is(err, bus.ErrNone) && !errors.Is(err, errNoise) && l.doubtsAbsence(subject) {
+		if err = l.awaitQuorum(ctx); err == nil {
+			err = l.transfer(ctx, w, try, l.directGet(at))
+		}
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s gets %s: %w", l.cfg.Party, subject, err)
 	}
 	return data, nil

@@ -32,7 +32,8 @@
 // finds out whether heads are missing for long, and mends that.
 //
 // All other records are read by their subject. In a cluster, a replica that lags behind may answer
-// Get with bus.ErrNone for a record that is there. Call Get again in that case.
+// Get with bus.ErrNone for a record that is there. Call Get again in that case. If a reader keeps
+// asking, Get makes sure every few seconds that its server is not cut off from the others.
 //
 // # Slow links
 //
@@ -144,6 +145,7 @@ type Log struct {
 	inFlight chan struct{} // holds a token for every running Append
 	reads    *partWindow
 	writes   *partWindow
+	absences absences
 	cache    headCache
 	damage   atomic.Pointer[damage] // nil unless Tail is stuck at a gap
 	noise    atomic.Uint64

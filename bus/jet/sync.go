@@ -84,9 +84,9 @@ func (r *reader) reset(ctx context.Context) error {
 // subscribe listens to the consumer and moves it to the last message handled. It first parks the
 // consumer at the end of the log, or the server would send up to 32 MB from wherever it stood.
 func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetResponse, error) {
-	info, err := r.moveConsumer(ctx, 0) // stays in place; members may not ask for its info otherwise
+	info, err := r.log.moveConsumer(ctx, 0) // stays in place; members may not ask for its info otherwise
 	if err == nil && info.NumPending > 0 {
-		_, err = r.moveConsumer(ctx, info.Delivered.Stream+info.NumPending+1)
+		_, err = r.log.moveConsumer(ctx, info.Delivered.Stream+info.NumPending+1)
 	}
 	if err != nil {
 		return nil, err
@@ -95,11 +95,10 @@ func (r *reader) subscribe(ctx context.Context) (*jetstream.ConsumerResetRespons
 	if r.sub, err = r.log.nc.SubscribeSync(Deliveries(r.log.cfg.Stream, r.log.cfg.Party)); err != nil {
 		return nil, translate(err)
 	}
-	return r.moveConsumer(ctx, max(r.last, 1))
+	return r.log.moveConsumer(ctx, max(r.last, 1))
 }
 
-func (r *reader) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.ConsumerResetResponse, err error) {
-	l := r.log
+func (l *Log) moveConsumer(ctx context.Context, seq uint64) (info *jetstream.ConsumerResetResponse, err error) {
 	err = l.once(ctx, func(ctx context.Context) (err error) {
 		info, err = l.js.ResetConsumerToSequence(ctx, l.cfg.Stream, l.cfg.Party, seq)
 		return err

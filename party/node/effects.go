@@ -109,18 +109,23 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 		timeout = 30 * time.Second
 	}
 	var ticks <-chan time.Time
-	over := time.After(timeout)
+	end, over := time.Now().Add(timeout), time.After(timeout)
 	if n.majority && n.Ticks != nil {
 		ticks, over = n.Ticks, nil // the clock's goroutine waits for this one
 	}
 	pause := time.NewTicker(min(timeout, 200*time.Millisecond))
 	defer pause.Stop()
 	for {
+		asked := time.Now()
 		data, err := n.Log.Get(n.ctx, slot.Subject())
 		if !errors.Is(err, bus.ErrNone) {
 			return data, err
 		}
 		n.noteFailure(slot, err)
+		if outage := time.Since(asked) - time.Second; outage > 0 && over != nil { // is no absence
+			end = end.Add(outage)
+			over = time.After(time.Until(end))
+		}
 		select {
 		case <-pause.C:
 		case now, ok := <-ticks:

@@ -100,8 +100,11 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 	})
 }
 
-// replicaLag is how long a signed part may be absent without a warning.
-const replicaLag = 5 * time.Second
+// A signed part is absent for this long and this often before a warning, since replicas may lag.
+const (
+	replicaLag  = 5 * time.Second
+	lagAttempts = 10
+)
 
 // failedPart is a signed part that was absent or invalid.
 type failedPart struct {
@@ -117,7 +120,8 @@ func (n *node) noteFailure(slot schema.Slot, err error) {
 		part.since = time.Now()
 	}
 	n.failures[slot] = part
-	if errors.Is(err, bus.ErrNone) && time.Since(part.since) >= replicaLag && n.warnedAbsent <= slot.Round {
+	lasting := part.attempts >= lagAttempts && time.Since(part.since) >= replicaLag
+	if errors.Is(err, bus.ErrNone) && lasting && n.warnedAbsent <= slot.Round {
 		n.warnedAbsent = slot.Round + 1
 		n.Logger.Warn().Str("subject", slot.Subject()).Msg("the log does not return a signed part: a store is damaged, " +
 			"or the sender has not written it: ask the operator to run riskprop log check")

@@ -248,3 +248,26 @@ func TestAbsentPartIsNamed(t *testing.T) {
 		})
 	}
 }
+
+// A replica that lags before and after a long outage neither ends the session nor causes a warning.
+func TestOutageIsNoAbsence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, round := newWorld(t), transfer{bulk: bulk{parts: 1}, to: 1}
+		w.runRemote(t, round, "", nil)
+		var logged bytes.Buffer
+		config, gets := w.transferNodes(t, &round)[1], 0
+		config.Logger = zerolog.New(&logged).Level(zerolog.WarnLevel)
+		config.Log = w.store.Open(func(step mem.Step) error {
+			if step.Op != mem.Get || gets == 6 {
+				return nil
+			}
+			if gets++; gets == 2 {
+				time.Sleep(time.Hour)
+			}
+			return bus.ErrNone
+		})
+		if _, err := node.Run(t.Context(), config); err != nil || logged.Len() > 0 {
+			t.Errorf("%v: %s", err, &logged)
+		}
+	})
+}

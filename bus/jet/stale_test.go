@@ -1,0 +1,34 @@
+package jet_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/serverconf/servertest"
+)
+
+// A server without a quorum cannot know that a record is absent. A reader that keeps asking gets
+// an outage, and so does not end a session for a part that the other servers have.
+func TestAbsenceNeedsAQuorum(t *testing.T) {
+	t.Parallel()
+	s := servertest.New(t, 3, true, "a", "b", "c")
+	s.StartAll(t)
+	log, _ := overLink(t, s, 0, 5*time.Second)
+	write(t, log, 1, 1)
+	s.Settle(t)
+	countHeads(t, log, bus.Heads)
+	absent := func() bool {
+		_, err := log.Get(t.Context(), partNumber(0).Subject())
+		return errors.Is(err, bus.ErrNone)
+	}
+	for range 150 { // round trips, which outlast one confirmation
+		if !absent() {
+			t.Fatal("a healthy cluster does not report the absence")
+		}
+	}
+	s.Servers[1].Shutdown()
+	s.Servers[2].Shutdown()
+	until(t, func() bool { return !absent() && !log.Connected() })
+}
