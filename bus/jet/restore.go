@@ -124,8 +124,21 @@ func (o *operator) clear(ctx context.Context) error {
 	return nil
 }
 
-// restore makes a stream from a snapshot. The common stream is parked.
+// restore makes a stream from a snapshot. After an account's last stream is deleted, the server
+// removes its directories in the background, which can race with creating them again.
 func (o *operator) restore(ctx context.Context, s Saved, progress func(int64)) error {
+	const maxAttempts = 4
+	for attempt, pauses := 1, new(backoff); ; attempt++ {
+		err := o.restoreOnce(ctx, s, progress)
+		raced := strings.Contains(apiError(err).Description, "could not create storage directory")
+		if !raced || attempt == maxAttempts || !pauses.pause(ctx) {
+			return err
+		}
+	}
+}
+
+// restoreOnce makes one attempt. The common stream is parked.
+func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64)) error {
 	config := o.common()
 	if member, ok := strings.CutPrefix(s.Name, HeadsStream(o.want.Name, "")); ok {
 		config = o.heads(member)

@@ -3,6 +3,8 @@ package jet
 import (
 	"bytes"
 	"crypto/rand"
+	"io"
+	"strings"
 	"testing"
 
 	"github.com/nats-io/nats.go"
@@ -40,5 +42,34 @@ func TestRestoreWaitsForTheSubscriber(t *testing.T) {
 	}
 	if !bytes.Equal(<-received, snapshot) {
 		t.Error("the server received a different snapshot")
+	}
+}
+
+// A restore is repeated, but not for ever, if the server cannot create the stream's directory.
+func TestRestoreRacesWithCleanup(t *testing.T) {
+	const refusal = `{"error":{"code":500,"err_code":10062,"description":"could not create storage directory"}}`
+	for failures, ok := range map[int]bool{1: true, 100: false} {
+		nc, attempts := ConnectBare(t), 0
+		_, err := nc.Subscribe(DefaultAPIPrefix+".STREAM.>", func(m *nats.Msg) {
+			reply := "{}"
+			if strings.HasSuffix(m.Subject, ".RESTORE.RISK") {
+				attempts++
+				reply = `{"deliver_subject":"` + DefaultAPIPrefix + `.STREAM.chunks"}`
+			} else if attempts <= failures {
+				reply = refusal
+			}
+			_ = m.Respond([]byte(reply)) // the sender reports a lost reply
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		o, err := newOperator(t.Context(), nc, LogConfig{Name: "RISK"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		saved := Saved{Name: "RISK", Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("x")), nil }}
+		if err := o.restore(t.Context(), saved, func(int64) {}); (err == nil) != ok {
+			t.Errorf("after %d failures: %v", failures, err)
+		}
 	}
 }
