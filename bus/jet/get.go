@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/nats-io/nats.go"
+
 	"riskprop/bus"
 )
 
@@ -52,6 +54,18 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 // The server sends the headers that were stored with a message along. So the writer of a message
 // can make it look like an answer without one, and hide it. It could as well not have written it.
 func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
+	m, err := l.lastMessage(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	if !bus.ReadableSize(at.record, len(m.Data)) {
+		return nil, fmt.Errorf("%w: %w", bus.ErrNone, errNoise)
+	}
+	return m.Data, nil
+}
+
+// lastMessage makes one direct get for a place, whose subject may have wildcards.
+func (l *Log) lastMessage(ctx context.Context, at place) (*nats.Msg, error) {
 	m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil)
 	if err != nil {
 		return nil, err
@@ -61,8 +75,6 @@ func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
 		return nil, bus.ErrNone
 	case len(m.Data) == 0 && status != "":
 		return nil, fmt.Errorf("%w: direct get has status %s", errAgain, status)
-	case !bus.ReadableSize(at.record, len(m.Data)):
-		return nil, fmt.Errorf("%w: %w", bus.ErrNone, errNoise)
 	}
-	return m.Data, nil
+	return m, nil
 }

@@ -25,12 +25,9 @@ func (l *Log) LastHead(ctx context.Context, member, session string) (subject str
 		return "", nil, err
 	}
 	try := func(ctx context.Context) error {
-		m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil)
+		m, err := l.lastMessage(ctx, at)
 		if err != nil {
 			return err
-		}
-		if status := m.Header.Get(statusHeader); len(m.Data) == 0 && status != "" && status != statusNotFound {
-			return fmt.Errorf("%w: direct get has status %s", errAgain, status)
 		}
 		subject, data = strings.TrimPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+"."), m.Data
 		if bus.CheckRecord(subject, data) != nil || !bus.Match(filter, subject) {
