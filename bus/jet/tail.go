@@ -99,6 +99,7 @@ type reader struct {
 
 	gap        gap
 	previous   nats.SequencePair // of the last message received since the last reset
+	diverted   bool              // another process has moved the consumer past the next message
 	leader     string            // the server that delivers; empty outside a cluster
 	replicated bool              // other servers have the stream as well
 }
@@ -229,9 +230,10 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	seq := meta.Sequence.Stream
 	r.end = seq + meta.NumPending
 	next, whole := r.recordOf(m, meta)
-	// The consumer numbers its deliveries without gaps.
+	// The consumer numbers its deliveries without gaps, and from 1 whenever it is moved.
 	follows := r.previous.Consumer > 0 && r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
+	r.diverted = seq > r.last+1 && (r.diverted || meta.Sequence.Consumer == 1)
 	r.own.seen = r.own.seen || next.Subject == r.own.last
 	switch {
 	case r.cached != nil && seq == r.last:
@@ -243,6 +245,10 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 		r.verified = true
 		return nil
 	case !r.verified || seq <= r.last: // sent before the last sync, or for another process of this party
+		return nil
+	case r.diverted:
+		// A process that parks the consumer rewinds it next, and a reset would interrupt that process
+		// in turn. If it does not rewind far enough, a heartbeat or maxSilence ends the wait.
 		return nil
 	case seq > r.last+1, !whole:
 		if r.last == 0 { // sent for another process, before the first sync

@@ -185,6 +185,26 @@ func TestTwinsRead(t *testing.T) {
 	}
 }
 
+// A process can die between parking the party's consumer and rewinding it.
+func TestTwinDiesAfterParking(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	writer := s.open(t)
+	x := tail(t, s.handle(t, s.connect(t, "twin"), jet.Config{Stream: stream, Party: "twin", Auditor: true}))
+	write(t, writer, 1, 5)
+	x.expect(t, 1, 5)
+	js, err := jetstream.New(s.connect(t, "twin"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := js.ResetConsumerToSequence(t.Context(), stream, "twin", 8); err != nil {
+		t.Fatal(err)
+	}
+	write(t, writer, 6, 10)
+	x.expect(t, 6, 10)
+	x.nothingMore(t)
+}
+
 // Records for a single party cannot be tailed, nor can a filter that includes them.
 func TestOnlySharedRecordsAreTailed(t *testing.T) {
 	t.Parallel()
