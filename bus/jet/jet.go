@@ -148,6 +148,7 @@ type Log struct {
 	absences absences
 	cache    headCache
 	damage   atomic.Pointer[damage] // nil unless Tail is stuck at a gap
+	idleOn   atomic.Uint64          // 1 + the connection on which Tail waits at the end, or 0
 	noise    atomic.Uint64
 	rebuilt  atomic.Uint64
 	retries  atomic.Uint64

@@ -235,3 +235,33 @@ func BenchmarkHistory(b *testing.B) {
 		})
 	}
 }
+
+// New heads queue behind the old ones that a starting twin asks for.
+func TestNotCurrentDuringATwinsReplay(t *testing.T) {
+	t.Parallel()
+	s := startConsortium(t)
+	const heads = 100
+	twin := s.Open(t, "a")
+	for i := range heads {
+		if err := twin.Append(t.Context(), slot(i), make([]byte, 10_000)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	log, link := overLink(t, s, 1000, time.Hour)
+	tail(t, log)
+	until(t, log.Current)
+
+	link.Set(linktest.Shape{Mbit: 0.2}) // the replay would take 40 s
+	// The link's pending read still has the old segment size.
+	if _, err := log.Now(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	_, before := link.Bytes()
+	tail(t, twin)
+	until(t, func() bool { _, down := link.Bytes(); return down > before+50_000 })
+	if log.Current() {
+		t.Error("the reader is current during the replay")
+	}
+	link.Set(linktest.Shape{Mbit: 1000})
+	until(t, log.Current)
+}

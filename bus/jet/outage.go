@@ -127,3 +127,8 @@ func (l *Log) Connected() bool {
 	_, out := l.Outage()
 	return !out
 }
+
+// Current reports whether Tail is waiting at the end of the log. Unlike [Log.Connected], it is also
+// false while Tail runs a callback, resumes after an outage, or receives old heads that another
+// process of the party has asked for.
+func (l *Log) Current() bool { return l.idleOn.Load() == l.reconnects()+1 && l.Connected() }

@@ -100,6 +100,7 @@ type reader struct {
 	gap        gap
 	previous   nats.SequencePair // of the last message received since the last reset
 	diverted   bool              // another process has moved the consumer past the next message
+	rewound    bool              // another process has moved it back to handled messages
 	leader     string            // the server that delivers; empty outside a cluster
 	replicated bool              // other servers have the stream as well
 }
@@ -122,7 +123,7 @@ func (r *reader) run(ctx context.Context) error {
 				return err
 			}
 		}
-		if r.due && r.verified && r.last >= r.end && r.own.seen {
+		if r.due && r.atEnd() {
 			r.due = false
 			if err := r.caughtUp(); err != nil {
 				return &userError{err}
@@ -133,6 +134,9 @@ func (r *reader) run(ctx context.Context) error {
 		}
 	}
 }
+
+// atEnd reports whether the reader has handled every message that it knows of.
+func (r *reader) atEnd() bool { return r.verified && r.last >= r.end && r.own.seen }
 
 // receive waits for the next message and handles it.
 func (r *reader) receive(ctx context.Context) error {
@@ -168,7 +172,11 @@ func (r *reader) receive(ctx context.Context) error {
 func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
 	wait, cancel := context.WithTimeout(ctx, maxSilence)
 	defer cancel()
+	if r.atEnd() && !r.rewound && !r.pending() {
+		r.log.idleOn.Store(r.connection + 1)
+	}
 	m, err := r.sub.NextMsgWithContext(wait)
+	r.log.idleOn.Store(0)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		if r.log.barrier(ctx); r.pending() {
 			r.moved = time.Now()
@@ -211,7 +219,7 @@ func (r *reader) report(m *nats.Msg) error {
 	case last < r.end: // paused for another reason, or the estimate was too high: ask again
 		return r.missed(false)
 	default: // the end of the log
-		r.end = last
+		r.end, r.rewound = last, false
 		r.intact(last + 1)
 		late := r.log.underway.late(r.filter, r.seen)
 		if !r.own.seen && time.Since(r.begun) > maxBehind {
@@ -233,6 +241,7 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	// The consumer numbers its deliveries without gaps, and from 1 whenever it is moved.
 	follows := r.previous.Consumer > 0 && r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
+	r.rewound = seq < r.last
 	r.diverted = seq > r.last+1 && (r.diverted || meta.Sequence.Consumer == 1)
 	r.own.seen = r.own.seen || next.Subject == r.own.last
 	switch {

@@ -352,9 +352,13 @@ func TestReportsPileUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, func() bool { return nc.Stats().Reconnects == 1 && nc.IsConnected() })
+	if log.Current() {
+		t.Error("the reader is current before it has resumed")
+	}
 	close(done)
 	write(t, log, 2, 2)
 	<-got
+	until(t, log.Current)
 	if n := log.Stats().Rebuilt; n > 2 {
 		t.Errorf("the party has asked %d times for what it had not read", n)
 	}

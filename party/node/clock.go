@@ -24,6 +24,10 @@ func Due(since, reported, now time.Time) bool {
 // clockInterval is the time between two requests for the log's time.
 const clockInterval = 30 * time.Second
 
+// spareTicks is how many ticks without a backlog end a download. Until then, a lagging replica may
+// only have interrupted it.
+const spareTicks = 5
+
 // clock is what a node knows of time.
 type clock struct {
 	caughtUp  bool      // everything on the log has been read
@@ -40,6 +44,7 @@ type waiting struct {
 	reported time.Time // the last report
 	enough   time.Time // the first tick with the heads of a majority
 	over     time.Time // the first tick at which the others were not waited for any more
+	spare    int       // ticks until the download counts as ended
 }
 
 // watch calls tick for every value of Ticks, until the session has ended.
@@ -66,7 +71,8 @@ func (n *node) tick(now time.Time) error {
 	if n.Connected != nil && !n.Connected() {
 		n.clock.caughtUp = false // until it has been read to its end again
 	}
-	if !n.clock.caughtUp || n.sentRound < m.Number() || m.MustSend() || n.ctx.Err() != nil {
+	stale := !n.clock.caughtUp || n.Current != nil && !n.Current()
+	if stale || n.sentRound < m.Number() || m.MustSend() || n.ctx.Err() != nil {
 		return nil
 	}
 	w := &n.clock.waiting
@@ -139,7 +145,10 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 		w.enough = now
 	}
 	// While this party is still downloading, it is not the others who are late.
-	if w.over.IsZero() && (now.Sub(w.enough) >= n.Grace && !n.backlog || n.deadlinePassed(now)) {
+	if w.spare = max(w.spare-1, 0); n.backlog {
+		w.spare = spareTicks
+	}
+	if w.over.IsZero() && (now.Sub(w.enough) >= n.Grace && w.spare == 0 || n.deadlinePassed(now)) {
 		w.over = now
 	}
 	if err := n.prefetch(); err != nil {

@@ -101,17 +101,17 @@ func (n *node) recall(slot schema.Slot) error {
 	return nil
 }
 
-// get reads a record, and tries again if it is not there: for PartTimeout, or until the deadline if
-// a majority has voted to complete the round with it.
+// get reads a record, and tries again if it is not there: for PartTimeout, and until the deadline
+// if a majority has voted to complete the round with it.
 func (n *node) get(slot schema.Slot) ([]byte, error) {
 	timeout := n.PartTimeout
 	if timeout == 0 {
 		timeout = 30 * time.Second
 	}
 	var ticks <-chan time.Time
-	end, over := time.Now().Add(timeout), time.After(timeout)
-	if n.majority && n.Ticks != nil {
-		ticks, over = n.Ticks, nil // the clock's goroutine waits for this one
+	end, untilDeadline := time.Now().Add(timeout), n.majority && n.Ticks != nil
+	if untilDeadline {
+		ticks = n.Ticks // the clock's goroutine waits for this one
 	}
 	pause := time.NewTicker(min(timeout, 200*time.Millisecond))
 	defer pause.Stop()
@@ -122,9 +122,9 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 			return data, err
 		}
 		n.noteFailure(slot, err)
-		if outage := time.Since(asked) - time.Second; outage > 0 && over != nil { // is no absence
-			end = end.Add(outage)
-			over = time.After(time.Until(end))
+		end = end.Add(max(time.Since(asked)-time.Second, 0)) // an outage is no absence
+		if !untilDeadline && !time.Now().Before(end) {
+			return nil, err
 		}
 		select {
 		case <-pause.C:
@@ -132,10 +132,8 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 			if !ok {
 				ticks = nil
 			} else if n.deadlinePassed(now) {
-				return nil, err
+				ticks, untilDeadline = nil, false
 			}
-		case <-over:
-			return nil, err
 		case <-n.ctx.Done():
 			return nil, n.ctx.Err()
 		}

@@ -63,8 +63,8 @@ type Config struct {
 	ReadOnly bool
 	// PartTimeout is how long Run waits for a part that a head lists and the log does not hold yet,
 	// as replicas may lag behind. 0 means 30 seconds. If a majority has voted to complete the round
-	// with this part, one of them has read it, and a party that is given Ticks waits until the
-	// deadline.
+	// with this part, one of them has read it, and a party that is given Ticks also waits until
+	// the deadline.
 	PartTimeout time.Duration
 
 	// Ticks delivers the time about once a second. Without it the node waits for ever, and reports
@@ -84,6 +84,9 @@ type Config struct {
 	// Connected reports whether the log answers. Meanwhile the node does not wait for anybody,
 	// since what it has read may be stale. Nil: it always answers.
 	Connected func() bool
+	// Current reports whether the log's reader is waiting at the end of the log. Otherwise a head may
+	// be on its way, so the node ignores ticks. Nil: it is, whenever it has caught up.
+	Current func() bool
 }
 
 // ErrLate is wrapped when a party joins a session after its deadline. It writes nothing then: its
@@ -159,7 +162,7 @@ type node struct {
 	found        map[schema.Slot]foundPart // by lookup
 	failures     map[schema.Slot]failedPart
 	warnedAbsent int  // one more than the last round with a warning of an absent part
-	backlog      bool // prefetch has left parts untried; false after finitely many calls
+	backlog      bool // prefetch is still downloading; false after finitely many calls
 }
 
 // locked calls f with the machine to itself. After an error it does nothing any more.

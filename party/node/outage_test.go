@@ -113,6 +113,19 @@ func TestOutage(t *testing.T) {
 	})
 }
 
+// A party names nobody at the deadline while heads may be queued on their way to it.
+func TestStaleReaderBlamesNobody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := newWorld(t).voter(t, 0)
+		back := config.Deadline.Add(10 * config.Grace)
+		config.Current = func() bool { return time.Now().Before(config.Deadline) || time.Now().After(back) }
+		_, err := node.Run(t.Context(), config)
+		if _, aborted := errors.AsType[*party.Aborted](err); !aborted || !time.Now().After(back) {
+			t.Errorf("at %v: %v", time.Now(), err)
+		}
+	})
+}
+
 // TestChangedInputAlone restarts a party with other input while the others are missing. It must
 // return the error at once, without waiting for them. With the same input it waits.
 func TestChangedInputAlone(t *testing.T) {

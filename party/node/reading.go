@@ -148,14 +148,14 @@ func (n *node) prefetch() error {
 	})
 	slices.SortStableFunc(due, func(a, b schema.Slot) int { return cmp.Compare(attempts(a), attempts(b)) })
 	begun, incomplete := time.Now(), ""
-	n.backlog = false
+	var unfinished, untried, progress bool
 	slots := func(yield func(schema.Slot) bool) {
 		for _, slot := range due {
 			if slot.From == incomplete {
 				continue
 			}
 			if time.Since(begun) > prefetchFor {
-				n.backlog = attempts(slot) == 0
+				unfinished, untried = true, attempts(slot) == 0
 				return
 			}
 			if !yield(slot) {
@@ -163,7 +163,7 @@ func (n *node) prefetch() error {
 			}
 		}
 	}
-	return n.getEach(slots, func(slot schema.Slot, data []byte, err error) error {
+	err := n.getEach(slots, func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) {
 			n.noteFailure(slot, err)
 			incomplete = slot.From
@@ -175,7 +175,11 @@ func (n *node) prefetch() error {
 		if err := n.applyPart(slot, data); err != nil {
 			n.noteFailure(slot, err)
 			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).Msg("to be fetched again when the round is complete")
+			return nil
 		}
+		progress = true
 		return nil
 	})
+	n.backlog = unfinished && (untried || progress)
+	return err
 }

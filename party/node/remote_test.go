@@ -181,42 +181,104 @@ func (l slowReads) Get(ctx context.Context, subject string) ([]byte, error) {
 	return l.Log.Get(ctx, subject)
 }
 
+// votesWithout runs a majority round on wrapped logs, with a grace that is shorter than any
+// download, and returns whom alice's vote leaves out.
+func votesWithout(t *testing.T, parts int, wrap func(bus.Log) bus.Log) []string {
+	t.Helper()
+	w := newWorld(t)
+	ticks := make(chan time.Time)
+	for i := range 3 {
+		config := w.bulkNode(t, i, &votedBulk{bulk{parts: parts, compute: func(int) {}}})
+		config.Log, config.Grace = wrap(withoutVotes{config.Log, w.roster}), time.Second
+		if i == 0 {
+			config.Ticks = ticks
+		}
+		go node.Run(t.Context(), config)
+		time.Sleep(time.Minute)
+	}
+	for range 30 {
+		time.Sleep(time.Minute)
+		select {
+		case ticks <- time.Now():
+		default: // alice has left with her result
+		}
+	}
+	time.Sleep(time.Minute)
+	for _, r := range w.store.Records() {
+		event, err := schema.Open(r.Subject, r.Data, w.roster)
+		if err == nil && event.Sender == 0 && event.Head != nil && event.Head.Kind == schema.Vote {
+			return event.Head.Absent
+		}
+	}
+	t.Fatal("alice has not voted")
+	return nil
+}
+
 // A party on a slow link votes against nobody for what it has not downloaded yet. Wrong parts of
 // one member do not keep it from reading those of the others.
 func TestSlowReaderVotesFairly(t *testing.T) {
 	for _, lie := range []slowReads{{}, {garbled: "bob"}, {garbled: "bob", err: bus.ErrNone}} {
-		garbled, want := lie.garbled, strings.Fields(lie.garbled)
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
-			ticks := make(chan time.Time)
-			for i := range 3 {
-				config := w.bulkNode(t, i, &votedBulk{bulk{parts: 3, compute: func(int) {}}})
-				config.Log, config.Grace = slowReads{withoutVotes{config.Log, w.roster}, garbled, lie.err}, time.Second
-				if i == 0 {
-					config.Ticks = ticks
-				}
-				go node.Run(t.Context(), config)
-				time.Sleep(time.Minute)
+			absent := votesWithout(t, 3, func(log bus.Log) bus.Log { return slowReads{log, lie.garbled, lie.err} })
+			if !slices.Equal(absent, strings.Fields(lie.garbled)) {
+				t.Errorf("garbled %q: alice votes without %v", lie.garbled, absent)
 			}
-			for range 10 {
-				time.Sleep(time.Minute)
-				select {
-				case ticks <- time.Now():
-				default: // alice has left with her result
-				}
-			}
-			time.Sleep(time.Minute)
-			for _, r := range w.store.Records() {
-				event, err := schema.Open(r.Subject, r.Data, w.roster)
-				if err == nil && event.Sender == 0 && event.Head != nil && event.Head.Kind == schema.Vote {
-					if !slices.Equal(event.Head.Absent, want) {
-						t.Errorf("garbled %q: alice votes without %v", garbled, event.Head.Absent)
-					}
-					return
-				}
-			}
-			t.Errorf("garbled %q: alice has not voted", garbled)
 		})
+	}
+}
+
+// laggingReads is a log that misses charlie's parts from a given one on, a given number of times.
+type laggingReads struct {
+	bus.Log
+	first, misses int
+}
+
+func (l *laggingReads) Get(ctx context.Context, subject string) ([]byte, error) {
+	if slot, _ := schema.ParseSubject(subject); slot.From == "charlie" && int(slot.Part) >= l.first && l.misses > 0 {
+		l.misses--
+		return nil, bus.ErrNone
+	}
+	return l.Log.Get(ctx, subject)
+}
+
+// A lagging replica that interrupts a long download does not cost the sender its place.
+func TestLaggingReplicaCostsNoVote(t *testing.T) {
+	const parts = 6
+	for first := range parts {
+		for misses := 1; misses <= 3; misses++ {
+			synctest.Test(t, func(t *testing.T) {
+				absent := votesWithout(t, parts, func(log bus.Log) bus.Log { return &laggingReads{slowReads{Log: log}, first, misses} })
+				if len(absent) > 0 {
+					t.Errorf("%d misses from part %d: alice votes without %v", misses, first, absent)
+				}
+			})
+		}
+	}
+}
+
+// A party that restarts after the deadline still allows for a lagging replica, but not for ever.
+func TestLaggingReplicaAfterTheDeadline(t *testing.T) {
+	w := newWorld(t)
+	member := func(i int) node.Config { return w.bulkNode(t, i, &votedBulk{bulk{parts: 1, compute: func(int) {}}}) }
+	if _, errs := runAll(t.Context(), []node.Config{member(0), member(1), member(2)}); errors.Join(errs...) != nil {
+		t.Fatal(errs)
+	}
+	// unusedMisses is not 0 if the party has given up on the part, and ended with the result it holds.
+	unusedMisses := func(misses int, timeout time.Duration) int {
+		config := member(0)
+		log := &laggingReads{Log: config.Log, misses: misses}
+		config.Log, config.PartTimeout = log, timeout
+		config.Ticks, config.Deadline = time.Tick(time.Millisecond), midnight
+		if _, err := node.Run(t.Context(), config); err != nil {
+			t.Error(err)
+		}
+		return log.misses
+	}
+	if n := unusedMisses(10, time.Hour); n > 0 {
+		t.Errorf("gave up on a late part %d attempts early", n)
+	}
+	if unusedMisses(100, time.Millisecond) == 0 {
+		t.Error("waited beyond PartTimeout and the deadline")
 	}
 }
 

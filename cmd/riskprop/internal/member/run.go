@@ -322,6 +322,12 @@ func (r *run) connected() bool {
 	return log == nil || log.Connected()
 }
 
+// current reports whether the party has seen every head.
+func (r *run) current() bool {
+	log := r.log.Load()
+	return log == nil || log.Current()
+}
+
 // logTime returns the time by the log's clock.
 func (r *run) logTime(ctx context.Context) (time.Time, error) {
 	log := r.log.Load()
@@ -342,7 +348,8 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	r.ui.Say("%s takes part in %s %s with %s.", r.config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
 	stats, err := node.Run(ctx, node.Config{
 		Log: guarded, Roster: r.roster(), Machine: machine, Logger: withCPU(r.logger),
-		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace, Connected: r.connected, Now: r.logTime,
+		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace,
+		Connected: r.connected, Current: r.current, Now: r.logTime,
 		Observe: func(e node.Event) {
 			r.metrics.observe(e)
 			r.show(e)
