@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"os"
 	"regexp"
@@ -118,7 +119,8 @@ func TestServerAndStream(t *testing.T) {
 		t.Errorf("stream without a server: %+v", got)
 	}
 	t.Setenv("GOMEMLIMIT", "")
-	unlimited := debug.SetMemoryLimit(-1)
+	const unlimited = math.MaxInt64
+	debug.SetMemoryLimit(unlimited) // overlapping servers of earlier tests can leave a limit behind
 	server := startServer(t, "servers/nats-1.conf")
 	if limit := debug.SetMemoryLimit(-1); limit >= unlimited {
 		t.Errorf("the server may use %d bytes of memory", limit)
