@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -24,14 +23,18 @@ func (r *run) checkRuns(ctx context.Context, log bus.Log, manifest schema.Propag
 		return nil
 	}
 	var begun, earlier []string
+	var resumed bool
 	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(record bus.Record) error {
 		event, err := schema.Open(record.Subject, record.Data, r.roster())
 		if slot := event.Slot; err == nil && slot.From == r.config.Name && slot.Proto == schema.Propagate {
-			begun = append(begun, slot.Session)
+			resumed = resumed || slot.Session == r.session.ID
+			if len(event.Head.Parts) > 0 { // aborts and probes have no manifest
+				begun = append(begun, slot.Session)
+			}
 		}
 		return nil
 	})
-	if err != nil || slices.Contains(begun, r.session.ID) {
+	if err != nil || resumed {
 		return err
 	}
 	for _, session := range begun {
@@ -55,7 +58,8 @@ func (r *run) checkRuns(ctx context.Context, log bus.Log, manifest schema.Propag
 func (r *run) opens(ctx context.Context, log bus.Log, id, covers string) (bool, error) {
 	own, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Propagate, ID: id, Roster: r.roster()}, r.config.Name)
 	if errors.Is(err, bus.ErrNone) {
-		return false, nil
+		return false, fmt.Errorf("max_runs cannot be checked: the log does not return the manifest that %s has signed for %s: "+
+			"ask the operator to run riskprop log check", r.config.Name, id)
 	}
 	if err != nil || own.Propagate.Covers != covers {
 		return false, err

@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
 )
 
 // TestLimitedRuns: with max_runs, sessions that cover the same data do not begin once so many have
@@ -88,5 +91,30 @@ func TestDroppedIncome(t *testing.T) {
 	text, err := os.ReadFile(b.path("scores-charlie/run/run.json"))
 	if err != nil || !strings.Contains(string(text), "income_not_agreed") {
 		t.Errorf("%v\n%s", err, text)
+	}
+}
+
+// A session whose manifest the log has lost may cover the same data, so max_runs admits no other.
+func TestRunsOnADamagedLog(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.edit(t, "run.yaml", "run.yaml", "covers: Q4\nmax_runs: 1")
+	b.succeed(t, "run.yaml")
+	text, err := os.ReadFile(b.path("run.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.write(t, "again.yaml", strings.Replace(string(text), "session: run", "session: again", 1))
+	b.hook = func(step mem.Step) error {
+		if step.Op == mem.Get && bus.Match("risk.run.propagate.0.all.*.0", step.Subject) {
+			return bus.ErrNone
+		}
+		return nil
+	}
+	before := len(b.store.Records())
+	for name, a := range b.take(t, t.Context(), b.together("again.yaml"), nil) {
+		if a.err == nil || len(b.store.Records()) != before {
+			t.Errorf("%s has begun another session: %v", name, a.err)
+		}
 	}
 }
