@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -27,13 +29,18 @@ type ExportOptions struct {
 	member.LagOptions
 }
 
-// Run writes a session to a file.
+// Run writes a session to a file. If that lacks a part that the session needed, the error wraps
+// [ErrRefuted].
 func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	a := newAudit(u, logger, Options{Config: o.Config, Consortium: o.Consortium, LagOptions: o.LagOptions})
 	defer a.close()
 	if err := a.open(ctx); err != nil {
 		return err
 	}
+	return a.export(ctx, o)
+}
+
+func (a *audit) export(ctx context.Context, o ExportOptions) error {
 	if err := a.checkLag(ctx, o.Session); err != nil {
 		return err
 	}
@@ -51,9 +58,11 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if _, err := session.Describe(ctx, log.log, sessions[0]); errors.Is(err, bus.ErrNone) {
 		return fmt.Errorf("the key generation %s is not in %s: export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
 	}
-	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.partTimeout}
+	var missing []string
+	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.partTimeout,
+		Missing: func(subject string) { missing = append(missing, subject) }}
 	err = evidence.Write(ctx, o.File, log.consortium, reader, sessions, func(bytes int64) {
-		u.Show("  %s …", ui.Size(bytes))
+		a.ui.Show("  %s …", ui.Size(bytes))
 	})
 	if errors.Is(err, fs.ErrExist) {
 		return err
@@ -61,11 +70,45 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err != nil {
 		return incomplete(ctx, err)
 	}
+	if len(missing) > 0 {
+		a.ui.Warn("the log does not return these signed parts: %s", shorten(missing))
+		if err := a.checkExport(ctx, o.File); err != nil {
+			return fmt.Errorf("%s was written, but lacks signed parts (%w): keep the log and its backups, "+
+				"ask the operator to run riskprop log check, and export to a new file after the repair", o.File, err)
+		}
+	}
 	text := fmt.Sprintf("Wrote %s: check it with riskprop audit --file %s", o.File, o.File)
 	if first := found[0]; o.Alone && first.Proto == schema.Propagate {
 		text += fmt.Sprintf(" --file KEYS, where KEYS is a file that has the key generation %s", first.KeySession().ID)
 	}
-	u.Say("%s", text)
+	a.ui.Say("%s", text)
+	return nil
+}
+
+// checkExport audits a file that lacks signed parts. Only a replay tells a loss from a part that
+// its sender never wrote and nobody needed.
+func (a *audit) checkExport(ctx context.Context, path string) error {
+	file, err := openFile(ctx, path)
+	if err != nil {
+		return err
+	}
+	defer file.log.(io.Closer).Close() // it is only read
+
+	a.sources = []*source{file, a.sources[0]} // the log has the key of a session exported alone
+	a.partTimeout = time.Nanosecond
+	sessions, err := a.sessionsOf(ctx, file)
+	if err != nil {
+		return err
+	}
+	for _, described := range sessions {
+		s, err := a.session(ctx, file, described)
+		if err != nil {
+			return err
+		}
+		if !s.Holds && !s.Unfinished {
+			return fmt.Errorf("%w: %s: %s", ErrRefuted, s.Session, s.Problem)
+		}
+	}
 	return nil
 }
 

@@ -77,9 +77,6 @@ func (a *audit) list(ctx context.Context, log *source, since time.Time) (list []
 	for _, session := range sessions {
 		a.ui.Show("  replaying %s …", session.ID)
 		one, err := a.outcome(ctx, log, session)
-		if errors.Is(err, bus.ErrNone) {
-			continue // a record that begins no session, such as those of riskprop doctor
-		}
 		if err != nil {
 			return nil, nil, err
 		}
@@ -102,7 +99,7 @@ func allSessions(ctx context.Context, log bus.Log, roster *schema.Roster, since 
 			return nil
 		}
 		session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session, Roster: roster}
-		if !known[session] {
+		if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
 			known[session] = true
 			sessions = append(sessions, session)
 		}
@@ -133,28 +130,32 @@ func shorten(names []string) string {
 	return fmt.Sprintf("%s, and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
-// outcome replays a session for the list. What cannot be replayed is listed with the reason. If nobody has
-// sent a manifest, the error wraps bus.ErrNone.
+// outcome replays a session for the list. What cannot be replayed is listed with the reason. An
+// error means that the log could not be read.
 func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (*Session, error) {
 	described, err := session.Describe(ctx, log.log, named)
+	if errors.Is(err, bus.ErrNone) {
+		return &Session{Session: named.ID, Protocol: named.Proto, Findings: []Finding{},
+			Outcome: "cannot be replayed: the log has signed heads, but no valid manifest (riskprop log check)"}, nil
+	}
 	if err != nil {
 		return nil, err
 	}
 	one := newSession(described)
 	end, err := a.replay(ctx, log.log, one, described)
+	if _, unfit := errors.AsType[unreplayable](err); unfit {
+		one.Outcome = fmt.Sprintf("cannot be replayed: %v", err)
+		return one, nil
+	}
 	if err == nil {
 		err = one.inspect(ctx, log.log, named, nil, "")
 	}
-	switch {
-	case err == nil:
-		one.timeline()
-		one.judge(end, a.now())
-		a.describeResult(one, described, end.machine)
-	case ctx.Err() != nil:
-		return nil, err
-	default:
-		one.Outcome = fmt.Sprintf("cannot be replayed: %v", err)
+	if err != nil {
+		return nil, fmt.Errorf("replaying %s: %w", named.ID, err)
 	}
+	one.timeline()
+	one.judge(end, a.now())
+	a.describeResult(one, described, end.machine)
 	return one, nil
 }
 

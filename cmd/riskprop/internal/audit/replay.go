@@ -42,24 +42,33 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *
 	return &end{machine, t.Failure(), alone}, err
 }
 
+// unreplayable marks an error that lies in a session, as opposed to a failure to read the log.
+type unreplayable struct{ error }
+
+func (e unreplayable) Unwrap() error { return e.error }
+
 // auditor returns the machine of an auditor for a session. For a propagation it first replays the key
 // generation.
 func (a *audit) auditor(ctx context.Context, s *session.Description) (*party.Machine, error) {
 	if err := s.CheckRoster(); err != nil {
-		return nil, err
+		return nil, unreplayable{err}
 	}
-	if s.Proto == schema.Keygen {
-		return s.Auditor(nil)
+	var key *keygen.Done
+	if s.Proto == schema.Propagate {
+		var err error
+		if key, err = a.key(ctx, s.KeySession()); err != nil {
+			return nil, err
+		}
+		if key.ID != s.Propagate.Key {
+			return nil, fmt.Errorf("%w: the key generation %s has led to another key here than the members of %s name", errNoKey, s.Propagate.KeySession, s.ID)
+		}
+		limitHeap(s.Accounts)
 	}
-	key, err := a.key(ctx, s.KeySession())
+	machine, err := s.Auditor(key)
 	if err != nil {
-		return nil, err
+		return nil, unreplayable{err}
 	}
-	if key.ID != s.Propagate.Key {
-		return nil, fmt.Errorf("%w: the key generation %s has led to another key here than the members of %s name", errNoKey, s.Propagate.KeySession, s.ID)
-	}
-	limitHeap(s.Accounts)
-	return s.Auditor(key)
+	return machine, nil
 }
 
 // manyAccounts is the number of accounts of all members from which on the garbage collector runs
@@ -79,7 +88,7 @@ func limitHeap(accounts map[string]int) {
 
 // errNoKey is wrapped if a propagation cannot be replayed, as its key generation has not led to its
 // key.
-var errNoKey = errors.New("without its key, nothing of this session can be replayed")
+var errNoKey error = unreplayable{errors.New("without its key, nothing of this session can be replayed")}
 
 // key returns the public key that a session has generated.
 func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, error) {
@@ -95,7 +104,8 @@ func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, err
 	}
 	described, err := session.Describe(ctx, s.log, named)
 	if errors.Is(err, bus.ErrNone) {
-		return nil, fmt.Errorf("the key generation %s is not in %s: export the session with --alone, and audit that file together with an earlier one that has the key generation", named.ID, s.name)
+		return nil, unreplayable{fmt.Errorf("the key generation %s is not in %s: export the session with --alone, "+
+			"and audit that file together with an earlier one that has the key generation", named.ID, s.name)}
 	}
 	if err != nil {
 		return nil, err

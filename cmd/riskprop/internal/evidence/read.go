@@ -21,6 +21,9 @@ type Reader struct {
 	// Patience is how long to look for parts that are not there, as replicas may lag behind. It is
 	// for all parts together, since any member can list parts that do not exist.
 	Patience time.Duration
+
+	// Missing is called for each listed part that was looked for in vain. It may be nil.
+	Missing func(subject string)
 }
 
 // Store takes what a Reader finds.
@@ -84,7 +87,9 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 			data, err = r.await(ctx, subject)
 		}
 		if errors.Is(err, bus.ErrNone) {
-			missing[slot.To]++ // the audit will find that out
+			if missing[slot.To]++; r.Missing != nil {
+				r.Missing(subject)
+			}
 			return nil
 		}
 		if err != nil {
