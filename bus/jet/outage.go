@@ -118,6 +118,9 @@ func (l *Log) Outage() (Outage, bool) {
 	if err := crowded(l.nc.LastError()); !connected && err != nil {
 		present.Err = err
 	}
+	if old := l.oldServer(); out && old != nil { // New has checked only the first server
+		present.Err = fmt.Errorf("%w (%w)", old, present.Err)
+	}
 	return present, out
 }
 

@@ -46,6 +46,18 @@ func memberVersion(version string, cluster bool) *Problem {
 	return p
 }
 
+// oldServer returns a problem if the connected server is too old for this handle.
+func (l *Log) oldServer() *Problem {
+	version := l.nc.ConnectedServerVersion()
+	switch {
+	case version == "": // while reconnecting
+		return nil
+	case l.cfg.APIPrefix == MemberAPIPrefix:
+		return memberVersion(version, l.nc.ConnectedClusterName() != "")
+	}
+	return needVersion(version, 14, 0, "a log needs")
+}
+
 // CheckSnapshots returns an error that wraps [ErrVersion] if the connected server is too old for
 // [Save] and [Restore].
 func CheckSnapshots(nc *Conn) error {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"testing"
+
+	"github.com/nats-io/nats.go"
 )
 
 // greeter is a server that only sends its greeting and answers pings.
@@ -55,6 +57,22 @@ func TestVersionByUse(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%v: %+v, want %+v", server, got, want)
+		}
+	}
+}
+
+// New checks only the first server. A party can reach an older one later, by failover or a downgrade.
+func TestOutageNamesAnOldServer(t *testing.T) {
+	for version, old := range map[string]bool{"2.12.9": true, "2.14.1": true, "2.14.4": false} {
+		nc, err := ConnectInProcess(greeter{version: version}, "alice")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer nc.Close()
+		log := &Log{nc: nc, cfg: Config{APIPrefix: MemberAPIPrefix}}
+		log.outages.Met(nats.ErrTimeout)
+		if outage, _ := log.Outage(); errors.Is(outage.Err, ErrVersion) != old {
+			t.Errorf("%s: %v", version, outage.Err)
 		}
 	}
 }
