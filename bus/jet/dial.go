@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -192,6 +193,10 @@ func (d *dialer) explain(err error) error {
 		return err
 	case strings.Contains(err.Error(), "invalid websocket connection"): // also if a reverse proxy's server is down
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
+	case d.credentials.JWT != nil && (errors.Is(err, nats.ErrAuthorization) || errors.Is(err, nats.ErrAuthExpired)):
+		return refusedJWT(d.credentials.JWT, err)
+	case d.scheme == "tls" && d.verified.Load() && errors.Is(err, os.ErrDeadlineExceeded):
+		err = fmt.Errorf("%w: TLS works, but NATS does not answer: write wss:// if this is the WebSocket port", err)
 	case errors.Is(err, nats.ErrAuthorization):
 		meaning = ErrNotAdmitted
 		if d.scheme == "wss" {

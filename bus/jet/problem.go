@@ -2,10 +2,13 @@ package jet
 
 import (
 	"crypto/tls"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -88,6 +91,21 @@ func crowded(err error) error {
 		return problem("the server has reached its connection limit", askAdmin+"raise max_connections", ErrCrowded, ErrLimit, err)
 	}
 	return nil
+}
+
+// refusedJWT explains a failed login with the JWT that read returns. The server gives no reason.
+func refusedJWT(read func() (string, error), err error) error {
+	token, _ := read()
+	_, rest, _ := strings.Cut(token, ".")
+	payload, _, _ := strings.Cut(rest, ".")
+	data, _ := base64.RawURLEncoding.DecodeString(payload)
+	var claims struct{ Exp int64 }
+	if json.Unmarshal(data, &claims) == nil && claims.Exp > 0 && claims.Exp <= time.Now().Unix() {
+		return problem("not admitted: the JWT expired at "+time.Unix(claims.Exp, 0).UTC().Format(time.RFC3339),
+			"replace the file under jwt or creds with a new one from the servers' provider", ErrNotAdmitted, err)
+	}
+	return problem("not admitted: the server refuses the JWT",
+		"ask the servers' provider whether it was revoked, or forbids this connection type (wss:// needs WEBSOCKET)", ErrNotAdmitted, err)
 }
 
 // translate adds an explanation to an error of the client library.

@@ -53,6 +53,9 @@ func (p Proxy) tunnel(ctx context.Context, proxy *url.URL, address string) (net.
 	}
 	if err != nil {
 		raw.Close()
+		if ctx.Err() != nil { // which has closed the connection
+			err = proxyDown(proxy, ctx.Err())
+		}
 		return nil, err
 	}
 	return conn, nil

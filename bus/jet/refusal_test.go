@@ -2,6 +2,7 @@ package jet_test
 
 import (
 	"crypto/tls"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -78,6 +79,46 @@ func TestRefusedWebsocketLogin(t *testing.T) {
 	_, err := jet.Dial(t.Context(), []string{server}, s.Credentials("nobody"))
 	if !errors.Is(err, jet.ErrNotAdmitted) || !strings.Contains(err.Error(), "WEBSOCKET") {
 		t.Errorf("Dial = %v", err)
+	}
+}
+
+// The server gives no reason for refusing a JWT, but the JWT says whether it has expired.
+func TestRefusedJWT(t *testing.T) {
+	t.Parallel()
+	s, server, _ := listening(t, "greeting")
+	for expires, named := range map[int64]bool{0: false, 1e9: true, 1e10: false} {
+		alice := s.Credentials("alice")
+		alice.JWT = func() (string, error) {
+			return "eyJ0." + base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, `{"exp":%d}`, expires)) + ".sig", nil
+		}
+		_, err := jet.Dial(t.Context(), []string{server}, alice)
+		p, ok := errors.AsType[*jet.Problem](err)
+		if !ok || !errors.Is(err, jet.ErrNotAdmitted) || strings.Contains(p.Cause, "expired") != named {
+			t.Errorf("exp %d: %v", expires, err)
+		}
+	}
+}
+
+func TestNATSOnTheWebsocketPort(t *testing.T) {
+	t.Parallel()
+	s, _, address := listening(t, "websocket")
+	_, err := jet.Dial(t.Context(), []string{"tls://" + address}, s.Credentials("alice"))
+	if !errors.Is(err, jet.ErrUnreachable) || !strings.Contains(err.Error(), "wss://") {
+		t.Errorf("Dial = %v", err)
+	}
+}
+
+// A direct connection hides a proxy's refusal, but failed logins can lock the account at the proxy.
+func TestProbeReportsBypassedProxy(t *testing.T) {
+	t.Parallel()
+	_, server, _ := listening(t, "websocket")
+	for reply, refused := range map[string]bool{"HTTP/1.1 407 No": true, "HTTP/1.1 503 Later": false} {
+		proxy := answering(t, reply)
+		proxy.Optional = true
+		route, err := jet.Probe(t.Context(), server, proxy)
+		if err != nil || route.Proxy != "" || errors.Is(route.Bypassed, jet.ErrProxy) != refused {
+			t.Errorf("%s: %+v, %v", reply, route, err)
+		}
 	}
 }
 

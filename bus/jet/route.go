@@ -29,6 +29,8 @@ type link struct {
 	tls     *tls.Conn    // nil until TLS is started
 	conn    net.Conn     // the outermost of these
 	err     error        // if set, the connection is closed
+
+	bypassed error // why the preferred route failed, if this is the other one
 }
 
 func (l link) close() {
@@ -92,6 +94,7 @@ func either(ctx context.Context, preferred, fallback func(context.Context) link)
 	close(failed)
 	second := <-result
 	if second.err == nil {
+		second.bypassed = first.err
 		return second
 	}
 	first.err = fmt.Errorf("%w; by the other route: %v", first.err, second.err)
@@ -140,6 +143,7 @@ func dialTCP(ctx context.Context, address string) (conn net.Conn, err error) {
 // Route is what Probe has found out.
 type Route struct {
 	Proxy       string               // URL without credentials; empty for a direct connection
+	Bypassed    error                // why the preferred route failed, if the other one was taken
 	Connected   bool                 // the TCP connection or the tunnel was established
 	Version     string               // of the server, if it greets before TLS
 	TLSOptional bool                 // the server also admits clients without TLS
@@ -157,7 +161,7 @@ func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	t := target{scheme, address, proxy, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}}
 	l := t.reach(ctx)
 	defer l.close()
-	route := Route{Proxy: l.proxy, Connected: l.raw != nil}
+	route := Route{Proxy: l.proxy, Bypassed: l.bypassed, Connected: l.raw != nil}
 	if l.err != nil || scheme == "nats" {
 		return route, l.err
 	}

@@ -51,6 +51,21 @@ func TestProxyPassword(t *testing.T) {
 	wantError(t, err, "chmod 600")
 }
 
+// A secret that was typed in place of its file's name stays out of the error.
+func TestSecretInPlaceOfAPath(t *testing.T) {
+	const party = "version: 1\nname: alice\nidentity: i\nconsortium: c\nservers: [wss://a]\n"
+	_, seed := testCreds("alice")
+	for _, key := range []string{"creds", "jwt", "ca"} {
+		if _, err := ParseParty("p.yaml", []byte(party+key+": "+seed)); err == nil || strings.Contains(err.Error(), seed) {
+			t.Errorf("%s: %v", key, err)
+		}
+	}
+	_, err := Proxy{User: "alice", PasswordFile: filepath.Join(t.TempDir(), "s3cret")}.Login()
+	if err == nil || strings.Contains(err.Error(), "s3cret") {
+		t.Errorf("proxy_password_file: %v", err)
+	}
+}
+
 // testCreds returns an unsigned JWT, and the seed of its user.
 func testCreds(name string) (jwt, seed string) {
 	key, _ := nkeys.FromRawSeed(nkeys.PrefixByteUser, testSeed(name))

@@ -95,6 +95,9 @@ func (m *mapping) passphrase() Passphrase {
 // path is a field with a path. A relative one starts from the folder of the file.
 func (m *mapping) path(key string) string {
 	path := m.text(key)
+	if seedPattern.MatchString(path) { // errors would quote it
+		m.refuse(key, "this is a secret seed: write the path of its file")
+	}
 	if path == "" || filepath.IsAbs(path) {
 		return path
 	}

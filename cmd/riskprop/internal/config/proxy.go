@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"strings"
 )
@@ -69,6 +70,10 @@ func (p Proxy) Login() (*url.URL, error) {
 		return p.URL, nil
 	}
 	data, err := readFile(p.PasswordFile, checkPrivate)
+	if errors.Is(err, fs.ErrNotExist) { // the path may be the password itself
+		return nil, errors.New("proxy_password_file names no existing file: write the path of a file with the password, " +
+			"absolute or relative to the configuration")
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -148,7 +148,7 @@ func (c *checker) checkScores() {
 		c.fail("scores", "set scores in the configuration to the folder for the results", "no folder is configured")
 		return
 	}
-	folder := files.Output{Dir: filepath.Dir(c.party.Scores), Private: true}
+	folder := files.Output{Dir: filepath.Dir(c.party.Scores), Private: true, Shared: true}
 	if err := folder.Check(filepath.Join(filepath.Base(c.party.Scores), "doctor")); err != nil {
 		c.fail("scores", "make the folder writable for this user, or name another one", "%v", err)
 		return

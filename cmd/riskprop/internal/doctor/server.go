@@ -66,9 +66,7 @@ func (c *checker) readRoots() (*x509.CertPool, error) {
 		return nil, err
 	}
 	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%s contains no PEM certificate", c.party.CA)
-	}
+	roots.AppendCertsFromPEM(pem)
 	c.ok("ca", "%s contains the certificate of the servers' authority", c.party.CA)
 	return roots, nil
 }
@@ -93,7 +91,8 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 	case route.TLSOptional:
 		c.fail("tls", reconfigure, "the server does not require TLS")
 	case route.TLS.Version < tls.VersionTLS13:
-		c.fail("tls", reconfigure, "the server uses %s, not TLS 1.3", tls.VersionName(route.TLS.Version))
+		c.fail("tls", "enable TLS 1.3 on any reverse proxy on the way, or "+reconfigure,
+			"the server uses %s, not TLS 1.3", tls.VersionName(route.TLS.Version))
 	default:
 		name := "the server"
 		if route.Version != "" {
@@ -106,6 +105,10 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 
 // checkRoute reports a probe's steps before TLS: the proxy's tunnel, or the name and the connection.
 func (c *checker) checkRoute(ctx context.Context, server *url.URL, route jet.Route, err error) bool {
+	if errors.Is(route.Bypassed, jet.ErrProxy) {
+		c.warn("proxy", "correct HTTPS_PROXY or set proxy: none, since failed logins can lock the account at the proxy",
+			"connected directly instead: %v", route.Bypassed)
+	}
 	if route.Proxy != "" || errors.Is(err, jet.ErrProxy) {
 		if !route.Connected {
 			c.fail("proxy", "correct proxy in the configuration or HTTPS_PROXY, or ask the proxy's administrator", "%v", err)
@@ -172,12 +175,12 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	}
 	connection, err := jet.Dial(ctx, []string{server}, credentials, c.logError)
 	switch {
-	case errors.Is(err, jet.ErrNotAdmitted) && credentials.JWT != nil:
-		c.fail("account", "ask the servers' provider whether the JWT has expired, was revoked, or forbids this connection type",
-			"%s does not admit the JWT of %s", server, c.id.Name)
-		return false
-	case errors.Is(err, jet.ErrNotAdmitted):
-		c.fail("account", reconfigure+" from the current consortium.yaml, and to load it",
+	case errors.Is(err, jet.ErrNotAdmitted) && credentials.JWT == nil:
+		remedy := reconfigure + " from the current consortium.yaml, and to load it"
+		if strings.HasPrefix(server, "wss:") {
+			remedy += " (wss:// needs accounts with the connection type WEBSOCKET)"
+		}
+		c.fail("account", remedy+"; for servers in operator mode, set jwt or creds",
 			"%s does not admit the key of %s", server, c.id.Name)
 		return false
 	case err != nil:

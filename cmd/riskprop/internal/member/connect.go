@@ -1,7 +1,9 @@
 package member
 
 import (
+	"bytes"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -116,19 +118,30 @@ const maxRoots = 1 << 20
 
 // ReadRoots reads the certificates of the authority that has certified the servers.
 func ReadRoots(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("read the certificates of the servers' authority: %w", err)
-	case !info.Mode().IsRegular() || info.Size() > maxRoots:
-		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes: ca is the file with the certificates of the servers' authority", path, maxRoots)
-	}
-	data, err := os.ReadFile(path)
+	pem, err := readPEM(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the certificates of the servers' authority: %w", err)
 	}
-	if len(data) == 0 {
-		return nil, errors.New(path + " is empty: ca is the file with the certificates of the servers' authority")
+	return pem, nil
+}
+
+// readPEM returns a file with at least one certificate.
+func readPEM(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular() || info.Size() > maxRoots:
+		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", path, maxRoots)
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	// Package pem skips a certificate behind a byte order mark, of which a bundle can have several.
+	data = bytes.ReplaceAll(data, []byte("\ufeff"), []byte("\n"))
+	if !x509.NewCertPool().AppendCertsFromPEM(data) {
+		return nil, fmt.Errorf("%s contains no PEM certificate: save it as UTF-8, or convert DER with openssl x509 -inform der", path)
 	}
 	return data, nil
 }

@@ -2,18 +2,21 @@ package member
 
 import (
 	"crypto/rand"
+	"crypto/x509"
 	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/nats-io/jwt/v2"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nkeys"
 	"github.com/rs/zerolog"
 
+	"riskprop/bus/certificate"
 	"riskprop/bus/jet"
 	"riskprop/bus/natsserver"
 	"riskprop/cmd/riskprop/internal/config"
@@ -110,4 +113,36 @@ func TestCredsLogIn(t *testing.T) {
 	check(os.WriteFile(file, []byte(text(jwt.NewUserClaims(id.Public().NKey).Encode(account))), 0o600))
 	check(os.Chmod(file, 0o644))
 	dial(config.Party{JWT: file})
+}
+
+// Windows starts a file with a byte order mark, which ends up in the middle of a concatenated bundle.
+func TestReadRoots(t *testing.T) {
+	var want, got [2]string
+	for i := range want {
+		ca, _, err := certificate.Development([]string{"localhost"}, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		want[i], got[i] = string(ca), "\ufeff"+strings.ReplaceAll(string(ca), "\n", "\r\n")
+	}
+	pool := func(pem []byte) *x509.CertPool {
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM(pem)
+		return roots
+	}
+	path := filepath.Join(t.TempDir(), "roots.pem")
+	read := func(text string) ([]byte, error) {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return ReadRoots(path)
+	}
+	if pem, err := read(got[0] + got[1]); err != nil || !pool(pem).Equal(pool([]byte(want[0]+want[1]))) {
+		t.Errorf("the bundle lacks a certificate: %v", err)
+	}
+	for _, text := range []string{"", "\x30\x82\x01", "\xff\xfe-\x00-\x00"} {
+		if _, err := read(text); err == nil || !strings.Contains(err.Error(), path) {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
 }

@@ -21,7 +21,7 @@ func Proxy(p *config.Party) (proxy jet.Proxy) {
 		proxy.URL, proxy.Optional = environmentProxy, true
 	}
 	if p.Proxy.CA != "" {
-		proxy.CA = func() ([]byte, error) { return ReadRoots(p.Proxy.CA) }
+		proxy.CA = func() ([]byte, error) { return readPEM(p.Proxy.CA) }
 	}
 	return proxy
 }

@@ -96,10 +96,6 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		"send SIGHUP to the servers then, twice to a stock nats-server.", accountsFile)
 	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. The parties' configurations say:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
-	if c.WSSPort != 0 {
-		u.Say("or, behind a firewall that passes only HTTPS:")
-		u.Say("  servers: [%s]", strings.Join(c.websockets(), ", "))
-	}
 	c.sayNext(u)
 	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
 		if _, err := os.Stat(store); err == nil {
@@ -117,6 +113,10 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 		u.Warn("certificates made with --dev-ca are for development: they end in a year and cannot be renewed")
 	case c.CA != "":
 		u.Say("  ca: %s", c.CA)
+	}
+	if c.WSSPort != 0 {
+		u.Say("those behind a firewall that passes only HTTPS use these servers instead:")
+		u.Say("  servers: [%s]", strings.Join(c.websockets(), ", "))
 	}
 	if c.MonitorPort != 0 {
 		u.Say("and those on a server's own machine, so that riskprop doctor can look at its disk:")
