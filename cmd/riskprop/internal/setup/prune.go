@@ -121,10 +121,39 @@ func prune(ctx context.Context, u *ui.UI, log, latest, trash string, keep int) e
 				"folder, or go back to one: %s", ErrDamaged, jet.RestoreAdvice)
 			continue
 		}
-		if err := errors.Join(os.Rename(folder, trash), os.RemoveAll(trash)); err != nil {
+		if err := remove(u, log, folder, trash); err != nil {
 			return err
 		}
 		u.Say("Deleted %s.", folder)
 	}
 	return kept
+}
+
+// remove deletes a backup. Anything else in its folder remains, under a name that is no backup's.
+func remove(u *ui.UI, log, folder, trash string) error {
+	b, err := readBackup(folder, log)
+	if err != nil {
+		return err
+	}
+	b.close()
+	own := []string{manifestFile}
+	for _, s := range b.Streams {
+		own = append(own, s.file())
+	}
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !slices.Contains(own, e.Name()) }) {
+		return errors.Join(os.Rename(folder, trash), os.RemoveAll(trash))
+	}
+	rest := folder + ".kept"
+	if err := os.Rename(folder, rest); err != nil {
+		return err
+	}
+	u.Warn("%s had files that are not part of the backup: they remain in %s", folder, rest)
+	for _, name := range own {
+		err = errors.Join(err, os.Remove(filepath.Join(rest, name)))
+	}
+	return err
 }
