@@ -136,6 +136,8 @@ func translate(err error) error {
 			"(riskprop log create --quota), or free disk space and restart the servers: %w", err)
 	case api.ErrorCode == codeNoPeers:
 		return fmt.Errorf("fewer than %d servers of the cluster are running: %w", clusterReplicas, err)
+	case api.ErrorCode == codeNoQuorum:
+		return fmt.Errorf("the cluster has no quorum: start the servers that are down, and check the routes between them: %w", err)
 	case api.ErrorCode == codeStorageFull:
 		return fmt.Errorf("the servers' storage is full: free disk space, then restart the servers, "+
 			"which read the available space only when they start: %w", err)

@@ -20,6 +20,7 @@ const (
 
 const (
 	codeNoPeers      jetstream.ErrorCode = 10005 // sent by a cluster for a replicated stream, while some servers are missing
+	codeNoQuorum     jetstream.ErrorCode = 10008 // sent by a server that knows no leader of the cluster
 	codeMoreReplicas jetstream.ErrorCode = 10126 // sent while not all servers know that a stream has got more replicas
 	codeStorageFull  jetstream.ErrorCode = 10023 // sent by a server whose disk was full, even after space was freed
 	codeNoRoom       jetstream.ErrorCode = 10047 // sent for a stream whose quota is larger than what the others leave of the disk

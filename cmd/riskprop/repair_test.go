@@ -2,10 +2,15 @@ package main
 
 import (
 	"bytes"
+	"context"
+	"io"
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
+
+	"riskprop/cmd/riskprop/internal/testbed"
 )
 
 // corrupt restarts the server with one bit changed in a stream's first record under a subject.
@@ -71,4 +76,25 @@ func TestRepairAdviceOfWatch(t *testing.T) {
 	watch := speak(t, "log", "watch", "--config=oscar.yaml")
 	watch.until("cannot read message")
 	watch.until("log check")
+}
+
+// Readers name a gap while they still retry, as a party does.
+func TestReadersNameAGap(t *testing.T) {
+	s := newLossSite(t)
+	s.corrupt("RISK", ".all.bob.head")
+	s.Configure("audrey")
+	s.Configure("alice")
+	s.Write("keys.yaml", "version: 1\nkind: keygen\nsession: keys-2026\nkey_bits: 256\n")
+	var readers sync.WaitGroup
+	for _, command := range []string{"audit sessions --config=audrey.yaml", "status --config=alice.yaml --session=keys.yaml"} {
+		readers.Go(func() {
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			out := &testbed.Trigger{Text: "waiting for", Do: func() error { cancel(); return nil }}
+			if run(ctx, strings.Fields(command), out, io.Discard); ctx.Err() == nil {
+				t.Errorf("%s was silent until it gave up", command)
+			}
+		})
+	}
+	readers.Wait()
 }

@@ -147,6 +147,9 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 		return err
 	}
 	a.closers = append(a.closers, done)
+	if !a.Follow || !a.ui.Live() { // otherwise the table reports outages
+		a.closers = append(a.closers, member.ReportOutages(ctx, a.ui, a.logger, log.Outage))
+	}
 	a.sources = []*source{{name: "the log " + p.Log, reader: p.Name, consortium: known, compared: true,
 		live: log, log: log, outage: log.Outage}}
 	return nil

@@ -80,7 +80,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	defer ticker.Stop()
 	r := &run{Options: o, ui: u, logger: logger, log: log, party: p, roster: consortium.Roster(),
 		now: time.Now, ticks: ticker.C, partTimeout: partTimeout, outage: log.Outage}
-	if o.Watch && !u.Live() { // on a terminal the table reports outages
+	if !o.Watch || !u.Live() { // on a terminal the table reports outages
 		defer member.ReportOutages(ctx, u, logger, log.Outage)()
 	}
 	sessions := []string{session.ID}
