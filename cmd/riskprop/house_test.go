@@ -105,14 +105,15 @@ func arrows() []row {
 		{command + "/check", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger party/propagate schema crypto/fixed crypto/modular", std},
 		{command + "/member", shell, command + "/matching " + command + "/ui " + command + "/usage " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " +
 			"bus bus/jet schema party party/*", zerolog + " github.com/prometheus/client_golang " + x},
-		{command + "/setup", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/member " +
+		{command + "/causal", shell, "bus schema", std},
+		{command + "/setup", shell, command + "/causal " + command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/member " +
 			"bus bus/certificate bus/disk bus/jet bus/serverconf schema", zerolog + " github.com/prometheus/client_golang"},
 		{command + "/evidence", shell, command + "/ui " + command + "/config bus bus/archive schema party party/session", std},
 		{command + "/status", shell, command + "/ui " + command + "/config " + command + "/passphrase " + command + "/member " + command + "/evidence " +
 			"bus bus/jet schema party party/* crypto/paillier", zerolog},
 		{command + "/audit", shell, command + "/ui " + command + "/page " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/member " +
 			command + "/answers " + command + "/status " + command + "/evidence party/ledger/tabular bus bus/archive bus/jet schema party party/* crypto/fixed", zerolog},
-		{command + "/doctor", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " + command + "/member " +
+		{command + "/doctor", shell, command + "/causal " + command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " + command + "/member " +
 			"bus bus/disk bus/jet schema party party/*", zerolog},
 		{command + "/server", shell, command + "/ui " + command + "/config bus/natsserver", zerolog},
 		{command + "/local", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders " + command + "/answers " + command + "/evidence " +

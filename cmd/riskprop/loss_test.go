@@ -196,3 +196,29 @@ func TestRetireAfterLaterRecords(t *testing.T) {
 	}
 	s.log(statusOK, "retire", "RISK", "--force")
 }
+
+// Pruning deletes a backup's own files, and nothing that was put beside them.
+func TestPruneKeepsForeignFiles(t *testing.T) {
+	s := newLossSite(t)
+	writeTestFile(t, s.good+"/alice-keys.age", "the only copy")
+	for range 2 {
+		s.log(statusOK, "backup", "--out=backups", "--keep=1")
+	}
+	left, err := filepath.Glob(s.good + "*/*")
+	if want := []string{s.good + ".kept/alice-keys.age"}; err != nil || !slices.Equal(left, want) {
+		t.Errorf("%v, %v, want %v", left, err, want)
+	}
+}
+
+// log create keeps failing after it has recreated a member's streams without their records.
+func TestCreateAfterALoss(t *testing.T) {
+	s := newLossSite(t)
+	s.lose("store/jetstream/RISKPROP/streams/RISK-HEADS-bob")
+	for range 2 {
+		s.log(statusEnded, "create")
+	}
+	got := runHere(t, "doctor", "--json", "--config=oscar.yaml")
+	if got.status != statusFailed || strings.Contains(got.stdout, "log watch") {
+		t.Errorf("log watch cannot repair this: %+v", got)
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/causal"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -143,11 +144,13 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 // until it has read the record of this run.
 func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 	errCaughtUp := errors.New("everything on the log has been read")
+	order := causal.New(l.roster)
 	err := l.log.Tail(ctx, 0, bus.Heads, func(record bus.Record) error {
 		if bus.Match(schema.FirstHeads, record.Subject) {
 			l.keep(record)
 		}
 		if !own {
+			order.Add(record)
 			l.latest = append(l.latest[max(0, len(l.latest)+1-latestHeads):], record)
 		}
 		return nil
@@ -158,6 +161,9 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 		return errCaughtUp
 	})
 	if errors.Is(err, errCaughtUp) {
+		if err := order.Check(); err != nil {
+			l.fail("order", "ask the operator to run riskprop log check, which names the repair", "%v", err)
+		}
 		return true
 	}
 	remedy := "ask the operator whether the servers are running, and to run riskprop log create"

@@ -62,7 +62,7 @@ func (c *checker) checkStores(ctx context.Context, connection *jet.Conn, log jet
 	}
 	switch err := jet.Verify(ctx, connection, log, names...); {
 	case err == nil:
-		c.ok("store", "every replica can read all its records")
+		c.ok("store", "every replica can read all its records; only riskprop log check compares them with the signed heads")
 	case errors.Is(err, jet.ErrDamaged):
 		c.report("store", readServerLog, err)
 	case ctx.Err() != nil:
@@ -108,10 +108,13 @@ func (c *checker) checkReplicas(states []jet.StreamState) {
 func (c *checker) checkOrder(ctx context.Context, connection *jet.Conn, log jet.LogConfig) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	if err := jet.Settle(ctx, connection, log); err != nil {
+	switch err := jet.Settle(ctx, connection, log); {
+	case errors.Is(err, jet.ErrIncomplete):
+		c.fail("log", "run riskprop log check, which says what is lost", "%v", err)
+	case err != nil:
 		c.fail("log", "run riskprop log watch, which mends that within half a minute; with a single server, restart it",
 			"the common stream does not take the heads of all members: %v", err)
-		return
+	default:
+		c.ok("log", "the common stream has the heads of all members")
 	}
-	c.ok("log", "the common stream has the heads of all members")
 }

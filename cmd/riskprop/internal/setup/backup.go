@@ -207,12 +207,16 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	}
 	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
 		return fmt.Errorf("nothing was restored: %w: take an earlier backup, or restore this one as it is with --damaged", err)
-	} else if err != nil {
+	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // the restore repairs the harmless ones
 		u.Warn("restoring it as it is: %v", err)
+	}
+	saved, err := b.restorable(ctx, u, x.rosters)
+	if err != nil {
+		return fmt.Errorf("nothing was restored: %w", err)
 	}
 	states, _ := jet.Check(ctx, s.connection, s.log) // of an empty log, if there is one
 	s.log.NewQuota = quotaOf(s.log, append(states, b.states()...))
-	err = jet.Restore(ctx, s.connection, s.log, b.saved(), func(name string, n int64) { u.Show("  restoring %s: %s …", name, ui.Size(n)) })
+	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) { u.Show("  restoring %s: %s …", name, ui.Size(n)) })
 	if errors.Is(err, jet.ErrInUse) {
 		return unchanged(err)
 	}

@@ -109,9 +109,20 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 		}
 	}
 	if unverified != nil {
-		return cmp.Or(x.finish("the log "+s.log.Name), unverified)
+		return cmp.Or(x.withRemedy(x.finish("the log "+s.log.Name)), unverified)
 	}
-	return x.conclude("the log " + s.log.Name + scope)
+	return x.withRemedy(x.conclude("the log " + s.log.Name + scope))
+}
+
+// withRemedy adds the repair to the error for a live log.
+func (x *inspector) withRemedy(err error) error {
+	switch {
+	case x.problems > x.harmless:
+		return fmt.Errorf("%w: if no server has the records, use a backup: %s", err, jet.RestoreAdvice)
+	case x.disordered:
+		return fmt.Errorf("%w: %s", err, reorderAdvice)
+	}
+	return err
 }
 
 // coverage turns the result of jet.Verify into an error, or a qualifier for the closing line.

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/causal"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/schema"
 )
@@ -29,6 +30,7 @@ type inspector struct {
 	log       string
 	rosters   []*schema.Roster      // of all consortiums that have used the log
 	common    map[string][32]byte   // digests of the heads in the common stream
+	order     *causal.Order         // of the common stream
 	taken     time.Time             // when the common stream was read, by the server's clock
 	listed    map[string]schema.Ref // parts that the heads of a member list, and that were not found yet
 	unfit     int                   // heads of that member that fit none of the rosters
@@ -41,13 +43,15 @@ type inspector struct {
 	lost      int      // problems that are missing records
 	quiet     bool     // report nothing but problems
 
+	disordered bool // the common stream is not in a causal order
+
 	writers   map[string]bool   // members whose streams have heads
 	witnesses map[string]string // by member: a head of another one that shows it has taken part
 	reached   map[string]int    // by key generation: the last round in which the current member has sent parts
 }
 
 func newInspector(u *ui.UI, log string, rosters []*schema.Roster) *inspector {
-	return &inspector{ui: u, log: log, rosters: rosters, common: make(map[string][32]byte),
+	return &inspector{ui: u, log: log, rosters: rosters, common: make(map[string][32]byte), order: causal.New(rosters...),
 		writers: make(map[string]bool), witnesses: make(map[string]string)}
 }
 
@@ -70,6 +74,11 @@ func (x *inspector) finish(what string) error {
 			x.lost++
 			x.problem("all heads of %s are missing, although %s shows that it has taken part", name, x.witnesses[name])
 		}
+	}
+	if err := x.order.Check(); err != nil {
+		x.harmless++
+		x.problem("%v", err)
+		x.disordered = true
 	}
 	if x.problems > 0 {
 		return fmt.Errorf("%w: problems in %s: %d", ErrDamaged, what, x.problems)
@@ -146,6 +155,7 @@ func (x *inspector) commonHead(r bus.Record) {
 		x.problem("the common stream has two different heads under %s", r.Subject)
 	}
 	x.common[r.Subject] = digest
+	x.order.Add(r)
 }
 
 // head checks a head in its member's stream.

@@ -180,12 +180,21 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		return err
 	}
 	if lost {
-		err := s.check(ctx, s.inspector(u))
-		if _, hasRemedy := errors.AsType[*jet.Problem](err); errors.Is(err, ErrDamaged) && !hasRemedy {
+		refill, cancel := context.WithTimeout(ctx, backupPatience)
+		defer cancel()
+		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
+		x := s.inspector(u)
+		err := s.check(ctx, x)
+		if _, hasRemedy := errors.AsType[*jet.Problem](err); errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
 			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice)
 		}
 		if err != nil {
 			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w", err)
+		}
+	}
+	if repair && !lost { // an earlier call may have recreated a stream without its records
+		if _, err := jet.Follow(ctx, s.connection, log); errors.Is(err, jet.ErrIncomplete) {
+			return fmt.Errorf("%w: the settings are right, but %w", ErrDamaged, err)
 		}
 	}
 	if did == "Created" && !repair {

@@ -117,6 +117,9 @@ func (b *backup) close() { _ = b.folder.Close() } // it was only read
 // readManifest reads the manifest, and checks that it is one of a log.
 func (b *backup) readManifest(log string) error {
 	file, err := b.open(manifestFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return errors.New("this file is missing, so the backup is incomplete: name an earlier one under --from")
+	}
 	if err != nil {
 		return err
 	}
@@ -210,14 +213,6 @@ func (m *manifest) states() (list []jet.StreamState) {
 	for _, s := range m.Streams {
 		member := strings.TrimPrefix(s.Name, jet.PartsStream(m.Log, ""))
 		list = append(list, jet.StreamState{Name: s.Name, Member: member, Quota: s.Quota})
-	}
-	return list
-}
-
-// saved returns the streams as a log is restored from them.
-func (b *backup) saved() (list []jet.Saved) {
-	for _, s := range b.Streams {
-		list = append(list, jet.Saved{Name: s.Name, Open: func() (io.ReadCloser, error) { return b.open(s.file()) }})
 	}
 	return list
 }

@@ -122,7 +122,7 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 		u.Say("and those on a server's own machine, so that riskprop doctor can look at its disk:")
 		u.Say("  monitor: [http://127.0.0.1:%d]", c.MonitorPort)
 	}
-	u.Say("When the servers are running, the operator creates the log with riskprop log create.")
+	u.Say("When the servers are running, the operator creates the log with riskprop log create, or moves one with log restore.")
 	if !c.DevCA {
 		u.Say("To renew a certificate, replace its file and send SIGHUP to the server.")
 	}
