@@ -22,6 +22,10 @@ type Order struct {
 	seen    map[string]bool // by subject
 	last    map[string]int  // by sender: the index of its last head
 	rounds  map[roundID]*round
+
+	// members has the sorted senders of each session's first round. A roster cannot tell: it also
+	// verifies the sessions from before one of its members joined.
+	members map[string][]string
 }
 
 // roundID is a session, and the transcript that the heads and votes of one round sign.
@@ -38,16 +42,15 @@ type head struct {
 
 // round is what the members have signed in one round. Heads are indexes in Order.heads.
 type round struct {
-	number  int
-	members []member // in the order of the roster
-	votes   []vote   // in the order of the heads
+	number int
+	heads  map[string]signed // by sender
+	votes  []vote            // in the order of the heads
+	left   []string          // who has aborted
 }
 
-type member struct {
-	name    string
-	head    int      // -1 if it is missing
-	digest  [32]byte // of the head; zero if it is missing
-	aborted bool
+type signed struct {
+	head   int
+	digest [32]byte
 }
 
 type vote struct {
@@ -57,7 +60,8 @@ type vote struct {
 
 // New returns an empty order for a log that these consortiums have used.
 func New(rosters ...*schema.Roster) *Order {
-	return &Order{rosters: rosters, seen: make(map[string]bool), last: make(map[string]int), rounds: make(map[roundID]*round)}
+	return &Order{rosters: rosters, seen: make(map[string]bool), last: make(map[string]int),
+		rounds: make(map[roundID]*round), members: make(map[string][]string)}
 }
 
 // Add appends a head and returns true. Like a reader, it ignores later copies.
@@ -76,7 +80,7 @@ func (o *Order) Add(r bus.Record) bool {
 	for _, roster := range o.rosters {
 		if event, err := schema.Open(r.Subject, r.Data, roster); err == nil {
 			h.id = roundID{schema.Prefix(event.Slot.Session, event.Slot.Proto), event.Head.Transcript}
-			o.join(h.id, event, roster)
+			o.join(h.id, event)
 			break
 		}
 	}
@@ -85,33 +89,32 @@ func (o *Order) Add(r bus.Record) bool {
 }
 
 // join notes the next head in its round.
-func (o *Order) join(id roundID, event schema.Event, roster *schema.Roster) {
-	r := o.rounds[id]
-	if r == nil {
-		r = new(round)
-		for _, name := range roster.Names() {
-			r.members = append(r.members, member{name: name, head: -1})
-		}
-		o.rounds[id] = r
+func (o *Order) join(id roundID, event schema.Event) {
+	if o.rounds[id] == nil {
+		o.rounds[id] = &round{heads: make(map[string]signed)}
 	}
-	i := slices.IndexFunc(r.members, func(m member) bool { return m.name == event.Slot.From })
-	switch {
-	case i < 0: // of another consortium
+	r, sender := o.rounds[id], event.Slot.From
+	switch _, twice := r.heads[sender]; {
 	case event.Head.Abort != nil:
-		r.members[i].aborted = true
+		r.left = append(r.left, sender)
 	case event.Head.Kind == schema.Vote:
 		r.votes = append(r.votes, vote{len(o.heads), event.Head.Absent})
-	case event.Head.Kind == schema.Regular && r.members[i].head < 0:
-		r.number, r.members[i].head, r.members[i].digest = event.Slot.Round, len(o.heads), sha256.Sum256(event.Raw)
+	case event.Head.Kind == schema.Regular && !twice:
+		r.number, r.heads[sender] = event.Slot.Round, signed{len(o.heads), sha256.Sum256(event.Raw)}
+		if r.number == 0 {
+			o.members[id.session] = append(o.members[id.session], sender)
+			slices.Sort(o.members[id.session])
+		}
 	}
 }
 
-// without returns the heads of all members but some, and the transcript that follows from them.
-func (r *round) without(id roundID, absent []string) (heads []int, next roundID) {
-	digests := make([][32]byte, len(r.members))
-	for i, m := range r.members {
-		if m.head >= 0 && !slices.Contains(absent, m.name) {
-			heads, digests[i] = append(heads, m.head), m.digest
+// without returns a round's heads but those of some members, and the transcript after them.
+func (o *Order) without(id roundID, absent []string) (heads []int, next roundID) {
+	r, members := o.rounds[id], o.members[id.session]
+	digests := make([][32]byte, len(members))
+	for i, name := range members {
+		if s, there := r.heads[name]; there && !slices.Contains(absent, name) {
+			heads, digests[i] = append(heads, s.head), s.digest
 		}
 	}
 	return heads, roundID{id.session, schema.NextTranscript(id.transcript, r.number, digests)}
@@ -125,20 +128,14 @@ func (r *round) without(id roundID, absent []string) (heads []int, next roundID)
 func (o *Order) needs() [][]int {
 	needs, before := make([][]int, len(o.heads)), make(map[roundID][]int)
 	for id, r := range o.rounds {
-		heads, next := r.without(id, nil)
+		heads, next := o.without(id, nil)
 		before[next] = heads
-		var left []string
-		for _, m := range r.members {
-			if m.aborted {
-				left = append(left, m.name)
-			}
-		}
 		agreeing := make(map[string][]int) // votes, by the members that they list
 		for _, v := range r.votes {
-			needs[v.head], _ = r.without(id, slices.Concat(v.absent, left))
+			needs[v.head], _ = o.without(id, slices.Concat(v.absent, r.left))
 			list := strings.Join(v.absent, ",")
-			if agreeing[list] = append(agreeing[list], v.head); len(agreeing[list]) == len(r.members)/2+1 {
-				heads, next := r.without(id, v.absent)
+			if agreeing[list] = append(agreeing[list], v.head); len(agreeing[list]) == len(o.members[id.session])/2+1 {
+				heads, next := o.without(id, v.absent)
 				before[next] = append(heads, agreeing[list]...)
 			}
 		}

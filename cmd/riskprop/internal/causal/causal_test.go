@@ -1,6 +1,7 @@
 package causal_test
 
 import (
+	"crypto/ed25519"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -78,6 +79,9 @@ func (h history) replay(heads []bus.Record) error {
 		}
 	}
 	for subject, data := range h.Log.Records {
+		if bus.Match(bus.Heads, subject) {
+			continue
+		}
 		if err := log.Append(ctx, subject, data); err != nil {
 			return err
 		}
@@ -151,5 +155,23 @@ func TestLossAndRefill(t *testing.T) {
 				t.Errorf("late %t, seed %d: time goes backwards", late, seed)
 			}
 		}
+	}
+}
+
+// After a bank has joined, the new roster verifies the old heads too, but did not hash their rounds.
+func TestLargerRoster(t *testing.T) {
+	h := play(t, false)
+	members := []schema.Member{{Name: "beth", Seal: [32]byte{9}}}
+	copy(members[0].Sign[:], ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))[ed25519.SeedSize:])
+	for i := range h.roster.Len() {
+		members = append(members, h.roster.Member(i))
+	}
+	larger, err := schema.NewRoster(members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	streams := h.streams(h.heads, rand.New(rand.NewPCG(1, 0)), time.Second)
+	if err := h.replay(causal.Rebuild([]*schema.Roster{larger}, slices.Concat(streams...), streams)); err != nil {
+		t.Error(err)
 	}
 }
