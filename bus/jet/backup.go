@@ -74,6 +74,43 @@ func SavedStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error
 	return names, nil
 }
 
+// MemberStreams is [SavedStreams] for a log whose common stream is lost or unreadable. That still
+// comes first, but the caller saves it with [WriteCommon], without any heads.
+func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, error) {
+	o, err := newOperator(ctx, nc, cfg)
+	if err != nil {
+		return nil, err
+	}
+	var all []string
+	err = o.persist(ctx, func(ctx context.Context) error {
+		all = nil
+		list := o.js.StreamNames(ctx) // unlike the list of their states, this needs no leaders
+		for name := range list.Name() {
+			all = append(all, name)
+		}
+		return list.Err()
+	}, o.api("STREAM.NAMES"))
+	if err != nil {
+		return nil, fmt.Errorf("list the streams: %w", err)
+	}
+	var needed []string
+	for _, member := range cfg.Members {
+		needed = append(needed, HeadsStream(cfg.Name, member))
+	}
+	names := []string{cfg.Name}
+	for _, stream := range append(needed, all...) { // former members, too
+		for _, name := range related(cfg.Name, stream) {
+			if slices.Contains(names, name) {
+				continue
+			}
+			if names = append(names, name); !slices.Contains(all, name) {
+				return nil, lostError{name}
+			}
+		}
+	}
+	return names, nil
+}
+
 // CheckSaved returns an error that wraps bus.ErrInvalid unless some streams can be those of one log,
 // in the order of [SavedStreams].
 func CheckSaved(log string, names []string) error {
@@ -104,7 +141,7 @@ func Save(ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writ
 	}
 	chunks, quota, err := o.startSnapshot(ctx, stream)
 	if err != nil {
-		return contents, 0, fmt.Errorf("save the stream %s: %w", stream, err)
+		return contents, 0, fmt.Errorf("save the stream %s: %w", stream, o.advise(stream, err))
 	}
 	defer chunks.Unsubscribe() // fails only on a closed connection, which has no subscriptions
 	connection := o.reconnects()

@@ -32,7 +32,7 @@ func (o *operator) streams(ctx context.Context) (all []*jetstream.StreamInfo, er
 			}
 			for _, name := range page.Missing {
 				if belongs(name, o.want.Name) {
-					return fmt.Errorf("%w: the stream %s is unavailable: start all servers, and check their output", errAgain, name)
+					return o.advise(name, fmt.Errorf("%w: the stream %s is unavailable: start all servers, and check their output", errAgain, name))
 				}
 			}
 			for _, s := range page.Streams {
@@ -145,9 +145,12 @@ func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other stri
 type lostError []string
 
 func (e lostError) Error() string {
-	return fmt.Sprintf("%v: the servers have lost or cannot load %s: recover what is still on disk with riskprop log create, "+
-		"or else use a backup: %s",
-		ErrIncomplete, strings.Join(e, ", "), RestoreAdvice)
+	remedy := "or else use a backup: " + RestoreAdvice
+	if len(e) == 1 && !strings.Contains(e[0], HeadsStream("", "")) && !strings.Contains(e[0], PartsStream("", "")) {
+		remedy = "or, " + commonAdvice
+	}
+	return fmt.Sprintf("%v: the servers have lost or cannot load %s: recover what is still on disk with riskprop log create, %s",
+		ErrIncomplete, strings.Join(e, ", "), remedy)
 }
 
 func (lostError) Unwrap() []error { return []error{ErrIncomplete, bus.ErrNone} }

@@ -24,6 +24,10 @@ const RestoreAdvice = "a restore drops everything newer than the backup, so firs
 	"and keys (riskprop audit export, riskprop key export); then stop the servers, move their stores away and keep them, " +
 	"start the servers and run riskprop log restore"
 
+// commonAdvice is the repair of a common stream that no server can read.
+const commonAdvice = "if only the common stream is affected, nothing is lost: riskprop log backup --without-common " +
+	"saves the other streams, and riskprop log restore rebuilds it from them"
+
 // Problem is an error with a known remedy. It wraps errors such as [ErrLimit] or [ErrVersion].
 type Problem struct {
 	Cause, Remedy string

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/klauspost/compress/s2"
 
@@ -22,7 +23,7 @@ func WriteCommon(w io.Writer, log string, heads []bus.Record) error {
 		_, _ = out.Write(append(append(b, e.name...), data...)) // Close returns the first error
 	}
 	_, _ = io.WriteString(out, snapshotMagic)
-	write(entry{name: "state.json"}, fmt.Appendf(nil, `{"messages":%d,"first_seq":1,"last_seq":%[1]d}`, len(heads)))
+	write(entry{name: "state.json", time: time.Now().UnixNano()}, fmt.Appendf(nil, `{"messages":%d,"first_seq":1,"last_seq":%[1]d}`, len(heads)))
 	for i, r := range heads {
 		write(entry{name: HeadsPrefix + log + "." + r.Subject, time: r.Time.UnixNano(), seq: uint64(i) + 1}, r.Data)
 	}

@@ -237,9 +237,18 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 // each calls do for a stream, and again while its error is transient.
 func (o *operator) each(ctx context.Context, stream string, do func(context.Context) error) error {
 	if err := o.persist(ctx, do, o.api("STREAM.INFO."+stream), o.api("STREAM.CREATE."+stream), o.api("STREAM.UPDATE."+stream)); err != nil {
-		return fmt.Errorf("stream %s: %w", stream, err)
+		return fmt.Errorf("stream %s: %w", stream, o.advise(stream, err))
 	}
 	return nil
+}
+
+// advise adds the repair to a lasting failure of the common stream. A cluster elects no leader for a
+// stream whose messages all servers have lost.
+func (o *operator) advise(stream string, err error) error {
+	if stream != o.want.Name || !transient(err) || errors.Is(err, ErrLimit) {
+		return err
+	}
+	return fmt.Errorf("%w; if that lasts while all servers are running, the stream may be damaged: %s", err, commonAdvice)
 }
 
 // eachConsumer calls do for the consumer of a reader, and again while its error is transient.

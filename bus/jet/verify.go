@@ -81,6 +81,7 @@ type verifier struct {
 	page           uint64
 	scans          []*scan
 	damage, behind map[string]string // the first finding for each server
+	commonDamaged  bool              // a finding is in the common stream
 	unavailable    error             // the first warning: something cannot be scanned
 	failed         error             // the first other reason why something was not scanned
 }
@@ -164,6 +165,7 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 			if server != s.servers[0] && lost >= first+consumer.NumPending {
 				v.behind[server] = fmt.Sprintf("the server %q has not caught up with %s", server, s.stream)
 			} else if lost > 0 {
+				v.commonDamaged = v.commonDamaged || s.stream == v.want.Name
 				v.damage[server] = cmp.Or(v.damage[server],
 					fmt.Sprintf("the server %q cannot read message %d of %s", server, lost, s.stream))
 			}
@@ -249,6 +251,9 @@ func (v *verifier) remedy() string {
 	for _, s := range v.scans {
 		sound := slices.DeleteFunc(slices.Clone(s.servers), func(server string) bool { return v.damage[server] != "" })
 		if len(sound) == 0 && len(s.servers) >= max(s.replicas, 1) {
+			if v.commonDamaged {
+				return commonAdvice + "; otherwise " + RestoreAdvice
+			}
 			return RestoreAdvice
 		}
 		sound = slices.DeleteFunc(sound, func(server string) bool { return v.behind[server] != "" })

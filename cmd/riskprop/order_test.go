@@ -49,6 +49,29 @@ func TestLostCommonStream(t *testing.T) {
 	}
 }
 
+// The members' streams suffice for a restore, whatever has happened to the common stream.
+func TestBackupWithoutCommonStream(t *testing.T) {
+	for name, damage := range map[string]func(*lossSite){
+		"lost":    func(s *lossSite) { s.lose("store/jetstream/RISKPROP/streams/RISK") },
+		"damaged": func(s *lossSite) { s.corrupt("RISK", ".all.bob.head") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := finishedSite(t)
+			damage(s)
+			wantInOrder(t, s.log(statusFailed, "backup", "--out=repair").stderr, "--without-common")
+			s.log(statusUsage, "backup", "--out=repair", "--without-common", "--keep=1")
+			s.log(statusOK, "backup", "--out=repair", "--without-common")
+			s.lose("store/jetstream/RISKPROP/streams/RISK-PARTS-bob")
+			s.log(statusFailed, "backup", "--out=partial", "--without-common")
+
+			s.lose("store")
+			s.log(statusOK, "restore", "--from=repair")
+			s.log(statusOK, "check")
+			mustRun(t, "audit", "--config=alice.yaml", "--session=run-2026")
+		})
+	}
+}
+
 // The common stream is saved first, so a backup can have rounds that only the members' streams hold.
 func TestRestoreOfLaggingHeads(t *testing.T) {
 	s, sessions := &lossSite{Site: testbed.NewSite(t).Start(true), t: t}, testbed.NewSessions(t)

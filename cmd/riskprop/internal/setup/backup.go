@@ -26,12 +26,17 @@ type BackupOptions struct {
 	Config string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
 	Out    files.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
 	Keep   int          `placeholder:"N" help:"Delete the oldest backups of this log after that, so that N remain (default: keep all). A backup with records that the new one lacks is never deleted."`
+
+	WithoutCommon bool `help:"Leave out the common stream, because no server can read it. The restore rebuilds it from the members' streams."`
 }
 
 // Validate returns an error for a number that is out of range.
 func (o *BackupOptions) Validate() error {
 	if o.Keep < 0 {
 		return fmt.Errorf("--keep: %d, want at least 1", o.Keep)
+	}
+	if o.Keep > 0 && o.WithoutCommon {
+		return errors.New("--without-common makes a backup that replaces no earlier one: leave out --keep")
 	}
 	return nil
 }
@@ -66,7 +71,7 @@ func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	defer release()
 	x := s.inspector(u)
-	m, err := s.save(ctx, u, x, partial)
+	m, err := s.save(ctx, u, x, partial, o.WithoutCommon)
 	if err != nil {
 		return err
 	}
@@ -120,9 +125,13 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 }
 
 // save writes all files of a backup, and passes their records to x.
-func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string) (*manifest, error) {
+func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string, withoutCommon bool) (*manifest, error) {
 	m := &manifest{Version: manifestVersion, Log: s.log.Name, Time: time.Now().UTC().Truncate(time.Millisecond)}
-	names, err := jet.SavedStreams(ctx, s.connection, s.log)
+	list := jet.SavedStreams
+	if withoutCommon {
+		list = jet.MemberStreams
+	}
+	names, err := list(ctx, s.connection, s.log)
 	if errors.Is(err, bus.ErrNone) {
 		return nil, fmt.Errorf("nothing was saved: %w", err)
 	}
@@ -138,6 +147,10 @@ func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string) 
 		digest := sha256.New()
 		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) { u.Show("  saving %s: %s …", name, ui.Size(n)) }}
 		err = x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
+			if withoutCommon && name == s.log.Name {
+				saved.Quota, x.lagging = -1, true
+				return jet.Contents{Taken: m.Time}, jet.WriteCommon(out, name, nil)
+			}
 			contents, quota, err := jet.Save(ctx, s.connection, s.log, name, out, each)
 			saved.Messages, saved.Quota = contents.Messages, quota
 			return contents, err

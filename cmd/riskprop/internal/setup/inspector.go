@@ -43,6 +43,7 @@ type inspector struct {
 	lost      int      // problems that are missing records
 	quiet     bool     // report nothing but problems
 
+	lagging    bool // the common stream is known to lack heads
 	disordered bool // the common stream is not in a causal order
 
 	writers   map[string]bool   // members whose streams have heads
@@ -166,9 +167,10 @@ func (x *inspector) head(r bus.Record) {
 	switch {
 	case there && digest != sha256.Sum256(r.Data):
 		x.problem("%s is not the same in the common stream", r.Subject)
-	case !there && r.Time.Before(x.taken.Add(-settled)):
+	case !there && !x.lagging && r.Time.Before(x.taken.Add(-settled)):
+		x.lagging = true // one problem, or thousands would hide the others
 		x.harmless++
-		x.problem("the common stream lacks %s: riskprop log watch mends that", r.Subject)
+		x.problem("the common stream lacks %s, and perhaps more: riskprop log watch or a restore adds them", r.Subject)
 	}
 	event, err := x.open(r)
 	if err != nil {
