@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// Whatever the file system lacks, exactly one of many writers wins, and the others keep their files.
+// Whatever the file system lacks, exactly one of many writers wins, and the others keep their
+// files.
 func TestRenameNew(t *testing.T) {
 	refuse := func(_, _ string) error { return fs.ErrPermission }
 	for name, calls := range map[string][2]func(from, to string) error{

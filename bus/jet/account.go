@@ -173,8 +173,8 @@ func (a account) checkStorage(reserved, added int64) error {
 	return p
 }
 
-// CheckAccount compares the limits of the operator's account with what the log needs, whether or not
-// it exists. If one is too low, the error wraps a [*Problem] and [ErrLimit].
+// CheckAccount compares the limits of the operator's account with what the log needs, whether or
+// not it exists. If one is too low, the error wraps a [*Problem] and [ErrLimit].
 func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

@@ -85,7 +85,8 @@ var accountLimits = map[jetstream.ErrorCode]struct{ cause, remedy string }{
 	codeStreamSize:   {"limits the size of a stream", askAdmin + "raise disk_max_stream_bytes" + smallerQuota},
 }
 
-// crowded returns an error that wraps ErrCrowded if err is due to a connection limit, otherwise nil.
+// crowded returns an error that wraps ErrCrowded if err is due to a connection limit, otherwise
+// nil.
 func crowded(err error) error {
 	header, plain := errors.AsType[tls.RecordHeaderError](err) // a full server refuses before the TLS handshake
 	switch {

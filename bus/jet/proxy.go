@@ -18,11 +18,11 @@ import (
 // cannot reach the server, causes ErrUnreachable instead.
 var ErrProxy = errors.New("cannot use the proxy")
 
-// Proxy selects an HTTP proxy, through which tls:// and wss:// connections are tunnelled with CONNECT.
-// The zero value means none. The functions are called for each connection.
+// Proxy selects an HTTP proxy, through which tls:// and wss:// connections are tunnelled with
+// CONNECT. The zero value means none. The functions are called for each connection.
 type Proxy struct {
-	// URL returns the http:// or https:// proxy for a server's host:port, or nil for none. A user and
-	// password in it are sent with Basic authentication.
+	// URL returns the http:// or https:// proxy for a server's host:port, or nil for none. A user
+	// and password in it are sent with Basic authentication.
 	URL func(server string) (*url.URL, error)
 	// CA returns the root certificates of an https:// proxy in PEM. If nil, the system's are used.
 	CA func() ([]byte, error)
@@ -79,7 +79,8 @@ func (p Proxy) secure(conn net.Conn, proxy *url.URL) (net.Conn, error) {
 	}
 }
 
-// requestTunnel sends CONNECT. Its errors quote nothing of the reply, which could echo the password.
+// requestTunnel sends CONNECT. Its errors quote nothing of the reply, which could echo the
+// password.
 func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, error) {
 	request := &http.Request{
 		Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address,

@@ -11,8 +11,9 @@ import (
 	"riskprop/bus"
 )
 
-// WriteCommon writes a snapshot of a log's common stream that has these heads, in this order and with
-// their times. It is the only way to choose the order: a running stream takes heads as they come.
+// WriteCommon writes a snapshot of a log's common stream that has these heads, in this order and
+// with their times. It is the only way to choose the order: a running stream takes heads as they
+// come.
 func WriteCommon(w io.Writer, log string, heads []bus.Record) error {
 	out := s2.NewWriter(w)
 	write := func(e entry, data []byte) {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// headStart is how long the preferred route is tried alone, if the proxy is optional. Firewalls often
-// drop packets instead of refusing a connection.
+// headStart is how long the preferred route is tried alone, if the proxy is optional. Firewalls
+// often drop packets instead of refusing a connection.
 const headStart = 2 * time.Second
 
 // target is a server and the means to reach it.
@@ -150,9 +150,9 @@ type Route struct {
 	TLS         *tls.ConnectionState // not verified; nil for nats://
 }
 
-// Probe reaches a server as Dial does, and stops after the TLS handshake. It accepts TLS 1.2 and any
-// certificate, so that the caller can say what is wrong with them. With an error, the route tells
-// how far it got.
+// Probe reaches a server as Dial does, and stops after the TLS handshake. It accepts TLS 1.2 and
+// any certificate, so that the caller can say what is wrong with them. With an error, the route
+// tells how far it got.
 func Probe(ctx context.Context, server string, proxy Proxy) (Route, error) {
 	scheme, address, err := parseServer(server)
 	if err != nil {

@@ -91,7 +91,8 @@ func CheckServer(nc *Conn, size int) (problems []*Problem) {
 func (l *Log) CheckServer(size int) []*Problem { return CheckServer(l.nc, size) }
 
 // TimeUpload sends size bytes to a member's stream, or as many as max_payload allows, and returns
-// their number and the time until the reply. Nothing is stored: they are the body of a read request.
+// their number and the time until the reply. Nothing is stored: they are the body of a read
+// request.
 func (l *Log) TimeUpload(ctx context.Context, member string, size int) (sent int, took time.Duration, err error) {
 	at, err := l.placeOf("risk.probe.probe.0.all." + member + ".head")
 	if err != nil {

@@ -61,7 +61,8 @@ func TestVersionByUse(t *testing.T) {
 	}
 }
 
-// New checks only the first server. A party can reach an older one later, by failover or a downgrade.
+// New checks only the first server. A party can reach an older one later, by failover or a
+// downgrade.
 func TestOutageNamesAnOldServer(t *testing.T) {
 	for version, old := range map[string]bool{"2.12.9": true, "2.14.1": true, "2.14.4": false} {
 		nc, err := ConnectInProcess(greeter{version: version}, "alice")

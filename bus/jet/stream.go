@@ -242,8 +242,8 @@ func (o *operator) each(ctx context.Context, stream string, do func(context.Cont
 	return nil
 }
 
-// advise adds the repair to a lasting failure of the common stream. A cluster elects no leader for a
-// stream whose messages all servers have lost.
+// advise adds the repair to a lasting failure of the common stream. A cluster elects no leader for
+// a stream whose messages all servers have lost.
 func (o *operator) advise(stream string, err error) error {
 	if stream != o.want.Name || !transient(err) || errors.Is(err, ErrLimit) {
 		return err

@@ -256,8 +256,9 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	case !r.verified || seq <= r.last: // sent before the last sync, or for another process of this party
 		return nil
 	case r.diverted:
-		// A process that parks the consumer rewinds it next, and a reset would interrupt that process
-		// in turn. If it does not rewind far enough, a heartbeat or maxSilence ends the wait.
+		// A process that parks the consumer rewinds it next, and a reset would interrupt that
+		// process in turn. If it does not rewind far enough, a heartbeat or maxSilence ends the
+		// wait.
 		return nil
 	case seq > r.last+1, !whole:
 		if r.last == 0 { // sent for another process, before the first sync

@@ -27,13 +27,15 @@ const (
 	scanIdle = 20
 	// scanWait is how long to wait for replicas that are starting.
 	scanWait = 5 * time.Second
-	// A replica that is silent for scanSilence counts as offline: a killed server does not sign off.
+	// A replica that is silent for scanSilence counts as offline: a killed server does not sign
+	// off.
 	scanSilence = 3 * time.Second
 )
 
-// Verify makes every replica of the named streams read its messages, which verifies their checksums.
-// Only headers are transferred. It takes the streams in turn, newest messages first, so it is also
-// useful with a deadline. It needs one temporary consumer, and only the operator can call it.
+// Verify makes every replica of the named streams read its messages, which verifies their
+// checksums. Only headers are transferred. It takes the streams in turn, newest messages first, so
+// it is also useful with a deadline. It needs one temporary consumer, and only the operator can
+// call it.
 //
 // If a replica cannot read a message, the error is a [*Problem] that wraps [ErrDamaged] and names
 // the server. Any other error means that no damage was found, but the scan is incomplete. It is a

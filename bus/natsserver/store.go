@@ -48,7 +48,8 @@ func hasOrphans(store fs.FS, streams []string) bool {
 	})
 }
 
-// readInfo returns the description of the stream in a folder, or the zero value if it is unreadable.
+// readInfo returns the description of the stream in a folder, or the zero value if it is
+// unreadable.
 func readInfo(store fs.FS, folder string) (info server.FileStreamInfo) {
 	text, err := fs.ReadFile(store, path.Join(folder, server.JetStreamMetaFile))
 	if err != nil || json.Unmarshal(text, &info) != nil {

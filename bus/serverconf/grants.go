@@ -53,9 +53,9 @@ func getSent(u User) string { return get + parts + "*." + u.Name + ".*" }
 //
 // The server answers a request once for each matching import, and getSent overlaps the services for
 // parts to all and to u. Subjects cannot express "any other recipient", and a list of recipients
-// would miss former members. So a subject mapping in the account swaps stream ($1) and recipient ($6)
-// in these requests, which then match no other import, and this import swaps them back. The swapped
-// subject needs no further permission.
+// would miss former members. So a subject mapping in the account swaps stream ($1) and recipient
+// ($6) in these requests, which then match no other import, and this import swaps them back. The
+// swapped subject needs no further permission.
 func imported(u User, service string) string {
 	subject := numbered(local(service))
 	if service == getSent(u) {

@@ -13,8 +13,8 @@ import (
 	"riskprop/bus/serverconf/servertest"
 )
 
-// answeredOnce verifies that alice can read exactly the parts that are for all, for her or from her,
-// and that each is sent once. The recipient "gone" is not in the configuration.
+// answeredOnce verifies that alice can read exactly the parts that are for all, for her or from
+// her, and that each is sent once. The recipient "gone" is not in the configuration.
 func answeredOnce(t *testing.T, s *servertest.Site) {
 	t.Helper()
 	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials("alice"))

@@ -65,10 +65,10 @@
 // # Encryption and storage
 //
 // Users authenticate with nkeys. They connect as ordinary or WebSocket clients only: servers that
-// others operate may also offer leaf nodes or MQTT. Clients and routes use TLS 1.3. Only a server that
-// listens on the loopback interface can do without it. For clients, a server has a certificate of
-// any CA that they trust. For routes, the connections between the servers, it has another one, of a
-// CA that has certified these servers and nobody else. Both sides verify it, and need a shared
+// others operate may also offer leaf nodes or MQTT. Clients and routes use TLS 1.3. Only a server
+// that listens on the loopback interface can do without it. For clients, a server has a certificate
+// of any CA that they trust. For routes, the connections between the servers, it has another one,
+// of a CA that has certified these servers and nobody else. Both sides verify it, and need a shared
 // secret as well. The servers sync every write to disk before they acknowledge it. Monitoring
 // listens only on the loopback interface.
 package serverconf

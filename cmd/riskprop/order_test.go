@@ -72,7 +72,8 @@ func TestBackupWithoutCommonStream(t *testing.T) {
 	}
 }
 
-// The common stream is saved first, so a backup can have rounds that only the members' streams hold.
+// The common stream is saved first, so a backup can have rounds that only the members' streams
+// hold.
 func TestRestoreOfLaggingHeads(t *testing.T) {
 	s, sessions := &lossSite{Site: testbed.NewSite(t).Start(true), t: t}, testbed.NewSessions(t)
 	s.Configure("oscar")

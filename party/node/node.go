@@ -84,8 +84,8 @@ type Config struct {
 	// Connected reports whether the log answers. Meanwhile the node does not wait for anybody,
 	// since what it has read may be stale. Nil: it always answers.
 	Connected func() bool
-	// Current reports whether the log's reader is waiting at the end of the log. Otherwise a head may
-	// be on its way, so the node ignores ticks. Nil: it is, whenever it has caught up.
+	// Current reports whether the log's reader is waiting at the end of the log. Otherwise a head
+	// may be on its way, so the node ignores ticks. Nil: it is, whenever it has caught up.
 	Current func() bool
 }
 

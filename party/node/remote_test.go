@@ -263,7 +263,8 @@ func TestLaggingReplicaAfterTheDeadline(t *testing.T) {
 	if _, errs := runAll(t.Context(), []node.Config{member(0), member(1), member(2)}); errors.Join(errs...) != nil {
 		t.Fatal(errs)
 	}
-	// unusedMisses is not 0 if the party has given up on the part, and ended with the result it holds.
+	// unusedMisses is not 0 if the party has given up on the part, and ended with the result it
+	// holds.
 	unusedMisses := func(misses int, timeout time.Duration) int {
 		config := member(0)
 		log := &laggingReads{Log: config.Log, misses: misses}

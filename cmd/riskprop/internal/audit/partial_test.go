@@ -35,7 +35,8 @@ func (s *scene) connected(reader string, hook mem.Hook) *audit {
 }
 
 // An export is all that remains after log retire, so it fails if it lacks a part that the session
-// needed. The file is written anyway. A member cannot fail it by signing a part that does not count.
+// needed. The file is written anyway. A member cannot fail it by signing a part that does not
+// count.
 func TestExportOfALostPart(t *testing.T) {
 	const sealed = "risk.run-2026.propagate.2.bob.alice.0"
 	whole := func(s *scene) { s.Play(nil) }

@@ -126,8 +126,9 @@ func TestIntact(t *testing.T) {
 	}
 }
 
-// The common stream loses its end, and takes some or all of it again in any interleaving. Check agrees
-// with an auditor, and Rebuild gives an order that the auditor accepts, even with skewed clocks.
+// The common stream loses its end, and takes some or all of it again in any interleaving. Check
+// agrees with an auditor, and Rebuild gives an order that the auditor accepts, even with skewed
+// clocks.
 func TestLossAndRefill(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		h := play(t, late)
@@ -158,7 +159,8 @@ func TestLossAndRefill(t *testing.T) {
 	}
 }
 
-// After a bank has joined, the new roster verifies the old heads too, but did not hash their rounds.
+// After a bank has joined, the new roster verifies the old heads too, but did not hash their
+// rounds.
 func TestLargerRoster(t *testing.T) {
 	h := play(t, false)
 	members := []schema.Member{{Name: "beth", Seal: [32]byte{9}}}

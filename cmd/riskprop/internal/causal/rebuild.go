@@ -11,9 +11,9 @@ import (
 // Rebuild returns a common stream that has all heads of the members' streams in a causal order, or
 // nil if common is such a stream already.
 //
-// It keeps common up to its first early head, because only that order decides races such as an abort
-// against a vote. The other heads follow in the order in which their streams stored them, except
-// where a dependency proves a server's clock wrong.
+// It keeps common up to its first early head, because only that order decides races such as an
+// abort against a vote. The other heads follow in the order in which their streams stored them,
+// except where a dependency proves a server's clock wrong.
 func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Record) []bus.Record {
 	stored, found := byTime(members), New(rosters...)
 	for _, r := range slices.Concat(common, stored) {

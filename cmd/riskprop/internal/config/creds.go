@@ -45,8 +45,8 @@ func parseCreds(path string, data []byte) (string, nkeys.KeyPair, error) {
 	return jwt, key, nil
 }
 
-// JWTUser returns the public key for which a JWT was issued, or "" if it is malformed. The signature
-// is for the server to verify.
+// JWTUser returns the public key for which a JWT was issued, or "" if it is malformed. The
+// signature is for the server to verify.
 func JWTUser(jwt string) string {
 	_, rest, _ := strings.Cut(jwt, ".")
 	payload, _, _ := strings.Cut(rest, ".")

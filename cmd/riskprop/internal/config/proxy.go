@@ -50,8 +50,8 @@ func (m *mapping) proxy() Proxy {
 
 var errProxyForm = errors.New("this must be an http:// or https:// address such as http://proxy.example.com:3128")
 
-// ParseProxy parses the address of a proxy, in which http:// may be omitted. The error does not quote
-// the text, which may contain a password.
+// ParseProxy parses the address of a proxy, in which http:// may be omitted. The error does not
+// quote the text, which may contain a password.
 func ParseProxy(text string) (*url.URL, error) {
 	if !strings.Contains(text, "://") {
 		text = "http://" + text
@@ -64,7 +64,8 @@ func ParseProxy(text string) (*url.URL, error) {
 	return u, nil
 }
 
-// Login returns the URL with the user and the current password, which is the first line of its file.
+// Login returns the URL with the user and the current password, which is the first line of its
+// file.
 func (p Proxy) Login() (*url.URL, error) {
 	if p.User == "" {
 		return p.URL, nil

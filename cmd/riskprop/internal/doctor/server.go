@@ -103,7 +103,8 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 	return false
 }
 
-// checkRoute reports a probe's steps before TLS: the proxy's tunnel, or the name and the connection.
+// checkRoute reports a probe's steps before TLS: the proxy's tunnel, or the name and the
+// connection.
 func (c *checker) checkRoute(ctx context.Context, server *url.URL, route jet.Route, err error) bool {
 	if errors.Is(route.Bypassed, jet.ErrProxy) {
 		c.warn("proxy", "correct HTTPS_PROXY or set proxy: none, since failed logins can lock the account at the proxy",

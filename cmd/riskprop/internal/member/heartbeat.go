@@ -13,8 +13,8 @@ import (
 // heartbeatEvery is well below the age at which RiskpropPartyKilled fires.
 const heartbeatEvery = 30 * time.Second
 
-// startHeartbeat refreshes a file for node_exporter until stop removes it. A killed party leaves the
-// file behind: it either goes stale, or tells the next run of the crash.
+// startHeartbeat refreshes a file for node_exporter until stop removes it. A killed party leaves
+// the file behind: it either goes stale, or tells the next run of the crash.
 func startHeartbeat(folder string, o Outcome, report func(error)) (stop func()) {
 	if folder == "" {
 		return func() {}

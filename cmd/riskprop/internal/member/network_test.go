@@ -115,7 +115,8 @@ func TestCredsLogIn(t *testing.T) {
 	dial(config.Party{JWT: file})
 }
 
-// Windows starts a file with a byte order mark, which ends up in the middle of a concatenated bundle.
+// Windows starts a file with a byte order mark, which ends up in the middle of a concatenated
+// bundle.
 func TestReadRoots(t *testing.T) {
 	var want, got [2]string
 	for i := range want {

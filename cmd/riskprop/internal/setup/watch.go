@@ -76,8 +76,8 @@ func (s *site) watch(ctx context.Context, u *ui.UI) error {
 // patrolEvery is the time between two rounds of patrol.
 const patrolEvery = 5 * time.Minute
 
-// patrol warns of what stops all members: a full account, or a damaged replica of the common stream.
-// Outages are left to the watcher.
+// patrol warns of what stops all members: a full account, or a damaged replica of the common
+// stream. Outages are left to the watcher.
 func (s *site) patrol(ctx context.Context, u *ui.UI) {
 	for {
 		if err := jet.CheckAccount(ctx, s.connection, s.log); errors.Is(err, jet.ErrLimit) {
