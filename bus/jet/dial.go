@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -195,7 +194,7 @@ func (d *dialer) explain(err error) error {
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
 	case d.credentials.JWT != nil && (errors.Is(err, nats.ErrAuthorization) || errors.Is(err, nats.ErrAuthExpired)):
 		return refusedJWT(d.credentials.JWT, err)
-	case d.scheme == "tls" && d.verified.Load() && errors.Is(err, os.ErrDeadlineExceeded):
+	case d.scheme == "tls" && d.verified.Load() && !d.heard.Load() && interrupted(err):
 		err = fmt.Errorf("%w: TLS works, but NATS does not answer: write wss:// if this is the WebSocket port", err)
 	case errors.Is(err, nats.ErrAuthorization):
 		meaning = ErrNotAdmitted
@@ -229,6 +228,7 @@ type dialer struct {
 	last link // the latest attempt; the client library makes one at a time
 
 	verified atomic.Bool           // the latest attempt negotiated TLS 1.3 with a valid certificate
+	heard    atomic.Bool           // in the latest attempt, the client library has read something
 	failure  atomic.Pointer[error] // of the latest reconnect that failed before the greeting
 }
 
@@ -258,6 +258,7 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 	d.last.close()
 	d.last = link{}
 	d.verified.Store(false)
+	d.heard.Store(false)
 	roots, err := d.credentials.roots()
 	if err != nil {
 		return nil, err
@@ -274,12 +275,23 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 	if l.greeted != nil {
 		l.conn = unread(l.conn, l.greeted.line)
 	}
-	return drainedConn{l.conn}, nil
+	return drainedConn{l.conn, &d.heard}, nil
 }
 
 // drainedConn leaves it to Read to report that the server has hung up. The client library writes
 // CONNECT and PING separately, and would miss a refusal that arrives between them.
-type drainedConn struct{ net.Conn }
+type drainedConn struct {
+	net.Conn
+	heard *atomic.Bool // set once Read has returned data
+}
+
+func (c drainedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if n > 0 {
+		c.heard.Store(true)
+	}
+	return n, err
+}
 
 func (c drainedConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -35,12 +36,14 @@ func TestDialInterrupted(t *testing.T) {
 	const info = `INFO {"tls_required":true,"nonce":"x"}` + "\r\n"
 	alice := servertest.New(t, 1, false, "alice").Credentials("alice")
 	alice.CA = func() ([]byte, error) { return ca, nil }
+	var dials sync.WaitGroup
 	for name, c := range map[string]struct {
 		serve func(net.Conn)
 		retry bool
 	}{
 		"reset in the handshake": {func(conn net.Conn) { _, _ = conn.Read(make([]byte, 1)) }, true},
 		"reset after it":         {func(conn net.Conn) { _, _ = secure(conn, tls.NoClientCert).Write(nil) }, true},
+		"silence after it":       {func(conn net.Conn) { _, _ = io.Copy(io.Discard, secure(conn, tls.NoClientCert)) }, true},
 		"alert after it": {func(conn net.Conn) {
 			_, _ = secure(conn, tls.RequireAnyClientCert).Write(nil)
 			_, _ = io.Copy(io.Discard, conn)
@@ -52,12 +55,17 @@ func TestDialInterrupted(t *testing.T) {
 				fmt.Fprint(conn, greeting)
 				c.serve(conn)
 			})
-			_, err := jet.Dial(t.Context(), []string{server}, alice)
-			if err == nil || errors.Is(err, jet.ErrNoTLS) || errors.Is(err, jet.ErrUnreachable) != c.retry {
-				t.Errorf("%s: %v", name, err)
-			}
+			dials.Go(func() {
+				_, err := jet.Dial(t.Context(), []string{server}, alice)
+				if err == nil || errors.Is(err, jet.ErrNoTLS) || errors.Is(err, jet.ErrUnreachable) != c.retry {
+					t.Errorf("%s: %v", name, err)
+				} else if greeting != "" && strings.Contains(err.Error(), "wss://") {
+					t.Errorf("%s: a server that greets is taken for a WebSocket port: %v", name, err)
+				}
+			})
 		}
 	}
+	dials.Wait()
 
 	// The server refuses and hangs up before the client has finished writing.
 	reset := make(chan struct{})
@@ -99,12 +107,21 @@ func TestRefusedJWT(t *testing.T) {
 	}
 }
 
+// Each side waits for the other to speak. The remedy does not depend on which one gives up first.
 func TestNATSOnTheWebsocketPort(t *testing.T) {
 	t.Parallel()
-	s, _, address := listening(t, "websocket")
-	_, err := jet.Dial(t.Context(), []string{"tls://" + address}, s.Credentials("alice"))
-	if !errors.Is(err, jet.ErrUnreachable) || !strings.Contains(err.Error(), "wss://") {
-		t.Errorf("Dial = %v", err)
+	for first, timeout := range map[string]string{"server": `"2s"`, "client": `"1m"`} {
+		t.Run(first, func(t *testing.T) {
+			t.Parallel()
+			s, at := servertest.New(t, 1, true, "alice"), unusedAddress(t)
+			s.Config.Servers[0].WebsocketPort = at.Port
+			s.Edit = strings.NewReplacer(`handshake_timeout: "5s"`, "handshake_timeout: "+timeout).Replace
+			s.StartAll(t)
+			_, err := jet.Dial(t.Context(), []string{"tls://" + at.String()}, s.Credentials("alice"))
+			if !errors.Is(err, jet.ErrUnreachable) || !strings.Contains(err.Error(), "wss://") {
+				t.Errorf("Dial = %v", err)
+			}
+		})
 	}
 }
 
