@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
-	"hash"
 	"math"
 	"reflect"
 	"slices"
@@ -14,15 +13,19 @@ import (
 // StateDigest returns a digest of everything that a machine holds, behind every pointer, but for
 // what it has computed in advance. Of functions only whether they are nil counts.
 func (m *Machine) StateDigest() [32]byte {
-	w := walker{hash: sha256.New(), met: make(map[pointer]uint64)}
 	copied := *m
 	copied.next = nil
-	w.value(reflect.ValueOf(&copied))
-	return [32]byte(w.hash.Sum(nil))
+	return digest(reflect.ValueOf(&copied))
+}
+
+func digest(v reflect.Value) [32]byte {
+	w := walker{met: make(map[pointer]uint64)}
+	w.value(v)
+	return sha256.Sum256(w.data)
 }
 
 type walker struct {
-	hash hash.Hash
+	data []byte             // an unambiguous encoding of the values so far
 	met  map[pointer]uint64 // pointers by the order in which they were found; each is followed once
 }
 
@@ -31,7 +34,7 @@ type pointer struct {
 	kind reflect.Type
 }
 
-func (w *walker) number(x uint64) { w.hash.Write(binary.BigEndian.AppendUint64(nil, x)) }
+func (w *walker) number(x uint64) { w.data = binary.AppendUvarint(w.data, x) }
 
 func (w *walker) value(v reflect.Value) {
 	if !v.IsValid() {
@@ -50,14 +53,14 @@ func (w *walker) value(v reflect.Value) {
 		w.number(math.Float64bits(v.Float()))
 	case reflect.String:
 		w.number(uint64(v.Len()))
-		w.hash.Write([]byte(v.String()))
+		w.data = append(w.data, v.String()...)
 	case reflect.Func:
 		w.number(map[bool]uint64{true: 1}[v.IsNil()])
 	case reflect.Pointer:
 		w.pointer(v)
 	case reflect.Interface:
 		if !v.IsNil() {
-			w.hash.Write([]byte(v.Elem().Type().String()))
+			w.data = append(w.data, v.Elem().Type().String()...)
 		}
 		w.value(v.Elem())
 	case reflect.Struct:
@@ -90,7 +93,7 @@ func (w *walker) pointer(v reflect.Value) {
 func (w *walker) list(v reflect.Value) {
 	w.number(uint64(v.Len()))
 	if v.Type().Elem().Kind() == reflect.Uint8 && v.Kind() == reflect.Slice {
-		w.hash.Write(v.Bytes())
+		w.data = append(w.data, v.Bytes()...)
 		return
 	}
 	for i := range v.Len() {
@@ -106,14 +109,13 @@ func (w *walker) entries(v reflect.Value) {
 	}
 	var entries []entry
 	for it := v.MapRange(); it.Next(); {
-		key := walker{hash: sha256.New(), met: make(map[pointer]uint64)}
-		key.value(it.Key())
-		entries = append(entries, entry{key.hash.Sum(nil), it.Value()})
+		key := digest(it.Key())
+		entries = append(entries, entry{key[:], it.Value()})
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return bytes.Compare(a.digest, b.digest) })
 	w.number(uint64(len(entries)))
 	for _, e := range entries {
-		w.hash.Write(e.digest)
+		w.data = append(w.data, e.digest...)
 		w.value(e.value)
 	}
 }

@@ -61,12 +61,14 @@ func tooFew(t *testing.T, s *session, v *modular.Vector) {
 		for k, l := range s.sharing().Lagrange(points) {
 			exponent.Add(exponent, new(big.Int).Mul(l, s.shares[points[k]-1]))
 		}
-		for w := range 1000 {
-			e := new(big.Int).Add(exponent, big.NewInt(int64(w-500)))
-			x := power(v.At(0), e.Mul(e, s.N).Add(e, one), s.N)
+		// x = v^((exponent+w)·N+1) for -500 ≤ w < 500
+		e := exponent.Sub(exponent, big.NewInt(500))
+		x, step := power(v.At(0), e.Mul(e, s.N).Add(e, one), s.N), power(v.At(0), s.N, s.N)
+		for range 1000 {
 			if x.Cmp(one) == 0 {
 				t.Errorf("parties %v alone find a root", points)
 			}
+			x.Mul(x, step).Mod(x, s.N)
 		}
 	}
 }
