@@ -19,6 +19,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"riskprop/bus"
+	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/local"
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/testbed"
@@ -28,6 +29,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if os.Getenv("RELEASE") == "" { // the fixtures of a release keep the real cost
+		config.UseWeakEncryption()
+	}
 	testscript.Main(m, map[string]func(){"riskprop": main})
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"testing"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
@@ -12,10 +13,20 @@ import (
 )
 
 const (
-	workFactor    = 18 // log2 of scrypt's cost, as age sets it: a second and 256 MiB
 	maxWorkFactor = 20 // the most that a file may demand of its reader: 1 GiB
 	maxPassphrase = 1024
 )
+
+var workFactor = 18 // log2 of scrypt's cost, as age sets it: a second and 256 MiB
+
+// UseWeakEncryption makes new files cheap to encrypt and decrypt. It is for TestMain, and panics
+// outside a test binary.
+func UseWeakEncryption() {
+	if !testing.Testing() {
+		panic("config: weak encryption outside a test")
+	}
+	workFactor = 4
+}
 
 // checkPassphrase returns an error if a passphrase is empty or too long.
 func checkPassphrase(passphrase []byte) error {
