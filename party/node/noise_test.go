@@ -43,6 +43,13 @@ func (n *noisyLog) Tail(ctx context.Context, after uint64, filter string, record
 	}, caughtUp)
 }
 
+// Oversized records, shared by all forgeries.
+var (
+	hugeZeros   = make([]byte, 8<<20)
+	hugeNesting = slices.Repeat([]byte{0x91}, 8<<20)
+	hugeHead    = slices.Concat([]byte{0x93, 1, 0xc6, 0, 0x80, 0, 0}, hugeZeros, []byte{0xc4, 64}, make([]byte, 64))
+)
+
 // forgeries returns everything that an outsider can make of a record, and of the log of another
 // session with the same members.
 func forgeries(t testing.TB, real bus.Record, other map[string][]byte) []bus.Record {
@@ -65,10 +72,9 @@ func forgeries(t testing.TB, real bus.Record, other map[string][]byte) []bus.Rec
 		at(slot, []byte("garbage")),
 		at(slot, []byte{}),
 		at(slot, nil),
-		at(slot, make([]byte, 8<<20)),
-		at(slot, slices.Repeat([]byte{0x91}, 8<<20)),
-		at(slot, slices.Concat([]byte{0x93, 1, 0xc6, 0, 0x80, 0, 0}, make([]byte, 8<<20), []byte{0xc4, 64},
-			make([]byte, 64))), // the form of a signed head, with 8 MiB
+		at(slot, hugeZeros),
+		at(slot, hugeNesting),
+		at(slot, hugeHead),
 		at(slot, []byte("\xc6\xff\xff\xff\xff")),
 		at(slot, []byte("\xdd\xff\xff\xff\xff")),
 		at(slot, real.Data[:len(real.Data)-1]),
