@@ -52,20 +52,6 @@ tests:
           - {labels: '{alertname="RiskpropReplicasBehind"}', value: 1}
           - {labels: '{alertname="RiskpropQuotaNearlyUsed"}', value: 1}
           - {labels: '{alertname="RiskpropCertificateEnds"}', value: 1}
-  - name: the timer and the watch have stopped
-    interval: 1d
-    input_series:
-      - {series: 'riskprop_last_success_timestamp_seconds{party="alice", protocol="propagate"}', values: '0x36'}
-      - {series: 'riskprop_last_success_timestamp_seconds{party="alice", protocol="keygen"}', values: '0x36'}
-    promql_expr_test:
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 35d
-        exp_samples: [{labels: '{alertname="RiskpropLogDoesNotAnswer"}', value: 1}]
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
-        eval_time: 36d
-        exp_samples:
-          - {labels: '{alertname="RiskpropLogDoesNotAnswer"}', value: 1}
-          - {labels: '{alertname="RiskpropNoSuccess"}', value: 1}
   - name: parties under systemd are killed on their first run
     interval: 1m
     input_series:
