@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -21,6 +22,7 @@ func pageSlot(page int, from string) schema.Slot {
 // TestPagesWithCrashes runs a session in which every member writes three pages before each head,
 // and stops and restarts a party before and after every record.
 func TestPagesWithCrashes(t *testing.T) {
+	long.Test(t)
 	ref := echoes(t, 1)
 	if pages := len(ref.Log.Heads); pages != 2*3*4 {
 		t.Fatalf("%d heads and pages", pages)

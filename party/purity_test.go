@@ -91,7 +91,7 @@ func list(t *testing.T) listed {
 		fields := strings.Split(strings.TrimSpace(line), "|")
 		l.exports[fields[0]] = fields[1]
 		folder, ours := strings.CutPrefix(fields[0], "riskprop/")
-		if !ours || strings.HasPrefix(folder, "bus") || folder == "party/node" || folder == "party/partytest" {
+		if !ours || strings.HasPrefix(folder, "bus") || folder == "party/node" || strings.HasPrefix(folder, "party/partytest") {
 			continue
 		}
 		for _, name := range strings.Split(fields[3], ",") {

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -235,7 +236,7 @@ func TestQuorumAtRandom(t *testing.T) {
 	for _, aborts := range []bool{false, true} {
 		bad := map[string]int{}
 		first := map[string]error{}
-		for seed := range uint64(100) {
+		for seed := range uint64(long.Count(100)) {
 			n := 3
 			if seed%2 == 1 {
 				n = 5
@@ -249,7 +250,7 @@ func TestQuorumAtRandom(t *testing.T) {
 			}
 		}
 		for k, c := range bad {
-			t.Errorf("aborts %t: %d of 100: %s: %v", aborts, c, k, first[k])
+			t.Errorf("aborts %t: %d sessions: %s: %v", aborts, c, k, first[k])
 		}
 	}
 }

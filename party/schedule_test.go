@@ -10,6 +10,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -38,7 +39,7 @@ func echoes(t *testing.T, perPage int) *partytest.Reference {
 // TestTwins runs two copies of every party in random orders. The kept seeds come first, then new
 // ones; add a new one that fails to partytest/seeds.csv.
 func TestTwins(t *testing.T) {
-	if err := partytest.TryKept("echo twins", 300, rand.Uint64, echoes(t, schema.PerPage).Twins); err != nil {
+	if err := partytest.TryKept("echo twins", long.Count(300), rand.Uint64, echoes(t, schema.PerPage).Twins); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -46,7 +47,7 @@ func TestTwins(t *testing.T) {
 // TestSchedules runs the session in thousands of random orders, with delays and crashes. The seeds
 // are as in TestTwins.
 func TestSchedules(t *testing.T) {
-	if err := partytest.TryKept("echo schedule", 2000, rand.Uint64, echoes(t, schema.PerPage).Schedule); err != nil {
+	if err := partytest.TryKept("echo schedule", long.Count(2000), rand.Uint64, echoes(t, schema.PerPage).Schedule); err != nil {
 		t.Fatal(err)
 	}
 }

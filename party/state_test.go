@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -161,6 +162,7 @@ func forged(t *testing.T, roster *schema.Roster, m *party.Machine, honest schema
 // TestStateAfterCheat lets bob send wrong data in every round in turn, first to all, then to alice,
 // then to charlie. In every round with a message some machine must refuse them, and keep its state.
 func TestStateAfterCheat(t *testing.T) {
+	long.Test(t)
 	for name, begin := range sessions() {
 		_, start := begin(t)
 		var rounds []string

@@ -13,6 +13,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/bus/linktest"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // operatorOver starts a server with an empty log, and connects its operator over a link.
@@ -36,6 +37,7 @@ func operatorOver(t *testing.T, mbit float64) (*servertest.Site, *jet.Conn) {
 
 // Snapshots pass a slow line in both directions without starving the connection's pings.
 func TestBackupOverASlowLine(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const parts, size = 5, 512 << 10 // 21 s at 1 Mbit/s
 	data := make([]byte, parts*size)

@@ -13,6 +13,7 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/serverconf"
+	"riskprop/party/partytest/long"
 )
 
 const repaired = "RISK-PARTS-alice"
@@ -64,6 +65,7 @@ func TestRepairWaitsForReplica(t *testing.T) {
 
 // An empty server cannot get everything from a damaged leader. The third server repairs both.
 func TestRepairFromOneServer(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	h := newReplicated(t)
 	h.corrupt(2)

@@ -16,6 +16,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // nobody is a reply subject of bob's on which he does not listen.
@@ -148,6 +149,7 @@ func open(t testing.TB, servers int, quota int64) (*servertest.Site, *nats.Conn)
 
 // Whatever bob sends as fast as he can, alice writes and charlie reads, and nothing is lost.
 func TestFloods(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		servers, heads int

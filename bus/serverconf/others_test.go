@@ -17,6 +17,7 @@ import (
 	"riskprop/bus/natsserver"
 	"riskprop/bus/serverconf"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // theirs is what the configuration of a server that others operate has anyway.
@@ -183,6 +184,7 @@ func (o *operatorMode) jwts(c serverconf.Config) map[string]string {
 // The script makes accounts that do the same as those in a configuration file. When it runs again,
 // it adds what is missing.
 func TestAccountsMadeByScript(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	o := newOperatorMode(t)
 	old, s := servertest.New(t, 1, false, "bob"), servertest.New(t, 1, false, "alice", "bob")

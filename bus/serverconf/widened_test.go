@@ -7,6 +7,7 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
 )
 
 // widening is one additional permission, service or stream for bob.
@@ -124,6 +125,7 @@ func permitted(t *testing.T, bob *attacker) string {
 // If bob's account can use any additional subject of the account that owns the streams, one of the
 // attacks succeeds, even if he has all permissions.
 func TestAttacksDetectServices(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for _, w := range []widening{
 		{service: "heads.*.risk.*.*.*.all.alice.head", caughtBy: "publish as alice"},

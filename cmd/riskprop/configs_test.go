@@ -16,6 +16,7 @@ import (
 	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // configsFolder is the set of files that a consortium begins with.
@@ -53,6 +54,7 @@ func copyConfigs(t *testing.T, port int) string {
 // an auditor, each in processes of their own, over TLS. The scores are those of the computation in
 // the clear, and nothing that was printed or logged tells a secret.
 func TestConfigsScript(t *testing.T) {
+	long.Test(t)
 	port, err := cluster.FreePorts(3)
 	if err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 )
 
@@ -104,6 +105,7 @@ func extraEuro(p payment) (sent, received []booking) {
 // TestDetectionWithRealBooks takes generated networks through exports that differ, prepare and the
 // plain computation, and compares precision at 20 % recall with that on clean books.
 func TestDetectionWithRealBooks(t *testing.T) {
+	long.Test(t)
 	accounts, seeds := 3000, 1
 	if *fullDetection {
 		accounts, seeds = 20000, 5

@@ -13,11 +13,13 @@ import (
 	"time"
 
 	"riskprop/cmd/internal/cluster"
+	"riskprop/party/partytest/long"
 )
 
 // TestHandbook runs all commands in the boxes of the operators' guide, one after the other, as
 // somebody would who tries them. Those in the table of audits follow the first run.
 func TestHandbook(t *testing.T) {
+	long.Test(t)
 	text, err := os.ReadFile(filepath.Join(configsFolder, "README.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -66,6 +66,9 @@ func arrows() []row {
 		{"party/plain", pure, "party/ledger crypto/fixed", std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
+		// Which tests run.
+		{"party/partytest/long", shell, "", std},
+
 		// The only places where a party meets the world.
 		{"party/node", shell, "party schema bus", zerolog},
 		{"party/session", shell, "party party/keygen party/propagate party/node schema bus", std},
@@ -342,7 +345,7 @@ func TestArrowsRefuse(t *testing.T) {
 	}
 	for folder, r := range rows {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || below(folder, "schema") || below(folder, "party") &&
-			folder != "party/node" && folder != "party/session"
+			folder != "party/node" && folder != "party/session" && folder != "party/partytest/long"
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}

@@ -25,6 +25,7 @@ import (
 	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/party"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -48,6 +49,12 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 		t.Fatal(err)
 	}
 	scripts.RequireExplicitExec = true
+	scripts.Condition = func(name string) (bool, error) {
+		if name != "long" {
+			return false, fmt.Errorf("unknown condition %q", name)
+		}
+		return long.Enabled(), nil
+	}
 	scripts.Setup = func(env *testscript.Env) error {
 		env.Setenv("TMPDIR", env.WorkDir+"/tmp")
 		env.Setenv("EXAMPLE", example)

@@ -13,10 +13,13 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"riskprop/party/partytest/long"
 )
 
 // TestNetwork runs a consortium on a stock nats-server, behind tinyproxy.
 func TestNetwork(t *testing.T) {
+	long.Test(t)
 	if _, err := exec.LookPath("tinyproxy"); err != nil {
 		t.Skip("tinyproxy is not installed: apt-get install tinyproxy-bin")
 	}

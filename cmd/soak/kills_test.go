@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"riskprop/party/partytest/long"
 )
 
 // TestKillsInEveryPhase kills parties, together with their working directories, and servers in each
@@ -20,6 +22,7 @@ import (
 // signed and no other, and be the same, byte for byte, as that of these parties in undisturbed
 // sessions with the same fresh randomness. A party that comes back with other data must be refused.
 func TestKillsInEveryPhase(t *testing.T) {
+	long.Test(t)
 	s := startSoak(t)
 	runWith(t, s, "key", []phase{
 		{after: "agree", bank: "bob", also: []string{leader}},

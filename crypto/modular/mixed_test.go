@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"riskprop/party/partytest/long"
 )
 
 // broadcast draws either n numbers or a single one that is used for all.
@@ -60,6 +62,7 @@ func TestExpBatchMixesSizes(t *testing.T) {
 // Powers of 4 must match their definition on every path. The moduli include all boundary sizes, and
 // the exponents range from 0 to more digits than the modulus has.
 func TestPowersOfFour(t *testing.T) {
+	long.Test(t)
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(10)
 		four := big.NewInt(4)

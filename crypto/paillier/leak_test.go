@@ -11,6 +11,7 @@ import (
 	"riskprop/crypto/paillier"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
+	"riskprop/party/partytest/long"
 )
 
 // party/PROTOCOL.md, section 2.9: the products w_j = f_φ(j)·f_β(j) lie on a polynomial of degree 2t
@@ -233,6 +234,7 @@ func honest(parties int, coalition []int) (list []int) {
 // of them in place of W(x): S_i mod N of other parties, S(x) scaled to the size of W(x), the
 // coalition's own products, its key shares, the shares it received from Reshare, and zero.
 func TestOnlyOpenedProductsRevealTheFactors(t *testing.T) {
+	long.Test(t)
 	for _, c := range []struct {
 		parties int
 		label   string

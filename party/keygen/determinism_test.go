@@ -10,6 +10,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 )
 
 // twoAttempts runs a small session whose first attempt finds no modulus and whose second one does.
@@ -45,6 +46,7 @@ func twoAttempts(t *testing.T, n, threshold int, session string) *partytest.Refe
 // TestCrashEverywhere stops a party before and after every operation of a key generation, each time
 // in a new session, and restarts it.
 func TestCrashEverywhere(t *testing.T) {
+	long.Test(t)
 	runs, starts, err := twoAttempts(t, 3, 1, "s36").AllCrashes(1)
 	if err != nil {
 		t.Fatal(err)
@@ -55,6 +57,7 @@ func TestCrashEverywhere(t *testing.T) {
 // TestCrashEverywhereOfFive does the same with t = 2, which adds the round sieve-reduce. Dave is
 // party 4: he shares no units, as parties 1 to t+1 do, but multiplies, as parties 1 to 2t+1 do.
 func TestCrashEverywhereOfFive(t *testing.T) {
+	long.Test(t)
 	runs, err := twoAttempts(t, 5, 2, "s47").CrashEverywhere(3, partytest.Recorded, partytest.Stride)
 	if err != nil {
 		t.Fatal(err)
@@ -65,6 +68,7 @@ func TestCrashEverywhereOfFive(t *testing.T) {
 // TestTakeOver stops a party before and after every record that it writes, while a second copy of
 // it goes on.
 func TestTakeOver(t *testing.T) {
+	long.Test(t)
 	ref := twoAttempts(t, 3, 1, "s36")
 	runs, err := ref.TakeOver(1)
 	if err != nil {
@@ -77,7 +81,7 @@ func TestTakeOver(t *testing.T) {
 // ones; add a new one that fails to partytest/seeds.csv.
 func TestTwins(t *testing.T) {
 	ref := twoAttempts(t, 3, 1, "s36")
-	if err := partytest.TryKept("keygen twins", 40, rand.Uint64, ref.Twins); err != nil {
+	if err := partytest.TryKept("keygen twins", long.Count(40), rand.Uint64, ref.Twins); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -86,7 +90,7 @@ func TestTwins(t *testing.T) {
 // TestTwins.
 func TestSchedules(t *testing.T) {
 	ref := twoAttempts(t, 3, 1, "s36")
-	if err := partytest.TryKept("keygen schedule", 150, rand.Uint64, ref.Schedule); err != nil {
+	if err := partytest.TryKept("keygen schedule", long.Count(150), rand.Uint64, ref.Schedule); err != nil {
 		t.Fatal(err)
 	}
 }

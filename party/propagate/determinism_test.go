@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 )
 
@@ -62,7 +63,7 @@ func TestTakeOver(t *testing.T) {
 // TestTwins runs two copies of every party in random orders. The kept seeds come first, then new
 // ones; add a new one that fails to partytest/seeds.csv.
 func TestTwins(t *testing.T) {
-	if err := partytest.TryKept("propagate twins", 30, rand.Uint64, runRing(t).Twins); err != nil {
+	if err := partytest.TryKept("propagate twins", long.Count(30), rand.Uint64, runRing(t).Twins); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -70,7 +71,7 @@ func TestTwins(t *testing.T) {
 // TestSchedules runs the session in random orders, with delays and crashes. The seeds are as in
 // TestTwins.
 func TestSchedules(t *testing.T) {
-	if err := partytest.TryKept("propagate schedule", 100, rand.Uint64, runRing(t).Schedule); err != nil {
+	if err := partytest.TryKept("propagate schedule", long.Count(100), rand.Uint64, runRing(t).Schedule); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"riskprop/cmd/riskprop/internal/evidence"
 	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -57,6 +58,7 @@ func refile(t *testing.T, from, to string, list []bus.Record) string {
 // member that has ended it may have been missing then. Without its last heads, a log is that of a
 // session that has not ended.
 func TestTampering(t *testing.T) {
+	long.Test(t)
 	for name, play := range golden() {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)

@@ -17,6 +17,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/node"
+	"riskprop/party/partytest/long"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -132,7 +133,7 @@ func TestIntact(t *testing.T) {
 func TestLossAndRefill(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		h := play(t, late)
-		for seed := range uint64(40) {
+		for seed := range uint64(long.Count(40)) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			cut := len(h.heads) - 1 - random.IntN([]int{len(h.heads), 8}[seed%2]) // often within the votes
 			common, queues := slices.Clone(h.heads[:cut]), h.streams(h.heads[cut:], random, 0)

@@ -1,0 +1,27 @@
+// Package long is the switch for slow tests: soaks, exhaustive sweeps, and drills with real
+// processes. They run in full if the environment variable RISKPROP_TEST_LONG is set to 1.
+package long
+
+import (
+	"os"
+	"testing"
+)
+
+// Enabled reports whether slow tests run in full.
+func Enabled() bool { return os.Getenv("RISKPROP_TEST_LONG") == "1" }
+
+// Test skips t unless slow tests are enabled.
+func Test(t testing.TB) {
+	t.Helper()
+	if !Enabled() {
+		t.Skip("slow: set RISKPROP_TEST_LONG=1 to run it")
+	}
+}
+
+// Count returns how many of n random cases to try: all if slow tests are enabled, else a tenth.
+func Count(n int) int {
+	if Enabled() {
+		return n
+	}
+	return (n + 9) / 10
+}
