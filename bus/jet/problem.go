@@ -136,7 +136,7 @@ func translate(err error) error {
 	case errors.Is(err, nats.ErrNoResponders), errors.Is(err, jetstream.ErrNoStreamResponse):
 		return fmt.Errorf("%w: too few servers are running, or there is no such log, or it lacks a stream or consumer: "+
 			"check the log's name, and ask the operator to run riskprop doctor and riskprop log create", err)
-	case api.ErrorCode == codeNoRoom, strings.Contains(api.Description, "insufficient storage"): // a cluster sends codeNoPeers
+	case noRoom(api):
 		return fmt.Errorf("the servers' disks are too small for the quotas of all members: choose a smaller one "+
 			"(riskprop log create --quota), or free disk space and restart the servers: %w", err)
 	case api.ErrorCode == codeNoPeers:
@@ -150,4 +150,9 @@ func translate(err error) error {
 		return fmt.Errorf("the log is overloaded: %w", err)
 	}
 	return err
+}
+
+// noRoom reports whether a stream does not fit the disks. A cluster says so with codeNoPeers.
+func noRoom(api jetstream.APIError) bool {
+	return api.ErrorCode == codeNoRoom || strings.Contains(api.Description, "insufficient storage")
 }

@@ -156,9 +156,8 @@ func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64
 		return o.call(wait, "STREAM.RESTORE."+s.Name, map[string]any{"config": config, "state": struct{}{}}, &answer)
 	}
 	err := request()
-	// Servers that have just started may have no leader that responds. After any other error the stream
-	// can have been made, so there is no second attempt.
-	for pauses := new(backoff); errors.Is(err, nats.ErrNoResponders) && pauses.pause(wait); {
+	// After any other error the stream can have been made, so there is no second attempt.
+	for pauses := new(backoff); clusterStarting(err) && pauses.pause(wait); {
 		err = request()
 	}
 	if err != nil {
@@ -170,6 +169,13 @@ func (o *operator) restoreOnce(ctx context.Context, s Saved, progress func(int64
 	}
 	defer file.Close() // it is only read
 	return o.sendSnapshot(ctx, answer.Chunks, file, progress)
+}
+
+// clusterStarting reports whether a request was refused, without effect, as servers do that have
+// just started: they have no leader yet, or it has not heard from all of them.
+func clusterStarting(err error) bool {
+	api := apiError(err)
+	return errors.Is(err, nats.ErrNoResponders) || api.ErrorCode == codeNoPeers && !noRoom(api)
 }
 
 // sendFirstChunk repeats a chunk while nobody receives it. In a cluster, the reply that names the

@@ -2,7 +2,9 @@ package jet
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -49,27 +51,56 @@ func TestRestoreWaitsForTheSubscriber(t *testing.T) {
 func TestRestoreRacesWithCleanup(t *testing.T) {
 	const refusal = `{"error":{"code":500,"err_code":10062,"description":"could not create storage directory"}}`
 	for failures, ok := range map[int]bool{1: true, 100: false} {
-		nc, attempts := ConnectBare(t), 0
-		_, err := nc.Subscribe(DefaultAPIPrefix+".STREAM.>", func(m *nats.Msg) {
-			reply := "{}"
-			if strings.HasSuffix(m.Subject, ".RESTORE.RISK") {
+		attempts := 0
+		err := restoreAgainst(t, func(request bool) string {
+			if request {
 				attempts++
-				reply = `{"deliver_subject":"` + DefaultAPIPrefix + `.STREAM.chunks"}`
 			} else if attempts <= failures {
-				reply = refusal
+				return refusal
 			}
-			_ = m.Respond([]byte(reply)) // the sender reports a lost reply
+			return ""
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		o, err := newOperator(t.Context(), nc, LogConfig{Name: "RISK"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		saved := Saved{Name: "RISK", Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("x")), nil }}
-		if err := o.restore(t.Context(), saved, func(int64) {}); (err == nil) != ok {
+		if (err == nil) != ok {
 			t.Errorf("after %d failures: %v", failures, err)
 		}
 	}
+}
+
+// A restore waits until a new cluster's leader has heard from all servers, but not for disk space.
+func TestRestoreWaitsForPeers(t *testing.T) {
+	const refusal = `{"error":{"code":400,"err_code":10005,"description":"no suitable peers for placement%s"}}`
+	for reason, waits := range map[string]bool{"": true, ", peer offline": true, ", insufficient storage": false} {
+		refusals := 2
+		err := restoreAgainst(t, func(request bool) string {
+			if request && refusals > 0 {
+				refusals--
+				return fmt.Sprintf(refusal, reason)
+			}
+			return ""
+		})
+		if (err == nil) != waits {
+			t.Errorf("%q: %v", reason, err)
+		}
+	}
+}
+
+// restoreAgainst restores a stream to a fake server. For the request and for each chunk, refuse
+// returns the server's reply, or "" to accept it.
+func restoreAgainst(t *testing.T, refuse func(request bool) string) error {
+	t.Helper()
+	nc := ConnectBare(t)
+	_, err := nc.Subscribe(DefaultAPIPrefix+".STREAM.>", func(m *nats.Msg) {
+		const accepted = `{"deliver_subject":"` + DefaultAPIPrefix + `.STREAM.chunks"}`
+		reply := cmp.Or(refuse(strings.HasSuffix(m.Subject, ".RESTORE.RISK")), accepted)
+		_ = m.Respond([]byte(reply)) // the sender reports a lost reply
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, err := newOperator(t.Context(), nc, LogConfig{Name: "RISK"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved := Saved{Name: "RISK", Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("x")), nil }}
+	return o.restore(t.Context(), saved, func(int64) {})
 }
