@@ -66,12 +66,7 @@ func TestDialExplainsErrors(t *testing.T) {
 	http := "tls://" + stranger(t, func(conn net.Conn) { fmt.Fprint(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") })
 	mute := "tls://" + stranger(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
 	hasty := "tls://" + stranger(t, func(net.Conn) {})
-	nobody, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed := "tls://" + nobody.Addr().String()
-	nobody.Close()
+	closed := "tls://" + unusedAddress(t).String()
 
 	alice := s.Credentials("alice")
 	wrongCA, badCA, unknown, broken := alice, alice, alice, alice

@@ -17,6 +17,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"riskprop/bus/jet"
+	"riskprop/bus/linktest"
 	"riskprop/bus/serverconf/servertest"
 )
 
@@ -25,12 +26,11 @@ const proxyPassword = "p@ss:/#word"
 // unusedAddress returns an address on which nothing listens.
 func unusedAddress(t *testing.T) *net.TCPAddr {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := linktest.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr)
+	return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}
 }
 
 // splice connects a client to a server until either closes. It reads the client's bytes from r.

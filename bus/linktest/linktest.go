@@ -1,5 +1,6 @@
 // Package linktest simulates a slow or broken network link with a TCP proxy on the loopback
-// interface. It models bandwidth and latency, but neither packet loss nor TCP slow start.
+// interface. It models bandwidth and latency, but neither packet loss nor TCP slow start. It also
+// finds ports for servers on that interface.
 package linktest
 
 import (

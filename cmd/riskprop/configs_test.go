@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/cmd/internal/cluster"
+	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
@@ -55,7 +55,7 @@ func copyConfigs(t *testing.T, port int) string {
 // the clear, and nothing that was printed or logged tells a secret.
 func TestConfigsScript(t *testing.T) {
 	long.Test(t)
-	port, err := cluster.FreePorts(3)
+	port, err := linktest.FreePorts(3)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/cmd/internal/cluster"
+	"riskprop/bus/linktest"
 	"riskprop/party/partytest/long"
 )
 
@@ -32,7 +32,7 @@ func TestHandbook(t *testing.T) {
 		t.Fatalf("the guide has no table of audits, or does not say %s", firstRun)
 	}
 	script = strings.Replace(script, firstRun, firstRun+"\n"+strings.Join(audits, "\n"), 1)
-	port, err := cluster.FreePorts(9)
+	port, err := linktest.FreePorts(9)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,8 @@ func arrows() []row {
 		{"bus/jet", shell, "bus", "github.com/nats-io/nats.go github.com/klauspost/compress/s2"},
 		{"bus/natsserver", shell, "bus bus/certificate bus/disk", "github.com/nats-io/nats-server/v2 " + x + " " + zerolog},
 		{"bus/serverconf", shell, "bus bus/jet", std},
-		{"bus/serverconf/servertest", shell, "bus/certificate bus/natsserver bus/serverconf bus/jet", "github.com/nats-io/nkeys " + zerolog},
+		{"bus/serverconf/servertest", shell, "bus/certificate bus/linktest bus/natsserver bus/serverconf bus/jet",
+			"github.com/nats-io/nkeys " + zerolog},
 		{"bus/linktest", shell, "", std},
 		{"bus/bustest", shell, "bus", "pgregory.net/rapid"},
 
@@ -133,7 +134,7 @@ func arrows() []row {
 		{command + "/economy", shell, "exampledata", std},
 
 		// The binary as people see it: files, lines and exit statuses.
-		{"cmd/internal/cluster", shell, "", std},
+		{"cmd/internal/cluster", shell, "bus/linktest", std},
 		{"cmd/soak", shell, "cmd/internal/cluster bus/linktest party/ledger", "github.com/alecthomas/kong"},
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"riskprop/bus/linktest"
 	"riskprop/party/partytest/long"
 )
 
@@ -30,12 +30,11 @@ func TestNetwork(t *testing.T) {
 	runScripts(t, testscript.Params{Dir: "testdata/network"}, func(env *testscript.Env) error {
 		env.Setenv("NATS_SERVER", server)
 		for _, name := range []string{"TLS", "WSS", "PROXY", "DEAD"} {
-			l, err := net.Listen("tcp", "127.0.0.1:0")
+			port, err := linktest.FreePorts(1)
 			if err != nil {
 				return err
 			}
-			defer l.Close()
-			env.Setenv(name, strconv.Itoa(l.Addr().(*net.TCPAddr).Port))
+			env.Setenv(name, strconv.Itoa(port))
 		}
 		return nil
 	})

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/rogpeppe/go-internal/testscript"
+	"riskprop/bus/linktest"
 
-	"riskprop/cmd/internal/cluster"
+	"github.com/rogpeppe/go-internal/testscript"
 )
 
 var release = flag.String("release", "", "make the files of a release, such as v0.1.0, in testdata/releases")
@@ -43,7 +43,7 @@ func TestReleases(t *testing.T) {
 	}
 	for _, folder := range folders {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			port, err := cluster.FreePorts(1)
+			port, err := linktest.FreePorts(1)
 			if err != nil {
 				t.Fatal(err)
 			}

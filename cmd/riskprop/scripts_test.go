@@ -20,7 +20,7 @@ import (
 	"filippo.io/age/armor"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"riskprop/cmd/internal/cluster"
+	"riskprop/bus/linktest"
 	"riskprop/party/ledger"
 )
 
@@ -64,7 +64,7 @@ func program(ctx context.Context, ts *testscript.TestScript, args ...string) *ex
 // one server on a free port, SERVER, with the configurations that a consortium begins with.
 func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 	start := time.Now()
-	free, err := cluster.FreePorts(1)
+	free, err := linktest.FreePorts(1)
 	ts.Check(err)
 	port := strconv.Itoa(free)
 	ts.Setenv("SERVER", "127.0.0.1:"+port)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"net"
 	"os"
 	"regexp"
 	"runtime/debug"
@@ -17,6 +16,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"riskprop/bus/jet"
+	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/testbed"
@@ -62,20 +62,11 @@ func writeTestFile(t *testing.T, name, text string) {
 // freePortRange returns the first of n ports in a row that nobody uses at the moment.
 func freePortRange(t *testing.T, n int) int {
 	t.Helper()
-	for first := 20000 + os.Getpid()%1000*20; first < 60000; first += n {
-		free := true
-		for port := first; port < first+n && free; port++ {
-			l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
-			if free = err == nil; free {
-				l.Close()
-			}
-		}
-		if free {
-			return first
-		}
+	first, err := linktest.FreePorts(n)
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no free ports")
-	return 0
+	return first
 }
 
 // serverRun is a server in this process.

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/cmd/internal/cluster"
+	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/testbed"
 )
 
@@ -128,7 +128,7 @@ func (f onWrite) Write(p []byte) (int, error) {
 
 // While it reads its data, a party is alive, not ready, and not reported as cut off.
 func TestProbesWhileReadingData(t *testing.T) {
-	port, err := cluster.FreePorts(1)
+	port, err := linktest.FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}

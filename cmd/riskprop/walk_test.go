@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/cmd/internal/cluster"
+	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/folders"
 )
 
@@ -55,7 +55,7 @@ func TestWalkthrough(t *testing.T) {
 // runWalk runs shell commands in a stand-in for the repository, which it returns. All must succeed.
 func runWalk(t *testing.T, commands []string) string {
 	t.Helper()
-	port, err := cluster.FreePorts(3)
+	port, err := linktest.FreePorts(3)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ package servertest
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -16,6 +15,7 @@ import (
 
 	"riskprop/bus/certificate"
 	"riskprop/bus/jet"
+	"riskprop/bus/linktest"
 	"riskprop/bus/natsserver"
 	"riskprop/bus/serverconf"
 )
@@ -59,11 +59,14 @@ func New(t testing.TB, servers int, tls bool, members ...string) *Site {
 		s.Join(t, name)
 	}
 	const host = "127.0.0.1"
-	ports := freePorts(t, 2*servers)
+	port, err := linktest.FreePorts(2 * servers) // the servers of a cluster must know each other's ports
+	if err != nil {
+		t.Fatal(err)
+	}
 	for i := range servers {
 		n := serverconf.Server{Host: host, StoreDir: s.path("store-" + strconv.Itoa(i))}
 		if servers > 1 {
-			n.Port, n.RoutePort = ports[2*i], ports[2*i+1]
+			n.Port, n.RoutePort = port+2*i, port+2*i+1
 		}
 		s.Config.Servers = append(s.Config.Servers, n)
 	}
@@ -245,20 +248,4 @@ func (s *Site) write(t testing.TB, name string, data []byte) string {
 		t.Fatal(err)
 	}
 	return s.path(name)
-}
-
-// freePorts returns ports that are currently unused. The servers of a cluster must know each
-// other's ports before they start.
-func freePorts(t testing.TB, n int) []int {
-	t.Helper()
-	ports := make([]int, n)
-	for i := range ports {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		ports[i] = l.Addr().(*net.TCPAddr).Port
-	}
-	return ports
 }

@@ -8,6 +8,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"riskprop/bus/linktest"
 )
 
 // operator is the name of the party that creates the log.
@@ -34,7 +36,7 @@ func (c *Cluster) writeFiles(ctx context.Context) error {
 	if err := os.WriteFile(c.Path("consortium.yaml"), []byte(text), 0o600); err != nil {
 		return err
 	}
-	port, err := FreePorts(2 * c.ServerCount)
+	port, err := linktest.FreePorts(2 * c.ServerCount)
 	if err != nil {
 		return err
 	}

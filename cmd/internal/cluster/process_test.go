@@ -2,11 +2,9 @@ package cluster
 
 import (
 	"errors"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 )
@@ -68,22 +66,5 @@ func TestProcess(t *testing.T) {
 	missing.Start()
 	if err := <-ended; err == nil {
 		t.Error("started a program that does not exist")
-	}
-}
-
-func TestFreePorts(t *testing.T) {
-	first, err := FreePorts(6)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for port := first; port < first+6; port++ {
-		l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-	}
-	if free(first, 1) {
-		t.Errorf("%d is not free", first)
 	}
 }

@@ -18,6 +18,7 @@ import (
 
 	"riskprop/bus/certificate"
 	"riskprop/bus/jet"
+	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -438,14 +439,11 @@ func TestOperator(t *testing.T) {
 // monitored starts the server with its monitoring, which the operator's configuration names.
 func (s *site) monitored() *site {
 	s.T.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := linktest.FreePorts(1)
 	if err != nil {
 		s.T.Fatal(err)
 	}
-	s.Hub.Servers[0].MonitorPort = listener.Addr().(*net.TCPAddr).Port
-	if err := listener.Close(); err != nil {
-		s.T.Fatal(err)
-	}
+	s.Hub.Servers[0].MonitorPort = port
 	s.start(true)
 	s.Configure("oscar", fmt.Sprintf("monitor: [http://127.0.0.1:%d]", s.Hub.Servers[0].MonitorPort))
 	return s

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"riskprop/bus/linktest"
 	"riskprop/bus/mem"
 	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/folders"
@@ -480,7 +481,11 @@ func TestPartyRefusesFiles(t *testing.T) {
 // TestMetrics: what happened can be read at the address, under names that do not grow with the
 // rounds; a busy address is an error before anything is said.
 func TestMetrics(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := linktest.FreePorts(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		t.Fatal(err)
 	}
