@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"testing"
 
-	"riskprop/bus/linktest"
-
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"riskprop/bus/linktest"
 )
 
 var release = flag.String("release", "", "make the files of a release, such as v0.1.0, in testdata/releases")
