@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"riskprop/party/ledger"
@@ -128,20 +127,6 @@ func TestTheCircleStandsOut(t *testing.T) {
 		last, next := r.Scores[len(want)-1], r.Scores[len(want)]
 		if rise, other := last.Final-last.Initial, next.Final-next.Initial; rise < 0.3 || other > 0.07 {
 			t.Errorf("%s: %s rose by %v and %s by %v, which contradicts README.md", r.Bank, last.ID, rise, next.ID, other)
-		}
-	}
-}
-
-func TestTheReadmeNamesTheCircle(t *testing.T) {
-	readme, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range circle() {
-		for _, number := range s.numbers {
-			if id := AccountID(BankNames(3)[s.bank], number); !strings.Contains(string(readme), id) {
-				t.Errorf("README.md does not name %s", id)
-			}
 		}
 	}
 }

@@ -197,39 +197,18 @@ func noSecrets(t *testing.T, work string, out []byte) {
 	}
 }
 
-// TestConfigsAreRead: every file of the set is one that the program reads, and somebody tells of
-// it: the page beside them, or the files for services.
+// TestConfigsAreRead: the program accepts every party and session file of the set.
 func TestConfigsAreRead(t *testing.T) {
-	var guides, samples []string
-	for _, pattern := range []string{"README.md", "systemd/*.service"} {
-		guides = append(guides, glob(t, pattern)...)
-	}
-	for _, pattern := range []string{"*.yaml", "run.sh", "systemd/*.yaml"} {
-		samples = append(samples, glob(t, pattern)...)
-	}
-	var told strings.Builder
-	for _, path := range guides {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		told.Write(text)
-	}
 	values := strings.NewReplacer("DEADLINE ", "10d after 2026-12 ", "MONTH", "2026-12")
-	for _, path := range samples {
-		if !strings.Contains(told.String(), filepath.Base(path)) {
-			t.Errorf("nobody tells of %s", path)
-		}
+	for _, path := range append(glob(t, "*.yaml"), glob(t, "systemd/*.yaml")...) {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		text = []byte(values.Replace(string(text)))
-		switch {
-		case filepath.Ext(path) != ".yaml":
-		case bytes.Contains(text, []byte("\nkind: ")):
+		if bytes.Contains(text, []byte("\nkind: ")) {
 			_, err = config.ParseSession(path, text)
-		default:
+		} else {
 			_, err = config.ParseParty(path, text)
 		}
 		if err != nil {

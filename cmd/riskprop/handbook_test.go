@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,72 +17,94 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestHandbook runs all commands in the boxes of the operators' guide, one after the other, as
-// somebody would who tries them. Those in the table of audits follow the first run.
+// TestHandbook runs the commands of the operator's pages in order, as a reader would.
 func TestHandbook(t *testing.T) {
 	long.Test(t)
-	text, err := os.ReadFile(filepath.Join(configsFolder, "README.md"))
-	if err != nil {
-		t.Fatal(err)
+	root := runPages(t, "docs/deployment.md", "docs/audit.md", "docs/operations.md")
+	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "alice.grant", "nats/store-3"} {
+		if _, err := os.Stat(filepath.Join(root, "trial", file)); err != nil {
+			t.Error(err)
+		}
 	}
-	script := strings.Join(regexp.MustCompile(`(?m)^    .*$`).FindAllString(string(text), -1), "\n")
-	const firstRun = "ls scores/alice/run-2026-q4"
-	_, table, _ := strings.Cut(string(text), "| question | command |")
-	audits := regexp.MustCompile("riskprop audit [^`]+").FindAllString(table, -1)
-	if len(audits) == 0 || !strings.Contains(script, firstRun) {
-		t.Fatalf("the guide has no table of audits, or does not say %s", firstRun)
+}
+
+// runPages runs the code blocks marked "sh test" of some pages as one script, on free ports and
+// with a small key. Every command must succeed. It returns the directory in which the script
+// began, which stands in for a release archive.
+func runPages(t *testing.T, pages ...string) string {
+	t.Helper()
+	// A reader waits for a server to reload before typing the next command.
+	script := `set -euxo pipefail
+trap 'builtin kill $(jobs -p) || true; wait' EXIT
+kill() {
+	builtin kill "$@"
+	[ "$1" != -HUP ] || until grep -q 'Read .* again' "$SERVER_LOG"; do sleep 0.1; done
+}
+`
+	for _, page := range pages {
+		blocks := codeBlocks(readPage(t, page), "sh test")
+		if len(blocks) == 0 {
+			t.Fatalf("%s has no block to run", page)
+		}
+		script += strings.Join(blocks, "")
 	}
-	script = strings.Replace(script, firstRun, firstRun+"\n"+strings.Join(audits, "\n"), 1)
 	port, err := linktest.FreePorts(9)
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := t.TempDir()
-	write := func(name, text string) {
-		t.Helper()
-		if err := os.WriteFile(filepath.Join(root, name), []byte(text), 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := os.Rename(copyConfigs(t, port), filepath.Join(root, "configs")); err != nil {
-		t.Fatal(err)
-	}
-	write("go", "#!/bin/sh\n") // the program is built already
-	write("riskprop", fmt.Sprintf(`#!/bin/bash
+	wrapper := fmt.Sprintf(`#!/bin/bash
 case "$*" in
 *--accounts*) ;;
-audit*grant*) set -- "$@" --passphrase-file passphrase ;;
-server-config*--servers*) set -- "$@" --port %[1]d --monitor-port %[6]d --route-port %[7]d ;;
-server-config*) set -- "$@" --port %[1]d --monitor-port %d --route-port %d ;;
-server*) exec %s "$@" >"%s/server.log" ;;
+server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d ;;
+server-config*) set -- "$@" --port %[2]d --monitor-port %[3]d --route-port %[4]d ;;
+server*) exec %[1]q "$@" >"$SERVER_LOG" ;;
 esac
-exec %[4]s "$@"
-`, port, port+1, port+2, build(t), root, port+3, port+6))
-	const hangup, again = "kill -HUP $server", "until grep -q 'Read .* again' ../server.log; do sleep 0.1; done"
-	if !strings.Contains(script, hangup) {
-		t.Errorf("the guide does not say %s", hangup)
+exec %[1]q "$@"
+`, build(t), port, port+1, port+2, port+3, port+6)
+	root := t.TempDir()
+	if err := errors.Join(
+		os.Rename(copyConfigs(t, port), filepath.Join(root, "configs")),
+		os.CopyFS(filepath.Join(root, "exampledata"), os.DirFS("../../exampledata")),
+		os.WriteFile(filepath.Join(root, "riskprop"), []byte(wrapper), 0o700),
+	); err != nil {
+		t.Fatal(err)
 	}
-	write("script", "set -euxo pipefail\ntrap 'kill $(jobs -p); wait' EXIT\n"+strings.ReplaceAll(script, hangup, hangup+"; "+again)+"\n")
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "bash", "script")
-	cmd.Dir, cmd.Env = root, append(os.Environ(), "PATH="+root+":"+os.Getenv("PATH"))
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, 20*time.Second
+	cmd := exec.CommandContext(ctx, "bash", "-c", script)
+	cmd.Dir, cmd.WaitDelay = root, 20*time.Second
+	cmd.Env = append(os.Environ(), "PATH="+root+":"+os.Getenv("PATH"), "SERVER_LOG="+filepath.Join(root, "server.log"))
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	return root
+}
+
+// readPage returns a file by its path in the module.
+func readPage(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(moduleRoot(t), path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// codeBlocks returns the contents of a page's fenced blocks with the given info string.
+func codeBlocks(page, info string) []string {
+	var blocks []string
+	for _, found := range regexp.MustCompile("(?ms)^```"+info+"\n(.*?)^```$").FindAllStringSubmatch(page, -1) {
+		blocks = append(blocks, found[1])
+	}
+	return blocks
 }
 
 // TestDocumentedCommands checks that the program understands every command that a document has within
 // its text.
 func TestDocumentedCommands(t *testing.T) {
-	const root = "../.."
-	for file := range documents(t, root) {
-		text, err := os.ReadFile(filepath.Join(root, file))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, found := range regexp.MustCompile("`riskprop ([^`]+)`").FindAllStringSubmatch(string(text), -1) {
+	for file := range documents(t, moduleRoot(t)) {
+		for _, found := range regexp.MustCompile("`riskprop ([^`]+)`").FindAllStringSubmatch(readPage(t, file), -1) {
 			if err := understood(strings.Fields(found[1])); err != nil {
 				t.Errorf("%s: riskprop %s: %v", file, found[1], err)
 			}

@@ -179,13 +179,13 @@ func TestKubernetesRoutes(t *testing.T) {
 	}
 }
 
-// The store fits on its volume, and has room for three banks with the guide's quota.
+// The store fits on its volume, and has room for three banks with the manual's quota.
 func TestKubernetesSizes(t *testing.T) {
 	number := func(file, pattern string) float64 {
 		n, _ := strconv.ParseFloat(submatch(t, filepath.Join(configsFolder, file), pattern), 64) // digits
 		return n
 	}
-	quota := number("README.md", `(\d+) GB for a million accounts`) * 1e9
+	quota := number("../docs/deployment.md", `(\d+) GB for a million accounts`) * 1e9
 	store := number("kubernetes/servers.yaml", `--max-store (\d+)GB`) * 1e9
 	volume := number("kubernetes/servers.yaml", `storage: (\d+)Gi`) * (1 << 30)
 	if store < 3*quota*1.05 || store > 0.9*volume {

@@ -6,7 +6,7 @@ import "riskprop/cmd/riskprop/internal/economy"
 func base() string { return economy.Worlds()[0].Name }
 
 // The settings that are compared in all worlds: the one that suits the rules of the reference best,
-// and the one that this package suggests, see exampledata/EVALUATION.md.
+// and the one that this package suggests, see docs/evaluation.md.
 var (
 	classic   = setting(reference, 0.5, 1, 1)
 	suggested = setting(ownFunds, 0.8, 3, 1)

@@ -479,9 +479,9 @@ func TestPresets(t *testing.T) {
 	}
 }
 
-// TestPage: the example of exampledata/DATA.md works, and the page names all presets.
+// TestPage: the example of docs/data.md works, and the page names all presets.
 func TestPage(t *testing.T) {
-	page, err := os.ReadFile("../../../../exampledata/DATA.md")
+	page, err := os.ReadFile("../../../../docs/data.md")
 	if err != nil {
 		t.Fatal(err)
 	}

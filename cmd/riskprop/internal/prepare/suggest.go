@@ -31,7 +31,7 @@ func suggest(u *ui.UI, paths []string, own string) error {
 	d := &draft{sample: s}
 	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.",
 		ledger.Quote(filepath.Base(paths[0])), s.rows)
-	d.addf("# All keys are explained in exampledata/DATA.md.")
+	d.addf("# All keys are explained in docs/data.md.")
 	if name := fittingPreset(s.header); name != "" {
 		d.addf("# The header fits --from %s, which needs no mapping.", name)
 	}
