@@ -16,8 +16,8 @@ import (
 	"testing"
 )
 
-// What could make two runs of a party differ. It is forbidden in schema, crypto and party. Another
-// test checks all imports; this one checks those that matter here.
+// What could make two runs of a party differ. It is forbidden in schema, crypto and the rounds.
+// Another test checks all imports; this one checks those that matter here.
 const (
 	mapOrder  = "order of a map"
 	parallel  = "goroutine"
@@ -78,7 +78,7 @@ func list(t *testing.T) listed {
 	t.Helper()
 	const format = `{{.ImportPath}}|{{.Export}}|{{.Dir}}|{{join .GoFiles ","}}`
 	args := []string{"list", "-export", "-deps", "-f", format, "riskprop/schema", "riskprop/crypto/...",
-		"riskprop/party/...",
+		"riskprop/party", "riskprop/party/keygen", "riskprop/party/propagate", "riskprop/party/ledger/...", "riskprop/party/plain",
 		"time", "math/rand/v2", "crypto/rand", "maps", "sync", "os", "runtime", "crypto/ed25519", "strconv"}
 	command := exec.Command("go", args...)
 	command.Stderr = os.Stderr
@@ -91,7 +91,7 @@ func list(t *testing.T) listed {
 		fields := strings.Split(strings.TrimSpace(line), "|")
 		l.exports[fields[0]] = fields[1]
 		folder, ours := strings.CutPrefix(fields[0], "riskprop/")
-		if !ours || strings.HasPrefix(folder, "bus") || folder == "party/node" || strings.HasPrefix(folder, "party/partytest") {
+		if !ours {
 			continue
 		}
 		for _, name := range strings.Split(fields[3], ",") {

@@ -1,2 +1,3 @@
-// Package disk has what operating systems do differently with files.
+// Package disk writes files atomically and durably, and hides what operating systems do differently
+// with files.
 package disk

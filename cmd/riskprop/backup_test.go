@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 )
 
 // TestBackups: backups are for their owner alone, old ones go if that is wanted, and one that was

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/bench"
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 )
 
 // TestBenchJSON: the figures of an object fit together, here and among processes.

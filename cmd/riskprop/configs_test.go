@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"riskprop/bus/linktest"
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 )

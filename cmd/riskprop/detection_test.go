@@ -18,6 +18,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/exampledata"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
@@ -129,7 +130,7 @@ func TestDetectionWithRealBooks(t *testing.T) {
 		t.Chdir(t.TempDir())
 		mustRun(t, "gen", "--labelled", "--accounts", fmt.Sprint(accounts), "--seed", fmt.Sprint(seed), "--out", "gen")
 		labels := make(map[string]string)
-		for _, rows := range generated(t, folders.LabelsFile) {
+		for _, rows := range generated(t, config.LabelsFile) {
 			for _, row := range rows {
 				labels[row[0]] = row[1]
 			}
@@ -138,7 +139,7 @@ func TestDetectionWithRealBooks(t *testing.T) {
 			s, dir := &scenarios[i], fmt.Sprint("data", i)
 			prepareBooks(t, dir, s.book, labels, uint64(seed))
 			s.protocol4 += precision(t, dir, ledger.DefaultRules(), labels) / float64(seeds)
-			s.protocol5 += precision(t, dir, folders.DefaultRules(), labels) / float64(seeds)
+			s.protocol5 += precision(t, dir, config.Parameters{}.Rules(), labels) / float64(seeds)
 		}
 	}
 	for _, s := range scenarios {
@@ -172,7 +173,7 @@ func generated(t *testing.T, name string) map[string][][]string {
 
 // prepareBooks dates the generated payments, exports them as a scenario says, and runs prepare.
 func prepareBooks(t *testing.T, dir string, book scenario, labels map[string]string, seed uint64) {
-	rows, exports, random := generated(t, folders.TransactionsFile), make(map[string][]booking), rand.New(rand.NewPCG(seed, 0))
+	rows, exports, random := generated(t, config.TransactionsFile), make(map[string][]booking), rand.New(rand.NewPCG(seed, 0))
 	for _, bank := range slices.Sorted(maps.Keys(rows)) {
 		for _, row := range rows[bank] {
 			amount, err := strconv.ParseFloat(row[4], 64)
@@ -200,7 +201,7 @@ time: {layout: YYYY-MM-DD, period: month, start: 2026-02-01, end: 2026-02-28}
 			text = fmt.Appendf(text, "%s,%s,%s,%s,%.2f,%s,%s\n", b.payer, b.payerBank, b.payee, b.payeeBank, b.amount, date, b.kind)
 		}
 		writeTestFile(t, "export.csv", string(text))
-		customers := filepath.Join("gen", bank, folders.AccountsFile)
+		customers := filepath.Join("gen", bank, config.AccountsFile)
 		mustRun(t, "prepare", "--map", "map.yaml", "--bank", bank, "--out", dir, "export.csv", customers)
 	}
 }

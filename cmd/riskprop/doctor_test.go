@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/doctor"
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
 )
 
 // TestDoctorCommand checks the exit status, and what is written as text and as JSON.

@@ -37,7 +37,7 @@ const (
 // without a row and a row without a folder.
 func arrows() []row {
 	const std, x, zerolog, command = "", "golang.org/x", "github.com/rs/zerolog", "cmd/riskprop/internal"
-	return []row{
+	return slices.Concat(commandRows(), []row{
 		// Arithmetic and cryptography, on bytes and integers alone.
 		{"crypto/modular", pure, "crypto/modular/internal/*", x},
 		{"crypto/modular/internal/ifma", pure, "", x},
@@ -69,9 +69,24 @@ func arrows() []row {
 		// Which tests run.
 		{"party/partytest/long", shell, "", std},
 
-		// The only places where a party meets the world.
+		// Where a party meets the log.
 		{"party/node", shell, "party schema bus", zerolog},
-		{"party/session", shell, "party party/keygen party/propagate party/node schema bus", std},
+		{"party/session", shell, "party party/keygen party/propagate party/node party/human schema bus", zerolog},
+
+		// The library around that core, from the bottom up.
+		{"party/human", shell, "", std},
+		{"party/internal/scrypt", shell, "", std},
+		{"party/internal/page", shell, "", std},
+		{"party/internal/page/pagetest", shell, "", std},
+		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
+			"party/human party/internal/scrypt", "filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
+		{"party/analysis", shell, "bus/disk schema party/config party/human party/internal/page party/ledger party/ledger/tabular party/plain", std},
+		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/node party/session", zerolog + " " + x},
+		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
+		{"party/audit", shell, "bus bus/archive bus/jet schema crypto/fixed party party/*", zerolog},
+		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
+		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", std},
+		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},
 
 		// The log: opaque bytes, nothing of what they mean.
 		{"bus", shell, "", x},
@@ -87,56 +102,34 @@ func arrows() []row {
 		{"bus/linktest", shell, "", std},
 		{"bus/bustest", shell, "bus", "pgregory.net/rapid"},
 
-		// The command, from the bottom up. A package may import those above it, as its row says.
-		{command + "/files", shell, "bus/disk", std},
-		{command + "/ui", shell, "", zerolog},
-		{command + "/tables", shell, "party/ledger/tabular",
-			"github.com/klauspost/compress/zstd github.com/parquet-go/parquet-go github.com/xuri/excelize/v2 " +
-				"github.com/andybalholm/brotli github.com/pierrec/lz4/v4"},
-		{command + "/usage", shell, "", x},
-		{command + "/config", shell, command + "/files party/ledger/tabular schema party party/keygen crypto/*",
-			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
-		{command + "/passphrase", shell, command + "/ui " + command + "/config", x},
-		{command + "/folders", shell, command + "/ui " + command + "/files exampledata " + command + "/economy party/ledger party/plain schema", std},
-		{command + "/metricstest", shell, "", "github.com/prometheus/client_golang"},
-		{command + "/page", shell, "", std},
-		{command + "/page/pagetest", shell, "", std},
-		{command + "/matching", shell, command + "/ui " + command + "/files party/ledger party/ledger/tabular", std},
-		{command + "/answers", shell, command + "/config " +
-			command + "/matching " + command + "/ui " + command + "/page " + command + "/files " + command + "/folders schema party/* crypto/fixed party/ledger/tabular", std},
-		{command + "/prepare", shell, command + "/ui " + command + "/files " + command + "/config " + command + "/folders " +
-			command + "/tables party/ledger/tabular party/ledger schema crypto/fixed", std},
-		{command + "/check", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders party/ledger party/propagate schema crypto/fixed crypto/modular", std},
-		{command + "/member", shell, command + "/matching " + command + "/ui " + command + "/usage " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " +
-			"bus bus/jet schema party party/*", zerolog + " github.com/prometheus/client_golang " + x},
-		{command + "/causal", shell, "bus schema", std},
-		{command + "/setup", shell, command + "/causal " + command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/member " +
-			"bus bus/certificate bus/disk bus/jet bus/serverconf schema", zerolog + " github.com/prometheus/client_golang"},
-		{command + "/evidence", shell, command + "/ui " + command + "/config bus bus/archive schema party party/session", std},
-		{command + "/status", shell, command + "/ui " + command + "/config " + command + "/passphrase " + command + "/member " + command + "/evidence " +
-			"bus bus/jet schema party party/* crypto/paillier", zerolog},
-		{command + "/audit", shell, command + "/ui " + command + "/page " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/member " +
-			command + "/answers " + command + "/status " + command + "/evidence party/ledger/tabular bus bus/archive bus/jet schema party party/* crypto/fixed", zerolog},
-		{command + "/doctor", shell, command + "/causal " + command + "/ui " + command + "/files " + command + "/config " + command + "/passphrase " + command + "/folders " + command + "/answers " + command + "/member " +
-			"bus bus/disk bus/jet schema party party/*", zerolog},
-		{command + "/server", shell, command + "/ui " + command + "/config bus/natsserver", zerolog},
-		{command + "/local", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/config " + command + "/folders " + command + "/answers " + command + "/evidence " +
-			"bus bus/jet bus/natsserver schema party party/* crypto/fixed", zerolog},
-		{command + "/naive", shell, "crypto/*", std}, // the straightforward computation, to measure against
-		{command + "/bench", shell, command + "/* cmd/internal/cluster exampledata bus party/* crypto/* schema", zerolog},
-		{command + "/evaluate", shell, command + "/matching " + command + "/ui " + command + "/files " + command + "/folders exampledata " + command + "/economy party/ledger party/plain", std},
-		{command + "/testbed", shell, command + "/* bus bus/* schema party party/*", zerolog},
-		{"cmd/riskprop", shell, command + "/* party crypto/modular",
-			"github.com/alecthomas/kong " + x + " " + zerolog},
+		// The command. What its subcommands may import is in commandRows.
+		{"cmd/riskprop", shell, command + "/* party party/* crypto/modular", "*"},
 
 		// Data.
 		{"exampledata", shell, "", std},
-		{command + "/economy", shell, "exampledata", std},
 
 		// The binary as people see it: files, lines and exit statuses.
 		{"cmd/internal/cluster", shell, "bus/linktest", std},
 		{"cmd/soak", shell, "cmd/internal/cluster bus/linktest party/ledger", "github.com/alecthomas/kong"},
+	})
+}
+
+// commandRows are the rows of cmd/riskprop/internal. Its packages may import the library and the
+// shared packages there. None may import a command.
+func commandRows() (rows []row) {
+	const (
+		internal = "cmd/riskprop/internal/"
+		shared   = "causal economy folders logspec metricstest naive param service tables ui usage watch"
+		commands = "answers audit bench check doctor evaluate local member prepare server setup status"
+	)
+	ours := "bus bus/* crypto/* schema party party/* exampledata exampledata/* cmd/internal/cluster"
+	for name := range strings.FieldsSeq(shared) {
+		ours += " " + internal + name
 	}
+	for name := range strings.FieldsSeq(shared + " " + commands) {
+		rows = append(rows, row{internal + name, shell, ours, "*"})
+	}
+	return rows
 }
 
 // impure are the packages of the standard library through which the world comes in, each with all
@@ -151,8 +144,8 @@ func owners() map[string]string {
 		"github.com/nats-io/nats.go":         "bus/jet",
 		"github.com/nats-io/nats-server/v2":  "bus/natsserver",
 		"github.com/vmihailenco/msgpack/v5":  "schema",
-		"github.com/goccy/go-yaml":           "cmd/riskprop/internal/config",
-		"filippo.io/age":                     "cmd/riskprop/internal/config",
+		"github.com/goccy/go-yaml":           "party/config",
+		"filippo.io/age":                     "party/config",
 		"github.com/klauspost/compress/s2":   "bus/jet",
 		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/tables",
 		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/tables",
@@ -327,7 +320,8 @@ func TestArrowsRefuse(t *testing.T) {
 		"bus -> riskprop/schema", "bus/mem -> riskprop/bus/jet", "bus/jet -> riskprop/schema",
 		"bus/natsserver -> github.com/nats-io/nats.go", "bus/jet -> github.com/nats-io/nats-server/v2/server",
 		"cmd/riskprop -> github.com/nats-io/nats.go/jetstream", "cmd/riskprop -> github.com/vmihailenco/msgpack/v5",
-		"exampledata -> riskprop/party/ledger",
+		"exampledata -> riskprop/party/ledger", "cmd/riskprop/internal/audit -> riskprop/cmd/riskprop/internal/status",
+		"cmd/riskprop/internal/ui -> riskprop/cmd/riskprop/internal/member", "party/analysis -> riskprop/party/client",
 	} {
 		folder, path, _ := strings.Cut(arrow, " -> ")
 		if r, there := rows[folder]; !there || r.check(path) == nil {
@@ -345,8 +339,8 @@ func TestArrowsRefuse(t *testing.T) {
 		}
 	}
 	for folder, r := range rows {
-		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || below(folder, "schema") || below(folder, "party") &&
-			folder != "party/node" && folder != "party/session" && folder != "party/partytest/long"
+		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
+			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}

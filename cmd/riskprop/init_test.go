@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/config"
 )
 
 // The folder and the secret are for their owner alone, the public file for everybody, and both are

@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 )
 
 // detach stops the common stream from taking a member's heads, and deletes some streams.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 )
 
 // lossSite is a server whose log holds the first rounds of a key generation.

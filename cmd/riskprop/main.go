@@ -80,6 +80,8 @@ import (
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/crypto/modular"
 	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/riskprop"
 )
 
 // Exit statuses.
@@ -92,7 +94,7 @@ const (
 
 // statusOf returns the exit status of a run that ended with an error.
 func statusOf(err error) int {
-	if party.VerdictOf(err).Ended() || errors.Is(err, member.ErrLate) || errors.Is(err, audit.ErrRefuted) || errors.Is(err, setup.ErrDamaged) || errors.Is(err, status.ErrNoResult) {
+	if party.VerdictOf(err).Ended() || errors.Is(err, riskprop.ErrLate) || errors.Is(err, riskprop.ErrRefuted) || errors.Is(err, setup.ErrDamaged) || errors.Is(err, status.ErrNoResult) {
 		return statusEnded
 	}
 	return statusFailed
@@ -227,7 +229,7 @@ func misused(err error) string {
 func stopped(ctx context.Context, err error) error {
 	cause := context.Cause(ctx)
 	switch {
-	case cause == nil, errors.As(err, new(*member.Paused)), statusOf(err) == statusEnded:
+	case cause == nil, errors.As(err, new(*riskprop.Paused)), statusOf(err) == statusEnded:
 		return err
 	case errors.Is(err, cause):
 		return fmt.Errorf("stopped, nothing was written: %w", err)
@@ -248,5 +250,5 @@ func (versionPrint) Run(u *ui.UI) error {
 
 // version returns this build in one line.
 func version() string {
-	return fmt.Sprintf("riskprop %s, %s %s/%s", ui.Build(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	return fmt.Sprintf("riskprop %s, %s %s/%s", config.Build(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

@@ -19,19 +19,18 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/local"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
+	"riskprop/party/partytest/testbed"
+	"riskprop/party/riskprop"
 	"riskprop/schema"
 )
 
 func TestMain(m *testing.M) {
 	if os.Getenv("RELEASE") == "" { // the fixtures of a release keep the real cost
-		config.UseWeakEncryption()
+		testbed.UseWeakEncryption()
 	}
 	testscript.Main(m, map[string]func(){"riskprop": main})
 }
@@ -348,7 +347,7 @@ func TestSignal(t *testing.T) {
 func TestStoppedParty(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupt signal received"))
-	pause := &member.Paused{Name: "alice", Where: "round 0 (agree) of keys", Cause: context.Cause(ctx)}
+	pause := &riskprop.Paused{Name: "alice", Where: "round 0 (agree) of keys", Cause: context.Cause(ctx)}
 	if got := stopped(ctx, pause); got != error(pause) {
 		t.Error(got)
 	}
@@ -374,7 +373,7 @@ func TestStatusOf(t *testing.T) {
 		{fmt.Errorf("%w: %w", party.ErrInput, schema.ErrDisagree), statusFailed, "input"},
 		{bus.ErrRollback, statusFailed, "failed"},
 		{context.Canceled, statusFailed, "failed"},
-		{member.ErrLate, statusEnded, "failed"},
+		{riskprop.ErrLate, statusEnded, "failed"},
 		{&party.RoundError{Err: errors.New("x")}, statusEnded, "unfit"},
 	} {
 		if got := statusOf(fmt.Errorf("wrapped: %w", c.err)); got != c.status {

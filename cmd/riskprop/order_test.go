@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"riskprop/bus"
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 )
 
 // corrupt restarts the server with one bit changed in a stream's first record under a subject.

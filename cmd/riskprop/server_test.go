@@ -17,10 +17,10 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/linktest"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
 )
 
 // makeConsortium makes a consortium in the current folder, a configuration of n servers on free
@@ -186,7 +186,7 @@ func TestThreeServers(t *testing.T) {
 func withoutReplicas(t *testing.T, name string) {
 	t.Helper()
 	p, id := partyOf(t, "operator")
-	credentials, err := member.Credentials(p, id)
+	credentials, err := client.Credentials(p, id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func partyOf(t *testing.T, name string) (*config.Party, *config.Identity) {
 func openAs(t *testing.T, name string) *jet.Log {
 	t.Helper()
 	p, id := partyOf(t, name)
-	log, done, err := member.Dial(t.Context(), p, id, ui.NewLogger(io.Discard, false))
+	log, done, err := client.Dial(t.Context(), p, id, ui.NewLogger(io.Discard, false))
 	if err != nil {
 		t.Fatal(err)
 	}

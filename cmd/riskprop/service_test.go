@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"riskprop/bus/linktest"
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 )
 
 // submatch returns the first group of a pattern, which must occur in the file.

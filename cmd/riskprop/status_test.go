@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 )
 
 // TestStatusOverAServer: with the permissions that members and the auditor have, from the files of

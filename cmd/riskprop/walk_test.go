@@ -9,7 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
 )
 
 // TestWalkthrough runs the commands of docs/walkthrough.md, and compares the scores with the page.
@@ -24,8 +25,8 @@ func TestWalkthrough(t *testing.T) {
 		t.Errorf("the highest scores are not those of the page: %v\n%s", err, top)
 	}
 	for _, bank := range []string{"alice", "bob", "charlie"} {
-		got, err := folders.ReadScores(filepath.Join(work, "scores", bank, "run-2026-q4", folders.ScoresFile))
-		clean, other := folders.ReadScores(filepath.Join("../../exampledata", bank, "expected.csv"))
+		got, err := analysis.ReadScores(filepath.Join(work, "scores", bank, "run-2026-q4", config.ScoresFile))
+		clean, other := analysis.ReadScores(filepath.Join("../../exampledata", bank, "expected.csv"))
 		if err := errors.Join(err, other); err != nil || len(got) != len(clean) {
 			t.Fatalf("%s: %d scores, %v", bank, len(got), err)
 		}

@@ -49,7 +49,7 @@ func (c Config) Validate() error {
 	case c.Key.Parties != c.Roster.Len():
 		return fmt.Errorf("the key is for %d parties, the roster has %d", c.Key.Parties, c.Roster.Len())
 	}
-	if _, err := c.scorePacking().PerCiphertext(c.Key.N.BitLen()); err != nil {
+	if _, err := ScorePacking(c.Manifest).PerCiphertext(c.Key.N.BitLen()); err != nil {
 		return err
 	}
 	if c.Ledger == nil {
@@ -99,12 +99,9 @@ func (c Config) maxAccounts() uint32 {
 	return c.Manifest.MaxAccounts
 }
 
-// scorePacking returns how final scores are packed into plaintexts.
-func (c Config) scorePacking() fixed.Packing {
-	return fixed.Packing{
-		ScoreBits: int(c.Manifest.ScoreBits), WeightBits: int(c.Manifest.WeightBits),
-		Steps: len(c.Manifest.Delta) * int(c.Manifest.Periods),
-	}
+// ScorePacking returns how the final scores of a session are packed into plaintexts.
+func ScorePacking(m schema.PropagateManifest) fixed.Packing {
+	return fixed.Packing{ScoreBits: int(m.ScoreBits), WeightBits: int(m.WeightBits), Steps: len(m.Delta) * int(m.Periods)}
 }
 
 // setup holds the parameters of a session. All rounds share it, and none changes it.
@@ -121,7 +118,7 @@ func Start(config Config) (party.Round, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	s := &setup{Config: config, n: config.Roster.Len(), self: -1, packing: config.scorePacking()}
+	s := &setup{Config: config, n: config.Roster.Len(), self: -1, packing: ScorePacking(config.Manifest)}
 	if config.Ledger != nil {
 		s.self, _ = config.Roster.Index(config.Ledger.Bank)
 	}

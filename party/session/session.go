@@ -1,5 +1,6 @@
 // Package session looks up sessions on a log. It finds the manifest that the members have signed,
 // whatever its version, and builds the machine that replays the session in the matching protocol.
+// A [Tracker] says where a session stands.
 package session
 
 import (

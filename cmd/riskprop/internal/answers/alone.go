@@ -1,3 +1,4 @@
+// Package answers has the commands that need only a bank's own data: alone, explain and compare.
 package answers
 
 import (
@@ -6,22 +7,20 @@ import (
 	"path/filepath"
 	"slices"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/crypto/fixed"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
 
 // AloneOptions are those of the command alone.
 type AloneOptions struct {
-	Data       files.Folder   `required:"" placeholder:"DIR" help:"Folder of the bank, named after it, with accounts.csv and transactions.csv."`
-	Out        files.Folder   `placeholder:"DIR" help:"New folder for the results (default: alone, where they replace those before)."`
-	Iterations int            `default:"3" help:"Iterations per period."`
-	Delta      fixed.Schedule `default:"0.8" help:"How much of a score comes from the sources of income, as for demo."`
-	LeaveOut   []string       `placeholder:"KIND" help:"Kinds of transactions that do not count, such as wages."`
+	Data param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank, named after it, with accounts.csv and transactions.csv."`
+	Out  param.Folder `placeholder:"DIR" help:"New folder for the results (default: alone, where they replace those before)."`
+	param.Model
 }
 
 // Run computes what a bank sees without the others. Their accounts count as payers with a score
@@ -35,18 +34,15 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := schema.ValidateName(bank); err != nil {
 		return fmt.Errorf("%s: the folder is named after the bank: %w", o.Data, err)
 	}
-	if o.Iterations < 1 || o.Iterations > schema.MaxIterations {
-		return fmt.Errorf("iterations are %d: choose 1 to %d", o.Iterations, schema.MaxIterations)
-	}
-	delta, err := o.Delta.Resolve(o.Iterations)
+	parameters, err := o.Parameters()
 	if err != nil {
 		return err
 	}
 	out := o.Out.Results("alone")
-	if err := out.Check(Paths(bank)...); err != nil {
+	if err := out.Check(analysis.Paths(bank)...); err != nil {
 		return err
 	}
-	result, err := o.compute(u, bank, delta)
+	result, err := o.compute(u, bank, parameters)
 	if err != nil {
 		return err
 	}
@@ -57,35 +53,31 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	u.Say("What %s sees alone, in %d accounts. Payers at other banks count with a score of 0.", bank, len(result.Accounts))
-	result.showFirst(u)
+	showFirst(u, result)
 	u.Say("An account is new if its score has at least doubled, and known otherwise.")
-	u.Say("Wrote %s", out.Path(bank, folders.ScoresFile))
-	u.Say("Wrote %s: open it in a browser", out.Path(bank, ReportFile))
+	u.Say("Wrote %s", out.Path(bank, config.ScoresFile))
+	u.Say("Wrote %s: open it in a browser", out.Path(bank, analysis.ReportFile))
 	return nil
 }
 
 // compute reads the data of a bank, and computes its scores.
-func (o AloneOptions) compute(u *ui.UI, bank string, delta []float64) (*Result, error) {
-	rules := folders.DefaultRules()
-	rules.LeaveOut = slices.Compact(slices.Sorted(slices.Values(o.LeaveOut)))
+func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*analysis.Result, error) {
 	u.Show("  reading %s, and computing …", o.Data)
-	l, banks, err := readAlone(string(o.Data), bank, rules)
+	l, banks, err := readAlone(string(o.Data), bank, p.Rules())
 	if err != nil {
 		return nil, err
 	}
 	for _, w := range l.Warnings {
 		u.Warn("%s", w)
 	}
-	run := Run{Banks: banks, Delta: delta, Periods: l.Periods()}
 	warnEmptyPeriods(u, l)
-	scores := make([]ledger.Score, len(l.Accounts))
-	for i, final := range last(alone(l, run.terms())) {
-		scores[i] = ledger.Score{ID: l.Accounts[i].ID, Initial: l.Accounts[i].Score, Final: final}
-	}
-	result := NewResult(run, l, scores)
-	if result.Labels, err = ReadLabels(u, string(o.Data), l); err != nil {
+	labels, err := analysis.ReadLabels(string(o.Data), l)
+	if err != nil {
 		return nil, err
 	}
+	u.Labels(labels)
+	result := analysis.Alone(l, banks, p.Delta)
+	result.Labels = labels.ByID
 	return result, nil
 }
 
@@ -97,13 +89,13 @@ func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 	}
 	if l.Periods() > 2*len(used)+1 {
 		u.Warn("%s: the last period is %d, but only %d periods have payments: number the periods 0, 1, 2, …",
-			folders.TransactionsFile, l.Periods()-1, len(used))
+			config.TransactionsFile, l.Periods()-1, len(used))
 	}
 }
 
 // readAlone reads the data of a bank, as if all banks in them took part.
 func readAlone(dir, bank string, rules ledger.Rules) (*ledger.Ledger, []string, error) {
-	input, err := folders.ReadBank(dir)
+	input, err := config.ReadBank(dir)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -120,14 +112,14 @@ func readAlone(dir, bank string, rules ledger.Rules) (*ledger.Ledger, []string, 
 const firstShown = 10
 
 // showFirst shows the accounts with the highest scores.
-func (r *Result) showFirst(u *ui.UI) {
-	t := &ui.Table{Left: []int{1, 5}}
+func showFirst(u *ui.UI, r *analysis.Result) {
+	t := &human.Table{Left: []int{1, 5}}
 	t.Add("rank", "account", "before", "after", "rise", "list")
 	for _, a := range r.Accounts[:min(firstShown, len(r.Accounts))] {
-		t.Add(fmt.Sprint(a.Rank), ui.Printable(a.ID), fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.Final),
+		t.Add(fmt.Sprint(a.Rank), human.Printable(a.ID), fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.Final),
 			signed(a.Rise()), string(a.List))
 	}
-	t.Say(u)
+	u.Table(t)
 }
 
 // signed returns a number with its sign. What rounds to 0 has not become less.

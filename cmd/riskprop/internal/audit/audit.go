@@ -1,60 +1,34 @@
-// Package audit shows what a session was, and whether the log of it holds.
-//
-// A party is a fold over the log, so whoever has the log can repeat it. The audit does so with the
-// code that the parties run:
-//
-//   - Without secrets, an auditor's machine folds all heads. It verifies every signature, the chain of
-//     transcripts, the sizes and digests of everything that is for all, the public arithmetic of the key
-//     generation, and the proof of every partial decryption.
-//   - With a member's identity, or with the keys of one session that the member has granted, the member's
-//     party runs again on a [witness], which compares everything that it sends with what it sent then.
-//
-// [Options] read a log or files, [ExportOptions] write such a file, [ListOptions] list the sessions
-// of a log, and [GrantOptions] write a grant. None of them writes anything else.
-//
-// # What holds
-//
-// A session holds if the log has everything that its members have signed, from the first round to
-// an end that follows from it. It may have ended without a result: then the audit comes to the same
-// end for the same reason. One member alone can sign such an end, and cut its file there: the
-// report says so, and another copy shows it. A session does not hold if a record is missing or
-// changed, if the members have signed different histories, or if it has not ended.
+// Package audit has the command audit, with its subcommands. The work is done by the package of the
+// same name in party.
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
-	"strings"
+	"runtime/debug"
 	"time"
 
 	"github.com/rs/zerolog"
 
-	"riskprop/bus"
-	"riskprop/bus/archive"
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/member"
+	"riskprop/bus/disk"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/party/keygen"
+	"riskprop/cmd/riskprop/internal/watch"
+	verify "riskprop/party/audit"
+	"riskprop/party/config"
+	"riskprop/party/riskprop"
 	"riskprop/party/session"
-	"riskprop/schema"
 )
-
-// ErrRefuted is wrapped by the error of an audit that has looked at everything and found that it
-// does not hold.
-var ErrRefuted = errors.New("the evidence does not hold")
-
-// errUnfinished is returned for a session on a live log that has not ended yet.
-var errUnfinished = errors.New("the session has not ended yet: --follow waits for that")
 
 // Options say what to audit, and how to show it.
 type Options struct {
-	File       []string `placeholder:"FILE" help:"Audit a file from riskprop audit export, offline. Several files are read together: the key generation may be in another one."`
-	Config     string   `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
-	Session    string   `placeholder:"ID" help:"Id of the session (default: all in the files)."`
-	Follow     bool     `help:"Wait until the session has ended, and show what happens."`
-	Consortium string   `placeholder:"FILE" help:"The consortium's public file, to compare the file's with (default: that of --config)."`
+	File       []string      `placeholder:"FILE" help:"Audit a file from riskprop audit export, offline. Several files are read together: the key generation may be in another one."`
+	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
+	Session    param.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
+	Follow     bool          `help:"Wait until the session has ended, and show what happens."`
+	Consortium string        `placeholder:"FILE" help:"The consortium's public file, to compare the file's with (default: that of --config)."`
 
 	As             string `placeholder:"NAME" help:"Replay the side of this member, with its identity and data from --config."`
 	Grant          string `placeholder:"FILE" help:"Replay a member's side with a file from riskprop audit grant, and --data."`
@@ -67,260 +41,101 @@ type Options struct {
 	JSON    bool   `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
 	All     bool   `help:"Show every question of an auditor with its answer, and every round, as --verbose does, too."`
 
-	member.LagOptions
+	param.Lag
+}
+
+// options returns the flags as the library takes them.
+func (o Options) options(id string) verify.Options {
+	return verify.Options{Files: o.File, Config: o.Config, Session: id, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag,
+		As: o.As, Grant: o.Grant, Data: o.Data, Scores: o.Scores, Follow: o.Follow, Digests: o.JSON || o.HTML != ""}
 }
 
 // Validate returns an error if the options do not go together.
 func (o *Options) Validate() error {
-	bank := o.As != "" || o.Grant != ""
-	switch {
-	case len(o.File) == 0 && o.Config == "":
-		return errors.New("name a file from riskprop audit export under --file, or a configuration under --config")
-	case len(o.File) == 0 && o.Session == "":
-		return errors.New("name a session under --session: riskprop audit sessions lists them")
-	case o.Follow && len(o.File) > 0:
-		return errors.New("--follow reads the log: leave out --file")
-	case o.As != "" && o.Grant != "":
-		return errors.New("choose --as or --grant")
-	case o.As != "" && o.Config == "":
-		return errors.New("--as needs the member's configuration under --config")
-	case o.Grant != "" && o.Data == "":
-		return errors.New("--grant needs the member's data under --data")
-	case !bank && (o.Data != "" || o.Scores != ""):
-		return errors.New("--data and --scores need --as or --grant: without the bank's keys nothing is known of its data")
-	case o.Compare != "" && (len(o.File) != 1 || bank || o.Config != "" || o.Consortium != "" || o.Session != "" || o.HTML != ""):
+	if err := o.options(string(o.Session)).Validate(); err != nil {
+		return err
+	}
+	if o.Compare != "" && (len(o.File) != 1 || o.As+o.Grant+o.Config+o.Consortium+string(o.Session)+o.HTML != "") {
 		return errors.New("--compare needs one --file, and goes with no other option but --json")
 	}
 	return nil
 }
 
-// Run audits sessions and shows the report. If something does not hold, the error wraps
-// [ErrRefuted].
+// Run audits sessions and shows the report.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	if o.JSON {
 		u.OnlyJSON()
 	}
 	if o.Compare != "" {
-		return compare(ctx, u, o)
+		c, err := verify.Compare(ctx, o.File[0], o.Compare, u.Hooks(logger))
+		if c == nil {
+			return err
+		}
+		return cmp.Or(show(u, o.JSON, c, c.Text+"\n"), err)
 	}
-	if err := files.CheckNew(o.HTML); err != nil {
+	options, err := o.connect(u, logger)
+	if err = cmp.Or(err, disk.CheckNew(o.HTML)); err != nil {
 		return err
 	}
-	a := newAudit(u, logger, o)
-	defer a.close()
-	report, err := a.run(ctx)
-	if err != nil {
-		return markDamaged(err)
+	report, verdict := riskprop.Audit(ctx, options)
+	if report == nil {
+		return verdict
 	}
 	if o.HTML != "" {
-		if err := files.Create(o.HTML, report.page(), files.Secret); err != nil {
+		if err := disk.Create(o.HTML, report.HTML(), disk.Secret); err != nil {
 			return err
 		}
 	}
-	if !o.JSON {
-		u.Text(report.text(a.All))
-	} else if err := u.JSON(report); err != nil {
-		return err
-	}
-	return report.err()
+	return cmp.Or(show(u, o.JSON, report, report.Text(o.All || verbose(logger))), verdict)
 }
 
-// markDamaged marks an error that says that a file was read, and is not sound.
-func markDamaged(err error) error {
-	if errors.Is(err, archive.ErrDamaged) {
-		return fmt.Errorf("%w: %w", ErrRefuted, err)
-	}
-	return err
-}
-
-// err returns the error for a report that does not hold. A session on a live log may have yet to
-// end.
-func (r *Report) err() error {
-	switch {
-	case r.Holds:
-		return nil
-	case r.live && !r.broken() && !r.differs():
-		return errUnfinished
-	}
-	return ErrRefuted
-}
-
-// audit is what all commands of this package have in common: where sessions are, and whose side is
-// replayed.
-type audit struct {
-	Options
-	ui          *ui.UI
-	logger      zerolog.Logger
-	replays     zerolog.Logger // logs noise only with --verbose: the report lists it
-	now         func() time.Time
-	partTimeout time.Duration
-	sources     []*source
-	bank        *bank
-	keys        map[string]*keygen.Done // public keys, by key generation
-	failed      map[string]error        // why key generations have led to no key
-	closers     []func()
-}
-
-func newAudit(u *ui.UI, logger zerolog.Logger, o Options) *audit {
-	a := &audit{Options: o, ui: u, logger: logger.Level(zerolog.WarnLevel), replays: zerolog.Nop(), now: time.Now,
-		keys: make(map[string]*keygen.Done), failed: make(map[string]error)}
-	if logger.GetLevel() < zerolog.WarnLevel { // with --verbose
-		a.replays, a.All = a.logger, true
-	}
-	return a
-}
-
-func (a *audit) close() {
-	for _, one := range slices.Backward(a.closers) {
-		one()
-	}
-}
-
-// run opens everything, and audits it.
-func (a *audit) run(ctx context.Context) (*Report, error) {
-	if err := a.open(ctx); err != nil {
-		return nil, err
-	}
-	if err := a.checkLag(ctx, a.Session); err != nil && !(a.Follow && errors.Is(err, member.ErrLagging)) {
-		return nil, err // --follow waits for the missing heads
-	}
-	return a.report(ctx)
-}
-
-// report audits all sessions.
-func (a *audit) report(ctx context.Context) (*Report, error) {
-	first := a.sources[0]
-	r := &Report{live: len(a.File) == 0, Version: reportVersion, Reader: first.reader, Software: ui.Build(), Protocol: schema.Protocol, Now: a.now().UTC(),
-		Consortium: Consortium{first.consortium.Fingerprint(), first.compared, first.consortium.Roster().Names(), first.consortium.Threshold}}
-	for _, s := range a.sources {
-		r.Source = strings.TrimPrefix(r.Source+", "+s.name, ", ")
-		sessions, err := a.sessionsOf(ctx, s)
-		if err != nil {
-			return nil, err
-		}
-		for _, session := range sessions {
-			if i := slices.IndexFunc(r.Sessions, func(one *Session) bool { return one.Session == session.ID && one.Protocol == session.Proto }); i >= 0 {
-				if err := a.checkCopy(ctx, r.Sessions[i], s, session.Session); err != nil {
-					return nil, err
-				}
-				continue
-			}
-			one, err := a.session(ctx, s, session)
-			if err != nil {
-				return nil, err
-			}
-			r.Sessions, r.Protocol = append(r.Sessions, one), max(r.Protocol, session.Protocol())
-		}
-	}
-	if len(r.Sessions) == 0 {
-		return nil, errNoSession(a.Session, r.Source)
-	}
-	if err := a.checkUse(r); err != nil {
-		return nil, err
-	}
+// connect returns the options with the session's id, and with hooks to the terminal.
+func (o Options) connect(u *ui.UI, logger zerolog.Logger) (verify.Options, error) {
+	var id string
 	var err error
-	if r.Files, err = a.identifyFiles(r); err != nil {
-		return nil, err
+	if o.Session != "" {
+		id, _, err = o.Session.Resolve()
 	}
-	r.conclude()
-	return r, nil
-}
-
-func errNoSession(id, source string) error {
-	return fmt.Errorf("there is no session %s of this consortium in %s: riskprop audit sessions lists those of a log, and --consortium names the file of an earlier consortium", id, source)
-}
-
-// checkUse returns an error if the member's side of no session was replayed, or of several
-// propagations with the same data, or if there were no scores to compare with a file: then the
-// report would not be about what was asked.
-func (a *audit) checkUse(r *Report) error {
-	replayed, scored, runs := false, false, 0
-	for _, s := range r.Sessions {
-		if s.Bank != nil && s.Protocol == schema.Propagate {
-			runs++
+	options := o.options(id)
+	options.Hooks = u.Hooks(logger)
+	ask := options.Hooks.Passphrase
+	options.Hooks.Passphrase = func(ctx context.Context, file string) ([]byte, error) {
+		if file == o.Grant && o.PassphraseFile != "" {
+			return config.Passphrase{File: o.PassphraseFile}.Read(ctx)
 		}
-		replayed = replayed || s.Bank != nil
-		scored = scored || s.Bank != nil && s.Bank.Scores != nil
+		return ask(ctx, file)
 	}
-	if runs > 1 {
-		return errors.New("there are several propagations, and the bank's data are those of one: name it under --session")
+	options.Trace.Replaying = limitHeap
+	options.Trace.Follow = func(ctx context.Context, t *session.Tracker, outage func() (jet.Outage, bool)) error {
+		if !u.Live() { // on a terminal the table reports outages
+			defer options.Hooks.ReportOutages(ctx, outage)()
+		}
+		return watch.Screen{UI: u, Logger: zerolog.Nop(), Outage: outage, Now: time.Now}.Follow(ctx, t)
 	}
-	switch intact := !slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds }); {
-	case a.Grant != "" && !replayed && intact:
-		return fmt.Errorf("%s is for the session %s, which is not among those that were audited", a.Grant, a.bank.grant.Session.ID)
-	case a.Scores != "" && !scored && intact && !r.differs():
-		return fmt.Errorf("there are no scores with which %s could be compared: name a session that has opened some", a.Scores)
+	return options, err
+}
+
+func show(u *ui.UI, asJSON bool, result any, text string) error {
+	if asJSON {
+		return u.JSON(result)
 	}
+	u.Text(text)
 	return nil
 }
 
-// sessionsOf returns the sessions of a source that are to be audited.
-func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Description, error) {
-	if a.Follow {
-		return a.follow(ctx, s)
-	}
-	if s.sessions == nil {
-		return session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
-	}
-	var found []*session.Description
-	for _, named := range s.sessions {
-		if a.Session != "" && a.Session != named.ID {
-			continue
-		}
-		described, err := session.Describe(ctx, s.log, named)
-		if errors.Is(err, bus.ErrNone) {
-			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it", ErrRefuted, s.name, named.ID)
-		}
-		if err != nil {
-			return nil, err
-		}
-		found = append(found, described)
-	}
-	return found, nil
-}
+func verbose(logger zerolog.Logger) bool { return logger.GetLevel() < zerolog.WarnLevel }
 
-// session audits one session.
-func (a *audit) session(ctx context.Context, s *source, described *session.Description) (*Session, error) {
-	a.ui.Show("  replaying %s …", described.ID)
-	one := newSession(described)
-	log, x, reader := s.log, s.index, s.reader
-	if x == nil {
-		x, reader = newIndex(), "" // what is sealed is not read
-		log = indexed{log, x}
-	}
-	end, err := a.replay(ctx, log, one, described)
-	if errors.Is(err, errNoKey) {
-		one.Outcome, one.Problem = "unknown", err.Error()
-		return one, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if s.index == nil {
-		if err := x.readRest(ctx, s.log, described.Session, a.partTimeout); err != nil {
-			return nil, err
-		}
-	}
-	if err := one.inspect(ctx, s.log, described.Session, x, reader); err != nil {
-		return nil, err
-	}
-	one.timeline()
-	one.judge(end, a.now())
-	a.describeResult(one, described, end.machine)
-	if a.bank == nil || !a.bank.covers(described.Session) || !one.Holds && !one.Unfinished {
-		return one, nil // a replay on a log that lacks something would accuse the wrong party
-	}
-	return one, a.replayBank(ctx, s, one, described)
-}
+// manyAccounts is the number of accounts of all members from which on the garbage collector runs
+// earlier. Most of the memory is then packed scores, which hold no pointers, so that this takes
+// little time.
+const manyAccounts = 1_000_000
 
-// newSession returns what a manifest says of a session.
-func newSession(s *session.Description) *Session {
-	one := &Session{Session: s.ID, Protocol: s.Proto, members: s.Roster.Names(), Accounts: s.Accounts, Findings: []Finding{}}
-	for _, field := range s.Fields() {
-		if field.Name == "deadline" && s.Deadline() != 0 {
-			field.Value = time.Unix(int64(s.Deadline()), 0).UTC().Format(ui.StatusTime)
-		}
-		one.Parameters = append(one.Parameters, Parameter(field))
+func limitHeap(s *session.Description) {
+	total := 0
+	for _, count := range s.Accounts {
+		total += count
 	}
-	return one
+	if total >= manyAccounts {
+		debug.SetGCPercent(20) // of the live heap, in place of Go's 100
+	}
 }

@@ -12,9 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/local"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/party/plain"
 )
 
 // maxError is the largest error of a score that rounding explains.
@@ -159,7 +157,7 @@ func (b *bench) propagate(ctx context.Context, r runner, data dataset) error {
 	if err != nil {
 		return err
 	}
-	largest := local.LargestError(m.results, plain.Propagate(in.Ledgers, b.terms.Delta, in.Periods()))
+	largest := in.LargestError(b.terms.Delta, m.results)
 	if !(largest <= maxError) {
 		return fmt.Errorf("the scores are wrong, by up to %v: the measurement is worthless", largest)
 	}

@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/check"
 	"riskprop/cmd/riskprop/internal/server"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -117,15 +118,15 @@ func (e *estimateReport) show(u *ui.UI) {
 	u.Say("%d banks of the same size, %d accounts and %d transactions in all, %d iterations.",
 		e.Parties, e.Accounts, e.Transactions, e.Iterations)
 	u.Say("Estimated from propagations of %d and %d accounts on this machine:", e.Samples[0], e.Samples[1])
-	t := new(ui.Table)
-	t.Add("time with all parties on this machine", ui.Duration(e.Seconds))
-	t.Add(fmt.Sprintf("computing of a bank alone on %d processors", e.Processors), ui.Duration(e.Alone))
-	t.Add("of that, what more processors do not shorten", ui.Duration(e.Serial))
-	t.Add("memory of a party", ui.Size(e.Memory))
-	t.Add("memory of a server", ui.Size(e.Server))
-	t.Add("read from the log by a party, at most", ui.Size(e.Read))
-	t.Add("written to the log by a party", ui.Size(e.Log/int64(e.Parties)))
-	t.Add("written to the log by all, for each server", ui.Size(e.Log))
-	t.Say(u)
+	t := new(human.Table)
+	t.Add("time with all parties on this machine", human.Duration(e.Seconds))
+	t.Add(fmt.Sprintf("computing of a bank alone on %d processors", e.Processors), human.Duration(e.Alone))
+	t.Add("of that, what more processors do not shorten", human.Duration(e.Serial))
+	t.Add("memory of a party", human.Size(e.Memory))
+	t.Add("memory of a server", human.Size(e.Server))
+	t.Add("read from the log by a party, at most", human.Size(e.Read))
+	t.Add("written to the log by a party", human.Size(e.Log/int64(e.Parties)))
+	t.Add("written to the log by all, for each server", human.Size(e.Log))
+	u.Table(t)
 	u.Say("A bank waits for the slowest one in each round, and for the network.")
 }

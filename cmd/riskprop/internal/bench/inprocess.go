@@ -2,26 +2,22 @@ package bench
 
 import (
 	"context"
-	"errors"
 
 	"github.com/rs/zerolog"
 
-	"riskprop/bus"
 	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/local"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/cmd/riskprop/internal/usage"
 	"riskprop/party/keygen"
-	"riskprop/party/ledger"
+	"riskprop/party/local"
 	"riskprop/party/plain"
 )
 
 // inProcess runs all parties and the server in this process.
 type inProcess struct {
 	ui      *ui.UI
-	server  func() error // stops the server
-	terms   *local.Terms
+	terms   *terms
 	parties *local.Consortium
 	keys    []*keygen.Done
 	rounds  *rounds // of the present session
@@ -31,24 +27,13 @@ type inProcess struct {
 // newInProcess starts a server, and gives every bank an identity.
 func newInProcess(ctx context.Context, u *ui.UI, logger zerolog.Logger, p *plan) (*inProcess, error) {
 	r := &inProcess{ui: u, terms: p.terms}
-	var ledgers []*ledger.Ledger
-	for _, bank := range p.banks {
-		ledgers = append(ledgers, &ledger.Ledger{Bank: bank}) // the data follow
-	}
-	server, err := local.StartServer(ctx, p.banks, logger)
-	if err != nil {
-		return nil, err
-	}
-	r.server = server.Stop
 	// The parties log complete rounds at level info. This runner reads them; users see what they
 	// asked for.
 	shown := &zerolog.FilteredLevelWriter{Writer: zerolog.LevelWriterAdapter{Writer: u.Logs()}, Level: logger.GetLevel()}
 	logger = logger.Level(min(logger.GetLevel(), zerolog.InfoLevel)).Output(zerolog.MultiLevelWriter(r, shown))
-	open := func(bank string) (bus.Log, error) { return server.Open(ctx, bank) }
-	if r.parties, err = local.NewConsortium(ledgers, open, logger, nil); err != nil {
-		return nil, errors.Join(err, server.Stop())
-	}
-	return r, nil
+	var err error
+	r.parties, err = local.Start(ctx, p.banks, u.Hooks(logger))
+	return r, err
 }
 
 // Write reads a line that a party logs.
@@ -64,7 +49,7 @@ func (r *inProcess) generateKey(ctx context.Context, session string) (*measureme
 	manifest := r.terms.Keygen
 	manifest.Session = session
 	m, err := r.run(func() (err error) {
-		r.keys, err = r.parties.GenerateKey(ctx, manifest)
+		r.keys, err = r.parties.GenerateKey(ctx, &manifest)
 		return err
 	})
 	if err == nil {
@@ -74,14 +59,11 @@ func (r *inProcess) generateKey(ctx context.Context, session string) (*measureme
 }
 
 func (r *inProcess) propagate(ctx context.Context, session string, in *folders.Input) (*measurement, error) {
-	for i, l := range in.Ledgers { // both are sorted by bank
-		r.parties.Members[i].Ledger = l
-	}
 	manifest := r.terms.Propagate
 	manifest.Session = session
 	var results []plain.Result
 	m, err := r.run(func() error {
-		finals, err := r.parties.Propagate(ctx, manifest, r.keys)
+		finals, err := r.parties.Propagate(ctx, &manifest, r.keys, in.Ledgers)
 		for i, final := range finals {
 			results = append(results, plain.Result{Bank: in.Ledgers[i].Bank, Scores: final.Scores})
 		}
@@ -95,7 +77,6 @@ func (r *inProcess) propagate(ctx context.Context, session string, in *folders.I
 
 // run runs a session.
 func (r *inProcess) run(session func() error) (*measurement, error) {
-	r.parties.Watch = &local.Progress{UI: r.ui}
 	usage.ResetPeak()
 	r.rounds, r.start = new(rounds), usage.CPU()
 	if err := session(); err != nil {
@@ -115,7 +96,7 @@ func (r *inProcess) sharedKey(context.Context) (*sharedKey, error) {
 }
 
 func (r *inProcess) stop() *serverUsage {
-	if err := r.server(); err != nil {
+	if err := r.parties.Close(); err != nil {
 		r.ui.Warn("%v", err)
 	}
 	return nil

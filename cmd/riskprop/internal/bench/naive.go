@@ -8,12 +8,11 @@ import (
 	"math/big"
 	"runtime"
 
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/local"
 	"riskprop/cmd/riskprop/internal/naive"
 	"riskprop/cmd/riskprop/internal/usage"
 	"riskprop/crypto/fixed"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 	"riskprop/party/propagate"
@@ -145,7 +144,7 @@ type row struct {
 }
 
 // choose takes a number of accounts, evenly from all, with their incomes in the first period.
-func (s *sample) choose(in *folders.Input, t *local.Terms, count int) {
+func (s *sample) choose(in *folders.Input, t *terms, count int) {
 	s.scores = make(map[ledger.Endpoint]float64)
 	results := plain.Propagate(in.Ledgers, t.Delta[:1], 1)
 	all, seen := in.Accounts(), 0

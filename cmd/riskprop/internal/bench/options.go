@@ -7,10 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/local"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/exampledata"
+	"riskprop/party/config"
+	"riskprop/schema"
 )
 
 // Options are those of the command bench.
@@ -29,7 +30,7 @@ type Options struct {
 	Estimate     bool         `help:"Measure two small propagations with the same proportions, and estimate this one from them."`
 	Processors   int          `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
 	JSON         bool         `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
-	Keep         files.Folder `placeholder:"DIR" help:"Keep the data in this new folder, and with --processes all files of the consortium."`
+	Keep         param.Folder `placeholder:"DIR" help:"Keep the data in this new folder, and with --processes all files of the consortium."`
 }
 
 // The values of Options.Only.
@@ -103,7 +104,7 @@ func (o *Options) Validate() error {
 // plan is the work that follows from the options.
 type plan struct {
 	banks    []string // sorted
-	terms    *local.Terms
+	terms    *terms
 	datasets []dataset // one for each propagation
 	quota    int       // of each bank on the log, in GB
 }
@@ -120,7 +121,7 @@ func (d dataset) input() (*folders.Input, error) {
 	if err != nil {
 		return nil, err
 	}
-	return folders.New("random data", "random", banks, folders.DefaultRules())
+	return folders.New("random data", "random", banks, config.Parameters{}.Rules())
 }
 
 // write writes the data into a folder.
@@ -152,13 +153,28 @@ func (o *Options) plan() (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	parameters := local.Parameters{KeyBits: o.KeyBits, Iterations: o.Iterations}
-	if err := parameters.Delta.UnmarshalText([]byte(delta)); err != nil {
+	model := param.Model{Iterations: o.Iterations}
+	if err := model.Delta.UnmarshalText([]byte(delta)); err != nil {
 		return nil, err
 	}
-	p.banks, p.quota = smallest.Banks(), o.quota(p.datasets)
-	p.terms, err = parameters.Terms(smallest)
+	parameters, err := model.Parameters()
+	if err != nil {
+		return nil, err
+	}
+	parameters.KeyBits = int(o.KeyBits)
+	p.banks, p.quota, p.terms = smallest.Banks(), o.quota(p.datasets), &terms{Delta: parameters.Delta}
+	if p.terms.Keygen, err = parameters.Keygen(o.Banks); err != nil {
+		return nil, err
+	}
+	p.terms.Propagate, err = parameters.Propagate(1)
 	return p, err
+}
+
+// terms are what the parties agree on.
+type terms struct {
+	Keygen    schema.KeygenManifest
+	Propagate schema.PropagateManifest
+	Delta     []float64
 }
 
 // quota returns more GB than a bank will write. A party that has used up its quota waits for an

@@ -10,20 +10,21 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/cmd/internal/cluster"
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/local"
-	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/cmd/riskprop/internal/usage"
+	"riskprop/party/analysis"
+	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/plain"
+	"riskprop/party/riskprop"
 )
 
 // processes runs a server and every party as processes of the riskprop binary.
 type processes struct {
 	ui      *ui.UI
 	logger  zerolog.Logger
-	terms   *local.Terms
+	terms   *terms
 	cluster *cluster.Cluster
 	key     string // session of the last key
 }
@@ -48,12 +49,12 @@ func (r *processes) generateKey(ctx context.Context, session string) (*measureme
 
 func (r *processes) propagate(ctx context.Context, session string, _ *folders.Input) (*measurement, error) {
 	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeySession: r.key,
-		Periods: int(r.terms.Propagate.Periods), Iterations: len(r.terms.Delta), Delta: r.terms.Schedule.String()})
+		Periods: int(r.terms.Propagate.Periods), Iterations: len(r.terms.Delta), Delta: delta})
 	if err != nil {
 		return nil, err
 	}
 	for _, o := range outcomes {
-		scores, err := folders.ReadScores(o.Scores)
+		scores, err := analysis.ReadScores(o.Scores)
 		if err != nil {
 			return nil, err
 		}
@@ -62,19 +63,26 @@ func (r *processes) propagate(ctx context.Context, session string, _ *folders.In
 	return m, nil
 }
 
+// outcome is the JSON object of the command party.
+type outcome struct {
+	riskprop.Outcome
+	CPU  float64 `json:"cpu_seconds"`
+	Peak int64   `json:"peak_bytes"`
+}
+
 // run runs a session. It also returns the JSON objects of the parties, sorted by bank.
-func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*measurement, []member.Outcome, error) {
+func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*measurement, []outcome, error) {
 	var rounds rounds
-	outcomes := make([]member.Outcome, len(r.cluster.Banks))
+	outcomes := make([]outcome, len(r.cluster.Banks))
 	config.Data, config.Grace = "data", 24*time.Hour // slow parties are waited for
 	config.Line = func(bank, line string) {
 		if round, ok := cluster.ParseRound([]byte(line)); ok {
 			rounds.add(bank, round)
 			r.ui.Show("  %s has completed round %d: %s", bank, round.Round, round.Name)
 		}
-		var outcome member.Outcome
-		if json.Unmarshal([]byte(line), &outcome) == nil && outcome.Verdict != "" {
-			outcomes[slices.Index(r.cluster.Banks, bank)] = outcome
+		var o outcome
+		if json.Unmarshal([]byte(line), &o) == nil && o.Verdict != "" {
+			outcomes[slices.Index(r.cluster.Banks, bank)] = o
 		}
 	}
 	session, err := r.cluster.NewSession(config)
@@ -111,17 +119,12 @@ func (r *processes) sharedKey(ctx context.Context) (*sharedKey, error) {
 
 // keyShare reads the share of one bank from the log.
 func (r *processes) keyShare(ctx context.Context, u *ui.UI, bank string) (config.KeyShare, error) {
-	m, err := member.Load(ctx, u, r.logger, r.cluster.Path(r.key, bank+".yaml"), r.cluster.Path(r.key, "session.yaml"))
+	c, err := client.Load(ctx, r.cluster.Path(r.key, bank+".yaml"), u.Hooks(r.logger))
 	if err != nil {
 		return config.KeyShare{}, err
 	}
-	defer m.Wipe()
-	log, disconnect, err := m.Connect(ctx, member.KeyTimeout)
-	if err != nil {
-		return config.KeyShare{}, err
-	}
-	defer disconnect()
-	return m.KeyShare(ctx, log, r.key)
+	defer c.Wipe()
+	return c.ReadKeyShare(ctx, r.key)
 }
 
 func (r *processes) stop() *serverUsage {

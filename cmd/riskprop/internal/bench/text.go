@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 )
 
 // show shows the report to people.
@@ -18,7 +19,7 @@ func (b *bench) show() {
 		processors = "1 processor"
 	}
 	b.ui.Say("\n%d banks, a key of %d bits, %s, seed %d; %s, on %s. Arithmetic: %s.",
-		r.Parties, r.KeyBits, b.terms.Steps(), r.Seed, where, processors, r.Arithmetic)
+		r.Parties, r.KeyBits, human.Count(len(b.terms.Delta), "iteration"), r.Seed, where, processors, r.Arithmetic)
 	if b.Scale == nil {
 		b.showPhases()
 	} else {
@@ -33,7 +34,7 @@ func (b *bench) show() {
 		}
 	}
 	if r.Server != nil {
-		b.ui.Say("The server: %.2f s of CPU time, peak memory %s, over all sessions.", r.Server.CPU, ui.Size(r.Server.Peak))
+		b.ui.Say("The server: %.2f s of CPU time, peak memory %s, over all sessions.", r.Server.CPU, human.Size(r.Server.Peak))
 	}
 	if r.Naive != nil {
 		b.showNaive()
@@ -42,7 +43,7 @@ func (b *bench) show() {
 
 // showPhases shows the cost of a key and of one propagation.
 func (b *bench) showPhases() {
-	t := new(ui.Table)
+	t := new(human.Table)
 	t.Add("phase", "seconds", "CPU s", "bytes written", "accounts/s", "edges/s")
 	add := func(label string, c cost, rates ...string) {
 		t.Add(append([]string{label, seconds(c.Seconds), seconds(c.CPU), fmt.Sprint(c.Bytes)}, rates...)...)
@@ -53,7 +54,7 @@ func (b *bench) showPhases() {
 		if len(k.Runs) > 1 {
 			label = fmt.Sprintf("%s (the last of %d)", label, len(k.Runs))
 		}
-		add(label, last.cost, ui.Unknown, ui.Unknown)
+		add(label, last.cost, human.Unknown, human.Unknown)
 		total = last.cost
 		if last.Around != nil {
 			around = *last.Around
@@ -73,22 +74,22 @@ func (b *bench) showPhases() {
 		add("start and end of the parties", around)
 	}
 	add("total", total.plus(around))
-	t.Say(b.ui)
+	b.ui.Table(t)
 }
 
 // showSizes compares propagations of different sizes.
 func (b *bench) showSizes() {
-	t := new(ui.Table)
+	t := new(human.Table)
 	t.Add("accounts", "edges", "seconds", "CPU s", "us/account", "ratio",
 		"peak memory", "bytes/account", "largest error")
 	before := 0.0
 	for _, run := range b.report.Runs {
 		t.Add(fmt.Sprint(run.Accounts), fmt.Sprint(run.Edges), seconds(run.Rounds.Seconds), seconds(run.Rounds.CPU),
 			fmt.Sprintf("%.0f", run.Micros), ui.Figure(run.Micros/before),
-			ui.Size(slices.Max(run.Peaks)), fmt.Sprintf("%.0f", run.PerAccount), fmt.Sprintf("%.1e", run.MaxError))
+			human.Size(slices.Max(run.Peaks)), fmt.Sprintf("%.0f", run.PerAccount), fmt.Sprintf("%.1e", run.MaxError))
 		before = run.Micros
 	}
-	t.Say(b.ui)
+	b.ui.Table(t)
 	b.ui.Say("The ratio is that of us/account to the row before; bytes/account is the peak memory of all parties together.")
 }
 
@@ -101,7 +102,7 @@ func (b *bench) showKeys() {
 			number = fmt.Sprintf(" %d", i+1)
 		}
 		b.ui.Say("Key%s: %.2f s, attempts %d, candidates %d, tested %d; peak memory %s.",
-			number, run.Seconds, run.Attempts, run.Candidates, run.Tested, ui.Size(slices.Max(run.Peaks)))
+			number, run.Seconds, run.Attempts, run.Candidates, run.Tested, human.Size(slices.Max(run.Peaks)))
 	}
 	if q := k.Seconds; q != nil {
 		b.ui.Say("Seconds of %d key generations: min %.2f, q1 %.2f, median %.2f, q3 %.2f, max %.2f.",
@@ -117,7 +118,7 @@ func (b *bench) showRun(run runReport) {
 	}
 	b.ui.Say("%d accounts and %d edges: %.0f us and %.0f us of CPU time per account; "+
 		"peak memory %s %s, %.0f bytes per account; largest error %.1e.", run.Accounts, run.Edges, run.Micros, run.CPUMicros,
-		ui.Size(slices.Max(run.Peaks)), where, run.PerAccount, run.MaxError)
+		human.Size(slices.Max(run.Peaks)), where, run.PerAccount, run.MaxError)
 }
 
 // showNaive compares the straightforward computation with the last propagation.
@@ -126,12 +127,12 @@ func (b *bench) showNaive() {
 	b.ui.Say("\nThe straightforward computation, with math/big alone and without packing, was measured on %d of the "+
 		"%d accounts, with %d of the %d edges. Its scores are right. Scaled up to all accounts, in CPU seconds:",
 		n.Accounts, run.Accounts, n.Edges, run.Edges)
-	t := new(ui.Table)
+	t := new(human.Table)
 	t.Add("phase", "naive", "here", "ratio")
 	for _, p := range append(slices.Clone(n.Phases), n.Total) {
 		t.Add(p.label, seconds(p.Naive), seconds(p.Own), ui.Figure(p.Ratio))
 	}
-	t.Say(b.ui)
+	b.ui.Table(t)
 }
 
 func seconds(s float64) string { return fmt.Sprintf("%.2f", s) }

@@ -13,11 +13,11 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/cmd/riskprop/internal/causal"
-	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/node"
 	"riskprop/party/partytest/long"
+	"riskprop/party/partytest/testbed"
 	"riskprop/party/session"
 	"riskprop/schema"
 )

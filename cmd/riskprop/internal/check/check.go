@@ -16,12 +16,13 @@ import (
 	"path/filepath"
 	"slices"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/matching"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/crypto/fixed"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -29,7 +30,7 @@ import (
 
 // Options name the data to look at.
 type Options struct {
-	Data    files.Folder  `placeholder:"DIR" xor:"data" required:"" help:"Folder of a bank, which has the bank's name, or a folder with one for each of several banks."`
+	Data    param.Folder  `placeholder:"DIR" xor:"data" required:"" help:"Folder of a bank, which has the bank's name, or a folder with one for each of several banks."`
 	Config  string        `placeholder:"FILE" xor:"data" required:"" help:"Configuration of a member, in place of --data: says where its data are, and who takes part."`
 	Session string        `placeholder:"FILE" help:"Parameters of a propagation (default: the usual rules, with 3 iterations)."`
 	With    []config.Name `placeholder:"BANK,…" help:"Other banks that take part (default: all that have a folder beside it in --data, or else all that the transactions name)."`
@@ -75,7 +76,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 func match(u *ui.UI, ledgers []*ledger.Ledger, t terms) (problems int) {
 	matched := ledger.Match(ledgers)
 	u.Say("")
-	matching.Of(ledgers, matched).Show(u)
+	u.Matching(folders.Matches(ledgers, matched))
 	for i, m := range matched {
 		for _, p := range m.Peers {
 			if propagate.ExceedsUnmatched(t.PropagateManifest, p) {
@@ -129,13 +130,13 @@ func (o Options) banks() (banks []bank, members []string, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if _, err := os.Stat(filepath.Join(dir, folders.AccountsFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil {
 		name := filepath.Base(dir)
 		return []bank{{name, string(o.Data)}}, members, schema.ValidateName(name)
 	}
-	found, err := filepath.Glob(filepath.Join(dir, "*", folders.AccountsFile))
+	found, err := filepath.Glob(filepath.Join(dir, "*", config.AccountsFile))
 	if err != nil || len(found) == 0 {
-		return nil, nil, fmt.Errorf("%s holds no %s, and no folder in it does: name the folder of a bank", o.Data, folders.AccountsFile)
+		return nil, nil, fmt.Errorf("%s holds no %s, and no folder in it does: name the folder of a bank", o.Data, config.AccountsFile)
 	}
 	for _, path := range found {
 		name := filepath.Base(filepath.Dir(path))
@@ -174,7 +175,7 @@ func (o Options) configured(members []string) ([]bank, []string, error) {
 // problems with them.
 func look(u *ui.UI, b bank, members []string, t terms) (l *ledger.Ledger, problems int, err error) {
 	u.Show("  reading %s …", b.folder)
-	input, err := folders.ReadBank(b.folder)
+	input, err := config.ReadBank(b.folder)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -202,7 +203,9 @@ func look(u *ui.UI, b bank, members []string, t terms) (l *ledger.Ledger, proble
 	f.addMargin(t)
 	f.say(u, b.folder, t)
 	if !guessed {
-		matching.WarnIdle(u, l, members)
+		if err := analysis.CheckMembers(l, members); err != nil {
+			u.Warn("%v", err)
+		}
 	}
 	if guessed && len(f.peers) > 0 {
 		u.Say("This is as if all other banks in the data (%d) took part. Say with --with which do.", len(f.peers))
@@ -249,7 +252,7 @@ func (f *facts) refusals(t terms) (reasons []string) {
 	}
 	for _, peer := range f.peers {
 		if peer.edges > int(t.MaxEdges) {
-			add("there are %d transactions with %s, and max_edges of the session is %d: agree on more", peer.edges, ui.Printable(peer.name), t.MaxEdges)
+			add("there are %d transactions with %s, and max_edges of the session is %d: agree on more", peer.edges, human.Printable(peer.name), t.MaxEdges)
 		}
 	}
 	if limit := int(t.MaxSingleSource); t.LimitDisclosure && t.MinSources < 2 && f.payers[1] > limit {

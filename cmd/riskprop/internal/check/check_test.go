@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 )
 
 // TestPeriodsThatDoNotCount: income from outside in a later period is no reason against a session
@@ -32,7 +32,7 @@ func TestPeriodsThatDoNotCount(t *testing.T) {
 	}
 	for rule, good := range map[string]bool{"ignore": true, "income": false} {
 		u, _, stderr := ui.Screens(nil)
-		err := (Options{Data: files.Folder("alice"), Session: rule + ".yaml", With: []config.Name{"bob"}}).Run(t.Context(), u)
+		err := (Options{Data: param.Folder("alice"), Session: rule + ".yaml", With: []config.Name{"bob"}}).Run(t.Context(), u)
 		if (err == nil) != good {
 			t.Errorf("%s: %v\n%s", rule, err, stderr)
 		}

@@ -3,9 +3,9 @@ package check
 import (
 	"cmp"
 
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/modular"
+	"riskprop/party/config"
 	"riskprop/schema"
 )
 

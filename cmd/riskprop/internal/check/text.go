@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 )
 
 // say says what is in the data, what a run costs, and what its scores reveal.
@@ -35,7 +36,7 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 	for _, p := range f.peers {
 		all += p.income
 	}
-	table := ui.Table{}
+	table := human.Table{}
 	add := func(name string, amount float64, remark string) {
 		if amount > 0 {
 			table.Add(name, percent(amount, all), remark)
@@ -48,7 +49,7 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 	rest := 0.0
 	for i, p := range f.peers {
 		if i < maxPeers {
-			add(ui.Printable(p.name), p.income, "")
+			add(human.Printable(p.name), p.income, "")
 		} else {
 			rest += p.income
 		}
@@ -56,7 +57,7 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 	add(fmt.Sprintf("%d more banks", len(f.peers)-maxPeers), rest, "")
 	add("banks that do not take part", f.outside, map[bool]string{true: "counts with a score of 0", false: "does not count"}[t.Outside])
 	if all > 0 {
-		table.Say(u)
+		u.Table(&table)
 	}
 	if f.counts.Repeated > 0 {
 		u.Say("Transactions like another one, with the same accounts, period and amount: %d. Are some of them listed twice?", f.counts.Repeated)
@@ -74,7 +75,7 @@ func (f *facts) sayCost(u *ui.UI, t terms) {
 	}
 	u.Say("A run with %d iterations%s, and a key of 2048 bits, costs this bank about "+
 		"%s on the log, %s of memory and %s on one core, besides waiting for the others.",
-		len(t.Delta), periods, ui.Size(c.written), ui.Size(c.memory), ui.Duration(c.cpu))
+		len(t.Delta), periods, human.Size(c.written), human.Size(c.memory), human.Duration(c.cpu))
 }
 
 // sayPayers shows which scores could reveal those of others.
@@ -88,7 +89,7 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 		return
 	}
 	u.Say("What scores reveal: with few payers at other banks, the final score of an account can tell the scores of these payers.")
-	table := ui.Table{Left: []int{0, 3}}
+	table := human.Table{Left: []int{0, 3}}
 	table.Add("payers at other banks", "accounts", "share", "withheld with")
 	table.Add("0", strconv.Itoa(f.payers[0]), f.share(f.payers[0]))
 	for n := 1; n < len(f.payers); n++ {
@@ -96,7 +97,7 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 			fmt.Sprintf("min_sources: %d, which withholds %s of all scores", n+1, f.share(f.withheld(n+1, t))))
 	}
 	table.Add("more", strconv.Itoa(f.manyPayers), f.share(f.manyPayers))
-	table.Say(u)
+	u.Table(&table)
 	u.Say("What is withheld is missing in the ranking: riskprop evaluate measures how much worse that becomes.")
 	if k := int(t.MinSources); k > 0 {
 		u.Say("The session has min_sources: %d, which withholds %s of all scores.", k, f.share(f.withheld(k, t)))
@@ -109,7 +110,7 @@ func (f *facts) share(accounts int) string { return percent(float64(accounts), f
 // percent returns a part of a whole in words.
 func percent(part, whole float64) string {
 	if whole == 0 {
-		return ui.Unknown
+		return human.Unknown
 	}
 	return fmt.Sprintf("%.0f %%", 100*part/whole)
 }

@@ -26,8 +26,9 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -187,8 +188,8 @@ func (c *checker) checkClock() {
 	released := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // nothing runs before the first release
 	if now.Before(released) || now.Year() > 2200 {
 		c.fail("clock", "set the clock of this machine, preferably by NTP: certificates and deadlines depend on it",
-			"the clock of this machine shows %s", now.Format(ui.StatusTime))
+			"the clock of this machine shows %s", now.Format(human.Time))
 		return
 	}
-	c.ok("clock", "the clock of this machine shows %s", now.Format(ui.StatusTime))
+	c.ok("clock", "the clock of this machine shows %s", now.Format(human.Time))
 }

@@ -19,9 +19,9 @@ import (
 	"riskprop/bus/certificate"
 	"riskprop/bus/jet"
 	"riskprop/bus/linktest"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
 
@@ -198,7 +198,7 @@ func TestFiles(t *testing.T) {
 	}
 	other, err := config.NewIdentity("alice", config.Member, strings.NewReader(strings.Repeat("another seed", 3)))
 	check(err)
-	check(config.WriteIdentity("other.yaml", other, nil))
+	check(testbed.WriteIdentity("other.yaml", other, nil))
 	identity, err := os.ReadFile("alice/identity.yaml")
 	check(err)
 	busy, err := net.Listen("tcp", "127.0.0.1:0")

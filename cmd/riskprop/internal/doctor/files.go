@@ -10,13 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/answers"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/passphrase"
-	"riskprop/cmd/riskprop/internal/ui"
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/disk"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 )
 
@@ -41,7 +40,7 @@ func (c *checker) checkConsortium() {
 	}
 	c.consortium, c.roster = consortium, consortium.Roster()
 	c.ok("consortium", "%s: any %d of the members %s can open scores; the fingerprint %s must be the same at all parties",
-		c.party.Consortium, consortium.Threshold+1, ui.List(c.roster.Names()), consortium.Fingerprint())
+		c.party.Consortium, consortium.Threshold+1, human.List(c.roster.Names()), consortium.Fingerprint())
 }
 
 // checkIdentity reads the identity, and the passphrase file if there is one. It compares the keys
@@ -56,7 +55,7 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		}
 		c.ok("passphrase", "it comes from %s", c.party.Passphrase)
 	}
-	id, err := passphrase.ReadIdentity(ctx, c.ui, c.party)
+	id, err := c.ui.Hooks(zerolog.Nop()).ReadIdentity(ctx, c.party)
 	if err != nil {
 		c.fail("identity", "name the right file in the configuration, and where its passphrase is (passphrase_file) if it has one; the file must belong to this user (chown), and to nobody else (chmod 600); if the identity is lost, "+
 			"make a new one and a new consortium file", "%v", err)
@@ -101,12 +100,12 @@ func (c *checker) checkKnown(id *config.Identity) bool {
 // checkData reads the accounts and transactions.
 func (c *checker) checkData() {
 	const remedy = "set data in the configuration to the folder with " +
-		folders.AccountsFile + " and " + folders.TransactionsFile
+		config.AccountsFile + " and " + config.TransactionsFile
 	if c.party.Data == "" {
 		c.fail("data", remedy, "no folder is configured")
 		return
 	}
-	input, err := folders.ReadBank(c.party.Data)
+	input, err := config.ReadBank(c.party.Data)
 	if err != nil {
 		c.fail("data", remedy, "%v", err)
 		return
@@ -116,7 +115,7 @@ func (c *checker) checkData() {
 		return
 	}
 	l, err := input.Read(ledger.DefaultRules(), c.party.Name, c.roster.Names())
-	switch current, refused := input.Read(folders.DefaultRules(), c.party.Name, c.roster.Names()); {
+	switch current, refused := input.Read(config.Parameters{}.Rules(), c.party.Name, c.roster.Names()); {
 	case refused == nil && err == nil:
 		l = current
 	case refused == nil:
@@ -129,7 +128,7 @@ func (c *checker) checkData() {
 		c.fail("data", "correct the file: riskprop check --config "+c.config+" lists its problems", "%v", err)
 		return
 	}
-	c.results = answers.Size(len(l.Accounts))
+	c.results = analysis.Size(len(l.Accounts))
 	if len(l.Warnings) > 0 {
 		c.warn("data", "check whether this is intended", "%s: %s", c.party.Data, l.Warnings[0])
 		return
@@ -148,7 +147,7 @@ func (c *checker) checkScores() {
 		c.fail("scores", "set scores in the configuration to the folder for the results", "no folder is configured")
 		return
 	}
-	folder := files.Output{Dir: filepath.Dir(c.party.Scores), Private: true, Shared: true}
+	folder := disk.Output{Dir: filepath.Dir(c.party.Scores), Private: true, Shared: true}
 	if err := folder.Check(filepath.Join(filepath.Base(c.party.Scores), "doctor")); err != nil {
 		c.fail("scores", "make the folder writable for this user, or name another one", "%v", err)
 		return
@@ -162,13 +161,13 @@ func (c *checker) checkScores() {
 	}
 	if err == nil && free < c.results {
 		c.warn("room", "free space there, or name a folder on another disk under scores",
-			"the results of a run take %s, and the disk with %s has room for %s", ui.Size(c.results), c.party.Scores, ui.Size(free))
+			"the results of a run take %s, and the disk with %s has room for %s", human.Size(c.results), c.party.Scores, human.Size(free))
 	}
 }
 
 // checkState checks that the party can write down which log it has written to.
 func (c *checker) checkState() {
-	if err := member.CheckState(c.party); err != nil {
+	if err := (disk.Output{Dir: c.party.State, Private: true, Shared: true}).Check(c.party.Name + "-doctor.watermark"); err != nil {
 		c.fail("state", "name a folder that this user can write to in the configuration, under state", "%v", err)
 	}
 }
@@ -180,7 +179,7 @@ func (c *checker) checkKeys(ctx context.Context) {
 		return
 	}
 	c.checkPrivate("keys", c.party.Keys)
-	shares, err := filepath.Glob(member.ShareFile(c.party, "*"))
+	shares, err := filepath.Glob(c.party.ShareFile("*"))
 	if err != nil || c.roster == nil {
 		return // the folder's name is a pattern, or the missing consortium was reported before
 	}

@@ -10,8 +10,8 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -40,7 +40,7 @@ func (c *checker) checkServer(server string, connection *jet.Conn) bool {
 	}
 	if len(problems) == 0 {
 		c.ok("server", "%s runs nats-server %s, with a max_payload of %s",
-			server, ui.Printable(connection.ConnectedServerVersion()), ui.Size(connection.MaxPayload()))
+			server, human.Printable(connection.ConnectedServerVersion()), human.Size(connection.MaxPayload()))
 	}
 	return c.Failed == failed
 }
@@ -119,10 +119,10 @@ func (c *checker) checkLine(ctx context.Context, l *line) {
 	sent, took, err := l.TimeUpload(ctx, c.roster.Names()[0], schema.MaxRecord)
 	rate := 8 * float64(sent) / float64(max(1, took.Microseconds()))
 	detail := fmt.Sprintf("%.1f Mbit/s: sending a part of %s takes %v, including one round trip",
-		rate, ui.Size(int64(sent)), took.Round(time.Millisecond))
+		rate, human.Size(int64(sent)), took.Round(time.Millisecond))
 	switch {
 	case err != nil:
-		c.warn("line", remedy, "a part of %s has not arrived after %v: %v", ui.Size(int64(sent)), took.Round(time.Second), err)
+		c.warn("line", remedy, "a part of %s has not arrived after %v: %v", human.Size(int64(sent)), took.Round(time.Second), err)
 	case rate < slowLine:
 		c.warn("line", remedy, "%s", detail)
 	default:

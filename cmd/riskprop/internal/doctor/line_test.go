@@ -11,8 +11,8 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/linktest"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/member"
+	"riskprop/party/client"
+	"riskprop/party/config"
 )
 
 // The heads take longer to download than any fixed timeout of the checks, and timing a part stores
@@ -22,7 +22,7 @@ func TestLongDownload(t *testing.T) {
 	s := newSite(t).start(true)
 	s.timeout = time.Second
 	p := &config.Party{Name: "bob", Servers: []string{s.URL}, Log: config.DefaultLog, CA: "ca.pem"}
-	bob, done, err := member.Dial(t.Context(), p, s.IDs["bob"], zerolog.Nop())
+	bob, done, err := client.Dial(t.Context(), p, s.IDs["bob"], zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}

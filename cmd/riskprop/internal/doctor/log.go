@@ -11,9 +11,9 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/causal"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -54,7 +54,7 @@ type rights interface {
 
 // checkLog checks the log, through the servers that admit the party.
 func (c *checker) checkLog(ctx context.Context, servers []string) {
-	credentials, err := member.Credentials(c.party, c.id)
+	credentials, err := client.Credentials(c.party, c.id)
 	if err != nil {
 		c.fail("log", "correct the configuration", "%v", err)
 		return
@@ -92,13 +92,13 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 
 // newLogCheck prepares the record.
 func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, error)) (*logCheck, error) {
-	session := member.NoteSession()
-	l := &logCheck{checker: c, log: log, rights: of, slot: member.NoteSlot(session, c.id.Name), peers: make(map[string]peer)}
+	session := client.NoteSession()
+	l := &logCheck{checker: c, log: log, rights: of, slot: client.NoteSlot(session, c.id.Name), peers: make(map[string]peer)}
 	if c.id.Role != config.Member {
 		return l, nil
 	}
 	var err error
-	l.slot, l.data, err = member.Note(c.id, c.roster, session, reasonOf(c.consortium.Fingerprint()))
+	l.slot, l.data, err = client.Note(c.id, c.roster, session, reasonOf(c.consortium.Fingerprint()))
 	return l, err
 }
 
@@ -123,7 +123,7 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 	const remedy = "check the name of the log in the configuration, and ask the operator whether the servers are running, " +
 		"and the log was created (riskprop log create)"
 	for _, name := range l.roster.Names() {
-		head := member.NoteSlot(l.slot.Session, name)
+		head := client.NoteSlot(l.slot.Session, name)
 		part := head
 		if part.Part = 0; l.id.Role == config.Member {
 			part.To = l.id.Name
@@ -179,6 +179,9 @@ func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
 	return false
 }
 
+// skewWarning is the difference from the log's clock that is worth a warning.
+const skewWarning = 2 * time.Second
+
 // keep keeps a record if it is that of this run, or the head of another member.
 func (l *logCheck) keep(record bus.Record) {
 	slot, err := schema.ParseSubject(record.Subject)
@@ -191,7 +194,7 @@ func (l *logCheck) keep(record bus.Record) {
 		l.own, l.after = record, l.now() // the common stream stamps it, which can be seconds after Append
 	case slot.From == l.id.Name:
 	case err != nil:
-		l.peers[slot.From] = peer{record.Time, ui.Unknown, "has written for a consortium with other members or keys than " + l.party.Consortium + " lists"}
+		l.peers[slot.From] = peer{record.Time, human.Unknown, "has written for a consortium with other members or keys than " + l.party.Consortium + " lists"}
 	default:
 		l.peers[slot.From] = peer{record.Time, event.Head.Software, l.differs(event.Head)}
 	}
@@ -207,7 +210,7 @@ func (l *logCheck) differs(head *schema.Head) string {
 	if !tested || fingerprint == l.consortium.Fingerprint() {
 		return ""
 	}
-	return "has a file with the fingerprint " + ui.Printable(fingerprint)
+	return "has a file with the fingerprint " + human.Printable(fingerprint)
 }
 
 // others returns the names of the other members.
@@ -226,7 +229,7 @@ func (l *logCheck) checkRights(ctx context.Context) {
 	others := l.others()
 	inbox := schema.Slot{Session: l.slot.Session, Proto: schema.Keygen, To: others[0], From: others[1]}
 	switch {
-	case rights.MayWrite(member.NoteSlot(l.slot.Session, others[0]).Subject()):
+	case rights.MayWrite(client.NoteSlot(l.slot.Session, others[0]).Subject()):
 		l.fail("rights", reconfigure+": until then one member can block another",
 			"the server lets %s write under the name of %s", l.id.Name, others[0])
 	case rights.MayRead(inbox.Subject()):
@@ -279,15 +282,15 @@ func (l *logCheck) checkSkew() {
 	}
 	const remedy = "set the clock of this machine, preferably by NTP; if it is right, tell the operator: " +
 		"both clocks count for deadlines"
-	detail := fmt.Sprintf("the clock of this machine is %s %s that of the log", ui.Duration(skew.Seconds()), direction)
+	detail := fmt.Sprintf("the clock of this machine is %s %s that of the log", human.Duration(skew.Seconds()), direction)
 	switch {
-	case skew > member.SkewFailure:
+	case skew > client.MaxSkew:
 		l.fail("skew", remedy, "%s", detail)
-	case skew > member.SkewWarning:
+	case skew > skewWarning:
 		l.warn("skew", remedy, "%s", detail)
 	default:
 		l.ok("skew", "the clocks of this machine and of the log agree to %s",
-			ui.Duration((skew + l.after.Sub(l.before)).Seconds()))
+			human.Duration((skew + l.after.Sub(l.before)).Seconds()))
 	}
 }
 
@@ -307,18 +310,18 @@ func (l *logCheck) checkPeers() {
 		}
 		ago := "at an unknown time"
 		if !p.at.IsZero() {
-			ago = ui.Duration(max(0, l.now().Sub(p.at).Seconds())) + " ago"
+			ago = human.Duration(max(0, l.now().Sub(p.at).Seconds())) + " ago"
 		}
 		seen = append(seen, fmt.Sprintf("%s %s (riskprop %s)", name, ago, p.software))
 		if p.differs != "" {
 			l.warn("peers", "compare the fingerprint of the consortium by telephone: one of the two may have an old file", "%s %s", name, p.differs)
-		} else if p.software != ui.Build() {
+		} else if p.software != config.Build() {
 			versions = append(versions, name)
 		}
 	}
 	detail := "last seen: " + strings.Join(seen, ", ")
 	if len(versions) > 0 {
-		l.warn("peers", "agree on one version, and upgrade between two sessions", "%s; this is riskprop %s", detail, ui.Build())
+		l.warn("peers", "agree on one version, and upgrade between two sessions", "%s; this is riskprop %s", detail, config.Build())
 		return
 	}
 	l.ok("peers", "%s", detail)

@@ -11,9 +11,9 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/mem"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
 )
 
 // permitted are rights to write and to read everything, or nothing.

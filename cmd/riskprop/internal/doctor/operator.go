@@ -8,15 +8,15 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/cmd/riskprop/internal/logspec"
+	"riskprop/party/human"
 )
 
 // checkStream checks the streams and consumers of the log, which only the operator can see.
 func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	p := c.party
-	log := member.DescribeLog(p, c.consortium)
-	log.RetryFor, log.NewQuota = c.timeout, member.FirstQuota
+	log := logspec.Describe(p, c.consortium)
+	log.RetryFor, log.NewQuota = c.timeout, logspec.FirstQuota
 	switch err := jet.CheckAccount(ctx, connection, log); {
 	case errors.Is(err, jet.ErrLimit):
 		c.report("limits", readServerLog, err)
@@ -34,7 +34,7 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 			"there is no log %s on these servers", p.Log)
 		return
 	case errors.Is(err, bus.ErrNone), errors.As(err, &wrong):
-		c.fail("log", "run riskprop log create: it creates what is missing, and corrects the rest", "%s", member.OneLine(err))
+		c.fail("log", "run riskprop log create: it creates what is missing, and corrects the rest", "%s", human.OneLine(err))
 		return
 	case errors.Is(err, jet.ErrOld):
 		c.fail("log", "write the name of a new log into the configurations of all parties, under log", "%v", err)
@@ -75,18 +75,18 @@ func (c *checker) checkStores(ctx context.Context, connection *jet.Conn, log jet
 // checkQuota says how full a stream is.
 func (c *checker) checkQuota(s jet.StreamState) {
 	if s.AlmostFull() && s.Member == "" {
-		c.warn("log", member.EnlargeCommon, "%s has used %s of %s: when it is full, all members wait",
-			s.Name, ui.Size(int64(s.Bytes)), ui.Size(s.Quota))
+		c.warn("log", logspec.EnlargeCommon, "%s has used %s of %s: when it is full, all members wait",
+			s.Name, human.Size(int64(s.Bytes)), human.Size(s.Quota))
 		return
 	}
 	if s.AlmostFull() {
 		c.warn("log", "give each member more room with riskprop log create --quota, or begin a new log",
 			"%s has used %.0f %% of its quota of %s: when it is full, %s cannot write",
-			s.Name, 100*float64(s.Bytes)/float64(s.Quota), ui.Size(s.Quota), s.Member)
+			s.Name, 100*float64(s.Bytes)/float64(s.Quota), human.Size(s.Quota), s.Member)
 		return
 	}
 	c.ok("log", "%s has the right settings (records: %d, %s, replicas: %d)",
-		s.Name, s.Messages, ui.Size(int64(s.Bytes)), s.Replicas)
+		s.Name, s.Messages, human.Size(int64(s.Bytes)), s.Replicas)
 }
 
 // checkReplicas warns if another server must not fail, or be restarted, yet.

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/client"
+	"riskprop/party/human"
 )
 
 const (
@@ -61,7 +61,7 @@ func (c *checker) readRoots() (*x509.CertPool, error) {
 	if c.party.CA == "" {
 		return nil, nil
 	}
-	pem, err := member.ReadRoots(c.party.CA)
+	pem, err := client.ReadRoots(c.party.CA)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (c *checker) readRoots() (*x509.CertPool, error) {
 func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509.CertPool) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	route, err := jet.Probe(ctx, server.String(), member.Proxy(c.party))
+	route, err := jet.Probe(ctx, server.String(), client.Proxy(c.party))
 	if !c.checkRoute(ctx, server, route, err) {
 		return false
 	}
@@ -96,7 +96,7 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 	default:
 		name := "the server"
 		if route.Version != "" {
-			name = "nats-server " + ui.Printable(route.Version)
+			name = "nats-server " + human.Printable(route.Version)
 		}
 		return c.checkCertificate(route.TLS.PeerCertificates, server.Hostname(), roots, name)
 	}
@@ -141,7 +141,7 @@ func (c *checker) checkCertificate(chain []*x509.Certificate, host string, roots
 	for _, certificate := range chain[1:] {
 		intermediates.AddCert(certificate)
 	}
-	begin, end := leaf.NotBefore.UTC().Format(ui.StatusTime), leaf.NotAfter.UTC().Format(ui.StatusTime)
+	begin, end := leaf.NotBefore.UTC().Format(human.Time), leaf.NotAfter.UTC().Format(human.Time)
 	valid := leaf.NotBefore.Add(time.Second) // the dates are checked apart from the chain
 	switch _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: valid}); {
 	case now.After(leaf.NotAfter):
@@ -169,7 +169,7 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 	if c.id == nil {
 		return false // reported before
 	}
-	credentials, err := member.Credentials(c.party, c.id)
+	credentials, err := client.Credentials(c.party, c.id)
 	if err != nil {
 		c.fail("account", "correct the configuration", "%v", err)
 		return false
@@ -234,7 +234,7 @@ func (c *checker) checkMonitors(ctx context.Context) {
 // members. The disk can have less than the server has found when it started; that is seen only on the
 // server's own machine.
 func (c *checker) checkRoom(address string, s storage) {
-	used, limit := ui.Size(int64(s.Used)), ui.Size(int64(s.Config.Limit))
+	used, limit := human.Size(int64(s.Used)), human.Size(int64(s.Config.Limit))
 	room := s.Config.Limit
 	if free, err := c.free(s.Config.Store); err == nil {
 		room = min(room, s.Used+uint64(free))
@@ -248,7 +248,7 @@ func (c *checker) checkRoom(address string, s storage) {
 			"%s: %s of %s are used; when the storage is full, the log accepts no more records", address, used, limit)
 	case s.Quotas > room:
 		c.warn("room", "free space on the server's disk, or move the store to a larger one; then restart the server",
-			"%s: the quotas of the log are %s together, and the server has room for %s", address, ui.Size(int64(s.Quotas)), ui.Size(int64(room)))
+			"%s: the quotas of the log are %s together, and the server has room for %s", address, human.Size(int64(s.Quotas)), human.Size(int64(room)))
 	default:
 		c.ok("room", "%s: %s of %s are used", address, used, limit)
 	}

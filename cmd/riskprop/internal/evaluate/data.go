@@ -8,8 +8,9 @@ import (
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
@@ -29,7 +30,7 @@ func readData(u *ui.UI, dir string) (*experiment, error) {
 	launderers, risky := 0, false
 	for _, l := range in.Ledgers {
 		risky = risky || slices.ContainsFunc(l.Accounts, func(a ledger.Account) bool { return a.Score > 0 })
-		path := filepath.Join(dir, l.Bank, folders.LabelsFile)
+		path := filepath.Join(dir, l.Bank, config.LabelsFile)
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return nil, fmt.Errorf("the launderers of %s are not known: %w", l.Bank, err)
@@ -42,10 +43,10 @@ func readData(u *ui.UI, dir string) (*experiment, error) {
 		launderers += own.sought()
 	}
 	if launderers == 0 {
-		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure", folders.LabelsFile, dir)
+		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure", config.LabelsFile, dir)
 	}
 	if !risky {
-		return nil, fmt.Errorf("all initial scores in %s are 0, so there is nothing to propagate: put scores into %s", dir, folders.AccountsFile)
+		return nil, fmt.Errorf("all initial scores in %s are 0, so there is nothing to propagate: put scores into %s", dir, config.AccountsFile)
 	}
 	return e, nil
 }
@@ -62,7 +63,7 @@ func parseLabels(u *ui.UI, name string, text []byte, l *ledger.Ledger) (labels, 
 	}
 	for _, id := range slices.Sorted(maps.Keys(own.ByID)) {
 		if !known[id] {
-			return nil, fmt.Errorf("%s: no account %s is in %s: correct the id, or remove the line", name, ui.Printable(id), folders.AccountsFile)
+			return nil, fmt.Errorf("%s: no account %s is in %s: correct the id, or remove the line", name, human.Printable(id), config.AccountsFile)
 		}
 	}
 	u.Note("%s", own.Summary)
@@ -90,7 +91,7 @@ func (e *experiment) report(name string) (*report, error) {
 	for c, q := range result {
 		r.samples[c] = []Quality{q}
 	}
-	r.Matching = matching.Of(e.ledgers, ledger.Match(e.ledgers))
+	r.Matching = folders.Matches(e.ledgers, ledger.Match(e.ledgers))
 	r.list()
 	return r, nil
 }

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"riskprop/cmd/riskprop/internal/economy"
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 )
 
@@ -19,7 +19,7 @@ type Options struct {
 	Seed     uint64       `default:"1" help:"Seed of the first network; the others have the next ones."`
 	Accounts int          `default:"20000" help:"Accounts of all banks together."`
 	Banks    int          `default:"3" help:"Banks, 3 to 31."`
-	Data     files.Folder `placeholder:"DIR" help:"Measure on these data instead: a folder for each bank, where labels.csv has the launderers."`
+	Data     param.Folder `placeholder:"DIR" help:"Measure on these data instead: a folder for each bank, where labels.csv has the launderers."`
 	JSON     bool         `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
 }
 
@@ -41,7 +41,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if report.Matching != nil {
-		report.Matching.Show(u)
+		u.Matching(report.Matching)
 	}
 	report.show(u)
 	if o.JSON {

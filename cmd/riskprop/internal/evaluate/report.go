@@ -4,8 +4,9 @@ import (
 	"fmt"
 
 	"riskprop/cmd/riskprop/internal/economy"
-	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/human"
 )
 
 // report is the result of an evaluation.
@@ -17,7 +18,7 @@ type report struct {
 	Banks    int      `json:"banks"`
 	Cases    []figure `json:"cases"`
 
-	Matching matching.Consortium `json:"matching,omitempty"` // of a user's data
+	Matching map[string][]analysis.Match `json:"matching,omitempty"` // of a user's data
 
 	periods int  // of a user's data
 	layers  bool // the labels tell for which launderers no bank has seen cash
@@ -105,7 +106,7 @@ func (r *report) show(u *ui.UI) {
 			r.Accounts, r.Banks, r.Seeds)
 		u.Say("All figures are in percent, with 95 %% intervals:")
 	}
-	t := &ui.Table{Left: []int{0, 1}}
+	t := &human.Table{Left: []int{0, 1}}
 	t.Add("precision", "of the shortest list that has a fifth of the launderers")
 	t.Add("average", "average precision, over the whole ranking")
 	t.Add("found", "launderers that are among the first 100 accounts of their bank")
@@ -113,7 +114,7 @@ func (r *report) show(u *ui.UI) {
 		t.Add("layers", "the same for those where no bank has seen cash, so that nobody knows them beforehand")
 	}
 	t.Add("gain", "joint minus alone")
-	t.Say(u)
+	u.Table(t)
 	r.showRules(u)
 	r.showSettings(u)
 	r.showMinSources(u)
@@ -142,7 +143,7 @@ func (r *report) columns() []string {
 // showRules compares what counts as income.
 func (r *report) showRules(u *ui.UI) {
 	u.Say("Rules:")
-	t := &ui.Table{Left: []int{0, 3}}
+	t := &human.Table{Left: []int{0, 3}}
 	t.Add(append([]string{"rules", "delta", "iterations", "who"}, r.columns()...)...)
 	add := func(cells []string, samples func(measure int) []float64) {
 		for measure := range r.columns() {
@@ -158,13 +159,13 @@ func (r *report) showRules(u *ui.UI) {
 		add([]string{"", "", "", "joint"}, joint)
 		add([]string{"", "", "", "gain"}, func(m int) []float64 { return minus(joint(m), alone(m)) })
 	}
-	t.Say(u)
+	u.Table(t)
 }
 
 // showSettings compares delta, iterations and periods.
 func (r *report) showSettings(u *ui.UI) {
 	u.Say("Settings, joint: precision / average, by the number of iterations in each period:")
-	t := &ui.Table{Left: []int{0}}
+	t := &human.Table{Left: []int{0}}
 	header := []string{"rules", "periods", "delta"}
 	for _, iterations := range grid.iterations {
 		header = append(header, fmt.Sprint(iterations))
@@ -185,14 +186,14 @@ func (r *report) showSettings(u *ui.UI) {
 			}
 		}
 	}
-	t.Say(u)
+	u.Table(t)
 }
 
 // showMinSources shows what it costs to keep scores closed that could reveal another bank's.
 func (r *report) showMinSources(u *ui.UI) {
 	u.Say("min_sources, with own funds, delta %v, %d iterations. Accounts whose scores stay closed are ranked as the bank does alone.",
 		suggested.Delta, suggested.Iterations)
-	t := new(ui.Table)
+	t := new(human.Table)
 	t.Add(append([]string{"min_sources", "scores closed"}, r.columns()...)...)
 	for _, least := range minSources {
 		s := suggested
@@ -203,19 +204,19 @@ func (r *report) showMinSources(u *ui.UI) {
 		}
 		t.Add(row...)
 	}
-	t.Say(u)
+	u.Table(t)
 }
 
 // showWorlds shows where a propagation helps, and where it does not.
 func (r *report) showWorlds(u *ui.UI) {
 	u.Say("Worlds: precision. Reference: delta %v, %d iteration. The others: delta %v, %d iterations.",
 		classic.Delta, classic.Iterations, suggested.Delta, suggested.Iterations)
-	t := &ui.Table{Left: []int{0}}
+	t := &human.Table{Left: []int{0}}
 	t.Add("world", "initial score", "reference", "own funds: alone", "joint", "gain", "no wages: joint")
 	for _, w := range economy.Worlds() {
 		alone, joint := r.alone(w.Name, suggested, Precision), r.joint(w.Name, suggested, Precision)
 		t.Add(w.Text, cell(values(r.samples[initial(w.Name)], Precision)), cell(r.joint(w.Name, classic, Precision)),
 			cell(alone), cell(joint), cell(minus(joint, alone)), cell(r.joint(w.Name, wageless, Precision)))
 	}
-	t.Say(u)
+	u.Table(t)
 }

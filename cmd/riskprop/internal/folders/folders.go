@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,21 +15,12 @@ import (
 
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/plain"
 	"riskprop/schema"
 )
-
-// The files of a bank's folder.
-const (
-	AccountsFile     = "accounts.csv"
-	TransactionsFile = "transactions.csv"
-	MarginFile       = "margin.csv" // optional: payments booked just outside the period
-	ScoresFile       = "scores.csv"
-	LabelsFile       = "labels.csv" // not needed: the known launderers, and who is reported already
-)
-
-// maxFile is the largest size of a file that is read, in bytes: some 800 million payments.
-const maxFile = 1 << 36
 
 // Input is the data of all banks in a run.
 type Input struct {
@@ -53,18 +45,11 @@ func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*
 	byBank := make(map[string]ledger.Files)
 	for _, f := range folders {
 		byBank[f.Bank] = ledger.Files{
-			Accounts:     ledger.File{Name: filepath.Join(root, f.Bank, AccountsFile), Data: f.Accounts},
-			Transactions: ledger.File{Name: filepath.Join(root, f.Bank, TransactionsFile), Data: f.Transactions},
+			Accounts:     ledger.File{Name: filepath.Join(root, f.Bank, config.AccountsFile), Data: f.Accounts},
+			Transactions: ledger.File{Name: filepath.Join(root, f.Bank, config.TransactionsFile), Data: f.Transactions},
 		}
 	}
 	return parse(name, byBank, rules)
-}
-
-// DefaultRules returns the rules of commands that run without a session file: those of protocol 5.
-func DefaultRules() ledger.Rules {
-	rules := ledger.DefaultRules()
-	rules.Reconcile = true
-	return rules
 }
 
 // parse reads the files of every bank.
@@ -72,7 +57,7 @@ func parse(name string, folders map[string]ledger.Files, rules ledger.Rules) (*I
 	banks := slices.Sorted(maps.Keys(folders))
 	if len(banks) < schema.MinMembers || len(banks) > schema.MaxMembers {
 		return nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
-			name, len(banks), cmp.Or(strings.Join(banks, ", "), "no folder"), schema.MinMembers, schema.MaxMembers, AccountsFile, TransactionsFile)
+			name, len(banks), cmp.Or(strings.Join(banks, ", "), "no folder"), schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
 	}
 	in := &Input{Name: name}
 	for _, bank := range banks {
@@ -105,44 +90,11 @@ func readFolders(dir string) (map[string]ledger.Files, error) {
 		if err := schema.ValidateName(bank); err != nil {
 			return nil, fmt.Errorf("%s: a folder is named after its bank: %w", path, err)
 		}
-		if folders[bank], err = ReadBank(path); err != nil {
+		if folders[bank], err = config.ReadBank(path); err != nil {
 			return nil, err
 		}
 	}
 	return folders, nil
-}
-
-// ReadBank reads the files of a bank's folder.
-func ReadBank(dir string) (f ledger.Files, err error) {
-	if f.Accounts, err = readFile(filepath.Join(dir, AccountsFile)); err != nil {
-		return f, err
-	}
-	if f.Transactions, err = readFile(filepath.Join(dir, TransactionsFile)); err != nil {
-		return f, err
-	}
-	margin := filepath.Join(dir, MarginFile)
-	if _, err := os.Lstat(margin); errors.Is(err, fs.ErrNotExist) {
-		return f, nil
-	}
-	f.Margin, err = readFile(margin)
-	return f, err
-}
-
-// readFile reads a file of a bank's folder.
-func readFile(path string) (ledger.File, error) {
-	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return ledger.File{}, fmt.Errorf("%s is missing: the folder of a bank holds %s and %s", path, AccountsFile, TransactionsFile)
-	case err != nil:
-		return ledger.File{}, err
-	case !info.Mode().IsRegular():
-		return ledger.File{}, fmt.Errorf("%s is not a regular file", path)
-	case info.Size() > maxFile:
-		return ledger.File{}, fmt.Errorf("%s has %d bytes: at most %d are read", path, info.Size(), maxFile)
-	}
-	data, err := os.ReadFile(path)
-	return ledger.File{Name: path, Data: data}, err
 }
 
 // Banks returns the names of the banks, sorted.
@@ -197,11 +149,23 @@ func (in *Input) Warn(u *ui.UI) {
 	}
 }
 
-// ReadScores reads the results of one bank.
-func ReadScores(path string) ([]ledger.Score, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
+// Matches summarizes the matchings of ledgers, by bank.
+func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]analysis.Match {
+	byBank := make(map[string][]analysis.Match)
+	for i, l := range ledgers {
+		byBank[l.Bank] = analysis.Matches(l.Rules, matched[i])
 	}
-	return ledger.ParseScores(ledger.File{Name: path, Data: text})
+	return byBank
+}
+
+// LargestError returns the largest difference between the final scores of a run and those of the
+// plain computation. Results are sorted by bank, and their scores by account.
+func (in *Input) LargestError(delta []float64, results []plain.Result) float64 {
+	largest := 0.0
+	for i, want := range plain.Propagate(in.Ledgers, delta, in.Periods()) {
+		for k, s := range want.Scores {
+			largest = max(largest, math.Abs(s.Final-results[i].Scores[k].Final))
+		}
+	}
+	return largest
 }

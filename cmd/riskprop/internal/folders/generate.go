@@ -8,15 +8,17 @@ import (
 	"os"
 	"path/filepath"
 
+	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/economy"
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
+	"riskprop/party/config"
 )
 
 // GenerateOptions are those of the command gen.
 type GenerateOptions struct {
-	Out          files.Folder `required:"" placeholder:"DIR" help:"Folder for the data: a new one, or an empty one."`
+	Out          param.Folder `required:"" placeholder:"DIR" help:"Folder for the data: a new one, or an empty one."`
 	Banks        int          `default:"3" help:"Banks, 3 to 31."`
 	Accounts     int          `default:"120" help:"Accounts of all banks together."`
 	Transactions int          `default:"360" help:"Transactions of all banks together, without --labelled."`
@@ -77,13 +79,13 @@ func Unused(dir string) error {
 
 // Write writes the banks' folders into dir.
 func Write(dir string, folders []exampledata.Folder) error {
-	var list []files.File
+	var list []disk.File
 	for _, f := range folders {
-		list = append(list, files.File{Path: filepath.Join(f.Bank, AccountsFile), Data: f.Accounts},
-			files.File{Path: filepath.Join(f.Bank, TransactionsFile), Data: f.Transactions})
+		list = append(list, disk.File{Path: filepath.Join(f.Bank, config.AccountsFile), Data: f.Accounts},
+			disk.File{Path: filepath.Join(f.Bank, config.TransactionsFile), Data: f.Transactions})
 		if f.Labels != nil {
-			list = append(list, files.File{Path: filepath.Join(f.Bank, LabelsFile), Data: f.Labels})
+			list = append(list, disk.File{Path: filepath.Join(f.Bank, config.LabelsFile), Data: f.Labels})
 		}
 	}
-	return files.Output{Dir: dir}.Write(list...)
+	return disk.Output{Dir: dir}.Write(list...)
 }

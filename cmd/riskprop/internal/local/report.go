@@ -3,17 +3,17 @@ package local
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/matching"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/human"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
-	"riskprop/party/propagate"
+	"riskprop/party/riskprop"
 )
 
 // risesShown is the number of accounts shown for each bank.
@@ -33,7 +33,7 @@ type Report struct {
 	BytesWritten map[string]int64 `json:"bytes_written,omitempty"` // on the log, by bank
 	Keygen       *keygen.Stats    `json:"keygen,omitempty"`
 
-	Matching matching.Consortium `json:"matching"`
+	Matching map[string][]analysis.Match `json:"matching"`
 }
 
 // Seconds are how long the phases of a run took.
@@ -44,17 +44,9 @@ type Seconds struct {
 	Total     float64 `json:"total"`
 }
 
-// newReport returns a report with what is known before the run.
-func newReport(j *job) Report {
-	return Report{
-		KeyBits: j.terms.Keygen.KeyBits, Parties: len(j.in.Ledgers), Threshold: j.terms.Keygen.Threshold,
-		Accounts: j.in.Accounts(), Transactions: j.in.Edges(), Periods: j.in.Periods(), Iterations: len(j.terms.Delta),
-	}
-}
-
 // showInput shows how much data the banks have.
 func showInput(u *ui.UI, in *folders.Input) {
-	t := new(ui.Table)
+	t := new(human.Table)
 	t.Add("bank", "accounts", "transactions")
 	for _, l := range in.Ledgers {
 		t.Add(l.Bank, fmt.Sprint(len(l.Accounts)), fmt.Sprint(len(l.Edges)))
@@ -63,13 +55,13 @@ func showInput(u *ui.UI, in *folders.Input) {
 }
 
 // showRises shows the accounts of every bank whose scores have risen most.
-func showRises(u *ui.UI, results []plain.Result) {
-	t := &ui.Table{Left: []int{0, 1}}
+func showRises(u *ui.UI, banks []string, results map[string]*analysis.Result) {
+	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "largest rises", "before", "after", "rise")
-	for _, r := range results {
-		bank, rises := r.Bank, largestRises(r.Scores)
+	for _, bank := range banks {
+		rises := largestRises(byID(results[bank]))
 		for _, s := range rises {
-			t.Add(bank, ui.Printable(s.ID), fmt.Sprintf("%.4f", s.Initial), fmt.Sprintf("%.4f", s.Final), fmt.Sprintf("%+.4f", s.Final-s.Initial))
+			t.Add(bank, human.Printable(s.ID), fmt.Sprintf("%.4f", s.Initial), fmt.Sprintf("%.4f", s.Final), fmt.Sprintf("%+.4f", s.Final-s.Initial))
 			bank = ""
 		}
 		if len(rises) == 0 {
@@ -87,22 +79,40 @@ func largestRises(scores []ledger.Score) []ledger.Score {
 	return sorted[:min(len(sorted), risesShown)]
 }
 
-// showDisclosure shows how many scores of every bank may reveal one of another bank.
-func showDisclosure(u *ui.UI, c *Consortium, done []*propagate.Done) {
-	var counts []string
-	for i, m := range c.Members {
-		counts = append(counts, fmt.Sprintf("%s %d", m.Bank, done[i].Report.SingleSource))
-	}
-	u.Say("\nAccounts with a single payer at another bank, whose score theirs may reveal: %s", strings.Join(counts, ", "))
-}
-
-// LargestError returns the largest difference between the final scores of two runs on the same accounts.
-func LargestError(a, b []plain.Result) float64 {
-	largest := 0.0
-	for i := range a {
-		for k := range a[i].Scores {
-			largest = max(largest, math.Abs(a[i].Scores[k].Final-b[i].Scores[k].Final))
+// showResults shows what the banks have learned.
+func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
+	var counts, stories []string
+	for _, bank := range banks {
+		counts = append(counts, fmt.Sprintf("%s %d", bank, outcome.SingleSource[bank]))
+		if story := outcome.Results[bank].Story(); story != "" {
+			stories = append(stories, story)
 		}
 	}
-	return largest
+	if outcome.SingleSource != nil {
+		u.Say("\nAccounts with a single payer at another bank, whose score theirs may reveal: %s\n", strings.Join(counts, ", "))
+	}
+	u.Matching(report.Matching)
+	showRises(u, banks, outcome.Results)
+	if len(stories) > 0 {
+		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
+	}
+}
+
+// byID returns the scores of a result, sorted by account.
+func byID(r *analysis.Result) []ledger.Score {
+	scores := make([]ledger.Score, len(r.Accounts))
+	for i, a := range r.Accounts {
+		scores[i] = a.Score
+	}
+	slices.SortFunc(scores, func(a, b ledger.Score) int { return strings.Compare(a.ID, b.ID) })
+	return scores
+}
+
+// scoresOf returns the scores of all banks, in the order of their ledgers.
+func scoresOf(in *folders.Input, outcome *riskprop.LocalOutcome) []plain.Result {
+	var results []plain.Result
+	for _, bank := range in.Banks() {
+		results = append(results, plain.Result{Bank: bank, Scores: byID(outcome.Results[bank])})
+	}
+	return results
 }

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
 )
 
 // TestLargestRises: the largest first, at most five, none that fell or stayed.
@@ -22,18 +21,5 @@ func TestLargestRises(t *testing.T) {
 	}
 	if largestRises(nil) != nil {
 		t.Error("rises of no account")
-	}
-}
-
-func TestLargestError(t *testing.T) {
-	results := func(finals ...float64) []plain.Result {
-		var list []plain.Result
-		for _, final := range finals {
-			list = append(list, plain.Result{Scores: []ledger.Score{{Final: 0.5}, {Final: final}}})
-		}
-		return list
-	}
-	if got := LargestError(results(0.25, 0.5, 1), results(0.25, 0.75, 0.875)); got != 0.25 {
-		t.Errorf("%v, want 0.25", got)
 	}
 }

@@ -7,13 +7,20 @@ import (
 	"riskprop/party/node"
 )
 
-// withCPU returns a logger that adds cpu_seconds to the line of each complete round: the CPU time
-// of this process since the call.
-func withCPU(logger zerolog.Logger) zerolog.Logger {
-	start := usage.CPU()
-	return logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, message string) {
-		if message == node.RoundComplete {
-			e.Float64("cpu_seconds", usage.CPU()-start)
-		}
-	}))
+// cpuHook adds cpu_seconds to the log line of each complete round: the CPU time of this process
+// since the session began. Rounds that are replayed before, to recover the key, have none.
+type cpuHook struct{ before *float64 }
+
+// start notes the beginning of the session. Only the first call counts.
+func (h *cpuHook) start() {
+	if h.before == nil {
+		h.before = new(usage.CPU())
+	}
+}
+
+// Run implements zerolog.Hook.
+func (h *cpuHook) Run(e *zerolog.Event, _ zerolog.Level, message string) {
+	if message == node.RoundComplete && h.before != nil {
+		e.Float64("cpu_seconds", usage.CPU()-*h.before)
+	}
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"riskprop/party/riskprop"
 )
 
 // heartbeatEvery is well below the age at which RiskpropPartyKilled fires.
@@ -15,7 +17,7 @@ const heartbeatEvery = 30 * time.Second
 
 // startHeartbeat refreshes a file for node_exporter until stop removes it. A killed party leaves
 // the file behind: it either goes stale, or tells the next run of the crash.
-func startHeartbeat(folder string, o Outcome, report func(error)) (stop func()) {
+func startHeartbeat(folder string, o riskprop.Outcome, report func(error)) (stop func()) {
 	if folder == "" {
 		return func() {}
 	}

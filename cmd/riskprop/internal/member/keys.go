@@ -7,17 +7,18 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/passphrase"
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/schema"
 )
 
 // KeyOptions say which key is meant.
 type KeyOptions struct {
-	Config  string `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Session string `required:"" placeholder:"FILE" help:"File that describes the key generation."`
+	Config  string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
+	Session param.Session `required:"" placeholder:"FILE|ID" help:"The key generation: its file, or its id."`
 }
 
 // ExportOptions are those of the command key export.
@@ -36,31 +37,30 @@ type ImportOptions struct {
 
 // readKey returns the member's share of the key that a session has generated, as its party would
 // use it.
-func readKey(ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions) (config.KeyShare, *Member, error) {
-	m, err := Load(ctx, u, logger, o.Config, o.Session)
+func readKey(ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions) (config.KeyShare, *schema.Roster, error) {
+	id, file, err := o.Session.Resolve()
 	if err != nil {
 		return config.KeyShare{}, nil, err
 	}
-	defer m.Wipe()
-	if m.session.Kind != schema.Keygen {
-		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: name the file of the key generation %s", o.Session, m.session.KeySession())
+	if file != nil && file.Kind != schema.Keygen {
+		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: name the file of the key generation %s", o.Session, file.KeySession())
 	}
-	log, done, err := m.Connect(ctx, KeyTimeout)
+	c, err := client.Load(ctx, o.Config, u.Hooks(logger))
 	if err != nil {
 		return config.KeyShare{}, nil, err
 	}
-	defer done()
-	share, err := m.KeyShare(ctx, log, m.session.ID)
-	return share, m, err
+	defer c.Wipe()
+	share, err := c.ReadKeyShare(ctx, id)
+	return share, c.Consortium.Roster(), err
 }
 
 // Run shows what is public about a key.
 func (o KeyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	share, m, err := readKey(ctx, u, logger, o)
+	share, roster, err := readKey(ctx, u, logger, o)
 	if err != nil {
 		return err
 	}
-	sayKey(u, share, m.roster())
+	sayKey(u, share, roster)
 	return nil
 }
 
@@ -74,22 +74,22 @@ func sayKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) {
 
 // Run writes the member's share of a key to a new file, encrypted with a passphrase.
 func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if err := files.CheckNew(o.Out); err != nil {
+	if err := disk.CheckNew(o.Out); err != nil {
 		return err
 	}
-	passphrase, err := passphrase.New(ctx, u, o.PassphraseFile, o.Out)
+	passphrase, err := u.NewPassphrase(ctx, o.PassphraseFile, o.Out)
 	if err != nil {
 		return err
 	}
 	defer clear(passphrase)
-	share, m, err := readKey(ctx, u, logger, o.KeyOptions)
+	share, roster, err := readKey(ctx, u, logger, o.KeyOptions)
 	if err != nil {
 		return err
 	}
 	if err := config.WriteKeyShare(o.Out, share, passphrase); err != nil {
 		return err
 	}
-	sayKey(u, share, m.roster())
+	sayKey(u, share, roster)
 	u.Say("Wrote the share of %s to %s", share.Name, o.Out)
 	return nil
 }
@@ -109,7 +109,7 @@ func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	passphrase, err := passphrase.Known(ctx, u, config.Passphrase{File: o.PassphraseFile}, o.In)()
+	passphrase, err := u.KnownPassphrase(ctx, config.Passphrase{File: o.PassphraseFile}, o.In)()
 	if err != nil {
 		return fmt.Errorf("%s is encrypted: %w", o.In, err)
 	}
@@ -132,7 +132,7 @@ func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := os.MkdirAll(p.Keys, 0o700); err != nil {
 		return fmt.Errorf("cannot make the folder: %w", err)
 	}
-	path := ShareFile(p, share.Session)
+	path := p.ShareFile(share.Session)
 	if err := config.WriteKeyShare(path, share, passphrase); err != nil {
 		return err
 	}

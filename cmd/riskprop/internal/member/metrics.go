@@ -1,11 +1,8 @@
 package member
 
 import (
-	"context"
 	"encoding/json"
-	"fmt"
 	"math"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -16,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/service"
 	"riskprop/party"
 	"riskprop/party/node"
 )
@@ -57,7 +55,7 @@ type health struct {
 // newMetrics returns the series of one session.
 func newMetrics(session, protocol, party string) *metrics {
 	m := &metrics{
-		registry: NewRegistry(), now: time.Now, self: party,
+		registry: service.NewRegistry(), now: time.Now, self: party,
 		counted: make(map[string]time.Duration), heard: make(map[string]bool), state: health{Session: session},
 	}
 	labels := prometheus.Labels{"session": session, "protocol": protocol, "party": party}
@@ -212,29 +210,7 @@ func (m *metrics) serve(address string) (func(), error) {
 	mux.Handle("/metrics", promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("/livez", func(http.ResponseWriter, *http.Request) {}) // it answers: a restart would not help
 	mux.HandleFunc("/readyz", m.readyz)
-	return Serve(address, mux)
-}
-
-// Serve serves metrics at an address, until the returned function is called.
-func Serve(address string, handler http.Handler) (stop func(), err error) {
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("metrics at %s: %w: choose another address", address, err)
-	}
-	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: time.Minute}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = server.Serve(listener) // nothing depends on it
-	}()
-	return func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		if err := server.Shutdown(ctx); err != nil {
-			_ = server.Close()
-		}
-		<-ended
-	}, nil
+	return service.Serve(address, mux)
 }
 
 // isConnected reports whether the log answers.

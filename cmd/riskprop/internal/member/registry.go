@@ -2,31 +2,17 @@ package member
 
 import (
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party"
+	"riskprop/party/riskprop"
 )
-
-// NewRegistry returns a registry with what every process tells: its version, and what it uses.
-func NewRegistry() *prometheus.Registry {
-	registry := prometheus.NewRegistry()
-	build := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "riskprop_build_info", Help: "Always 1: the labels say which program this is.",
-		ConstLabels: prometheus.Labels{"version": ui.Build(), "go": runtime.Version()},
-	})
-	build.Set(1)
-	registry.MustRegister(build, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	return registry
-}
 
 // writeEnd writes how a session has ended to a folder from which node_exporter reads files, since the
 // party's own metrics end with it. The file about the last success stays when a session fails.
-func writeEnd(folder string, o Outcome, now time.Time) error {
+func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 	if folder == "" {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/metricstest"
 	"riskprop/party"
+	"riskprop/party/riskprop"
 )
 
 // TestSeriesOfBanks: the alerts and the dashboard for banks name series that exist.
@@ -19,10 +20,10 @@ func TestSeriesOfBanks(t *testing.T) {
 	m := newMetrics("s", "keygen", "alice")
 	m.addLog(nil)
 	folder := t.TempDir()
-	if err := writeEnd(folder, Outcome{Party: "alice", Session: "s", Protocol: "keygen", Verdict: party.VerdictDone}, time.Now()); err != nil {
+	if err := writeEnd(folder, riskprop.Outcome{Party: "alice", Session: "s", Protocol: "keygen", Verdict: party.VerdictDone}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	defer startHeartbeat(folder, Outcome{}, func(err error) { t.Error(err) })()
+	defer startHeartbeat(folder, riskprop.Outcome{}, func(err error) { t.Error(err) })()
 	files, err := filepath.Glob(folder + "/*.prom")
 	if err != nil || len(files) != 3 {
 		t.Fatal(files, err)
@@ -42,7 +43,7 @@ func TestSeriesOfBanks(t *testing.T) {
 func TestHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
-		defer startHeartbeat(folder, Outcome{Party: "a", Protocol: "p", Session: "s"}, func(err error) { t.Error(err) })()
+		defer startHeartbeat(folder, riskprop.Outcome{Party: "a", Protocol: "p", Session: "s"}, func(err error) { t.Error(err) })()
 		<-time.After(time.Minute)
 		synctest.Wait()
 		text, err := os.ReadFile(folder + "/riskprop-a-p-s-running.prom")

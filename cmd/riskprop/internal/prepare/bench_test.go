@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 )
 
@@ -26,7 +26,7 @@ func BenchmarkPrepare(b *testing.B) {
 			}
 			for b.Loop() {
 				u, _, _ := ui.Screens(nil)
-				o := Options{Map: dir + "/m.yaml", Bank: "a", Banks: 3, Out: files.Folder(b.TempDir()),
+				o := Options{Map: dir + "/m.yaml", Bank: "a", Banks: 3, Out: param.Folder(b.TempDir()),
 					Files: []string{dir + "/t.csv"}}
 				if err := o.Run(b.Context(), u); err != nil {
 					b.Fatal(err)

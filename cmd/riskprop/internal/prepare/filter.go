@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
 
@@ -34,13 +34,13 @@ func FuzzPrepare(f *testing.F) {
 			t.Fatal(err)
 		}
 		u, _, stderr := ui.Screens(nil)
-		if err := (Options{Map: described, Bank: "a", Banks: 3, Out: files.Folder(out), Files: []string{path}}).Run(t.Context(), u); err != nil {
+		if err := (Options{Map: described, Bank: "a", Banks: 3, Out: param.Folder(out), Files: []string{path}}).Run(t.Context(), u); err != nil {
 			if said := stderr.String() + err.Error(); len(said) > 30_000 || strings.ContainsAny(said, "\x1b\x00\r") {
 				t.Errorf("%q", said)
 			}
 			return
 		}
-		input, err := folders.ReadBank(filepath.Join(out, "a"))
+		input, err := config.ReadBank(filepath.Join(out, "a"))
 		if err != nil {
 			t.Fatal(err)
 		}

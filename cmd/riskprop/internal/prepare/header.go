@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/tables"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )

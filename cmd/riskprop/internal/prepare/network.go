@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/crypto/fixed"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )

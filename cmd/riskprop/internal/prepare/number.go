@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/config"
 	"riskprop/party/ledger/tabular"
 )
 

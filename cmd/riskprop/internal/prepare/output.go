@@ -11,9 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/bus/disk"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/schema"
@@ -105,7 +104,7 @@ func (n *network) largest(count int) []uint32 {
 
 // write writes the folders of the banks, or none.
 func (n *network) write(dir string, banks []uint32) error {
-	var list []files.File
+	var list []disk.File
 	for _, bank := range banks {
 		name := n.banks[bank]
 		if entries, err := os.ReadDir(filepath.Join(dir, name)); len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -113,18 +112,18 @@ func (n *network) write(dir string, banks []uint32) error {
 				filepath.Join(dir, name))
 		}
 		add := func(file string, text func(io.Writer) error) {
-			list = append(list, files.File{Path: filepath.Join(name, file), Text: text})
+			list = append(list, disk.File{Path: filepath.Join(name, file), Text: text})
 		}
-		add(folders.AccountsFile, func(w io.Writer) error { return n.writeAccounts(w, bank) })
-		add(folders.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.payments) })
+		add(config.AccountsFile, func(w io.Writer) error { return n.writeAccounts(w, bank) })
+		add(config.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.payments) })
 		if slices.ContainsFunc(n.margin, func(p payment) bool { return n.involves(p, bank) }) {
-			add(folders.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin) })
+			add(config.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin) })
 		}
 		if n.described.Transactions.Label != "" || n.described.Accounts.Label != "" {
-			add(folders.LabelsFile, func(w io.Writer) error { return n.writeLabels(w, bank) })
+			add(config.LabelsFile, func(w io.Writer) error { return n.writeLabels(w, bank) })
 		}
 	}
-	return files.Output{Dir: dir, Private: true}.Write(list...)
+	return disk.Output{Dir: dir, Private: true}.Write(list...)
 }
 
 // writeAccounts writes the accounts of a bank with their initial scores.

@@ -37,9 +37,9 @@ import (
 	"context"
 	"fmt"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -49,7 +49,7 @@ type Options struct {
 	From    string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}."`
 	Map     string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
 	Suggest bool         `xor:"map,out" required:"" help:"Print a mapping for a table to start from, and write nothing."`
-	Out     files.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
+	Out     param.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
 	Bank    config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
 	Banks   int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
 	Files   []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`

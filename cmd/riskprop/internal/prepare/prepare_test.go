@@ -14,9 +14,9 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
 
@@ -113,7 +113,7 @@ func TestFormulas(t *testing.T) {
 		"from,from bank,to,to bank,amount,date,kind,label\n+31,@b,-7,a,3,2026-10-01,=A1,1\n").wantSuccess(t)
 	wantFile(t, "a/transactions.csv", transactions+"'+31,'@b,'-7,a,3,0,'=A1\n")
 	wantFile(t, "a/labels.csv", "id,label\n'-7,launderer\n")
-	input, err := folders.ReadBank("out/a")
+	input, err := config.ReadBank("out/a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -448,7 +448,7 @@ func TestPresets(t *testing.T) {
 	}
 	for _, name := range Presets() {
 		t.Run(name, func(t *testing.T) {
-			options := Options{From: name, Out: files.Folder(t.TempDir() + "/out"), Banks: 2}
+			options := Options{From: name, Out: param.Folder(t.TempDir() + "/out"), Banks: 2}
 			if name == "reference" {
 				options.Bank = "local0"
 			}
@@ -511,7 +511,7 @@ func TestStopped(t *testing.T) {
 	cancel()
 	u, _, _ := ui.Screens(nil)
 	out := t.TempDir() + "/out"
-	err := (Options{From: "paysim", Out: files.Folder(out), Banks: 3, Files: []string{"testdata/paysim.csv"}}).Run(ctx, u)
+	err := (Options{From: "paysim", Out: param.Folder(out), Banks: 3, Files: []string{"testdata/paysim.csv"}}).Run(ctx, u)
 	if _, there := os.Stat(out); !errors.Is(err, context.Canceled) || there == nil {
 		t.Errorf("%v, %v", err, there)
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -32,7 +32,7 @@ func Presets() []string {
 func preset(name string) (*config.Map, error) {
 	if !slices.Contains(Presets(), name) {
 		return nil, fmt.Errorf("there is no preset %s: choose one of %s, or describe your tables in a file for --map",
-			ui.Printable(name), strings.Join(Presets(), ", "))
+			human.Printable(name), strings.Join(Presets(), ", "))
 	}
 	text, err := presets.ReadFile("presets/" + name + ".yaml")
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 )
 
@@ -96,20 +97,20 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 	if count, first := n.unlisted(banks); count > 0 {
 		u.Warn("accounts that have payments and are in no table of accounts: %d, the first %s at %s; "+
 			"check that both tables write them in the same way: spreadsheets remove zeros at the beginning",
-			count, ledger.Quote(n.accounts[first].id), ui.Printable(n.banks[n.accounts[first].bank]))
+			count, ledger.Quote(n.accounts[first].id), human.Printable(n.banks[n.accounts[first].bank]))
 	}
 	n.warnOfPeriods(u)
 	n.warnOfRows(u)
 	n.warnOfCodes(u)
 	n.warnOfOddIDs(u)
 	n.warnOfBanks(u)
-	table := ui.Table{}
+	table := human.Table{}
 	table.Add("bank", "accounts", "transactions, added up")
 	for _, bank := range banks {
 		accounts, payments := n.count(bank)
-		table.Add(ui.Printable(n.banks[bank]), strconv.Itoa(accounts), strconv.Itoa(payments))
+		table.Add(human.Printable(n.banks[bank]), strconv.Itoa(accounts), strconv.Itoa(payments))
 	}
-	table.Say(u)
+	u.Table(&table)
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
 }
 
@@ -214,11 +215,11 @@ func (n *network) reportMargin(u *ui.UI) {
 	switch {
 	case n.exported.first <= from && n.exported.last >= to:
 	case c.End.IsZero() || c.Start.IsZero():
-		u.Say("%s, and set time.start and time.end.", ui.Capitalize(text))
+		u.Say("%s, and set time.start and time.end.", human.Capitalize(text))
 	case n.exported.first >= c.first || n.exported.last <= last:
 		u.Warn("%s", text)
 	default:
-		u.Say("%s.", ui.Capitalize(text))
+		u.Say("%s.", human.Capitalize(text))
 	}
 }
 

@@ -13,8 +13,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode"
 
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/config"
 )
 
 func suggestFor(t *testing.T, table string) outcome {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 )
 
 func TestForms(t *testing.T) {
@@ -78,7 +78,7 @@ func TestPresetsRefuseLookAlikes(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		write(t, dir+"/t.csv", lines(c.table))
-		o := runWith(t, Options{From: c.preset, Out: files.Folder(dir + "/out"), Banks: 3, Files: []string{dir + "/t.csv"}})
+		o := runWith(t, Options{From: c.preset, Out: param.Folder(dir + "/out"), Banks: 3, Files: []string{dir + "/t.csv"}})
 		if c.problem != "" {
 			o.wantProblem(t, c.problem)
 		} else if o.wantSuccess(t); !strings.Contains(o.stderr, `"weather"`) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/cmd/riskprop/internal/config"
+	"riskprop/party/config"
 )
 
 func TestMargin(t *testing.T) {

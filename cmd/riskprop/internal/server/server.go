@@ -12,8 +12,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/natsserver"
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 )
 
 // Options are those of the command server.

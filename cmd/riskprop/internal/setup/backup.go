@@ -17,14 +17,15 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 )
 
 // BackupOptions are those of the command log backup.
 type BackupOptions struct {
 	Config string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
-	Out    files.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
+	Out    param.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
 	Keep   int          `placeholder:"N" help:"Delete the oldest backups of this log after that, so that N remain (default: keep all). A backup with records that the new one lacks is never deleted."`
 
 	WithoutCommon bool `help:"Leave out the common stream, because no server can read it. The restore rebuilds it from the members' streams."`
@@ -44,7 +45,7 @@ func (o *BackupOptions) Validate() error {
 // RestoreOptions are those of the command log restore.
 type RestoreOptions struct {
 	Config  string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
-	From    files.Folder `required:"" placeholder:"DIR" help:"The backup, or the folder of all backups: the latest one."`
+	From    param.Folder `required:"" placeholder:"DIR" help:"The backup, or the folder of all backups: the latest one."`
 	Damaged bool         `help:"Restore the backup as it is, although records are missing or changed."`
 	Earlier
 }
@@ -79,7 +80,7 @@ func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err := errors.Join(disk.SyncFolder(partial), os.Rename(partial, folder), disk.SyncFolder(string(o.Out))); err != nil {
 		return fmt.Errorf("finish the backup: %w", err)
 	}
-	u.Say("Saved the log %s to %s (%s).", s.log.Name, folder, ui.Size(m.size()))
+	u.Say("Saved the log %s to %s (%s).", s.log.Name, folder, human.Size(m.size()))
 	switch err := x.finish("the log " + s.log.Name); {
 	case err == nil:
 	case errors.Is(err, ErrDamaged) && x.lost == 0 && (o.Keep == 0 || x.problems == x.harmless):
@@ -104,7 +105,7 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 		return "", nil, err
 	}
 	partial = filepath.Join(out, "."+log+".partial")
-	lock, err := os.OpenFile(partial+".lock", os.O_RDWR|os.O_CREATE|disk.NoFollow, files.Secret)
+	lock, err := os.OpenFile(partial+".lock", os.O_RDWR|os.O_CREATE|disk.NoFollow, disk.Secret)
 	if err != nil {
 		return "", nil, err
 	}
@@ -140,12 +141,12 @@ func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string, 
 	}
 	for _, name := range names {
 		saved := savedStream{Name: name}
-		file, err := os.OpenFile(filepath.Join(folder, saved.file()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, files.Secret)
+		file, err := os.OpenFile(filepath.Join(folder, saved.file()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, disk.Secret)
 		if err != nil {
 			return nil, err
 		}
 		digest := sha256.New()
-		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) { u.Show("  saving %s: %s …", name, ui.Size(n)) }}
+		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) { u.Show("  saving %s: %s …", name, human.Size(n)) }}
 		err = x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
 			if withoutCommon && name == s.log.Name {
 				saved.Quota, x.lagging = -1, true
@@ -170,7 +171,7 @@ func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string, 
 	if err != nil {
 		return nil, err
 	}
-	return m, files.Create(filepath.Join(folder, manifestFile), append(text, '\n'), files.Secret)
+	return m, disk.Create(filepath.Join(folder, manifestFile), append(text, '\n'), disk.Secret)
 }
 
 // meter is a writer that reports how much was written.
@@ -229,14 +230,14 @@ func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	}
 	states, _ := jet.Check(ctx, s.connection, s.log) // of an empty log, if there is one
 	s.log.NewQuota = quotaOf(s.log, append(states, b.states()...))
-	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) { u.Show("  restoring %s: %s …", name, ui.Size(n)) })
+	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) { u.Show("  restoring %s: %s …", name, human.Size(n)) })
 	if errors.Is(err, jet.ErrInUse) {
 		return unchanged(err)
 	}
 	if err != nil { // not wrapped: an interrupt would be reported as if nothing had been written
 		return fmt.Errorf("the log %s was not restored to the end: run this command again: %v", s.log.Name, err)
 	}
-	u.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(ui.StatusTime))
+	u.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
 	return s.prepare(ctx, u, false)
 }
 

@@ -11,16 +11,17 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
 // CheckOptions are those of the command log check.
 type CheckOptions struct {
 	Config string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
-	From   files.Folder `placeholder:"DIR" help:"Check a backup in place of the log, or the latest one in the folder of all backups."`
+	From   param.Folder `placeholder:"DIR" help:"Check a backup in place of the log, or the latest one in the folder of all backups."`
 	Earlier
 }
 
@@ -96,7 +97,7 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 		return unverified
 	}
 	for _, name := range names {
-		out := &meter{w: io.Discard, progress: func(n int64) { x.ui.Show("  reading %s: %s …", name, ui.Size(n)) }}
+		out := &meter{w: io.Discard, progress: func(n int64) { x.ui.Show("  reading %s: %s …", name, human.Size(n)) }}
 		err := x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
 			contents, _, err := jet.Save(ctx, s.connection, s.log, name, out, each)
 			if errors.Is(err, jet.ErrSnapshot) {

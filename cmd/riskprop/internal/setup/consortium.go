@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 )
 
 // ConsortiumOptions are those of the command consortium.

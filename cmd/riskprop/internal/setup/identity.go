@@ -11,16 +11,16 @@ import (
 	"path/filepath"
 	"strings"
 
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/passphrase"
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
 )
 
 // IdentityOptions are those of the command init.
 type IdentityOptions struct {
 	Name           config.Name  `arg:"" help:"Name of the party in its consortium: letters, digits, - or _."`
-	Dir            files.Folder `required:"" placeholder:"DIR" help:"Folder for the two files; it is made where it is missing."`
+	Dir            param.Folder `required:"" placeholder:"DIR" help:"Folder for the two files; it is made where it is missing."`
 	Role           string       `default:"member" enum:"member,auditor,operator" help:"member, auditor or operator."`
 	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and keep the identity behind it."`
 	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Take the passphrase from the first line of a file of mode 0600."`
@@ -53,8 +53,8 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	text := id.Public().Marshal()
-	err = files.CreateAll(dir, []files.File{
-		{Path: identityFile, Data: data, Mode: files.Secret}, {Path: public, Data: text, Mode: files.Public},
+	err = disk.CreateAll(dir, []disk.File{
+		{Path: identityFile, Data: data, Mode: disk.Secret}, {Path: public, Data: text, Mode: disk.Public},
 	})
 	if err != nil {
 		return err
@@ -83,13 +83,13 @@ func (c *IdentityOptions) newPassphrase(ctx context.Context, u *ui.UI, file stri
 	if !c.Passphrase && c.PassphraseFile == "" {
 		return nil, nil
 	}
-	return passphrase.New(ctx, u, c.PassphraseFile, file)
+	return u.NewPassphrase(ctx, c.PassphraseFile, file)
 }
 
 // renew returns the identity in an existing file with a new access to the servers, and the passphrase
 // of that file, or a new one if it has none.
 func (c *IdentityOptions) renew(ctx context.Context, u *ui.UI, file string) (id *config.Identity, phrase []byte, err error) {
-	known := passphrase.Known(ctx, u, config.Passphrase{File: c.PassphraseFile}, c.Renew)
+	known := u.KnownPassphrase(ctx, config.Passphrase{File: c.PassphraseFile}, c.Renew)
 	id, err = config.ReadIdentity(c.Renew, func() ([]byte, error) {
 		given, err := known()
 		phrase = bytes.Clone(given)

@@ -12,6 +12,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/causal"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -144,7 +145,7 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	}
 	complete(member)
 	if !x.quiet {
-		x.ui.Say("%-20s %d messages, %s", stream, contents.Messages, ui.Size(contents.Bytes))
+		x.ui.Say("%-20s %d messages, %s", stream, contents.Messages, human.Size(contents.Bytes))
 	}
 	return nil
 }

@@ -10,10 +10,11 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/passphrase"
+	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -95,7 +96,7 @@ func load(file string) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &site{file: file, party: p, consortium: consortium, log: member.DescribeLog(p, consortium)}, nil
+	return &site{file: file, party: p, consortium: consortium, log: logspec.Describe(p, consortium)}, nil
 }
 
 // dialPause is the time between two attempts to reach the servers.
@@ -108,11 +109,11 @@ func (s *site) dial(ctx context.Context, u *ui.UI, logger zerolog.Logger, patien
 	if p.Name != s.consortium.Operator.Name {
 		return fmt.Errorf("%s is the configuration of %s: only the operator %s can do this", s.file, p.Name, s.consortium.Operator.Name)
 	}
-	id, err := passphrase.ReadIdentity(ctx, u, p)
+	id, err := u.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
 	if err != nil {
 		return err
 	}
-	s.credentials, err = member.Credentials(p, id)
+	s.credentials, err = client.Credentials(p, id)
 	for begun := time.Now(); err == nil; {
 		s.connection, err = jet.Dial(ctx, p.Servers, s.credentials, func(err error) { logger.Debug().Err(err).Msg("nats") })
 		if !errors.Is(err, jet.ErrUnreachable) || time.Since(begun) >= patience {
@@ -165,7 +166,7 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 	}
 	for _, s := range states {
 		if s.Name == jet.PartsStream(log.Name, s.Member) && log.Quota > 0 && int64(s.Bytes) > log.Quota {
-			return fmt.Errorf("%s has written %s already: --quota must be larger", s.Member, ui.Size(int64(s.Bytes)))
+			return fmt.Errorf("%s has written %s already: --quota must be larger", s.Member, human.Size(int64(s.Bytes)))
 		}
 	}
 	if did != "Found" {
@@ -214,7 +215,7 @@ func quotaOf(log jet.LogConfig, states []jet.StreamState) (quota int64) {
 		}
 	}
 	if !known {
-		return member.FirstQuota
+		return logspec.FirstQuota
 	}
 	return quota
 }
@@ -231,7 +232,7 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 	}
 	for _, s := range states {
 		if s.AlmostFull() && s.Member == "" {
-			u.Warn("the common stream is nearly full, and all members wait when it is: %s", member.EnlargeCommon)
+			u.Warn("the common stream is nearly full, and all members wait when it is: %s", logspec.EnlargeCommon)
 		} else if s.AlmostFull() {
 			u.Warn("%s has used most of its quota, and waits when that is used up: raise it with --quota, or begin a new log", s.Member)
 		}
@@ -249,9 +250,9 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 
 // filled says how much a stream has of what it may have.
 func filled(s jet.StreamState) string {
-	text := fmt.Sprintf("%d, %s", s.Messages, ui.Size(int64(s.Bytes)))
+	text := fmt.Sprintf("%d, %s", s.Messages, human.Size(int64(s.Bytes)))
 	if s.Quota > 0 {
-		text += " of " + ui.Size(s.Quota)
+		text += " of " + human.Size(s.Quota)
 	}
 	return text
 }

@@ -17,6 +17,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 )
 
 // ErrDamaged means that a log or a backup does not hold.
@@ -129,7 +130,7 @@ func (b *backup) readManifest(log string) error {
 		return err
 	}
 	if len(text) > maxManifest {
-		return fmt.Errorf("%w: it has more than %s", ErrDamaged, ui.Size(maxManifest))
+		return fmt.Errorf("%w: it has more than %s", ErrDamaged, human.Size(maxManifest))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
@@ -140,7 +141,7 @@ func (b *backup) readManifest(log string) error {
 		return fmt.Errorf("it has version %d, and this program reads version %d", b.Version, manifestVersion)
 	}
 	if b.Log != log {
-		return fmt.Errorf("this is a backup of the log %s, and the configuration names %s", ui.Printable(b.Log), log)
+		return fmt.Errorf("this is a backup of the log %s, and the configuration names %s", human.Printable(b.Log), log)
 	}
 	var names []string
 	for _, s := range b.Streams {
@@ -169,7 +170,7 @@ func (b *backup) open(name string) (*os.File, error) {
 
 // inspect reads the whole backup, and has every stream inspected.
 func (b *backup) inspect(ctx context.Context, x *inspector) error {
-	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.", b.folder.Name(), ui.Size(b.size()))
+	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.", b.folder.Name(), human.Size(b.size()))
 	x.files, _ = fs.Glob(b.folder.FS(), "*") // the pattern is valid
 	for _, s := range b.Streams {
 		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) { return b.read(ctx, x.ui, s, each) })
@@ -192,7 +193,7 @@ func (b *backup) read(ctx context.Context, u *ui.UI, s savedStream, each func(bu
 	}
 	defer file.Close() // it is only read
 	digest := sha256.New()
-	in := &meter{w: digest, progress: func(n int64) { u.Show("  checking %s: %s of %s …", s.Name, ui.Size(n), ui.Size(s.Bytes)) }}
+	in := &meter{w: digest, progress: func(n int64) { u.Show("  checking %s: %s of %s …", s.Name, human.Size(n), human.Size(s.Bytes)) }}
 	contents, err := jet.ReadSnapshot(io.TeeReader(file, in), b.Log, s.Name, func(r bus.Record) error {
 		if ctx.Err() != nil {
 			return ctx.Err()

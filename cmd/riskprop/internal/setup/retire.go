@@ -11,10 +11,10 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/passphrase"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
@@ -50,7 +50,7 @@ func consentTo(log string) (session, text string) {
 // consent writes a member's consent.
 func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old string) error {
 	p := s.party
-	id, err := passphrase.ReadIdentity(ctx, u, p)
+	id, err := u.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -59,11 +59,11 @@ func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old
 		return fmt.Errorf("%s is no member: only members consent to the deletion of a log", p.Name)
 	}
 	session, text := consentTo(old)
-	slot, data, err := member.Note(id, s.consortium.Roster(), session, text)
+	slot, data, err := client.Note(id, s.consortium.Roster(), session, text)
 	if err != nil {
 		return err
 	}
-	log, done, err := member.Dial(ctx, p, id, logger)
+	log, done, err := client.Dial(ctx, p, id, logger)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 	session, text := consentTo(old)
 	var missing, active []string
 	for _, name := range s.log.Members {
-		subject := member.NoteSlot(session, name).Subject()
+		subject := client.NoteSlot(session, name).Subject()
 		data, err := jet.ReadHead(ctx, s.connection, s.log, subject)
 		if err != nil && !errors.Is(err, bus.ErrNone) {
 			return err
@@ -124,6 +124,6 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 	if err != nil {
 		return err
 	}
-	u.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.", old, ui.Size(size), s.log.Name)
+	u.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.", old, human.Size(size), s.log.Name)
 	return nil
 }

@@ -18,17 +18,18 @@ import (
 	"time"
 
 	"riskprop/bus/certificate"
+	"riskprop/bus/disk"
 	"riskprop/bus/serverconf"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/files"
-	"riskprop/cmd/riskprop/internal/member"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
 )
 
 // ServerOptions are those of the command server-config.
 type ServerOptions struct {
 	Consortium  string       `required:"" placeholder:"FILE" help:"The consortium whose members the servers admit."`
-	Out         files.Folder `required:"" placeholder:"DIR" help:"Folder for the files; it is made where it is missing."`
+	Out         param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; it is made where it is missing."`
 	Servers     int          `default:"1" help:"Number of servers: 1, or 3, of which one may fail."`
 	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which a server is reached: one for each, or one for all, on ports that follow one another (default: ${default})."`
 	Listen      string       `placeholder:"ADDRESS" help:"Address that the servers listen on (default: the host where it is an address, all otherwise)."`
@@ -72,7 +73,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	err = files.CreateAll(string(c.Out), list)
+	err = disk.CreateAll(string(c.Out), list)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w: if only members or keys have changed, add --accounts conf", err)
 	}
@@ -82,7 +83,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Configuration of %s for the consortium %s:", inWords(c.Servers), consortium.Fingerprint())
 	for _, f := range list {
 		note := "for everybody"
-		if f.Mode == files.Secret {
+		if f.Mode == disk.Secret {
 			note = "secret, for this server alone"
 		}
 		u.Say("  %-30s %s", filepath.Join(string(c.Out), f.Path), note)
@@ -137,7 +138,7 @@ func (c *ServerOptions) checkCertificate(u *ui.UI) error {
 	use := certificate.Use{Hosts: c.Host}
 	if err == nil && c.CA != "" {
 		var roots []byte
-		roots, err = member.ReadRoots(c.asFound(c.CA))
+		roots, err = client.ReadRoots(c.asFound(c.CA))
 		use.Roots = x509.NewCertPool()
 		use.Roots.AppendCertsFromPEM(roots)
 	}
@@ -175,7 +176,7 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	if err != nil {
 		return err
 	}
-	if err := (files.Output{Dir: string(c.Out)}).Write(files.File{Path: name, Data: []byte(text), Mode: files.Public}); err != nil {
+	if err := (disk.Output{Dir: string(c.Out)}).Write(disk.File{Path: name, Data: []byte(text), Mode: disk.Public}); err != nil {
 		return err
 	}
 	u.Say("Accounts of the consortium %s: %s, for those who operate the servers.", consortium.Fingerprint(), filepath.Join(string(c.Out), name))
@@ -184,7 +185,7 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 }
 
 // Files returns the files to be written, and the addresses of the servers.
-func (c *ServerOptions) Files(consortium *config.Consortium) (list []files.File, addresses []string, err error) {
+func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, addresses []string, err error) {
 	servers, err := c.config(consortium)
 	if err != nil {
 		return nil, nil, err
@@ -194,14 +195,14 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []files.File,
 		if err != nil {
 			return nil, nil, err
 		}
-		list = append(list, files.File{Path: serverconf.ServerName(i) + ".conf", Data: []byte(text), Mode: files.Secret})
+		list = append(list, disk.File{Path: serverconf.ServerName(i) + ".conf", Data: []byte(text), Mode: disk.Secret})
 		addresses = append(addresses, "tls://"+net.JoinHostPort(s.Host, strconv.Itoa(s.Port)))
 	}
 	accounts, err := servers.RenderAccounts()
 	if err != nil {
 		return nil, nil, err
 	}
-	list = append(list, files.File{Path: accountsFile, Data: []byte(accounts), Mode: files.Public})
+	list = append(list, disk.File{Path: accountsFile, Data: []byte(accounts), Mode: disk.Public})
 	hosts := make([]string, len(servers.Servers))
 	for i, s := range servers.Servers {
 		hosts[i] = s.Host
@@ -212,7 +213,7 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []files.File,
 			return nil, nil, err
 		}
 		for i, data := range routes {
-			list = append(list, files.File{Path: routeFile(i), Data: data, Mode: files.Secret})
+			list = append(list, disk.File{Path: routeFile(i), Data: data, Mode: disk.Secret})
 		}
 	}
 	if !c.DevCA {
@@ -222,10 +223,10 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []files.File,
 	if err != nil {
 		return nil, nil, err
 	}
-	list = append(list, files.File{Path: "ca.pem", Data: ca, Mode: files.Public})
+	list = append(list, disk.File{Path: "ca.pem", Data: ca, Mode: disk.Public})
 	for i, certificate := range certificates {
-		list = append(list, files.File{Path: serverconf.ServerName(i) + ".pem", Data: certificate.Cert, Mode: files.Public},
-			files.File{Path: serverconf.ServerName(i) + "-key.pem", Data: certificate.Key, Mode: files.Secret})
+		list = append(list, disk.File{Path: serverconf.ServerName(i) + ".pem", Data: certificate.Cert, Mode: disk.Public},
+			disk.File{Path: serverconf.ServerName(i) + "-key.pem", Data: certificate.Key, Mode: disk.Secret})
 	}
 	return list, addresses, nil
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/member"
+	"riskprop/cmd/riskprop/internal/service"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
 )
 
 // late is how long heads may be missing before that is reported.
@@ -55,7 +56,7 @@ func (s *site) watch(ctx context.Context, u *ui.UI) error {
 		surveys.take(ctx, s)
 		mux := http.NewServeMux()
 		mux.Handle("/metrics", promhttp.HandlerFor(registryOf(w, surveys), promhttp.HandlerOpts{}))
-		stop, err := member.Serve(s.party.Metrics, mux)
+		stop, err := service.Serve(s.party.Metrics, mux)
 		if err != nil {
 			return err
 		}
@@ -81,7 +82,7 @@ const patrolEvery = 5 * time.Minute
 func (s *site) patrol(ctx context.Context, u *ui.UI) {
 	for {
 		if err := jet.CheckAccount(ctx, s.connection, s.log); errors.Is(err, jet.ErrLimit) {
-			u.Warn("%s", member.OneLine(err))
+			u.Warn("%s", human.OneLine(err))
 		}
 		if err := jet.Verify(ctx, s.connection, s.log, s.log.Name); errors.Is(err, jet.ErrDamaged) {
 			u.Warn("%v (first run riskprop log check, which covers all streams)", err)
@@ -96,7 +97,7 @@ func (s *site) patrol(ctx context.Context, u *ui.UI) {
 
 // registryOf returns the series of a watch and its surveys.
 func registryOf(w *watcher, s *survey) *prometheus.Registry {
-	registry := member.NewRegistry()
+	registry := service.NewRegistry()
 	registry.MustRegister(w.missing, w.mended, w.answers, s.stored, s.quota, s.behind, s.ends)
 	return registry
 }
@@ -106,7 +107,7 @@ func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress,
 	lost := errors.Is(err, jet.ErrIncomplete)
 	switch {
 	case err != nil && !w.failed, lost && !w.lost:
-		w.ui.Warn("cannot look at the whole log: %s", member.OneLine(err))
+		w.ui.Warn("cannot look at the whole log: %s", human.OneLine(err))
 	case err == nil && w.failed:
 		w.ui.Say("The log answers again.")
 	}
@@ -131,7 +132,7 @@ func (w *watcher) compare(now time.Time, name string, missing uint64) {
 	switch {
 	case missing == 0:
 		if w.reported[name] {
-			w.ui.Say("Everybody gets what %s writes again, after %s.", name, ui.Duration(now.Sub(since).Seconds()))
+			w.ui.Say("Everybody gets what %s writes again, after %s.", name, human.Duration(now.Sub(since).Seconds()))
 		}
 		delete(w.since, name)
 		delete(w.reported, name)

@@ -8,13 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
+	lookup "riskprop/party/session"
 
 	"riskprop/bus/jet"
 	"riskprop/bus/mem"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/cmd/riskprop/internal/watch"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
 )
 
 // epoch is when the log begins.
@@ -46,15 +48,25 @@ func newKey(t *testing.T) *sessions {
 // run returns a run over a store.
 func (s *sessions) run(store *mem.Store, u *ui.UI, options Options) *run {
 	now := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.passed)
-	return &run{Options: options, ui: u, logger: zerolog.Nop(), log: testbed.Timed(store.Open(s.hook)), party: new(config.Party),
-		roster: s.Consortium.Roster(), now: func() time.Time { return now }, partTimeout: time.Millisecond}
+	return &run{Options: options, log: testbed.Timed(store.Open(s.hook)), partTimeout: time.Millisecond,
+		client: &client.Client{Config: new(config.Party), Consortium: s.Consortium},
+		screen: watch.Screen{UI: u, All: options.All, Now: func() time.Time { return now }}}
+}
+
+// showFile shows a session as its file describes it.
+func (r *run) showFile(ctx context.Context, file *config.Session, c *config.Consortium) error {
+	s, err := describe(file, c)
+	if err != nil {
+		return err
+	}
+	return r.showSession(ctx, s)
 }
 
 // tryShow returns what is written about a session, and the error.
 func (s *sessions) tryShow(ctx context.Context, session *config.Session, options Options) (string, error) {
 	s.T.Helper()
 	u, stdout, _ := ui.Screens(nil)
-	err := s.run(s.Store(), u, options).showSession(ctx, session, s.Consortium)
+	err := s.run(s.Store(), u, options).showFile(ctx, session, s.Consortium)
 	return stdout.String(), err
 }
 
@@ -69,9 +81,9 @@ func (s *sessions) show(session *config.Session, options Options) string {
 }
 
 // report returns the JSON object about a session.
-func (s *sessions) report(session *config.Session) Report {
+func (s *sessions) report(session *config.Session) lookup.Status {
 	s.T.Helper()
-	var got Report
+	var got lookup.Status
 	decoder := json.NewDecoder(strings.NewReader(s.show(session, Options{JSON: true})))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&got); err != nil {

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/cmd/riskprop/internal/testbed"
+	lookup "riskprop/party/session"
+
+	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
 
@@ -40,7 +42,7 @@ func TestLateHead(t *testing.T) {
 	step(head)
 	s.Play(map[string]int{"charlie": 0})
 	rounds := s.report(s.Run()).Rounds
-	at := slices.IndexFunc(rounds, func(r Round) bool { return r.Name == "open" })
+	at := slices.IndexFunc(rounds, func(r lookup.Round) bool { return r.Name == "open" })
 	if at < 0 {
 		t.Fatalf("no round open in %+v", rounds)
 	}

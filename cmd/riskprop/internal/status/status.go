@@ -20,33 +20,28 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
-	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/passphrase"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/cmd/riskprop/internal/watch"
 	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/keygen"
-	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
 
-const (
-	// redrawEvery is how often [Options].Watch updates the table, so that durations grow.
-	redrawEvery = time.Second
-	// partTimeout is how long to wait for a part that a head lists and the log does not hold.
-	partTimeout = 5 * time.Second
-)
+// partTimeout is how long to wait for a part that a head lists and the log does not hold.
+const partTimeout = 5 * time.Second
 
 // Options name a session and say how to show it.
 type Options struct {
-	Config  string `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor."`
-	Session string `required:"" placeholder:"FILE" help:"File that describes the session."`
-	All     bool   `help:"A line for every round, also where many of a kind have ended."`
-	Watch   bool   `xor:"watch" help:"Go on until the session has ended."`
-	JSON    bool   `xor:"watch" name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
-	member.LagOptions
+	Config  string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor."`
+	Session param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id once it has begun."`
+	All     bool          `help:"A line for every round, also where many of a kind have ended."`
+	Watch   bool          `xor:"watch" help:"Go on until the session has ended."`
+	JSON    bool          `xor:"watch" name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
+	param.Lag
 }
 
 // Run shows where a session stands.
@@ -54,44 +49,43 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if o.JSON {
 		u.OnlyJSON()
 	}
-	p, err := config.Load(o.Config, config.ParseParty)
+	id, file, err := o.Session.Resolve()
 	if err != nil {
 		return err
 	}
-	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
+	c, err := client.Load(ctx, o.Config, u.Hooks(logger))
 	if err != nil {
 		return err
 	}
-	session, err := config.LoadSession(o.Session)
-	if err != nil {
-		return err
-	}
-	id, err := passphrase.ReadIdentity(ctx, u, p)
-	if err != nil {
-		return err
-	}
-	defer id.Wipe()
-	log, closeLog, err := member.Dial(ctx, p, id, logger)
+	defer c.Wipe()
+	log, closeLog, err := client.Dial(ctx, c.Config, c.Identity, logger)
 	if err != nil {
 		return err
 	}
 	defer closeLog()
-	ticker := time.NewTicker(redrawEvery)
-	defer ticker.Stop()
-	r := &run{Options: o, ui: u, logger: logger, log: log, party: p, roster: consortium.Roster(),
-		now: time.Now, ticks: ticker.C, partTimeout: partTimeout, outage: log.Outage}
+	r := &run{Options: o, client: c, log: log, partTimeout: partTimeout,
+		screen: watch.Screen{UI: u, Logger: logger, All: o.All, Outage: log.Outage, Now: time.Now}}
 	if !o.Watch || !u.Live() { // on a terminal the table reports outages
-		defer member.ReportOutages(ctx, u, logger, log.Outage)()
+		defer c.ReportOutages(ctx, log.Outage)()
 	}
-	sessions := []string{session.ID}
-	if session.Kind == schema.Propagate {
-		sessions = append(sessions, session.KeySession())
+	var s *session.Description
+	if file != nil {
+		s, err = describe(file, c.Consortium)
+	} else {
+		s, err = r.find(ctx, id)
 	}
-	lag := o.CheckLag(ctx, u, log, r.roster, sessions...)
-	if lag != nil && !errors.Is(lag, member.ErrLagging) {
+	if err != nil {
+		return err
+	}
+	sessions := []string{id}
+	if s.Proto == schema.Propagate {
+		sessions = append(sessions, s.Propagate.KeySession)
+	}
+	lag := c.CheckLag(ctx, log, o.IgnoreLag, sessions...)
+	if lag != nil && !errors.Is(lag, client.ErrLagging) {
 		return lag
 	}
-	if err := r.showSession(ctx, session, consortium); err != nil || o.Watch { // Watch has seen the end
+	if err := r.showSession(ctx, s); err != nil || o.Watch { // Watch has seen the end
 		return err
 	}
 	return lag
@@ -100,160 +94,136 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 // run is one call of [Options.Run], connected to the log.
 type run struct {
 	Options
-	ui          *ui.UI
-	logger      zerolog.Logger
+	client      *client.Client
+	screen      watch.Screen
 	log         bus.Log
-	party       *config.Party
-	roster      *schema.Roster
-	now         func() time.Time
-	ticks       <-chan time.Time // when to update the table of Watch
 	partTimeout time.Duration
-	outage      func() (jet.Outage, bool) // the present outage of the log; may be nil
+}
+
+// describe returns a session as its file describes it. A propagation lacks the key's id.
+func describe(file *config.Session, c *config.Consortium) (s *session.Description, err error) {
+	s = &session.Description{Session: party.Session{Proto: file.Kind, ID: file.ID, Roster: c.Roster()}}
+	if file.Kind == schema.Keygen {
+		s.Keygen, err = file.KeygenManifest(c)
+	} else {
+		s.Propagate, err = file.PropagateManifest(c, [32]byte{})
+	}
+	return s, err
+}
+
+// find returns a session as the log describes it.
+func (r *run) find(ctx context.Context, id string) (*session.Description, error) {
+	found, err := session.Find(ctx, r.log, r.client.Consortium.Roster(), id)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(found) == 0:
+		return nil, fmt.Errorf("there is no file %s, and no member has begun a session with this id: "+
+			"name the session's file, or list the ids with riskprop audit sessions", id)
+	case len(found) > 1:
+		return nil, fmt.Errorf("a key generation and a propagation have the id %s: name the session's file", id)
+	}
+	return found[0], nil
 }
 
 // showSession shows a session of either kind.
-func (r *run) showSession(ctx context.Context, session *config.Session, consortium *config.Consortium) error {
-	if session.Kind == schema.Keygen {
-		manifest, err := session.KeygenManifest(consortium)
-		if err != nil {
+func (r *run) showSession(ctx context.Context, s *session.Description) error {
+	var key *keygen.Done
+	if s.Proto == schema.Propagate {
+		var reason string
+		var err error
+		if key, reason, err = r.readKey(ctx, s.KeySession()); err != nil {
 			return err
 		}
-		t, err := r.trackKeygen(manifest)
-		if err != nil {
-			return err
+		if key == nil {
+			return r.showWithoutKey(ctx, s, reason)
 		}
-		return r.show(ctx, t)
+		s.Propagate.Key = key.ID
 	}
-	// Errors in the file are reported before anything is read from the log.
-	manifest, err := session.PropagateManifest(consortium, [32]byte{})
-	if err != nil {
+	t, _, err := r.track(ctx, s, key, r.Watch)
+	if err != nil || r.Watch {
 		return err
 	}
-	key, reason, err := r.readKey(ctx, session.KeySession())
-	if err != nil {
-		return err
-	}
-	if key == nil {
-		return r.showWithoutKey(ctx, manifest, reason)
-	}
-	if manifest, err = session.PropagateManifest(consortium, key.ID); err != nil {
-		return err
-	}
-	t, err := r.trackPropagation(manifest, key)
-	if err != nil {
-		return err
-	}
-	return r.show(ctx, t)
+	return r.write(t.Status(r.screen.Now()))
 }
 
-// trackKeygen returns a Tracker for a key generation.
-func (r *run) trackKeygen(manifest schema.KeygenManifest) (*Tracker, error) {
-	machine, err := keygen.NewMachine(manifest, r.roster, nil, [32]byte{})
+// track reads a session as an auditor. With follow it shows the session until that has ended.
+func (r *run) track(ctx context.Context, s *session.Description, key *keygen.Done, follow bool) (*session.Tracker, *party.Machine, error) {
+	machine, err := s.Auditor(key)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return r.track(machine, manifest.Deadline), nil
-}
-
-// trackPropagation returns a Tracker for a propagation.
-func (r *run) trackPropagation(manifest schema.PropagateManifest, key *keygen.Done) (*Tracker, error) {
-	c := propagate.Config{Manifest: manifest, Roster: r.roster, Key: key.Key, KeyID: manifest.Key}
-	machine, err := propagate.NewMachine(c, nil)
-	if err != nil {
-		return nil, err
+	t := session.NewTracker(r.log, machine, s.Deadline(), r.partTimeout)
+	if follow {
+		return t, machine, r.screen.Follow(ctx, t)
 	}
-	return r.track(machine, manifest.Deadline), nil
-}
-
-// track returns a Tracker with a machine that has not begun.
-func (r *run) track(machine *party.Machine, deadline uint64) *Tracker {
-	return NewTracker(r.log, machine, deadline, r.partTimeout)
+	return t, machine, t.Run(ctx, r.screen.Logger)
 }
 
 // readKey returns the public key that a session has generated. If there is none, the key is nil,
 // and the text says why. With Watch it waits for the end of a key generation that has begun. If
 // that is not on the log, a member can have a backup of its share, which has the public key as
 // well.
-func (r *run) readKey(ctx context.Context, named string) (*keygen.Done, string, error) {
-	described, err := session.Describe(ctx, r.log, party.Session{Proto: schema.Keygen, ID: named, Roster: r.roster})
+func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, string, error) {
+	described, err := session.Describe(ctx, r.log, named)
 	if errors.Is(err, bus.ErrNone) {
-		share, err := member.Backup(ctx, r.ui, r.party, r.roster, named)
-		if errors.Is(err, member.ErrNoBackup) {
-			return nil, fmt.Sprintf("the key generation %s is not on the log", named), nil
+		share, err := r.client.Backup(ctx, named.ID)
+		if errors.Is(err, client.ErrNoBackup) {
+			return nil, fmt.Sprintf("the key generation %s is not on the log", named.ID), nil
 		}
 		return &keygen.Done{Key: share.Key, ID: share.ID}, "", err
 	}
 	if err != nil {
 		return nil, "", err
 	}
-	t, err := r.trackKeygen(described.Keygen)
+	r.screen.UI.Show("  reading the key generation %s …", named.ID)
+	t, machine, err := r.track(ctx, described, nil, false)
+	if err == nil && r.Watch && !machine.Done() && t.Failure() == nil {
+		r.screen.UI.Say("The key for this propagation is still being generated.")
+		t, machine, err = r.track(ctx, described, nil, true)
+	}
 	if err != nil {
-		return nil, "", fmt.Errorf("the key generation %s: %w", named, err)
+		return nil, "", fmt.Errorf("the key generation %s: %w", named.ID, err)
 	}
-	r.ui.Show("  reading the key generation %s …", named)
-	if err := t.Run(ctx, r.logger); err != nil {
-		return nil, "", err
-	}
-	if r.Watch && !t.plan.Final && t.failure == nil {
-		r.ui.Say("The key for this propagation is still being generated.")
-		if t, err = r.trackKeygen(described.Keygen); err != nil {
-			return nil, "", err
-		}
-		if err := r.watch(ctx, t); err != nil {
-			return nil, "", err
-		}
-	}
-	if key, ok := t.machine.Round().(*keygen.Done); ok {
+	if key, ok := machine.Round().(*keygen.Done); ok {
 		return key, "", nil
 	}
-	if t.failure != nil {
-		return nil, fmt.Sprintf("the key generation %s ended without a key: %v", named, t.failure), nil
+	if t.Failure() != nil {
+		return nil, fmt.Sprintf("the key generation %s ended without a key: %v", named.ID, t.Failure()), nil
 	}
-	return nil, fmt.Sprintf("the key generation %s has not ended", named), nil
+	return nil, fmt.Sprintf("the key generation %s has not ended", named.ID), nil
 }
 
 // showWithoutKey shows a propagation that has no key for the given reason. No member can have sent
 // anything in it, so a head on the log means that the session's file names the wrong key
 // generation.
-func (r *run) showWithoutKey(ctx context.Context, manifest schema.PropagateManifest, reason string) error {
-	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(manifest.Session, schema.Propagate), func(record bus.Record) error {
-		if event, err := schema.Open(record.Subject, record.Data, r.roster); err == nil {
+func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason string) error {
+	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(d.ID, schema.Propagate), func(record bus.Record) error {
+		if event, err := schema.Open(record.Subject, record.Data, d.Roster); err == nil {
 			return fmt.Errorf("%s has sent messages in %s, but %s: check key_session in the session's file, "+
-				"then the key generation (riskprop status); if the key is from another log, members that have imported it can see more", event.Slot.From, manifest.Session, reason)
+				"then the key generation (riskprop status); if the key is from another log, members that have imported it can see more", event.Slot.From, d.ID, reason)
 		}
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	session := party.Session{Proto: schema.Propagate, ID: manifest.Session, Roster: r.roster}
-	s := newReport(session, manifest.Deadline, r.now())
-	s.State, s.Name, s.Reason = Silent, "agree", reason
+	s := session.NewStatus(d.Session, d.Deadline(), r.screen.Now())
+	s.State, s.Name, s.Reason = session.Silent, "agree", reason
 	return r.write(s)
-}
-
-// show writes where a session stands: once, or with Watch until it has ended.
-func (r *run) show(ctx context.Context, t *Tracker) error {
-	if r.Watch {
-		return r.watch(ctx, t)
-	}
-	if err := t.Run(ctx, r.logger); err != nil {
-		return err
-	}
-	return r.write(t.Report(r.now()))
 }
 
 // ErrNoResult is returned if a session has ended without a result.
 var ErrNoResult = errors.New("the session has ended without a result")
 
 // write writes a report as JSON or as text.
-func (r *run) write(s Report) error {
+func (r *run) write(s session.Status) error {
 	if !r.JSON {
-		r.ui.Text(s.text(r.All))
-	} else if err := r.ui.JSON(s); err != nil {
+		r.screen.UI.Text(s.Text(r.All))
+	} else if err := r.screen.UI.JSON(s); err != nil {
 		return err
 	}
-	if s.State == Aborted || s.State == Failed {
+	if s.State == session.Aborted || s.State == session.Failed {
 		return ErrNoResult
 	}
 	return nil

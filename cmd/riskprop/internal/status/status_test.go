@@ -10,10 +10,12 @@ import (
 	"testing"
 	"time"
 
+	lookup "riskprop/party/session"
+
 	"github.com/cockroachdb/datadriven"
 
 	"riskprop/bus/mem"
-	"riskprop/cmd/riskprop/internal/testbed"
+	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
 
@@ -170,7 +172,7 @@ func TestMissingPart(t *testing.T) {
 	missing := "risk.keys-2026.keygen.0.all.charlie.0"
 	s.Log.Order = slices.DeleteFunc(s.Log.Order, func(subject string) bool { return subject == missing })
 	got := s.report(s.Keys())
-	if got.State != Failed || !strings.Contains(got.Reason, missing) || len(got.Awaited) > 0 {
+	if got.State != lookup.Failed || !strings.Contains(got.Reason, missing) || len(got.Awaited) > 0 {
 		t.Errorf("%+v", got)
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/bus/mem"
-	"riskprop/cmd/riskprop/internal/config"
-	"riskprop/cmd/riskprop/internal/testbed"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
 )
 
 // watch shows a session with Watch, over the log as it is now. As soon as the first table has been
@@ -38,8 +38,8 @@ func (s *sessions) watch(
 	u := ui.New(stdout, new(bytes.Buffer), nil)
 	u.SetLive(terminal)
 	r := s.run(store, u, Options{Watch: true})
-	r.ticks, r.outage = s.ticks, s.outage
-	err := r.showSession(ctx, session, s.Consortium)
+	r.screen.Ticks, r.screen.Outage = s.ticks, s.outage
+	err := r.showFile(ctx, session, s.Consortium)
 	return stdout.Seen.String(), err
 }
 
@@ -123,7 +123,7 @@ func TestWatchOnTerminal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	screens := strings.Split(got, clearScreen)
+	screens := strings.Split(got, "\x1b[H\x1b[2J")
 	const outage = "The log has not answered for 1 min 0 s: the disk is broken\nThe table shows what was read before.\n\n"
 	if len(screens) < 5 || screens[0] != "" || !strings.HasPrefix(screens[1], outage+"Key generation") ||
 		!strings.Contains(screens[2], " in round 2 (candidates).\n") ||

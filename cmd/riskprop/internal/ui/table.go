@@ -2,77 +2,60 @@ package ui
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
-	"strings"
-	"unicode/utf8"
+	"strconv"
+
+	"riskprop/party/analysis"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
 )
 
-// Table is a list of rows whose cells are aligned in columns.
-type Table struct {
-	Left []int // columns that are flush left, from 0; nil: only the first. The others are flush right
-	rows [][]string
-}
-
-// Add adds a row. It may be shorter than the others.
-func (t *Table) Add(cells ...string) { t.rows = append(t.rows, cells) }
-
-// lines returns the rows as text, indented by two spaces, with two spaces between columns.
-func (t *Table) lines() []string {
-	left := t.Left
-	if left == nil {
-		left = []int{0}
-	}
-	var widths []int
-	for _, row := range t.rows {
-		for i, cell := range row {
-			if i == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
-		}
-	}
-	lines := make([]string, len(t.rows))
-	for r, row := range t.rows {
-		var line strings.Builder
-		for i, cell := range row {
-			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell))
-			if slices.Contains(left, i) {
-				cell, pad = pad, cell
-			}
-			line.WriteString("  " + pad + cell)
-		}
-		lines[r] = strings.TrimRight(line.String(), " ")
-	}
-	return lines
-}
-
-// String returns the table as lines of text.
-func (t *Table) String() string {
-	return strings.Join(t.lines(), "\n") + "\n"
-}
-
-// Say adds the table to the story.
-func (t *Table) Say(u *UI) {
-	u.Say("")
-	for _, line := range t.lines() {
-		u.Say("%s", line)
-	}
-	u.Say("")
-}
-
-// Unknown is the cell for what is not known, or means nothing.
-const Unknown = "-"
+// Table adds a table to the story, between empty lines.
+func (u *UI) Table(t *human.Table) { u.Say("\n%s", t) }
 
 // Figure is the cell for a number of which three digits are enough; 0 is no number.
 func Figure(x float64) string {
 	switch {
 	case x == 0 || math.IsNaN(x) || math.IsInf(x, 0):
-		return Unknown
+		return human.Unknown
 	case x < 10:
 		return fmt.Sprintf("%.2f", x)
 	case x < 100:
 		return fmt.Sprintf("%.1f", x)
 	}
 	return fmt.Sprintf("%.0f", x)
+}
+
+// Matching prints how the books of each bank match those of its peers, or one line if all agree.
+func (u *UI) Matching(byBank map[string][]analysis.Match) {
+	t, agree := &human.Table{Left: []int{0, 1}}, true
+	t.Add("bank", "peer", "edges", "different amounts", "in margin", "unmatched edges", "unmatched money")
+	for _, bank := range slices.Sorted(maps.Keys(byBank)) {
+		for _, p := range byBank[bank] {
+			if p.Poor() {
+				u.Warn("%s", p.Warning(bank))
+			}
+			agree = agree && p.Agreed == p.Edges
+			t.Add(bank, p.Bank, strconv.Itoa(p.Edges), strconv.Itoa(p.AmountsDiffer), strconv.Itoa(p.InMargin),
+				human.Percent(p.UnmatchedEdges), human.Percent(p.UnmatchedMoney))
+		}
+	}
+	if agree {
+		u.Say("The books agree: 0 %% of the edges and of the money are unmatched between any two banks.\n")
+		return
+	}
+	u.Text(t.String() + "\n")
+}
+
+// Labels says which of a bank's labels count, if it has any, and what is wrong with them.
+func (u *UI) Labels(labels ledger.Labels) {
+	if labels.ByID == nil {
+		return
+	}
+	u.Note("%s", labels.Summary)
+	for _, w := range labels.Warnings {
+		u.Warn("%s", w)
+	}
 }

@@ -3,6 +3,7 @@ package ui
 import (
 	"errors"
 	"io"
+	"math"
 	"strings"
 	"testing"
 )
@@ -84,5 +85,13 @@ func TestLogs(t *testing.T) {
 	lines := strings.Split(stderr.String(), "\n")
 	if stdout.Len() > 0 || len(lines) != 3 || !strings.Contains(lines[0], `"message":"100%"`) || !strings.Contains(lines[1], `"message":"shown"`) {
 		t.Errorf("%q", lines)
+	}
+}
+
+func TestFigure(t *testing.T) {
+	for x, want := range map[float64]string{0: "-", math.Inf(1): "-", 1.234: "1.23", 12.34: "12.3", 123.4: "123", 0.001: "0.00"} {
+		if got := Figure(x); got != want {
+			t.Errorf("%v: %s, not %s", x, got, want)
+		}
 	}
 }

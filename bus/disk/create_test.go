@@ -1,0 +1,194 @@
+package disk
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// TestNewFiles: all or nothing, also where a folder cannot be made.
+func TestNewFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	files := []File{{Path: "a", Data: []byte("1"), Mode: Public}, {Path: "b", Data: []byte("2"), Mode: Secret}}
+	if err := CreateAll("new/folder", files); err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files {
+		info, err := os.Stat("new/folder/" + f.Path)
+		if err != nil || info.Mode().Perm() != f.Mode {
+			t.Errorf("%s: %v, %v", f.Path, info, err)
+		}
+	}
+	if err := CreateAll("new/folder/a", files); err == nil {
+		t.Error("a file was taken for a folder")
+	}
+	if err := CreateAll("other", append(files, File{Path: "missing/c", Mode: Public})); err == nil {
+		t.Error("a file was written into a folder that is not there")
+	}
+	if _, err := os.Stat("other"); !os.IsNotExist(err) {
+		t.Errorf("a folder is left: %v", err)
+	}
+}
+
+func TestCreate(t *testing.T) {
+	for _, mode := range []os.FileMode{0o600, 0o644} {
+		folder := t.TempDir()
+		path := filepath.Join(folder, "file")
+		if err := Create(path, []byte("text"), mode); err != nil {
+			t.Fatal(err)
+		}
+		info, err := os.Lstat(path)
+		if err != nil || info.Mode() != mode {
+			t.Errorf("%v, %v, want mode %v", info, err, mode)
+		}
+		if text, err := os.ReadFile(path); err != nil || string(text) != "text" {
+			t.Errorf("%q, %v", text, err)
+		}
+		alone(t, folder, "file")
+	}
+}
+
+// TestCreateWithAnyName: a name is no pattern.
+func TestCreateWithAnyName(t *testing.T) {
+	folder := filepath.Join(t.TempDir(), "a[b")
+	if err := CreateAll(folder, []File{{Path: "c[*", Mode: Secret}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(filepath.Join(folder, "c[*")); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestCreateInTheCurrentFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := Create("file", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	alone(t, ".", "file")
+}
+
+// Whatever has the name already stays as it is.
+func TestCreateOverwritesNothing(t *testing.T) {
+	folder := t.TempDir()
+	file, link, dir := filepath.Join(folder, "file"), filepath.Join(folder, "link"), filepath.Join(folder, "dir")
+	if err := os.WriteFile(file, []byte("old"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.Symlink("nowhere", link), os.Mkdir(dir, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{file, link, dir} {
+		err := Create(path, []byte("new"), 0o600)
+		says(t, err, path, "already exists and will not be overwritten", "choose another name")
+		if !errors.Is(err, fs.ErrExist) {
+			t.Errorf("%v is not fs.ErrExist", err)
+		}
+	}
+	if text, err := os.ReadFile(file); err != nil || string(text) != "old" {
+		t.Errorf("%q, %v", text, err)
+	}
+	alone(t, folder, "file", "link", "dir")
+	says(t, Create(filepath.Join(file, "below"), nil, 0o600), "cannot write "+file+"/below")
+	says(t, Create(filepath.Join(folder, "missing", "file"), nil, 0o600), "cannot write", "missing/file")
+}
+
+// Of several writers at once one wins, and its file is whole.
+func TestCreateAtOnce(t *testing.T) {
+	folder := t.TempDir()
+	path := filepath.Join(folder, "file")
+	var won atomic.Int32
+	var all sync.WaitGroup
+	for i := range 8 {
+		all.Go(func() {
+			err := Create(path, bytes.Repeat([]byte{byte('a' + i)}, 10000), 0o600)
+			switch {
+			case err == nil:
+				won.Add(1)
+			case !errors.Is(err, fs.ErrExist):
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	text, err := os.ReadFile(path)
+	if err != nil || won.Load() != 1 || len(text) != 10000 || len(bytes.Trim(text, string(text[:1]))) > 0 {
+		t.Errorf("%d won, and left %d bytes, %v", won.Load(), len(text), err)
+	}
+	alone(t, folder, "file")
+}
+
+// TestCreateTidies: what a writer who was killed has left is removed by the next one, and what
+// another writes at this moment is not.
+func TestCreateTidies(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "identity.yaml")
+	var left []string
+	for range 2 {
+		f, err := createTemporary(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		left = append(left, f.Name())
+		if err := f.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	old := time.Now().Add(-2 * staleAfter)
+	if err := os.Chtimes(left[0], old, old); err != nil {
+		t.Fatal(err)
+	}
+	if err := Create(path, []byte("x"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(left[0]); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the old file is there: %v", err)
+	}
+	if _, err := os.Stat(left[1]); err != nil {
+		t.Errorf("the new file is not: %v", err)
+	}
+}
+
+// says checks that an error has all the fragments, in one line.
+func says(t testing.TB, err error, fragments ...string) {
+	t.Helper()
+	if err == nil {
+		t.Errorf("accepted: want an error with %q", fragments)
+		return
+	}
+	for _, fragment := range fragments {
+		if !strings.Contains(err.Error(), fragment) {
+			t.Errorf("%q does not say %q", err, fragment)
+		}
+	}
+	if strings.ContainsAny(err.Error(), "\n\r\t") {
+		t.Errorf("%q is not one line", err)
+	}
+}
+
+// alone checks that a folder holds files of these names and nothing else.
+func alone(t testing.TB, folder string, names ...string) {
+	t.Helper()
+	found, err := filepath.Glob(filepath.Join(folder, "*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	hidden, err := filepath.Glob(filepath.Join(folder, ".*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(found) != len(names) || len(hidden) > 0 {
+		t.Errorf("%s holds %v and %v, want %v", folder, found, hidden, names)
+	}
+	for _, name := range names {
+		if _, err := os.Lstat(filepath.Join(folder, name)); err != nil {
+			t.Error(err)
+		}
+	}
+}

@@ -1,0 +1,178 @@
+package disk
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// Output is a folder for results. They replace what is there, unless New is set, all together or not at
+// all.
+type Output struct {
+	Dir     string
+	New     bool // no file is there yet: none is overwritten
+	Private bool // new files and folders are for the user alone
+	// Shared is set if several copies of the writer may run at once, and each may be killed and started
+	// again. Their temporary files do not get into each other's way then.
+	Shared bool
+}
+
+// Path returns where a file goes, given by its path in the folder.
+func (o Output) Path(path ...string) string {
+	return filepath.Join(append([]string{o.Dir}, path...)...)
+}
+
+// Check returns the error with which Write would fail, before there are any results. It writes empty
+// temporary files, and removes them again with the folders made for them.
+func (o Output) Check(paths ...string) error {
+	s := &staged{Output: o}
+	for _, path := range paths {
+		if err := s.add(File{Path: path}); err != nil {
+			return errors.Join(err, s.discard())
+		}
+	}
+	return s.discard()
+}
+
+// Write writes the files. Every file is complete and on the disk before the first gets its name. After
+// an error no file and no folder is left that was not there before.
+func (o Output) Write(files ...File) error {
+	s := &staged{Output: o}
+	for _, f := range files {
+		if err := s.add(f); err != nil {
+			return errors.Join(err, s.discard())
+		}
+	}
+	if err := s.commit(); err != nil {
+		return errors.Join(err, s.discard())
+	}
+	return nil
+}
+
+// RemoveStale removes the temporary files for a path that killed writers have left behind.
+func (o Output) RemoveStale(path string) error { return removeStale(o.Path(path)) }
+
+// staged are files that have been written under temporary names.
+type staged struct {
+	Output
+	pending []rename
+	made    []string // files and folders that were not there before, in the order in which they were made
+}
+
+// rename is what remains to be done for a file.
+type rename struct{ from, to string }
+
+// add writes a file under a temporary name in its final folder, which it makes if it is missing.
+func (s *staged) add(f File) error {
+	path := s.Path(f.Path)
+	if err := s.makeFolder(filepath.Dir(path)); err != nil {
+		return err
+	}
+	if info, err := os.Lstat(path); err == nil && info.IsDir() {
+		return fmt.Errorf("cannot write %s: a folder of that name is in the way", path)
+	} else if err == nil && s.New {
+		return errExists(path)
+	}
+	w, err := s.temporary(path)
+	if err != nil {
+		return fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	s.pending = append(s.pending, rename{w.Name(), path})
+	if f.Text == nil {
+		_, err = w.Write(f.Data)
+	} else {
+		text := bufio.NewWriterSize(w, 1<<16)
+		err = errors.Join(f.Text(text), text.Flush())
+	}
+	if err := errors.Join(err, w.Sync(), w.Close()); err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	return nil
+}
+
+// temporary makes the file that a result is written to first.
+func (s *staged) temporary(path string) (*os.File, error) {
+	if s.Shared {
+		return createTemporary(path)
+	}
+	path = filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".tmp")
+	w, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, s.mode(0o666))
+	if errors.Is(err, fs.ErrExist) {
+		return nil, fmt.Errorf("%s is there: another run is writing, or was killed; remove it", path)
+	}
+	return w, err
+}
+
+// makeFolder makes a folder and those above it, and remembers which.
+func (s *staged) makeFolder(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case err == nil && info.IsDir():
+		return nil
+	case err == nil:
+		return fmt.Errorf("cannot write into %s: it is not a folder", path)
+	case filepath.Dir(path) != path:
+		if err := s.makeFolder(filepath.Dir(path)); err != nil {
+			return err
+		}
+		if err := os.Mkdir(path, s.mode(0o777)); err != nil {
+			return fmt.Errorf("cannot make the folder: %w", err)
+		}
+		s.made = append(s.made, path)
+		return nil
+	}
+	return fmt.Errorf("cannot write into %s: %w", path, err)
+}
+
+// mode returns the mode for a new file or folder. The user's umask applies as well.
+func (s *staged) mode(mode fs.FileMode) fs.FileMode {
+	if s.Private {
+		return mode & 0o700
+	}
+	return mode
+}
+
+// commit gives all files their names.
+func (s *staged) commit() error {
+	move := os.Rename
+	if s.New {
+		move = RenameNew
+	}
+	for len(s.pending) > 0 {
+		r := s.pending[0]
+		_, err := os.Lstat(r.to)
+		if err := move(r.from, r.to); s.New && errors.Is(err, fs.ErrExist) {
+			return errExists(r.to)
+		} else if err != nil {
+			return fmt.Errorf("give %s its name: %w", r.to, err)
+		}
+		s.pending = s.pending[1:]
+		if errors.Is(err, fs.ErrNotExist) {
+			s.made = append(s.made, r.to)
+		}
+		if err := SyncFolder(filepath.Dir(r.to)); err != nil {
+			return fmt.Errorf("make %s durable: %w", r.to, err)
+		}
+	}
+	return nil
+}
+
+// discard removes everything that was made.
+func (s *staged) discard() error {
+	var errs []error
+	for _, r := range s.pending {
+		errs = append(errs, os.Remove(r.from))
+	}
+	for i := len(s.made) - 1; i >= 0; i-- {
+		err := os.Remove(s.made[i])
+		if s.Shared && (errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist)) {
+			continue // another copy writes into this folder, or has removed it
+		}
+		errs = append(errs, err)
+	}
+	s.pending, s.made = nil, nil
+	return errors.Join(errs...)
+}

@@ -1,0 +1,23 @@
+// Package logspec describes the log that the operator wants, for the commands that create it and
+// for those that check it.
+package logspec
+
+import (
+	"riskprop/bus/jet"
+	"riskprop/party/config"
+)
+
+// FirstQuota is what each member may store on a new log, in bytes.
+const FirstQuota = 1e9
+
+// EnlargeCommon is the remedy for a common stream that is nearly full.
+const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run riskprop log create --quota, or begin a new log"
+
+// Describe describes the log of a consortium, as the operator's configuration wants it.
+func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {
+	log := jet.LogConfig{Name: p.Log, Members: c.Roster().Names()}
+	if c.Auditor != nil {
+		log.Auditors = []string{c.Auditor.Name}
+	}
+	return log
+}

@@ -1,0 +1,31 @@
+package ui
+
+import (
+	"context"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/party/client"
+)
+
+// Hooks returns the hooks through which the library reports to this UI and asks for passphrases.
+func (u *UI) Hooks(logger zerolog.Logger) client.Hooks {
+	return client.Hooks{Progress: u.progress, Logger: logger, Passphrase: func(ctx context.Context, file string) ([]byte, error) {
+		return readTerminal(ctx, u, "Passphrase of "+file)
+	}}
+}
+
+func (u *UI) progress(e client.Event) {
+	switch {
+	case e.Kind == client.Warning:
+		u.Warn("%s", e.Text)
+	case e.Kind == client.Remark:
+		u.Note("%s", e.Text)
+	case e.Kind == client.Info:
+		u.Say("%s", e.Text)
+	case e.Steps > 0:
+		u.Show("  %s  %s", e.Text, Bar(e.Step, e.Steps))
+	default:
+		u.Show("  %s …", e.Text)
+	}
+}

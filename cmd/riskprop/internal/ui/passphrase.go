@@ -1,0 +1,87 @@
+package ui
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"golang.org/x/term"
+
+	"riskprop/party/config"
+)
+
+// errNoTerminal is the error if a passphrase is needed, and there is neither a file nor a terminal.
+var errNoTerminal = errors.New("there is no terminal to ask for the passphrase at: put it into a file of mode 0600, alone in its first line, and name that file " +
+	"(passphrase_file or passphrase_command in a party's configuration, --passphrase-file on the command line)")
+
+// KnownPassphrase returns a function that gets the passphrase of something that is already
+// encrypted. The prompt shows name. The caller wipes the result.
+func (u *UI) KnownPassphrase(ctx context.Context, from config.Passphrase, name string) func() ([]byte, error) {
+	return func() ([]byte, error) {
+		if !from.Asked() {
+			return from.Read(ctx)
+		}
+		return readTerminal(ctx, u, "Passphrase of "+name)
+	}
+}
+
+// NewPassphrase gets a passphrase for something that is going to be encrypted. The terminal asks
+// for it twice. The caller wipes the result.
+func (u *UI) NewPassphrase(ctx context.Context, file, name string) ([]byte, error) {
+	if file != "" {
+		return config.Passphrase{File: file}.ReadNew(ctx)
+	}
+	first, err := readTerminal(ctx, u, "New passphrase of "+name)
+	if err != nil {
+		return nil, fmt.Errorf("%s needs a passphrase: %w", name, err)
+	}
+	if err := config.CheckNewPassphrase(first); err != nil {
+		clear(first)
+		return nil, err
+	}
+	second, err := readTerminal(ctx, u, "The same again")
+	defer clear(second)
+	if err == nil && !bytes.Equal(first, second) {
+		err = errors.New("the two passphrases differ: start again")
+	}
+	if err != nil {
+		clear(first)
+		return nil, err
+	}
+	return first, nil
+}
+
+// readTerminal asks at the terminal. If ctx ends meanwhile, it restores the terminal's echo.
+func readTerminal(ctx context.Context, u *UI, prompt string) ([]byte, error) {
+	terminal := int(os.Stdin.Fd())
+	state, err := term.GetState(terminal)
+	if err != nil {
+		return nil, errNoTerminal
+	}
+	u.Prompt(prompt + ": ")
+	defer u.Prompt("\n")
+	type answer struct {
+		text []byte
+		err  error
+	}
+	answers := make(chan answer, 1)
+	go func() { // blocks until there is a line, or the process ends
+		text, err := term.ReadPassword(terminal)
+		answers <- answer{text, err}
+	}()
+	select {
+	case <-ctx.Done():
+		return nil, errors.Join(context.Cause(ctx), term.Restore(terminal, state))
+	case a := <-answers:
+		switch {
+		case errors.Is(a.err, io.EOF) || a.err == nil && len(a.text) == 0:
+			return nil, errors.New("no passphrase was given: start again")
+		case a.err != nil:
+			return nil, fmt.Errorf("read the passphrase: %w", a.err)
+		}
+		return a.text, nil
+	}
+}

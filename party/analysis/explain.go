@@ -1,0 +1,170 @@
+package analysis
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+)
+
+// findScores returns the path of scores.csv, given that or its folder.
+func findScores(path string) string {
+	if filepath.Ext(path) == ".csv" {
+		return path
+	}
+	return filepath.Join(path, config.ScoresFile)
+}
+
+// Find returns the account with an id. An IBAN may be written with spaces or in lower case.
+func (r *Result) Find(id string) (Account, bool) {
+	for _, id := range []string{id, ledger.NormalizeID(id)} {
+		if at := slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == id }); at >= 0 {
+			return r.Accounts[at], true
+		}
+	}
+	return Account{}, false
+}
+
+// Read reads a result again, from the folder of the bank's data as they were in the run, and from
+// scores.csv or its folder. run.json must be beside it.
+func Read(data, scoresFile string) (*Result, error) {
+	scoresFile = findScores(scoresFile)
+	run, err := readRun(filepath.Dir(scoresFile))
+	if err != nil {
+		return nil, err
+	}
+	scores, err := ReadScores(scoresFile)
+	if err != nil {
+		return nil, err
+	}
+	input, err := config.ReadBank(data)
+	if err != nil {
+		return nil, err
+	}
+	l, err := input.Read(ledger.Rules(run.Rules), run.Bank, run.Banks)
+	if err != nil {
+		return nil, fmt.Errorf("%s has not the data of %s, as they were in the run: %w", data, human.Printable(run.Bank), err)
+	}
+	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
+		return nil, fmt.Errorf("%s has other data than those of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
+	}
+	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
+		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
+	}
+	if err := checkAccounts(l, scores); err != nil {
+		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
+	}
+	return newResult(run, l, scores), nil
+}
+
+// checkAccounts returns an error unless the scores are those of exactly the ledger's accounts.
+func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
+	for _, s := range scores {
+		if _, known := findAccount(l, s.ID); !known {
+			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros", ledger.Quote(s.ID))
+		}
+	}
+	if len(scores) != len(l.Accounts) {
+		return fmt.Errorf("it has %d of the run's %d accounts, so rows were deleted or filtered", len(scores), len(l.Accounts))
+	}
+	return nil
+}
+
+// readRun reads the description of the run in a folder.
+func readRun(dir string) (Run, error) {
+	var run Run
+	path := filepath.Join(dir, RunFile)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return run, fmt.Errorf("%w: it is written with scores.csv, and belongs beside it", err)
+	}
+	if err := json.Unmarshal(text, &run); err != nil {
+		return run, fmt.Errorf("%s: this is not the description of a run: %w", path, err)
+	}
+	if len(run.Delta) == 0 || run.Periods < 1 || run.Periods > ledger.MaxPeriod+1 {
+		return run, fmt.Errorf("%s: this run has no iterations", path)
+	}
+	return run, nil
+}
+
+// Explain says in words where a score comes from.
+func (r *Result) Explain(a Account) string {
+	t := &human.Table{Left: []int{1, 2}}
+	text := fmt.Sprintf("%s: %.4f before", human.Printable(a.ID), a.Initial)
+	if a.Withheld {
+		text += fmt.Sprintf(", and the score after is withheld, since it could reveal that of an account at another bank. Alone, it ranks %s of %d with %.4f.\n",
+			ordinal(a.RankAlone, len(r.Accounts)), len(r.Accounts), a.Alone())
+	} else {
+		text += fmt.Sprintf(", %.4f after. It %s.\n", a.Final, r.ranks(a))
+		parts := apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
+		t.Add(parts[0], "has stayed of its own initial score")
+		t.Add(parts[1], "came from other accounts of "+r.Run.Bank)
+		t.Add(parts[2], "came from other banks, directly or through accounts of "+r.Run.Bank)
+		t.Add(fmt.Sprintf("%.4f", a.Final), "in all")
+		text += "\n" + t.String()
+	}
+	if a.Unconfirmed > 0 {
+		text += "\n" + a.unconfirmedText() + "\n"
+	}
+	if a.ForeignPayers == 1 {
+		text += "\nOnly one account at another bank has paid it, whose score this one may reveal.\n"
+	}
+	return text + "\n" + r.payersOf(a.ID)
+}
+
+// payersOf lists who has paid an account in every period.
+func (r *Result) payersOf(id string) string {
+	const most = 3 // in a period
+	t := &human.Table{Left: []int{0, 1, 2}}
+	t.Add("period", "paid in by", "bank", "amount", "of the income")
+	paid := make(map[int]bool)
+	for _, e := range r.ledger.Edges {
+		if isIncome(r.ledger, e) && e.Destination.ID == id {
+			paid[e.Period] = true
+		}
+	}
+	for period := range r.Run.Periods {
+		if !paid[period] {
+			t.Add(fmt.Sprint(period), "nobody")
+			continue
+		}
+		for _, p := range r.payers(id, period, period+1, most) {
+			if p.Unconfirmed {
+				p.Bank += " (unconfirmed)"
+			}
+			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, fmt.Sprintf("%.2f", p.Amount), percent(p.Share))
+		}
+	}
+	return t.String()
+}
+
+// apportion returns parts of a sum with four decimals, rounded so that they add up to it.
+func apportion(sum float64, parts ...float64) []string {
+	const unit = 1e-4
+	left := math.Round(sum / unit)
+	units := make([]float64, len(parts))
+	for i, part := range parts {
+		units[i] = math.Floor(part/unit + exactness)
+		left -= units[i]
+	}
+	for ; left > 0; left-- { // to the part that was rounded most
+		most := 0
+		for i := range parts {
+			if parts[i]/unit-units[i] > parts[most]/unit-units[most] {
+				most = i
+			}
+		}
+		units[most]++
+	}
+	text := make([]string, len(parts))
+	for i, n := range units {
+		text[i] = fmt.Sprintf("%.4f", n*unit)
+	}
+	return text
+}

@@ -1,0 +1,99 @@
+package analysis
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"riskprop/bus/disk"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// Match summarizes the edges with one other bank; see [ledger.PeerMatch]. It names no account or
+// amount, so it may be logged. Shares are from 0 to 1.
+type Match struct {
+	Bank           string  `json:"bank"`
+	Edges          int     `json:"edges"`
+	Agreed         int     `json:"agreed"`
+	AmountsDiffer  int     `json:"amounts_differ"`
+	InMargin       int     `json:"in_margin"`
+	OnlyHere       int     `json:"only_here"`
+	OnlyThere      int     `json:"only_there"`
+	LeftOut        int     `json:"left_out"`
+	UnmatchedEdges float64 `json:"unmatched_edge_share"`
+	UnmatchedMoney float64 `json:"unmatched_money_share"`
+}
+
+// Matches returns the summaries of a matching. In protocol 4 an edge whose amounts differ is
+// unmatched too.
+func Matches(rules ledger.Rules, m ledger.Matching) []Match {
+	var list []Match
+	for _, p := range m.Peers {
+		lost := p
+		if !rules.Reconcile {
+			lost.OnlyHere, lost.AmountsDiffer = p.OnlyHere+p.AmountsDiffer, 0
+			lost.MoneyOnlyHere = p.MoneyOnlyHere.Add(p.MoneyDiffers)
+		}
+		edges, money := lost.Unmatched()
+		list = append(list, Match{p.Peer, p.Edges(), p.Agreed, p.AmountsDiffer, p.InMargin, p.OnlyHere, p.OnlyThere, p.LeftOut, edges, money})
+	}
+	return list
+}
+
+// poorShare is the unmatched share above which people are warned.
+const poorShare = 0.1
+
+// Poor reports whether so much is unmatched that an export is probably wrong.
+func (p Match) Poor() bool { return max(p.UnmatchedEdges, p.UnmatchedMoney) > poorShare }
+
+// Shares returns the unmatched shares in words.
+func (p Match) Shares() string {
+	return fmt.Sprintf("%s of the edges and %s of the money", human.Percent(p.UnmatchedEdges), human.Percent(p.UnmatchedMoney))
+}
+
+// UnmatchedFile is that of the list of edges to reconcile. It names accounts of other banks.
+const UnmatchedFile = "unmatched.csv"
+
+// Unmatched returns unmatched.csv in a folder: the bank's edges that the peer does not list, or lists
+// with another amount. Edges that only the peer lists are in the peer's file.
+func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
+	reasons := map[ledger.Status]string{ledger.Unlisted: "only_here", ledger.AmountDiffers: "amounts_differ"}
+	effects := map[ledger.Effect]string{ledger.Ignored: "ignored", ledger.Counted: "counted", ledger.Unconfirmed: "unconfirmed"}
+	return disk.File{Path: filepath.Join(folder, UnmatchedFile), Text: func(to io.Writer) error {
+		w := tabular.NewWriter(to)
+		w.Write("id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "reason", "effect")
+		for i, e := range l.Edges {
+			if reason, listed := reasons[m.Status[i]]; listed && !e.LeftOut {
+				w.Write(e.Source.ID, e.Source.Bank, e.Destination.ID, e.Destination.Bank,
+					e.Amount.String(), strconv.Itoa(e.Period), reason, effects[l.Effect(m, i)])
+			}
+		}
+		return w.Flush()
+	}}
+}
+
+// Warning says that the bank's matching with this peer is poor, or is empty if it is not.
+func (p Match) Warning(bank string) string {
+	if !p.Poor() {
+		return ""
+	}
+	return fmt.Sprintf("%s: %s with %s are unmatched and carry no risk: check that both exports cover the same days and spell accounts alike",
+		bank, p.Shares(), p.Bank)
+}
+
+// CheckMembers returns an error that names the members with which a bank lists no payment. Their
+// names are probably missing in its mapping, so that they pass for outside banks.
+func CheckMembers(l *ledger.Ledger, members []string) error {
+	active := map[string]bool{l.Bank: true}
+	for _, e := range l.Edges {
+		active[l.Peer(e)] = true
+	}
+	if idle := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return active[name] }); len(idle) > 0 {
+		return fmt.Errorf("%s has no payment with %s: check how the data name each member (banks in the mapping of prepare)", l.Bank, human.List(idle))
+	}
+	return nil
+}

@@ -1,0 +1,250 @@
+package analysis
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/party/internal/page/pagetest"
+	"riskprop/party/ledger"
+)
+
+// sample is a result with an account on each list, and one whose score is withheld. Text stands
+// where text from outside can stand.
+func sample(t *testing.T, text string) *Result {
+	t.Helper()
+	text = strings.Map(func(c rune) rune { // an id has no control characters, and a bank a short name
+		if c < ' ' {
+			return -1
+		}
+		return c
+	}, text)
+	if runes := []rune(text); len(runes) > 90 {
+		text = string(runes[:90])
+	}
+	quoted := `"` + strings.ReplaceAll(text, `"`, `""`)
+	l := read(t, ledger.DefaultRules(), quoted+`a",0.8,`+"\n"+quoted+`b",0.1,5`+"\nc,0.2,\nd,0.01,\n",
+		quoted+`x",there,`+quoted+`b",here,45,0,`+"\n"+quoted+`a",here,c,here,10,0,`+"\n")
+	scores := []ledger.Score{{ID: text + "a", Initial: 0.8, Final: 0.8}, {ID: text + "b", Initial: 0.1, Final: 0.5}, {ID: "c", Initial: 0.2, Withheld: true},
+		{ID: "d", Initial: 0.01, Final: 0.01}}
+	r := newResult(Run{Session: "run", Consortium: "e3cb-f2d3", Banks: banks, Delta: []float64{0.5}, Periods: 1,
+		LeftOut:    LeftOut{Peers: []Peer{{"there", 3, 0, 2, 1}, {"yonder", 3, 1, 2, 3}}},
+		Parameters: map[string]string{"covers": "2026-Q4"}}, l, scores)
+	r.Labels = map[string]string{text + "b": "layer" + text}
+	return r
+}
+
+// TestQualityWithoutReported: accounts that the bank has reported are neither found nor false alarms.
+func TestQualityWithoutReported(t *testing.T) {
+	r := sample(t, "")
+	r.Labels = map[string]string{"a": ledger.Reported, "b": "layer"}
+	if q := r.quality(); len(q) != 3 || q[0].Precision != 0.5 || q[2].Precision != 1 { // b is 2nd, then 1st
+		t.Errorf("%+v", q)
+	}
+	delete(r.Labels, "b")
+	if q := r.quality(); q != nil {
+		t.Errorf("nobody is sought: %+v", q)
+	}
+}
+
+// TestQualityWithheld: accounts whose scores are withheld are ranked by what the bank knows alone,
+// as riskprop evaluate does it.
+func TestQualityWithheld(t *testing.T) {
+	r := sample(t, "")
+	r.Labels = map[string]string{"c": "layer"}
+	if q := r.quality(); q[2].Precision != 1./3 { // before d, whose score is open and lower
+		t.Errorf("%+v", q)
+	}
+}
+
+// TestReport checks what the page says, and that everybody can read it.
+func TestReport(t *testing.T) {
+	text := pagetest.Read(t, sample(t, "").page()).Text
+	for _, want := range []string{
+		"Most payments with yonder did not count: 4 of 7 that here lists are not in its data, or have other amounts. Find out why before you rely on these scores. This page",
+		"Each of the two lists has at most 10 accounts",
+		"b ranks 2nd of 3 with the others, 3rd of 4 alone.",
+		"b 2 89 % of its score came from other banks. 90 % of its income of 50.00 is from one account at there. Alone, it would rank 3rd.",
+		"a 1 Its score was 0.80 before. Nearly all of the present one is what has stayed of its own.",
+		"Score: 0.1000 before, 0.5000 after. Of that, 0.0550 has stayed of its own, 0.0000 came from other accounts of here, and 0.4450 from other banks, directly or through accounts of here.",
+		"x there 45.00 90 %", "own funds here 5.00 10 %", "with the others 50 %", "yonder that the two banks list differently 1 only here, 2 only there, 3 with other amounts",
+		"Account Rank alone Score alone c 2 0.5000", "the session withheld scores: 1.", "None 3 One 1 Two 0", "1 of 1", "Data of 2026-Q4", "e3cb-f2d3", "run.json", "Payments from outside count with a score of 0",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the page does not say %q: %s", want, text)
+		}
+	}
+	pagetest.Check(t, sample(t, "").page())
+	if bytes.Contains(sample(t, "").page(), []byte(`class="line foreign"`)) {
+		t.Error("a line has the class of money from other banks, whose area is filled")
+	}
+	single := sample(t, "")
+	single.Run.Session, single.Run.Delta = "", []float64{0.8000000000001819}
+	pagetest.Check(t, single.page())
+	if text := pagetest.Read(t, single.page()).Text; strings.Contains(text, "reveal") || !strings.Contains(text, "δ of each iteration 0.8 Rules") {
+		t.Errorf("a bank alone learns nothing about others, and δ is 0.8: %s", text)
+	}
+	l := read(t, ledger.Rules{}, "", "")
+	pagetest.Check(t, newResult(Run{Delta: []float64{0.5}, Periods: 1}, l, nil).page()) // a bank without accounts
+}
+
+// TestUnseen: nobody is to take accounts with low scores for finds.
+func TestUnseen(t *testing.T) {
+	var accounts, transactions strings.Builder
+	var scores []ledger.Score
+	for i := range 30 {
+		id := fmt.Sprintf("a%02d", i)
+		s := ledger.Score{ID: id, Initial: 0.01, Final: 0.01}
+		if i >= 20 {
+			fmt.Fprintf(&transactions, "x,there,%s,here,10,0,\n", id)
+			s.Initial, s.Final = 0.001, 0.02
+		}
+		fmt.Fprintf(&accounts, "%s,%v,\n", id, s.Initial)
+		scores = append(scores, s)
+	}
+	scores[20].Final = 0.5
+	l := read(t, ledger.DefaultRules(), accounts.String(), transactions.String())
+	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
+	const want = "10 of the first 10 accounts would not be among them if here were alone. 9 of these have less than a quarter of the highest score."
+	if got := r.ranksChart().Name; got != want {
+		t.Error(got)
+	}
+}
+
+// TestShort: the ends of account numbers tell them apart, not their beginnings.
+func TestShort(t *testing.T) {
+	for id, want := range map[string]string{"NL-CHARLIE-0029": "NL-CHARLIE-0029", "DE89370400440532013000": "DE89…32013000"} {
+		if got := short(id); got != want {
+			t.Errorf("%s is %s, want %s", id, got, want)
+		}
+	}
+}
+
+// TestReasonThroughOwnBank: what came from other banks may have come through an account of one's
+// own.
+func TestReasonThroughOwnBank(t *testing.T) {
+	r := sample(t, "")
+	a := Account{Score: ledger.Score{ID: "c", Final: 0.5}, OtherBanks: 0.5, Income: 10, MainBank: "here", MainShare: 1, List: New}
+	if got := r.reason(a); !strings.HasPrefix(got, "Nearly all of its score came from other banks, through accounts of here. Nearly all of its income") {
+		t.Error(got)
+	}
+}
+
+// TestReasonNamesTheLargestPart: none need be more than half of the score.
+func TestReasonNamesTheLargestPart(t *testing.T) {
+	r := sample(t, "")
+	for want, a := range map[string]Account{
+		"45 % of its score came from other banks.":            {Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45},
+		"45 % of its score came from other accounts of here.": {Self: 0.2, OwnBank: 0.45, OtherBanks: 0.35},
+		"45 % of its score is what has stayed of its own.":    {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
+	} {
+		a.Final, a.List = 1, New
+		if got := r.reason(a); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
+// TestOutsideIsLeftOutOrCounts: what counts by the rules is not listed as left out.
+func TestOutsideIsLeftOutOrCounts(t *testing.T) {
+	for counts, want := range map[bool]int{true: 0, false: 1} {
+		l := read(t, ledger.Rules{Outside: counts}, "a,0.5,\n", "x,elsewhere,a,here,10,0,\n")
+		r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}})
+		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rows(), row{"payments from banks that do not take part, which " + r.Run.Rules.outside(), "1"}) {
+			t.Errorf("outside counts: %t, %+v, %+v", counts, r.Run.LeftOut, r.rows())
+		}
+	}
+}
+
+// TestListed: nobody is told that there is one more payer, instead of who it is.
+func TestListed(t *testing.T) {
+	for payers, want := range map[int]int{0: 0, 5: 5, 6: 6, 7: 5} {
+		if got := listed(payers, 5); got != want {
+			t.Errorf("%d of %d payers are listed, not %d", got, payers, want)
+		}
+	}
+}
+
+// TestReportHostile checks that text from outside is shown, and changes nothing else, also in a
+// browser.
+func TestReportHostile(t *testing.T) {
+	harmless, hostile := sample(t, "").page(), sample(t, pagetest.Hostile).page()
+	if !slices.Equal(pagetest.Read(t, harmless).Elements, pagetest.Read(t, hostile).Elements) || bytes.Contains(hostile, []byte("\u202e")) {
+		t.Error("text from outside has changed the page")
+	}
+	if text := pagetest.Browse(t, hostile); !strings.Contains(text, "&lt;script&gt;alert") {
+		t.Errorf("the browser shows %s", text)
+	}
+}
+
+// TestSize: the files of a result fit into what is said of their size, which is not much more.
+func TestSize(t *testing.T) {
+	const many = 5000
+	var accounts, transactions strings.Builder
+	var scores []ledger.Score
+	for i := range many {
+		id := fmt.Sprintf("NL91ABNA%010d", i)
+		fmt.Fprintf(&accounts, "%s,0.123,\n", id)
+		fmt.Fprintf(&transactions, "x%d,there,%s,here,10,0,\n", i, id)
+		scores = append(scores, ledger.Score{ID: id, Initial: 0.123, Final: 0.456 + float64(i)/1e6})
+	}
+	l := read(t, ledger.Rules{}, accounts.String(), transactions.String())
+	var size int64
+	for _, file := range newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Files("here") {
+		size += int64(len(file.Data))
+	}
+	if most := Size(many); size > most || 2*size < most {
+		t.Errorf("%d accounts: the files have %d bytes, and Size is %d", many, size, most)
+	}
+}
+
+// thirty is a result with 30 accounts, of which another bank has paid the last.
+func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
+	t.Helper()
+	var accounts strings.Builder
+	var scores []ledger.Score
+	for i := range 30 {
+		s := score(i)
+		s.ID = fmt.Sprintf("a%02d", i)
+		fmt.Fprintf(&accounts, "%s,%v,\n", s.ID, s.Initial)
+		scores = append(scores, s)
+	}
+	l := read(t, ledger.DefaultRules(), accounts.String(), "x,there,a29,here,10,0,\n")
+	return newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
+}
+
+// TestUnseenAmongZeros: where few accounts have a score, all others share a high rank, and the bank
+// sees none of them.
+func TestUnseenAmongZeros(t *testing.T) {
+	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
+	if len(r.unseen()) != 1 || r.Story() != "a29 ranks 2nd of 30 with the others, last alone" {
+		t.Errorf("%d unseen; %s", len(r.unseen()), r.ranks(r.Accounts[1]))
+	}
+}
+
+// TestUnseenBehindWithheld: an account that moves up because others are withheld is no find.
+func TestUnseenBehindWithheld(t *testing.T) {
+	r := thirty(t, func(i int) ledger.Score {
+		x := float64(30-i) / 100
+		switch {
+		case i < 5:
+			return ledger.Score{Initial: x, Withheld: true}
+		case i == 29:
+			return ledger.Score{Initial: x, Final: 0.5}
+		}
+		return ledger.Score{Initial: x, Final: x}
+	})
+	if unseen := r.unseen(); len(unseen) != 1 || unseen[0].ID != "a29" {
+		t.Errorf("%d unseen", len(unseen))
+	}
+}
+
+// TestDotsOfZeros: the accounts without any score share a rank, and need one dot.
+func TestDotsOfZeros(t *testing.T) {
+	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{29: {Final: 0.5}}[i] })
+	if dots := r.ranksChart().Dots; len(dots) != 2 {
+		t.Errorf("%d dots", len(dots))
+	}
+}

@@ -1,0 +1,239 @@
+package analysis
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+// The files that a bank gets beside scores.csv.
+const (
+	RunFile    = "run.json"
+	ReportFile = "report.html"
+)
+
+// Run is the content of run.json: from what the scores beside it were computed, and how. Scores are
+// only comparable with those of a run with the same parameters.
+type Run struct {
+	Software   string            `json:"software"`
+	Bank       string            `json:"bank"`
+	Session    string            `json:"session,omitempty"`    // none if the bank has computed alone
+	Consortium string            `json:"consortium,omitempty"` // its fingerprint
+	Banks      []string          `json:"banks"`                // whose payments count, this one included
+	Delta      []float64         `json:"delta"`                // of each iteration of a period
+	Periods    int               `json:"periods"`
+	Rules      Rules             `json:"rules"`
+	Parameters map[string]string `json:"parameters,omitempty"` // all that the members have signed
+	Data       Data              `json:"data"`
+	LeftOut    LeftOut           `json:"left_out"`
+	Withheld   int               `json:"withheld"` // scores that were not opened, since they could reveal foreign ones
+
+	Protocol int     `json:"protocol,omitempty"`
+	Matching []Match `json:"matching,omitempty"`
+	// Unconfirmed is income that the paying bank does not list, as indexes of the ledger's edges.
+	// It counts with a score of 0.
+	Unconfirmed []int `json:"unconfirmed_income,omitempty"`
+}
+
+// Rules are [ledger.Rules].
+type Rules struct {
+	OwnFunds  bool     `json:"own_funds"`
+	LeaveOut  []string `json:"leave_out"`
+	Outside   bool     `json:"outside"`
+	Reconcile bool     `json:"reconcile,omitempty"`
+}
+
+// outside says what payments from banks that do not take part do.
+func (r Rules) outside() string {
+	if r.Outside {
+		return "count with a score of 0"
+	}
+	return "do not count"
+}
+
+// kinds returns the kinds of payments that do not count.
+func (r Rules) kinds() string { return cmp.Or(strings.Join(r.LeaveOut, ", "), "none") }
+
+// Data describes the bank's data, as far as they count.
+type Data struct {
+	Digest   string `json:"digest"` // of the content; it does not depend on how the files are written
+	Accounts int    `json:"accounts"`
+	Payments int    `json:"payments"` // with the same source, destination and period they are one
+}
+
+// LeftOut says which rows of the data did not count, and why.
+type LeftOut struct {
+	Unscored    int    `json:"accounts_without_score"`     // that have paid others
+	Kinds       int    `json:"payments_of_left_out_kinds"` // see Rules
+	FromOutside int    `json:"payments_from_other_banks"`  // that do not take part; 0 if they count by the Rules
+	ToOutside   int    `json:"payments_to_other_banks"`    // that do not take part
+	Peers       []Peer `json:"payments_not_agreed,omitempty"`
+
+	// Dropped is income that the paying bank leaves out or, in protocol 4, does not list alike, as
+	// indexes of the ledger's edges. The bank's own data do not tell that.
+	Dropped []int `json:"income_not_agreed,omitempty"`
+}
+
+// Peer counts the payments with a bank that lists some of them differently.
+type Peer struct {
+	Bank          string `json:"bank"`
+	Agreed        int    `json:"agreed"`
+	OnlyHere      int    `json:"only_here"`
+	OnlyThere     int    `json:"only_there"`
+	AmountsDiffer int    `json:"amounts_differ"`
+}
+
+// Lost returns how many payments in the data of this bank do not count.
+func (p Peer) Lost() int { return p.OnlyHere + p.AmountsDiffer }
+
+// Listed returns the number of payments in the data of this bank.
+func (p Peer) Listed() int { return p.Agreed + p.Lost() }
+
+// Doubtful reports whether more payments do not count than do.
+func (p Peer) Doubtful() bool { return p.Lost() > p.Agreed }
+
+// newRun describes a run with the parameters of a session.
+func newRun(m schema.PropagateManifest, banks []string) Run {
+	run := Run{Session: m.Session, Banks: banks, Periods: int(m.Periods), Parameters: make(map[string]string)}
+	run.Protocol = int(m.Protocol())
+	for _, d := range m.Delta {
+		run.Delta = append(run.Delta, math.Ldexp(float64(d), -int(m.WeightBits)))
+	}
+	for _, f := range m.Fields() {
+		run.Parameters[f.Name] = f.Value
+	}
+	if m.Key == [32]byte{} { // computed in the clear
+		run.Parameters["key"], run.Parameters["roster"] = "", ""
+	}
+	return run
+}
+
+// setMatching records how the bank's ledger matched those of the other banks.
+func (r *Run) setMatching(l *ledger.Ledger, m ledger.Matching) {
+	r.Matching = Matches(l.Rules, m)
+	r.LeftOut.Dropped, r.Unconfirmed = l.Income(m, ledger.Ignored), l.Income(m, ledger.Unconfirmed)
+	for _, p := range m.Peers {
+		if p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {
+			r.LeftOut.Peers = append(r.LeftOut.Peers, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer})
+		}
+	}
+}
+
+// deltas returns the δ of each iteration in words. A session rounds them to binary fractions, which
+// is not seen here.
+func (r Run) deltas() string {
+	list := make([]string, len(r.Delta))
+	for i, d := range r.Delta {
+		list[i] = strconv.FormatFloat(d, 'g', 9, 64)
+	}
+	return strings.Join(list, " ")
+}
+
+// terms returns the parameters of the computation.
+func (r Run) terms() terms { return terms{r.Delta, r.Periods, r.Unconfirmed} }
+
+// Result is what a bank gets from a run.
+type Result struct {
+	Run       Run
+	Accounts  []Account         // sorted by rank, then id; withheld scores come last
+	Labels    map[string]string // see ReadLabels; nil if there are none
+	ledger    *ledger.Ledger
+	unmatched func(folder string) disk.File // nil unless the result is from Joint
+}
+
+// newResult works out what the scores of a bank mean. It completes the description of the run.
+func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
+	run.Software, run.Bank, run.Rules = config.Build(), l.Bank, Rules(l.Rules)
+	run.Data = Data{fmt.Sprintf("%x", l.Digest()), len(l.Accounts), len(l.Edges)}
+	run.LeftOut.Unscored, run.LeftOut.Kinds = l.Counts.Unscored, l.Counts.LeftOut
+	run.LeftOut.FromOutside, run.LeftOut.ToOutside = l.Counts.FromOutside, l.Counts.ToOutside
+	if l.Rules.Outside {
+		run.LeftOut.FromOutside = 0
+	}
+	run.Withheld = 0
+	for _, s := range scores {
+		if s.Withheld {
+			run.Withheld++
+		}
+	}
+	l = without(l, run.LeftOut.Dropped)
+	return &Result{Run: run, Accounts: table(l, scores, run.terms()), ledger: l}
+}
+
+// Joint returns the result of a session for a bank.
+func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matching ledger.Matching, scores []ledger.Score) *Result {
+	run := newRun(m, banks)
+	run.setMatching(l, matching)
+	r := newResult(run, l, scores)
+	r.unmatched = func(folder string) disk.File { return Unmatched(folder, l, matching) }
+	return r
+}
+
+// Alone returns what a bank sees without the others, whose accounts count as payers with a score of
+// 0. Delta has the damping of each iteration of a period.
+func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
+	run := Run{Banks: banks, Delta: delta, Periods: l.Periods()}
+	scores := make([]ledger.Score, len(l.Accounts))
+	for i, final := range last(alone(l, run.terms())) {
+		scores[i] = ledger.Score{ID: l.Accounts[i].ID, Initial: l.Accounts[i].Score, Final: final}
+	}
+	return newResult(run, l, scores)
+}
+
+// without returns a ledger in which the edges with these indexes do not count.
+func without(l *ledger.Ledger, dropped []int) *ledger.Ledger {
+	if len(dropped) == 0 {
+		return l
+	}
+	counted := *l
+	counted.Edges = slices.Clone(l.Edges)
+	for _, at := range dropped {
+		counted.Edges[at].LeftOut = true
+	}
+	return &counted
+}
+
+// Paths returns the paths of the files of a result in a folder.
+func Paths(folder string) []string {
+	return []string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile), filepath.Join(folder, ReportFile)}
+}
+
+// JointPaths is like Paths for a run with other banks, which also writes unmatched.csv.
+func JointPaths(folder string) []string {
+	return append(Paths(folder), filepath.Join(folder, UnmatchedFile))
+}
+
+// Size returns how many bytes the files of a result take, or a bit more.
+func Size(accounts int) int64 { return 200_000 + 200*int64(accounts) }
+
+// Write writes scores.csv, run.json, report.html and, for a joint run, unmatched.csv into a folder,
+// for the owner alone. They replace files of the same names, all or none.
+func (r *Result) Write(dir string) error {
+	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
+}
+
+// Files returns the result as files in a folder.
+func (r *Result) Files(folder string) []disk.File {
+	run, err := json.MarshalIndent(r.Run, "", "  ")
+	if err != nil {
+		panic("analysis: " + err.Error()) // numbers and texts can be encoded
+	}
+	var list []disk.File
+	for i, data := range [][]byte{Format(r.Accounts), append(run, '\n'), r.page()} {
+		list = append(list, disk.File{Path: Paths(folder)[i], Data: data})
+	}
+	if r.unmatched != nil {
+		list = append(list, r.unmatched(folder))
+	}
+	return list
+}

@@ -1,0 +1,124 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"riskprop/party/human"
+)
+
+// mostFirst is the largest number of accounts of one list that an analyst is asked to open first.
+const mostFirst = 10
+
+// first returns the accounts of a list to be opened first: of the new ones those that have risen
+// most, of the known ones those with the highest scores. None has less than a quarter of the bank's
+// highest score.
+func (r *Result) first(list List) []Account {
+	var first []Account
+	for _, a := range r.Accounts {
+		if a.List == list && r.isHigh(a.Final) {
+			first = append(first, a)
+		}
+	}
+	if list == New {
+		slices.SortStableFunc(first, func(a, b Account) int { return cmp.Compare(b.Rise(), a.Rise()) })
+	}
+	return first[:min(mostFirst, len(first))]
+}
+
+// isHigh reports whether a score is at least a quarter of the bank's highest one.
+func (r *Result) isHigh(score float64) bool { return score > 0 && score >= r.Accounts[0].Final/4 }
+
+// closed returns the accounts whose scores are withheld, and that the bank has reason to open by
+// what it knows alone, the highest scores first.
+func (r *Result) closed() []Account {
+	closed := slices.DeleteFunc(slices.Clone(r.Accounts), func(a Account) bool { return !a.Withheld || !r.isHigh(a.Alone()) })
+	slices.SortStableFunc(closed, func(a, b Account) int { return a.RankAlone - b.RankAlone })
+	return closed[:min(mostFirst, len(closed))]
+}
+
+// head is the number of accounts that make the head of a ranking: a tenth of them, at least 10 and
+// at most 100.
+func head(accounts int) int { return min(accounts, max(10, min(100, accounts/10))) }
+
+// headAlone returns the rank alone up to which the head goes. Accounts whose scores are withheld
+// take no room in it, as they take none with the others.
+func (r *Result) headAlone() int {
+	var withheld []int
+	for _, a := range r.Accounts {
+		if a.Withheld && a.Alone() > 0 {
+			withheld = append(withheld, a.RankAlone)
+		}
+	}
+	slices.Sort(withheld)
+	most := head(len(r.Accounts))
+	for _, rank := range withheld {
+		if rank <= most {
+			most++
+		}
+	}
+	return min(most, len(r.Accounts))
+}
+
+// placeAlone is the rank alone, or the last one if the account has a score only with the others.
+// The rank that all scores of 0 share can be high.
+func (r *Result) placeAlone(a Account) int {
+	if a.Alone() == 0 && a.Final > 0 {
+		return len(r.Accounts)
+	}
+	return a.RankAlone
+}
+
+// unseen returns the accounts that are in the head of the ranking, and would not be if this bank
+// were alone.
+func (r *Result) unseen() []Account {
+	most, mostAlone := head(len(r.Accounts)), r.headAlone()
+	return slices.DeleteFunc(slices.Clone(r.Accounts), func(a Account) bool {
+		return a.Rank == 0 || a.Rank > most || r.placeAlone(a) <= mostAlone
+	})
+}
+
+// Story says what the bank would not have seen alone, by the example of the account with the
+// greatest difference. It is empty if there is none.
+func (r *Result) Story() string {
+	first := r.first(New)
+	slices.SortStableFunc(first, func(a, b Account) int { return cmp.Compare(r.placeAlone(b)-b.Rank, r.placeAlone(a)-a.Rank) })
+	if len(first) == 0 || r.placeAlone(first[0]) <= first[0].Rank {
+		return ""
+	}
+	return human.Printable(first[0].ID) + " " + r.ranks(first[0])
+}
+
+// ranks says how an account ranks with the others, and how without.
+func (r *Result) ranks(a Account) string {
+	opened, all := len(r.Accounts)-r.Run.Withheld, len(r.Accounts)
+	joint, alone := ordinal(a.Rank, opened), ordinal(r.placeAlone(a), all)
+	if opened < all {
+		alone += fmt.Sprintf(" of %d", all)
+	}
+	switch {
+	case r.Run.Session == "":
+		return fmt.Sprintf("ranks %s of %d", alone, all)
+	case a.Rank == r.placeAlone(a):
+		return fmt.Sprintf("ranks %s of %d, with the others as alone", joint, opened)
+	}
+	return fmt.Sprintf("ranks %s of %d with the others, %s alone", joint, opened, alone)
+}
+
+// ordinal returns a rank in words: 1st, 2nd and so on, and last.
+func ordinal(rank, all int) string {
+	ending := "th"
+	switch {
+	case rank == all && all > 1:
+		return "last"
+	case rank%100/10 == 1:
+	case rank%10 == 1:
+		ending = "st"
+	case rank%10 == 2:
+		ending = "nd"
+	case rank%10 == 3:
+		ending = "rd"
+	}
+	return fmt.Sprint(rank) + ending
+}

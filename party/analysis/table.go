@@ -1,0 +1,176 @@
+package analysis
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/party/ledger"
+)
+
+// Account is what a bank can say about one of its accounts after a propagation.
+type Account struct {
+	ledger.Score
+	Rank       int     // from 1, the highest score; equal scores have equal ranks. 0: the score is withheld
+	RankAlone  int     // where the scores of all other banks are 0, so by what this bank knows alone
+	Percentile float64 // of the bank's scores that are lower, in percent
+
+	// What the score consists of. The parts add up to it.
+	Self       float64 // what has stayed of the account's initial score
+	OwnBank    float64 // what other accounts of the bank have passed on, without leaving the bank
+	OtherBanks float64 // the rest: what came from other banks
+
+	Income        float64 // in all periods
+	OwnFunds      float64 // the part of it that did not come from others, from 0 to 1
+	Unconfirmed   float64 // income that the paying banks do not list
+	ForeignPayers int     // accounts at other banks that have paid the account
+	MainBank      string  // of the account that has paid most; empty if nobody has paid
+	MainShare     float64 // of that account in all income, from 0 to 1
+	List          List
+}
+
+// List is one of the two lists in which an analyst works.
+type List string
+
+// The lists. An account is new if its score has at least doubled. Otherwise it is known: it was
+// already there to be seen before the propagation.
+const (
+	Known List = "known"
+	New   List = "new"
+)
+
+// Rise is what the propagation has added to the score.
+func (a Account) Rise() float64 { return a.Final - a.Initial }
+
+// Alone is the score where those of all other banks are 0.
+func (a Account) Alone() float64 { return a.Self + a.OwnBank }
+
+// terms are what a session says about the computation.
+type terms struct {
+	Delta       []float64 // δ of each iteration of a period
+	Periods     int
+	Unconfirmed []int // see Run
+}
+
+// table returns the accounts of a bank, sorted by rank, then id. Accounts with a withheld score
+// come last.
+func table(l *ledger.Ledger, scores []ledger.Score, terms terms) []Account {
+	alone, self := last(alone(l, terms)), last(itself(l, terms))
+	income := incomes(l, terms.Unconfirmed, func(e ledger.Edge) bool { return e.Period < terms.Periods })
+	list := make([]Account, len(scores))
+	byID := make(map[string]int, len(scores))
+	for i, s := range scores {
+		s.Initial, s.Final = round(s.Initial), round(s.Final)
+		list[i] = Account{Score: s}
+		byID[s.ID] = i
+	}
+	aloneScores := make([]float64, len(list))
+	for i, a := range l.Accounts {
+		at := byID[a.ID]
+		aloneScores[at] = alone[i]
+		list[at].split(round(self[i]), round(alone[i]))
+		if in := income[a.ID]; in != nil {
+			list[at].paid(l.Bank, in)
+		}
+	}
+	rank(list, aloneScores)
+	slices.SortFunc(list, func(a, b Account) int {
+		if c := cmp.Compare(uint(a.Rank-1), uint(b.Rank-1)); c != 0 { // rank 0 comes last
+			return c
+		}
+		return strings.Compare(a.ID, b.ID)
+	})
+	return list
+}
+
+// rank fills in the ranks, and what follows from them.
+func rank(list []Account, alone []float64) {
+	var open []float64
+	for _, a := range list {
+		if !a.Withheld {
+			open = append(open, a.Final)
+		}
+	}
+	joint, single := newRanking(open), newRanking(alone)
+	for i := range list {
+		a := &list[i]
+		a.RankAlone, _ = single.of(alone[i])
+		if a.Withheld {
+			continue
+		}
+		var lower int
+		a.Rank, lower = joint.of(a.Final)
+		a.Percentile = 100 * float64(lower) / float64(len(open))
+		if a.List = Known; a.Rise() > 0 && a.Final >= 2*a.Initial {
+			a.List = New
+		}
+	}
+}
+
+// split divides the score into its parts, given what has stayed in the account, and what its bank
+// alone can explain. Encryption rounds, so that a rest of less than exactness is none.
+func (a *Account) split(self, alone float64) {
+	a.Self, a.OwnBank = self, round(alone-self)
+	if a.Withheld {
+		return
+	}
+	a.OtherBanks = round(a.Final - alone)
+	if math.Abs(a.OtherBanks) < exactness {
+		if a.OwnBank > a.Self {
+			a.OwnBank = round(a.Final - a.Self)
+		} else {
+			a.Self = round(a.Final - a.OwnBank)
+		}
+		a.OtherBanks = 0
+	}
+}
+
+// paid fills in who has paid the account.
+func (a *Account) paid(bank string, in *income) {
+	a.Income, a.OwnFunds, a.Unconfirmed = in.total, in.own/in.total, in.unconfirmed
+	for _, p := range in.payers {
+		if p.Bank != bank && !p.unconfirmed {
+			a.ForeignPayers++
+		}
+	}
+	if len(in.payers) > 0 {
+		a.MainBank, a.MainShare = in.payers[0].Bank, in.payers[0].amount/in.total
+	}
+}
+
+// exactness is the difference up to which two scores are equal. The encrypted computation differs
+// less from the plain one.
+const exactness = 1e-9
+
+// ranking ranks scores.
+type ranking []float64 // ascending
+
+func newRanking(scores []float64) ranking {
+	r := make(ranking, len(scores))
+	for i, x := range scores {
+		r[i] = coarse(x)
+	}
+	slices.Sort(r)
+	return r
+}
+
+// of returns the rank of a score, from 1, and how many scores are lower.
+func (r ranking) of(score float64) (rank, lower int) {
+	x := coarse(score)
+	lower, _ = slices.BinarySearch(r, x)
+	higher, _ := slices.BinarySearch(r, math.Nextafter(x, math.Inf(1)))
+	return len(r) - higher + 1, lower
+}
+
+func coarse(x float64) float64 { return math.Round(x / exactness) }
+
+// round rounds to the decimals of scores.csv, so that the sums in the file are exact.
+func round(x float64) float64 {
+	x, _ = strconv.ParseFloat(strconv.FormatFloat(x, 'f', decimals, 64), 64) // which is a number
+	if x == 0 {
+		return 0 // and not -0
+	}
+	return x
+}

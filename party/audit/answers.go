@@ -1,0 +1,274 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"riskprop/party/human"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Where an answer comes from.
+const (
+	fromLog  = "from the log"
+	withBank = "with the bank"
+)
+
+// answers answers the questions of an auditor.
+func (r *Report) answers() []Answer {
+	var bank *Session
+	for _, s := range r.Sessions {
+		if s.Bank != nil && (bank == nil || s.Protocol == schema.Propagate) {
+			bank = s
+		}
+	}
+	return []Answer{
+		{"What was this session, and how did it end?", fromLog, r.each((*Session).described)},
+		{"Is this scores.csv what the session gave, and from which data?", withBank, bank.scoresAnswer()},
+		{"Is the log complete and unchanged?", fromLog, append(r.each((*Session).intact), r.verifiedWith())},
+		{"Did everybody take part to the end, and who was waited for?", fromLog, r.each((*Session).attendance)},
+		{"What was left out?", withBank, bank.leftOut()},
+		{"How much was opened for whom, and who could have decrypted?", fromLog, r.each((*Session).opened)},
+		{"What can this audit not show?", "", r.limits(bank)},
+	}
+}
+
+// each collects what is to be said about each session.
+func (r *Report) each(say func(*Session) []string) []string {
+	var text []string
+	for _, s := range r.Sessions {
+		text = append(text, say(s)...)
+	}
+	return text
+}
+
+// described says what a session was.
+func (s *Session) described() []string {
+	if s.Began.IsZero() {
+		return []string{fmt.Sprintf("The %s %s: %s.", kind(s.Protocol), s.Session, s.Outcome)}
+	}
+	text := fmt.Sprintf("The %s %s of %s took place from %s to %s. Outcome: %s.", kind(s.Protocol), s.Session,
+		human.List(s.members), s.Began.UTC().Format(human.Time), s.Ended.UTC().Format(human.Time), s.Outcome)
+	var programs, parameters []string
+	for _, p := range s.Software {
+		programs = append(programs, fmt.Sprintf("%s %q", p.Party, p.Version))
+	}
+	for _, p := range s.Parameters {
+		if !slices.Contains([]string{"version", "session", "roster", "key"}, p.Name) {
+			parameters = append(parameters, p.Name+" "+cmp.Or(p.Value, "none"))
+		}
+	}
+	signers := "those who took part"
+	if s.status.Round == 0 { // they had yet to agree
+		signers = "at least one member"
+	}
+	list := []string{text, fmt.Sprintf("Parameters, signed by %s: %s.", signers, strings.Join(parameters, ", ")),
+		"Programs, as they say themselves: " + strings.Join(programs, ", ") + "."}
+	if s.Key != "" {
+		list = append(list, fmt.Sprintf("Key: %d bits, id %s.", s.KeyBits, s.Key))
+	}
+	return list
+}
+
+// intact says what was verified, and what was found.
+func (s *Session) intact() []string {
+	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, digest and link of the history that counts for the result holds.",
+		s.Session, s.Contents.Records, human.Size(s.Contents.Bytes))
+	if !s.Holds {
+		text = fmt.Sprintf("%s: no. %s.", s.Session, human.Capitalize(s.Problem))
+	}
+	if s.Contents.Sealed > 0 {
+		text += fmt.Sprintf(" Of %d sealed parts (%s), which only their recipients can read, the signed digests are known.", s.Contents.Sealed, human.Size(s.Contents.SealedBytes))
+	}
+	list := append([]string{text}, s.findings()...)
+	if s.History != "" {
+		list = append(list, "History of "+s.Session+", to be compared with other copies: "+s.History+".")
+	}
+	return list
+}
+
+// findings lists the records that are not as they should be.
+func (s *Session) findings() []string {
+	const most = 10
+	var list []string
+	for i, f := range s.Findings {
+		if i == most {
+			return append(list, fmt.Sprintf("There are %d more such records.", len(s.Findings)-most+s.MoreFindings))
+		}
+		list = append(list, fmt.Sprintf("%s %s.", human.Capitalize(f.where()), f.Text))
+	}
+	return list
+}
+
+// verifiedWith says with which keys the signatures were verified.
+func (r *Report) verifiedWith() string {
+	text := "The signatures were verified with the keys of the consortium " + r.Consortium.Fingerprint + ". "
+	if r.Consortium.Compared {
+		return text + "That is the one in your own file."
+	}
+	return text + "These keys come from the evidence itself: compare the fingerprint with one that you trust."
+}
+
+// attendance says who took part, and who was waited for.
+func (s *Session) attendance() []string {
+	text := s.Session + ": everybody took part to the end."
+	if s.State != session.Ended || len(s.Without)+len(s.Left) > 0 {
+		text = fmt.Sprintf("%s: %s.", s.Session, s.Outcome)
+	}
+	for _, reason := range s.Left {
+		text += " " + human.Capitalize(reason) + "."
+	}
+	for _, r := range s.Rounds {
+		if strings.HasPrefix(r.Name, "stand-in") {
+			var names []string
+			for _, head := range r.Heads {
+				if head.Parts > 0 && !head.Abort {
+					names = append(names, head.Member)
+				}
+			}
+			text += fmt.Sprintf(" In %s, %s stood in.", r.Name, human.List(names))
+		}
+	}
+	var waits []string
+	for _, w := range s.Waits {
+		if w.Seconds >= 1 {
+			waits = append(waits, fmt.Sprintf("%s %s (longest in %s: %s)", w.Party, human.Duration(w.Seconds), w.Round, human.Duration(w.Longest)))
+		}
+	}
+	if len(waits) > 0 {
+		text += " All others waited for " + strings.Join(waits, ", ") + "."
+	}
+	if s.Protocol == schema.Propagate && s.State == session.Ended {
+		text += " Every partial decryption that counted was proved right."
+	}
+	return []string{text}
+}
+
+// opened says how much was opened for whom, and who could have decrypted.
+func (s *Session) opened() []string {
+	if s.Key == "" && !s.Holds {
+		return []string{s.Session + ": the log does not lead to a key, so it does not tell."}
+	}
+	if s.Key == "" {
+		return []string{s.Session + ": there is no key, so nobody can decrypt anything."}
+	}
+	who := fmt.Sprintf("Any %d of %s together could have decrypted with the key, and no fewer.", s.Threshold+1, human.List(s.members))
+	if s.Protocol == schema.Keygen {
+		return []string{s.Session + ": " + who}
+	}
+	var accounts []string
+	for _, name := range s.members {
+		if count, announced := s.Accounts[name]; announced {
+			accounts = append(accounts, fmt.Sprintf("%s %d", name, count))
+		}
+	}
+	text := "So many scores were opened at most, as announced in the first round: " + strings.Join(accounts, ", ") + "."
+	switch {
+	case s.State == session.Ended:
+	case s.opening:
+		text = "The opening had begun, so members may have got scores; announced were: " + strings.Join(accounts, ", ") + "."
+	case s.Holds && (s.State == session.Aborted || s.State == session.Failed):
+		text = "No scores were opened; announced were: " + strings.Join(accounts, ", ") + "."
+	default:
+		text = "The log does not show that scores were opened; announced were: " + strings.Join(accounts, ", ") + "."
+	}
+	if s.Bank != nil && s.Bank.opened {
+		text += fmt.Sprintf(" What was opened for %s were the scores of its own accounts.", s.Bank.Party)
+	}
+	return []string{s.Session + ": " + text + " " + who}
+}
+
+// scoresAnswer says whether the scores are those of the session. The session may be nil.
+func (s *Session) scoresAnswer() []string {
+	switch {
+	case s == nil:
+		return []string{"Only the bank can tell, or a supervisor to whom it has granted that."}
+	case s.Bank.finding() != "":
+		return []string{"No: " + s.Bank.finding() + "."}
+	case s.Bank.Scores == nil:
+		return []string{s.replayed() + " It gave no scores."}
+	case s.Bank.Scores.File == "":
+		return []string{s.replayed() + fmt.Sprintf(" It gave scores for %d accounts; no file was compared with them.", s.Bank.Scores.Accounts)}
+	}
+	others := "The other columns of that file follow from these scores and from the data, up to rounding."
+	if names := s.Bank.Scores.NotChecked; names != nil {
+		others = strings.TrimSuffix(others, ".") + ", but for those that riskprop does not write: " + shorten(names) + "."
+	}
+	return []string{fmt.Sprintf("Yes. %s has the scores that %s gave for all %d accounts, digit by digit.", s.Bank.Scores.File, s.Session, s.Bank.Scores.Accounts),
+		others, s.replayed()}
+}
+
+// replayed says what a replay of a member's side has come to.
+func (s *Session) replayed() string {
+	text := fmt.Sprintf("the replay of %s in %s gave the same %d records (%s) that it has sent.", s.Bank.Party, s.Session, s.Bank.Records, human.Size(s.Bank.Bytes))
+	if s.Bank.Data != "" {
+		text = fmt.Sprintf("With accounts.csv and transactions.csv from %s, %s", s.Bank.Data, text)
+	}
+	return human.Capitalize(text)
+}
+
+// leftOut says which data did not count. The session may be nil.
+func (s *Session) leftOut() []string {
+	if s == nil || !s.Bank.opened {
+		return []string{"Only the bank can tell, for a session that gave scores."}
+	}
+	var list []string
+	for _, p := range s.Bank.Peers {
+		if s.Bank.reconciled {
+			list = append(list, fmt.Sprintf("Edges with %s: %d matched, of which %d with different amounts and %d through the margin. "+
+				"Unmatched: %d listed only by %s, %d listed only by %s. Of kinds that the session leaves out: %d.", p.Peer,
+				p.Agreed+p.AmountsDiffer+p.InMargin, p.AmountsDiffer, p.InMargin, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.LeftOut))
+			continue
+		}
+		list = append(list, fmt.Sprintf("Transactions with %s: %d counted. Not counted: %d listed only by %s, %d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
+			p.Peer, p.Agreed, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.AmountsDiffer, p.LeftOut))
+	}
+	list = append(list, fmt.Sprintf("Accounts of %s that pay others and have no score: %d. Accounts with a single foreign source, whose score theirs may reveal: %d.",
+		s.Bank.Party, s.Bank.Unscored, s.Bank.SingleSource))
+	if s.Bank.Withheld > 0 {
+		list = append(list, fmt.Sprintf("Accounts whose scores stayed closed, since they depend on fewer foreign ones than min_sources: %d.", s.Bank.Withheld))
+	}
+	return append(list, "Limits that the members had agreed on: "+s.agreedLimits()+".")
+}
+
+// agreedLimits lists the limits in the manifest of a propagation.
+func (s *Session) agreedLimits() string {
+	limit := func(name, none, noun string) string {
+		at := slices.IndexFunc(s.Parameters, func(p Parameter) bool { return p.Name == name })
+		if at < 0 || s.Parameters[at].Value == none {
+			return "no limit on " + noun
+		}
+		return "at most " + s.Parameters[at].Value + " " + noun
+	}
+	return limit("max_accounts", "0", "accounts of a bank") + ", " + limit("disclosure.max_single_source", "none", "accounts with a single foreign source")
+}
+
+// limits says what was not checked.
+func (r *Report) limits(bank *Session) []string {
+	list := []string{"Whether a bank's data were true.", "Times, and the order within a round, are those of the servers. Nobody has signed them, so whoever had a file could have changed them in it."}
+	for _, s := range r.Sessions {
+		switch {
+		case s.State != session.Ended:
+			list = append(list, fmt.Sprintf("Whether records of the last round of %s are missing: only the next round would have shown that.", s.Session))
+		case s.Protocol == schema.Propagate:
+			list = append(list, fmt.Sprintf("Whether a member has complained while the scores of %s were opened, and its words are missing here: no later signature covers them. Another copy of the log may have them.", s.Session))
+		}
+	}
+	if bank == nil {
+		return append(list, "What a bank computed in private. A replay on its premises shows that, or one with a grant for this session.")
+	}
+	var others []string
+	for _, name := range r.Consortium.Members {
+		if name != bank.Bank.Party {
+			others = append(others, name)
+		}
+	}
+	list = append(list, fmt.Sprintf("What %s computed in private: each needs a replay of its own.", human.List(others)))
+	if bank.Bank.Granted {
+		list = append(list, "The partial decryptions of "+bank.Bank.Party+" were not computed again, since a grant has no share of the key. Their proofs were verified.")
+	}
+	return list
+}

@@ -1,0 +1,286 @@
+package audit
+
+import (
+	"crypto/rand"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/partytest/testbed"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// grant writes a grant of a member for a session, after change has altered its keys, and returns
+// the options for an audit with it.
+func (s *scene) grant(member int, named party.Session, change func([]byte)) request {
+	s.T.Helper()
+	ids, _ := testbed.KnownIdentities(s.T)
+	name := ids[member].Name
+	id, err := ids[member].Party()
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	manifest, err := s.Keys().KeygenManifest(s.Consortium)
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	input := keygen.Input(manifest)
+	if named.Proto == schema.Propagate {
+		described, err := session.Describe(s.T.Context(), s.Store().Open(nil), named)
+		if err != nil {
+			s.T.Fatal(err)
+		}
+		l, err := (&bank{name: name, folder: "data"}).readLedger(described)
+		if err != nil {
+			s.T.Fatal(err)
+		}
+		input = propagate.Config{Manifest: described.Propagate, Ledger: l}.Input()
+	}
+	keys, err := party.NewSessionKeys(id, named, input)
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	raw := keys.Bytes()
+	change(raw)
+	if keys, err = party.ParseSessionKeys(raw, named.Roster); err != nil {
+		s.T.Fatal(err)
+	}
+	if err := config.WriteGrant(name+named.ID+".grant", config.Grant{Name: name, Session: named, Keys: keys}, []byte("correct horse")); err != nil {
+		s.T.Fatal(err)
+	}
+	s.write("passphrase", "correct horse\n")
+	return request{File: []string{s.export(name+named.ID+".rplog", name)}, Grant: name + named.ID + ".grant", PassphraseFile: "passphrase", Data: "data"}
+}
+
+// refuted checks that an audit finds something.
+func refuted(t *testing.T, o request, want string) {
+	t.Helper()
+	text, err := run(t, o)
+	if !errors.Is(err, ErrRefuted) || !strings.Contains(text+err.Error(), want) {
+		t.Errorf("%v, want %q in %s", err, want, text)
+	}
+}
+
+// TestGrantedCheats: a bank cannot pass with a grant that makes its replay end early, nor with
+// scores that the session did not give.
+func TestGrantedCheats(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Play(nil)
+	s.Alter = altering("alice", "open", 0, func(data []byte) []byte {
+		clear(data)
+		data[len(data)-1] = 1
+		return data
+	})
+	s.BeginRun()
+	s.PlayToTheEnd()
+	honest := func([]byte) {}
+	s.write("scores.csv", "id,initial_score,risk_score\nx,0.500000000000,0.999999999999\n")
+	o := s.grant(0, s.sessions()[1], honest)
+	o.Scores = "scores.csv"
+	refuted(t, o, "scores.csv is not what the session gave: run-2026 gave alice no scores")
+	o.All = true
+	if text, _ := run(t, o); strings.Contains(text, "the scores of its own accounts") || strings.Contains(text, "may reveal: 0") {
+		t.Errorf("the report describes scores, and there are none: %s", text)
+	}
+	if text, err := run(t, request{File: o.File}); err != nil || !strings.Contains(text, "run-2026: the scores were opened. Alice left, with the words ") {
+		t.Errorf("%v in %s", err, text)
+	}
+
+	s = finished(t)
+	o = s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 }) // the pair with alice
+	refuted(t, o, "charlie has sent something else than what follows from its data: its replay ends in round 1 (sieve), and it went on: ")
+	o = s.grant(0, s.sessions()[0], honest)
+	o.Session = "run-2026"
+	if _, err := run(t, o); err == nil || !strings.Contains(err.Error(), "alicekeys-2026.grant is for the session keys-2026, which is not among those that were audited") {
+		t.Error(err)
+	}
+}
+
+// TestAccusations: a replay of the side of a bank that blames another one shows whether that is
+// true.
+func TestAccusations(t *testing.T) {
+	for _, guilty := range []bool{false, true} {
+		s := newScene(t)
+		if guilty {
+			s.Alter = altering("bob", "sieve", 0, func(data []byte) []byte { return zeroTo(data, 0xff) })
+		}
+		s.BeginKeys()
+		if guilty {
+			s.PlayToTheEnd()
+		} else {
+			s.Until("candidates")
+			s.Abort("alice", "bob", "a part does not open")
+		}
+		o := request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"}
+		if !guilty {
+			refuted(t, o, "in round 2 (candidates) it blames bob, and its replay finds no error")
+		} else if text, err := run(t, o); err != nil || !strings.Contains(text, "alice blames bob. The replay of the side of alice finds: bob broke the protocol") {
+			t.Errorf("%v in %s", err, text)
+		}
+	}
+}
+
+// TestGrantedAccusation: with a wrong key in a grant, what an honest bank has sealed does not open.
+// So a grant does not confirm an accusation.
+func TestGrantedAccusation(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Until("candidates")
+	s.Abort("charlie", "alice", "a part does not open")
+	text, err := run(t, s.grant(2, s.sessions()[0], func(keys []byte) { keys[32] ^= 1 })) // the pair with alice
+	if err != nil || !strings.Contains(text, "charlie blames alice. A grant cannot confirm that") {
+		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestTrueAccusations: a bank that blames another one for what that has sent is right, also in a
+// round whose parts come after all heads.
+func TestTrueAccusations(t *testing.T) {
+	const alice = 0
+	for _, to := range []int{alice, party.Everybody} {
+		s := newScene(t)
+		s.Alter = altering("bob", "moduli", to, func(data []byte) []byte { return zeroTo(data, 0xff) })
+		s.BeginKeys()
+		s.PlayToTheEnd()
+		text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
+		if err != nil || !strings.Contains(text, "alice blames bob") {
+			t.Errorf("%v in %s", err, text)
+		}
+	}
+}
+
+// zeroTo replaces everything by one byte.
+func zeroTo(data []byte, b byte) []byte {
+	for i := range data {
+		data[i] = b
+	}
+	return data
+}
+
+// TestOtherFiles: a second file cannot hide behind a good one.
+func TestOtherFiles(t *testing.T) {
+	s := finished(t)
+	good := s.export("good.rplog", "audrey")
+	all := records(t, good)
+	short := refile(t, good, "short.rplog", all[:len(all)-20])
+	refuted(t, request{File: []string{good, short}}, "run-2026: short.rplog is the beginning of good.rplog")
+	for want, record := range map[string]int{
+		"gap.rplog lacks head ":    slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq > 0 }),
+		"gap.rplog lacks a part (": slices.IndexFunc(all, func(r bus.Record) bool { return r.Seq == 0 }),
+	} {
+		refile(t, good, "gap.rplog", slices.Delete(slices.Clone(all), record, record+1))
+		refuted(t, request{File: []string{good}, Compare: "gap.rplog"}, want)
+		refuted(t, request{File: []string{"gap.rplog"}, Compare: good}, want)
+		all[record].Data = append([]byte{1}, all[record].Data...)
+		refuted(t, request{File: []string{good}, Compare: refile(t, good, "changed.rplog", all)}, "changed.rplog")
+		all[record].Data = all[record].Data[1:]
+	}
+
+	other := testbed.NewSessions(t)
+	other.BeginKeys()
+	other.Play(nil)
+	foreign := &scene{other}
+	ids, _ := testbed.KnownIdentities(t)
+	dave, err := config.NewIdentity("dave", config.Member, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	consortium, err := config.NewConsortium(append([]config.Public{dave.Public(), ids[3].Public()}, s.Consortium.Members...), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	foreign.Consortium = consortium
+	refuted(t, request{File: []string{good, foreign.export("foreign.rplog", "audrey")}}, "foreign.rplog is of the consortium ")
+}
+
+// TestOtherKeyGeneration: a propagation does not hold with another key generation of the same name.
+func TestOtherKeyGeneration(t *testing.T) {
+	s := finished(t)
+	good := s.export(filepath.Join(t.TempDir(), "good.rplog"), "audrey")
+	other := newScene(t)
+	other.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte { data[0] ^= 1; return data })
+	other.BeginKeys()
+	other.Play(nil)
+	list := records(t, other.export("other.rplog", "audrey"))
+	for _, r := range records(t, good) {
+		if belongs(r.Subject, s.sessions()[1]) {
+			if r.Seq > 0 {
+				r.Seq += 10000
+			}
+			list = append(list, r)
+		}
+	}
+	refuted(t, request{File: []string{refile(t, good, "mixed.rplog", list)}}, "the key generation keys-2026 has led to another key here")
+}
+
+// TestEarlyCopy: a copy that was made while the members had yet to publish what they had signed is
+// the beginning of a later one.
+func TestEarlyCopy(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Until("moduli")
+	for _, name := range []string{"alice", "bob", "charlie"} {
+		head := schema.Slot{Session: "keys-2026", Proto: schema.Keygen, Round: s.Reader(name).Machine.Number(), To: schema.All, From: name, Part: schema.HeadPart}
+		s.step(name, head.Subject())
+	}
+	early := s.export("early.rplog", "audrey")
+	s.Play(nil)
+	late := s.export("late.rplog", "audrey")
+	for _, o := range []request{{File: []string{early}, Compare: late}, {File: []string{late}, Compare: early}} {
+		if text, err := run(t, o); err != nil || !strings.Contains(text, "early.rplog is the beginning of late.rplog, and lacks ") {
+			t.Errorf("%v in %s", err, text)
+		}
+	}
+}
+
+// TestLostRecords: if the log has lost something that a bank has sealed, the bank is not accused.
+func TestLostRecords(t *testing.T) {
+	s := finished(t)
+	for _, lost := range []string{"1.alice.alice.0", "0.bob.alice.0", "0.alice.bob.0"} {
+		store := mem.NewStore()
+		log := store.Open(nil)
+		for _, subject := range s.Log.Order {
+			if subject == "risk.run-2026.propagate."+lost {
+				continue
+			}
+			if err := log.Append(t.Context(), subject, s.Log.Records[subject]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		a := newAudit(Options{Session: "run-2026", As: "alice", Config: "alice.yaml"})
+		a.partTimeout = time.Millisecond
+		a.sources = []*source{{name: "the log", reader: "alice", consortium: s.Consortium, compared: true, log: log}}
+		p, err := config.Load(a.Config, config.ParseParty)
+		if err == nil {
+			err = a.loadMember(t.Context(), p)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := a.report(t.Context())
+		if err != nil || r.Holds || !strings.Contains(r.Verdict, "does not hold: the log does not hold what was signed: risk.run-2026.propagate."+lost) {
+			t.Errorf("%s: %v, %+v", lost, err, r)
+		}
+		a.close()
+	}
+}
+
+// TestOtherSealedPart: two copies are not identical if both have a sealed part, with other bytes.
+func TestOtherSealedPart(t *testing.T) {
+	const part = "risk.run-2026.propagate.1.bob.alice.0"
+	s := finished(t)
+	alice := s.export("alice.rplog", "alice")
+	s.Log.Records[part] = []byte("something else")
+	refuted(t, request{File: []string{alice}, Compare: s.export("bob.rplog", "bob")}, part+" is not the same in alice.rplog and bob.rplog")
+}

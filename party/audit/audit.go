@@ -1,0 +1,314 @@
+// Package audit shows what a session was, and whether the log of it holds.
+//
+// A party is a fold over the log, so whoever has the log can repeat it. The audit does so with the
+// code that the parties run:
+//
+//   - Without secrets, an auditor's machine folds all heads. It verifies every signature, the chain of
+//     transcripts, the sizes and digests of everything that is for all, the public arithmetic of the key
+//     generation, and the proof of every partial decryption.
+//   - With a member's identity, or with the keys of one session that the member has granted, the member's
+//     party runs again on a [witness], which compares everything that it sends with what it sent then.
+//
+// [Verify] reads a log or files, [Export] writes such a file, [Compare] compares two, [List] lists the
+// sessions of a log, and [Grant] derives the keys for a supervisor. None of them prints anything.
+//
+// # What holds
+//
+// A session holds if the log has everything that its members have signed, from the first round to
+// an end that follows from it. It may have ended without a result: then the audit comes to the same
+// end for the same reason. One member alone can sign such an end, and cut its file there: the
+// report says so, and another copy shows it. A session does not hold if a record is missing or
+// changed, if the members have signed different histories, or if it has not ended.
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/archive"
+	"riskprop/bus/jet"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/keygen"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// ErrRefuted is wrapped by the error of an audit that has looked at everything and found that it
+// does not hold.
+var ErrRefuted = errors.New("the evidence does not hold")
+
+// ErrUnfinished is returned for a session on a live log that has not ended yet.
+var ErrUnfinished = errors.New("the session has not ended yet: --follow waits for that")
+
+// Options say what to audit. Errors name them by the flags of the command audit.
+type Options struct {
+	Files      []string // evidence, read together; empty: the log that Config names
+	Config     string   // configuration of a member or of the auditor
+	Session    string   // its id; empty: all in Files
+	Consortium string   // public file to compare the evidence's keys with; empty: that of Config
+	IgnoreLag  []string // members whose latest heads the log need not deliver
+
+	As     string // member whose side is replayed, with its identity from Config
+	Grant  string // file with which a member's side is replayed, in place of As; see Hooks.Passphrase
+	Data   string // folder with that member's data; empty: that of Config
+	Scores string // file to compare with the scores of that replay
+
+	Follow  bool // wait for a session on the log to begin and end
+	Digests bool // fill in Report.Files, which reads each file once more
+
+	Hooks client.Hooks
+	Trace Trace
+}
+
+// Trace has optional callbacks for a program that shows an audit as it happens.
+type Trace struct {
+	// Replaying is called before a propagation is replayed.
+	Replaying func(*session.Description)
+
+	// Follow must call the tracker's Follow. If it is set, it reports outages of the log itself.
+	Follow func(ctx context.Context, t *session.Tracker, outage func() (jet.Outage, bool)) error
+}
+
+// Validate returns an error if the options do not go together.
+func (o Options) Validate() error {
+	bank := o.As != "" || o.Grant != ""
+	switch {
+	case len(o.Files) == 0 && o.Config == "":
+		return errors.New("name a file from riskprop audit export under --file, or a configuration under --config")
+	case len(o.Files) == 0 && o.Session == "":
+		return errors.New("name a session under --session: riskprop audit sessions lists them")
+	case o.Follow && len(o.Files) > 0:
+		return errors.New("--follow reads the log: leave out --file")
+	case o.As != "" && o.Grant != "":
+		return errors.New("choose --as or --grant")
+	case o.As != "" && o.Config == "":
+		return errors.New("--as needs the member's configuration under --config")
+	case o.Grant != "" && o.Data == "":
+		return errors.New("--grant needs the member's data under --data")
+	case !bank && (o.Data != "" || o.Scores != ""):
+		return errors.New("--data and --scores need --as or --grant: without the bank's keys nothing is known of its data")
+	}
+	return nil
+}
+
+// Verify audits sessions. If verification fails, the error wraps [ErrRefuted]; if a session on a log
+// has yet to end, it is [ErrUnfinished]. In both cases there is a report, unless a file is damaged.
+func Verify(ctx context.Context, o Options) (*Report, error) {
+	if err := o.Validate(); err != nil {
+		return nil, err
+	}
+	a := newAudit(o)
+	defer a.close()
+	report, err := a.run(ctx)
+	if err != nil {
+		return nil, markDamaged(err)
+	}
+	return report, report.err()
+}
+
+// markDamaged marks an error that says that a file was read, and is not sound.
+func markDamaged(err error) error {
+	if errors.Is(err, archive.ErrDamaged) {
+		return fmt.Errorf("%w: %w", ErrRefuted, err)
+	}
+	return err
+}
+
+// err returns the error for a report that does not hold. A session on a live log may have yet to
+// end.
+func (r *Report) err() error {
+	switch {
+	case r.Holds:
+		return nil
+	case r.live && !r.broken() && !r.differs():
+		return ErrUnfinished
+	}
+	return ErrRefuted
+}
+
+// audit is what all operations of this package have in common: where sessions are, and whose side is
+// replayed.
+type audit struct {
+	Options
+	client      *client.Client // nil unless an identity is needed
+	replays     zerolog.Logger // logs noise only with --verbose: the report lists it
+	now         func() time.Time
+	partTimeout time.Duration
+	sources     []*source
+	bank        *bank
+	keys        map[string]*keygen.Done // public keys, by key generation
+	failed      map[string]error        // why key generations have led to no key
+	closers     []func()
+}
+
+func newAudit(o Options) *audit {
+	a := &audit{Options: o, replays: zerolog.Nop(), now: time.Now, keys: make(map[string]*keygen.Done), failed: make(map[string]error)}
+	if a.Hooks.Logger = o.Hooks.Logger.Level(zerolog.WarnLevel); o.Hooks.Logger.GetLevel() < zerolog.WarnLevel {
+		a.replays = a.Hooks.Logger
+	}
+	return a
+}
+
+func (a *audit) close() {
+	for _, one := range slices.Backward(a.closers) {
+		one()
+	}
+}
+
+// run opens everything, and audits it.
+func (a *audit) run(ctx context.Context) (*Report, error) {
+	if err := a.open(ctx); err != nil {
+		return nil, err
+	}
+	if err := a.checkLag(ctx, a.Session); err != nil && !(a.Follow && errors.Is(err, client.ErrLagging)) {
+		return nil, err // --follow waits for the missing heads
+	}
+	return a.report(ctx)
+}
+
+// report audits all sessions.
+func (a *audit) report(ctx context.Context) (*Report, error) {
+	first := a.sources[0]
+	r := &Report{live: len(a.Files) == 0, Version: reportVersion, Reader: first.reader, Software: config.Build(), Protocol: schema.Protocol, Now: a.now().UTC(),
+		Consortium: Consortium{first.consortium.Fingerprint(), first.compared, first.consortium.Roster().Names(), first.consortium.Threshold}}
+	for _, s := range a.sources {
+		r.Source = strings.TrimPrefix(r.Source+", "+s.name, ", ")
+		sessions, err := a.sessionsOf(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		for _, session := range sessions {
+			if i := slices.IndexFunc(r.Sessions, func(one *Session) bool { return one.Session == session.ID && one.Protocol == session.Proto }); i >= 0 {
+				if err := a.checkCopy(ctx, r.Sessions[i], s, session.Session); err != nil {
+					return nil, err
+				}
+				continue
+			}
+			one, err := a.session(ctx, s, session)
+			if err != nil {
+				return nil, err
+			}
+			r.Sessions, r.Protocol = append(r.Sessions, one), max(r.Protocol, session.Protocol())
+		}
+	}
+	if len(r.Sessions) == 0 {
+		return nil, errNoSession(a.Session, r.Source)
+	}
+	if err := a.checkUse(r); err != nil {
+		return nil, err
+	}
+	var err error
+	if r.Files, err = a.identifyFiles(r); err != nil {
+		return nil, err
+	}
+	r.conclude()
+	return r, nil
+}
+
+func errNoSession(id, source string) error {
+	return fmt.Errorf("there is no session %s of this consortium in %s: riskprop audit sessions lists those of a log, and --consortium names the file of an earlier consortium", id, source)
+}
+
+// checkUse returns an error if the member's side of no session was replayed, or of several
+// propagations with the same data, or if there were no scores to compare with a file: then the
+// report would not be about what was asked.
+func (a *audit) checkUse(r *Report) error {
+	replayed, scored, runs := false, false, 0
+	for _, s := range r.Sessions {
+		if s.Bank != nil && s.Protocol == schema.Propagate {
+			runs++
+		}
+		replayed = replayed || s.Bank != nil
+		scored = scored || s.Bank != nil && s.Bank.Scores != nil
+	}
+	if runs > 1 {
+		return errors.New("there are several propagations, and the bank's data are those of one: name it under --session")
+	}
+	switch intact := !slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds }); {
+	case a.Grant != "" && !replayed && intact:
+		return fmt.Errorf("%s is for the session %s, which is not among those that were audited", a.Grant, a.bank.grant.Session.ID)
+	case a.Scores != "" && !scored && intact && !r.differs():
+		return fmt.Errorf("there are no scores with which %s could be compared: name a session that has opened some", a.Scores)
+	}
+	return nil
+}
+
+// sessionsOf returns the sessions of a source that are to be audited.
+func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Description, error) {
+	if a.Follow {
+		return a.follow(ctx, s)
+	}
+	if s.sessions == nil {
+		return session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
+	}
+	var found []*session.Description
+	for _, named := range s.sessions {
+		if a.Session != "" && a.Session != named.ID {
+			continue
+		}
+		described, err := session.Describe(ctx, s.log, named)
+		if errors.Is(err, bus.ErrNone) {
+			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it", ErrRefuted, s.name, named.ID)
+		}
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, described)
+	}
+	return found, nil
+}
+
+// session audits one session.
+func (a *audit) session(ctx context.Context, s *source, described *session.Description) (*Session, error) {
+	a.Hooks.Notify(client.Activity, "replaying %s", described.ID)
+	one := newSession(described)
+	log, x, reader := s.log, s.index, s.reader
+	if x == nil {
+		x, reader = newIndex(), "" // what is sealed is not read
+		log = indexed{log, x}
+	}
+	end, err := a.replay(ctx, log, one, described)
+	if errors.Is(err, errNoKey) {
+		one.Outcome, one.Problem = "unknown", err.Error()
+		return one, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if s.index == nil {
+		if err := x.readRest(ctx, s.log, described.Session, a.partTimeout); err != nil {
+			return nil, err
+		}
+	}
+	if err := one.inspect(ctx, s.log, described.Session, x, reader); err != nil {
+		return nil, err
+	}
+	one.timeline()
+	one.judge(end, a.now())
+	a.describeResult(one, described, end.machine)
+	if a.bank == nil || !a.bank.covers(described.Session) || !one.Holds && !one.Unfinished {
+		return one, nil // a replay on a log that lacks something would accuse the wrong party
+	}
+	return one, a.replayBank(ctx, s, one, described)
+}
+
+// newSession returns what a manifest says of a session.
+func newSession(s *session.Description) *Session {
+	one := &Session{Session: s.ID, Protocol: s.Proto, members: s.Roster.Names(), Accounts: s.Accounts, Findings: []Finding{}}
+	for _, field := range s.Fields() {
+		if field.Name == "deadline" && s.Deadline() != 0 {
+			field.Value = time.Unix(int64(s.Deadline()), 0).UTC().Format(human.Time)
+		}
+		one.Parameters = append(one.Parameters, Parameter(field))
+	}
+	return one
+}

@@ -1,0 +1,261 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/node"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// bank is the member whose side is replayed: with its identity, or with a grant for one session.
+type bank struct {
+	name   string
+	member *party.Identity // nil with a grant
+	grant  *config.Grant   // nil with an identity
+	folder string          // of the data
+}
+
+// covers reports whether the member's side of a session can be replayed.
+func (b *bank) covers(session party.Session) bool {
+	return b.grant == nil || same(b.grant.Session, session)
+}
+
+// loadMember loads the identity of the member whose side is replayed, if there is one.
+func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
+	if a.As == "" {
+		return nil
+	}
+	if err := a.login(ctx, p); err != nil {
+		return err
+	}
+	identity, err := a.client.Member()
+	if err != nil {
+		return err
+	}
+	if p.Name != a.As {
+		return fmt.Errorf("--as is %s, and %s is the configuration of %s", a.As, a.Config, p.Name)
+	}
+	a.bank = &bank{name: a.As, member: identity, folder: p.Data}
+	if a.Data != "" {
+		a.bank.folder = a.Data
+	}
+	return a.checkReaders()
+}
+
+// loadGrant loads the grant with which a member's side is replayed, if there is one.
+func (a *audit) loadGrant(ctx context.Context) error {
+	if a.Grant != "" {
+		if a.Hooks.Passphrase == nil {
+			return fmt.Errorf("%s is encrypted: set Hooks.Passphrase", a.Grant)
+		}
+		secret, err := a.Hooks.Passphrase(ctx, a.Grant)
+		if err != nil {
+			return fmt.Errorf("%s is encrypted: %w", a.Grant, err)
+		}
+		defer clear(secret)
+		grant, err := config.ReadGrant(a.Grant, secret, a.sources[0].consortium.Roster())
+		if err != nil {
+			return err
+		}
+		a.bank = &bank{name: grant.Name, grant: &grant, folder: a.Data}
+	}
+	return a.checkReaders()
+}
+
+// checkReaders returns an error if a source lacks what is sealed for the member whose side is replayed.
+func (a *audit) checkReaders() error {
+	for _, s := range a.sources {
+		if a.bank != nil && s.reader != a.bank.name {
+			return fmt.Errorf("%s was exported by %s, and lacks what is sealed for %s: use a file that %s has exported", s.name, s.reader, a.bank.name, a.bank.name)
+		}
+	}
+	return nil
+}
+
+// replayBank replays the member's side of a session.
+func (a *audit) replayBank(ctx context.Context, src *source, s *Session, described *session.Description) error {
+	a.Hooks.Notify(client.Activity, "replaying %s as %s", s.Session, a.bank.name)
+	b := &Bank{Party: a.bank.name, Granted: a.bank.grant != nil}
+	if s.Protocol == schema.Propagate {
+		b.Data = a.bank.folder
+	}
+	machine, failure, err := a.runBank(ctx, src, b, described, false)
+	switch {
+	case errors.Is(failure, party.ErrMissing) && s.wentOn(b.Party, machine.Number()):
+		s.Holds, s.Unfinished, s.Problem = false, false, failure.Error() // which is no fault of the member
+		return nil
+	case errors.Is(failure, propagate.ErrNoShare):
+		return fmt.Errorf("the scores of %s cannot be opened with a grant: %w: use --as, at the bank", b.Party, propagate.ErrNoShare)
+	case err != nil:
+		return err
+	}
+	s.Bank = b
+	if b.Difference != "" {
+		return nil
+	}
+	if _, err := finishAlone(ctx, src.log, machine); err != nil {
+		return err
+	}
+	done, ok := machine.Round().(*propagate.Done)
+	if ok {
+		return a.describeScores(b, described, done)
+	}
+	s.examineAccusation(failure)
+	if b.Difference = s.otherEnd(machine, failure); b.Difference == "" && a.Scores != "" && s.State == session.Ended && s.Protocol == schema.Propagate {
+		b.Scores = &Scores{File: a.Scores, Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, b.Party, failure)}
+	}
+	return nil
+}
+
+// examineAccusation adds to the outcome which error the replay of an accuser's side has found.
+func (s *Session) examineAccusation(failure error) {
+	accusation, accuser := strings.CutSuffix(s.Outcome, unexamined(s.Bank.Party))
+	switch {
+	case !accuser || party.VerdictOf(failure) != party.VerdictBlame:
+	case s.Bank.Granted:
+		s.Outcome = accusation + "A grant cannot confirm that, since a wrong key in it leads to an error as well: use --as, at the bank"
+	default:
+		s.Outcome = fmt.Sprintf("%sThe replay of the side of %s finds: %v", accusation, s.Bank.Party, failure)
+	}
+}
+
+// otherEnd says in what the end of a member's replay differs from that of the session, or returns "". A
+// member that has found an error must not have gone on, and its accusation must be true.
+func (s *Session) otherEnd(machine *party.Machine, failure error) string {
+	var aborted *party.Aborted
+	where := fmt.Sprintf("round %d (%s)", machine.Number(), machine.Name())
+	switch own := errors.As(failure, &aborted) && aborted.By == machine.Self(); {
+	case machine.Done():
+		return ""
+	case own && aborted.Culprit != "":
+		return fmt.Sprintf("in %s it blames %s, and its replay finds no error", where, aborted.Culprit)
+	case s.wentOn(machine.Self(), machine.Number()):
+		return fmt.Sprintf("its replay ends in %s, and it went on: %v", where, failure)
+	}
+	return ""
+}
+
+// wentOn reports whether a member has signed a head after a round.
+func (s *Session) wentOn(name string, round int) bool {
+	return slices.ContainsFunc(s.Rounds, func(r session.Round) bool {
+		return r.Round > round && slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Member == name && !head.Abort })
+	})
+}
+
+// problem says what the difference means.
+func (b *Bank) problem() string {
+	if b.OtherData {
+		return "the data are not those with which " + b.Party + " has taken part: " + b.Difference
+	}
+	text := b.Party + " has sent something else than what follows from its data: " + b.Difference
+	if b.Granted {
+		text += ". Or the grant is not the right one"
+	}
+	return text
+}
+
+// runBank runs the member's party again, up to the first record that differs, or up to the end of
+// the first round only. Failure is why its run ended.
+func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *session.Description, firstRound bool) (m *party.Machine, failure, err error) {
+	machine, l, err := a.bankMachine(ctx, src, s)
+	if err != nil {
+		return nil, nil, err
+	}
+	if l != nil {
+		result.Unscored, result.margin = l.Counts.Unscored, len(l.Margin) > 0
+	}
+	w := &witness{Log: src.log, machine: machine, keyless: a.bank.grant != nil, firstRound: firstRound}
+	_, failure = node.Run(ctx, node.Config{Log: w, Roster: s.Roster, Machine: machine, Logger: a.replays, PartTimeout: a.partTimeout})
+	result.Records, result.Bytes = w.records, w.bytes
+	switch {
+	case w.missing != "":
+		failure = fmt.Errorf("%w: %s, which %s has signed, is not there", party.ErrMissing, w.missing, a.bank.name)
+	case w.difference != "":
+		result.Difference = fmt.Sprintf("%s in round %d (%s)", w.difference, machine.Number(), machine.Name())
+		if l != nil && machine.Number() == 0 {
+			var text string
+			if text, err = a.dataDifference(ctx, src.log, s, l, w.own); text != "" {
+				result.Difference, result.OtherData = text, true
+			}
+		}
+	case failure != nil && !errors.Is(failure, errReplayed) && !party.VerdictOf(failure).Ended():
+		err = failure
+	}
+	return machine, failure, err
+}
+
+// bankMachine returns the machine of the member's party in a session, and its data for a propagation.
+func (a *audit) bankMachine(ctx context.Context, src *source, s *session.Description) (*party.Machine, *ledger.Ledger, error) {
+	if s.Proto == schema.Keygen {
+		if a.bank.member == nil {
+			first, err := keygen.Start(s.Keygen, s.Roster)
+			m, err := a.bank.granted(s, first, err)
+			return m, nil, err
+		}
+		m, err := keygen.NewMachine(s.Keygen, s.Roster, a.bank.member, [32]byte{})
+		return m, nil, err
+	}
+	key, err := a.key(ctx, s.KeySession())
+	if err != nil {
+		return nil, nil, err
+	}
+	c := propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID}
+	if c.Ledger, err = a.bank.readLedger(s); err != nil {
+		return nil, nil, err
+	}
+	if a.bank.member == nil {
+		first, err := propagate.Start(c)
+		m, err := a.bank.granted(s, first, err)
+		return m, c.Ledger, err
+	}
+	share, err := a.client.KeyShare(ctx, a.keyLog(src, s), s.Propagate.KeySession)
+	if err != nil {
+		return nil, nil, err
+	}
+	c.Share = share.Share
+	m, err := propagate.NewMachine(c, a.bank.member)
+	return m, c.Ledger, err
+}
+
+// granted returns the machine of a member that has granted the keys of a session.
+func (b *bank) granted(s *session.Description, first party.Round, err error) (*party.Machine, error) {
+	if err != nil {
+		return nil, err
+	}
+	self, _ := s.Roster.Index(b.name) // ReadGrant has checked it
+	return party.NewReplay(s.Session, self, b.grant.Keys, first)
+}
+
+// keyLog returns the log that has the key generation of a propagation, or that of the propagation
+// if none is known to have it: the member may have a backup of its share.
+func (a *audit) keyLog(src *source, s *session.Description) bus.Log {
+	if found, err := a.source(s.KeySession()); err == nil {
+		return found.log
+	}
+	return src.log
+}
+
+// readLedger reads the member's data with the rules of a session.
+func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
+	input, err := config.ReadBank(b.folder)
+	if err != nil {
+		return nil, err
+	}
+	l, err := input.Read(propagate.Rules(s.Propagate), b.name, s.Roster.Names())
+	if err != nil {
+		return nil, fmt.Errorf("no session can have begun with these data: %w", err)
+	}
+	return l, nil
+}

@@ -1,0 +1,74 @@
+package audit
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"riskprop/party"
+	"riskprop/schema"
+)
+
+// TestCheats: a replay of a bank's side finds what party/SECURITY.md says that no other bank can notice.
+func TestCheats(t *testing.T) {
+	one := func(data []byte) []byte { // the first element becomes 1, which is a unit everywhere
+		clear(data[:min(len(data), 64)])
+		data[min(len(data), 64)-1] = 1
+		return data
+	}
+	last := func(data []byte) []byte { data[len(data)-1] ^= 1; return data }
+	const alice, bob = 0, 1
+	for name, c := range map[string]struct {
+		proto, round string
+		to           int
+		change       func([]byte) []byte
+		until        int
+		subject      string
+	}{
+		"another residue in place of its own": {schema.Propagate, "final", party.Everybody, one, 6, "risk.run-2026.propagate.5.all.alice.0"},
+		"false scores for another bank":       {schema.Propagate, "scores.0.1", bob, one, 3, "risk.run-2026.propagate.2.bob.alice.0"},
+		"false scores of its own":             {schema.Propagate, "scores.1.0", alice, one, 4, "risk.run-2026.propagate.3.alice.alice.0"},
+		"units that it has chosen":            {schema.Keygen, "sieve", bob, last, 2, "risk.keys-2026.keygen.1.bob.alice.0"},
+		"pieces of p and q that it has chosen": {schema.Keygen, "candidates", alice, last, 3,
+			"risk.keys-2026.keygen.2.alice.alice.0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			cheat := altering("alice", c.round, c.to, c.change)
+			if c.proto == schema.Keygen {
+				s.Alter = cheat
+				s.BeginKeys()
+			} else {
+				s.BeginKeys()
+				s.Play(nil)
+				s.Alter = cheat
+				s.BeginRun()
+			}
+			s.Play(map[string]int{"alice": c.until, "bob": c.until, "charlie": c.until})
+			file := s.export("alice.rplog", "alice")
+			text, err := run(t, request{File: []string{file}, As: "alice", Config: "alice.yaml"})
+			if want := "alice has sent something else than what follows from its data: " + c.subject + " in round"; !errors.Is(err, ErrRefuted) || !strings.Contains(text, want) {
+				t.Errorf("%v, want %s in %s", err, want, text)
+			}
+			if text, _ = run(t, request{File: []string{file}}); strings.Contains(text, "something else") {
+				t.Errorf("it was found without the bank: %s", text)
+			}
+		})
+	}
+}
+
+// TestCheatBeforeEnd: what a replay has found counts also while the session is still running.
+func TestCheatBeforeEnd(t *testing.T) {
+	running := &Session{Unfinished: true}
+	for want, sessions := range map[string][]*Session{
+		"The log holds, but the bank's files do not match it": {{Unfinished: true, Bank: &Bank{Difference: "a part"}}},
+		"The evidence does not hold":                          {running, {Problem: "a part is missing"}},
+	} {
+		if r := (&Report{live: true, Sessions: sessions}); !errors.Is(r.err(), ErrRefuted) || r.headline() != want {
+			t.Errorf("%v and %q, want %q", r.err(), r.headline(), want)
+		}
+	}
+	if err := (&Report{live: true, Sessions: []*Session{running}}).err(); !errors.Is(err, ErrUnfinished) {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,197 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/schema"
+)
+
+// Comparison is the JSON object about two copies of a log.
+type Comparison struct {
+	Version int        `json:"version"`
+	Result  comparison `json:"result"` // of the sessions that both have: identical, beginning or different
+	Text    string     `json:"text"`   // the same in sentences, with the first difference
+}
+
+// comparison is how two copies differ.
+type comparison string
+
+const (
+	identical comparison = "identical"
+	beginning comparison = "beginning" // one is the beginning of the other
+	different comparison = "different" // a record is missing, or there are two histories
+)
+
+// line is a head, as far as two copies are compared.
+type line struct {
+	sequence uint64
+	subject  string
+	digest   [32]byte
+}
+
+// Compare compares two evidence files, record by record. If they differ, it returns the comparison
+// and [ErrRefuted].
+func Compare(ctx context.Context, file1, file2 string, hooks client.Hooks) (*Comparison, error) {
+	a := newAudit(Options{Files: []string{file1, file2}, Hooks: hooks})
+	defer a.close()
+	if err := a.openFiles(ctx, nil); err != nil {
+		return nil, markDamaged(err)
+	}
+	one, other := a.sources[0], a.sources[1]
+	result := &Comparison{Version: reportVersion}
+	for _, session := range one.sessions {
+		if other.has(session) {
+			result.add(compareSession(ctx, one, other, session))
+		}
+	}
+	if result.Result == "" {
+		return nil, fmt.Errorf("%s and %s have no session in common", one.name, other.name)
+	}
+	result.addRest(one, other)
+	result.addRest(other, one)
+	if result.Result == different {
+		return result, ErrRefuted
+	}
+	return result, nil
+}
+
+// add adds the result of one session. The worst one counts.
+func (c *Comparison) add(result comparison, text string) {
+	order := []comparison{"", identical, beginning, different}
+	if slices.Index(order, result) > slices.Index(order, c.Result) {
+		c.Result = result
+	}
+	if c.Text != "" {
+		c.Text += "\n"
+	}
+	c.Text += text
+}
+
+// addRest names the sessions that only one of two files has. They do not count for the result.
+func (c *Comparison) addRest(has, lacks *source) {
+	for _, session := range has.sessions {
+		if !lacks.has(session) {
+			c.Text += fmt.Sprintf("\n%s: only %s has it, so it was not compared.", session.ID, has.name)
+		}
+	}
+}
+
+// compareSession compares what two files have of a session: the heads, which have an order, and
+// then the parts.
+func compareSession(ctx context.Context, a, b *source, session party.Session) (comparison, string) {
+	inA, inB := a.index.heads(session), b.index.heads(session)
+	for i := range min(len(inA), len(inB)) {
+		if inA[i] != inB[i] {
+			return different, difference(ctx, a, b, session, inA[i], inB[i])
+		}
+	}
+	shorter, longer, common, more := a, b, inA, len(inB)-len(inA)
+	if more < 0 {
+		shorter, longer, common, more = b, a, inB, -more
+	}
+	same, text := compareParts(shorter, longer, session, common, more > 0)
+	if text == "" {
+		text = otherTime(a, b, session, common)
+	}
+	switch {
+	case text != "":
+		return different, text
+	case more == 0:
+		return identical, fmt.Sprintf("%s: the two copies are identical, with %d records for all to read.", session.ID, len(common)+same)
+	}
+	return beginning, fmt.Sprintf("%s: %s is the beginning of %s, and lacks the last heads: %d.", session.ID, shorter.name, longer.name, more)
+}
+
+// otherTime names the first head that has another time in a second copy, or returns "".
+func otherTime(a, b *source, session party.Session, common []line) string {
+	for _, head := range common {
+		if one, other := a.index.records[head.subject].stored, b.index.records[head.subject].stored; !one.Equal(other) {
+			return fmt.Sprintf("%s: the signed records are the same, but head %d (%s) has another time in %s than in %s: %s and %s.",
+				session.ID, head.sequence, head.subject, a.name, b.name, one.Format(time.RFC3339Nano), other.Format(time.RFC3339Nano))
+		}
+	}
+	return ""
+}
+
+// compareParts compares the parts in two copies that have some heads in common. It returns the
+// number of those for all that are the same, and a text about the first difference. If the longer
+// copy goes on, the shorter one lacks what was written later: parts whose heads it lacks, and
+// perhaps parts of its last round.
+func compareParts(shorter, longer *source, session party.Session, common []line, goesOn bool) (same int, text string) {
+	var last schema.Slot
+	if len(common) > 0 {
+		last, _ = schema.ParseSubject(common[len(common)-1].subject)
+	}
+	lacks := func(without, with *source, slot schema.Slot) string {
+		return fmt.Sprintf("%s: %s lacks a part (%s), which %s has. Either it was lost, or %s has written it late.",
+			session.ID, without.name, slot.Subject(), with.name, slot.From)
+	}
+	subjects := slices.Concat(shorter.index.subjects(session), longer.index.subjects(session))
+	slices.Sort(subjects)
+	for _, subject := range slices.Compact(subjects) {
+		slot, err := schema.ParseSubject(subject)
+		if err != nil || slot.Part == schema.HeadPart {
+			continue
+		}
+		head := slot
+		head.Part = schema.HeadPart
+		one, other := shorter.index.records[subject], longer.index.records[subject]
+		switch {
+		case one != other && one != record{} && other != record{}:
+			return same, fmt.Sprintf("%s: %s is not the same in %s and %s.", session.ID, subject, shorter.name, longer.name)
+		case slot.To != schema.All: // not every copy has it
+		case one == other:
+			same++
+		case one != record{}:
+			return same, lacks(longer, shorter, slot)
+		case !goesOn || slot.Round < last.Round && shorter.index.Has(head.Subject()):
+			return same, lacks(shorter, longer, slot)
+		}
+	}
+	return same, ""
+}
+
+// difference describes the first difference of two copies.
+func difference(ctx context.Context, a, b *source, session party.Session, inA, inB line) string {
+	switch {
+	case inA.sequence < inB.sequence:
+		return fmt.Sprintf("%s: %s lacks head %d (%s), which %s has.", session.ID, b.name, inA.sequence, inA.subject, a.name)
+	case inA.sequence > inB.sequence:
+		return fmt.Sprintf("%s: %s lacks head %d (%s), which %s has.", session.ID, a.name, inB.sequence, inB.subject, b.name)
+	}
+	text := fmt.Sprintf("%s: the two copies show different histories. The first difference is head %d: %s in %s, and %s in %s.",
+		session.ID, inA.sequence, inA.subject, a.name, inB.subject, b.name)
+	if inA.subject != inB.subject || !a.signedHead(ctx, inA.subject) || !b.signedHead(ctx, inB.subject) {
+		return text
+	}
+	slot, _ := schema.ParseSubject(inA.subject)
+	return text + fmt.Sprintf(" %s has signed both: either it has told different things, or the log was set back and it began anew.", slot.From)
+}
+
+// heads returns the heads of a session, in the log's order.
+func (x *index) heads(session party.Session) []line {
+	var lines []line
+	for subject, record := range x.records {
+		if belongs(subject, session) && record.sequence > 0 {
+			lines = append(lines, line{record.sequence, subject, record.ref.Digest})
+		}
+	}
+	slices.SortFunc(lines, func(a, b line) int { return cmp.Compare(a.sequence, b.sequence) })
+	return lines
+}
+
+// signedHead reports whether a source has a head with a valid signature under a subject.
+func (s *source) signedHead(ctx context.Context, subject string) bool {
+	raw, err := s.log.Get(ctx, subject)
+	if err != nil {
+		return false
+	}
+	event, err := schema.Open(subject, raw, s.consortium.Roster())
+	return err == nil && event.Head != nil
+}

@@ -1,0 +1,175 @@
+package audit
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+
+	"riskprop/bus"
+	"riskprop/crypto/fixed"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+	"riskprop/party/node"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// dataDifference finds the first difference between the member's data and those with which it has
+// taken part, or returns "". These are on the log, sealed by the member for itself: the digest of
+// its data and the tags of its edges in the first round, and its initial scores later on. own
+// is what it would have sent itself in the first round with its data of now.
+func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger, own []bus.Record) (string, error) {
+	keys, err := a.bank.sessionKeys(s)
+	if err != nil {
+		return "", err
+	}
+	then, err := a.bank.ownMessage(ctx, log, keys, s, 0)
+	if err != nil {
+		return "", err
+	}
+	var now []byte
+	self, _ := s.Roster.Index(a.bank.name)
+	for _, r := range own {
+		slot, err := schema.ParseSubject(r.Subject)
+		if err != nil {
+			return "", err
+		}
+		part, err := keys.Open(self, slot, schema.InitialTranscript(s.Proto, s.ID, s.Roster), r.Data)
+		if err != nil {
+			return "", err
+		}
+		now = append(now, part.Data...)
+	}
+	if bytes.Equal(now, then) {
+		return "", nil
+	}
+	if change, edge := propagate.CompareEdges(l, now, then); change != propagate.Unchanged {
+		return a.describeEdge(change, edge, l.Rules)
+	}
+	scores, err := a.bank.ownMessage(ctx, log, keys, s, propagate.EncryptionRound(s.Propagate))
+	if errors.Is(err, bus.ErrNone) || err == nil && len(scores) == 0 {
+		return "the log has no scores of the bank, so it does not tell what differs", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	return a.accountDifference(ctx, s, l, scores)
+}
+
+// sessionKeys returns keys that open what the member has sealed for itself.
+func (b *bank) sessionKeys(s *session.Description) (party.SessionKeys, error) {
+	if b.grant != nil {
+		return b.grant.Keys, nil
+	}
+	return party.NewSessionKeys(b.member, s.Session, [32]byte{}) // the input has no part in sealing
+}
+
+// ownMessage returns what the member has sent itself in a round.
+func (b *bank) ownMessage(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description, round int) ([]byte, error) {
+	head := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: b.name, Part: schema.HeadPart}
+	event, err := node.ReadHead(ctx, log, s.Roster, head)
+	if err != nil {
+		return nil, err
+	}
+	var message []byte
+	for slot := range event.Listed() {
+		if slot.To != b.name {
+			continue
+		}
+		raw, err := log.Get(ctx, slot.Subject())
+		if err != nil {
+			return nil, err
+		}
+		part, err := keys.Open(event.Sender, slot, event.Head.Transcript, raw)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", slot.Subject(), err)
+		}
+		message = append(message, part.Data...)
+	}
+	return message, nil
+}
+
+// describeEdge says which transactions have changed.
+func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
+	if change == propagate.Removed && rules.Reconcile {
+		return config.TransactionsFile + " or " + config.MarginFile + ": payments with other banks are missing that were there then", nil
+	}
+	if change == propagate.Removed {
+		return config.TransactionsFile + ": transactions with other banks are missing that were there then", nil
+	}
+	if edge.Amount.IsZero() {
+		return fmt.Sprintf("%s: the payment from %.40q at %s to %.40q at %s was not listed in this way then",
+			config.MarginFile, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank), nil
+	}
+	where, err := a.lineOf(config.TransactionsFile, map[string]string{
+		"id_source": edge.Source.ID, "bank_source": edge.Source.Bank, "id_destination": edge.Destination.ID, "bank_destination": edge.Destination.Bank,
+		"period": strconv.Itoa(edge.Period),
+	})
+	text := fmt.Sprintf("%s: what %.40q at %s paid to %.40q at %s in period %d ", where, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank, edge.Period)
+	if change == propagate.Altered {
+		return text + "added up to another amount then", err
+	}
+	return text + "was not there then", err
+}
+
+// accountDifference compares the member's accounts with the initial scores that it has sent itself.
+func (a *audit) accountDifference(ctx context.Context, s *session.Description, l *ledger.Ledger, own []byte) (string, error) {
+	key, err := a.key(ctx, s.KeySession())
+	if err != nil {
+		return "", err
+	}
+	bits := int(s.Propagate.ScoreBits)
+	then := propagate.InitialScores(key.Key, own)
+	if len(then) != len(l.Accounts) {
+		return fmt.Sprintf("%s has %d accounts, and had %d then", config.AccountsFile, len(l.Accounts), len(then)), nil
+	}
+	for i, account := range l.Accounts {
+		if then[i].Cmp(fixed.Score(account.Score, bits)) == 0 {
+			continue
+		}
+		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
+		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Score, fixed.Float(then[i], bits)), err
+	}
+	return "an account's id or own funds, a score after its ninth digit, or a transaction within the bank or from one that does not take part is not what it was then; the log does not tell which", nil
+}
+
+// lineOf returns the first place in a file of the member's data whose row has these values, by
+// column. A column that the file does not have does not count.
+func (a *audit) lineOf(name string, values map[string]string) (string, error) {
+	input, err := config.ReadBank(a.bank.folder)
+	if err != nil {
+		return "", err
+	}
+	file, key := input.Accounts, "id"
+	if name == config.TransactionsFile {
+		file, key = input.Transactions, "id_destination"
+	}
+	rows, err := openTable(file, key)
+	if err != nil {
+		return file.Name, nil
+	}
+	wanted := make(map[int]string) // by field
+	for column, value := range values {
+		if at := tabular.Column(rows.Header, column); at >= 0 {
+			wanted[at] = value
+		}
+	}
+	period := tabular.Column(rows.Header, "period")
+	for err := rows.Next(); err != io.EOF; err = rows.Next() {
+		same := err == nil
+		for at, value := range wanted {
+			same = same && (rows.Row[at] == value || ledger.NormalizeID(rows.Row[at]) == value ||
+				at == period && sameValue(rows.Row[at], value))
+		}
+		if same {
+			return fmt.Sprintf("%s:%d", file.Name, rows.Line), nil
+		}
+	}
+	return file.Name, nil
+}

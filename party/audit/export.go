@@ -1,0 +1,127 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/human"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Export writes the session o.Session from the log of o.Config to a new file, and with a
+// propagation its key generation unless alone is set. An interrupted export resumes. If the file
+// lacks a part that the session needed, the error wraps [ErrRefuted].
+func Export(ctx context.Context, o Options, file string, alone bool) error {
+	a := newAudit(Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace})
+	defer a.close()
+	if err := a.open(ctx); err != nil {
+		return err
+	}
+	return a.export(ctx, o.Session, file, alone)
+}
+
+func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
+	if err := a.checkLag(ctx, id); err != nil {
+		return err
+	}
+	log := a.sources[0]
+	found, err := log.find(ctx, id)
+	if err != nil {
+		return err
+	}
+	sessions := sessionsFor(found, alone)
+	if key := sessions[0].ID; key != id {
+		if err := a.checkLag(ctx, key); err != nil {
+			return err
+		}
+	}
+	if _, err := session.Describe(ctx, log.log, sessions[0]); errors.Is(err, bus.ErrNone) {
+		return fmt.Errorf("the key generation %s is not in %s: export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
+	}
+	var missing []string
+	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.partTimeout,
+		Missing: func(subject string) { missing = append(missing, subject) }}
+	err = evidence.Write(ctx, file, log.consortium, reader, sessions, func(bytes int64) {
+		a.Hooks.Notify(client.Activity, "%s", human.Size(bytes))
+	})
+	if errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if err != nil {
+		return incomplete(ctx, err)
+	}
+	if len(missing) > 0 {
+		a.Hooks.Notify(client.Warning, "the log does not return these signed parts: %s", shorten(missing))
+		if err := a.checkExport(ctx, file); err != nil {
+			return fmt.Errorf("%s was written, but lacks signed parts (%w): keep the log and its backups, "+
+				"ask the operator to run riskprop log check, and export to a new file after the repair", file, err)
+		}
+	}
+	text := fmt.Sprintf("Wrote %s: check it with riskprop audit --file %s", file, file)
+	if first := found[0]; alone && first.Proto == schema.Propagate {
+		text += fmt.Sprintf(" --file KEYS, where KEYS is a file that has the key generation %s", first.KeySession().ID)
+	}
+	a.Hooks.Notify(client.Info, "%s", text)
+	return nil
+}
+
+// checkExport audits a file that lacks signed parts. Only a replay tells a loss from a part that
+// its sender never wrote and nobody needed.
+func (a *audit) checkExport(ctx context.Context, path string) error {
+	file, err := openFile(ctx, path)
+	if err != nil {
+		return err
+	}
+	defer file.log.(io.Closer).Close() // it is only read
+
+	a.sources = []*source{file, a.sources[0]} // the log has the key of a session exported alone
+	a.partTimeout = time.Nanosecond
+	sessions, err := a.sessionsOf(ctx, file)
+	if err != nil {
+		return err
+	}
+	for _, described := range sessions {
+		s, err := a.session(ctx, file, described)
+		if err != nil {
+			return err
+		}
+		if !s.Holds && !s.Unfinished {
+			return fmt.Errorf("%w: %s: %s", ErrRefuted, s.Session, s.Problem)
+		}
+	}
+	return nil
+}
+
+// incomplete returns the error of an export that has ended too early. It does not wrap the end
+// of the context, which would mean that nothing was written.
+func incomplete(ctx context.Context, err error) error {
+	const text = "the export is not complete; the same command goes on with it: "
+	if cause := context.Cause(ctx); cause != nil {
+		return errors.New(text + cause.Error())
+	}
+	if errors.Is(err, bus.ErrTaken) {
+		return fmt.Errorf("an earlier export was of another log, so remove its file: %w", err)
+	}
+	return fmt.Errorf(text+"%w", err)
+}
+
+// sessionsFor returns sessions, each propagation after its key generation unless alone is set.
+func sessionsFor(found []*session.Description, alone bool) []party.Session {
+	var sessions []party.Session
+	for _, s := range found {
+		if key := s.KeySession(); s.Proto == schema.Propagate && !alone && (len(sessions) == 0 || sessions[0] != key) {
+			sessions = append(sessions, key)
+		}
+		sessions = append(sessions, s.Session)
+	}
+	return sessions
+}

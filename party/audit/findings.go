@@ -1,0 +1,167 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// maxFindings is how many records are listed that count for nothing. Any member can write such
+// records.
+const maxFindings = 1000
+
+// signed is what the members have signed besides what counts for the result.
+type signed struct {
+	aborts      []schema.Event
+	transcripts map[int][][32]byte   // that heads have, by round
+	heads       map[schema.Slot]bool // all that are valid
+	reached     map[string]int       // by member: its last round, without votes and aborts
+	votes       []vote
+}
+
+// vote is when a member has voted, and under which number.
+type vote struct {
+	number int
+	at     time.Time
+}
+
+// add notes a head.
+func (s *signed) add(event schema.Event, at time.Time) {
+	round := event.Slot.Round
+	s.heads[event.Slot] = true
+	switch {
+	case event.Head.Abort != nil:
+		s.aborts = append(s.aborts, event)
+	case event.Head.Kind == schema.Vote:
+		s.votes = append(s.votes, vote{round, at})
+	default:
+		s.reached[event.Slot.From] = max(s.reached[event.Slot.From], round)
+		if !slices.Contains(s.transcripts[round], event.Head.Transcript) {
+			s.transcripts[round] = append(s.transcripts[round], event.Head.Transcript)
+		}
+	}
+}
+
+// isLatePage reports whether a slot is that of a page whose head has been noted already.
+func (s *signed) isLatePage(slot schema.Slot) bool {
+	head := slot
+	head.Page = 0
+	return slot.Page > 0 && s.heads[head]
+}
+
+// inspect reads all heads of a session that was replayed, and compares the parts in the index with
+// them. The reader could read what is sealed for it. Without an index, only the heads are looked
+// at. Parts that no member has signed are only found in a file: on a log, there is no way to come
+// to them.
+func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Session, x *index, reader string) error {
+	listed := make(map[string]bool)
+	s.signed = signed{transcripts: make(map[int][][32]byte), heads: make(map[schema.Slot]bool), reached: make(map[string]int)}
+	err := bus.ReadAll(ctx, log, 0, schema.HeadFilter(session.ID, session.Proto), func(r bus.Record) error {
+		event, err := schema.Open(r.Subject, r.Data, session.Roster)
+		if err != nil {
+			s.find(Finding{Sequence: r.Seq, Subject: r.Subject, Text: fmt.Sprintf("counts for nothing: %v", err), unsigned: true})
+			return nil
+		}
+		if s.signed.isLatePage(event.Slot) {
+			s.find(Finding{Sequence: r.Seq, Subject: r.Subject, Text: "counts for nothing: it lists parts after its sender had ended that list"})
+			return nil
+		}
+		s.signed.add(event, r.Time)
+		if x != nil && x.Has(r.Subject) { // a log may have grown since
+			s.inspectParts(event, x, reader, listed)
+		}
+		return nil
+	})
+	if x == nil || err != nil {
+		return err
+	}
+	s.excuse()
+	for _, subject := range x.subjects(session) {
+		s.Contents.Records++
+		s.Contents.Bytes += int64(x.records[subject].ref.Size)
+		if !listed[subject] && !bus.Match(bus.Heads, subject) {
+			s.find(Finding{Subject: subject, Text: "counts for nothing: no member has signed it", unsigned: true})
+		}
+	}
+	return nil
+}
+
+// inspectParts compares the parts that a head lists with those that are there.
+func (s *Session) inspectParts(event schema.Event, x *index, reader string, listed map[string]bool) {
+	for slot, ref := range event.Listed() {
+		record, there := x.records[slot.Subject()]
+		listed[slot.Subject()] = there
+		switch {
+		case !there && !evidence.MayRead(slot, reader):
+			s.Contents.Sealed++
+			s.Contents.SealedBytes += int64(ref.Size)
+		case !there:
+			s.find(Finding{Subject: slot.Subject(), Text: "is missing, and its sender has signed it", Serious: s.counts(slot)})
+		case record.ref.Digest != ref.Digest || record.ref.Size != ref.Size:
+			s.find(Finding{Subject: slot.Subject(), Text: "is not what its sender has signed", Serious: s.counts(slot)})
+		}
+	}
+}
+
+// find adds a finding. Those that are not serious are listed up to a number.
+func (s *Session) find(f Finding) {
+	if !f.Serious && len(s.Findings) >= maxFindings {
+		s.MoreFindings++
+		return
+	}
+	if slot, err := schema.ParseSubject(f.Subject); err == nil {
+		f.Party = slot.From
+	}
+	s.Findings = append(s.Findings, f)
+}
+
+// counts reports whether the session went on with a sealed part, so that it matters if that is
+// missing or wrong. An auditor's machine reads all other parts that count itself. A member whose
+// head came too late, or after it had left, may have written anything.
+func (s *Session) counts(slot schema.Slot) bool {
+	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
+	sent := func(head session.Head) bool { return head.Member == slot.From && !head.Abort }
+	if slot.To == schema.All || at < 0 || !slices.ContainsFunc(s.Rounds[at].Heads, sent) {
+		return false
+	}
+	return slot.Round < s.status.Round || s.State == session.Ended
+}
+
+// excuse finds nothing serious in a part of the last complete round whose recipient has ended the
+// session: it may have done so because the part is missing.
+func (s *Session) excuse() {
+	for i := range s.Findings {
+		slot, err := schema.ParseSubject(s.Findings[i].Subject)
+		ended := func(abort schema.Event) bool { return abort.Slot.From == slot.To }
+		if err == nil && s.State == session.Aborted && slot.Round == s.status.Round-1 && slices.ContainsFunc(s.signed.aborts, ended) {
+			s.Findings[i].Serious = false
+		}
+	}
+}
+
+// where says in words which record is meant, and names it.
+func (f *Finding) where() string {
+	slot, err := schema.ParseSubject(f.Subject)
+	if err != nil {
+		return fmt.Sprintf("the record %q", f.Subject)
+	}
+	what := "a part"
+	if slot.Part == schema.HeadPart {
+		what = "the signed head"
+	}
+	name := f.Subject
+	if f.Sequence > 0 {
+		name = fmt.Sprintf("head %d, %s", f.Sequence, f.Subject)
+	}
+	if f.unsigned {
+		return fmt.Sprintf("a record under the name of %s in round %d (%s)", slot.From, slot.Round, name)
+	}
+	return fmt.Sprintf("%s from %s to %s in round %d (%s)", what, slot.From, slot.To, slot.Round, name)
+}

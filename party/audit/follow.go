@@ -1,0 +1,50 @@
+package audit
+
+import (
+	"context"
+	"time"
+
+	"riskprop/party/client"
+	"riskprop/party/session"
+)
+
+// beginEvery is how often the log is asked whether a session has begun.
+const beginEvery = time.Second
+
+// follow waits until a session has begun, and shows what happens until it has ended.
+func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, error) {
+	tick := time.NewTicker(beginEvery)
+	defer tick.Stop()
+	for told := false; ; told = true {
+		sessions, err := session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
+		if err != nil {
+			return nil, err
+		}
+		for _, named := range sessions {
+			machine, err := a.auditor(ctx, named)
+			if err != nil {
+				return nil, err
+			}
+			t := session.NewTracker(s.log, machine, named.Deadline(), a.partTimeout)
+			if a.Trace.Follow != nil {
+				err = a.Trace.Follow(ctx, t, s.outage)
+			} else {
+				err = t.Follow(ctx, a.replays, func(line string) { a.Hooks.Notify(client.Info, "%s", line) }, nil)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		if len(sessions) > 0 { // in which others may have announced something since
+			return session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
+		}
+		if !told {
+			a.Hooks.Notify(client.Info, "Waiting for the session %s to begin.", a.Session)
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}

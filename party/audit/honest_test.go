@@ -1,0 +1,363 @@
+package audit
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/partytest/testbed"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// TestHonest: whatever happens to a session, the audit never finds fault with a bank that has
+// followed the protocol, and comes to its scores if there are any.
+func TestHonest(t *testing.T) {
+	const open = 6
+	for name, c := range map[string]struct {
+		play   func(s *scene)
+		scores bool
+	}{
+		"another bank is excluded": {func(s *scene) {
+			s.BeginRun()
+			s.Play(testbed.Everybody(open))
+			s.Play(map[string]int{"bob": 0})
+			s.Settle("alice", "charlie")
+			s.Play(map[string]int{"bob": 0})
+		}, true},
+		"alice is excluded and comes back": {func(s *scene) {
+			s.BeginRun()
+			s.Play(testbed.Everybody(open))
+			s.Play(map[string]int{"alice": 0})
+			s.Settle("bob", "charlie")
+			s.Play(map[string]int{"alice": 0})
+			s.Play(nil)
+		}, true},
+		"another bank leaves": {func(s *scene) {
+			s.BeginRun()
+			s.Play(testbed.Everybody(open))
+			s.Abort("charlie", "alice", "the scores are wrong")
+			s.Play(map[string]int{"charlie": 0})
+		}, true},
+		"alice ends the session": {func(s *scene) {
+			s.BeginRun()
+			s.Play(testbed.Everybody(2))
+			s.Abort("alice", "", "the deadline has passed")
+		}, false},
+		"noise under the name of alice": {func(s *scene) {
+			s.put("risk.run-2026.propagate.3.all.alice.7", "noise")
+			s.put("risk.run-2026.propagate.900.all.alice.head", "noise")
+			s.BeginRun()
+			s.Play(nil)
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			s.BeginKeys()
+			s.Play(nil)
+			c.play(s)
+			text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
+			if err != nil || strings.Contains(text, "It gave scores for 1 accounts") != c.scores {
+				t.Errorf("%v in %s", err, text)
+			}
+		})
+	}
+}
+
+// step lets a member go on until a record is on the log.
+func (s *scene) step(name, subject string) {
+	s.T.Helper()
+	for s.Log.Records[subject] == nil {
+		if stepped, err := s.Reader(name).Step(); !stepped || err != nil {
+			s.T.Fatalf("%s does not come to %s: %v", name, subject, err)
+		}
+	}
+}
+
+// put writes noise to the log.
+func (s *scene) put(subject, text string) {
+	s.T.Helper()
+	if err := s.Log.Put(subject, []byte(text)); err != nil {
+		s.T.Fatal(err)
+	}
+}
+
+// TestUnpublished: a bank that has signed its withheld values and was stopped before it could
+// publish them has broken nothing.
+func TestUnpublished(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Until("moduli")
+	number := s.Reader("alice").Machine.Number()
+	head := schema.Slot{Session: "keys-2026", Proto: schema.Keygen, Round: number, To: schema.All, From: "alice", Part: schema.HeadPart}
+	s.step("alice", head.Subject())
+	s.Play(map[string]int{"alice": 0})
+	s.Abort("bob", "", "the deadline has passed")
+	text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
+	if err != nil || !strings.Contains(text, "bob ended the session in round") {
+		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestNeverWritten: if a member has signed parts for others and not written them, these end the
+// session, and the file of each of them holds.
+func TestNeverWritten(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Play(testbed.Everybody(2))
+	s.Log.Order = slices.DeleteFunc(s.Log.Order, func(subject string) bool {
+		return strings.HasPrefix(subject, "risk.keys-2026.keygen.1.") && strings.HasSuffix(subject, ".bob.0")
+	})
+	s.Abort("charlie", "", "the log does not hold what bob has signed")
+	s.Abort("alice", "", "the log does not hold what bob has signed")
+	for _, reader := range []string{"alice", "charlie", "audrey"} {
+		text, err := run(t, request{File: []string{s.export(reader+".rplog", reader)}})
+		if err != nil || reader != "audrey" && !strings.Contains(text, "is missing, and its sender has signed it") {
+			t.Errorf("%s: %v in %s", reader, err, text)
+		}
+	}
+	if text, err := run(t, request{File: []string{"alice.rplog"}, As: "alice", Config: "alice.yaml"}); err != nil {
+		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestLateHead: a member cannot spoil a session that went on without it by a head that lists what
+// is not there.
+func TestLateHead(t *testing.T) {
+	s := newScene(t)
+	lateHead(s)
+	for _, reader := range []string{"audrey", "bob"} {
+		text, err := run(t, request{File: []string{s.export(reader+".rplog", reader)}})
+		if err != nil || !strings.Contains(text, "is not what its sender has signed") {
+			t.Errorf("%s: %v in %s", reader, err, text)
+		}
+	}
+}
+
+// lateHead plays a session from which bob is excluded. Its head comes too late, and the parts that
+// it lists are others.
+func lateHead(s *scene) {
+	s.BeginKeys()
+	s.Play(nil)
+	s.BeginRun()
+	s.Play(testbed.Everybody(6))
+	s.step("bob", "risk.run-2026.propagate.6.bob.bob.0")
+	s.Play(map[string]int{"bob": 0})
+	s.Settle("alice", "charlie")
+	s.step("bob", "risk.run-2026.propagate.6.all.bob.head")
+	s.Play(map[string]int{"bob": 0})
+	for subject := range s.Log.Records {
+		if strings.HasPrefix(subject, "risk.run-2026.propagate.6.") && strings.Contains(subject, ".bob.0") {
+			s.Log.Records[subject] = []byte("something else")
+		}
+	}
+}
+
+// TestSquatter: a single member cannot spoil the audit of a session by beginning one of the other
+// kind with the same id.
+func TestSquatter(t *testing.T) {
+	s := finished(t)
+	other := testbed.NewSessions(t)
+	other.BeginKeys()
+	other.Play(testbed.Everybody(1))
+	found := 0
+	for subject, record := range other.Log.Records {
+		if strings.Contains(subject, ".0.all.bob.") {
+			found++
+			s.put(strings.Replace(subject, "keys-2026", "run-2026", 1), string(record))
+		}
+	}
+	if found == 0 {
+		t.Fatal("bob has sent nothing")
+	}
+	s.put("risk.run-2026.keygen.0.all.charlie.0", "no manifest")
+	sessions, err := session.Find(t.Context(), s.Store().Open(nil), s.Consortium.Roster(), "run-2026")
+	if err != nil || len(sessions) != 1 || sessions[0].Proto != schema.Propagate {
+		t.Errorf("%v, %v", sessions, err)
+	}
+}
+
+// TestLargerConsortium: the session of an earlier consortium is one also if that could have a
+// higher threshold.
+func TestLargerConsortium(t *testing.T) {
+	s := newScene(t)
+	s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
+		manifest, err := keygen.ReadManifest(data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rest := len(data) - len(schema.Encode(manifest))
+		manifest.Roster, manifest.Threshold = [32]byte{}, 2
+		return append(data[:rest], schema.Encode(manifest)...)
+	})
+	s.BeginKeys()
+	s.Play(map[string]int{"alice": 1, "bob": 0, "charlie": 0})
+	_, err := session.Find(t.Context(), s.Store().Open(nil), s.Consortium.Roster(), "keys-2026")
+	if err == nil || !strings.Contains(err.Error(), "keys-2026 began with other members or keys") {
+		t.Error(err)
+	}
+}
+
+// TestHostileBeginning: whatever a member begins a session with, the others are listed, and the
+// list shows nothing of it as it is.
+func TestHostileBeginning(t *testing.T) {
+	const hostile = "\x1b[2J"
+	for name, begin := range map[string]func(s *scene){
+		"a page that is not there": func(s *scene) {
+			s.PerPage = map[string]int{"alice": 1}
+			s.BeginRun()
+			s.Play(map[string]int{"alice": 1, "bob": 0, "charlie": 0})
+			s.Log.Order = slices.DeleteFunc(s.Log.Order, func(subject string) bool { return subject == "risk.run-2026.propagate.0-1.all.alice.head" })
+		},
+		"an invalid manifest": func(s *scene) {
+			s.Alter = altering("alice", "agree", party.Everybody, func(data []byte) []byte {
+				a, err := schema.Decode[schema.Announcement](data, len(data))
+				if err != nil {
+					t.Fatal(err)
+				}
+				a.Manifest.KeySession, a.Manifest.Covers = hostile, hostile
+				return schema.Encode(a)
+			})
+			s.BeginRun()
+			s.Play(map[string]int{"alice": 1, "bob": 0, "charlie": 0})
+		},
+	} {
+		s := newScene(t)
+		s.BeginKeys()
+		s.Play(nil)
+		begin(s)
+		log := &source{consortium: s.Consortium, log: s.Store().Open(nil)}
+		a := newAudit(Options{})
+		a.partTimeout, a.sources = time.Millisecond, []*source{log}
+		list, _, err := a.list(t.Context(), log, time.Time{})
+		if text := sessionTable("RISK", nil, list); err != nil || !strings.Contains(text, "a key was generated") || strings.Contains(text, hostile) {
+			t.Errorf("%s: %v in %q", name, err, text)
+		}
+	}
+}
+
+// TestRenewedAccess: when a bank's access to the servers is renewed, its signatures are verified as
+// before. So files from before and after that go together.
+func TestRenewedAccess(t *testing.T) {
+	s := finished(t)
+	before := s.export("before.rplog", "audrey")
+	ids, _ := testbed.KnownIdentities(t)
+	ids[1].Renew()
+	var publics []config.Public
+	for _, id := range ids {
+		publics = append(publics, id.Public())
+	}
+	var err error
+	if s.Consortium, err = config.NewConsortium(publics, 0); err != nil {
+		t.Fatal(err)
+	}
+	after := s.export("after.rplog", "audrey")
+	s.write("renewed.yaml", string(s.Consortium.Marshal()))
+	for _, consortium := range []string{"", "consortium.yaml", "renewed.yaml"} {
+		text, err := run(t, request{File: []string{before, after}, Consortium: consortium})
+		if err != nil || consortium == "renewed.yaml" && !strings.Contains(text, "Consortium: "+s.Consortium.Fingerprint()) {
+			t.Errorf("%q: %v in %s", consortium, err, text)
+		}
+	}
+}
+
+// TestFilesInAnyOrder: the report is about the bank's scores also if the key generation is in the
+// last file.
+func TestFilesInAnyOrder(t *testing.T) {
+	s := finished(t)
+	keys, run2 := s.exportOnly("keys.rplog", "alice", s.sessions()[0]), s.exportOnly("run.rplog", "alice", s.sessions()[1])
+	for _, files := range [][]string{{keys, run2}, {run2, keys}} {
+		text, err := run(t, request{File: files, As: "alice", Config: "alice.yaml", All: true})
+		if err != nil || !strings.Contains(text, "It gave scores for 1 accounts") || !strings.Contains(text, "Transactions with bob: 1 counted.") {
+			t.Errorf("%v: %v in %s", files, err, text)
+		}
+	}
+}
+
+// TestSeveralRuns: a bank's data and scores are those of one propagation, so it has to say which.
+func TestSeveralRuns(t *testing.T) {
+	r := &Report{Sessions: []*Session{{Protocol: schema.Propagate, Bank: &Bank{}}, {Protocol: schema.Propagate, Bank: &Bank{Difference: "other data"}}}}
+	if err := new(audit).checkUse(r); err == nil || !strings.Contains(err.Error(), "--session") {
+		t.Error(err)
+	}
+}
+
+// TestOtherData: the audit names the first row of the bank's data that is not as it was.
+func TestOtherData(t *testing.T) {
+	const accounts, transactions = "id,risk_score\nx,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\nx,alice,x,bob,10\n"
+	path := finished(t).export("alice.rplog", "alice")
+	for name, c := range map[string]struct{ accounts, transactions, want string }{
+		"a score":             {"id,risk_score\nx,0.25\n", transactions, `other/accounts.csv:2: the score of "x" is 0.25, and was 0.500000000 then`},
+		"an account more":     {accounts + "y,0\n", transactions, "accounts.csv has 2 accounts, and had 1 then"},
+		"another id":          {accounts, transactions + "x,alice,x,alice,1\n", "the log does not tell which"},
+		"from outside":        {accounts, transactions + "y,other,x,alice,1\n", "or from one that does not take part"},
+		"an amount":           {accounts, strings.Replace(transactions, "10", "11", 1), `other/transactions.csv:2: what "x" at alice paid to "x" at bob in period 0 added up to another amount then`},
+		"a transaction more":  {accounts, transactions + "x,alice,y,bob,1\n", `other/transactions.csv:3: what "x" at alice paid to "y" at bob in period 0 was not there then`},
+		"a transaction fewer": {accounts, strings.Replace(transactions, "x,alice,x,bob,10\n", "", 1), "transactions with other banks are missing that were there then"},
+	} {
+		for file, text := range map[string]string{"accounts.csv": c.accounts, "transactions.csv": c.transactions} {
+			if err := errors.Join(os.MkdirAll("other", 0o700), os.WriteFile("other/"+file, []byte(text), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		text, err := run(t, request{File: []string{path}, As: "alice", Config: "alice.yaml", Data: "other"})
+		if !errors.Is(err, ErrRefuted) || !strings.Contains(text, "the data are not those with which alice has taken part: ") || !strings.Contains(text, c.want) {
+			t.Errorf("%s: %v in %s", name, err, text)
+		}
+	}
+}
+
+// TestLatePage: a member cannot spoil a session afterwards by pages that its heads do not continue.
+func TestLatePage(t *testing.T) {
+	s := finished(t)
+	other := testbed.NewSessions(t)
+	other.PerPage = map[string]int{"bob": 1}
+	other.BeginKeys()
+	other.Play(testbed.Everybody(3))
+	const page = "risk.keys-2026.keygen.2-1.all.bob.head"
+	s.put(page, string(other.Log.Records[page]))
+	text, err := run(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"})
+	if err != nil || !strings.Contains(text, page+") counts for nothing") {
+		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestHeadAfterLeaving: what a member lists after it has left does not count, like a late head.
+func TestHeadAfterLeaving(t *testing.T) {
+	const head = "risk.run-2026.propagate.6.all.bob.head"
+	late := finished(t).Log.Records[head]
+	s := newScene(t)
+	s.BeginKeys()
+	s.Play(nil)
+	s.BeginRun()
+	s.Until("open")
+	s.Abort("bob", "", "the deadline has passed")
+	s.Play(map[string]int{"bob": 0})
+	s.put(head, string(late))
+	text, err := run(t, request{File: []string{s.export("bob.rplog", "bob")}})
+	if err != nil || !strings.Contains(text, "is missing, and its sender has signed it") {
+		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestOtherDataWithoutScores: other data are found also if the session ended before the bank had
+// sent itself its scores.
+func TestOtherDataWithoutScores(t *testing.T) {
+	for _, ender := range []string{"alice", "bob"} {
+		s := newScene(t)
+		s.BeginKeys()
+		s.Play(nil)
+		s.BeginRun()
+		s.Play(testbed.Everybody(1))
+		s.Abort(ender, "", "the deadline has passed")
+		s.write("data/accounts.csv", "id,risk_score\nx,0.25\n")
+		refuted(t, request{File: []string{s.export("alice.rplog", "alice")}, As: "alice", Config: "alice.yaml"},
+			"the data are not those with which alice has taken part: the log has no scores")
+	}
+}

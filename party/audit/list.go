@@ -1,0 +1,189 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/human"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Listing has the sessions of a log.
+type Listing struct {
+	Sessions []*Session // in the order in which they began
+	Others   []string   // ids of the sessions of an earlier consortium
+
+	log     string
+	members []string
+}
+
+// List replays the sessions on the log of o.Config that began at or after since.
+func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
+	a := newAudit(Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace})
+	defer a.close()
+	if err := a.open(ctx); err != nil {
+		return nil, err
+	}
+	if err := a.checkLag(ctx, client.AnySession); err != nil {
+		return nil, err
+	}
+	log := a.sources[0]
+	sessions, others, err := a.list(ctx, log, since)
+	if err != nil {
+		return nil, err
+	}
+	if len(others) > 0 {
+		a.Hooks.Notify(client.Remark, "sessions of an earlier consortium, which --consortium lists with its file: %s", shorten(others))
+	}
+	return &Listing{sessions, others, log.name, log.consortium.Roster().Names()}, nil
+}
+
+// Text returns a table of the sessions, and with all the parameters, programs and waits of each.
+func (l *Listing) Text(all bool) string {
+	text := sessionTable(l.log, l.members, l.Sessions)
+	for _, s := range l.Sessions {
+		if all {
+			text += "\n" + strings.Join(slices.Concat(s.described(), s.attendance()), "\n") + "\n"
+		}
+	}
+	return text
+}
+
+// list replays the sessions that [allSessions] returns.
+func (a *audit) list(ctx context.Context, log *source, since time.Time) (list []*Session, others []string, err error) {
+	sessions, others, err := allSessions(ctx, log.log, log.consortium.Roster(), since)
+	if err != nil {
+		return nil, nil, err
+	}
+	list = []*Session{}
+	for _, session := range sessions {
+		a.Hooks.Notify(client.Activity, "replaying %s", session.ID)
+		one, err := a.outcome(ctx, log, session)
+		if err != nil {
+			return nil, nil, err
+		}
+		list = append(list, one)
+	}
+	return list, others, nil
+}
+
+// allSessions returns the sessions of a log in which a member has signed something since a time, in the
+// order in which they began. others are the names of those that only another roster can read.
+func allSessions(ctx context.Context, log bus.Log, roster *schema.Roster, since time.Time) (sessions []party.Session, others []string, err error) {
+	known := make(map[party.Session]bool)
+	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
+		if r.Time.Before(since) {
+			return nil
+		}
+		event, err := schema.Open(r.Subject, r.Data, roster)
+		if err != nil {
+			others = appendOther(others, r)
+			return nil
+		}
+		session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session, Roster: roster}
+		if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
+			known[session] = true
+			sessions = append(sessions, session)
+		}
+		return nil
+	})
+	others = slices.DeleteFunc(others, func(id string) bool {
+		return slices.ContainsFunc(sessions, func(s party.Session) bool { return s.ID == id })
+	})
+	return sessions, others, err
+}
+
+// appendOther appends the session that a head has begun, whoever has signed it. Notes begin none.
+func appendOther(names []string, r bus.Record) []string {
+	slot, err := schema.ParseSubject(r.Subject)
+	head, wrong := schema.DecodeHead(r.Data)
+	if err != nil || wrong != nil || len(head.Parts) == 0 || slices.Contains(names, slot.Session) {
+		return names
+	}
+	return append(names, slot.Session)
+}
+
+// shorten lists the first of some names.
+func shorten(names []string) string {
+	const most = 20
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s, and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}
+
+// outcome replays a session for the list. What cannot be replayed is listed with the reason. An
+// error means that the log could not be read.
+func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (*Session, error) {
+	described, err := session.Describe(ctx, log.log, named)
+	if errors.Is(err, bus.ErrNone) {
+		return &Session{Session: named.ID, Protocol: named.Proto, Findings: []Finding{},
+			Outcome: "cannot be replayed: the log has signed heads, but no valid manifest (riskprop log check)"}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	one := newSession(described)
+	end, err := a.replay(ctx, log.log, one, described)
+	if _, unfit := errors.AsType[unreplayable](err); unfit {
+		one.Outcome = fmt.Sprintf("cannot be replayed: %v", err)
+		return one, nil
+	}
+	if err == nil {
+		err = one.inspect(ctx, log.log, named, nil, "")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("replaying %s: %w", named.ID, err)
+	}
+	one.timeline()
+	one.judge(end, a.now())
+	a.describeResult(one, described, end.machine)
+	return one, nil
+}
+
+// sessionTable shows sessions, one in a row.
+func sessionTable(log string, members []string, list []*Session) string {
+	if len(list) == 0 {
+		return "There are no sessions.\n"
+	}
+	table := human.Table{Left: []int{0, 1, 2, 4, 5, 6}}
+	table.Add("session", "kind", "began", "took", "key of", "software", "outcome")
+	for _, s := range list {
+		var versions []string
+		for _, p := range s.Software {
+			if !slices.Contains(versions, p.Version) {
+				versions = append(versions, p.Version)
+			}
+		}
+		software := cmp.Or(strings.Join(versions, ", "), human.Unknown)
+		began, took := human.Unknown, human.Unknown
+		if !s.Began.IsZero() {
+			began, took = s.Began.UTC().Format(human.Time), human.Duration(s.Ended.Sub(s.Began).Seconds())
+		}
+		outcome := s.Outcome
+		if outcome == unknownOutcome {
+			outcome = "does not hold: " + s.Problem
+		}
+		table.Add(s.Session, kind(s.Protocol), began, took, s.keySession(), software, outcome)
+	}
+	return fmt.Sprintf("Sessions of %s on %s:\n\n%s", human.List(members), log, table.String())
+}
+
+// keySession returns the key generation of a propagation, or "-".
+func (s *Session) keySession() string {
+	for _, p := range s.Parameters {
+		if p.Name == "key_session" {
+			return p.Value
+		}
+	}
+	return human.Unknown
+}

@@ -1,0 +1,149 @@
+package audit
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/bus/mem"
+	"riskprop/party/partytest/testbed"
+)
+
+// live audits a session on a log.
+func (s *scene) live(session string, log bus.Log) *Report {
+	s.T.Helper()
+	a := newAudit(Options{Session: session})
+	a.partTimeout = time.Millisecond
+	a.sources = []*source{{name: "the log", reader: "audrey", consortium: s.Consortium, compared: true, log: testbed.Timed(log)}}
+	r, err := a.report(s.T.Context())
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return r
+}
+
+// TestLive: the audit of a log finds the same as that of a file. It reads no part twice, but for
+// the manifests.
+func TestLive(t *testing.T) {
+	plays := maps.Clone(golden())
+	plays["a late head"] = lateHead
+	for name, play := range plays {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			play(s)
+			path := s.export("x.rplog", "audrey")
+			for _, session := range s.sessions() {
+				read := make(map[string]int)
+				fromLog := s.live(session.ID, s.Store().Open(func(step mem.Step) error {
+					if step.Op == mem.Get && step.Phase == mem.After && strings.HasPrefix(step.Subject, "risk."+session.ID+".") {
+						read[step.Subject]++
+					}
+					return nil
+				}))
+				for subject, times := range read {
+					if times > 1 && !strings.HasSuffix(subject, ".head") && !strings.Contains(subject, ".0.all.") {
+						t.Errorf("%s was read %d times", subject, times)
+					}
+				}
+				a := newAudit(Options{Session: session.ID, Files: []string{path}})
+				defer a.close()
+				fromFile, err := a.run(t.Context())
+				if err != nil {
+					t.Fatal(err)
+				}
+				one, err := json.MarshalIndent(fromLog.Sessions, "", " ")
+				if err != nil {
+					t.Fatal(err)
+				}
+				other, err := json.MarshalIndent(fromFile.Sessions, "", " ")
+				if err != nil || string(one) != string(other) {
+					t.Errorf("%v: the log gives %s\nand the file %s", err, one, other)
+				}
+			}
+		})
+	}
+}
+
+// TestInterruptedExport: whoever interrupts an export learns that a part of it was written.
+func TestInterruptedExport(t *testing.T) {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(errors.New("interrupt signal received"))
+	err := incomplete(ctx, context.Canceled)
+	if errors.Is(err, context.Cause(ctx)) || errors.Is(err, context.Canceled) || !strings.HasSuffix(err.Error(), "the same command goes on with it: interrupt signal received") {
+		t.Error(err)
+	}
+}
+
+// TestOtherLog: an export cannot go on if the earlier one was of another log.
+func TestOtherLog(t *testing.T) {
+	err := incomplete(t.Context(), fmt.Errorf("x.rplog.part: risk.run.propagate.0.all.bob.head: %w", bus.ErrTaken))
+	if !errors.Is(err, bus.ErrTaken) || !strings.HasPrefix(err.Error(), "an earlier export was of another log, so remove its file: x.rplog.part: ") {
+		t.Error(err)
+	}
+}
+
+// growing is a log on which a session goes on whenever somebody begins to read its heads.
+type growing struct {
+	bus.Log
+	s    *scene
+	next *int // in the order of the scene's records
+	by   int  // number of records
+}
+
+func (l growing) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
+	if err := l.grow(ctx, l.by); err != nil {
+		return err
+	}
+	return l.Log.Tail(ctx, after, filter, record, caughtUp)
+}
+
+// grow writes the next n records, if there are so many.
+func (l growing) grow(ctx context.Context, n int) error {
+	n = min(n, len(l.s.Log.Order)-*l.next)
+	for _, subject := range l.s.Log.Order[*l.next : *l.next+n] {
+		if err := l.Append(ctx, subject, l.s.Log.Records[subject]); err != nil {
+			return err
+		}
+	}
+	*l.next += n
+	return nil
+}
+
+// TestGrowing: nothing seems to be missing on a log because the session goes on during the audit.
+func TestGrowing(t *testing.T) {
+	s := finished(t)
+	log := growing{mem.NewStore().Open(nil), s, new(int), 25}
+	if err := log.grow(t.Context(), 3); err != nil { // alice has begun the session
+		t.Fatal(err)
+	}
+	r := s.live("keys-2026", log)
+	if one := r.Sessions[0]; !one.Unfinished || len(one.Findings) > 0 {
+		t.Errorf("%+v", one)
+	}
+}
+
+// TestFollow: the report about a session that was followed has what all members have announced,
+// also those that began it later.
+func TestFollow(t *testing.T) {
+	s := finished(t)
+	log := growing{mem.NewStore().Open(nil), s, new(int), len(s.Log.Order)}
+	first := slices.Index(s.Log.Order, "risk.run-2026.propagate.0.all.alice.head")
+	if err := log.grow(t.Context(), first+1); err != nil {
+		t.Fatal(err)
+	}
+	a := newAudit(Options{Session: "run-2026", Follow: true})
+	a.partTimeout = time.Millisecond
+	a.sources = []*source{{consortium: s.Consortium, log: log, outage: func() (jet.Outage, bool) { return jet.Outage{}, false }}}
+	r, err := a.report(t.Context())
+	if err != nil || len(r.Sessions[0].Accounts) != 3 {
+		t.Errorf("%v, %+v", err, r)
+	}
+}

@@ -1,0 +1,197 @@
+package audit
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/party/human"
+	"riskprop/party/internal/page"
+	"riskprop/party/session"
+)
+
+//go:embed page.html
+var pageText string
+
+// HTML returns the report as an HTML page.
+func (r *Report) HTML() []byte {
+	return page.Render(pageText, template.FuncMap{
+		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons, "brief": r.brief,
+		"lanes": (*Session).lanes, "turns": turns,
+		"kind": kind, "capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
+	}, r)
+}
+
+// headline is the verdict in a few words.
+func (r *Report) headline() string {
+	switch {
+	case r.broken():
+		return "The evidence does not hold"
+	case r.differs():
+		return "The log holds, but the bank's files do not match it"
+	}
+	var without []string
+	for _, s := range r.Sessions {
+		switch {
+		case s.Unfinished:
+			return "The evidence ends before " + s.Session + " does"
+		case s.State == session.Running:
+			without = append(without, s.Session+" has no common end")
+		case s.State != session.Ended:
+			without = append(without, s.Session+" gave no result")
+		}
+	}
+	if len(without) > 0 {
+		return "The evidence holds, but " + human.List(without)
+	}
+	return "The evidence holds"
+}
+
+// sentence is the verdict without what the headline says.
+func (r *Report) sentence() string {
+	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, "It holds: "), ".")) + "."
+}
+
+// names lists the sessions.
+func (r *Report) names() string {
+	var names []string
+	for _, s := range r.Sessions {
+		names = append(names, s.Session)
+	}
+	return human.List(names)
+}
+
+// digest is a number that people compare with what others have.
+type digest struct{ Name, Value, With string }
+
+// comparisons returns the digests to be compared, without repetitions.
+func (r *Report) comparisons() []digest {
+	with := "The auditor had the consortium's file, and its fingerprint is the same."
+	if !r.Consortium.Compared {
+		with = "Not compared yet. Ask a member for the fingerprint, by telephone or in person."
+	}
+	list := []digest{{"Fingerprint of the consortium", r.Consortium.Fingerprint, with}}
+	for _, f := range r.Files {
+		list = append(list, digest{"SHA-256 of " + f.Name + ", " + human.Size(f.Bytes), f.SHA256, "Any program for SHA-256 gives the same for the same file."})
+	}
+	for _, s := range r.Sessions {
+		key := digest{"Key", s.Key, "Every session that uses this key names it."}
+		if s.Key != "" && !slices.Contains(list, key) {
+			list = append(list, key)
+		}
+		list = append(list, digest{"History of " + s.Session, s.History,
+			"Every complete copy of the log gives the same, whoever has it."})
+	}
+	return list
+}
+
+// lane is the row of a member in the timeline of a session. The timeline is 1000 wide.
+type lane struct {
+	Member  string
+	Pending string // SVG path: in each round, the time until the member had sent
+	Awaited string // SVG path: the part of that time in which all others had sent
+	Wait    Wait   // how long that was
+	Notes   []string
+}
+
+// lanes returns the timeline of a session.
+func (s *Session) lanes() []lane {
+	whole := max(s.Ended.Sub(s.Began), 1)
+	line := func(from, to time.Time) string {
+		at := func(t time.Time) float64 { return 1000 * float64(t.Sub(s.Began)) / float64(whole) }
+		return fmt.Sprintf("M%.1f 0H%.1f", at(from), at(to))
+	}
+	var list []lane
+	for _, member := range s.members {
+		l := lane{Member: member}
+		if i := slices.IndexFunc(s.Waits, func(w Wait) bool { return w.Party == member }); i >= 0 {
+			l.Wait = s.Waits[i]
+		}
+		for i, r := range s.Rounds {
+			for _, w := range s.waits(i) {
+				if w.Party == member {
+					l.Awaited += line(w.until.Add(-seconds(w.Seconds)), w.until)
+				}
+			}
+			pending := true
+			for _, turn := range turns(r) {
+				if turn.Member != member {
+					continue
+				}
+				if pending {
+					l.Pending += line(began(r), began(r).Add(seconds(turn.After)))
+				}
+				pending = false
+				if turn.Note != "" {
+					l.Notes = append(l.Notes, fmt.Sprintf("%s in round %d (%s)", turn.Note, r.Round, r.Name))
+				}
+			}
+		}
+		list = append(list, l)
+	}
+	return list
+}
+
+// turn is what a member did in a round.
+type turn struct {
+	Member string
+	After  float64 // seconds from the beginning of the round, or to its end if the member had not sent
+	Note   string  // if it did something else than sending its part
+}
+
+// turns returns what the members did in a round, in the order of time.
+func turns(r session.Round) []turn {
+	var list []turn
+	for _, head := range r.Heads {
+		t := turn{Member: head.Member, After: max(0, head.Time.Sub(began(r)).Seconds())}
+		switch {
+		case head.Left:
+			t.Note = "left the session"
+		case head.Abort:
+			t.Note = "ended the session"
+		}
+		list = append(list, t)
+	}
+	slices.SortStableFunc(list, func(a, b turn) int { return cmp.Compare(a.After, b.After) })
+	for _, member := range slices.Concat(r.Awaited, r.Absent) {
+		list = append(list, turn{member, r.Took, "had not sent"})
+	}
+	return list
+}
+
+// began returns when a round began: when the one before it was complete.
+func began(r session.Round) time.Time { return r.Last.Add(-seconds(r.Took)) }
+
+func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+
+// stamp returns a time as the page shows it. A session without heads has none.
+func stamp(t time.Time) string {
+	if t.IsZero() {
+		return "an unknown time"
+	}
+	return t.UTC().Format(human.Time)
+}
+
+// duration returns seconds in words. Sessions with test data take milliseconds.
+func duration(s float64) string {
+	if s < 1 {
+		return fmt.Sprintf("%.0f ms", 1000*s)
+	}
+	return human.Duration(s)
+}
+
+// brief shortens the digests in a text that the page has in full elsewhere.
+func (r *Report) brief(text string) string {
+	for _, s := range r.Sessions {
+		for _, digest := range []string{s.Key, s.History} {
+			if len(digest) > 8 {
+				text = strings.ReplaceAll(text, digest, digest[:4]+"…"+digest[len(digest)-4:])
+			}
+		}
+	}
+	return text
+}

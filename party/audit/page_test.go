@@ -1,0 +1,125 @@
+package audit
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/party/internal/page/pagetest"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// sampleReport returns a report of a propagation with some rounds. In each of them charlie is the last,
+// four seconds after bob. Text stands where text from outside can stand.
+func sampleReport(rounds int, text string) *Report {
+	members := []string{"alice" + text, "bob", "charlie"}
+	at := time.Date(2026, 12, 17, 9, 0, 0, 0, time.UTC)
+	s := &Session{Session: "run-2026-q4" + text, Protocol: schema.Propagate, Holds: true, State: session.Ended, members: members,
+		History: strings.Repeat("0123abcd", 8), Key: strings.Repeat("4567cdef", 8), KeyBits: 2048, Threshold: 1}
+	for number := range rounds {
+		r := session.Round{Round: number, Name: fmt.Sprintf("scores.0.%d%s", number, text), Took: 6}
+		for i, name := range members {
+			r.Last = at.Add([]time.Duration{1, 2, 6}[i] * time.Second)
+			r.Heads = append(r.Heads, session.Head{Member: name, Time: r.Last, Software: "v1.2.0" + text})
+		}
+		s.Rounds = append(s.Rounds, r)
+		at = r.Last
+	}
+	s.Outcome = s.result() + text
+	s.timeline()
+	return concluded(&Report{Holds: true, Source: "run.rplog" + text, Reader: "auditor" + text, Software: "v1.2.0" + text, Now: at,
+		Consortium: Consortium{Fingerprint: "e3cb-f2d3-7e72-1b30-e066-526f-9d82-16e8", Members: members, Threshold: 1},
+		Protocol:   schema.Protocol, Sessions: []*Session{s}})
+}
+
+// concluded fills in the verdict and the answers.
+func concluded(r *Report) *Report {
+	r.conclude()
+	return r
+}
+
+// abortedReport returns a report of a session that alice has ended, for a reason of her own.
+func abortedReport(reason string) *Report {
+	r := sampleReport(4, "")
+	s := r.Sessions[0]
+	last := &s.Rounds[3]
+	last.Heads, last.Absent = last.Heads[:1], []string{"bob", "charlie"}
+	last.Heads[0].Abort = true
+	s.State, s.Outcome = session.Aborted, "without a result: "+reason
+	return concluded(r)
+}
+
+// brokenReport returns a report of a session that does not hold.
+func brokenReport(problem string) *Report {
+	r := sampleReport(4, "")
+	r.Holds, r.Sessions[0].Holds, r.Sessions[0].Problem = false, false, problem
+	r.Sessions[0].find(Finding{Sequence: 7, Subject: "risk.run-2026-q4.propagate.3.all.bob.0", Serious: true, Text: problem})
+	return concluded(r)
+}
+
+// TestPage checks what each kind of report says, and that everybody can read it.
+func TestPage(t *testing.T) {
+	compared := sampleReport(4, "")
+	compared.Consortium.Compared = true
+	for name, test := range map[string]struct {
+		report *Report
+		says   []string
+		silent string
+	}{
+		"holds": {sampleReport(4, ""), []string{"The evidence holds The propagation run-2026-q4 is complete",
+			"Compare the fingerprint", "charlie 16 s longest: 4.0 s in scores.0.0"}, "does not hold"},
+		"compared": {compared, []string{"its fingerprint is the same"}, "One step is left"},
+		"aborted": {abortedReport("the disk is full"), []string{"holds, but run-2026-q4 gave no result", "the disk is full",
+			"alice ended the session in round 3 (scores.0.3)", "bob had not sent"}, "does not hold"},
+		"broken": {brokenReport("it is missing"), []string{"The evidence does not hold", "Does not hold: it is missing"},
+			"One step is left"},
+		"long": {sampleReport(150, ""), []string{"Propagation run-2026-q4: 150 rounds",
+			"149 scores.0.149 2026-12-17 09:15:00 6.0 s alice 1.0 s, bob 2.0 s, charlie 6.0 s"}, "does not hold"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			page := test.report.HTML()
+			d := pagetest.Read(t, page)
+			test.says = append(test.says, "0123abcd0123abcd", "from the log", "Whether a bank's data were true", "riskprop v1.2.0")
+			for _, text := range test.says {
+				if !strings.Contains(d.Text, text) {
+					t.Errorf("the page does not say %q: %s", text, d.Text)
+				}
+			}
+			if strings.Contains(d.Text, test.silent) {
+				t.Errorf("the page says %q", test.silent)
+			}
+			pagetest.Check(t, page)
+		})
+	}
+}
+
+// TestHostileText checks that text from outside is shown, and changes nothing else.
+func TestHostileText(t *testing.T) {
+	for name, pages := range map[string][2]*Report{
+		"names":   {sampleReport(2, ""), sampleReport(2, pagetest.Hostile)},
+		"reason":  {abortedReport("x"), abortedReport(pagetest.Hostile)},
+		"problem": {brokenReport("x"), brokenReport(pagetest.Hostile)},
+	} {
+		harmless, page := pagetest.Read(t, pages[0].HTML()), pages[1].HTML()
+		d := pagetest.Read(t, page)
+		if !slices.Equal(d.Elements, harmless.Elements) {
+			t.Errorf("%s: text from outside has changed the elements from %q to %q", name, harmless.Elements, d.Elements)
+		}
+		if !strings.Contains(d.Text, `<script>alert("x")</script>`) || bytes.ContainsAny(page, "\u202e\x1b\x00") {
+			t.Errorf("%s: the text is not shown as it is, or turns the text around it", name)
+		}
+	}
+}
+
+// TestBrowser opens a page in a browser.
+func TestBrowser(t *testing.T) {
+	text := pagetest.Browse(t, abortedReport(pagetest.Hostile).HTML())
+	const headline = "The evidence holds, but run-2026-q4 gave no result</h1>"
+	if !strings.Contains(text, headline) || !strings.Contains(text, "&lt;script&gt;alert") {
+		t.Errorf("the browser shows %s", text)
+	}
+}

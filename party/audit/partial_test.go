@@ -1,0 +1,102 @@
+package audit
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/schema"
+)
+
+// lose removes the records that match a filter.
+func (s *scene) lose(filter string) {
+	s.T.Helper()
+	before := len(s.Log.Order)
+	s.Log.Order = slices.DeleteFunc(s.Log.Order, func(subject string) bool { return bus.Match(filter, subject) })
+	if len(s.Log.Order) == before {
+		s.T.Fatalf("no record matches %s", filter)
+	}
+}
+
+// connected returns an audit that reads the scene's log as a party.
+func (s *scene) connected(reader string, hook mem.Hook) *audit {
+	a := newAudit(Options{})
+	a.partTimeout = time.Millisecond
+	a.sources = []*source{{name: "the log", reader: reader, consortium: s.Consortium, log: s.Store().Open(hook)}}
+	s.T.Cleanup(a.close)
+	return a
+}
+
+// An export is all that remains after log retire, so it fails if it lacks a part that the session
+// needed. The file is written anyway. A member cannot fail it by signing a part that does not
+// count.
+func TestExportOfALostPart(t *testing.T) {
+	const sealed = "risk.run-2026.propagate.2.bob.alice.0"
+	whole := func(s *scene) { s.Play(nil) }
+	aborted := func(s *scene) {
+		s.Play(map[string]int{"alice": 3, "bob": 3, "charlie": 2})
+		s.Abort("charlie", "", "the deadline has passed")
+	}
+	for name, c := range map[string]struct {
+		play         func(*scene)
+		lost, reader string
+		alone        bool
+		want         error
+	}{
+		"sealed":             {play: whole, lost: sealed, reader: "bob", want: ErrRefuted},
+		"without its key":    {play: whole, lost: sealed, reader: "bob", alone: true, want: ErrRefuted},
+		"sealed for another": {play: whole, lost: sealed, reader: "audrey"},
+		"broadcast":          {play: whole, lost: "risk.run-2026.propagate.0.all.bob.0", reader: "audrey", want: ErrRefuted},
+		"of the key":         {play: whole, lost: "risk.keys-2026.keygen.1.bob.alice.0", reader: "bob", want: ErrRefuted},
+		"never needed":       {play: aborted, lost: sealed, reader: "bob"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			s.BeginKeys()
+			s.Play(nil)
+			s.BeginRun()
+			c.play(s)
+			s.lose(c.lost)
+			if err := s.connected(c.reader, nil).export(t.Context(), "run-2026", "run.rplog", c.alone); !errors.Is(err, c.want) {
+				t.Errorf("export: %v, want %v", err, c.want)
+			}
+			files := []string{"run.rplog"}
+			if c.alone {
+				files = append(files, s.exportOnly("keys.rplog", c.reader, s.sessions()[0]))
+			}
+			if _, err := run(t, request{File: files}); !errors.Is(err, c.want) {
+				t.Errorf("audit of the file: %v, want %v", err, c.want)
+			}
+		})
+	}
+}
+
+// The signed heads decide which sessions there are, even if no manifest is left.
+func TestListWithoutManifests(t *testing.T) {
+	s := finished(t)
+	s.lose("risk.run-2026.propagate.0.all.*.0")
+	a := s.connected("audrey", nil)
+	list, _, err := a.list(t.Context(), a.sources[0], time.Time{})
+	if err != nil || len(list) != 2 || !list[0].Holds || list[1].Holds || list[1].Session != "run-2026" {
+		t.Errorf("%v:\n%s", err, sessionTable("the log", nil, list))
+	}
+}
+
+// A list fails if the log stops answering, which says nothing about the session being replayed.
+func TestListDuringAnOutage(t *testing.T) {
+	s, outage := finished(t), errors.New("no server answers")
+	for _, session := range []string{"keys-2026", "run-2026"} {
+		a := s.connected("audrey", func(step mem.Step) error {
+			if slot, _ := schema.ParseSubject(step.Subject); step.Op == mem.Get && slot.Session == session && slot.Round > 0 {
+				return outage
+			}
+			return nil
+		})
+		if _, _, err := a.list(t.Context(), a.sources[0], time.Time{}); !errors.Is(err, outage) {
+			t.Errorf("%s: %v", session, err)
+		}
+	}
+}

@@ -1,0 +1,298 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/human"
+	"riskprop/party/keygen"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// end is where a replay has come to.
+type end struct {
+	machine *party.Machine
+	failure error // that has ended the session
+	alone   bool  // enough is on the log for the result, although the members did not end the session
+}
+
+// replay replays a session with an auditor's machine. An error means that the session could not be audited.
+func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *session.Description) (*end, error) {
+	machine, err := a.auditor(ctx, described)
+	if err != nil {
+		return nil, err
+	}
+	t := session.NewTracker(log, machine, described.Deadline(), a.partTimeout)
+	if err := t.Run(ctx, a.replays); err != nil {
+		return nil, err
+	}
+	s.status = t.Status(a.now())
+	s.State, s.Rounds = s.status.State, s.status.Rounds
+	s.opening = machine.Majority()
+	alone, err := finishAlone(ctx, log, machine)
+	return &end{machine, t.Failure(), alone}, err
+}
+
+// unreplayable marks an error that lies in a session, as opposed to a failure to read the log.
+type unreplayable struct{ error }
+
+func (e unreplayable) Unwrap() error { return e.error }
+
+// auditor returns the machine of an auditor for a session. For a propagation it first replays the key
+// generation.
+func (a *audit) auditor(ctx context.Context, s *session.Description) (*party.Machine, error) {
+	if err := s.CheckRoster(); err != nil {
+		return nil, unreplayable{err}
+	}
+	var key *keygen.Done
+	if s.Proto == schema.Propagate {
+		var err error
+		if key, err = a.key(ctx, s.KeySession()); err != nil {
+			return nil, err
+		}
+		if key.ID != s.Propagate.Key {
+			return nil, fmt.Errorf("%w: the key generation %s has led to another key here than the members of %s name", errNoKey, s.Propagate.KeySession, s.ID)
+		}
+		if a.Trace.Replaying != nil {
+			a.Trace.Replaying(s)
+		}
+	}
+	machine, err := s.Auditor(key)
+	if err != nil {
+		return nil, unreplayable{err}
+	}
+	return machine, nil
+}
+
+// errNoKey is wrapped if a propagation cannot be replayed, as its key generation has not led to its
+// key.
+var errNoKey error = unreplayable{errors.New("without its key, nothing of this session can be replayed")}
+
+// key returns the public key that a session has generated.
+func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, error) {
+	if key := a.keys[named.ID]; key != nil {
+		return key, nil
+	}
+	if err := a.failed[named.ID]; err != nil {
+		return nil, err
+	}
+	s, err := a.source(named)
+	if err != nil {
+		return nil, err
+	}
+	described, err := session.Describe(ctx, s.log, named)
+	if errors.Is(err, bus.ErrNone) {
+		return nil, unreplayable{fmt.Errorf("the key generation %s is not in %s: export the session with --alone, "+
+			"and audit that file together with an earlier one that has the key generation", named.ID, s.name)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	one := newSession(described)
+	end, err := a.replay(ctx, s.log, one, described)
+	if err != nil {
+		return nil, err
+	}
+	key, ok := end.machine.Round().(*keygen.Done)
+	if !ok {
+		reason := "has no result"
+		if one.status.State == session.Running {
+			reason = "has not ended, and waits for " + one.awaited()
+		}
+		a.failed[named.ID] = fmt.Errorf("%w: the key generation %s %s", errNoKey, named.ID, reason)
+		return nil, a.failed[named.ID]
+	}
+	a.keys[named.ID] = key
+	return key, nil
+}
+
+// finishAlone lets a machine go on at the end of the log as a party does that has read enough for its
+// result and whose session the others do not end. It reports whether there is a result.
+func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine) (bool, error) {
+	if machine.Done() || !machine.Majority() {
+		return false, nil
+	}
+	err := bus.GetEach(ctx, log, slices.Values(machine.Prefetch()), func(slot schema.Slot, data []byte, err error) error {
+		if errors.Is(err, bus.ErrNone) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if event, err := schema.Open(slot.Subject(), data, machine.Session().Roster); err == nil {
+			_ = machine.Apply(event) // a part that is wrong is not counted
+		}
+		return nil
+	})
+	if err != nil {
+		return false, err
+	}
+	return machine.Done() || machine.Hold(), nil
+}
+
+// judge says how the session ended, and whether it holds.
+func (s *Session) judge(e *end, now time.Time) {
+	where := fmt.Sprintf("round %d (%s)", s.status.Round, s.status.Name)
+	_, history := e.machine.Position()
+	s.History = fmt.Sprintf("%x", history)
+	over := s.status.Deadline != nil && now.After(*s.status.Deadline)
+	switch {
+	case s.State == session.Ended:
+		s.Holds, s.Outcome = true, s.result()
+	case s.State == session.Aborted:
+		s.Outcome = "no result: " + s.aborted(where)
+		s.enders = s.endedHere(history)
+		if s.Holds = slices.Contains(s.enders, s.status.EndedBy); !s.Holds {
+			s.Outcome = unknownOutcome
+			s.Problem = fmt.Sprintf("records are missing: the log leads to %s, and when %s ended the session, it had signed another history", where, s.status.EndedBy) + s.gap()
+		}
+	case s.State == session.Failed:
+		s.fail(where, e.failure, history)
+	case e.alone && over:
+		s.Holds, s.Outcome = true, "no common end, but enough is on the log to open the scores"
+	default:
+		s.Unfinished = true
+		s.Outcome = "no end yet: it waits for " + s.awaited()
+		s.Problem = "the log ends before the session does, which waits for " + s.awaited()
+	}
+	if later := s.beyondEnd(); s.Holds && 2*len(later) > len(s.members) {
+		s.Holds, s.Outcome = false, unknownOutcome
+		s.Problem = fmt.Sprintf("the log has an end in %s, and yet %s have signed later rounds", where, human.List(later))
+	}
+	for _, f := range s.Findings {
+		if f.Serious && (s.Holds || s.Unfinished) {
+			s.Holds, s.Unfinished, s.Problem = false, false, f.where()+" "+f.Text
+		}
+	}
+}
+
+// beyondEnd returns the members that have taken part in a round to which nobody can have come if
+// the session ended where the replay did. In a key generation an honest member may be one round
+// ahead: it has read withheld parts before another one ended the session.
+func (s *Session) beyondEnd() []string {
+	last := s.status.Round
+	if s.Protocol == schema.Keygen {
+		last++
+	}
+	return slices.DeleteFunc(slices.Clone(s.members), func(name string) bool { return s.signed.reached[name] <= last })
+}
+
+// result says what a session has led to that ended well.
+func (s *Session) result() string {
+	if s.Protocol == schema.Keygen {
+		return "a key was generated"
+	}
+	return "the scores were opened"
+}
+
+// aborted says who has ended the session, and why.
+func (s *Session) aborted(where string) string {
+	by, culprit := s.status.EndedBy, s.status.Culprit
+	text := fmt.Sprintf("%s ended the session in %s, with the words %q", by, where, s.status.Reason)
+	if culprit != "" {
+		text += fmt.Sprintf(". %s blames %s. %s", by, culprit, unexamined(by))
+	}
+	return text
+}
+
+// unexamined ends the outcome of a session whose accuser's side was not replayed.
+func unexamined(accuser string) string {
+	return "This replay has not come to the error; one of the side of " + accuser + " can"
+}
+
+// endedHere returns the members that have ended the session where the replay did. They sign the
+// transcript before their round, which is the last one on the log or the one before. Before the
+// first round there is nothing to sign.
+func (s *Session) endedHere(history [32]byte) (members []string) {
+	known := slices.Concat([][32]byte{history}, s.signed.transcripts[s.status.Round], s.signed.transcripts[s.status.Round-1])
+	for _, event := range s.signed.aborts {
+		if event.Slot.Round == 0 || slices.Contains(known, event.Head.Transcript) {
+			members = append(members, event.Slot.From)
+		}
+	}
+	return members
+}
+
+// fail judges an error that the replay has found. If a member has ended the session there as well, the
+// members came to the same, and the session holds.
+func (s *Session) fail(where string, failure error, history [32]byte) {
+	s.Outcome, s.enders = fmt.Sprintf("no result: %v", failure), s.endedHere(history)
+	switch verdict := party.VerdictOf(failure); {
+	case verdict == party.VerdictSplit:
+		s.Outcome = unknownOutcome
+		s.Problem = fmt.Sprintf("in %s records are missing, or the members have seen different logs, or one has signed what it had not read", where)
+		if gap := s.gap(); gap != "" {
+			s.Problem += gap
+		} else {
+			s.Problem += fmt.Sprintf(": %v", failure)
+		}
+	case verdict == party.VerdictMissing:
+		s.Outcome, s.Problem = unknownOutcome, fmt.Sprintf("in %s: %v", where, failure)
+	case s.enders == nil:
+		s.Problem = fmt.Sprintf("in %s: %v, and no member has said so", where, failure)
+	default:
+		s.Holds = true
+	}
+}
+
+// unknownOutcome is the outcome of a session whose records do not lead to its end.
+const unknownOutcome = "unknown, as the log does not hold"
+
+// gap names the heads of the last round of the replay that are nowhere on the log, although somebody has
+// signed a later round.
+func (s *Session) gap() string {
+	var missing []string
+	wentOn := false
+	for head := range s.signed.heads {
+		wentOn = wentOn || head.Round > s.status.Round
+	}
+	for _, r := range s.Rounds {
+		for _, name := range r.Absent {
+			head := schema.Slot{Session: s.Session, Proto: s.Protocol, Round: r.Round, To: schema.All, From: name, Part: schema.HeadPart}
+			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] {
+				missing = append(missing, head.Subject())
+			}
+		}
+	}
+	if missing == nil {
+		return ""
+	}
+	return ". Nothing valid is there under " + human.List(missing)
+}
+
+// describeResult fills in what is known of the session's key, and of how the scores were opened.
+func (a *audit) describeResult(s *Session, described *session.Description, machine *party.Machine) {
+	id := described.ID
+	if s.Protocol == schema.Propagate {
+		id = described.Propagate.KeySession
+	} else if key, ok := machine.Round().(*keygen.Done); ok {
+		a.keys[id] = key
+	}
+	if key := a.keys[id]; key != nil {
+		s.Key, s.KeyBits, s.Threshold = fmt.Sprintf("%x", key.ID), key.Key.N.BitLen(), key.Key.Threshold
+	}
+	if done, ok := machine.Round().(*propagate.Done); ok {
+		if s.Without = done.Report.Excluded; len(s.Without) > 0 {
+			s.Outcome += " without " + human.List(s.Without)
+		}
+		for _, reason := range done.Report.Left {
+			s.Left = append(s.Left, reasonText(reason))
+		}
+	}
+}
+
+// reasonText returns why a member has left. What it said itself is in quotes.
+func reasonText(reason error) string {
+	var aborted *party.Aborted
+	if errors.As(reason, &aborted) {
+		return fmt.Sprintf("%s left, with the words %q", aborted.By, aborted.Reason)
+	}
+	return reason.Error()
+}

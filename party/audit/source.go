@@ -1,0 +1,255 @@
+package audit
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// partTimeout is how long to wait for a part that a head lists and the servers' log does not hold,
+// as replicas may lag behind.
+const partTimeout = 5 * time.Second
+
+// source is a log or a file that has sessions.
+type source struct {
+	name       string
+	reader     string // who could read it; what is for all can be read by everybody
+	consortium *config.Consortium
+	compared   bool // the consortium is not only what the source says itself
+	log        bus.Log
+	live       *jet.Log                  // nil for a file
+	outage     func() (jet.Outage, bool) // of a log on servers
+	sessions   []party.Session           // nil: any
+	index      *index                    // of a file; a log is read for each session
+}
+
+// has reports whether a file has a session.
+func (s *source) has(session party.Session) bool {
+	return slices.ContainsFunc(s.sessions, func(one party.Session) bool { return same(one, session) })
+}
+
+// same reports whether two sessions are the same one, whoever knows its members.
+func same(a, b party.Session) bool { return a.ID == b.ID && a.Proto == b.Proto }
+
+// find returns the sessions with an id, of which there must be one.
+func (s *source) find(ctx context.Context, id string) ([]*session.Description, error) {
+	found, err := session.Find(ctx, s.log, s.consortium.Roster(), id)
+	if err == nil && len(found) == 0 {
+		err = errNoSession(id, s.name)
+	}
+	return found, err
+}
+
+// open opens the files, or connects to the log, and loads the keys of the member whose side is
+// replayed.
+func (a *audit) open(ctx context.Context) error {
+	var p *config.Party
+	var known *config.Consortium
+	var err error
+	if a.Config == "" && len(a.Files) == 0 {
+		return errors.New("name the configuration of a member or of the auditor")
+	}
+	if a.Config != "" {
+		if p, err = config.Load(a.Config, config.ParseParty); err != nil {
+			return err
+		}
+		if a.Consortium == "" {
+			a.Consortium = p.Consortium
+		}
+		p.Consortium = a.Consortium
+	}
+	if a.Consortium != "" {
+		if known, err = config.Load(a.Consortium, config.ParseConsortium); err != nil {
+			return err
+		}
+	}
+	if err := a.loadMember(ctx, p); err != nil {
+		return err
+	}
+	if len(a.Files) > 0 {
+		a.partTimeout = time.Nanosecond // what a file does not have will not come
+		err = a.openFiles(ctx, known)
+	} else {
+		a.partTimeout = partTimeout
+		err = a.dial(ctx, p, known)
+	}
+	if err != nil {
+		return err
+	}
+	return a.loadGrant(ctx)
+}
+
+// openFiles opens all files. They must be of the same members, with the same keys.
+func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
+	for _, path := range a.Files {
+		a.Hooks.Notify(client.Activity, "reading %s", path)
+		s, err := openFile(ctx, path)
+		if err != nil {
+			return err
+		}
+		a.closers = append(a.closers, func() { _ = s.log.(io.Closer).Close() }) // it was only read
+		a.sources = append(a.sources, s)
+		expected, whose := a.sources[0].consortium, a.sources[0].name
+		if known != nil {
+			expected, whose, s.compared = known, a.Consortium, true
+		}
+		if s.consortium.Roster().Digest() != expected.Roster().Digest() {
+			return fmt.Errorf("%w: %s is of the consortium %s, and %s has %s: if members or keys have changed since the session, name the consortium's file of that time under --consortium",
+				ErrRefuted, path, s.consortium.Fingerprint(), whose, expected.Fingerprint())
+		}
+		s.consortium = expected // whose operator, auditor and access to the servers may be others
+	}
+	return nil
+}
+
+// openFile opens a file and checks that it has nothing but its sessions.
+func openFile(ctx context.Context, path string) (*source, error) {
+	x := newIndex()
+	f, err := evidence.Open(path, func(r bus.Record) error {
+		if err := ctx.Err(); err != nil {
+			return err // large files take minutes
+		}
+		return x.Add(r)
+	})
+	x.wait()
+	if err != nil {
+		return nil, err
+	}
+	s := &source{name: path, reader: f.Reader, consortium: f.Consortium, log: f.Log, index: x}
+	for _, name := range f.Sessions {
+		s.sessions = append(s.sessions, party.Session{Proto: name.Protocol, ID: name.Session, Roster: f.Consortium.Roster()})
+	}
+	if subject := x.foreign(s.sessions); subject != "" {
+		return nil, errors.Join(fmt.Errorf("%w: %s has %s, which does not belong to its sessions", ErrRefuted, path, subject), f.Log.Close())
+	}
+	return s, nil
+}
+
+// dial connects to the log of a configuration.
+func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consortium) error {
+	log, done, err := a.connect(ctx, p)
+	if err != nil {
+		return err
+	}
+	a.closers = append(a.closers, done)
+	if !a.Follow || a.Trace.Follow == nil {
+		a.closers = append(a.closers, a.Hooks.ReportOutages(ctx, log.Outage))
+	}
+	a.sources = []*source{{name: "the log " + p.Log, reader: p.Name, consortium: known, compared: true,
+		live: log, log: log, outage: log.Outage}}
+	return nil
+}
+
+// checkLag verifies that a log on servers delivers all heads of a session.
+func (a *audit) checkLag(ctx context.Context, session string) error {
+	s := a.sources[0]
+	if s.live == nil || session != client.AnySession && schema.ValidateSession(session) != nil { // the search reports that
+		return nil
+	}
+	return a.client.CheckLag(ctx, s.live, a.IgnoreLag, session)
+}
+
+// connect connects as the member whose side is replayed, or else with the configuration's identity.
+func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(), error) {
+	if a.client != nil {
+		return a.client.Connect(ctx, jet.Config{RetryFor: client.KeyTimeout, Auditor: true})
+	}
+	if err := a.login(ctx, p); err != nil {
+		return nil, nil, err
+	}
+	return client.Dial(ctx, p, a.client.Identity, a.Hooks.Logger)
+}
+
+// login loads the identity of a configuration.
+func (a *audit) login(ctx context.Context, p *config.Party) (err error) {
+	if a.client, err = client.Open(ctx, p, a.Hooks); err == nil {
+		a.closers = append(a.closers, a.client.Wipe)
+	}
+	return err
+}
+
+// source returns where a session is.
+func (a *audit) source(session party.Session) (*source, error) {
+	for _, s := range a.sources {
+		if s.sessions == nil || s.has(session) {
+			return s, nil
+		}
+	}
+	return nil, fmt.Errorf("the session %s is not in %s: name a file that has it under --file as well", session.ID, strings.Join(a.Files, ", "))
+}
+
+// checkCopy compares a session that was audited with the copy in a second file.
+func (a *audit) checkCopy(ctx context.Context, s *Session, other *source, session party.Session) error {
+	first, err := a.source(session)
+	if err != nil {
+		return err
+	}
+	copied := *s
+	copied.Findings = nil
+	if err := copied.inspect(ctx, other.log, session, other.index, other.reader); err != nil {
+		return err
+	}
+	result, text := compareSession(ctx, first, other, session)
+	if i := slices.IndexFunc(copied.Findings, func(f Finding) bool { return f.Serious }); result == identical && i >= 0 {
+		result, text = different, copied.Findings[i].where()+" in "+other.name+" "+copied.Findings[i].Text
+	}
+	if result != identical && s.Holds {
+		s.Holds, s.Problem = false, text
+	}
+	return nil
+}
+
+// identifyFiles returns the sizes and digests of all files that were read, for a report that is
+// kept.
+func (a *audit) identifyFiles(r *Report) ([]File, error) {
+	if !a.Digests {
+		return nil, nil
+	}
+	paths := slices.Clone(a.Files)
+	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.Data != "" }) {
+		paths = append(paths, filepath.Join(a.bank.folder, config.AccountsFile), filepath.Join(a.bank.folder, config.TransactionsFile))
+	}
+	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.margin }) {
+		paths = append(paths, filepath.Join(a.bank.folder, config.MarginFile))
+	}
+	if a.Scores != "" {
+		paths = append(paths, a.Scores)
+	}
+	var list []File
+	for _, path := range paths {
+		file, err := identify(path)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, file)
+	}
+	return list, nil
+}
+
+// identify returns the size and the digest of a file.
+func identify(path string) (File, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return File{}, err
+	}
+	defer file.Close() // it was only read
+	digest := sha256.New()
+	size, err := io.Copy(digest, file)
+	return File{Name: path, Bytes: size, SHA256: fmt.Sprintf("%x", digest.Sum(nil))}, err
+}

@@ -1,0 +1,255 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/archive"
+	"riskprop/party/client"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/partytest/long"
+	"riskprop/party/partytest/testbed"
+	"riskprop/schema"
+)
+
+// refile writes a file like another one, but with other records.
+func refile(t *testing.T, from, to string, list []bus.Record) string {
+	t.Helper()
+	if err := os.RemoveAll(to); err != nil {
+		t.Fatal(err)
+	}
+	f, err := evidence.Open(from, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Log.Close()
+	var documents []archive.Document
+	for _, name := range []string{"consortium.yaml", "evidence.json"} {
+		documents = append(documents, archive.Document{Name: name, Data: f.Log.Document(name)})
+	}
+	w, err := archive.Create(to, documents)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range list {
+		if err := w.Add(r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Finish(); err != nil {
+		t.Fatal(err)
+	}
+	return to
+}
+
+// TestTampering changes and removes the records of alice's file, one at a time. The audit finds
+// every change, and says where it is. Votes may be missing: without them, the scores could still be
+// opened. And of a session that was ended, nothing signed covers the last round, and a part for the
+// member that has ended it may have been missing then. Without its last heads, a log is that of a
+// session that has not ended.
+func TestTampering(t *testing.T) {
+	long.Test(t)
+	for name, play := range golden() {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t)
+			play(s)
+			path := s.export("alice.rplog", "alice")
+			all, last := records(t, path), s.Reader("alice").Machine.Number()
+			for i, r := range all {
+				slot, err := schema.ParseSubject(r.Subject)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if many := len(all) > 100 && slot.Proto == schema.Keygen; many && i%7 > 0 || isVote(r) {
+					continue
+				}
+				changed := append([]bus.Record{}, all...)
+				changed[i].Data = append([]byte{}, r.Data...)
+				changed[i].Data[len(r.Data)/2] ^= 1
+				text, err := run(t, request{File: []string{refile(t, path, "changed.rplog", changed)}})
+				uncovered := !s.Reader("alice").Machine.Done() && (slot.Round >= last || slot.Round == last-1 && slot.To == "bob")
+				if !errors.Is(err, ErrRefuted) && !uncovered || !strings.Contains(text, r.Subject) {
+					t.Errorf("%s changed: %v in %s", r.Subject, err, text)
+				}
+				text, err = run(t, request{All: true, File: []string{refile(t, path, "changed.rplog", slices.Delete(slices.Clone(all), i, i+1))}})
+				placed := strings.Contains(text, strings.TrimSuffix(r.Subject, "head")) || strings.Contains(text, " waits for ")
+				if !uncovered && (!errors.Is(err, ErrRefuted) || !placed || strings.Contains(text, "No scores were opened")) {
+					t.Errorf("%s dropped: %v in %s", r.Subject, err, text)
+				}
+			}
+		})
+	}
+}
+
+// isVote reports whether a record is a vote.
+func isVote(r bus.Record) bool {
+	head, err := schema.DecodeHead(r.Data)
+	return err == nil && head.Kind == schema.Vote
+}
+
+// TestExchanges puts records where they do not belong.
+func TestExchanges(t *testing.T) {
+	path := finished(t).export("alice.rplog", "alice")
+	all := records(t, path)
+	find := func(subject string) int {
+		for i, r := range all {
+			if r.Subject == subject {
+				return i
+			}
+		}
+		t.Fatalf("no %s", subject)
+		return 0
+	}
+	const run2, keys = "risk.run-2026.propagate.", "risk.keys-2026.keygen."
+	for name, c := range map[string]struct {
+		change func(list []bus.Record) []bus.Record
+		want   string
+	}{
+		"two members' heads": {func(list []bus.Record) []bus.Record {
+			a, b := find(run2+"1.all.alice.head"), find(run2+"1.all.bob.head")
+			list[a].Data, list[b].Data = list[b].Data, list[a].Data
+			return list
+		}, "A record under the name of alice in round 1 (head 172, " + run2 + "1.all.alice.head) counts for nothing: untrusted record: no valid signature of alice"},
+		"a head of another session": {func(list []bus.Record) []bus.Record {
+			list[find(run2+"1.all.bob.head")].Data = list[find(keys+"1.all.bob.head")].Data
+			return list
+		}, run2 + "1.all.bob.head) counts for nothing"},
+		"two sealed parts": {func(list []bus.Record) []bus.Record {
+			a, b := find(run2+"1.alice.alice.0"), find(run2+"2.alice.alice.0")
+			list[a].Data, list[b].Data = list[b].Data, list[a].Data
+			return list
+		}, run2 + "1.alice.alice.0) is not what its sender has signed"},
+		"a part that nobody has signed": {func(list []bus.Record) []bus.Record {
+			return append(list, bus.Record{Subject: run2 + "3.all.bob.7", Data: []byte("x")})
+		}, run2 + "3.all.bob.7) counts for nothing: no member has signed it"},
+		"a record of a session that is not in the file": {func(list []bus.Record) []bus.Record {
+			last := list[len(list)-1]
+			return append(list, bus.Record{Seq: last.Seq + 1, Subject: "risk.other.keygen.3.all.bob.head", Data: last.Data})
+		}, "risk.other.keygen.3.all.bob.head, which does not belong to its sessions"},
+		"two heads in another order": {func(list []bus.Record) []bus.Record {
+			a, b := find(run2+"1.all.alice.head"), find(run2+"3.all.alice.head")
+			list[a], list[b] = list[b], list[a]
+			list[a].Seq, list[b].Seq = list[b].Seq, list[a].Seq
+			return list
+		}, "records are missing, or the members have seen different logs"},
+	} {
+		changed := refile(t, path, "changed.rplog", c.change(append([]bus.Record{}, all...)))
+		text, err := run(t, request{File: []string{changed}})
+		if !strings.Contains(text+fmt.Sprint(err), c.want) {
+			t.Errorf("%s: %v in %s", name, err, text)
+		}
+		if harmless := name == "a part that nobody has signed"; errors.Is(err, ErrRefuted) == harmless {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestStopped: whoever stops an audit need not wait until the whole file was read.
+func TestStopped(t *testing.T) {
+	path := finished(t).export("x.rplog", "audrey")
+	if err := os.Truncate(path, 20000); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, o := range []request{{File: []string{path}}, {File: []string{path}, Compare: path}} {
+		if _, err := o.run(ctx); !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	}
+}
+
+// TestForgedEnd: a member can cut its copy, and sign an end without a result. The auditor of a file
+// is told that nobody else has signed that, and a comparison with another copy shows it.
+func TestForgedEnd(t *testing.T) {
+	whole := finished(t).export(filepath.Join(t.TempDir(), "whole.rplog"), "audrey")
+	s := newScene(t)
+	s.BeginKeys()
+	s.Play(nil)
+	s.BeginRun()
+	s.Play(testbed.Everybody(3))
+	s.Abort("alice", "", "the deadline has passed")
+	s.export("forged.rplog", "audrey")
+	text, err := run(t, request{File: []string{"forged.rplog"}})
+	if err != nil || !strings.Contains(text, "Note: Only alice has signed that run-2026 ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).") {
+		t.Errorf("%v in %s", err, text)
+	}
+	refuted(t, request{File: []string{"forged.rplog"}, Compare: whole}, "whole.rplog lacks head ")
+
+	all := records(t, whole)
+	refuted(t, request{File: []string{refile(t, whole, "cut.rplog", all[:len(all)-20])}}, "has not ended, or the file lacks what followed: it waits for ")
+}
+
+// TestOtherTimes: nobody has signed the times, but another copy shows that they were changed.
+func TestOtherTimes(t *testing.T) {
+	whole := finished(t).export("whole.rplog", "audrey")
+	all := records(t, whole)
+	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.run-2026.propagate.3.all.bob.head" })
+	all[i].Time = all[i].Time.Add(time.Hour)
+	refuted(t, request{File: []string{refile(t, whole, "late.rplog", all)}, Compare: whole}, "risk.run-2026.propagate.3.all.bob.head) has another time in late.rplog than in whole.rplog")
+}
+
+// TestQuiet: the report lists a record that counts for nothing, and only --verbose logs it as well.
+func TestQuiet(t *testing.T) {
+	path := finished(t).export("x.rplog", "audrey")
+	all := records(t, path)
+	i := slices.IndexFunc(all, func(r bus.Record) bool { return r.Subject == "risk.run-2026.propagate.3.all.bob.head" })
+	all[i].Data = append([]byte{}, all[i].Data...)
+	all[i].Data[len(all[i].Data)/2] ^= 1
+	path = refile(t, path, "changed.rplog", all)
+	for verbose, level := range map[bool]zerolog.Level{false: zerolog.WarnLevel, true: zerolog.DebugLevel} {
+		var logs strings.Builder
+		if _, err := Verify(t.Context(), Options{Files: []string{path}, Hooks: client.Hooks{Logger: zerolog.New(&logs).Level(level)}}); !errors.Is(err, ErrRefuted) {
+			t.Error(err)
+		}
+		if strings.Contains(logs.String(), "noise") != verbose {
+			t.Errorf("verbose %v: %q", verbose, &logs)
+		}
+	}
+}
+
+// TestInsertedEnd: an end that a member has put in place of its head does not hold if most members
+// went on. What a single one signs after an end does not refute it.
+func TestInsertedEnd(t *testing.T) {
+	whole, s := insertEnd(t, 3)
+	refuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
+		"run-2026 does not hold: the log has an end in round 3 (scores.1.0), and yet alice, bob and charlie have signed later rounds")
+
+	const later = "risk.run-2026.propagate.5.all.bob.head"
+	s.put(later, string(whole.Log.Records[later]))
+	if text, err := run(t, request{File: []string{s.export("ended.rplog", "audrey")}}); err != nil {
+		t.Errorf("%v in %s", err, text)
+	}
+}
+
+// TestEndInsertedBeforeOpening: a member cannot make a file say that no scores were opened while it
+// has everybody's partial decryptions.
+func TestEndInsertedBeforeOpening(t *testing.T) {
+	whole, _ := insertEnd(t, 5)
+	refuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
+		"the log has an end in round 5 (final), and yet alice, bob and charlie have signed later rounds")
+}
+
+// insertEnd returns a finished session in which alice has replaced her head of a round with an
+// abort, and a session that she has really ended there.
+func insertEnd(t *testing.T, round int) (whole, ended *scene) {
+	head := fmt.Sprintf("risk.run-2026.propagate.%d.all.alice.head", round)
+	whole, ended = finished(t), newScene(t)
+	ended.BeginKeys()
+	ended.Play(nil)
+	ended.BeginRun()
+	ended.Play(testbed.Everybody(round))
+	ended.Abort("alice", "", "the deadline has passed")
+	whole.Log.Records[head] = ended.Log.Records[head]
+	return whole, ended
+}

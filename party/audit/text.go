@@ -1,0 +1,63 @@
+package audit
+
+import (
+	"fmt"
+	"strings"
+
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// Text returns the report for a terminal: the verdict, warnings, a table of the rounds of each
+// session, and what a person should look at. With all, it has every question with its answer, and a
+// row for every round.
+func (r *Report) Text(all bool) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(r.Verdict, "."))
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(&b, "Note: %s\n", warning)
+	}
+	for _, s := range r.Sessions {
+		fmt.Fprintf(&b, "\n%s %s of %s", human.Capitalize(kind(s.Protocol)), s.Session, human.List(s.members))
+		if !s.Began.IsZero() {
+			fmt.Fprintf(&b, ", %s: %s\n\n%s", s.Began.UTC().Format(human.Time), s.Outcome, s.status.Table(all))
+		} else {
+			b.WriteString("\n")
+		}
+	}
+	b.WriteString("\n")
+	if !all {
+		return b.String() + strings.Join(r.notes(), "\n") + "\n"
+	}
+	for _, a := range r.Answers {
+		b.WriteString(a.Question)
+		if a.From != "" {
+			fmt.Fprintf(&b, " (%s)", a.From)
+		}
+		fmt.Fprintf(&b, "\n  %s\n\n", strings.Join(a.Text, "\n  "))
+	}
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// notes are what a person should look at next.
+func (r *Report) notes() []string {
+	var list []string
+	for _, s := range r.Sessions {
+		list = append(list, s.findings()...)
+		if len(s.Without)+len(s.Left) > 0 {
+			list = append(list, s.attendance()...)
+		}
+		switch {
+		case s.Bank != nil && s.Protocol == schema.Keygen && s.Bank.Difference == "":
+			list = append(list, s.replayed())
+		case s.Bank != nil:
+			list = append(list, s.scoresAnswer()...)
+		}
+	}
+	for _, s := range r.Sessions {
+		if s.History != "" {
+			list = append(list, fmt.Sprintf("History of %s: %s", s.Session, s.History))
+		}
+	}
+	return append(list, "Consortium: "+r.Consortium.Fingerprint, "With --all, this answers all questions of an auditor.")
+}

@@ -1,0 +1,127 @@
+package audit
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/party/session"
+)
+
+// timeline fills in when the session took place, which programs took part, and who was waited for.
+func (s *Session) timeline() {
+	s.Rounds = joinAborts(s.Rounds, s.status.Round)
+	versions, waits := make(map[string][]string), make(map[string]*Wait)
+	for i, r := range s.Rounds {
+		if s.Began.IsZero() || r.First.Before(s.Began) {
+			s.Began = r.First
+		}
+		if r.Last.After(s.Ended) {
+			s.Ended = r.Last
+		}
+		for _, head := range r.Heads {
+			if known := versions[head.Member]; len(known) == 0 || known[len(known)-1] != head.Software {
+				versions[head.Member] = append(known, head.Software)
+			}
+		}
+		for _, w := range s.waits(i) {
+			if waits[w.Party] == nil {
+				waits[w.Party] = &Wait{Party: w.Party}
+			}
+			sum := waits[w.Party]
+			if sum.Seconds += w.Seconds; w.Seconds > sum.Longest {
+				sum.Longest, sum.Round = w.Seconds, r.Name
+			}
+		}
+	}
+	for _, name := range s.members {
+		if versions[name] != nil {
+			s.Software = append(s.Software, Program{name, strings.Join(versions[name], ", then ")})
+		}
+		if w := waits[name]; w != nil {
+			s.Waits = append(s.Waits, *w)
+		}
+	}
+}
+
+// joinAborts returns rounds in which an abort belongs to the last one that has begun, which it has
+// ended. On the log it is in the next one, if its sender had sent its part.
+func joinAborts(rounds []session.Round, last int) []session.Round {
+	list := []session.Round{}
+	for _, r := range rounds {
+		if len(list) == 0 || r.Round <= last || !slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Abort }) {
+			list = append(list, r)
+			continue
+		}
+		ended := &list[len(list)-1]
+		ended.Heads, ended.Last, ended.Took = slices.Concat(ended.Heads, r.Heads), r.Last, ended.Took+r.Took
+	}
+	return list
+}
+
+// waits returns how long all others have waited in one of the rounds, and for whom.
+func (s *Session) waits(i int) []Wait {
+	next := int(^uint(0) >> 1)
+	if i+1 < len(s.Rounds) {
+		next = s.Rounds[i+1].Round
+	}
+	r := s.Rounds[i]
+	missing := slices.Concat(r.Absent, r.Awaited)
+	if i > 0 { // nobody waits for those without which the session went on
+		missing = slices.DeleteFunc(missing, func(name string) bool { return slices.Contains(s.Rounds[i-1].Absent, name) })
+	}
+	return waitsOf(r, missing, s.signed.decided(r.Round, next))
+}
+
+// decided returns when the last vote was written under a number between those of two rounds.
+func (s *signed) decided(round, next int) time.Time {
+	var last time.Time
+	for _, v := range s.votes {
+		if v.number > round && v.number < next && v.at.After(last) {
+			last = v.at
+		}
+	}
+	return last
+}
+
+// waitsOf returns how long all others have waited in a round: for the members that have sent no
+// head until the round or the session was ended, or else for the one whose head was the last.
+// decided is when the members have voted, if they have.
+func waitsOf(r session.Round, missing []string, decided time.Time) []Wait {
+	var waits []Wait
+	last, end := time.Time{}, decided
+	for _, head := range r.Heads {
+		if head.Abort {
+			end = head.Time
+		} else if head.Time.After(last) {
+			last = head.Time
+		}
+	}
+	if member, seconds := lastOf(r); member != "" && len(missing) == 0 {
+		waits = append(waits, Wait{Party: member, Seconds: seconds, Round: r.Name, until: last})
+	}
+	for _, absent := range missing {
+		if !last.IsZero() && end.After(last) {
+			waits = append(waits, Wait{Party: absent, Seconds: end.Sub(last).Seconds(), Round: r.Name, until: end})
+		}
+	}
+	return waits
+}
+
+// lastOf returns the member whose head was the last of a round, and how long after the one before.
+func lastOf(r session.Round) (member string, seconds float64) {
+	var before, last time.Time
+	for _, head := range r.Heads {
+		switch {
+		case head.Abort:
+		case head.Time.After(last):
+			before, last, member = last, head.Time, head.Member
+		case head.Time.After(before):
+			before = head.Time
+		}
+	}
+	if before.IsZero() {
+		return "", 0
+	}
+	return member, last.Sub(before).Seconds()
+}

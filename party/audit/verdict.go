@@ -1,0 +1,119 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// conclude fills in what follows from the sessions.
+func (r *Report) conclude() {
+	r.Holds = !r.differs()
+	for _, s := range r.Sessions {
+		r.Holds = r.Holds && s.Holds
+	}
+	r.Verdict, r.Warnings, r.Answers = r.verdict(), r.warnings(), r.answers()
+}
+
+// broken reports whether the log of a session does not hold, whatever may follow.
+func (r *Report) broken() bool {
+	return slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds && !s.Unfinished })
+}
+
+// differs reports whether a member has sent something else than it must have, or its data or scores are
+// others.
+func (r *Report) differs() bool {
+	for _, s := range r.Sessions {
+		if s.Bank != nil && s.Bank.finding() != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// finding says what a replay has found to be wrong, or "".
+func (b *Bank) finding() string {
+	switch {
+	case b.Difference != "":
+		return b.problem()
+	case b.Scores != nil && b.Scores.Difference != "":
+		return b.Scores.File + " is not what the session gave: " + b.Scores.Difference
+	}
+	return ""
+}
+
+// verdict says in a sentence whether everything holds.
+func (r *Report) verdict() string {
+	var names, without []string
+	for _, s := range r.Sessions {
+		name := kind(s.Protocol) + " " + s.Session
+		if !s.Holds && !s.Unfinished {
+			return fmt.Sprintf("The %s does not hold: %s", name, s.Problem)
+		}
+		names = append(names, "the "+name)
+		if s.State != session.Ended {
+			without = append(without, s.Session+" gave "+s.Outcome)
+		}
+	}
+	for _, s := range r.Sessions {
+		if s.Bank != nil && s.Bank.finding() != "" {
+			return "The log holds, but " + s.Bank.finding()
+		}
+	}
+	for _, s := range r.Sessions {
+		if s.Unfinished {
+			return fmt.Sprintf("The %s %s has not ended%s: it waits for %s", kind(s.Protocol), s.Session, r.orCut(), s.awaited())
+		}
+	}
+	verb := "is"
+	if len(names) > 1 {
+		verb = "are"
+	}
+	text := fmt.Sprintf("It holds: %s %s complete and unchanged", human.List(names), verb)
+	if len(without) > 0 {
+		text += ". " + strings.Join(without, ". ")
+	}
+	return text
+}
+
+// orCut says that a file may have been cut.
+func (r *Report) orCut() string {
+	if r.live {
+		return ""
+	}
+	return ", or the file lacks what followed"
+}
+
+// awaited says for whom a session waits, and where.
+func (s *Session) awaited() string {
+	return fmt.Sprintf("%s in round %d (%s)", human.List(s.status.Awaited), s.status.Round, s.status.Name)
+}
+
+// warnings are what people should know before they rely on the verdict.
+func (r *Report) warnings() []string {
+	list := []string{}
+	if !r.Consortium.Compared {
+		list = append(list, fmt.Sprintf("The keys with which the signatures were verified come from the evidence itself. Compare the fingerprint %s with a member before you rely on this.",
+			r.Consortium.Fingerprint))
+	}
+	for _, s := range r.Sessions {
+		if s.Holds && len(s.enders) == 1 && !r.live {
+			list = append(list, fmt.Sprintf("Only %s has signed that %s ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).",
+				s.enders[0], s.Session))
+		}
+		if s.KeyBits > 0 && s.KeyBits < config.SecureKeyBits && (s.Protocol == schema.Keygen || len(r.Sessions) == 1) {
+			list = append(list, fmt.Sprintf("The key of %s has %d bits, which is for tests: whoever has the log may be able to read all scores.", s.Session, s.KeyBits))
+		}
+	}
+	return list
+}
+
+// kind returns a protocol in words.
+func kind(protocol string) string {
+	return map[string]string{schema.Keygen: "key generation", schema.Propagate: "propagation"}[protocol]
+}

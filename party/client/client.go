@@ -1,0 +1,73 @@
+// Package client connects a party of a consortium to its log: it reads the party's identity, logs in
+// at the servers, reports outages and recovers key shares. Package riskprop/party/riskprop is built
+// on it, and is all that most programs need.
+package client
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// MaxSkew is the largest difference between a party's clock and the log's at which deadlines work.
+const MaxSkew = 30 * time.Second
+
+// Client is a member or an auditor with its files loaded.
+type Client struct {
+	Hooks
+	Config     *config.Party
+	Consortium *config.Consortium
+	Identity   *config.Identity
+
+	PartTimeout time.Duration // of a replay for a key share; see node.Config
+}
+
+// Load is [Open] for the file of a configuration.
+func Load(ctx context.Context, configFile string, hooks Hooks) (*Client, error) {
+	p, err := config.Load(configFile, config.ParseParty)
+	if err != nil {
+		return nil, err
+	}
+	return Open(ctx, p, hooks)
+}
+
+// Open reads the consortium and the identity that a configuration names. The caller calls Wipe.
+func Open(ctx context.Context, p *config.Party, hooks Hooks) (*Client, error) {
+	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
+	if err != nil {
+		return nil, err
+	}
+	id, err := hooks.ReadIdentity(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	return &Client{Hooks: hooks, Config: p, Consortium: consortium, Identity: id}, nil
+}
+
+// Wipe overwrites the secrets of the identity.
+func (c *Client) Wipe() { c.Identity.Wipe() }
+
+func (c *Client) roster() *schema.Roster { return c.Consortium.Roster() }
+
+// Member returns the identity if it is that of a member, with the keys that the consortium lists.
+func (c *Client) Member() (*party.Identity, error) {
+	id, err := c.Identity.Party()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.Config.Identity, err)
+	}
+	known, ok := c.roster().Index(c.Identity.Name)
+	switch {
+	case c.Identity.Name != c.Config.Name:
+		return nil, errOtherIdentity(c.Config, c.Identity)
+	case !ok:
+		return nil, fmt.Errorf("%s is not a member of the consortium in %s (%v)", c.Identity.Name, c.Config.Consortium, c.roster().Names())
+	case c.roster().Member(known) != id.Public():
+		return nil, fmt.Errorf("%s lists other keys for %s than %s has: one of the two files is out of date",
+			c.Config.Consortium, c.Identity.Name, c.Config.Identity)
+	}
+	return id, nil
+}

@@ -1,0 +1,171 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/jet"
+	"riskprop/party/config"
+)
+
+// Dial connects a member or an auditor to the log that its configuration names. The second result
+// closes the connection. Events of the connection go to the logger.
+func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zerolog.Logger) (*jet.Log, func(), error) {
+	if id.Role == config.Operator {
+		return nil, nil, fmt.Errorf("the operator %s cannot read sessions: use the configuration of a member or of the auditor", id.Name)
+	}
+	return dial(ctx, p, id, jet.Config{Auditor: true}, logger) // a reader must not wait for its own heads
+}
+
+// dial is Dial with a configuration for the log, of which it sets the name, the party and the
+// API.
+func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.Config, logger zerolog.Logger) (*jet.Log, func(), error) {
+	credentials, err := Credentials(p, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	connection, err := jet.Dial(ctx, p.Servers, credentials, func(err error) { logger.Debug().Err(err).Msg("nats") })
+	if err != nil {
+		return nil, nil, err
+	}
+	handle.Stream, handle.Party, handle.APIPrefix = p.Log, id.Name, jet.MemberAPIPrefix
+	handle.Auditor = handle.Auditor || id.Role == config.Auditor
+	log, err := jet.New(ctx, connection, handle)
+	if err != nil {
+		connection.Close()
+		return nil, nil, err
+	}
+	return log, connection.Close, nil
+}
+
+// Credentials returns what a party needs to log in to a server, and to recognise it. The files with
+// the JWT, the seed, the proxy's password and the CAs are read again for each connection.
+func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) {
+	if p.Name != id.Name {
+		return jet.Credentials{}, errOtherIdentity(p, id)
+	}
+	nkey, sign, err := id.NKey()
+	if err != nil {
+		return jet.Credentials{}, err
+	}
+	c := jet.Credentials{Name: id.Name, NKey: nkey, Sign: sign, Proxy: Proxy(p)}
+	creds := p.Creds
+	if p.JWT != "" {
+		c.JWT = func() (string, error) { return config.ReadJWT(p.JWT) }
+		jwt, err := c.JWT()
+		if err != nil {
+			return c, err
+		}
+		if config.JWTUser(jwt) != nkey && config.HasSeed(p.JWT) {
+			creds = p.JWT
+		}
+	}
+	if creds != "" {
+		if err := useCreds(&c, creds); err != nil {
+			return c, err
+		}
+	}
+	if p.CA != "" {
+		c.CA = func() ([]byte, error) { return ReadRoots(p.CA) }
+	}
+	return c, nil
+}
+
+// useCreds makes c log in with a .creds file instead of the identity's key.
+func useCreds(c *jet.Credentials, path string) error {
+	c.JWT = func() (string, error) {
+		jwt, key, err := config.ReadCreds(path)
+		if err == nil {
+			key.Wipe()
+		}
+		return jwt, err
+	}
+	c.Sign = func(nonce []byte) ([]byte, error) {
+		_, key, err := config.ReadCreds(path)
+		if err != nil {
+			return nil, err
+		}
+		defer key.Wipe()
+		return key.Sign(nonce)
+	}
+	_, err := c.JWT()
+	return err
+}
+
+// errOtherIdentity is the error for an identity of another party than the configuration names.
+func errOtherIdentity(p *config.Party, id *config.Identity) error {
+	return fmt.Errorf("the configuration is for %s, but %s holds the identity of %s: name the right file", p.Name, p.Identity, id.Name)
+}
+
+// maxRoots is the largest size of a file of root certificates, in bytes.
+const maxRoots = 1 << 20
+
+// ReadRoots reads the certificates of the authority that has certified the servers.
+func ReadRoots(path string) ([]byte, error) {
+	pem, err := readPEM(path)
+	if err != nil {
+		return nil, fmt.Errorf("read the certificates of the servers' authority: %w", err)
+	}
+	return pem, nil
+}
+
+// readPEM returns a file with at least one certificate.
+func readPEM(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular() || info.Size() > maxRoots:
+		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", path, maxRoots)
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	// Package pem skips a certificate behind a byte order mark, of which a bundle can have several.
+	data = bytes.ReplaceAll(data, []byte("\ufeff"), []byte("\n"))
+	if !x509.NewCertPool().AppendCertsFromPEM(data) {
+		return nil, fmt.Errorf("%s contains no PEM certificate: save it as UTF-8, or convert DER with openssl x509 -inform der", path)
+	}
+	return data, nil
+}
+
+// Connect connects a member to the log; the second result closes the connection. It waits for
+// servers that do not answer, and reports that. It gives up after handle.RetryFor, as does every
+// call of the log; with jet.Forever neither does. The handle's stream, party and API are set here.
+func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func(), error) {
+	var outages jet.Outages // of servers that have not answered yet
+	stop := c.ReportOutages(ctx, outages.Present)
+	defer stop()
+	pause := time.NewTicker(dialPause)
+	defer pause.Stop()
+	for begun := time.Now(); ; {
+		log, done, err := dial(ctx, c.Config, c.Identity, handle, c.Logger)
+		if err != nil && ctx.Err() != nil {
+			return nil, nil, errors.Join(context.Cause(ctx), err)
+		}
+		if !errors.Is(err, jet.ErrUnreachable) && !errors.Is(err, jet.ErrCrowded) || time.Since(begun) >= handle.RetryFor {
+			return log, done, err
+		}
+		outages.Met(err)
+		select {
+		case <-pause.C:
+		case <-ctx.Done():
+			return nil, nil, errors.Join(context.Cause(ctx), err)
+		}
+	}
+}
+
+// KeyTimeout is how long a command that reads a key waits for the servers; dialPause is the time
+// between two attempts.
+const (
+	KeyTimeout = 30 * time.Second
+	dialPause  = 500 * time.Millisecond
+)

@@ -1,0 +1,155 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/node"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// KeyShare returns the member's share of the key that a session has generated: from a backup, if
+// there is one, or else from the log.
+func (c *Client) KeyShare(ctx context.Context, log bus.Log, session string) (config.KeyShare, error) {
+	share, err := c.Backup(ctx, session)
+	if errors.Is(err, ErrNoBackup) {
+		return c.replay(ctx, log, session)
+	}
+	return share, err
+}
+
+// ReadKeyShare is [Client.KeyShare] over a connection of its own.
+func (c *Client) ReadKeyShare(ctx context.Context, session string) (config.KeyShare, error) {
+	if _, err := c.Member(); err != nil {
+		return config.KeyShare{}, err
+	}
+	log, done, err := c.Connect(ctx, jet.Config{RetryFor: KeyTimeout, Auditor: true})
+	if err != nil {
+		return config.KeyShare{}, err
+	}
+	defer done()
+	return c.KeyShare(ctx, log, session)
+}
+
+// ErrNoBackup is returned if a member has no backup of its share of a key.
+var ErrNoBackup = errors.New("there is no backup of the share")
+
+// Backup returns a member's share of the key that a session has generated, from its folder for
+// backups.
+func (c *Client) Backup(ctx context.Context, session string) (config.KeyShare, error) {
+	p, path := c.Config, c.Config.ShareFile(session)
+	if path == "" {
+		return config.KeyShare{}, ErrNoBackup
+	}
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+		return config.KeyShare{}, ErrNoBackup
+	}
+	passphrase, err := c.passphrase(ctx, p, path)
+	if err != nil {
+		return config.KeyShare{}, fmt.Errorf("%s is encrypted: %w", path, err)
+	}
+	defer clear(passphrase)
+	share, err := config.ReadKeyShare(path, passphrase, c.roster())
+	switch {
+	case err != nil:
+		return config.KeyShare{}, err
+	case share.Name != p.Name:
+		return config.KeyShare{}, fmt.Errorf("%s is the share of %s, not of %s", path, share.Name, p.Name)
+	case share.Session != session:
+		return config.KeyShare{}, fmt.Errorf("%s is a share of the session %s, not of %s", path, share.Session, session)
+	}
+	return share, nil
+}
+
+// replay recovers the share from the log: with its identity, the member can repeat what it did in
+// the key generation.
+func (c *Client) replay(ctx context.Context, log bus.Log, session string) (config.KeyShare, error) {
+	unfinished := fmt.Errorf("%s has completed no key generation %s on the log %s: check its name, let it end first (riskprop party --session ...), or import a backup (riskprop key import)",
+		c.Config.Name, session, c.Config.Log)
+	manifest, err := c.manifestOfKey(ctx, log, session)
+	if errors.Is(err, bus.ErrNone) {
+		if _, err := os.Stat(filepath.Join(c.Config.State, c.Config.Watermark(schema.Keygen, session))); err == nil {
+			return config.KeyShare{}, fmt.Errorf("%s has taken part in the key generation %s, and the log %s does not have it: import a backup of the share (riskprop key import), or if the log was lost, ask the operator to restore it",
+				c.Config.Name, session, c.Config.Log)
+		}
+		return config.KeyShare{}, unfinished
+	}
+	if err != nil {
+		return config.KeyShare{}, err
+	}
+	identity, err := c.Member()
+	if err != nil {
+		return config.KeyShare{}, err
+	}
+	machine, err := keygen.NewMachine(manifest, c.roster(), identity, [32]byte{})
+	if err != nil {
+		return config.KeyShare{}, err
+	}
+	c.Notify(Activity, "reading the key generation %s", session)
+	_, err = node.Run(ctx, node.Config{Log: log, Roster: c.roster(), Machine: machine, Logger: c.Logger, ReadOnly: true, PartTimeout: c.PartTimeout})
+	if errors.Is(err, node.ErrIncomplete) {
+		return config.KeyShare{}, unfinished
+	}
+	if errors.Is(err, party.ErrMissing) { // this says nothing about the session that needs the key
+		return config.KeyShare{}, fmt.Errorf("the key cannot be read from the log again: %s: ask the operator whether the servers have lost data, or import a backup (riskprop key import)", err)
+	}
+	if err != nil {
+		return config.KeyShare{}, fmt.Errorf("reading the key generation %s: %w", session, err)
+	}
+	done := machine.Round().(*keygen.Done) // the session has ended with a result
+	return config.KeyShare{Name: c.Config.Name, Session: session, Manifest: manifest, Key: done.Key, ID: done.ID, Share: done.Share}, nil
+}
+
+// errOtherRoster is wrapped by the error for a key generation of another consortium.
+var errOtherRoster = errors.New("the key of a consortium with other members or keys")
+
+// CheckKeySession returns an error if the log has a key generation with this id that belongs to a
+// consortium with other members or keys.
+func (c *Client) CheckKeySession(ctx context.Context, log bus.Log, session string) error {
+	if _, err := c.manifestOfKey(ctx, log, session); errors.Is(err, errOtherRoster) {
+		return err
+	}
+	return nil
+}
+
+// manifestOfKey returns the manifest of a key generation that this member has signed. If it has signed
+// none, it looks at those of the others, since the key may be that of a consortium without it.
+func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string) (schema.KeygenManifest, error) {
+	own, err := c.manifestOf(ctx, log, c.Config.Name, session)
+	manifest := own
+	for _, name := range c.roster().Names() {
+		if errors.Is(err, bus.ErrNone) {
+			manifest, err = c.manifestOf(ctx, log, name, session)
+		}
+	}
+	switch {
+	case err != nil:
+		return own, err
+	case manifest.Roster != c.roster().Digest():
+		return own, fmt.Errorf("%s is %w than %s lists: use the file that the others have, or if the consortium is new, generate a new key in a session with another name",
+			session, errOtherRoster, c.Config.Consortium)
+	case own.Session == "":
+		return own, bus.ErrNone
+	}
+	return own, nil
+}
+
+// manifestOf returns the manifest of a key generation that a member has signed. The error wraps
+// bus.ErrNone if the member has sent none.
+func (c *Client) manifestOf(ctx context.Context, log bus.Log, member, id string) (schema.KeygenManifest, error) {
+	signed, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Keygen, ID: id, Roster: c.roster()}, member)
+	if err != nil {
+		return schema.KeygenManifest{}, fmt.Errorf("the manifest of the key generation %s that %s has signed: %w", id, member, err)
+	}
+	return signed.Keygen, nil
+}

@@ -1,0 +1,98 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// AnySession makes CheckLag cover the whole log.
+const AnySession = "*"
+
+// A head gets lagChecks pauses of lagPause to reach the common stream.
+const (
+	lagChecks = 6
+	lagPause  = 500 * time.Millisecond
+)
+
+// ErrLagging means that readers do not see every head that the members have signed.
+var ErrLagging = errors.New("this view of the log may be incomplete")
+
+// CheckLag verifies that the common stream has each member's last signed head in the sessions. It
+// warns of every gap, and returns an error that wraps ErrLagging unless all are of ignored members.
+func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, sessions ...string) error {
+	var lagging []string
+	for _, session := range sessions {
+		v := &view{log: log, session: session, heads: make(map[string]bool), senders: make(map[string]bool)}
+		if err := v.update(ctx); err != nil {
+			return err
+		}
+		for _, name := range c.roster().Names() {
+			ignored := slices.Contains(ignore, name)
+			lags, err := v.lags(ctx, c, name, !ignored)
+			if err != nil {
+				return err
+			}
+			if lags && !ignored && !slices.Contains(lagging, name) {
+				lagging = append(lagging, name)
+			}
+		}
+	}
+	if len(lagging) > 0 {
+		return fmt.Errorf("%w: ask the operator to run riskprop log watch and log check, or accept it with --ignore-lag %s",
+			ErrLagging, strings.Join(lagging, ","))
+	}
+	return nil
+}
+
+// view is what the common stream has of a session.
+type view struct {
+	log            *jet.Log
+	session        string
+	heads, senders map[string]bool
+}
+
+func (v *view) update(ctx context.Context) error {
+	return bus.ReadAll(ctx, v.log, 0, "risk."+v.session+".*.*.all.*.head", func(r bus.Record) error {
+		v.heads[r.Subject], v.senders[strings.Split(r.Subject, ".")[5]] = true, true
+		return nil
+	})
+}
+
+// lags reports whether the view may lack heads of a member, and warns why.
+func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (bool, error) {
+	subject, data, err := v.log.LastHead(ctx, name, v.session)
+	switch {
+	case ctx.Err() != nil:
+		return false, context.Cause(ctx)
+	case errors.Is(err, bus.ErrNone):
+		return false, nil
+	case err != nil:
+		c.Notify(Warning, "cannot verify that the log delivers all heads of %s: %v", name, err)
+		return v.senders[name], nil // a new member has no stream before log create
+	}
+	_, unsigned := schema.Open(subject, data, c.roster())
+	for i := 0; wait && unsigned == nil && i < lagChecks && !v.heads[subject]; i++ {
+		select {
+		case <-time.After(lagPause):
+		case <-ctx.Done():
+			return false, context.Cause(ctx)
+		}
+		if err := v.update(ctx); err != nil {
+			return false, err
+		}
+	}
+	if v.heads[subject] {
+		return false, nil
+	}
+	c.Notify(Warning, "%s has written %s, but the common stream lacks it", name, human.Printable(subject))
+	return unsigned == nil, nil
+}

@@ -1,0 +1,73 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"riskprop/bus/jet"
+	"riskprop/party/human"
+	"riskprop/party/node"
+)
+
+// outageReporter reports that the log does not answer, repeatedly, and that it answers again.
+type outageReporter struct {
+	Hooks
+	outage func() (jet.Outage, bool)
+
+	since    time.Time // of the outage that was reported; zero: none
+	reported time.Time
+}
+
+// tick reports what is due. Outages of less than a second are not reported. The log has them at level
+// info, or a terminal would show them twice.
+func (r *outageReporter) tick(now time.Time) {
+	outage, out := r.outage()
+	switch {
+	case out && r.since.IsZero() && now.Sub(outage.Since) >= time.Second:
+		r.since, r.reported = outage.Since, now
+		r.Logger.Info().Err(outage.Err).Msg("the log does not answer")
+		r.report(now, outage)
+	case out && !r.since.IsZero() && node.Due(r.since, r.reported, now):
+		r.reported = now
+		r.report(now, outage)
+	case !out && !r.since.IsZero():
+		r.Logger.Info().Float64("seconds", now.Sub(r.since).Seconds()).Msg("the log answers again")
+		r.Notify(Info, "  the log answers again, after %v", now.Sub(r.since).Round(time.Second))
+		r.since = time.Time{}
+	}
+}
+
+func (r *outageReporter) report(now time.Time, outage jet.Outage) {
+	waited := now.Sub(r.since).Round(time.Second)
+	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) || errors.Is(outage.Err, jet.ErrDamaged) {
+		// The log does answer.
+		r.Notify(Info, "  waiting for %v: %s", waited, human.OneLine(outage.Err))
+		return
+	}
+	r.Notify(Info, "  no answer from the log for %v: %s", waited, human.OneLine(outage.Err))
+}
+
+// ReportOutages reports a log's outages until stop is called.
+func (h Hooks) ReportOutages(ctx context.Context, of func() (jet.Outage, bool)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	r := &outageReporter{Hooks: h, outage: of}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		ticker := time.NewTicker(time.Second)
+		defer ticker.Stop()
+		for {
+			select {
+			case now := <-ticker.C:
+				r.tick(now)
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
+}

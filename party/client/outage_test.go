@@ -1,0 +1,49 @@
+package client
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/jet"
+)
+
+// TestOutageReporter: an outage is told when it has lasted a second, then every nine, and when it
+// is over.
+func TestOutageReporter(t *testing.T) {
+	var out, log bytes.Buffer
+	start := time.Unix(1e9, 0)
+	var down *jet.Outage
+	r := &outageReporter{Hooks: Hooks{Progress: func(e Event) { fmt.Fprintln(&out, e.Text) }, Logger: zerolog.New(&log)}, outage: func() (jet.Outage, bool) {
+		if down == nil {
+			return jet.Outage{}, false
+		}
+		return *down, true
+	}}
+	pass := func(from, to int) {
+		for s := from; s < to; s++ {
+			r.tick(start.Add(time.Duration(s) * time.Second))
+		}
+	}
+	pass(0, 5)
+	down = &jet.Outage{Err: errors.New("nobody"), Since: start.Add(4500 * time.Millisecond)}
+	pass(5, 6)
+	down = nil
+	pass(6, 10) // too short for a word
+	down = &jet.Outage{Err: errors.New("nobody"), Since: start.Add(10 * time.Second)}
+	pass(10, 30)
+	down = nil
+	pass(30, 40)
+	const want = "  no answer from the log for 1s: nobody\n  no answer from the log for 10s: nobody\n  no answer from the log for 19s: nobody\n  the log answers again, after 20s\n"
+	if out.String() != want {
+		t.Errorf("said\n%swant\n%s", &out, want)
+	}
+	if got := log.String(); strings.Count(got, `"level":"info"`) != 2 || !strings.Contains(got, `"error":"nobody"`) || !strings.Contains(got, `"seconds":20`) {
+		t.Errorf("logged %s", got)
+	}
+}

@@ -1,0 +1,22 @@
+package config
+
+import (
+	"cmp"
+	"runtime/debug"
+)
+
+// version is set by the linker when a release is built; see .ci/release.
+var version string
+
+// Build returns the version of riskprop, also inside a program that imports it.
+func Build() string {
+	var built string
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, module := range append(info.Deps, &info.Main) {
+			if module.Path == "riskprop" {
+				built = cmp.Or(module.Replace, module).Version
+			}
+		}
+	}
+	return cmp.Or(version, built, "(unknown build)")
+}

@@ -1,0 +1,94 @@
+package config
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+
+	"riskprop/bus/disk"
+)
+
+const (
+	maxWorkFactor = 20 // the most that a file may demand of its reader: 1 GiB
+	maxPassphrase = 1024
+)
+
+// checkPassphrase returns an error if a passphrase is empty or too long.
+func checkPassphrase(passphrase []byte) error {
+	if len(passphrase) == 0 {
+		return errors.New("the passphrase is empty")
+	}
+	if len(passphrase) > maxPassphrase {
+		return fmt.Errorf("the passphrase has more than %d bytes", maxPassphrase)
+	}
+	return nil
+}
+
+// isEncrypted reports whether data begin like the result of encrypt.
+func isEncrypted(data []byte) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(data), []byte(armor.Header))
+}
+
+// encrypt returns an armored age file that the passphrase opens, with scrypt at cost 2^work.
+func encrypt(plaintext, passphrase []byte, work int) ([]byte, error) {
+	if err := checkPassphrase(passphrase); err != nil {
+		return nil, err
+	}
+	recipient, err := age.NewScryptRecipient(string(passphrase))
+	if err != nil {
+		return nil, err
+	}
+	recipient.SetWorkFactor(work)
+	var file bytes.Buffer
+	armored := armor.NewWriter(&file)
+	w, err := age.Encrypt(armored, recipient)
+	if err != nil {
+		return nil, err
+	}
+	_, err = w.Write(plaintext)
+	if err := errors.Join(err, w.Close(), armored.Close()); err != nil {
+		return nil, err
+	}
+	return file.Bytes(), nil
+}
+
+// writeEncrypted writes text to a new file, encrypted with the passphrase.
+func writeEncrypted(path string, text, passphrase []byte, work int) error {
+	data, err := encrypt(text, passphrase, work)
+	if err != nil {
+		return fmt.Errorf("cannot encrypt %s: %w", path, err)
+	}
+	return disk.Create(path, data, disk.Secret)
+}
+
+// decrypt opens the result of encrypt. No error contains anything of the plaintext, which the
+// caller wipes.
+func decrypt(file string, data, passphrase []byte) ([]byte, error) {
+	if err := checkPassphrase(passphrase); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	identity, err := age.NewScryptIdentity(string(passphrase))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	identity.SetMaxWorkFactor(maxWorkFactor)
+	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(data)), identity)
+	if mismatch, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
+		if len(mismatch.StanzaTypes) == 1 && mismatch.StanzaTypes[0] == "scrypt" {
+			return nil, fmt.Errorf("%s: wrong passphrase", file)
+		}
+		return nil, fmt.Errorf("%s: the file is encrypted, but not with a passphrase", file)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: the encrypted file is damaged: %w", file, err)
+	}
+	plaintext, err := readAll(r, len(data)) // it is shorter than the file
+	if err != nil {
+		clear(plaintext)
+		return nil, fmt.Errorf("%s: the encrypted file is damaged: %w", file, err)
+	}
+	return plaintext, nil
+}

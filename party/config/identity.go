@@ -1,0 +1,228 @@
+package config
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"riskprop/party/internal/scrypt"
+
+	"github.com/nats-io/nkeys"
+
+	"riskprop/crypto/seal"
+	"riskprop/party"
+	"riskprop/schema"
+)
+
+// Identity is the secret of a party. It must not be used while it is being wiped.
+type Identity struct {
+	Name   string
+	Role   Role
+	Access string    // what the nkey comes from besides the seed: a party can have a new one, and keep its other keys
+	seed   *[32]byte // a pointer, so that copies share the seed and [Identity.Wipe] reaches it
+}
+
+// Format writes only the name, whatever the verb, so that no secret is printed by mistake.
+func (id Identity) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, id.Name) }
+
+// NewIdentity makes an identity with a seed from random, which must be a cryptographic source.
+func NewIdentity(name string, role Role, random io.Reader) (*Identity, error) {
+	if err := schema.ValidateName(name); err != nil {
+		return nil, err
+	}
+	if role != Member && role != Auditor && role != Operator {
+		return nil, fmt.Errorf("role %.20q: choose one of %s, %s, %s", role, Member, Auditor, Operator)
+	}
+	id := &Identity{Name: name, Role: role, seed: new([32]byte)}
+	if _, err := io.ReadFull(random, id.seed[:]); err != nil {
+		return nil, fmt.Errorf("draw a seed: %w", err)
+	}
+	if err := id.checkSeed(); err != nil {
+		return nil, err
+	}
+	return id, nil
+}
+
+// Renew gives the party a new nkey. Its other keys stay, and so do its shares of keys. Who has the
+// identity as it was does not know the new nkey.
+func (id *Identity) Renew() {
+	random := make([]byte, 32)
+	rand.Read(random) // never fails
+	id.Access = hex.EncodeToString(random)
+}
+
+// checkSeed returns an error if the seed was wiped or never drawn. Everybody knows the keys of a
+// zero seed.
+func (id *Identity) checkSeed() error {
+	if id.seed == nil || *id.seed == [32]byte{} {
+		return errors.New("the identity has no seed: it was wiped, or was never drawn")
+	}
+	return nil
+}
+
+// Wipe overwrites the seed. Keys that were derived before stay in memory; no more can be derived.
+func (id *Identity) Wipe() {
+	if id.seed != nil {
+		clear(id.seed[:])
+	}
+}
+
+// Party returns the identity with which a member takes part in sessions. Other roles get an error.
+func (id *Identity) Party() (*party.Identity, error) {
+	if id.Role != Member {
+		return nil, fmt.Errorf("%s has the role %s: only members take part in a session", id.Name, id.Role)
+	}
+	if err := id.checkSeed(); err != nil {
+		return nil, err
+	}
+	return party.NewIdentity(id.Name, *id.seed)
+}
+
+// NKey returns the public key by which the servers know the party, and a function that signs their
+// nonces. The function returns an error after the identity was wiped.
+func (id *Identity) NKey() (public string, sign func(nonce []byte) ([]byte, error), err error) {
+	pair, err := id.nkey()
+	if err != nil {
+		return "", nil, err
+	}
+	defer pair.Wipe()
+	public, err = pair.PublicKey()
+	if err != nil {
+		return "", nil, fmt.Errorf("derive the nkey of %s: %w", id.Name, err)
+	}
+	sign = func(nonce []byte) ([]byte, error) {
+		pair, err := id.nkey()
+		if err != nil {
+			return nil, err
+		}
+		defer pair.Wipe()
+		return pair.Sign(nonce)
+	}
+	return public, sign, nil
+}
+
+// nkey derives the pair of keys for the servers. The caller wipes it.
+func (id *Identity) nkey() (nkeys.KeyPair, error) {
+	if err := id.checkSeed(); err != nil {
+		return nil, err
+	}
+	label := "riskprop/v1 nats key"
+	if id.Access != "" {
+		label += " " + id.Access
+	}
+	raw := seal.Derive(id.seed[:], label)
+	defer clear(raw[:])
+	pair, err := nkeys.FromRawSeed(nkeys.PrefixByteUser, raw[:])
+	if err != nil {
+		return nil, fmt.Errorf("derive the nkey of %s: %w", id.Name, err)
+	}
+	return pair, nil
+}
+
+// Public returns the public file of the party. It panics if the identity was wiped.
+func (id *Identity) Public() Public {
+	public := Public{Version: fileVersion, Name: id.Name, Role: id.Role}
+	nkey, _, err := id.NKey()
+	if err != nil {
+		panic("config: " + err.Error())
+	}
+	public.NKey = nkey
+	if id.Role == Member {
+		own, err := id.Party()
+		if err != nil {
+			panic("config: " + err.Error())
+		}
+		member := own.Public()
+		public.Sign, public.Seal = member.Sign, member.Seal
+	}
+	return public
+}
+
+// marshal returns the text of an identity file. It is secret, and the caller wipes it. The capacity
+// suffices from the beginning, so that no copy is left behind by growing.
+func (id *Identity) marshal() []byte {
+	text := make([]byte, 0, 512)
+	text = fmt.Appendf(text, "version: %d\nname: %s\nrole: %s\n", fileVersion, quoted(id.Name), id.Role)
+	if id.Access != "" {
+		text = fmt.Appendf(text, "access: %s\n", id.Access)
+	}
+	text = append(text, "seed: "...)
+	return append(hex.AppendEncode(text, id.seed[:]), '\n')
+}
+
+// maxAccess is the largest number that version 0.1.0 has written for Access, in place of a random one.
+const maxAccess = 1_000_000
+
+// access is the field Access of an identity.
+func (m *mapping) access(key string) string {
+	text := m.text(key)
+	switch {
+	case len(text) == 64:
+		return m.hex32(key).String()
+	case m.count(key, maxAccess) == 0:
+		return ""
+	}
+	return text
+}
+
+// parseIdentity parses the text of an identity file.
+func parseIdentity(file string, data []byte) (*Identity, error) {
+	m := parseSecret(file, data, "name", "role", "access", "seed")
+	id := &Identity{Name: m.name("name"), Role: m.role("role"), seed: new([32]byte)}
+	if m.has("access") {
+		id.Access = m.access("access")
+	}
+	*id.seed = m.hex32("seed")
+	if m.doc.err == nil && id.checkSeed() != nil {
+		m.refuse("seed", "these are only zeros: a seed must be secret")
+	}
+	if err := m.verdict(nil); err != nil {
+		id.Wipe()
+		return nil, err
+	}
+	return id, nil
+}
+
+// EncodeIdentity returns the content of an identity file, encrypted unless passphrase is nil.
+// Without a passphrase it is secret, and the caller wipes it.
+func EncodeIdentity(id *Identity, passphrase []byte) ([]byte, error) {
+	if err := id.checkSeed(); err != nil {
+		return nil, err
+	}
+	text := id.marshal()
+	if passphrase == nil {
+		return text, nil
+	}
+	defer clear(text)
+	return encrypt(text, passphrase, scrypt.WorkFactor)
+}
+
+// ReadIdentity reads an identity file, to which only its owner may have access. It calls passphrase
+// only if the file is encrypted, and overwrites the result after use.
+func ReadIdentity(path string, passphrase func() ([]byte, error)) (*Identity, error) {
+	if strings.HasSuffix(path, ".pub.yaml") { // it may have any mode, which is no reason to replace the secret
+		return nil, fmt.Errorf("%s: this is the public file of a party: name its identity.yaml", path)
+	}
+	data, err := readFile(path, checkPrivate)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(data)
+	if !isEncrypted(data) {
+		return parseIdentity(path, data)
+	}
+	secret, err := passphrase()
+	if err != nil {
+		return nil, fmt.Errorf("%s is encrypted: %w", path, err)
+	}
+	defer clear(secret)
+	text, err := decrypt(path, data, secret)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(text)
+	return parseIdentity(path, text)
+}

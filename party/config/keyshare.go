@@ -1,0 +1,158 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"math/big"
+	"time"
+
+	"riskprop/party/internal/scrypt"
+
+	"riskprop/crypto/paillier"
+	"riskprop/party/keygen"
+	"riskprop/schema"
+)
+
+// KeyShare is a member's result of a key generation. The member can read it from the log again, so
+// a file with it is a backup, which is needed only if the log is lost.
+type KeyShare struct {
+	Name     string // of the member
+	Session  string // of the key generation
+	Manifest schema.KeygenManifest
+	Key      *paillier.Key
+	ID       [32]byte // of the key
+	Share    *big.Int // of the decryption key; secret
+}
+
+// Format writes only the member and the session, whatever the verb, so that no secret is printed by
+// mistake.
+func (k KeyShare) Format(f fmt.State, _ rune) {
+	_, _ = fmt.Fprintf(f, "the key share of %s from session %s", k.Name, k.Session)
+}
+
+// WriteKeyShare writes a share to a new file, encrypted with the passphrase.
+func WriteKeyShare(path string, share KeyShare, passphrase []byte) error {
+	text := share.marshal()
+	defer clear(text)
+	return writeEncrypted(path, text, passphrase, scrypt.WorkFactor)
+}
+
+// ReadKeyShare reads a share and checks that it belongs to a member of the roster, that manifest and
+// key are in range and fit each other and the roster, that the key has its id, and that the number is
+// the member's share of this key.
+func ReadKeyShare(path string, passphrase []byte, roster *schema.Roster) (KeyShare, error) {
+	data, err := readEncrypted(path, "riskprop key export")
+	if err != nil {
+		return KeyShare{}, err
+	}
+	text, err := decrypt(path, data, passphrase)
+	if err != nil {
+		return KeyShare{}, err
+	}
+	defer clear(text)
+	share, err := parseKeyShare(path, text)
+	if err != nil {
+		return KeyShare{}, err
+	}
+	if err := share.complete(roster); err != nil {
+		return KeyShare{}, fmt.Errorf("%s: %w", path, err)
+	}
+	return share, nil
+}
+
+// CheckEncryptedShare returns an error if a file cannot be read or is not encrypted. More cannot be
+// checked without the passphrase.
+func CheckEncryptedShare(path string) error {
+	_, err := readEncrypted(path, "riskprop key export")
+	return err
+}
+
+// readEncrypted reads an encrypted file, which a command of this program has written.
+func readEncrypted(path, command string) ([]byte, error) {
+	data, err := readFile(path, nil)
+	if err != nil {
+		return nil, err
+	}
+	if !isEncrypted(data) {
+		clear(data)
+		return nil, fmt.Errorf("%s: this is not an encrypted file: use one from %s", path, command)
+	}
+	return data, nil
+}
+
+// marshal returns the text of the file. It is secret, and the caller wipes it. The capacity
+// suffices from the beginning, so that no copy is left behind by growing.
+func (k KeyShare) marshal() []byte {
+	m := k.Manifest
+	text := make([]byte, 0, maxFile)
+	text = fmt.Appendf(text, "version: %d\nname: %s\nsession: %s\nroster: %x\n",
+		fileVersion, quoted(k.Name), quoted(k.Session), m.Roster)
+	text = fmt.Appendf(text, "key_bits: %d\nthreshold: %d\nkappa: %d\nbatch: %d\ntrial_to: %d\n",
+		m.KeyBits, m.Threshold, m.Kappa, m.Batch, m.TrialTo)
+	if m.Deadline != 0 {
+		text = fmt.Appendf(text, "deadline: %s\n", time.Unix(int64(m.Deadline), 0).UTC().Format(time.RFC3339))
+	}
+	text = fmt.Appendf(text, "key: %x\nn: %x\nh_s: %x\ny: %x\nverification:\n", k.ID, k.Key.N, k.Key.HS, k.Key.Y)
+	for _, v := range k.Key.Verification {
+		text = fmt.Appendf(text, "  - %x\n", v)
+	}
+	text = append(text, "share: "...)
+	return append(k.Share.Append(text, 16), '\n')
+}
+
+// parseKeyShare parses the text of the file. The key holds only its numbers until complete makes it
+// usable.
+func parseKeyShare(file string, data []byte) (KeyShare, error) {
+	m := parseSecret(file, data, "name", "session", "roster", "key_bits", "threshold", "kappa", "batch", "trial_to",
+		"deadline", "key", "n", "h_s", "y", "verification", "share")
+	share := KeyShare{Name: m.name("name"), Session: m.session("session")}
+	manifest := &share.Manifest
+	*manifest = schema.KeygenManifest{
+		Version: schema.ManifestVersion, Session: share.Session, Roster: m.hex32("roster"),
+		KeyBits: m.count32("key_bits"), Threshold: m.count32("threshold"), Kappa: m.count32("kappa"),
+		Batch: m.count32("batch"), TrialTo: m.count32("trial_to"),
+	}
+	if m.has("deadline") {
+		manifest.Deadline = uint64(m.instant("deadline").Unix())
+	}
+	share.ID = m.hex32("key")
+	share.Key = &paillier.Key{Params: paillier.Params{
+		N: m.number("n"), HS: m.number("h_s"), Y: m.number("y"), Verification: m.numbers("verification", schema.MaxMembers),
+		Threshold: int(manifest.Threshold), Kappa: int(manifest.Kappa),
+	}}
+	share.Share = m.number("share")
+	if err := m.verdict(nil); err != nil {
+		return KeyShare{}, err
+	}
+	return share, nil
+}
+
+// complete checks a share that was parsed, and makes its key usable.
+func (k *KeyShare) complete(roster *schema.Roster) error {
+	if digest := roster.Digest(); digest != k.Manifest.Roster {
+		return errors.New("roster: the share is from another consortium: name the file of that one in the configuration (consortium)")
+	}
+	if _, member := roster.Index(k.Name); !member {
+		return fmt.Errorf("name: the share belongs to %s, which is not a member of the consortium", k.Name)
+	}
+	if err := k.Manifest.Validate(roster.Len()); err != nil {
+		return err
+	}
+	params := k.Key.Params
+	params.Parties = roster.Len()
+	if params.N.BitLen() != int(k.Manifest.KeyBits) {
+		return fmt.Errorf("n: this number has %d bits, but key_bits is %d", params.N.BitLen(), k.Manifest.KeyBits)
+	}
+	key, err := paillier.NewKey(params)
+	if err != nil {
+		return err
+	}
+	k.Key = key
+	if keygen.KeyID(key, roster) != k.ID {
+		return errors.New("key: this is not the id of the key: the file was changed")
+	}
+	if member, _ := roster.Index(k.Name); !key.HasShare(member+1, k.Share) {
+		return fmt.Errorf("share: this is not the share of %s", k.Name)
+	}
+	return nil
+}

@@ -1,0 +1,89 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// Parameters are the terms of a run without session files. The zero value has the defaults of the
+// command.
+type Parameters struct {
+	KeyBits   int // 0: 2048
+	Threshold int // number of colluding banks that cannot decrypt; 0: the largest below half
+
+	// Delta is the damping of each iteration of a period, from 0 to below 1: how much of a score
+	// comes from the payers. Empty: three iterations with 0.8.
+	Delta []float64
+
+	LeaveOut       []string // kinds of payments that do not count, such as wages
+	ReferenceRules bool     // own funds are no income, and an account without income loses score
+	IgnoreOutside  bool     // money from banks that do not take part is no income
+}
+
+func defaultKeygen() schema.KeygenManifest {
+	return schema.KeygenManifest{Version: schema.ManifestVersion2, Session: schema.Keygen,
+		KeyBits: DefaultKeyBits, Kappa: DefaultKappa, Batch: DefaultBatch, TrialTo: DefaultTrialTo}
+}
+
+func defaultPropagate() schema.PropagateManifest {
+	return schema.PropagateManifest{Version: schema.ManifestVersion2, Session: schema.Propagate, KeySession: schema.Keygen,
+		ScoreBits: DefaultScoreBits, WeightBits: DefaultWeightBits, MaxEdges: DefaultMaxEdges, Grace: uint32(DefaultGrace / time.Second)}
+}
+
+// Deltas returns Delta, or its default.
+func (p Parameters) Deltas() []float64 {
+	if len(p.Delta) == 0 {
+		return []float64{0.8, 0.8, 0.8}
+	}
+	return p.Delta
+}
+
+// Rules returns the rules by which the banks' data are read.
+func (p Parameters) Rules() ledger.Rules {
+	kinds := slices.Compact(slices.Sorted(slices.Values(p.LeaveOut)))
+	return ledger.Rules{OwnFunds: !p.ReferenceRules, LeaveOut: kinds, Outside: !p.IgnoreOutside, Reconcile: true}
+}
+
+// Keygen returns the manifest of a key generation among a number of banks, without the roster.
+func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
+	m := defaultKeygen()
+	bits, threshold := cmp.Or(p.KeyBits, DefaultKeyBits), cmp.Or(p.Threshold, (banks-1)/2)
+	if m.KeyBits, m.Threshold = uint32(bits), uint32(threshold); int(m.KeyBits) != bits || int(m.Threshold) != threshold {
+		return m, fmt.Errorf("key bits %d or threshold %d: this is out of range", bits, threshold)
+	}
+	return m, m.Validate(banks)
+}
+
+// Propagate returns the manifest of a propagation over a number of periods, without the roster and
+// the key. An error says which parameter to change.
+func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
+	m, rules := defaultPropagate(), p.Rules()
+	m.Periods, m.OwnFunds, m.LeaveOut, m.Outside = uint32(periods), rules.OwnFunds, rules.LeaveOut, rules.Outside
+	for _, d := range p.Deltas() {
+		if !(d >= 0 && d < 1) {
+			return m, fmt.Errorf("delta is %v: choose 0 to below 1", d)
+		}
+		m.Delta = append(m.Delta, fixed.Delta(d, DefaultWeightBits))
+	}
+	if err := m.Validate(); err != nil {
+		return m, err
+	}
+	packing, bits := propagate.ScorePacking(m), cmp.Or(p.KeyBits, DefaultKeyBits)
+	if err := packing.Validate(); err != nil {
+		return m, err
+	}
+	if _, err := packing.PerCiphertext(bits); err != nil {
+		// PerCiphertext advises to change the bits of a weight, which is no parameter here.
+		return m, fmt.Errorf("%s make scores of %d bits, too long for a key of %d: use a longer key, or fewer iterations or periods",
+			human.Iterations(len(m.Delta), periods), packing.SlotBits(), bits)
+	}
+	return m, nil
+}

@@ -1,0 +1,209 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/schema"
+)
+
+// Party is the configuration of one party. Paths are absolute, or relative to the working
+// directory.
+type Party struct {
+	Name          string
+	Identity      string     // file
+	Passphrase    Passphrase // of the identity and of key shares, where these are encrypted
+	Consortium    string     // file
+	Servers       []string
+	Log           string   // its name
+	JWT           string   // file with the party's JWT, for servers that want one; empty: none
+	Creds         string   // a provider's file with a JWT and its seed, in place of JWT
+	Proxy         Proxy    // through which the servers are reached
+	CA            string   // file with the certificate of the servers' authority; empty: the system's roots
+	Monitor       []string // addresses of the servers' monitoring, without a slash at the end
+	Data          string   // folder with accounts.csv and transactions.csv; members only
+	Scores        string   // folder for the results; members only
+	Keys          string   // folder for imported key shares; empty: none
+	State         string   // folder where the party notes which log it has written to; that of the identity, unless it is given
+	Metrics       string   // host:port to serve metrics at; empty: none
+	MetricsFolder string   // folder for files that node_exporter reads; empty: none
+}
+
+// ShareFile returns the path of the member's backup of its share of a session's key, or "" if the
+// configuration names no folder for backups.
+func (p *Party) ShareFile(session string) string {
+	if p.Keys == "" {
+		return ""
+	}
+	return filepath.Join(p.Keys, session+".age")
+}
+
+// Watermark returns the name of the file in State that records how far the member got in a session.
+func (p *Party) Watermark(kind, session string) string {
+	return fmt.Sprintf("%s-%s-%s.watermark", p.Name, kind, session)
+}
+
+// DefaultLog is the name of the log if a configuration names none.
+const DefaultLog = "RISK"
+
+// The largest numbers of entries in lists.
+const (
+	maxServers   = 16
+	maxArguments = 64
+)
+
+// ParseParty parses the configuration of a party. Relative paths in the file start from its folder.
+func ParseParty(file string, data []byte) (*Party, error) {
+	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers", "ca", "monitor",
+		"data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
+		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca")
+	p := &Party{
+		Name:     m.name("name"),
+		Identity: m.path("identity"), Passphrase: m.passphrase(), Consortium: m.path("consortium"),
+		Servers: m.texts("servers", maxServers, checkServer), Log: m.textOr("log", DefaultLog), JWT: m.pathOr("jwt"), CA: m.pathOr("ca"),
+		Data: m.pathOr("data"), Scores: m.pathOr("scores"), Keys: m.pathOr("keys"),
+		Metrics: m.textOr("metrics", ""), MetricsFolder: m.pathOr("metrics_folder"),
+		Creds: m.pathOr("creds"), Proxy: m.proxy(),
+	}
+	if p.Creds != "" && p.JWT != "" {
+		m.refuse("creds", "there is jwt as well: remove one")
+	}
+	if slices.ContainsFunc(p.Servers, func(s string) bool { return websocket(s) != websocket(p.Servers[0]) }) {
+		m.refuse("servers", "write wss:// for all servers or for none")
+	}
+	if m.has("monitor") {
+		p.Monitor = m.texts("monitor", maxServers, checkMonitor)
+	}
+	if p.State = m.pathOr("state"); p.State == "" {
+		p.State = filepath.Dir(p.Identity)
+	}
+	m.check("log", checkLog(p.Log))
+	if m.has("metrics") {
+		m.check("metrics", checkAddress(p.Metrics))
+	}
+	if err := m.verdict(nil); err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// passphrase is the fields that say where the passphrase comes from. Both may be missing.
+func (m *mapping) passphrase() Passphrase {
+	p := Passphrase{File: m.pathOr("passphrase_file")}
+	if m.has("passphrase_command") {
+		p.Command = m.texts("passphrase_command", maxArguments, func(string) error { return nil })
+		if p.File != "" {
+			m.refuse("passphrase_command", "there is passphrase_file as well: remove one")
+		}
+	}
+	return p
+}
+
+// path is a field with a path. A relative one starts from the folder of the file.
+func (m *mapping) path(key string) string {
+	path := m.text(key)
+	if seedPattern.MatchString(path) { // errors would quote it
+		m.refuse(key, "this is a secret seed: write the path of its file")
+	}
+	if path == "" || filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(filepath.Dir(m.doc.file), path)
+}
+
+// pathOr is a field with a path that may be missing. Then the path is empty.
+func (m *mapping) pathOr(key string) string {
+	if !m.has(key) {
+		return ""
+	}
+	return m.path(key)
+}
+
+// checkLog returns an error for a name that a log cannot have.
+func checkLog(name string) error {
+	proper := func(r rune) bool {
+		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_'
+	}
+	if name == "" || len(name) > schema.MaxName || strings.ContainsFunc(name, func(r rune) bool { return !proper(r) }) {
+		return fmt.Errorf("the name of a log must have 1 to %d letters, digits, \"-\" or \"_\", such as %s", schema.MaxName, DefaultLog)
+	}
+	return nil
+}
+
+// checkServer returns an error if a text is not the address of a NATS server. Only a server on this
+// machine may do without TLS.
+func checkServer(text string) error {
+	const form = "this must be a server's address such as tls://nats-1.example.com:4222 or wss://nats-1.example.com"
+	address, err := bareURL(text)
+	switch {
+	case err == nil && address.Scheme == "wss":
+		return nil
+	case err != nil || address.Path != "":
+		return errors.New(form)
+	case address.Scheme == "tls":
+		return nil
+	case address.Scheme == "nats" && loopback(address.Hostname()):
+		return nil
+	case address.Scheme == "nats":
+		return errors.New("a connection to another machine needs TLS: write tls:// instead of nats://")
+	}
+	return errors.New(form)
+}
+
+// websocket reports whether a server's address has the scheme wss.
+func websocket(server string) bool { return strings.HasPrefix(strings.ToLower(server), "wss:") }
+
+// hostAndOptionalPort reports whether a URL has a host, and a valid port or none.
+func hostAndOptionalPort(u *url.URL) bool {
+	return checkAddress(u.Host) == nil || checkAddress(u.Host+":443") == nil
+}
+
+// checkMonitor returns an error if a text is not the address of a server's monitoring.
+func checkMonitor(text string) error {
+	address, err := bareURL(text)
+	if err != nil || address.Path != "" || address.Scheme != "http" && address.Scheme != "https" {
+		return errors.New("this must be a server's monitoring address such as http://127.0.0.1:8222")
+	}
+	return nil
+}
+
+// bareURL parses scheme://host:port, perhaps with a path. Anything else in a URL could be a secret,
+// or would be ignored.
+func bareURL(text string) (*url.URL, error) {
+	address, err := url.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	if address.User != nil || address.RawQuery != "" || address.ForceQuery || address.Fragment != "" {
+		return nil, errors.New("more than scheme, host and port")
+	}
+	if address.Scheme == "wss" && hostAndOptionalPort(address) {
+		return address, nil
+	}
+	return address, checkAddress(address.Host)
+}
+
+// loopback reports whether a host is this machine.
+func loopback(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && ip.IsLoopback()
+}
+
+// checkAddress returns an error if a text is not host:port.
+func checkAddress(text string) error {
+	host, port, err := net.SplitHostPort(text)
+	if err != nil || host == "" {
+		return errors.New("this must be host:port such as 127.0.0.1:9101")
+	}
+	if number, err := strconv.ParseUint(port, 10, 16); err != nil || strconv.FormatUint(number, 10) != port {
+		return fmt.Errorf("the port %.10q must be a number up to 65535", port)
+	}
+	return nil
+}

@@ -1,0 +1,322 @@
+package config
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/goccy/go-yaml/ast"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// Defaults for the fields that the file of a session need not contain.
+const (
+	DefaultKeyBits    = 2048
+	SecureKeyBits     = 2048    // shorter keys are for tests
+	DefaultKappa      = 80      // statistical security of the key generation in bits
+	DefaultBatch      = 384     // candidates in an attempt at a key; see below
+	DefaultTrialTo    = 1 << 17 // largest number for trial division; see below
+	DefaultScoreBits  = 32      // fixed-point bits of an initial score
+	DefaultWeightBits = 32      // fixed-point bits of a weight
+
+	DefaultMaxEdges = 1 << 22 // between two banks
+	DefaultGrace    = time.Minute
+)
+
+// DefaultTrialTo and DefaultBatch cost little CPU time per key on all processors. They follow from
+// measurements with three parties in one process on two cores. Parties whose programs have other
+// defaults can only take part in the same session if its file names both numbers.
+//
+// Trial division. The factors p and q of a candidate have no prime factor up to B1, which is 313
+// for keys of 2048 bits. Trial division up to B2 lets a share (ln B1/ln B2)² of the candidates
+// pass. The CPU times of all parties per candidate in ms, for keys of 2048 bits and in parentheses
+// of 3072 bits, are:
+//
+//	               up to 2^16   up to 2^17    up to 2^18    up to 2^19
+//	ADX            0.9          1.0 (2.5)     0.9 (2.4)     1.0
+//	AVX512-IFMA    0.38         0.35 (0.72)   0.35 (0.69)   0.37
+//
+// Batch. A key takes 4,690 candidates (9,100). On average half a batch is tested in vain after the
+// right one, and one more batch has been prepared, but each attempt costs two rounds. With
+// AVX512-IFMA a key takes 2.2 s of CPU time, and 3 % less with 640 candidates per batch.
+
+// Session is the parameters of a session, which are the same at all parties.
+type Session struct {
+	Version  uint8  // of the file, and so of the manifest: it selects the protocol
+	Kind     string // schema.Keygen or schema.Propagate
+	ID       string
+	Deadline time.Time     // UTC; zero: none
+	Grace    time.Duration // how long the opening of the scores waits for missing members
+
+	file      string                   // for errors
+	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster
+	propagate schema.PropagateManifest // without roster and key
+}
+
+// ParseSession parses the file of a session.
+func ParseSession(file string, data []byte) (*Session, error) {
+	common := []string{"kind", "session", "deadline"}
+	keygen := []string{"key_bits", "threshold", "kappa", "batch", "trial_to"}
+	propagate := []string{"key_session", "periods", "iterations", "delta", "score_bits", "weight_bits", "rules", "leave_out", "outside", "min_sources", "covers", "max_runs",
+		"mismatch", "max_unmatched", "randomizer", "disclosure", "max_accounts", "max_edges", "grace"}
+	m := open(&document{file: file, newest: schema.ManifestVersion2}, data, slices.Concat(common, keygen, propagate))
+	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
+	if !m.has("kind") {
+		m.missing("kind")
+	}
+	s.Kind = m.choice("kind", schema.Keygen, schema.Propagate)
+	s.ID = m.session("session")
+	deadline := uint64(0)
+	if m.has("deadline") {
+		s.Deadline = m.deadline("deadline")
+		deadline = uint64(s.Deadline.Unix())
+	}
+	if s.Kind == schema.Keygen {
+		m.refuseFields(s.Kind, propagate)
+		s.keygen = m.keygen()
+		s.keygen.Version, s.keygen.Session, s.keygen.Deadline = s.Version, s.ID, deadline
+	} else {
+		m.refuseFields(s.Kind, keygen)
+		s.propagate = defaultPropagate()
+		s.propagate.Version, s.propagate.Session, s.propagate.Deadline = s.Version, s.ID, deadline
+		m.propagate(&s.propagate)
+		s.Grace = time.Duration(s.propagate.Grace) * time.Second
+	}
+	if err := m.verdict(nil); err != nil {
+		return nil, err
+	}
+	if err := m.verdict(s.validate()); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// refuseFields refuses fields that belong to the other kind of session.
+func (m *mapping) refuseFields(kind string, keys []string) {
+	for _, key := range keys {
+		if m.has(key) {
+			m.refuse(key, fmt.Sprintf("a session of kind %s has no such field: remove the line", kind))
+		}
+	}
+}
+
+// count32 is a field with a number whose range is checked later, by Validate of the manifest.
+func (m *mapping) count32(key string) uint32 { return uint32(m.count(key, math.MaxUint32)) }
+
+// count32Or is such a field that may be missing.
+func (m *mapping) count32Or(key string, otherwise uint32) uint32 {
+	if !m.has(key) {
+		return otherwise
+	}
+	return m.count32(key)
+}
+
+// keygen reads the fields of a key generation.
+func (m *mapping) keygen() schema.KeygenManifest {
+	k := defaultKeygen()
+	k.KeyBits, k.Threshold = m.count32Or("key_bits", k.KeyBits), m.count32Or("threshold", 0)
+	k.Kappa, k.Batch, k.TrialTo = m.count32Or("kappa", k.Kappa), m.count32Or("batch", k.Batch), m.count32Or("trial_to", k.TrialTo)
+	if m.has("threshold") {
+		m.check("threshold", schema.ValidateThreshold(int(k.Threshold), schema.MaxMembers))
+	}
+	return k
+}
+
+// propagate reads the fields of a propagation.
+func (m *mapping) propagate(p *schema.PropagateManifest) {
+	p.KeySession = m.session("key_session")
+	p.Periods = m.count32("periods")
+	p.ScoreBits = m.count32Or("score_bits", p.ScoreBits)
+	p.WeightBits = m.count32Or("weight_bits", p.WeightBits)
+	p.MaxAccounts = m.count32Or("max_accounts", 0)
+	p.MaxEdges = m.count32Or("max_edges", p.MaxEdges)
+	if m.has("grace") {
+		p.Grace = uint32(m.duration("grace", math.MaxUint32*time.Second) / time.Second)
+	}
+	p.OwnFunds = m.choice("rules", "own_funds", "reference") == "own_funds"
+	p.Outside = m.choice("outside", "income", "ignore") == "income"
+	p.MinSources = m.count32Or("min_sources", 0)
+	p.MaxRuns = m.count32Or("max_runs", 0)
+	if m.has("covers") {
+		p.Covers = m.text("covers")
+	}
+	if m.has("leave_out") {
+		p.LeaveOut = slices.Sorted(slices.Values(m.texts("leave_out", schema.MaxKinds, schema.ValidateKind)))
+	}
+	p.FailOnMismatch = m.choice("mismatch", "ignore", "fail") == "fail"
+	if p.LimitUnmatched = m.has("max_unmatched"); p.LimitUnmatched {
+		if p.Version == schema.ManifestVersion {
+			m.refuse("max_unmatched", "this needs version: 2 at the top of the file")
+		}
+		p.MaxUnmatched = m.share("max_unmatched")
+	}
+	p.FullRandomizer = m.choice("randomizer", "short", "full") == "full"
+	if m.has("disclosure") {
+		p.LimitDisclosure = true
+		p.MaxSingleSource = m.mapping("disclosure", "max_single_source").count32("max_single_source")
+	}
+	deltas := m.deltas()
+	p.Delta = make([]uint64, len(deltas))
+	if m.doc.err = m.verdict(p.Validate()); m.doc.err != nil {
+		return
+	}
+	for i, delta := range deltas {
+		p.Delta[i] = fixed.Delta(delta, int(p.WeightBits))
+	}
+}
+
+// deltas reads iterations and delta. The latter is a number, a list of numbers, or a mapping with a
+// and b, which stands for a/(i+1)^b in iteration i.
+func (m *mapping) deltas() []float64 {
+	if !m.has("delta") {
+		m.missing("delta")
+		return nil
+	}
+	text, listed := "", 0
+	switch m.fields["delta"].(type) {
+	case *ast.SequenceNode:
+		list := m.texts("delta", schema.MaxIterations, checkDecimal)
+		text, listed = strings.Join(list, ","), len(list)
+	case *ast.MappingNode, *ast.MappingValueNode:
+		formula := m.mapping("delta", "a", "b")
+		text = "{" + formula.decimal("a") + "," + formula.decimal("b") + "}"
+	default:
+		text = m.decimal("delta")
+	}
+	iterations := m.iterations(listed)
+	if m.doc.err != nil {
+		return nil
+	}
+	schedule, err := fixed.ParseSchedule(text)
+	m.check("delta", err)
+	if m.doc.err != nil {
+		return nil
+	}
+	deltas, err := schedule.Resolve(iterations)
+	m.check("delta", err)
+	return deltas
+}
+
+// iterations reads the number of iterations. If delta is a list, listed is its length, and the
+// field may be missing.
+func (m *mapping) iterations(listed int) int {
+	if listed > 0 && !m.has("iterations") {
+		return listed
+	}
+	n := int(m.count("iterations", schema.MaxIterations))
+	switch {
+	case m.doc.err != nil:
+	case n == 0:
+		m.refuse("iterations", fmt.Sprintf("choose 1 to %d", schema.MaxIterations))
+	case listed > 0 && n != listed:
+		m.refuse("iterations", fmt.Sprintf("this is %d, but the list under delta has length %d: "+
+			"correct one of them, or remove this line", n, listed))
+	}
+	return n
+}
+
+// decimal is a field with a decimal fraction, as text.
+func (m *mapping) decimal(key string) string {
+	text := m.text(key)
+	if m.doc.err == nil {
+		m.check(key, checkDecimal(text))
+	}
+	return text
+}
+
+// share is a field with a fraction or a percentage, in units of 1/schema.ShareUnit.
+func (m *mapping) share(key string) uint32 {
+	text, percent := strings.CutSuffix(m.text(key), "%")
+	x, err := fixed.ParseDecimal(strings.TrimSpace(text))
+	if percent {
+		x /= 100
+	}
+	if m.doc.err == nil && (err != nil || x < 0 || x > 1) {
+		m.refuse(key, "write a share from 0 to 1, such as 0.2 or 20%")
+		return 0
+	}
+	return uint32(math.Round(x * schema.ShareUnit))
+}
+
+// Notice returns one line on what version 2 corrects, or "" if the file has that version.
+func (s *Session) Notice() string {
+	if s.Version != schema.ManifestVersion {
+		return ""
+	}
+	return "This session file has version: 1 (protocol 4). With version: 2 (protocol 5), a fee or a late booking " +
+		"no longer drops all payments between two accounts; keys serve both."
+}
+
+// checkDecimal returns an error if a text is not a decimal fraction.
+func checkDecimal(text string) error {
+	_, err := fixed.ParseDecimal(text)
+	return err
+}
+
+// validate checks what does not depend on the consortium and the key.
+func (s *Session) validate() error {
+	if s.Kind == schema.Keygen {
+		k := s.keygen
+		k.Threshold = max(k.Threshold, 1)
+		return k.Validate(schema.MaxMembers)
+	}
+	return propagate.ScorePacking(s.propagate).Validate() // m.propagate has validated the manifest itself
+}
+
+// KeySession returns the id of the session that generates the key. A key generation returns its
+// own.
+func (s *Session) KeySession() string {
+	if s.Kind == schema.Keygen {
+		return s.ID
+	}
+	return s.propagate.KeySession
+}
+
+// Propagation returns the parameters of a propagation, without the key.
+func (s *Session) Propagation() (schema.PropagateManifest, error) {
+	if s.Kind != schema.Propagate {
+		return schema.PropagateManifest{}, fmt.Errorf("%s: this session makes a key: name the file of a propagation", s.file)
+	}
+	return s.propagate, nil
+}
+
+// check returns an error if the session is of another kind.
+func (s *Session) check(kind string) error {
+	if s.Kind != kind {
+		return fmt.Errorf("%s: this session is of kind %s: one of kind %s is needed", s.file, s.Kind, kind)
+	}
+	return nil
+}
+
+// KeygenManifest returns the manifest that a member sends at the beginning of a key generation.
+func (s *Session) KeygenManifest(c *Consortium) (schema.KeygenManifest, error) {
+	if err := s.check(schema.Keygen); err != nil {
+		return schema.KeygenManifest{}, err
+	}
+	manifest := s.keygen
+	manifest.Roster = c.Roster().Digest()
+	if manifest.Threshold == 0 {
+		manifest.Threshold = uint32(c.Threshold)
+	}
+	if err := manifest.Validate(c.Roster().Len()); err != nil {
+		return schema.KeygenManifest{}, fmt.Errorf("%s: %w", s.file, err)
+	}
+	return manifest, nil
+}
+
+// PropagateManifest returns the manifest that a member sends at the beginning of a propagation with
+// a key.
+func (s *Session) PropagateManifest(c *Consortium, key [32]byte) (schema.PropagateManifest, error) {
+	if err := s.check(schema.Propagate); err != nil {
+		return schema.PropagateManifest{}, err
+	}
+	manifest := s.propagate
+	manifest.Delta = append([]uint64(nil), s.propagate.Delta...)
+	manifest.Roster, manifest.Key = c.Roster().Digest(), key
+	return manifest, nil
+}

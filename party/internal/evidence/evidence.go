@@ -1,0 +1,141 @@
+// Package evidence writes and opens the file that an auditor keeps of a session.
+//
+// The file is an archive as package bus/archive describes it: tar within gzip. It begins with two
+// documents:
+//
+//   - consortium.yaml has the public keys of all members, with which their signatures are verified
+//   - evidence.json says which sessions the file has, for which protocol, and who has exported it; see
+//     [Contents]
+//
+// The records of the sessions follow: the heads in the log's order, and before each head the parts
+// that it lists. Other parts are left out, since no member has signed them. An auditor's file has
+// what everybody may read. A member's file also has what is sealed for this member, and what it has
+// sealed for others, so that its side can be replayed. All else that is sealed is in the file only
+// as a digest, which its sender has signed.
+//
+// No record in a file is trusted for being there. Who audits it verifies all signatures and
+// digests.
+package evidence
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"riskprop/bus"
+	"riskprop/bus/archive"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// The documents of a file.
+const (
+	consortiumFile = "consortium.yaml"
+	contentsFile   = "evidence.json"
+)
+
+// version is that of the file's documents.
+const version = 1
+
+// maxSessions is the largest number of sessions in a file. An export has at most three. With
+// thousands, a small file could keep an auditor busy for days.
+const maxSessions = 8
+
+// Contents says what is in a file.
+type Contents struct {
+	Version  int    `json:"version"`  // of this document
+	Protocol int    `json:"protocol"` // the highest protocol of the sessions
+	Software string `json:"software"` // version of the program that has written the file
+	Reader   string `json:"reader"`   // who has exported the file, and could read what is in it
+	Sessions []Name `json:"sessions"` // a key generation comes before the propagation that uses its key
+}
+
+// Name identifies a session.
+type Name struct {
+	Protocol string `json:"protocol"` // keygen or propagate
+	Session  string `json:"session"`
+}
+
+// File is an open file.
+type File struct {
+	Contents
+	Consortium *config.Consortium
+	Log        *archive.Log
+}
+
+// ErrOther is wrapped when a file is sound, but not one that this program can audit.
+var ErrOther = errors.New("this program cannot audit the file")
+
+// Open checks a whole file and opens it. It calls each for every record, unless each is nil; see
+// [archive.Open].
+func Open(path string, each func(bus.Record) error) (*File, error) {
+	if err := checkKind(path); err != nil {
+		return nil, err
+	}
+	log, err := archive.Open(path, each)
+	if err != nil {
+		return nil, err
+	}
+	f := &File{Log: log}
+	if err := f.readDocuments(); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), log.Close())
+	}
+	return f, nil
+}
+
+// checkKind returns an error if a file does not even begin like one from Write.
+func checkKind(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close() // it is only read
+	begin := make([]byte, 2)
+	if _, err := io.ReadFull(file, begin); err != nil || begin[0] != 0x1f || begin[1] != 0x8b { // gzip
+		return fmt.Errorf("%w: %s is no file from riskprop audit export", ErrOther, path)
+	}
+	return nil
+}
+
+// readDocuments reads what the file says of itself.
+func (f *File) readDocuments() error {
+	text := f.Log.Document(contentsFile)
+	if text == nil || f.Log.Document(consortiumFile) == nil {
+		return fmt.Errorf("%w: it has no %s or no %s: use one from riskprop audit export", ErrOther, contentsFile, consortiumFile)
+	}
+	if err := json.Unmarshal(text, &f.Contents); err != nil {
+		return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
+	}
+	if f.Version != version || !schema.Speaks(f.Protocol) {
+		return fmt.Errorf("%w: it has version %d and protocol %d, and this program reads version %d and protocols %d to %d: "+
+			"use riskprop %s, which has written it",
+			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol5, schema.Version(f.Software))
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(new(Contents)); err != nil {
+		return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
+	}
+	if err := schema.ValidateName(f.Reader); err != nil {
+		return fmt.Errorf("%w: %s: reader: %w", ErrOther, contentsFile, err)
+	}
+	if len(f.Sessions) > maxSessions {
+		return fmt.Errorf("%w: %s: it has %d sessions, and %d are possible", ErrOther, contentsFile, len(f.Sessions), maxSessions)
+	}
+	for i, name := range f.Sessions {
+		if slices.Contains(f.Sessions[:i], name) {
+			return fmt.Errorf("%w: %s: the session %s is there twice", ErrOther, contentsFile, name.Session)
+		}
+		slot := schema.Slot{Session: name.Session, Proto: name.Protocol, To: schema.All, From: "x"}
+		if err := slot.Validate(); err != nil {
+			return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
+		}
+	}
+	var err error
+	f.Consortium, err = config.ParseConsortium(consortiumFile, f.Log.Document(consortiumFile))
+	return err
+}

@@ -1,0 +1,112 @@
+package evidence_test
+
+import (
+	"context"
+	"crypto/ed25519"
+	"fmt"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/internal/evidence"
+	"riskprop/schema"
+)
+
+// found is a store that counts the records that it gets.
+type found map[string]int
+
+func (f found) Has(subject string) bool { return f[subject] > 0 }
+func (f found) Add(r bus.Record) error  { f[r.Subject]++; return nil }
+func part(to string, i int) string      { return fmt.Sprintf("risk.s.keygen.0.%s.bob.%d", to, i) }
+func session(r *schema.Roster) []party.Session {
+	return []party.Session{{Proto: schema.Keygen, ID: "s", Roster: r}}
+}
+
+// listing returns a log on which bob has signed a head that lists parts, and has written those that
+// are there.
+func listing(t *testing.T, refs []schema.Ref, there ...string) (*mem.Store, *schema.Roster) {
+	t.Helper()
+	var members []schema.Member
+	var keys []ed25519.PrivateKey
+	for i, name := range []string{"alice", "bob", "charlie"} {
+		key := ed25519.NewKeyFromSeed([]byte(fmt.Sprintf("%032d", i)))
+		keys = append(keys, key)
+		members = append(members, schema.Member{Name: name, Sign: [32]byte(key.Public().(ed25519.PublicKey)), Seal: [32]byte{9, byte(i)}})
+	}
+	roster, err := schema.NewRoster(members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := mem.NewStore()
+	log := store.Open(nil)
+	head := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "bob", Part: schema.HeadPart}
+	for _, subject := range append(there, head.Subject()) {
+		data := []byte("x")
+		if subject == head.Subject() {
+			data = schema.SignHead(head, schema.Head{Parts: refs}, keys[1])
+		}
+		if err := log.Append(t.Context(), subject, data); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return store, roster
+}
+
+// refs lists n parts for each recipient.
+func refs(n int, recipients ...string) (list []schema.Ref) {
+	for _, to := range recipients {
+		for range n {
+			list = append(list, schema.NewRef(to, []byte("x")))
+		}
+	}
+	return list
+}
+
+// TestMissingParts: a member that signs a thousand parts and writes none does not keep a reader
+// busy. It cannot hide what it has written for others either.
+func TestMissingParts(t *testing.T) {
+	store, roster := listing(t, refs(330, "alice", "all", "charlie"), part("all", 0), part("all", 1), part("charlie", 0))
+	asked := 0
+	log := store.Open(func(s mem.Step) error {
+		if s.Op == mem.Get && s.Phase == mem.Before {
+			asked++
+		}
+		return nil
+	})
+	out := make(found)
+	reader := evidence.Reader{Log: log, Name: "alice"}
+	if err := reader.Read(t.Context(), session(roster), out); err != nil {
+		t.Fatal(err)
+	}
+	if len(out) != 3 || out[part("all", 0)] != 1 || out[part("all", 1)] != 1 || asked > 30 {
+		t.Errorf("%d parts were looked for, and %v was found", asked, out)
+	}
+}
+
+// lagging is a log whose replicas lag behind: it has a part only when it is asked again.
+type lagging struct {
+	bus.Log
+	asked map[string]bool
+}
+
+func (l lagging) Get(ctx context.Context, subject string) ([]byte, error) {
+	if !l.asked[subject] {
+		l.asked[subject] = true
+		return nil, bus.ErrNone
+	}
+	return l.Log.Get(ctx, subject)
+}
+
+// TestLaggingReplica: a reader with patience gets everything.
+func TestLaggingReplica(t *testing.T) {
+	store, roster := listing(t, refs(2, "all"), part("all", 0), part("all", 1))
+	for patience, want := range map[time.Duration]int{0: 1, time.Hour: 3} {
+		out := make(found)
+		reader := evidence.Reader{Log: lagging{store.Open(nil), make(map[string]bool)}, Patience: patience}
+		if err := reader.Read(t.Context(), session(roster), out); err != nil || len(out) != want {
+			t.Errorf("%v, %v", out, err)
+		}
+	}
+}

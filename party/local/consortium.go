@@ -1,0 +1,212 @@
+package local
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/node"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// Consortium holds the parties of all banks. They share nothing but the log: each has its own
+// identity, connection and machine, and trusts the others no more than over a network. Its methods
+// must not be called concurrently.
+type Consortium struct {
+	// Observe receives the events of all members, from their goroutines. It may be nil.
+	Observe func(node.Event)
+
+	roster   *schema.Roster
+	publics  []config.Public // of the members
+	members  []*member       // in the roster's order
+	sessions []party.Session // that have ended with a result
+	server   *logServer      // nil in tests
+	hooks    client.Hooks
+}
+
+// member is the party of one bank.
+type member struct {
+	bank     string
+	identity *party.Identity
+	log      bus.Log
+	written  int64 // bytes on the log
+}
+
+// Start starts a server in this process, which opens no port and keeps its store in a temporary
+// folder, and gives every bank a new identity. The caller calls Close.
+func Start(ctx context.Context, banks []string, hooks client.Hooks) (*Consortium, error) {
+	server, err := startServer(ctx, banks, hooks.Logger)
+	if err != nil {
+		return nil, err
+	}
+	c, err := newConsortium(banks, func(bank string) (bus.Log, error) { return server.Open(ctx, bank) }, hooks)
+	if err != nil {
+		return nil, errors.Join(err, server.Stop())
+	}
+	c.server = server
+	return c, nil
+}
+
+// Close stops the server and removes its store.
+func (c *Consortium) Close() error { return c.server.Stop() }
+
+// newConsortium gives every bank a new identity, and a connection to the log by open.
+func newConsortium(banks []string, open func(bank string) (bus.Log, error), hooks client.Hooks) (*Consortium, error) {
+	c := &Consortium{hooks: hooks}
+	var public []schema.Member
+	for _, bank := range slices.Sorted(slices.Values(banks)) {
+		secret, err := config.NewIdentity(bank, config.Member, rand.Reader)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", bank, err)
+		}
+		m := &member{bank: bank}
+		if m.identity, err = secret.Party(); err == nil {
+			m.log, err = open(bank)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", bank, err)
+		}
+		c.members, c.publics, public = append(c.members, m), append(c.publics, secret.Public()), append(public, m.identity.Public())
+	}
+	var err error
+	c.roster, err = schema.NewRoster(public)
+	return c, err
+}
+
+// GenerateKey runs a key generation, and sets the roster in the manifest. The results are sorted by
+// bank.
+func (c *Consortium) GenerateKey(ctx context.Context, manifest *schema.KeygenManifest) ([]*keygen.Done, error) {
+	manifest.Roster = c.roster.Digest()
+	return runSession[*keygen.Done](ctx, c, func(i int) (*party.Machine, error) {
+		var fresh [32]byte
+		rand.Read(fresh[:]) // never fails
+		return keygen.NewMachine(*manifest, c.roster, c.members[i].identity, fresh)
+	})
+}
+
+// Propagate runs a propagation with the result of GenerateKey, and sets the roster and the key in
+// the manifest. Ledgers and results are sorted by bank.
+func (c *Consortium) Propagate(
+	ctx context.Context, manifest *schema.PropagateManifest, keys []*keygen.Done, ledgers []*ledger.Ledger,
+) ([]*propagate.Done, error) {
+	if len(keys) != len(c.members) || len(ledgers) != len(c.members) {
+		return nil, fmt.Errorf("%d shares and %d ledgers for %d banks", len(keys), len(ledgers), len(c.members))
+	}
+	manifest.Roster, manifest.Key = c.roster.Digest(), keys[0].ID
+	return runSession[*propagate.Done](ctx, c, func(i int) (*party.Machine, error) {
+		return propagate.NewMachine(propagate.Config{
+			Manifest: *manifest, Roster: c.roster, Key: keys[i].Key, KeyID: keys[i].ID, Share: keys[i].Share, Ledger: ledgers[i],
+		}, c.members[i].identity)
+	})
+}
+
+// runSession runs a session of all members, and returns the final round of each.
+func runSession[R party.Round](ctx context.Context, c *Consortium, begin func(member int) (*party.Machine, error)) ([]R, error) {
+	machines := make([]*party.Machine, len(c.members))
+	for i, m := range c.members {
+		var err error
+		if machines[i], err = begin(i); err != nil {
+			return nil, fmt.Errorf("%s: %w", m.bank, err)
+		}
+		machines[i].Software = config.Build()
+	}
+	if err := c.runNodes(ctx, machines); err != nil {
+		return nil, err
+	}
+	c.sessions = append(c.sessions, machines[0].Session())
+	results := make([]R, len(machines))
+	for i, machine := range machines {
+		results[i] = machine.Round().(R) // it has ended with a result
+	}
+	return results, nil
+}
+
+// runNodes runs a node for every member until all have ended. It returns the error that caused the
+// others.
+func (c *Consortium) runNodes(ctx context.Context, machines []*party.Machine) error {
+	all, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	failures := failures{cancel: cancel}
+	var running sync.WaitGroup
+	for i, m := range c.members {
+		running.Go(func() {
+			stats, err := node.Run(all, node.Config{
+				Log: m.log, Roster: c.roster, Machine: machines[i],
+				Logger: c.hooks.Logger,
+				Observe: func(e node.Event) {
+					if e.Kind == node.Began && i == 0 && c.hooks.Progress != nil {
+						text := fmt.Sprintf("%-9s  round %d: %s", machines[0].Session().Proto, e.Round+1, e.Name)
+						c.hooks.Progress(client.Event{Text: text, Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
+					}
+					if c.Observe != nil {
+						c.Observe(e)
+					}
+				},
+			})
+			m.written += stats.Bytes
+			if err != nil {
+				failures.add(fmt.Errorf("%s: %w", m.bank, err))
+			}
+		})
+	}
+	running.Wait()
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	return failures.cause()
+}
+
+// BytesWritten returns how much every bank has written to the log.
+func (c *Consortium) BytesWritten() map[string]int64 {
+	written := make(map[string]int64)
+	for _, m := range c.members {
+		written[m.bank] = m.written
+	}
+	return written
+}
+
+// failures finds the member's error that caused the others.
+type failures struct {
+	cancel context.CancelCauseFunc // ends the other members
+
+	mu    sync.Mutex
+	first error // a member's own
+	told  error // another member's abort
+}
+
+// add notes a member's error. If that is another member's abort, the trouble began elsewhere, and the
+// others will read the abort as well. Otherwise they are cancelled.
+func (f *failures) add(err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	var aborted *party.Aborted
+	switch {
+	case errors.As(err, &aborted):
+		if f.told == nil {
+			f.told = err
+		}
+	case f.first == nil:
+		f.first = err
+		f.cancel(err)
+	}
+}
+
+// cause returns the error that caused the others, or nil.
+func (f *failures) cause() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.first != nil {
+		return f.first
+	}
+	return f.told
+}

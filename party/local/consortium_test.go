@@ -1,0 +1,188 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/node"
+	"riskprop/schema"
+)
+
+var banks = []string{"charlie", "alice", "bob"}
+
+// ledgers are three banks with an account each, and one transaction that bob does not list.
+func ledgers(t *testing.T) (list []*ledger.Ledger) {
+	t.Helper()
+	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	for _, b := range [][3]string{{"alice", "a,0.9", "a,alice,b,bob,10\n"}, {"bob", "b,0.1"}, {"charlie", "c,0.3"}} {
+		files := ledger.Files{Accounts: ledger.File{Data: []byte("id,risk_score\n" + b[1] + "\n")}, Transactions: ledger.File{Data: []byte(header + b[2])}}
+		l, err := files.Read(small.Rules(), b[0], banks)
+		if err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, l)
+	}
+	return list
+}
+
+// small is one iteration with a short key.
+var small = config.Parameters{KeyBits: 256, Delta: []float64{0.5}}
+
+func smallKey(t *testing.T) *schema.KeygenManifest {
+	t.Helper()
+	m, err := small.Keygen(len(banks))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &m
+}
+
+// inMemory makes a consortium over a log in memory. The hook may be nil.
+func inMemory(t *testing.T, hook func(bank string, step mem.Step) error) *Consortium {
+	t.Helper()
+	store := mem.NewStore()
+	open := func(bank string) (bus.Log, error) {
+		return store.Open(func(step mem.Step) error {
+			if hook == nil {
+				return nil
+			}
+			return hook(bank, step)
+		}), nil
+	}
+	c, err := newConsortium(banks, open, client.Hooks{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+var errDisk = errors.New("the disk is on fire")
+
+// TestOneFails: where one member's log fails, all others end, and the error is that member's,
+// whatever the others say.
+func TestOneFails(t *testing.T) {
+	for _, culprit := range []string{"alice", "bob", "charlie"} {
+		for _, op := range []mem.Op{mem.Append, mem.Get, mem.Deliver} {
+			for _, phase := range []mem.Phase{mem.Before, mem.After} {
+				c := inMemory(t, func(bank string, step mem.Step) error {
+					if bank == culprit && step.Op == op && step.Phase == phase && strings.Contains(step.Subject, ".1.") {
+						return errDisk
+					}
+					return nil
+				})
+				_, err := c.GenerateKey(t.Context(), smallKey(t))
+				if !errors.Is(err, errDisk) || !strings.HasPrefix(err.Error(), culprit+": ") || errors.Is(err, context.Canceled) {
+					t.Errorf("%s, %s, %s: %v", culprit, op, phase, err)
+				}
+			}
+		}
+	}
+}
+
+// TestRefusal: a member that does not go on tells its operator why, and the others only that. The
+// operator's text is shown.
+func TestRefusal(t *testing.T) {
+	c := inMemory(t, nil)
+	keys, err := c.GenerateKey(t.Context(), smallKey(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, err := small.Propagate(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.FailOnMismatch = true
+	_, err = c.Propagate(t.Context(), &m, keys, ledgers(t))
+	if err == nil || !strings.HasPrefix(err.Error(), "alice: ") && !strings.HasPrefix(err.Error(), "bob: ") || !strings.Contains(err.Error(), "the transactions with ") {
+		t.Errorf("%v", err)
+	}
+}
+
+// TestFailures: a member's own error goes before what another's last word made of a member,
+// whichever comes first.
+func TestFailures(t *testing.T) {
+	told := &party.Aborted{By: "bob", Reason: "reasons"}
+	own := errors.New("own")
+	for _, c := range []struct {
+		errs []error
+		want error
+	}{
+		{nil, nil}, {[]error{own}, own}, {[]error{told}, told}, {[]error{told, own, context.Canceled}, own}, {[]error{own, told, errDisk}, own},
+	} {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		f := failures{cancel: cancel}
+		for _, err := range c.errs {
+			f.add(err)
+		}
+		if got := f.cause(); got != c.want {
+			t.Errorf("%v: %v", c.errs, got)
+		}
+		if ended := ctx.Err() != nil; ended != slices.Contains(c.errs, own) {
+			t.Errorf("%v: the others were ended: %v", c.errs, ended)
+		}
+	}
+}
+
+// TestMembersShareNothing: every bank has an identity of its own, another one in every run.
+func TestMembersShareNothing(t *testing.T) {
+	seen := make(map[[32]byte]bool)
+	for range 2 {
+		c := inMemory(t, nil)
+		if names := c.roster.Names(); !slices.Equal(names, []string{"alice", "bob", "charlie"}) {
+			t.Errorf("%v", names)
+		}
+		for i, m := range c.members {
+			if m.bank != c.roster.Member(i).Name {
+				t.Errorf("member %d is %s", i, m.bank)
+			}
+			seen[m.identity.Public().Sign] = true
+		}
+	}
+	if len(seen) != 6 {
+		t.Errorf("%d identities", len(seen))
+	}
+}
+
+// TestNoConsortium: what keeps a consortium, or a session, from beginning names the bank.
+func TestNoConsortium(t *testing.T) {
+	_, err := newConsortium(banks, func(bank string) (bus.Log, error) { return nil, errDisk }, client.Hooks{})
+	if !errors.Is(err, errDisk) || !strings.HasPrefix(err.Error(), "alice: ") {
+		t.Errorf("%v", err)
+	}
+	open := func(string) (bus.Log, error) { return mem.NewStore().Open(nil), nil }
+	if _, err = newConsortium([]string{"alice", "all", "bob"}, open, client.Hooks{}); err == nil || !strings.HasPrefix(err.Error(), "all: ") {
+		t.Errorf("%v", err)
+	}
+	if _, err = newConsortium(banks[:1], open, client.Hooks{}); err == nil {
+		t.Error("a consortium of one")
+	}
+	c := inMemory(t, nil)
+	manifest := smallKey(t)
+	manifest.Session = "no session"
+	if _, err := c.GenerateKey(t.Context(), manifest); err == nil || !strings.HasPrefix(err.Error(), "alice: ") {
+		t.Errorf("%v", err)
+	}
+}
+
+// TestStopping: where a run is stopped from outside, the error is the cause that was given.
+func TestStopping(t *testing.T) {
+	c := inMemory(t, nil)
+	cause := errors.New("enough")
+	ctx, cancel := context.WithCancelCause(t.Context())
+	c.Observe = func(node.Event) { cancel(cause) }
+	if _, err := c.GenerateKey(ctx, smallKey(t)); err != cause {
+		t.Errorf("%v", err)
+	}
+	if ctx.Err() == nil {
+		t.Error("no round began")
+	}
+}

@@ -1,0 +1,29 @@
+package local
+
+import (
+	"context"
+	"crypto/rand"
+
+	"riskprop/party/config"
+	"riskprop/party/internal/evidence"
+)
+
+// auditorName is who exports the evidence of a demo. It cannot read what is sealed.
+const auditorName = "demo-auditor"
+
+// WriteEvidence writes the sessions that have ended to a new file, as an auditor would export them.
+func (c *Consortium) WriteEvidence(ctx context.Context, path string) error {
+	operator, err := config.NewIdentity("demo-operator", config.Operator, rand.Reader)
+	if err != nil {
+		return err
+	}
+	consortium, err := config.NewConsortium(append(c.publics, operator.Public()), 0)
+	if err != nil {
+		return err
+	}
+	log, err := c.server.Open(ctx, auditorName)
+	if err != nil {
+		return err
+	}
+	return evidence.Write(ctx, path, consortium, evidence.Reader{Log: log, Name: auditorName}, c.sessions, func(int64) {})
+}

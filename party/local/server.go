@@ -1,0 +1,80 @@
+// Package local runs the parties of all banks in this process, on an embedded server, one session at
+// a time. riskprop.Local does a whole run with it in one call.
+package local
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/bus/natsserver"
+	"riskprop/party/config"
+)
+
+// logServer is the log's server, in this process, with its store in a temporary folder.
+type logServer struct {
+	dir     string
+	server  *natsserver.Server
+	logger  zerolog.Logger
+	closers []func()
+}
+
+// startServer starts a server and creates the log of some banks. The caller stops it.
+func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*logServer, error) {
+	dir, err := os.MkdirTemp("", "riskprop-log-*")
+	if err != nil {
+		return nil, fmt.Errorf("make a folder for the log: %w", err)
+	}
+	s := &logServer{dir: dir, logger: logger}
+	if s.server, err = natsserver.Start(natsserver.Config{StoreDir: dir, Name: "riskprop", Logger: logger}); err != nil {
+		return nil, errors.Join(err, s.Stop())
+	}
+	if err := s.createLog(ctx, banks); err != nil {
+		return nil, errors.Join(err, s.Stop())
+	}
+	return s, nil
+}
+
+// createLog creates the log on the server.
+func (s *logServer) createLog(ctx context.Context, banks []string) error {
+	connection, err := jet.ConnectInProcess(s.server, "operator", s.asyncError("operator"))
+	if err != nil {
+		return err
+	}
+	defer connection.Close()
+	return jet.Prepare(ctx, connection, jet.LogConfig{Name: config.DefaultLog, Members: banks, Auditors: []string{auditorName}})
+}
+
+// Open connects a bank to the log.
+func (s *logServer) Open(ctx context.Context, bank string) (bus.Log, error) {
+	connection, err := jet.ConnectInProcess(s.server, bank, s.asyncError(bank))
+	if err != nil {
+		return nil, err
+	}
+	s.closers = append(s.closers, connection.Close)
+	return jet.New(ctx, connection, jet.Config{Stream: config.DefaultLog, Party: bank, Auditor: bank == auditorName})
+}
+
+// asyncError returns a function that logs the events of a connection.
+func (s *logServer) asyncError(name string) func(error) {
+	return func(err error) { s.logger.Debug().Str("connection", name).Err(err).Msg("nats") }
+}
+
+// Stop closes the connections, stops the server and removes the store.
+func (s *logServer) Stop() error {
+	for _, closeConnection := range s.closers {
+		closeConnection()
+	}
+	if s.server != nil {
+		s.server.Shutdown()
+	}
+	if err := os.RemoveAll(s.dir); err != nil {
+		return fmt.Errorf("remove the log's folder: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+// Package testbed has consortiums for tests: one with files and a server, and one whose sessions
+// run in lock step without either.
+package testbed
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"riskprop/party/internal/scrypt"
+
+	"riskprop/bus/disk"
+	"riskprop/party/config"
+)
+
+// KnownIdentities returns three members, an operator and an auditor that are the same in every run,
+// so that whole sessions are.
+func KnownIdentities(t testing.TB) ([]*config.Identity, *config.Consortium) {
+	t.Helper()
+	random := rand.NewChaCha8([32]byte{74})
+	var ids []*config.Identity
+	var publics []config.Public
+	for _, c := range []struct {
+		name string
+		role config.Role
+	}{{"alice", config.Member}, {"bob", config.Member}, {"charlie", config.Member}, {"oscar", config.Operator}, {"audrey", config.Auditor}} {
+		id, err := config.NewIdentity(c.name, c.role, random)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids, publics = append(ids, id), append(publics, id.Public())
+	}
+	consortium, err := config.NewConsortium(publics, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ids, consortium
+}
+
+// WriteIdentity writes a new identity file to which only its owner has access. It is encrypted
+// unless passphrase is nil.
+func WriteIdentity(path string, id *config.Identity, passphrase []byte) error {
+	data, err := config.EncodeIdentity(id, passphrase)
+	if err != nil {
+		return fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	defer clear(data)
+	return disk.Create(path, data, disk.Secret)
+}
+
+// UseWeakEncryption makes new files cheap to encrypt and decrypt. It is for TestMain, and panics
+// outside a test binary.
+func UseWeakEncryption() {
+	if !testing.Testing() {
+		panic("testbed: weak encryption outside a test")
+	}
+	scrypt.WorkFactor = 4
+}

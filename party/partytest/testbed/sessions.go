@@ -1,0 +1,258 @@
+package testbed
+
+import (
+	"cmp"
+	"fmt"
+	"testing"
+
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/partytest"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// Sessions is a consortium of three members whose sessions run in lock step, as far as a test
+// wants.
+type Sessions struct {
+	T          *testing.T
+	ids        []*party.Identity
+	Consortium *config.Consortium
+	Log        *partytest.Log
+	readers    []*partytest.Reader
+	other      bool // the members bring something else, which changes everything that they send
+
+	// Alter changes what a member sends, by its name; see partytest.Cheat.
+	Alter map[string]func(round string, chunk party.Chunk) party.Chunk
+	// PerPage makes the pages of a member smaller, by its name; see party.Machine.
+	PerPage map[string]int
+}
+
+func NewSessions(t *testing.T) *Sessions {
+	t.Helper()
+	all, consortium := KnownIdentities(t)
+	s := &Sessions{T: t, Consortium: consortium, Log: partytest.NewLog(consortium.Roster())}
+	for _, one := range all[:3] {
+		id, err := one.Party()
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.ids = append(s.ids, id)
+	}
+	return s
+}
+
+// session returns a session, given the rest of its file.
+func (s *Sessions) session(kind, id, rest string) *config.Session {
+	s.T.Helper()
+	text := fmt.Sprintf("version: 1\nkind: %s\nsession: %s\n%s", kind, id, rest)
+	parsed, err := config.ParseSession("session.yaml", []byte(text))
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	return parsed
+}
+
+// Keys returns a key generation that needs a few attempts.
+func (s *Sessions) Keys() *config.Session {
+	return s.session("keygen", "keys-2026", "key_bits: 256\nbatch: 5\ntrial_to: 153\n")
+}
+
+// Run returns a propagation over two periods, with two iterations each.
+func (s *Sessions) Run() *config.Session {
+	return s.session("propagate", "run-2026", "key_session: keys-2026\nperiods: 2\niterations: 2\ndelta: 0.5\ndeadline: 2026-12-31T18:00:00Z\nrules: reference\n")
+}
+
+// begin starts every member's party.
+func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, [32]byte, error)) {
+	s.T.Helper()
+	s.readers = nil
+	for i, identity := range s.ids {
+		round, input, err := first(i)
+		if err != nil {
+			s.T.Fatal(err)
+		}
+		if alter := s.Alter[s.Consortium.Roster().Member(i).Name]; alter != nil {
+			round = partytest.Cheat(round, alter)
+		}
+		if s.other {
+			input = [32]byte{1}
+		}
+		session := party.Session{Proto: proto, ID: id, Roster: s.Consortium.Roster()}
+		m, err := party.NewMachine(session, identity, input, round)
+		if err != nil {
+			s.T.Fatal(err)
+		}
+		m.PerPage = cmp.Or(s.PerPage[s.Consortium.Roster().Member(i).Name], m.PerPage)
+		s.readers = append(s.readers, partytest.NewReader(s.Log, m))
+	}
+}
+
+// BeginKeys starts the key generation.
+func (s *Sessions) BeginKeys() {
+	s.T.Helper()
+	manifest, err := s.Keys().KeygenManifest(s.Consortium)
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	s.begin(schema.Keygen, "keys-2026", func(int) (party.Round, [32]byte, error) {
+		first, err := keygen.Start(manifest, s.Consortium.Roster())
+		return first, keygen.Input(manifest), err
+	})
+}
+
+// BeginRun starts the propagation, with the key that was just generated.
+func (s *Sessions) BeginRun() {
+	s.T.Helper()
+	var keys []*keygen.Done
+	for _, r := range s.readers {
+		keys = append(keys, r.Machine.Round().(*keygen.Done))
+	}
+	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	s.begin(schema.Propagate, "run-2026", func(i int) (party.Round, [32]byte, error) {
+		name := s.Consortium.Roster().Member(i).Name
+		transactions := header
+		if name != "charlie" {
+			transactions += "x,alice,x,bob,10\n"
+		}
+		manifest, err := s.Run().PropagateManifest(s.Consortium, keys[i].ID)
+		if err != nil {
+			return nil, [32]byte{}, err
+		}
+		l, err := ledger.Read(propagate.Rules(manifest), name, s.Consortium.Roster().Names(), ledger.File{Name: "accounts", Data: []byte("id,risk_score\nx,0.5\n")},
+			ledger.File{Name: "transactions", Data: []byte(transactions)})
+		if err != nil {
+			return nil, [32]byte{}, err
+		}
+		c := propagate.Config{Manifest: manifest, Roster: s.Consortium.Roster(), Key: keys[i].Key, KeyID: keys[i].ID, Share: keys[i].Share, Ledger: l}
+		first, err := propagate.Start(c)
+		return first, c.Input(), err
+	})
+}
+
+// Play lets all members do what they can, in turn. A member with a limit stops when it comes to
+// that round.
+func (s *Sessions) Play(limits map[string]int) {
+	s.T.Helper()
+	for moved := true; moved; {
+		moved = false
+		for i, r := range s.readers {
+			limit, limited := limits[s.Consortium.Roster().Member(i).Name]
+			for !limited || r.Machine.Number() < limit {
+				stepped, err := r.Step()
+				if err != nil {
+					s.T.Fatal(err)
+				}
+				if !stepped {
+					break
+				}
+				moved = true
+			}
+		}
+	}
+}
+
+// PlayToTheEnd lets all members do what they can. Those that find an error tell the others, and
+// stop.
+func (s *Sessions) PlayToTheEnd() {
+	s.T.Helper()
+	stopped := make([]bool, len(s.readers))
+	for moved := true; moved; {
+		moved = false
+		for i, r := range s.readers {
+			for !stopped[i] {
+				stepped, err := r.Step()
+				if effect, due := r.Machine.AbortFor(err); due {
+					s.put(effect.Slot.Subject(), effect.Data)
+				}
+				if stopped[i] = err != nil; stopped[i] || !stepped {
+					break
+				}
+				moved = true
+			}
+		}
+	}
+}
+
+// Everybody returns the same limit for all members.
+func Everybody(round int) map[string]int {
+	return map[string]int{"alice": round, "bob": round, "charlie": round}
+}
+
+// Until plays until alice comes to a round with this name.
+func (s *Sessions) Until(name string) {
+	s.T.Helper()
+	for s.readers[0].Machine.Name() != name {
+		before := s.readers[0].Machine.Number()
+		s.Play(Everybody(before + 1))
+		if s.readers[0].Machine.Number() == before {
+			s.T.Fatalf("no round %s", name)
+		}
+	}
+}
+
+// Reader returns a member's reader.
+func (s *Sessions) Reader(name string) *partytest.Reader {
+	s.T.Helper()
+	i, ok := s.Consortium.Roster().Index(name)
+	if !ok {
+		s.T.Fatalf("no member %s", name)
+	}
+	return s.readers[i]
+}
+
+// Settle lets members vote to go on without those that are missing.
+func (s *Sessions) Settle(names ...string) {
+	s.T.Helper()
+	for _, name := range names {
+		if ok, err := s.Reader(name).Settle(); !ok || err != nil {
+			s.T.Fatal(ok, err)
+		}
+	}
+}
+
+// Abort lets a member abort.
+func (s *Sessions) Abort(name, culprit, reason string) {
+	s.T.Helper()
+	effect, ok := s.Reader(name).Machine.Abort(culprit, reason)
+	if !ok {
+		s.T.Fatal("nothing to say")
+	}
+	s.put(effect.Slot.Subject(), effect.Data)
+}
+
+func (s *Sessions) put(subject string, data []byte) {
+	s.T.Helper()
+	if err := s.Log.Put(subject, data); err != nil {
+		s.T.Fatal(err)
+	}
+}
+
+// Split writes a member's head of the current round with another transcript.
+func (s *Sessions) Split(name string) {
+	s.T.Helper()
+	other := NewSessions(s.T)
+	other.other = true
+	other.BeginKeys()
+	number := s.Reader(name).Machine.Number()
+	other.Play(Everybody(number))
+	other.Play(Everybody(number + 1))
+	slot := schema.Slot{Session: "keys-2026", Proto: schema.Keygen, Round: number, To: schema.All, From: name, Part: schema.HeadPart}
+	s.put(slot.Subject(), other.Log.Records[slot.Subject()])
+}
+
+// Store returns a copy of the log that can be followed.
+func (s *Sessions) Store() *mem.Store {
+	s.T.Helper()
+	store := mem.NewStore()
+	log := store.Open(nil)
+	for _, subject := range s.Log.Order {
+		if err := log.Append(s.T.Context(), subject, s.Log.Records[subject]); err != nil {
+			s.T.Fatal(err)
+		}
+	}
+	return store
+}

@@ -1,0 +1,206 @@
+package testbed
+
+import (
+	"bytes"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/certificate"
+	"riskprop/bus/jet"
+	"riskprop/bus/natsserver"
+	"riskprop/bus/serverconf"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// Site is a consortium with its files in a temporary folder, which becomes the current one, and a
+// server.
+type Site struct {
+	T          *testing.T
+	IDs        map[string]*config.Identity
+	Consortium *config.Consortium
+	Hub        serverconf.Config
+	Edit       func(string) string // changes the server's configuration; may be nil
+	Plain      bool                // without TLS
+	Host       string              // of the server's certificate
+	Born       time.Time           // when the certificate begins
+	Server     *natsserver.Server
+	URL        string
+	Log        bytes.Buffer // what the server logs; to be read when it has stopped
+}
+
+// NewSite writes the files. The server is not running yet.
+func NewSite(t *testing.T) *Site {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	ids, consortium := KnownIdentities(t)
+	c := &Site{T: t, IDs: make(map[string]*config.Identity), Consortium: consortium, Host: "127.0.0.1", Born: time.Now()}
+	c.Hub = serverconf.Config{Servers: []serverconf.Server{{Host: "127.0.0.1", StoreDir: "store"}}}
+	for _, id := range ids {
+		c.IDs[id.Name] = id
+		key := serverconf.User{Name: id.Name, NKey: id.Public().NKey}
+		switch id.Role {
+		case config.Member:
+			c.Hub.Members = append(c.Hub.Members, key)
+		case config.Auditor:
+			c.Hub.Auditor = &key
+		case config.Operator:
+			c.Hub.Operator = key
+		}
+		c.Mkdir(id.Name)
+		if err := WriteIdentity(id.Name+"/identity.yaml", id, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.Write("consortium.yaml", string(consortium.Marshal()))
+	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	for name, data := range map[string][2]string{"alice": {"a,0.9\n", "a,alice,b,bob,10\n"}, "bob": {"b,0.1\n", "a,alice,b,bob,10\n"}, "charlie": {"", ""}} {
+		c.Mkdir(name + "/data")
+		c.Write(name+"/data/accounts.csv", "id,risk_score\n"+data[0])
+		c.Write(name+"/data/transactions.csv", header+data[1])
+	}
+	return c
+}
+
+func (c *Site) Mkdir(path string) {
+	c.T.Helper()
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		c.T.Fatal(err)
+	}
+}
+
+func (c *Site) Write(path, text string) {
+	c.T.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		c.T.Fatal(err)
+	}
+}
+
+// Configure writes a party's configuration: the usual fields, some of them replaced by those given.
+// A field without a value is left out.
+func (c *Site) Configure(name string, fields ...string) {
+	c.T.Helper()
+	lines := []string{"version: 1", "name: " + name, "identity: " + name + "/identity.yaml", "consortium: consortium.yaml", "servers: [" + c.URL + "]", "ca: ca.pem"}
+	if c.IDs[name].Role == config.Member {
+		lines = append(lines, "data: "+name+"/data", "scores: scores/"+name, "keys: keys/"+name)
+	}
+	for _, field := range fields {
+		key, value, _ := strings.Cut(field, ":")
+		var rest []string
+		for _, line := range lines {
+			if !strings.HasPrefix(line, key+":") {
+				rest = append(rest, line)
+			}
+		}
+		if lines = rest; value != "" {
+			lines = append(lines, field)
+		}
+	}
+	c.Write(name+".yaml", strings.Join(lines, "\n")+"\n")
+}
+
+// Start starts the server, and creates the log if asked to.
+func (c *Site) Start(log bool) *Site {
+	c.T.Helper()
+	ca, certificates, err := certificate.Development([]string{c.Host}, c.Born)
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	c.Write("ca.pem", string(ca))
+	c.Write("cert.pem", string(certificates[0].Cert))
+	c.Write("key.pem", string(certificates[0].Key))
+	if !c.Plain {
+		c.Hub.Servers[0].Cert, c.Hub.Servers[0].Key = "cert.pem", "key.pem"
+	}
+	text, err := c.Hub.Render(0)
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	if c.Edit != nil {
+		text = c.Edit(text)
+	}
+	c.Write("nats-1.conf", text)
+	if c.Server, err = natsserver.StartFile("nats-1.conf", zerolog.New(zerolog.SyncWriter(&c.Log))); err != nil {
+		c.T.Fatal(err)
+	}
+	c.T.Cleanup(c.Server.Shutdown)
+	c.URL = c.Server.URL()
+	if log {
+		c.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error { return jet.Prepare(c.T.Context(), nc, log) })
+	}
+	return c
+}
+
+// Records returns the number of records on the log.
+func (c *Site) Records() (count uint64) {
+	c.T.Helper()
+	c.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
+		states, err := jet.Check(c.T.Context(), nc, log)
+		for _, s := range states {
+			if s.Member != "" { // the common stream has copies
+				count += s.Messages
+			}
+		}
+		return err
+	})
+	return count
+}
+
+// Publish copies the records of sessions in lock step to the server, each over its sender's
+// connection, and returns when they can be read. Like a party, it writes a head when it can read
+// those before it.
+func (c *Site) Publish(sessions *Sessions) {
+	c.T.Helper()
+	logs := make(map[string]bus.Log)
+	for _, name := range c.Consortium.Roster().Names() {
+		p := &config.Party{Name: name, Servers: []string{c.URL}, Log: config.DefaultLog, CA: "ca.pem"}
+		log, done, err := client.Dial(c.T.Context(), p, c.IDs[name], zerolog.Nop())
+		if err != nil {
+			c.T.Fatal(err)
+		}
+		defer done()
+		logs[name] = log
+	}
+	for _, subject := range sessions.Log.Order {
+		slot, err := schema.ParseSubject(subject)
+		if err != nil {
+			c.T.Fatal(err)
+		}
+		if err := logs[slot.From].Append(c.T.Context(), subject, sessions.Log.Records[subject]); err != nil {
+			c.T.Fatal(err)
+		}
+		if slot.Part == schema.HeadPart {
+			c.Settle()
+		}
+	}
+}
+
+// Settle waits until the common stream has all heads.
+func (c *Site) Settle() {
+	c.T.Helper()
+	c.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error { return jet.Settle(c.T.Context(), nc, log) })
+}
+
+// AsOperator calls do with the operator's connection and the description of the log.
+func (c *Site) AsOperator(do func(*jet.Conn, jet.LogConfig) error) {
+	c.T.Helper()
+	p := &config.Party{Name: "oscar", Servers: []string{c.URL}, Log: config.DefaultLog, CA: "ca.pem"}
+	credentials, err := client.Credentials(p, c.IDs["oscar"])
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	nc, err := jet.Dial(c.T.Context(), p.Servers, credentials)
+	if err != nil {
+		c.T.Fatal(err)
+	}
+	defer nc.Close()
+	if err := do(nc, jet.LogConfig{Name: p.Log, Members: c.Consortium.Roster().Names(), Auditors: []string{"audrey"}}); err != nil {
+		c.T.Fatal(err)
+	}
+}

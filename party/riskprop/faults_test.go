@@ -1,0 +1,209 @@
+package riskprop
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/keygen"
+	"riskprop/party/node"
+	"riskprop/party/partytest"
+	"riskprop/schema"
+)
+
+var errFull = errors.New("the disk is full")
+
+// TestPartyNamesNoAccount: warnings about the data name accounts, and what a party prints may go to
+// a log.
+func TestPartyNamesNoAccount(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-c9,charlie,acc-b1,bob,20\n")
+	for name, a := range b.succeed(t, "run.yaml") {
+		if strings.Contains(a.out, "acc-") || name == "charlie" && !strings.Contains(a.out, "1 warnings about the data") {
+			t.Errorf("%s: %s", name, a.out)
+		}
+	}
+}
+
+// cheat takes part in the key generation as charlie, who lies where nobody can tell who it was.
+func (b *banks) cheat(t *testing.T) {
+	t.Helper()
+	m, err := b.open(t.Context(), "charlie", "keys.yaml", Hooks{})
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	manifest, err := m.session.KeygenManifest(m.Consortium)
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	first, err := keygen.Start(manifest, m.roster())
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	lies := partytest.Cheat(first, func(round string, draft party.Chunk) party.Chunk {
+		if round == "moduli" {
+			draft.Data = bytes.Clone(draft.Data)
+			draft.Data[len(draft.Data)-1] ^= 1
+		}
+		return draft
+	})
+	machine, err := party.NewMachine(party.Session{Proto: schema.Keygen, ID: "keys", Roster: m.roster()}, m.identity, [32]byte{}, lies)
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	_, err = node.Run(t.Context(), node.Config{Log: b.store.Open(nil), Roster: m.roster(), Machine: machine, Logger: zerolog.Nop()})
+	if err == nil {
+		t.Error("nobody noticed")
+	}
+}
+
+// TestPartyThatMeetsNonsense: where what all have said does not fit together, and nothing tells
+// whose fault that is, the session has ended: with the same status at all, today and whenever they
+// look again. So it is for who needs its key.
+func TestPartyThatMeetsNonsense(t *testing.T) {
+	b := newBanks(t)
+	var cheating sync.WaitGroup
+	cheating.Go(func() { b.cheat(t) })
+	ended := b.take(t, t.Context(), map[string]string{"alice": "keys.yaml", "bob": "keys.yaml"}, nil)
+	cheating.Wait()
+	for name, a := range ended {
+		again, after := b.one(t.Context(), name, "keys.yaml", nil), b.one(t.Context(), name, "run.yaml", nil)
+		for what, got := range map[string]error{"the key generation": a.err, "the same again": again.err, "a propagation": after.err} {
+			if !party.VerdictOf(got).Ended() || !strings.Contains(got.Error(), "public data do not tell which") {
+				t.Errorf("%s, %s: verdict %s: %v", name, what, party.VerdictOf(got), got)
+			}
+		}
+		if a.run.outcome.Verdict != "unfit" && a.run.outcome.Verdict != "aborted" || a.run.outcome.Reason != a.err.Error() {
+			t.Errorf("%+v", a.run.outcome)
+		}
+	}
+}
+
+// TestReplayThatDisagrees: a key generation that has failed is not one that is still to end.
+func TestReplayThatDisagrees(t *testing.T) {
+	b := newBanks(t)
+	b.edit(t, "keys.yaml", "other.yaml", "kappa: 100")
+	b.take(t, t.Context(), map[string]string{"alice": "keys.yaml", "bob": "other.yaml", "charlie": "keys.yaml"}, nil)
+	records := len(b.store.Records())
+	a := b.one(t.Context(), "alice", "run.yaml", nil)
+	if !party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "kappa is 80 here and 100 at bob") {
+		t.Errorf("verdict %s: %v", party.VerdictOf(a.err), a.err)
+	}
+	if len(b.store.Records()) != records {
+		t.Error("the replay has written something")
+	}
+}
+
+// lossy is a log that has lost a part of the key generation.
+type lossy struct{ bus.Log }
+
+func (l lossy) Get(ctx context.Context, subject string) ([]byte, error) {
+	if strings.Contains(subject, ".keygen.2.") {
+		return nil, bus.ErrNone
+	}
+	return l.Log.Get(ctx, subject)
+}
+
+// TestReplayOfALogWithAHole: what the log has lost of the key generation is no verdict on the
+// propagation that needs the key.
+func TestReplayOfALogWithAHole(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	m, err := b.open(t.Context(), "alice", "run.yaml", Hooks{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.PartTimeout = time.Millisecond
+	_, err = m.KeyShare(t.Context(), lossy{b.store.Open(nil)}, "keys")
+	if party.VerdictOf(err).Ended() || err == nil || !strings.Contains(err.Error(), "whether the servers have lost data") {
+		t.Errorf("verdict %s: %v", party.VerdictOf(err), err)
+	}
+}
+
+// TestPartyTroubleWithTheLog: trouble with the log is no verdict on the session.
+func TestPartyTroubleWithTheLog(t *testing.T) {
+	for _, trouble := range []error{errFull, context.DeadlineExceeded} {
+		for _, op := range []mem.Op{mem.Append, mem.Get, mem.Deliver} {
+			b := newBanks(t)
+			b.hook = func(step mem.Step) error {
+				if step.Op == op {
+					return trouble
+				}
+				return nil
+			}
+			if a := b.one(t.Context(), "alice", "keys.yaml", nil); party.VerdictOf(a.err).Ended() || !errors.Is(a.err, trouble) {
+				t.Errorf("%s: verdict %s: %v", op, party.VerdictOf(a.err), a.err)
+			}
+		}
+	}
+}
+
+// TestPartyThatStartsTooLate: a party that has not begun before the deadline is told what to do, and has
+// not ended the session for the others.
+func TestPartyThatStartsTooLate(t *testing.T) {
+	b := newBanks(t)
+	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
+	a := b.one(t.Context(), "alice", "late.yaml", func(r *run) { r.start = time.Now() })
+	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, node.ErrLate) || !strings.Contains(a.err.Error(), "make a session with another name and a later deadline") {
+		t.Errorf("verdict %s: %v", party.VerdictOf(a.err), a.err)
+	}
+	if records := len(b.store.Records()); records != 0 {
+		t.Errorf("it has written %d records", records)
+	}
+}
+
+// TestPause: a party that is interrupted in the middle of a session says so.
+func TestPause(t *testing.T) {
+	b := newBanks(t)
+	ctx, cancel := context.WithCancelCause(t.Context())
+	a := b.one(ctx, "alice", "keys.yaml", func(*run) { go cancel(errors.New("interrupt signal received")) })
+	const want = "stopped in round 0 (agree) of keys: interrupt signal received (nothing is lost: started again, alice goes on)"
+	if !errors.As(a.err, new(*Paused)) || a.err.Error() != want {
+		t.Errorf("%v, want %s", a.err, want)
+	}
+}
+
+// TestPartyWaitsForServers: a party that is started while no server runs says so and goes on trying
+// until it is stopped.
+func TestPartyWaitsForServers(t *testing.T) {
+	b := newBanks(t)
+	text, err := os.ReadFile(b.path("alice.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.write(t, "alone.yaml", strings.Replace(string(text), ":4222", ":1", 1))
+	ctx, cancel := context.WithCancelCause(t.Context())
+	stopped := errors.New("that was enough")
+	var out bytes.Buffer
+	p, err := LoadParty(b.path("alone.yaml"), b.path("keys.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Hooks.Progress = func(e Event) {
+		if out.WriteString(e.Text); strings.Contains(e.Text, "no answer from the log") {
+			cancel(stopped)
+		}
+	}
+	_, err = p.Run(ctx)
+	if !errors.Is(err, stopped) || party.VerdictOf(err).Ended() {
+		t.Errorf("%v", err)
+	}
+	if !strings.Contains(out.String(), "tls://127.0.0.1:1: cannot reach the server") {
+		t.Errorf("%s", &out)
+	}
+}

@@ -1,0 +1,195 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"riskprop/bus/disk"
+	"riskprop/party/analysis"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/local"
+	"riskprop/party/node"
+	"riskprop/party/plain"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// Local is a whole consortium in this process, for demos and tests. It reads the data of all banks;
+// the parties still sign, seal and verify everything, as between strangers.
+type Local struct {
+	Banks      map[string]Data // by name; 3 to 31
+	Parameters Parameters
+	Evidence   string // new file for the log, for [Audit]; empty: none
+
+	// Plaintext computes the same scores without encryption, on the pooled data.
+	Plaintext bool
+
+	Hooks Hooks
+}
+
+// LocalOutcome is the outcome of [Local.Run]. Maps are by bank. With Plaintext it has only Results.
+type LocalOutcome struct {
+	Results      map[string]*analysis.Result
+	SingleSource map[string]int   // accounts with one foreign payer, whose score theirs may reveal
+	BytesWritten map[string]int64 // on the log
+	Search       *keygen.Stats    // for the key
+
+	Keygen, Propagate, Open time.Duration // of each phase, until the last party had left it
+}
+
+// localRun is one call of [Local.Run].
+type localRun struct {
+	Local
+	banks     []string         // sorted
+	ledgers   []*ledger.Ledger // in the same order
+	labels    map[string]ledger.Labels
+	keygen    schema.KeygenManifest
+	propagate schema.PropagateManifest
+	outcome   LocalOutcome
+}
+
+// Run generates a key on an embedded server, propagates the scores, and opens each bank's own.
+func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
+	r := &localRun{Local: l, banks: slices.Sorted(maps.Keys(l.Banks)), labels: make(map[string]ledger.Labels)}
+	if err := r.prepare(); err != nil {
+		return nil, err
+	}
+	var results []plain.Result
+	var err error
+	if l.Plaintext {
+		l.Hooks.Notify(client.Activity, "computing in the clear")
+		results = plain.Propagate(r.ledgers, l.Parameters.Deltas(), int(r.propagate.Periods))
+	} else if results, err = r.encrypted(ctx); err != nil {
+		return nil, err
+	}
+	r.outcome.Results = make(map[string]*analysis.Result)
+	for i, bank := range r.banks {
+		if err := context.Cause(ctx); err != nil {
+			return nil, err
+		}
+		l.Hooks.Notify(client.Activity, "ranking the accounts of %s", bank)
+		result := analysis.Joint(r.propagate, r.banks, r.ledgers[i], results[i].Matching, results[i].Scores)
+		result.Labels, r.outcome.Results[bank] = r.labels[bank].ByID, result
+	}
+	return &r.outcome, nil
+}
+
+// prepare reads the data, and checks everything that can be checked before the work begins.
+func (r *localRun) prepare() (err error) {
+	if r.Plaintext && r.Evidence != "" {
+		return errors.New("a run in plaintext leaves no evidence: leave out one of the two")
+	}
+	if n := len(r.banks); n < schema.MinMembers || n > schema.MaxMembers {
+		return fmt.Errorf("there are %d banks, but a consortium has %d to %d", n, schema.MinMembers, schema.MaxMembers)
+	}
+	if err := disk.CheckNew(r.Evidence); err != nil {
+		return err
+	}
+	if r.keygen, err = r.Parameters.Keygen(len(r.banks)); err != nil {
+		return err
+	}
+	periods := 0
+	for _, bank := range r.banks {
+		l, err := r.read(bank)
+		if err != nil {
+			return err
+		}
+		r.ledgers, periods = append(r.ledgers, l), max(periods, l.Periods())
+	}
+	r.propagate, err = r.Parameters.Propagate(periods)
+	return err
+}
+
+// read reads a bank's data and labels, and reports what is odd in them.
+func (r *localRun) read(bank string) (*ledger.Ledger, error) {
+	if err := schema.ValidateName(bank); err != nil {
+		return nil, err
+	}
+	data := r.Banks[bank]
+	if data == nil {
+		return nil, fmt.Errorf("%s has no data", bank)
+	}
+	l, err := data.Read(r.Parameters.Rules(), bank, r.banks)
+	if err != nil {
+		return nil, err
+	}
+	if dir, ok := data.(Dir); ok {
+		if r.labels[bank], err = analysis.ReadLabels(string(dir), l); err != nil {
+			return nil, err
+		}
+	}
+	if labels := r.labels[bank]; labels.ByID != nil {
+		r.Hooks.Notify(client.Remark, "%s", labels.Summary)
+	}
+	for _, w := range slices.Concat(l.Warnings, r.labels[bank].Warnings) {
+		r.Hooks.Notify(client.Warning, "%s: %s", bank, w)
+	}
+	return l, nil
+}
+
+// encrypted runs a key generation and a propagation.
+func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err error) {
+	warnOfShortKey(r.Hooks, r.keygen)
+	since := time.Now()
+	endPhase := func(name string, took *time.Duration, format string, args ...any) {
+		*took, since = time.Since(since), time.Now()
+		r.Hooks.Notify(client.Info, "  %-9s  %-46s  %6.1f s", name, fmt.Sprintf(format, args...), took.Seconds())
+	}
+	c, err := local.Start(ctx, r.banks, r.Hooks)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	keys, err := c.GenerateKey(ctx, &r.keygen)
+	if err != nil {
+		return nil, err
+	}
+	endPhase("keygen", &r.outcome.Keygen, "%d bits, any %d of the %d banks can decrypt", r.keygen.KeyBits, r.keygen.Threshold+1, len(r.banks))
+
+	var opening atomic.Int32 // parties that have come to the opening
+	c.Observe = func(e node.Event) {
+		if e.Kind == node.Began && e.Plan.Phase == propagate.Opening && int(opening.Add(1)) == len(r.banks) {
+			endPhase("propagate", &r.outcome.Propagate, "%s, delta %s",
+				human.Iterations(len(r.propagate.Delta), int(r.propagate.Periods)), deltaText(r.Parameters.Deltas()))
+		}
+	}
+	done, err := c.Propagate(ctx, &r.propagate, keys, r.ledgers)
+	if err != nil {
+		return nil, err
+	}
+	endPhase("open", &r.outcome.Open, "to every bank its own scores")
+
+	r.outcome.BytesWritten, r.outcome.Search, r.outcome.SingleSource = c.BytesWritten(), &keys[0].Stats, make(map[string]int)
+	for i, bank := range r.banks {
+		r.outcome.SingleSource[bank] = done[i].Report.SingleSource
+		results = append(results, plain.Result{Bank: bank, Scores: done[i].Scores, Matching: done[i].Report.Matching})
+	}
+	if r.Evidence != "" {
+		return results, c.WriteEvidence(ctx, r.Evidence)
+	}
+	return results, nil
+}
+
+// deltaText lists the damping of each iteration, or names it once if it is constant.
+func deltaText(deltas []float64) string {
+	if slices.Min(deltas) == slices.Max(deltas) {
+		deltas = deltas[:1]
+	}
+	return strings.ReplaceAll(strings.Trim(fmt.Sprintf("%.4g", deltas), "[]"), " ", ",")
+}
+
+func warnOfShortKey(hooks Hooks, m schema.KeygenManifest) {
+	if m.KeyBits < config.SecureKeyBits {
+		hooks.Notify(client.Warning, "a key of %d bits is not secure: use %d or more for anything but a test", m.KeyBits, config.SecureKeyBits)
+	}
+}

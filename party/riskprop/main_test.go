@@ -1,0 +1,12 @@
+package riskprop
+
+import (
+	"testing"
+
+	"riskprop/party/partytest/testbed"
+)
+
+func TestMain(m *testing.M) {
+	testbed.UseWeakEncryption()
+	m.Run()
+}

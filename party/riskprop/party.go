@@ -1,0 +1,138 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"riskprop/bus/jet"
+	"riskprop/party"
+	"riskprop/party/analysis"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/node"
+)
+
+// Party is one member's part in one session: a key generation or a propagation.
+type Party struct {
+	Config  *config.Party
+	Session *config.Session
+
+	// Data replaces the folder that the configuration names under data. It may be read more than
+	// once. With it, the configuration's scores may be empty, and then no result is written.
+	Data Data
+
+	// DryRun checks everything that the session needs, and compares the session file with those of
+	// the other members, without beginning the session.
+	DryRun bool
+
+	Hooks Hooks
+	Trace Trace
+}
+
+// Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
+type Trace struct {
+	Loaded    func(*ledger.Ledger) // the data are read and checked; nil in a key generation
+	Connected func(*jet.Log)       // the log answers; it is closed when Run returns
+	Observe   func(node.Event)     // something has happened in the session
+}
+
+// LoadParty reads the files that the command party takes as --config and --session.
+func LoadParty(configFile, sessionFile string) (*Party, error) {
+	c, err := config.Load(configFile, config.ParseParty)
+	if err != nil {
+		return nil, err
+	}
+	s, err := config.LoadSession(sessionFile)
+	if err != nil {
+		return nil, err
+	}
+	return &Party{Config: c, Session: s}, nil
+}
+
+// Run takes part in the session until it ends, waiting for servers and members as long as ctx and
+// the session's deadline allow. After a crash or a cancellation, another Run resumes from the log.
+//
+// Like the command, it refuses to sign on a log that was rolled back or replaced, to exceed
+// max_runs, and to use another month's data. Once the identity is loaded, there is an outcome even
+// if there is an error.
+func (p *Party) Run(ctx context.Context) (*Outcome, error) {
+	r, err := p.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Wipe()
+	begun := time.Now()
+	err = r.connectAndRun(ctx)
+	r.conclude(begun, err)
+	return &r.outcome, err
+}
+
+// open loads the member's identity.
+func (p *Party) open(ctx context.Context) (*run, error) {
+	if p.Config == nil || p.Session == nil {
+		return nil, errors.New("a party needs a configuration and a session: use LoadParty")
+	}
+	c, err := client.Open(ctx, p.Config, p.Hooks)
+	if err != nil {
+		return nil, err
+	}
+	identity, err := c.Member()
+	if err != nil {
+		c.Wipe()
+		return nil, err
+	}
+	return &run{Client: c, session: p.Session, identity: identity, data: p.Data, trace: p.Trace, dry: p.DryRun,
+		outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
+}
+
+// Outcome is how a party's session ended. The command party prints it as JSON.
+type Outcome struct {
+	Party    string        `json:"party"`
+	Session  string        `json:"session"`
+	Protocol string        `json:"protocol"`
+	Verdict  party.Verdict `json:"verdict"`
+	Culprit  string        `json:"culprit,omitempty"` // the member that is blamed
+	Reason   string        `json:"reason,omitempty"`  // the error, if there is no result
+	Key      string        `json:"key,omitempty"`     // id
+	Seconds  float64       `json:"seconds"`
+	Records  int           `json:"records_written"`
+	Bytes    int64         `json:"bytes_written"`
+	Noise    int           `json:"noise"`
+
+	KeyBits  int           `json:"key_bits,omitempty"`
+	Keygen   *keygen.Stats `json:"keygen,omitempty"`
+	Scores   string        `json:"scores,omitempty"` // path of the file
+	Accounts int           `json:"accounts,omitempty"`
+	Single   *int          `json:"single_source,omitempty"` // accounts with a single foreign source, whose score theirs may reveal
+	Excluded []string      `json:"excluded,omitempty"`      // members without which the scores were opened
+	Left     []Departure   `json:"left,omitempty"`          // why members have left; the session went on
+
+	Matching []analysis.Match `json:"matching,omitempty"`
+
+	// Result has the ranked scores of a propagation. It is nil if the data changed during the
+	// session; then only scores.csv is written, without ranks.
+	Result *analysis.Result `json:"-"`
+}
+
+// Departure is a member's abort, or what is wrong with its records.
+type Departure struct {
+	By      string `json:"by,omitempty"` // the member that aborted
+	Culprit string `json:"culprit,omitempty"`
+	Reason  string `json:"reason"`
+}
+
+// Paused is the error of a party that was stopped in the middle of its session.
+type Paused struct {
+	Name, Where string
+	Cause       error
+}
+
+func (p *Paused) Error() string {
+	return fmt.Sprintf("stopped in %s: %v (nothing is lost: started again, %s goes on)", p.Where, p.Cause, p.Name)
+}
+
+func (p *Paused) Unwrap() error { return p.Cause }

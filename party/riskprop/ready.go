@@ -1,0 +1,152 @@
+package riskprop
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party/client"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// readiness is what another member has said about a session before it begins. Members say so in
+// notes, so that no session is spent on a file that differs.
+type readiness struct {
+	at       time.Time
+	software string
+	outline  string
+	began    bool // it has sent something in the session itself
+}
+
+// outline has four digits for each field of a manifest, which differ where the fields do. It fits into
+// a note.
+func outline(manifest []schema.Field) string {
+	var digits strings.Builder
+	for _, f := range manifest {
+		digest := schema.Digest("riskprop/v1 outline", []byte(f.Name), []byte(f.Value))
+		digits.WriteString(hex.EncodeToString(digest[:2]))
+	}
+	return digits.String()
+}
+
+// differences returns the names of the fields in which a manifest differs from another one, of which
+// there is an outline. The result is false if that cannot be said.
+func differences(manifest []schema.Field, other string) (names []string, ok bool) {
+	own := outline(manifest)
+	if len(own) != len(other) { // the first field is the version, which decides which others there are
+		return []string{manifest[0].Name}, len(other) >= 4 && own[:4] != other[:4]
+	}
+	for i, f := range manifest {
+		if own[4*i:4*i+4] != other[4*i:4*i+4] {
+			names = append(names, f.Name)
+		}
+	}
+	return names, true
+}
+
+// readyFor begins the text of a note about a session. The outline follows.
+func readyFor(session string) string { return "ready for " + session + ", which this does not begin: " }
+
+// rehearse says to the other members that this one is ready, and compares its file with theirs.
+func (r *run) rehearse(ctx context.Context, log bus.Log) error {
+	if deadline := r.session.Deadline; !deadline.IsZero() && time.Now().After(deadline) {
+		return fmt.Errorf("the deadline of %s has passed at %s: agree on a session with another name and a later one",
+			r.session.ID, deadline.Format(human.Time))
+	}
+	manifest, err := r.manifest(ctx, log)
+	if err != nil {
+		return err
+	}
+	slot, note, err := client.Note(r.Identity, r.roster(), client.NoteSession(), readyFor(r.session.ID)+outline(manifest))
+	if err != nil {
+		return err
+	}
+	if err := log.Append(ctx, slot.Subject(), note); err != nil {
+		return err
+	}
+	others, err := r.listen(ctx, log)
+	if err != nil {
+		return err
+	}
+	until := ""
+	if !r.session.Deadline.IsZero() {
+		until = ", deadline " + r.session.Deadline.Format(human.Time)
+	}
+	r.Notify(client.Info, "%s can take part in %s %s%s.", r.Config.Name, r.session.Kind, r.session.ID, until)
+	return r.compare(manifest, others)
+}
+
+// manifest returns what this member would say first in the session, after all checks that it makes
+// before it says so.
+func (r *run) manifest(ctx context.Context, log bus.Log) ([]schema.Field, error) {
+	if r.session.Kind == schema.Keygen {
+		manifest, err := r.session.KeygenManifest(r.Consortium)
+		return manifest.Fields(), err
+	}
+	setup, err := r.setup(ctx, log)
+	if err != nil {
+		return nil, err
+	}
+	return setup.Manifest.Fields(), setup.Validate()
+}
+
+// listen returns what the other members have said last about the session.
+func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, error) {
+	others := make(map[string]readiness)
+	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(record bus.Record) error {
+		event, err := schema.Open(record.Subject, record.Data, r.roster())
+		if err != nil || event.Slot.From == r.Config.Name {
+			return nil
+		}
+		said := readiness{at: record.Time, software: event.Head.Software}
+		if event.Slot.Session == r.session.ID && event.Slot.Proto == r.session.Kind {
+			said.began = true
+		} else if event.Head.Abort == nil {
+			return nil
+		} else if text, ready := strings.CutPrefix(event.Head.Abort.Reason, readyFor(r.session.ID)); ready {
+			said.outline = text
+		} else {
+			return nil
+		}
+		others[event.Slot.From] = said
+		return nil
+	})
+	return others, err
+}
+
+// compare says which members are ready, and returns an error if the file of one of them differs.
+func (r *run) compare(manifest []schema.Field, others map[string]readiness) error {
+	var differ []string
+	for _, name := range r.others() {
+		said, known := others[name]
+		names, comparable := differences(manifest, said.outline)
+		text := "is ready, with the same file"
+		switch {
+		case !known:
+			r.Notify(client.Info, "  %-12s has not said whether it is ready: riskprop party --dry-run does that", name)
+			continue
+		case said.began:
+			text = "has begun the session"
+		case !comparable:
+			text = "runs another version of riskprop, so that the files cannot be compared"
+			differ = append(differ, name)
+		case slices.Contains(names, "roster"):
+			text = "has another consortium file: compare the fingerprints (riskprop consortium --fingerprint FILE)"
+			differ = append(differ, name)
+		case len(names) > 0:
+			text = "has another file, which differs in " + strings.Join(names, ", ")
+			differ = append(differ, name)
+		}
+		r.Notify(client.Info, "  %-12s %s (riskprop %s, %s ago)", name, text, said.software, human.Duration(max(0, time.Since(said.at).Seconds())))
+	}
+	if len(differ) > 0 {
+		slices.Sort(differ)
+		return fmt.Errorf("the session has not begun, and would fail: compare %s with %s", r.session.ID, strings.Join(differ, ", "))
+	}
+	return nil
+}

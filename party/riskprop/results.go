@@ -1,0 +1,137 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/party"
+	"riskprop/party/analysis"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// results returns the files with the scores and what they mean. For the latter it reads the data
+// again. If that fails, the scores alone are written, which nothing else can give.
+func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) []disk.File {
+	l, err := r.reloadLedger(manifest, digest)
+	if err != nil {
+		r.Notify(client.Warning, "there is nothing but the scores, without ranks and reasons: %v. Put the files back as they were and start the party again: it gets the rest", err)
+		return []disk.File{{Path: r.scoresPath(), Data: ledger.FormatScores(done.Scores)}}
+	}
+	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
+	result.Run.Consortium = r.Consortium.Fingerprint()
+	result.Labels = r.readLabels(l)
+	r.outcome.Result = result
+	return result.Files(r.session.ID)
+}
+
+// readLabels reads the labels in the bank's folder. Its reports name no account: they may go to a log.
+func (r *run) readLabels(l *ledger.Ledger) map[string]string {
+	dir, ok := r.data.(Dir)
+	if !ok {
+		return nil
+	}
+	labels, err := analysis.ReadLabels(string(dir), l)
+	switch {
+	case err != nil:
+		r.Notify(client.Warning, "the report does without the labels in %s, which cannot be read: riskprop alone says why", dir)
+		return nil
+	case labels.Warnings != nil:
+		r.Notify(client.Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
+			config.LabelsFile, dir)
+	case labels.ByID != nil:
+		r.Notify(client.Remark, "%s", labels.Summary)
+	}
+	return labels.ByID
+}
+
+// reloadLedger reads the data again, and checks that they are those with which the session began.
+func (r *run) reloadLedger(manifest schema.PropagateManifest, digest [32]byte) (*ledger.Ledger, error) {
+	l, err := r.loadLedger(propagate.Rules(manifest))
+	if err == nil && l.Digest() != digest {
+		err = fmt.Errorf("the data in %s have changed since the session began", r.Config.Data)
+	}
+	return l, err
+}
+
+// writeUnmatched writes unmatched.csv for a session that ended after the matching, so that the
+// banks can find the cause.
+func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte, m ledger.Matching) {
+	l, err := r.reloadLedger(manifest, digest)
+	if err == nil {
+		err = r.output.Write(analysis.Unmatched(r.session.ID, l, m))
+	}
+	if err != nil {
+		r.Notify(client.Warning, "cannot write %s: %v", analysis.UnmatchedFile, err)
+		return
+	}
+	r.Notify(client.Info, "No score was sent. Wrote the unmatched payments to %s", r.output.Path(r.session.ID, analysis.UnmatchedFile))
+}
+
+// reportMatching says how the bank's payments match those of each peer.
+func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matching) {
+	rules := propagate.Rules(manifest)
+	r.outcome.Matching = analysis.Matches(rules, m)
+	for _, p := range r.outcome.Matching {
+		r.Notify(client.Info, "Unmatched with %s: %s (of %d edges, %d only here, %d only there, %d with different amounts)",
+			p.Bank, p.Shares(), p.Edges, p.OnlyHere, p.OnlyThere, p.AmountsDiffer)
+		if rules.Reconcile && p.Poor() {
+			r.Notify(client.Warning, "%s", p.Warning(r.Config.Name))
+		}
+	}
+}
+
+// finish writes the results, and says what is worth knowing about them.
+func (r *run) finish(ctx context.Context, done *propagate.Done, results []disk.File) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	if err := r.output.Write(results...); err != nil {
+		return fmt.Errorf("%w: fix this and start the party again: it finds the scores on the log", err)
+	}
+	r.outcome.Scores, r.outcome.Accounts = r.output.Path(r.scoresPath()), len(done.Scores)
+	r.reportPayments(done.Report.Peers)
+	r.reportMembers(done.Report)
+	r.outcome.Single = &done.Report.SingleSource
+	r.Notify(client.Info, "Accounts with a single payer at another bank, whose score theirs may reveal: %d", done.Report.SingleSource)
+	r.Notify(client.Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.outcome.Scores)
+	return nil
+}
+
+// reportPayments says which payments were left out.
+func (r *run) reportPayments(peers []propagate.PeerCounts) {
+	for _, a := range peers {
+		if r.session.Version == schema.ManifestVersion && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
+			r.Notify(client.Warning, "transactions with %s left out: %d that only %s lists, %d that only %s lists, %d with different amounts",
+				a.Peer, a.OnlyHere, r.Config.Name, a.OnlyThere, a.Peer, a.AmountsDiffer)
+			if a.Agreed == 0 {
+				r.Notify(client.Warning, "no transaction with %s was the same in the data of both banks, so the scores lack what they paid each other: are both files for the same months, with accounts and amounts written in the same way?", a.Peer)
+			}
+		}
+		if a.LeftOut > 0 { // the other bank alone may have said so
+			r.Notify(client.Info, "Transactions with %s left out because one of the two banks lists them with a kind of leave_out: %d", a.Peer, a.LeftOut)
+		}
+	}
+}
+
+// reportMembers says which members have left or were excluded.
+func (r *run) reportMembers(report propagate.Report) {
+	for _, reason := range report.Left {
+		r.Notify(client.Warning, "the scores are complete, but %v", reason)
+		left := Departure{Culprit: party.Culprit(reason), Reason: reason.Error()}
+		var a *party.Aborted
+		if errors.As(reason, &a) {
+			left = Departure{a.By, a.Culprit, a.Reason}
+		}
+		r.outcome.Left = append(r.outcome.Left, left)
+	}
+	if r.outcome.Excluded = report.Excluded; report.Excluded != nil {
+		r.Notify(client.Warning, "the session went on without %s", strings.Join(report.Excluded, ", "))
+	}
+}

@@ -1,0 +1,323 @@
+package riskprop
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/disk"
+	"riskprop/bus/jet"
+	"riskprop/party"
+	"riskprop/party/analysis"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/node"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// run is one run of a member's party.
+type run struct {
+	*client.Client
+	session  *config.Session
+	identity *party.Identity
+	data     Data // nil: the configuration's folder
+	trace    Trace
+	patience time.Duration // see setBackPatience, which is the default
+	dry      bool
+	ledger   *ledger.Ledger // for a propagation
+	output   disk.Output    // for its scores
+	start    time.Time
+	ticks    <-chan time.Time
+	log      *jet.Log // nil before there is a connection, and in tests without one
+	outcome  Outcome
+}
+
+// conclude completes the outcome.
+func (r *run) conclude(begun time.Time, err error) {
+	r.outcome.Seconds, r.outcome.Verdict, r.outcome.Culprit = time.Since(begun).Seconds(), party.VerdictOf(err), party.Culprit(err)
+	if err != nil {
+		r.outcome.Reason = err.Error()
+	}
+	if errors.Is(err, schema.ErrDisagree) {
+		r.Notify(client.Info, "This session has ended for all parties. Agree on what differs, and begin a session with another name.")
+	}
+}
+
+// connectAndRun connects to the log and runs the session.
+func (r *run) connectAndRun(ctx context.Context) error {
+	if err := r.prepare(); err != nil {
+		return err
+	}
+	if r.trace.Loaded != nil {
+		r.trace.Loaded(r.ledger)
+	}
+	if notice := r.session.Notice(); notice != "" {
+		r.Notify(client.Info, "%s", notice)
+	}
+	timeout := jet.Forever
+	if r.dry {
+		timeout = client.KeyTimeout
+	}
+	log, done, err := r.Connect(ctx, jet.Config{RetryFor: timeout})
+	if err != nil {
+		return err
+	}
+	defer done()
+	for _, problem := range log.CheckServer(schema.MaxRecord) {
+		r.Notify(client.Warning, "%v", problem)
+	}
+	if r.log = log; r.trace.Connected != nil {
+		r.trace.Connected(log)
+	}
+	defer r.ReportOutages(ctx, log.Outage)()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	r.start, r.ticks = time.Now(), ticker.C
+	if r.dry {
+		return r.rehearse(ctx, log)
+	}
+	return r.runSession(ctx, log)
+}
+
+// prepare checks everything that can be checked before anything is sent.
+func (r *run) prepare() error {
+	if err := prepareOutput(r.watermarkFile()); err != nil {
+		return fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
+	}
+	if r.session.Kind == schema.Keygen {
+		_, err := r.session.KeygenManifest(r.Consortium)
+		return err
+	}
+	manifest, err := r.session.PropagateManifest(r.Consortium, [32]byte{})
+	if err != nil {
+		return err
+	}
+	if r.ledger, err = r.readLedger(propagate.Rules(manifest)); err != nil {
+		return err
+	}
+	if r.dry {
+		if err := analysis.CheckMembers(r.ledger, r.roster().Names()); err != nil {
+			r.Notify(client.Warning, "%v", err)
+		}
+	}
+	if r.Config.Scores == "" {
+		return nil // the scores are only returned
+	}
+	if err := r.checkFresh(manifest.Covers); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(r.Config.Scores, 0o700); err != nil { // stays, since other parties may write beside it
+		return fmt.Errorf("cannot make the folder for the scores: %w", err)
+	}
+	r.output = disk.Output{Dir: r.Config.Scores, Private: true, Shared: true}
+	return prepareOutput(r.output, analysis.JointPaths(r.session.ID)...)
+}
+
+// prepareOutput removes what killed copies of the party have left behind, and checks that files can
+// be written.
+func prepareOutput(output disk.Output, paths ...string) error {
+	for _, path := range paths {
+		if err := output.RemoveStale(path); err != nil {
+			return err
+		}
+	}
+	return output.Check(paths...)
+}
+
+// scoresPath returns the path of the results in the folder for scores.
+func (r *run) scoresPath() string { return filepath.Join(r.session.ID, config.ScoresFile) }
+
+// runSession runs the session on a log.
+func (r *run) runSession(ctx context.Context, log bus.Log) error {
+	if r.session.Kind == schema.Keygen {
+		return r.generateKey(ctx, log)
+	}
+	return r.propagate(ctx, log)
+}
+
+// generateKey takes part in a key generation.
+func (r *run) generateKey(ctx context.Context, log bus.Log) error {
+	manifest, err := r.session.KeygenManifest(r.Consortium)
+	if err != nil {
+		return err
+	}
+	if err := r.CheckKeySession(ctx, log, r.session.ID); err != nil {
+		return err
+	}
+	var fresh [32]byte
+	rand.Read(fresh[:]) // never fails
+	machine, err := keygen.NewMachine(manifest, r.roster(), r.identity, fresh)
+	if err != nil {
+		return err
+	}
+	warnOfShortKey(r.Hooks, manifest)
+	if err := r.runNode(ctx, log, machine); err != nil {
+		return err
+	}
+	done := machine.Round().(*keygen.Done) // the session has ended with a result
+	r.outcome.Key, r.outcome.KeyBits = fmt.Sprintf("%x", done.ID), done.Key.N.BitLen()
+	r.outcome.Keygen = &done.Stats
+	r.Notify(client.Info, "Key generation %s is complete: %d bits, id %s. Any %d of the %d members can decrypt.",
+		r.session.ID, r.outcome.KeyBits, r.outcome.Key, done.Key.Threshold+1, r.roster().Len())
+	r.Notify(client.Info, "Export the share of %s now (riskprop key export), and keep the file with the backup of its identity: if the log is lost, the key is lost with it.", r.Config.Name)
+	return nil
+}
+
+// setup returns what this member brings to a propagation.
+func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) {
+	key, err := r.KeyShare(ctx, log, r.session.KeySession())
+	if err != nil {
+		return propagate.Config{}, err
+	}
+	manifest, err := r.session.PropagateManifest(r.Consortium, key.ID)
+	if err != nil {
+		return propagate.Config{}, err
+	}
+	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share, Ledger: r.ledger}
+	return setup, r.checkRuns(ctx, log, manifest)
+}
+
+// propagate takes part in a propagation.
+func (r *run) propagate(ctx context.Context, log bus.Log) error {
+	setup, err := r.setup(ctx, log)
+	if err != nil {
+		return err
+	}
+	digest := r.ledger.Digest()
+	r.ledger = nil // so that its memory is freed as soon as the rounds do not need it
+	machine, err := propagate.NewMachine(setup, r.identity)
+	if err != nil {
+		return err
+	}
+	r.outcome.Key = fmt.Sprintf("%x", setup.KeyID)
+	if err := r.runNode(ctx, log, machine); err != nil {
+		if m, ok := propagate.Unaccepted(machine); ok && party.VerdictOf(err).Ended() {
+			r.reportMatching(setup.Manifest, m)
+			r.writeUnmatched(setup.Manifest, digest, m)
+		}
+		return err
+	}
+	done := machine.Round().(*propagate.Done)
+	r.reportMatching(setup.Manifest, done.Report.Matching)
+	return r.finish(ctx, done, r.results(setup.Manifest, digest, done))
+}
+
+// connected reports whether the log answers.
+func (r *run) connected() bool {
+	return r.log == nil || r.log.Connected()
+}
+
+// current reports whether the party has seen every head.
+func (r *run) current() bool {
+	return r.log == nil || r.log.Current()
+}
+
+// logTime returns the time by the log's clock.
+func (r *run) logTime(ctx context.Context) (time.Time, error) {
+	if r.log == nil {
+		return time.Time{}, errors.New("there is no log yet")
+	}
+	return r.log.Now(ctx)
+}
+
+// runNode runs the session's machine to its end, and shows what happens.
+func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) error {
+	guarded, err := r.newWatermark(log, machine)
+	if err != nil {
+		return err
+	}
+	machine.Software = config.Build()
+	r.Logger.Info().Str("version", machine.Software).Str("consortium", r.Consortium.Fingerprint()).Msg("start")
+	r.Notify(client.Info, "%s takes part in %s %s with %s.", r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
+	if guarded.before.round >= 0 {
+		r.Notify(client.Info, "It has taken part before, and resumes from the log.")
+	}
+	stats, err := node.Run(ctx, node.Config{
+		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger,
+		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace,
+		Connected: r.connected, Current: r.current, Now: r.logTime,
+		Observe: r.show,
+	})
+	r.outcome.Records, r.outcome.Bytes, r.outcome.Noise = stats.Records, stats.Bytes, stats.Noise
+	if guarded.refused != nil {
+		// The node wraps this error with "started again, the party goes on", which is wrong here.
+		return guarded.refused
+	}
+	var aborted *party.Aborted
+	if early := time.Until(r.session.Deadline); errors.As(err, &aborted) && !r.session.Deadline.IsZero() && early > client.MaxSkew &&
+		strings.Contains(aborted.Reason, "deadline") {
+		r.Notify(client.Warning, "by the clock of this machine the deadline is still %v away: if %s ended the session because of the deadline, one of the two clocks is wrong", early.Round(time.Second), aborted.By)
+	}
+	if err != nil && ctx.Err() != nil && !party.VerdictOf(err).Ended() {
+		return &Paused{r.Config.Name, fmt.Sprintf("round %d (%s) of %s", machine.Number(), machine.Name(), r.session.ID), context.Cause(ctx)}
+	}
+	return err
+}
+
+// others returns the names of the other members.
+func (r *run) others() []string {
+	var names []string
+	for _, name := range r.roster().Names() {
+		if name != r.Config.Name {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// show shows an event: the current round in place, a line for every wait.
+func (r *run) show(e node.Event) {
+	if r.trace.Observe != nil {
+		r.trace.Observe(e)
+	}
+	switch e.Kind {
+	case node.Began:
+		if !e.Plan.Final && r.Progress != nil {
+			r.Progress(Event{Text: fmt.Sprintf("round %d: %s", e.Round, e.Name), Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
+		}
+	case node.Voted:
+		if len(e.Awaited) > 0 {
+			r.Notify(client.Info, "  %s votes to go on without %s in round %d (%s)", e.Party, strings.Join(e.Awaited, ", "), e.Round, e.Name)
+		}
+	case node.Waiting:
+		r.Notify(client.Info, "  waiting for %s in round %d (%s) for %v", strings.Join(e.Awaited, ", "), e.Round, e.Name, e.Duration.Round(time.Second))
+	}
+}
+
+// readLedger reads the member's data with the rules of a session, and warns of what is odd in them.
+func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
+	l, err := r.loadLedger(rules)
+	if err == nil && len(l.Warnings) > 0 { // they name accounts
+		r.Notify(client.Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.Config.Data)
+	}
+	if err == nil && len(l.Edges) == 0 {
+		r.Notify(client.Warning, "there is no transaction in %s that counts: is the file complete?", r.Config.Data)
+	}
+	return l, err
+}
+
+// loadLedger reads the member's data with the rules of a session.
+func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
+	if r.data == nil {
+		if r.Config.Data == "" || r.Config.Scores == "" {
+			return nil, fmt.Errorf("the configuration of %s lacks data or scores: a member that propagates needs both", r.Config.Name)
+		}
+		r.data = Dir(r.Config.Data)
+	}
+	l, err := r.data.Read(rules, r.Config.Name, r.roster().Names())
+	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // its text names accounts and scores, and may go to a log
+		return nil, fmt.Errorf("%s: this value cannot be used: run riskprop doctor to see it, and what is wrong with it", value.Where)
+	}
+	return l, err
+}
+
+func (r *run) roster() *schema.Roster { return r.Consortium.Roster() }

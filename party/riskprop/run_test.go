@@ -1,0 +1,488 @@
+package riskprop
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
+)
+
+// banks are three members with their files in a folder, and a log in memory in place of the
+// servers: what is between a party and its log is tested elsewhere.
+type banks struct {
+	dir   string
+	names []string
+	store *mem.Store
+	hook  mem.Hook // of the parties' logs; may be nil
+}
+
+const (
+	testKeygen    = "version: 1\nkind: keygen\nsession: keys\nkey_bits: 512\n"
+	testPropagate = "version: 1\nkind: propagate\nsession: run\nkey_session: keys\nperiods: 1\ndelta: [0.5, 0.25]\n"
+)
+
+func newBanks(t *testing.T) *banks {
+	t.Helper()
+	b := &banks{dir: t.TempDir(), names: []string{"alice", "bob", "charlie"}, store: mem.NewStore()}
+	var publics []config.Public
+	for _, name := range append(b.names, "operator") {
+		role := config.Member
+		if name == "operator" {
+			role = config.Operator
+		}
+		id, err := config.NewIdentity(name, role, rand.Reader)
+		if err != nil {
+			t.Fatal(err)
+		}
+		publics = append(publics, id.Public())
+		if err := testbed.WriteIdentity(b.path(name+".identity"), id, nil); err != nil {
+			t.Fatal(err)
+		}
+		b.write(t, name+".yaml", fmt.Sprintf("version: 1\nname: %[1]s\nidentity: %[1]s.identity\nconsortium: consortium.yaml\n"+
+			"servers: [tls://127.0.0.1:4222]\ndata: %[1]s\nscores: scores-%[1]s\nkeys: keys-%[1]s\npassphrase_file: passphrase\n", name))
+	}
+	consortium, err := config.NewConsortium(publics, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.write(t, "consortium.yaml", string(consortium.Marshal()))
+	b.write(t, "passphrase", "correct horse\n")
+	b.write(t, "keys.yaml", testKeygen)
+	b.write(t, "run.yaml", testPropagate)
+	const columns = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	const ab, bc = "acc-a1,alice,acc-b1,bob,10\n", "acc-b1,bob,acc-c1,charlie,20\n"
+	b.data(t, "alice", "acc-a1,0.875204619537\n", columns+ab)
+	b.data(t, "bob", "acc-b1,0.062590817263\n", columns+ab+bc)
+	b.data(t, "charlie", "acc-c1,0.312574839201\n", columns+bc)
+	return b
+}
+
+func (b *banks) path(name string) string { return filepath.Join(b.dir, name) }
+
+func (b *banks) write(t *testing.T, name, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(b.path(name)), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(b.path(name), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (b *banks) data(t *testing.T, bank, accounts, transactions string) {
+	t.Helper()
+	b.write(t, bank+"/accounts.csv", "id,risk_score\n"+accounts)
+	b.write(t, bank+"/transactions.csv", transactions)
+}
+
+// edit makes a session's file of another one and some lines more.
+func (b *banks) edit(t *testing.T, from, to, line string) {
+	t.Helper()
+	text, err := os.ReadFile(b.path(from))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.write(t, to, string(text)+line+"\n")
+}
+
+// attempt is one run of a party.
+type attempt struct {
+	run *run
+	err error
+	out string // both streams: the story and the log
+}
+
+// take lets some members take part in a session, each with a file of its own, until all have ended.
+func (b *banks) take(t *testing.T, ctx context.Context, sessions map[string]string, change func(*run)) map[string]attempt {
+	t.Helper()
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	ended := make(map[string]attempt)
+	for name, session := range sessions {
+		all.Go(func() {
+			a := b.one(ctx, name, session, change)
+			mu.Lock()
+			defer mu.Unlock()
+			ended[name] = a
+		})
+	}
+	all.Wait()
+	return ended
+}
+
+// recording returns hooks that write all events and log lines to w.
+func recording(w io.Writer) Hooks {
+	w = zerolog.SyncWriter(w)
+	return Hooks{Logger: zerolog.New(w), Progress: func(e Event) { fmt.Fprintln(w, e.Text) }}
+}
+
+// open loads a member's files for a session.
+func (b *banks) open(ctx context.Context, name, session string, hooks Hooks) (*run, error) {
+	p, err := LoadParty(b.path(name+".yaml"), b.path(session))
+	if err != nil {
+		return nil, err
+	}
+	p.Hooks = hooks
+	return p.open(ctx)
+}
+
+func (b *banks) one(ctx context.Context, name, session string, change func(*run)) attempt {
+	var out bytes.Buffer
+	run, err := b.open(ctx, name, session, recording(&out))
+	if err != nil {
+		return attempt{nil, err, out.String()}
+	}
+	if err = run.prepare(); err == nil {
+		if change != nil {
+			change(run)
+		}
+		err = run.runSession(ctx, b.store.Open(b.hook))
+	}
+	run.conclude(time.Now(), err)
+	return attempt{run, err, out.String()}
+}
+
+// together is one session's file for all.
+func (b *banks) together(session string) map[string]string {
+	sessions := make(map[string]string)
+	for _, name := range b.names {
+		sessions[name] = session
+	}
+	return sessions
+}
+
+// succeed takes everybody through a session.
+func (b *banks) succeed(t *testing.T, session string) map[string]attempt {
+	t.Helper()
+	ended := b.take(t, t.Context(), b.together(session), nil)
+	for name, a := range ended {
+		if a.err != nil {
+			t.Fatalf("%s: %v", name, a.err)
+		}
+	}
+	return ended
+}
+
+// TestPartyFromKeyToScores: three members come from their files to their scores. What they print
+// and log on the way, down to the level debug, holds no account, no score, no seed and no share.
+func TestPartyFromKeyToScores(t *testing.T) {
+	b := newBanks(t)
+	said := ""
+	for _, a := range b.succeed(t, "keys.yaml") {
+		said += a.out
+	}
+	ended := b.succeed(t, "run.yaml")
+	secrets := []string{"acc-a1", "acc-b1", "acc-c1", "0.875204619537", "0.062590817263", "0.312574839201"}
+	for name, a := range ended {
+		said += a.out
+		path := b.path("scores-" + name + "/run/scores.csv")
+		scores, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
+			t.Errorf("%s: %v %v", path, info.Mode(), err)
+		}
+		_, account, _ := strings.Cut(string(scores), "\n")
+		secrets = append(secrets, strings.Split(account, ",")[2])
+		identity, err := os.ReadFile(b.path(name + ".identity"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, seed, _ := strings.Cut(string(identity), "seed: ")
+		secrets = append(secrets, strings.TrimSpace(seed))
+		share, err := a.run.KeyShare(t.Context(), b.store.Open(nil), "keys")
+		if err != nil {
+			t.Fatal(err)
+		}
+		secrets = append(secrets, share.Share.String(), fmt.Sprintf("%x", share.Share))
+		if a.run.outcome.Accounts != 1 || a.run.outcome.Scores != path || *a.run.outcome.Single == 0 && name == "bob" {
+			t.Errorf("%s tells %+v", name, a.run.outcome)
+		}
+	}
+	for _, secret := range secrets {
+		if len(secret) < 5 || strings.Contains(said, secret) {
+			t.Errorf("%q was printed or logged", secret)
+		}
+	}
+	for _, want := range []string{`"message":"round complete"`, `"party":"alice"`, `"session":"run"`, `"protocol":"propagate"`, `"name":"scores.0.1"`, `"phase":"scores"`, "Wrote the scores of 1 accounts"} {
+		if !strings.Contains(said, want) {
+			t.Errorf("nothing printed or logged holds %s", want)
+		}
+	}
+}
+
+// TestPartyWithDataOfAnotherMonth: banks are told if nothing that they list fits, or if one lists
+// nothing.
+func TestPartyWithDataOfAnotherMonth(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	const columns = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	b.data(t, "alice", "acc-a1,0.8\n", columns)
+	b.data(t, "charlie", "acc-c1,0.3\n", columns+"acc-b9,bob,acc-c1,charlie,20\n")
+	ended := b.succeed(t, "run.yaml")
+	for name, want := range map[string]string{"alice": "there is no transaction in ", "bob": "no transaction with charlie was the same in the data of both banks", "charlie": "no transaction with bob was the same in the data of both banks"} {
+		if out := ended[name].out; !strings.Contains(out, want) {
+			t.Errorf("%s: no %q in %s", name, want, out)
+		}
+	}
+}
+
+// TestPartyWithoutRoomForItsScores: it says how to get them later.
+func TestPartyWithoutRoomForItsScores(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	ended := b.take(t, t.Context(), b.together("run.yaml"), func(r *run) {
+		if r.Config.Name == "bob" {
+			r.output.Dir = b.path("bob.yaml") // not a folder
+		}
+	})
+	if err := ended["bob"].err; err == nil || party.VerdictOf(err).Ended() || !strings.Contains(err.Error(), "start the party again: it finds the scores on the log") {
+		t.Errorf("%v", err)
+	}
+	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err != nil || a.run.outcome.Accounts != 1 {
+		t.Errorf("%v", a.err)
+	}
+}
+
+// TestPartyKilledWhileItWrites: what a killed party has left beside its scores is in nobody's way,
+// and goes in time.
+func TestPartyKilledWhileItWrites(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.write(t, "scores-bob/run/.scores.csv.tmp", "half")
+	b.write(t, "scores-bob/run/.scores.csv.123.tmp", "half")
+	b.write(t, "scores-bob/run/.scores.csv.124.tmp", "of a twin that is writing")
+	old := time.Now().Add(-time.Hour)
+	if err := os.Chtimes(b.path("scores-bob/run/.scores.csv.123.tmp"), old, old); err != nil {
+		t.Fatal(err)
+	}
+	b.succeed(t, "run.yaml")
+	left, err := filepath.Glob(b.path("scores-bob/run/.scores.csv.*.tmp"))
+	if err != nil || len(left) != 1 || filepath.Base(left[0]) != ".scores.csv.124.tmp" {
+		t.Errorf("left are %v, %v", left, err)
+	}
+	if _, err := analysis.ReadScores(b.path("scores-bob/run/scores.csv")); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestPartyWithChangedData: once it has spoken, a member with other data is told so and says
+// nothing; with the old ones it finds its scores.
+func TestPartyWithChangedData(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.succeed(t, "run.yaml")
+	records := len(b.store.Records())
+	b.data(t, "bob", "acc-b1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+	a := b.one(t.Context(), "bob", "run.yaml", nil)
+	if party.VerdictOf(a.err).Ended() || !errors.Is(a.err, party.ErrInput) || !strings.Contains(a.err.Error(), "the data of bob have changed") {
+		t.Errorf("%v", a.err)
+	}
+	if len(b.store.Records()) != records {
+		t.Error("bob has written something")
+	}
+}
+
+// TestPartyWithoutDataInTheEnd: a bank's data go while its session runs. It gets its scores all the
+// same, and is told why there is nothing else.
+func TestPartyWithoutDataInTheEnd(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	ended := b.take(t, t.Context(), b.together("run.yaml"), func(r *run) {
+		if r.Config.Name == "bob" {
+			_ = os.Remove(b.path("bob/accounts.csv"))
+		}
+	})
+	scores, err := analysis.ReadScores(b.path("scores-bob/run/scores.csv"))
+	if a := ended["bob"]; a.err != nil || err != nil || len(scores) != 1 || !strings.Contains(a.out, "there is nothing but the scores, without ranks and reasons: ") || !strings.Contains(a.out, "Put the files back as they were and start the party again") {
+		t.Errorf("%v, %v, %v: %s", a.err, err, scores, a.out)
+	}
+	if _, err := os.Stat(b.path("scores-alice/run/report.html")); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestPartyThatDisagrees: the session's file differs at one member. All end with the same status,
+// and each knows in which field and with whom.
+func TestPartyThatDisagrees(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.edit(t, "run.yaml", "other.yaml", "mismatch: fail\ndeadline: 2099-01-01T00:00:00Z")
+	sessions := b.together("run.yaml")
+	sessions["charlie"] = "other.yaml"
+	for name, a := range b.take(t, t.Context(), sessions, nil) {
+		if !party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "mismatch is ") {
+			t.Errorf("%s: %v", name, a.err)
+		}
+		var aborted *party.Aborted
+		if !errors.As(a.err, &aborted) && !strings.Contains(a.err.Error(), map[bool]string{true: "at alice", false: "at charlie"}[name == "charlie"]) {
+			t.Errorf("%s does not name who differs: %v", name, a.err)
+		}
+	}
+}
+
+// TestPartyAfterTheDeadline: charlie does not come. Those who wait end the session, with the same
+// status and reason; so does charlie, when he comes.
+func TestPartyAfterTheDeadline(t *testing.T) {
+	b := newBanks(t)
+	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
+	clock := func(r *run) {
+		ticks := make(chan time.Time, 1)
+		r.ticks = ticks
+		go func() {
+			for now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); ; now = now.Add(time.Second) {
+				select {
+				case ticks <- now:
+				case <-t.Context().Done():
+					return
+				}
+			}
+		}()
+	}
+	ended := b.take(t, t.Context(), map[string]string{"alice": "late.yaml", "bob": "late.yaml"}, clock)
+	ended["charlie"] = b.one(t.Context(), "charlie", "late.yaml", nil)
+	for name, a := range ended {
+		if !party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "the deadline 2026-01-01T00:00:00Z has passed in round 0 (agree), waiting for") {
+			t.Errorf("%s: %v", name, a.err)
+		}
+	}
+}
+
+// TestPartyInterrupted: who is interrupted is told where, and goes on when started again.
+func TestPartyInterrupted(t *testing.T) {
+	b := newBanks(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancelled := func(r *run) { go cancel() }
+	a := b.one(ctx, "alice", "keys.yaml", cancelled)
+	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "nothing is lost: started again, alice goes on") {
+		t.Errorf("%v", a.err)
+	}
+	b.succeed(t, "keys.yaml")
+}
+
+// TestPartyWithoutAKey: a propagation does not generate its key.
+func TestPartyWithoutAKey(t *testing.T) {
+	b := newBanks(t)
+	a := b.one(t.Context(), "alice", "run.yaml", nil)
+	if party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice has completed no key generation keys on the log") {
+		t.Errorf("%v", a.err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	began := b.one(ctx, "alice", "keys.yaml", func(r *run) { go cancel() })
+	if !errors.Is(began.err, context.Canceled) {
+		t.Fatal(began.err)
+	}
+	records := len(b.store.Records())
+	if a = b.one(t.Context(), "alice", "run.yaml", nil); !strings.Contains(a.err.Error(), "key generation keys") {
+		t.Errorf("with a key generation under way: %v", a.err)
+	}
+	if len(b.store.Records()) != records {
+		t.Error("a propagation takes part in a key generation")
+	}
+}
+
+// TestPartyWithABackup: with the share in a file the key generation need not be on the log. A file
+// of another member, or of another session, is refused by name.
+func TestPartyWithABackup(t *testing.T) {
+	b := newBanks(t)
+	ended := b.succeed(t, "keys.yaml")
+	shares := make(map[string]config.KeyShare)
+	for name, a := range ended {
+		share, err := a.run.KeyShare(t.Context(), b.store.Open(nil), "keys")
+		if err != nil {
+			t.Fatal(err)
+		}
+		shares[name] = share
+		b.keep(t, name, "keys", share)
+	}
+	b.store = mem.NewStore()
+	b.succeed(t, "run.yaml")
+
+	b.store = mem.NewStore()
+	if err := os.RemoveAll(b.path("keys-bob")); err != nil {
+		t.Fatal(err)
+	}
+	b.keep(t, "bob", "keys", shares["alice"])
+	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), "is the share of alice, not of bob") {
+		t.Errorf("%v", a.err)
+	}
+	b.keep(t, "charlie", "moved", shares["charlie"])
+	text, err := os.ReadFile(b.path("run.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.write(t, "moved.yaml", strings.Replace(string(text), "key_session: keys", "key_session: moved", 1))
+	if a := b.one(t.Context(), "charlie", "moved.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), "is a share of the session keys, not of moved") {
+		t.Errorf("%v", a.err)
+	}
+}
+
+// keep writes a share into the folder of a member.
+func (b *banks) keep(t *testing.T, name, session string, share config.KeyShare) {
+	t.Helper()
+	if err := os.MkdirAll(b.path("keys-"+name), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := config.WriteKeyShare(b.path("keys-"+name+"/"+session+".age"), share, []byte("correct horse")); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestPartyRefusesFiles: files that do not belong together are found before anybody is spoken to.
+func TestPartyRefusesFiles(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(t *testing.T, b *banks)
+		want   string
+	}{
+		"another's identity": {func(t *testing.T, b *banks) {
+			if err := os.Rename(b.path("bob.identity"), b.path("alice.identity")); err != nil {
+				t.Fatal(err)
+			}
+		}, "holds the identity of bob"},
+		"a new identity of the same name": {func(t *testing.T, b *banks) {
+			id, err := config.NewIdentity("alice", config.Member, rand.Reader)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := errors.Join(os.Remove(b.path("alice.identity")), testbed.WriteIdentity(b.path("alice.identity"), id, nil)); err != nil {
+				t.Fatal(err)
+			}
+		}, "lists other keys for alice"},
+		"an identity that others may read": {func(t *testing.T, b *banks) {
+			if err := os.Chmod(b.path("alice.identity"), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}, "chmod 600"},
+		"no consortium": {func(t *testing.T, b *banks) {
+			if err := os.Remove(b.path("consortium.yaml")); err != nil {
+				t.Fatal(err)
+			}
+		}, "consortium.yaml"},
+	} {
+		b := newBanks(t)
+		c.change(t, b)
+		if a := b.one(t.Context(), "alice", "keys.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), c.want) {
+			t.Errorf("%s: %v, want %q", name, a.err, c.want)
+		}
+		if len(b.store.Records()) != 0 {
+			t.Errorf("%s: alice has spoken", name)
+		}
+	}
+}

@@ -1,0 +1,178 @@
+package riskprop
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/disk"
+	"riskprop/party"
+	"riskprop/schema"
+)
+
+// watermark is a log that refuses to write if the session was begun on another log, or if a key
+// generation has been set back.
+//
+// What a member signs in a session also counts on another log that has a session of the same name.
+// And if a party repeated rounds of a key generation with the same secrets, another member could
+// change its messages in one of the two runs, and compute the key from the difference. So the party
+// keeps a small file beside its identity. It holds the name of the log, and for a key generation
+// the number of the last round in which the party has written, and the transcript before that
+// round. The file is on the disk before anything of the round is on the log. A party without the
+// file takes the log as it is.
+type watermark struct {
+	bus.Log
+	mu      sync.Mutex // serializes the checks of concurrent appends
+	member  *run
+	machine *party.Machine
+	output  disk.Output
+	name    string
+	before  position // in the file when the party was started
+	last    position // in the file now
+	refused error    // why the party does not go on
+}
+
+// position is a round and the transcript before it. In a propagation both are zero.
+type position struct {
+	round      int // -1: none
+	transcript [32]byte
+}
+
+// newWatermark returns the log for a member's session.
+func (r *run) newWatermark(log bus.Log, machine *party.Machine) (*watermark, error) {
+	output, name := r.watermarkFile()
+	w := &watermark{Log: log, member: r, machine: machine, output: output, name: name}
+	var err error
+	w.before, err = w.read()
+	w.last = w.before
+	return w, err
+}
+
+// watermarkFile returns where the file of the member's session is.
+func (r *run) watermarkFile() (disk.Output, string) {
+	return disk.Output{Dir: r.Config.State, Private: true, Shared: true}, r.Config.Watermark(r.session.Kind, r.session.ID)
+}
+
+// Window implements bus.Remote.
+func (w *watermark) Window() (reads, writes int) { return bus.Window(w.Log) }
+
+// Append writes a record, unless the session has been set back. The node does not change its
+// machine while it writes.
+func (w *watermark) Append(ctx context.Context, subject string, data []byte) error {
+	w.mu.Lock()
+	if w.refused == nil {
+		w.refused = w.advance()
+	}
+	refused := w.refused
+	w.mu.Unlock()
+	if refused != nil {
+		return refused
+	}
+	return w.Log.Append(ctx, subject, data)
+}
+
+// setBackPatience is how long the log may seem to be set back when a party begins to read it, and
+// setBackPause is the time between two looks. A server that has just come back may not have the end
+// of the log yet.
+const (
+	setBackPatience = time.Minute
+	setBackPause    = 500 * time.Millisecond
+)
+
+// errEarlier ends a Tail that has come to an earlier end of the log than the party has seen before.
+var errEarlier = errors.New("the log ends too early")
+
+// Tail reads on while the log does not have all heads of the round before the one in the file.
+func (w *watermark) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
+	there := make(map[string]bool) // who has sent a head in that round
+	for begun := time.Now(); ; {
+		err := w.Log.Tail(ctx, after, filter, func(r bus.Record) error {
+			after = r.Seq
+			if slot, err := schema.ParseSubject(r.Subject); err == nil && slot.Round == w.before.round-1 && slot.Page == 0 {
+				there[slot.From] = true
+			}
+			return record(r)
+		}, func() error {
+			if w.before.round > 0 && len(there) < len(w.member.roster().Names()) && time.Since(begun) < cmp.Or(w.member.patience, setBackPatience) {
+				return errEarlier
+			}
+			return caughtUp()
+		})
+		if !errors.Is(err, errEarlier) {
+			return err
+		}
+		select {
+		case <-time.After(setBackPause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// setBack says that the log is not the one that a party has written to. The party treats it like one that
+// others see differently.
+type setBack string
+
+func (e setBack) Error() string { return string(e) }
+
+// Is reports whether target is party.ErrSplit.
+func (setBack) Is(target error) bool { return target == party.ErrSplit }
+
+// advance compares the machine's position with the file, and writes it there if it is a new one.
+func (w *watermark) advance() error {
+	var now position
+	if w.machine.Session().Proto == schema.Keygen {
+		now.round, now.transcript = w.machine.Position()
+	}
+	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
+		return setBack(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: it was lost or set back, "+
+			"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
+			w.machine.Self(), w.before.round, now.round, w.output.Path(w.name)))
+	}
+	if now.round <= w.last.round {
+		return nil
+	}
+	there, err := w.read() // another copy of the party may be ahead
+	if err != nil {
+		return err
+	}
+	if there.round < now.round {
+		text := fmt.Appendf(nil, "%s %d %x\n", w.member.Config.Log, now.round, now.transcript)
+		if err := w.output.Write(disk.File{Path: w.name, Data: text}); err != nil {
+			return err
+		}
+	}
+	w.last = now
+	return nil
+}
+
+// read returns the position in the file. It returns an error if the session was begun on another
+// log.
+func (w *watermark) read() (position, error) {
+	path := w.output.Path(w.name)
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return position{round: -1}, nil
+	}
+	if err != nil {
+		return position{}, fmt.Errorf("cannot read how far this session was: %w", err)
+	}
+	var found position
+	var log string
+	var transcript []byte
+	if _, err := fmt.Sscanf(string(text), "%s %d %x\n", &log, &found.round, &transcript); err != nil || len(transcript) != 32 || found.round < 0 {
+		return position{}, fmt.Errorf("%s does not say how far this session was: it is damaged, begin a new session", path)
+	}
+	if p := w.member.Config; log != p.Log {
+		return position{}, fmt.Errorf("%s has begun %s on the log %s, and its configuration names the log %s: go on there, or begin a new session, with another name (%s remembers this one)",
+			p.Name, w.member.session.ID, log, p.Log, path)
+	}
+	found.transcript = [32]byte(transcript)
+	return found, nil
+}

@@ -1,0 +1,176 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/schema"
+)
+
+// setBack replaces the log by one that holds the records of the first rounds only.
+func (b *banks) setBack(t *testing.T, rounds int) {
+	t.Helper()
+	store := mem.NewStore()
+	for _, record := range b.store.Records() {
+		slot, err := schema.ParseSubject(record.Subject)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if slot.Round >= rounds {
+			continue
+		}
+		if err := store.Open(nil).Append(t.Context(), record.Subject, record.Data); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.store = store
+}
+
+// TestLogThatWasSetBack stops a key generation in its fifth round and sets the log back. No party
+// writes anything then, and each says what to do. With the whole log they go on. Without its file,
+// a party takes the log as it is.
+func TestLogThatWasSetBack(t *testing.T) {
+	b := newBanks(t)
+	stop := errors.New("stop")
+	b.hook = func(s mem.Step) error {
+		if strings.HasPrefix(s.Subject, "risk.keys.keygen.4.all.") && s.Op == mem.Append {
+			return stop
+		}
+		return nil
+	}
+	all := b.together("keys.yaml")
+	for name, a := range b.take(t, t.Context(), all, nil) {
+		if !errors.Is(a.err, stop) {
+			t.Fatalf("%s: %v", name, a.err)
+		}
+	}
+	b.hook = nil
+	whole := b.store
+	for _, rounds := range []int{0, 2} {
+		b.store = whole
+		b.setBack(t, rounds)
+		before := len(b.store.Records())
+		for name, a := range b.take(t, t.Context(), all, func(r *run) { r.patience = 1 }) {
+			if !errors.Is(a.err, party.ErrSplit) || !strings.Contains(a.err.Error(), "Begin a new session, with another name") ||
+				strings.Contains(a.err.Error(), "nothing is lost") {
+				t.Errorf("%d rounds: %s: %v", rounds, name, a.err)
+			}
+		}
+		if after := len(b.store.Records()); after != before {
+			t.Errorf("%d records were written to a log that was set back", after-before)
+		}
+	}
+	b.store = whole
+	for name, a := range b.take(t, t.Context(), all, nil) {
+		if a.err != nil || !strings.Contains(a.out, "Export the share of "+name+" now (riskprop key export)") {
+			t.Errorf("%s: %v\n%s", name, a.err, a.out)
+		}
+	}
+	b.setBack(t, 0)
+	for name := range all {
+		if err := os.Remove(b.path(name + "-keygen-keys.watermark")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, a := range b.take(t, t.Context(), all, nil) {
+		if a.err != nil {
+			t.Errorf("%s: %v", name, a.err)
+		}
+	}
+}
+
+// lagging is a log that seems to be empty when it is first read to its end.
+type lagging struct {
+	bus.Log
+	read bool
+}
+
+func (l *lagging) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
+	if !l.read {
+		l.read = true
+		return caughtUp()
+	}
+	return l.Log.Tail(ctx, after, filter, record, caughtUp)
+}
+
+// TestLogThatSeemsSetBack: a party whose log first ends too early reads on, and finishes the
+// session.
+func TestLogThatSeemsSetBack(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	for _, name := range b.names {
+		m, err := b.open(t.Context(), name, "keys.yaml", Hooks{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := m
+		if err := r.prepare(); err != nil {
+			t.Fatal(err)
+		}
+		if err := r.runSession(t.Context(), &lagging{Log: b.store.Open(nil)}); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestOtherTranscript checks that a party refuses a log that leads to the same round on another
+// way, and a damaged file.
+func TestOtherTranscript(t *testing.T) {
+	b := newBanks(t)
+	for text, want := range map[string]string{
+		"RISK 0 " + strings.Repeat("00", 32) + "\n": "Begin a new session",
+		"RISK 0 00\n": "it is damaged, begin a new session",
+		"":            "it is damaged, begin a new session",
+	} {
+		b.write(t, "alice-keygen-keys.watermark", text)
+		if a := b.one(t.Context(), "alice", "keys.yaml", nil); a.err == nil || !strings.Contains(a.err.Error(), want) {
+			t.Errorf("%q: %v", text, a.err)
+		}
+	}
+	if records := len(b.store.Records()); records != 0 {
+		t.Errorf("%d records", records)
+	}
+}
+
+// TestOtherLog: a member that goes on with another log writes nothing there in sessions that it has
+// begun on the first one. Back on that, it finds its results.
+func TestOtherLog(t *testing.T) {
+	b := newBanks(t)
+	ended := b.succeed(t, "keys.yaml")
+	text, err := os.ReadFile(b.path("run.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.write(t, "run.yaml", strings.Replace(string(text), "session: run", "session: keys", 1)) // which is another session than the key generation
+	b.succeed(t, "run.yaml")
+	share, err := ended["alice"].run.KeyShare(t.Context(), b.store.Open(nil), "keys")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.keep(t, "alice", "keys", share)
+
+	first := b.store
+	b.store = mem.NewStore()
+	b.edit(t, "alice.yaml", "next.yaml", "log: NEXT")
+	for _, session := range []string{"keys.yaml", "run.yaml"} {
+		a := b.one(t.Context(), "next", session, nil)
+		if a.err == nil || party.VerdictOf(a.err).Ended() || !strings.Contains(a.err.Error(), "alice has begun keys on the log RISK, and its configuration names the log NEXT") {
+			t.Errorf("%s: %v", session, a.err)
+		}
+	}
+	if records := len(b.store.Records()); records != 0 {
+		t.Errorf("%d records", records)
+	}
+	b.store = first
+	for _, session := range []string{"keys.yaml", "run.yaml"} {
+		if a := b.one(t.Context(), "alice", session, nil); a.err != nil {
+			t.Errorf("%s: %v", session, a.err)
+		}
+	}
+}

@@ -1,0 +1,185 @@
+package session
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"riskprop/party"
+	"riskprop/party/node"
+)
+
+// State is where a session stands, in a word.
+type State string
+
+const (
+	Silent  State = "silent"  // no member has sent anything
+	Running State = "running" // heads are awaited
+	Ended   State = "ended"   // with a result
+	Aborted State = "aborted" // by a member
+	Failed  State = "failed"  // the members' records are inconsistent
+)
+
+// Status is where a session stands; the command status prints it as JSON. Times are those of the
+// log, unless stated otherwise.
+type Status struct {
+	Session  string     `json:"session"`
+	Protocol string     `json:"protocol"`
+	Members  []string   `json:"members"`
+	State    State      `json:"state"`
+	EndedBy  string     `json:"ended_by,omitempty"` // the member that aborted
+	Culprit  string     `json:"culprit,omitempty"`  // the member that is blamed
+	Reason   string     `json:"reason,omitempty"`   // why there is no result, or no key yet
+	Round    int        `json:"round"`              // number of the current round, from 0
+	Name     string     `json:"name"`               // of the current round
+	Awaited  []string   `json:"awaited"`            // members whose head or vote is missing in the current round
+	Enough   bool       `json:"enough,omitempty"`   // the session can go on without them
+	Since    *time.Time `json:"since,omitempty"`    // when the current round began
+	Waited   float64    `json:"waited_seconds,omitzero"`
+	Deadline *time.Time `json:"deadline,omitempty"`
+	Estimate *Estimate  `json:"estimate,omitempty"` // while the session runs
+	Rounds   []Round    `json:"rounds"`             // those with a head
+	Now      time.Time  `json:"now"`                // by the clock of this machine
+
+	plan party.Plan // of the current round
+}
+
+// Round is what the log holds of one round.
+type Round struct {
+	Round   int       `json:"round"`
+	Name    string    `json:"name"`
+	Heads   []Head    `json:"heads"`             // in the order of the roster
+	Awaited []string  `json:"awaited,omitempty"` // in the current round, while the session runs
+	Absent  []string  `json:"absent,omitempty"`  // members without a head, or with one that came too late
+	Parts   int       `json:"parts"`
+	Bytes   int64     `json:"bytes"`
+	First   time.Time `json:"first"`          // when the first head was stored
+	Last    time.Time `json:"last"`           // when the last head was stored
+	Spread  float64   `json:"spread_seconds"` // from the first head to the last
+	Took    float64   `json:"took_seconds"`   // from the last head of the round before to the last head
+
+	plan     party.Plan
+	excluded []string // those of Absent without which the session went on
+}
+
+// Head is one member's head in a round.
+type Head struct {
+	Member string    `json:"member"`
+	Time   time.Time `json:"time"`
+	Parts  int       `json:"parts"`
+	Bytes  int64     `json:"bytes"`
+	Abort  bool      `json:"abort,omitempty"`
+	Left   bool      `json:"left,omitempty"` // an abort after which the others went on
+	// Software is the version of the member's program, as it says itself.
+	Software string `json:"software,omitempty"`
+}
+
+// NewStatus returns a report of a session in which nothing has been sent. The deadline is a Unix
+// time in seconds; 0 means none.
+func NewStatus(session party.Session, deadline uint64, now time.Time) Status {
+	s := Status{
+		Session: session.ID, Protocol: session.Proto, Members: session.Roster.Names(),
+		Awaited: []string{}, Rounds: []Round{}, Now: now.UTC(),
+	}
+	if deadline != 0 {
+		at := time.Unix(int64(deadline), 0).UTC()
+		s.Deadline = &at
+	}
+	return s
+}
+
+// Status returns where the session stands.
+func (t *Tracker) Status(now time.Time) Status {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := NewStatus(t.session, t.deadline, now)
+	s.Round, s.Name, s.plan, s.Rounds = t.number, t.plan.Name, t.plan, t.roundReports()
+	var aborted *party.Aborted
+	switch {
+	case t.plan.Final:
+		s.State = Ended
+	case errors.As(t.failure, &aborted):
+		s.State, s.EndedBy, s.Culprit, s.Reason = Aborted, aborted.By, aborted.Culprit, aborted.Reason
+	case t.failure != nil:
+		s.State, s.Culprit, s.Reason = Failed, party.Culprit(t.failure), t.failure.Error()
+	case len(s.Rounds) == 0:
+		s.State = Silent
+	default:
+		s.State, s.Awaited, s.Enough = Running, t.awaited, t.enough
+		began := s.began()
+		s.Since = &began
+		s.Waited = max(0, s.Now.Sub(began).Seconds())
+		s.Estimate = newEstimate(s)
+	}
+	return s
+}
+
+// began returns when the current round began: with the last head of the round before it. The first
+// round begins with its first head.
+func (s *Status) began() time.Time {
+	began := s.Rounds[0].First
+	for _, r := range s.Rounds {
+		if r.Round < s.Round {
+			began = r.Last
+		}
+	}
+	return began
+}
+
+// roundReports returns the rounds that have a head.
+func (t *Tracker) roundReports() []Round {
+	list := []Round{}
+	for _, tracked := range t.rounds {
+		if len(tracked.heads) == 0 {
+			continue
+		}
+		r := t.sumUp(tracked)
+		r.Took = r.Spread
+		if len(list) > 0 {
+			r.Took = max(0, r.Last.Sub(list[len(list)-1].Last).Seconds())
+		}
+		list = append(list, r)
+	}
+	return list
+}
+
+// sumUp sums up one round.
+func (t *Tracker) sumUp(tracked *trackedRound) Round {
+	r := Round{Round: tracked.number, Name: tracked.name, Heads: []Head{}, plan: tracked.plan}
+	over := tracked.number < t.number || tracked.number == t.number && t.failure != nil || t.plan.Final
+	for _, member := range t.session.Roster.Names() {
+		at := slices.IndexFunc(tracked.heads, func(e node.Event) bool { return e.Party == member })
+		if at < 0 {
+			excluded := slices.Contains(t.excluded, member)
+			if excluded {
+				r.excluded = append(r.excluded, member)
+			}
+			if over || excluded {
+				r.Absent = append(r.Absent, member)
+			}
+			continue
+		}
+		head := tracked.heads[at]
+		left := head.Abort && !t.endedBy(member)
+		r.Heads = append(r.Heads, Head{member, head.At, head.Parts, head.Bytes, head.Abort, left, head.Software})
+		r.Parts += head.Parts
+		r.Bytes += head.Bytes
+		if len(r.Heads) == 1 || head.At.Before(r.First) {
+			r.First = head.At
+		}
+		if head.At.After(r.Last) {
+			r.Last = head.At
+		}
+	}
+	if tracked.number == t.number && t.failure == nil {
+		r.Awaited = t.awaited
+	}
+	r.Spread = r.Last.Sub(r.First).Seconds()
+	return r
+}
+
+// endedBy reports whether a member's abort ended the session.
+func (t *Tracker) endedBy(member string) bool {
+	var aborted *party.Aborted
+	return errors.As(t.failure, &aborted) && aborted.By == member
+}

@@ -1,0 +1,214 @@
+package session
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/party/human"
+	"riskprop/party/node"
+	"riskprop/schema"
+)
+
+// Text returns the status as a title, a table of the rounds, and sentences. With all, every round
+// has a row of its own.
+func (s Status) Text(all bool) string {
+	var b strings.Builder
+	protocol := map[string]string{schema.Keygen: "Key generation", schema.Propagate: "Propagation"}[s.Protocol]
+	fmt.Fprintf(&b, "%s %s of %s", protocol, s.Session, human.List(s.Members))
+	if s.Deadline != nil {
+		fmt.Fprintf(&b, ", deadline %s", s.Deadline.Format(human.Time))
+	}
+	b.WriteString("\n\n")
+	if len(s.Rounds) > 0 {
+		b.WriteString(s.Table(all) + "\n")
+	}
+	for _, sentence := range s.Sentences() {
+		b.WriteString(sentence + "\n")
+	}
+	return b.String()
+}
+
+// Table returns a table of the rounds. With all, every round has a row of its own.
+func (s Status) Table(all bool) string {
+	table := human.Table{Left: []int{1, 5}}
+	table.Add("round", "name", "bytes", "took", "spread", "sent by")
+	for _, g := range s.groups(all) {
+		table.Add(g.cells()...)
+	}
+	return table.String()
+}
+
+// group is rounds that share a row.
+type group struct {
+	kind   string
+	rounds []Round
+}
+
+// failedAttempt is the kind of the rounds of failed attempts at a modulus.
+const failedAttempt = "failed attempt"
+
+// groups gathers successive completed rounds of one kind: those of scores, and those of failed
+// attempts. With all, every round is a group of its own.
+func (s Status) groups(all bool) []group {
+	var groups []group
+	attempt, failed := 0, len(s.failedAttempts())
+	for _, r := range s.Rounds {
+		attempt = max(attempt, r.plan.Attempt)
+		kind, _, _ := strings.Cut(r.Name, ".")
+		if attempt > 0 && attempt <= failed {
+			kind = failedAttempt
+		}
+		last := len(groups) - 1
+		if all || last < 0 || groups[last].kind != kind || r.Round >= s.Round || len(r.Absent) > 0 {
+			groups = append(groups, group{kind: kind})
+			last++
+		}
+		groups[last].rounds = append(groups[last].rounds, r)
+	}
+	return groups
+}
+
+// cells returns the row of a group: sums over its rounds, but the largest spread.
+func (g group) cells() []string {
+	first, last := g.rounds[0], g.rounds[len(g.rounds)-1]
+	number, name := fmt.Sprint(first.Round), first.Name
+	bytes, took, spread, attempt, attempts := int64(0), 0.0, 0.0, 0, 0
+	for _, r := range g.rounds {
+		bytes, took, spread = bytes+r.Bytes, took+r.Took, max(spread, r.Spread)
+		if r.plan.Attempt > attempt {
+			attempt, attempts = r.plan.Attempt, attempts+1
+		}
+	}
+	if len(g.rounds) > 1 {
+		number = fmt.Sprintf("%d-%d", first.Round, last.Round)
+		name = fmt.Sprintf("%s to %s", first.Name, last.Name)
+		if g.kind == failedAttempt {
+			name = human.Count(attempts, failedAttempt)
+		}
+		name += ": " + human.Count(len(g.rounds), "round")
+	}
+	return []string{number, name, human.Size(bytes), human.Duration(took), human.Duration(spread), first.senders()}
+}
+
+// senders says who has sent in a round, and what became of the others.
+func (r Round) senders() string {
+	var sent, ended, aborted, parts []string
+	for _, h := range r.Heads {
+		switch {
+		case h.Left:
+			aborted = append(aborted, h.Member)
+		case h.Abort:
+			ended = append(ended, h.Member)
+		default:
+			sent = append(sent, h.Member)
+		}
+	}
+	if len(sent) == len(r.Heads) && len(r.Awaited)+len(r.Absent) == 0 {
+		return "all"
+	}
+	missing := slices.DeleteFunc(slices.Clone(r.Absent), func(name string) bool {
+		return slices.Contains(r.excluded, name)
+	})
+	add := func(names []string, format string) {
+		if len(names) > 0 {
+			parts = append(parts, fmt.Sprintf(format, human.List(names)))
+		}
+	}
+	add(sent, "%s")
+	add(ended, "%s aborted the session")
+	add(aborted, "%s aborted, the others went on")
+	add(r.Awaited, "waiting for %s")
+	add(missing, "%s missing")
+	add(r.excluded, "%s excluded")
+	return strings.Join(parts, "; ")
+}
+
+// Sentences says where the session stands: first for whom it waits, or how it ended.
+func (s Status) Sentences() []string {
+	where := fmt.Sprintf("round %d (%s)", s.Round, s.Name)
+	switch s.State {
+	case Silent:
+		list := []string{"Nobody has sent anything."}
+		if s.Reason != "" {
+			list = append(list, human.Capitalize(s.Reason)+".")
+		}
+		return append(list, s.afterDeadline("nobody can begin the session any more")...)
+	case Ended:
+		return []string{fmt.Sprintf("The session ended with a result after %s, at %s.",
+			human.Count(len(s.Rounds), "round"), s.lastHead().Format(human.Time))}
+	case Aborted:
+		text := fmt.Sprintf("%s aborted the session in %s", s.EndedBy, where)
+		if s.Culprit != "" {
+			text += " and blames " + s.Culprit
+		}
+		return []string{text + ": " + s.Reason}
+	case Failed:
+		return []string{fmt.Sprintf("The session failed in %s: %s", where, s.Reason)}
+	}
+	list := []string{
+		fmt.Sprintf("Waiting for %s in %s.", human.List(s.Awaited), where),
+		fmt.Sprintf("The round began %s ago, at %s.", human.Duration(s.Waited), s.Since.Format(human.Time)),
+	}
+	switch {
+	case s.Enough:
+		list = append(list, "Enough members have sent. After a grace period they vote to go on without those that are "+
+			"missing.")
+		list = append(list, s.afterDeadline("a party that is waiting will vote to go on at once")...)
+	default:
+		list = append(list, s.afterDeadline("a party that is waiting will end the session")...)
+	}
+	return append(list, s.Estimate.Note)
+}
+
+// afterDeadline returns a sentence with a consequence of the deadline if that has passed.
+func (s Status) afterDeadline(consequence string) []string {
+	if s.Deadline == nil || !s.Now.After(*s.Deadline) {
+		return nil
+	}
+	passed := s.Now.Sub(*s.Deadline).Seconds()
+	return []string{fmt.Sprintf("The deadline passed %s ago: %s.", human.Duration(passed), consequence)}
+}
+
+// lastHead returns when the last head was stored.
+func (s Status) lastHead() time.Time {
+	var last time.Time
+	for _, r := range s.Rounds {
+		if r.Last.After(last) {
+			last = r.Last
+		}
+	}
+	return last.UTC()
+}
+
+// describe returns a line about a head, and about what became of its round. The caller holds t.mu.
+func (t *Tracker) describe(e node.Event) string {
+	at := e.At.UTC().Format(human.Time)
+	if e.Kind == node.Voted {
+		return fmt.Sprintf("%s  %s voted to go on without %s", at, e.Party, human.List(e.Awaited))
+	}
+	text := fmt.Sprintf("%s  round %d", at, e.Round)
+	if e.Name != "" {
+		text += fmt.Sprintf(" (%s)", e.Name)
+	}
+	text += ": " + e.Party
+	switch {
+	case e.Kind == node.Late:
+		return text + " sent a head that does not count"
+	case e.Abort && !t.endedBy(e.Party):
+		return text + " aborted, and the others go on"
+	case e.Abort:
+		return text + " aborted the session"
+	}
+	text += fmt.Sprintf(" sent %s, %s", human.Count(e.Parts, "part"), human.Size(e.Bytes))
+	switch {
+	case e.Round == t.number && slices.Contains(t.awaited, e.Party): // all heads are there
+		text += "; now the members vote to complete the round"
+	case e.Round == t.number && len(t.awaited) > 0:
+		text += "; waiting for " + human.List(t.awaited)
+	case e.Round < t.number && !t.plan.Final:
+		text += fmt.Sprintf("; round %d (%s) begins", t.number, t.plan.Name)
+	}
+	return text
+}
