@@ -178,7 +178,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 	var line commandLine
 	printed := false // help or the version, and there is nothing else to do
-	parser, err := newParser(&line, kong.Writers(stdout, stderr), kong.Exit(func(int) { printed = true }))
+	parser, err := newParser(&line, kong.Bind(u), kong.Writers(stdout, stderr), kong.Exit(func(int) { printed = true }))
 	if err != nil {
 		panic("riskprop: the command line's description is wrong: " + err.Error())
 	}
@@ -208,13 +208,14 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // newParser returns the parser of command lines.
 func newParser(line *commandLine, options ...kong.Option) (*kong.Kong, error) {
-	return kong.New(line, append(options,
+	return kong.New(line, append([]kong.Option{
+		kong.Bind(ui.New(io.Discard, io.Discard, nil)), // unless the options bind another one
 		kong.Name("riskprop"),
 		kong.Description("Propagate risk scores through the transactions of several banks without showing them to one another."),
 		kong.Vars{"version": version()},
 		kong.Vars{"presets": strings.Join(prepare.Presets(), ", ")},
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
-	)...)
+	}, options...)...)
 }
 
 // misused returns the command whose help tells how a wrong command line is to be written.

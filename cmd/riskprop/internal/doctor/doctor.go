@@ -38,7 +38,7 @@ const timeout = 5 * time.Second
 // Options name the party to check.
 type Options struct {
 	Config string `required:"" placeholder:"FILE" help:"Configuration of a member, of the auditor or of the operator."`
-	JSON   bool   `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
+	ui.Format
 }
 
 // verdict is the result of a check.
@@ -88,15 +88,10 @@ type checker struct {
 
 // Run checks everything that a party needs. It returns an error if a check has failed.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	c := &checker{ui: u, logger: logger, now: time.Now, config: o.Config, timeout: timeout, free: disk.Free}
 	c.checkAll(ctx)
-	if o.JSON {
-		if err := u.JSON(c.Report); err != nil {
-			return err
-		}
+	if err := u.Report(c.Report); err != nil {
+		return err
 	}
 	if c.Failed > 0 {
 		return fmt.Errorf("%d of %d checks failed: correct the first one first", c.Failed, len(c.Findings))

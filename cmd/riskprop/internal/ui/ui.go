@@ -30,6 +30,7 @@ type UI struct {
 	stdout, stderr io.Writer
 	fail           context.CancelCauseFunc        // ends the run
 	log            atomic.Pointer[zerolog.Logger] // see LogWith; nil: text for people
+	json           atomic.Bool                    // see OnlyJSON
 
 	mu       sync.Mutex
 	story    io.Writer // stdout, or stderr with --json
@@ -48,11 +49,26 @@ func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
 	return u
 }
 
+// Format is embedded in the options of every command that reports. A flag that excludes --json has
+// the tag xor:"json".
+type Format struct {
+	JSON bool `name:"json" xor:"json" help:"Write the result as JSON to standard output, and all text to standard error."`
+}
+
+// AfterApply is called by the parser of the command line.
+func (f Format) AfterApply(u *UI) error {
+	if f.JSON {
+		u.OnlyJSON()
+	}
+	return nil
+}
+
 // OnlyJSON keeps standard output free for the one JSON object.
 func (u *UI) OnlyJSON() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.story, u.inPlace = u.stderr, false
+	u.json.Store(true)
 }
 
 // Say adds a line to the story.
@@ -163,6 +179,14 @@ func (u *UI) JSON(v any) error {
 	defer u.mu.Unlock()
 	u.write(u.stdout, string(text)+"\n")
 	return nil
+}
+
+// Report writes v as JSON if --json was given, and does nothing otherwise.
+func (u *UI) Report(v any) error {
+	if !u.json.Load() {
+		return nil
+	}
+	return u.JSON(v)
 }
 
 // write writes text. An error of standard error is ignored, as there is nobody to tell.
