@@ -119,8 +119,8 @@ func arrows() []row {
 func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
-		shared   = "causal economy folders logspec metricstest naive param service tables ui usage watch"
-		commands = "answers audit bench check doctor evaluate local member prepare server setup status"
+		shared   = "causal cost economy folders logspec metricstest naive param service tables ui usage watch"
+		commands = "answers audit bench check doctor evaluate gen local member prepare server setup status"
 	)
 	ours := "bus bus/* crypto/* schema party party/* exampledata exampledata/* cmd/internal/cluster"
 	for name := range strings.FieldsSeq(shared) {

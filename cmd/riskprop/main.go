@@ -70,7 +70,7 @@ import (
 	"riskprop/cmd/riskprop/internal/check"
 	"riskprop/cmd/riskprop/internal/doctor"
 	"riskprop/cmd/riskprop/internal/evaluate"
-	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/gen"
 	"riskprop/cmd/riskprop/internal/local"
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/prepare"
@@ -105,10 +105,10 @@ type commandLine struct {
 	Verbose bool             `help:"Log every detail to standard error, as JSON lines. Secrets, account ids and scores are never logged."`
 	Version kong.VersionFlag `help:"Print the version."`
 
-	Demo  local.DemoOptions       `cmd:"" help:"Propagate under encryption, with the parties of all banks in this process."`
-	Plain local.PlainOptions      `cmd:"" help:"Propagate without encryption, on the pooled data of all banks: demo must come to the same scores."`
-	Gen   folders.GenerateOptions `cmd:"" help:"Write example data: a folder for each bank, with accounts and transactions."`
-	Bench bench.Options           `cmd:"" help:"Measure what a key and a propagation cost, on generated data."`
+	Demo  local.DemoOptions  `cmd:"" help:"Propagate under encryption, with the parties of all banks in this process."`
+	Plain local.PlainOptions `cmd:"" help:"Propagate without encryption, on the pooled data of all banks: demo must come to the same scores."`
+	Gen   gen.Options        `cmd:"" help:"Write example data: a folder for each bank, with accounts and transactions."`
+	Bench bench.Options      `cmd:"" help:"Measure what a key and a propagation cost, on generated data."`
 
 	Evaluate evaluate.Options `cmd:"" help:"Measure how well a propagation finds launderers, on generated data where they are known."`
 

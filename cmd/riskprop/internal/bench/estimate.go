@@ -9,8 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"riskprop/cmd/riskprop/internal/check"
-	"riskprop/cmd/riskprop/internal/server"
+	memory "riskprop/cmd/riskprop/internal/cost"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/human"
 	"riskprop/party/propagate"
@@ -91,8 +90,8 @@ func (o *Options) extrapolate(measured *Report) *estimateReport {
 		Seconds: at(func(r runReport) float64 { return r.Rounds.Seconds + r.Around.Seconds }),
 		CPU:     at(func(r runReport) float64 { return r.CPUAll }) / parties,
 		Serial:  at(func(r runReport) float64 { return r.Around.CPU + r.phase(propagate.Setup).CPU }) / parties,
-		Memory:  check.Memory(o.Accounts/o.Banks, edges, int(o.KeyBits)),
-		Server:  server.Memory(o.Banks + otherAccounts),
+		Memory:  memory.Party(o.Accounts/o.Banks, edges, int(o.KeyBits)),
+		Server:  memory.Server(o.Banks + otherAccounts),
 		Log:     int64(at(func(r runReport) float64 { return float64(r.Rounds.Bytes) })),
 	}
 	e.Alone = e.Serial + (e.CPU-e.Serial)/float64(e.Processors)

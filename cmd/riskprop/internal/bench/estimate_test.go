@@ -3,8 +3,7 @@ package bench
 import (
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/check"
-	"riskprop/cmd/riskprop/internal/server"
+	memory "riskprop/cmd/riskprop/internal/cost"
 	"riskprop/party/propagate"
 )
 
@@ -20,7 +19,7 @@ func TestExtrapolate(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 12_800, Transactions: 30_000, Processors: 10, KeyBits: 4096}
 	got := o.extrapolate(&Report{Parties: 4, Iterations: 3, Runs: []runReport{run(128, 1), run(640, 5)}})
 	want := estimateReport{Accounts: 12_800, Transactions: 30_000, Parties: 4, Iterations: 3, Samples: samples, Seconds: 102, CPU: 201,
-		Processors: 10, Alone: 66, Serial: 51, Memory: check.Memory(3200, 13_125, 4096), Server: server.Memory(8), Log: 800, Read: 275}
+		Processors: 10, Alone: 66, Serial: 51, Memory: memory.Party(3200, 13_125, 4096), Server: memory.Server(8), Log: 800, Read: 275}
 	if *got != want {
 		t.Errorf("got %+v\nwant %+v", *got, want)
 	}

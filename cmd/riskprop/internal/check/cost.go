@@ -3,25 +3,19 @@ package check
 import (
 	"cmp"
 
+	"riskprop/cmd/riskprop/internal/cost"
+
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/modular"
 	"riskprop/party/config"
 	"riskprop/schema"
 )
 
-// cost is what a run costs the bank.
-type cost struct {
+// runCost is what a run costs the bank.
+type runCost struct {
 	written int64   // to the log, in bytes
 	memory  int64   // at the highest, in bytes
 	cpu     float64 // seconds on one core
-}
-
-// Memory returns the highest memory of a party in bytes, for the accounts and the edges of its bank.
-// The figures were fitted to riskprop bench --processes with keys of 2048 bits, 30,000 to a million
-// accounts a bank, and 3 to 12 edges an account. What was measured was within a sixth.
-func Memory(accounts, edges, keyBits int) int64 {
-	const base, account, edge = 58_000_000, 1200, 520
-	return int64(base + account*accounts*keyBits/2048 + edge*edges)
 }
 
 // speed has the milliseconds that a core takes for an account, for each update of its score, and
@@ -35,7 +29,7 @@ func speeds() map[string]speed {
 
 // cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, section 3, if the
 // others have as many accounts.
-func (f *facts) cost(t terms) cost {
+func (f *facts) cost(t terms) runCost {
 	const residue, ciphertext, tags = config.DefaultKeyBits / 8, config.DefaultKeyBits / 4, 64
 	steps := len(t.Delta) * int(t.Periods)
 	shared := 0
@@ -50,10 +44,10 @@ func (f *facts) cost(t terms) cost {
 	packed := (f.accounts + per - 1) / per
 	threshold := max(1, (min(len(f.peers)+1, schema.MaxMembers)-1)/2)
 	speed := cmp.Or(speeds()[modular.Path()], speeds()["portable"])
-	return cost{
+	return runCost{
 		written: int64(tags*shared + steps*f.accounts*ciphertext + len(t.Delta)*f.sent*ciphertext +
 			packed*(ciphertext+residue+threshold*ciphertext)),
-		memory: Memory(f.accounts, f.edges, config.DefaultKeyBits),
+		memory: cost.Party(f.accounts, f.edges, config.DefaultKeyBits),
 		cpu: (float64(f.accounts)*(speed.account+float64(steps)*speed.update) +
 			float64(len(t.Delta)*f.edges)*speed.edge) / 1000,
 	}

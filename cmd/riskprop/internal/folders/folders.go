@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
@@ -168,4 +169,29 @@ func (in *Input) LargestError(delta []float64, results []plain.Result) float64 {
 		}
 	}
 	return largest
+}
+
+// Unused returns an error if a folder is not empty.
+func Unused(dir string) error {
+	entries, err := os.ReadDir(dir)
+	switch {
+	case len(entries) > 0:
+		return fmt.Errorf("%s is not empty, and nothing in it is overwritten: choose a new folder, or empty it", dir)
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("cannot write into %s: %w", dir, err)
+	}
+	return nil
+}
+
+// Write writes the banks' folders into dir.
+func Write(dir string, folders []exampledata.Folder) error {
+	var list []disk.File
+	for _, f := range folders {
+		list = append(list, disk.File{Path: filepath.Join(f.Bank, config.AccountsFile), Data: f.Accounts},
+			disk.File{Path: filepath.Join(f.Bank, config.TransactionsFile), Data: f.Transactions})
+		if f.Labels != nil {
+			list = append(list, disk.File{Path: filepath.Join(f.Bank, config.LabelsFile), Data: f.Labels})
+		}
+	}
+	return disk.Output{Dir: dir}.Write(list...)
 }

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"riskprop/cmd/riskprop/internal/cost"
+
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/natsserver"
@@ -21,10 +23,6 @@ type Options struct {
 	ui.LogOptions
 	Config string `required:"" placeholder:"FILE" help:"Configuration of this server, as server-config writes it. At SIGHUP the server reads it again, with the certificates."`
 }
-
-// memoryPerAccount is enough for what is read and written at the same time: with less, the server
-// reads blocks of the log from disk again and again.
-const memoryPerAccount = 64 << 20
 
 // Run runs a server until ctx ends, which is not an error. At SIGHUP the server reads its
 // configuration and its certificates again. If they will not do, it goes on with those that it has.
@@ -70,12 +68,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 // short time ago. Without a limit, the collector would let them pile up as the log grows.
 func limitMemory(accounts int) {
 	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(Memory(accounts))
+		debug.SetMemoryLimit(cost.Server(accounts))
 	}
 }
-
-// Memory returns the size that a server with so many accounts keeps to.
-func Memory(accounts int) int64 { return int64(accounts) * memoryPerAccount }
 
 // check checks the certificates that a server's configuration names, and that nobody else can read its
 // secrets.
