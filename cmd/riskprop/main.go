@@ -72,6 +72,7 @@ import (
 	"riskprop/cmd/riskprop/internal/evaluate"
 	"riskprop/cmd/riskprop/internal/gen"
 	"riskprop/cmd/riskprop/internal/local"
+	"riskprop/cmd/riskprop/internal/logadmin"
 	"riskprop/cmd/riskprop/internal/member"
 	"riskprop/cmd/riskprop/internal/prepare"
 	"riskprop/cmd/riskprop/internal/server"
@@ -94,7 +95,7 @@ const (
 
 // statusOf returns the exit status of a run that ended with an error.
 func statusOf(err error) int {
-	if party.VerdictOf(err).Ended() || errors.Is(err, riskprop.ErrLate) || errors.Is(err, riskprop.ErrRefuted) || errors.Is(err, setup.ErrDamaged) || errors.Is(err, status.ErrNoResult) {
+	if party.VerdictOf(err).Ended() || errors.Is(err, riskprop.ErrLate) || errors.Is(err, riskprop.ErrRefuted) || errors.Is(err, logadmin.ErrDamaged) || errors.Is(err, status.ErrNoResult) {
 		return statusEnded
 	}
 	return statusFailed
@@ -137,12 +138,12 @@ type commandLine struct {
 
 // logCommand is the subcommand log.
 type logCommand struct {
-	Create  setup.CreateOptions  `cmd:"" help:"Create the log on the servers, or correct it: its members, quotas and replicas."`
-	Watch   setup.WatchOptions   `cmd:"" help:"Create or correct the log, then watch that everybody gets what each member writes, and mend it when a server has failed."`
-	Backup  setup.BackupOptions  `cmd:"" help:"Save the log to a new folder, also while sessions run."`
-	Restore setup.RestoreOptions `cmd:"" help:"Make the log again from a backup."`
-	Check   setup.CheckOptions   `cmd:"" help:"Read the whole log, or a backup, and say whether anything is missing or changed."`
-	Retire  setup.RetireOptions  `cmd:"" help:"Consent to the deletion of an old log, for a member, or delete it, for the operator."`
+	Create  logadmin.CreateOptions  `cmd:"" help:"Create the log on the servers, or correct it: its members, quotas and replicas."`
+	Watch   logadmin.WatchOptions   `cmd:"" help:"Create or correct the log, then watch that everybody gets what each member writes, and mend it when a server has failed."`
+	Backup  logadmin.BackupOptions  `cmd:"" help:"Save the log to a new folder, also while sessions run."`
+	Restore logadmin.RestoreOptions `cmd:"" help:"Make the log again from a backup."`
+	Check   logadmin.CheckOptions   `cmd:"" help:"Read the whole log, or a backup, and say whether anything is missing or changed."`
+	Retire  logadmin.RetireOptions  `cmd:"" help:"Consent to the deletion of an old log, for a member, or delete it, for the operator."`
 }
 
 // keyCommand is the subcommand key.

@@ -1,5 +1,5 @@
 // Package setup does what a consortium does once, before its first session: it makes identities,
-// the consortium's file, the servers' configuration and the log.
+// the consortium's file and the servers' configuration.
 package setup
 
 import (

@@ -1,4 +1,6 @@
-package setup
+// Package logadmin has the operator's commands: it creates, watches, checks, backs up, restores and
+// deletes a log.
+package logadmin
 
 import (
 	"context"
