@@ -40,11 +40,14 @@ func TestFlippedBit(t *testing.T) {
 					t.Errorf("%s: %s", name, got.stderr)
 				}
 			}
-			if got := s.log(statusEnded, "check"); !strings.Contains(got.stderr, "of "+stream+":") {
+			if got := s.log(statusEnded, "check", "--json"); !strings.Contains(got.stderr, "of "+stream+":") ||
+				!strings.Contains(got.stdout, `"result":"damaged"`) {
 				t.Error(got.stderr)
 			}
 			s.lose("store")
-			s.log(statusOK, "restore", "--from=backups")
+			if got := s.log(statusOK, "restore", "--from=backups", "--json"); !strings.Contains(got.stdout, `"result":"restored"`) {
+				t.Error(got.stdout)
+			}
 			mustRun(t, "doctor", "--config=alice.yaml")
 			mustRun(t, "doctor", "--config=oscar.yaml")
 		})

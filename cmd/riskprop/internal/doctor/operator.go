@@ -112,7 +112,7 @@ func (c *checker) checkOrder(ctx context.Context, connection *jet.Conn, log jet.
 	case errors.Is(err, jet.ErrIncomplete):
 		c.fail("log", "run riskprop log check, which says what is lost", "%v", err)
 	case err != nil:
-		c.fail("log", "run riskprop log watch, which mends that within half a minute; with a single server, restart it",
+		c.fail("log", "run riskprop log watch, which fixes that within half a minute; with a single server, restart it",
 			"the common stream does not take the heads of all members: %v", err)
 	default:
 		c.ok("log", "the common stream has the heads of all members")

@@ -29,7 +29,7 @@ const (
 
 // What to do about several findings.
 const (
-	reconfigure    = "ask the operator to make the server's configuration again (riskprop server-config)"
+	reconfigure    = "ask the operator to regenerate the server's configuration (riskprop server-config)"
 	readServerLog  = "read the server's log, or ask the operator"
 	newCertificate = "ask the operator for a new certificate of the server"
 )

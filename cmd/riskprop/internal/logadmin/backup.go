@@ -24,11 +24,12 @@ import (
 
 // BackupOptions are those of the command log backup.
 type BackupOptions struct {
-	Config string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
-	Out    param.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
-	Keep   int          `placeholder:"N" help:"Delete the oldest backups of this log after that, so that N remain (default: keep all). A backup with records that the new one lacks is never deleted."`
+	Operator
+	Out  param.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
+	Keep int          `placeholder:"N" help:"Delete the oldest backups of this log after that, so that N remain (default: keep all). A backup with records that the new one lacks is never deleted."`
 
 	WithoutCommon bool `help:"Leave out the common stream, because no server can read it. The restore rebuilds it from the members' streams."`
+	ui.Format
 }
 
 // Validate returns an error for a number that is out of range.
@@ -44,10 +45,11 @@ func (o *BackupOptions) Validate() error {
 
 // RestoreOptions are those of the command log restore.
 type RestoreOptions struct {
-	Config  string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
+	Operator
 	From    param.Folder `required:"" placeholder:"DIR" help:"The backup, or the folder of all backups: the latest one."`
 	Damaged bool         `help:"Restore the backup as it is, although records are missing or changed."`
 	Earlier
+	ui.Format
 }
 
 // backupPatience is how long to wait for servers that are starting.
@@ -55,14 +57,13 @@ const backupPatience = 30 * time.Second
 
 // Run saves the log to a new folder, which is complete or not there.
 func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	s, err := load(o.Config)
-	if err != nil {
-		return err
-	}
+	return onSite(u, o.Config, func(s *site) error { return o.backup(ctx, u, logger, s) })
+}
+
+func (o BackupOptions) backup(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site) error {
 	if err := s.dial(ctx, u, logger, backupPatience); err != nil {
 		return err
 	}
-	defer s.done()
 	if err := jet.CheckSnapshots(s.connection); err != nil {
 		return err
 	}
@@ -80,6 +81,7 @@ func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err := errors.Join(disk.SyncFolder(partial), os.Rename(partial, folder), disk.SyncFolder(string(o.Out))); err != nil {
 		return fmt.Errorf("finish the backup: %w", err)
 	}
+	s.report.Result, s.report.Backup = "saved", folder
 	u.Say("Saved the log %s to %s (%s).", s.log.Name, folder, human.Size(m.size()))
 	switch err := x.finish("the log " + s.log.Name); {
 	case err == nil:
@@ -191,23 +193,23 @@ func (m *meter) Write(p []byte) (int, error) {
 // Run makes the log again from a backup, on servers that have none of that name. It writes nothing
 // before the whole backup was checked as by log check.
 func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	s, err := load(o.Config)
-	if err != nil {
-		return err
-	}
+	return onSite(u, o.Config, func(s *site) error { return o.restore(ctx, u, logger, s) })
+}
+
+func (o RestoreOptions) restore(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site) error {
 	b, err := openBackup(ctx, u, string(o.From), s.log.Name)
 	if err != nil {
 		return err
 	}
 	defer b.close()
-	x, err := o.inspector(u, s.log.Name, s.consortium)
+	s.report.Result, s.report.Backup = "restored", b.folder.Name()
+	x, err := o.inspector(u, s)
 	if err != nil {
 		return err
 	}
 	if err := s.dial(ctx, u, logger, backupPatience); err != nil {
 		return err
 	}
-	defer s.done()
 	if err := jet.CheckSnapshots(s.connection); err != nil {
 		return unchanged(err)
 	}

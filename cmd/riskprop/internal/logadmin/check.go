@@ -20,9 +20,10 @@ import (
 
 // CheckOptions are those of the command log check.
 type CheckOptions struct {
-	Config string       `required:"" placeholder:"FILE" help:"Configuration of the operator."`
-	From   param.Folder `placeholder:"DIR" help:"Check a backup in place of the log, or the latest one in the folder of all backups."`
+	Operator
+	From param.Folder `placeholder:"DIR" help:"Check a backup in place of the log, or the latest one in the folder of all backups."`
 	Earlier
+	ui.Format
 }
 
 // Earlier names the consortiums whose sessions are on the log beside those of the present one.
@@ -31,8 +32,8 @@ type Earlier struct {
 }
 
 // inspector returns an inspector for a log that these consortiums have used.
-func (e Earlier) inspector(u *ui.UI, log string, present *config.Consortium) (*inspector, error) {
-	rosters := []*schema.Roster{present.Roster()}
+func (e Earlier) inspector(u *ui.UI, s *site) (*inspector, error) {
+	rosters := []*schema.Roster{s.consortium.Roster()}
 	for _, file := range e.Files {
 		earlier, err := config.Load(file, config.ParseConsortium)
 		if err != nil {
@@ -40,17 +41,18 @@ func (e Earlier) inspector(u *ui.UI, log string, present *config.Consortium) (*i
 		}
 		rosters = append(rosters, earlier.Roster())
 	}
-	return newInspector(u, log, rosters), nil
+	return newInspector(u, &s.report, rosters), nil
 }
 
 // Run reads a whole log or backup, and checks it as an [inspector] does. The error wraps
 // [ErrDamaged] if something is wrong.
 func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	s, err := load(o.Config)
-	if err != nil {
-		return err
-	}
-	x, err := o.inspector(u, s.log.Name, s.consortium)
+	return onSite(u, o.Config, func(s *site) error { return o.check(ctx, u, logger, s) })
+}
+
+func (o CheckOptions) check(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site) error {
+	s.report.Result = "verified"
+	x, err := o.inspector(u, s)
 	if err != nil {
 		return err
 	}
@@ -60,6 +62,7 @@ func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 			return err
 		}
 		defer b.close()
+		s.report.Backup = b.folder.Name()
 		if err := b.inspect(ctx, x); err != nil {
 			return err
 		}
@@ -68,13 +71,12 @@ func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 	if err := s.dial(ctx, u, logger, backupPatience); err != nil {
 		return err
 	}
-	defer s.done()
 	return s.check(ctx, x)
 }
 
 // inspector returns a quiet inspector that knows only the present consortium.
 func (s *site) inspector(u *ui.UI) *inspector {
-	x := newInspector(u, s.log.Name, []*schema.Roster{s.consortium.Roster()})
+	x := newInspector(u, &s.report, []*schema.Roster{s.consortium.Roster()})
 	x.quiet = true
 	return x
 }

@@ -29,6 +29,7 @@ const (
 type inspector struct {
 	ui        *ui.UI
 	log       string
+	report    *report               // gets the streams and the problems
 	rosters   []*schema.Roster      // of all consortiums that have used the log
 	common    map[string][32]byte   // digests of the heads in the common stream
 	order     *causal.Order         // of the common stream
@@ -52,8 +53,8 @@ type inspector struct {
 	reached   map[string]int    // by key generation: the last round in which the current member has sent parts
 }
 
-func newInspector(u *ui.UI, log string, rosters []*schema.Roster) *inspector {
-	return &inspector{ui: u, log: log, rosters: rosters, common: make(map[string][32]byte), order: causal.New(rosters...),
+func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
+	return &inspector{ui: u, log: r.Log, report: r, rosters: rosters, common: make(map[string][32]byte), order: causal.New(rosters...),
 		writers: make(map[string]bool), witnesses: make(map[string]string)}
 }
 
@@ -61,6 +62,7 @@ func newInspector(u *ui.UI, log string, rosters []*schema.Roster) *inspector {
 func (x *inspector) problem(format string, args ...any) {
 	if x.problems++; x.problems <= maxProblems {
 		x.ui.Warn(format, args...)
+		x.report.Problems = append(x.report.Problems, fmt.Sprintf(format, args...))
 	}
 }
 
@@ -114,10 +116,10 @@ func (x *inspector) conclude(what string) error {
 		return fmt.Errorf("%s was checked only in part: members of an earlier consortium have used it (%s): name its file with --earlier", what, strings.Join(x.strangers, ", "))
 	}
 	if x.ignored > 0 {
-		x.ui.Say("Apart from that, nothing is missing or changed in %s.", what)
+		x.ui.Answer("Apart from that, nothing is missing or changed in %s.", what)
 		return nil
 	}
-	x.ui.Say("Nothing is missing or changed in %s.", what)
+	x.ui.Answer("Nothing is missing or changed in %s.", what)
 	return nil
 }
 
@@ -144,6 +146,7 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 		x.taken = contents.Taken
 	}
 	complete(member)
+	x.report.Streams = append(x.report.Streams, streamSize{stream, contents.Messages, contents.Bytes})
 	if !x.quiet {
 		x.ui.Say("%-20s %d messages, %s", stream, contents.Messages, human.Size(contents.Bytes))
 	}

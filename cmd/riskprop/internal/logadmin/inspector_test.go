@@ -95,7 +95,7 @@ func TestInspector(t *testing.T) {
 		"two heads for all":          {[]bus.Record{other, head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "two different heads", false},
 	} {
 		u, _, stderr := ui.Screens(func(error) {})
-		x := newInspector(u, "RISK", []*schema.Roster{roster, earlier})
+		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster, earlier})
 		inspectStreams(t, x, "alice", taken, c.common, c.heads, c.parts)
 		err := x.conclude("the log")
 		if errors.Is(err, ErrDamaged) != (c.want != "") || !strings.Contains(stderr.String(), c.want) || c.want == "" && stderr.Len() > 0 {
@@ -113,7 +113,7 @@ func TestInspectorIgnoresNoise(t *testing.T) {
 	roster, _ := consortiumOf(t, 0)
 	for member, want := range map[string]string{"alice": "", "dave": "an earlier consortium have used it (dave)"} {
 		u, stdout, stderr := ui.Screens(func(error) {})
-		x := newInspector(u, "RISK", []*schema.Roster{roster})
+		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster})
 		noise := []bus.Record{{Subject: "risk.s.keygen.0.all." + member + ".head", Data: []byte("noise")}}
 		inspectStreams(t, x, member, time.Time{}, noise, noise, nil)
 		err := x.conclude("the log")
@@ -144,7 +144,7 @@ func TestInspectorMissesBroadcasts(t *testing.T) {
 			heads = append(heads, bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, key)})
 		}
 		u, _, _ := ui.Screens(func(error) {})
-		x := newInspector(u, "RISK", []*schema.Roster{roster})
+		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster})
 		inspectStreams(t, x, "alice", time.Time{}, heads, heads, nil)
 		if err := x.finish("the log"); x.lost != c.lost || errors.Is(err, ErrDamaged) != (c.lost > 0) {
 			t.Errorf("%+v: %d lost, %v", c, x.lost, err)

@@ -3,9 +3,11 @@
 package logadmin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -20,15 +22,20 @@ import (
 	"riskprop/schema"
 )
 
-// CreateOptions are those of the command log create.
-type CreateOptions struct {
-	Config   string        `required:"" placeholder:"FILE" help:"Configuration of the operator."`
+// Operator names the operator's configuration.
+type Operator struct {
+	Config string `required:"" placeholder:"FILE" help:"Configuration of the operator."`
+}
+
+// Settings are the options of the commands that create the log.
+type Settings struct {
+	Operator
 	Quota    int           `placeholder:"GB" help:"What each member may store on the log (default: as it is, and 1 GB on a new log)."`
 	Patience time.Duration `default:"30s" help:"How long to wait for servers that are starting."`
 }
 
 // Validate returns an error for a quota that is out of range.
-func (c *CreateOptions) Validate() error {
+func (c *Settings) Validate() error {
 	const most = 1_000_000
 	if c.Quota < 0 || c.Quota > most {
 		return fmt.Errorf("--quota: %d GB, want 1 to %d", c.Quota, most)
@@ -36,44 +43,42 @@ func (c *CreateOptions) Validate() error {
 	return nil
 }
 
+// CreateOptions are those of the command log create.
+type CreateOptions struct {
+	Settings
+	ui.Format
+}
+
 // WatchOptions are those of the command log watch.
 type WatchOptions struct {
-	CreateOptions
+	Settings
 	ui.LogOptions
 }
 
 // Run creates what is missing of the log, and corrects what differs from the operator's
 // configuration and the consortium.
 func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	s, err := c.dial(ctx, u, logger)
-	if err != nil {
-		return err
-	}
-	defer s.done()
-	return s.prepare(ctx, u, true)
+	return onSite(u, c.Config, func(s *site) error { return c.prepare(ctx, u, logger, s, true) })
 }
 
 // Run does what log create does, and then watches the log until ctx ends.
 func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	s, err := c.dial(ctx, u, u.LogWith(logger, c.LogOptions))
-	if err != nil {
-		return err
-	}
-	defer s.done()
-	if err := s.prepare(ctx, u, false); err != nil {
-		return err
-	}
-	return s.watch(ctx, u)
+	logger = u.LogWith(logger, c.LogOptions)
+	return onSite(u, c.Config, func(s *site) error {
+		if err := c.prepare(ctx, u, logger, s, false); err != nil {
+			return err
+		}
+		return s.watch(ctx, u)
+	})
 }
 
-// dial connects to the servers on which the log is to be.
-func (c *CreateOptions) dial(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*site, error) {
-	s, err := load(c.Config)
-	if err != nil {
-		return nil, err
-	}
+// prepare connects to the servers, and prepares the log with these settings.
+func (c *Settings) prepare(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site, repair bool) error {
 	s.log.Quota, s.log.RetryFor = int64(c.Quota)*1e9, c.Patience
-	return s, s.dial(ctx, u, logger, c.Patience)
+	if err := s.dial(ctx, u, logger, c.Patience); err != nil {
+		return err
+	}
+	return s.prepare(ctx, u, repair)
 }
 
 // site is the configuration of a party, with the consortium and the log that it names.
@@ -82,23 +87,48 @@ type site struct {
 	party      *config.Party
 	consortium *config.Consortium
 	log        jet.LogConfig
+	report     report
 
 	connection  *jet.Conn // of the operator, between dial and done
 	credentials jet.Credentials
 	done        func()
 }
 
-// load reads a party's configuration, and the consortium that it names.
-func load(file string) (*site, error) {
+// report is what --json writes.
+type report struct {
+	Log      string       `json:"log"`
+	Result   string       `json:"result"` // what was done, or "damaged", or "failed"
+	Error    string       `json:"error,omitempty"`
+	Backup   string       `json:"backup,omitempty"` // the folder that was written or read
+	Streams  []streamSize `json:"streams,omitempty"`
+	Problems []string     `json:"problems,omitempty"` // the first maxProblems
+}
+
+// streamSize says how much a stream has.
+type streamSize struct {
+	Name     string `json:"name"`
+	Messages uint64 `json:"messages"`
+	Bytes    int64  `json:"bytes"`
+}
+
+// onSite reads a party's configuration and its consortium, runs a command, and reports the result.
+func onSite(u *ui.UI, file string, command func(*site) error) error {
 	p, err := config.Load(file, config.ParseParty)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return &site{file: file, party: p, consortium: consortium, log: logspec.Describe(p, consortium)}, nil
+	s := &site{file: file, party: p, consortium: consortium, log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}
+	defer func() { s.done() }()
+	if err = command(s); errors.Is(err, ErrDamaged) {
+		s.report.Result, s.report.Error = "damaged", err.Error()
+	} else if err != nil {
+		s.report.Result, s.report.Error = "failed", err.Error()
+	}
+	return cmp.Or(err, u.Report(s.report))
 }
 
 // dialPause is the time between two attempts to reach the servers.
@@ -204,6 +234,10 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		u.Warn("the servers had no log %s, so an empty one was created: if a store was lost, run riskprop log restore before any session", log.Name)
 	}
 	u.Say("%s the log %s; its settings are right.", did, log.Name)
+	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), nil
+	for _, state := range states {
+		s.report.Streams = append(s.report.Streams, streamSize{state.Name, state.Messages, int64(state.Bytes)})
+	}
 	return nil
 }
 

@@ -23,22 +23,23 @@ type RetireOptions struct {
 	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or of the operator, which names the present log."`
 	Log    string `arg:"" help:"Name of the log that is not needed any more."`
 	Force  bool   `help:"Delete the log even if members have written to it after they consented. All consents are still needed."`
+	ui.Format
 }
 
 // Run writes a member's consent to the deletion of an old log on the present one, or deletes the
 // old log for the operator if all members have consented.
 func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	s, err := load(c.Config)
-	if err != nil {
-		return err
-	}
-	if c.Log == s.log.Name {
-		return fmt.Errorf("%s names %s as the present log: begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
-	}
-	if s.party.Name == s.consortium.Operator.Name {
-		return s.deleteLog(ctx, u, logger, c.Log, c.Force)
-	}
-	return s.consent(ctx, u, logger, c.Log)
+	return onSite(u, c.Config, func(s *site) error {
+		if c.Log == s.log.Name {
+			return fmt.Errorf("%s names %s as the present log: begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
+		}
+		if s.party.Name == s.consortium.Operator.Name {
+			s.report = report{Log: c.Log, Result: "deleted"}
+			return s.deleteLog(ctx, u, logger, c.Log, c.Force)
+		}
+		s.report = report{Log: c.Log, Result: "consented"}
+		return s.consent(ctx, u, logger, c.Log)
+	})
 }
 
 // consentTo returns the session and the text of the notes with which members consent to the
@@ -84,7 +85,6 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 	if err := s.dial(ctx, u, logger, 0); err != nil {
 		return err
 	}
-	defer s.done()
 	session, text := consentTo(old)
 	var missing, active []string
 	for _, name := range s.log.Members {

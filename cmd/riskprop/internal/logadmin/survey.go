@@ -26,7 +26,7 @@ func newSurvey() *survey {
 		stored: gauge("stored_bytes", "Bytes that a stream has. Those of a member are its own.", "log", "stream", "member"),
 		quota:  gauge("quota_bytes", "Bytes that a member's stream may have.", "log", "stream", "member"),
 		behind: gauge("replicas_behind", "Replicas of a stream that lack something, or whose server is gone.", "log", "stream"),
-		ends:   gauge("certificate_end_timestamp_seconds", "When a server's certificate ends.", "server"),
+		ends:   gauge("certificate_end_timestamp_seconds", "When a server's certificate expires.", "server"),
 	}
 }
 

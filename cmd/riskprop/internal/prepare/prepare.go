@@ -48,11 +48,12 @@ import (
 type Options struct {
 	From    string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}."`
 	Map     string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
-	Suggest bool         `xor:"map,out" required:"" help:"Print a mapping for a table to start from, and write nothing."`
+	Suggest bool         `xor:"map,out,json" required:"" help:"Print a mapping for a table to start from, and write nothing."`
 	Out     param.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
 	Bank    config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
 	Banks   int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
 	Files   []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`
+	ui.Format
 }
 
 // Run reads the tables and writes the folders of the banks.
@@ -93,8 +94,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err := n.write(string(o.Out), banks); err != nil {
 		return err
 	}
-	n.report(u, string(o.Out), banks)
-	return nil
+	return n.report(u, string(o.Out), banks)
 }
 
 // tell shows the first problems, and returns the error that ends the run.
@@ -103,7 +103,7 @@ func tell(u *ui.UI, p *ledger.Problems) error {
 		return fmt.Errorf("%v; nothing was written", p.First[0])
 	}
 	for _, problem := range p.First {
-		u.Note("%v", problem)
+		u.Detail("%v", problem)
 	}
 	if p.Count == len(p.First) {
 		return fmt.Errorf("problems: %d; nothing was written", p.Count)

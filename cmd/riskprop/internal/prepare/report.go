@@ -52,7 +52,7 @@ func (n *network) when(d day) string {
 }
 
 // report says what was read, what was left out, and what was written.
-func (n *network) report(u *ui.UI, dir string, banks []uint32) {
+func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 	accounts, used := 0, make(map[uint32]bool)
 	for _, bank := range banks {
 		used[bank] = true
@@ -62,20 +62,21 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 	}
 	u.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
 		n.left.rows, n.when(n.counted.first), n.when(n.counted.last), accounts, len(used))
+	leftOut, written := map[string]int{}, map[string]any{}
 	for _, left := range []struct {
-		count int
-		why   string
+		count    int
+		key, why string
 	}{
-		{n.left.filtered, "by only and skip"},
-		{n.left.toItself, "from an account to itself"},
-		{n.left.nothing, "with an amount of 0"},
-		{n.left.paidOut, "with cash that was paid out"},
-		{n.left.nowhere, "without a destination"},
-		{n.left.early, "from before the first period"},
-		{n.left.late, "from after time.end"},
-		{n.left.others, "between other banks"},
+		{n.left.filtered, "filtered", "by only and skip"},
+		{n.left.toItself, "to_itself", "from an account to itself"},
+		{n.left.nothing, "zero_amount", "with an amount of 0"},
+		{n.left.paidOut, "cash_out", "with cash that was paid out"},
+		{n.left.nowhere, "no_destination", "without a destination"},
+		{n.left.early, "early", "from before the first period"},
+		{n.left.late, "late", "from after time.end"},
+		{n.left.others, "other_banks", "between other banks"},
 	} {
-		if left.count > 0 {
+		if leftOut[left.key] = left.count; left.count > 0 {
 			u.Say("Rows left out: %d, %s.", left.count, left.why)
 		}
 	}
@@ -109,9 +110,11 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) {
 	for _, bank := range banks {
 		accounts, payments := n.count(bank)
 		table.Add(human.Printable(n.banks[bank]), strconv.Itoa(accounts), strconv.Itoa(payments))
+		written[n.banks[bank]] = map[string]int{"accounts": accounts, "transactions": payments}
 	}
 	u.Table(&table)
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
+	return u.Report(map[string]any{"out": dir, "rows": n.left.rows, "left_out": leftOut, "banks": written})
 }
 
 // warnOfPeriods warns of dates that leave all periods empty, or more than a year in a row.

@@ -49,7 +49,7 @@ func suggest(u *ui.UI, paths []string, own string) error {
 		d.column("score", d.byName(scoreRole))
 		d.column("business", d.byName(businessRole))
 	}
-	u.Text(d.text.String())
+	u.Answer("%s", strings.TrimSuffix(d.text.String(), "\n"))
 	return nil
 }
 

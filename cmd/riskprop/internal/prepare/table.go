@@ -114,7 +114,7 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 	const often = 1 << 17
 	for count := 1; ; count++ {
 		if t.problems.Count >= maxProblems {
-			u.Note("%s: reading stops here, after %d problems", t.place(), t.problems.Count)
+			u.Detail("%s: reading stops here, after %d problems", t.place(), t.problems.Count)
 			return nil
 		}
 		if count%often == 0 {

@@ -16,6 +16,7 @@ type ConsortiumOptions struct {
 	Files       []string `arg:"" name:"file" help:"Public files of all parties, as riskprop init wrote them: 3 to 31 members, one operator, and at most one auditor."`
 	Threshold   *int     `placeholder:"T" help:"So many members together cannot decrypt, any one more can (default: as many as possible, just below half of them)."`
 	Fingerprint bool     `help:"Print the fingerprint of a consortium's file, which is then the only file, and nothing else."`
+	ui.Format
 }
 
 // Validate returns an error for options that do not go together.
@@ -36,8 +37,8 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		if err != nil {
 			return err
 		}
-		u.Say("%s", agreed.Fingerprint())
-		return nil
+		u.Answer("%s", agreed.Fingerprint())
+		return reportConsortium(u, agreed)
 	}
 	publics, err := c.publics()
 	if err != nil {
@@ -51,10 +52,14 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	u.Say("%s", strings.TrimSuffix(string(agreed.Marshal()), "\n"))
+	u.Answer("%s", strings.TrimSuffix(string(agreed.Marshal()), "\n"))
 	u.Note("fingerprint: %s", agreed.Fingerprint())
 	u.Note("every party compares it with the others by telephone (riskprop consortium --fingerprint FILE), before it uses the file")
-	return nil
+	return reportConsortium(u, agreed)
+}
+
+func reportConsortium(u *ui.UI, c *config.Consortium) error {
+	return u.Report(map[string]any{"fingerprint": c.Fingerprint(), "threshold": c.Threshold, "members": c.Roster().Names(), "yaml": string(c.Marshal())})
 }
 
 // publics reads the public files, one for each party.

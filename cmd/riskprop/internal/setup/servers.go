@@ -29,7 +29,7 @@ import (
 // ServerOptions are those of the command server-config.
 type ServerOptions struct {
 	Consortium  string       `required:"" placeholder:"FILE" help:"The consortium whose members the servers admit."`
-	Out         param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; it is made where it is missing."`
+	Out         param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
 	Servers     int          `default:"1" help:"Number of servers: 1, or 3, of which one may fail."`
 	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which a server is reached: one for each, or one for all, on ports that follow one another (default: ${default})."`
 	Listen      string       `placeholder:"ADDRESS" help:"Address that the servers listen on (default: the host where it is an address, all otherwise)."`
@@ -44,6 +44,7 @@ type ServerOptions struct {
 	TLSKey      string       `name:"tls-key" placeholder:"FILE" help:"Its key, as they find it."`
 	CA          string       `name:"ca" placeholder:"FILE" help:"The CA that has issued it, as the servers find it; not needed for a public one."`
 	Accounts    string       `enum:",conf,nsc" default:"" placeholder:"conf|nsc" help:"For servers that others operate: write only the accounts, to be included in their configuration (conf) or made by the tool nsc (nsc)."`
+	ui.Format
 }
 
 // accountsFile has the accounts of all members. It is the only file that changes with them.
@@ -81,12 +82,15 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	u.Say("Configuration of %s for the consortium %s:", inWords(c.Servers), consortium.Fingerprint())
+	var paths []string
 	for _, f := range list {
+		path := filepath.Join(string(c.Out), f.Path)
+		paths = append(paths, path)
 		note := "for everybody"
 		if f.Mode == disk.Secret {
 			note = "secret, for this server alone"
 		}
-		u.Say("  %-30s %s", filepath.Join(string(c.Out), f.Path), note)
+		u.Say("  %-30s %s", path, note)
 	}
 	another := ""
 	if c.Home == "" {
@@ -103,7 +107,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, or a stock nats-server deletes it", store)
 		}
 	}
-	return nil
+	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": paths, "servers": addresses})
 }
 
 // sayNext says what else the parties' configurations need, and what comes next.
@@ -111,7 +115,7 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 	switch {
 	case c.DevCA:
 		u.Say("  ca: %s", filepath.Join(string(c.Out), "ca.pem"))
-		u.Warn("certificates made with --dev-ca are for development: they end in a year and cannot be renewed")
+		u.Warn("certificates made with --dev-ca are for development: they expire in a year and cannot be renewed")
 	case c.CA != "":
 		u.Say("  ca: %s", c.CA)
 	}
@@ -179,9 +183,10 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	if err := (disk.Output{Dir: string(c.Out)}).Write(disk.File{Path: name, Data: []byte(text), Mode: disk.Public}); err != nil {
 		return err
 	}
-	u.Say("Accounts of the consortium %s: %s, for those who operate the servers.", consortium.Fingerprint(), filepath.Join(string(c.Out), name))
+	path := filepath.Join(string(c.Out), name)
+	u.Say("Accounts of the consortium %s: %s, for those who operate the servers.", consortium.Fingerprint(), path)
 	u.Say("%s", guide)
-	return nil
+	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": []string{path}})
 }
 
 // Files returns the files to be written, and the addresses of the servers.

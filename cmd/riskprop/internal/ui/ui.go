@@ -7,6 +7,7 @@
 //   - On a terminal the last line may be replaced to show progress. Elsewhere there is no such line.
 //   - Text from outside, such as account ids, is quoted unless it is printable.
 //   - With --json-logs, all of this is JSON lines on standard error, except for the object of --json.
+//   - With --quiet, only warnings, errors, JSON and a command's answer remain; see [UI.Quiet].
 //   - If standard output fails, the run ends, since nobody would learn its result.
 package ui
 
@@ -31,6 +32,8 @@ type UI struct {
 	fail           context.CancelCauseFunc        // ends the run
 	log            atomic.Pointer[zerolog.Logger] // see LogWith; nil: text for people
 	json           atomic.Bool                    // see OnlyJSON
+
+	quiet, muted bool // see Quiet
 
 	mu       sync.Mutex
 	story    io.Writer // stdout, or stderr with --json
@@ -71,8 +74,24 @@ func (u *UI) OnlyJSON() {
 	u.json.Store(true)
 }
 
+// Quiet drops progress, and the library's narrative. Unless the whole story is the command's answer,
+// it also drops Say, Text and Note. Call it before the command runs.
+func (u *UI) Quiet(storyIsAnswer bool) {
+	u.quiet, u.muted = true, !storyIsAnswer
+	if u.json.Load() { // the JSON is the answer
+		u.story = io.Discard
+	}
+}
+
 // Say adds a line to the story.
 func (u *UI) Say(format string, args ...any) {
+	if !u.muted {
+		u.Answer(format, args...)
+	}
+}
+
+// Answer is Say for a line that --quiet keeps.
+func (u *UI) Answer(format string, args ...any) {
 	u.say(zerolog.InfoLevel, "", format, args...)
 }
 
@@ -83,6 +102,13 @@ func (u *UI) Warn(format string, args ...any) {
 
 // Note writes a remark to standard error.
 func (u *UI) Note(format string, args ...any) {
+	if !u.muted {
+		u.Detail(format, args...)
+	}
+}
+
+// Detail is Note for a part of the error that follows, which --quiet keeps.
+func (u *UI) Detail(format string, args ...any) {
 	u.say(zerolog.InfoLevel, "riskprop: ", format, args...)
 }
 
@@ -102,7 +128,11 @@ func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
 }
 
 // Text adds text to the story as it is.
-func (u *UI) Text(text string) { u.print(false, "%s", text) }
+func (u *UI) Text(text string) {
+	if !u.muted {
+		u.print(false, "%s", text)
+	}
+}
 
 // Prompt writes text to standard error as it is.
 func (u *UI) Prompt(text string) { u.print(true, "%s", text) }
@@ -133,7 +163,7 @@ func (u *UI) print(aside bool, format string, args ...any) {
 func (u *UI) Show(format string, args ...any) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if !u.inPlace {
+	if !u.inPlace || u.quiet {
 		return
 	}
 	u.clear()
