@@ -29,3 +29,18 @@ func TestInitFiles(t *testing.T) {
 		t.Errorf("%+v, %v, want %+v", public, err, id.Public())
 	}
 }
+
+// The configuration of every role is valid as it is written, also for names that YAML could misread.
+func TestInitConfiguration(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("phrase", []byte("a secret passphrase\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for role, name := range map[string]string{"member": "007", "auditor": "null", "operator": "true"} {
+		mustRun(t, "init", name, "--dir", role, "--role", role, "--passphrase-file=phrase")
+		p, err := config.Load(role+"/config.yaml", config.ParseParty)
+		if err != nil || p.Name != name || p.Identity != role+"/identity.yaml" || (p.Data != "") != (role == "member") {
+			t.Errorf("%s: %+v, %v", role, p, err)
+		}
+	}
+}

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	_ "embed"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"text/template"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/param"
@@ -20,18 +22,24 @@ import (
 // IdentityOptions are those of the command init.
 type IdentityOptions struct {
 	Name           config.Name  `arg:"" help:"Name of the party in its consortium: letters, digits, - or _."`
-	Dir            param.Folder `required:"" placeholder:"DIR" help:"Folder for the two files; it is made where it is missing."`
+	Dir            param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
 	Role           string       `default:"member" enum:"member,auditor,operator" help:"member, auditor or operator."`
 	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and keep the identity behind it."`
 	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Take the passphrase from the first line of a file of mode 0600."`
 	Renew          string       `placeholder:"FILE" help:"Keep the keys, the role and the passphrase of this identity, and give it a new access to the servers."`
+	ui.Format
 }
 
-// identityFile is the name of an identity's file, encrypted or not.
-const identityFile = "identity.yaml"
+const (
+	identityFile = "identity.yaml" // encrypted or not
+	configFile   = "config.yaml"
+)
+
+//go:embed config.yaml.tmpl
+var configTemplate string
 
 // Run makes the identity of a party in a folder: the secret file, and the public one, which
-// it prints.
+// it prints. A new party also gets a configuration, unless the folder has one.
 func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	dir, name := string(c.Dir), string(c.Name)
 	secret, public := filepath.Join(dir, identityFile), name+".pub.yaml"
@@ -53,16 +61,26 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	text := id.Public().Marshal()
-	err = disk.CreateAll(dir, []disk.File{
-		{Path: identityFile, Data: data, Mode: disk.Secret}, {Path: public, Data: text, Mode: disk.Public},
-	})
-	if err != nil {
+	files := []disk.File{{Path: identityFile, Data: data, Mode: disk.Secret}, {Path: public, Data: text, Mode: disk.Public}}
+	report := map[string]any{"name": name, "role": id.Role, "identity": secret, "public": filepath.Join(dir, public)}
+	if c.Renew == "" && unused(dir, configFile) == nil {
+		var draft bytes.Buffer
+		if err := template.Must(template.New("").Parse(configTemplate)).Execute(&draft, c); err != nil {
+			return err
+		}
+		files = append(files, disk.File{Path: configFile, Data: draft.Bytes(), Mode: disk.Public})
+		report["config"] = filepath.Join(dir, configFile)
+	}
+	if err := disk.CreateAll(dir, files); err != nil {
 		return err
 	}
 	u.Note("wrote %s, the secret of %s: nobody else may ever read it, and if it is lost without a backup, it cannot be restored", secret, name)
-	u.Note("wrote %s, which is public: send it to whoever puts the consortium together", filepath.Join(dir, public))
-	u.Say("%s", strings.TrimSuffix(string(text), "\n"))
-	return nil
+	u.Note("wrote %s, which is public: send it to whoever puts the consortium together", report["public"])
+	if path, written := report["config"]; written {
+		u.Note("wrote %s: edit the lines marked EDIT, then run riskprop doctor --config %[1]s", path)
+	}
+	u.Answer("%s", strings.TrimSuffix(string(text), "\n"))
+	return u.Report(report)
 }
 
 // identity returns a new identity or a renewed one, and the passphrase of its file, which is nil if

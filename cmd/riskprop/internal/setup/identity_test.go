@@ -37,7 +37,7 @@ func TestBothFilesOrNone(t *testing.T) {
 	if err := c.Run(t.Context(), u); err != nil {
 		t.Error(err)
 	}
-	if left, err := filepath.Glob("new/*"); err != nil || len(left) != 2 {
+	if left, err := filepath.Glob("new/*"); err != nil || len(left) != 3 {
 		t.Errorf("left %v, %v", left, err)
 	}
 }
