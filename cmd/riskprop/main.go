@@ -1,53 +1,9 @@
-// Command riskprop propagates risk scores through the joint transaction network of several banks,
-// none of which shows its data to another.
+// Command riskprop propagates anti-money-laundering risk scores across the transaction networks of
+// several banks, using secure multi-party computation. Run riskprop help, or read docs/cli.md, for
+// its commands, exit statuses and signals.
 //
-// On one machine, to try it:
-//
-//	riskprop demo      all banks in one process, from the key to the scores, under encryption
-//	riskprop plain     the same computation on the pooled data, without encryption
-//	riskprop gen       makes example data of any size
-//	riskprop bench     measures what a key and a propagation cost
-//	riskprop evaluate  measures how well a propagation finds launderers
-//
-// For one bank, without the others:
-//
-//	riskprop prepare   turns the tables of a bank, or a public data set, into the folders that the others read
-//	riskprop check     says what is in a folder, what a run with it costs, and what its scores reveal
-//	riskprop alone     shows what the bank sees by itself
-//	riskprop explain   says where a score comes from
-//	riskprop compare   says what has changed between two runs
-//
-// Among banks, over servers that they share:
-//
-//	riskprop init, consortium            identities, and the file on which all banks agree
-//	riskprop server-config, server       the servers' configuration, and a server
-//	riskprop log create, watch           makes the log, corrects it, and watches it, for the operator
-//	riskprop log backup, restore, check  saves the log, and says whether it is whole
-//	riskprop log retire                  deletes an old log, when all members have consented
-//	riskprop party                       takes part in a session, for one bank
-//	riskprop status, doctor              where a session stands, and what is broken
-//	riskprop key show, export, import    backups of a bank's share of a key
-//
-// # Exit status
-//
-//	0  done
-//	1  not done, for a reason of this party alone; the last line on standard error says why, and what to
-//	   change. Started again, the party goes on where it was.
-//	2  the command line is wrong
-//	3  a session ended without a result. That is the same for every honest party.
-//
-// A crash ends the process with SIGABRT (status 134 in a shell), without a core dump.
-//
-// An interrupt (SIGINT, SIGTERM) ends a run cleanly with status 1, a server and a watch with status 0.
-// A second one ends the process at once.
-//
-// SIGHUP ends nothing. At this signal, a server reads its configuration and its certificates again.
-// The other commands need none: they read the CA's certificates whenever they connect.
-//
-// # Where things are
-//
-// Every command is a struct in a package of the folder internal. Its fields are the flags, and its
-// method Run does the work.
+// Every command is a struct in a package under internal: its fields are the flags, and its method
+// Run does the work. Examples and exit statuses are in help.txt.
 package main
 
 import (
@@ -59,6 +15,7 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -101,71 +58,74 @@ func statusOf(err error) int {
 	return statusFailed
 }
 
-// commandLine has the flags that all commands share, and the commands.
+// commandLine has the flags that all commands share, and the commands. The tag answer marks those
+// whose whole text is their answer, which --quiet keeps.
 type commandLine struct {
+	Quiet   bool             `short:"q" help:"Print only answers, warnings and errors."`
 	Verbose bool             `help:"Log every detail to standard error, as JSON lines. Secrets, account ids and scores are never logged."`
 	Version kong.VersionFlag `help:"Print the version."`
 
-	Demo  local.DemoOptions  `cmd:"" help:"Propagate under encryption, with the parties of all banks in this process."`
-	Plain local.PlainOptions `cmd:"" help:"Propagate without encryption, on the pooled data of all banks: demo must come to the same scores."`
-	Gen   gen.Options        `cmd:"" help:"Write example data: a folder for each bank, with accounts and transactions."`
-	Bench bench.Options      `cmd:"" help:"Measure what a key and a propagation cost, on generated data."`
+	Demo     local.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
+	Plain    local.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`
+	Gen      gen.Options        `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
+	Bench    bench.Options      `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of the protocols."`
+	Evaluate evaluate.Options   `cmd:"" group:"try" answer:"" help:"Measure detection precision and recall on labelled data."`
 
-	Evaluate evaluate.Options `cmd:"" help:"Measure how well a propagation finds launderers, on generated data where they are known."`
+	Prepare prepare.Options        `cmd:"" group:"analyst" help:"Convert a bank's tables or a public data set to input files."`
+	Check   check.Options          `cmd:"" group:"analyst" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
+	Alone   answers.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
+	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from."`
+	Compare answers.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
-	Prepare prepare.Options        `cmd:"" help:"Turn a bank's own tables, or a public data set, into the folders that the other commands read."`
-	Check   check.Options          `cmd:"" help:"Look at the data of a bank before a run: what is in them, what is wrong, what it costs, and what scores will reveal."`
-	Alone   answers.AloneOptions   `cmd:"" help:"Show what one bank sees without the others: its own data, in the clear, and nobody is asked."`
-	Explain answers.ExplainOptions `cmd:"" help:"Say where the score of an account comes from."`
-	Compare answers.CompareOptions `cmd:"" help:"Compare two runs of a bank: their parameters, data and rankings."`
+	Init       setup.IdentityOptions   `cmd:"" group:"party" help:"Create a party's identity, public file and configuration."`
+	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Combine the parties' public files; print the fingerprint."`
+	Doctor     doctor.Options          `cmd:"" group:"party" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
 
-	Init       setup.IdentityOptions   `cmd:"" help:"Make the identity of a party: a secret file, and a public one for the others."`
-	Consortium setup.ConsortiumOptions `cmd:"" help:"Put the public files of all parties together into the consortium's file, and print its fingerprint."`
+	Party  member.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
+	Status status.Options `cmd:"" group:"member" answer:"" help:"Show a session's progress, and who it is waiting for."`
+	Key    keyCommand     `cmd:"" group:"member" help:"Show, export and import a member's key share."`
 
-	ServerConfig setup.ServerOptions `cmd:"" help:"Write the configuration of the servers that the consortium shares."`
-	Server       server.Options      `cmd:"" help:"Run one of the servers, until it is interrupted."`
-	Log          logCommand          `cmd:"" help:"Create the log, watch it, save and restore it, and delete an old one. For the operator."`
+	ServerConfig setup.ServerOptions `cmd:"" group:"operator" help:"Generate the configuration of the NATS servers."`
+	Server       server.Options      `cmd:"" group:"operator" help:"Run a NATS server until it is interrupted."`
+	Log          logCommand          `cmd:"" group:"operator" help:"Create, monitor, back up, restore and delete the log."`
 
-	Party member.Options `cmd:"" help:"Take part in a session, for one member, until it has ended."`
-	Key   keyCommand     `cmd:"" help:"Show, back up and move a member's share of a key."`
+	Audit auditCommand `cmd:"" group:"auditor" help:"Verify and export sessions."`
 
-	Status status.Options `cmd:"" help:"Show where a session stands: its rounds, and which members are awaited."`
-	Audit  auditCommand   `cmd:"" help:"Replay finished sessions, and say whether the log of them holds."`
-	Doctor doctor.Options `cmd:"" help:"Check every link between a party and the log, and say how to mend what is broken."`
-
-	Print versionPrint `cmd:"" name:"version" help:"Print the version."`
+	Help       helpCommand       `cmd:"" group:"other" help:"Show the help of a command."`
+	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
+	Print      versionPrint      `cmd:"" group:"other" name:"version" help:"Print the version."`
 }
 
 // logCommand is the subcommand log.
 type logCommand struct {
-	Create  logadmin.CreateOptions  `cmd:"" help:"Create the log on the servers, or correct it: its members, quotas and replicas."`
-	Watch   logadmin.WatchOptions   `cmd:"" help:"Create or correct the log, then watch that everybody gets what each member writes, and mend it when a server has failed."`
-	Backup  logadmin.BackupOptions  `cmd:"" help:"Save the log to a new folder, also while sessions run."`
-	Restore logadmin.RestoreOptions `cmd:"" help:"Make the log again from a backup."`
-	Check   logadmin.CheckOptions   `cmd:"" help:"Read the whole log, or a backup, and say whether anything is missing or changed."`
-	Retire  logadmin.RetireOptions  `cmd:"" help:"Consent to the deletion of an old log, for a member, or delete it, for the operator."`
+	Create  logadmin.CreateOptions  `cmd:"" help:"Create the log, or update its members, quotas and replicas."`
+	Watch   logadmin.WatchOptions   `cmd:"" help:"Create the log, monitor it, and fix it after server failures."`
+	Backup  logadmin.BackupOptions  `cmd:"" help:"Back up the log, also while sessions run."`
+	Restore logadmin.RestoreOptions `cmd:"" help:"Restore the log from a backup."`
+	Check   logadmin.CheckOptions   `cmd:"" help:"Verify that the log or a backup is complete and unchanged."`
+	Retire  logadmin.RetireOptions  `cmd:"" help:"Delete an old log, or consent to that as a member."`
 }
 
 // keyCommand is the subcommand key.
 type keyCommand struct {
-	Show   member.KeyOptions    `cmd:"" help:"Show what is public about a key."`
-	Export member.ExportOptions `cmd:"" help:"Write the member's share of a key to an encrypted file: a backup, or to move to another machine."`
-	Import member.ImportOptions `cmd:"" help:"Take a share from such a file into the folder that the configuration names under keys."`
+	Show   member.KeyOptions    `cmd:"" answer:"" help:"Show a key's id, size and threshold."`
+	Export member.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
+	Import member.ImportOptions `cmd:"" help:"Import a key share from such a file."`
 }
 
 // auditCommand is the subcommand audit.
 type auditCommand struct {
-	Replay   audit.Options       `cmd:"" default:"withargs" help:"Replay sessions from a file or from the log, and say whether they hold. This is the default."`
-	Sessions audit.ListOptions   `cmd:"" help:"List the sessions of a log: what they were, and how they ended."`
-	Export   audit.ExportOptions `cmd:"" help:"Write a session to one file, with all that its audit takes."`
-	Grant    audit.GrantOptions  `cmd:"" help:"Write what a supervisor needs to replay a member's side of one session."`
+	Replay   audit.Options       `cmd:"" default:"withargs" answer:"" help:"Replay and verify sessions. The word replay is optional."`
+	Sessions audit.ListOptions   `cmd:"" answer:"" help:"List the sessions on a log, with their outcomes."`
+	Export   audit.ExportOptions `cmd:"" help:"Export a session to an evidence file, for an offline audit."`
+	Grant    audit.GrantOptions  `cmd:"" help:"Let a supervisor replay a member's side of one session."`
 }
 
 func main() {
 	harden()                       // before anything secret is read
 	debug.SetTraceback("crash")    // die of SIGABRT: by default a crash exits with statusUsage
 	signal.Ignore(syscall.SIGPIPE) // so that a write to a closed pipe returns an error, and the run cleans up
-	signal.Ignore(syscall.SIGHUP)  // see the package comment
+	signal.Ignore(syscall.SIGHUP)  // only a server listens for it
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal has its default effect
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
@@ -183,6 +143,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		panic("riskprop: the command line's description is wrong: " + err.Error())
 	}
+	if len(args) == 0 {
+		parser.Stdout = stderr
+		_, _ = parser.Parse([]string{"--help"}) // fails for lack of a command, after the help
+		return statusUsage
+	}
 	command, err := parser.Parse(args)
 	if printed {
 		return statusOK
@@ -194,6 +159,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if err := modular.CheckPath(); err != nil {
 		u.Error(err)
 		return statusFailed
+	}
+	if line.Quiet {
+		u.Quiet(command.Selected().Tag.Has("answer"))
 	}
 	command.BindTo(ctx, (*context.Context)(nil))
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
@@ -212,11 +180,50 @@ func newParser(line *commandLine, options ...kong.Option) (*kong.Kong, error) {
 	return kong.New(line, append([]kong.Option{
 		kong.Bind(ui.New(io.Discard, io.Discard, nil)), // unless the options bind another one
 		kong.Name("riskprop"),
-		kong.Description("Propagate risk scores through the transactions of several banks without showing them to one another."),
+		kong.Description("Propagate anti-money-laundering risk scores across banks, using secure multi-party computation."),
 		kong.Vars{"version": version()},
 		kong.Vars{"presets": strings.Join(prepare.Presets(), ", ")},
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
+		kong.Groups{"try": "Try it on one machine:", "analyst": "For a bank's analyst, offline:", "party": "For every party:",
+			"member": "For a member bank:", "operator": "For the operator:", "auditor": "For an auditor:", "other": "Other:"},
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
+		kong.Help(printHelp),
+		kong.PostBuild(describeConfig),
+		kong.Resolvers(kong.ResolverFunc(configFromEnvironment)),
 	}, options...)...)
+}
+
+// configVariable stands in for --config, except for server, whose configuration is no party's.
+const configVariable = "RISKPROP_CONFIG"
+
+// describeConfig gives every --config its short form, and names the variable in its help.
+func describeConfig(k *kong.Kong) error {
+	for _, command := range k.Model.Leaves(false) {
+		for _, flag := range command.Flags {
+			if flag.Name == "config" {
+				flag.Short = 'c'
+				if command.Name != "server" {
+					flag.Help += " Environment: " + configVariable + "."
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// configFromEnvironment supplies --config, but only to a call that would fail without it.
+func configFromEnvironment(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
+	file := os.Getenv(configVariable)
+	if flag.Name != "config" || file == "" {
+		return nil, nil
+	}
+	given := func(name string) bool {
+		return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == name })
+	}
+	switch command := c.Selected().Path(); {
+	case command == "server", command == "check" && given("data"), command == "audit replay" && given("file") && !given("as"):
+		return nil, nil
+	}
+	return file, nil
 }
 
 // misused returns the command whose help tells how a wrong command line is to be written.
@@ -246,7 +253,7 @@ type versionPrint struct{}
 
 // Run prints the version.
 func (versionPrint) Run(u *ui.UI) error {
-	u.Say("%s", version())
+	u.Answer("%s", version())
 	return nil
 }
 
