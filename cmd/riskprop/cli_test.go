@@ -36,7 +36,7 @@ func TestCLIReference(t *testing.T) {
 	}
 }
 
-const referenceIntroduction = "`riskprop help COMMAND` prints the same flags and examples at the terminal.\n"
+const referenceIntroduction = "The `help` command prints the same flags and examples at the terminal: `riskprop help party`.\n"
 
 // referenceConventions has apostrophes in place of backticks.
 const referenceConventions = `
