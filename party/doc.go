@@ -46,8 +46,9 @@
 //
 // # Restart
 //
-// A party keeps nothing outside of the log. After a restart it folds the same log and arrives at
-// the same state. If its head is missing there, it sends the same bytes again: all its randomness
+// A machine keeps nothing outside of the log. (Package riskprop adds a watermark file, which guards
+// against a log that was rolled back.) After a restart it folds the same log and arrives at the
+// same state. If its head is missing there, it sends the same bytes again: all its randomness
 // comes from [Secrets], and sealing is deterministic. A secret or a costly result that a later
 // round needs is a message of the party to itself, sealed like any other. So are random bytes from
 // outside, which a key generation begins with: what the log holds of them counts.

@@ -41,15 +41,15 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(others) > 0 {
-		a.Hooks.Notify(client.Remark, "sessions of an earlier consortium, which --consortium lists with its file: %s", shorten(others))
-	}
 	return &Listing{sessions, others, log.name, log.consortium.Roster().Names()}, nil
 }
 
 // Text returns a table of the sessions, and with all the parameters, programs and waits of each.
 func (l *Listing) Text(all bool) string {
 	text := sessionTable(l.log, l.members, l.Sessions)
+	if len(l.Others) > 0 {
+		text += "\nSessions of an earlier consortium, which --consortium lists with its file: " + shorten(l.Others) + "\n"
+	}
 	for _, s := range l.Sessions {
 		if all {
 			text += "\n" + strings.Join(slices.Concat(s.described(), s.attendance()), "\n") + "\n"

@@ -1,12 +1,17 @@
 package riskprop
 
 import (
+	"bytes"
+	"encoding/csv"
+	"strconv"
+	"strings"
+
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
 
-// Data is a bank's accounts and payments. [Dir] implements it, and so does [ledger.Files], for CSV
-// text in memory.
+// Data is a bank's accounts and payments. [Dir] and [Records] implement it, and so does
+// [ledger.Files], for CSV text in memory.
 type Data interface {
 	// Read returns the ledger of bank, which is one of banks, under the rules of a session.
 	Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
@@ -23,4 +28,66 @@ func (d Dir) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledg
 		return nil, err
 	}
 	return files.Read(rules, bank, banks)
+}
+
+// Records are a bank's data in memory. They pass through the same reader as its files, so they give
+// the same scores and can be audited against such files. An error names the element with index i
+// as line i+2.
+type Records struct {
+	Accounts []Account // every account of the bank
+	Payments []Payment // from and to these accounts
+	Margin   []Payment // booked just outside the period; they only confirm those of other banks
+}
+
+// Account is a row of accounts.csv.
+type Account struct {
+	ID       string
+	Score    float64 // initial risk, from 0 to 1
+	OwnFunds float64 // cash and other income that did not come by a payment
+}
+
+// Payment is a row of transactions.csv. Cash has neither From nor FromBank.
+type Payment struct {
+	FromBank, From string
+	ToBank, To     string
+	Amount         float64 // its shortest decimal form counts, so round sums to the currency's unit
+	Period         int
+	Kind           string // optional; see Parameters.LeaveOut
+}
+
+// Read implements [Data].
+func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
+	const paymentColumns = "bank_source,id_source,bank_destination,id_destination,amount,period,kind"
+	payment := func(p Payment) []string {
+		return []string{p.FromBank, p.From, p.ToBank, p.To, decimal(p.Amount), strconv.Itoa(p.Period), p.Kind}
+	}
+	files := ledger.Files{
+		Accounts: table(bank+".Accounts", "id,risk_score,own_funds", r.Accounts, func(a Account) []string {
+			return []string{a.ID, decimal(a.Score), decimal(a.OwnFunds)}
+		}),
+		Transactions: table(bank+".Payments", paymentColumns, r.Payments, payment),
+	}
+	if len(r.Margin) > 0 {
+		files.Margin = table(bank+".Margin", paymentColumns, r.Margin, payment)
+	}
+	return files.Read(rules, bank, banks)
+}
+
+func table[T any](name, header string, rows []T, cells func(T) []string) ledger.File {
+	text := bytes.NewBufferString(header + "\n")
+	w := csv.NewWriter(text)
+	for _, row := range rows {
+		w.Write(cells(row)) // a bytes.Buffer never fails
+	}
+	w.Flush()
+	return ledger.File{Name: name, Data: text.Bytes()}
+}
+
+// decimal formats a number exactly, and never with three decimals, which could be thousands.
+func decimal(x float64) string {
+	text := strconv.FormatFloat(x, 'f', -1, 64)
+	if _, decimals, _ := strings.Cut(text, "."); len(decimals) == 3 {
+		text += "0"
+	}
+	return text
 }

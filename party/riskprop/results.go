@@ -63,6 +63,9 @@ func (r *run) reloadLedger(manifest schema.PropagateManifest, digest [32]byte) (
 // writeUnmatched writes unmatched.csv for a session that ended after the matching, so that the
 // banks can find the cause.
 func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte, m ledger.Matching) {
+	if r.Config.Scores == "" {
+		return
+	}
 	l, err := r.reloadLedger(manifest, digest)
 	if err == nil {
 		err = r.output.Write(analysis.Unmatched(r.session.ID, l, m))
@@ -92,15 +95,24 @@ func (r *run) finish(ctx context.Context, done *propagate.Done, results []disk.F
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	if err := r.output.Write(results...); err != nil {
-		return fmt.Errorf("%w: fix this and start the party again: it finds the scores on the log", err)
+	if r.outcome.Accounts = len(done.Scores); r.Config.Scores != "" {
+		if err := r.output.Write(results...); err != nil {
+			return fmt.Errorf("%w: fix this and start the party again: it finds the scores on the log", err)
+		}
+		r.outcome.Scores = r.output.Path(r.scoresPath())
+	} else if r.outcome.Result == nil {
+		return errors.New("the data have changed during the session: restore them and run again, which finds the scores on the log")
 	}
-	r.outcome.Scores, r.outcome.Accounts = r.output.Path(r.scoresPath()), len(done.Scores)
 	r.reportPayments(done.Report.Peers)
 	r.reportMembers(done.Report)
 	r.outcome.Single = &done.Report.SingleSource
 	r.Notify(client.Info, "Accounts with a single payer at another bank, whose score theirs may reveal: %d", done.Report.SingleSource)
-	r.Notify(client.Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.outcome.Scores)
+	if r.outcome.Scores != "" {
+		r.Notify(client.Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.outcome.Scores)
+	}
+	if r.outcome.Scores != "" && r.outcome.Result != nil {
+		r.Notify(client.Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
+	}
 	return nil
 }
 

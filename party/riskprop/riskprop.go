@@ -1,5 +1,20 @@
 // Package riskprop is the entry point of the library. It propagates anti-money-laundering risk
-// scores across banks under a threshold Paillier key, with the defaults and guards of the command.
+// scores across banks by secure multi-party computation under a threshold Paillier key, with the
+// defaults and guards of the command, which is built on it.
+//
+//   - [Party] runs one bank's party against a NATS cluster, from the same files as the command.
+//   - [Audit] replays a session, from an evidence file or from the log, and verifies it.
+//   - [Local] runs a whole consortium on an embedded server.
+//
+// A bank's [Data] come from a folder or from memory. Nothing here prints or changes the state of
+// the process: progress and warnings go to [Hooks].
+//
+// # Errors
+//
+// If ctx ends, the error wraps its cause; a party in the middle of a session returns [*Paused].
+// [Outcome].Verdict tells a session that has ended without a result from trouble at this party
+// alone, after which Run can be called again. Errors of sessions are those of package party, such as
+// *party.Aborted. See docs/library.md.
 package riskprop
 
 import (

@@ -38,8 +38,8 @@ type Options struct {
 
 	Compare string `placeholder:"FILE" help:"Compare the file with another copy, record by record."`
 	HTML    string `name:"html" placeholder:"FILE" help:"Write the report as a page, too, to be filed or printed."`
-	JSON    bool   `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
-	All     bool   `help:"Show every question of an auditor with its answer, and every round, as --verbose does, too."`
+	ui.Format
+	All bool `help:"Show every question of an auditor with its answer, and every round, as --verbose does, too."`
 
 	param.Lag
 }
@@ -63,9 +63,6 @@ func (o *Options) Validate() error {
 
 // Run audits sessions and shows the report.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	if o.Compare != "" {
 		c, err := verify.Compare(ctx, o.File[0], o.Compare, u.Hooks(logger))
 		if c == nil {

@@ -20,15 +20,12 @@ type ListOptions struct {
 	Consortium string    `placeholder:"FILE" help:"The consortium's public file, to list the sessions of an earlier one (default: that of --config)."`
 	Since      time.Time `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day."`
 	All        bool      `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
-	JSON       bool      `name:"json" help:"Write one JSON array to standard output, and all text to standard error."`
+	ui.Format
 	param.Lag
 }
 
 // Run replays the sessions of a log, and shows what they were and how they ended.
 func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	options, err := Options{Config: o.Config, Consortium: o.Consortium, Lag: o.Lag}.connect(u, logger)
 	if err != nil {
 		return err
@@ -37,14 +34,15 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 	if err != nil {
 		return err
 	}
-	return show(u, o.JSON, list.Sessions, list.Text(o.All || verbose(logger)))
+	u.Text(list.Text(o.All || verbose(logger)))
+	return u.Report(list.Sessions)
 }
 
 // ExportOptions say which session to write to which file.
 type ExportOptions struct {
 	Config     string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor. A member's file also has what is sealed for it."`
 	Session    param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
-	File       string        `required:"" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. If an export to it was interrupted, this one goes on."`
+	File       string        `required:"" aliases:"out" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. If an export to it was interrupted, this one goes on."`
 	Consortium string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
 	Alone      bool          `help:"Leave out the key generation of a propagation."`
 	param.Lag
@@ -63,7 +61,7 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 type GrantOptions struct {
 	Config         string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
 	Session        param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
-	File           string        `required:"" placeholder:"FILE" help:"New file for the grant."`
+	File           string        `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
 	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, in place of the log."`
 	Consortium     string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
 	Data           string        `placeholder:"DIR" help:"Folder with the accounts and transactions with which the member has taken part (default: that of --config)."`

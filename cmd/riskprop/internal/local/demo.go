@@ -4,7 +4,6 @@ package local
 import (
 	"cmp"
 	"context"
-	"errors"
 	"path/filepath"
 	"time"
 
@@ -18,7 +17,6 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop"
-	"riskprop/schema"
 )
 
 // DemoOptions are those of the command demo.
@@ -41,7 +39,7 @@ type Shared struct {
 	param.Model
 	KeyBits   uint32  `default:"2048" help:"Bits of the shared key; below 2048 for tests only."`
 	Threshold *uint32 `placeholder:"T" help:"Number of colluding banks that cannot decrypt; one more can (default: the largest number below half of the banks)."`
-	JSON      bool    `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
+	ui.Format
 }
 
 // Run generates a key, propagates the banks' scores under encryption, and writes them.
@@ -57,9 +55,6 @@ func (o PlainOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 
 func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data string, out disk.Output) error {
 	start := time.Now()
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	u.Show("  reading the data …")
 	in, labels, report, err := o.prepare(&job, data, out)
 	if err != nil {
@@ -101,18 +96,15 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		report.MaxError = new(in.LargestError(job.Parameters.Deltas(), scoresOf(in, outcome)))
 		u.Say("Largest error against the plain computation on pooled data (only possible because this is example data): %.1e", *report.MaxError)
 	}
-	if !o.JSON {
-		return nil
-	}
 	report.BytesWritten, report.Keygen = outcome.BytesWritten, outcome.Search
 	report.Seconds = Seconds{outcome.Keygen.Seconds(), outcome.Propagate.Seconds(), outcome.Open.Seconds(), time.Since(start).Seconds()}
-	return u.JSON(report)
+	return u.Report(report)
 }
 
 // prepare reads the data into the job, and checks everything that can be checked before a word is
 // said of the run. The report has what is known by then.
 func (o Shared) prepare(job *riskprop.Local, data string, out disk.Output) (*folders.Input, map[string]ledger.Labels, *Report, error) {
-	p, err := o.parameters()
+	p, err := o.Parameters()
 	if err = cmp.Or(disk.CheckNew(job.Evidence), err); err != nil {
 		return nil, nil, nil, err
 	}
@@ -120,9 +112,14 @@ func (o Shared) prepare(job *riskprop.Local, data string, out disk.Output) (*fol
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	key, keyErr := p.Keygen(len(in.Ledgers))
-	if _, err := p.Propagate(in.Periods()); keyErr != nil || err != nil {
-		return nil, nil, nil, cmp.Or(keyErr, err)
+	key, _ := p.Keygen(len(in.Ledgers)) // the flags are checked on it, since in p a 0 selects the default
+	if key.KeyBits = o.KeyBits; o.Threshold != nil {
+		key.Threshold = *o.Threshold
+	}
+	p.KeyBits, p.Threshold = int(key.KeyBits), int(key.Threshold)
+	_, err = p.Propagate(in.Periods())
+	if err = cmp.Or(key.Validate(len(in.Ledgers)), err); err != nil {
+		return nil, nil, nil, err
 	}
 	job.Parameters, job.Banks = p, make(map[string]riskprop.Data)
 	labels := make(map[string]ledger.Labels)
@@ -139,21 +136,6 @@ func (o Shared) prepare(job *riskprop.Local, data string, out disk.Output) (*fol
 		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold, Accounts: in.Accounts(), Transactions: in.Edges(),
 		Periods: in.Periods(), Iterations: len(p.Delta), Matching: make(map[string][]analysis.Match),
 	}, out.Check(paths...)
-}
-
-// parameters returns the flags as the library takes them. There, 0 would select the default.
-func (o Shared) parameters() (config.Parameters, error) {
-	p, err := o.Parameters()
-	if p.KeyBits = int(o.KeyBits); o.KeyBits == 0 {
-		return p, schema.KeygenManifest{Version: schema.ManifestVersion2, Session: schema.Keygen}.Validate(schema.MinMembers)
-	}
-	if o.Threshold != nil {
-		p.Threshold = int(*o.Threshold)
-		if p.Threshold == 0 {
-			return p, errors.New("threshold is 0: choose at least 1, and below half of the banks")
-		}
-	}
-	return p, err
 }
 
 // parsed is data that were read with the job's rules already.

@@ -19,19 +19,20 @@ import (
 type KeyOptions struct {
 	Config  string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
 	Session param.Session `required:"" placeholder:"FILE|ID" help:"The key generation: its file, or its id."`
+	ui.Format
 }
 
 // ExportOptions are those of the command key export.
 type ExportOptions struct {
 	KeyOptions
-	Out            string `required:"" placeholder:"FILE" help:"New file for the share."`
+	Out            string `required:"" aliases:"file" placeholder:"FILE" help:"New file for the share."`
 	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
 }
 
 // ImportOptions are those of the command key import.
 type ImportOptions struct {
 	Config         string `required:"" placeholder:"FILE" help:"Configuration of the member, with a folder under keys."`
-	In             string `required:"" placeholder:"FILE" help:"File that riskprop key export has written."`
+	In             string `required:"" aliases:"file" placeholder:"FILE" help:"File that riskprop key export has written."`
 	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the file from the first line of a file of mode 0600, in place of the terminal."`
 }
 
@@ -60,16 +61,22 @@ func (o KeyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) er
 	if err != nil {
 		return err
 	}
-	sayKey(u, share, roster)
-	return nil
+	return sayKey(u, share, roster)
 }
 
 // sayKey shows what is public about a key.
-func sayKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) {
+func sayKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) error {
 	u.Say("key        %x", share.ID)
 	u.Say("session    %s", share.Session)
 	u.Say("bits       %d", share.Key.N.BitLen())
 	u.Say("members    %v, any %d of which can decrypt", roster.Names(), share.Key.Threshold+1)
+	return u.Report(struct {
+		Key       string   `json:"key"`
+		Session   string   `json:"session"`
+		KeyBits   int      `json:"key_bits"`
+		Members   []string `json:"members"`
+		Threshold int      `json:"threshold"`
+	}{fmt.Sprintf("%x", share.ID), share.Session, share.Key.N.BitLen(), roster.Names(), share.Key.Threshold})
 }
 
 // Run writes the member's share of a key to a new file, encrypted with a passphrase.
@@ -89,9 +96,9 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err := config.WriteKeyShare(o.Out, share, passphrase); err != nil {
 		return err
 	}
-	sayKey(u, share, roster)
+	err = sayKey(u, share, roster)
 	u.Say("Wrote the share of %s to %s", share.Name, o.Out)
-	return nil
+	return err
 }
 
 // Run copies an exported share into the member's folder for key shares. It stays encrypted:

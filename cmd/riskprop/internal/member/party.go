@@ -26,7 +26,7 @@ type Options struct {
 	Session string `required:"" placeholder:"FILE" help:"File that describes the session: the same at all members. FILE@2026-11 and FILE@last name the month of one that is repeated."`
 	DryRun  bool   `help:"Check everything that the session needs, and whether the other members have the same file, and do not begin it."`
 	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz there, in place of the address in the configuration."`
-	JSON    bool   `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
+	ui.Format
 	ui.LogOptions
 }
 
@@ -39,9 +39,6 @@ type report struct {
 
 // Run takes part in a session until it has ended, with metrics for the operator.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	logger = u.LogWith(logger, o.LogOptions)
 	p, err := riskprop.LoadParty(o.Config, o.Session)
 	if err != nil {
@@ -62,13 +59,10 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		warn(err)
 	}
 	stopHeartbeat() // not deferred: a panic must leave the file behind
-	if !o.JSON {
-		return err
-	}
 	if outcome == nil {
 		end.Reason, outcome = err.Error(), &end
 	}
-	return errors.Join(err, u.JSON(report{outcome, usage.CPU(), usage.Peak()}))
+	return errors.Join(err, u.Report(report{outcome, usage.CPU(), usage.Peak()}))
 }
 
 // runMonitored runs a party, and serves /metrics, /livez and /readyz unless address is empty.

@@ -84,7 +84,7 @@ func (s *sessions) show(session *config.Session, options Options) string {
 func (s *sessions) report(session *config.Session) lookup.Status {
 	s.T.Helper()
 	var got lookup.Status
-	decoder := json.NewDecoder(strings.NewReader(s.show(session, Options{JSON: true})))
+	decoder := json.NewDecoder(strings.NewReader(s.show(session, Options{Format: ui.Format{JSON: true}})))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&got); err != nil {
 		s.T.Fatal(err)

@@ -39,16 +39,13 @@ type Options struct {
 	Config  string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor."`
 	Session param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id once it has begun."`
 	All     bool          `help:"A line for every round, also where many of a kind have ended."`
-	Watch   bool          `xor:"watch" help:"Go on until the session has ended."`
-	JSON    bool          `xor:"watch" name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
+	Watch   bool          `xor:"json" help:"Go on until the session has ended."`
+	ui.Format
 	param.Lag
 }
 
 // Run shows where a session stands.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	id, file, err := o.Session.Resolve()
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"riskprop/bus/mem"
+	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -105,7 +106,7 @@ func TestJSON(t *testing.T) {
 	s := newKey(t)
 	s.BeginRun()
 	s.Play(map[string]int{"bob": 3})
-	text := s.show(s.Run(), Options{JSON: true})
+	text := s.show(s.Run(), Options{Format: ui.Format{JSON: true}})
 	for _, want := range []string{
 		`{"session":"run-2026","protocol":"propagate","members":["alice","bob","charlie"],"state":"running",`,
 		`"state":"running","round":3,"name":"scores.1.0","awaited":["bob"],"since":"2026-`, `,"waited_seconds":`,
@@ -136,7 +137,7 @@ func TestJSON(t *testing.T) {
 	if bytes != 0 {
 		t.Errorf("%d bytes on the log are missing", bytes)
 	}
-	silent := newSessions(t).show(s.Keys(), Options{JSON: true})
+	silent := newSessions(t).show(s.Keys(), Options{Format: ui.Format{JSON: true}})
 	if !strings.Contains(silent, `"state":"silent","round":0,"name":"agree","awaited":[],"rounds":[],`) {
 		t.Error(silent)
 	}

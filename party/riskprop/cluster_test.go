@@ -1,0 +1,90 @@
+package riskprop_test
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/jet"
+	"riskprop/bus/natsserver"
+	"riskprop/bus/serverconf"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
+	"riskprop/party/riskprop"
+)
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+// startCluster writes the files of a consortium into a new folder, starts its server, and lets alice
+// and charlie take part in keys.yaml and run.yaml. Charlie has its data from the program, and no
+// folder for scores.
+func startCluster() (dir string, stop func()) {
+	dir = must(os.MkdirTemp("", "example"))
+	write := func(name, text string) string {
+		check(os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+		return filepath.Join(dir, name)
+	}
+	hub := serverconf.Config{Servers: []serverconf.Server{{Host: "127.0.0.1", StoreDir: filepath.Join(dir, "store")}}}
+	var publics []config.Public
+	for name, role := range map[string]config.Role{"alice": config.Member, "bob": config.Member, "charlie": config.Member, "oscar": config.Operator} {
+		id := must(config.NewIdentity(name, role, rand.Reader))
+		check(testbed.WriteIdentity(filepath.Join(dir, name+".identity"), id, nil))
+		publics = append(publics, id.Public())
+		if user := (serverconf.User{Name: name, NKey: id.Public().NKey}); role == config.Member {
+			hub.Members = append(hub.Members, user)
+		} else {
+			hub.Operator = user
+		}
+	}
+	consortium := must(config.NewConsortium(publics, 0))
+	write("consortium.yaml", string(consortium.Marshal()))
+	write("keys.yaml", "version: 2\nkind: keygen\nsession: keys\nkey_bits: 512\n")
+	write("run.yaml", "version: 2\nkind: propagate\nsession: run\nkey_session: keys\nperiods: 3\niterations: 3\ndelta: 0.8\n")
+	server := must(natsserver.StartFile(write("nats.conf", must(hub.Render(0))), zerolog.Nop()))
+	for _, p := range publics {
+		text := fmt.Sprintf("version: 1\nname: %[1]s\nidentity: %[1]s.identity\nconsortium: consortium.yaml\nservers: [%s]\n", p.Name, server.URL())
+		if p.Name == "alice" || p.Name == "bob" {
+			text += fmt.Sprintf("data: %q\nscores: scores/%s\n", must(filepath.Abs("../../exampledata/"+p.Name)), p.Name)
+		}
+		write(p.Name+".yaml", text)
+	}
+
+	ctx := context.Background()
+	operator := must(client.Load(ctx, filepath.Join(dir, "oscar.yaml"), client.Hooks{}))
+	connection := must(jet.Dial(ctx, operator.Config.Servers, must(client.Credentials(operator.Config, operator.Identity))))
+	defer connection.Close()
+	check(jet.Prepare(ctx, connection, jet.LogConfig{Name: config.DefaultLog, Members: consortium.Roster().Names()}))
+
+	var others sync.WaitGroup
+	for name, data := range map[string]riskprop.Data{"alice": nil, "charlie": exampleBanks()["charlie"]} {
+		others.Go(func() {
+			for _, session := range []string{"keys.yaml", "run.yaml"} {
+				p := must(riskprop.LoadParty(filepath.Join(dir, name+".yaml"), filepath.Join(dir, session)))
+				p.Data = data
+				if outcome := must(p.Run(ctx)); session == "run.yaml" && (outcome.Result == nil || (outcome.Scores == "") != (data != nil)) {
+					panic(fmt.Sprintf("%s: %+v", name, outcome))
+				}
+			}
+		})
+	}
+	return dir, func() {
+		others.Wait()
+		server.Shutdown()
+		check(os.RemoveAll(dir))
+	}
+}

@@ -1,0 +1,131 @@
+package riskprop_test
+
+import (
+	"context"
+	"errors"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"riskprop/party/analysis"
+	"riskprop/party/ledger"
+	"riskprop/party/riskprop"
+)
+
+// The zero parameters are the command's defaults, for which expected.csv was computed.
+func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
+	for _, plaintext := range []bool{true, false} {
+		var rounds atomic.Int32
+		l := riskprop.Local{Banks: exampleBanks(), Parameters: riskprop.Parameters{KeyBits: 512}, Plaintext: plaintext}
+		l.Hooks.Progress = func(e riskprop.Event) { rounds.Add(int32(min(1, e.Steps))) }
+		outcome := must(l.Run(t.Context()))
+		for bank, result := range outcome.Results {
+			expected := must(analysis.ReadScores("../../exampledata/" + bank + "/expected.csv"))
+			for _, want := range expected {
+				if got, _ := result.Find(want.ID); math.Abs(got.Final-want.Final) > 1e-9 {
+					t.Errorf("%s: %v, want %v", want.ID, got.Final, want.Final)
+				}
+			}
+			dir := t.TempDir()
+			check(result.Write(dir))
+			again := must(analysis.Read("../../exampledata/"+bank, dir))
+			if key := again.Run.Parameters["key"]; len(again.Accounts) != len(expected) || (strings.Trim(key, "0") == "") != plaintext {
+				t.Errorf("%s: %d accounts were written, with the key %q", bank, len(again.Accounts), key)
+			}
+		}
+		if len(outcome.Results) != 3 || (rounds.Load() == 0) != plaintext {
+			t.Errorf("%d results, %d rounds reported", len(outcome.Results), rounds.Load())
+		}
+	}
+}
+
+func TestLocalRefuses(t *testing.T) {
+	existing := filepath.Join(t.TempDir(), "x")
+	check(os.WriteFile(existing, nil, 0o600))
+	for name, change := range map[string]func(*riskprop.Local){
+		"two banks":             func(l *riskprop.Local) { delete(l.Banks, "bob") },
+		"no data":               func(l *riskprop.Local) { l.Banks["bob"] = nil },
+		"no folder":             func(l *riskprop.Local) { l.Banks["bob"] = riskprop.Dir("missing") },
+		"a name with a dot":     func(l *riskprop.Local) { l.Banks["a.b"] = riskprop.Records{} },
+		"delta 1":               func(l *riskprop.Local) { l.Parameters.Delta = []float64{1} },
+		"delta NaN":             func(l *riskprop.Local) { l.Parameters.Delta = []float64{math.NaN()} },
+		"a negative threshold":  func(l *riskprop.Local) { l.Parameters.Threshold = -1 },
+		"a majority":            func(l *riskprop.Local) { l.Parameters.Threshold = 2 },
+		"bits that wrap around": func(l *riskprop.Local) { l.Parameters.KeyBits = 1<<32 + 2048 },
+		"scores beyond the key": func(l *riskprop.Local) { l.Parameters.KeyBits = 256 },
+		"evidence that exists":  func(l *riskprop.Local) { l.Plaintext, l.Evidence = false, existing },
+		"evidence of plaintext": func(l *riskprop.Local) { l.Evidence = existing + "2" },
+	} {
+		l := riskprop.Local{Banks: exampleBanks(), Plaintext: true}
+		change(&l)
+		if outcome, err := l.Run(t.Context()); err == nil || outcome != nil {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+}
+
+func TestLocalIsCancelled(t *testing.T) {
+	cause := errors.New("enough")
+	ctx, cancel := context.WithCancelCause(t.Context())
+	l := riskprop.Local{Banks: exampleBanks(), Hooks: riskprop.Hooks{Progress: func(riskprop.Event) { cancel(cause) }}}
+	if _, err := l.Run(ctx); !errors.Is(err, cause) {
+		t.Error(err)
+	}
+}
+
+// Records have the digest of the files with the same content, in both protocols.
+func TestRecordsAreReadLikeFiles(t *testing.T) {
+	records := riskprop.Records{
+		Accounts: []riskprop.Account{{ID: "007", Score: 0.125, OwnFunds: 1.234}, {ID: `a,"b"`, Score: 1}, {ID: "=x", Score: 1e-7}},
+		Payments: []riskprop.Payment{
+			{FromBank: "bob", From: "b", ToBank: "alice", To: "007", Amount: 2.345, Period: 1},
+			{FromBank: "alice", From: "=x", ToBank: "alice", To: `a,"b"`, Amount: 1e9, Kind: "wages"},
+			{ToBank: "alice", To: "=x", Amount: 100.005},
+		},
+		Margin: []riskprop.Payment{{FromBank: "alice", From: "007", ToBank: "bob", To: "b", Amount: 5}},
+	}
+	const header = "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n"
+	files := ledger.Files{
+		Accounts:     ledger.File{Data: []byte("id,risk_score,own_funds\n007,0.125,1.2340\n\"a,\"\"b\"\"\",1,\n=x,0.0000001,\n")},
+		Transactions: ledger.File{Data: []byte(header + "b,bob,007,alice,2.345,1,\n=x,alice,\"a,\"\"b\"\"\",alice,1000000000.00,0,wages\n,,=x,alice,100.005,0,\n")},
+		Margin:       ledger.File{Data: []byte(header + "007,alice,b,bob,5,0,\n")},
+	}
+	rules, banks := riskprop.Parameters{LeaveOut: []string{"wages"}}.Rules(), []string{"alice", "bob"}
+	for _, rules.Reconcile = range []bool{true, false} {
+		got, want := must(records.Read(rules, "alice", banks)), must(files.Read(rules, "alice", banks))
+		if got.Digest() != want.Digest() || len(got.Accounts) != 3 || len(got.Margin) != len(want.Margin) {
+			t.Errorf("got %+v\nwant %+v", got, want)
+		}
+	}
+}
+
+func TestRecordsAreChecked(t *testing.T) {
+	one := []riskprop.Account{{ID: "a"}}
+	paying := func(amount float64) []riskprop.Payment {
+		return []riskprop.Payment{{FromBank: "bob", From: "b", ToBank: "alice", To: "a", Amount: amount}}
+	}
+	for name, r := range map[string]riskprop.Records{
+		"a score above 1":    {Accounts: []riskprop.Account{{ID: "a", Score: 1.5}}},
+		"a score of NaN":     {Accounts: []riskprop.Account{{ID: "a", Score: math.NaN()}}},
+		"no id":              {Accounts: []riskprop.Account{{Score: 0.5}}},
+		"an id twice":        {Accounts: []riskprop.Account{{ID: "a"}, {ID: "a", Score: 0.5}}},
+		"a negative amount":  {Accounts: one, Payments: paying(-1)},
+		"an infinite amount": {Accounts: one, Payments: paying(math.Inf(1))},
+	} {
+		if _, err := r.Read(riskprop.Parameters{}.Rules(), "alice", []string{"alice", "bob"}); err == nil {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+}
+
+func TestZeroValuesAreRefused(t *testing.T) {
+	if _, err := new(riskprop.Party).Run(t.Context()); err == nil {
+		t.Error("a party without files runs")
+	}
+	if _, err := riskprop.Audit(t.Context(), riskprop.AuditOptions{}); err == nil || errors.Is(err, riskprop.ErrRefuted) {
+		t.Errorf("an audit of nothing: %v", err)
+	}
+}
