@@ -19,12 +19,7 @@ const (
 
 // answers answers the questions of an auditor.
 func (r *Report) answers() []Answer {
-	var bank *Session
-	for _, s := range r.Sessions {
-		if s.Bank != nil && (bank == nil || s.Protocol == schema.Propagate) {
-			bank = s
-		}
-	}
+	bank := r.replayed()
 	return []Answer{
 		{"What was this session, and how did it end?", fromLog, r.each((*Session).described)},
 		{"Is this scores.csv what the session gave, and from which data?", withBank, bank.scoresAnswer()},
@@ -48,9 +43,9 @@ func (r *Report) each(say func(*Session) []string) []string {
 // described says what a session was.
 func (s *Session) described() []string {
 	if s.Began.IsZero() {
-		return []string{fmt.Sprintf("The %s %s: %s.", kind(s.Protocol), s.Session, s.Outcome)}
+		return []string{fmt.Sprintf("The %s: %s.", s.title(), s.Outcome)}
 	}
-	text := fmt.Sprintf("The %s %s of %s took place from %s to %s. Outcome: %s.", kind(s.Protocol), s.Session,
+	text := fmt.Sprintf("The %s of %s took place from %s to %s. Outcome: %s.", s.title(),
 		human.List(s.members), s.Began.UTC().Format(human.Time), s.Ended.UTC().Format(human.Time), s.Outcome)
 	var programs, parameters []string
 	for _, p := range s.Software {
@@ -75,7 +70,7 @@ func (s *Session) described() []string {
 
 // intact says what was verified, and what was found.
 func (s *Session) intact() []string {
-	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, digest and link of the history that counts for the result holds.",
+	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, digest and link of the history that counts for the result was verified.",
 		s.Session, s.Contents.Records, human.Size(s.Contents.Bytes))
 	if !s.Holds {
 		text = fmt.Sprintf("%s: no. %s.", s.Session, human.Capitalize(s.Problem))

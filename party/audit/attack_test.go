@@ -269,7 +269,7 @@ func TestLostRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, err := a.report(t.Context())
-		if err != nil || r.Holds || !strings.Contains(r.Verdict, "does not hold: the log does not hold what was signed: risk.run-2026.propagate."+lost) {
+		if err != nil || r.Holds || !strings.Contains(r.Verdict, "failed verification: the log does not hold what was signed: risk.run-2026.propagate."+lost) {
 			t.Errorf("%s: %v, %+v", lost, err, r)
 		}
 		a.close()

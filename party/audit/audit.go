@@ -1,4 +1,4 @@
-// Package audit shows what a session was, and whether the log of it holds.
+// Package audit replays sessions and verifies their records.
 //
 // A party is a fold over the log, so whoever has the log can repeat it. The audit does so with the
 // code that the parties run:
@@ -12,7 +12,7 @@
 // [Verify] reads a log or files, [Export] writes such a file, [Compare] compares two, [List] lists the
 // sessions of a log, and [Grant] derives the keys for a supervisor. None of them prints anything.
 //
-// # What holds
+// # What is verified
 //
 // A session holds if the log has everything that its members have signed, from the first round to
 // an end that follows from it. It may have ended without a result: then the audit comes to the same
@@ -44,7 +44,7 @@ import (
 
 // ErrRefuted is wrapped by the error of an audit that has looked at everything and found that it
 // does not hold.
-var ErrRefuted = errors.New("the evidence does not hold")
+var ErrRefuted = errors.New("verification failed")
 
 // ErrUnfinished is returned for a session on a live log that has not ended yet.
 var ErrUnfinished = errors.New("the session has not ended yet: --follow waits for that")

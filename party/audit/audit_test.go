@@ -21,7 +21,7 @@ func TestFinished(t *testing.T) {
 	s := finished(t)
 	auditor, alice := s.export("auditor.rplog", "audrey"), s.export("alice.rplog", "alice")
 	text, err := run(t, request{File: []string{auditor}, Consortium: "consortium.yaml"})
-	if err != nil || !strings.HasPrefix(text, "It holds: the key generation keys-2026 and the propagation run-2026 are complete and unchanged.\n") {
+	if err != nil || !strings.HasPrefix(text, "Verified: the key generation keys-2026 and the propagation run-2026 are complete and unchanged.\n") {
 		t.Errorf("%v in %s", err, text)
 	}
 	s.write("scores.csv", "id,initial_score,risk_score\nx,0.500000000000,0.031250000000\n")
@@ -31,7 +31,7 @@ func TestFinished(t *testing.T) {
 	}
 	s.write("scores.csv", "id,initial_score,risk_score\nx,0.500000000000,0.031250000001\n")
 	text, err = run(t, request{File: []string{alice}, As: "alice", Config: "alice.yaml", Scores: "scores.csv"})
-	if !errors.Is(err, ErrRefuted) || !strings.Contains(text, `The log holds, but scores.csv is not what the session gave: scores.csv:2: this is "x,0.500000000000,0.031250000001", and the session gave "x,0.500000000000,0.031250000000"`) {
+	if !errors.Is(err, ErrRefuted) || !strings.Contains(text, `The log is verified, but scores.csv is not what the session gave: scores.csv:2: this is "x,0.500000000000,0.031250000001", and the session gave "x,0.500000000000,0.031250000000"`) {
 		t.Errorf("%v in %s", err, text)
 	}
 	_, err = run(t, request{File: []string{auditor}, As: "alice", Config: "alice.yaml"})
@@ -234,7 +234,7 @@ func TestNoCommonEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := r.headline(); got != "The evidence holds, but run-2026 has no common end" {
+	if got := r.headline(); got != "The evidence is verified, but run-2026 has no common end" {
 		t.Error(got)
 	}
 }

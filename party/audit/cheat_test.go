@@ -61,8 +61,8 @@ func TestCheats(t *testing.T) {
 func TestCheatBeforeEnd(t *testing.T) {
 	running := &Session{Unfinished: true}
 	for want, sessions := range map[string][]*Session{
-		"The log holds, but the bank's files do not match it": {{Unfinished: true, Bank: &Bank{Difference: "a part"}}},
-		"The evidence does not hold":                          {running, {Problem: "a part is missing"}},
+		"The log is verified, but the bank's files do not match it": {{Unfinished: true, Bank: &Bank{Difference: "a part"}}},
+		"Verification failed": {running, {Problem: "a part is missing"}},
 	} {
 		if r := (&Report{live: true, Sessions: sessions}); !errors.Is(r.err(), ErrRefuted) || r.headline() != want {
 			t.Errorf("%v and %q, want %q", r.err(), r.headline(), want)

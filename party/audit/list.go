@@ -171,7 +171,7 @@ func sessionTable(log string, members []string, list []*Session) string {
 		}
 		outcome := s.Outcome
 		if outcome == unknownOutcome {
-			outcome = "does not hold: " + s.Problem
+			outcome = "failed verification: " + s.Problem
 		}
 		table.Add(s.Session, kind(s.Protocol), began, took, s.keySession(), software, outcome)
 	}

@@ -22,7 +22,7 @@ func (r *Report) HTML() []byte {
 	return page.Render(pageText, template.FuncMap{
 		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons, "brief": r.brief,
 		"lanes": (*Session).lanes, "turns": turns,
-		"kind": kind, "capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
+		"title": (*Session).title, "capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
 	}, r)
 }
 
@@ -30,9 +30,9 @@ func (r *Report) HTML() []byte {
 func (r *Report) headline() string {
 	switch {
 	case r.broken():
-		return "The evidence does not hold"
+		return "Verification failed"
 	case r.differs():
-		return "The log holds, but the bank's files do not match it"
+		return "The log is verified, but the bank's files do not match it"
 	}
 	var without []string
 	for _, s := range r.Sessions {
@@ -46,14 +46,17 @@ func (r *Report) headline() string {
 		}
 	}
 	if len(without) > 0 {
-		return "The evidence holds, but " + human.List(without)
+		return "The evidence is verified, but " + human.List(without)
 	}
-	return "The evidence holds"
+	if s := r.replayed(); s != nil && s.Bank.compared() {
+		return "The evidence and the scores of " + s.Bank.Party + " are verified"
+	}
+	return "The evidence is verified"
 }
 
 // sentence is the verdict without what the headline says.
 func (r *Report) sentence() string {
-	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, "It holds: "), ".")) + "."
+	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, "Verified: "), ".")) + "."
 }
 
 // names lists the sessions.

@@ -70,15 +70,15 @@ func TestPage(t *testing.T) {
 		says   []string
 		silent string
 	}{
-		"holds": {sampleReport(4, ""), []string{"The evidence holds The propagation run-2026-q4 is complete",
-			"Compare the fingerprint", "charlie 16 s longest: 4.0 s in scores.0.0"}, "does not hold"},
+		"holds": {sampleReport(4, ""), []string{"The evidence is verified The propagation run-2026-q4 is complete",
+			"Compare the fingerprint", "charlie 16 s longest: 4.0 s in scores.0.0"}, "ailed"},
 		"compared": {compared, []string{"its fingerprint is the same"}, "One step is left"},
-		"aborted": {abortedReport("the disk is full"), []string{"holds, but run-2026-q4 gave no result", "the disk is full",
-			"alice ended the session in round 3 (scores.0.3)", "bob had not sent"}, "does not hold"},
-		"broken": {brokenReport("it is missing"), []string{"The evidence does not hold", "Does not hold: it is missing"},
+		"aborted": {abortedReport("the disk is full"), []string{"verified, but run-2026-q4 gave no result", "the disk is full",
+			"alice ended the session in round 3 (scores.0.3)", "bob had not sent"}, "ailed"},
+		"broken": {brokenReport("it is missing"), []string{"Verification failed", "Failed verification: it is missing"},
 			"One step is left"},
 		"long": {sampleReport(150, ""), []string{"Propagation run-2026-q4: 150 rounds",
-			"149 scores.0.149 2026-12-17 09:15:00 6.0 s alice 1.0 s, bob 2.0 s, charlie 6.0 s"}, "does not hold"},
+			"149 scores.0.149 2026-12-17 09:15:00 6.0 s alice 1.0 s, bob 2.0 s, charlie 6.0 s"}, "ailed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			page := test.report.HTML()
@@ -118,8 +118,20 @@ func TestHostileText(t *testing.T) {
 // TestBrowser opens a page in a browser.
 func TestBrowser(t *testing.T) {
 	text := pagetest.Browse(t, abortedReport(pagetest.Hostile).HTML())
-	const headline = "The evidence holds, but run-2026-q4 gave no result</h1>"
+	const headline = "The evidence is verified, but run-2026-q4 gave no result</h1>"
 	if !strings.Contains(text, headline) || !strings.Contains(text, "&lt;script&gt;alert") {
 		t.Errorf("the browser shows %s", text)
+	}
+}
+
+// What a supervisor has asked is answered above the details: in the headline, and among what was audited.
+func TestPageNamesTheScores(t *testing.T) {
+	r := sampleReport(4, "")
+	plain := r.headline()
+	r.Sessions[0].Bank = &Bank{Party: "alice", Granted: true, Data: "data/october", Scores: &Scores{File: "handed-in.csv"}}
+	r.conclude()
+	top, _, _ := strings.Cut(string(r.HTML()), `id="questions"`)
+	if r.headline() == plain || strings.Count(top, "handed-in.csv") != 2 || strings.Count(top, "data/october") != 2 {
+		t.Errorf("%s", top)
 	}
 }

@@ -243,7 +243,7 @@ func (s *Session) fail(where string, failure error, history [32]byte) {
 }
 
 // unknownOutcome is the outcome of a session whose records do not lead to its end.
-const unknownOutcome = "unknown, as the log does not hold"
+const unknownOutcome = "unknown, as the log failed verification"
 
 // gap names the heads of the last round of the replay that are nowhere on the log, although somebody has
 // signed a later round.

@@ -223,7 +223,7 @@ func TestQuiet(t *testing.T) {
 func TestInsertedEnd(t *testing.T) {
 	whole, s := insertEnd(t, 3)
 	refuted(t, request{File: []string{whole.export("forged.rplog", "audrey")}},
-		"run-2026 does not hold: the log has an end in round 3 (scores.1.0), and yet alice, bob and charlie have signed later rounds")
+		"run-2026 failed verification: the log has an end in round 3 (scores.1.0), and yet alice, bob and charlie have signed later rounds")
 
 	const later = "risk.run-2026.propagate.5.all.bob.head"
 	s.put(later, string(whole.Log.Records[later]))

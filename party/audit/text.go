@@ -18,7 +18,7 @@ func (r *Report) Text(all bool) string {
 		fmt.Fprintf(&b, "Note: %s\n", warning)
 	}
 	for _, s := range r.Sessions {
-		fmt.Fprintf(&b, "\n%s %s of %s", human.Capitalize(kind(s.Protocol)), s.Session, human.List(s.members))
+		fmt.Fprintf(&b, "\n%s of %s", human.Capitalize(s.title()), human.List(s.members))
 		if !s.Began.IsZero() {
 			fmt.Fprintf(&b, ", %s: %s\n\n%s", s.Began.UTC().Format(human.Time), s.Outcome, s.status.Table(all))
 		} else {

@@ -51,9 +51,9 @@ func (b *Bank) finding() string {
 func (r *Report) verdict() string {
 	var names, without []string
 	for _, s := range r.Sessions {
-		name := kind(s.Protocol) + " " + s.Session
+		name := s.title()
 		if !s.Holds && !s.Unfinished {
-			return fmt.Sprintf("The %s does not hold: %s", name, s.Problem)
+			return fmt.Sprintf("The %s failed verification: %s", name, s.Problem)
 		}
 		names = append(names, "the "+name)
 		if s.State != session.Ended {
@@ -62,19 +62,24 @@ func (r *Report) verdict() string {
 	}
 	for _, s := range r.Sessions {
 		if s.Bank != nil && s.Bank.finding() != "" {
-			return "The log holds, but " + s.Bank.finding()
+			return "The log is verified, but " + s.Bank.finding()
 		}
 	}
 	for _, s := range r.Sessions {
 		if s.Unfinished {
-			return fmt.Sprintf("The %s %s has not ended%s: it waits for %s", kind(s.Protocol), s.Session, r.orCut(), s.awaited())
+			return fmt.Sprintf("The %s has not ended%s: it waits for %s", s.title(), r.orCut(), s.awaited())
 		}
 	}
 	verb := "is"
 	if len(names) > 1 {
 		verb = "are"
 	}
-	text := fmt.Sprintf("It holds: %s %s complete and unchanged", human.List(names), verb)
+	text := fmt.Sprintf("Verified: %s %s complete and unchanged", human.List(names), verb)
+	if s := r.replayed(); s != nil && s.Bank.compared() {
+		text += fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s", s.Bank.Scores.File, s.Bank.Party, s.Bank.Data)
+	} else if s != nil {
+		text += fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
+	}
 	if len(without) > 0 {
 		text += ". " + strings.Join(without, ". ")
 	}
@@ -117,3 +122,24 @@ func (r *Report) warnings() []string {
 func kind(protocol string) string {
 	return map[string]string{schema.Keygen: "key generation", schema.Propagate: "propagation"}[protocol]
 }
+
+// title names a session with its kind. The demo's sessions have their kinds as ids.
+func (s *Session) title() string {
+	if s.Session == s.Protocol {
+		return kind(s.Protocol)
+	}
+	return kind(s.Protocol) + " " + s.Session
+}
+
+// replayed returns the session in which a bank's side was replayed, a propagation if possible, or nil.
+func (r *Report) replayed() (bank *Session) {
+	for _, s := range r.Sessions {
+		if s.Bank != nil && (bank == nil || s.Protocol == schema.Propagate) {
+			bank = s
+		}
+	}
+	return bank
+}
+
+// compared reports whether a file was compared with the bank's scores.
+func (b *Bank) compared() bool { return b.Scores != nil && b.Scores.File != "" }
