@@ -12,7 +12,6 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/keygen"
@@ -67,7 +66,7 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 	var results []plain.Result
 	var err error
 	if l.Plaintext {
-		l.Hooks.Notify(client.Activity, "computing in the clear")
+		l.Hooks.Notify(Activity, "computing in the clear")
 		results = plain.Propagate(r.ledgers, l.Parameters.Deltas(), int(r.propagate.Periods))
 	} else if results, err = r.encrypted(ctx); err != nil {
 		return nil, err
@@ -77,7 +76,7 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 		if err := context.Cause(ctx); err != nil {
 			return nil, err
 		}
-		l.Hooks.Notify(client.Activity, "ranking the accounts of %s", bank)
+		l.Hooks.Notify(Activity, "ranking the accounts of %s", bank)
 		result := analysis.Joint(r.propagate, r.banks, r.ledgers[i], results[i].Matching, results[i].Scores)
 		result.Labels, r.outcome.Results[bank] = r.labels[bank].ByID, result
 	}
@@ -129,10 +128,10 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 		}
 	}
 	if labels := r.labels[bank]; labels.ByID != nil {
-		r.Hooks.Notify(client.Remark, "%s", labels.Summary)
+		r.Hooks.Notify(Remark, "%s", labels.Summary)
 	}
 	for _, w := range slices.Concat(l.Warnings, r.labels[bank].Warnings) {
-		r.Hooks.Notify(client.Warning, "%s: %s", bank, w)
+		r.Hooks.Notify(Warning, "%s: %s", bank, w)
 	}
 	return l, nil
 }
@@ -143,7 +142,7 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 	since := time.Now()
 	endPhase := func(name string, took *time.Duration, format string, args ...any) {
 		*took, since = time.Since(since), time.Now()
-		r.Hooks.Notify(client.Info, "  %-9s  %-46s  %6.1f s", name, fmt.Sprintf(format, args...), took.Seconds())
+		r.Hooks.Notify(Info, "  %-9s  %-46s  %6.1f s", name, fmt.Sprintf(format, args...), took.Seconds())
 	}
 	c, err := local.Start(ctx, r.banks, r.Hooks)
 	if err != nil {
@@ -190,6 +189,6 @@ func deltaText(deltas []float64) string {
 
 func warnOfShortKey(hooks Hooks, m schema.KeygenManifest) {
 	if m.KeyBits < config.SecureKeyBits {
-		hooks.Notify(client.Warning, "a key of %d bits is not secure: use %d or more for anything but a test", m.KeyBits, config.SecureKeyBits)
+		hooks.Notify(Warning, "a key of %d bits is not secure: use %d or more for anything but a test", m.KeyBits, config.SecureKeyBits)
 	}
 }

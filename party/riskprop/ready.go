@@ -77,7 +77,7 @@ func (r *run) rehearse(ctx context.Context, log bus.Log) error {
 	if !r.session.Deadline.IsZero() {
 		until = ", deadline " + r.session.Deadline.Format(human.Time)
 	}
-	r.Notify(client.Info, "%s can take part in %s %s%s.", r.Config.Name, r.session.Kind, r.session.ID, until)
+	r.Notify(Info, "%s can take part in %s %s%s.", r.Config.Name, r.session.Kind, r.session.ID, until)
 	return r.compare(manifest, others)
 }
 
@@ -128,7 +128,7 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 		text := "is ready, with the same file"
 		switch {
 		case !known:
-			r.Notify(client.Info, "  %-12s has not said whether it is ready: riskprop party --dry-run does that", name)
+			r.Notify(Info, "  %-12s has not said whether it is ready: riskprop party --dry-run does that", name)
 			continue
 		case said.began:
 			text = "has begun the session"
@@ -142,7 +142,7 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 			text = "has another file, which differs in " + strings.Join(names, ", ")
 			differ = append(differ, name)
 		}
-		r.Notify(client.Info, "  %-12s %s (riskprop %s, %s ago)", name, text, said.software, human.Duration(max(0, time.Since(said.at).Seconds())))
+		r.Notify(Info, "  %-12s %s (riskprop %s, %s ago)", name, text, said.software, human.Duration(max(0, time.Since(said.at).Seconds())))
 	}
 	if len(differ) > 0 {
 		slices.Sort(differ)

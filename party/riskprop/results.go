@@ -9,7 +9,6 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party"
 	"riskprop/party/analysis"
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
@@ -21,7 +20,7 @@ import (
 func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) []disk.File {
 	l, err := r.reloadLedger(manifest, digest)
 	if err != nil {
-		r.Notify(client.Warning, "there is nothing but the scores, without ranks and reasons: %v. Put the files back as they were and start the party again: it gets the rest", err)
+		r.Notify(Warning, "there is nothing but the scores, without ranks and reasons: %v. Put the files back as they were and start the party again: it gets the rest", err)
 		return []disk.File{{Path: r.scoresPath(), Data: ledger.FormatScores(done.Scores)}}
 	}
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
@@ -40,13 +39,13 @@ func (r *run) readLabels(l *ledger.Ledger) map[string]string {
 	labels, err := analysis.ReadLabels(string(dir), l)
 	switch {
 	case err != nil:
-		r.Notify(client.Warning, "the report does without the labels in %s, which cannot be read: riskprop alone says why", dir)
+		r.Notify(Warning, "the report does without the labels in %s, which cannot be read: riskprop alone says why", dir)
 		return nil
 	case labels.Warnings != nil:
-		r.Notify(client.Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
+		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
 			config.LabelsFile, dir)
 	case labels.ByID != nil:
-		r.Notify(client.Remark, "%s", labels.Summary)
+		r.Notify(Remark, "%s", labels.Summary)
 	}
 	return labels.ByID
 }
@@ -71,10 +70,10 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 		err = r.output.Write(analysis.Unmatched(r.session.ID, l, m))
 	}
 	if err != nil {
-		r.Notify(client.Warning, "cannot write %s: %v", analysis.UnmatchedFile, err)
+		r.Notify(Warning, "cannot write %s: %v", analysis.UnmatchedFile, err)
 		return
 	}
-	r.Notify(client.Info, "No score was sent. Wrote the unmatched payments to %s", r.output.Path(r.session.ID, analysis.UnmatchedFile))
+	r.Notify(Info, "No score was sent. Wrote the unmatched payments to %s", r.output.Path(r.session.ID, analysis.UnmatchedFile))
 }
 
 // reportMatching says how the bank's payments match those of each peer.
@@ -82,10 +81,10 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 	rules := propagate.Rules(manifest)
 	r.outcome.Matching = analysis.Matches(rules, m)
 	for _, p := range r.outcome.Matching {
-		r.Notify(client.Info, "Unmatched with %s: %s (of %d edges, %d only here, %d only there, %d with different amounts)",
+		r.Notify(Info, "Unmatched with %s: %s (of %d edges, %d only here, %d only there, %d with different amounts)",
 			p.Bank, p.Shares(), p.Edges, p.OnlyHere, p.OnlyThere, p.AmountsDiffer)
 		if rules.Reconcile && p.Poor() {
-			r.Notify(client.Warning, "%s", p.Warning(r.Config.Name))
+			r.Notify(Warning, "%s", p.Warning(r.Config.Name))
 		}
 	}
 }
@@ -106,12 +105,12 @@ func (r *run) finish(ctx context.Context, done *propagate.Done, results []disk.F
 	r.reportPayments(done.Report.Peers)
 	r.reportMembers(done.Report)
 	r.outcome.Single = &done.Report.SingleSource
-	r.Notify(client.Info, "Accounts with a single payer at another bank, whose score theirs may reveal: %d", done.Report.SingleSource)
+	r.Notify(Info, "Accounts with a single payer at another bank, whose score theirs may reveal: %d", done.Report.SingleSource)
 	if r.outcome.Scores != "" {
-		r.Notify(client.Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.outcome.Scores)
+		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.outcome.Scores)
 	}
 	if r.outcome.Scores != "" && r.outcome.Result != nil {
-		r.Notify(client.Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
+		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
 	}
 	return nil
 }
@@ -120,14 +119,14 @@ func (r *run) finish(ctx context.Context, done *propagate.Done, results []disk.F
 func (r *run) reportPayments(peers []propagate.PeerCounts) {
 	for _, a := range peers {
 		if r.session.Version == schema.ManifestVersion && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
-			r.Notify(client.Warning, "transactions with %s left out: %d that only %s lists, %d that only %s lists, %d with different amounts",
+			r.Notify(Warning, "transactions with %s left out: %d that only %s lists, %d that only %s lists, %d with different amounts",
 				a.Peer, a.OnlyHere, r.Config.Name, a.OnlyThere, a.Peer, a.AmountsDiffer)
 			if a.Agreed == 0 {
-				r.Notify(client.Warning, "no transaction with %s was the same in the data of both banks, so the scores lack what they paid each other: are both files for the same months, with accounts and amounts written in the same way?", a.Peer)
+				r.Notify(Warning, "no transaction with %s was the same in the data of both banks, so the scores lack what they paid each other: are both files for the same months, with accounts and amounts written in the same way?", a.Peer)
 			}
 		}
 		if a.LeftOut > 0 { // the other bank alone may have said so
-			r.Notify(client.Info, "Transactions with %s left out because one of the two banks lists them with a kind of leave_out: %d", a.Peer, a.LeftOut)
+			r.Notify(Info, "Transactions with %s left out because one of the two banks lists them with a kind of leave_out: %d", a.Peer, a.LeftOut)
 		}
 	}
 }
@@ -135,7 +134,7 @@ func (r *run) reportPayments(peers []propagate.PeerCounts) {
 // reportMembers says which members have left or were excluded.
 func (r *run) reportMembers(report propagate.Report) {
 	for _, reason := range report.Left {
-		r.Notify(client.Warning, "the scores are complete, but %v", reason)
+		r.Notify(Warning, "the scores are complete, but %v", reason)
 		left := Departure{Culprit: party.Culprit(reason), Reason: reason.Error()}
 		var a *party.Aborted
 		if errors.As(reason, &a) {
@@ -144,6 +143,6 @@ func (r *run) reportMembers(report propagate.Report) {
 		r.outcome.Left = append(r.outcome.Left, left)
 	}
 	if r.outcome.Excluded = report.Excluded; report.Excluded != nil {
-		r.Notify(client.Warning, "the session went on without %s", strings.Join(report.Excluded, ", "))
+		r.Notify(Warning, "the session went on without %s", strings.Join(report.Excluded, ", "))
 	}
 }

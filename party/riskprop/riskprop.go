@@ -32,6 +32,14 @@ type Hooks = client.Hooks
 // Event is what Hooks.Progress receives.
 type Event = client.Event
 
+// The kinds of events.
+const (
+	Activity = client.Activity // what is being done now; the next event replaces it
+	Info     = client.Info     // a step or a result
+	Remark   = client.Remark   // a side note
+	Warning  = client.Warning  // needs attention, though the operation continues
+)
+
 // Parameters are the terms of a [Local] run. The zero value has the command's defaults.
 type Parameters = config.Parameters
 

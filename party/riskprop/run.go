@@ -48,7 +48,7 @@ func (r *run) conclude(begun time.Time, err error) {
 		r.outcome.Reason = err.Error()
 	}
 	if errors.Is(err, schema.ErrDisagree) {
-		r.Notify(client.Info, "This session has ended for all parties. Agree on what differs, and begin a session with another name.")
+		r.Notify(Info, "This session has ended for all parties. Agree on what differs, and begin a session with another name.")
 	}
 }
 
@@ -61,7 +61,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 		r.trace.Loaded(r.ledger)
 	}
 	if notice := r.session.Notice(); notice != "" {
-		r.Notify(client.Info, "%s", notice)
+		r.Notify(Info, "%s", notice)
 	}
 	timeout := jet.Forever
 	if r.dry {
@@ -73,7 +73,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	}
 	defer done()
 	for _, problem := range log.CheckServer(schema.MaxRecord) {
-		r.Notify(client.Warning, "%v", problem)
+		r.Notify(Warning, "%v", problem)
 	}
 	if r.log = log; r.trace.Connected != nil {
 		r.trace.Connected(log)
@@ -106,7 +106,7 @@ func (r *run) prepare() error {
 	}
 	if r.dry {
 		if err := analysis.CheckMembers(r.ledger, r.roster().Names()); err != nil {
-			r.Notify(client.Warning, "%v", err)
+			r.Notify(Warning, "%v", err)
 		}
 	}
 	if r.Config.Scores == "" {
@@ -166,9 +166,9 @@ func (r *run) generateKey(ctx context.Context, log bus.Log) error {
 	done := machine.Round().(*keygen.Done) // the session has ended with a result
 	r.outcome.Key, r.outcome.KeyBits = fmt.Sprintf("%x", done.ID), done.Key.N.BitLen()
 	r.outcome.Keygen = &done.Stats
-	r.Notify(client.Info, "Key generation %s is complete: %d bits, id %s. Any %d of the %d members can decrypt.",
+	r.Notify(Info, "Key generation %s is complete: %d bits, id %s. Any %d of the %d members can decrypt.",
 		r.session.ID, r.outcome.KeyBits, r.outcome.Key, done.Key.Threshold+1, r.roster().Len())
-	r.Notify(client.Info, "Export the share of %s now (riskprop key export), and keep the file with the backup of its identity: if the log is lost, the key is lost with it.", r.Config.Name)
+	r.Notify(Info, "Export the share of %s now (riskprop key export), and keep the file with the backup of its identity: if the log is lost, the key is lost with it.", r.Config.Name)
 	return nil
 }
 
@@ -237,9 +237,9 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	}
 	machine.Software = config.Build()
 	r.Logger.Info().Str("version", machine.Software).Str("consortium", r.Consortium.Fingerprint()).Msg("start")
-	r.Notify(client.Info, "%s takes part in %s %s with %s.", r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
+	r.Notify(Info, "%s takes part in %s %s with %s.", r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
 	if guarded.before.round >= 0 {
-		r.Notify(client.Info, "It has taken part before, and resumes from the log.")
+		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}
 	stats, err := node.Run(ctx, node.Config{
 		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger,
@@ -255,7 +255,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	var aborted *party.Aborted
 	if early := time.Until(r.session.Deadline); errors.As(err, &aborted) && !r.session.Deadline.IsZero() && early > client.MaxSkew &&
 		strings.Contains(aborted.Reason, "deadline") {
-		r.Notify(client.Warning, "by the clock of this machine the deadline is still %v away: if %s ended the session because of the deadline, one of the two clocks is wrong", early.Round(time.Second), aborted.By)
+		r.Notify(Warning, "by the clock of this machine the deadline is still %v away: if %s ended the session because of the deadline, one of the two clocks is wrong", early.Round(time.Second), aborted.By)
 	}
 	if err != nil && ctx.Err() != nil && !party.VerdictOf(err).Ended() {
 		return &Paused{r.Config.Name, fmt.Sprintf("round %d (%s) of %s", machine.Number(), machine.Name(), r.session.ID), context.Cause(ctx)}
@@ -286,10 +286,10 @@ func (r *run) show(e node.Event) {
 		}
 	case node.Voted:
 		if len(e.Awaited) > 0 {
-			r.Notify(client.Info, "  %s votes to go on without %s in round %d (%s)", e.Party, strings.Join(e.Awaited, ", "), e.Round, e.Name)
+			r.Notify(Info, "  %s votes to go on without %s in round %d (%s)", e.Party, strings.Join(e.Awaited, ", "), e.Round, e.Name)
 		}
 	case node.Waiting:
-		r.Notify(client.Info, "  waiting for %s in round %d (%s) for %v", strings.Join(e.Awaited, ", "), e.Round, e.Name, e.Duration.Round(time.Second))
+		r.Notify(Info, "  waiting for %s in round %d (%s) for %v", strings.Join(e.Awaited, ", "), e.Round, e.Name, e.Duration.Round(time.Second))
 	}
 }
 
@@ -297,10 +297,10 @@ func (r *run) show(e node.Event) {
 func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
 	if err == nil && len(l.Warnings) > 0 { // they name accounts
-		r.Notify(client.Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.Config.Data)
+		r.Notify(Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.Config.Data)
 	}
 	if err == nil && len(l.Edges) == 0 {
-		r.Notify(client.Warning, "there is no transaction in %s that counts: is the file complete?", r.Config.Data)
+		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.Config.Data)
 	}
 	return l, err
 }
