@@ -177,7 +177,8 @@ func TestSnapshotRefuses(t *testing.T) {
 		"a stream of parts":  {jet.PartsStream(stream, "a"), string(plain), "does not belong there"},
 		"another log's":      {heads, edit("heads.RISK.", "heads.RISC."), "does not belong there"},
 		"of the common one":  {stream, string(plain), ""},
-		"an endless subject": {heads, string(plain[:8]) + "\xff\xff\xff\xff\x7f", "a name has"},
+		"an endless subject": {heads, string(plain[:8]) + "\xff\xff\xff\xff\x7f\x00\x00\x00\x00x", "invalid archive"},
+		"a long subject":     {heads, string(plain[:len(plain)-5]) + "\x88\x27\x04\x00\x00\x00" + strings.Repeat("x", 5000), "a name has 5000"},
 	} {
 		var data bytes.Buffer
 		w := s2.NewWriter(&data)

@@ -181,11 +181,7 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 		}
 		cluster, version = nc.ConnectedClusterName(), nc.ConnectedServerVersion()
 	}
-	if err := checkVersion(version); err != nil {
-		return nil, err
-	}
-	old := memberVersion(version, cluster != "")
-	if old != nil && !old.Warning && cfg.APIPrefix == MemberAPIPrefix {
+	if old := oldServer(version, cfg.APIPrefix == MemberAPIPrefix, cluster != ""); old != nil && !old.Warning {
 		return nil, old
 	}
 	js, err := jetstream.NewWithAPIPrefix(nc, cfg.APIPrefix)

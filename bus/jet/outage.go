@@ -118,8 +118,10 @@ func (l *Log) Outage() (Outage, bool) {
 	if err := crowded(l.nc.LastError()); !connected && err != nil {
 		present.Err = err
 	}
-	if old := l.oldServer(); out && old != nil { // New has checked only the first server
-		present.Err = fmt.Errorf("%w (%w)", old, present.Err)
+	if version := l.nc.ConnectedServerVersion(); out && version != "" { // New has checked only the first server
+		if old := oldServer(version, l.cfg.APIPrefix == MemberAPIPrefix, l.nc.ConnectedClusterName() != ""); old != nil {
+			present.Err = fmt.Errorf("%w (%w)", old, present.Err)
+		}
 	}
 	return present, out
 }

@@ -1,10 +1,11 @@
 package jet
 
 import (
-	"encoding/binary"
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/nats-io/nats-server/v2/server/archive"
 
 	"github.com/klauspost/compress/s2"
 
@@ -16,18 +17,16 @@ import (
 // come.
 func WriteCommon(w io.Writer, log string, heads []bus.Record) error {
 	out := s2.NewWriter(w)
-	write := func(e entry, data []byte) {
-		b := binary.AppendVarint(binary.AppendUvarint(nil, uint64(len(e.name))), e.time)
-		for _, field := range []uint64{e.seq, 0, uint64(len(data))} {
-			b = binary.AppendUvarint(b, field)
-		}
-		_, _ = out.Write(append(append(b, e.name...), data...)) // Close returns the first error
+	entries := archive.NewWriter(out)
+	write := func(e archive.Header, data []byte) { // out.Close returns the first error
+		e.PayloadSize = int64(len(data))
+		_ = entries.WriteHeader(&e)
+		_, _ = entries.Write(data)
 	}
-	_, _ = io.WriteString(out, snapshotMagic)
-	write(entry{name: "state.json", time: time.Now().UnixNano()}, fmt.Appendf(nil, `{"messages":%d,"first_seq":1,"last_seq":%[1]d}`, len(heads)))
+	write(archive.Header{Name: "state.json", Timestamp: time.Now().UnixNano()}, fmt.Appendf(nil, `{"messages":%d,"first_seq":1,"last_seq":%[1]d}`, len(heads)))
 	for i, r := range heads {
-		write(entry{name: HeadsPrefix + log + "." + r.Subject, time: r.Time.UnixNano(), seq: uint64(i) + 1}, r.Data)
+		write(archive.Header{Name: HeadsPrefix + log + "." + r.Subject, Timestamp: r.Time.UnixNano(), Sequence: uint64(i) + 1}, r.Data)
 	}
-	write(entry{}, nil)
+	write(archive.Header{}, nil)
 	return out.Close()
 }

@@ -26,36 +26,20 @@ func needVersion(version string, minor, patch int, purpose string) *Problem {
 	return problem(cause, askAdmin+"upgrade to 2.15 or newer", ErrVersion)
 }
 
-// checkVersion fails for a server that cannot reset consumers.
-func checkVersion(version string) error {
-	if p := needVersion(version, 14, 0, "a log needs"); p != nil {
+// oldServer returns a problem if a server cannot reset consumers or, for a member, drops its reply
+// to a reset that comes from another account. In a cluster the latter is a warning: the reply
+// arrives through any other server than the consumer's leader, and Tail tries the servers in turn.
+func oldServer(version string, member, cluster bool) *Problem {
+	p := needVersion(version, 14, 0, "a log needs")
+	if !member {
 		return p
 	}
-	return nil
-}
-
-// memberVersion returns a problem if the server drops its reply to a consumer reset that comes from
-// another account. In a cluster that is a warning: the reply arrives through any other server than
-// the consumer's leader, and Tail tries the servers in turn.
-func memberVersion(version string, cluster bool) *Problem {
-	p := needVersion(version, 14, 4, "reading from a member's account needs")
-	if p != nil && cluster && checkVersion(version) == nil {
-		p.Cause += " (it stalls while a party is connected to the leader of its consumer)"
-		p.Warning = true
+	reset := needVersion(version, 14, 4, "reading from a member's account needs")
+	if p == nil && reset != nil && cluster {
+		reset.Cause += " (it stalls while a party is connected to the leader of its consumer)"
+		reset.Warning = true
 	}
-	return p
-}
-
-// oldServer returns a problem if the connected server is too old for this handle.
-func (l *Log) oldServer() *Problem {
-	version := l.nc.ConnectedServerVersion()
-	switch {
-	case version == "": // while reconnecting
-		return nil
-	case l.cfg.APIPrefix == MemberAPIPrefix:
-		return memberVersion(version, l.nc.ConnectedClusterName() != "")
-	}
-	return needVersion(version, 14, 0, "a log needs")
+	return reset
 }
 
 // CheckSnapshots returns an error that wraps [ErrVersion] if the connected server is too old for
@@ -76,7 +60,7 @@ func CheckServer(nc *Conn, size int) (problems []*Problem) {
 	if err != nil || version == "" {
 		return nil // the next request reports the outage
 	}
-	if p := memberVersion(version, nc.ConnectedClusterName() != ""); p != nil {
+	if p := oldServer(version, true, nc.ConnectedClusterName() != ""); p != nil {
 		problems = append(problems, p)
 	}
 	if have := nc.MaxPayload(); have < int64(size+headerRoom) {

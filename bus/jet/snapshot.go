@@ -2,13 +2,16 @@ package jet
 
 import (
 	"bufio"
-	"encoding/binary"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/nats-io/nats-server/v2/server/archive"
 
 	"github.com/klauspost/compress/s2"
 
@@ -20,10 +23,6 @@ var ErrSnapshot = errors.New("this is no complete snapshot")
 
 // errFormat means that an older server has made a snapshot.
 var errFormat = errors.New("its format is not that of nats-server 2.15 or newer")
-
-// snapshotMagic begins the format of snapshots that nats-server 2.15 writes. After it come entries:
-// the state of the stream, its messages, and an empty one that marks the end.
-const snapshotMagic = "NATSARC1"
 
 // Limits on the entries of a snapshot, in bytes.
 const (
@@ -38,19 +37,12 @@ type Contents struct {
 	Bytes    int64 // of the messages' data
 }
 
-// entry is what an entry of a snapshot begins with. Its data follow.
-type entry struct {
-	name         string // the subject of a message
-	time         int64  // in nanoseconds
-	seq          uint64 // 0 if it is no message
-	header, data uint64 // sizes
-}
-
 // ReadSnapshot reads a snapshot of one of a log's streams to its end. It calls each for every
 // record that the stream has, unless each is nil. Data are valid until each returns. Noise is left
 // out. The error wraps [ErrSnapshot] if the snapshot is damaged, has a gap, or is of another stream.
 func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) (Contents, error) {
-	s := &snapshot{in: bufio.NewReader(s2.NewReader(r)), log: log, stream: stream}
+	in := bufio.NewReader(s2.NewReader(r))
+	s := &snapshot{in: in, entries: archive.NewReader(in), log: log, stream: stream}
 	if err := s.begin(); err != nil {
 		return s.Contents, fmt.Errorf("%w of %s: %w", ErrSnapshot, stream, err)
 	}
@@ -70,10 +62,12 @@ func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) 
 	}
 }
 
-// snapshot is one that is being read.
+// snapshot is one that is being read. Its entries are the state of the stream, its messages, and an
+// empty one that marks the end.
 type snapshot struct {
 	Contents
 	in          *bufio.Reader
+	entries     *archive.Reader // of in
 	log, stream string
 	last        uint64 // sequence number of the last message that there must be
 	buffer      []byte
@@ -81,21 +75,17 @@ type snapshot struct {
 
 // begin reads the state of the stream.
 func (s *snapshot) begin() error {
-	magic := make([]byte, len(snapshotMagic))
-	if _, err := io.ReadFull(s.in, magic); err != nil {
-		return noEnd(err)
-	}
-	if string(magic) != snapshotMagic {
+	if magic, err := s.in.Peek(len(archive.MagicBytes)); err == nil && string(magic) != archive.MagicBytes {
 		return errFormat
 	}
-	e, err := s.entry()
+	e, err := s.entries.Next()
 	if err != nil {
-		return err
+		return s.cause(err)
 	}
-	if e.name != "state.json" || e.header != 0 || e.data > maxSnapshotState {
-		return fmt.Errorf("it begins with %.20q", e.name)
+	if e.Name != "state.json" || e.HeaderSize != 0 || e.PayloadSize > maxSnapshotState {
+		return fmt.Errorf("it begins with %.20q", e.Name)
 	}
-	text, err := s.read(e.data)
+	text, err := s.read(e)
 	if err != nil {
 		return err
 	}
@@ -110,73 +100,56 @@ func (s *snapshot) begin() error {
 	if state.First > 1 || state.Consumers != 0 {
 		return fmt.Errorf("it begins with message %d and has %d consumers, want 1 and none", state.First, state.Consumers)
 	}
-	s.last, s.Taken = state.Last, time.Unix(0, e.time)
+	s.last, s.Taken = state.Last, time.Unix(0, e.Timestamp)
 	return nil
 }
 
 // next reads the next message. The error is io.EOF at the end.
 func (s *snapshot) next() (bus.Record, error) {
-	e, err := s.entry()
+	e, err := s.entries.Next()
 	switch {
 	case err != nil:
-		return bus.Record{}, err
-	case e == entry{} && s.Messages == s.last:
-		if _, err := s.in.ReadByte(); !errors.Is(err, io.EOF) {
+		return bus.Record{}, s.cause(err)
+	case len(e.Name) > maxSnapshotSubject:
+		return bus.Record{}, fmt.Errorf("a name has %d bytes", len(e.Name))
+	case *e == archive.Header{} && s.Messages == s.last:
+		if _, err := s.entries.Next(); !errors.Is(err, io.EOF) {
 			return bus.Record{}, errors.New("it has more than a stream")
 		}
 		return bus.Record{}, io.EOF
-	case e.seq != s.Messages+1 || e.seq > s.last:
-		return bus.Record{}, fmt.Errorf("message %d follows, of %d", e.seq, s.last)
-	case e.header > MaxPartMessage || e.data > MaxPartMessage:
-		return bus.Record{}, fmt.Errorf("the next one has %d and %d bytes", e.header, e.data)
+	case e.Sequence != s.Messages+1 || e.Sequence > s.last:
+		return bus.Record{}, fmt.Errorf("message %d follows, of %d", e.Sequence, s.last)
+	case e.HeaderSize > MaxPartMessage || e.PayloadSize > MaxPartMessage:
+		return bus.Record{}, fmt.Errorf("the next one has %d and %d bytes", e.HeaderSize, e.PayloadSize)
 	}
-	subject, ok := recordIn(s.log, s.stream, e.name)
+	subject, ok := recordIn(s.log, s.stream, e.Name)
 	if !ok {
-		return bus.Record{}, fmt.Errorf("%.100q does not belong there", e.name)
+		return bus.Record{}, fmt.Errorf("%.100q does not belong there", e.Name)
 	}
-	data, err := s.read(e.header + e.data)
+	data, err := s.read(e)
 	if err != nil {
 		return bus.Record{}, err
 	}
 	s.Messages++
-	s.Bytes += int64(e.data)
-	return bus.Record{Seq: e.seq, Subject: subject, Data: data[e.header:], Time: time.Unix(0, e.time)}, nil
+	s.Bytes += e.PayloadSize
+	return bus.Record{Seq: e.Sequence, Subject: subject, Data: data[e.HeaderSize:], Time: time.Unix(0, e.Timestamp)}, nil
 }
 
-// entry reads what the next entry begins with.
-func (s *snapshot) entry() (e entry, err error) {
-	length, err := binary.ReadUvarint(s.in)
-	if err != nil {
-		return e, noEnd(err)
+// read reads the data of an entry, which are valid until the next call. The caller has checked
+// their size.
+func (s *snapshot) read(e *archive.Header) ([]byte, error) {
+	n := int(e.HeaderSize + e.PayloadSize)
+	s.buffer = slices.Grow(s.buffer[:0], n)[:n]
+	if _, err := io.ReadFull(s.entries, s.buffer); err != nil {
+		return nil, s.cause(err)
 	}
-	if length > maxSnapshotSubject {
-		return e, fmt.Errorf("a name has %d bytes", length)
-	}
-	if e.time, err = binary.ReadVarint(s.in); err != nil {
-		return e, noEnd(err)
-	}
-	for _, field := range []*uint64{&e.seq, &e.header, &e.data} {
-		if *field, err = binary.ReadUvarint(s.in); err != nil {
-			return e, noEnd(err)
-		}
-	}
-	name, err := s.read(length)
-	e.name = string(name)
-	return e, err
+	return s.buffer, nil
 }
 
-// read reads some bytes, which are valid until the next call. The caller has checked how many.
-func (s *snapshot) read(n uint64) ([]byte, error) {
-	if uint64(cap(s.buffer)) < n {
-		s.buffer = make([]byte, n)
-	}
-	_, err := io.ReadFull(s.in, s.buffer[:n])
-	return s.buffer[:n], noEnd(err)
-}
-
-// noEnd returns an error for data that end too early.
-func noEnd(err error) error {
-	if errors.Is(err, io.EOF) {
+// cause returns the error of the input, if it has one: package archive reports all alike.
+func (s *snapshot) cause(err error) error {
+	_, failed := s.in.Peek(1)
+	if err = cmp.Or(failed, err); errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
 	return err

@@ -94,7 +94,8 @@ func arrows() []row {
 		{"bus/archive", shell, "bus bus/disk", std},
 		{"bus/certificate", shell, "", std},
 		{"bus/disk", shell, "", x},
-		{"bus/jet", shell, "bus", "github.com/nats-io/nats.go github.com/klauspost/compress/s2"},
+		{"bus/jet", shell, "bus", "github.com/nats-io/nats.go github.com/klauspost/compress/s2 " +
+			"github.com/nats-io/nats-server/v2/server/archive"},
 		{"bus/natsserver", shell, "bus bus/certificate bus/disk", "github.com/nats-io/nats-server/v2 " + x + " " + zerolog},
 		{"bus/serverconf", shell, "bus bus/jet", std},
 		{"bus/serverconf/servertest", shell, "bus/certificate bus/linktest bus/natsserver bus/serverconf bus/jet",
@@ -119,7 +120,7 @@ func arrows() []row {
 func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
-		shared   = "causal cost economy folders logspec metricstest naive param service tables ui usage watch"
+		shared   = "causal cost folders logspec metricstest naive param service tables ui usage watch"
 		commands = "answers audit bench check doctor evaluate gen local logadmin member prepare server setup status"
 	)
 	ours := "bus bus/* crypto/* schema party party/* exampledata exampledata/* cmd/internal/cluster"
@@ -142,7 +143,7 @@ func impure() []string {
 func owners() map[string]string {
 	return map[string]string{
 		"github.com/nats-io/nats.go":         "bus/jet",
-		"github.com/nats-io/nats-server/v2":  "bus/natsserver",
+		"github.com/nats-io/nats-server/v2":  "bus/natsserver bus/jet",
 		"github.com/vmihailenco/msgpack/v5":  "schema",
 		"github.com/goccy/go-yaml":           "party/config",
 		"filippo.io/age":                     "party/config",
@@ -178,7 +179,7 @@ func (r row) check(path string) error {
 		}
 	case strings.Contains(first, "."):
 		for owned, owner := range owners() {
-			if below(path, owned) && r.folder != owner {
+			if below(path, owned) && !slices.Contains(strings.Fields(owner), r.folder) {
 				return fmt.Errorf("%s must not import %s: only %s does", r.folder, path, owner)
 			}
 		}
