@@ -1,10 +1,11 @@
-// Package analysis tells a bank what the scores of its accounts mean: which to look at first, why,
-// and what it would not have seen without the others. All of that is computed from the bank's own
-// data and the scores.
+// Package analysis interprets a bank's scores: it ranks the accounts, attributes each score to its
+// sources, and compares it with the local baseline, which is what the bank can compute alone. It
+// needs only the bank's own data and its scores.
 //
-// A [Result] has the ranked accounts, and writes scores.csv, run.json and report.html; docs/outputs.md
-// describes them. [Alone] is the local baseline, and [Compare] compares two runs.
+// A [Result] comes from a session ([Joint]), from the baseline ([Alone]) or from files ([Read]), and
+// writes scores.csv, run.json and report.html; docs/outputs.md describes them. [Compare] compares
+// two runs, and [Judge] measures precision and recall.
 //
-// The columns rise, rank, percentile and list follow from the scores alone. An audit checks them, also
-// in old files, so they must keep their meaning.
+// The columns rise, rank, percentile and list follow from the scores alone. An audit checks them,
+// also in old files, so they must keep their meaning.
 package analysis

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"riskprop/party/plain"
 )
 
 // chart is a picture with two axes. Its template draws it in a box of 480 by 330; the plot is
@@ -52,10 +54,10 @@ func (r *Result) ranksChart() chart {
 	x := func(rank int) float64 { return left + (right-left)*rankAt(rank, all) }
 	y := func(rank int) float64 { return bottom - (bottom-top)*rankAt(rank, all) }
 	unseen := r.unseen()
-	c := chart{Name: fmt.Sprintf("%d of the first %d accounts would not be among them if %s were alone.", len(unseen), most, r.Run.Bank),
-		X: "rank alone", Y: "rank with the others"}
+	c := chart{Name: fmt.Sprintf("%d of the top %d accounts are not in the top of the local baseline of %s.", len(unseen), most, r.Run.Bank),
+		X: "local rank", Y: "joint rank"}
 	if low := slices.DeleteFunc(unseen, func(a Account) bool { return r.isHigh(a.Final) }); len(low) > 0 {
-		c.Name += fmt.Sprintf(" %d of these have less than a quarter of the highest score.", len(low))
+		c.Name += fmt.Sprintf(" %d of these score below a quarter of the highest score.", len(low))
 	}
 	for rank := 1; rank < all; rank *= 10 {
 		c.XTicks, c.YTicks = append(c.XTicks, tick{x(rank), fmt.Sprint(rank)}), append(c.YTicks, tick{y(rank), fmt.Sprint(rank)})
@@ -91,10 +93,10 @@ func (r *Result) iterationsChart() chart {
 	steps, end := len(r.Run.Delta)*r.Run.Periods, right-margin
 	x := func(step int) float64 { return left + (end-90-left)*float64(step)/float64(steps) }
 	y := func(score float64) float64 { return bottom - (bottom-top)*score/highest }
-	c := chart{Name: "The scores of the accounts to open first after every iteration, as far as " +
-		r.Run.Bank + " can compute them alone, and with the others.",
+	c := chart{Name: "Scores of the prioritized alerts after each iteration of the local baseline of " +
+		r.Run.Bank + ", and their joint scores.",
 		X: "iterations", Y: "score",
-		XTicks: []tick{{x(0), "before"}, {x(steps), fmt.Sprint(steps)}, {end, "with the others"}},
+		XTicks: []tick{{x(0), "initial"}, {x(steps), fmt.Sprint(steps)}, {end, "joint"}},
 		YTicks: []tick{{y(0), "0"}, {y(highest), fmt.Sprintf("%.2f", highest)}}}
 	labelled := -lineHeight // where the last label stands
 	for i, known := range r.aloneScores(shown) {
@@ -119,9 +121,9 @@ func (r *Result) iterationsChart() chart {
 // them alone.
 func (r *Result) aloneScores(accounts []Account) [][]float64 {
 	known := make([][]float64, len(accounts))
-	for scores := range alone(r.ledger, r.Run.terms()) {
+	for scores := range plain.Alone(r.ledger, nil).Steps(r.Run.Delta, r.Run.Periods) {
 		for i, a := range accounts {
-			at, _ := findAccount(r.ledger, a.ID)
+			at, _ := r.ledger.Index(a.ID)
 			known[i] = append(known[i], scores[at])
 		}
 	}
@@ -162,7 +164,7 @@ func (r *Result) money(a Account) flow {
 			order = append(order, s.Bank)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b source) int { return slices.Index(order, a.Bank) - slices.Index(order, b.Bank) })
+	slices.SortStableFunc(list, func(a, b Payer) int { return slices.Index(order, a.Bank) - slices.Index(order, b.Bank) })
 	f := flow{Height: thick + gap*float64(len(list)) + 6}
 	y, end := gap, (f.Height-thick)/2
 	from := y
@@ -170,7 +172,7 @@ func (r *Result) money(a Account) flow {
 		h := max(1, thick*s.Share)
 		b := band{Class: "foreign", Risk: 1}
 		if s.Bank == r.Run.Bank {
-			b.Class, b.Risk = "own", 0.4+0.6*s.Risk
+			b.Class, b.Risk = "own", 0.4+0.6*s.risk
 		}
 		middle := (payers + account) / 2
 		b.Path = fmt.Sprintf("M%.0f %.1fH%.0fC%.0f %.1f %.0f %.1f %.0f %.1fV%.1fC%.0f %.1f %.0f %.1f %.0f %.1fH%.0fZ",

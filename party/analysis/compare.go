@@ -13,39 +13,64 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Compare says in what two runs of a bank differ, and what that has done to the ranking.
-func Compare(run1, run2 string) (string, error) {
-	u := new(strings.Builder)
+// Comparison says how two runs of a bank differ, and what that has done to the ranking.
+type Comparison struct {
+	Parameters []Difference `json:"parameters"`
+	Data       []Difference `json:"data"`
+	// Recounted is set if the data differ but the files may not: other payments count under other
+	// banks or rules.
+	Recounted bool `json:"recounted"`
+
+	Accounts int `json:"accounts"` // with a score in both runs
+	// Correlation is Spearman's, from -1 to 1; nil if no two of these accounts differ in a run.
+	Correlation *float64 `json:"rank_correlation"`
+	Top         int      `json:"top"`     // ranks that make the head of a ranking
+	Left        []Move   `json:"left"`    // accounts that are there only in the first run, by rank
+	Entered     []Move   `json:"entered"` // the same for the second run
+}
+
+// Difference is a value that differs between two runs.
+type Difference struct {
+	Name   string `json:"name"`
+	First  string `json:"first"`
+	Second string `json:"second"`
+}
+
+// Move is an account with its rank in each of two runs; 0 where it has none.
+type Move struct {
+	ID    string `json:"id"`
+	Ranks [2]int `json:"ranks"`
+}
+
+// Compare compares two runs of a bank. Each is a scores.csv with run.json beside it, or their folder.
+func Compare(run1, run2 string) (*Comparison, error) {
 	var runs [2]Run
 	var scores [2][]ledger.Score
 	paths := [2]string{findScores(run1), findScores(run2)}
 	for i, path := range paths {
 		var err error
 		if runs[i], err = readRun(filepath.Dir(path)); err != nil {
-			return "", err
+			return nil, err
 		}
 		if scores[i], err = ReadScores(path); err != nil {
-			return "", err
+			return nil, err
 		}
 		if len(scores[i]) != runs[i].Data.Accounts {
-			return "", fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; use the file as it was written",
+			return nil, fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; use the file as it was written",
 				path, len(scores[i]), runs[i].Data.Accounts)
 		}
 	}
 	if runs[0].Bank != runs[1].Bank {
-		return "", fmt.Errorf("%s is a run of %s, and %s is one of %s: choose two runs of the same bank",
+		return nil, fmt.Errorf("%s is a run of %s, and %s is one of %s: choose two runs of the same bank",
 			run1, human.Printable(runs[0].Bank), run2, human.Printable(runs[1].Bank))
 	}
 	if err := alignIDs(paths, scores, runs[0].Data == runs[1].Data); err != nil {
-		return "", err
+		return nil, err
 	}
-	fmt.Fprintf(u, "%s\n", sameness("parameters", runs[0].settings(), runs[1].settings()))
-	fmt.Fprintf(u, "%s\n", sameness("data", runs[0].contents(), runs[1].contents()))
-	if runs[0].Data != runs[1].Data && runs[0].counting() != runs[1].counting() {
-		fmt.Fprintf(u, "The files may be the same: with other banks or rules, other payments count.\n")
-	}
-	showMoves(u, scores)
-	return u.String(), nil
+	c := compareRanks(scores)
+	c.Parameters, c.Data = differences(runs[0].settings(), runs[1].settings()), differences(runs[0].contents(), runs[1].contents())
+	c.Recounted = runs[0].Data != runs[1].Data && runs[0].counting() != runs[1].counting()
+	return c, nil
 }
 
 // alignIDs gives an IBAN in the second run the spelling that it has in the first. It refuses ids
@@ -107,91 +132,57 @@ func (r Run) contents() map[string]string {
 	}
 }
 
-// sameness says whether two runs have the same of something, and otherwise in what they differ.
-func sameness(what string, a, b map[string]string) string {
-	if maps.Equal(a, b) {
-		return "The same " + what + "."
-	}
-	text := "Other " + what + ":"
+// differences returns the values that differ, by name.
+func differences(a, b map[string]string) []Difference {
+	list := []Difference{}
 	for _, name := range slices.Sorted(maps.Keys(a)) {
 		if a[name] != b[name] {
-			text += fmt.Sprintf("\n  %s: %s, then %s", name, human.Printable(a[name]), human.Printable(b[name]))
+			list = append(list, Difference{name, a[name], b[name]})
 		}
 	}
-	return text
+	return list
 }
 
-// move is an account with its ranks in two runs; 0 where it has none.
-type move struct {
-	id   string
-	rank [2]int
+// compareRanks says how similar two rankings are, and who has entered and left the head.
+func compareRanks(scores [2][]ledger.Score) *Comparison {
+	all := moves(scores)
+	both := slices.DeleteFunc(slices.Clone(all), func(m Move) bool { return m.Ranks[0] == 0 || m.Ranks[1] == 0 })
+	most := head(len(both))
+	inHead := func(rank int) bool { return rank > 0 && rank <= most }
+	onlyIn := func(run int) []Move {
+		moved := slices.DeleteFunc(append([]Move{}, all...), func(m Move) bool { return !inHead(m.Ranks[run]) || inHead(m.Ranks[1-run]) })
+		slices.SortStableFunc(moved, func(a, b Move) int { return a.Ranks[run] - b.Ranks[run] })
+		return moved
+	}
+	return &Comparison{Accounts: len(both), Correlation: correlation(both), Top: most, Left: onlyIn(0), Entered: onlyIn(1)}
 }
 
 // moves returns the accounts of two runs that have a rank in one of them, sorted by id.
-func moves(scores [2][]ledger.Score) []move {
-	byID := make(map[string]move)
+func moves(scores [2][]ledger.Score) []Move {
+	byID := make(map[string]Move)
 	for run, list := range scores {
-		var open []float64
-		for _, s := range list {
-			if !s.Withheld {
-				open = append(open, s.Final)
-			}
-		}
-		ranking := newRanking(open)
+		ranking := openRanking(list)
 		for _, s := range list {
 			if m := byID[s.ID]; !s.Withheld {
-				m.id = s.ID
-				m.rank[run], _ = ranking.of(s.Final)
+				m.ID = s.ID
+				m.Ranks[run], _ = ranking.of(s.Final)
 				if coarse(s.Final) == 0 { // the rank that these share can be in the head
-					m.rank[run] = len(open)
+					m.Ranks[run] = len(ranking)
 				}
 				byID[s.ID] = m
 			}
 		}
 	}
-	return slices.SortedFunc(maps.Values(byID), func(a, b move) int { return strings.Compare(a.id, b.id) })
-}
-
-// showMoves says how similar two rankings are, and who has entered and left the head.
-func showMoves(u *strings.Builder, scores [2][]ledger.Score) {
-	all := moves(scores)
-	both := slices.DeleteFunc(slices.Clone(all), func(m move) bool { return m.rank[0] == 0 || m.rank[1] == 0 })
-	fmt.Fprintf(u, "Rank correlation of the %d accounts in both, from -1 for the opposite order to 1 for the same: %s\n", len(both), correlation(both))
-	most := head(len(both))
-	inHead := func(rank int) bool { return rank > 0 && rank <= most }
-	for run, text := range []string{"left", "entered"} {
-		moved := slices.DeleteFunc(slices.Clone(all), func(m move) bool { return !inHead(m.rank[run]) || inHead(m.rank[1-run]) })
-		fmt.Fprintf(u, "%d accounts have %s the first %d\n", len(moved), text, most)
-		if len(moved) == 0 {
-			continue
-		}
-		slices.SortStableFunc(moved, func(a, b move) int { return a.rank[run] - b.rank[run] })
-		t := &human.Table{Left: []int{0}}
-		t.Add("account", "rank", "then")
-		for _, m := range moved[:min(most, len(moved))] {
-			t.Add(human.Printable(m.id), placed(m.rank[0]), placed(m.rank[1]))
-		}
-		fmt.Fprintf(u, "\n%s\n", t)
-	}
-}
-
-func placed(rank int) string {
-	if rank == 0 {
-		return human.Unknown
-	}
-	return fmt.Sprint(rank)
+	return slices.SortedFunc(maps.Values(byID), func(a, b Move) int { return strings.Compare(a.ID, b.ID) })
 }
 
 // correlation returns Spearman's rank correlation: 1 for the same order, -1 for the opposite one.
-func correlation(list []move) string {
-	if len(list) == 0 {
-		return "none, as no account has a score in both runs"
-	}
+func correlation(list []Move) *float64 {
 	var ranks [2][]float64
 	for run := range ranks {
 		var given []float64
 		for _, m := range list {
-			given = append(given, float64(m.rank[run]))
+			given = append(given, float64(m.Ranks[run]))
 		}
 		sorted := slices.Sorted(slices.Values(given))
 		for _, rank := range given { // equal ranks share the mean of their places
@@ -207,7 +198,7 @@ func correlation(list []move) string {
 		product, squares0, squares1 = product+a*b, squares0+a*a, squares1+b*b
 	}
 	if squares0 == 0 || squares1 == 0 {
-		return "none, as all scores of a run are equal"
+		return nil
 	}
-	return fmt.Sprintf("%.3f", product/math.Sqrt(squares0*squares1))
+	return new(product / math.Sqrt(squares0*squares1))
 }

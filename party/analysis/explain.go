@@ -49,10 +49,10 @@ func Read(data, scoresFile string) (*Result, error) {
 	}
 	l, err := input.Read(ledger.Rules(run.Rules), run.Bank, run.Banks)
 	if err != nil {
-		return nil, fmt.Errorf("%s has not the data of %s, as they were in the run: %w", data, human.Printable(run.Bank), err)
+		return nil, fmt.Errorf("%s does not hold the data that %s used in the run: %w", data, human.Printable(run.Bank), err)
 	}
 	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
-		return nil, fmt.Errorf("%s has other data than those of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
+		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
 	}
 	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
 		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
@@ -66,7 +66,7 @@ func Read(data, scoresFile string) (*Result, error) {
 // checkAccounts returns an error unless the scores are those of exactly the ledger's accounts.
 func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 	for _, s := range scores {
-		if _, known := findAccount(l, s.ID); !known {
+		if _, known := l.Index(s.ID); !known {
 			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros", ledger.Quote(s.ID))
 		}
 	}
@@ -96,17 +96,17 @@ func readRun(dir string) (Run, error) {
 // Explain says in words where a score comes from.
 func (r *Result) Explain(a Account) string {
 	t := &human.Table{Left: []int{1, 2}}
-	text := fmt.Sprintf("%s: %.4f before", human.Printable(a.ID), a.Initial)
+	text := fmt.Sprintf("%s: initial score %.4f", human.Printable(a.ID), a.Initial)
 	if a.Withheld {
-		text += fmt.Sprintf(", and the score after is withheld, since it could reveal that of an account at another bank. Alone, it ranks %s of %d with %.4f.\n",
+		text += fmt.Sprintf(". The final score is withheld, since it could reveal that of an account at another bank. Alone, it ranks %s of %d with %.4f.\n",
 			ordinal(a.RankAlone, len(r.Accounts)), len(r.Accounts), a.Alone())
 	} else {
-		text += fmt.Sprintf(", %.4f after. It %s.\n", a.Final, r.ranks(a))
+		text += fmt.Sprintf(", final score %.4f. It %s.\n", a.Final, r.ranks(a))
 		parts := apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
-		t.Add(parts[0], "has stayed of its own initial score")
-		t.Add(parts[1], "came from other accounts of "+r.Run.Bank)
-		t.Add(parts[2], "came from other banks, directly or through accounts of "+r.Run.Bank)
-		t.Add(fmt.Sprintf("%.4f", a.Final), "in all")
+		t.Add(parts[0], "retained from its initial score")
+		t.Add(parts[1], "from other accounts of "+r.Run.Bank)
+		t.Add(parts[2], "from other banks, directly or through accounts of "+r.Run.Bank)
+		t.Add(fmt.Sprintf("%.4f", a.Final), "total")
 		text += "\n" + t.String()
 	}
 	if a.Unconfirmed > 0 {
@@ -115,33 +115,32 @@ func (r *Result) Explain(a Account) string {
 	if a.ForeignPayers == 1 {
 		text += "\nOnly one account at another bank has paid it, whose score this one may reveal.\n"
 	}
-	return text + "\n" + r.payersOf(a.ID)
-}
-
-// payersOf lists who has paid an account in every period.
-func (r *Result) payersOf(id string) string {
-	const most = 3 // in a period
-	t := &human.Table{Left: []int{0, 1, 2}}
-	t.Add("period", "paid in by", "bank", "amount", "of the income")
-	paid := make(map[int]bool)
-	for _, e := range r.ledger.Edges {
-		if isIncome(r.ledger, e) && e.Destination.ID == id {
-			paid[e.Period] = true
+	t = &human.Table{Left: []int{0, 1, 2}}
+	t.Add("period", "payer", "bank", "amount", "share of income")
+	for period, payers := range r.Payers(a.ID, 3) {
+		if payers == nil {
+			t.Add(fmt.Sprint(period), "none")
 		}
-	}
-	for period := range r.Run.Periods {
-		if !paid[period] {
-			t.Add(fmt.Sprint(period), "nobody")
-			continue
-		}
-		for _, p := range r.payers(id, period, period+1, most) {
+		for _, p := range payers {
 			if p.Unconfirmed {
 				p.Bank += " (unconfirmed)"
 			}
 			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, fmt.Sprintf("%.2f", p.Amount), percent(p.Share))
 		}
 	}
-	return t.String()
+	return text + "\n" + t.String()
+}
+
+// Payers returns the sources of an account's income in each period, the largest payer first. Where
+// there are several more than most, these are added up in one.
+func (r *Result) Payers(id string, most int) [][]Payer {
+	byPeriod := make([][]Payer, r.Run.Periods)
+	for _, e := range r.ledger.Edges {
+		if isIncome(r.ledger, e) && e.Destination.ID == id && e.Period < len(byPeriod) && byPeriod[e.Period] == nil {
+			byPeriod[e.Period] = r.payers(id, e.Period, e.Period+1, most)
+		}
+	}
+	return byPeriod
 }
 
 // apportion returns parts of a sum with four decimals, rounded so that they add up to it.

@@ -28,13 +28,13 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, err
 	}
 	labels, err := l.ReadLabels(ledger.File{Name: path, Data: text})
-	unknown := maps.Clone(labels.ByID)
-	for _, a := range l.Accounts {
-		delete(unknown, a.ID)
-	}
+	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(labels.ByID)), func(id string) bool {
+		_, known := l.Index(id)
+		return known
+	})
 	const most = 20
-	for _, id := range slices.Sorted(maps.Keys(unknown))[:min(most, len(unknown))] {
-		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s has no account %s, which is in %s: correct the id",
+	for _, id := range unknown[:min(most, len(unknown))] {
+		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s has no account %s, which is in %s: fix the id",
 			config.AccountsFile, human.Printable(id), config.LabelsFile))
 	}
 	if len(unknown) > most {
@@ -43,63 +43,70 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	return labels, err
 }
 
-// judged is a ranking, judged by the labels.
-type judged struct {
-	Name      string
-	Class     string
-	Precision float64 // of the shortest list that has a fifth of the labelled accounts
-	Average   float64 // mean of the precision at each of them
-	First     int     // of them among the first hundred accounts
-	curve     ledger.Curve
+// Quality says how well a ranking finds the labelled accounts.
+type Quality struct {
+	Curve ledger.Curve // the precision at each of them; empty if there are none
+	Found []string     // those among the first 100 accounts, a list that analysts can work through
 }
 
-// Labelled returns the number of labelled accounts.
-func (j judged) Labelled() int { return len(j.curve) }
-
-// quality judges the rankings by the initial scores, alone, and with the others. It is empty
-// without labels.
-func (r *Result) quality() []judged {
-	labelled := 0
-	for _, a := range r.Accounts {
-		if label := r.Labels[a.ID]; label != "" && label != ledger.Reported {
-			labelled++
+// Judge ranks accounts by their final scores, then by id, and compares that with the labels.
+// Accounts labelled [ledger.Reported] are neither true nor false positives.
+func Judge(scores []ledger.Score, labels map[string]string) Quality {
+	scores = slices.Clone(scores)
+	slices.SortFunc(scores, func(a, b ledger.Score) int {
+		return cmp.Or(cmp.Compare(b.Final, a.Final), strings.Compare(a.ID, b.ID))
+	})
+	ranking := make([]string, len(scores))
+	for i, s := range scores {
+		ranking[i] = s.ID
+	}
+	ranking = ledger.Unreported(ranking, labels)
+	q := Quality{Curve: ledger.NewCurve(ranking, labels)}
+	for _, id := range ranking[:min(100, len(ranking))] {
+		if _, labelled := labels[id]; labelled {
+			q.Found = append(q.Found, id)
 		}
 	}
-	if labelled == 0 {
+	return q
+}
+
+// judged is a ranking on the page, with its quality.
+type judged struct {
+	Name, Class string
+	Quality
+}
+
+// quality judges the rankings by the initial, the local and the joint scores. It is empty without
+// labels.
+func (r *Result) quality() (list []judged) {
+	if len(r.Labels) == 0 {
 		return nil
 	}
-	list := []judged{r.judge("initial score", "initial", func(a Account) float64 { return -a.Initial }),
-		r.judge("this bank alone", "known", func(a Account) float64 { return float64(a.RankAlone) })}
+	add := func(name, class string, score func(Account) float64) {
+		scores := make([]ledger.Score, len(r.Accounts))
+		for i, a := range r.Accounts {
+			scores[i] = ledger.Score{ID: a.ID, Final: score(a)}
+		}
+		if q := Judge(scores, r.Labels); len(q.Curve) > 0 {
+			list = append(list, judged{name, class, q})
+		}
+	}
+	add("initial score", "initial", func(a Account) float64 { return a.Initial })
+	add("local baseline", "known", func(a Account) float64 { return -float64(a.RankAlone) })
 	if r.Run.Session != "" {
-		list = append(list, r.judge("with the others", "new", func(a Account) float64 {
+		add("joint score", "new", func(a Account) float64 {
 			if a.Withheld {
-				return -a.Alone()
+				return a.Alone()
 			}
-			return -a.Final
-		}))
+			return a.Final
+		})
 	}
 	return list
 }
 
-// judge judges the ranking by a key; the first accounts have the lowest.
-func (r *Result) judge(name, class string, key func(Account) float64) judged {
-	sorted := slices.Clone(r.Accounts)
-	slices.SortFunc(sorted, func(a, b Account) int {
-		return cmp.Or(cmp.Compare(key(a), key(b)), strings.Compare(a.ID, b.ID))
-	})
-	ranking := make([]string, len(sorted))
-	for i, a := range sorted {
-		ranking[i] = a.ID
-	}
-	ranking = ledger.Unreported(ranking, r.Labels)
-	curve := ledger.NewCurve(ranking, r.Labels)
-	return judged{Name: name, Class: class, Precision: curve.AtFifth(), Average: curve.Average(),
-		First: len(ledger.NewCurve(ranking[:min(100, len(ranking))], r.Labels)), curve: curve}
-}
-
 // curveChart shows the precision of each ranking against its recall.
 func (r *Result) curveChart() chart {
-	c := chart{Name: "The higher a line, the fewer accounts an analyst opens in vain.", X: "recall", Y: "precision"}
+	c := chart{Name: "Precision against recall: a higher curve means fewer false positives.", X: "recall", Y: "precision"}
 	x := func(share float64) float64 { return left + (right-margin-left)*share }
 	y := func(share float64) float64 { return bottom - (bottom-top)*share }
 	for _, share := range []float64{0, 0.5, 1} {
@@ -107,12 +114,12 @@ func (r *Result) curveChart() chart {
 	}
 	for i, j := range r.quality() {
 		path := new(strings.Builder)
-		for n, precision := range j.curve {
+		for n, precision := range j.Curve {
 			command := "L"
 			if n == 0 {
 				command = "M"
 			}
-			fmt.Fprintf(path, "%s%.1f %.1f", command, x(float64(n+1)/float64(len(j.curve))), y(precision))
+			fmt.Fprintf(path, "%s%.1f %.1f", command, x(float64(n+1)/float64(len(j.Curve))), y(precision))
 		}
 		at := top + 10 + 18*float64(i)
 		c.Lines = append(c.Lines, mark{Path: path.String(), Class: j.Class})

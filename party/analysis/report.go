@@ -22,7 +22,7 @@ func (r *Result) page() []byte {
 		"quality": r.quality, "curve": r.curveChart, "settings": r.settings, "alone": r.placeAlone, "most": func() int { return mostFirst },
 		"score": func(x float64) string { return fmt.Sprintf("%.4f", x) }, "percent": percent, "anchor": r.anchor,
 		"ordinal": func(rank int) string { return ordinal(rank, len(r.Accounts)) }, "story": r.Story, "list": human.List,
-		"share":      human.Percent,
+		"share": human.Percent, "sum": func(a, b int) int { return a + b },
 		"capitalize": human.Capitalize, "parts": func(a Account) []string { return apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks) },
 		"head": func() int { return head(len(r.Accounts)) }, "new": func() List { return New }, "known": func() List { return Known },
 	}, r)
@@ -55,7 +55,7 @@ func (r *Result) anchor(a Account) string {
 func (r *Result) reason(a Account) string {
 	text, score := "", "its score"
 	if a.List == Known {
-		text, score = fmt.Sprintf("Its score was %.2f before. ", a.Initial), "the present one"
+		text, score = fmt.Sprintf("Its initial score was %.2f. ", a.Initial), "the final score"
 	}
 	switch {
 	case a.OtherBanks >= max(a.Self, a.OwnBank):
@@ -67,7 +67,7 @@ func (r *Result) reason(a Account) string {
 	case a.OwnBank > a.Self:
 		text += human.Capitalize(nearly(a.OwnBank/a.Final)) + " of " + score + " came from other accounts of " + r.Run.Bank + "."
 	default:
-		text += human.Capitalize(nearly(a.Self/a.Final)) + " of " + score + " is what has stayed of its own."
+		text += human.Capitalize(nearly(a.Self/a.Final)) + " of " + score + " is retained from the initial one."
 	}
 	switch {
 	case a.OwnFunds >= 0.5:
@@ -95,11 +95,11 @@ func (a Account) unconfirmedText() string {
 type row struct{ Name, Value string }
 
 // allPayers returns who has paid an account in all periods.
-func (r *Result) allPayers(a Account) []source { return r.payers(a.ID, 0, r.Run.Periods, 5) }
+func (r *Result) allPayers(a Account) []Payer { return r.payers(a.ID, 0, r.Run.Periods, 5) }
 
 // payers returns who has paid an account in the periods before end, with amounts: the largest, up
 // to a number, and all others together.
-func (r *Result) payers(id string, begin, end, most int) []source {
+func (r *Result) payers(id string, begin, end, most int) []Payer {
 	in := incomes(r.ledger, r.Run.Unconfirmed, func(e ledger.Edge) bool {
 		return e.Period >= begin && e.Period < end && e.Destination.ID == id
 	})[id]
@@ -107,27 +107,27 @@ func (r *Result) payers(id string, begin, end, most int) []source {
 		return nil
 	}
 	shown := listed(len(in.payers), most)
-	var list []source
+	var list []Payer
 	rest := 0.0
 	for i, p := range in.payers {
 		if i >= shown {
 			rest += p.amount
 			continue
 		}
-		s := source{Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed}
+		s := Payer{Kind: "account", Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed}
 		if p.Bank == r.Run.Bank {
-			s.Risk = r.risk(p.ID)
+			s.risk = r.risk(p.ID)
 		}
 		list = append(list, s)
 	}
 	if rest > 0 {
-		list = append(list, source{Name: fmt.Sprintf("%d more", len(in.payers)-shown), Bank: "various", Amount: rest})
+		list = append(list, Payer{Kind: "others", Name: fmt.Sprintf("%d more", len(in.payers)-shown), Bank: "various", Amount: rest})
 	}
 	if in.own > 0 {
-		list = append(list, source{Name: "own funds", Bank: r.Run.Bank, Amount: in.own, Risk: r.risk(id)})
+		list = append(list, Payer{Kind: "own_funds", Name: "own funds", Bank: r.Run.Bank, Amount: in.own, risk: r.risk(id)})
 	}
 	if in.outside > 0 {
-		list = append(list, source{Name: "all payers", Bank: "outside", Amount: in.outside})
+		list = append(list, Payer{Kind: "outside", Name: "all payers", Bank: "outside", Amount: in.outside})
 	}
 	for i := range list {
 		list[i].Share = list[i].Amount / in.total
@@ -144,12 +144,15 @@ func listed(payers, most int) int {
 	return min(payers, most)
 }
 
-// source is where money came from.
-type source struct {
-	Name, Bank    string
-	Amount, Share float64 // share of all income
-	Risk          float64 // of an own account, against the highest score of the bank
-	Unconfirmed   bool
+// Payer is a source of an account's income.
+type Payer struct {
+	Kind        string  `json:"kind"` // "account", or a sum: "others", "own_funds" or "outside"
+	Name        string  `json:"name"` // the id of an account, or words for a sum
+	Bank        string  `json:"bank"`
+	Amount      float64 `json:"amount"`
+	Share       float64 `json:"share"`                 // of all income, from 0 to 1
+	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank does not list the payments
+	risk        float64 // of an own account, against the highest score of the bank
 }
 
 // risk returns the score of an own account against the highest of the bank, from 0 to 1.
@@ -165,7 +168,7 @@ func (r *Result) risk(id string) float64 {
 func (r *Result) rows() []row {
 	left := r.Run.LeftOut
 	list := []row{
-		{"payments and own funds read; those with the same payer, payee and period are one", fmt.Sprint(r.Run.Data.Payments)},
+		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
 		{"left out: payments of a kind that the rules leave out", fmt.Sprint(left.Kinds)},
 		{"left out: payments to banks that do not take part", fmt.Sprint(left.ToOutside)},
 		{"payments from banks that do not take part, which " + r.Run.Rules.outside(), fmt.Sprint(r.ledger.Counts.FromOutside)},
@@ -222,14 +225,14 @@ func (r *Result) revealed() []row {
 // settings are the parameters, for the inventory of models.
 func (r *Result) settings() []row {
 	run := r.Run
-	rules := map[bool]string{false: "those of the reference", true: "own funds are income, and an account without income keeps its score"}[run.Rules.OwnFunds]
+	rules := map[bool]string{false: "reference", true: "own funds are income, and an account without income keeps its score"}[run.Rules.OwnFunds]
 	list := []row{
 		{"Banks", human.List(run.Banks)}, {"Periods", fmt.Sprint(run.Periods)},
 		{"δ of each iteration", run.deltas()},
 		{"Rules", rules}, {"Payments from outside", run.Rules.outside()}, {"Kinds left out", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
 	}
 	if covers := run.Parameters["covers"]; covers != "" {
-		list = append([]row{{"Data of", covers}}, list...)
+		list = append([]row{{"Reporting period", covers}}, list...)
 	}
 	return list
 }

@@ -40,7 +40,7 @@ func sample(t *testing.T, text string) *Result {
 func TestQualityWithoutReported(t *testing.T) {
 	r := sample(t, "")
 	r.Labels = map[string]string{"a": ledger.Reported, "b": "layer"}
-	if q := r.quality(); len(q) != 3 || q[0].Precision != 0.5 || q[2].Precision != 1 { // b is 2nd, then 1st
+	if q := r.quality(); len(q) != 3 || q[0].Curve.AtFifth() != 0.5 || q[2].Curve.AtFifth() != 1 { // b is 2nd, then 1st
 		t.Errorf("%+v", q)
 	}
 	delete(r.Labels, "b")
@@ -54,7 +54,7 @@ func TestQualityWithoutReported(t *testing.T) {
 func TestQualityWithheld(t *testing.T) {
 	r := sample(t, "")
 	r.Labels = map[string]string{"c": "layer"}
-	if q := r.quality(); q[2].Precision != 1./3 { // before d, whose score is open and lower
+	if q := r.quality(); q[2].Curve.AtFifth() != 1./3 { // before d, whose score is open and lower
 		t.Errorf("%+v", q)
 	}
 }
@@ -63,14 +63,14 @@ func TestQualityWithheld(t *testing.T) {
 func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").page()).Text
 	for _, want := range []string{
-		"Most payments with yonder did not count: 4 of 7 that here lists are not in its data, or have other amounts. Find out why before you rely on these scores. This page",
-		"Each of the two lists has at most 10 accounts",
+		"Most payments with yonder did not count: 4 of 7 that here lists are not in its data, or have other amounts. Find out why before you rely on these scores. Confidential",
+		"Each list shows up to 10 accounts",
 		"b ranks 2nd of 3 with the others, 3rd of 4 alone.",
 		"b 2 89 % of its score came from other banks. 90 % of its income of 50.00 is from one account at there. Alone, it would rank 3rd.",
-		"a 1 Its score was 0.80 before. Nearly all of the present one is what has stayed of its own.",
-		"Score: 0.1000 before, 0.5000 after. Of that, 0.0550 has stayed of its own, 0.0000 came from other accounts of here, and 0.4450 from other banks, directly or through accounts of here.",
-		"x there 45.00 90 %", "own funds here 5.00 10 %", "with the others 50 %", "yonder that the two banks list differently 1 only here, 2 only there, 3 with other amounts",
-		"Account Rank alone Score alone c 2 0.5000", "the session withheld scores: 1.", "None 3 One 1 Two 0", "1 of 1", "Data of 2026-Q4", "e3cb-f2d3", "run.json", "Payments from outside count with a score of 0",
+		"a 1 Its initial score was 0.80. Nearly all of the final score is retained from the initial one.",
+		"Initial score 0.1000, final score 0.5000. Of that, 0.0550 is retained from the initial score, 0.0000 came from other accounts of here, and 0.4450 from other banks, directly or through accounts of here.",
+		"x there 45.00 90 %", "own funds here 5.00 10 %", "joint score 50 %", "yonder that the two banks list differently 1 only here, 2 only there, 3 with other amounts",
+		"Account Local rank Local score c 2 0.5000", "withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3", "run.json", "Payments from outside count with a score of 0",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page does not say %q: %s", want, text)
@@ -107,7 +107,7 @@ func TestUnseen(t *testing.T) {
 	scores[20].Final = 0.5
 	l := read(t, ledger.DefaultRules(), accounts.String(), transactions.String())
 	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
-	const want = "10 of the first 10 accounts would not be among them if here were alone. 9 of these have less than a quarter of the highest score."
+	const want = "10 of the top 10 accounts are not in the top of the local baseline of here. 9 of these score below a quarter of the highest score."
 	if got := r.ranksChart().Name; got != want {
 		t.Error(got)
 	}
@@ -138,7 +138,7 @@ func TestReasonNamesTheLargestPart(t *testing.T) {
 	for want, a := range map[string]Account{
 		"45 % of its score came from other banks.":            {Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45},
 		"45 % of its score came from other accounts of here.": {Self: 0.2, OwnBank: 0.45, OtherBanks: 0.35},
-		"45 % of its score is what has stayed of its own.":    {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
+		"45 % of its score is retained from the initial one.": {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
 	} {
 		a.Final, a.List = 1, New
 		if got := r.reason(a); got != want {

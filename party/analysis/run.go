@@ -13,6 +13,7 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/plain"
 	"riskprop/schema"
 )
 
@@ -93,15 +94,6 @@ type Peer struct {
 	AmountsDiffer int    `json:"amounts_differ"`
 }
 
-// Lost returns how many payments in the data of this bank do not count.
-func (p Peer) Lost() int { return p.OnlyHere + p.AmountsDiffer }
-
-// Listed returns the number of payments in the data of this bank.
-func (p Peer) Listed() int { return p.Agreed + p.Lost() }
-
-// Doubtful reports whether more payments do not count than do.
-func (p Peer) Doubtful() bool { return p.Lost() > p.Agreed }
-
 // newRun describes a run with the parameters of a session.
 func newRun(m schema.PropagateManifest, banks []string) Run {
 	run := Run{Session: m.Session, Banks: banks, Periods: int(m.Periods), Parameters: make(map[string]string)}
@@ -139,8 +131,10 @@ func (r Run) deltas() string {
 	return strings.Join(list, " ")
 }
 
-// terms returns the parameters of the computation.
-func (r Run) terms() terms { return terms{r.Delta, r.Periods, r.Unconfirmed} }
+// alone returns the scores that a bank computes by itself with these parameters; see [plain.Alone].
+func (r Run) alone(l *ledger.Ledger, muted func(ledger.Edge) bool) []ledger.Score {
+	return plain.Alone(l, muted).Propagate(r.Delta, r.Periods)[0].Scores
+}
 
 // Result is what a bank gets from a run.
 type Result struct {
@@ -167,10 +161,10 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 		}
 	}
 	l = without(l, run.LeftOut.Dropped)
-	return &Result{Run: run, Accounts: table(l, scores, run.terms()), ledger: l}
+	return &Result{Run: run, Accounts: table(l, scores, run), ledger: l}
 }
 
-// Joint returns the result of a session for a bank.
+// Joint returns the result of a session for a bank, given the scores of all accounts of its ledger.
 func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matching ledger.Matching, scores []ledger.Score) *Result {
 	run := newRun(m, banks)
 	run.setMatching(l, matching)
@@ -183,11 +177,7 @@ func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matchin
 // 0. Delta has the damping of each iteration of a period.
 func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
 	run := Run{Banks: banks, Delta: delta, Periods: l.Periods()}
-	scores := make([]ledger.Score, len(l.Accounts))
-	for i, final := range last(alone(l, run.terms())) {
-		scores[i] = ledger.Score{ID: l.Accounts[i].ID, Initial: l.Accounts[i].Score, Final: final}
-	}
-	return newResult(run, l, scores)
+	return newResult(run, l, run.alone(l, nil))
 }
 
 // without returns a ledger in which the edges with these indexes do not count.
@@ -229,7 +219,7 @@ func (r *Result) Files(folder string) []disk.File {
 		panic("analysis: " + err.Error()) // numbers and texts can be encoded
 	}
 	var list []disk.File
-	for i, data := range [][]byte{Format(r.Accounts), append(run, '\n'), r.page()} {
+	for i, data := range [][]byte{format(r.Accounts), append(run, '\n'), r.page()} {
 		list = append(list, disk.File{Path: Paths(folder)[i], Data: data})
 	}
 	if r.unmatched != nil {

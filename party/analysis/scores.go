@@ -18,8 +18,8 @@ func Columns() []string {
 		"part_other_banks", "foreign_payers", "main_payer_bank", "main_payer_share", "list"}
 }
 
-// Format returns scores.csv.
-func Format(accounts []Account) []byte {
+// format returns scores.csv.
+func format(accounts []Account) []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out) // writing to a bytes.Buffer never fails
 	w.Write(Columns())

@@ -8,7 +8,7 @@ import (
 	"riskprop/party/human"
 )
 
-// mostFirst is the largest number of accounts of one list that an analyst is asked to open first.
+// mostFirst is the largest number of accounts of one list that are prioritized.
 const mostFirst = 10
 
 // first returns the accounts of a list to be opened first: of the new ones those that have risen

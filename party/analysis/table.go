@@ -47,53 +47,33 @@ func (a Account) Rise() float64 { return a.Final - a.Initial }
 // Alone is the score where those of all other banks are 0.
 func (a Account) Alone() float64 { return a.Self + a.OwnBank }
 
-// terms are what a session says about the computation.
-type terms struct {
-	Delta       []float64 // δ of each iteration of a period
-	Periods     int
-	Unconfirmed []int // see Run
-}
-
 // table returns the accounts of a bank, sorted by rank, then id. Accounts with a withheld score
-// come last.
-func table(l *ledger.Ledger, scores []ledger.Score, terms terms) []Account {
-	alone, self := last(alone(l, terms)), last(itself(l, terms))
-	income := incomes(l, terms.Unconfirmed, func(e ledger.Edge) bool { return e.Period < terms.Periods })
-	list := make([]Account, len(scores))
-	byID := make(map[string]int, len(scores))
+// come last. Scores are linear in the initial ones, so a part of them is a propagation in which the
+// other payers are muted. What leaves the bank and comes back counts as foreign.
+func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
+	alone := run.alone(l, nil)
+	self := run.alone(l, func(e ledger.Edge) bool { return e.Source != e.Destination })
+	income := incomes(l, run.Unconfirmed, func(e ledger.Edge) bool { return e.Period < run.Periods })
+	list, aloneScores := make([]Account, len(scores)), make([]float64, len(scores))
 	for i, s := range scores {
+		at, _ := l.Index(s.ID)
 		s.Initial, s.Final = round(s.Initial), round(s.Final)
-		list[i] = Account{Score: s}
-		byID[s.ID] = i
-	}
-	aloneScores := make([]float64, len(list))
-	for i, a := range l.Accounts {
-		at := byID[a.ID]
-		aloneScores[at] = alone[i]
-		list[at].split(round(self[i]), round(alone[i]))
-		if in := income[a.ID]; in != nil {
-			list[at].paid(l.Bank, in)
+		list[i].Score, aloneScores[i] = s, alone[at].Final
+		list[i].split(round(self[at].Final), round(alone[at].Final))
+		if in := income[s.ID]; in != nil {
+			list[i].paid(l.Bank, in)
 		}
 	}
-	rank(list, aloneScores)
-	slices.SortFunc(list, func(a, b Account) int {
-		if c := cmp.Compare(uint(a.Rank-1), uint(b.Rank-1)); c != 0 { // rank 0 comes last
-			return c
-		}
-		return strings.Compare(a.ID, b.ID)
+	rank(list, scores, aloneScores)
+	slices.SortFunc(list, func(a, b Account) int { // rank 0 comes last
+		return cmp.Or(cmp.Compare(uint(a.Rank-1), uint(b.Rank-1)), strings.Compare(a.ID, b.ID))
 	})
 	return list
 }
 
 // rank fills in the ranks, and what follows from them.
-func rank(list []Account, alone []float64) {
-	var open []float64
-	for _, a := range list {
-		if !a.Withheld {
-			open = append(open, a.Final)
-		}
-	}
-	joint, single := newRanking(open), newRanking(alone)
+func rank(list []Account, scores []ledger.Score, alone []float64) {
+	joint, single := openRanking(scores), newRanking(alone)
 	for i := range list {
 		a := &list[i]
 		a.RankAlone, _ = single.of(alone[i])
@@ -102,7 +82,7 @@ func rank(list []Account, alone []float64) {
 		}
 		var lower int
 		a.Rank, lower = joint.of(a.Final)
-		a.Percentile = 100 * float64(lower) / float64(len(open))
+		a.Percentile = 100 * float64(lower) / float64(len(joint))
 		if a.List = Known; a.Rise() > 0 && a.Final >= 2*a.Initial {
 			a.List = New
 		}
@@ -154,6 +134,17 @@ func newRanking(scores []float64) ranking {
 	}
 	slices.Sort(r)
 	return r
+}
+
+// openRanking ranks the scores that are not withheld, as scores.csv has them.
+func openRanking(scores []ledger.Score) ranking {
+	var open []float64
+	for _, s := range scores {
+		if !s.Withheld {
+			open = append(open, round(s.Final))
+		}
+	}
+	return newRanking(open)
 }
 
 // of returns the rank of a score, from 1, and how many scores are lower.

@@ -54,7 +54,7 @@ func TestParts(t *testing.T) {
 		"a,here,b,here,25,0,\nx,there,b,here,25,0,\nx,there,c,here,10,0,\na,here,d,here,5,0,wages\n")
 	scores := []ledger.Score{{ID: "a", Initial: 0.8, Final: 0.8}, {ID: "b", Initial: 0.4, Final: 0.525},
 		{ID: "c", Final: 0.25}, {ID: "d", Initial: 0.6, Withheld: true}}
-	table := table(l, scores, terms{Delta: []float64{0.5}, Periods: 1})
+	table := table(l, scores, Run{Delta: []float64{0.5}, Periods: 1})
 	for i, want := range []struct {
 		id                     string
 		rank, alone            int
@@ -97,7 +97,7 @@ func TestRanks(t *testing.T) {
 func TestFormat(t *testing.T) {
 	l := read(t, ledger.Rules{}, "=1+2,0.3,\n'a,0.1,\nw,0.2,\n", "secret,there,=1+2,here,3,0,\n'a,here,=1+2,here,7,0,\n")
 	scores := []ledger.Score{{ID: "'a", Initial: 0.1, Final: 0.05}, {ID: "=1+2", Initial: 0.3, Final: 1. / 3}, {ID: "w", Initial: 0.2, Withheld: true}}
-	text := Format(table(l, scores, terms{Delta: []float64{0.5}, Periods: 1}))
+	text := format(table(l, scores, Run{Delta: []float64{0.5}, Periods: 1}))
 	const want = "id,initial_score,risk_score,rise,rank,rank_alone,percentile,part_self,part_own_bank,part_other_banks,foreign_payers,main_payer_bank,main_payer_share,list\n" +
 		"'=1+2,0.300000000000,0.333333333333,0.033333333333,1,1,50.00,0.150000000000,0.035000000000,0.148333333333,1,here,0.7000,known\n" +
 		"''a,0.100000000000,0.050000000000,-0.050000000000,2,3,0.00,0.050000000000,0.000000000000,0.000000000000,0,,,known\n" +
@@ -124,12 +124,16 @@ func TestApportion(t *testing.T) {
 // TestCorrelation: 1 for the same order, -1 for the opposite one; equal ranks share their places.
 func TestCorrelation(t *testing.T) {
 	for want, second := range map[string][4]int{"1.000": {1, 2, 3, 4}, "-1.000": {4, 3, 2, 1}, "0.949": {1, 2, 2, 4},
-		"none, as all scores of a run are equal": {1, 1, 1, 1}} {
-		var list []move
+		"none": {1, 1, 1, 1}} {
+		var list []Move
 		for i, rank := range second {
-			list = append(list, move{rank: [2]int{i + 1, rank}})
+			list = append(list, Move{Ranks: [2]int{i + 1, rank}})
 		}
-		if got := correlation(list); got != want {
+		got := "none"
+		if c := correlation(list); c != nil {
+			got = fmt.Sprintf("%.3f", *c)
+		}
+		if got != want {
 			t.Errorf("%v: %s, want %s", second, got, want)
 		}
 	}
@@ -154,11 +158,11 @@ func TestOtherSources(t *testing.T) {
 	least := func(k string) map[string]string {
 		return Run{Session: "run", Parameters: map[string]string{"min_sources": k}}.settings()
 	}
-	if got, want := sameness("parameters", least("0"), least("3")), "Other parameters:\n  min_sources: 0, then 3"; got != want {
+	if got, want := differences(least("0"), least("3")), []Difference{{"min_sources", "0", "3"}}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
 	leaveOut := func(kinds ...string) map[string]string { return Run{Rules: Rules{LeaveOut: kinds}}.settings() }
-	if got, want := sameness("parameters", leaveOut(), leaveOut("wages")), "Other parameters:\n  left out: none, then wages"; got != want {
+	if got, want := differences(leaveOut(), leaveOut("wages")), []Difference{{"left out", "none", "wages"}}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
@@ -166,7 +170,7 @@ func TestOtherSources(t *testing.T) {
 // TestExplainWithheld: what the bank knows alone is not withheld.
 func TestExplainWithheld(t *testing.T) {
 	r := sample(t, "")
-	const want = "c: 0.2000 before, and the score after is withheld, since it could reveal that of an account at another bank. Alone, it ranks 2nd of 4 with 0.5000.\n"
+	const want = "c: initial score 0.2000. The final score is withheld, since it could reveal that of an account at another bank. Alone, it ranks 2nd of 4 with 0.5000.\n"
 	if got := r.Explain(r.Accounts[3]); !strings.HasPrefix(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -181,11 +185,8 @@ func TestMoves(t *testing.T) {
 		scores[0] = append(scores[0], ledger.Score{ID: id})
 		scores[1] = append(scores[1], ledger.Score{ID: id, Final: float64(max(0, 15-i)) / 100})
 	}
-	stdout := new(strings.Builder)
-	showMoves(stdout, scores)
-	for _, want := range []string{"\n0 accounts have left", "15 accounts have entered the first 100", " a14 "} {
-		if !strings.Contains(stdout.String(), want) {
-			t.Errorf("%s, want %q", stdout, want)
-		}
+	c := compareRanks(scores)
+	if c.Top != 100 || len(c.Left) != 0 || len(c.Entered) != 15 || c.Entered[14] != (Move{"a14", [2]int{1000, 15}}) {
+		t.Errorf("%+v", c)
 	}
 }

@@ -40,7 +40,7 @@ func TestReasonsDifference(t *testing.T) {
 	}
 	gave := []ledger.Score{{ID: "=a", Initial: 0.125, Final: 0.25}, {ID: "b", Initial: 0.5, Final: 0.5}, {ID: "c", Initial: 0.5, Withheld: true}}
 	accounts := accountsOf(l, gave, ledger.Agreed, ledger.Agreed)
-	right := string(analysis.Format(accounts))
+	right := string(scoresCSV(accounts))
 	for from, to := range map[string]string{
 		"":                              "",
 		",50.00,":                       ",50,",
@@ -118,7 +118,7 @@ func TestReasonsWithDroppedIncome(t *testing.T) {
 	for claimed, holds := range map[[2]ledger.Status]bool{
 		{ledger.Unlisted, ledger.Agreed}: true, {ledger.Agreed, ledger.Agreed}: false, {ledger.Agreed, ledger.Unlisted}: false,
 	} {
-		file := ledger.File{Data: analysis.Format(accountsOf(l, scores, claimed[:]...))}
+		file := ledger.File{Data: scoresCSV(accountsOf(l, scores, claimed[:]...))}
 		if difference, _ := reasonsDifference(file, due); (difference == "") != holds {
 			t.Errorf("with %v: %q", claimed, difference)
 		}
@@ -129,4 +129,13 @@ func TestReasonsWithDroppedIncome(t *testing.T) {
 func accountsOf(l *ledger.Ledger, scores []ledger.Score, status ...ledger.Status) []analysis.Account {
 	m := schema.PropagateManifest{Delta: []uint64{1}, WeightBits: 1, Periods: 1}
 	return analysis.Joint(m, nil, l, ledger.Matching{Status: status}, scores).Accounts
+}
+
+// scoresCSV returns the scores.csv of accounts whose ids need no quotes.
+func scoresCSV(accounts []analysis.Account) []byte {
+	text := strings.Join(analysis.Columns(), ",") + "\n"
+	for _, a := range accounts {
+		text += strings.Join(a.Row(), ",") + "\n"
+	}
+	return []byte(text)
 }

@@ -71,11 +71,6 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	return labels, err
 }
 
-func (l *Ledger) hasAccount(id string) bool {
-	_, found := slices.BinarySearchFunc(l.Accounts, id, func(a Account, id string) int { return strings.Compare(a.ID, id) })
-	return found
-}
-
 // speller returns a function that maps any spelling of an account's id to the ledger's.
 func (l *Ledger) speller() func(id string) string {
 	spelled := make(map[string]string) // a ledger of protocol 4 has ids as they were written

@@ -43,6 +43,7 @@ import (
 	"encoding/binary"
 	"hash"
 	"math"
+	"slices"
 	"strings"
 
 	"riskprop/crypto/fixed"
@@ -220,4 +221,14 @@ func (d *digest) text(s string) {
 func (d *digest) flush() {
 	d.hash.Write(d.buf)
 	d.buf = d.buf[:0]
+}
+
+// Index returns the index of an account in Accounts, and whether the bank has it.
+func (l *Ledger) Index(id string) (int, bool) {
+	return slices.BinarySearchFunc(l.Accounts, id, func(a Account, id string) int { return strings.Compare(a.ID, id) })
+}
+
+func (l *Ledger) hasAccount(id string) bool {
+	_, found := l.Index(id)
+	return found
 }

@@ -86,6 +86,22 @@ func Join(ledgers []*ledger.Ledger) *Network {
 	return n
 }
 
+// Alone returns the network of a bank by itself, the local baseline: payers at other banks count
+// with a score of 0, like those outside. So do the bank's own, in edges for which muted is true;
+// it may be nil.
+func Alone(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network {
+	own := &ledger.Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts}
+	for _, e := range l.Edges {
+		if e.Source.Bank != l.Bank || muted != nil && muted(e) {
+			e.Source = ledger.Endpoint{}
+		}
+		if e.Destination.Bank == l.Bank && !e.LeftOut {
+			own.Edges = append(own.Edges, e)
+		}
+	}
+	return Join([]*ledger.Ledger{own})
+}
+
 func (n *Network) add(period int, e edge) {
 	for len(n.periods) <= period {
 		n.periods = append(n.periods, nil)

@@ -4,35 +4,30 @@ package answers
 import (
 	"context"
 	"fmt"
-	"path/filepath"
-	"slices"
 
+	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/schema"
 )
 
 // AloneOptions are those of the command alone.
 type AloneOptions struct {
 	Data param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank, named after it, with accounts.csv and transactions.csv."`
-	Out  param.Folder `placeholder:"DIR" help:"New folder for the results (default: alone, where they replace those before)."`
+	Out  param.Folder `placeholder:"DIR" help:"New folder for the results (default: alone, replacing earlier results)."`
 	param.Model
+	ui.Format
 }
 
 // Run computes what a bank sees without the others. Their accounts count as payers with a score
 // of 0.
 func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
-	path, err := filepath.Abs(string(o.Data))
+	bank, err := folders.Name(string(o.Data))
 	if err != nil {
 		return err
-	}
-	bank := filepath.Base(path)
-	if err := schema.ValidateName(bank); err != nil {
-		return fmt.Errorf("%s: the folder is named after the bank: %w", o.Data, err)
 	}
 	parameters, err := o.Parameters()
 	if err != nil {
@@ -52,18 +47,34 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := out.Write(result.Files(bank)...); err != nil {
 		return err
 	}
-	u.Say("What %s sees alone, in %d accounts. Payers at other banks count with a score of 0.", bank, len(result.Accounts))
-	showFirst(u, result)
+	u.Say("Local baseline of %s, %d accounts. Payers at other banks count with a score of 0.", bank, len(result.Accounts))
+	const shown = 10
+	top, t := []map[string]any{}, &human.Table{Left: []int{1, 5}}
+	t.Add("rank", "account", "initial", "final", "rise", "list")
+	for _, a := range result.Accounts[:min(shown, len(result.Accounts))] {
+		top = append(top, fields(a))
+		t.Add(fmt.Sprint(a.Rank), human.Printable(a.ID), fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.Final),
+			signed(a.Rise()), string(a.List))
+	}
+	u.Table(t)
 	u.Say("An account is new if its score has at least doubled, and known otherwise.")
 	u.Say("Wrote %s", out.Path(bank, config.ScoresFile))
 	u.Say("Wrote %s: open it in a browser", out.Path(bank, analysis.ReportFile))
-	return nil
+	return u.Report(map[string]any{"run": result.Run, "top": top, "scores": out.Path(bank, config.ScoresFile)})
 }
 
 // compute reads the data of a bank, and computes its scores.
 func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*analysis.Result, error) {
 	u.Show("  reading %s, and computing …", o.Data)
-	l, banks, err := readAlone(string(o.Data), bank, p.Rules())
+	input, err := config.ReadBank(string(o.Data))
+	if err != nil {
+		return nil, err
+	}
+	banks, err := folders.Named(bank, input)
+	if err != nil {
+		return nil, err
+	}
+	l, err := input.Read(p.Rules(), bank, banks)
 	if err != nil {
 		return nil, err
 	}
@@ -91,35 +102,6 @@ func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 		u.Warn("%s: the last period is %d, but only %d periods have payments: number the periods 0, 1, 2, …",
 			config.TransactionsFile, l.Periods()-1, len(used))
 	}
-}
-
-// readAlone reads the data of a bank, as if all banks in them took part.
-func readAlone(dir, bank string, rules ledger.Rules) (*ledger.Ledger, []string, error) {
-	input, err := config.ReadBank(dir)
-	if err != nil {
-		return nil, nil, err
-	}
-	banks, err := ledger.Banks(bank, input.Transactions)
-	if err != nil {
-		return nil, nil, err
-	}
-	banks = slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank })
-	l, err := input.Read(rules, bank, banks)
-	return l, banks, err
-}
-
-// firstShown is the number of accounts that are shown on a terminal.
-const firstShown = 10
-
-// showFirst shows the accounts with the highest scores.
-func showFirst(u *ui.UI, r *analysis.Result) {
-	t := &human.Table{Left: []int{1, 5}}
-	t.Add("rank", "account", "before", "after", "rise", "list")
-	for _, a := range r.Accounts[:min(firstShown, len(r.Accounts))] {
-		t.Add(fmt.Sprint(a.Rank), human.Printable(a.ID), fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.Final),
-			signed(a.Rise()), string(a.List))
-	}
-	u.Table(t)
 }
 
 // signed returns a number with its sign. What rounds to 0 has not become less.

@@ -1,7 +1,9 @@
 package answers
 
 import (
+	"encoding/json"
 	"fmt"
+	"math"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -13,7 +15,8 @@ import (
 type ExplainOptions struct {
 	Data   param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank's data, as they were in the run."`
 	Scores string       `required:"" placeholder:"FILE" help:"The bank's scores.csv, with run.json beside it, or their folder."`
-	ID     string       `arg:"" help:"The account."`
+	ID     string       `arg:"" help:"Id of the account."`
+	ui.Format
 }
 
 // Run says where the score of an account comes from. It needs only what the bank has at home.
@@ -28,5 +31,19 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 		return fmt.Errorf("%s has no account %s: write its id as it is there", o.Scores, human.Printable(o.ID))
 	}
 	u.Text(r.Explain(account))
-	return nil
+	return u.Report(map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)})
+}
+
+// fields returns an account for JSON: its row of scores.csv, without the empty cells.
+func fields(a analysis.Account) map[string]any {
+	texts := map[string]string{"id": a.ID, "main_payer_bank": a.MainBank, "list": string(a.List)}
+	object, columns := make(map[string]any), analysis.Columns()
+	for i, cell := range a.Row() {
+		if text := texts[columns[i]]; text != "" {
+			object[columns[i]] = text
+		} else if cell != "" {
+			object[columns[i]] = json.Number(cell)
+		}
+	}
+	return object
 }

@@ -1,4 +1,4 @@
-// Package folders reads and writes the banks' folders: accounts and transactions in, scores out.
+// Package folders reads and writes the banks' folders of accounts and transactions.
 package folders
 
 import (
@@ -88,14 +88,32 @@ func readFolders(dir string) (map[string]ledger.Files, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the data folder: %w", err)
 		}
-		if err := schema.ValidateName(bank); err != nil {
-			return nil, fmt.Errorf("%s: a folder is named after its bank: %w", path, err)
+		if _, err := Name(path); err != nil {
+			return nil, err
 		}
 		if folders[bank], err = config.ReadBank(path); err != nil {
 			return nil, err
 		}
 	}
 	return folders, nil
+}
+
+// Name returns the name of the bank that a folder belongs to.
+func Name(dir string) (string, error) {
+	path, err := filepath.Abs(dir) // "." has a name, too
+	if err != nil {
+		return "", err
+	}
+	if err := schema.ValidateName(filepath.Base(path)); err != nil {
+		return "", fmt.Errorf("%s: a folder is named after its bank: %w", dir, err)
+	}
+	return filepath.Base(path), nil
+}
+
+// Named returns a bank and all others that its transactions name and that could take part, sorted.
+func Named(bank string, files ledger.Files) ([]string, error) {
+	banks, err := ledger.Banks(bank, files.Transactions)
+	return slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank }), err
 }
 
 // Banks returns the names of the banks, sorted.

@@ -2,48 +2,10 @@ package analysis
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
 )
-
-// alone returns the scores after every iteration where those of all other banks are 0. A bank can
-// compute that without the others. What leaves the bank and comes back counts as foreign.
-func alone(l *ledger.Ledger, terms terms) iter.Seq[[]float64] {
-	return follow(l, terms, func(e ledger.Edge) bool { return e.Source.Bank == l.Bank })
-}
-
-// itself returns what has stayed of the initial scores in the accounts, after every iteration.
-func itself(l *ledger.Ledger, terms terms) iter.Seq[[]float64] {
-	return follow(l, terms, func(e ledger.Edge) bool { return e.Source == e.Destination })
-}
-
-// last returns the final scores.
-func last(iterations iter.Seq[[]float64]) []float64 {
-	var final []float64
-	for scores := range iterations {
-		final = scores
-	}
-	return final
-}
-
-// follow returns the scores after every iteration, where a payment passes on the payer's score only
-// if counts says so. Scores are linear in the initial ones: what does not count here is missing in
-// the sum.
-func follow(l *ledger.Ledger, terms terms, counts func(ledger.Edge) bool) iter.Seq[[]float64] {
-	own := &ledger.Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts}
-	for _, e := range l.Edges {
-		if isIncome(l, e) {
-			if !counts(e) {
-				e.Source = ledger.Endpoint{} // like income from outside, it has a score of 0
-			}
-			own.Edges = append(own.Edges, e)
-		}
-	}
-	return plain.Join([]*ledger.Ledger{own}).Steps(terms.Delta, terms.Periods)
-}
 
 // isIncome reports whether an edge counts as income of an account of the bank.
 func isIncome(l *ledger.Ledger, e ledger.Edge) bool {
@@ -114,9 +76,4 @@ func addUp(payers []payer) []payer {
 	}
 	slices.SortStableFunc(sums, func(a, b payer) int { return cmp.Compare(b.amount, a.amount) })
 	return sums
-}
-
-// findAccount returns the index of an account in the ledger.
-func findAccount(l *ledger.Ledger, id string) (int, bool) {
-	return slices.BinarySearchFunc(l.Accounts, id, func(a ledger.Account, id string) int { return cmp.Compare(a.ID, id) })
 }
