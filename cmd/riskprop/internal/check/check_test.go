@@ -52,12 +52,12 @@ func TestStandInIsNoMember(t *testing.T) {
 	}
 	u, _, _ := ui.Screens(nil)
 	defaults, _ := termsOf(u, "")
-	l, problems, err := look(u, bank{"alice", dir}, nil, defaults)
-	if err != nil || problems > 0 {
-		t.Fatal(problems, err)
+	var r report
+	if _, err := r.look(u, bank{"alice", dir}, nil, defaults); err != nil || r.Problems > 0 {
+		t.Fatal(r.Messages, err)
 	}
-	if f := factsOf(l); len(f.peers) != 1 || f.outside != 7 {
-		t.Errorf("peers %v, income from outside %v", f.peers, f.outside)
+	if f := r.Banks[0]; len(f.Peers) != 1 || f.Outside != 7 {
+		t.Errorf("peers %v, income from outside %v", f.Peers, f.Outside)
 	}
 }
 

@@ -5,17 +5,16 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cost"
 
-	"riskprop/crypto/fixed"
 	"riskprop/crypto/modular"
-	"riskprop/party/config"
+	"riskprop/party/propagate"
 	"riskprop/schema"
 )
 
 // runCost is what a run costs the bank.
 type runCost struct {
-	written int64   // to the log, in bytes
-	memory  int64   // at the highest, in bytes
-	cpu     float64 // seconds on one core
+	Written int64   `json:"bytes_written"` // to the log
+	Memory  int64   `json:"peak_bytes"`
+	CPU     float64 `json:"cpu_seconds"`
 }
 
 // speed has the milliseconds that a core takes for an account, for each update of its score, and
@@ -28,27 +27,26 @@ func speeds() map[string]speed {
 }
 
 // cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, section 3, if the
-// others have as many accounts.
-func (f *facts) cost(t terms) runCost {
-	const residue, ciphertext, tags = config.DefaultKeyBits / 8, config.DefaultKeyBits / 4, 64
+// others have as many accounts. The time is that for a key of 2048 bits.
+func (f *facts) cost(t terms, keyBits int) runCost {
+	residue, ciphertext, tags := keyBits/8, keyBits/4, 64
 	steps := len(t.Delta) * int(t.Periods)
 	shared := 0
-	for _, p := range f.peers {
-		shared += p.edges
+	for _, p := range f.Peers {
+		shared += p.Edges
 	}
-	packing := fixed.Packing{ScoreBits: int(t.ScoreBits), WeightBits: int(t.WeightBits), Steps: steps}
-	per, err := packing.PerCiphertext(config.DefaultKeyBits)
+	per, err := propagate.ScorePacking(t.PropagateManifest).PerCiphertext(keyBits)
 	if err != nil {
 		per = 1 // refused elsewhere
 	}
-	packed := (f.accounts + per - 1) / per
-	threshold := max(1, (min(len(f.peers)+1, schema.MaxMembers)-1)/2)
+	packed := (f.Accounts + per - 1) / per
+	threshold := max(1, (min(len(f.Peers)+1, schema.MaxMembers)-1)/2)
 	speed := cmp.Or(speeds()[modular.Path()], speeds()["portable"])
 	return runCost{
-		written: int64(tags*shared + steps*f.accounts*ciphertext + len(t.Delta)*f.sent*ciphertext +
+		Written: int64(tags*shared + steps*f.Accounts*ciphertext + len(t.Delta)*f.sent*ciphertext +
 			packed*(ciphertext+residue+threshold*ciphertext)),
-		memory: cost.Party(f.accounts, f.edges, config.DefaultKeyBits),
-		cpu: (float64(f.accounts)*(speed.account+float64(steps)*speed.update) +
-			float64(len(t.Delta)*f.edges)*speed.edge) / 1000,
+		Memory: cost.Party(f.Accounts, f.Edges, keyBits),
+		CPU: (float64(f.Accounts)*(speed.account+float64(steps)*speed.update) +
+			float64(len(t.Delta)*f.Edges)*speed.edge) / 1000,
 	}
 }

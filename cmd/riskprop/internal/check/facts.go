@@ -4,53 +4,62 @@ import (
 	"cmp"
 	"slices"
 
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
 
-// facts are what there is to say about the data of a bank.
+// facts are what there is to say about the data of a bank, and its part of the JSON object.
 type facts struct {
-	bank        string
-	accounts    int
-	scored      int // with an initial score above 0
-	withIncome  int
-	edges       int // transactions, added up by accounts and period
-	periods     int
-	counts      ledger.Counts
-	warnings    []string
-	own, inside float64 // income: own funds, and from accounts of the bank itself
-	outside     float64 // from banks that do not take part
-	peers       []peer  // the other banks that take part, those that pay most first
-	sent        int     // encrypted scores that others need in an iteration of every period
-	payers      [4]int  // accounts by the number of their payers at other banks
-	manyPayers  int     // accounts with more
-	sources     *ledger.Sources
-	ledger      *ledger.Ledger
+	Bank       string        `json:"bank"`
+	Accounts   int           `json:"accounts"`
+	Scored     int           `json:"accounts_with_score"` // an initial one above 0
+	WithIncome int           `json:"accounts_with_income"`
+	Edges      int           `json:"transactions"` // added up by accounts and period
+	Periods    int           `json:"periods"`
+	Own        float64       `json:"income_own_funds"`
+	Inside     float64       `json:"income_own_bank"`
+	Outside    float64       `json:"income_outside"`             // from banks that do not take part
+	Peers      []peer        `json:"peers"`                      // the other banks that take part, those that pay most first
+	Payers     [most + 1]int `json:"accounts_by_foreign_payers"` // the last: with most or more
+	Withheld   map[int]int   `json:"withheld_by_min_sources"`
+	Cost       runCost       `json:"cost"`
+	Warnings   []string      `json:"warnings,omitempty"`
+
+	sent   int // encrypted scores that others need in an iteration of every period
+	counts ledger.Counts
 }
+
+// most is the number of payers at other banks from which accounts are not told apart.
+const most = 4
 
 // peer is another bank.
 type peer struct {
-	name   string
-	income float64 // that it pays to accounts of the bank
-	edges  int     // in both directions
+	Name   string  `json:"bank"`
+	Income float64 `json:"income"` // that it pays to accounts of the bank
+	Edges  int     `json:"edges"`  // in both directions
 }
 
 // factsOf counts what is in a ledger that has all that can count.
-func factsOf(l *ledger.Ledger) *facts {
-	f := &facts{bank: l.Bank, accounts: len(l.Accounts), edges: len(l.Edges), periods: l.Periods(),
-		counts: l.Counts, warnings: l.Warnings, ledger: l}
+func factsOf(l *ledger.Ledger, t terms) *facts {
+	f := &facts{Bank: l.Bank, Accounts: len(l.Accounts), Edges: len(l.Edges), Periods: l.Periods(),
+		Peers: []peer{}, Warnings: l.Warnings, counts: l.Counts}
 	for _, a := range l.Accounts {
 		if a.Score > 0 {
-			f.scored++
+			f.Scored++
 		}
 	}
-	peers, income := make(map[string]*peer), make(map[string]bool)
+	type sending struct {
+		period       int
+		source, bank string
+	}
+	peers, income, sent := make(map[string]*peer), make(map[string]bool), make(map[sending]bool)
 	for _, e := range l.Edges {
 		other := l.Peer(e)
 		if other != l.Bank {
 			if peers[other] == nil {
-				peers[other] = &peer{name: other}
+				peers[other] = &peer{Name: other}
 			}
-			peers[other].edges++ // one that is left out is compared as well
+			peers[other].Edges++ // one that is left out is compared as well
 		}
 		if e.LeftOut {
 			continue
@@ -61,72 +70,42 @@ func factsOf(l *ledger.Ledger) *facts {
 		}
 		switch {
 		case e.FromOutside():
-			f.outside += amount
+			f.Outside += amount
 		case e.Source == e.Destination:
-			f.own += amount
+			f.Own += amount
 		case e.Source.Bank == e.Destination.Bank:
-			f.inside += amount
+			f.Inside += amount
 		case e.Destination.Bank == l.Bank:
-			peers[other].income += amount
+			peers[other].Income += amount
+		default:
+			sent[sending{e.Period, e.Source.ID, other}] = true
+		}
+	}
+	for _, e := range l.Margin { // it has tags too, and max_edges counts it
+		if p := peers[l.Peer(e)]; p != nil && e.Period < int(t.Periods) {
+			p.Edges++
 		}
 	}
 	for _, p := range peers {
-		f.peers = append(f.peers, *p)
+		f.Peers = append(f.Peers, *p)
 	}
-	slices.SortFunc(f.peers, func(a, b peer) int { return cmp.Or(cmp.Compare(b.income, a.income), cmp.Compare(a.name, b.name)) })
-	f.withIncome = len(income)
-	f.countPayers(l)
+	slices.SortFunc(f.Peers, func(a, b peer) int { return cmp.Or(cmp.Compare(b.Income, a.Income), cmp.Compare(a.Name, b.Name)) })
+	f.WithIncome, f.sent = len(income), len(sent)
+	f.countPayers(l, t)
+	f.Cost = f.cost(t, config.DefaultKeyBits)
 	return f
 }
 
-// countPayers counts the accounts by their payers at other banks, and the scores that other banks
-// need.
-func (f *facts) countPayers(l *ledger.Ledger) {
-	type sending struct {
-		period int
-		source string
-		bank   string
-	}
-	sent := make(map[sending]bool)
-	for _, e := range l.Edges {
-		if !e.LeftOut && e.Source.Bank == l.Bank && e.Destination.Bank != l.Bank {
-			sent[sending{e.Period, e.Source.ID, e.Destination.Bank}] = true
-		}
-	}
-	f.sent = len(sent)
-	f.sources = l.Sources(slices.Values(l.Edges), len(f.payers))
+// countPayers counts the accounts by their payers at other banks, and those that would not learn
+// their scores with some values of min_sources.
+func (f *facts) countPayers(l *ledger.Ledger, t terms) {
+	sources := l.Sources(slices.Values(l.Edges), max(most, int(t.MinSources)))
 	for account := range l.Accounts {
-		if n := f.sources.Payers(account); n < len(f.payers) {
-			f.payers[n]++
-		} else {
-			f.manyPayers++
-		}
+		f.Payers[min(most, sources.Payers(account))]++
 	}
-}
-
-// withheld returns how many accounts would not learn their scores with min_sources.
-func (f *facts) withheld(minSources int, t terms) int {
-	n, sources := 0, f.sources
-	if minSources > len(f.payers) { // these have not counted so far
-		sources = f.ledger.Sources(slices.Values(f.ledger.Edges), minSources)
-	}
-	for _, withheld := range sources.Withheld(minSources, int(t.Periods), len(t.Delta)) {
-		if withheld {
-			n++
-		}
-	}
-	return n
-}
-
-// addMargin adds the margin to the edges with each peer: it has tags too, and max_edges counts it.
-func (f *facts) addMargin(t terms) {
-	margin := make(map[string]int)
-	for _, e := range f.ledger.Margin {
-		if e.Period < int(t.Periods) {
-			margin[f.ledger.Peer(e)]++
-		}
-	}
-	for i, p := range f.peers {
-		f.peers[i].edges += margin[p.name]
+	f.Withheld = make(map[int]int)
+	for _, least := range []int{2, 3, most, max(2, int(t.MinSources))} {
+		withheld := sources.Withheld(least, int(t.Periods), len(t.Delta))
+		f.Withheld[least] = len(slices.DeleteFunc(withheld, func(w bool) bool { return !w }))
 	}
 }

@@ -10,20 +10,21 @@ import (
 
 // say says what is in the data, what a run costs, and what its scores reveal.
 func (f *facts) say(u *ui.UI, folder string, t terms) {
-	u.Say("%s: %d accounts and %d transactions in %s, added up by accounts and period. Periods: %d.",
-		f.bank, f.accounts, f.edges, folder, f.periods)
-	if f.periods > 1 {
+	u.Say("%s: %d accounts and %d transactions in %s, aggregated by payer, payee and period. Periods: %d.",
+		f.Bank, f.Accounts, f.Edges, folder, f.Periods)
+	if f.Periods > 1 {
 		u.Say("On generated data, several periods find fewer launderers than one: riskprop evaluate measures it.")
 	}
-	u.Say("Accounts with an initial score above 0: %d. With income: %d.", f.scored, f.withIncome)
-	if f.scored == 0 {
+	u.Say("Accounts with an initial score above 0: %d. With income: %d.", f.Scored, f.WithIncome)
+	if f.Scored == 0 {
 		u.Say("All initial scores are 0, so this bank has no risk to pass on. Is that intended?")
 	}
-	for _, warning := range f.warnings {
+	for _, warning := range f.Warnings {
 		u.Warn("%s", warning)
 	}
 	f.sayIncome(u, t)
-	f.sayCost(u, t)
+	u.Say("Estimated cost to this bank of %s with a 2048-bit key: %s on the log, %s of memory and %s of CPU time.",
+		human.Iterations(len(t.Delta), int(t.Periods)), human.Size(f.Cost.Written), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
 	f.sayPayers(u, t)
 }
 
@@ -32,9 +33,9 @@ const maxPeers = 5
 
 // sayIncome shows where the income of the bank's accounts comes from.
 func (f *facts) sayIncome(u *ui.UI, t terms) {
-	all := f.own + f.inside + f.outside
-	for _, p := range f.peers {
-		all += p.income
+	all := f.Own + f.Inside + f.Outside
+	for _, p := range f.Peers {
+		all += p.Income
 	}
 	table := human.Table{}
 	add := func(name string, amount float64, remark string) {
@@ -44,68 +45,53 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 	}
 	table.Left = []int{0, 2}
 	table.Add("income from", "share")
-	add("own funds, such as cash", f.own, map[bool]string{false: "does not count"}[t.OwnFunds])
-	add(f.bank+" itself", f.inside, "")
+	add("own funds, such as cash", f.Own, map[bool]string{false: "does not count"}[t.OwnFunds])
+	add(f.Bank+" itself", f.Inside, "")
 	rest := 0.0
-	for i, p := range f.peers {
+	for i, p := range f.Peers {
 		if i < maxPeers {
-			add(human.Printable(p.name), p.income, "")
+			add(human.Printable(p.Name), p.Income, "")
 		} else {
-			rest += p.income
+			rest += p.Income
 		}
 	}
-	add(fmt.Sprintf("%d more banks", len(f.peers)-maxPeers), rest, "")
-	add("banks that do not take part", f.outside, map[bool]string{true: "counts with a score of 0", false: "does not count"}[t.Outside])
+	add(fmt.Sprintf("%d more banks", len(f.Peers)-maxPeers), rest, "")
+	add("banks that do not take part", f.Outside, map[bool]string{true: "counts with a score of 0", false: "does not count"}[t.Outside])
 	if all > 0 {
 		u.Table(&table)
 	}
 	if f.counts.Repeated > 0 {
-		u.Say("Transactions like another one, with the same accounts, period and amount: %d. Are some of them listed twice?", f.counts.Repeated)
+		u.Say("Possible duplicates, with the same accounts, period and amount as another transaction: %d.", f.counts.Repeated)
 	}
 	if f.counts.LeftOut > 0 {
 		u.Say("Transactions of kinds that the session leaves out: %d.", f.counts.LeftOut)
 	}
 }
 
-func (f *facts) sayCost(u *ui.UI, t terms) {
-	c := f.cost(t)
-	periods := ""
-	if t.Periods > 1 {
-		periods = fmt.Sprintf(" in each of %d periods", t.Periods)
-	}
-	u.Say("A run with %d iterations%s, and a key of 2048 bits, costs this bank about "+
-		"%s on the log, %s of memory and %s on one core, besides waiting for the others.",
-		len(t.Delta), periods, human.Size(c.written), human.Size(c.memory), human.Duration(c.cpu))
-}
-
 // sayPayers shows which scores could reveal those of others.
 func (f *facts) sayPayers(u *ui.UI, t terms) {
-	foreign := f.manyPayers
-	for _, n := range f.payers[1:] {
-		foreign += n
-	}
-	if foreign == 0 {
+	if f.Payers[0] == f.Accounts {
 		u.Say("No account has a payer at another bank that takes part, so the scores do not depend on other banks.")
 		return
 	}
-	u.Say("What scores reveal: with few payers at other banks, the final score of an account can tell the scores of these payers.")
+	u.Say("Disclosure: if an account has few payers at other banks, its final score can reveal theirs.")
 	table := human.Table{Left: []int{0, 3}}
 	table.Add("payers at other banks", "accounts", "share", "withheld with")
-	table.Add("0", strconv.Itoa(f.payers[0]), f.share(f.payers[0]))
-	for n := 1; n < len(f.payers); n++ {
-		table.Add(strconv.Itoa(n), strconv.Itoa(f.payers[n]), f.share(f.payers[n]),
-			fmt.Sprintf("min_sources: %d, which withholds %s of all scores", n+1, f.share(f.withheld(n+1, t))))
+	table.Add("0", strconv.Itoa(f.Payers[0]), f.share(f.Payers[0]))
+	for n := 1; n < most; n++ {
+		table.Add(strconv.Itoa(n), strconv.Itoa(f.Payers[n]), f.share(f.Payers[n]),
+			fmt.Sprintf("min_sources: %d, which withholds %s of all scores", n+1, f.share(f.Withheld[n+1])))
 	}
-	table.Add("more", strconv.Itoa(f.manyPayers), f.share(f.manyPayers))
+	table.Add("more", strconv.Itoa(f.Payers[most]), f.share(f.Payers[most]))
 	u.Table(&table)
-	u.Say("What is withheld is missing in the ranking: riskprop evaluate measures how much worse that becomes.")
+	u.Say("Withheld scores are missing from the ranking: riskprop evaluate measures the loss in precision.")
 	if k := int(t.MinSources); k > 0 {
-		u.Say("The session has min_sources: %d, which withholds %s of all scores.", k, f.share(f.withheld(k, t)))
+		u.Say("The session has min_sources: %d, which withholds %s of all scores.", k, f.share(f.Withheld[k]))
 	}
 }
 
 // share returns a number of accounts as a part of all.
-func (f *facts) share(accounts int) string { return percent(float64(accounts), float64(f.accounts)) }
+func (f *facts) share(accounts int) string { return percent(float64(accounts), float64(f.Accounts)) }
 
 // percent returns a part of a whole in words.
 func percent(part, whole float64) string {
