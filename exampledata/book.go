@@ -1,7 +1,6 @@
 package exampledata
 
 import (
-	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
@@ -13,74 +12,73 @@ type account struct {
 	id   string
 }
 
+// elsewhere is the bank of all accounts that are at none of the banks that take part. Its index
+// follows theirs.
+const elsewhere = "elsewhere"
+
+// noBank is the index of the bank of cash, which has no source.
+const noBank = -1
+
 // book builds the files of all banks.
-type book struct{ pages []page }
+type book []Folder
 
-// page holds the files of one bank.
-type page struct {
-	bank                   string
-	accounts, transactions bytes.Buffer
-}
-
-func newBook(banks []string) *book {
-	b := &book{make([]page, len(banks))}
+// newBook returns a book whose files have a header. A labelled one has labels.csv, and the columns
+// own_funds and kind.
+func newBook(banks []string, labelled bool) book {
+	b := make(book, len(banks))
 	for i, bank := range banks {
-		b.pages[i].bank = bank
-		b.pages[i].accounts.WriteString("id,risk_score\n")
-		b.pages[i].transactions.WriteString("id_source,bank_source,id_destination,bank_destination,amount,period\n")
+		funds, kind := "", ""
+		if labelled {
+			b[i].Labels, funds, kind = []byte("id,label\n"), ",own_funds", ",kind"
+		}
+		b[i].Bank, b[i].Accounts = bank, fmt.Appendf(nil, "id,risk_score%s\n", funds)
+		b[i].Transactions = fmt.Appendf(nil, "id_source,bank_source,id_destination,bank_destination,amount,period%s\n", kind)
 	}
 	return b
 }
 
+// name returns the name of a bank.
+func (b book) name(bank int) string {
+	switch bank {
+	case noBank:
+		return ""
+	case len(b):
+		return elsewhere
+	}
+	return b[bank].Bank
+}
+
 // open adds an account at a bank. Accounts are numbered from 1. score is in thousandths, and less
 // than 1000.
-func (b *book) open(bank, number, score int) account {
-	p := &b.pages[bank]
-	a := account{bank, AccountID(p.bank, number)}
-	line := append(p.accounts.AvailableBuffer(), a.id...)
-	line = append(line, ",0."...)
-	line = append(line, strconv.Itoa(1000 + score)[1:]...)
-	p.accounts.Write(append(line, '\n'))
+func (b book) open(bank, number, score int) account {
+	a := account{bank, AccountID(b[bank].Bank, number)}
+	b[bank].Accounts = fmt.Appendf(b[bank].Accounts, "%s,0.%03d\n", a.id, score)
 	return a
 }
 
-// pay adds a payment to the files of both banks, or once if they are the same.
-func (b *book) pay(period int, from, to account, cents int) {
-	source := []string{from.id, b.pages[from.bank].bank}
-	b.add(from.bank, period, source, to, cents)
-	if from.bank != to.bank {
-		b.add(to.bank, period, source, to, cents)
+// pay adds a payment to the files of both banks, or once if they are the same. The kind is empty
+// unless the book is labelled.
+func (b book) pay(period int, from, to account, cents int, kind string) {
+	for i, bank := range [2]int{to.bank, from.bank} {
+		if bank == noBank || bank == len(b) || i == 1 && bank == to.bank {
+			continue
+		}
+		line := b[bank].Transactions
+		for _, field := range [4]string{from.id, b.name(from.bank), to.id, b.name(to.bank)} {
+			line = append(append(line, field...), ',')
+		}
+		line = strconv.AppendInt(append(money(line, cents), ','), int64(period), 10)
+		if kind != "" {
+			line = append(append(line, ','), kind...)
+		}
+		b[bank].Transactions = append(line, '\n')
 	}
 }
 
-// payIn adds cash that is paid into an account.
-func (b *book) payIn(period int, to account, cents int) {
-	b.add(to.bank, period, []string{"", ""}, to, cents)
-}
-
-// add adds a line to the transactions of a bank. The source is an id and a bank.
-func (b *book) add(bank, period int, source []string, to account, cents int) {
-	w := &b.pages[bank].transactions
-	line := w.AvailableBuffer()
-	for _, field := range append(source[:2:2], to.id, b.pages[to.bank].bank) {
-		line = append(line, field...)
-		line = append(line, ',')
-	}
-	line = strconv.AppendInt(line, int64(cents/100), 10)
-	line = append(line, '.')
-	line = append(line, strconv.Itoa(100 + cents%100)[1:]...)
-	line = append(line, ',')
-	line = strconv.AppendInt(line, int64(period), 10)
-	w.Write(append(line, '\n'))
-}
-
-func (b *book) folders() []Folder {
-	folders := make([]Folder, len(b.pages))
-	for i := range b.pages {
-		p := &b.pages[i]
-		folders[i] = Folder{Bank: p.bank, Accounts: p.accounts.Bytes(), Transactions: p.transactions.Bytes()}
-	}
-	return folders
+// money appends an amount in euros.
+func money(line []byte, cents int) []byte {
+	line = append(strconv.AppendInt(line, int64(cents/100), 10), '.')
+	return append(line, strconv.Itoa(100 + cents%100)[1:]...)
 }
 
 // AccountID returns the ID of an account.

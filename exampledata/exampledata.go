@@ -1,10 +1,10 @@
 // Package exampledata provides example data of banks for a propagation. [Files] and [Folders]
 // return a small example with three banks, whose story is told in README.md. [Random] generates
-// networks of any size.
+// networks of any size, and [World.Generate] labelled ones, with money launderers.
 //
 // [Story] generates the files of the example, which are embedded from the source tree. Each bank
 // has a folder with accounts.csv, transactions.csv and expected.csv. The latter contains the scores
-// after 3 iterations per period with δ = 0.5.
+// after 3 iterations per period with δ = 0.8.
 //
 // Accounts and transactions are generated from a seed with integer arithmetic only, so the same
 // seed gives the same bytes on every machine. The data do not describe real persons.

@@ -52,7 +52,7 @@ func Random(c Config) ([]Folder, error) {
 		return nil, err
 	}
 	r := generator(c.Seed)
-	b := newBook(BankNames(c.Banks))
+	b := newBook(BankNames(c.Banks), false)
 	accounts := make([]account, c.Accounts)
 	for i := range accounts {
 		score := r.IntN(100)
@@ -63,12 +63,12 @@ func Random(c Config) ([]Folder, error) {
 	}
 	for i := range c.Transactions {
 		from, to := two(r, accounts)
-		b.pay(i*c.Periods/c.Transactions, from, to, amount(r))
+		b.pay(i*c.Periods/c.Transactions, from, to, amount(r), "")
 	}
-	return b.folders(), nil
+	return b, nil
 }
 
-// generator returns the source of all random numbers in this package.
+// generator returns the source of all random numbers of Random and Story.
 func generator(seed uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, 0)) }
 
 // two returns two different random accounts.

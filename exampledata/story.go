@@ -39,7 +39,7 @@ func circle() []stage {
 // sends cash in a circle through the three banks.
 func Story() []Folder {
 	r := generator(storySeed)
-	b := newBook(BankNames(3))
+	b := newBook(BankNames(3), false)
 	accounts := make([]account, 0, 3*storyAccounts)
 	for bank := range 3 {
 		for number := range storyAccounts {
@@ -52,7 +52,7 @@ func Story() []Folder {
 	}
 	next, mule := successors(), accounts[alice*storyAccounts+circle()[0].numbers[0]-1]
 	for period := range storyPeriods {
-		b.payIn(period, mule, storyCash)
+		b.pay(period, account{bank: noBank}, mule, storyCash, "")
 		for i, from := range accounts {
 			if targets := next[i]; targets != nil {
 				passOn(b, r, period, from, pick(accounts, targets))
@@ -60,11 +60,11 @@ func Story() []Folder {
 			}
 			to := accounts[r.IntN(len(accounts))]
 			if to != from {
-				b.pay(period, from, to, ordinary(r))
+				b.pay(period, from, to, ordinary(r), "")
 			}
 		}
 	}
-	return b.folders()
+	return b
 }
 
 // successors maps the index of each account in the circle to the indices of the accounts that it
@@ -95,9 +95,9 @@ func pick(accounts []account, indices []int) []account {
 
 // passOn adds a payment from an account of the circle to each target. The amounts are round and
 // below 5,000.
-func passOn(b *book, r *rand.Rand, period int, from account, targets []account) {
+func passOn(b book, r *rand.Rand, period int, from account, targets []account) {
 	for _, to := range targets {
-		b.pay(period, from, to, 100*(4500+10*r.IntN(50)))
+		b.pay(period, from, to, 100*(4500+10*r.IntN(50)), "")
 	}
 }
 

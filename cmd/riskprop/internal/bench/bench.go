@@ -29,9 +29,6 @@ type bench struct {
 
 // Run measures, and shows the results.
 func (o *Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	if o.Estimate {
 		return o.estimate(ctx, u, logger)
 	}
@@ -40,10 +37,7 @@ func (o *Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) erro
 		return err
 	}
 	b.show()
-	if !o.JSON {
-		return nil
-	}
-	return u.JSON(b.report)
+	return u.Report(b.report)
 }
 
 // run measures everything that the options name.

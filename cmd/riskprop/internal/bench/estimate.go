@@ -56,10 +56,7 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	e := o.extrapolate(b.report)
 	e.show(u)
-	if !o.JSON {
-		return nil
-	}
-	return u.JSON(e)
+	return u.Report(e)
 }
 
 // checkEstimate refuses a propagation that is too small for an estimate, or too large to run.

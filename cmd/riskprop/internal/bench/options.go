@@ -9,6 +9,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/schema"
@@ -29,8 +30,8 @@ type Options struct {
 	Only         string       `enum:",keygen,propagate" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted."`
 	Estimate     bool         `help:"Measure two small propagations with the same proportions, and estimate this one from them."`
 	Processors   int          `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
-	JSON         bool         `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
 	Keep         param.Folder `placeholder:"DIR" help:"Keep the data in this new folder, and with --processes all files of the consortium."`
+	ui.Format
 }
 
 // The values of Options.Only.

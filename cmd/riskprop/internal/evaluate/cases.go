@@ -1,9 +1,9 @@
 package evaluate
 
-import "riskprop/cmd/riskprop/internal/economy"
+import "riskprop/exampledata"
 
 // base is the world of the tables that compare rules and settings.
-func base() string { return economy.Worlds()[0].Name }
+func base() string { return exampledata.Worlds()[0].Name }
 
 // The settings that are compared in all worlds: the one that suits the rules of the reference best,
 // and the one that this package suggests, see docs/evaluation.md.

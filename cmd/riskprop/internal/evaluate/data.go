@@ -12,21 +12,17 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
 )
 
 // readData reads the banks' folders in dir, with their labels.
 func readData(u *ui.UI, dir string) (*experiment, error) {
-	in, err := folders.Read(dir, rules(ownFunds))
-	if err != nil {
-		return nil, err
-	}
-	wageless, err := folders.Read(dir, rules(noWages))
+	e := &experiment{periods: 1}
+	in, err := e.load(func(r ledger.Rules) (*folders.Input, error) { return folders.Read(dir, r) })
 	if err != nil {
 		return nil, err
 	}
 	in.Warn(u)
-	e := &experiment{periods: 1, all: in.Periods(), ledgers: in.Ledgers, wageless: wageless.Ledgers, joined: make(map[joinedKey][]*plain.Network)}
+	e.all = in.Periods()
 	launderers, risky := 0, false
 	for _, l := range in.Ledgers {
 		risky = risky || slices.ContainsFunc(l.Accounts, func(a ledger.Account) bool { return a.Score > 0 })
@@ -35,12 +31,18 @@ func readData(u *ui.UI, dir string) (*experiment, error) {
 		if err != nil {
 			return nil, fmt.Errorf("the launderers of %s are not known: %w", l.Bank, err)
 		}
-		own, err := parseLabels(u, path, text, l)
+		own, err := l.ReadLabels(ledger.File{Name: path, Data: text})
 		if err != nil {
 			return nil, err
 		}
-		e.labels = append(e.labels, own)
-		launderers += own.sought()
+		for _, id := range slices.Sorted(maps.Keys(own.ByID)) {
+			if _, known := l.Index(id); !known {
+				return nil, fmt.Errorf("%s: no account %s is in %s: fix the id, or remove the line", path, human.Printable(id), config.AccountsFile)
+			}
+		}
+		u.Labels(own)
+		e.labels = append(e.labels, own.ByID)
+		launderers += labels(own.ByID).sought()
 	}
 	if launderers == 0 {
 		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure", config.LabelsFile, dir)
@@ -49,28 +51,6 @@ func readData(u *ui.UI, dir string) (*experiment, error) {
 		return nil, fmt.Errorf("all initial scores in %s are 0, so there is nothing to propagate: put scores into %s", dir, config.AccountsFile)
 	}
 	return e, nil
-}
-
-// parseLabels parses the file that lists the launderers among the accounts of a bank.
-func parseLabels(u *ui.UI, name string, text []byte, l *ledger.Ledger) (labels, error) {
-	own, err := l.ReadLabels(ledger.File{Name: name, Data: text})
-	if err != nil {
-		return nil, err
-	}
-	known := make(map[string]bool, len(l.Accounts))
-	for _, a := range l.Accounts {
-		known[a.ID] = true
-	}
-	for _, id := range slices.Sorted(maps.Keys(own.ByID)) {
-		if !known[id] {
-			return nil, fmt.Errorf("%s: no account %s is in %s: correct the id, or remove the line", name, human.Printable(id), config.AccountsFile)
-		}
-	}
-	u.Note("%s", own.Summary)
-	for _, w := range own.Warnings {
-		u.Warn("%s", w)
-	}
-	return own.ByID, nil
 }
 
 // report measures the data of a user. Cases of one period stand for all periods of the data.
@@ -84,9 +64,7 @@ func (e *experiment) report(name string) (*report, error) {
 		r.Accounts += len(l.Accounts)
 	}
 	for _, own := range e.labels {
-		for id := range own {
-			r.layers = r.layers || own.layer(id)
-		}
+		r.layers = r.layers || own.layers(maps.Keys(own)) > 0
 	}
 	for c, q := range result {
 		r.samples[c] = []Quality{q}

@@ -3,24 +3,26 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
-	"sync"
 
-	"riskprop/cmd/riskprop/internal/economy"
+	"golang.org/x/sync/errgroup"
+
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/exampledata"
 )
 
 // Options are those of the command evaluate.
 type Options struct {
-	Seeds    int          `default:"10" help:"Networks of each world. With more, the intervals are narrower."`
+	Seeds    int          `default:"10" help:"Networks to generate for each scenario. More give narrower confidence intervals."`
 	Seed     uint64       `default:"1" help:"Seed of the first network; the others have the next ones."`
 	Accounts int          `default:"20000" help:"Accounts of all banks together."`
 	Banks    int          `default:"3" help:"Banks, 3 to 31."`
-	Data     param.Folder `placeholder:"DIR" help:"Measure on these data instead: a folder for each bank, where labels.csv has the launderers."`
-	JSON     bool         `name:"json" help:"Write one JSON object to standard output, and all text to standard error."`
+	Data     param.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv."`
+	ui.Format
 }
 
 const (
@@ -33,9 +35,6 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if o.Seeds < minSeeds || o.Seeds > maxSeeds {
 		return fmt.Errorf("seeds are %d: choose %d to %d", o.Seeds, minSeeds, maxSeeds)
 	}
-	if o.JSON {
-		u.OnlyJSON()
-	}
 	report, err := o.report(ctx, u)
 	if err != nil {
 		return err
@@ -44,10 +43,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		u.Matching(report.Matching)
 	}
 	report.show(u)
-	if o.JSON {
-		return u.JSON(report)
-	}
-	return nil
+	return u.Report(report)
 }
 
 // report measures the data of the user, or generated networks.
@@ -69,59 +65,31 @@ func (o Options) report(ctx context.Context, u *ui.UI) (*report, error) {
 	return r, nil
 }
 
-// job is one network to be measured.
-type job struct {
-	world economy.World
-	seed  uint64
-}
-
 // measure measures all networks, and returns the qualities of each case, sorted by seed.
 func (o Options) measure(ctx context.Context, u *ui.UI) (map[Case][]Quality, error) {
-	var jobs []job
-	for _, w := range economy.Worlds() {
-		for i := range o.Seeds {
-			jobs = append(jobs, job{w, o.Seed + uint64(i)})
-		}
-	}
-	results, errs := make([]map[Case]Quality, len(jobs)), make([]error, len(jobs))
-	next := make(chan int, len(jobs))
-	for i := range jobs {
-		next <- i
-	}
-	close(next)
-	var wait sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), len(jobs)) {
-		wait.Go(func() {
-			for i := range next {
-				if ctx.Err() != nil {
-					return
-				}
-				u.Show("%s network %d of %d", ui.Bar(i, len(jobs)), i+1, len(jobs))
-				results[i], errs[i] = o.measureOne(jobs[i])
+	worlds := exampledata.Worlds()
+	results := make([]map[Case]Quality, len(worlds)*o.Seeds)
+	group, running := errgroup.WithContext(ctx)
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i := 0; i < len(results) && running.Err() == nil; i++ {
+		group.Go(func() error {
+			u.Show("%s network %d of %d", ui.Bar(i, len(results)), i+1, len(results))
+			world, seed := worlds[i/o.Seeds], o.Seed+uint64(i%o.Seeds)
+			n, err := world.Generate(exampledata.Size{Banks: o.Banks, Accounts: o.Accounts, Seed: seed})
+			if err == nil && running.Err() == nil {
+				results[i], err = (&experiment{network: n}).run(cases(world.Name))
 			}
+			return err
 		})
 	}
-	wait.Wait()
-	if err := context.Cause(ctx); err != nil {
+	if err := cmp.Or(group.Wait(), context.Cause(ctx)); err != nil {
 		return nil, err
 	}
 	samples := make(map[Case][]Quality)
-	for i, result := range results {
-		if errs[i] != nil {
-			return nil, errs[i]
-		}
+	for _, result := range results {
 		for c, q := range result {
 			samples[c] = append(samples[c], q)
 		}
 	}
 	return samples, nil
-}
-
-// measureOne measures one network.
-func (o Options) measureOne(j job) (map[Case]Quality, error) {
-	n, err := economy.Generate(j.world.Parameters(), economy.Size{Banks: o.Banks, Accounts: o.Accounts, Seed: j.seed})
-	if err != nil {
-		return nil, err
-	}
-	return (&experiment{network: n}).run(cases(j.world.Name))
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/economy"
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
@@ -25,7 +24,7 @@ func TestQuality(t *testing.T) {
 		}
 	}
 	slices.Reverse(scores)
-	got := qualityOf(rank(scores), l)
+	got := qualityOf(scores, l)
 	average := 0.0
 	for i := range 10 {
 		average += float64(i+1) / float64(30*i+4) / 10
@@ -42,9 +41,10 @@ func TestQuality(t *testing.T) {
 // TestQualityWithoutReported: accounts that the bank has reported are neither found nor false alarms.
 func TestQualityWithoutReported(t *testing.T) {
 	l := labels{"c": "mule", "e": "mule"}
-	want := qualityOf([]string{"b", "c", "d", "e"}, l)
+	scores := []ledger.Score{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}} // ranked by id
+	want := qualityOf(scores[1:], l)
 	l["a"] = ledger.Reported
-	if got := qualityOf([]string{"a", "b", "c", "d", "e"}, l); got != want || l.sought() != 2 {
+	if got := qualityOf(scores, l); got != want || l.sought() != 2 {
 		t.Errorf("%+v, want %+v; %d launderers are sought", got, want, l.sought())
 	}
 }
@@ -63,7 +63,7 @@ func TestEstimate(t *testing.T) {
 
 // TestRestrict: fewer rules make the same ledger as reading the files with them.
 func TestRestrict(t *testing.T) {
-	n, err := economy.Generate(economy.Base(), economy.Size{Banks: 3, Accounts: 2000, Seed: 1})
+	n, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 2000, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestRestrict(t *testing.T) {
 
 // TestAloneNeedsNobody: what a bank finds alone does not depend on scores of other banks.
 func TestAloneNeedsNobody(t *testing.T) {
-	n, err := economy.Generate(economy.Base(), economy.Size{Banks: 3, Accounts: 1000, Seed: 1})
+	n, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 1000, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,24 +123,27 @@ func TestAloneNeedsNobody(t *testing.T) {
 	}
 }
 
-// TestWithhold: accounts with one foreign source are ranked as the bank does alone, if two are
-// required.
+// TestWithhold: evaluate withholds what a session withholds, and ranks those accounts as the bank
+// does alone. b has one foreign payer, and a depends on no other, through b; c has two.
 func TestWithhold(t *testing.T) {
-	end := func(bank, id string) ledger.Endpoint { return ledger.Endpoint{Bank: bank, ID: id} }
-	l := &ledger.Ledger{Bank: "alice", Accounts: []ledger.Account{{ID: "a"}, {ID: "b"}, {ID: "c"}}, Edges: []ledger.Edge{
-		{Source: end("alice", "b"), Destination: end("alice", "a")},
-		{Destination: end("alice", "a")}, // from outside
-		{Source: end("bob", "x"), Destination: end("alice", "b")},
-		{Source: end("alice", "b"), Destination: end("bob", "x")},
-		{Source: end("bob", "x"), Destination: end("alice", "c")},
-		{Period: 1, Source: end("bob", "x"), Destination: end("alice", "b")},
-		{Period: 1, Source: end("charlie", "x"), Destination: end("alice", "c")},
-	}}
-	scores := []ledger.Score{{ID: "a", Final: 0.1}, {ID: "b", Final: 0.2}, {ID: "c", Final: 0.3}}
-	alone := []ledger.Score{{ID: "a", Final: 0.7}, {ID: "b", Final: 0.8}, {ID: "c", Final: 0.9}}
-	n := withhold(scores, alone, l.Sources(slices.Values(l.Edges), 2), 2)
-	if want := []ledger.Score{{ID: "a", Final: 0.1}, {ID: "b", Final: 0.8}, {ID: "c", Final: 0.3}}; n != 1 || !slices.Equal(scores, want) {
-		t.Errorf("%d withheld: %v, want %v", n, scores, want)
+	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
+	const bob, charlie = "x,bob,b,alice,5\nx,bob,c,alice,1\n", "y,charlie,c,alice,9\n"
+	e := experiment{periods: 1, labels: []labels{{"c": "mule"}, nil, nil}, joined: make(map[joinedKey][]*plain.Network)}
+	banks := exampledata.BankNames(3)
+	for i, files := range [][2]string{{"a,0\nb,0\nc,0\nd,0\n", "b,alice,a,alice,5\n" + bob + charlie}, {"x,1\n", bob}, {"y,0.1\n", charlie}} {
+		l, err := ledger.Read(rules(ownFunds), banks[i], banks,
+			ledger.File{Data: []byte("id,risk_score\n" + files[0])}, ledger.File{Data: []byte(header + files[1])})
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.ledgers = append(e.ledgers, l)
+	}
+	for least, want := range map[int][2]float64{0: {0, 1. / 3}, 2: {0.5, 1}} {
+		s := suggested
+		s.MinSources = least
+		if q, err := e.measure(Case{"base", Joint, s}); err != nil || [2]float64{q[Withheld], q[Precision]} != want {
+			t.Errorf("min_sources %d: %v, want withheld and precision %v; %v", least, q, want, err)
+		}
 	}
 }
 

@@ -2,8 +2,9 @@ package evaluate
 
 import (
 	"slices"
+	"strings"
 
-	"riskprop/cmd/riskprop/internal/economy"
+	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/exampledata"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
@@ -32,7 +33,7 @@ type Setting struct {
 	Rules               string // a name in rules
 	Delta               float64
 	Iterations, Periods int
-	MinSources          int // accounts with fewer foreign sources than this, but not 0, do not learn their scores
+	MinSources          int // see [ledger.Sources.Withheld]
 }
 
 // The names of rules.
@@ -54,8 +55,8 @@ func rules(name string) ledger.Rules {
 
 // experiment is one network, as its banks see it.
 type experiment struct {
-	network *economy.Network // nil: a user's data, where cases of one period stand for all
-	all     int              // periods of a user's data
+	network *exampledata.Network // nil: a user's data, where cases of one period stand for all
+	all     int                  // periods of a user's data
 	labels  []labels
 	periods int // of the ledgers
 	joined  map[joinedKey][]*plain.Network
@@ -107,29 +108,21 @@ func (e *experiment) measure(c Case) (Quality, error) {
 			continue
 		}
 		withheld := 0
-		if c.MinSources > 0 {
-			l := restrict(e.read(rules(c.Rules))[i], rules(c.Rules), Joint)
-			withheld = withhold(result.Scores, e.join(c.Rules, AloneIncome)[i].Propagate(delta, periods)[0].Scores,
-				l.MatchedSources(result.Matching, c.MinSources), c.MinSources)
+		if c.MinSources > 0 { // a withheld score is replaced by what the bank finds alone
+			alone := e.join(c.Rules, AloneIncome)[i].Propagate(delta, periods)[0].Scores
+			sources := restrict(e.read(rules(c.Rules))[i], rules(c.Rules), Joint).MatchedSources(result.Matching, c.MinSources)
+			for account, closed := range sources.Withheld(c.MinSources, periods, len(delta)) {
+				if closed {
+					result.Scores[account] = alone[account]
+					withheld++
+				}
+			}
 		}
-		q := qualityOf(rank(result.Scores), e.labels[i])
+		q := qualityOf(result.Scores, e.labels[i])
 		q[Withheld] = float64(withheld) / float64(len(result.Scores))
 		all = append(all, q)
 	}
 	return mean(all), nil
-}
-
-// withhold replaces the scores of accounts with too few payers at other banks by what the bank
-// finds alone, and returns how many these are.
-func withhold(scores, alone []ledger.Score, sources *ledger.Sources, least int) int {
-	n := 0
-	for i := range scores {
-		if sources.Few(i, least) {
-			scores[i].Final = alone[i].Final
-			n++
-		}
-	}
-	return n
 }
 
 // read returns the ledgers of all banks that were read for some rules.
@@ -142,29 +135,33 @@ func (e *experiment) read(r ledger.Rules) []*ledger.Ledger {
 
 // divide divides the four weeks into periods.
 func (e *experiment) divide(periods int) error {
-	folders, err := e.network.Folders(periods)
+	data, err := e.network.Folders(periods)
 	if err != nil {
 		return err
 	}
-	banks := exampledata.BankNames(len(folders))
-	e.periods, e.ledgers, e.wageless, e.labels, e.joined = periods, nil, nil, nil, make(map[joinedKey][]*plain.Network)
-	for _, f := range folders {
-		accounts, transactions := ledger.File{Name: f.Bank + "/accounts.csv", Data: f.Accounts}, ledger.File{Name: f.Bank + "/transactions.csv", Data: f.Transactions}
-		l, err := ledger.Read(rules(ownFunds), f.Bank, banks, accounts, transactions)
-		if err != nil {
+	e.periods, e.labels = periods, make([]labels, len(data))
+	slices.SortFunc(data, func(a, b exampledata.Folder) int { return strings.Compare(a.Bank, b.Bank) }) // as the ledgers are
+	for i, f := range data {
+		if e.labels[i], err = ledger.ParseLabels(ledger.File{Data: f.Labels}); err != nil {
 			return err
 		}
-		wageless, err := ledger.Read(rules(noWages), f.Bank, banks, accounts, transactions)
-		if err != nil {
-			return err
-		}
-		own, err := ledger.ParseLabels(ledger.File{Name: f.Bank + "/labels.csv", Data: f.Labels})
-		if err != nil {
-			return err
-		}
-		e.ledgers, e.wageless, e.labels = append(e.ledgers, l), append(e.wageless, wageless), append(e.labels, own)
 	}
-	return nil
+	_, err = e.load(func(r ledger.Rules) (*folders.Input, error) { return folders.New("generated data", "", data, r) })
+	return err
+}
+
+// load reads the ledgers of all banks, with wages and without. It returns the former.
+func (e *experiment) load(read func(ledger.Rules) (*folders.Input, error)) (*folders.Input, error) {
+	in, err := read(rules(ownFunds))
+	if err != nil {
+		return nil, err
+	}
+	wageless, err := read(rules(noWages))
+	if err != nil {
+		return nil, err
+	}
+	e.ledgers, e.wageless, e.joined = in.Ledgers, wageless.Ledgers, make(map[joinedKey][]*plain.Network)
+	return in, nil
 }
 
 // join returns the networks in which the scores are propagated: a joint one, or one for each bank.
@@ -184,14 +181,14 @@ func (e *experiment) join(name string, view View) []*plain.Network {
 		e.joined[key] = []*plain.Network{plain.Join(ledgers)}
 		return e.joined[key]
 	}
-	for i := range ledgers {
-		e.joined[key] = append(e.joined[key], plain.Join(ledgers[i:i+1]))
+	for _, l := range ledgers {
+		e.joined[key] = append(e.joined[key], plain.Alone(l, nil))
 	}
 	return e.joined[key]
 }
 
 // restrict returns the ledger that [ledger.Read] would return if less counted as income than in l.
-// That is much quicker. The view says what becomes of income from other members.
+// That is much quicker. With AloneIgnore, payments with other members are dropped.
 func restrict(l *ledger.Ledger, r ledger.Rules, view View) *ledger.Ledger {
 	own := *l
 	own.Rules, own.Edges = r, make([]ledger.Edge, 0, len(l.Edges))
@@ -201,9 +198,6 @@ func restrict(l *ledger.Ledger, r ledger.Rules, view View) *ledger.Ledger {
 		}
 		if view == AloneIgnore && l.Peer(e) != l.Bank {
 			continue
-		}
-		if view == AloneIncome && e.Source.Bank != l.Bank { // as if it came from outside
-			e.Source = ledger.Endpoint{}
 		}
 		own.Edges = append(own.Edges, e)
 	}

@@ -1,12 +1,13 @@
 package evaluate
 
 import (
-	"cmp"
+	"iter"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 
+	"riskprop/party/analysis"
 	"riskprop/party/ledger"
 )
 
@@ -20,12 +21,9 @@ const (
 	Average          // average precision: the mean of the precision at each launderer
 	First            // share of the launderers among the first hundred accounts
 	Layers           // the same for those where no bank has seen cash, so that nobody knows them beforehand
-	Withheld         // share of the accounts whose score min_sources keeps closed
+	Withheld         // share of the accounts whose score min_sources withholds
 	measures
 )
-
-// first is the length of a list that analysts can work through.
-const first = 100
 
 // labels are the roles of the launderers of a bank, by account.
 type labels map[string]string
@@ -35,41 +33,24 @@ func (l labels) sought() int {
 	return len(ledger.Unreported(slices.Collect(maps.Keys(l)), l))
 }
 
-// layer reports whether no bank has seen cash of this account.
-func (l labels) layer(id string) bool { return strings.HasSuffix(l[id], " layer") }
-
-// layers counts such accounts.
-func (l labels) layers(ids []string) int {
+// layers counts the accounts of which no bank has seen cash.
+func (l labels) layers(ids iter.Seq[string]) int {
 	n := 0
-	for _, id := range ids {
-		if l.layer(id) {
+	for id := range ids {
+		if strings.HasSuffix(l[id], " layer") {
 			n++
 		}
 	}
 	return n
 }
 
-// rank returns the IDs of accounts, with the highest final score first.
-func rank(scores []ledger.Score) []string {
-	sorted := slices.Clone(scores)
-	slices.SortFunc(sorted, func(a, b ledger.Score) int {
-		return cmp.Or(cmp.Compare(b.Final, a.Final), strings.Compare(a.ID, b.ID))
-	})
-	ids := make([]string, len(sorted))
-	for i, s := range sorted {
-		ids[i] = s.ID
-	}
-	return ids
-}
-
-// qualityOf judges the ranking of a bank, which must have a launderer that is not reported already.
-func qualityOf(ranking []string, l labels) Quality {
-	ranking = ledger.Unreported(ranking, l)
-	curve, top := ledger.NewCurve(ranking, l), ranking[:min(first, len(ranking))]
+// qualityOf judges the scores of a bank, which must have a launderer that is not reported already.
+func qualityOf(scores []ledger.Score, l labels) Quality {
+	q := analysis.Judge(scores, l)
 	return Quality{
-		Precision: curve.AtFifth(), Average: curve.Average(),
-		First:  float64(len(ledger.NewCurve(top, l))) / float64(len(curve)),
-		Layers: float64(l.layers(top)) / float64(max(1, l.layers(ranking))),
+		Precision: q.Curve.AtFifth(), Average: q.Curve.Average(),
+		First:  float64(len(q.Found)) / float64(len(q.Curve)),
+		Layers: float64(l.layers(slices.Values(q.Found))) / float64(max(1, l.layers(maps.Keys(l)))),
 	}
 }
 

@@ -3,8 +3,8 @@ package evaluate
 import (
 	"fmt"
 
-	"riskprop/cmd/riskprop/internal/economy"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/exampledata"
 	"riskprop/party/analysis"
 	"riskprop/party/human"
 )
@@ -53,7 +53,7 @@ func values(samples []Quality, measure int) []float64 {
 // list lists the cases that were measured.
 func (r *report) list() {
 	seen := make(map[Case]bool)
-	for _, w := range economy.Worlds() {
+	for _, w := range exampledata.Worlds() {
 		for _, c := range cases(w.Name) {
 			if seen[c] || r.samples[c] == nil {
 				continue
@@ -102,18 +102,18 @@ func (r *report) show(u *ui.UI) {
 	if r.Data != "" {
 		u.Say("%s: %d accounts at %d banks. Each bank ranks its own accounts. All figures are in percent:", r.Data, r.Accounts, r.Banks)
 	} else {
-		u.Say("%d accounts at %d banks, four weeks, %d networks for each world. Each bank ranks its own accounts.",
+		u.Say("%d accounts at %d banks, four weeks, %d networks for each scenario. Each bank ranks its own accounts.",
 			r.Accounts, r.Banks, r.Seeds)
-		u.Say("All figures are in percent, with 95 %% intervals:")
+		u.Say("All figures are in percent, with 95 %% confidence intervals:")
 	}
 	t := &human.Table{Left: []int{0, 1}}
-	t.Add("precision", "of the shortest list that has a fifth of the launderers")
+	t.Add("precision", "precision at 20 % recall")
 	t.Add("average", "average precision, over the whole ranking")
-	t.Add("found", "launderers that are among the first 100 accounts of their bank")
+	t.Add("recall", "recall in the top 100 accounts of each bank")
 	if r.layers {
-		t.Add("layers", "the same for those where no bank has seen cash, so that nobody knows them beforehand")
+		t.Add("layers", "the same for layering accounts, where no bank has seen cash")
 	}
-	t.Add("gain", "joint minus alone")
+	t.Add("gain", "joint minus alone, the local baseline")
 	u.Table(t)
 	r.showRules(u)
 	r.showSettings(u)
@@ -135,9 +135,9 @@ func cell(samples []float64) string {
 // columns returns the names of the measures that are shown, which are the first ones.
 func (r *report) columns() []string {
 	if r.layers {
-		return []string{"precision", "average", "found", "layers"}
+		return []string{"precision", "average", "recall", "layers"}
 	}
-	return []string{"precision", "average", "found"}
+	return []string{"precision", "average", "recall"}
 }
 
 // showRules compares what counts as income.
@@ -189,12 +189,12 @@ func (r *report) showSettings(u *ui.UI) {
 	u.Table(t)
 }
 
-// showMinSources shows what it costs to keep scores closed that could reveal another bank's.
+// showMinSources shows what it costs to withhold scores that could reveal another bank's.
 func (r *report) showMinSources(u *ui.UI) {
-	u.Say("min_sources, with own funds, delta %v, %d iterations. Accounts whose scores stay closed are ranked as the bank does alone.",
+	u.Say("min_sources, with own funds, delta %v, %d iterations. Accounts with withheld scores are ranked by the local baseline.",
 		suggested.Delta, suggested.Iterations)
 	t := new(human.Table)
-	t.Add(append([]string{"min_sources", "scores closed"}, r.columns()...)...)
+	t.Add(append([]string{"min_sources", "withheld"}, r.columns()...)...)
 	for _, least := range minSources {
 		s := suggested
 		s.MinSources = least
@@ -209,11 +209,11 @@ func (r *report) showMinSources(u *ui.UI) {
 
 // showWorlds shows where a propagation helps, and where it does not.
 func (r *report) showWorlds(u *ui.UI) {
-	u.Say("Worlds: precision. Reference: delta %v, %d iteration. The others: delta %v, %d iterations.",
+	u.Say("Scenarios: precision. Reference: delta %v, %d iteration. The others: delta %v, %d iterations.",
 		classic.Delta, classic.Iterations, suggested.Delta, suggested.Iterations)
 	t := &human.Table{Left: []int{0}}
-	t.Add("world", "initial score", "reference", "own funds: alone", "joint", "gain", "no wages: joint")
-	for _, w := range economy.Worlds() {
+	t.Add("scenario", "initial score", "reference", "own funds: alone", "joint", "gain", "no wages: joint")
+	for _, w := range exampledata.Worlds() {
 		alone, joint := r.alone(w.Name, suggested, Precision), r.joint(w.Name, suggested, Precision)
 		t.Add(w.Text, cell(values(r.samples[initial(w.Name)], Precision)), cell(r.joint(w.Name, classic, Precision)),
 			cell(alone), cell(joint), cell(minus(joint, alone)), cell(r.joint(w.Name, wageless, Precision)))

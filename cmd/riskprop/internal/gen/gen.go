@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 
-	"riskprop/cmd/riskprop/internal/economy"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -19,8 +18,8 @@ type Options struct {
 	Accounts     int          `default:"120" help:"Accounts of all banks together."`
 	Transactions int          `default:"360" help:"Transactions of all banks together, without --labelled."`
 	Periods      int          `default:"1" help:"Periods over which the transactions are spread."`
-	Seed         uint64       `default:"1" help:"Another seed makes other data, the same seed the same."`
-	Labelled     bool         `help:"Write four weeks of ordinary life with money launderers in it, and who they are, in the file labels.csv of each bank."`
+	Seed         uint64       `default:"1" help:"Random seed; the same seed gives the same data."`
+	Labelled     bool         `help:"Generate four weeks of a synthetic economy with money laundering, and list the launderers in each bank's labels.csv."`
 }
 
 // Run writes the folders of banks with a random network.
@@ -54,7 +53,7 @@ func (g *Options) network() ([]exampledata.Folder, error) {
 			Banks: g.Banks, Accounts: g.Accounts, Transactions: g.Transactions, Periods: g.Periods, Seed: g.Seed,
 		})
 	}
-	network, err := economy.Generate(economy.Base(), economy.Size{Banks: g.Banks, Accounts: g.Accounts, Seed: g.Seed})
+	network, err := exampledata.World{}.Generate(exampledata.Size{Banks: g.Banks, Accounts: g.Accounts, Seed: g.Seed})
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package economy
+package exampledata
 
 import (
 	"math/rand/v2"

@@ -1,27 +1,24 @@
-package economy
+package exampledata
 
 import (
 	"crypto/sha256"
-	"encoding/csv"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
-
-	"riskprop/exampledata"
 )
 
-func mustGenerate(t testing.TB, p Parameters, size Size) *Network {
+func mustGenerate(t testing.TB, w World, size Size) *Network {
 	t.Helper()
-	n, err := Generate(p, size)
+	n, err := w.Generate(size)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return n
 }
 
-func mustFolders(t testing.TB, n *Network, periods int) []exampledata.Folder {
+func mustFolders(t testing.TB, n *Network, periods int) []Folder {
 	t.Helper()
 	folders, err := n.Folders(periods)
 	if err != nil {
@@ -42,7 +39,7 @@ func TestSeedsGiveTheSameData(t *testing.T) {
 		{Size{5, 100, 1}, 4, "7dea70c4eb1cdcfe"},
 	} {
 		hash := sha256.New()
-		for _, f := range mustFolders(t, mustGenerate(t, Base(), c.size), c.periods) {
+		for _, f := range mustFolders(t, mustGenerate(t, World{}, c.size), c.periods) {
 			for _, text := range [][]byte{[]byte(f.Bank), f.Accounts, f.Transactions, f.Labels} {
 				fmt.Fprintf(hash, "%d\n%s", len(text), text)
 			}
@@ -53,26 +50,16 @@ func TestSeedsGiveTheSameData(t *testing.T) {
 	}
 }
 
-// rows returns the rows of a file below its header.
-func rows(t *testing.T, text []byte) [][]string {
-	t.Helper()
-	all, err := csv.NewReader(strings.NewReader(string(text))).ReadAll()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return all[1:]
-}
-
 // TestFilesFitTogether: a payment between two banks is in both files, every account is in its
 // bank's list, and cash is in period 0 of the accounts or a row of a later period.
 func TestFilesFitTogether(t *testing.T) {
-	folders := mustFolders(t, mustGenerate(t, Base(), Size{3, 2000, 1}), 4)
+	folders := mustFolders(t, mustGenerate(t, World{}, Size{3, 2000, 1}), 4)
 	accounts, between := make(map[string]bool), make(map[string]int)
 	for _, f := range folders {
-		for _, row := range rows(t, f.Accounts) {
+		for _, row := range rows(f.Accounts) {
 			accounts[f.Bank+"/"+row[0]] = true
 		}
-		for _, row := range rows(t, f.Labels) {
+		for _, row := range rows(f.Labels) {
 			if !accounts[f.Bank+"/"+row[0]] {
 				t.Errorf("%s has a label and no account", row[0])
 			}
@@ -83,7 +70,7 @@ func TestFilesFitTogether(t *testing.T) {
 	}
 	cash, outside := 0, 0
 	for _, f := range folders {
-		for _, row := range rows(t, f.Transactions) {
+		for _, row := range rows(f.Transactions) {
 			switch source, destination := row[1], row[3]; {
 			case source == "":
 				cash++
@@ -119,7 +106,7 @@ func TestFilesFitTogether(t *testing.T) {
 
 // TestLaunderers: as many as the parameters say, in all shapes, and most have an ordinary life.
 func TestLaunderers(t *testing.T) {
-	n := mustGenerate(t, Base(), Size{3, 30_000, 1})
+	n := mustGenerate(t, World{}, Size{3, 30_000, 1})
 	roles, launderers, employed := make(map[string]int), 0, 0
 	paid := make(map[int]bool)
 	for _, p := range n.payments {
@@ -149,7 +136,7 @@ func TestLaunderers(t *testing.T) {
 func TestOneBank(t *testing.T) {
 	across := func(world string) (crossing, all int) {
 		at := slices.IndexFunc(Worlds(), func(w World) bool { return w.Name == world })
-		n := mustGenerate(t, Worlds()[at].Parameters(), Size{3, 30_000, 1})
+		n := mustGenerate(t, Worlds()[at], Size{3, 30_000, 1})
 		for _, p := range n.payments {
 			if from, to := n.accounts[p.from], n.accounts[p.to]; from.role != "" && to.role != "" && p.cents > 100_00 {
 				all++
@@ -173,11 +160,11 @@ func TestRefuses(t *testing.T) {
 		"accounts are 99: choose at least 100 for a labelled network": {3, 99, 1},
 		"banks are 2: choose 3 to 31":                                 {2, 100, 1},
 	} {
-		if _, err := Generate(Base(), size); err == nil || err.Error() != want {
+		if _, err := (World{}).Generate(size); err == nil || err.Error() != want {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
-	if _, err := mustGenerate(t, Base(), Size{3, 100, 1}).Folders(29); err == nil {
+	if _, err := mustGenerate(t, World{}, Size{3, 100, 1}).Folders(29); err == nil {
 		t.Error("29 periods are accepted")
 	}
 }

@@ -1,4 +1,4 @@
-package economy
+package exampledata
 
 import (
 	"cmp"
@@ -28,7 +28,7 @@ func shapes() []shape {
 
 // launder divides the launderers into schemes of all shapes. A few may be left over, who do
 // nothing wrong.
-func (g *generator) launder() {
+func (g *economy) launder() {
 	rest := g.launderers
 	if g.OneBank {
 		slices.SortStableFunc(rest, func(a, b int) int { return cmp.Compare(g.accounts[a].bank, g.accounts[b].bank) })
@@ -48,7 +48,7 @@ func (g *generator) launder() {
 }
 
 // scheme moves money through the layers.
-func (g *generator) scheme(s shape, layers [][]int) {
+func (g *economy) scheme(s shape, layers [][]int) {
 	day := g.IntN(14)
 	held := make(map[int]int) // cents, by account
 	seen := g.chance(g.Placed)
@@ -90,17 +90,17 @@ func (g *generator) scheme(s shape, layers [][]int) {
 }
 
 // place brings money into a scheme: cash that the bank sees, or a transfer from another bank.
-func (g *generator) place(day, to, cents int, seen bool) {
+func (g *economy) place(day, to, cents int, seen bool) {
 	if seen {
 		g.deposit(day, to, cents)
 		return
 	}
-	g.pay(transfer, day, g.outsider(), to, cents)
+	g.pay(private, day, g.outsider(), to, cents)
 }
 
 // forward moves money from one launderer to the next.
-func (g *generator) forward(day, from, to, cents int) {
-	kind := transfer
+func (g *economy) forward(day, from, to, cents int) {
+	kind := private
 	if g.chance(g.AsWages) {
 		kind = wages
 	}
@@ -108,19 +108,19 @@ func (g *generator) forward(day, from, to, cents int) {
 }
 
 // spend takes money out of a scheme, by way of honest accounts.
-func (g *generator) spend(day, from, cents int) {
+func (g *economy) spend(day, from, cents int) {
 	switch g.IntN(3) {
 	case 0:
 		g.pay(purchase, day, from, g.firm(), cents)
 	case 1:
 		g.pay(exchanges, day, from, g.pick(g.hubs), cents)
 	case 2:
-		g.pay(transfer, day, from, g.outsider(), cents)
+		g.pay(private, day, from, g.outsider(), cents)
 	}
 }
 
 // outsider returns an account at a bank that does not take part. These are the last ones.
-func (g *generator) outsider() int {
+func (g *economy) outsider() int {
 	outside := len(g.accounts) * g.Outside / (100 + g.Outside)
 	return len(g.accounts) - 1 - g.IntN(outside)
 }

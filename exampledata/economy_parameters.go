@@ -1,10 +1,10 @@
-package economy
+package exampledata
 
-// Parameters describe a world. All shares are in percent, all amounts in euros for the four weeks.
+// parameters describe a world. All shares are in percent, all amounts in euros for the four weeks.
 //
 // They were written down before the first evaluation. Where no source is named, the value is an
 // assumption: plausible, and not measured.
-type Parameters struct {
+type parameters struct {
 	// Who has an account. The rest are people.
 	Outside  int // accounts at banks that do not take part, in addition to those that do
 	Firms    int // about one enterprise for eleven adults in the EU [Eurostat, business demography]
@@ -39,9 +39,9 @@ type Parameters struct {
 // half of the rest between the second and the third, and so on. The second number is the median.
 type halves []int
 
-// Base returns the parameters of the world that the others are compared with.
-func Base() Parameters {
-	return Parameters{
+// base returns the parameters of the world that the others are compared with.
+func base() parameters {
+	return parameters{
 		Outside: 25, Firms: 9, Savings: 12, PerHub: 6000,
 		Employed: 58, Pensions: 25, Tenants: 31, Traders: 10,
 
@@ -67,32 +67,25 @@ func Base() Parameters {
 	}
 }
 
-// World is a named variation of the base.
+// World is a scenario: a named variation of the base. The zero value is the base.
 type World struct {
 	Name, Text string
-	change     func(*Parameters)
+	change     func(*parameters)
 }
 
 // Worlds returns the base and its variations.
 func Worlds() []World {
 	return []World{
-		{"base", "base, as in the other tables", func(*Parameters) {}},
-		{"one-bank", "launderers stay within one bank", func(p *Parameters) { p.OneBank = true }},
-		{"no-cash-firms", "no firm takes much cash", func(p *Parameters) { p.CashFirms = 0 }},
-		{"cash-firms", "half of the firms take much cash, and more", func(p *Parameters) {
+		{"base", "base, as in the other tables", nil},
+		{"one-bank", "launderers stay within one bank", func(p *parameters) { p.OneBank = true }},
+		{"no-cash-firms", "no firm takes much cash", func(p *parameters) { p.CashFirms = 0 }},
+		{"cash-firms", "half of the firms take much cash, and more", func(p *parameters) {
 			p.CashFirms, p.Takings = 50, 1000
 		}},
-		{"little-cash", "people pay in little cash", func(p *Parameters) { p.Cash = halves{20, 100, 250, 600} }},
-		{"small", "a fifth of the money in each scheme", func(p *Parameters) { p.Dirty = halves{1000, 5000, 12000, 30000, 100000} }},
-		{"unseen", "cash seen in 30 % of schemes, not 70 %", func(p *Parameters) { p.Placed = 30 }},
-		{"rare", "0.2 % launder, not 1 %", func(p *Parameters) { p.Launderers = 2 }},
-		{"as-wages", "half of the dirty payments called wages", func(p *Parameters) { p.AsWages = 50 }},
+		{"little-cash", "people pay in little cash", func(p *parameters) { p.Cash = halves{20, 100, 250, 600} }},
+		{"small", "a fifth of the money in each scheme", func(p *parameters) { p.Dirty = halves{1000, 5000, 12000, 30000, 100000} }},
+		{"unseen", "cash seen in 30 % of schemes, not 70 %", func(p *parameters) { p.Placed = 30 }},
+		{"rare", "0.2 % launder, not 1 %", func(p *parameters) { p.Launderers = 2 }},
+		{"as-wages", "half of the dirty payments called wages", func(p *parameters) { p.AsWages = 50 }},
 	}
-}
-
-// Parameters returns the parameters of the world.
-func (w World) Parameters() Parameters {
-	p := Base()
-	w.change(&p)
-	return p
 }

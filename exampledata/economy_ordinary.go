@@ -1,4 +1,4 @@
-package economy
+package exampledata
 
 // The kinds of payments.
 const (
@@ -10,11 +10,11 @@ const (
 	drawings  = "drawings" // of owners, from their firms
 	savings   = "savings"
 	exchanges = "exchange"
-	transfer  = "transfer" // between people
+	private   = "transfer" // between people
 )
 
 // ordinary adds what honest accounts do, and launderers with an ordinary life as well.
-func (g *generator) ordinary() {
+func (g *economy) ordinary() {
 	for i, person := range g.people {
 		switch live := g.IntN(100); {
 		case live < g.Employed:
@@ -31,7 +31,7 @@ func (g *generator) ordinary() {
 			if g.chance(50) {
 				from, to = to, from
 			}
-			g.pay(transfer, g.IntN(days), from, to, g.Gift.cents(g.Rand))
+			g.pay(private, g.IntN(days), from, to, g.Gift.cents(g.Rand))
 		}
 	}
 	for i, account := range g.savings {
@@ -45,7 +45,7 @@ func (g *generator) ordinary() {
 }
 
 // house adds the rent, what a person pays to an exchange and gets from it, and cash.
-func (g *generator) house(person int) {
+func (g *economy) house(person int) {
 	if g.chance(g.Tenants) {
 		landlord := g.firm()
 		if g.chance(30) {
@@ -66,7 +66,7 @@ func (g *generator) house(person int) {
 }
 
 // trade adds what firms pay one another and their owners, and the cash that they take.
-func (g *generator) trade() {
+func (g *economy) trade() {
 	sales := make(map[int]int)
 	for _, p := range g.payments {
 		if p.kind == purchase {

@@ -1,0 +1,194 @@
+package exampledata
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+)
+
+const (
+	days        = 28
+	minAccounts = 100
+)
+
+// Size is the size of a labelled network, and its seed.
+type Size struct {
+	Banks    int // 3 to 31
+	Accounts int // of all banks together, at least 100
+	Seed     uint64
+}
+
+// Network has the accounts and payments of four weeks.
+type Network struct {
+	banks    []string // that take part
+	accounts []customer
+	payments []payment
+	cash     []payment // paid in; from is not used
+}
+
+// customer is an account at one of the banks, or outside of them.
+type customer struct {
+	bank  int    // an index; len(Network.banks): at a bank that does not take part
+	score int    // in ten-thousandths
+	role  string // in a scheme
+}
+
+// payment is an amount that was paid on a day.
+type payment struct {
+	day, from, to, cents int
+	kind                 string
+}
+
+// economy makes a network.
+type economy struct {
+	parameters
+	*rand.Rand
+	Network
+	offices, hubs, firms, savings, people, launderers []int // accounts; offices pay pensions and benefits
+	ranks                                             zipf  // of firms, by size
+}
+
+// Generate returns the accounts and payments of banks with money launderers among their customers,
+// on which a method that finds them can be measured. The error is about the size.
+//
+// The data should not make it easy for the method. Most launderers have wages, rents and friends
+// like everybody else. Honest people pay in cash, and firms that take much cash pay their staff
+// and owners with it. Exchanges, large shops and employers connect everybody. Some of the dirty
+// money comes from banks that do not take part, and it leaves through honest firms.
+// economy_parameters.go has all assumptions. What is missing: loans, house sales, inheritances,
+// taxes, and firms that belong to launderers.
+//
+// All numbers are integers, so the same seed gives the same bytes on every 64-bit machine.
+func (w World) Generate(size Size) (*Network, error) {
+	if size.Accounts < minAccounts {
+		return nil, fmt.Errorf("accounts are %d: choose at least %d for a labelled network", size.Accounts, minAccounts)
+	}
+	if err := (Config{Banks: size.Banks, Accounts: size.Accounts, Periods: 1}).Validate(); err != nil {
+		return nil, err
+	}
+	g := &economy{parameters: base(), Rand: rand.New(rand.NewPCG(size.Seed, 1))}
+	if w.change != nil {
+		w.change(&g.parameters)
+	}
+	g.banks = BankNames(size.Banks)
+	g.populate(size.Accounts)
+	g.ordinary()
+	g.launder()
+	g.rate()
+	slices.SortStableFunc(g.payments, func(a, b payment) int { return cmp.Compare(a.day, b.day) })
+	return &g.Network, nil
+}
+
+// populate opens the accounts and says whose they are. Neither the bank nor the number of an
+// account tells anything about its owner.
+func (g *economy) populate(inside int) {
+	all := inside + inside*g.Outside/100
+	g.accounts = make([]customer, all)
+	for i := range g.accounts {
+		g.accounts[i].bank = i % len(g.banks)
+		if i >= inside {
+			g.accounts[i].bank = len(g.banks)
+		}
+	}
+	rest := g.Perm(all)
+	take := func(n int) []int {
+		taken := rest[:n:n]
+		rest = rest[n:]
+		return taken
+	}
+	launderers := max(12, all*g.Launderers/1000)
+	g.offices = take(2)
+	g.hubs = take(1 + all/g.PerHub)
+	g.firms = take(all * g.Firms / 100)
+	g.savings = take(all * g.Savings / 100)
+	g.launderers = take(launderers * (100 - g.Ordinary) / 100)
+	g.people = rest
+	for _, i := range g.Perm(len(g.people))[:launderers-len(g.launderers)] {
+		g.launderers = append(g.launderers, g.people[i])
+	}
+	g.Shuffle(len(g.launderers), func(i, j int) {
+		g.launderers[i], g.launderers[j] = g.launderers[j], g.launderers[i]
+	})
+	g.ranks = newZipf(len(g.firms))
+}
+
+// rate gives each account its initial score: the share of cash in its income, as a bank might see
+// it, with noise.
+func (g *economy) rate() {
+	cash, income := make([]int, len(g.accounts)), make([]int, len(g.accounts))
+	for _, c := range g.cash {
+		cash[c.to] += c.cents
+	}
+	for _, p := range g.payments {
+		income[p.to] += p.cents
+	}
+	const little = 1000_00 // so that a little cash is no risk
+	for i := range g.accounts {
+		ratio := 10_000 * cash[i] / (cash[i] + income[i] + little)
+		g.accounts[i].score = min(9999, ratio*(80+g.IntN(41))/100+g.IntN(300))
+	}
+}
+
+// chance reports true in some percent of the cases.
+func (g *economy) chance(percent int) bool { return g.IntN(100) < percent }
+
+// pick returns one of some accounts.
+func (g *economy) pick(accounts []int) int { return accounts[g.IntN(len(accounts))] }
+
+// firm returns a firm. A large one is likelier.
+func (g *economy) firm() int { return g.firms[g.ranks.draw(g.Rand)] }
+
+// pay adds a payment, unless somebody would pay himself.
+func (g *economy) pay(kind string, day, from, to, cents int) {
+	if from != to && cents > 0 {
+		g.payments = append(g.payments, payment{min(day, days-1), from, to, cents, kind})
+	}
+}
+
+// deposit pays in cash.
+func (g *economy) deposit(day, to, cents int) {
+	if cents > 0 {
+		g.cash = append(g.cash, payment{day: min(day, days-1), to: to, cents: cents})
+	}
+}
+
+// Folders returns the files of all banks, with the four weeks divided into equal periods, 1 to 28.
+// Cash that was paid in is in the column own_funds of the accounts, if that was in period 0, and a
+// payment without a source otherwise. Labels name the roles of the launderers in their schemes; a
+// role that ends in "placement" is that of an account where the bank has seen the cash.
+func (n *Network) Folders(periods int) ([]Folder, error) {
+	if periods < 1 || periods > days {
+		return nil, fmt.Errorf("periods are %d: choose 1 to %d for a labelled network", periods, days)
+	}
+	b, numbers := newBook(n.banks, true), make([]int, len(n.banks)+1)
+	accounts, funds := make([]account, len(n.accounts)), make([]int, len(n.accounts))
+	for i, a := range n.accounts { // those of each bank are numbered from 1
+		numbers[a.bank]++
+		accounts[i] = account{a.bank, AccountID(b.name(a.bank), numbers[a.bank])}
+	}
+	for _, c := range n.cash {
+		if period := c.day * periods / days; period > 0 {
+			b.pay(period, account{bank: noBank}, accounts[c.to], c.cents, "cash")
+		} else {
+			funds[c.to] += c.cents
+		}
+	}
+	for _, p := range n.payments {
+		b.pay(p.day*periods/days, accounts[p.from], accounts[p.to], p.cents, p.kind)
+	}
+	for i, a := range n.accounts {
+		if a.bank == len(b) {
+			continue
+		}
+		f, own := &b[a.bank], []byte("0")
+		if funds[i] > 0 {
+			own = money(nil, funds[i])
+		}
+		f.Accounts = fmt.Appendf(f.Accounts, "%s,0.%04d,%s\n", accounts[i].id, a.score, own)
+		if a.role != "" {
+			f.Labels = fmt.Appendf(f.Labels, "%s,%s\n", accounts[i].id, a.role)
+		}
+	}
+	return b, nil
+}
