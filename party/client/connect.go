@@ -56,47 +56,17 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 		return jet.Credentials{}, err
 	}
 	c := jet.Credentials{Name: id.Name, NKey: nkey, Sign: sign, Proxy: Proxy(p)}
-	creds := p.Creds
-	if p.JWT != "" {
-		c.JWT = func() (string, error) { return config.ReadJWT(p.JWT) }
-		jwt, err := c.JWT()
-		if err != nil {
-			return c, err
-		}
-		if config.JWTUser(jwt) != nkey && config.HasSeed(p.JWT) {
-			creds = p.JWT
-		}
+	var credsSign func([]byte) ([]byte, error)
+	if c.JWT, credsSign, err = p.Login(nkey); err != nil {
+		return c, err
 	}
-	if creds != "" {
-		if err := useCreds(&c, creds); err != nil {
-			return c, err
-		}
+	if credsSign != nil {
+		c.Sign = credsSign
 	}
 	if p.CA != "" {
 		c.CA = func() ([]byte, error) { return ReadRoots(p.CA) }
 	}
 	return c, nil
-}
-
-// useCreds makes c log in with a .creds file instead of the identity's key.
-func useCreds(c *jet.Credentials, path string) error {
-	c.JWT = func() (string, error) {
-		jwt, key, err := config.ReadCreds(path)
-		if err == nil {
-			key.Wipe()
-		}
-		return jwt, err
-	}
-	c.Sign = func(nonce []byte) ([]byte, error) {
-		_, key, err := config.ReadCreds(path)
-		if err != nil {
-			return nil, err
-		}
-		defer key.Wipe()
-		return key.Sign(nonce)
-	}
-	_, err := c.JWT()
-	return err
 }
 
 // errOtherIdentity is the error for an identity of another party than the configuration names.

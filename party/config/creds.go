@@ -16,9 +16,46 @@ var (
 	seedPattern = regexp.MustCompile(`\bSU[A-Z2-7]{56}\b`)
 )
 
-// ReadCreds returns the user JWT and its key from a NATS .creds file, which must be private. The
+// Login returns the functions with which a party whose identity has this nkey logs in at servers in
+// operator mode. They read their file at each call. jwt is nil if neither JWT nor Creds is set; sign
+// is nil unless the file has a key that replaces the identity's.
+func (p *Party) Login(nkey string) (jwt func() (string, error), sign func(nonce []byte) ([]byte, error), err error) {
+	creds := p.Creds
+	if p.JWT != "" {
+		jwt = func() (string, error) { return readJWT(p.JWT) }
+		token, err := jwt()
+		if err != nil {
+			return nil, nil, err
+		}
+		if jwtUser(token) != nkey && hasSeed(p.JWT) {
+			creds = p.JWT
+		}
+	}
+	if creds == "" {
+		return jwt, nil, nil
+	}
+	jwt = func() (string, error) {
+		token, key, err := readCreds(creds)
+		if err == nil {
+			key.Wipe()
+		}
+		return token, err
+	}
+	sign = func(nonce []byte) ([]byte, error) {
+		_, key, err := readCreds(creds)
+		if err != nil {
+			return nil, err
+		}
+		defer key.Wipe()
+		return key.Sign(nonce)
+	}
+	_, err = jwt()
+	return jwt, sign, err
+}
+
+// readCreds returns the user JWT and its key from a NATS .creds file, which must be private. The
 // caller wipes the key.
-func ReadCreds(path string) (string, nkeys.KeyPair, error) {
+func readCreds(path string) (string, nkeys.KeyPair, error) {
 	data, err := readFile(path, checkPrivate)
 	if err != nil {
 		return "", nil, err
@@ -30,7 +67,7 @@ func ReadCreds(path string) (string, nkeys.KeyPair, error) {
 func parseCreds(path string, data []byte) (string, nkeys.KeyPair, error) {
 	const remedy = "use the .creds file unchanged, as the servers' provider issued it"
 	jwt := string(jwtPattern.Find(data))
-	user := JWTUser(jwt)
+	user := jwtUser(jwt)
 	if user == "" {
 		return "", nil, fmt.Errorf("%s: there is no JWT in this file, or it is not UTF-8 text: %s", path, remedy)
 	}
@@ -45,9 +82,9 @@ func parseCreds(path string, data []byte) (string, nkeys.KeyPair, error) {
 	return jwt, key, nil
 }
 
-// JWTUser returns the public key for which a JWT was issued, or "" if it is malformed. The
+// jwtUser returns the public key for which a JWT was issued, or "" if it is malformed. The
 // signature is for the server to verify.
-func JWTUser(jwt string) string {
+func jwtUser(jwt string) string {
 	_, rest, _ := strings.Cut(jwt, ".")
 	payload, _, _ := strings.Cut(rest, ".")
 	var claims struct{ Sub string }
@@ -57,8 +94,8 @@ func JWTUser(jwt string) string {
 	return claims.Sub
 }
 
-// HasSeed reports whether a file contains a user seed, as a .creds file does.
-func HasSeed(path string) bool {
+// hasSeed reports whether a file contains a user seed, as a .creds file does.
+func hasSeed(path string) bool {
 	data, _ := readFile(path, nil)
 	defer clear(data)
 	return seedPattern.Match(data)

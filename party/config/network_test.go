@@ -82,11 +82,11 @@ func TestBadCreds(t *testing.T) {
 		seed: "no JWT", jwt: "no valid user seed", jwt + "\n" + seed[:50]: "no valid user seed", jwt + "\n" + other: "different users",
 	} {
 		writeFile(t, path, text, 0o600)
-		_, _, err := ReadCreds(path)
+		_, _, err := readCreds(path)
 		wantError(t, err, path, want)
 	}
 	writeFile(t, path, jwt+"\n"+seed, 0o644)
-	_, _, err := ReadCreds(path)
+	_, _, err := readCreds(path)
 	wantError(t, err, "chmod 600")
 }
 
@@ -99,7 +99,7 @@ func FuzzCreds(f *testing.F) {
 			if seedPattern.MatchString(err.Error()) {
 				t.Fatal("the error quotes a seed")
 			}
-		} else if public, _ := key.PublicKey(); public != JWTUser(jwt) {
+		} else if public, _ := key.PublicKey(); public != jwtUser(jwt) {
 			t.Fatal("the key is not the JWT's")
 		}
 	})

@@ -30,12 +30,12 @@ type Parameters struct {
 
 func defaultKeygen() schema.KeygenManifest {
 	return schema.KeygenManifest{Version: schema.ManifestVersion2, Session: schema.Keygen,
-		KeyBits: DefaultKeyBits, Kappa: DefaultKappa, Batch: DefaultBatch, TrialTo: DefaultTrialTo}
+		KeyBits: DefaultKeyBits, Kappa: DefaultKappa, Batch: defaultBatch, TrialTo: defaultTrialTo}
 }
 
 func defaultPropagate() schema.PropagateManifest {
 	return schema.PropagateManifest{Version: schema.ManifestVersion2, Session: schema.Propagate, KeySession: schema.Keygen,
-		ScoreBits: DefaultScoreBits, WeightBits: DefaultWeightBits, MaxEdges: DefaultMaxEdges, Grace: uint32(DefaultGrace / time.Second)}
+		ScoreBits: DefaultScoreBits, WeightBits: DefaultWeightBits, MaxEdges: DefaultMaxEdges, Grace: uint32(defaultGrace / time.Second)}
 }
 
 // Deltas returns Delta, or its default.

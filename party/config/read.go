@@ -83,8 +83,8 @@ func readAll(r io.Reader, limit int) ([]byte, error) {
 	}
 }
 
-// ReadJWT returns the JWT in a file, as nsc writes it, and nothing else: the servers get to see it.
-func ReadJWT(path string) (string, error) {
+// readJWT returns the JWT in a file, as nsc writes it, and nothing else: the servers get to see it.
+func readJWT(path string) (string, error) {
 	data, err := readFile(path, nil)
 	if err != nil {
 		return "", err

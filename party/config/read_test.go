@@ -54,13 +54,13 @@ func TestReadJWT(t *testing.T) {
 		jwt, jwt + "\n", "-----BEGIN NATS USER JWT-----\r\n" + jwt + "\r\n------END NATS USER JWT------\r\n\nSUAM",
 	} {
 		writeFile(t, path, text, 0o644)
-		if got, err := ReadJWT(path); err != nil || got != jwt {
+		if got, err := readJWT(path); err != nil || got != jwt {
 			t.Errorf("%q is read as %q, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{"", "eyJ0eXAi.eyJqdGki", string(testIdentity(t, "alice", Member).marshal())} {
 		writeFile(t, path, text, 0o644)
-		_, err := ReadJWT(path)
+		_, err := readJWT(path)
 		wantError(t, err, path+": there is no JWT in this file")
 	}
 }

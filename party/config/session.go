@@ -19,16 +19,16 @@ const (
 	DefaultKeyBits    = 2048
 	SecureKeyBits     = 2048    // shorter keys are for tests
 	DefaultKappa      = 80      // statistical security of the key generation in bits
-	DefaultBatch      = 384     // candidates in an attempt at a key; see below
-	DefaultTrialTo    = 1 << 17 // largest number for trial division; see below
+	defaultBatch      = 384     // candidates in an attempt at a key; see below
+	defaultTrialTo    = 1 << 17 // largest number for trial division; see below
 	DefaultScoreBits  = 32      // fixed-point bits of an initial score
 	DefaultWeightBits = 32      // fixed-point bits of a weight
 
 	DefaultMaxEdges = 1 << 22 // between two banks
-	DefaultGrace    = time.Minute
+	defaultGrace    = time.Minute
 )
 
-// DefaultTrialTo and DefaultBatch cost little CPU time per key on all processors. They follow from
+// defaultTrialTo and defaultBatch cost little CPU time per key on all processors. They follow from
 // measurements with three parties in one process on two cores. Parties whose programs have other
 // defaults can only take part in the same session if its file names both numbers.
 //
