@@ -153,3 +153,18 @@ func statusTable(section string) (rows string) {
 	}
 	return "\n| Exit status | Meaning |\n|---|---|\n" + rows
 }
+
+// Every command has --json, unless it is listed here as having nothing to report.
+func TestReportingCommandsHaveJSON(t *testing.T) {
+	silent := []string{
+		"gen", "key export", "key import", "audit export", "audit grant", // write the file that they are given
+		"server", "log watch", // services, with --json-logs
+		"help", "completion", "version",
+	}
+	for _, command := range testParser(t, new(commandLine)).Model.Leaves(true) {
+		has := slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == "json" })
+		if !has && !slices.Contains(silent, command.Path()) {
+			t.Errorf("%s lacks --json: embed ui.Format", command.Path())
+		}
+	}
+}
