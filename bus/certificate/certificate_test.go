@@ -139,7 +139,7 @@ func TestCheck(t *testing.T) {
 		"for anything":          {route, signed(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageAny} }), now, "", ""},
 		"one of several hosts":  {Use{Hosts: []string{"a", "nats.example.com"}, Roots: roots}, full, now, "", ""},
 		"ends soon":             {use, full, now.AddDate(0, 11, 25), "", "renew it, then send SIGHUP"},
-		"ended":                 {use, full, now.AddDate(1, 0, 1), "it ended at 2027-03-04 05:06 UTC: renew it", ""},
+		"ended":                 {use, full, now.AddDate(1, 0, 1), "it expired at 2027-03-04 05:06 UTC: renew it", ""},
 		"not yet":               {use, full, now.AddDate(0, 0, -1), "check the clock", ""},
 		"another host":          {Use{Hosts: []string{"example.com"}, Roots: roots}, full, now, "subjectAltName", ""},
 		"no intermediate":       {use, alone, now, "put the CA's intermediate certificates behind", ""},

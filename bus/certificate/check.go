@@ -47,7 +47,7 @@ func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err err
 			"%s, or give all parties the CA's certificate (ca)", err, chain))
 	}
 	if leaf.NotAfter.Sub(now) < Soon {
-		warnings = append(warnings, fmt.Sprintf("it ends at %s: renew it, then send SIGHUP to the server", date(leaf.NotAfter)))
+		warnings = append(warnings, fmt.Sprintf("it expires at %s: renew it, then send SIGHUP to the server", date(leaf.NotAfter)))
 	}
 	return warnings, nil
 }
@@ -62,7 +62,7 @@ func (u Use) checkLeaf(leaf *x509.Certificate, now time.Time) error {
 	}
 	switch {
 	case now.After(leaf.NotAfter):
-		return fmt.Errorf("it ended at %s: renew it", date(leaf.NotAfter))
+		return fmt.Errorf("it expired at %s: renew it", date(leaf.NotAfter))
 	case now.Before(leaf.NotBefore):
 		return fmt.Errorf("it begins at %s: check the clock of this machine, or wait", date(leaf.NotBefore))
 	case wrongName != nil:

@@ -56,7 +56,7 @@ func (o *Outages) Present() (Outage, bool) {
 // ErrBehind means that the common stream has not taken over a head of this member for some time, so
 // that nobody else reads it.
 var ErrBehind = errors.New("the log has stored this member's head, but does not pass it on: " +
-	"the operator mends that (riskprop log watch)")
+	"the operator fixes that (riskprop log watch)")
 
 // maxBehind is how long a head may be on its way to the common stream before that is an outage.
 const maxBehind = 10 * time.Second

@@ -92,12 +92,12 @@ func TestRenewal(t *testing.T) {
 	makeConsortium(t, 1)
 	expired := time.Now().AddDate(-2, 0, 0)
 	certify(t, expired)
-	if got := runHere(t, "server", "--config=servers/nats-1.conf"); got.status != statusFailed || !strings.Contains(got.stderr, "this certificate will not do: it ended at ") {
+	if got := runHere(t, "server", "--config=servers/nats-1.conf"); got.status != statusFailed || !strings.Contains(got.stderr, "this certificate will not do: it expired at ") {
 		t.Errorf("a server with an expired certificate: %+v", got)
 	}
 	certify(t, time.Now().AddDate(-1, 0, 10))
 	server := speak(t, "server", "--config=servers/nats-1.conf")
-	server.until("warning: the certificate for clients: it ends at ")
+	server.until("warning: the certificate for clients: it expires at ")
 	server.until("Ready on ")
 	mustRun(t, "log", "create", "--config=operator.yaml")
 	alice := openAs(t, "alice")
@@ -128,7 +128,7 @@ func TestRenewal(t *testing.T) {
 
 	certify(t, expired)
 	hangup()
-	server.until("the server goes on as before: servers/nats-1.conf: the certificate for clients: this certificate will not do: it ended at ")
+	server.until("the server goes on as before: servers/nats-1.conf: the certificate for clients: this certificate will not do: it expired at ")
 	writeTestFile(t, "servers/ca.pem", string(authority))
 	write(1)
 	openAs(t, "alice")

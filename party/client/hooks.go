@@ -39,6 +39,7 @@ const (
 	Info                      // a step or a result
 	Remark                    // a side note
 	Warning                   // needs attention, though the operation continues
+	Outage                    // the log does not answer, or answers again
 )
 
 // Notify passes an event with formatted text to Progress.

@@ -33,7 +33,7 @@ func (r *outageReporter) tick(now time.Time) {
 		r.report(now, outage)
 	case !out && !r.since.IsZero():
 		r.Logger.Info().Float64("seconds", now.Sub(r.since).Seconds()).Msg("the log answers again")
-		r.Notify(Info, "  the log answers again, after %v", now.Sub(r.since).Round(time.Second))
+		r.Notify(Outage, "  the log answers again, after %v", now.Sub(r.since).Round(time.Second))
 		r.since = time.Time{}
 	}
 }
@@ -42,10 +42,10 @@ func (r *outageReporter) report(now time.Time, outage jet.Outage) {
 	waited := now.Sub(r.since).Round(time.Second)
 	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) || errors.Is(outage.Err, jet.ErrDamaged) {
 		// The log does answer.
-		r.Notify(Info, "  waiting for %v: %s", waited, human.OneLine(outage.Err))
+		r.Notify(Outage, "  waiting for %v: %s", waited, human.OneLine(outage.Err))
 		return
 	}
-	r.Notify(Info, "  no answer from the log for %v: %s", waited, human.OneLine(outage.Err))
+	r.Notify(Outage, "  no answer from the log for %v: %s", waited, human.OneLine(outage.Err))
 }
 
 // ReportOutages reports a log's outages until stop is called.

@@ -38,6 +38,7 @@ const (
 	Info     = client.Info     // a step or a result
 	Remark   = client.Remark   // a side note
 	Warning  = client.Warning  // needs attention, though the operation continues
+	Outage   = client.Outage   // the log does not answer, or answers again
 )
 
 // Parameters are the terms of a [Local] run. The zero value has the command's defaults.

@@ -19,6 +19,8 @@ func (u *UI) progress(e client.Event) {
 	switch {
 	case e.Kind == client.Warning:
 		u.Warn("%s", e.Text)
+	case e.Kind == client.Outage: // or a quiet party would wait without a word
+		u.Answer("%s", e.Text)
 	case u.quiet:
 	case e.Kind == client.Remark:
 		u.Note("%s", e.Text)

@@ -6,6 +6,8 @@ import (
 	"math"
 	"strings"
 	"testing"
+
+	"riskprop/party/client"
 )
 
 // TestStreams: what goes where, with --json and without.
@@ -92,6 +94,17 @@ func TestFigure(t *testing.T) {
 	for x, want := range map[float64]string{0: "-", math.Inf(1): "-", 1.234: "1.23", 12.34: "12.3", 123.4: "123", 0.001: "0.00"} {
 		if got := Figure(x); got != want {
 			t.Errorf("%v: %s, not %s", x, got, want)
+		}
+	}
+}
+
+func TestQuietKeepsOutages(t *testing.T) {
+	for kind, kept := range map[client.EventKind]bool{client.Info: false, client.Remark: false, client.Warning: true, client.Outage: true} {
+		u, stdout, stderr := Screens(nil)
+		u.Quiet(false)
+		u.progress(client.Event{Kind: kind, Text: "text"})
+		if got := stdout.Len()+stderr.Len() > 0; got != kept {
+			t.Errorf("kind %d: printed %v", kind, got)
 		}
 	}
 }
