@@ -490,7 +490,9 @@ func TestPage(t *testing.T) {
 			t.Errorf("%s is not on the page", name)
 		}
 	}
-	blocks := strings.Split(string(page), "```")
+	_, example, _ := strings.Cut(string(page), "\n### Example\n")
+	example, _, _ = strings.Cut(example, "\n## ")
+	blocks := strings.Split(example, "```")
 	if len(blocks) != 7 {
 		t.Fatalf("%d blocks", len(blocks)/2)
 	}
