@@ -100,20 +100,24 @@ func codeBlocks(page, info string) []string {
 	return blocks
 }
 
-// TestDocumentedCommands checks that the program understands every command that a document has within
-// its text.
+// TestDocumentedCommands checks that the program understands every command that a document has
+// within its text, or in a code block that no test runs.
 func TestDocumentedCommands(t *testing.T) {
 	for file := range documents(t, moduleRoot(t)) {
-		for _, found := range regexp.MustCompile("`riskprop ([^`]+)`").FindAllStringSubmatch(readPage(t, file), -1) {
-			if err := understood(strings.Fields(found[1])); err != nil {
-				t.Errorf("%s: riskprop %s: %v", file, found[1], err)
+		commands := captures("`riskprop ([^`]+)`", readPage(t, file))
+		for _, block := range codeBlocks(readPage(t, file), "sh") {
+			commands = append(commands, captures(`(?m)^(?:\./)?riskprop ([^#>|&\n]+)`, block)...)
+		}
+		for _, command := range commands {
+			if err := understood(strings.Fields(command)); err != nil {
+				t.Errorf("%s: riskprop %s: %v", file, command, err)
 			}
 		}
 	}
 }
 
-// understood returns an error for a command with a word or a flag that does not exist. Flags that are
-// required may be missing, since a text names only those that it is about.
+// understood returns an error for a command with a word or a flag that does not exist. Flags that
+// are required may be missing, since a text names only those that it is about.
 func understood(args []string) error {
 	parser, err := newParser(new(commandLine))
 	if err != nil {
