@@ -116,12 +116,8 @@ func (o *operator) clear(ctx context.Context) error {
 	slices.SortFunc(all, func(a, b *jetstream.StreamInfo) int { // the common stream comes last: it says that the others may go
 		return len(b.Config.Name) - len(a.Config.Name)
 	})
-	for _, s := range all {
-		if err := o.js.DeleteStream(ctx, s.Config.Name); err != nil {
-			return fmt.Errorf("delete the stream %s: %w", s.Config.Name, translate(err))
-		}
-	}
-	return nil
+	_, err = o.deleteStreams(ctx, all)
+	return err
 }
 
 // restore makes a stream from a snapshot. After an account's last stream is deleted, the server

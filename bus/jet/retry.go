@@ -32,20 +32,10 @@ var errAgain = errors.New("no final answer yet")
 // backoff is an increasing pause between attempts. The zero value is ready to use.
 type backoff struct{ wait time.Duration }
 
-// after returns a channel that receives a value after the next pause.
-func (b *backoff) after() <-chan time.Time {
-	b.wait = min(max(2*b.wait, minWait), maxWait)
-	return time.After(b.wait)
-}
-
 // pause waits for the next pause, and reports whether it ended before ctx.
 func (b *backoff) pause(ctx context.Context) bool {
-	select {
-	case <-b.after():
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	b.wait = min(max(2*b.wait, minWait), maxWait)
+	return sleep(ctx, b.wait)
 }
 
 // silentFor is how long a server may give no answer before the next one is tried.

@@ -188,6 +188,11 @@ func Delete(ctx context.Context, nc *Conn, name string) (size int64, err error) 
 			return 0, err
 		}
 	}
+	return o.deleteStreams(ctx, streams)
+}
+
+// deleteStreams deletes streams in this order, and returns how many bytes each replica had.
+func (o *operator) deleteStreams(ctx context.Context, streams []*jetstream.StreamInfo) (size int64, err error) {
 	for _, s := range streams {
 		if err := o.js.DeleteStream(ctx, s.Config.Name); err != nil {
 			return size, fmt.Errorf("delete the stream %s: %w", s.Config.Name, translate(err))

@@ -130,25 +130,17 @@ func (r *reader) findOwn(ctx context.Context) error {
 		return err
 	}
 	try := func(ctx context.Context) error {
-		m, err := l.nc.RequestWithContext(ctx, l.directGet(at), nil) // the last message that matches
+		m, err := l.lastMessage(ctx, at)
 		if err != nil {
 			return err
 		}
-		switch status := m.Header.Get(statusHeader); status {
-		case "":
-			seq, _ := strconv.ParseUint(m.Header.Get(jetstream.SequenceHeader), 10, 64)
-			if seq >= r.own.seq {
-				r.own.seq = seq
-				r.own.last, _ = strings.CutPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+".")
-			}
-			return nil
-		case statusNotFound:
-			return nil
-		default:
-			return fmt.Errorf("%w: direct get has status %s", errAgain, status)
+		if seq, _ := strconv.ParseUint(m.Header.Get(jetstream.SequenceHeader), 10, 64); seq >= r.own.seq {
+			r.own.seq = seq
+			r.own.last, _ = strings.CutPrefix(m.Header.Get(jetstream.SubjectHeader), HeadsPrefix+l.cfg.Stream+".")
 		}
+		return nil
 	}
-	if err := l.once(ctx, try, l.directGet(at)); err != nil {
+	if err := l.once(ctx, try, l.directGet(at)); err != nil && !errors.Is(err, bus.ErrNone) {
 		return err
 	}
 	r.own.seen = r.own.last == ""

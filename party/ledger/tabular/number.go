@@ -17,7 +17,7 @@ const digits = "0123456789"
 
 // Errors about numbers. None quotes the text.
 var (
-	ErrMissing   = errors.New("a number is missing")
+	errMissing   = errors.New("a number is missing")
 	ErrAmbiguous = errors.New("the separator may mark decimals or thousands: write the number with two or four decimals")
 
 	errSyntax = errors.New("not a number: write digits with at most one decimal mark, such as 1234.50")
@@ -68,7 +68,7 @@ func ParseNumber(text string, mark rune) (Number, error) { return parseNumber(te
 // either mark is a decimal mark. The caller checks the range.
 func ParseScore(text string) (float64, error) {
 	if text == "" {
-		return 0, ErrMissing
+		return 0, errMissing
 	}
 	mark, exponent := '.', 0
 	if strings.Contains(text, ",") {
@@ -98,7 +98,7 @@ func parseNumber(text string, mark rune, exponent int) (n Number, err error) {
 	const limit = 400 // characters, and of an exponent: enough for any float64
 	switch {
 	case text == "":
-		return n, ErrMissing
+		return n, errMissing
 	case len(text) > limit:
 		return n, errRange
 	case !isASCII(text):
