@@ -111,7 +111,7 @@ func arrows() []row {
 
 		// The binary as people see it: files, lines and exit statuses.
 		{"cmd/internal/cluster", shell, "bus/linktest", std},
-		{"cmd/soak", shell, "cmd/internal/cluster bus/linktest party/ledger", "github.com/alecthomas/kong"},
+		{"cmd/soak", shell, "cmd/internal/cluster bus/linktest party/analysis party/ledger", "github.com/alecthomas/kong"},
 	})
 }
 

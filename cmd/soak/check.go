@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"os"
 	"strings"
 
+	"riskprop/party/analysis"
 	"riskprop/party/ledger"
 )
 
@@ -21,11 +21,11 @@ func (s *soak) check(done *session) error {
 		if done.KeySession == "" {
 			continue
 		}
-		got, err := readScores(done.Scores(bank))
+		got, err := analysis.ReadScores(done.Scores(bank))
 		if err != nil {
 			return err
 		}
-		want, err := readScores(s.Path("plain", bank, "scores.csv"))
+		want, err := analysis.ReadScores(s.Path("plain", bank, "scores.csv"))
 		if err != nil {
 			return err
 		}
@@ -34,14 +34,6 @@ func (s *soak) check(done *session) error {
 		}
 	}
 	return nil
-}
-
-func readScores(path string) ([]ledger.Score, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	return ledger.ParseScores(ledger.File{Name: path, Data: text})
 }
 
 // same returns an error unless two lists have the same accounts and, up to 1e-9, the same scores.

@@ -2,9 +2,9 @@
 // sources, and compares it with the local baseline, which is what the bank can compute alone. It
 // needs only the bank's own data and its scores.
 //
-// A [Result] comes from a session ([Joint]), from the baseline ([Alone]) or from files ([Read]), and
-// writes scores.csv, run.json and report.html; docs/outputs.md describes them. [Compare] compares
-// two runs, and [Judge] measures precision and recall.
+// A [Result] comes from a session ([Joint]), from the baseline ([Alone]) or from files ([Read]),
+// and writes scores.csv, run.json and report.html; docs/outputs.md describes them. [Compare]
+// compares two runs, and [Judge] measures precision and recall.
 //
 // The columns rise, rank, percentile and list follow from the scores alone. An audit checks them,
 // also in old files, so they must keep their meaning.

@@ -42,7 +42,7 @@ type Move struct {
 	Ranks [2]int `json:"ranks"`
 }
 
-// Compare compares two runs of a bank. Each is a scores.csv with run.json beside it, or their folder.
+// Compare compares two runs of a bank: each a scores.csv with run.json beside it, or their folder.
 func Compare(run1, run2 string) (*Comparison, error) {
 	var runs [2]Run
 	var scores [2][]ledger.Score

@@ -30,23 +30,19 @@ func format(accounts []Account) []byte {
 	return out.Bytes()
 }
 
-// Row returns the line of the account in scores.csv.
+// Row returns the line of the account in scores.csv. What would tell a withheld score is empty.
 func (a Account) Row() []string {
-	row := []string{ledger.Escape(a.ID), exact(a.Initial), exact(a.Final), exact(a.Rise()), strconv.Itoa(a.Rank), strconv.Itoa(a.RankAlone),
-		strconv.FormatFloat(a.Percentile, 'f', 2, 64), exact(a.Self), exact(a.OwnBank), exact(a.OtherBanks),
-		strconv.Itoa(a.ForeignPayers), ledger.Escape(a.MainBank), strconv.FormatFloat(a.MainShare, 'f', 4, 64), string(a.List)}
-	if a.Withheld {
-		for _, column := range []int{2, 3, 4, 6, 9} { // what would tell the score
-			row[column] = ""
+	cell := func(x float64, decimals int, known bool) string {
+		if !known {
+			return ""
 		}
+		return strconv.FormatFloat(x, 'f', decimals, 64)
 	}
-	if a.MainBank == "" {
-		row[12] = ""
-	}
-	return row
+	open := !a.Withheld
+	return append(a.Score.Row(), cell(a.Rise(), decimals, open), cell(float64(a.Rank), 0, open), strconv.Itoa(a.RankAlone),
+		cell(a.Percentile, 2, open), cell(a.Self, decimals, true), cell(a.OwnBank, decimals, true), cell(a.OtherBanks, decimals, open),
+		strconv.Itoa(a.ForeignPayers), ledger.Escape(a.MainBank), cell(a.MainShare, 4, a.MainBank != ""), string(a.List))
 }
-
-func exact(x float64) string { return strconv.FormatFloat(x, 'f', decimals, 64) }
 
 // ReadScores reads the results of one bank.
 func ReadScores(path string) ([]ledger.Score, error) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -62,9 +61,9 @@ func (o *Options) run(ctx context.Context, u *ui.UI, logger zerolog.Logger) (*be
 // folder returns the folder for all files, and what removes it if it is a temporary one. It is
 // empty if there are no files.
 func (o *Options) folder() (dir string, remove func() error, err error) {
+	remove = func() error { return nil }
 	switch {
 	case o.Keep != "":
-		remove = func() error { return nil }
 		if err = folders.Unused(string(o.Keep)); err == nil {
 			dir = string(o.Keep)
 			err = os.MkdirAll(dir, 0o700)
@@ -72,8 +71,6 @@ func (o *Options) folder() (dir string, remove func() error, err error) {
 	case o.Processes:
 		dir, err = os.MkdirTemp("", "riskprop-bench-*")
 		remove = func() error { return os.RemoveAll(dir) }
-	default:
-		remove = func() error { return nil }
 	}
 	return dir, remove, err
 }
@@ -88,8 +85,12 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) error {
 	if err := b.generateKeys(ctx, r); err != nil || b.Only == onlyKeygen {
 		return err
 	}
+	var in *folders.Input // of the last propagation
 	for _, data := range b.datasets {
-		if err := b.propagate(ctx, r, data); err != nil {
+		if in, err = data.input(b.dir); err != nil {
+			return err
+		}
+		if err := b.propagate(ctx, r, data.session, in); err != nil {
 			return err
 		}
 	}
@@ -98,10 +99,6 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) error {
 	}
 	b.ui.Show("  measuring the straightforward computation …")
 	key, err := r.sharedKey(ctx)
-	if err != nil {
-		return err
-	}
-	in, err := b.datasets[len(b.datasets)-1].input()
 	if err != nil {
 		return err
 	}
@@ -137,17 +134,8 @@ func (b *bench) generateKeys(ctx context.Context, r runner) error {
 }
 
 // propagate propagates the scores of a dataset, and checks them.
-func (b *bench) propagate(ctx context.Context, r runner, data dataset) error {
-	in, err := data.input()
-	if err != nil {
-		return err
-	}
-	if b.dir != "" {
-		if err := data.write(filepath.Join(b.dir, data.session, "data")); err != nil {
-			return err
-		}
-	}
-	m, err := r.propagate(ctx, data.session, in)
+func (b *bench) propagate(ctx context.Context, r runner, session string, in *folders.Input) error {
+	m, err := r.propagate(ctx, session, in)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func TestPhases(t *testing.T) {
 			t.Errorf("%s is in the phase %q", c.Name, c.Phase)
 		}
 	}
-	in, err := p.datasets[0].input()
+	in, err := p.datasets[0].input("")
 	if err != nil {
 		t.Fatal(err)
 	}

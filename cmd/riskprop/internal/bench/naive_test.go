@@ -22,7 +22,7 @@ func TestNaive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in, err := p.datasets[0].input()
+	in, err := p.datasets[0].input("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestNaive(t *testing.T) {
 
 // TestEstimate: the estimate follows from the size of the propagation.
 func TestEstimate(t *testing.T) {
-	in, err := dataset{Config: exampledata.Config{Banks: 3, Accounts: 30, Transactions: 50, Periods: 1, Seed: 3}}.input()
+	in, err := dataset{Config: exampledata.Config{Banks: 3, Accounts: 30, Transactions: 50, Periods: 1, Seed: 3}}.input("")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -116,22 +118,16 @@ type dataset struct {
 	exampledata.Config
 }
 
-// input makes the data. They are the same every time.
-func (d dataset) input() (*folders.Input, error) {
+// input makes the data, always the same, and writes them below dir unless it is empty.
+func (d dataset) input(dir string) (*folders.Input, error) {
 	banks, err := exampledata.Random(d.Config)
+	if err == nil && dir != "" {
+		err = folders.Write(filepath.Join(dir, d.session, "data"), banks)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return folders.New("random data", "random", banks, config.Parameters{}.Rules())
-}
-
-// write writes the data into a folder.
-func (d dataset) write(dir string) error {
-	banks, err := exampledata.Random(d.Config)
-	if err != nil {
-		return err
-	}
-	return folders.Write(dir, banks)
 }
 
 // plan checks everything that can be checked before the work begins.
@@ -150,10 +146,6 @@ func (o *Options) plan() (*plan, error) {
 	if o.Scale != nil {
 		p.datasets = p.datasets[1:] // the first one was the proportion only
 	}
-	smallest, err := dataset{Config: exampledata.Config{Banks: o.Banks, Accounts: o.Banks, Periods: 1}}.input()
-	if err != nil {
-		return nil, err
-	}
 	model := param.Model{Iterations: o.Iterations}
 	if err := model.Delta.UnmarshalText([]byte(delta)); err != nil {
 		return nil, err
@@ -163,7 +155,8 @@ func (o *Options) plan() (*plan, error) {
 		return nil, err
 	}
 	parameters.KeyBits = int(o.KeyBits)
-	p.banks, p.quota, p.terms = smallest.Banks(), o.quota(p.datasets), &terms{Delta: parameters.Delta}
+	p.banks = slices.Sorted(slices.Values(exampledata.BankNames(o.Banks)))
+	p.quota, p.terms = o.quota(p.datasets), &terms{Delta: parameters.Delta}
 	if p.terms.Keygen, err = parameters.Keygen(o.Banks); err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"slices"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"riskprop/cmd/riskprop/internal/usage"
 	"riskprop/party/analysis"
 	"riskprop/party/client"
-	"riskprop/party/config"
 	"riskprop/party/plain"
 	"riskprop/party/riskprop"
 )
@@ -105,26 +103,20 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 
 // sharedKey reads the share of every bank from the log.
 func (r *processes) sharedKey(ctx context.Context) (*sharedKey, error) {
-	silent := ui.New(io.Discard, io.Discard, func(error) {})
 	key := new(sharedKey)
 	for _, bank := range r.cluster.Banks {
-		share, err := r.keyShare(ctx, silent, bank)
+		c, err := client.Load(ctx, r.cluster.Path(r.key, bank+".yaml"), client.Hooks{Logger: r.logger})
+		if err != nil {
+			return nil, err
+		}
+		share, err := c.ReadKeyShare(ctx, r.key)
+		c.Wipe()
 		if err != nil {
 			return nil, err
 		}
 		key.Key, key.shares = share.Key, append(key.shares, share.Share)
 	}
 	return key, nil
-}
-
-// keyShare reads the share of one bank from the log.
-func (r *processes) keyShare(ctx context.Context, u *ui.UI, bank string) (config.KeyShare, error) {
-	c, err := client.Load(ctx, r.cluster.Path(r.key, bank+".yaml"), u.Hooks(r.logger))
-	if err != nil {
-		return config.KeyShare{}, err
-	}
-	defer c.Wipe()
-	return c.ReadKeyShare(ctx, r.key)
 }
 
 func (r *processes) stop() *serverUsage {

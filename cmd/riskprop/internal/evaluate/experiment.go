@@ -12,8 +12,8 @@ import (
 
 // Case is one way to rank the accounts of a world.
 type Case struct {
-	World string
-	View  View
+	World string `json:"world,omitempty"`
+	View  View   `json:"view"`
 	Setting
 }
 
@@ -30,10 +30,11 @@ const (
 
 // Setting is what the members of a session agree on.
 type Setting struct {
-	Rules               string // a name in rules
-	Delta               float64
-	Iterations, Periods int
-	MinSources          int // see [ledger.Sources.Withheld]
+	Rules      string  `json:"rules"` // a name in rules
+	Delta      float64 `json:"delta"`
+	Iterations int     `json:"iterations"`
+	Periods    int     `json:"periods"`
+	MinSources int     `json:"min_sources"` // see [ledger.Sources.Withheld]
 }
 
 // The names of rules.

@@ -27,18 +27,12 @@ type report struct {
 
 // figure has the quality of one case, in percent.
 type figure struct {
-	World      string   `json:"world,omitempty"`
-	View       View     `json:"view"`
-	Rules      string   `json:"rules"`
-	Delta      float64  `json:"delta"`
-	Iterations int      `json:"iterations"`
-	Periods    int      `json:"periods"`
-	MinSources int      `json:"min_sources"`
-	Precision  Estimate `json:"precision_at_20_percent_recall"`
-	Average    Estimate `json:"average_precision"`
-	First      Estimate `json:"recall_in_first_100"`
-	Layers     Estimate `json:"layers_in_first_100"`
-	Withheld   Estimate `json:"accounts_withheld"`
+	Case
+	Precision Estimate `json:"precision_at_20_percent_recall"`
+	Average   Estimate `json:"average_precision"`
+	First     Estimate `json:"recall_in_first_100"`
+	Layers    Estimate `json:"layers_in_first_100"`
+	Withheld  Estimate `json:"accounts_withheld"`
 }
 
 // values returns one measure of all samples.
@@ -63,7 +57,7 @@ func (r *report) list() {
 			for measure := range e {
 				e[measure] = estimate(values(r.samples[c], measure))
 			}
-			f := figure{c.World, c.View, c.Rules, c.Delta, c.Iterations, c.Periods, c.MinSources, e[Precision], e[Average], e[First], e[Layers], e[Withheld]}
+			f := figure{c, e[Precision], e[Average], e[First], e[Layers], e[Withheld]}
 			if r.Data != "" {
 				f.World, f.Periods = "", r.periods
 			}
