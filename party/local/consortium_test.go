@@ -5,7 +5,10 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/rs/zerolog"
 
 	"riskprop/bus"
 	"riskprop/bus/mem"
@@ -185,4 +188,24 @@ func TestStopping(t *testing.T) {
 	if ctx.Err() == nil {
 		t.Error("no round began")
 	}
+}
+
+// What the server logs while it shuts down is about a store that is being removed.
+func TestCloseIsSilent(t *testing.T) {
+	var lines atomic.Int32
+	c, err := Start(t.Context(), banks, client.Hooks{Logger: zerolog.New(counter{&lines}).Level(zerolog.InfoLevel)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := lines.Load()
+	if err := c.Close(); err != nil || before == 0 || lines.Load() != before {
+		t.Errorf("%d lines before, %d after: %v", before, lines.Load(), err)
+	}
+}
+
+type counter struct{ lines *atomic.Int32 }
+
+func (c counter) Write(p []byte) (int, error) {
+	c.lines.Add(1)
+	return len(p), nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 
 	"github.com/rs/zerolog"
 
@@ -18,10 +19,11 @@ import (
 
 // logServer is the log's server, in this process, with its store in a temporary folder.
 type logServer struct {
-	dir     string
-	server  *natsserver.Server
-	logger  zerolog.Logger
-	closers []func()
+	dir      string
+	server   *natsserver.Server
+	logger   zerolog.Logger
+	closers  []func()
+	stopping atomic.Bool
 }
 
 // startServer starts a server and creates the log of some banks. The caller stops it.
@@ -30,8 +32,13 @@ func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*l
 	if err != nil {
 		return nil, fmt.Errorf("make a folder for the log: %w", err)
 	}
-	s := &logServer{dir: dir, logger: logger}
-	if s.server, err = natsserver.Start(natsserver.Config{StoreDir: dir, Name: "riskprop", Logger: logger}); err != nil {
+	s := &logServer{dir: dir}
+	s.logger = logger.Hook(zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
+		if s.stopping.Load() {
+			e.Discard() // a stream that closes while it copies heads warns, but the store is removed anyway
+		}
+	}))
+	if s.server, err = natsserver.Start(natsserver.Config{StoreDir: dir, Name: "riskprop", Logger: s.logger}); err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}
 	if err := s.createLog(ctx, banks); err != nil {
@@ -67,6 +74,7 @@ func (s *logServer) asyncError(name string) func(error) {
 
 // Stop closes the connections, stops the server and removes the store.
 func (s *logServer) Stop() error {
+	s.stopping.Store(true)
 	for _, closeConnection := range s.closers {
 		closeConnection()
 	}
