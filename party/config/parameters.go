@@ -55,6 +55,9 @@ func (p Parameters) Rules() ledger.Rules {
 // Keygen returns the manifest of a key generation among a number of banks, without the roster.
 func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 	m := defaultKeygen()
+	if banks < schema.MinMembers || banks > schema.MaxMembers {
+		return m, fmt.Errorf("there are %d banks, but a consortium has %d to %d", banks, schema.MinMembers, schema.MaxMembers)
+	}
 	bits, threshold := cmp.Or(p.KeyBits, DefaultKeyBits), cmp.Or(p.Threshold, (banks-1)/2)
 	if m.KeyBits, m.Threshold = uint32(bits), uint32(threshold); int(m.KeyBits) != bits || int(m.Threshold) != threshold {
 		return m, fmt.Errorf("key bits %d or threshold %d: this is out of range", bits, threshold)

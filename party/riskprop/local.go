@@ -33,6 +33,10 @@ type Local struct {
 	// Plaintext computes the same scores without encryption, on the pooled data.
 	Plaintext bool
 
+	// Loaded is called with the ledgers, sorted by bank, when everything is checked and before the
+	// work begins. An error ends the run. It may be nil.
+	Loaded func([]*ledger.Ledger) error
+
 	Hooks Hooks
 }
 
@@ -69,7 +73,7 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 		l.Hooks.Notify(Activity, "computing in the clear")
 		results = plain.Propagate(r.ledgers, l.Parameters.Deltas(), int(r.propagate.Periods))
 	} else if results, err = r.encrypted(ctx); err != nil {
-		return nil, err
+		return nil, withCause(ctx, err)
 	}
 	r.outcome.Results = make(map[string]*analysis.Result)
 	for i, bank := range r.banks {
@@ -88,9 +92,6 @@ func (r *localRun) prepare() (err error) {
 	if r.Plaintext && r.Evidence != "" {
 		return errors.New("a run in plaintext leaves no evidence: leave out one of the two")
 	}
-	if n := len(r.banks); n < schema.MinMembers || n > schema.MaxMembers {
-		return fmt.Errorf("there are %d banks, but a consortium has %d to %d", n, schema.MinMembers, schema.MaxMembers)
-	}
 	if err := disk.CheckNew(r.Evidence); err != nil {
 		return err
 	}
@@ -105,8 +106,10 @@ func (r *localRun) prepare() (err error) {
 		}
 		r.ledgers, periods = append(r.ledgers, l), max(periods, l.Periods())
 	}
-	r.propagate, err = r.Parameters.Propagate(periods)
-	return err
+	if r.propagate, err = r.Parameters.Propagate(periods); err != nil || r.Loaded == nil {
+		return err
+	}
+	return r.Loaded(r.ledgers)
 }
 
 // read reads a bank's data and labels, and reports what is odd in them.
@@ -114,6 +117,7 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 	if err := schema.ValidateName(bank); err != nil {
 		return nil, err
 	}
+	r.Hooks.Notify(Activity, "reading the data of %s", bank)
 	data := r.Banks[bank]
 	if data == nil {
 		return nil, fmt.Errorf("%s has no data", bank)
@@ -130,7 +134,10 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 	if labels := r.labels[bank]; labels.ByID != nil {
 		r.Hooks.Notify(Remark, "%s", labels.Summary)
 	}
-	for _, w := range slices.Concat(l.Warnings, r.labels[bank].Warnings) {
+	for _, w := range r.labels[bank].Warnings {
+		r.Hooks.Notify(Warning, "%s", w)
+	}
+	for _, w := range l.Warnings {
 		r.Hooks.Notify(Warning, "%s: %s", bank, w)
 	}
 	return l, nil

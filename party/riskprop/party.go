@@ -66,7 +66,7 @@ func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	}
 	defer r.Wipe()
 	begun := time.Now()
-	err = r.connectAndRun(ctx)
+	err = withCause(ctx, r.connectAndRun(ctx))
 	r.conclude(begun, err)
 	return &r.outcome, err
 }

@@ -19,6 +19,7 @@ package riskprop
 
 import (
 	"context"
+	"errors"
 
 	"riskprop/party/audit"
 	"riskprop/party/client"
@@ -49,10 +50,21 @@ type AuditOptions = audit.Options
 
 // Audit replays sessions from evidence files or from the log, and verifies them. If verification
 // fails, the error wraps [ErrRefuted], and there is a report that says why, unless a file is damaged.
-func Audit(ctx context.Context, o AuditOptions) (*audit.Report, error) { return audit.Verify(ctx, o) }
+func Audit(ctx context.Context, o AuditOptions) (*audit.Report, error) {
+	report, err := audit.Verify(ctx, o)
+	return report, withCause(ctx, err)
+}
 
 // ErrRefuted is wrapped when evidence fails verification.
 var ErrRefuted = audit.ErrRefuted
 
 // ErrLate is wrapped when a party first comes to a session after its deadline.
 var ErrLate = node.ErrLate
+
+// withCause replaces the error of a call that has noticed the end of ctx, but not returned its cause.
+func withCause(ctx context.Context, err error) error {
+	if cause := context.Cause(ctx); cause != nil && errors.Is(err, ctx.Err()) && !errors.Is(err, cause) {
+		return cause
+	}
+	return err
+}

@@ -20,6 +20,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
+	"riskprop/party/riskprop"
 	"riskprop/schema"
 )
 
@@ -29,73 +30,76 @@ type Input struct {
 	Ledgers []*ledger.Ledger // sorted by bank
 }
 
-// Read reads the banks' folders in dir, or the built-in example if dir is empty.
-func Read(dir string, rules ledger.Rules) (*Input, error) {
+// Banks are the data of several banks, not yet read.
+type Banks map[string]riskprop.Data
+
+// Find returns the banks' folders in dir, or the built-in example if dir is empty, and what people
+// call them. It ignores hidden folders and files.
+func Find(dir string) (string, Banks, error) {
 	if dir == "" {
-		return New("the built-in example", "exampledata", exampledata.Folders(), rules)
+		return "the built-in example", generated("exampledata", exampledata.Folders()), nil
 	}
-	folders, err := readFolders(dir)
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return "", nil, fmt.Errorf("read the data folder: %w", err)
+	}
+	banks := make(Banks)
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		info, err := os.Stat(path) // follows a symbolic link
+		if strings.HasPrefix(entry.Name(), ".") || errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+			continue
+		}
+		if err != nil {
+			return "", nil, fmt.Errorf("read the data folder: %w", err)
+		}
+		if _, err := Name(path); err != nil {
+			return "", nil, err
+		}
+		banks[entry.Name()] = riskprop.Dir(path)
+	}
+	if n := len(banks); n < schema.MinMembers || n > schema.MaxMembers {
+		return "", nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
+			dir, n, cmp.Or(strings.Join(slices.Sorted(maps.Keys(banks)), ", "), "no folder"), schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
+	}
+	return dir, banks, nil
+}
+
+// Read reads what [Find] returns.
+func Read(dir string, rules ledger.Rules) (*Input, error) {
+	name, banks, err := Find(dir)
 	if err != nil {
 		return nil, err
 	}
-	return parse(dir, folders, rules)
+	return banks.read(name, rules)
 }
 
 // New returns the input for some folders. Errors name files in root.
 func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*Input, error) {
-	byBank := make(map[string]ledger.Files)
+	return generated(root, folders).read(name, rules)
+}
+
+func generated(root string, folders []exampledata.Folder) Banks {
+	banks := make(Banks)
 	for _, f := range folders {
-		byBank[f.Bank] = ledger.Files{
+		banks[f.Bank] = ledger.Files{
 			Accounts:     ledger.File{Name: filepath.Join(root, f.Bank, config.AccountsFile), Data: f.Accounts},
 			Transactions: ledger.File{Name: filepath.Join(root, f.Bank, config.TransactionsFile), Data: f.Transactions},
 		}
 	}
-	return parse(name, byBank, rules)
+	return banks
 }
 
-// parse reads the files of every bank.
-func parse(name string, folders map[string]ledger.Files, rules ledger.Rules) (*Input, error) {
-	banks := slices.Sorted(maps.Keys(folders))
-	if len(banks) < schema.MinMembers || len(banks) > schema.MaxMembers {
-		return nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
-			name, len(banks), cmp.Or(strings.Join(banks, ", "), "no folder"), schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
-	}
-	in := &Input{Name: name}
+func (b Banks) read(name string, rules ledger.Rules) (*Input, error) {
+	in, banks := &Input{Name: name}, slices.Sorted(maps.Keys(b))
 	for _, bank := range banks {
-		l, err := folders[bank].Read(rules, bank, banks)
+		l, err := b[bank].Read(rules, bank, banks)
 		if err != nil {
 			return nil, err
 		}
 		in.Ledgers = append(in.Ledgers, l)
 	}
 	return in, nil
-}
-
-// readFolders reads the folder of every bank in dir. It ignores hidden folders and files.
-func readFolders(dir string) (map[string]ledger.Files, error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, fmt.Errorf("read the data folder: %w", err)
-	}
-	folders := make(map[string]ledger.Files)
-	for _, entry := range entries {
-		bank := entry.Name()
-		path := filepath.Join(dir, bank)
-		info, err := os.Stat(path) // follows a symbolic link
-		if strings.HasPrefix(bank, ".") || errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read the data folder: %w", err)
-		}
-		if _, err := Name(path); err != nil {
-			return nil, err
-		}
-		if folders[bank], err = config.ReadBank(path); err != nil {
-			return nil, err
-		}
-	}
-	return folders, nil
 }
 
 // Name returns the name of the bank that a folder belongs to.

@@ -4,7 +4,6 @@ package local
 import (
 	"cmp"
 	"context"
-	"path/filepath"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -17,6 +16,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/riskprop"
+	"riskprop/schema"
 )
 
 // DemoOptions are those of the command demo.
@@ -55,20 +55,27 @@ func (o PlainOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 
 func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data string, out disk.Output) error {
 	start := time.Now()
-	u.Show("  reading the data …")
-	in, labels, report, err := o.prepare(&job, data, out)
+	in := new(folders.Input)
+	var err error
+	if in.Name, job.Banks, err = folders.Find(data); err != nil {
+		return err
+	}
+	key, err := o.setParameters(&job)
 	if err != nil {
 		return err
 	}
-	for _, bank := range in.Banks() {
-		u.Labels(labels[bank])
+	job.Loaded = func(ledgers []*ledger.Ledger) error {
+		in.Ledgers = ledgers
+		var paths []string
+		for _, bank := range in.Banks() {
+			paths = append(paths, analysis.JointPaths(bank)...)
+		}
+		if err := out.Check(paths...); err != nil {
+			return err
+		}
+		showInput(u, in, job.Plaintext)
+		return nil
 	}
-	if job.Plaintext {
-		u.Say("Risk of %d banks in %s, propagated in the clear on their pooled data.\n", len(in.Ledgers), in.Name)
-	} else {
-		u.Say("%d banks propagate risk through %s; none of them shows its data to another.\n", len(in.Ledgers), in.Name)
-	}
-	showInput(u, in)
 	outcome, err := job.Run(ctx)
 	if err != nil {
 		return err
@@ -76,11 +83,15 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	if job.Evidence != "" {
 		u.Say("Wrote %s: check it with riskprop audit --file %s", job.Evidence, job.Evidence)
 	}
+	report := &Report{
+		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold, Accounts: in.Accounts(), Transactions: in.Edges(),
+		Periods: in.Periods(), Iterations: len(job.Parameters.Delta), Matching: make(map[string][]analysis.Match),
+		BytesWritten: outcome.BytesWritten, Keygen: outcome.Search,
+	}
 	var files []disk.File
 	for _, bank := range in.Banks() {
-		result := outcome.Results[bank]
-		result.Labels, report.Matching[bank] = labels[bank].ByID, result.Run.Matching
-		files = append(files, result.Files(bank)...)
+		report.Matching[bank] = outcome.Results[bank].Run.Matching
+		files = append(files, outcome.Results[bank].Files(bank)...)
 	}
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -96,49 +107,19 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		report.MaxError = new(in.LargestError(job.Parameters.Deltas(), scoresOf(in, outcome)))
 		u.Say("Largest error against the plain computation on pooled data (only possible because this is example data): %.1e", *report.MaxError)
 	}
-	report.BytesWritten, report.Keygen = outcome.BytesWritten, outcome.Search
 	report.Seconds = Seconds{outcome.Keygen.Seconds(), outcome.Propagate.Seconds(), outcome.Open.Seconds(), time.Since(start).Seconds()}
 	return u.Report(report)
 }
 
-// prepare reads the data into the job, and checks everything that can be checked before a word is
-// said of the run. The report has what is known by then.
-func (o Shared) prepare(job *riskprop.Local, data string, out disk.Output) (*folders.Input, map[string]ledger.Labels, *Report, error) {
-	p, err := o.Parameters()
-	if err = cmp.Or(disk.CheckNew(job.Evidence), err); err != nil {
-		return nil, nil, nil, err
+// setParameters passes the flags to a job. It checks those of the key itself, since a 0 would select
+// the library's default.
+func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, err error) {
+	if job.Parameters, err = o.Parameters(); err == nil {
+		key, err = job.Parameters.Keygen(len(job.Banks))
 	}
-	in, err := folders.Read(data, p.Rules())
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	key, _ := p.Keygen(len(in.Ledgers)) // the flags are checked on it, since in p a 0 selects the default
 	if key.KeyBits = o.KeyBits; o.Threshold != nil {
 		key.Threshold = *o.Threshold
 	}
-	p.KeyBits, p.Threshold = int(key.KeyBits), int(key.Threshold)
-	_, err = p.Propagate(in.Periods())
-	if err = cmp.Or(key.Validate(len(in.Ledgers)), err); err != nil {
-		return nil, nil, nil, err
-	}
-	job.Parameters, job.Banks = p, make(map[string]riskprop.Data)
-	labels := make(map[string]ledger.Labels)
-	var paths []string
-	for _, l := range in.Ledgers {
-		if data != "" {
-			if labels[l.Bank], err = analysis.ReadLabels(filepath.Join(data, l.Bank), l); err != nil {
-				return nil, nil, nil, err
-			}
-		}
-		job.Banks[l.Bank], paths = parsed{l}, append(paths, analysis.JointPaths(l.Bank)...)
-	}
-	return in, labels, &Report{
-		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold, Accounts: in.Accounts(), Transactions: in.Edges(),
-		Periods: in.Periods(), Iterations: len(p.Delta), Matching: make(map[string][]analysis.Match),
-	}, out.Check(paths...)
+	job.Parameters.KeyBits, job.Parameters.Threshold = int(key.KeyBits), int(key.Threshold)
+	return key, cmp.Or(err, key.Validate(len(job.Banks)))
 }
-
-// parsed is data that were read with the job's rules already.
-type parsed struct{ ledger *ledger.Ledger }
-
-func (p parsed) Read(ledger.Rules, string, []string) (*ledger.Ledger, error) { return p.ledger, nil }

@@ -45,7 +45,12 @@ type Seconds struct {
 }
 
 // showInput shows how much data the banks have.
-func showInput(u *ui.UI, in *folders.Input) {
+func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
+	if plaintext {
+		u.Say("Risk of %d banks in %s, propagated in the clear on their pooled data.\n", len(in.Ledgers), in.Name)
+	} else {
+		u.Say("%d banks propagate risk through %s; none of them shows its data to another.\n", len(in.Ledgers), in.Name)
+	}
 	t := new(human.Table)
 	t.Add("bank", "accounts", "transactions")
 	for _, l := range in.Ledgers {
