@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"riskprop/bus"
+	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/human"
+	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -60,6 +62,9 @@ func (r *run) rehearse(ctx context.Context, log bus.Log) error {
 	}
 	manifest, err := r.manifest(ctx, log)
 	if err != nil {
+		return err
+	}
+	if err := r.checkWatermark(ctx, log); err != nil {
 		return err
 	}
 	slot, note, err := client.Note(r.Identity, r.roster(), client.NoteSession(), readyFor(r.session.ID)+outline(manifest))
@@ -113,10 +118,27 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 		} else {
 			return nil
 		}
-		others[event.Slot.From] = said
+		if !others[event.Slot.From].began {
+			others[event.Slot.From] = said
+		}
 		return nil
 	})
-	return others, err
+	if err != nil {
+		return nil, err
+	}
+	for name, said := range others {
+		if !said.began {
+			continue
+		}
+		signed, err := session.SignedBy(ctx, log, party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}, name)
+		if err != nil {
+			return nil, fmt.Errorf("%s has written in %s, but no manifest of it can be read (%v): "+
+				"if riskprop status shows that the session has ended, agree on one with another name", name, r.session.ID, err)
+		}
+		said.outline = outline(signed.Fields())
+		others[name] = said
+	}
+	return others, nil
 }
 
 // compare says which members are ready, and returns an error if the file of one of them differs.
@@ -130,7 +152,7 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 		case !known:
 			r.Notify(Info, "  %-12s has not said whether it is ready: riskprop party --dry-run does that", name)
 			continue
-		case said.began:
+		case said.began && comparable && len(names) == 0:
 			text = "has begun the session"
 		case !comparable:
 			text = "runs another version of riskprop, so that the files cannot be compared"

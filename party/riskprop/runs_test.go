@@ -2,6 +2,7 @@ package riskprop
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
@@ -10,6 +11,8 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/client"
 )
 
 // TestLimitedRuns: with max_runs, sessions that cover the same data do not begin once so many have
@@ -117,4 +120,73 @@ func TestRunsOnADamagedLog(t *testing.T) {
 			t.Errorf("%s has begun another session: %v", name, a.err)
 		}
 	}
+}
+
+// A dry run compares the file with what a member has signed who has begun the session already.
+func TestDryRunAfterAPeerHasBegun(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.succeed(t, "run.yaml")
+	b.edit(t, "run.yaml", "other.yaml", "min_sources: 2")
+	for session, passes := range map[string]bool{"run.yaml": true, "other.yaml": false} {
+		if err := b.dryRun(t, session); (err == nil) != passes || !passes && party.VerdictOf(err).Ended() {
+			t.Errorf("%s: %v", session, err)
+		}
+	}
+}
+
+// A member that has signed an abort in place of a manifest has ended the session.
+func TestDryRunAfterAnAbort(t *testing.T) {
+	b := newBanks(t)
+	bob, err := b.open(t.Context(), "bob", "keys.yaml", Hooks{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	slot, abort, err := client.Note(bob.Identity, bob.roster(), "keys", "no")
+	if err == nil {
+		err = b.store.Open(nil).Append(t.Context(), slot.Subject(), abort)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := b.dryRun(t, "keys.yaml"); err == nil || party.VerdictOf(err).Ended() {
+		t.Error(err)
+	}
+}
+
+// A party says at once that its log seems rolled back, and a dry run fails on such a log.
+func TestRollbackIsReportedEarly(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	if err := b.dryRun(t, "keys.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	b.setBack(t, 0)
+	if err := b.dryRun(t, "keys.yaml"); err == nil {
+		t.Error("the dry run passes")
+	}
+	warned := errors.New("warned")
+	ctx, cancel := context.WithCancelCause(t.Context())
+	a := b.one(ctx, "alice", "keys.yaml", func(r *run) {
+		r.Progress = func(e Event) {
+			if e.Kind == Warning && strings.Contains(e.Text, ".watermark") {
+				cancel(warned)
+			}
+		}
+	})
+	if !errors.Is(a.err, warned) {
+		t.Error(a.err)
+	}
+}
+
+func (b *banks) dryRun(t *testing.T, session string) error {
+	t.Helper()
+	r, err := b.open(t.Context(), "alice", session, Hooks{})
+	if err == nil {
+		err = r.prepare()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.rehearse(t.Context(), b.store.Open(nil))
 }

@@ -13,6 +13,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/disk"
 	"riskprop/party"
+	"riskprop/party/node"
 	"riskprop/schema"
 )
 
@@ -91,7 +92,7 @@ var errEarlier = errors.New("the log ends too early")
 // Tail reads on while the log does not have all heads of the round before the one in the file.
 func (w *watermark) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
 	there := make(map[string]bool) // who has sent a head in that round
-	for begun := time.Now(); ; {
+	for begun, warned := time.Now(), false; ; warned = true {
 		err := w.Log.Tail(ctx, after, filter, func(r bus.Record) error {
 			after = r.Seq
 			if slot, err := schema.ParseSubject(r.Subject); err == nil && slot.Round == w.before.round-1 && slot.Page == 0 {
@@ -107,12 +108,39 @@ func (w *watermark) Tail(ctx context.Context, after uint64, filter string, recor
 		if !errors.Is(err, errEarlier) {
 			return err
 		}
+		if !warned {
+			w.member.Notify(Warning, "%s: waiting up to a minute for the servers to catch up", w.lacking())
+		}
 		select {
 		case <-time.After(setBackPause):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+}
+
+// lacking says that the log lacks what the file remembers.
+func (w *watermark) lacking() string {
+	return fmt.Sprintf("the log ends before round %d, in which this party has written (%s), so it may have been rolled back",
+		w.before.round, w.output.Path(w.name))
+}
+
+// checkWatermark returns an error if a party that started now would find another log, or would have
+// to wait for one that seems rolled back.
+func (r *run) checkWatermark(ctx context.Context, log bus.Log) error {
+	w, err := r.newWatermark(log, nil)
+	if err != nil || w.before.round <= 0 {
+		return err
+	}
+	for _, name := range r.roster().Names() {
+		head := schema.Slot{Session: r.session.ID, Proto: r.session.Kind, Round: w.before.round - 1, To: schema.All, From: name, Part: schema.HeadPart}
+		if _, err := node.ReadHead(ctx, log, r.roster(), head); errors.Is(err, bus.ErrNone) {
+			return fmt.Errorf("%s: have the log restored, or begin a session with another name", w.lacking())
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // setBack says that the log is not the one that a party has written to. The party treats it like one that
@@ -131,7 +159,7 @@ func (w *watermark) advance() error {
 		now.round, now.transcript = w.machine.Position()
 	}
 	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
-		return setBack(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: it was lost or set back, "+
+		return setBack(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: it was lost or rolled back, "+
 			"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
 			w.machine.Self(), w.before.round, now.round, w.output.Path(w.name)))
 	}
