@@ -30,7 +30,8 @@ func TestInitFiles(t *testing.T) {
 	}
 }
 
-// The configuration of every role is valid as it is written, also for names that YAML could misread.
+// The configuration of every role is valid as it is written, also for names that YAML could
+// misread.
 func TestInitConfiguration(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("phrase", []byte("a secret passphrase\n"), 0o600); err != nil {

@@ -40,7 +40,7 @@ func TestStatusOverAServer(t *testing.T) {
 	}
 	c.Configure("bob", "identity: charlie/identity.yaml")
 	for _, refused := range [][3]string{
-		{"oscar", "run.yaml", "the operator oscar cannot read sessions"},
+		{"oscar", "run.yaml", "oscar is the operator, which cannot read sessions"},
 		{"alice", "missing.yaml", "missing.yaml"},
 		{"bob", "run.yaml", "holds the identity of charlie"},
 	} {

@@ -58,8 +58,8 @@ func (p Match) Shares() string {
 // UnmatchedFile is that of the list of edges to reconcile. It names accounts of other banks.
 const UnmatchedFile = "unmatched.csv"
 
-// Unmatched returns unmatched.csv in a folder: the bank's edges that the peer does not list, or lists
-// with another amount. Edges that only the peer lists are in the peer's file.
+// Unmatched returns unmatched.csv in a folder: the bank's edges that the peer does not list, or
+// lists with another amount. Edges that only the peer lists are in the peer's file.
 func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	reasons := map[ledger.Status]string{ledger.Unlisted: "only_here", ledger.AmountDiffers: "amounts_differ"}
 	effects := map[ledger.Effect]string{ledger.Ignored: "ignored", ledger.Counted: "counted", ledger.Unconfirmed: "unconfirmed"}

@@ -61,7 +61,7 @@ func (s *Session) described() []string {
 		signers = "at least one member"
 	}
 	list := []string{text, fmt.Sprintf("Parameters, signed by %s: %s.", signers, strings.Join(parameters, ", ")),
-		"Programs, as they say themselves: " + strings.Join(programs, ", ") + "."}
+		"Software versions, self-reported: " + strings.Join(programs, ", ") + "."}
 	if s.Key != "" {
 		list = append(list, fmt.Sprintf("Key: %d bits, id %s.", s.KeyBits, s.Key))
 	}
@@ -80,7 +80,7 @@ func (s *Session) intact() []string {
 	}
 	list := append([]string{text}, s.findings()...)
 	if s.History != "" {
-		list = append(list, "History of "+s.Session+", to be compared with other copies: "+s.History+".")
+		list = append(list, "Transcript hash of "+s.Session+", to be compared with other copies: "+s.History+".")
 	}
 	return list
 }

@@ -9,8 +9,9 @@
 //   - With a member's identity, or with the keys of one session that the member has granted, the member's
 //     party runs again on a [witness], which compares everything that it sends with what it sent then.
 //
-// [Verify] reads a log or files, [Export] writes such a file, [Compare] compares two, [List] lists the
-// sessions of a log, and [Grant] derives the keys for a supervisor. None of them prints anything.
+// [Verify] reads a log or files, [Export] writes such a file, [Compare] compares two, [List] lists
+// the sessions of a log, and [Grant] derives the keys for a supervisor. None of them prints
+// anything.
 //
 // # What is verified
 //
@@ -57,6 +58,9 @@ type Options struct {
 	Consortium string   // public file to compare the evidence's keys with; empty: that of Config
 	IgnoreLag  []string // members whose latest heads the log need not deliver
 
+	// Agreed is a session file that the signed parameters must match. It may be nil.
+	Agreed *config.Session
+
 	As     string // member whose side is replayed, with its identity from Config
 	Grant  string // file with which a member's side is replayed, in place of As; see Hooks.Passphrase
 	Data   string // folder with that member's data; empty: that of Config
@@ -100,8 +104,9 @@ func (o Options) Validate() error {
 	return nil
 }
 
-// Verify audits sessions. If verification fails, the error wraps [ErrRefuted]; if a session on a log
-// has yet to end, it is [ErrUnfinished]. In both cases there is a report, unless a file is damaged.
+// Verify audits sessions. If verification fails, the error wraps [ErrRefuted]; if a session on a
+// log has yet to end, it is [ErrUnfinished]. In both cases there is a report, unless a file is
+// damaged.
 func Verify(ctx context.Context, o Options) (*Report, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
@@ -135,8 +140,8 @@ func (r *Report) err() error {
 	return ErrRefuted
 }
 
-// audit is what all operations of this package have in common: where sessions are, and whose side is
-// replayed.
+// audit is what all operations of this package have in common: where sessions are, and whose side
+// is replayed.
 type audit struct {
 	Options
 	client      *client.Client // nil unless an identity is needed
@@ -187,6 +192,9 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 			return nil, err
 		}
 		for _, session := range sessions {
+			if err := a.checkAgreed(s, session); err != nil {
+				return nil, err
+			}
 			if i := slices.IndexFunc(r.Sessions, func(one *Session) bool { return one.Session == session.ID && one.Protocol == session.Proto }); i >= 0 {
 				if err := a.checkCopy(ctx, r.Sessions[i], s, session.Session); err != nil {
 					return nil, err
@@ -212,6 +220,18 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 	}
 	r.conclude()
 	return r, nil
+}
+
+// checkAgreed returns an error if a session is not the one that its file describes.
+func (a *audit) checkAgreed(s *source, signed *session.Description) error {
+	if a.Agreed == nil || a.Agreed.ID != signed.ID || a.Agreed.Kind != signed.Proto {
+		return nil
+	}
+	if names := a.Agreed.Differences(s.consortium, signed.Fields()); names != nil {
+		return fmt.Errorf("the session's file differs in %s from what the members have signed: "+
+			"to audit the session all the same, name it by its id, %s", human.List(names), signed.ID)
+	}
+	return nil
 }
 
 func errNoSession(id, source string) error {

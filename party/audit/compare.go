@@ -171,7 +171,7 @@ func difference(ctx context.Context, a, b *source, session party.Session, inA, i
 		return text
 	}
 	slot, _ := schema.ParseSubject(inA.subject)
-	return text + fmt.Sprintf(" %s has signed both: either it has told different things, or the log was set back and it began anew.", slot.From)
+	return text + fmt.Sprintf(" %s has signed both: either it has told different things, or the log was rolled back and it began anew.", slot.From)
 }
 
 // heads returns the heads of a session, in the log's order.

@@ -86,7 +86,7 @@ func (r *Report) comparisons() []digest {
 		if s.Key != "" && !slices.Contains(list, key) {
 			list = append(list, key)
 		}
-		list = append(list, digest{"History of " + s.Session, s.History,
+		list = append(list, digest{"Transcript hash of " + s.Session, s.History,
 			"Every complete copy of the log gives the same, whoever has it."})
 	}
 	return list

@@ -124,7 +124,8 @@ func TestBrowser(t *testing.T) {
 	}
 }
 
-// What a supervisor has asked is answered above the details: in the headline, and among what was audited.
+// What a supervisor has asked is answered above the details: in the headline, and among what was
+// audited.
 func TestPageNamesTheScores(t *testing.T) {
 	r := sampleReport(4, "")
 	plain := r.headline()

@@ -56,7 +56,7 @@ func (r *Report) notes() []string {
 	}
 	for _, s := range r.Sessions {
 		if s.History != "" {
-			list = append(list, fmt.Sprintf("History of %s: %s", s.Session, s.History))
+			list = append(list, fmt.Sprintf("Transcript hash of %s: %s", s.Session, s.History))
 		}
 	}
 	return append(list, "Consortium: "+r.Consortium.Fingerprint, "With --all, this answers all questions of an auditor.")

@@ -131,7 +131,8 @@ func (s *Session) title() string {
 	return kind(s.Protocol) + " " + s.Session
 }
 
-// replayed returns the session in which a bank's side was replayed, a propagation if possible, or nil.
+// replayed returns the session in which a bank's side was replayed, a propagation if possible, or
+// nil.
 func (r *Report) replayed() (bank *Session) {
 	for _, s := range r.Sessions {
 		if s.Bank != nil && (bank == nil || s.Protocol == schema.Propagate) {

@@ -1,6 +1,6 @@
-// Package client connects a party of a consortium to its log: it reads the party's identity, logs in
-// at the servers, reports outages and recovers key shares. Package riskprop/party/riskprop is built
-// on it, and is all that most programs need.
+// Package client connects a party of a consortium to its log: it reads the party's identity, logs
+// in at the servers, reports outages and recovers key shares. Package riskprop/party/riskprop is
+// built on it, and is all that most programs need.
 package client
 
 import (

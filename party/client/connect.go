@@ -19,7 +19,7 @@ import (
 // closes the connection. Events of the connection go to the logger.
 func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zerolog.Logger) (*jet.Log, func(), error) {
 	if id.Role == config.Operator {
-		return nil, nil, fmt.Errorf("the operator %s cannot read sessions: use the configuration of a member or of the auditor", id.Name)
+		return nil, nil, fmt.Errorf("%s is the operator, which cannot read sessions: use the configuration of a member or of the auditor", id.Name)
 	}
 	return dial(ctx, p, id, jet.Config{Auditor: true}, logger) // a reader must not wait for its own heads
 }
@@ -119,7 +119,7 @@ func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func
 	for begun := time.Now(); ; {
 		log, done, err := dial(ctx, c.Config, c.Identity, handle, c.Logger)
 		if err != nil && ctx.Err() != nil {
-			return nil, nil, errors.Join(context.Cause(ctx), err)
+			return nil, nil, stopped(ctx, err)
 		}
 		if !errors.Is(err, jet.ErrUnreachable) && !errors.Is(err, jet.ErrCrowded) || time.Since(begun) >= handle.RetryFor {
 			return log, done, err
@@ -128,9 +128,17 @@ func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func
 		select {
 		case <-pause.C:
 		case <-ctx.Done():
-			return nil, nil, errors.Join(context.Cause(ctx), err)
+			return nil, nil, stopped(ctx, err)
 		}
 	}
+}
+
+// stopped returns the cause of the end of ctx, with the last error unless that says the same.
+func stopped(ctx context.Context, last error) error {
+	if errors.Is(last, ctx.Err()) {
+		return context.Cause(ctx)
+	}
+	return errors.Join(context.Cause(ctx), last)
 }
 
 // KeyTimeout is how long a command that reads a key waits for the servers; dialPause is the time

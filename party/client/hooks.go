@@ -31,15 +31,15 @@ type Event struct {
 }
 
 // EventKind says how to present an event.
-type EventKind int
+type EventKind string
 
 // The kinds of events.
 const (
-	Activity EventKind = iota // what is being done now; the next event replaces it
-	Info                      // a step or a result
-	Remark                    // a side note
-	Warning                   // needs attention, though the operation continues
-	Outage                    // the log does not answer, or answers again
+	Activity EventKind = "activity" // what is being done now; the next event replaces it
+	Info     EventKind = "info"     // a step or a result
+	Remark   EventKind = "remark"   // a side note
+	Warning  EventKind = "warning"  // needs attention, though the operation continues
+	Outage   EventKind = "outage"   // the log does not answer, or answers again
 )
 
 // Notify passes an event with formatted text to Progress.

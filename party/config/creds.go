@@ -17,8 +17,8 @@ var (
 )
 
 // Login returns the functions with which a party whose identity has this nkey logs in at servers in
-// operator mode. They read their file at each call. jwt is nil if neither JWT nor Creds is set; sign
-// is nil unless the file has a key that replaces the identity's.
+// operator mode. They read their file at each call. jwt is nil if neither JWT nor Creds is set;
+// sign is nil unless the file has a key that replaces the identity's.
 func (p *Party) Login(nkey string) (jwt func() (string, error), sign func(nonce []byte) ([]byte, error), err error) {
 	creds := p.Creds
 	if p.JWT != "" {

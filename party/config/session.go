@@ -285,6 +285,22 @@ func (s *Session) Propagation() (schema.PropagateManifest, error) {
 	return s.propagate, nil
 }
 
+// Differences returns the names of the parameters in which the file differs from a signed manifest.
+// The key's id is not in the file, and is not compared.
+func (s *Session) Differences(c *Consortium, signed []schema.Field) (names []string) {
+	own := s.propagate.Fields()
+	if s.Kind == schema.Keygen {
+		manifest, _ := s.KeygenManifest(c) // an invalid one differs from every signed one
+		own = manifest.Fields()
+	}
+	for _, f := range own {
+		if f.Name != "key" && f.Name != "roster" && !slices.Contains(signed, f) {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
 // check returns an error if the session is of another kind.
 func (s *Session) check(kind string) error {
 	if s.Kind != kind {

@@ -259,7 +259,8 @@ func (r *reader) row(t *Table) error {
 			return nil
 		}
 		return t.errorf(sourceBank,
-			"a transaction between %s and %s is not one of %s: its file has those with an account of %s on at least one side",
+			"a transaction between %s and %s is not one of %s: its file has those with an account of %s on at least one side "+
+				"(a bank is named by its configuration, or else by its folder)",
 			Quote(t.Text(sourceBank)), Quote(t.Text(destinationBank)), own, own)
 	}
 	return r.add(t, source, destination, Edge{Period: when, Source: source.Endpoint, Destination: destination.Endpoint, Amount: money})

@@ -243,7 +243,7 @@ func TestErrorsInTransactions(t *testing.T) {
 		{"own funds of another bank", goodHeader + ",,b1,bob,1,0\n", `T.csv:2: column bank_source: the name of a bank is missing`},
 		{"own funds without a score", goodHeader + ",,ghost,alice,1,0\n",
 			`T.csv:2: column id_destination: account "ghost" receives money but has no score: add it to the accounts file`},
-		{"not ours", goodHeader + good + "b1,bob,c1,charlie,1,0\n", `T.csv:3: column bank_source: a transaction between "bob" and "charlie" is not one of alice: its file has those with an account of alice on at least one side`},
+		{"not ours", goodHeader + good + "b1,bob,c1,charlie,1,0\n", `T.csv:3: column bank_source: a transaction between "bob" and "charlie" is not one of alice: its file has those with an account of alice on at least one side (a bank is named by its configuration, or else by its folder)`},
 		{"amount missing", goodHeader + "b1,bob,a1,alice,,0\n", `T.csv:2: column amount: an amount is missing, found ""`},
 		{"amount zero", goodHeader + "b1,bob,a1,alice,0,0\n",
 			`T.csv:2: column amount: an amount is greater than 0, found "0"`},

@@ -146,7 +146,7 @@ func (c *Consortium) runNodes(ctx context.Context, machines []*party.Machine) er
 				Observe: func(e node.Event) {
 					if e.Kind == node.Began && i == 0 && c.hooks.Progress != nil {
 						text := fmt.Sprintf("%-9s  round %d: %s", machines[0].Session().Proto, e.Round+1, e.Name)
-						c.hooks.Progress(client.Event{Text: text, Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
+						c.hooks.Progress(client.Event{Kind: client.Activity, Text: text, Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
 					}
 					if c.Observe != nil {
 						c.Observe(e)

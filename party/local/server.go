@@ -1,5 +1,5 @@
-// Package local runs the parties of all banks in this process, on an embedded server, one session at
-// a time. riskprop.Local does a whole run with it in one call.
+// Package local runs the parties of all banks in this process, on an embedded server, one session
+// at a time. riskprop.Local does a whole run with it in one call.
 package local
 
 import (

@@ -30,9 +30,9 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// startCluster writes the files of a consortium into a new folder, starts its server, and lets alice
-// and charlie take part in keys.yaml and run.yaml. Charlie has its data from the program, and no
-// folder for scores.
+// startCluster writes the files of a consortium into a new folder, starts its server, and lets
+// alice and charlie take part in keys.yaml and run.yaml. Charlie has its data from the program, and
+// no folder for scores.
 func startCluster() (dir string, stop func()) {
 	dir = must(os.MkdirTemp("", "example"))
 	write := func(name, text string) string {

@@ -3,11 +3,13 @@ package riskprop
 import (
 	"bytes"
 	"encoding/csv"
+	"fmt"
 	"strconv"
 	"strings"
 
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // Data is a bank's accounts and payments. [Dir] and [Records] implement it, and so does
@@ -57,6 +59,9 @@ type Payment struct {
 
 // Read implements [Data].
 func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
+	if err := r.checkIDs(); err != nil {
+		return nil, fmt.Errorf("%s: %w", bank, err)
+	}
 	const paymentColumns = "bank_source,id_source,bank_destination,id_destination,amount,period,kind"
 	payment := func(p Payment) []string {
 		return []string{p.FromBank, p.From, p.ToBank, p.To, decimal(p.Amount), strconv.Itoa(p.Period), p.Kind}
@@ -71,6 +76,24 @@ func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.
 		files.Margin = table(bank+".Margin", paymentColumns, r.Margin, payment)
 	}
 	return files.Read(rules, bank, banks)
+}
+
+// checkIDs refuses the ids that the reader would take for the markup of a spreadsheet.
+func (r Records) checkIDs() error {
+	const remedy = "would be read as a spreadsheet's total or escape: give the id a prefix"
+	for i, a := range r.Accounts {
+		if tabular.IsCaption(a.ID) || ledger.Unescape(a.ID) != a.ID {
+			return fmt.Errorf("the id of Accounts[%d] %s", i, remedy)
+		}
+	}
+	for list, payments := range [][]Payment{r.Payments, r.Margin} {
+		for i, p := range payments {
+			if ledger.Unescape(p.From) != p.From || ledger.Unescape(p.To) != p.To {
+				return fmt.Errorf("an id of %s[%d] %s", []string{"Payments", "Margin"}[list], i, remedy)
+			}
+		}
+	}
+	return nil
 }
 
 func table[T any](name, header string, rows []T, cells func(T) []string) ledger.File {

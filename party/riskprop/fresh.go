@@ -43,7 +43,7 @@ func (r *run) checkFresh(covers string) error {
 			continue
 		}
 		if about := run.Parameters["covers"]; isMonth(about) && about != covers {
-			return fmt.Errorf("the data in %s are those of %s, which was about %s: put the files for %s there", r.Config.Data, run.Session, about, covers)
+			return fmt.Errorf("the data in %s are those of %s, which was about %s: put the files for %s there", r.dataName(), run.Session, about, covers)
 		}
 	}
 	return nil

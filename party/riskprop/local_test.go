@@ -108,12 +108,15 @@ func TestRecordsAreChecked(t *testing.T) {
 		return []riskprop.Payment{{FromBank: "bob", From: "b", ToBank: "alice", To: "a", Amount: amount}}
 	}
 	for name, r := range map[string]riskprop.Records{
-		"a score above 1":    {Accounts: []riskprop.Account{{ID: "a", Score: 1.5}}},
-		"a score of NaN":     {Accounts: []riskprop.Account{{ID: "a", Score: math.NaN()}}},
-		"no id":              {Accounts: []riskprop.Account{{Score: 0.5}}},
-		"an id twice":        {Accounts: []riskprop.Account{{ID: "a"}, {ID: "a", Score: 0.5}}},
-		"a negative amount":  {Accounts: one, Payments: paying(-1)},
-		"an infinite amount": {Accounts: one, Payments: paying(math.Inf(1))},
+		"a score above 1":       {Accounts: []riskprop.Account{{ID: "a", Score: 1.5}}},
+		"a score of NaN":        {Accounts: []riskprop.Account{{ID: "a", Score: math.NaN()}}},
+		"a spreadsheet's total": {Accounts: []riskprop.Account{{ID: "a"}, {ID: "Total", Score: 0.5}}},
+		"an escaped id":         {Accounts: []riskprop.Account{{ID: "'=x"}}},
+		"an escaped payer":      {Accounts: one, Payments: []riskprop.Payment{{FromBank: "bob", From: "'=x", ToBank: "alice", To: "a", Amount: 1}}},
+		"no id":                 {Accounts: []riskprop.Account{{Score: 0.5}}},
+		"an id twice":           {Accounts: []riskprop.Account{{ID: "a"}, {ID: "a", Score: 0.5}}},
+		"a negative amount":     {Accounts: one, Payments: paying(-1)},
+		"an infinite amount":    {Accounts: one, Payments: paying(math.Inf(1))},
 	} {
 		if _, err := r.Read(riskprop.Parameters{}.Rules(), "alice", []string{"alice", "bob"}); err == nil {
 			t.Errorf("%s is accepted", name)
@@ -127,5 +130,24 @@ func TestZeroValuesAreRefused(t *testing.T) {
 	}
 	if _, err := riskprop.Audit(t.Context(), riskprop.AuditOptions{}); err == nil || errors.Is(err, riskprop.ErrRefuted) {
 		t.Errorf("an audit of nothing: %v", err)
+	}
+}
+
+func TestLocalWarnsOfUnmatchedPayments(t *testing.T) {
+	paid := []riskprop.Payment{{FromBank: "alice", From: "a", ToBank: "bob", To: "b", Amount: 10}}
+	for want, bobLists := range map[int][]riskprop.Payment{0: paid, 2: nil} {
+		warnings := 0
+		must(riskprop.Local{Plaintext: true, Banks: map[string]riskprop.Data{
+			"alice":   riskprop.Records{Accounts: []riskprop.Account{{ID: "a"}}, Payments: paid},
+			"bob":     riskprop.Records{Accounts: []riskprop.Account{{ID: "b"}}, Payments: bobLists},
+			"charlie": riskprop.Records{Accounts: []riskprop.Account{{ID: "c"}}},
+		}, Hooks: riskprop.Hooks{Progress: func(e riskprop.Event) {
+			if e.Kind == riskprop.Warning {
+				warnings++
+			}
+		}}}.Run(t.Context()))
+		if warnings != want {
+			t.Errorf("%d warnings, want %d", warnings, want)
+		}
 	}
 }

@@ -30,7 +30,8 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	return result.Files(r.session.ID)
 }
 
-// readLabels reads the labels in the bank's folder. Its reports name no account: they may go to a log.
+// readLabels reads the labels in the bank's folder. Its reports name no account: they may go to a
+// log.
 func (r *run) readLabels(l *ledger.Ledger) map[string]string {
 	dir, ok := r.data.(Dir)
 	if !ok {
@@ -54,7 +55,7 @@ func (r *run) readLabels(l *ledger.Ledger) map[string]string {
 func (r *run) reloadLedger(manifest schema.PropagateManifest, digest [32]byte) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(propagate.Rules(manifest))
 	if err == nil && l.Digest() != digest {
-		err = fmt.Errorf("the data in %s have changed since the session began", r.Config.Data)
+		err = fmt.Errorf("the data in %s have changed since the session began", r.dataName())
 	}
 	return l, err
 }

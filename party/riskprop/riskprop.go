@@ -13,8 +13,8 @@
 //
 // If ctx ends, the error wraps its cause; a party in the middle of a session returns [*Paused].
 // [Outcome].Verdict tells a session that has ended without a result from trouble at this party
-// alone, after which Run can be called again. Errors of sessions are those of package party, such as
-// *party.Aborted. See docs/library.md.
+// alone, after which Run can be called again. Errors of sessions are those of package party, such
+// as *party.Aborted. See docs/library.md.
 package riskprop
 
 import (
@@ -49,7 +49,8 @@ type Parameters = config.Parameters
 type AuditOptions = audit.Options
 
 // Audit replays sessions from evidence files or from the log, and verifies them. If verification
-// fails, the error wraps [ErrRefuted], and there is a report that says why, unless a file is damaged.
+// fails, the error wraps [ErrRefuted], and there is a report that says why, unless a file is
+// damaged.
 func Audit(ctx context.Context, o AuditOptions) (*audit.Report, error) {
 	report, err := audit.Verify(ctx, o)
 	return report, withCause(ctx, err)
@@ -61,7 +62,8 @@ var ErrRefuted = audit.ErrRefuted
 // ErrLate is wrapped when a party first comes to a session after its deadline.
 var ErrLate = node.ErrLate
 
-// withCause replaces the error of a call that has noticed the end of ctx, but not returned its cause.
+// withCause replaces the error of a call that has noticed the end of ctx, but not returned its
+// cause.
 func withCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil && errors.Is(err, ctx.Err()) && !errors.Is(err, cause) {
 		return cause

@@ -282,7 +282,7 @@ func (r *run) show(e node.Event) {
 	switch e.Kind {
 	case node.Began:
 		if !e.Plan.Final && r.Progress != nil {
-			r.Progress(Event{Text: fmt.Sprintf("round %d: %s", e.Round, e.Name), Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
+			r.Progress(Event{Kind: client.Activity, Text: fmt.Sprintf("round %d: %s", e.Round, e.Name), Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
 		}
 	case node.Voted:
 		if len(e.Awaited) > 0 {
@@ -297,10 +297,10 @@ func (r *run) show(e node.Event) {
 func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
 	if err == nil && len(l.Warnings) > 0 { // they name accounts
-		r.Notify(Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.Config.Data)
+		r.Notify(Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.dataName())
 	}
 	if err == nil && len(l.Edges) == 0 {
-		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.Config.Data)
+		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.dataName())
 	}
 	return l, err
 }
@@ -321,3 +321,11 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 }
 
 func (r *run) roster() *schema.Roster { return r.Consortium.Roster() }
+
+// dataName says where the member's data are.
+func (r *run) dataName() string {
+	if dir, ok := r.data.(Dir); ok {
+		return string(dir)
+	}
+	return "Party.Data"
+}

@@ -45,14 +45,14 @@ type Options struct {
 }
 
 // options returns the flags as the library takes them.
-func (o Options) options(id string) verify.Options {
-	return verify.Options{Files: o.File, Config: o.Config, Session: id, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag,
+func (o Options) options() verify.Options {
+	return verify.Options{Files: o.File, Config: o.Config, Session: string(o.Session), Consortium: o.Consortium, IgnoreLag: o.IgnoreLag,
 		As: o.As, Grant: o.Grant, Data: o.Data, Scores: o.Scores, Follow: o.Follow, Digests: o.JSON || o.HTML != ""}
 }
 
 // Validate returns an error if the options do not go together.
 func (o *Options) Validate() error {
-	if err := o.options(string(o.Session)).Validate(); err != nil {
+	if err := o.options().Validate(); err != nil {
 		return err
 	}
 	if o.Compare != "" && (len(o.File) != 1 || o.As+o.Grant+o.Config+o.Consortium+string(o.Session)+o.HTML != "") {
@@ -88,12 +88,11 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 
 // connect returns the options with the session's id, and with hooks to the terminal.
 func (o Options) connect(u *ui.UI, logger zerolog.Logger) (verify.Options, error) {
-	var id string
+	options := o.options()
 	var err error
 	if o.Session != "" {
-		id, _, err = o.Session.Resolve()
+		options.Session, options.Agreed, err = o.Session.Resolve()
 	}
-	options := o.options(id)
 	options.Hooks = u.Hooks(logger)
 	ask := options.Hooks.Passphrase
 	options.Hooks.Passphrase = func(ctx context.Context, file string) ([]byte, error) {

@@ -101,7 +101,7 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	matched := ledger.Match(ledgers)
 	r.Matching = folders.Matches(ledgers, matched)
 	u.Say("")
-	u.Matching(r.Matching)
+	u.Matching(r.Matching, true)
 	for i, m := range matched {
 		for _, p := range m.Peers {
 			if propagate.ExceedsUnmatched(t.PropagateManifest, p) {

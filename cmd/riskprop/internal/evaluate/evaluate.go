@@ -40,7 +40,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	if report.Matching != nil {
-		u.Matching(report.Matching)
+		u.Matching(report.Matching, true)
 	}
 	report.show(u)
 	return u.Report(report)

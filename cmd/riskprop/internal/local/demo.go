@@ -111,8 +111,8 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	return u.Report(report)
 }
 
-// setParameters passes the flags to a job. It checks those of the key itself, since a 0 would select
-// the library's default.
+// setParameters passes the flags to a job. It checks those of the key itself, since a 0 would
+// select the library's default.
 func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, err error) {
 	if job.Parameters, err = o.Parameters(); err == nil {
 		key, err = job.Parameters.Keygen(len(job.Banks))

@@ -96,7 +96,7 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	if outcome.SingleSource != nil {
 		u.Say("\nAccounts with a single payer at another bank, whose score theirs may reveal: %s\n", strings.Join(counts, ", "))
 	}
-	u.Matching(report.Matching)
+	u.Matching(report.Matching, false)
 	showRises(u, banks, outcome.Results)
 	if len(stories) > 0 {
 		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))

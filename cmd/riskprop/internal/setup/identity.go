@@ -24,9 +24,9 @@ type IdentityOptions struct {
 	Name           config.Name  `arg:"" help:"Name of the party in its consortium: letters, digits, - or _."`
 	Dir            param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
 	Role           string       `default:"member" enum:"member,auditor,operator" help:"member, auditor or operator."`
-	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and keep the identity behind it."`
+	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and encrypt the identity with it."`
 	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Take the passphrase from the first line of a file of mode 0600."`
-	Renew          string       `placeholder:"FILE" help:"Keep the keys, the role and the passphrase of this identity, and give it a new access to the servers."`
+	Renew          string       `placeholder:"FILE" help:"Keep the keys, the role and the passphrase of this identity, and give it new credentials for the servers."`
 	ui.Format
 }
 

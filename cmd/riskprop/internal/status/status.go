@@ -26,6 +26,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/keygen"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -67,7 +68,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	}
 	var s *session.Description
 	if file != nil {
-		s, err = describe(file, c.Consortium)
+		s, err = r.reconcile(ctx, file)
 	} else {
 		s, err = r.find(ctx, id)
 	}
@@ -106,6 +107,28 @@ func describe(file *config.Session, c *config.Consortium) (s *session.Descriptio
 		s.Propagate, err = file.PropagateManifest(c, [32]byte{})
 	}
 	return s, err
+}
+
+// reconcile returns a session as its file describes it, unless the members have signed something
+// else.
+func (r *run) reconcile(ctx context.Context, file *config.Session) (*session.Description, error) {
+	s, err := describe(file, r.client.Consortium)
+	if err != nil {
+		return nil, err
+	}
+	signed, err := session.Describe(ctx, r.log, s.Session)
+	if errors.Is(err, bus.ErrNone) {
+		return s, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	names := file.Differences(r.client.Consortium, signed.Fields())
+	if names == nil {
+		return s, nil
+	}
+	r.screen.UI.Warn("%s differs in %s from what the members have signed, which is shown", r.Session, human.List(names))
+	return signed, nil
 }
 
 // find returns a session as the log describes it.

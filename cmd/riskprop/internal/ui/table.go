@@ -29,12 +29,13 @@ func Figure(x float64) string {
 }
 
 // Matching prints how the books of each bank match those of its peers, or one line if all agree.
-func (u *UI) Matching(byBank map[string][]analysis.Match) {
+// With warn it also warns of poor matches.
+func (u *UI) Matching(byBank map[string][]analysis.Match, warn bool) {
 	t, agree := &human.Table{Left: []int{0, 1}}, true
 	t.Add("bank", "peer", "edges", "different amounts", "in margin", "unmatched edges", "unmatched money")
 	for _, bank := range slices.Sorted(maps.Keys(byBank)) {
 		for _, p := range byBank[bank] {
-			if p.Poor() {
+			if warn && p.Poor() {
 				u.Warn("%s", p.Warning(bank))
 			}
 			agree = agree && p.Agreed == p.Edges

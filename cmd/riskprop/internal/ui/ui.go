@@ -74,8 +74,8 @@ func (u *UI) OnlyJSON() {
 	u.json.Store(true)
 }
 
-// Quiet drops progress, and the library's narrative. Unless the whole story is the command's answer,
-// it also drops Say, Text and Note. Call it before the command runs.
+// Quiet drops progress, and the library's narrative. Unless the whole story is the command's
+// answer, it also drops Say, Text and Note. Call it before the command runs.
 func (u *UI) Quiet(storyIsAnswer bool) {
 	u.quiet, u.muted = true, !storyIsAnswer
 	if u.json.Load() { // the JSON is the answer

@@ -104,7 +104,7 @@ func TestQuietKeepsOutages(t *testing.T) {
 		u.Quiet(false)
 		u.progress(client.Event{Kind: kind, Text: "text"})
 		if got := stdout.Len()+stderr.Len() > 0; got != kept {
-			t.Errorf("kind %d: printed %v", kind, got)
+			t.Errorf("kind %s: printed %v", kind, got)
 		}
 	}
 }

@@ -30,9 +30,9 @@ type Screen struct {
 	Ticks  <-chan time.Time // when to update the table; nil: every second
 }
 
-// Follow follows a session until it has ended. On a terminal it updates the table after every change
-// and every tick. Elsewhere it writes the table once, when everything on the log has been read, and
-// then a line for every head.
+// Follow follows a session until it has ended. On a terminal it updates the table after every
+// change and every tick. Elsewhere it writes the table once, when everything on the log has been
+// read, and then a line for every head.
 func (s Screen) Follow(ctx context.Context, t *session.Tracker) error {
 	if s.Ticks == nil {
 		s.Ticks = time.Tick(redrawEvery)
