@@ -33,7 +33,7 @@ type banks struct {
 }
 
 const (
-	testKeygen    = "version: 1\nkind: keygen\nsession: keys\nkey_bits: 512\n"
+	testKeygen    = "version: 1\nkind: keygen\nsession: keys\nkey_bits: 256\n"
 	testPropagate = "version: 1\nkind: propagate\nsession: run\nkey_session: keys\nperiods: 1\ndelta: [0.5, 0.25]\n"
 )
 
