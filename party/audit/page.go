@@ -56,7 +56,7 @@ func (r *Report) headline() string {
 
 // sentence is the verdict without what the headline says.
 func (r *Report) sentence() string {
-	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, "Verified: "), ".")) + "."
+	return human.Capitalize(strings.TrimSuffix(strings.TrimPrefix(r.Verdict, "It holds: "), ".")) + "."
 }
 
 // names lists the sessions.

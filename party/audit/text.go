@@ -10,7 +10,7 @@ import (
 
 // Text returns the report for a terminal: the verdict, warnings, a table of the rounds of each
 // session, and what a person should look at. With all, it has every question with its answer, and a
-// row for every round.
+// row for every round. Released fixtures pin its wording.
 func (r *Report) Text(all bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(r.Verdict, "."))
@@ -56,7 +56,7 @@ func (r *Report) notes() []string {
 	}
 	for _, s := range r.Sessions {
 		if s.History != "" {
-			list = append(list, fmt.Sprintf("Transcript hash of %s: %s", s.Session, s.History))
+			list = append(list, fmt.Sprintf("History of %s: %s", s.Session, s.History))
 		}
 	}
 	return append(list, "Consortium: "+r.Consortium.Fingerprint, "With --all, this answers all questions of an auditor.")

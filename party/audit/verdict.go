@@ -74,7 +74,7 @@ func (r *Report) verdict() string {
 	if len(names) > 1 {
 		verb = "are"
 	}
-	text := fmt.Sprintf("Verified: %s %s complete and unchanged", human.List(names), verb)
+	text := fmt.Sprintf("It holds: %s %s complete and unchanged", human.List(names), verb)
 	if s := r.replayed(); s != nil && s.Bank.compared() {
 		text += fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s", s.Bank.Scores.File, s.Bank.Party, s.Bank.Data)
 	} else if s != nil {
