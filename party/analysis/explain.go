@@ -96,12 +96,12 @@ func readRun(dir string) (Run, error) {
 // Explain says in words where a score comes from.
 func (r *Result) Explain(a Account) string {
 	t := &human.Table{Left: []int{1, 2}}
-	text := fmt.Sprintf("%s: initial score %.4f", human.Printable(a.ID), a.Initial)
+	text := fmt.Sprintf("%s: %.4f before", human.Printable(a.ID), a.Initial)
 	if a.Withheld {
 		text += fmt.Sprintf(". The final score is withheld, since it could reveal that of an account at another bank. Alone, it ranks %s of %d with %.4f.\n",
 			ordinal(a.RankAlone, len(r.Accounts)), len(r.Accounts), a.Alone())
 	} else {
-		text += fmt.Sprintf(", final score %.4f. It %s.\n", a.Final, r.ranks(a))
+		text += fmt.Sprintf(", %.4f after. It %s.\n", a.Final, r.ranks(a))
 		parts := apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
 		t.Add(parts[0], "retained from its initial score")
 		t.Add(parts[1], "from other accounts of "+r.Run.Bank)

@@ -170,7 +170,7 @@ func TestOtherSources(t *testing.T) {
 // TestExplainWithheld: what the bank knows alone is not withheld.
 func TestExplainWithheld(t *testing.T) {
 	r := sample(t, "")
-	const want = "c: initial score 0.2000. The final score is withheld, since it could reveal that of an account at another bank. Alone, it ranks 2nd of 4 with 0.5000.\n"
+	const want = "c: 0.2000 before. The final score is withheld, since it could reveal that of an account at another bank. Alone, it ranks 2nd of 4 with 0.5000.\n"
 	if got := r.Explain(r.Accounts[3]); !strings.HasPrefix(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -2,6 +2,7 @@ package answers
 
 import (
 	"fmt"
+	"strings"
 
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
@@ -39,7 +40,7 @@ func (o CompareOptions) Run(u *ui.UI) error {
 
 func showDifferences(u *ui.UI, what string, list []analysis.Difference) {
 	if len(list) == 0 {
-		u.Say("%s: identical", what)
+		u.Say("The same %s.", strings.ToLower(what))
 		return
 	}
 	u.Say("%s differ:", what)
