@@ -24,6 +24,7 @@ type bank struct {
 	name   string
 	member *party.Identity // nil with a grant
 	grant  *config.Grant   // nil with an identity
+	config *config.Party   // says where each session's data are; nil if the folder is given
 	folder string          // of the data
 }
 
@@ -47,9 +48,9 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 	if p.Name != a.As {
 		return fmt.Errorf("--as is %s, and %s is the configuration of %s", a.As, a.Config, p.Name)
 	}
-	a.bank = &bank{name: a.As, member: identity, folder: p.Data}
-	if a.Data != "" {
-		a.bank.folder = a.Data
+	a.bank = &bank{name: a.As, member: identity, folder: a.Data}
+	if a.Data == "" {
+		a.bank.config = p
 	}
 	return a.checkReaders()
 }
@@ -88,10 +89,10 @@ func (a *audit) checkReaders() error {
 func (a *audit) replayBank(ctx context.Context, src *source, s *Session, described *session.Description) error {
 	a.Hooks.Notify(client.Activity, "replaying %s as %s", s.Session, a.bank.name)
 	b := &Bank{Party: a.bank.name, Granted: a.bank.grant != nil}
+	machine, failure, err := a.runBank(ctx, src, b, described, false)
 	if s.Protocol == schema.Propagate {
 		b.Data = a.bank.folder
 	}
-	machine, failure, err := a.runBank(ctx, src, b, described, false)
 	switch {
 	case errors.Is(failure, party.ErrMissing) && s.wentOn(b.Party, machine.Number()):
 		s.Holds, s.Unfinished, s.Problem = false, false, failure.Error() // which is no fault of the member
@@ -247,8 +248,14 @@ func (a *audit) keyLog(src *source, s *session.Description) bus.Log {
 	return src.log
 }
 
-// readLedger reads the member's data with the rules of a session.
+// readLedger sets the folder to that of a session, and reads the member's data with its rules.
 func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
+	if b.config != nil {
+		var err error
+		if b.folder, err = b.config.DataDir(s.Propagate); err != nil {
+			return nil, fmt.Errorf("the session %s has no month for %s: name its folder under --data", s.ID, b.config.Data)
+		}
+	}
 	input, err := config.ReadBank(b.folder)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,8 @@ import (
 	"riskprop/schema"
 )
 
-// monthly stands for the month in the file of a session that is repeated every month.
+// monthly stands for the month in the file of a session that is repeated every month, and in a
+// party's data.
 const monthly = "MONTH"
 
 const monthLayout = "2006-01"

@@ -28,12 +28,14 @@ type Party struct {
 	Proxy         Proxy    // through which the servers are reached
 	CA            string   // file with the certificate of the servers' authority; empty: the system's roots
 	Monitor       []string // addresses of the servers' monitoring, without a slash at the end
-	Data          string   // folder with accounts.csv and transactions.csv; members only
+	Data          string   // folder with accounts.csv and transactions.csv, see DataDir; members only
 	Scores        string   // folder for the results; members only
 	Keys          string   // folder for imported key shares; empty: none
 	State         string   // folder where the party notes which log it has written to; that of the identity, unless it is given
 	Metrics       string   // host:port to serve metrics at; empty: none
 	MetricsFolder string   // folder for files that node_exporter reads; empty: none
+
+	literalMonths int // how often MONTH is in the part of Data that is the file's own folder
 }
 
 // ShareFile returns the path of the member's backup of its share of a session's key, or "" if the
@@ -71,6 +73,9 @@ func ParseParty(file string, data []byte) (*Party, error) {
 		Data: m.pathOr("data"), Scores: m.pathOr("scores"), Keys: m.pathOr("keys"),
 		Metrics: m.textOr("metrics", ""), MetricsFolder: m.pathOr("metrics_folder"),
 		Creds: m.pathOr("creds"), Proxy: m.proxy(),
+	}
+	if p.Data != "" && !filepath.IsAbs(m.text("data")) {
+		p.literalMonths = strings.Count(p.Data, monthly) - strings.Count(filepath.Clean(m.text("data")), monthly)
 	}
 	if p.Creds != "" && p.JWT != "" {
 		m.refuse("creds", "there is jwt as well: remove one")

@@ -314,11 +314,20 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 		if r.Config.Data == "" || r.Config.Scores == "" {
 			return nil, fmt.Errorf("the configuration of %s lacks data or scores: a member that propagates needs both", r.Config.Name)
 		}
-		r.data = Dir(r.Config.Data)
+		manifest, err := r.session.Propagation()
+		if err != nil {
+			return nil, err
+		}
+		dir, err := r.Config.DataDir(manifest)
+		if err != nil {
+			return nil, err
+		}
+		r.data = Dir(dir)
 	}
 	l, err := r.data.Read(rules, r.Config.Name, r.roster().Names())
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // its text names accounts and scores, and may go to a log
-		return nil, fmt.Errorf("%s: this value cannot be used: run riskprop doctor to see it, and what is wrong with it", value.Where)
+		return nil, fmt.Errorf("%s: this value cannot be used: run riskprop doctor to see it, with the same --config and --session",
+			value.Where)
 	}
 	return l, err
 }

@@ -45,7 +45,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	banks, members, err := o.banks()
+	banks, members, err := o.banks(terms)
 	if err != nil {
 		return err
 	}
@@ -143,12 +143,12 @@ func termsOf(u *ui.UI, path string) (terms, error) {
 
 // banks returns the banks to look at, and the names of all that take part; nil if the transactions
 // are to tell that.
-func (o Options) banks() (banks []bank, members []string, err error) {
+func (o Options) banks(t terms) (banks []bank, members []string, err error) {
 	for _, name := range o.With {
 		members = append(members, string(name))
 	}
 	if o.Config != "" {
-		return o.configured(members)
+		return o.configured(members, t)
 	}
 	dir := string(o.Data)
 	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil {
@@ -173,7 +173,7 @@ func (o Options) banks() (banks []bank, members []string, err error) {
 }
 
 // configured returns the bank of a configuration, and the members of its consortium.
-func (o Options) configured(members []string) ([]bank, []string, error) {
+func (o Options) configured(members []string, t terms) ([]bank, []string, error) {
 	party, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
 		return nil, nil, err
@@ -187,7 +187,13 @@ func (o Options) configured(members []string) ([]bank, []string, error) {
 	} else if !errors.Is(err, os.ErrNotExist) { // there need not be a consortium yet
 		return nil, nil, err
 	}
-	return []bank{{party.Name, party.Data}}, members, nil
+	var dir string
+	if t.fromFile {
+		dir, err = party.DataDir(t.PropagateManifest)
+	} else {
+		dir, err = party.LatestDataDir()
+	}
+	return []bank{{party.Name, dir}}, members, err
 }
 
 // look says what is in the data of a bank, and returns them if they can be read.

@@ -37,7 +37,8 @@ const timeout = 5 * time.Second
 
 // Options name the party to check.
 type Options struct {
-	Config string `required:"" placeholder:"FILE" help:"Configuration of a member, of the auditor or of the operator."`
+	Config  string `required:"" placeholder:"FILE" help:"Configuration of a member, of the auditor or of the operator."`
+	Session string `placeholder:"FILE" help:"Propagation whose data to check, if data has MONTH (default: the latest month)."`
 	ui.Format
 }
 
@@ -76,6 +77,7 @@ type checker struct {
 	logger  zerolog.Logger
 	now     func() time.Time
 	config  string // path of the party's configuration
+	session string // path of a propagation's file; may be empty
 	timeout time.Duration
 	free    func(path string) (int64, error) // bytes on the disk that has the path
 
@@ -88,7 +90,7 @@ type checker struct {
 
 // Run checks everything that a party needs. It returns an error if a check has failed.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	c := &checker{ui: u, logger: logger, now: time.Now, config: o.Config, timeout: timeout, free: disk.Free}
+	c := &checker{ui: u, logger: logger, now: time.Now, config: o.Config, session: o.Session, timeout: timeout, free: disk.Free}
 	c.checkAll(ctx)
 	if err := u.Report(c.Report); err != nil {
 		return err

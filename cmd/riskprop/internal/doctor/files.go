@@ -105,13 +105,18 @@ func (c *checker) checkData() {
 		c.fail("data", remedy, "no folder is configured")
 		return
 	}
-	input, err := config.ReadBank(c.party.Data)
+	dir, err := c.dataDir()
+	if err != nil {
+		c.fail("data", "make the month's folder, or correct data in the configuration or --session", "%v", err)
+		return
+	}
+	input, err := config.ReadBank(dir)
 	if err != nil {
 		c.fail("data", remedy, "%v", err)
 		return
 	}
 	if c.roster == nil {
-		c.unknown("data", "the files in %s can be read, but not checked without the consortium", c.party.Data)
+		c.unknown("data", "the files in %s can be read, but not checked without the consortium", dir)
 		return
 	}
 	l, err := input.Read(ledger.DefaultRules(), c.party.Name, c.roster.Names())
@@ -125,19 +130,39 @@ func (c *checker) checkData() {
 		l.Warnings = []string{"sessions with version: 2 refuse these data: " + refused.Error()}
 	}
 	if err != nil {
-		c.fail("data", "correct the file: riskprop check --config "+c.config+" lists its problems", "%v", err)
+		flags := "--config " + c.config
+		if c.session != "" {
+			flags += " --session " + c.session
+		}
+		c.fail("data", "correct the file: riskprop check "+flags+" lists its problems", "%v", err)
 		return
 	}
 	c.results = analysis.Size(len(l.Accounts))
 	if len(l.Warnings) > 0 {
-		c.warn("data", "check whether this is intended", "%s: %s", c.party.Data, l.Warnings[0])
+		c.warn("data", "check whether this is intended", "%s: %s", dir, l.Warnings[0])
 		return
 	}
-	text := fmt.Sprintf("%s can be used (accounts: %d, transactions: %d", c.party.Data, len(l.Accounts), len(l.Edges))
+	text := fmt.Sprintf("%s can be used (accounts: %d, transactions: %d", dir, len(l.Accounts), len(l.Edges))
 	if n := l.Counts.FromOutside + l.Counts.ToOutside; n > 0 {
 		text += fmt.Sprintf(", with banks that do not take part: %d", n)
 	}
 	c.ok("data", "%s)", text)
+}
+
+// dataDir returns the folder with the data of the session, or with the latest ones.
+func (c *checker) dataDir() (string, error) {
+	if c.session == "" {
+		return c.party.LatestDataDir()
+	}
+	session, err := config.LoadSession(c.session)
+	if err != nil {
+		return "", err
+	}
+	manifest, err := session.Propagation()
+	if err != nil {
+		return "", err
+	}
+	return c.party.DataDir(manifest)
 }
 
 // checkScores checks that results can be written, that there is room for them, and that other users
