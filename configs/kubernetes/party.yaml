@@ -48,7 +48,7 @@ spec:
             - name: state
               persistentVolumeClaim: {claimName: riskprop-party}
 ---
-# The bank's own jobs put accounts.csv and transactions.csv into its folder data.
+# The bank's own jobs put each month's accounts.csv and transactions.csv into a folder such as data/2026-11/alice.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -7,7 +7,7 @@ passphrase_file: passphrase
 consortium: /etc/riskprop/consortium.yaml
 servers: [tls://nats-1.example.com:4222, tls://nats-2.example.com:4222, tls://nats-3.example.com:4222]
 ca: /etc/riskprop/ca.pem             # not needed for a public authority
-data: /var/lib/riskprop/data         # the bank's own jobs put accounts.csv and transactions.csv there
+data: /var/lib/riskprop/data/MONTH/alice # the bank's own jobs make a folder for each month, such as data/2026-11/alice
 scores: /var/lib/riskprop/scores
 keys: /var/lib/riskprop/keys
 state: /var/lib/riskprop/state
