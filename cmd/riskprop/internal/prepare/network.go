@@ -21,7 +21,7 @@ type network struct {
 	preset    string // the name of the mapping, if it is built in
 	own       string // the one bank whose tables these are; empty: they are those of several
 	dealt     int    // if the tables name no banks: the number of banks that accounts are dealt out to
-	days      bool   // write a row for each day, with the columns day and count
+	days      bool   // write a row for each day, with the columns day, count and date
 
 	banks    []string          // names in the result
 	bankOf   map[string]uint32 // by the name in the tables

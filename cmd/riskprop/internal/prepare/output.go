@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/party/config"
@@ -209,6 +210,10 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, d
 	if daily {
 		row = append(row, "count")
 	}
+	dated := daily && c.Layout != ""
+	if dated {
+		row = append(row, "date")
+	}
 	w.Write(row...)
 	var number []byte
 	for i, p := range payments {
@@ -234,6 +239,9 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, d
 				row = append(row, strconv.Itoa(int(p.day-c.first)))
 			}
 			row = append(row, strconv.Itoa(int(max(1, p.count))))
+		}
+		if dated {
+			row = append(row, p.day.date().Format(time.DateOnly))
 		}
 		w.Write(row...)
 	}

@@ -192,13 +192,31 @@ func TestDays(t *testing.T) {
 	table := lines("own,other,bank,amount,day / 1,2,b,-5,3.10.26 / 1,2,b,-6,3.10.26 / 1,2,b,-7,2.11.26 / " +
 		"1,3,a,-5,4.10.26 / 3,1,a,4,4.10.26 / 1,2,b,-9,30.09.26")
 	for mapping, want := range map[string]string{
-		", time: day} / " + months: "day,count / 1,a,2,b,11,0,,2,2 / 1,a,3,a,5,0,,3,1 / 1,a,2,b,7,1,,32,1",
-		"}":                        "count / 1,a,2,b,27,0,,4 / 1,a,3,a,5,0,,1",
+		", time: day} / " + months: "day,count,date / 1,a,2,b,11,0,,2,2,2026-10-03 / 1,a,3,a,5,0,,3,1,2026-10-04 / " +
+			"1,a,2,b,7,1,,32,1,2026-11-02",
+		"}": "count / 1,a,2,b,27,0,,4 / 1,a,3,a,5,0,,1",
 	} {
 		t.Chdir(t.TempDir())
 		write(t, "map.yaml", lines(statement+mapping))
 		write(t, "table.csv", table)
 		runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Days: true, Files: []string{"table.csv"}}).wantSuccess(t)
 		wantFile(t, "a/transactions.csv", strings.TrimSpace(transactions)+","+lines(want))
+	}
+}
+
+// TestDateColumn: only dates give the column date, and it has the day in the consortium's zone.
+func TestDateColumn(t *testing.T) {
+	for _, c := range []struct{ layout, time, want string }{
+		{"YYYY-MM-DD, period: 7d, zone: Europe/Amsterdam", "2026-11-02T23:30:00Z", "day,count,date / 1,a,2,b,5,0,,0,1,2026-11-03"},
+		{"days, period: 7d", "3", "day,count / 1,a,2,b,5,0,,3,1"},
+		{"hours, period: 7d", "50", "day,count / 1,a,2,b,5,0,,2,1"},
+		{"periods", "1", "count / 1,a,2,b,5,1,,1"},
+	} {
+		t.Chdir(t.TempDir())
+		write(t, "map.yaml", lines("version: 1 / time: {layout: "+c.layout+"} / "+
+			"transactions: {account: own, counterparty: other, counterparty_bank: bank, amount: amount, time: day}"))
+		write(t, "table.csv", lines("own,other,bank,amount,day / 1,2,b,-5,"+c.time))
+		runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Days: true, Files: []string{"table.csv"}}).wantSuccess(t)
+		wantFile(t, "a/transactions.csv", strings.TrimSpace(transactions)+","+lines(c.want))
 	}
 }

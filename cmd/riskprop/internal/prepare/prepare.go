@@ -52,7 +52,7 @@ type Options struct {
 	Out     param.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
 	Bank    config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
 	Banks   int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
-	Days    bool         `help:"Add up payments by day instead of by period, and write the columns day and count, for riskprop learn."`
+	Days    bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
 	Files   []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`
 	ui.Format
 }
