@@ -62,6 +62,7 @@ type Rules struct {
 
 	Neighbourhood bool         `json:"neighbourhood,omitempty"`
 	MinAmount     fixed.Amount `json:"min_amount,omitzero"`
+	Itemize       bool         `json:"-"`
 }
 
 // outside says what payments from banks that do not take part do.

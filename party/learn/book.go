@@ -44,7 +44,7 @@ type book struct {
 // newBook uses up the list of payments.
 func newBook(p *ledger.Payments) *book {
 	accounts := len(p.Ledger.Accounts)
-	b := &book{clock: newClock(p.List), nobody: p.Nobody(), reach: make([]uint32, p.Numbers)}
+	b := &book{clock: newClock(p.List), nobody: p.Nobody(), reach: make([]uint32, len(p.Endpoints))}
 	for direction := range b.flows {
 		sides := func(p ledger.Payment) (own, other uint32, counts bool) {
 			if direction == in {
@@ -71,7 +71,7 @@ func newBook(p *ledger.Payments) *book {
 		b.flows[direction], b.starts[direction] = flows, starts
 	}
 	p.List = nil
-	counted := make([]int, p.Numbers) // by counterparty: the last account in its reach, plus 1
+	counted := make([]int, len(p.Endpoints)) // by counterparty: the last account in its reach, plus 1
 	for i := range accounts {
 		for _, flows := range b.account(i).flows {
 			slices.SortFunc(flows, byCounterparty)

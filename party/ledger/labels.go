@@ -14,6 +14,21 @@ import (
 // so, and then it is no merit to rank it first.
 const Reported = "reported"
 
+// Cleared is the outcome of an investigation that found nothing.
+const Cleared = "cleared"
+
+// outcome returns what a label says of an investigation: Reported, Cleared or nothing. A bare 0 or
+// "no" clears nobody: files for training have it on every account that was never looked at.
+func outcome(label string) string {
+	switch {
+	case slices.Contains([]string{Reported, "sar", "str"}, tabular.Fold(label)):
+		return Reported
+	case tabular.Clears(label):
+		return Cleared
+	}
+	return ""
+}
+
 // ParseLabels parses a file with the columns id and label: accounts of which it is known what they
 // are, such as launderers. It leaves out accounts whose label is negative or undecided, such as 0,
 // FALSCH, cleared or pending. Any other text counts: see [Ledger.ReadLabels] for a report of that.
@@ -25,6 +40,7 @@ func ParseLabels(f File) (map[string]string, error) {
 // Labels are the labelled accounts of a bank, and how their file was understood.
 type Labels struct {
 	ByID     map[string]string // as from ParseLabels
+	Outcomes map[string]string // Reported or Cleared, for the accounts that have been investigated
 	Summary  string            // for the user: which labels were counted, and which not
 	Warnings []string          // for the user: unknown words and skipped lines
 }
@@ -39,6 +55,7 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	t.reader.IsData = func(row []string) bool { return l.hasAccount(row[t.Field[0]]) }
 	byID, lines, meanings := make(map[string]string), make(map[string]int), make(map[string]tabular.Label)
 	counted, ignored, unknown := make(tally), make(tally), make(tally)
+	outcomes, outcomeOf := make(map[string]string), make(map[string]string)
 	err = t.each(func() error {
 		id, err := t.newID(0, lines)
 		if err != nil {
@@ -46,7 +63,10 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 		}
 		label := t.Text(1)
 		if _, seen := meanings[label]; !seen {
-			meanings[label] = tabular.ClassifyLabel(label)
+			meanings[label], outcomeOf[label] = tabular.ClassifyLabel(label), outcome(label)
+		}
+		if outcomeOf[label] != "" {
+			outcomes[id] = outcomeOf[label]
 		}
 		switch meaning := meanings[label]; {
 		case meaning == tabular.Positive && tabular.Fold(label) == Reported:
@@ -63,7 +83,8 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 		}
 		return nil
 	})
-	labels := Labels{byID, fmt.Sprintf("%s: counted as launderers: %s; not counted: %s", f.Name, counted, ignored), t.warnings()}
+	summary := fmt.Sprintf("%s: counted as launderers: %s; not counted: %s", f.Name, counted, ignored)
+	labels := Labels{byID, outcomes, summary, t.warnings()}
 	if len(unknown) > 0 {
 		labels.Warnings = append(labels.Warnings, fmt.Sprintf(
 			"%s: unknown labels count as launderers: %s; write 0 or cleared for accounts that are none", f.Name, unknown))

@@ -14,7 +14,7 @@
 // for each transaction with an account of the bank on at least one side. A transaction between two
 // banks is in the files of both. An optional column currency must be the same in all lines. The
 // other bank may be one that does not take part. A line without a source has own funds of the
-// destination in a period. The optional columns day and count matter to [Files.Payments] alone.
+// destination in a period. The optional columns day, count and date matter to [Payments] alone.
 //
 // The optional margin file has the same columns. It lists payments with other banks that were
 // booked shortly before or after their line's period. They confirm pairs and carry no weight.
@@ -133,6 +133,8 @@ type Ledger struct {
 	// Margin has the pairs with other members that were booked just outside a period. It is sorted
 	// like Edges and has none of their pairs. Amounts are zero, and own sources are in Accounts.
 	Margin []Edge
+
+	Payments *Payments // nil without Rules.Itemize; not part of the digest
 }
 
 // Counts says what was read and does not count, or counts in another way.

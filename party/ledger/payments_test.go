@@ -29,9 +29,12 @@ x;a;N/A;m;13;8;1
 		t.Fatal(err)
 	}
 	// The IBAN is 0 and z is 1; nobody is 2, and x and y follow.
-	const want = "[{1 1 1 0 NaN 2.5} {1 4 2 0 1.5 1000.5} {4 0 1 0 -3 7} {1 2 1 0 4 8} " +
-		"{2 1 1 0 5 9} {1 1 1 0 NaN 10} {3 1 1 0 6 11}]"
-	if got := fmt.Sprint(p.List); got != want || p.Nobody() != 2 || p.Ledger.Counts.Unscored != 1 {
+	const want = "{1 1 1 NaN 2.5}{1 4 2 1.5 1000.5}{4 0 1 -3 7}{1 2 1 4 8}{2 1 1 5 9}{1 1 1 NaN 10}{3 1 1 6 11}"
+	got := ""
+	for _, row := range p.List {
+		got += fmt.Sprintf("{%v %v %v %v %v}", row.From, row.To, row.Count, row.Day, row.Amount)
+	}
+	if got != want || p.Nobody() != 2 || p.Ledger.Counts.Unscored != 1 {
 		t.Errorf("got  %s\nwant %s\n%+v", got, want, p.Ledger)
 	}
 }
@@ -56,6 +59,58 @@ func TestDayAndCount(t *testing.T) {
 			if err != nil || len(with.Warnings) > 0 || with.Digest() != without.Digest() {
 				t.Errorf("%s: %+v, %v", values, with, err)
 			}
+		}
+	}
+}
+
+// Itemizing accepts whatever the ledger accepts, changes nothing in it, and counts all money.
+func TestItemize(t *testing.T) {
+	const rows = `
+x,b,z,a,100.10,wages,2026-11-03,2
+far,c,z,a,0.20,,2026-11-30T10:00,3
+,,z,a,7,cash,,
+unlisted,a,z,a,30,,03/11/2026,soon
+z,a,far,c,1000,,2026-13-01,4
+z,a,1.23457E+15,c,5,,,4
+z,a,y,a,2,,,5
+`
+	for _, header := range []string{paymentHeader + ",kind,date,day", paymentHeader + ",kind,date,date"} {
+		for _, rules := range []Rules{{}, {Reconcile: true, LeaveOut: []string{"wages"}}} {
+			files := paymentFiles("id,risk_score,own_funds\nz,0,1\ny,0,\n", header+rows)
+			plain, err := files.Read(rules, "a", []string{"a", "b"})
+			if err != nil {
+				t.Fatal(err)
+			}
+			l, err := files.Read(rules.Itemized(), "a", []string{"a", "b"})
+			if err != nil || l.Digest() != plain.Digest() || l.Counts != plain.Counts {
+				t.Fatalf("%+v, %v", l, err)
+			}
+			p := l.Itemized()
+			if got := fmt.Sprint(p.In, p.Out, p.Endpoints[p.List[2].From]); got != "[2 138.3] [0 1007] {c far}" {
+				t.Errorf("%s: got %s", header, got)
+			}
+			dates, warnings := [2]Date{20261103, 20261130}, 2
+			if strings.HasSuffix(header, "date") {
+				dates, warnings = [2]Date{}, 1
+			}
+			if [2]Date{p.List[1].Date, p.List[2].Date} != dates || p.List[4].Date+p.List[5].Date != 0 || len(p.Warnings) != warnings {
+				t.Errorf("%s: %+v, %q", header, p.List, p.Warnings)
+			}
+			if got := fmt.Sprint(plain.Itemized().In[0], plain.Itemized().Out); got != "2 [0 2]" {
+				t.Errorf("by the edges: %s", got)
+			}
+		}
+	}
+}
+
+func TestOutcomes(t *testing.T) {
+	for label, want := range map[string]string{
+		"reported": Reported, "SAR": Reported, "Cleared": Cleared, "false positive": Cleared, "no further action": Cleared,
+		"0": "", "no": "", "FALSE": "", "normal": "", "legit": "", "": "", "pending": "", "not cleared": "", "launderer": "",
+	} {
+		labels, err := new(Ledger).ReadLabels(File{"labels.csv", []byte("id,label\nx," + label + "\n")})
+		if err != nil || labels.Outcomes["x"] != want {
+			t.Errorf("%q: %q, %v", label, labels.Outcomes["x"], err)
 		}
 	}
 }

@@ -25,8 +25,9 @@ const (
 	period
 	kind
 	currency
-	day // this and the next only for single payments
+	day // this and the rest only for single payments
 	count
+	date
 )
 
 // Read reads the files of a bank, which takes part with the others in the list banks. See the
@@ -48,8 +49,9 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	}
 	var r *reader
 	var err error
-	for _, second := range openers {
-		for _, first := range openers {
+	var first, second opener
+	for _, second = range openers {
+		for _, first = range openers {
 			r = newReader(rules, bank, banks)
 			if err = r.accounts(f.Accounts, first); err == nil {
 				break
@@ -70,6 +72,11 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	r.ledger.leaveOutSmall()
 	if rules.Reconcile && f.Margin.Data != nil {
 		if err := r.margin(f.Margin); err != nil {
+			return nil, err
+		}
+	}
+	if rules.Itemize {
+		if err := r.ledger.itemize(f, first, second); err != nil {
 			return nil, err
 		}
 	}
@@ -206,16 +213,12 @@ func openTransactions(f File, open opener, more ...string) (*Table, error) {
 
 // transactions adds the transactions, each as an edge.
 func (r *reader) transactions(f File, open opener) error {
-	var more []string
-	if r.payments != nil {
-		more = paymentColumns()
-	}
-	t, err := openTransactions(f, open, more...)
+	t, err := r.payments.open(f, open)
 	if err != nil {
 		return err
 	}
 	l := r.ledger
-	if err := t.each(func() error { return r.row(t) }); err != nil {
+	if err := t.each(func() error { return r.payments.excuse(t, r.row(t)) }); err != nil {
 		return err
 	}
 	l.Warnings = append(l.Warnings, t.warnings()...)
@@ -312,7 +315,7 @@ func (r *reader) add(t *Table, source, destination side, e Edge) error {
 	if err := r.checkScored(t, destination); err != nil {
 		return err
 	}
-	if source.Bank == l.Bank && !source.scored {
+	if source.Bank == l.Bank && !source.scored && !(r.payments.isLenient() && destination.scored) {
 		if r.omitted == 0 {
 			r.unscoredSample = fmt.Sprintf("%s in line %d", Quote(e.Source.ID), t.lineOf(sourceID))
 		}
@@ -369,13 +372,19 @@ func (r *reader) endpoint(t *Table, id, bank int) (side, error) {
 	if m == nil {
 		return side{}, err
 	}
+	unnamed := r.payments.isLenient() && m.name != r.ledger.Bank // if its id is of no use
+	if unnamed && tabular.IsPlaceholder(t.Text(id)) {
+		return side{}, nil
+	}
 	number, found := m.accounts[t.Text(id)]
 	if !found {
 		if r.payments != nil && m.name != r.ledger.Bank && t.Text(id) == "" { // as it may be at a bank that does not take part
 			return side{}, nil
 		}
 		account, err := t.id(id)
-		if err != nil {
+		if err != nil && unnamed {
+			return side{}, nil
+		} else if err != nil {
 			return side{}, err
 		}
 		if reconcile {

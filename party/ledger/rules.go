@@ -24,6 +24,16 @@ type Rules struct {
 	// and neither own funds nor money from outside count. See [Ledger.Arcs].
 	Neighbourhood bool
 	MinAmount     fixed.Amount // smaller edges between two accounts are left out
+
+	// Itemize also keeps the single payments, for reports; see [Ledger.Itemized]. It changes no
+	// score, and need not be the same for all members.
+	Itemize bool
+}
+
+// Itemized returns the rules with Itemize set.
+func (r Rules) Itemized() Rules {
+	r.Itemize = true
+	return r
 }
 
 // DefaultRules are the default rules of protocol 4. Those of protocol 5 also set Reconcile.

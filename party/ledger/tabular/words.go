@@ -57,6 +57,10 @@ var (
 	clearing = phrases(`cleared falsepositive legit legitimate licit innocent benign dismissed exonerated unfounded unsuspicious
 		whitelisted negative negativ negatief negatif negativo nfa fehlalarm unauffallig unverdachtig entlastet unbedenklich
 		onverdacht vrijgegeven legitim legitiem legitime legitimo descartado sans-suite`)
+	// Negative labels with one of these say that somebody has looked.
+	verdicts = phrases(`cleared falsepositive false-positive fp dismissed exonerated unfounded nfa no-further-action no-action
+		no-finding no-findings no-issue false-alarm false-alert not-suspicious fehlalarm entlastet falsch-positiv vrijgegeven
+		vals-positief faux-positif sans-suite descartado falso-positivo`)
 	waiting = phrases(`pending undecided unclear unconfirmed inconclusive unlabelled unlabeled under-review in-review in-progress
 		under-investigation investigating not-reviewed not-checked not-sure unklar in-prufung in-onderzoek en-cours pendiente`)
 )
@@ -100,6 +104,14 @@ func ClassifyLabel(cell string) Label {
 		return Positive
 	}
 	return Unknown
+}
+
+// Clears reports whether a label is the verdict of an investigation that found nothing, such as
+// "cleared", "false positive" or "no further action", unlike 0, "no" or "normal".
+func Clears(label string) bool {
+	padded := " " + strings.Join(words(label), " ") + " "
+	return ClassifyLabel(label) == Negative &&
+		slices.ContainsFunc(verdicts, func(phrase string) bool { return strings.Contains(padded, " "+phrase+" ") })
 }
 
 // negates reports whether the words after a negation deny a suspicion, as in "not a mule", unlike

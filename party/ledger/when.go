@@ -1,0 +1,66 @@
+package ledger
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+
+	"riskprop/party/ledger/tabular"
+)
+
+// Date is a day of the calendar as the number YYYYMMDD, or 0 if it is unknown.
+type Date uint32
+
+// String returns the date in ISO form.
+func (d Date) String() string { return fmt.Sprintf("%04d-%02d-%02d", d/10000, d/100%100, d%100) }
+
+// parseDate parses a date in ISO form, which a time may follow. It returns 0 for any other text.
+func parseDate(text string) Date {
+	if len(text) < 10 || text[4] != '-' || text[7] != '-' || len(text) > 10 && text[10] != 'T' && text[10] != ' ' {
+		return 0
+	}
+	n, err := strconv.ParseUint(text[:4]+text[5:7]+text[8:10], 10, 32)
+	if month, day := n/100%100, n%100; err != nil || month < 1 || month > 12 || day < 1 || day > 31 {
+		return 0
+	}
+	return Date(n)
+}
+
+// day returns the day of the current row, or NaN and an error.
+func (t *Table) day() (float64, error) {
+	x, err := t.float(day)
+	if errors.Is(err, tabular.ErrAmbiguous) {
+		return math.NaN(), t.errorf(day, "%w, found %s", err, Quote(t.Text(day)))
+	}
+	if err != nil || !(math.Abs(x) <= maxDay) {
+		return math.NaN(), t.errorf(day, "a day is the number of days since any start, such as 12.5 "+
+			"(riskprop prepare --days converts dates), found %s", Quote(t.Text(day)))
+	}
+	return x, nil
+}
+
+// count returns the number of payments in the current row, or 1 and an error.
+func (t *Table) count() (uint32, error) {
+	x, err := t.float(count)
+	if err != nil || x < 1 || x > maxCount || x != math.Trunc(x) {
+		return 1, t.errorf(count, "a count is the number of payments in the row, from 1 to %d and without separators, found %s",
+			maxCount, Quote(t.Text(count)))
+	}
+	return uint32(x), nil
+}
+
+// float parses the value of a column as a number without a currency.
+func (t *Table) float(column int) (float64, error) {
+	if t.strict() {
+		return strconv.ParseFloat(t.Text(column), 64)
+	}
+	n, err := t.reader.Number(t.Field[column])
+	if err != nil {
+		return 0, err
+	}
+	if n.Currency != "" {
+		return 0, strconv.ErrSyntax
+	}
+	return strconv.ParseFloat(n.String(), 64)
+}
