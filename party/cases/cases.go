@@ -1,0 +1,150 @@
+// Package cases groups a bank's alerts into cases, from its own payments alone.
+//
+// Two alerts belong to one case if one pays the other, or if they share a significant
+// counterparty. A counterparty is significant for an alert if it has a twentieth of the alert's
+// turnover. A common one, such as an employer or a shop, joins nobody: see [Party.Common].
+package cases
+
+import (
+	"cmp"
+	"slices"
+
+	"riskprop/party/ledger"
+)
+
+const (
+	// significant is the share of an alert's turnover from which a flow matters to it. The turnover
+	// is the larger of the amounts in and out.
+	significant = 0.05
+	// crowd is the number of the bank's other accounts from which a counterparty can be common.
+	crowd = 3
+	// A side of a case names further counterparties, up to mostNamed, while more than this share of
+	// the case's turnover has no name.
+	unnamed   = 0.2
+	mostNamed = 10
+)
+
+// Case is a group of alerts with the money that passes through them.
+type Case struct {
+	Alerts []int  // indices in the list given to Find, ascending
+	Flows  []Flow // from and to any of them, the largest first
+
+	// The flows by direction. In includes OwnFunds; Within is what the alerts pay each other.
+	In, OwnFunds, Within, Out Flow
+
+	// The counterparties that matter, the largest first. An account can be in both lists.
+	Payers, Payees []Party
+}
+
+// When returns the span of the payments with the counterparties that matter, and between the
+// alerts. Without any, it is that of all payments.
+func (c *Case) When() Span {
+	span := c.Within.When
+	for _, p := range slices.Concat(c.Payers, c.Payees) {
+		span = span.join(p.Flow.When)
+	}
+	return cmp.Or(span, c.In.When.join(c.Out.When))
+}
+
+// Party is a payer or a payee of a case.
+type Party struct {
+	ledger.Endpoint
+	Flow   Flow // with all alerts of the case
+	Alerts int  // how many of them it pays, or is paid by
+	Others int  // the same for the bank's accounts that are no alerts
+
+	// Common is set if at least three such other accounts deal with it, and they are more than the
+	// alerts that do.
+	Common bool
+	Joins  bool // it is significant for several alerts, and not common
+}
+
+// Find groups alerts, which are indices in the ledger's accounts, and sorts the cases by their
+// first alerts. It takes time linear in the payments.
+func Find(p *ledger.Payments, alerts []int) []Case {
+	n := newNetwork(p, alerts)
+	roots := n.group()
+	var list []Case
+	numbers := make([]int, len(alerts)) // of the cases, by alert
+	for i := range alerts {
+		if root := roots.find(i); root == i {
+			numbers[i], list = len(list), append(list, Case{})
+		} else {
+			numbers[i] = numbers[root]
+		}
+		list[numbers[i]].Alerts = append(list[numbers[i]].Alerts, i)
+	}
+	for _, f := range n.flows {
+		from, to := n.alert(f.from), n.alert(f.to)
+		switch {
+		case from == to:
+			c := &list[numbers[to]]
+			c.add(f, &c.In, &c.OwnFunds)
+		case from >= 0 && to >= 0 && numbers[from] == numbers[to]:
+			c := &list[numbers[to]]
+			c.add(f, &c.Within)
+		default:
+			if to >= 0 {
+				c := &list[numbers[to]]
+				c.add(f, &c.In)
+			}
+			if from >= 0 {
+				c := &list[numbers[from]]
+				c.add(f, &c.Out)
+			}
+		}
+	}
+	for i := range list {
+		inside := func(account uint32) bool { return n.alert(account) >= 0 && numbers[n.alert(account)] == i }
+		list[i].Payers, list[i].Payees = n.parties(&list[i], pays, inside), n.parties(&list[i], isPaid, inside)
+	}
+	return list
+}
+
+// add adds a flow to the case, and to some of its sums.
+func (c *Case) add(f Flow, sums ...*Flow) {
+	c.Flows = append(c.Flows, f)
+	for _, sum := range sums {
+		sum.Add(f)
+	}
+}
+
+// parties returns the counterparties of a case that have a role and matter.
+func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
+	var all []Party
+	places, matters := make(map[uint32]int), make(map[ledger.Endpoint]bool)
+	for _, f := range c.Flows {
+		other, alert := r.sides(f.from, f.to)
+		if inside(other) || other == n.nobody {
+			continue
+		}
+		if _, found := places[other]; !found {
+			places[other] = len(all)
+			all = append(all, Party{Endpoint: n.endpoints[other], Others: n.others[r][other], Common: n.common(other, r)})
+		}
+		p := &all[places[other]]
+		p.Flow.Add(f)
+		p.Alerts++
+		if n.matters(f, alert) {
+			matters[p.Endpoint], p.Joins = true, !p.Common && n.joiners[other]
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
+	rest := 0.0
+	for _, p := range all {
+		if !matters[p.Endpoint] {
+			rest += p.Flow.Amount
+		}
+	}
+	var named []Party
+	for _, p := range all {
+		needed := len(named) < mostNamed && rest > unnamed*max(c.In.Amount, c.Out.Amount)
+		if !matters[p.Endpoint] && needed {
+			rest -= p.Flow.Amount
+		}
+		if matters[p.Endpoint] || needed {
+			named = append(named, p)
+		}
+	}
+	return named
+}

@@ -1,0 +1,142 @@
+package cases
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"riskprop/party/ledger"
+)
+
+// Flow is the sum of payments. Between two accounts, From and To are set, except for a side
+// without a name. Own funds, such as cash, come from the account itself.
+type Flow struct {
+	From, To ledger.Endpoint
+	Amount   float64
+	Count    int      // of payments
+	Kinds    []string // sorted
+	When     Span
+
+	from, to uint32 // see [ledger.Payments]
+}
+
+// OwnFunds reports whether the money did not come by a payment.
+func (f Flow) OwnFunds() bool { return f.From == f.To && f.From != ledger.Endpoint{} }
+
+// Add adds the payments of another flow.
+func (f *Flow) Add(o Flow) {
+	f.Amount, f.Count, f.When = f.Amount+o.Amount, f.Count+o.Count, f.When.join(o.When)
+	for _, kind := range o.Kinds {
+		if at, found := slices.BinarySearch(f.Kinds, kind); !found {
+			f.Kinds = slices.Insert(slices.Clip(f.Kinds), at, kind)
+		}
+	}
+}
+
+// Span is the time from a first to a last payment, in the finest unit that the data have for them.
+type Span struct {
+	unit        unit
+	first, last float64
+}
+
+type unit uint8
+
+const (
+	unknown unit = iota
+	period
+	day
+	date
+)
+
+// join returns the span of both. A coarser one is dropped, since the units cannot be converted.
+func (s Span) join(o Span) Span {
+	switch {
+	case s.unit > o.unit:
+		return s
+	case s.unit < o.unit:
+		return o
+	}
+	return Span{s.unit, min(s.first, o.first), max(s.last, o.last)}
+}
+
+// First returns the time of the first payment, such as "2026-11-03", "day 12" or "period 0". It is
+// empty if the data have no times.
+func (s Span) First() string { return s.unit.format(s.first) }
+
+// Last is like First.
+func (s Span) Last() string { return s.unit.format(s.last) }
+
+func (s Span) String() string {
+	switch {
+	case s.first == s.last:
+		return s.First()
+	case s.unit == date:
+		return s.First() + " to " + s.Last()
+	}
+	return fmt.Sprintf("%ss %v to %v", s.unit.name(), s.first, s.last)
+}
+
+func (u unit) name() string { return [...]string{period: "period", day: "day"}[u] }
+
+func (u unit) format(at float64) string {
+	switch u {
+	case unknown:
+		return ""
+	case date:
+		return ledger.Date(at).String()
+	}
+	return u.name() + " " + strconv.FormatFloat(at, 'f', -1, 64)
+}
+
+// spanOf returns the time of a row. A period is a time only if there are several.
+func spanOf(row ledger.Payment, periods bool) Span {
+	switch {
+	case row.Date != 0:
+		return Span{date, float64(row.Date), float64(row.Date)}
+	case !math.IsNaN(row.Day):
+		return Span{day, math.Floor(row.Day), math.Floor(row.Day)}
+	case periods:
+		return Span{period, float64(row.Period), float64(row.Period)}
+	}
+	return Span{}
+}
+
+// Flows returns what an account of the bank received and paid, the largest flow first. The account
+// is an index in the ledger's accounts.
+func Flows(p *ledger.Payments, account int) []Flow {
+	return flows(p, func(number uint32) bool { return int(number) == account })
+}
+
+// flows adds up the payments from and to some accounts by payer and payee, the largest sum first.
+func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
+	periods := slices.ContainsFunc(p.List, func(row ledger.Payment) bool { return row.Period > 0 })
+	var list []Flow
+	places := make(map[[2]uint32]int)
+	for _, row := range p.List {
+		if !wanted(row.From) && !wanted(row.To) {
+			continue
+		}
+		at, found := places[[2]uint32{row.From, row.To}]
+		if !found {
+			at, places[[2]uint32{row.From, row.To}] = len(list), len(list)
+			list = append(list, Flow{From: p.Endpoints[row.From], To: p.Endpoints[row.To], from: row.From, to: row.To})
+		}
+		one := Flow{Amount: row.Amount, Count: int(row.Count), When: spanOf(row, periods)}
+		if row.Kind != 0 {
+			one.Kinds = p.Kinds[row.Kind : row.Kind+1]
+		}
+		list[at].Add(one)
+	}
+	for i := range list {
+		list[i].Amount = exact(list[i].Amount)
+	}
+	slices.SortFunc(list, func(a, b Flow) int {
+		return cmp.Or(cmp.Compare(b.Amount, a.Amount), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
+	})
+	return list
+}
+
+// exact rounds a sum to the four decimals of an amount, so that the order of rows does not show.
+func exact(sum float64) float64 { return math.Round(sum*1e4) / 1e4 }
