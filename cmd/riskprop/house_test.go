@@ -63,6 +63,7 @@ func arrows() []row {
 		{"party/keygen", pure, "party schema crypto/*", std},
 		{"party/propagate", pure, "party schema crypto/* party/ledger party/plain", std},
 		{"party/ledger", pure, "crypto/fixed party/ledger/tabular", x},
+		{"party/cases", pure, "party/ledger", std},
 		{"party/plain", pure, "party/ledger schema crypto/fixed crypto/sample", std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
@@ -77,11 +78,12 @@ func arrows() []row {
 		{"party/human", shell, "", std},
 		{"party/internal/scrypt", shell, "", std},
 		{"party/internal/page", shell, "", std},
+		{"party/internal/page/layered", pure, "", std},
 		{"party/internal/page/pagetest", shell, "", std},
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
 			"party/human party/internal/scrypt", "filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/human party/internal/page " +
-			"party/ledger party/ledger/tabular party/plain", std},
+			"party/internal/page/layered party/cases party/ledger party/ledger/tabular party/plain", std},
 		{"party/learn", shell, "party/ledger party/ledger/tabular", "gonum.org/v1/gonum " + x},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/node party/session", zerolog + " " + x},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},

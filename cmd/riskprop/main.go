@@ -76,7 +76,8 @@ type commandLine struct {
 	Check   check.Options          `cmd:"" group:"analyst" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
 	Learn   learn.Options          `cmd:"" group:"analyst" help:"Compute initial scores from a model of a bank's own reports."`
 	Alone   answers.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
-	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from."`
+	Report  answers.ReportOptions  `cmd:"" group:"analyst" help:"Rebuild a run's report and cases, with outcomes and last month."`
+	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`
 	Compare answers.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
 	Init       setup.IdentityOptions   `cmd:"" group:"party" help:"Create a party's identity, public file and configuration."`

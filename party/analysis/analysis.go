@@ -3,8 +3,9 @@
 // needs only the bank's own data and its scores.
 //
 // A [Result] comes from a session ([Joint]), from the baseline ([Alone]) or from files ([Read]),
-// and writes scores.csv, run.json and report.html; docs/outputs.md describes them. [Compare]
-// compares two runs, and [Judge] measures precision and recall.
+// and writes the files that docs/outputs.md describes. [Result.Cases] groups its alerts, and
+// [Result.Follow] marks those of an earlier run. [Compare] compares two runs, and [Judge] measures
+// precision and recall.
 //
 // The columns rise, rank, percentile and list follow from the scores alone. An audit checks them,
 // also in old files, so they must keep their meaning.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -51,15 +50,8 @@ func Compare(run1, run2 string) (*Comparison, error) {
 	paths := [2]string{findScores(run1), findScores(run2)}
 	for i, path := range paths {
 		var err error
-		if runs[i], err = readRun(filepath.Dir(path)); err != nil {
+		if runs[i], scores[i], err = readStored(path); err != nil {
 			return nil, err
-		}
-		if scores[i], err = ReadScores(path); err != nil {
-			return nil, err
-		}
-		if len(scores[i]) != runs[i].Data.Accounts {
-			return nil, fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; use the file as it was written",
-				path, len(scores[i]), runs[i].Data.Accounts)
 		}
 	}
 	if runs[0].Bank != runs[1].Bank {

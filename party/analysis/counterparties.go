@@ -150,22 +150,3 @@ func (r *Result) explainNeighbourhood(a Account) string {
 	}
 	return text + fmt.Sprintf(" The rest, %.4f, %s.\n", a.G-inside, rest)
 }
-
-// neighbourhoodReason says in a sentence what is around an account.
-func (r *Result) neighbourhoodReason(a Account) string {
-	list := r.Counterparties(a.ID, math.MaxInt)
-	if len(list) == 0 {
-		return "It has no counterparty that counts."
-	}
-	text := fmt.Sprintf("The risk g of its %d counterparties is %.2f", len(list), a.G)
-	if len(list) == 1 {
-		text = fmt.Sprintf("The risk g of its only counterparty, at %s, is %.2f", list[0].Bank, a.G)
-	}
-	if len(list) > 1 && list[0].Share >= 0.5 {
-		text += fmt.Sprintf("; one account at %s has %s of their weight", list[0].Bank, nearly(list[0].Share))
-	}
-	if slices.ContainsFunc(list, func(c Counterparty) bool { return c.Unconfirmed }) {
-		text += "; payments that the other bank does not confirm count with a score of 0"
-	}
-	return text + "."
-}

@@ -1,25 +1,13 @@
 package analysis
 
 import (
-	"encoding/json"
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 
-	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 )
-
-// findScores returns the path of scores.csv, given that or its folder.
-func findScores(path string) string {
-	if filepath.Ext(path) == ".csv" {
-		return path
-	}
-	return filepath.Join(path, config.ScoresFile)
-}
 
 // Find returns the account with an id. An IBAN may be written with spaces or in lower case.
 func (r *Result) Find(id string) (Account, bool) {
@@ -31,95 +19,6 @@ func (r *Result) Find(id string) (Account, bool) {
 	return Account{}, false
 }
 
-// Read reads a result again, from the folder of the bank's data as they were in the run, and from
-// scores.csv or its folder. run.json must be beside it.
-func Read(data, scoresFile string) (*Result, error) {
-	scoresFile = findScores(scoresFile)
-	run, err := readRun(filepath.Dir(scoresFile))
-	if err != nil {
-		return nil, err
-	}
-	scores, err := ReadScores(scoresFile)
-	if err != nil {
-		return nil, err
-	}
-	input, err := config.ReadBank(data)
-	if err != nil {
-		return nil, err
-	}
-	l, err := input.Read(ledger.Rules(run.Rules), run.Bank, run.Banks)
-	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
-		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s does not hold the data that %s used in the run: %w", data, human.Printable(run.Bank), err)
-	}
-	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
-		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
-	}
-	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
-		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
-	}
-	if err := checkAccounts(l, scores); err != nil {
-		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
-	}
-	if run.Rules.Neighbourhood {
-		if err := checkNeighbourhood(run, scores); err != nil {
-			return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
-		}
-	}
-	return newResult(run, l, scores), nil
-}
-
-// checkNeighbourhood returns an error if the columns g and basis were removed or changed.
-func checkNeighbourhood(run Run, scores []ledger.Score) error {
-	const tolerance = 0.001 // for a spreadsheet that has saved four decimals
-	joint := 0
-	for _, s := range scores {
-		due := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
-		if !s.Withheld && math.Abs(due.Final-s.Final) > tolerance {
-			return fmt.Errorf("the score of %s does not follow from its g, or the column g or basis is missing", ledger.Quote(s.ID))
-		}
-		if s.Basis() == ledger.BasisJoint {
-			joint++
-		}
-	}
-	if joint != run.Opened {
-		return fmt.Errorf("the run has %d joint scores, and by the column basis there are %d", run.Opened, joint)
-	}
-	return nil
-}
-
-// checkAccounts returns an error unless the scores are those of exactly the ledger's accounts.
-func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
-	for _, s := range scores {
-		if _, known := l.Index(s.ID); !known {
-			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros", ledger.Quote(s.ID))
-		}
-	}
-	if len(scores) != len(l.Accounts) {
-		return fmt.Errorf("it has %d of the run's %d accounts, so rows were deleted or filtered", len(scores), len(l.Accounts))
-	}
-	return nil
-}
-
-// readRun reads the description of the run in a folder.
-func readRun(dir string) (Run, error) {
-	var run Run
-	path := filepath.Join(dir, RunFile)
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return run, fmt.Errorf("%w: it is written with scores.csv, and belongs beside it", err)
-	}
-	if err := json.Unmarshal(text, &run); err != nil {
-		return run, fmt.Errorf("%s: this is not the description of a run: %w", path, err)
-	}
-	if len(run.Delta) == 0 && !run.Rules.Neighbourhood || run.Periods < 1 || run.Periods > ledger.MaxPeriod+1 {
-		return run, fmt.Errorf("%s: this run has no iterations", path)
-	}
-	return run, nil
-}
-
 // Explain says in words where a score comes from.
 func (r *Result) Explain(a Account) string {
 	text := r.explainScore(a)
@@ -127,9 +26,9 @@ func (r *Result) Explain(a Account) string {
 		text += "\n" + remark + "\n"
 	}
 	if a.neighbourhood {
-		return text + "\n" + r.explainNeighbourhood(a)
+		return text + "\n" + r.explainNeighbourhood(a) + "\n" + r.explainPayments(a)
 	}
-	return text + "\n" + r.explainIncome(a)
+	return text + "\n" + r.explainIncome(a) + "\n" + r.explainPayments(a)
 }
 
 // explainScore gives the score of an account, its rank and its parts.

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"riskprop/party/ledger"
@@ -97,4 +98,63 @@ func foreignPayees(l *ledger.Ledger, unconfirmed []int) map[string]int {
 		}
 	}
 	return counts
+}
+
+// unconfirmedText says how much of the account's income the paying banks do not list.
+func (a Account) unconfirmedText() string {
+	return fmt.Sprintf("Of its income, %.2f (%s) is unconfirmed by the payer's bank and counts with a score of 0.",
+		a.Unconfirmed, percent(a.Unconfirmed/a.Income))
+}
+
+// payers returns who has paid an account in the periods before end, with amounts: the largest, up
+// to a number, and all others together.
+func (r *Result) payers(id string, begin, end, most int) []Payer {
+	in := incomes(r.ledger, r.Run.Unconfirmed, func(e ledger.Edge) bool {
+		return e.Period >= begin && e.Period < end && e.Destination.ID == id
+	})[id]
+	if in == nil {
+		return nil
+	}
+	shown := listed(len(in.payers), most)
+	var list []Payer
+	rest := 0.0
+	for i, p := range in.payers {
+		if i >= shown {
+			rest += p.amount
+			continue
+		}
+		list = append(list, Payer{Kind: "account", Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed})
+	}
+	if rest > 0 {
+		list = append(list, Payer{Kind: "others", Name: fmt.Sprintf("%d more", len(in.payers)-shown), Bank: "various", Amount: rest})
+	}
+	if in.own > 0 {
+		list = append(list, Payer{Kind: "own_funds", Name: "own funds", Bank: r.Run.Bank, Amount: in.own})
+	}
+	if in.outside > 0 {
+		list = append(list, Payer{Kind: "outside", Name: "all payers", Bank: "outside", Amount: in.outside})
+	}
+	for i := range list {
+		list[i].Share = list[i].Amount / in.total
+	}
+	return list
+}
+
+// listed returns how many payers to list if there is room for most, and a line for the rest: one
+// more takes no more room than to say so.
+func listed(payers, most int) int {
+	if payers == most+1 {
+		return payers
+	}
+	return min(payers, most)
+}
+
+// Payer is a source of an account's income.
+type Payer struct {
+	Kind        string  `json:"kind"` // "account", or a sum: "others", "own_funds" or "outside"
+	Name        string  `json:"name"` // the id of an account, or words for a sum
+	Bank        string  `json:"bank"`
+	Amount      float64 `json:"amount"`
+	Share       float64 `json:"share"`                 // of all income, from 0 to 1
+	Unconfirmed bool    `json:"unconfirmed,omitempty"` // its bank does not list the payments
 }

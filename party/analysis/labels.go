@@ -72,58 +72,35 @@ func Judge(scores []ledger.Score, labels map[string]string) Quality {
 
 // judged is a ranking on the page, with its quality.
 type judged struct {
-	Name, Class string
+	Name string
 	Quality
 }
 
 // quality judges the rankings by the initial, the local and the joint scores. It is empty without
 // labels.
 func (r *Result) quality() (list []judged) {
-	if len(r.Labels) == 0 {
+	if len(r.Labels.ByID) == 0 {
 		return nil
 	}
-	add := func(name, class string, score func(Account) float64) {
+	add := func(name string, score func(Account) float64) {
 		scores := make([]ledger.Score, len(r.Accounts))
 		for i, a := range r.Accounts {
 			scores[i] = ledger.Score{ID: a.ID, Final: score(a)}
 		}
-		if q := Judge(scores, r.Labels); len(q.Curve) > 0 {
-			list = append(list, judged{name, class, q})
+		if q := Judge(scores, r.Labels.ByID); len(q.Curve) > 0 {
+			list = append(list, judged{name, q})
 		}
 	}
-	add("initial score", "initial", func(a Account) float64 { return a.Initial })
-	add("local baseline", "known", func(a Account) float64 { return -float64(a.RankAlone) })
+	add("initial score", func(a Account) float64 { return a.Initial })
+	add("local baseline", func(a Account) float64 { return -float64(a.RankAlone) })
 	if r.Run.Session != "" {
-		add("joint score", "new", func(a Account) float64 {
-			if a.Withheld {
-				return a.Alone()
-			}
-			return a.Final
-		})
+		add("joint score", Account.working)
 	}
 	return list
 }
 
-// curveChart shows the precision of each ranking against its recall.
-func (r *Result) curveChart() chart {
-	c := chart{Name: "Precision against recall: a higher curve means fewer false positives.", X: "recall", Y: "precision"}
-	x := func(share float64) float64 { return left + (right-margin-left)*share }
-	y := func(share float64) float64 { return bottom - (bottom-top)*share }
-	for _, share := range []float64{0, 0.5, 1} {
-		c.XTicks, c.YTicks = append(c.XTicks, tick{x(share), percent(share)}), append(c.YTicks, tick{y(share), percent(share)})
-	}
-	for i, j := range r.quality() {
-		path := new(strings.Builder)
-		for n, precision := range j.Curve {
-			command := "L"
-			if n == 0 {
-				command = "M"
-			}
-			fmt.Fprintf(path, "%s%.1f %.1f", command, x(float64(n+1)/float64(len(j.Curve))), y(precision))
-		}
-		at := top + 10 + 18*float64(i)
-		c.Lines = append(c.Lines, mark{Path: path.String(), Class: j.Class})
-		c.Dots = append(c.Dots, mark{X: right - margin + 14, Y: at - 4, Class: j.Class, Label: j.Name, TextY: at})
-	}
-	return c
+// ReadLabels sets the labels of a result from [Read] to those beside its data.
+func (r *Result) ReadLabels() (err error) {
+	r.Labels, err = ReadLabels(r.data, r.ledger)
+	return err
 }

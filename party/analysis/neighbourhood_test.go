@@ -70,7 +70,7 @@ func TestPartsInRange(t *testing.T) {
 func TestNeighbourhoodFile(t *testing.T) {
 	r := example(t, config.Parameters{Method: schema.Neighbourhood, Noise: 1, OpenShare: 0.5})
 	files := r.Files("")
-	if header, _, _ := strings.Cut(string(files[0].Data), "\n"); header != strings.Join(Columns(), ",")+",g,priority,basis" {
+	if header, _, _ := strings.Cut(string(files[0].Data), "\n"); header != strings.Join(Columns(), ",")+",g,priority,basis,amount_in,amount_out" {
 		t.Error(header)
 	}
 	for _, want := range []string{`"delta": []`, `"method": "neighbourhood"`, `"noise": 1`, `"open_share": 0.5`, `"opened": 20`} {
@@ -139,7 +139,7 @@ func TestNeighbourhoodReport(t *testing.T) {
 	r := star(t, "<b>a")
 	pagetest.Check(t, r.page())
 	text := pagetest.Read(t, r.page()).Text
-	for _, want := range []string{"None 2 One 0 Two 1", "x there 9.00 4.00 31 %", "z yonder (unconfirmed)", "σ = 0.05", "75 %", "<b>a"} {
+	for _, want := range []string{"None 2 One 0 Two 1", "x there 9.00 4.00", "z yonder 4.00 unconfirmed", "σ = 0.05", "75 %", "<b>a"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q: %s", want, text)
 		}
@@ -149,7 +149,7 @@ func TestNeighbourhoodReport(t *testing.T) {
 			t.Errorf("the page has %q: %s", wrong, text)
 		}
 	}
-	if e, _ := r.Find("e"); e.List != Known || slices.Contains(r.opened(), e) || r.Run.NotOpened() != 1 || len(r.closed()) != 1 {
+	if e, _ := r.Find("e"); e.List != Known || r.work().entry(r, e).Case > 0 || r.Run.NotOpened() != 1 || len(r.work().Alerts) != 3 {
 		t.Errorf("%+v in %+v", e, r.Run)
 	}
 }
@@ -157,14 +157,13 @@ func TestNeighbourhoodReport(t *testing.T) {
 // Accounts that are reported already rank first, and must not push the best others off the page.
 func TestReportedAccountsAreNoAlerts(t *testing.T) {
 	r := example(t, config.Parameters{Method: schema.Neighbourhood})
-	r.Labels = make(map[string]string)
-	for _, a := range r.Accounts[:2*mostFirst] {
-		r.Labels[a.ID] = ledger.Reported
+	r.Labels.Outcomes, r.Limits = make(map[string]string), Limits{Alerts: 5, MinTurnover: new(0.0)}
+	for _, a := range r.Accounts[:12] {
+		r.Labels.Outcomes[a.ID] = ledger.Reported
 	}
-	shown := r.opened()
-	for i, a := range r.Accounts[:3*mostFirst] {
-		if slices.Contains(shown, a) != (i >= 2*mostFirst) {
-			t.Errorf("rank %d: %+v", i+1, a)
+	for i, a := range r.Accounts {
+		if e := r.work().entry(r, a); e.Status.Open() != (i >= 12 && i < 17) || (e.Case > 0) != (i < 5 || e.Status.Open()) {
+			t.Errorf("rank %d: %+v", i+1, e)
 		}
 	}
 }

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/bus/disk"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 )
 
-// sample is a result with an account on each list, and one whose score is withheld. Text stands
+// sample is a result with two cases, and an account whose score is withheld. Text stands
 // where text from outside can stand.
 func sample(t *testing.T, text string) *Result {
 	t.Helper()
@@ -32,18 +33,18 @@ func sample(t *testing.T, text string) *Result {
 	r := newResult(Run{Session: "run", Consortium: "e3cb-f2d3", Banks: banks, Delta: []float64{0.5}, Periods: 1,
 		LeftOut:    LeftOut{Peers: []Peer{{"there", 3, 0, 2, 1}, {"yonder", 3, 1, 2, 3}}},
 		Parameters: map[string]string{"covers": "2026-Q4"}}, l, scores)
-	r.Labels = map[string]string{text + "b": "layer" + text}
+	r.Labels.ByID = map[string]string{text + "b": "layer" + text}
 	return r
 }
 
 // TestQualityWithoutReported: accounts that the bank has reported are neither found nor false alarms.
 func TestQualityWithoutReported(t *testing.T) {
 	r := sample(t, "")
-	r.Labels = map[string]string{"a": ledger.Reported, "b": "layer"}
+	r.Labels.ByID = map[string]string{"a": ledger.Reported, "b": "layer"}
 	if q := r.quality(); len(q) != 3 || q[0].Curve.AtFifth() != 0.5 || q[2].Curve.AtFifth() != 1 { // b is 2nd, then 1st
 		t.Errorf("%+v", q)
 	}
-	delete(r.Labels, "b")
+	delete(r.Labels.ByID, "b")
 	if q := r.quality(); q != nil {
 		t.Errorf("nobody is sought: %+v", q)
 	}
@@ -53,7 +54,7 @@ func TestQualityWithoutReported(t *testing.T) {
 // as riskprop evaluate does it.
 func TestQualityWithheld(t *testing.T) {
 	r := sample(t, "")
-	r.Labels = map[string]string{"c": "layer"}
+	r.Labels.ByID = map[string]string{"c": "layer"}
 	if q := r.quality(); q[2].Curve.AtFifth() != 1./3 { // before d, whose score is open and lower
 		t.Errorf("%+v", q)
 	}
@@ -71,58 +72,33 @@ func TestWithheldScoresAreNoGain(t *testing.T) {
 func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").page()).Text
 	for _, want := range []string{
-		"Most payments with yonder did not count: 4 of 7 that here lists are not in its data, or have other amounts. Find out why before you rely on these scores. Confidential",
-		"Each list shows up to 10 accounts",
-		"b 2 89 % of its score came from other banks. 90 % of its income of 50.00 is from one account at there.",
-		"a 1 Its initial score was 0.80. Nearly all of the final score is retained from the initial one.",
-		"Initial score 0.1000, final score 0.5000. Of that, 0.0550 is retained from the initial score, 0.0000 came from other accounts of here, and 0.4450 from other banks, directly or through accounts of here.",
-		"x there 45.00 90 %", "own funds here 5.00 10 %", "joint score 50 %", "yonder that the two banks list differently 1 only here, 2 only there, 3 with other amounts",
-		"Account Local rank Local score c 2 0.5000", "withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3", "run.json", "Payments from outside count with a score of 0",
+		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
+		"x at there → b", "Ask there about x", "x there 45.00", "89 % of that came from other banks",
+		"c new 10.00 0.00 Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
+		"withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3",
+		"Payments from outside count with a score of 0",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page does not say %q: %s", want, text)
 		}
 	}
 	pagetest.Check(t, sample(t, "").page())
-	if bytes.Contains(sample(t, "").page(), []byte(`class="line foreign"`)) {
-		t.Error("a line has the class of money from other banks, whose area is filled")
+	if strings.Contains(strings.ToLower(text), "known") {
+		t.Error("the page says known, which in scores.csv means something else than in labels.csv")
 	}
 	single := sample(t, "")
 	single.Run.Session, single.Run.Delta = "", []float64{0.8000000000001819}
 	pagetest.Check(t, single.page())
-	if text := pagetest.Read(t, single.page()).Text; strings.Contains(text, "reveal") || !strings.Contains(text, "δ of each iteration 0.8 Rules") {
+	if text := pagetest.Read(t, single.page()).Text; strings.Contains(text, "Disclosure") || !strings.Contains(text, "δ of each iteration 0.8 Rules") {
 		t.Errorf("a bank alone learns nothing about others, and δ is 0.8: %s", text)
 	}
 	l := read(t, ledger.Rules{}, "", "")
 	pagetest.Check(t, newResult(Run{Delta: []float64{0.5}, Periods: 1}, l, nil).page()) // a bank without accounts
 }
 
-// TestUnseen: nobody is to take accounts with low scores for finds.
-func TestUnseen(t *testing.T) {
-	var accounts, transactions strings.Builder
-	var scores []ledger.Score
-	for i := range 30 {
-		id := fmt.Sprintf("a%02d", i)
-		s := ledger.Score{ID: id, Initial: 0.01, Final: 0.01}
-		if i >= 20 {
-			fmt.Fprintf(&transactions, "x,there,%s,here,10,0,\n", id)
-			s.Initial, s.Final = 0.001, 0.02
-		}
-		fmt.Fprintf(&accounts, "%s,%v,\n", id, s.Initial)
-		scores = append(scores, s)
-	}
-	scores[20].Final = 0.5
-	l := read(t, ledger.DefaultRules(), accounts.String(), transactions.String())
-	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores)
-	const want = "10 of the top 10 accounts are not in the top of the local baseline of here. 9 of these score below a quarter of the highest score."
-	if got := r.ranksChart().Name; got != want {
-		t.Error(got)
-	}
-}
-
 // TestShort: the ends of account numbers tell them apart, not their beginnings.
 func TestShort(t *testing.T) {
-	for id, want := range map[string]string{"NL-CHARLIE-0029": "NL-CHARLIE-0029", "DE89370400440532013000": "DE89…32013000"} {
+	for id, want := range map[string]string{"NL-CHARLIE-0029": "NL-CHARLIE-0029", "MT84MALT011000012345MTLCAST001S": "MT84MALT…5MTLCAST001S"} {
 		if got := short(id); got != want {
 			t.Errorf("%s is %s, want %s", id, got, want)
 		}
@@ -134,7 +110,7 @@ func TestShort(t *testing.T) {
 func TestReasonThroughOwnBank(t *testing.T) {
 	r := sample(t, "")
 	a := Account{Score: ledger.Score{ID: "c", Final: 0.5}, OtherBanks: 0.5, Income: 10, MainBank: "here", MainShare: 1, List: New}
-	if got := r.reason(a); !strings.HasPrefix(got, "Nearly all of its score came from other banks, through accounts of here. Nearly all of its income") {
+	if got := r.reason(a); !strings.Contains(got, "came from other banks, through accounts of here.") {
 		t.Error(got)
 	}
 }
@@ -143,12 +119,12 @@ func TestReasonThroughOwnBank(t *testing.T) {
 func TestReasonNamesTheLargestPart(t *testing.T) {
 	r := sample(t, "")
 	for want, a := range map[string]Account{
-		"45 % of its score came from other banks.":            {Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45},
-		"45 % of its score came from other accounts of here.": {Self: 0.2, OwnBank: 0.45, OtherBanks: 0.35},
-		"45 % of its score is retained from the initial one.": {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
+		"45 % of that came from other banks.":      {Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45},
+		"45 % of that came from accounts of here.": {Self: 0.2, OwnBank: 0.45, OtherBanks: 0.35},
+		"45 % of that is from the initial score.":  {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
 	} {
 		a.Final, a.List = 1, New
-		if got := r.reason(a); got != want {
+		if got := r.reason(a); !strings.HasSuffix(got, want) {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
@@ -188,7 +164,7 @@ func TestReportHostile(t *testing.T) {
 
 // TestSize: the files of a result fit into what is said of their size, which is not much more.
 func TestSize(t *testing.T) {
-	const many = 5000
+	const many = 30_000
 	var accounts, transactions strings.Builder
 	var scores []ledger.Score
 	for i := range many {
@@ -200,7 +176,7 @@ func TestSize(t *testing.T) {
 	l := read(t, ledger.Rules{}, accounts.String(), transactions.String())
 	var size int64
 	for _, file := range newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Files("here") {
-		size += int64(len(file.Data))
+		size += int64(len(content(t, file)))
 	}
 	if most := Size(many); size > most || 2*size < most {
 		t.Errorf("%d accounts: the files have %d bytes, and Size is %d", many, size, most)
@@ -226,8 +202,8 @@ func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
 // sees none of them.
 func TestUnseenAmongZeros(t *testing.T) {
 	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
-	if len(r.unseen()) != 1 || r.Story() != "a29 ranks 2nd of 30 with the others, last alone" {
-		t.Errorf("%d unseen; %s", len(r.unseen()), r.ranks(r.Accounts[1]))
+	if r.unseen() != 1 || r.Story() != "a29 ranks 2nd of 30 with the others, last alone" {
+		t.Errorf("%d unseen; %s", r.unseen(), r.ranks(r.Accounts[1]))
 	}
 }
 
@@ -243,15 +219,18 @@ func TestUnseenBehindWithheld(t *testing.T) {
 		}
 		return ledger.Score{Initial: x, Final: x}
 	})
-	if unseen := r.unseen(); len(unseen) != 1 || unseen[0].ID != "a29" {
-		t.Errorf("%d unseen", len(unseen))
+	if r.Limits.MinTurnover = new(0.0); r.unseen() != 1 {
+		t.Errorf("%d unseen", r.unseen())
 	}
 }
 
-// TestDotsOfZeros: the accounts without any score share a rank, and need one dot.
-func TestDotsOfZeros(t *testing.T) {
-	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{29: {Final: 0.5}}[i] })
-	if dots := r.ranksChart().Dots; len(dots) != 2 {
-		t.Errorf("%d dots", len(dots))
+func content(t *testing.T, file disk.File) []byte {
+	t.Helper()
+	text := bytes.NewBuffer(file.Data)
+	if file.Text != nil {
+		if err := file.Text(text); err != nil {
+			t.Fatal(err)
+		}
 	}
+	return text.Bytes()
 }

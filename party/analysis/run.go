@@ -23,6 +23,8 @@ import (
 const (
 	RunFile    = "run.json"
 	ReportFile = "report.html"
+	CasesFile  = "cases.csv"
+	GraphFile  = "cases.graphml"
 )
 
 // Run is the content of run.json: from what the scores beside it were computed, and how. Scores are
@@ -167,13 +169,19 @@ func (r Run) alone(l *ledger.Ledger, muted func(ledger.Edge) bool) []ledger.Scor
 
 // Result is what a bank gets from a run.
 type Result struct {
-	Run       Run
-	Accounts  []Account         // sorted by rank, then id; withheld scores come last
-	Labels    map[string]string // see ReadLabels; nil if there are none
+	Run      Run
+	Accounts []Account     // sorted by rank, then id; withheld scores come last
+	Labels   ledger.Labels // see ReadLabels
+	Limits   Limits
+
 	ledger    *ledger.Ledger
+	data      string // the folder, if the result is from Read
+	payments  *ledger.Payments
+	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint
 
 	neighbours    func() neighbours // computes them once
+	work          func() *casework  // computes it once
 	withheldRanks []int             // the ranks alone of the accounts whose scores are withheld, ascending
 }
 
@@ -194,9 +202,11 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	if l.Rules.Neighbourhood {
 		run.Method, run.Delta, run.Opened = schema.Neighbourhood, []float64{}, bases[ledger.BasisJoint]
 	}
-	l = l.Without(run.LeftOut.Dropped)
-	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l,
+	run.Rules.Itemize, l = false, new(*l.Without(run.LeftOut.Dropped))
+	l.Payments = l.Itemized()
+	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l, payments: l.Payments,
 		neighbours: sync.OnceValue(func() neighbours { return neighboursOf(l) })}
+	r.work = sync.OnceValue(func() *casework { return newCasework(r) })
 	for _, a := range r.Accounts[r.ranked():] {
 		r.withheldRanks = append(r.withheldRanks, a.RankAlone)
 	}
@@ -205,6 +215,7 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 }
 
 // Joint returns the result of a session for a bank, given the scores of all accounts of its ledger.
+// For complete amounts and cases, read the ledger with [ledger.Rules.Itemize].
 func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matching ledger.Matching, scores []ledger.Score) *Result {
 	run := newRun(m, banks)
 	run.setMatching(l, matching)
@@ -227,7 +238,12 @@ func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
 
 // Paths returns the paths of the files of a result in a folder.
 func Paths(folder string) []string {
-	return []string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile), filepath.Join(folder, ReportFile)}
+	return append([]string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile)}, ReportPaths(folder)...)
+}
+
+// ReportPaths returns those of them that follow from the others and from the bank's data.
+func ReportPaths(folder string) []string {
+	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile), filepath.Join(folder, GraphFile)}
 }
 
 // JointPaths is like Paths for a run with other banks, which also writes unmatched.csv.
@@ -236,10 +252,12 @@ func JointPaths(folder string) []string {
 }
 
 // Size returns how many bytes the files of a result take, or a bit more.
-func Size(accounts int) int64 { return 200_000 + 240*int64(accounts) }
+func Size(accounts int) int64 {
+	return 100_000 + 600*int64(min(accounts, DefaultTop)) + 20_000*int64(head(accounts)) + 250*int64(accounts)
+}
 
-// Write writes scores.csv, run.json, report.html and, for a joint run, unmatched.csv into a folder,
-// for the owner alone. They replace files of the same names, all or none.
+// Write writes the files of [Paths] and, for a joint run, unmatched.csv into a folder, for the owner
+// alone. They replace files of the same names, all or none.
 func (r *Result) Write(dir string) error {
 	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
 }
@@ -250,12 +268,17 @@ func (r *Result) Files(folder string) []disk.File {
 	if err != nil {
 		panic("analysis: " + err.Error()) // numbers and texts can be encoded
 	}
-	var list []disk.File
-	for i, data := range [][]byte{format(r.Run, r.Accounts), append(run, '\n'), r.page()} {
-		list = append(list, disk.File{Path: Paths(folder)[i], Data: data})
-	}
+	paths := Paths(folder)
+	list := append([]disk.File{{Path: paths[0], Data: format(r.Run, r.Accounts)}, {Path: paths[1], Data: append(run, '\n')}},
+		r.ReportFiles(folder)...)
 	if r.unmatched != nil {
 		list = append(list, r.unmatched(folder))
 	}
 	return list
+}
+
+// ReportFiles returns the files of [ReportPaths].
+func (r *Result) ReportFiles(folder string) []disk.File {
+	paths := ReportPaths(folder)
+	return []disk.File{{Path: paths[0], Data: r.page()}, {Path: paths[1], Text: r.writeCases}, {Path: paths[2], Text: r.writeGraph}}
 }

@@ -19,8 +19,8 @@ type column struct {
 	cell func(Account) string
 }
 
-// columns are those of both methods.
-var columns = []column{
+// firstColumns are those of both methods.
+var firstColumns = []column{
 	{"id", func(a Account) string { return ledger.Escape(a.ID) }},
 	{"initial_score", func(a Account) string { return number(a.Initial, decimals) }},
 	{"risk_score", func(a Account) string { return a.unlessWithheld(a.Final, decimals) }},
@@ -42,12 +42,19 @@ var columns = []column{
 	{"list", func(a Account) string { return string(a.List) }},
 }
 
-// neighbourhoodColumns are those of that method.
-var neighbourhoodColumns = slices.Concat(columns, []column{
+// amountColumns come last with both methods.
+var amountColumns = []column{
+	{"amount_in", func(a Account) string { return a.In.String() }},
+	{"amount_out", func(a Account) string { return a.Out.String() }},
+}
+
+var flowColumns = slices.Concat(firstColumns, amountColumns)
+
+var neighbourhoodColumns = slices.Concat(firstColumns, []column{
 	{"g", func(a Account) string { return a.unlessWithheld(a.G, decimals) }},
 	{"priority", func(a Account) string { return a.unlessWithheld(a.Priority(), decimals) }},
 	{"basis", func(a Account) string { return string(a.Basis()) }},
-})
+}, amountColumns)
 
 func number(x float64, decimals int) string { return strconv.FormatFloat(x, 'f', decimals, 64) }
 
@@ -63,7 +70,7 @@ func (a Account) columns() []column {
 	if a.neighbourhood {
 		return neighbourhoodColumns
 	}
-	return columns
+	return flowColumns
 }
 
 // Columns returns the columns that scores.csv has with either method; see [Account.Header].

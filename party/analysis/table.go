@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
@@ -34,6 +35,9 @@ type Account struct {
 	// ForeignSources are the accounts at other banks that send it their scores: its ForeignPayers
 	// and, with the neighbourhood method, its payees.
 	ForeignSources int
+
+	// All that it received, own funds included, and paid: with all banks, and of all kinds.
+	In, Out fixed.Amount
 
 	neighbourhood bool    // the method
 	aloneRest     float64 // by which the score alone exceeds Self and OwnBank
@@ -64,12 +68,14 @@ func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
 	self, inside, alone := run.baselines(l)
 	income := incomes(l, run.Unconfirmed, func(e ledger.Edge) bool { return e.Period < run.Periods })
 	payees := foreignPayees(l, run.Unconfirmed)
+	payments := l.Itemized()
 	list, aloneScores := make([]Account, len(scores)), make([]float64, len(scores))
 	for i, s := range scores {
 		at, _ := l.Index(s.ID)
 		s.Initial, s.Final, s.G = round(s.Initial), round(s.Final), round(s.G)
 		a := &list[i]
 		a.Score, a.neighbourhood, aloneScores[i] = s, l.Rules.Neighbourhood, alone[at].Final
+		a.In, a.Out = payments.In[at], payments.Out[at]
 		a.split(round(self[at].Final), round(inside[at].Final))
 		if a.neighbourhood || run.Noise > 0 {
 			a.confine(round(self[at].Final), round(inside[at].Final))

@@ -250,6 +250,10 @@ func (a *audit) keyLog(src *source, s *session.Description) bus.Log {
 
 // readLedger sets the folder to that of a session, and reads the member's data with its rules.
 func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
+	return b.read(s, propagate.Rules(s.Propagate))
+}
+
+func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger, error) {
 	if b.config != nil {
 		var err error
 		if b.folder, err = b.config.DataDir(s.Propagate); err != nil {
@@ -260,7 +264,7 @@ func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := input.Read(propagate.Rules(s.Propagate), b.name, s.Roster.Names())
+	l, err := input.Read(rules, b.name, s.Roster.Names())
 	if err != nil {
 		return nil, fmt.Errorf("no session can have begun with these data: %w", err)
 	}

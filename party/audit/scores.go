@@ -43,7 +43,7 @@ func (a *audit) describeScores(b *Bank, described *session.Description, done *pr
 	file := ledger.File{Name: a.Scores, Data: text}
 	a.warnSkipped(file)
 	if b.Scores.Difference = scoresDifference(file, done.Scores); b.Scores.Difference == "" {
-		l, err := a.bank.readLedger(described)
+		l, err := a.bank.read(described, propagate.Rules(described.Propagate).Itemized())
 		if err != nil {
 			return err
 		}

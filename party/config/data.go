@@ -16,7 +16,7 @@ import (
 // one in the session's id. Both are signed, so an audit finds the folder that the party has read.
 func (p *Party) DataDir(m schema.PropagateManifest) (string, error) {
 	parts := p.splitData()
-	month := monthOf(m)
+	month := Month(m)
 	if len(parts) > 1 && month == "" {
 		return "", fmt.Errorf("data is %s, and the session %s has no month: "+
 			"give its file a line such as covers: 2026-11, or name a folder without %s", p.Data, m.Session, monthly)
@@ -55,8 +55,8 @@ func (p *Party) splitData() []string {
 	return slices.Replace(parts, 0, n, strings.Join(parts[:n], monthly))
 }
 
-// monthOf returns the month of a propagation, or "" if it has none, or its id names several.
-func monthOf(m schema.PropagateManifest) (month string) {
+// Month returns the month of a propagation, or "" if it has none, or its id names several.
+func Month(m schema.PropagateManifest) (month string) {
 	if isMonth(m.Covers) {
 		return m.Covers
 	}

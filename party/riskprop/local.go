@@ -84,7 +84,7 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 		}
 		l.Hooks.Notify(Activity, "ranking the accounts of %s", bank)
 		result := analysis.Joint(r.propagate, r.banks, r.ledgers[i], results[i].Matching, results[i].Scores)
-		result.Labels, r.outcome.Results[bank] = r.labels[bank].ByID, result
+		result.Labels, r.outcome.Results[bank] = r.labels[bank], result
 		for _, peer := range result.Run.Matching {
 			if peer.Poor() {
 				l.Hooks.Notify(Warning, "%s", peer.Warning(bank))
@@ -129,7 +129,7 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 	if data == nil {
 		return nil, fmt.Errorf("%s has no data", bank)
 	}
-	l, err := data.Read(r.Parameters.Rules(), bank, r.banks)
+	l, err := data.Read(r.Parameters.Rules().Itemized(), bank, r.banks)
 	if err == nil {
 		err = l.CheckPeriods()
 	}

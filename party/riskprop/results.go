@@ -18,7 +18,7 @@ import (
 // results returns the files with the scores and what they mean. For the latter it reads the data
 // again. If that fails, the scores alone are written, which nothing else can give.
 func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) []disk.File {
-	l, err := r.reloadLedger(manifest, digest)
+	l, err := r.reloadLedger(propagate.Rules(manifest).Itemized(), digest)
 	if err != nil {
 		r.Notify(Warning, "there is nothing but the scores, without ranks and reasons: %v. Put the files back as they were and start the party again: it gets the rest", err)
 		return []disk.File{{Path: r.scoresPath(), Data: ledger.FormatScores(done.Scores)}}
@@ -26,34 +26,37 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
 	result.Run.Consortium = r.Consortium.Fingerprint()
 	result.Labels = r.readLabels(l)
+	if previous := result.FindPrevious(r.Config.Scores); previous != "" && result.Follow(previous) != nil {
+		r.Notify(Warning, "the report is not compared with %s, which cannot be read: riskprop report says why", previous)
+	}
 	r.outcome.Result = result
 	return result.Files(r.session.ID)
 }
 
 // readLabels reads the labels in the bank's folder. Its reports name no account: they may go to a
 // log.
-func (r *run) readLabels(l *ledger.Ledger) map[string]string {
+func (r *run) readLabels(l *ledger.Ledger) ledger.Labels {
 	dir, ok := r.data.(Dir)
 	if !ok {
-		return nil
+		return ledger.Labels{}
 	}
 	labels, err := analysis.ReadLabels(string(dir), l)
 	switch {
 	case err != nil:
 		r.Notify(Warning, "the report does without the labels in %s, which cannot be read: riskprop alone says why", dir)
-		return nil
+		return ledger.Labels{}
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
 			config.LabelsFile, dir)
 	case labels.ByID != nil:
 		r.Notify(Remark, "%s", labels.Summary)
 	}
-	return labels.ByID
+	return labels
 }
 
 // reloadLedger reads the data again, and checks that they are those with which the session began.
-func (r *run) reloadLedger(manifest schema.PropagateManifest, digest [32]byte) (*ledger.Ledger, error) {
-	l, err := r.loadLedger(propagate.Rules(manifest))
+func (r *run) reloadLedger(rules ledger.Rules, digest [32]byte) (*ledger.Ledger, error) {
+	l, err := r.loadLedger(rules)
 	if err == nil && l.Digest() != digest {
 		err = fmt.Errorf("the data in %s have changed since the session began", r.dataName())
 	}
@@ -66,7 +69,7 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 	if r.Config.Scores == "" {
 		return
 	}
-	l, err := r.reloadLedger(manifest, digest)
+	l, err := r.reloadLedger(propagate.Rules(manifest), digest)
 	if err == nil {
 		err = r.output.Write(analysis.Unmatched(r.session.ID, l, m))
 	}

@@ -108,7 +108,7 @@ func (r *run) prepare() error {
 		if err := analysis.CheckMembers(r.ledger, r.roster().Names()); err != nil {
 			r.Notify(Warning, "%v", err)
 		}
-		for _, warning := range analysis.DisclosureWarnings(r.ledger, r.readLabels(r.ledger), manifest) {
+		for _, warning := range analysis.DisclosureWarnings(r.ledger, r.readLabels(r.ledger).ByID, manifest) {
 			r.Notify(Warning, "%s", warning)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package page makes reports as HTML pages to be filed and printed. Each is one file, which runs no
-// scripts and loads nothing.
+// Package page makes reports as HTML pages to be filed and printed. Each is one file, which loads
+// nothing and needs no script to be read.
 package page
 
 import (

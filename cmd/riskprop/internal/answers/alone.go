@@ -132,7 +132,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	if err != nil {
 		return nil, err
 	}
-	l, err := input.Read(p.Rules(), bank, banks)
+	l, err := input.Read(p.Rules().Itemized(), bank, banks)
 	if err == nil {
 		err = l.CheckPeriods()
 	}
@@ -149,7 +149,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	}
 	u.Labels(labels)
 	result := analysis.Alone(l, banks, p.Delta)
-	result.Labels = labels.ByID
+	result.Labels = labels
 	return result, nil
 }
 

@@ -32,6 +32,7 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 	}
 	u.Text(r.Explain(account))
 	report := map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)}
+	report["incoming"], report["outgoing"] = r.Transfers(account.ID)
 	if r.Run.Rules.Neighbourhood {
 		report["counterparties"] = append([]analysis.Counterparty{}, r.Counterparties(account.ID, math.MaxInt)...)
 	}

@@ -115,6 +115,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	showResults(u, in.Banks(), outcome, report)
 	u.Say("Wrote %s", out.Path("<bank>", config.ScoresFile))
 	u.Say("Wrote %s", out.Path("<bank>", analysis.UnmatchedFile))
+	u.Say("Wrote %s and %s", out.Path("<bank>", analysis.CasesFile), analysis.GraphFile)
 	u.Say("Wrote %s: open it in a browser", out.Path("<bank>", analysis.ReportFile))
 	if !job.Plaintext && o.Noise == 0 {
 		exact := plain.Options{Delta: job.Parameters.Deltas(), OpenShare: o.OpenShare}

@@ -19,6 +19,9 @@ import (
 // risesShown is the number of accounts shown for each bank.
 const risesShown = 5
 
+// casesShown is the same for cases.
+const casesShown = 3
+
 // Report is the JSON object of the commands demo and plain. plain leaves out what it does not have.
 type Report struct {
 	KeyBits      uint32           `json:"key_bits"`
@@ -84,7 +87,7 @@ func showFinds(u *ui.UI, banks []string, results map[string]*analysis.Result) {
 	for _, bank := range banks {
 		result, shown := results[bank], 0
 		for _, a := range result.Accounts {
-			if a.Rank > 0 && result.Labels[a.ID] != ledger.Reported && shown < risesShown {
+			if a.Rank > 0 && result.Labels.ByID[a.ID] != ledger.Reported && shown < risesShown {
 				t.Add(bank, human.Printable(a.ID), fmt.Sprint(a.Rank), fmt.Sprint(a.RankAlone),
 					fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.G), fmt.Sprintf("%.6f", a.Priority()))
 				bank, shown = "", shown+1
@@ -134,6 +137,10 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	show(u, banks, outcome.Results)
 	if len(stories) > 0 {
 		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
+	}
+	for _, bank := range banks {
+		u.Say("%s", outcome.Results[bank].Summary())
+		u.Cases(outcome.Results[bank], casesShown)
 	}
 }
 

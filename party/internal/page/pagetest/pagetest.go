@@ -67,7 +67,7 @@ func Read(t *testing.T, page []byte) Document {
 // what they are for.
 func Check(t *testing.T, page []byte) {
 	t.Helper()
-	for _, text := range []string{"//", "url(", "@import", "<script", "src="} {
+	for _, text := range []string{"://", `"//`, "url(", "@import", "src="} {
 		if bytes.Contains(page, []byte(text)) {
 			t.Errorf("the page has %s, and is to load nothing", text)
 		}
@@ -90,6 +90,9 @@ func Check(t *testing.T, page []byte) {
 		if name == "th" && !strings.Contains(attributes, "scope") {
 			t.Error("a header of a table has no scope")
 		}
+	}
+	if count["script"] != bytes.Count(page, []byte("script-src 'sha256-")) {
+		t.Errorf("%d scripts, and not as many that the page allows by their hashes", count["script"])
 	}
 	if count["h1"] != 1 || count["main"] != 1 || !slices.Equal(d.Values["lang"], []string{"en"}) {
 		t.Errorf("%d h1, %d main, language %q", count["h1"], count["main"], d.Values["lang"])

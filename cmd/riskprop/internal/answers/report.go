@@ -1,0 +1,116 @@
+package answers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+
+	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/analysis"
+)
+
+// ReportOptions are those of the command report.
+type ReportOptions struct {
+	Data        param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far."`
+	Scores      param.Folder `required:"" placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
+	Previous    param.Folder `placeholder:"RUN" help:"The run before it (default: that of the latest earlier month in a folder beside it, if any)."`
+	Out         param.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: that of the run, replacing them)."`
+	Top         int          `default:"1000" placeholder:"N" help:"Accounts in the table."`
+	Alerts      *int         `placeholder:"N" help:"Open alerts (default: a tenth of the accounts, from 10 to 100; with the method flow, only those with a quarter of the highest score)."`
+	MinTurnover *float64     `placeholder:"AMOUNT" help:"The least that an alert has received or paid (default: a tenth of the median)."`
+	ui.Format
+}
+
+// Limits of the flags, beyond which a browser is of no use.
+const (
+	maxTop    = 100_000
+	maxAlerts = 5000
+)
+
+// Validate refuses limits that are out of range.
+func (o ReportOptions) Validate() error {
+	switch {
+	case o.Top < 1 || o.Top > maxTop:
+		return fmt.Errorf("--top is %d: choose 1 to %d; scores.csv has all accounts", o.Top, maxTop)
+	case o.Alerts != nil && (*o.Alerts < 1 || *o.Alerts > maxAlerts):
+		return fmt.Errorf("--alerts is %d: choose 1 to %d", *o.Alerts, maxAlerts)
+	case o.MinTurnover != nil && !(*o.MinTurnover >= 0 && *o.MinTurnover <= math.MaxInt64):
+		return errors.New("--min-turnover is an amount of 0 or more, such as 1000")
+	}
+	return nil
+}
+
+// caseReport is a case in the JSON of the command report.
+type caseReport struct {
+	Case     int                `json:"case"`
+	Open     int                `json:"open"`
+	In       float64            `json:"amount_in"`
+	Out      float64            `json:"amount_out"`
+	Reason   string             `json:"reason"`
+	Ask      []analysis.Inquiry `json:"ask"`
+	Accounts []analysis.Member  `json:"accounts"`
+}
+
+// Run writes the report and the cases of a stored run again, with today's outcomes.
+func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
+	u.Show("  reading %s …", o.Data)
+	r, err := analysis.Read(string(o.Data), string(o.Scores))
+	if err != nil {
+		return err
+	}
+	if err := r.ReadLabels(); err != nil {
+		return err
+	}
+	u.Labels(r.Labels)
+	for _, w := range r.Warnings() {
+		u.Warn("%s", w)
+	}
+	run := analysis.Folder(string(o.Scores))
+	previous, err := o.follow(r, run)
+	if err != nil {
+		return err
+	}
+	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover}
+	out, files := o.Out.Results(run), r.ReportFiles("")
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	if err := out.Write(files...); err != nil {
+		return err
+	}
+	result := struct {
+		Report   string                  `json:"report"`
+		Previous string                  `json:"previous,omitempty"`
+		Alerts   map[analysis.Status]int `json:"alerts"`
+		Cases    []caseReport            `json:"cases"`
+	}{out.Path(analysis.ReportFile), previous, r.Statuses(), []caseReport{}}
+	for _, c := range r.Cases() {
+		result.Cases = append(result.Cases, caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount, c.Reason, c.Ask, r.Members(&c)})
+	}
+	if previous != "" {
+		u.Say("Compared with %s", previous)
+	}
+	u.Say("%s", r.Summary())
+	u.Cases(r, 10)
+	u.Say("Wrote %s and %s", out.Path(analysis.CasesFile), out.Path(analysis.GraphFile))
+	u.Say("Wrote %s: open it in a browser", result.Report)
+	return u.Report(result)
+}
+
+// follow gives the result its previous run, if there is one, and returns the folder of that.
+func (o ReportOptions) follow(r *analysis.Result, run string) (string, error) {
+	previous := cmp.Or(string(o.Previous), r.FindPrevious(filepath.Join(run, "..")))
+	if previous == "" {
+		return "", nil
+	}
+	this, _ := os.Stat(run)
+	if other, _ := os.Stat(analysis.Folder(previous)); os.SameFile(this, other) {
+		return "", errors.New("--previous and --scores are the same run: name the one before it")
+	}
+	return analysis.Folder(previous), r.Follow(previous)
+}

@@ -1,0 +1,108 @@
+package analysis
+
+import (
+	"fmt"
+
+	"riskprop/party/human"
+)
+
+// row is a line of a table: what, and how much.
+type row struct{ Name, Value string }
+
+// rows says which rows of the data counted, and which did not.
+func (r *Result) rows() []row {
+	left := r.Run.LeftOut
+	list := []row{
+		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
+		{"left out: payments of a kind that the rules leave out", fmt.Sprint(left.Kinds)},
+		{"left out: payments to banks that do not take part", fmt.Sprint(left.ToOutside)},
+		{"payments from banks that do not take part, which " + r.Run.Rules.outside(), fmt.Sprint(r.ledger.Counts.FromOutside)},
+		{"accounts without a score that have paid others; these payments do not count", fmt.Sprint(left.Unscored)},
+	}
+	bank, dropped := "the payer's bank", "left out: payments of a kind that %s leaves out"
+	if r.Run.Rules.Neighbourhood {
+		bank, list[0].Name = "the other bank", "payments, aggregated by payer and payee"
+	}
+	if least := r.Run.Rules.MinAmount; !least.IsZero() {
+		list = append(list, row{"left out: edges below the minimum amount of " + least.String(), fmt.Sprint(left.Small)})
+		dropped = "left out: payments that only %s leaves out, for their kind or amount"
+	}
+	if r.Run.Rules.Reconcile && r.Run.Session != "" {
+		return append(list, row{fmt.Sprintf(dropped, bank), fmt.Sprint(len(left.Dropped))},
+			row{"payments that " + bank + " does not confirm, which count with a score of 0", fmt.Sprint(len(r.Run.Unconfirmed))})
+	}
+	if count := len(left.Dropped); count > 0 {
+		list = append(list, row{"left out: payments from other banks that are missing, different, or of a kind that the rules leave out there", fmt.Sprint(count)})
+	}
+	for _, p := range left.Peers {
+		list = append(list, row{"left out: payments with " + p.Bank + " that the two banks list differently",
+			fmt.Sprintf("%d only here, %d only there, %d with other amounts", p.OnlyHere, p.OnlyThere, p.AmountsDiffer)})
+	}
+	return list
+}
+
+// idle says how many accounts get no score from others in a period.
+func (r *Result) idle() string {
+	paid := make([]map[string]bool, r.Run.Periods)
+	for e := range r.ledger.Arcs(r.ledger.Unmatched()) {
+		if e.Period < r.Run.Periods && isIncome(r.ledger, e.Edge) {
+			if paid[e.Period] == nil {
+				paid[e.Period] = make(map[string]bool)
+			}
+			paid[e.Period][e.Destination.ID] = true
+		}
+	}
+	least, most := len(r.Accounts), 0
+	for _, accounts := range paid {
+		least, most = min(least, len(r.Accounts)-len(accounts)), max(most, len(r.Accounts)-len(accounts))
+	}
+	if least == most {
+		return fmt.Sprint(least)
+	}
+	return fmt.Sprintf("%d to %d", least, most)
+}
+
+// revealed says how many scores may tell something about accounts of other banks.
+func (r *Result) revealed() []row {
+	counts, more := make([]int, 4), 0
+	for _, a := range r.Accounts {
+		switch {
+		case a.Local:
+		case a.ForeignSources < len(counts):
+			counts[a.ForeignSources]++
+		default:
+			more++
+		}
+	}
+	return []row{{"none", fmt.Sprint(counts[0])}, {"one", fmt.Sprint(counts[1])}, {"two", fmt.Sprint(counts[2])}, {"three", fmt.Sprint(counts[3])}, {"more", fmt.Sprint(more)}}
+}
+
+// settings are the parameters, for the inventory of models.
+func (r *Result) settings() []row {
+	run := r.Run
+	rules := map[bool]string{false: "reference", true: "own funds are income, and an account without income keeps its score"}[run.Rules.OwnFunds]
+	list := []row{
+		{"Banks", human.List(run.Banks)}, {"Periods", fmt.Sprint(run.Periods)},
+		{"δ of each iteration", run.deltas()},
+		{"Rules", rules}, {"Payments from outside", run.Rules.outside()}, {"Kinds left out", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
+	}
+	if run.Rules.Neighbourhood { // which has no δ, and counts neither own funds nor money from outside
+		list[2], list[3] = row{"Method", run.Method}, row{"Rules", "risk spreads to payers and payees; own funds do not count"}
+	}
+	if !run.Rules.MinAmount.IsZero() {
+		list = append(list, row{"Minimum amount of an edge", run.Rules.MinAmount.String()})
+	}
+	if run.Withheld > 0 {
+		list = append(list, row{"Minimum of foreign sources", run.Parameters["min_sources"] + ", on edges whose amounts agree"})
+	}
+	if run.Noise > 0 {
+		list = append(list, row{"Noise", fmt.Sprintf("σ = %v", run.Noise)})
+	}
+	if run.OpenShare > 0 {
+		list = append(list, row{"Accounts opened", "the " + run.openShare() + " that rank first alone"})
+	}
+	if covers := run.Parameters["covers"]; covers != "" {
+		list = append([]row{{"Reporting period", covers}}, list...)
+	}
+	return list
+}

@@ -1,0 +1,149 @@
+package analysis
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	"riskprop/party/ledger"
+)
+
+// Limits say which accounts are alerts, and how many the report lists. The zero value has the
+// defaults.
+type Limits struct {
+	// Alerts is the number of open alerts. The default is a tenth of the accounts, from 10 to 100,
+	// and with the method flow only those with a quarter of the highest score.
+	Alerts int
+	// MinTurnover is the least that an alert has received or paid. The default is a tenth of the
+	// median of the accounts that have payments.
+	MinTurnover *float64
+	// Top is the number of accounts in the report's table; by default DefaultTop.
+	Top int
+}
+
+// DefaultTop is the default of [Limits.Top].
+const DefaultTop = 1000
+
+// Status is the state of an account in the investigators' work.
+type Status string
+
+// An alert is open, which is new or repeated, until labels.csv gives it an outcome.
+const (
+	StatusNew      Status = "new"
+	StatusRepeated Status = "repeated" // it was an alert of the previous run too
+	StatusReported Status = ledger.Reported
+	StatusCleared  Status = ledger.Cleared
+)
+
+// Open reports whether the status is that of an alert without an outcome.
+func (s Status) Open() bool { return s == StatusNew || s == StatusRepeated }
+
+// Entry is an account with its place in the investigators' work.
+type Entry struct {
+	Account
+	Status       Status // empty if it is no alert and has no outcome
+	Label        string // in labels.csv, if that is one of suspicion and no outcome
+	PreviousRank int    // 0: it had none, or there is no previous run
+	Case         int    // 0: it is no alert
+}
+
+// Turnover is the larger of the amounts in and out.
+func (a Account) Turnover() float64 { return max(a.In.Float(), a.Out.Float()) }
+
+// working is the score by which an account is investigated: that alone, if the joint one is withheld.
+func (a Account) working() float64 {
+	if a.Withheld {
+		return a.Alone()
+	}
+	return a.Final
+}
+
+// entry returns an account with its outcome and its previous rank.
+func (r *Result) entry(a Account) Entry {
+	e := Entry{Account: a, Status: Status(r.Labels.Outcomes[a.ID]), PreviousRank: r.previous.of(a.ID).rank}
+	if e.Status == "" {
+		e.Label = r.Labels.ByID[a.ID]
+	}
+	return e
+}
+
+// ordered yields the accounts by rank, with the withheld ones where their scores alone put them.
+func (r *Result) ordered() iter.Seq[Account] {
+	return func(yield func(Account) bool) {
+		open, withheld := r.Accounts[:r.ranked()], slices.Clone(r.Accounts[r.ranked():])
+		slices.SortStableFunc(withheld, func(a, b Account) int { return a.RankAlone - b.RankAlone })
+		for len(open)+len(withheld) > 0 {
+			next := &open
+			if len(open) == 0 || len(withheld) > 0 && withheld[0].working() > open[0].working() {
+				next = &withheld
+			}
+			if !yield((*next)[0]) {
+				return
+			}
+			*next = (*next)[1:]
+		}
+	}
+}
+
+// selection is the alerts of a result, and how they were chosen.
+type selection struct {
+	Alerts      []Entry // in the order of [Result.ordered]
+	Most        int     // open alerts; as many more may have an outcome
+	Quarter     bool    // they have a quarter of the highest score
+	MinTurnover float64
+	Small       int // accounts that were passed over for their turnover
+}
+
+// alerts selects the alerts. Accounts with an outcome take no place of an open one, so that the
+// reported ones, which rank first month after month, do not push all others off the list.
+func (r *Result) alerts() selection {
+	s := selection{Most: cmp.Or(r.Limits.Alerts, head(len(r.Accounts))), MinTurnover: r.minTurnover(),
+		Quarter: r.Limits.Alerts == 0 && !r.Run.Rules.Neighbourhood}
+	open, highest := 0, 0.0
+	for a := range r.ordered() {
+		if highest = max(highest, a.working()); open == s.Most || !r.Run.hasRisk(a.working()) || s.Quarter && a.working() < highest/4 {
+			break
+		}
+		switch e := r.entry(a); {
+		case a.Turnover() < s.MinTurnover:
+			s.Small++
+		case e.Status == "":
+			if e.Status = StatusNew; r.previous.of(a.ID).alert {
+				e.Status = StatusRepeated
+			}
+			s.Alerts, open = append(s.Alerts, e), open+1
+		case len(s.Alerts)-open < s.Most:
+			s.Alerts = append(s.Alerts, e)
+		}
+	}
+	return s
+}
+
+func (r *Result) minTurnover() float64 {
+	if r.Limits.MinTurnover != nil {
+		return *r.Limits.MinTurnover
+	}
+	var active []float64
+	for _, a := range r.Accounts {
+		if turnover := a.Turnover(); turnover > 0 {
+			active = append(active, turnover)
+		}
+	}
+	if active == nil {
+		return 0
+	}
+	slices.Sort(active)
+	return active[(len(active)-1)/2] / 10
+}
+
+// head is the number of accounts that make the head of a ranking: a tenth of them, at least 10 and
+// at most 100.
+func head(accounts int) int { return min(accounts, max(10, min(100, accounts/10))) }
+
+// hasRisk reports whether a score is above the lowest that the method gives.
+func (r Run) hasRisk(score float64) bool {
+	if r.Rules.Neighbourhood || r.Noise > 0 {
+		return score > r.floor()+exactness
+	}
+	return score != 0
+}

@@ -1,0 +1,283 @@
+package analysis
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"riskprop/party/cases"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+)
+
+// Case is a group of alerts to be investigated together; see [cases.Find].
+type Case struct {
+	Number         int            // from 1, within this result
+	Alerts         []Entry        // the open ones first, then by rank
+	Counterparties []Contact      // those that matter: the payers, then the other payees, the largest first
+	Money          cases.Case     // its field Alerts does not refer to the one above
+	Reason         string         // why the alerts are together, and where the score of the first comes from
+	Ask            []Inquiry      // by bank
+	Statuses       map[Status]int // of the alerts
+}
+
+// Contact is a counterparty of a case. Payer or Payee is zero if it has only the other role.
+type Contact struct {
+	ledger.Endpoint
+	Payer, Payee cases.Party
+	Own          *Entry // nil for an account at another bank, or without a score
+	Unconfirmed  bool   // its bank does not list some of the payments
+}
+
+// Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
+func (c Contact) Common() bool {
+	return (c.Payer.Common || c.Payer.Alerts == 0) && (c.Payee.Common || c.Payee.Alerts == 0)
+}
+
+// Joins reports whether the contact is one for which alerts are in the same case.
+func (c Contact) Joins() bool { return c.Payer.Joins || c.Payee.Joins }
+
+// Flow returns the payments of both directions.
+func (c Contact) Flow() cases.Flow {
+	sum := c.Payer.Flow
+	sum.Add(c.Payee.Flow)
+	return sum
+}
+
+// Inquiry names the accounts of a case that another bank can say more about.
+type Inquiry struct {
+	Bank     string   `json:"bank"`
+	Member   bool     `json:"member"` // it took part in the run
+	Accounts []string `json:"accounts"`
+}
+
+// Open returns the number of alerts without an outcome.
+func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] }
+
+// Cases returns the cases: those with an open alert first, by its rank. The first call computes
+// them, so set Labels and Limits, and call [Result.Follow], before it.
+func (r *Result) Cases() []Case { return r.work().cases }
+
+// Statuses returns the number of alerts with each of the four statuses.
+func (r *Result) Statuses() map[Status]int {
+	counts := map[Status]int{StatusNew: 0, StatusRepeated: 0, StatusReported: 0, StatusCleared: 0}
+	for _, a := range r.work().Alerts {
+		counts[a.Status]++
+	}
+	return counts
+}
+
+// Summary counts the cases and alerts in a sentence. It names no account.
+func (r *Result) Summary() string {
+	open, s := len(slices.DeleteFunc(slices.Clone(r.Cases()), func(c Case) bool { return c.Open() == 0 })), r.Statuses()
+	return fmt.Sprintf("%s has %s. Alerts: %d new, %d repeated, %d reported, %d cleared.", human.Printable(r.Run.Bank),
+		human.Count(open, "open case"), s[StatusNew], s[StatusRepeated], s[StatusReported], s[StatusCleared])
+}
+
+// Warnings name the lines of the data that the cases show only in part.
+func (r *Result) Warnings() []string { return r.payments.Warnings }
+
+// casework is what the report and the exports show of a result.
+type casework struct {
+	selection
+	cases   []Case
+	entries map[string]Entry // the alerts, by id
+}
+
+func newCasework(r *Result) *casework {
+	w := &casework{selection: r.alerts(), entries: make(map[string]Entry)}
+	alerts := slices.Concat(slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return !e.Status.Open() }),
+		slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return e.Status.Open() }))
+	indices := make([]int, len(alerts))
+	for i, a := range alerts {
+		indices[i], _ = r.ledger.Index(a.ID)
+	}
+	for i, found := range cases.Find(r.payments, indices) {
+		c := Case{Number: i + 1, Money: found, Statuses: make(map[Status]int)}
+		for _, at := range found.Alerts {
+			a := alerts[at]
+			a.Case = c.Number
+			c.Alerts, w.entries[a.ID] = append(c.Alerts, a), a
+			c.Statuses[a.Status]++
+		}
+		w.cases = append(w.cases, c)
+	}
+	w.describe(r)
+	return w
+}
+
+// entry returns an account with its status and case.
+func (w *casework) entry(r *Result, a Account) Entry {
+	if e, isAlert := w.entries[a.ID]; isAlert {
+		return e
+	}
+	return r.entry(a)
+}
+
+// describe fills in the counterparties of the cases, and what follows from them.
+func (w *casework) describe(r *Result) {
+	own := make(map[string]*Entry)
+	for _, c := range w.cases {
+		for _, p := range slices.Concat(c.Money.Payers, c.Money.Payees) {
+			own[p.ID] = nil
+		}
+	}
+	for _, a := range r.Accounts {
+		if _, wanted := own[a.ID]; wanted {
+			own[a.ID] = new(w.entry(r, a))
+		}
+	}
+	unconfirmed := make(map[[2]ledger.Endpoint]bool)
+	for _, at := range r.Run.Unconfirmed {
+		unconfirmed[[2]ledger.Endpoint{r.ledger.Edges[at].Source, r.ledger.Edges[at].Destination}] = true
+	}
+	for i := range w.cases {
+		c, doubted := &w.cases[i], make(map[ledger.Endpoint]bool)
+		for _, f := range c.Money.Flows {
+			if unconfirmed[[2]ledger.Endpoint{f.From, f.To}] {
+				doubted[f.From], doubted[f.To] = true, true
+			}
+		}
+		c.Counterparties = contacts(&c.Money)
+		for j := range c.Counterparties {
+			if p := &c.Counterparties[j]; p.Bank == r.Run.Bank {
+				p.Own = own[p.ID]
+			} else {
+				p.Unconfirmed = doubted[p.Endpoint]
+			}
+		}
+		c.Reason, c.Ask = r.caseReason(c), r.inquiries(c.Counterparties)
+	}
+}
+
+// contacts merges the payers and payees of a case.
+func contacts(c *cases.Case) (list []Contact) {
+	places := make(map[ledger.Endpoint]int)
+	for i, p := range c.Payers {
+		list, places[p.Endpoint] = append(list, Contact{Endpoint: p.Endpoint, Payer: p}), i
+	}
+	for _, p := range c.Payees {
+		if at, found := places[p.Endpoint]; found {
+			list[at].Payee = p
+		} else {
+			list = append(list, Contact{Endpoint: p.Endpoint, Payee: p})
+		}
+	}
+	return list
+}
+
+// inquiries returns the counterparties at other banks, except the common ones.
+func (r *Result) inquiries(contacts []Contact) []Inquiry {
+	byBank := make(map[string][]string)
+	for _, c := range contacts {
+		if c.Bank != r.Run.Bank && !c.Common() {
+			byBank[c.Bank] = append(byBank[c.Bank], c.ID)
+		}
+	}
+	list := []Inquiry{}
+	for _, bank := range slices.Sorted(maps.Keys(byBank)) {
+		list = append(list, Inquiry{bank, slices.Contains(r.Run.Banks, bank), byBank[bank]})
+	}
+	return list
+}
+
+// Route says in a few words where the money of a case comes from, where it passes and where it
+// goes. A side without payments is empty. The words hold ids as they are.
+func (c *Case) Route() (from, through, to string) {
+	m := &c.Money
+	if through = c.Alerts[0].ID; len(c.Alerts) > 1 {
+		through += fmt.Sprintf(" and %d more", len(c.Alerts)-1)
+	}
+	from, to = side(m.Payers, m.In.Amount-m.OwnFunds.Amount), side(m.Payees, m.Out.Amount)
+	switch share := m.OwnFunds.Amount / m.In.Amount; {
+	case share > 0.9:
+		from = "own funds"
+	case share > 0.1:
+		from = "own funds and " + from
+	}
+	return from, through, to
+}
+
+// side names the payers or the payees of a case.
+func side(parties []cases.Party, amount float64) string {
+	banks := make(map[string]bool)
+	for _, p := range parties {
+		banks[p.Bank] = true
+	}
+	switch {
+	case amount < exactness:
+		return ""
+	case len(parties) == 0:
+		return "various accounts"
+	case len(parties) == 1:
+		return parties[0].ID + " at " + parties[0].Bank
+	case len(banks) <= 2:
+		return fmt.Sprintf("%d accounts at %s", len(parties), human.List(slices.Sorted(maps.Keys(banks))))
+	}
+	return fmt.Sprintf("%d accounts at %d banks", len(parties), len(banks))
+}
+
+// caseReason says what holds a case together, and why its first account is an alert.
+func (r *Result) caseReason(c *Case) string {
+	if len(c.Alerts) == 1 {
+		return r.reason(c.Alerts[0].Account)
+	}
+	var links, shared []string
+	if c.Money.Within.Count > 0 {
+		links = append(links, "pay each other")
+	}
+	roles := make(map[string]int)
+	for _, p := range c.Counterparties {
+		if p.Joins() {
+			roles[p.role()]++
+		}
+	}
+	for _, noun := range [][2]string{{rolePayer, "payer"}, {rolePayee, "payee"}, {roleBoth, "go-between"}} {
+		if roles[noun[0]] > 0 {
+			shared = append(shared, human.Count(roles[noun[0]], noun[1]))
+		}
+	}
+	if shared != nil {
+		links = append(links, "share "+human.List(shared))
+	}
+	return fmt.Sprintf("These %d accounts %s. %s: %s", len(c.Alerts), strings.Join(links, " and "), c.Alerts[0].ID,
+		r.reason(c.Alerts[0].Account))
+}
+
+// reason says where the score of an account comes from.
+func (r *Result) reason(a Account) string {
+	if a.Withheld {
+		return fmt.Sprintf("Its joint score is withheld, since it could reveal that of an account at another bank. "+
+			"Alone it has %.4f, and ranks %s.", a.Alone(), ordinal(a.RankAlone, len(r.Accounts)))
+	}
+	text := fmt.Sprintf("Its score went from %.4f to %.4f, and ", a.Initial, a.Final)
+	if a.neighbourhood {
+		text = fmt.Sprintf("Its initial score of %.4f and the risk of %.2f around it give %.4f, and ", a.Initial, a.G, a.Final)
+	}
+	part := func(x float64) string { return nearly(x/cmp.Or(a.Final, 1)) + " of that " }
+	switch {
+	case a.OtherBanks >= max(a.Self, a.OwnBank):
+		text += part(a.OtherBanks) + "came from other banks"
+		if a.MainBank == r.Run.Bank && a.MainShare >= 0.5 && !a.neighbourhood {
+			text += ", through accounts of " + r.Run.Bank
+		}
+	case a.OwnBank > a.Self:
+		text += part(a.OwnBank) + "came from accounts of " + r.Run.Bank
+	default:
+		text += part(a.Self) + "is from the initial score"
+	}
+	text += "."
+	if a.Unconfirmed > 0 && !a.neighbourhood {
+		text += " " + a.unconfirmedText()
+	}
+	if a.Local && r.Run.Session != "" {
+		text += " It was not opened, so this is its score alone."
+	}
+	if r.Run.Session != "" && a.OtherBanks > 0 && r.placeAlone(a) > a.Rank {
+		text += fmt.Sprintf(" Without the other banks it would rank %s, not %s.",
+			ordinal(r.placeAlone(a), r.ranked()), ordinal(a.Rank, r.ranked()))
+	}
+	return text
+}

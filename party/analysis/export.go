@@ -1,0 +1,238 @@
+package analysis
+
+import (
+	"encoding/xml"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/party/cases"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// The values of the column role in cases.csv.
+const (
+	roleAlert = "alert"
+	rolePayer = "payer"
+	rolePayee = "payee"
+	roleBoth  = "both"
+)
+
+func (c Contact) role() string {
+	switch {
+	case c.Payee.Alerts == 0:
+		return rolePayer
+	case c.Payer.Alerts == 0:
+		return rolePayee
+	}
+	return roleBoth
+}
+
+// Member is an account of a case: a row of cases.csv. Fields that do not apply are zero.
+type Member struct {
+	Case         int     `json:"case"`
+	Role         string  `json:"role"`
+	ID           string  `json:"id"`
+	Bank         string  `json:"bank"`
+	Status       Status  `json:"status,omitempty"`
+	Rank         int     `json:"rank,omitempty"`
+	PreviousRank int     `json:"previous_rank,omitempty"`
+	Score        float64 `json:"risk_score,omitempty"`
+	In           float64 `json:"amount_in"`  // of a counterparty: from the alerts of the case
+	Out          float64 `json:"amount_out"` // of a counterparty: to them
+	First        string  `json:"first,omitempty"`
+	Last         string  `json:"last,omitempty"`
+	Ask          bool    `json:"ask"` // its bank; see [Inquiry]
+	Reason       string  `json:"reason,omitempty"`
+}
+
+// Members returns the accounts of a case: its alerts, and then its counterparties.
+func (r *Result) Members(c *Case) []Member {
+	all := make(map[ledger.Endpoint]cases.Flow)
+	for _, f := range c.Money.Flows {
+		for _, end := range []ledger.Endpoint{f.From, f.To} {
+			sum := all[end]
+			sum.Add(f)
+			all[end] = sum
+		}
+	}
+	var list []Member
+	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask bool, reason string) {
+		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out, First: when.First(), Last: when.Last(),
+			Ask: ask, Reason: reason}
+		if e != nil {
+			m.Status, m.Rank, m.PreviousRank, m.Score = e.Status, e.Rank, e.PreviousRank, e.Final
+		}
+		list = append(list, m)
+	}
+	for _, a := range c.Alerts {
+		at := ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}
+		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all[at].When, false, r.reason(a.Account))
+	}
+	for _, p := range c.Counterparties {
+		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When,
+			p.Bank != r.Run.Bank && !p.Common(), p.Note())
+	}
+	return list
+}
+
+// Note says what is special about a counterparty, or is empty.
+func (c Contact) Note() string {
+	var notes []string
+	if c.Joins() {
+		notes = append(notes, "links the alerts")
+	}
+	if c.Common() {
+		notes = append(notes, fmt.Sprintf("common: deals with %d other customers", max(c.Payer.Others, c.Payee.Others)))
+	}
+	if c.Own != nil && c.Own.Case > 0 {
+		notes = append(notes, fmt.Sprintf("alert of case %d", c.Own.Case))
+	}
+	if c.Unconfirmed {
+		notes = append(notes, "unconfirmed by its bank")
+	}
+	return strings.Join(notes, "; ")
+}
+
+// field is a column of cases.csv, or an attribute in cases.graphml, with its GraphML type.
+type field struct{ name, kind, value string }
+
+func (m Member) fields() []field {
+	score := ""
+	if m.Rank > 0 {
+		score = number(m.Score, decimals)
+	}
+	return []field{
+		{"case", "int", strconv.Itoa(m.Case)}, {"role", "string", m.Role}, {"id", "string", m.ID}, {"bank", "string", m.Bank},
+		{"status", "string", string(m.Status)}, {"rank", "int", unlessZero(m.Rank)}, {"previous_rank", "int", unlessZero(m.PreviousRank)},
+		{"risk_score", "double", score}, {"amount_in", "double", plainAmount(m.In)}, {"amount_out", "double", plainAmount(m.Out)},
+		{"first", "string", m.First}, {"last", "string", m.Last}, {"ask", "boolean", strconv.FormatBool(m.Ask)},
+		{"reason", "string", m.Reason},
+	}
+}
+
+func flowFields(number int, f cases.Flow) []field {
+	return []field{
+		{"case", "int", strconv.Itoa(number)}, {"amount", "double", plainAmount(f.Amount)}, {"count", "long", strconv.Itoa(f.Count)},
+		{"first", "string", f.When.First()}, {"last", "string", f.When.Last()}, {"kinds", "string", strings.Join(f.Kinds, ", ")},
+	}
+}
+
+func unlessZero(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.Itoa(n)
+}
+
+// plainAmount formats an amount as scores.csv does: with up to four decimals.
+func plainAmount(x float64) string {
+	return strings.TrimSuffix(strings.TrimRight(number(x, 4), "0"), ".")
+}
+
+// CaseColumns returns the header of cases.csv.
+func CaseColumns() (names []string) {
+	for _, f := range (Member{}).fields() {
+		names = append(names, f.name)
+	}
+	return names
+}
+
+// writeCases writes cases.csv.
+func (r *Result) writeCases(to io.Writer) error {
+	w := tabular.NewWriter(to)
+	w.Write(CaseColumns()...)
+	for _, c := range r.Cases() {
+		for _, m := range r.Members(&c) {
+			var row []string
+			for _, f := range m.fields() {
+				row = append(row, f.value)
+			}
+			w.Write(row...)
+		}
+	}
+	return w.Flush()
+}
+
+// graphML is a document of that format: https://graphml.graphdrawing.org.
+type graphML struct {
+	XMLName xml.Name   `xml:"http://graphml.graphdrawing.org/xmlns graphml"`
+	Keys    []graphKey `xml:"key"`
+	Graph   struct {
+		Default string         `xml:"edgedefault,attr"`
+		Nodes   []graphElement `xml:"node"`
+		Edges   []graphElement `xml:"edge"`
+	} `xml:"graph"`
+}
+
+type graphKey struct {
+	ID   string `xml:"id,attr"`
+	For  string `xml:"for,attr"`
+	Name string `xml:"attr.name,attr"`
+	Type string `xml:"attr.type,attr"`
+}
+
+type graphElement struct {
+	ID     string      `xml:"id,attr,omitempty"`
+	Source string      `xml:"source,attr,omitempty"`
+	Target string      `xml:"target,attr,omitempty"`
+	Data   []graphData `xml:"data"`
+}
+
+type graphData struct {
+	Key   string `xml:"key,attr"`
+	Value string `xml:",chardata"`
+}
+
+// declare adds the keys of the nodes or of the edges.
+func (g *graphML) declare(domain string, fields []field) {
+	for _, f := range fields {
+		g.Keys = append(g.Keys, graphKey{domain + "-" + f.name, domain, f.name, f.kind})
+	}
+}
+
+func graphValues(domain string, fields []field) (data []graphData) {
+	for _, f := range fields {
+		if f.value != "" {
+			data = append(data, graphData{domain + "-" + f.name, f.value})
+		}
+	}
+	return data
+}
+
+// nodeFields are those of cases.csv, with the id as the label that graph tools show.
+func (m Member) nodeFields() []field {
+	fields := m.fields()
+	fields[slices.IndexFunc(fields, func(f field) bool { return f.name == "id" })].name = "label"
+	return fields
+}
+
+// writeGraph writes cases.graphml. It has a node for each row of cases.csv, so that each case is a
+// connected component, and an edge for the payments between two of them. Own funds are a loop.
+func (r *Result) writeGraph(to io.Writer) error {
+	var g graphML
+	g.declare("node", Member{}.nodeFields())
+	g.declare("edge", flowFields(0, cases.Flow{}))
+	g.Graph.Default = "directed"
+	for _, c := range r.Cases() {
+		nodes := make(map[ledger.Endpoint]string)
+		for _, m := range r.Members(&c) {
+			id := fmt.Sprintf("n%d", len(g.Graph.Nodes)+1)
+			nodes[ledger.Endpoint{Bank: m.Bank, ID: m.ID}] = id
+			g.Graph.Nodes = append(g.Graph.Nodes, graphElement{ID: id, Data: graphValues("node", m.nodeFields())})
+		}
+		for _, f := range c.Money.Flows {
+			if from, to := nodes[f.From], nodes[f.To]; from != "" && to != "" {
+				g.Graph.Edges = append(g.Graph.Edges, graphElement{Source: from, Target: to, Data: graphValues("edge", flowFields(c.Number, f))})
+			}
+		}
+	}
+	text, err := xml.MarshalIndent(g, "", " ")
+	if err == nil {
+		_, err = fmt.Fprintf(to, "%s%s\n", xml.Header, text)
+	}
+	return err
+}

@@ -1,0 +1,158 @@
+package analysis
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+// previous is the run before a result.
+type previous struct {
+	Run      Run
+	Name     string // for people
+	Recorded bool   // its alerts are those of its cases.csv, and not derived from its ranks
+	accounts map[string]standing
+}
+
+// standing is where an account stood in the previous run.
+type standing struct {
+	rank  int
+	alert bool
+}
+
+// of returns the standing of an account. P may be nil.
+func (p *previous) of(id string) standing {
+	if p == nil {
+		return standing{}
+	}
+	return p.accounts[id]
+}
+
+// period returns what a run's month follows from.
+func (r Run) period() schema.PropagateManifest {
+	return schema.PropagateManifest{Session: r.Session, Covers: r.Parameters["covers"]}
+}
+
+// month returns the month of a run, or "" if it has none.
+func (r Run) month() string { return config.Month(r.period()) }
+
+// FindPrevious returns the folder of the bank's run for the latest month before that of the
+// result, among the folders in dir, or "" if there is none. Of several, it prefers one with the
+// same method, and then the last by name.
+func (r *Result) FindPrevious(dir string) (folder string) {
+	entries, _ := os.ReadDir(dir) // a first run has no folder yet
+	var best Run
+	for _, entry := range entries {
+		run, err := readRun(filepath.Join(dir, entry.Name()))
+		if err != nil || run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
+			continue
+		}
+		if run.month() > best.month() || run.month() == best.month() && (run.Method == r.Run.Method || best.Method != r.Run.Method) {
+			best, folder = run, filepath.Join(dir, entry.Name())
+		}
+	}
+	return folder
+}
+
+// Follow makes the result the successor of an earlier run of the bank, given by its scores.csv or
+// its folder. Alerts of that run are repeated in this one. Errors may name accounts.
+func (r *Result) Follow(path string) error {
+	path = findScores(path)
+	dir := filepath.Dir(path)
+	run, scores, err := readStored(path)
+	switch {
+	case err != nil:
+		return err
+	case run.Bank != r.Run.Bank:
+		return fmt.Errorf("%s is a run of %s: name an earlier run of %s", dir, human.Printable(run.Bank), human.Printable(r.Run.Bank))
+	case r.Run.month() != "" && run.month() > r.Run.month():
+		return fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
+	}
+	alerts, err := readAlerts(filepath.Join(dir, CasesFile), scores)
+	if err != nil {
+		return err
+	}
+	p := &previous{Run: run, Name: cmp.Or(run.Parameters["covers"], run.month(), dir), Recorded: alerts != nil,
+		accounts: make(map[string]standing, len(scores))}
+	current := make([]ledger.Score, len(r.ledger.Accounts))
+	for i, a := range r.ledger.Accounts {
+		current[i].ID = a.ID
+	}
+	if err := alignIDs([2]string{"this run", path}, [2][]ledger.Score{current, scores}, run.Data == r.Run.Data); err != nil {
+		return err
+	}
+	ranks, shared := openRanking(scores), 0
+	if alerts == nil {
+		alerts = firstRanks(run, scores)
+	}
+	for i, s := range scores {
+		if _, found := r.ledger.Index(s.ID); !found {
+			continue
+		}
+		then := standing{alert: alerts[i]}
+		if !s.Withheld {
+			then.rank, _ = ranks.of(s.Final)
+		}
+		p.accounts[s.ID], shared = then, shared+1
+	}
+	if shared == 0 && len(scores) > 0 && len(current) > 0 {
+		return fmt.Errorf("%s has none of the accounts of this run: name a run with the same ids", path)
+	}
+	r.previous = p
+	return nil
+}
+
+// firstRanks returns the indices of the scores that were alerts by the default [Limits], as far as
+// the scores alone tell.
+func firstRanks(run Run, scores []ledger.Score) map[int]bool {
+	var order []int
+	for i, s := range scores {
+		if !s.Withheld && run.hasRisk(s.Final) {
+			order = append(order, i)
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(scores[b].Final, scores[a].Final) })
+	alerts := make(map[int]bool)
+	for _, i := range order[:min(len(order), head(len(scores)))] {
+		alerts[i] = run.Rules.Neighbourhood || scores[i].Final >= scores[order[0]].Final/4
+	}
+	return alerts
+}
+
+// readAlerts returns the indices of the scores, which are sorted by id, that a cases.csv lists as
+// alerts. It returns nil if there is no such file.
+func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
+	const remedy = "use the file as it was written, or remove it"
+	alerts := make(map[int]bool)
+	err := eachRow(path, []string{"id", "role"}, func(line int, cells []string) error {
+		switch role := strings.ToLower(cells[1]); role {
+		case rolePayer, rolePayee, roleBoth:
+			return nil
+		case roleAlert:
+		default:
+			return fmt.Errorf("%s:%d: %s is no role", path, line, ledger.Quote(cells[1]))
+		}
+		at, found := slices.BinarySearchFunc(scores, cells[0], func(s ledger.Score, id string) int { return strings.Compare(s.ID, id) })
+		if !found {
+			return fmt.Errorf("%s:%d: the scores beside it have no account %s", path, line, ledger.Quote(cells[0]))
+		}
+		alerts[at] = true
+		return nil
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: %s", err, remedy)
+	}
+	return alerts, nil
+}

@@ -1,0 +1,208 @@
+package analysis
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// findScores returns the path of scores.csv, given that or its folder.
+func findScores(path string) string {
+	if filepath.Ext(path) == ".csv" {
+		return path
+	}
+	return filepath.Join(path, config.ScoresFile)
+}
+
+// Folder returns the folder of a run, given that or its scores.csv.
+func Folder(path string) string { return filepath.Dir(findScores(path)) }
+
+// Read reads a result again, from the folder of the bank's data as they were in the run, and from
+// scores.csv or its folder. run.json must be beside it. MONTH in data stands for the run's month.
+// Labels are not read: see [Result.ReadLabels].
+func Read(data, scoresFile string) (*Result, error) {
+	scoresFile = findScores(scoresFile)
+	run, err := readRun(filepath.Dir(scoresFile))
+	if err != nil {
+		return nil, err
+	}
+	scores, err := ReadScores(scoresFile)
+	if err != nil {
+		return nil, err
+	}
+	if data, err = (&config.Party{Data: data}).DataDir(run.period()); err != nil {
+		return nil, err
+	}
+	input, err := config.ReadBank(data)
+	if err != nil {
+		return nil, err
+	}
+	l, err := input.Read(ledger.Rules(run.Rules).Itemized(), run.Bank, run.Banks)
+	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
+		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s does not hold the data that %s used in the run: %w", data, human.Printable(run.Bank), err)
+	}
+	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
+		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
+	}
+	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
+		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
+	}
+	if err := checkAccounts(l, scores); err != nil {
+		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
+	}
+	if run.Rules.Neighbourhood {
+		if err := checkNeighbourhood(run, scores); err != nil {
+			return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
+		}
+	}
+	r := newResult(run, l, scores)
+	r.Run.Software, r.data = run.Software, data
+	if err := r.checkAmounts(scoresFile); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// checkAmounts returns an error if scores.csv has amounts that are not those of the data. The
+// digest covers neither the payments to non-members nor the file beside run.json.
+func (r *Result) checkAmounts(path string) error {
+	const tolerance = 0.51 // for a spreadsheet that has saved whole numbers
+	err := eachRow(path, []string{"id", "amount_in", "amount_out"}, func(line int, cells []string) error {
+		at, found := r.ledger.Index(cells[0])
+		if !found { // a total
+			return nil
+		}
+		for i, due := range []fixed.Amount{r.payments.In[at], r.payments.Out[at]} {
+			n, err := tabular.ParseNumber(cells[1+i], 0)
+			x, _ := strconv.ParseFloat(n.String(), 64)
+			if err == nil && math.Abs(x-due.Float()) > max(tolerance, 1e-5*x) {
+				return fmt.Errorf("%s:%d: account %s has an amount of %s, and in %s of %s: use the data and the scores of the same run",
+					path, line, ledger.Quote(cells[0]), ledger.Quote(cells[1+i]), r.data, due)
+			}
+		}
+		return nil
+	})
+	if errors.Is(err, errNoColumn) { // as in release 0.1.0
+		return nil
+	}
+	return err
+}
+
+// readStored reads a scores.csv, and the run.json beside it.
+func readStored(path string) (Run, []ledger.Score, error) {
+	run, err := readRun(filepath.Dir(path))
+	if err != nil {
+		return run, nil, err
+	}
+	scores, err := ReadScores(path)
+	if err == nil && len(scores) != run.Data.Accounts {
+		err = fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; use the file as it was written",
+			path, len(scores), run.Data.Accounts)
+	}
+	return run, scores, err
+}
+
+// checkNeighbourhood returns an error if the columns g and basis were removed or changed.
+func checkNeighbourhood(run Run, scores []ledger.Score) error {
+	const tolerance = 0.001 // for a spreadsheet that has saved four decimals
+	joint := 0
+	for _, s := range scores {
+		due := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
+		if !s.Withheld && math.Abs(due.Final-s.Final) > tolerance {
+			return fmt.Errorf("the score of %s does not follow from its g, or the column g or basis is missing", ledger.Quote(s.ID))
+		}
+		if s.Basis() == ledger.BasisJoint {
+			joint++
+		}
+	}
+	if joint != run.Opened {
+		return fmt.Errorf("the run has %d joint scores, and by the column basis there are %d", run.Opened, joint)
+	}
+	return nil
+}
+
+// checkAccounts returns an error unless the scores are those of exactly the ledger's accounts.
+func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
+	for _, s := range scores {
+		at, known := l.Index(s.ID)
+		if !known {
+			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros", ledger.Quote(s.ID))
+		}
+		if math.Abs(s.Initial-l.Accounts[at].Score) > 0.0051 { // a spreadsheet may have saved two decimals
+			return fmt.Errorf("account %s has the initial score %v, and in the run it had %v", ledger.Quote(s.ID), s.Initial, l.Accounts[at].Score)
+		}
+	}
+	if len(scores) != len(l.Accounts) {
+		return fmt.Errorf("it has %d of the run's %d accounts, so rows were deleted or filtered", len(scores), len(l.Accounts))
+	}
+	return nil
+}
+
+// readRun reads the description of the run in a folder.
+func readRun(dir string) (Run, error) {
+	var run Run
+	path := filepath.Join(dir, RunFile)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return run, fmt.Errorf("%w: it is written with scores.csv, and belongs beside it", err)
+	}
+	if err := json.Unmarshal(text, &run); err != nil {
+		return run, fmt.Errorf("%s: this is not the description of a run: %w", path, err)
+	}
+	if len(run.Delta) == 0 && !run.Rules.Neighbourhood || run.Periods < 1 || run.Periods > ledger.MaxPeriod+1 {
+		return run, fmt.Errorf("%s: this run has no iterations", path)
+	}
+	return run, nil
+}
+
+// errNoColumn is wrapped by the error of eachRow about a header.
+var errNoColumn = errors.New("a column is missing")
+
+// eachRow calls do with the cells of some columns, for each row of a result's file. The first
+// column has the ids.
+func eachRow(path string, columns []string, do func(line int, cells []string) error) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	rows, err := tabular.NewReader(path, bytes.NewReader(text), tabular.Options{IsHeader: tabular.HasColumns(columns[0])})
+	if err != nil {
+		return err
+	}
+	fields, cells := make([]int, len(columns)), make([]string, len(columns))
+	for i, name := range columns {
+		if fields[i] = tabular.Column(rows.Header, name); fields[i] < 0 {
+			return fmt.Errorf("%s: %w, %s", path, errNoColumn, name)
+		}
+	}
+	rows.Use(fields...)
+	rows.Keys(fields[0])
+	for err = rows.Next(); err == nil; err = rows.Next() {
+		for i, field := range fields {
+			cells[i] = rows.Row[field]
+		}
+		if err := do(rows.Line, cells); err != nil {
+			return err
+		}
+	}
+	if err == io.EOF {
+		return nil
+	}
+	return err
+}
