@@ -21,6 +21,8 @@ type Case struct {
 	Reason         string         // why the alerts are together, and where the score of the first comes from
 	Ask            []Inquiry      // by bank
 	Statuses       map[Status]int // of the alerts
+
+	bank string
 }
 
 // Contact is a counterparty of a case. Payer or Payee is zero if it has only the other role.
@@ -95,7 +97,7 @@ func newCasework(r *Result) *casework {
 		indices[i], _ = r.ledger.Index(a.ID)
 	}
 	for i, found := range cases.Find(r.payments, indices) {
-		c := Case{Number: i + 1, Money: found, Statuses: make(map[Status]int)}
+		c := Case{Number: i + 1, Money: found, Statuses: make(map[Status]int), bank: r.Run.Bank}
 		for _, at := range found.Alerts {
 			a := alerts[at]
 			a.Case = c.Number
@@ -190,7 +192,18 @@ func (c *Case) Route() (from, through, to string) {
 	if through = c.Alerts[0].ID; len(c.Alerts) > 1 {
 		through += fmt.Sprintf(" and %d more", len(c.Alerts)-1)
 	}
-	from, to = side(m.Payers, m.In.Amount-m.OwnFunds.Amount), side(m.Payees, m.Out.Amount)
+	payers, payees, inside := make(map[ledger.Endpoint]bool), make(map[ledger.Endpoint]bool), make(map[ledger.Endpoint]bool)
+	for _, a := range c.Alerts {
+		inside[ledger.Endpoint{Bank: c.bank, ID: a.ID}] = true
+	}
+	for _, f := range m.Flows {
+		if !inside[f.From] {
+			payers[f.From] = true
+		} else if !inside[f.To] {
+			payees[f.To] = true
+		}
+	}
+	from, to = side(m.Payers, len(payers), m.In.Amount-m.OwnFunds.Amount), side(m.Payees, len(payees), m.Out.Amount)
 	switch share := m.OwnFunds.Amount / m.In.Amount; {
 	case share > 0.9:
 		from = "own funds"
@@ -200,17 +213,18 @@ func (c *Case) Route() (from, through, to string) {
 	return from, through, to
 }
 
-// side names the payers or the payees of a case.
-func side(parties []cases.Party, amount float64) string {
-	banks := make(map[string]bool)
+// side names the payers or the payees of a case, given those that matter, and the number and the
+// amount of all.
+func side(parties []cases.Party, all int, amount float64) string {
+	banks, named := make(map[string]bool), 0.0
 	for _, p := range parties {
-		banks[p.Bank] = true
+		banks[p.Bank], named = true, named+p.Flow.Amount
 	}
 	switch {
-	case amount < exactness:
+	case all == 0:
 		return ""
-	case len(parties) == 0:
-		return "various accounts"
+	case named < amount/2:
+		return counted(all, "account")
 	case len(parties) == 1:
 		return parties[0].ID + " at " + parties[0].Bank
 	case len(banks) <= 2:
@@ -224,9 +238,9 @@ func (r *Result) caseReason(c *Case) string {
 	if len(c.Alerts) == 1 {
 		return r.reason(c.Alerts[0].Account)
 	}
-	var links, shared []string
+	var links []string
 	if c.Money.Within.Count > 0 {
-		links = append(links, "pay each other")
+		links = append(links, "payments between them")
 	}
 	roles := make(map[string]int)
 	for _, p := range c.Counterparties {
@@ -236,17 +250,14 @@ func (r *Result) caseReason(c *Case) string {
 	}
 	for _, noun := range [][2]string{{rolePayer, "payer"}, {rolePayee, "payee"}, {roleBoth, "go-between"}} {
 		if roles[noun[0]] > 0 {
-			shared = append(shared, human.Count(roles[noun[0]], noun[1]))
+			links = append(links, human.Count(roles[noun[0]], "shared "+noun[1]))
 		}
 	}
-	if shared != nil {
-		links = append(links, "share "+human.List(shared))
-	}
-	return fmt.Sprintf("These %d accounts %s. %s: %s", len(c.Alerts), strings.Join(links, " and "), c.Alerts[0].ID,
-		r.reason(c.Alerts[0].Account))
+	return fmt.Sprintf("These %d accounts are linked by %s. %s's%s", len(c.Alerts), human.List(links), c.Alerts[0].ID,
+		strings.TrimPrefix(r.reason(c.Alerts[0].Account), "Its"))
 }
 
-// reason says where the score of an account comes from.
+// reason says where the score of an account comes from. It begins with "Its".
 func (r *Result) reason(a Account) string {
 	if a.Withheld {
 		return fmt.Sprintf("Its joint score is withheld, since it could reveal that of an account at another bank. "+
@@ -254,9 +265,10 @@ func (r *Result) reason(a Account) string {
 	}
 	text := fmt.Sprintf("Its score went from %.4f to %.4f, and ", a.Initial, a.Final)
 	if a.neighbourhood {
-		text = fmt.Sprintf("Its initial score of %.4f and the risk of %.2f around it give %.4f, and ", a.Initial, a.G, a.Final)
+		text = fmt.Sprintf("Its score of %.4f follows from its initial score, %.4f, and the risk of its payers and payees, %.2f; ",
+			a.Final, a.Initial, a.G)
 	}
-	part := func(x float64) string { return nearly(x/cmp.Or(a.Final, 1)) + " of that " }
+	part := func(x float64) string { return nearly(x/cmp.Or(a.Final, 1)) + " of it " }
 	switch {
 	case a.OtherBanks >= max(a.Self, a.OwnBank):
 		text += part(a.OtherBanks) + "came from other banks"

@@ -70,7 +70,8 @@ func TestPartsInRange(t *testing.T) {
 func TestNeighbourhoodFile(t *testing.T) {
 	r := example(t, config.Parameters{Method: schema.Neighbourhood, Noise: 1, OpenShare: 0.5})
 	files := r.Files("")
-	if header, _, _ := strings.Cut(string(files[0].Data), "\n"); header != strings.Join(Columns(), ",")+",g,priority,basis,amount_in,amount_out" {
+	want := strings.Replace(strings.Join(Columns(), ","), ",list,", ",list,g,priority,basis,", 1)
+	if header, _, _ := strings.Cut(string(files[0].Data), "\n"); header != want {
 		t.Error(header)
 	}
 	for _, want := range []string{`"delta": []`, `"method": "neighbourhood"`, `"noise": 1`, `"open_share": 0.5`, `"opened": 20`} {

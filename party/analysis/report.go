@@ -112,6 +112,6 @@ func (r *Result) page() []byte {
 		"graph": r.graph, "reason": r.reason, "unseen": r.unseen, "alone": r.placeAlone, "quality": r.quality,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
 		"money": money, "roughly": roughly, "percent": percent, "share": human.Percent,
-		"list": human.List, "count": human.Count, "capitalize": human.Capitalize, "join": strings.Join,
+		"list": human.List, "count": counted, "capitalize": human.Capitalize, "join": strings.Join,
 	}, r.report())
 }

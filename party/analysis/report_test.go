@@ -73,7 +73,7 @@ func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").page()).Text
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
-		"x at there → b", "Ask there about x", "x there 45.00", "89 % of that came from other banks",
+		"x at there → b", "Ask there about x", "x there 45.00", "89 % of it came from other banks",
 		"c new 10.00 0.00 Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
 		"withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3",
 		"Payments from outside count with a score of 0",
@@ -119,9 +119,9 @@ func TestReasonThroughOwnBank(t *testing.T) {
 func TestReasonNamesTheLargestPart(t *testing.T) {
 	r := sample(t, "")
 	for want, a := range map[string]Account{
-		"45 % of that came from other banks.":      {Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45},
-		"45 % of that came from accounts of here.": {Self: 0.2, OwnBank: 0.45, OtherBanks: 0.35},
-		"45 % of that is from the initial score.":  {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
+		"45 % of it came from other banks.":      {Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45},
+		"45 % of it came from accounts of here.": {Self: 0.2, OwnBank: 0.45, OtherBanks: 0.35},
+		"45 % of it is from the initial score.":  {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
 	} {
 		a.Final, a.List = 1, New
 		if got := r.reason(a); !strings.HasSuffix(got, want) {

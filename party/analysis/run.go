@@ -253,7 +253,7 @@ func JointPaths(folder string) []string {
 
 // Size returns how many bytes the files of a result take, or a bit more.
 func Size(accounts int) int64 {
-	return 100_000 + 600*int64(min(accounts, DefaultTop)) + 20_000*int64(head(accounts)) + 250*int64(accounts)
+	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(head(accounts)) + 250*int64(accounts)
 }
 
 // Write writes the files of [Paths] and, for a joint run, unmatched.csv into a folder, for the owner

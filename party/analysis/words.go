@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"riskprop/party/human"
 )
 
 func percent(share float64) string {
@@ -38,4 +40,10 @@ func grouped(text string) string {
 		text = text[:at] + "," + text[at:]
 	}
 	return text
+}
+
+// counted is [human.Count] with commas between the thousands.
+func counted(n int, noun string) string {
+	number, noun, _ := strings.Cut(human.Count(n, noun), " ")
+	return grouped(number) + " " + noun
 }

@@ -13,7 +13,7 @@ const (
 	NodeWidth  = 164
 	NodeHeight = 44
 
-	layerGap = 104
+	layerGap = 120
 	nodeGap  = 14
 	sweeps   = 6
 )
