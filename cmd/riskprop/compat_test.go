@@ -7,7 +7,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -36,6 +38,15 @@ func TestCompat(t *testing.T) {
 		env.Setenv("OLDBIN", filepath.Dir(link))
 		return nil
 	})
+}
+
+// extends: extends NEW OLD checks that a CSV file is the old one, byte for byte, with further
+// columns at the end of each line.
+func extends(ts *testscript.TestScript, _ bool, args []string) {
+	now, then := slices.Collect(strings.Lines(ts.ReadFile(args[0]))), slices.Collect(strings.Lines(ts.ReadFile(args[1])))
+	if !slices.EqualFunc(now, then, func(a, b string) bool { return strings.HasPrefix(a, strings.TrimSuffix(b, "\n")+",") }) {
+		ts.Fatalf("%q does not extend %q", now, then)
+	}
 }
 
 // crashOld: crash-old ROUNDS SESSION MEMBER runs a party with the released binary, and kills it

@@ -169,6 +169,13 @@ func TestDocumentedColumns(t *testing.T) {
 	}
 }
 
+func TestDocumentedCaseColumns(t *testing.T) {
+	documented := tableNames(pageSection(t, "docs/outputs.md", "## cases.csv"))
+	if want := analysis.CaseColumns(); !slices.Equal(documented, want) {
+		t.Errorf("the manual has the columns\n%q, and cases.csv\n%q", documented, want)
+	}
+}
+
 // TestDocumentedJSON checks that the manual names every key of the reports, and lists no others.
 func TestDocumentedJSON(t *testing.T) {
 	page := captures("`(\\w+)`", readPage(t, "docs/outputs.md")) // reports share nested objects

@@ -77,6 +77,7 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 		"discreet": discreet,
 
 		"crash-old": crashOld,
+		"extends":   extends,
 		"daemon":    daemon,
 	}
 	testscript.Run(t, scripts)

@@ -30,6 +30,9 @@ const (
 	listedContacts = 20
 	listedFlows    = 15
 	listedAccounts = 6 // of a bank to ask
+
+	// maxPage is the size at which these lists are shortened, as long ids can make necessary.
+	maxPage = 4_900_000
 )
 
 // report is what the page shows.
@@ -61,8 +64,10 @@ func (c caseView) Anchor(what string, i int) string {
 // Turnover is the larger of the amounts in and out.
 func (c caseView) Turnover() float64 { return max(c.Money.In.Amount, c.Money.Out.Amount) }
 
-func newCaseView(c *Case) caseView {
-	v := caseView{Case: c, Contacts: slices.Clone(c.Counterparties), Flows: c.Money.Flows[:listed(len(c.Money.Flows), listedFlows)]}
+// newCaseView returns a case with its lists shortened by a factor.
+func newCaseView(c *Case, shorten int) caseView {
+	v := caseView{Case: c, Contacts: slices.Clone(c.Counterparties)}
+	v.Flows = c.Money.Flows[:listed(len(c.Money.Flows), listedFlows/shorten)]
 	v.From, v.Through, v.To = c.Route()
 	for _, f := range c.Money.Flows[len(v.Flows):] {
 		v.Rest.Add(f)
@@ -71,7 +76,7 @@ func newCaseView(c *Case) caseView {
 	slices.SortStableFunc(v.Contacts, func(a, b Contact) int {
 		return cmp.Or(last(a)-last(b), cmp.Compare(b.Flow().Amount, a.Flow().Amount))
 	})
-	v.Contacts = v.Contacts[:listed(len(v.Contacts), listedContacts)]
+	v.Contacts = v.Contacts[:listed(len(v.Contacts), listedContacts/shorten)]
 	return v
 }
 
@@ -80,7 +85,7 @@ func (r *Result) report() report {
 	p := report{Result: r, Selection: w.selection, Previous: r.previous, Payments: r.payments}
 	for i := range w.cases {
 		c := &w.cases[i]
-		p.Cases = append(p.Cases, newCaseView(c))
+		p.Cases = append(p.Cases, newCaseView(c, 1))
 		if c.Open() > 0 {
 			p.Open, p.In, p.Out = p.Open+1, p.In+c.Money.In.Amount, p.Out+c.Money.Out.Amount
 		}
@@ -96,6 +101,18 @@ func (r *Result) report() report {
 
 // page returns the report for an investigator.
 func (r *Result) page() []byte {
+	p := r.report()
+	text := r.render(p)
+	for shorten := 2; shorten <= 8 && len(text) > maxPage && r.Limits.Alerts == 0 && len(p.Table) <= DefaultTop; shorten *= 2 {
+		for i, c := range p.Cases {
+			p.Cases[i] = newCaseView(c.Case, shorten)
+		}
+		text = r.render(p)
+	}
+	return text
+}
+
+func (r *Result) render(p report) []byte {
 	// The markers keep the page well-formed XML. The hash lets the browser run this script alone.
 	script := "/*<![CDATA[*/\n" + strings.ReplaceAll(reportScript, "\r", "") + "/*]]>*/"
 	hash := sha256.Sum256([]byte(script))
@@ -113,5 +130,5 @@ func (r *Result) page() []byte {
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
 		"money": money, "roughly": roughly, "percent": percent, "share": human.Percent,
 		"list": human.List, "count": counted, "capitalize": human.Capitalize, "join": strings.Join,
-	}, r.report())
+	}, p)
 }

@@ -153,7 +153,7 @@ func TestListed(t *testing.T) {
 // TestReportHostile checks that text from outside is shown, and changes nothing else, also in a
 // browser.
 func TestReportHostile(t *testing.T) {
-	harmless, hostile := sample(t, "").page(), sample(t, pagetest.Hostile).page()
+	harmless, hostile := sample(t, strings.Repeat("x", 90)).page(), sample(t, pagetest.Hostile).page()
 	if !slices.Equal(pagetest.Read(t, harmless).Elements, pagetest.Read(t, hostile).Elements) || bytes.Contains(hostile, []byte("\u202e")) {
 		t.Error("text from outside has changed the page")
 	}

@@ -395,6 +395,7 @@ func FuzzRead(f *testing.F) {
 	f.Add(goodAccounts, goodHeader+"a1,alice,b,bob,1.5,0\n")
 	f.Add("\ufeffid,risk_score\r\n\"a,1\",1e-3\r\n", goodHeader+"x,bob,\"a,1\",alice,0.0001,9999\r\n")
 	f.Add("id,risk_score\na\x00,NaN\n", "\xff")
+	f.Add(goodAccounts, paymentHeader+",date,day,count\na1,alice,N/A,far,1.5,2026-11-03 10:00,2,1\n")
 	f.Add("\"", ",,,\n\"\"\"")
 	f.Fuzz(func(t *testing.T, accounts, transactions string) {
 		l, err := read(accounts, transactions)
@@ -404,6 +405,10 @@ func FuzzRead(f *testing.F) {
 				t.Fatalf("error %q", text)
 			}
 			return
+		}
+		files := Files{Accounts: File{"A.csv", []byte(accounts)}, Transactions: File{"T.csv", []byte(transactions)}}
+		if with, err := files.Read(l.Rules.Itemized(), l.Bank, banks); err != nil || !slices.Equal(with.Payments.Ledger.Accounts, l.Accounts) {
+			t.Fatalf("itemized: %+v, %v", with, err)
 		}
 		if !slices.IsSortedFunc(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) }) ||
 			!slices.IsSortedFunc(l.Edges, Edge.compare) {

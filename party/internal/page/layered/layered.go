@@ -210,7 +210,7 @@ func route(chains [][]*vertex) [][]Point {
 				above++
 			}
 		}
-		step := min(16, s.height/float64(len(all)+1)*1.2)
+		step := min(16, s.height/float64(len(all)+1))
 		return Point{s.left() + float64(s.right)*NodeWidth, s.y + step*(float64(above)-float64(len(all)-1)/2)}
 	}
 	routes := make([][]Point, len(chains))

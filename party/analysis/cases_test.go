@@ -1,0 +1,94 @@
+package analysis
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"riskprop/party/ledger"
+)
+
+// monthly is the result of a month in which each id has a falling score.
+func monthly(t *testing.T, covers string, ids ...string) *Result {
+	t.Helper()
+	var accounts string
+	var scores []ledger.Score
+	for i, id := range ids {
+		x := 1 / float64(1+2*i)
+		accounts, scores = accounts+fmt.Sprintf("%s,%v,100\n", id, x), append(scores, ledger.Score{ID: id, Initial: x, Final: x})
+	}
+	run := Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1, Parameters: map[string]string{"covers": covers}}
+	return newResult(run, read(t, ledger.DefaultRules().Itemized(), accounts, ""), scores)
+}
+
+func TestFollow(t *testing.T) {
+	dir := t.TempDir()
+	for name, r := range map[string]*Result{
+		"z": monthly(t, "2026-09", "b"), "october": monthly(t, "2026-10", "nl91abna0417164300", "007", "b"),
+		"december": monthly(t, "2026-12", "b"), "quarter": monthly(t, "2026-Q1", "strange"),
+	} {
+		if err := r.Write(filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := monthly(t, "2026-11", "b", "NL91ABNA0417164300", "007")
+	found := r.FindPrevious(dir)
+	if err := r.Follow(found); err != nil || found != filepath.Join(dir, "october") {
+		t.Fatal(found, err)
+	}
+	var got []string
+	for _, e := range r.report().Table {
+		got = append(got, fmt.Sprintf("%s/%d", e.Status, e.PreviousRank))
+	}
+	if fmt.Sprint(got) != "[new/3 repeated/1 /2]" { // an IBAN may change its spelling with the protocol
+		t.Error(got)
+	}
+	for name, r := range map[string]*Result{"december": r, "quarter": r, "october": monthly(t, "2026-11", "b", "7")} {
+		if r.Follow(filepath.Join(dir, name)) == nil {
+			t.Errorf("%s is accepted, though it is later, has other accounts, or has leading zeros that were lost", name)
+		}
+	}
+	if found := monthly(t, "2026-Q4", "b").FindPrevious(dir); found != "" {
+		t.Errorf("a run without a month follows %s", found)
+	}
+}
+
+// The page lists a fixed number of cases, accounts and payments, so this is as large as that of any
+// bank: ids are of full length, and every alert is a case of its own with more counterparties than
+// are shown.
+func TestPageStaysSmall(t *testing.T) {
+	const accounts, alerts, partners = 1100, 200, 30
+	id := func(kind string, i int) string { return fmt.Sprintf("%s%0*d", kind, ledger.MaxID-1, i) }
+	var rows, payments strings.Builder
+	var scores []ledger.Score
+	outcomes := make(map[string]string)
+	for i := range accounts {
+		fmt.Fprintf(&rows, "%s,0.5,1234567\n", id("a", i))
+		scores = append(scores, ledger.Score{ID: id("a", i), Initial: 0.5, Final: 0.9 - float64(i)/1e4})
+		if i%2 == 0 {
+			outcomes[id("a", i)] = ledger.Reported
+		}
+		for j := range partners * min(1, max(0, alerts-i)) {
+			fmt.Fprintf(&payments, "%s,there,%s,here,1234567.89,%d,transfer\n", id("x", i*partners+j/2), id("a", i), j%3)
+			fmt.Fprintf(&payments, "%s,here,%s,yonder,1234567.89,%d,transfer\n", id("a", i), id("y", i*partners+j/2), j%3)
+		}
+	}
+	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 3},
+		read(t, ledger.DefaultRules().Itemized(), rows.String(), payments.String()), scores)
+	r.Labels.Outcomes = outcomes
+	if size := len(r.page()); len(r.Cases()) != alerts || len(r.report().Table) != DefaultTop || size > 5e6 {
+		t.Errorf("%d cases, %d bytes", len(r.Cases()), size)
+	}
+}
+
+func TestMoney(t *testing.T) {
+	for x, want := range map[float64]string{
+		0: "0.00 0 0", 65.93: "65.93 65.93 65.93", 999.996: "1,000.00 1,000 999.996", 84720: "84,720.00 84,720 84720",
+		1234567.8: "1,234,567.80 1,234,568 1234567.8",
+	} {
+		if got := money(x) + " " + roughly(x) + " " + plainAmount(x); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
