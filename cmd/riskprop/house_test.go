@@ -79,7 +79,7 @@ func arrows() []row {
 		{"party/internal/scrypt", shell, "", std},
 		{"party/internal/page", shell, "", std},
 		{"party/internal/page/layered", pure, "", std},
-		{"party/internal/page/pagetest", shell, "", std},
+		{"party/internal/page/pagetest", shell, "party/partytest/long", "github.com/chromedp"},
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
 			"party/human party/internal/scrypt", "filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/human party/internal/page " +

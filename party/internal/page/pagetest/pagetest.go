@@ -4,19 +4,12 @@ package pagetest
 
 import (
 	"bytes"
-	"context"
 	"encoding/xml"
 	"errors"
 	"io"
-	"net/http"
-	"net/http/httptest"
-	"os"
-	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 )
 
 // Hostile is text that would change the page if it were not escaped, or would turn the text around
@@ -109,62 +102,4 @@ func Check(t *testing.T, page []byte) {
 	if slices.Sort(ids); len(slices.Compact(slices.Clone(ids))) != len(ids) {
 		t.Errorf("an id is there twice: %q", ids)
 	}
-}
-
-// Browse opens a page in a browser, which must find nothing wrong with it, and nothing to load. It
-// returns the page as the browser has understood it.
-func Browse(t *testing.T, page []byte) string {
-	t.Helper()
-	browser, err := exec.LookPath("chromium")
-	if err != nil {
-		t.Fatalf("install the browser Chromium, on Debian with apt-get install chromium: %v", err)
-	}
-	var mu sync.Mutex
-	var requests []string
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		mu.Lock()
-		defer mu.Unlock()
-		if r.URL.Path != "/favicon.ico" { // browsers ask for it unasked
-			requests = append(requests, r.URL.Path)
-		}
-		_, _ = w.Write(page)
-	}))
-	defer server.Close()
-	text, messages := browse(t, browser, server.URL+"/report.html")
-	mu.Lock()
-	defer mu.Unlock()
-	if !slices.Equal(requests, []string{"/report.html"}) {
-		t.Errorf("the browser has loaded %q", requests)
-	}
-	if strings.Contains(messages, ":CONSOLE") {
-		t.Errorf("the browser complains: %s", messages)
-	}
-	return text
-}
-
-// browse returns the page as the browser has understood it, and what the browser has to say about
-// it.
-func browse(t *testing.T, browser, url string) (text, messages string) {
-	t.Helper()
-	home, err := os.MkdirTemp("", "browser")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = os.RemoveAll(home) }() // helpers of the browser may still write to it
-	args := []string{"--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-		"--disable-component-update", "--disable-sync", "--user-data-dir=" + home, "--enable-logging=stderr", "--v=0",
-		"--dump-dom", url}
-	if os.Geteuid() == 0 {
-		args = append([]string{"--no-sandbox"}, args...) // the sandbox refuses to work for root
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	var stdout, stderr bytes.Buffer
-	c := exec.CommandContext(ctx, browser, args...)
-	c.Env = append(os.Environ(), "HOME="+home)
-	c.Stdout, c.Stderr, c.WaitDelay = &stdout, &stderr, 10*time.Second
-	if err := c.Run(); err != nil {
-		t.Fatalf("%v: %s", err, stderr.String())
-	}
-	return stdout.String(), stderr.String()
 }

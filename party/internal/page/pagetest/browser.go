@@ -1,0 +1,187 @@
+package pagetest
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+
+	"riskprop/party/partytest/long"
+)
+
+// Missing ends a test that lacks the program of a Debian package: it fails if slow tests are
+// enabled, and is skipped otherwise.
+func Missing(t *testing.T, debian string, err error) {
+	t.Helper()
+	stop := t.Skipf
+	if long.Enabled() {
+		stop = t.Fatalf
+	}
+	stop("install %s, on Debian with apt-get install %[1]s: %v", debian, err)
+}
+
+// Browser is a headless Chromium.
+type Browser struct{ ctx context.Context }
+
+// NewBrowser starts a browser, which ends with the test.
+func NewBrowser(t *testing.T) Browser {
+	t.Helper()
+	path, err := exec.LookPath("chromium")
+	if err != nil {
+		Missing(t, "chromium", err)
+	}
+	home, err := os.MkdirTemp("", "browser")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(home) }) // children of the browser may still write to it
+	ctx, stop := chromedp.NewExecAllocator(t.Context(), append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(path), chromedp.UserDataDir(home), chromedp.Env("HOME="+home, "TMPDIR="+home),
+		chromedp.StartTimeout(2*time.Minute), chromedp.DisableGPU, chromedp.Flag("disable-component-update", true),
+		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-smooth-scrolling", true))...)
+	t.Cleanup(stop)
+	ctx, stop = chromedp.NewContext(ctx)
+	t.Cleanup(stop)
+	if err := chromedp.Do(ctx); err != nil {
+		t.Fatal(err)
+	}
+	return Browser{ctx}
+}
+
+// Tab shows a page. Its methods end the test if they fail.
+type Tab struct {
+	t   *testing.T
+	ctx context.Context
+}
+
+// Open serves a page and loads it, after some steps of preparation. The test fails if the page
+// makes a request, opens a dialog or writes to the console, as a violation of its content security
+// policy does. It replaces the page that was open, whose test must have ended.
+func (b Browser) Open(t *testing.T, html []byte, prepare ...chromedp.Action[chromedp.Void]) Tab {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(html) }))
+	t.Cleanup(server.Close)
+	ctx, stop := context.WithTimeout(b.ctx, 2*time.Minute)
+	var mu sync.Mutex
+	var events []string
+	err := chromedp.Listen(ctx, func(event any) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch e := event.(type) {
+		case *network.EventRequestWillBeSent:
+			if !strings.HasSuffix(e.Request.URL, "/favicon.ico") { // browsers ask for it unasked
+				events = append(events, "request "+e.Request.URL)
+			}
+		case *log.EventEntryAdded:
+			events = append(events, "log "+e.Entry.Text)
+		case *runtime.EventConsoleAPICalled:
+			events = append(events, fmt.Sprint("console.", e.Type))
+		case *runtime.EventExceptionThrown:
+			events = append(events, (&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error())
+		case *page.EventJavascriptDialogOpening:
+			events = append(events, "dialog "+e.Message)
+			stop() // it blocks the page
+		}
+	})
+	t.Cleanup(func() {
+		stop()
+		mu.Lock()
+		defer mu.Unlock()
+		if !slices.Equal(events, []string{"request " + server.URL + "/"}) {
+			t.Errorf("the browser is to load the page and no more, and has seen %q", events)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tab := Tab{t, ctx}
+	Run(tab, chromedp.Steps(append(prepare, chromedp.Navigate(server.URL))...))
+	return tab
+}
+
+// Run runs an action in a tab, and returns its result.
+func Run[T any](tab Tab, action chromedp.Action[T]) T {
+	tab.t.Helper()
+	result, err := chromedp.Run(tab.ctx, action)
+	if err != nil {
+		tab.t.Fatal(err)
+	}
+	return result
+}
+
+// Values returns a JavaScript expression in e for each rendered element e that matches a selector.
+func (tab Tab) Values(selector, expression string) []string {
+	tab.t.Helper()
+	const script = `[...document.querySelectorAll(%q)].filter(e => e.checkVisibility()).map(e => String(%s))`
+	return Run(tab, chromedp.Evaluate[[]string](fmt.Sprintf(script, selector, expression)))
+}
+
+// Expect waits until [Tab.Values] are those wanted.
+func (tab Tab) Expect(selector, expression string, want ...string) {
+	tab.t.Helper()
+	for start := time.Now(); ; {
+		got := tab.Values(selector, expression)
+		if slices.Equal(got, want) {
+			return
+		}
+		if time.Since(start) > 10*time.Second {
+			tab.t.Fatalf("%s: %s is %q, want %q", selector, expression, got, want)
+		}
+	}
+}
+
+// Type presses keys; package kb of chromedp names the special ones.
+func (tab Tab) Type(keys string, options ...chromedp.KeyOption) {
+	tab.t.Helper()
+	Run(tab, chromedp.KeyEvent(keys, options...))
+}
+
+// Click scrolls to an element, and clicks whatever is on top at its centre.
+func (tab Tab) Click(selector string) {
+	tab.t.Helper()
+	at := Run(tab, chromedp.Evaluate[[2]float64](fmt.Sprintf(`{
+		const e = document.querySelector(%q);
+		e.scrollIntoView({block: "center"});
+		const box = e.getBoundingClientRect();
+		[box.x + box.width / 2, box.y + box.height / 2] }`, selector)))
+	Run(tab, chromedp.MouseClickXY(at[0], at[1]))
+}
+
+// Reach presses Tab, or Shift and Tab, until an element has the focus.
+func (tab Tab) Reach(selector string) {
+	tab.t.Helper()
+	for range 100 {
+		switch Run(tab, chromedp.Evaluate[string](fmt.Sprintf(`{
+			const e = document.querySelector(%q), focus = document.activeElement;
+			const follows = focus.compareDocumentPosition(e) & Node.DOCUMENT_POSITION_FOLLOWING;
+			e === focus ? "here" : follows ? "after" : "before" }`, selector))) {
+		case "here":
+			return
+		case "after":
+			tab.Type("\t")
+		default:
+			tab.Type("\t", chromedp.KeyModifiers(chromedp.ModifierShift))
+		}
+	}
+	tab.t.Fatalf("the keyboard does not reach %s", selector)
+}
+
+// Browse opens a page in a browser of its own; see [Browser.Open]. It returns the page as the
+// browser has understood it.
+func Browse(t *testing.T, html []byte) string {
+	t.Helper()
+	return NewBrowser(t).Open(t, html).Values("html", "e.outerHTML")[0]
+}
