@@ -37,15 +37,11 @@ func (n *Network) Export(l Layout) ([]Folder, error) {
 	if l.Days {
 		more = []string{"day", "count"}
 	}
-	b, numbers := newBook(n.banks, true, more...), make([]int, len(n.banks)+1)
+	b := newBook(n.banks, true, more...)
 	pay := func(p payment, from, to account, kind string) {
 		b.pay(p.day*l.Periods/days, from, to, p.cents, kind, []int{p.day, 1}[:len(more)]...)
 	}
-	accounts, funds := make([]account, len(n.accounts)), make([]int, len(n.accounts))
-	for i, a := range n.accounts { // those of each bank are numbered from 1
-		numbers[a.bank]++
-		accounts[i] = account{a.bank, AccountID(b.name(a.bank), numbers[a.bank])}
-	}
+	accounts, funds := n.named(b), make([]int, len(n.accounts))
 	for _, c := range n.cash {
 		if l.Days || c.day*l.Periods/days > 0 {
 			pay(c, account{bank: noBank}, accounts[c.to], "cash")
@@ -76,6 +72,28 @@ func (n *Network) Export(l Layout) ([]Folder, error) {
 		}
 	}
 	return b, nil
+}
+
+// named returns the accounts with their IDs. Those of each bank are numbered from 1.
+func (n *Network) named(b book) []account {
+	accounts, numbers := make([]account, len(n.accounts)), make([]int, len(n.banks)+1)
+	for i, a := range n.accounts {
+		numbers[a.bank]++
+		accounts[i] = account{a.bank, AccountID(b.name(a.bank), numbers[a.bank])}
+	}
+	return accounts
+}
+
+// Schemes returns the scheme of each launderer, from 1, by the ID of the account. It includes those
+// at banks that do not take part; no two banks have the same ID.
+func (n *Network) Schemes() map[string]int {
+	schemes := make(map[string]int)
+	for i, a := range n.named(newBook(n.banks, false)) {
+		if n.accounts[i].role != "" {
+			schemes[a.id] = n.accounts[i].scheme + 1
+		}
+	}
+	return schemes
 }
 
 // report draws the accounts that their banks have reported.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"riskprop/party/ledger"
@@ -56,6 +57,32 @@ func TestExport(t *testing.T) {
 	for _, share := range []float64{-0.1, 33, math.NaN()} {
 		if _, err := n.Export(Layout{Periods: 1, Reported: share}); err == nil {
 			t.Errorf("the share %v is accepted", share)
+		}
+	}
+}
+
+// TestSchemes: the launderers in the labels have a scheme, and those of one scheme have one shape.
+func TestSchemes(t *testing.T) {
+	n, err := World{}.Generate(Size{Banks: 3, Accounts: 6000, Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	folders, _ := n.Folders(1)
+	schemes, shapes := n.Schemes(), make(map[int]string)
+	for _, f := range folders {
+		labels, _ := ledger.ParseLabels(ledger.File{Data: f.Labels})
+		for id, role := range labels {
+			shape, _, _ := strings.Cut(role, " ")
+			if known, found := shapes[schemes[id]]; schemes[id] == 0 || found && known != shape {
+				t.Errorf("%s (%s) has the scheme %d (%s)", id, role, schemes[id], known)
+			}
+			shapes[schemes[id]] = shape
+			delete(schemes, id)
+		}
+	}
+	for id := range schemes {
+		if !strings.HasPrefix(id, "NL-ELSEWHERE-") {
+			t.Errorf("%s has a scheme, but no label", id)
 		}
 	}
 }
