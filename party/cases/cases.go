@@ -3,6 +3,8 @@
 // Two alerts belong to one case if one pays the other, or if they share a significant
 // counterparty. A counterparty is significant for an alert if it has a twentieth of the alert's
 // turnover. A common one, such as an employer or a shop, joins nobody: see [Party.Common].
+// That also holds if it is an alert itself, except for a sum that is significant for it and unlike
+// those of its other customers.
 package cases
 
 import (
@@ -16,8 +18,10 @@ const (
 	// significant is the share of an alert's turnover from which a flow matters to it. The turnover
 	// is the larger of the amounts in and out.
 	significant = 0.05
-	// crowd is the number of the bank's other accounts from which a counterparty can be common.
-	crowd = 3
+	// The limits of [Party.Common].
+	crowd   = 10
+	several = 2
+	alike   = 0.25
 	// A side of a case names further counterparties, up to mostNamed, while more than this share of
 	// the case's turnover has no name.
 	unnamed   = 0.2
@@ -51,10 +55,11 @@ type Party struct {
 	ledger.Endpoint
 	Flow   Flow // with all alerts of the case
 	Alerts int  // how many of them it pays, or is paid by
-	Others int  // the same for the bank's accounts that are no alerts
+	Others int  // the bank's accounts that are no alerts and deal with it, in either direction
 
-	// Common is set if at least three such other accounts deal with it, and they are more than the
-	// alerts that do.
+	// Common is set if the others are at least ten, and more than the bank's alerts for which it has
+	// this role. It is also set if at least two others, and as many as those alerts, have like sums
+	// in the same direction: a quarter of the alerts' mean, or more.
 	Common bool
 	Joins  bool // it is significant for several alerts, and not common
 }
@@ -120,13 +125,13 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		}
 		if _, found := places[other]; !found {
 			places[other] = len(all)
-			all = append(all, Party{Endpoint: n.endpoints[other], Others: n.others[r][other], Common: n.common(other, r)})
+			all = append(all, Party{Endpoint: n.endpoints[other], Others: n.circles[other].others, Common: n.circles[other].common(r)})
 		}
 		p := &all[places[other]]
 		p.Flow.Add(f)
 		p.Alerts++
 		if n.matters(f, alert) {
-			matters[p.Endpoint], p.Joins = true, !p.Common && n.joiners[other]
+			matters[p.Endpoint], p.Joins = true, !p.Common && n.circles[other].joins
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })

@@ -8,6 +8,7 @@ type role int
 const (
 	pays role = iota
 	isPaid
+	roles // their number
 )
 
 // sides returns the side of a payment that has the role, and the other one.
@@ -26,38 +27,76 @@ type network struct {
 	turnover  []float64 // by alert
 	flows     []Flow    // from and to the alerts
 
-	// By role and counterparty of an alert: how many alerts it has that role for, and how many other
-	// accounts of the bank.
-	alerts, others [2]map[uint32]int
-	joiners        map[uint32]bool // the counterparties that alerts share; group fills it
+	circles map[uint32]*circle // by counterparty of an alert
+}
+
+// circle has the accounts of the bank that a counterparty deals with.
+type circle struct {
+	others int // accounts that are no alerts, in either direction
+
+	// By the role that the counterparty has for them.
+	alerts [roles]int
+	amount [roles]float64 // of all alerts together
+	peers  [roles]int     // other accounts with sums like theirs
+
+	joins bool // alerts share it; group sets this
 }
 
 func newNetwork(p *ledger.Payments, alerts []int) *network {
-	n := &network{endpoints: p.Endpoints, nobody: p.Nobody(), places: make([]int32, len(p.Endpoints)), joiners: make(map[uint32]bool)}
+	n := &network{endpoints: p.Endpoints, nobody: p.Nobody(), places: make([]int32, len(p.Endpoints)),
+		circles: make(map[uint32]*circle)}
 	for i, account := range alerts {
 		n.places[account] = int32(i + 1)
 		n.turnover = append(n.turnover, Turnover(p, account))
 	}
 	n.flows = flows(p, func(account uint32) bool { return n.places[account] > 0 })
-	for _, r := range []role{pays, isPaid} {
-		n.alerts[r], n.others[r] = make(map[uint32]int), make(map[uint32]int)
-		for _, f := range n.flows {
+	for _, f := range n.flows {
+		for r := range roles {
 			if other, account := r.sides(f.from, f.to); other != account && n.alert(account) >= 0 {
-				n.alerts[r][other]++
-			}
-		}
-		seen := make(map[[2]uint32]bool)
-		for _, row := range p.List {
-			other, account := r.sides(row.From, row.To)
-			pair := [2]uint32{other, account}
-			if account < n.nobody && other != account && n.alert(account) < 0 && n.alerts[r][other] > 0 && !seen[pair] {
-				seen[pair] = true
-				n.others[r][other]++
+				if n.circles[other] == nil {
+					n.circles[other] = new(circle)
+				}
+				n.circles[other].alerts[r]++
+				n.circles[other].amount[r] += f.Amount
 			}
 		}
 	}
+	n.countOthers(p.List)
 	return n
 }
+
+// countOthers adds the accounts that are no alerts to the circles.
+func (n *network) countOthers(rows []ledger.Payment) {
+	sums := make(map[[2]uint32][roles]float64) // by counterparty and account
+	for _, row := range rows {
+		for r := range roles {
+			other, account := r.sides(row.From, row.To)
+			if account < n.nobody && other != account && n.alert(account) < 0 && n.circles[other] != nil {
+				sum := sums[[2]uint32{other, account}]
+				sum[r] += row.Amount
+				sums[[2]uint32{other, account}] = sum
+			}
+		}
+	}
+	for pair, sum := range sums {
+		c := n.circles[pair[0]]
+		c.others++
+		for r := range roles {
+			if c.alerts[r] > 0 && sum[r] > 0 && exact(sum[r]) >= exact(alike*c.amount[r]/float64(c.alerts[r])) {
+				c.peers[r]++
+			}
+		}
+	}
+}
+
+// crowded reports whether the counterparty is a business, whatever the alerts pay or get.
+func (c *circle) crowded(r role) bool { return c.others >= crowd && c.others > c.alerts[r] }
+
+// routine reports whether the counterparty treats the alerts like several other accounts.
+func (c *circle) routine(r role) bool { return c.peers[r] >= several && c.peers[r] >= c.alerts[r] }
+
+// common implements [Party.Common].
+func (c *circle) common(r role) bool { return c.crowded(r) || c.routine(r) }
 
 // Turnover returns the larger of what an account of the bank received and paid.
 func Turnover(p *ledger.Payments, account int) float64 {
@@ -67,14 +106,17 @@ func Turnover(p *ledger.Payments, account int) float64 {
 // alert returns the index of an account among the alerts, or -1.
 func (n *network) alert(account uint32) int { return int(n.places[account]) - 1 }
 
-// common reports whether an account has a role for a crowd; see [Party.Common].
-func (n *network) common(account uint32, r role) bool {
-	return n.others[r][account] >= crowd && n.others[r][account] > n.alerts[r][account]
-}
-
 // matters reports whether a flow is significant for one of its sides, which is an alert.
 func (n *network) matters(f Flow, alert uint32) bool {
 	return f.Amount >= significant*n.turnover[n.alert(alert)]
+}
+
+// binds reports whether a flow between two alerts is special to the one that has a role. That one
+// can be an employer or a shop too, but also a front for the other.
+func (n *network) binds(f Flow, r role) bool {
+	alert, _ := r.sides(f.from, f.to)
+	c := n.circles[alert]
+	return !c.routine(r) && (!c.crowded(r) || n.matters(f, alert))
 }
 
 // group returns the alerts as sets that belong together.
@@ -84,8 +126,7 @@ func (n *network) group() sets {
 	for _, f := range n.flows {
 		from, to := n.alert(f.from), n.alert(f.to)
 		if from >= 0 && to >= 0 {
-			// An alert can be an employer or a shop too. It joins only those who matter to it.
-			if (!n.common(f.from, pays) || n.matters(f, f.from)) && (!n.common(f.to, isPaid) || n.matters(f, f.to)) {
+			if from != to && n.binds(f, pays) && n.binds(f, isPaid) {
 				groups.unite(from, to)
 			}
 			continue
@@ -95,14 +136,14 @@ func (n *network) group() sets {
 			r = isPaid
 		}
 		other, alert := r.sides(f.from, f.to)
-		if other == n.nobody || n.common(other, r) || !n.matters(f, alert) {
+		if other == n.nobody || n.circles[other].common(r) || !n.matters(f, alert) {
 			continue
 		}
 		if known, found := first[other]; !found {
 			first[other] = n.alert(alert)
 		} else if known != n.alert(alert) {
 			groups.unite(known, n.alert(alert))
-			n.joiners[other] = true
+			n.circles[other].joins = true
 		}
 	}
 	return groups
