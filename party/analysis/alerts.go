@@ -43,7 +43,7 @@ type Entry struct {
 	Account
 	Status       Status // empty if it is no alert and has no outcome
 	Label        string // in labels.csv, if that is one of suspicion and no outcome
-	PreviousRank int    // 0: it had none, or there is no previous run
+	PreviousRank int    // 0: it had no rank or no risk, or there is no previous run
 	Case         int    // 0: it is no alert
 }
 

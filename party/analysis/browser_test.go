@@ -232,9 +232,8 @@ func (v visitor) follows(t *testing.T) {
 	v.Expect("#case-3:target > summary", uncovered, "true")
 
 	v.fill("#amount", "1e5") // less enters case 1 than goes between its alerts
-	v.sees(t, "3", "big", ibanID, markupID)
+	v.sees(t, "1 3", "big", ibanID, markupID)
 	v.press("#table [href='#case-1']")
-	v.seesAll(t)
 	v.Expect("#case-1[open]:target > summary", uncovered, "true")
 }
 

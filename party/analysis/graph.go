@@ -108,7 +108,7 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		if p.Common() {
 			class, detail = class+" common", p.Bank+" · common"
 		} else if p.Payer.Alerts+p.Payee.Alerts > 1 && p.role() != roleBoth && p.Own == nil {
-			detail += " · " + roughly(p.Flow().Amount)
+			detail = roughly(p.Flow().Amount) + " · " + detail
 		}
 		nodes[p.Endpoint] = newNode(class, c.Anchor("contact", i), p.ID, detail)
 	}

@@ -100,7 +100,7 @@ func (r *Result) Follow(path string) error {
 			continue
 		}
 		then := standing{alert: alerts[i]}
-		if !s.Withheld {
+		if !s.Withheld && run.hasRisk(s.Final) { // the rank that all others share can be high
 			then.rank, _ = ranks.of(s.Final)
 		}
 		p.accounts[s.ID], shared = then, shared+1

@@ -61,8 +61,14 @@ func (c caseView) Anchor(what string, i int) string {
 	return fmt.Sprintf("case-%d-%s-%d", c.Number, what, i+1)
 }
 
-// Turnover is the larger of the amounts in and out.
-func (c caseView) Turnover() float64 { return max(c.Money.In.Amount, c.Money.Out.Amount) }
+// Turnover is the largest amount in or out, of the case or of one of its alerts.
+func (c caseView) Turnover() float64 {
+	most := max(c.Money.In.Amount, c.Money.Out.Amount)
+	for _, a := range c.Alerts {
+		most = max(most, a.Turnover())
+	}
+	return most
+}
 
 // newCaseView returns a case with its lists shortened by a factor.
 func newCaseView(c *Case, shorten int) caseView {

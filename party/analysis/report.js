@@ -68,15 +68,11 @@ function sort(header) {
 }
 
 /**
- * Makes the target of a link visible, whatever is filtered or folded.
+ * Makes the target of a link visible, if it is folded.
  * @param {string} hash
  */
 function reveal(hash) {
   const target = document.getElementById(hash.slice(1));
-  if (target?.closest("[hidden]")) {
-    form.reset();
-    filter();
-  }
   for (let fold = target?.closest("details"); fold; fold = fold.parentElement?.closest("details")) fold.open = true;
 }
 

@@ -48,7 +48,7 @@ func (r *Result) Transfers(id string) (in, out []Transfer) {
 
 // explainPayments lists the largest payers and payees of an account.
 func (r *Result) explainPayments(a Account) string {
-	text := fmt.Sprintf("With all banks, it received %.2f and paid %.2f.\n", a.In.Float(), a.Out.Float())
+	text := fmt.Sprintf("In all, it received %.2f and paid %.2f, with any payments that count in no score.\n", a.In.Float(), a.Out.Float())
 	in, out := r.Transfers(a.ID)
 	if len(in)+len(out) == 0 {
 		return text
