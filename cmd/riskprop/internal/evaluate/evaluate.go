@@ -38,6 +38,7 @@ type Options struct {
 	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in those rows."`
 	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs."`
 	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the method flow, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
+	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
 	ui.Format
 }
 
@@ -50,6 +51,9 @@ const (
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err := o.check(); err != nil {
 		return err
+	}
+	if o.Cases {
+		return o.runGrouping(ctx, u)
 	}
 	measure := o.generated
 	if o.Data != "" {
@@ -72,6 +76,8 @@ func (o Options) check() error {
 		return fmt.Errorf("seeds are %d: choose %d to %d", o.seeds(), minSeeds, maxSeeds)
 	case !(o.Reported >= 0 && o.Reported < 1):
 		return fmt.Errorf("the reported share is %v: choose 0 to below 1, so that launderers are left to find", o.Reported)
+	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
+		return errors.New("--cases has a table of its own: leave out --sweep and --grid")
 	case o.OpenShare == 0:
 		return errors.New("nothing would be opened: choose an open share above 0, or 1 for all accounts")
 	}
@@ -81,7 +87,7 @@ func (o Options) check() error {
 }
 
 // grid reports whether the grid is wanted. Scripts expect its cases in the JSON.
-func (o Options) grid() bool { return *cmp.Or(o.Grid, &o.JSON) }
+func (o Options) grid() bool { return !o.Cases && *cmp.Or(o.Grid, &o.JSON) }
 
 // seeds returns the number of networks of each scenario.
 func (o Options) seeds() int {

@@ -1,0 +1,191 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/exampledata"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+)
+
+// grouping has the figures of one way to group the alerts of a method, by the keys of
+// [groupFigures]. Those that do not apply are missing.
+type grouping struct {
+	Method  string              `json:"method"`
+	Rule    string              `json:"rule"`
+	Figures map[string]Estimate `json:"figures"`
+}
+
+// groupFigure is a quotient of two sums of a [tally].
+type groupFigure struct {
+	key, text string
+	percent   bool
+	of        func(tally) (int, int)
+}
+
+func groupFigures() []groupFigure {
+	return []groupFigure{
+		{"alerts", "alerts of a bank", false, func(t tally) (int, int) { return t.alerts, t.banks }},
+		{"launderers", "launderers among them, %", true, func(t tally) (int, int) { return t.launderers, t.alerts }},
+		{"alerts_per_case", "alerts per case", false, func(t tally) (int, int) { return t.alerts, t.cases }},
+		{"largest", "alerts in a bank's largest case", false, func(t tally) (int, int) { return t.largest, t.banks }},
+		{"launderers_in_largest", "launderers among them, %", true, func(t tally) (int, int) { return t.inLargest, t.largest }},
+		{"precision", "precision, all pairs, %", true, func(t tally) (int, int) { return t.right, t.joined }},
+		{"precision_of_launderers", "of launderers only, %", true, func(t tally) (int, int) { return t.right, t.joinedGuilty }},
+		{"recall", "recall, %", true, func(t tally) (int, int) { return t.right, t.related }},
+		{"linkable", "pairs that a bank can link, %", true, func(t tally) (int, int) { return t.linkable, t.related }},
+		{"asked_in_scheme", "asked about and in the scheme, %", true, func(t tally) (int, int) { return t.askedRight, t.asked }},
+	}
+}
+
+// runGrouping measures the cases, and shows their table.
+func (o Options) runGrouping(ctx context.Context, u *ui.UI) error {
+	networks := make([]map[string]tallies, o.seeds()) // by method
+	measure := func(i int) (err error) {
+		u.Show("%s network %d of %d", ui.Bar(i, o.seeds()), i+1, o.seeds())
+		networks[i], err = o.groupGenerated(ctx, o.size(i))
+		return err
+	}
+	if o.Data != "" {
+		d, err := readData(u, string(o.Data))
+		if err != nil {
+			return err
+		}
+		networks, measure = networks[:1], func(int) (err error) {
+			networks[0], err = groupBoth(ctx, d, d, nil, o.Seed)
+			return err
+		}
+	}
+	if err := each(ctx, len(networks), measure); err != nil {
+		return err
+	}
+	var columns []grouping
+	for _, method := range []string{flow, neighbourhood} {
+		for rule, name := range groupRules {
+			g := grouping{method, name, make(map[string]Estimate)}
+			for _, f := range groupFigures() {
+				var samples []float64
+				for _, n := range networks {
+					if part, whole := f.of(n[method][rule]); whole > 0 {
+						samples = append(samples, float64(part)/float64(whole))
+					}
+				}
+				if samples == nil {
+					continue
+				}
+				e := estimate(samples)
+				if !f.percent {
+					e = Estimate{e.Mean / 100, e.Plus / 100}
+				}
+				g.Figures[f.key] = e
+			}
+			columns = append(columns, g)
+		}
+	}
+	showGrouping(u, columns)
+	return u.Report(struct {
+		Groupings []grouping `json:"groupings"`
+	}{columns})
+}
+
+func showGrouping(u *ui.UI, columns []grouping) {
+	methods, names := []string{""}, []string{"joined by"}
+	for _, g := range columns {
+		methods, names = append(methods, g.Method), append(names, g.Rule)
+	}
+	t := &human.Table{Left: []int{0}}
+	t.Add(methods...)
+	t.Add(names...)
+	for _, f := range groupFigures() {
+		cells, applies := []string{f.text}, false
+		for _, g := range columns {
+			cell := ""
+			if e, found := g.Figures[f.key]; found {
+				cell, applies = interval(&e), true
+			}
+			cells = append(cells, cell)
+		}
+		if applies {
+			t.Add(cells...)
+		}
+	}
+	u.Table(t)
+	u.Say("The baselines join alerts by direct payments only, or also by any shared counterparty.")
+	u.Say("Precision is the share of the pairs of alerts in one case that are in one scheme, and recall the reverse.")
+}
+
+// groupGenerated measures one network: flow on its cash scores, and neighbourhood on its reports.
+func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map[string]tallies, error) {
+	world, err := o.world()
+	if err != nil {
+		return nil, err
+	}
+	n, err := world.Generate(size)
+	if err != nil {
+		return nil, err
+	}
+	cash, err := export(n, exampledata.Layout{Periods: 1})
+	if err != nil {
+		return nil, err
+	}
+	layout := exampledata.Layout{Periods: 1, Days: true, Reported: o.Reported, Whole: o.WholeSchemes, Seed: size.Seed}
+	reported, err := export(n, layout)
+	if err != nil {
+		return nil, err
+	}
+	return groupBoth(ctx, cash, reported, n.Schemes(), size.Seed)
+}
+
+// groupBoth measures flow on initial scores, and neighbourhood on a model of the reports.
+func groupBoth(ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64) (map[string]tallies, error) {
+	model, err := reported.train(ctx, seed)
+	if err != nil {
+		return nil, fmt.Errorf("the cases of %s need a local model: %w", neighbourhood, err)
+	}
+	both := make(map[string]tallies)
+	if both[flow], err = initial.group(flow, nil, schemes); err == nil {
+		both[neighbourhood], err = reported.group(neighbourhood, model, schemes)
+	}
+	return both, err
+}
+
+// group runs a method with its defaults, and judges the cases of all banks. Model and schemes may
+// be nil.
+func (d *data) group(method string, model [][]float64, schemes map[string]int) (sum tallies, err error) {
+	p := config.Parameters{Method: method}
+	m, err := p.Propagate(1)
+	if err != nil {
+		return sum, err
+	}
+	ledgers, err := d.read(p.Rules())
+	if err != nil {
+		return sum, err
+	}
+	for bank, l := range ledgers {
+		if l = l.OnePeriod(); model != nil {
+			for i, score := range model[bank] {
+				l.Accounts[i].Score = score
+			}
+		}
+		if l.Payments, err = d.files[bank].Payments(l.Bank); err != nil {
+			return sum, err
+		}
+		ledgers[bank] = l
+	}
+	for bank, scores := range plain.Join(ledgers).Run(plain.Options{Delta: p.Deltas(), Periods: 1}) {
+		r := analysis.Joint(m, d.banks, ledgers[bank], scores.Matching, scores.Scores)
+		r.Labels.Outcomes = make(map[string]string)
+		for id, label := range d.labels[bank] {
+			if label == ledger.Reported {
+				r.Labels.Outcomes[id] = label
+			}
+		}
+		sum.add(ledgers[bank].Payments, r.Cases(), truth{d.labels[bank], schemes})
+	}
+	return sum, nil
+}

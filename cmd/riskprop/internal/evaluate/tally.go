@@ -1,0 +1,128 @@
+package evaluate
+
+import (
+	"riskprop/party/analysis"
+	"riskprop/party/ledger"
+)
+
+// groupRules are the ways to group alerts: that of the report, and two baselines.
+var groupRules = [...]string{"cases", "direct", "any shared"}
+
+// tallies has a tally for each of groupRules.
+type tallies [len(groupRules)]tally
+
+// tally has sums over banks.
+type tally struct {
+	banks, alerts, launderers, cases int
+	largest, inLargest               int // alerts and launderers in each bank's largest case
+
+	// Pairs of alerts, if the schemes are known.
+	joined, joinedGuilty int // in one case; of those, the pairs of launderers
+	related, linkable    int // in one scheme; of those, the pairs that its payments at the bank connect
+	right                int // in one case and in one scheme
+
+	asked, askedRight int // accounts that cases with a launderer ask about; those of its scheme
+}
+
+// truth is what is known about accounts, by their IDs.
+type truth struct {
+	labels  labels         // of one bank
+	schemes map[string]int // of all banks; nil if they are not known
+}
+
+// add judges the cases of one bank, and the baselines on the same alerts.
+func (all *tallies) add(p *ledger.Payments, cases []analysis.Case, known truth) {
+	var alerts []uint32
+	isAlert, found := make(map[uint32]bool), make(partition)
+	for _, c := range cases {
+		first, schemes := len(alerts), make(map[int]bool)
+		for _, a := range c.Alerts {
+			i, _ := p.Ledger.Index(a.ID)
+			alerts, isAlert[uint32(i)] = append(alerts, uint32(i)), true
+			found.unite(uint32(i), alerts[first])
+			schemes[known.schemes[a.ID]] = true
+		}
+		if delete(schemes, 0); len(schemes) == 0 {
+			continue
+		}
+		for _, inquiry := range c.Ask {
+			for _, id := range inquiry.Accounts {
+				all[0].asked++
+				all[0].askedRight += count(schemes[known.schemes[id]])
+			}
+		}
+	}
+	direct, shared, visible := make(partition), make(partition), make(partition)
+	for _, row := range p.List {
+		if isAlert[row.From] && isAlert[row.To] {
+			direct.unite(row.From, row.To)
+		}
+		if (isAlert[row.From] || isAlert[row.To]) && row.From != p.Nobody() && row.To != p.Nobody() {
+			shared.unite(row.From, row.To)
+		}
+		if s := known.schemes[p.Endpoints[row.From].ID]; s > 0 && s == known.schemes[p.Endpoints[row.To].ID] {
+			visible.unite(row.From, row.To)
+		}
+	}
+	for rule, groups := range []partition{found, direct, shared} {
+		all[rule].addSizes(p, alerts, groups, known.labels)
+		if known.schemes != nil {
+			all[rule].addPairs(p, alerts, groups, visible, known.schemes)
+		}
+	}
+}
+
+func (t *tally) addSizes(p *ledger.Payments, alerts []uint32, groups partition, known labels) {
+	sizes, launderers := make(map[uint32]int), make(map[uint32]int)
+	var largest uint32
+	for _, a := range alerts {
+		group, launders := groups.find(a), count(known[p.Endpoints[a].ID] != "")
+		sizes[group]++
+		launderers[group] += launders
+		t.launderers += launders
+		if sizes[group] > sizes[largest] {
+			largest = group
+		}
+	}
+	t.banks, t.alerts, t.cases = t.banks+1, t.alerts+len(alerts), t.cases+len(sizes)
+	t.largest, t.inLargest = t.largest+sizes[largest], t.inLargest+launderers[largest]
+}
+
+func (t *tally) addPairs(p *ledger.Payments, alerts []uint32, groups, visible partition, schemes map[string]int) {
+	for i, a := range alerts {
+		for _, b := range alerts[:i] {
+			ofA, ofB := schemes[p.Endpoints[a].ID], schemes[p.Endpoints[b].ID]
+			joined, related := groups.find(a) == groups.find(b), ofA > 0 && ofA == ofB
+			t.joined += count(joined)
+			t.joinedGuilty += count(joined && ofA > 0 && ofB > 0)
+			t.related += count(related)
+			t.linkable += count(related && visible.find(a) == visible.find(b))
+			t.right += count(joined && related)
+		}
+	}
+}
+
+func count(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
+}
+
+// partition is a union-find structure. It maps accounts to their parents; roots have none.
+type partition map[uint32]uint32
+
+func (s partition) find(a uint32) uint32 {
+	parent, found := s[a]
+	if !found {
+		return a
+	}
+	s[a] = s.find(parent)
+	return s[a]
+}
+
+func (s partition) unite(a, b uint32) {
+	if a, b = s.find(a), s.find(b); a != b {
+		s[a] = b
+	}
+}
