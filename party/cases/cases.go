@@ -57,9 +57,9 @@ type Party struct {
 	Alerts int  // how many of them it pays, or is paid by
 	Others int  // the bank's accounts that are no alerts and deal with it, in either direction
 
-	// Common is set if the others are at least ten, and more than the bank's alerts for which it has
-	// this role. It is also set if at least two others, and as many as those alerts, have like sums
-	// in the same direction: a quarter of the alerts' mean, or more.
+	// Common is set if the others are at least ten, and more than the bank's alerts for which it
+	// has this role. It is also set if at least two others, and as many as those alerts, have like
+	// sums in the same direction: a quarter of the alerts' mean, or more.
 	Common bool
 	Joins  bool // it is significant for several alerts, and not common
 }
@@ -125,7 +125,8 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		}
 		if _, found := places[other]; !found {
 			places[other] = len(all)
-			all = append(all, Party{Endpoint: n.endpoints[other], Others: n.circles[other].others, Common: n.circles[other].common(r)})
+			around := n.circles[other]
+			all = append(all, Party{Endpoint: n.endpoints[other], Others: around.others, Common: around.common(r)})
 		}
 		p := &all[places[other]]
 		p.Flow.Add(f)

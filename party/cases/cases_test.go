@@ -3,7 +3,6 @@ package cases_test
 import (
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -13,8 +12,8 @@ import (
 )
 
 // read returns the payments of the bank "own" and its alerts. A row is "from to amount", and then
-// the values of the further columns; "-" is an empty one. Ids in upper case are alerts, "id@bank" is
-// at another bank, and "?@bank" has no name.
+// the values of the further columns; "-" is an empty one. Ids in upper case are alerts, "id@bank"
+// is at another bank, and "?@bank" has no name.
 func read(t *testing.T, columns string, rows ...string) (*ledger.Payments, []int) {
 	t.Helper()
 	own := make(map[string]bool)
@@ -39,7 +38,8 @@ func read(t *testing.T, columns string, rows ...string) (*ledger.Payments, []int
 	ids := slices.Sorted(maps.Keys(own))
 	files := ledger.Files{Accounts: ledger.File{Data: []byte("id,risk_score\n" + strings.Join(ids, ",0\n") + ",0\n")},
 		Transactions: ledger.File{Data: []byte(transactions)}}
-	l, err := files.Read(ledger.Rules{OwnFunds: true, Outside: true, Reconcile: true}.Itemized(), "own", []string{"member", "own"})
+	rules := ledger.Rules{OwnFunds: true, Outside: true, Reconcile: true}
+	l, err := files.Read(rules.Itemized(), "own", []string{"member", "own"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,10 +206,10 @@ func TestParties(t *testing.T) {
 	}
 	c := cases.Find(read(t, "", expand("x A 9000, x B 8000, x pal 5, pal x 5, firm A 3000, firm staff# 3000 *12, aunt A 20, "+
 		"A x 1000, B y 7000, B ?@outside 900")...))[0]
-	if got := brief(c.Payers); !reflect.DeepEqual(got, []party{{"x", 17000, 2, 1, false, true}, {"firm", 3000, 1, 12, true, false}}) {
+	if got := brief(c.Payers); !slices.Equal(got, []party{{"x", 17000, 2, 1, false, true}, {"firm", 3000, 1, 12, true, false}}) {
 		t.Errorf("the payers are %v", got)
 	}
-	if got := brief(c.Payees); !reflect.DeepEqual(got, []party{{"y", 7000, 1, 0, false, false}, {"x", 1000, 1, 1, false, true}}) {
+	if got := brief(c.Payees); !slices.Equal(got, []party{{"y", 7000, 1, 0, false, false}, {"x", 1000, 1, 1, false, true}}) {
 		t.Errorf("the payees are %v", got)
 	}
 	// Without a significant one, the largest are named until a fifth is left, but ten at most.

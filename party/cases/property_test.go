@@ -67,7 +67,7 @@ func TestProperties(t *testing.T) {
 	}
 }
 
-// connected reports whether the flows among the members and the parties that join reach all members.
+// connected reports whether flows among the members and the joining parties reach all members.
 func connected(c cases.Case, members []ledger.Endpoint) bool {
 	listed := slices.Clone(members)
 	for _, p := range slices.Concat(c.Payers, c.Payees) {
