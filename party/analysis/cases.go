@@ -38,6 +38,12 @@ func (c Contact) Common() bool {
 	return (c.Payer.Common || c.Payer.Alerts == 0) && (c.Payee.Common || c.Payee.Alerts == 0)
 }
 
+// routine reports whether the contact has like sums with other customers, so that it is no use to
+// ask about it.
+func (c Contact) routine() bool {
+	return (c.Payer.Routine || c.Payer.Alerts == 0) && (c.Payee.Routine || c.Payee.Alerts == 0)
+}
+
 // Joins reports whether the contact is one for which alerts are in the same case.
 func (c Contact) Joins() bool { return c.Payer.Joins || c.Payee.Joins }
 
@@ -170,11 +176,11 @@ func contacts(c *cases.Case) (list []Contact) {
 	return list
 }
 
-// inquiries returns the counterparties at other banks, except the common ones.
+// inquiries returns the counterparties at other banks, except the routine ones.
 func (r *Result) inquiries(contacts []Contact) []Inquiry {
 	byBank := make(map[string][]string)
 	for _, c := range contacts {
-		if c.Bank != r.Run.Bank && !c.Common() {
+		if c.Bank != r.Run.Bank && !c.routine() {
 			byBank[c.Bank] = append(byBank[c.Bank], c.ID)
 		}
 	}

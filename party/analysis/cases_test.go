@@ -82,6 +82,20 @@ func TestPageStaysSmall(t *testing.T) {
 	}
 }
 
+// A shop's bank is asked about a sum that is unlike those of its other customers, and only then.
+func TestAsk(t *testing.T) {
+	for paid, want := range map[int]int{60: 0, 9000: 1} {
+		accounts, payments := "mule,1,\n", fmt.Sprintf("mule,here,shop,there,%d,0,\n", paid)
+		for i := range 12 {
+			accounts, payments = accounts+fmt.Sprintf("c%d,0,\n", i), payments+fmt.Sprintf("c%d,here,shop,there,50,0,\n", i)
+		}
+		list := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
+		if len(list) != 1 || len(list[0].Ask) != want || len(list[0].Counterparties) != 1 {
+			t.Errorf("%d: %+v", paid, list)
+		}
+	}
+}
+
 func TestMoney(t *testing.T) {
 	for x, want := range map[float64]string{
 		0: "0.00 0 0", 65.93: "65.93 65.93 65.93", 999.996: "1,000.00 1,000 999.996", 84720: "84,720.00 84,720 84720",

@@ -74,7 +74,7 @@ func (r *Result) Members(c *Case) []Member {
 	}
 	for _, p := range c.Counterparties {
 		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When,
-			p.Bank != r.Run.Bank && !p.Common(), p.Note())
+			p.Bank != r.Run.Bank && !p.routine(), p.Note())
 	}
 	return list
 }
@@ -85,8 +85,10 @@ func (c Contact) Note() string {
 	if c.Joins() {
 		notes = append(notes, "links the alerts")
 	}
-	if c.Common() {
-		notes = append(notes, fmt.Sprintf("common: deals with %d other customers", max(c.Payer.Others, c.Payee.Others)))
+	if others := counted(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
+		notes = append(notes, "common: deals with "+others)
+	} else if c.Common() {
+		notes = append(notes, "deals with "+others+", but in smaller sums")
 	}
 	if c.Own != nil && c.Own.Case > 0 {
 		notes = append(notes, fmt.Sprintf("alert of case %d", c.Own.Case))

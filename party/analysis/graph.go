@@ -105,7 +105,7 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		if p.Own != nil {
 			class, detail = "own "+string(p.Own.Status), p.Own.standing()
 		}
-		if p.Common() {
+		if p.routine() {
 			class, detail = class+" common", p.Bank+" · common"
 		} else if p.Payer.Alerts+p.Payee.Alerts > 1 && p.role() != roleBoth && p.Own == nil {
 			detail = roughly(p.Flow().Amount) + " · " + detail

@@ -23,9 +23,10 @@ const (
 	several = 2
 	alike   = 0.25
 	// A side of a case names further counterparties, up to mostNamed, while more than this share of
-	// the case's turnover has no name.
-	unnamed   = 0.2
-	mostNamed = 10
+	// the case's turnover has no name. Each has at least the share negligible.
+	unnamed    = 0.2
+	negligible = 0.01
+	mostNamed  = 10
 )
 
 // Case is a group of alerts with the money that passes through them.
@@ -60,8 +61,9 @@ type Party struct {
 	// Common is set if the others are at least ten, and more than the bank's alerts for which it
 	// has this role. It is also set if at least two others, and as many as those alerts, have like
 	// sums in the same direction: a quarter of the alerts' mean, or more.
-	Common bool
-	Joins  bool // it is significant for several alerts, and not common
+	Common  bool
+	Routine bool // it is common by the second condition, so its sums with the alerts are no surprise
+	Joins   bool // it is significant for several alerts, and not common
 }
 
 // Find groups alerts, which are indices in the ledger's accounts, and sorts the cases by their
@@ -126,7 +128,8 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		if _, found := places[other]; !found {
 			places[other] = len(all)
 			around := n.circles[other]
-			all = append(all, Party{Endpoint: n.endpoints[other], Others: around.others, Common: around.common(r)})
+			all = append(all, Party{Endpoint: n.endpoints[other], Others: around.others, Common: around.common(r),
+				Routine: around.routine(r)})
 		}
 		p := &all[places[other]]
 		p.Flow.Add(f)
@@ -143,8 +146,9 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		}
 	}
 	var named []Party
+	turnover := max(c.In.Amount, c.Out.Amount)
 	for _, p := range all {
-		needed := len(named) < mostNamed && rest > unnamed*max(c.In.Amount, c.Out.Amount)
+		needed := len(named) < mostNamed && rest > unnamed*turnover && p.Flow.Amount >= negligible*turnover
 		if !matters[p.Endpoint] && needed {
 			rest -= p.Flow.Amount
 		}

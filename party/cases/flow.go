@@ -27,7 +27,7 @@ func (f Flow) OwnFunds() bool { return f.From == f.To && f.From != ledger.Endpoi
 
 // Add adds the payments of another flow.
 func (f *Flow) Add(o Flow) {
-	f.Amount, f.Count, f.When = f.Amount+o.Amount, f.Count+o.Count, f.When.join(o.When)
+	f.Amount, f.Count, f.When = exact(f.Amount+o.Amount), f.Count+o.Count, f.When.join(o.When)
 	for _, kind := range o.Kinds {
 		if at, found := slices.BinarySearch(f.Kinds, kind); !found {
 			f.Kinds = slices.Insert(slices.Clip(f.Kinds), at, kind)
@@ -128,9 +128,6 @@ func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 			one.Kinds = p.Kinds[row.Kind : row.Kind+1]
 		}
 		list[at].Add(one)
-	}
-	for i := range list {
-		list[i].Amount = exact(list[i].Amount)
 	}
 	slices.SortFunc(list, func(a, b Flow) int {
 		return cmp.Or(cmp.Compare(b.Amount, a.Amount), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
