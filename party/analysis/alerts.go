@@ -92,6 +92,9 @@ type selection struct {
 	Quarter     bool    // they have a quarter of the highest score
 	MinTurnover float64
 	Small       int // accounts that were passed over for their turnover
+	// Suspects are the indices in the ledger of the accounts that only Most keeps from being alerts:
+	// they have nearly the score of the last one, a quarter of the highest, and twice the median.
+	Suspects []int
 }
 
 // alerts selects the alerts. Accounts with an outcome take no place of an open one, so that the
@@ -99,12 +102,17 @@ type selection struct {
 func (r *Result) alerts() selection {
 	s := selection{Most: cmp.Or(r.Limits.Alerts, head(len(r.Accounts))), MinTurnover: r.minTurnover(),
 		Quarter: r.Limits.Alerts == 0 && !r.Run.Rules.Neighbourhood}
-	open, highest := 0, 0.0
+	open, highest, least := 0, 0.0, 0.0
 	for a := range r.ordered() {
-		if highest = max(highest, a.working()); open == s.Most || !r.Run.hasRisk(a.working()) || s.Quarter && a.working() < highest/4 {
+		highest = max(highest, a.working())
+		if !r.Run.hasRisk(a.working()) || s.Quarter && a.working() < highest/4 || open == s.Most && a.working() < least {
 			break
 		}
 		switch e := r.entry(a); {
+		case open == s.Most:
+			if at, _ := r.ledger.Index(a.ID); e.Status != StatusCleared && a.Turnover() >= s.MinTurnover {
+				s.Suspects = append(s.Suspects, at)
+			}
 		case a.Turnover() < s.MinTurnover:
 			s.Small++
 		case e.Status == "":
@@ -112,6 +120,7 @@ func (r *Result) alerts() selection {
 				e.Status = StatusRepeated
 			}
 			s.Alerts, open = append(s.Alerts, e), open+1
+			least = max(0.75*a.working(), highest/4, 2*r.Accounts[r.ranked()/2].working())
 		case len(s.Alerts)-open < s.Most:
 			s.Alerts = append(s.Alerts, e)
 		}

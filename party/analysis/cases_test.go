@@ -96,6 +96,43 @@ func TestAsk(t *testing.T) {
 	}
 }
 
+// The mules that do not fit into the alerts do not make their herder an employer.
+func TestRingPastTheLimit(t *testing.T) {
+	var accounts, payments string
+	var scores []ledger.Score
+	for i := range 100 {
+		s := ledger.Score{ID: fmt.Sprint("c", i), Initial: 0.01, Final: 0.01}
+		payer := "employer"
+		if i < 30 {
+			s.Final, payer = 0.9-float64(i)/1000, "herder"
+		}
+		accounts, payments = accounts+s.ID+",0.01,\n", payments+fmt.Sprintf("%s,there,%s,here,9000,0,\n", payer, s.ID)
+		scores = append(scores, s)
+	}
+	r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, read(t, ledger.DefaultRules().Itemized(), accounts, payments), scores)
+	if list := r.Cases(); len(list) != 1 || len(list[0].Alerts) != 10 || len(list[0].Ask) != 1 || list[0].Counterparties[0].Payer.Suspects != 20 {
+		t.Errorf("%+v", list)
+	}
+}
+
+func TestRoute(t *testing.T) {
+	var fan string
+	for i := range 40 {
+		fan += fmt.Sprintf("x%d,there,a,here,900,0,\n", i)
+	}
+	for payments, want := range map[string][2]string{
+		"": {"", ""},
+		",,a,here,100,0,\na,here,,,100,0,withdrawal\n":                               {"own funds", "cash"},
+		",,a,here,50,0,\nx,there,a,here,50,0,\na,here,N/A,far,100,0,\n":              {"own funds and x at there", "unnamed accounts"},
+		fan + "a,here,y,far,20000,0,\na,here,z,there,15000,0,\na,here,s,yonder,5,0,": {"40 accounts at there", "2 accounts at far and there"},
+	} {
+		r := Alone(read(t, ledger.DefaultRules().Itemized(), "a,1,\n", payments), banks, []float64{0.5})
+		if from, through, to := r.Cases()[0].Route(); [2]string{from, to} != want || through != "a" {
+			t.Errorf("%q, %q, %q; want %q", from, through, to, want)
+		}
+	}
+}
+
 func TestMoney(t *testing.T) {
 	for x, want := range map[float64]string{
 		0: "0.00 0 0", 65.93: "65.93 65.93 65.93", 999.996: "1,000.00 1,000 999.996", 84720: "84,720.00 84,720 84720",

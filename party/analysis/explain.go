@@ -9,9 +9,10 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Find returns the account with an id. An IBAN may be written with spaces or in lower case.
+// Find returns the account with an id. An IBAN may be written with spaces or in lower case,
+// and any id as scores.csv escapes it.
 func (r *Result) Find(id string) (Account, bool) {
-	for _, id := range []string{id, ledger.NormalizeID(id)} {
+	for _, id := range []string{id, ledger.NormalizeID(id), ledger.Unescape(id)} {
 		if at := slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == id }); at >= 0 {
 			return r.Accounts[at], true
 		}

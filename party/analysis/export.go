@@ -90,6 +90,9 @@ func (c Contact) Note() string {
 	} else if c.Common() {
 		notes = append(notes, "deals with "+others+", but in smaller sums")
 	}
+	if more := max(c.Payer.Suspects, c.Payee.Suspects); more > 0 {
+		notes = append(notes, "also deals with "+counted(more, "high-scoring account")+" past the limit of alerts")
+	}
 	if c.Own != nil && c.Own.Case > 0 {
 		notes = append(notes, fmt.Sprintf("alert of case %d", c.Own.Case))
 	}

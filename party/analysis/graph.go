@@ -34,7 +34,7 @@ type graphNode struct {
 	Name, Detail string // the two lines
 	Title        string // the name in full, if it is cut
 
-	alert, sum bool // a sum stands for own funds, or for an alert's further payers or payees
+	alert, sum bool // a sum stands for cash, or for an alert's further payers or payees
 }
 
 // link is the money between two nodes.
@@ -60,10 +60,10 @@ func (r *Result) graph(c caseView) graph {
 		least := 0.05 * links[0].Amount
 		switch {
 		case l.from.sum && !l.OwnFunds():
-			least = min(0.25*links[0].Amount, c.Money.In.Amount/2)
-		case l.to.sum:
-			least = min(0.25*links[0].Amount, c.Money.Out.Amount/2)
-		case l.from.sum:
+			least = min(0.4*links[0].Amount, c.Money.In.Amount/2)
+		case l.to.sum && !l.Withdrawal():
+			least = min(0.4*links[0].Amount, c.Money.Out.Amount/2)
+		case l.from.sum, l.to.sum:
 		case l.from.alert && l.to.alert, !slices.Contains(g.Nodes, l.from), !slices.Contains(g.Nodes, l.to):
 			least = 0 // it is why an account is here
 		}
@@ -105,6 +105,9 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		if p.Own != nil {
 			class, detail = "own "+string(p.Own.Status), p.Own.standing()
 		}
+		if p.routine() && p.Payer.Flow.Amount <= c.Money.In.Amount/2 && p.Payee.Flow.Amount <= c.Money.Out.Amount/2 {
+			continue // wages and rents would hide the scheme
+		}
 		if p.routine() {
 			class, detail = class+" common", p.Bank+" · common"
 		} else if p.Payer.Alerts+p.Payee.Alerts > 1 && p.role() != roleBoth && p.Own == nil {
@@ -114,12 +117,12 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 	}
 	type key struct {
 		from, to *graphNode // nil for a sum
-		funds    bool
+		cash     bool
 	}
 	places := make(map[key]int)
 	for _, f := range c.Money.Flows {
-		k := key{nodes[f.From], nodes[f.To], f.OwnFunds()}
-		if k.funds {
+		k := key{nodes[f.From], nodes[f.To], f.OwnFunds() || f.Withdrawal()}
+		if f.OwnFunds() {
 			k.from = nil
 		}
 		if at, found := places[k]; found {
@@ -146,6 +149,8 @@ func (l *link) addSums(anchor string) {
 	switch {
 	case l.OwnFunds():
 		l.from = sum("own funds", "such as cash")
+	case l.Withdrawal():
+		l.to = sum("cash", "withdrawn")
 	case l.from == nil:
 		l.from = sum(counted(l.flows, "other payer"), "")
 	case l.to == nil:

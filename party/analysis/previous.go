@@ -134,7 +134,7 @@ func firstRanks(run Run, scores []ledger.Score) map[int]bool {
 func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 	const remedy = "use the file as it was written, or remove it"
 	alerts := make(map[int]bool)
-	err := eachRow(path, []string{"id", "role"}, func(line int, cells []string) error {
+	err := eachRow(path, []string{"id", "role"}, 2, func(line int, cells []string) error {
 		switch role := strings.ToLower(cells[1]); role {
 		case rolePayer, rolePayee, roleBoth:
 			return nil

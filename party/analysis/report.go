@@ -61,6 +61,9 @@ func (c caseView) Anchor(what string, i int) string {
 	return fmt.Sprintf("case-%d-%s-%d", c.Number, what, i+1)
 }
 
+// Withdrawn is the cash that was paid out.
+func (c caseView) Withdrawn() float64 { return c.Money.Withdrawn() }
+
 // Turnover is the largest amount in or out, of the case or of one of its alerts.
 func (c caseView) Turnover() float64 {
 	most := max(c.Money.In.Amount, c.Money.Out.Amount)

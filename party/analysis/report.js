@@ -31,6 +31,7 @@ function filter() {
   const statuses = valueOf("status").split(" ").filter(Boolean);
   const amount = Number(valueOf("amount"));
   const active = text !== "" || statuses.length > 0 || amount > 0;
+  form.classList.toggle("active", active);
   for (const [name, list] of Object.entries(lists)) {
     for (const it of list) {
       const hasStatus = statuses.length === 0 || statuses.some((status) => it.statuses.includes(status));

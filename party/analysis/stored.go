@@ -3,7 +3,6 @@ package analysis
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -12,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 
-	"riskprop/crypto/fixed"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
@@ -43,8 +41,9 @@ func Read(data, scoresFile string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if data, err = (&config.Party{Data: data}).DataDir(run.period()); err != nil {
-		return nil, err
+	folder := config.Party{Data: data}
+	if data, err = folder.DataDir(run.period()); err != nil {
+		return nil, fmt.Errorf("the run in %s has no month for %s: name the folder in full", filepath.Dir(scoresFile), folder.Data)
 	}
 	input, err := config.ReadBank(data)
 	if err != nil {
@@ -71,37 +70,51 @@ func Read(data, scoresFile string) (*Result, error) {
 			return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
 		}
 	}
+	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, func(s ledger.Score) bool { return s.G != 0 }) {
+		return nil, fmt.Errorf("%s is of the method neighbourhood, and %s beside it is not: use the files of one run", scoresFile, RunFile)
+	}
 	r := newResult(run, l, scores)
 	r.Run.Software, r.data = run.Software, data
-	if err := r.checkAmounts(scoresFile); err != nil {
+	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// checkAmounts returns an error if scores.csv has amounts that are not those of the data. The
-// digest covers neither the payments to non-members nor the file beside run.json.
-func (r *Result) checkAmounts(path string) error {
-	const tolerance = 0.51 // for a spreadsheet that has saved whole numbers
-	err := eachRow(path, []string{"id", "amount_in", "amount_out"}, func(line int, cells []string) error {
-		at, found := r.ledger.Index(cells[0])
-		if !found { // a total
-			return nil
-		}
-		for i, due := range []fixed.Amount{r.payments.In[at], r.payments.Out[at]} {
+// checkColumns returns an error if scores.csv has values that do not follow from the data and the
+// run. The digest covers neither the payments to non-members nor the file beside run.json.
+func (r *Result) checkColumns(path string) error {
+	// The tolerances are for a spreadsheet that has saved fewer decimals.
+	checks := []struct {
+		column    string
+		tolerance float64
+		due       func(*Account) float64
+	}{
+		{"part_self", 0.011, func(a *Account) float64 { return a.Self }},
+		{"foreign_payers", 0, func(a *Account) float64 { return float64(a.ForeignPayers) }},
+		{"main_payer_share", 0.011, func(a *Account) float64 { return a.MainShare }},
+		{"amount_in", 0.51, func(a *Account) float64 { return a.In.Float() }},
+		{"amount_out", 0.51, func(a *Account) float64 { return a.Out.Float() }},
+	}
+	columns, accounts := []string{"id"}, make(map[string]*Account, len(r.Accounts))
+	for _, c := range checks {
+		columns = append(columns, c.column)
+	}
+	for i := range r.Accounts {
+		accounts[r.Accounts[i].ID] = &r.Accounts[i]
+	}
+	return eachRow(path, columns, 1, func(line int, cells []string) error {
+		for i, c := range checks {
 			n, err := tabular.ParseNumber(cells[1+i], 0)
-			x, _ := strconv.ParseFloat(n.String(), 64)
-			if err == nil && math.Abs(x-due.Float()) > max(tolerance, 1e-5*x) {
-				return fmt.Errorf("%s:%d: account %s has an amount of %s, and in %s of %s: use the data and the scores of the same run",
-					path, line, ledger.Quote(cells[0]), ledger.Quote(cells[1+i]), r.data, due)
+			if a := accounts[cells[0]]; a != nil && err == nil { // no total, and no ambiguous number
+				if x, _ := strconv.ParseFloat(n.String(), 64); math.Abs(x-c.due(a)) > max(c.tolerance, 1e-5*x) {
+					return fmt.Errorf("%s:%d: %s of account %s is %s, and by %s and %s it is %s: use the data and the files of one run",
+						path, line, c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]), r.data, RunFile, plainAmount(c.due(a)))
+				}
 			}
 		}
 		return nil
 	})
-	if errors.Is(err, errNoColumn) { // as in release 0.1.0
-		return nil
-	}
-	return err
 }
 
 // readStored reads a scores.csv, and the run.json beside it.
@@ -159,6 +172,9 @@ func readRun(dir string) (Run, error) {
 	var run Run
 	path := filepath.Join(dir, RunFile)
 	text, err := os.ReadFile(path)
+	if below, _ := filepath.Glob(filepath.Join(dir, "*", RunFile)); err != nil && below != nil {
+		return run, fmt.Errorf("%w: name the folder of one run, such as %s", err, filepath.Dir(below[0]))
+	}
 	if err != nil {
 		return run, fmt.Errorf("%w: it is written with scores.csv, and belongs beside it", err)
 	}
@@ -171,31 +187,30 @@ func readRun(dir string) (Run, error) {
 	return run, nil
 }
 
-// errNoColumn is wrapped by the error of eachRow about a header.
-var errNoColumn = errors.New("a column is missing")
-
 // eachRow calls do with the cells of some columns, for each row of a result's file. The first
-// column has the ids.
-func eachRow(path string, columns []string, do func(line int, cells []string) error) error {
+// column has the ids. Those after the required ones may be missing, and are empty then.
+func eachRow(path string, columns []string, required int, do func(line int, cells []string) error) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	rows, err := tabular.NewReader(path, bytes.NewReader(text), tabular.Options{IsHeader: tabular.HasColumns(columns[0])})
+	rows, err := tabular.NewReader(path, bytes.NewReader(text), tabular.Options{IsHeader: tabular.HasColumns(columns[:required]...)})
 	if err != nil {
 		return err
 	}
 	fields, cells := make([]int, len(columns)), make([]string, len(columns))
 	for i, name := range columns {
-		if fields[i] = tabular.Column(rows.Header, name); fields[i] < 0 {
-			return fmt.Errorf("%s: %w, %s", path, errNoColumn, name)
+		if fields[i] = tabular.Column(rows.Header, name); fields[i] < 0 && i < required {
+			return fmt.Errorf("%s: the column %s is missing", path, name)
 		}
 	}
 	rows.Use(fields...)
 	rows.Keys(fields[0])
 	for err = rows.Next(); err == nil; err = rows.Next() {
 		for i, field := range fields {
-			cells[i] = rows.Row[field]
+			if field >= 0 {
+				cells[i] = rows.Row[field]
+			}
 		}
 		if err := do(rows.Line, cells); err != nil {
 			return err

@@ -10,7 +10,7 @@ import (
 
 // Transfer is the sum of an account's payments from or to one counterparty.
 type Transfer struct {
-	Kind   string   `json:"kind"` // "account", "own_funds" or "unnamed"
+	Kind   string   `json:"kind"` // "account", "own_funds", "withdrawal" or "unnamed"
 	Name   string   `json:"name"` // the id of an account, or words
 	Bank   string   `json:"bank,omitempty"`
 	Amount float64  `json:"amount"`
@@ -38,6 +38,8 @@ func (r *Result) Transfers(id string) (in, out []Transfer) {
 		t := Transfer{"account", other.ID, other.Bank, f.Amount, f.Count, f.When.First(), f.When.Last(), f.Kinds, f.When}
 		if f.OwnFunds() {
 			t.Kind, t.Name = "own_funds", "own funds"
+		} else if f.Withdrawal() {
+			t.Kind, t.Name = ledger.Withdrawal, "cash"
 		} else if other.ID == "" {
 			t.Kind, t.Name = "unnamed", "unnamed"
 		}

@@ -23,10 +23,9 @@ const (
 	several = 2
 	alike   = 0.25
 	// A side of a case names further counterparties, up to mostNamed, while more than this share of
-	// the case's turnover has no name. Each has at least the share negligible.
-	unnamed    = 0.2
-	negligible = 0.01
-	mostNamed  = 10
+	// the case's turnover has no name. A hub names none: that many do not have half of its money.
+	unnamed   = 0.2
+	mostNamed = 100
 )
 
 // Case is a group of alerts with the money that passes through them.
@@ -41,12 +40,27 @@ type Case struct {
 	Payers, Payees []Party
 }
 
-// When returns the span of the payments with the counterparties that matter, and between the
-// alerts. Without any, it is that of all payments.
+// Withdrawn returns the part of Out that was paid out in cash.
+func (c *Case) Withdrawn() (sum float64) {
+	for _, f := range c.Flows {
+		if f.Withdrawal() {
+			sum += f.Amount
+		}
+	}
+	return sum
+}
+
+// When returns the span of the main payments: those between the alerts, with counterparties that
+// are not routine, and significant own funds. Without any, it is that of all payments.
 func (c *Case) When() Span {
 	span := c.Within.When
+	if c.OwnFunds.Amount >= significant*max(c.In.Amount, c.Out.Amount) {
+		span = span.join(c.OwnFunds.When)
+	}
 	for _, p := range slices.Concat(c.Payers, c.Payees) {
-		span = span.join(p.Flow.When)
+		if !p.Routine {
+			span = span.join(p.Flow.When)
+		}
 	}
 	return cmp.Or(span, c.In.When.join(c.Out.When))
 }
@@ -54,22 +68,28 @@ func (c *Case) When() Span {
 // Party is a payer or a payee of a case.
 type Party struct {
 	ledger.Endpoint
-	Flow   Flow // with all alerts of the case
-	Alerts int  // how many of them it pays, or is paid by
-	Others int  // the bank's accounts that are no alerts and deal with it, in either direction
+	Flow     Flow // with all alerts of the case
+	Alerts   int  // how many of them it pays, or is paid by
+	Others   int  // the bank's accounts that are no alerts or suspects and deal with it, in either direction
+	Suspects int  // the suspects that do; see [Find]
 
 	// Common is set if the others are at least ten, and more than the bank's alerts for which it
 	// has this role. It is also set if at least two others, and as many as those alerts, have like
 	// sums in the same direction: a quarter of the alerts' mean, or more.
-	Common  bool
-	Routine bool // it is common by the second condition, so its sums with the alerts are no surprise
+	Common bool
+	// Routine is set if it is common by the second condition, so that its sums are no surprise. With
+	// fewer than ten others, it must also have less than half of the case's turnover.
+	Routine bool
 	Joins   bool // it is significant for several alerts, and not common
 }
 
 // Find groups alerts, which are indices in the ledger's accounts, and sorts the cases by their
 // first alerts. It takes time linear in the payments.
-func Find(p *ledger.Payments, alerts []int) []Case {
-	n := newNetwork(p, alerts)
+//
+// Suspects are accounts that only a limit keeps from being alerts. They are in no case, and make no
+// counterparty common: the herder of more mules than there are alerts is no employer.
+func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
+	n := newNetwork(p, alerts, suspects)
 	roots := n.group()
 	var list []Case
 	numbers := make([]int, len(alerts)) // of the cases, by alert
@@ -128,8 +148,8 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		if _, found := places[other]; !found {
 			places[other] = len(all)
 			around := n.circles[other]
-			all = append(all, Party{Endpoint: n.endpoints[other], Others: around.others, Common: around.common(r),
-				Routine: around.routine(r)})
+			all = append(all, Party{Endpoint: n.endpoints[other], Others: around.others, Suspects: around.suspects,
+				Common: around.common(r), Routine: around.routine(r)})
 		}
 		p := &all[places[other]]
 		p.Flow.Add(f)
@@ -139,16 +159,20 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
-	rest := 0.0
-	for _, p := range all {
+	turnover, rest, largest := max(c.In.Amount, c.Out.Amount), 0.0, 0.0
+	for i, p := range all {
+		all[i].Routine = p.Routine && (p.Others >= crowd || p.Flow.Amount < turnover/2)
 		if !matters[p.Endpoint] {
 			rest += p.Flow.Amount
 		}
+		if !matters[p.Endpoint] && i < mostNamed {
+			largest += p.Flow.Amount
+		}
 	}
+	hub := largest < rest/2
 	var named []Party
-	turnover := max(c.In.Amount, c.Out.Amount)
 	for _, p := range all {
-		needed := len(named) < mostNamed && rest > unnamed*turnover && p.Flow.Amount >= negligible*turnover
+		needed := !hub && len(named) < mostNamed && rest > unnamed*turnover
 		if !matters[p.Endpoint] && needed {
 			rest -= p.Flow.Amount
 		}

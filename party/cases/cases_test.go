@@ -157,7 +157,7 @@ func TestSums(t *testing.T) {
 		{show(c.Within), "700 in 3 [] 2026-11-10"},
 		{show(c.Out), "3520 in 5 [purchase transfer] 2026-11-12 to 2026-11-30"},
 		{show(c.Payers[0].Flow), "6000.3 in 4 [loan transfer] 2026-11-03 to 2026-11-05"},
-		{c.When().String(), "2026-11-03 to 2026-11-12"},
+		{c.When().String(), "2026-11-02 to 2026-11-12"},
 	} {
 		if x[0] != x[1] {
 			t.Errorf("got %s, want %s", x[0], x[1])
@@ -183,6 +183,7 @@ func TestSpans(t *testing.T) {
 		{",day,date", "x A 9 2 2027-01-01, x A 9 1 2026-12-31", "2026-12-31 to 2027-01-01", "2026-12-31", "2027-01-01"},
 		{",day,date", "x A 9 1 -, x A 9 2 2026-11-03", "2026-11-03", "2026-11-03", "2026-11-03"},
 		{",day", "- A 9 4", "day 4", "day 4", "day 4"},
+		{",day", "- A 9000 3, A y 9000 4, firm A 3000 25, firm staff# 3000 25 *3", "days 3 to 4", "day 3", "day 4"},
 	} {
 		s := cases.Find(read(t, c.columns, expand(c.rows)...))[0].When()
 		if s.String() != c.want || s.First() != c.first || s.Last() != c.last {
@@ -212,10 +213,21 @@ func TestParties(t *testing.T) {
 	if got := brief(c.Payees); !slices.Equal(got, []party{{"y", 7000, 1, 0, false, false}, {"x", 1000, 1, 1, false, true}}) {
 		t.Errorf("the payees are %v", got)
 	}
-	// Without a significant one, the largest are named until a fifth is left, but ten at most.
-	for rows, want := range map[string]int{"- A 720, x# A 40 *7": 2, "x# A 10 *100": 10, "- A 900, x# A 10 *10": 0} {
+	// Without a significant one, the largest are named until a fifth is left, but none of a hub.
+	for rows, want := range map[string]int{"- A 720, x# A 40 *7": 2, "x# A 10 *40": 32, "x# A 10 *200": 100, "x# A 10 *300": 0, "- A 900, x# A 10 *10": 0} {
 		if got := len(cases.Find(read(t, "", expand(rows)...))[0].Payers); got != want {
 			t.Errorf("%s: %d payers are named, want %d", rows, got, want)
+		}
+	}
+}
+
+// A few other customers with like sums do not hide the account that takes a case's money.
+func TestRoutine(t *testing.T) {
+	for rows, want := range map[string]bool{
+		"- A 9000, A y 8800, c# y 2300 *2": false, "- A 9000, A y 800, c# y 800 *2": true, "- A 9000, A y 8800, c# y 2300 *10": true,
+	} {
+		if y := cases.Find(read(t, "", expand(rows)...))[0].Payees[0]; y.Routine != want || !y.Common {
+			t.Errorf("%s: %+v", rows, y)
 		}
 	}
 }

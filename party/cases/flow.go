@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"riskprop/party/ledger"
 )
@@ -24,6 +25,11 @@ type Flow struct {
 
 // OwnFunds reports whether the money did not come by a payment.
 func (f Flow) OwnFunds() bool { return f.From == f.To && f.From != ledger.Endpoint{} }
+
+// Withdrawal reports whether the money was paid out in cash, and to no unnamed account besides.
+func (f Flow) Withdrawal() bool {
+	return f.To == ledger.Endpoint{} && len(f.Kinds) == 1 && strings.EqualFold(f.Kinds[0], ledger.Withdrawal)
+}
 
 // Add adds the payments of another flow.
 func (f *Flow) Add(o Flow) {

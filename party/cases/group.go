@@ -23,7 +23,7 @@ func (r role) sides(from, to uint32) (counterparty, account uint32) {
 type network struct {
 	endpoints []ledger.Endpoint
 	nobody    uint32
-	places    []int32   // by account: 1 + its index among the alerts, or 0
+	places    []int32   // by account: 1 + its index among the alerts, -1 for a suspect, or 0
 	turnover  []float64 // by alert
 	flows     []Flow    // from and to the alerts
 
@@ -32,7 +32,7 @@ type network struct {
 
 // circle has the accounts of the bank that a counterparty deals with.
 type circle struct {
-	others int // accounts that are no alerts, in either direction
+	others, suspects int // accounts that are no alerts, in either direction
 
 	// By the role that the counterparty has for them.
 	alerts [roles]int
@@ -42,9 +42,12 @@ type circle struct {
 	joins bool // alerts share it; group sets this
 }
 
-func newNetwork(p *ledger.Payments, alerts []int) *network {
+func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 	n := &network{endpoints: p.Endpoints, nobody: p.Nobody(), places: make([]int32, len(p.Endpoints)),
 		circles: make(map[uint32]*circle)}
+	for _, account := range suspects {
+		n.places[account] = -1
+	}
 	for i, account := range alerts {
 		n.places[account] = int32(i + 1)
 		n.turnover = append(n.turnover, Turnover(p, account))
@@ -80,6 +83,10 @@ func (n *network) countOthers(rows []ledger.Payment) {
 	}
 	for pair, sum := range sums {
 		c := n.circles[pair[0]]
+		if n.places[pair[1]] < 0 {
+			c.suspects++
+			continue
+		}
 		c.others++
 		for r := range roles {
 			if c.alerts[r] > 0 && sum[r] > 0 && exact(sum[r]) >= exact(alike*c.amount[r]/float64(c.alerts[r])) {
@@ -103,7 +110,7 @@ func Turnover(p *ledger.Payments, account int) float64 {
 	return max(p.In[account].Float(), p.Out[account].Float())
 }
 
-// alert returns the index of an account among the alerts, or -1.
+// alert returns the index of an account among the alerts, or a negative number.
 func (n *network) alert(account uint32) int { return int(n.places[account]) - 1 }
 
 // matters reports whether a flow is significant for one of its sides, which is an alert.

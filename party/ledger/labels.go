@@ -21,7 +21,7 @@ const Cleared = "cleared"
 // "no" clears nobody: files for training have it on every account that was never looked at.
 func outcome(label string) string {
 	switch {
-	case slices.Contains([]string{Reported, "sar", "str"}, tabular.Fold(label)):
+	case slices.Contains([]string{Reported, "sar", "str", "sarfiled", "strfiled"}, tabular.Fold(label)):
 		return Reported
 	case tabular.Clears(label):
 		return Cleared

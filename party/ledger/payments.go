@@ -234,3 +234,25 @@ func (p *Payments) kind(name string) uint16 {
 	}
 	return p.kinds[name]
 }
+
+// Withdrawal is the kind of a row without a destination: cash that an account has paid out.
+const Withdrawal = "withdrawal"
+
+// withdraw reads such a row. It counts in no score and no feature, so only reports keep it.
+func (r *reader) withdraw(t *Table, when int) error {
+	if !strings.EqualFold(t.Text(kind), Withdrawal) {
+		return t.errorf(destinationBank, "the name of a bank is missing; for cash that was paid out, write %s in the column kind", Withdrawal)
+	}
+	if !r.payments.isLenient() {
+		return nil
+	}
+	source, err := r.endpoint(t, sourceID, sourceBank)
+	if err != nil || !source.scored {
+		return err
+	}
+	money, err := t.money(amount, r.currency)
+	if err != nil {
+		return err
+	}
+	return r.payments.add(t, sum{source: source.number, period: uint16(when), amount: money})
+}

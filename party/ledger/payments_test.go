@@ -70,9 +70,10 @@ x,b,z,a,100.10,wages,2026-11-03,2
 far,c,z,a,0.20,,2026-11-30T10:00,3
 ,,z,a,7,cash,,
 unlisted,a,z,a,30,,03/11/2026,soon
-z,a,far,c,1000,,2026-13-01,4
+z,a,far,c,1000,,2026-02-29,4
 z,a,1.23457E+15,c,5,,,4
 z,a,y,a,2,,,5
+z,a,,,50,Withdrawal,,
 `
 	for _, header := range []string{paymentHeader + ",kind,date,day", paymentHeader + ",kind,date,date"} {
 		for _, rules := range []Rules{{}, {Reconcile: true, LeaveOut: []string{"wages"}}} {
@@ -86,7 +87,7 @@ z,a,y,a,2,,,5
 				t.Fatalf("%+v, %v", l, err)
 			}
 			p := l.Itemized()
-			if got := fmt.Sprint(p.In, p.Out, p.Endpoints[p.List[2].From]); got != "[2 138.3] [0 1007] {c far}" {
+			if got := fmt.Sprint(p.In, p.Out, p.Endpoints[p.List[2].From]); got != "[2 138.3] [0 1057] {c far}" {
 				t.Errorf("%s: got %s", header, got)
 			}
 			dates, warnings := [2]Date{20261103, 20261130}, 2
@@ -103,9 +104,19 @@ z,a,y,a,2,,,5
 	}
 }
 
+// A row that has lost its destination is no withdrawal.
+func TestWithdrawalNeedsItsKind(t *testing.T) {
+	for kind, accepted := range map[string]bool{Withdrawal: true, "": false, "rent": false} {
+		p, err := paymentFiles("id,risk_score\nz,0\n", paymentHeader+",kind\nz,a,,,5,"+kind).Payments("a")
+		if (err == nil) != accepted || accepted && len(p.List) > 0 {
+			t.Errorf("%q: %+v, %v", kind, p, err)
+		}
+	}
+}
+
 func TestOutcomes(t *testing.T) {
 	for label, want := range map[string]string{
-		"reported": Reported, "SAR": Reported, "Cleared": Cleared, "false positive": Cleared, "no further action": Cleared,
+		"reported": Reported, "SAR": Reported, "SAR filed": Reported, "not reported": "", "Cleared": Cleared, "false positive": Cleared, "no further action": Cleared,
 		"0": "", "no": "", "FALSE": "", "normal": "", "legit": "", "": "", "pending": "", "not cleared": "", "launderer": "",
 	} {
 		labels, err := new(Ledger).ReadLabels(File{"labels.csv", []byte("id,label\nx," + label + "\n")})

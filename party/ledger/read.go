@@ -250,6 +250,9 @@ func (r *reader) row(t *Table) error {
 	if err != nil {
 		return err
 	}
+	if t.Text(destinationID) == "" && t.Text(destinationBank) == "" && t.Text(sourceBank) == r.ledger.Bank {
+		return r.withdraw(t, when)
+	}
 	destination, err := r.endpoint(t, destinationID, destinationBank)
 	if err != nil {
 		return err

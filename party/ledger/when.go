@@ -21,7 +21,12 @@ func parseDate(text string) Date {
 		return 0
 	}
 	n, err := strconv.ParseUint(text[:4]+text[5:7]+text[8:10], 10, 32)
-	if month, day := n/100%100, n%100; err != nil || month < 1 || month > 12 || day < 1 || day > 31 {
+	year, month, day := n/10000, n/100%100, n%100
+	days := [...]uint64{0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}
+	if year%4 == 0 && (year%100 != 0 || year%400 == 0) {
+		days[2]++
+	}
+	if err != nil || month > 12 || day < 1 || day > days[month] {
 		return 0
 	}
 	return Date(n)

@@ -44,7 +44,8 @@ var (
 		onwaar fałsz falskt usann epatosi nepravda hamis yanlıs 否 いいえ low-risk sauber schoon clean clear`)
 	positives = phrases(`t y j x true yes ja oui si sim tak ano igen kylla evet да wahr waar vrai vero verdadero verdadeiro
 		prawda pravda sant sann sand tosi igaz dogru истина 是 はい positive true-positive tp confirmed launderer laundering
-		money-laundering money-launderer mule money-mule fraud illicit suspicious sar str reported`)
+		money-laundering money-launderer mule money-mule fraud illicit suspicious sar str reported
+		sar-filed str-filed`)
 	undecided = phrases(`open new closed review tbd todo maybe offen geschlossen gesloten`)
 	// A negation counts alone, or before a word of suspicion.
 	negations = phrases(`no not non never nothing kein keine nicht geen niet pas aucun sans sin nao

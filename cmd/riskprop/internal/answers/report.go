@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -20,7 +21,7 @@ type ReportOptions struct {
 	Scores      param.Folder `required:"" placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
 	Previous    param.Folder `placeholder:"RUN" help:"The run before it (default: that of the latest earlier month in a folder beside it, if any)."`
 	Out         param.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: that of the run, replacing them)."`
-	Top         int          `default:"1000" placeholder:"N" help:"Accounts in the table."`
+	Top         int          `default:"1000" help:"Accounts in the table."`
 	Alerts      *int         `placeholder:"N" help:"Open alerts (default: a tenth of the accounts, from 10 to 100; with the method flow, only those with a quarter of the highest score)."`
 	MinTurnover *float64     `placeholder:"AMOUNT" help:"The least that an alert has received or paid (default: a tenth of the median)."`
 	ui.Format
@@ -66,8 +67,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := r.ReadLabels(); err != nil {
 		return err
 	}
-	u.Labels(r.Labels)
-	for _, w := range r.Warnings() {
+	for _, w := range slices.Concat(r.Labels.Warnings, r.Warnings()) {
 		u.Warn("%s", w)
 	}
 	run := analysis.Folder(string(o.Scores))

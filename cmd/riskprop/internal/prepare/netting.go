@@ -125,8 +125,14 @@ func (n *network) net() {
 		}
 	}
 	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool {
-		return p.amount == 0 || p.flags&reverses != 0 || p.destination == 0 || p.source == p.destination
+		return p.amount == 0 || p.flags&reverses != 0 || p.source == p.destination
 	})
+	for _, p := range n.payments {
+		if k := n.kinds[p.kind]; n.days && p.destination == 0 && (k.cashIn || k.cashOut) {
+			n.withdrawals = append(n.withdrawals, p)
+		}
+	}
+	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool { return p.destination == 0 })
 }
 
 // upTo returns the latest bookings of a pair that are not after a day.

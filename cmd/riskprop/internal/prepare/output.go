@@ -188,7 +188,7 @@ func (n *network) usual(bank uint32) map[int32]float64 {
 
 // involves reports whether a payment has an account of a bank on at least one side.
 func (n *network) involves(p payment, bank uint32) bool {
-	return n.accounts[p.destination].bank == bank || p.source > 0 && n.accounts[p.source].bank == bank
+	return p.destination > 0 && n.accounts[p.destination].bank == bank || p.source > 0 && n.accounts[p.source].bank == bank
 }
 
 // written returns the rows of the files of transactions.
@@ -233,6 +233,9 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, d
 		number = p.amount.append(number[:0])
 		row[2], row[3], row[4] = into.id, n.banks[into.bank], string(number)
 		row[5], row[6] = strconv.Itoa(int(p.day)), n.kinds[p.kind].name
+		if p.destination == 0 {
+			row[2], row[3], row[6] = "", "", ledger.Withdrawal
+		}
 		if daily {
 			row[5], row = strconv.Itoa(c.period(p.day)), row[:7]
 			if c.hasDays() {

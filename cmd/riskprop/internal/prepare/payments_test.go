@@ -204,6 +204,17 @@ func TestDays(t *testing.T) {
 	}
 }
 
+// With days, cash that was paid out is written for the report.
+func TestWithdrawals(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "map.yaml", lines("version: 1 / cash: {in: [cash], out: [atm]} / "+months+" / "+
+		"transactions: {account: own, counterparty: other, counterparty_bank: bank, amount: amount, time: day, kind: kind}"))
+	write(t, "table.csv", lines("own,other,bank,amount,day,kind / 1,2,b,90,3.10.26, / 1,,,-50,4.10.26,atm / 1,,,-30,4.10.26,cash"))
+	runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Days: true, Files: []string{"table.csv"}}).wantSuccess(t)
+	wantFile(t, "a/transactions.csv", strings.TrimSpace(transactions)+","+
+		lines("day,count,date / 2,b,1,a,90,0,,2,1,2026-10-03 / 1,a,,,80,0,withdrawal,3,2,2026-10-04"))
+}
+
 // TestDateColumn: only dates give the column date, and it has the day in the consortium's zone.
 func TestDateColumn(t *testing.T) {
 	for _, c := range []struct{ layout, time, want string }{

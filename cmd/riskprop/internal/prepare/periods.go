@@ -103,6 +103,12 @@ func (n *network) finish() {
 			kept = append(kept, p)
 		}
 	}
+	for _, p := range n.withdrawals {
+		if c.covers(p.day) && c.period(p.day) >= 0 && c.period(p.day) <= ledger.MaxPeriod {
+			p.flags, p.kind = 0, 0
+			n.daily = append(n.daily, p)
+		}
+	}
 	n.payments, n.daily = addUp(kept, byPeriod), addUp(n.daily, byPeriod)
 	n.margin = slices.DeleteFunc(addUp(n.margin, byPeriod), func(p payment) bool {
 		_, listed := slices.BinarySearchFunc(n.payments, p, byPeriod)
