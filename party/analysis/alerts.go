@@ -50,7 +50,7 @@ type Entry struct {
 // Turnover is the larger of the amounts in and out.
 func (a Account) Turnover() float64 { return max(a.In.Float(), a.Out.Float()) }
 
-// working is the score by which an account is investigated: that alone, if the joint one is withheld.
+// working is the score by which an account is investigated: that alone, if it has no joint one.
 func (a Account) working() float64 {
 	if a.Withheld {
 		return a.Alone()

@@ -31,7 +31,8 @@ func newArrow(route []layered.Point, width float64) arrow {
 			to.X = base
 		}
 		middle := (from.X + to.X) / 2
-		path += fmt.Sprintf("%s%.0f %.0fC%.0f %.0f %.0f %.0f %.0f %.0f", command, from.X, from.Y, middle, from.Y, middle, to.Y, to.X, to.Y)
+		path += fmt.Sprintf("%s%.0f %.0fC%.0f %.0f %.0f %.0f %.0f %.0f",
+			command, from.X, from.Y, middle, from.Y, middle, to.Y, to.X, to.Y)
 		command = "L"
 	}
 	half, y := 3+width/2, math.RoundToEven(tip.Y)

@@ -1,11 +1,14 @@
 package analysis
 
 import (
+	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 )
 
@@ -109,8 +112,9 @@ func TestRingPastTheLimit(t *testing.T) {
 		accounts, payments = accounts+s.ID+",0.01,\n", payments+fmt.Sprintf("%s,there,%s,here,9000,0,\n", payer, s.ID)
 		scores = append(scores, s)
 	}
-	r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, read(t, ledger.DefaultRules().Itemized(), accounts, payments), scores)
-	if list := r.Cases(); len(list) != 1 || len(list[0].Alerts) != 10 || len(list[0].Ask) != 1 || list[0].Counterparties[0].Payer.Suspects != 20 {
+	l := read(t, ledger.DefaultRules().Itemized(), accounts, payments)
+	list := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Cases()
+	if len(list) != 1 || len(list[0].Alerts) != 10 || len(list[0].Ask) != 1 || list[0].Counterparties[0].Payer.Suspects != 20 {
 		t.Errorf("%+v", list)
 	}
 }
@@ -120,15 +124,49 @@ func TestRoute(t *testing.T) {
 	for i := range 40 {
 		fan += fmt.Sprintf("x%d,there,a,here,900,0,\n", i)
 	}
+	fan += "a,here,y,far,20000,0,\na,here,z,there,15000,0,\na,here,s,yonder,5,0,"
 	for payments, want := range map[string][2]string{
-		"": {"", ""},
-		",,a,here,100,0,\na,here,,,100,0,withdrawal\n":                               {"own funds", "cash"},
-		",,a,here,50,0,\nx,there,a,here,50,0,\na,here,N/A,far,100,0,\n":              {"own funds and x at there", "unnamed accounts"},
-		fan + "a,here,y,far,20000,0,\na,here,z,there,15000,0,\na,here,s,yonder,5,0,": {"40 accounts at there", "2 accounts at far and there"},
+		"":  {"", ""},
+		fan: {"40 accounts at there", "2 accounts at far and there"},
+
+		",,a,here,100,0,\na,here,,,100,0,withdrawal":       {"own funds", "cash"},
+		",,a,here,50,0,\nx,there,a,here,50,0,":             {"own funds and x at there", ""},
+		"a,here,N/A,far,100,0,\na,here,,,100,0,withdrawal": {"", "cash and unnamed accounts"},
 	} {
 		r := Alone(read(t, ledger.DefaultRules().Itemized(), "a,1,\n", payments), banks, []float64{0.5})
 		if from, through, to := r.Cases()[0].Route(); [2]string{from, to} != want || through != "a" {
 			t.Errorf("%q, %q, %q; want %q", from, through, to, want)
+		}
+	}
+}
+
+// Whatever the shape of the cases, the page is whole, and its links lead somewhere.
+func TestRandomPages(t *testing.T) {
+	random := rand.New(rand.NewPCG(26, 1))
+	for round := range 40 {
+		own := 1 + random.IntN(60)
+		var accounts, payments string
+		var scores []ledger.Score
+		for i := range own {
+			s := ledger.Score{ID: fmt.Sprint("a", i), Initial: float64(random.IntN(3)) / 2, Withheld: random.IntN(8) == 0}
+			if !s.Withheld {
+				s.Final = float64(random.IntN(5)) / 4
+			}
+			accounts, scores = accounts+fmt.Sprintf("%s,%v,\n", s.ID, s.Initial), append(scores, s)
+		}
+		for range random.IntN(3 * own) {
+			ends := []string{fmt.Sprintf("a%d,here", random.IntN(own)), fmt.Sprintf("a%d,here", random.IntN(own)),
+				fmt.Sprintf("x%d,there", random.IntN(30)), "N/A,far", ","}
+			ends = []string{ends[0], ends[1+random.IntN(4)]}
+			first := random.IntN(2)
+			payments += fmt.Sprintf("%s,%s,%d,0,withdrawal\n", ends[first], ends[1-first], 1<<random.IntN(16))
+		}
+		rules := ledger.Rules{OwnFunds: true, Reconcile: round%2 == 0, Neighbourhood: round%4 == 0, Itemize: true}
+		r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, read(t, rules, accounts, payments), scores)
+		r.Limits.Alerts = round
+		page := r.page()
+		if pagetest.Check(t, page); bytes.Contains(page, []byte("NaN ")) || bytes.Contains(page, []byte("%!")) || t.Failed() {
+			t.Fatalf("round %d:\n%s%s", round, accounts, payments)
 		}
 	}
 }

@@ -112,7 +112,8 @@ func (m Member) fields() []field {
 	}
 	return []field{
 		{"case", "int", strconv.Itoa(m.Case)}, {"role", "string", m.Role}, {"id", "string", m.ID}, {"bank", "string", m.Bank},
-		{"status", "string", string(m.Status)}, {"rank", "int", unlessZero(m.Rank)}, {"previous_rank", "int", unlessZero(m.PreviousRank)},
+		{"status", "string", string(m.Status)}, {"rank", "int", unlessZero(m.Rank)},
+		{"previous_rank", "int", unlessZero(m.PreviousRank)},
 		{"risk_score", "double", score}, {"amount_in", "double", plainAmount(m.In)}, {"amount_out", "double", plainAmount(m.Out)},
 		{"first", "string", m.First}, {"last", "string", m.Last}, {"ask", "boolean", strconv.FormatBool(m.Ask)},
 		{"reason", "string", m.Reason},
@@ -231,7 +232,8 @@ func (r *Result) writeGraph(to io.Writer) error {
 		}
 		for _, f := range c.Money.Flows {
 			if from, to := nodes[f.From], nodes[f.To]; from != "" && to != "" {
-				g.Graph.Edges = append(g.Graph.Edges, graphElement{Source: from, Target: to, Data: graphValues("edge", flowFields(c.Number, f))})
+				data := graphValues("edge", flowFields(c.Number, f))
+				g.Graph.Edges = append(g.Graph.Edges, graphElement{Source: from, Target: to, Data: data})
 			}
 		}
 	}

@@ -89,7 +89,8 @@ func TestReport(t *testing.T) {
 	single := sample(t, "")
 	single.Run.Session, single.Run.Delta = "", []float64{0.8000000000001819}
 	pagetest.Check(t, single.page())
-	if text := pagetest.Read(t, single.page()).Text; strings.Contains(text, "Disclosure") || !strings.Contains(text, "δ of each iteration 0.8 Rules") {
+	text = pagetest.Read(t, single.page()).Text
+	if strings.Contains(text, "Disclosure") || !strings.Contains(text, "δ of each iteration 0.8 Rules") {
 		t.Errorf("a bank alone learns nothing about others, and δ is 0.8: %s", text)
 	}
 	l := read(t, ledger.Rules{}, "", "")

@@ -256,8 +256,8 @@ func Size(accounts int) int64 {
 	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(head(accounts)) + 250*int64(accounts)
 }
 
-// Write writes the files of [Paths] and, for a joint run, unmatched.csv into a folder, for the owner
-// alone. They replace files of the same names, all or none.
+// Write writes the files of [Paths] and, for a joint run, unmatched.csv into a folder, for the
+// owner alone. They replace files of the same names, all or none.
 func (r *Result) Write(dir string) error {
 	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
 }

@@ -71,7 +71,8 @@ func Read(data, scoresFile string) (*Result, error) {
 		}
 	}
 	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, func(s ledger.Score) bool { return s.G != 0 }) {
-		return nil, fmt.Errorf("%s is of the method neighbourhood, and %s beside it is not: use the files of one run", scoresFile, RunFile)
+		return nil, fmt.Errorf("%s is of the method neighbourhood, and %s beside it is not: use the files of one run",
+			scoresFile, RunFile)
 	}
 	r := newResult(run, l, scores)
 	r.Run.Software, r.data = run.Software, data
@@ -108,7 +109,7 @@ func (r *Result) checkColumns(path string) error {
 			n, err := tabular.ParseNumber(cells[1+i], 0)
 			if a := accounts[cells[0]]; a != nil && err == nil { // no total, and no ambiguous number
 				if x, _ := strconv.ParseFloat(n.String(), 64); math.Abs(x-c.due(a)) > max(c.tolerance, 1e-5*x) {
-					return fmt.Errorf("%s:%d: %s of account %s is %s, and by %s and %s it is %s: use the data and the files of one run",
+					return fmt.Errorf("%s:%d: %s of account %s is %s, and by %s and %s it is %s: use the files of one run",
 						path, line, c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]), r.data, RunFile, plainAmount(c.due(a)))
 				}
 			}
@@ -158,7 +159,8 @@ func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros", ledger.Quote(s.ID))
 		}
 		if math.Abs(s.Initial-l.Accounts[at].Score) > 0.0051 { // a spreadsheet may have saved two decimals
-			return fmt.Errorf("account %s has the initial score %v, and in the run it had %v", ledger.Quote(s.ID), s.Initial, l.Accounts[at].Score)
+			return fmt.Errorf("account %s has the initial score %v, and in the run it had %v",
+				ledger.Quote(s.ID), s.Initial, l.Accounts[at].Score)
 		}
 	}
 	if len(scores) != len(l.Accounts) {

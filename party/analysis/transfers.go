@@ -50,7 +50,8 @@ func (r *Result) Transfers(id string) (in, out []Transfer) {
 
 // explainPayments lists the largest payers and payees of an account.
 func (r *Result) explainPayments(a Account) string {
-	text := fmt.Sprintf("In all, it received %.2f and paid %.2f, with any payments that count in no score.\n", a.In.Float(), a.Out.Float())
+	text := fmt.Sprintf("In all, it received %.2f and paid %.2f, with any payments that count in no score.\n",
+		a.In.Float(), a.Out.Float())
 	in, out := r.Transfers(a.ID)
 	if len(in)+len(out) == 0 {
 		return text
@@ -60,14 +61,16 @@ func (r *Result) explainPayments(a Account) string {
 	for i, list := range [][]Transfer{in, out} {
 		direction, shown := []string{"from", "to"}[i], listed(len(list), 5)
 		for _, p := range list[:shown] {
-			t.Add(direction, human.Printable(p.Name), human.Printable(p.Bank), number(p.Amount, 2), fmt.Sprint(p.Count), p.when.String())
+			t.Add(direction, human.Printable(p.Name), human.Printable(p.Bank),
+				number(p.Amount, 2), fmt.Sprint(p.Count), p.when.String())
 		}
 		var rest cases.Flow
 		for _, p := range list[shown:] {
 			rest.Add(cases.Flow{Amount: p.Amount, Count: p.Count, When: p.when})
 		}
 		if shown < len(list) {
-			t.Add(direction, fmt.Sprintf("%d more", len(list)-shown), "various", number(rest.Amount, 2), fmt.Sprint(rest.Count), rest.When.String())
+			t.Add(direction, fmt.Sprintf("%d more", len(list)-shown), "various",
+				number(rest.Amount, 2), fmt.Sprint(rest.Count), rest.When.String())
 		}
 	}
 	return text + "\n" + t.String()

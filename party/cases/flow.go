@@ -26,9 +26,9 @@ type Flow struct {
 // OwnFunds reports whether the money did not come by a payment.
 func (f Flow) OwnFunds() bool { return f.From == f.To && f.From != ledger.Endpoint{} }
 
-// Withdrawal reports whether the money was paid out in cash, and to no unnamed account besides.
+// Withdrawal reports whether the money was paid out in cash.
 func (f Flow) Withdrawal() bool {
-	return f.To == ledger.Endpoint{} && len(f.Kinds) == 1 && strings.EqualFold(f.Kinds[0], ledger.Withdrawal)
+	return f.To == ledger.Endpoint{} && len(f.Kinds) > 0 && strings.EqualFold(f.Kinds[0], ledger.Withdrawal)
 }
 
 // Add adds the payments of another flow.
@@ -119,14 +119,19 @@ func Flows(p *ledger.Payments, account int) []Flow {
 func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 	periods := slices.ContainsFunc(p.List, func(row ledger.Payment) bool { return row.Period > 0 })
 	var list []Flow
-	places := make(map[[2]uint32]int)
+	type key struct {
+		from, to uint32
+		cash     bool // withdrawals are kept apart from payments to unnamed accounts
+	}
+	places := make(map[key]int)
 	for _, row := range p.List {
 		if !wanted(row.From) && !wanted(row.To) {
 			continue
 		}
-		at, found := places[[2]uint32{row.From, row.To}]
+		k := key{row.From, row.To, row.To == p.Nobody() && strings.EqualFold(p.Kinds[row.Kind], ledger.Withdrawal)}
+		at, found := places[k]
 		if !found {
-			at, places[[2]uint32{row.From, row.To}] = len(list), len(list)
+			at, places[k] = len(list), len(list)
 			list = append(list, Flow{From: p.Endpoints[row.From], To: p.Endpoints[row.To], from: row.From, to: row.To})
 		}
 		one := Flow{Amount: row.Amount, Count: int(row.Count), When: spanOf(row, periods)}
@@ -136,7 +141,8 @@ func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 		list[at].Add(one)
 	}
 	slices.SortFunc(list, func(a, b Flow) int {
-		return cmp.Or(cmp.Compare(b.Amount, a.Amount), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
+		return cmp.Or(cmp.Compare(b.Amount, a.Amount), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to),
+			slices.Compare(a.Kinds, b.Kinds))
 	})
 	return list
 }

@@ -116,7 +116,8 @@ func TestWithdrawalNeedsItsKind(t *testing.T) {
 
 func TestOutcomes(t *testing.T) {
 	for label, want := range map[string]string{
-		"reported": Reported, "SAR": Reported, "SAR filed": Reported, "not reported": "", "Cleared": Cleared, "false positive": Cleared, "no further action": Cleared,
+		"reported": Reported, "SAR": Reported, "SAR filed": Reported, "not reported": "",
+		"Cleared": Cleared, "false positive": Cleared, "no further action": Cleared,
 		"0": "", "no": "", "FALSE": "", "normal": "", "legit": "", "": "", "pending": "", "not cleared": "", "launderer": "",
 	} {
 		labels, err := new(Ledger).ReadLabels(File{"labels.csv", []byte("id,label\nx," + label + "\n")})

@@ -407,7 +407,8 @@ func FuzzRead(f *testing.F) {
 			return
 		}
 		files := Files{Accounts: File{"A.csv", []byte(accounts)}, Transactions: File{"T.csv", []byte(transactions)}}
-		if with, err := files.Read(l.Rules.Itemized(), l.Bank, banks); err != nil || !slices.Equal(with.Payments.Ledger.Accounts, l.Accounts) {
+		with, err := files.Read(l.Rules.Itemized(), l.Bank, banks)
+		if err != nil || !slices.Equal(with.Payments.Ledger.Accounts, l.Accounts) {
 			t.Fatalf("itemized: %+v, %v", with, err)
 		}
 		if !slices.IsSortedFunc(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) }) ||

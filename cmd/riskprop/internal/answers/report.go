@@ -90,7 +90,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		Cases    []caseReport            `json:"cases"`
 	}{out.Path(analysis.ReportFile), previous, r.Statuses(), []caseReport{}}
 	for _, c := range r.Cases() {
-		result.Cases = append(result.Cases, caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount, c.Reason, c.Ask, r.Members(&c)})
+		result.Cases = append(result.Cases,
+			caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount, c.Reason, c.Ask, r.Members(&c)})
 	}
 	if previous != "" {
 		u.Say("Compared with %s", previous)
