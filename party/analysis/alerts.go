@@ -12,7 +12,8 @@ import (
 // defaults.
 type Limits struct {
 	// Alerts is the number of open alerts. The default is a tenth of the accounts, from 10 to 100,
-	// and with the method flow only those with a quarter of the highest score.
+	// and only those that stand out: with the method flow by a quarter of the highest score, and
+	// with neighbourhood by five times the median priority.
 	Alerts int
 	// MinTurnover is the least that an alert has received or paid. The default is a tenth of the
 	// median of the accounts that have payments.
@@ -89,7 +90,7 @@ func (r *Result) ordered() iter.Seq[Account] {
 type selection struct {
 	Alerts      []Entry // in the order of [Result.ordered]
 	Most        int     // open alerts; as many more may have an outcome
-	Quarter     bool    // they have a quarter of the highest score
+	Least       float64 // score
 	MinTurnover float64
 	Small       int // accounts that were passed over for their turnover
 	// Suspects are the indices in the ledger of the accounts that only Most keeps from being alerts:
@@ -100,12 +101,18 @@ type selection struct {
 // alerts selects the alerts. Accounts with an outcome take no place of an open one, so that the
 // reported ones, which rank first month after month, do not push all others off the list.
 func (r *Result) alerts() selection {
-	s := selection{Most: cmp.Or(r.Limits.Alerts, head(len(r.Accounts))), MinTurnover: r.minTurnover(),
-		Quarter: r.Limits.Alerts == 0 && !r.Run.Rules.Neighbourhood}
-	open, highest, least := 0, 0.0, 0.0
+	s := selection{Most: cmp.Or(r.Limits.Alerts, head(len(r.Accounts))), MinTurnover: r.minTurnover()}
+	var highest, median float64
 	for a := range r.ordered() {
-		highest = max(highest, a.working())
-		if !r.Run.hasRisk(a.working()) || s.Quarter && a.working() < highest/4 || open == s.Most && a.working() < least {
+		highest, median = a.working(), r.Accounts[r.ranked()/2].working()
+		break
+	}
+	if r.Limits.Alerts == 0 {
+		s.Least = r.Run.standsOut(len(r.Accounts), highest, median)
+	}
+	open, least := 0, s.Least
+	for a := range r.ordered() {
+		if !r.Run.hasRisk(a.working()) || a.working() < least {
 			break
 		}
 		switch e := r.entry(a); {
@@ -119,13 +126,28 @@ func (r *Result) alerts() selection {
 			if e.Status = StatusNew; r.previous.of(a.ID).alert {
 				e.Status = StatusRepeated
 			}
-			s.Alerts, open = append(s.Alerts, e), open+1
-			least = max(0.75*a.working(), highest/4, 2*r.Accounts[r.ranked()/2].working())
+			if s.Alerts, open = append(s.Alerts, e), open+1; open == s.Most { // suspects follow
+				least = max(least, 0.75*a.working(), highest/4, 2*median)
+			}
 		case len(s.Alerts)-open < s.Most:
 			s.Alerts = append(s.Alerts, e)
 		}
 	}
 	return s
+}
+
+// standsOut returns the least score of an alert by default. Without it, ordinary accounts would
+// fill the list of a bank that has few suspicious ones.
+func (r Run) standsOut(accounts int, highest, median float64) float64 {
+	const times = 5
+	least := times * median / (1 + (times-1)*median) // the priority is proportional to the odds of the score
+	switch {
+	case !r.Rules.Neighbourhood:
+		return highest / 4
+	case accounts <= head(accounts), least > highest: // the median account may be suspicious itself
+		return 0
+	}
+	return least
 }
 
 func (r *Result) minTurnover() float64 {

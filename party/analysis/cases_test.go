@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"riskprop/party/config"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/schema"
 )
 
 // monthly is the result of a month in which each id has a falling score.
@@ -116,6 +119,20 @@ func TestRingPastTheLimit(t *testing.T) {
 	list := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, scores).Cases()
 	if len(list) != 1 || len(list[0].Alerts) != 10 || len(list[0].Ask) != 1 || list[0].Counterparties[0].Payer.Suspects != 20 {
 		t.Errorf("%+v", list)
+	}
+}
+
+// With both methods, bob's one case in the example leads from alice's mule to charlie's two accounts.
+func TestExampleCase(t *testing.T) {
+	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
+		list := example(t, config.Parameters{Method: method}).Cases()
+		const want = "[{alice true [NL-ALICE-0017]} {charlie true [NL-CHARLIE-0012 NL-CHARLIE-0029]}]"
+		if len(list) != 1 {
+			t.Fatalf("%s: %d cases", method, len(list))
+		}
+		if slices.Sort(list[0].Ask[1].Accounts); fmt.Sprint(list[0].Ask) != want {
+			t.Errorf("%s: %v", method, list[0].Ask)
+		}
 	}
 }
 

@@ -117,14 +117,15 @@ func (r *Result) Follow(path string) error {
 func firstRanks(run Run, scores []ledger.Score) map[int]bool {
 	var order []int
 	for i, s := range scores {
-		if !s.Withheld && run.hasRisk(s.Final) {
+		if !s.Withheld {
 			order = append(order, i)
 		}
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(scores[b].Final, scores[a].Final) })
 	alerts := make(map[int]bool)
 	for _, i := range order[:min(len(order), head(len(scores)))] {
-		alerts[i] = run.Rules.Neighbourhood || scores[i].Final >= scores[order[0]].Final/4
+		least := run.standsOut(len(scores), scores[order[0]].Final, scores[order[len(order)/2]].Final)
+		alerts[i] = run.hasRisk(scores[i].Final) && scores[i].Final >= least
 	}
 	return alerts
 }

@@ -22,7 +22,7 @@ type ReportOptions struct {
 	Previous    param.Folder `placeholder:"RUN" help:"The run before it (default: that of the latest earlier month in a folder beside it, if any)."`
 	Out         param.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: that of the run, replacing them)."`
 	Top         int          `default:"1000" help:"Accounts in the table."`
-	Alerts      *int         `placeholder:"N" help:"Open alerts (default: a tenth of the accounts, from 10 to 100; with the method flow, only those with a quarter of the highest score)."`
+	Alerts      *int         `placeholder:"N" help:"Open alerts (default: a tenth of the accounts, from 10 to 100, as far as their scores stand out)."`
 	MinTurnover *float64     `placeholder:"AMOUNT" help:"The least that an alert has received or paid (default: a tenth of the median)."`
 	ui.Format
 }
