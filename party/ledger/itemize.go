@@ -78,7 +78,8 @@ func (p *Payments) doubt(t *Table, text string) {
 
 func (p *Payments) kind(name string) uint16 {
 	if _, found := p.kinds[name]; !found && len(p.kinds) < maxKinds {
-		p.kinds[strings.Clone(name)] = uint16(len(p.kinds))
+		name = strings.Clone(name)
+		p.kinds[name], p.Kinds = uint16(len(p.Kinds)), append(p.Kinds, name)
 	}
 	return p.kinds[name]
 }

@@ -76,7 +76,7 @@ func (l *Ledger) Itemized() *Payments {
 	if l.Payments != nil {
 		return l.Payments
 	}
-	p, endpoints := &Payments{Ledger: &Ledger{Bank: l.Bank, Accounts: l.Accounts}}, []Endpoint{{}}
+	p, endpoints := &Payments{Ledger: &Ledger{Bank: l.Bank, Accounts: l.Accounts}, Kinds: []string{""}}, []Endpoint{{}}
 	numbers := map[Endpoint]uint32{{}: 0}
 	number := func(e Endpoint) uint32 {
 		if _, found := numbers[e]; !found {
@@ -96,7 +96,7 @@ func (l *Ledger) Itemized() *Payments {
 }
 
 func (p *Payments) read(f Files, r *reader, accounts, transactions opener) error {
-	p.Ledger, p.kinds, r.payments = r.ledger, map[string]uint16{"": 0}, p
+	p.Ledger, p.Kinds, p.kinds, r.payments = r.ledger, []string{""}, map[string]uint16{"": 0}, p
 	if err := r.accounts(f.Accounts, accounts); err != nil {
 		return err
 	}
@@ -124,10 +124,6 @@ func (p *Payments) renumber(endpoints []Endpoint) {
 	}
 	p.grow()
 	p.Endpoints, p.In, p.Out = pick(endpoints, order), pick(p.In, order[:scored]), pick(p.Out, order[:scored])
-	p.Kinds = make([]string, max(1, len(p.kinds)))
-	for name, number := range p.kinds {
-		p.Kinds[number] = name
-	}
 }
 
 // pick returns the elements at some indices.
