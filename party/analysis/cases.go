@@ -29,6 +29,7 @@ type Contact struct {
 	Payer, Payee cases.Party
 	Own          *Entry // nil for an account at another bank, or without a score
 	Unconfirmed  bool   // its bank does not list some of the payments
+	Ask          bool   // it is at another bank, and not routine
 }
 
 // Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
@@ -66,6 +67,15 @@ func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepe
 // them, so set Labels and Limits, and call [Result.Follow], before it.
 func (r *Result) Cases() []Case { return r.work().cases }
 
+// OpenCases returns those of [Result.Cases] that have an open alert.
+func (r *Result) OpenCases() []Case {
+	all := r.Cases()
+	if decided := slices.IndexFunc(all, func(c Case) bool { return c.Open() == 0 }); decided >= 0 {
+		return all[:decided:decided]
+	}
+	return all
+}
+
 // Statuses returns the number of alerts with each of the four statuses.
 func (r *Result) Statuses() map[Status]int {
 	counts := map[Status]int{StatusNew: 0, StatusRepeated: 0, StatusReported: 0, StatusCleared: 0}
@@ -77,13 +87,13 @@ func (r *Result) Statuses() map[Status]int {
 
 // Summary counts the cases and alerts in a sentence. It names no account.
 func (r *Result) Summary() string {
-	open, s := len(slices.DeleteFunc(slices.Clone(r.Cases()), func(c Case) bool { return c.Open() == 0 })), r.Statuses()
+	open, s := len(r.OpenCases()), r.Statuses()
 	return fmt.Sprintf("%s has %s. Alerts: %d new, %d repeated, %d reported, %d cleared.", human.Printable(r.Run.Bank),
 		human.Count(open, "open case"), s[StatusNew], s[StatusRepeated], s[StatusReported], s[StatusCleared])
 }
 
 // Warnings name the lines of the data that the cases show only in part.
-func (r *Result) Warnings() []string { return r.payments.Warnings }
+func (r *Result) Warnings() []string { return r.ledger.Payments.Warnings }
 
 // casework is what the report and the exports show of a result.
 type casework struct {
@@ -100,7 +110,7 @@ func newCasework(r *Result) *casework {
 	for i, a := range alerts {
 		indices[i], _ = r.ledger.Index(a.ID)
 	}
-	for i, found := range cases.Find(r.payments, indices, w.Suspects...) {
+	for i, found := range cases.Find(r.ledger.Payments, indices, w.Suspects...) {
 		c := Case{Number: i + 1, Money: found, Statuses: make(map[Status]int), bank: r.Run.Bank}
 		for _, at := range found.Alerts {
 			a := alerts[at]
@@ -151,7 +161,7 @@ func (w *casework) describe(r *Result) {
 			if p := &c.Counterparties[j]; p.Bank == r.Run.Bank {
 				p.Own = own[p.ID]
 			} else {
-				p.Unconfirmed = doubted[p.Endpoint]
+				p.Unconfirmed, p.Ask = doubted[p.Endpoint], !p.routine()
 			}
 		}
 		c.Reason, c.Ask = r.caseReason(c), r.inquiries(c.Counterparties)
@@ -174,11 +184,11 @@ func contacts(c *cases.Case) (list []Contact) {
 	return list
 }
 
-// inquiries returns the counterparties at other banks, except the routine ones.
+// inquiries returns the counterparties to ask about, by bank.
 func (r *Result) inquiries(contacts []Contact) []Inquiry {
 	byBank := make(map[string][]string)
 	for _, c := range contacts {
-		if c.Bank != r.Run.Bank && !c.routine() {
+		if c.Ask {
 			byBank[c.Bank] = append(byBank[c.Bank], c.ID)
 		}
 	}

@@ -51,12 +51,15 @@ type Member struct {
 
 // Members returns the accounts of a case: its alerts, and then its counterparties.
 func (r *Result) Members(c *Case) []Member {
-	all := make(map[ledger.Endpoint]cases.Flow)
+	all := make(map[ledger.Endpoint]*cases.Flow) // by alert, for its times
+	for _, a := range c.Alerts {
+		all[ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}] = new(cases.Flow)
+	}
 	for _, f := range c.Money.Flows {
-		for _, end := range []ledger.Endpoint{f.From, f.To} {
-			sum := all[end]
-			sum.Add(f)
-			all[end] = sum
+		for _, sum := range []*cases.Flow{all[f.From], all[f.To]} {
+			if sum != nil {
+				sum.Add(f)
+			}
 		}
 	}
 	var list []Member
@@ -73,8 +76,7 @@ func (r *Result) Members(c *Case) []Member {
 		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all[at].When, false, r.reason(a.Account))
 	}
 	for _, p := range c.Counterparties {
-		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When,
-			p.Bank != r.Run.Bank && !p.routine(), p.Note())
+		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When, p.Ask, p.Note())
 	}
 	return list
 }

@@ -136,7 +136,7 @@ func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 	const remedy = "use the file as it was written, or remove it"
 	alerts := make(map[int]bool)
 	err := eachRow(path, []string{"id", "role"}, 2, func(line int, cells []string) error {
-		switch role := strings.ToLower(cells[1]); role {
+		switch strings.ToLower(cells[1]) {
 		case rolePayer, rolePayee, roleBoth:
 			return nil
 		case roleAlert:

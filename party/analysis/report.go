@@ -61,9 +61,6 @@ func (c caseView) Anchor(what string, i int) string {
 	return fmt.Sprintf("case-%d-%s-%d", c.Number, what, i+1)
 }
 
-// Withdrawn is the cash that was paid out.
-func (c caseView) Withdrawn() float64 { return c.Money.Withdrawn() }
-
 // Turnover is the largest amount in or out, of the case or of one of its alerts.
 func (c caseView) Turnover() float64 {
 	most := max(c.Money.In.Amount, c.Money.Out.Amount)
@@ -91,13 +88,12 @@ func newCaseView(c *Case, shorten int) caseView {
 
 func (r *Result) report() report {
 	w := r.work()
-	p := report{Result: r, Selection: w.selection, Previous: r.previous, Payments: r.payments}
+	p := report{Result: r, Selection: w.selection, Previous: r.previous, Payments: r.ledger.Payments}
 	for i := range w.cases {
-		c := &w.cases[i]
-		p.Cases = append(p.Cases, newCaseView(c, 1))
-		if c.Open() > 0 {
-			p.Open, p.In, p.Out = p.Open+1, p.In+c.Money.In.Amount, p.Out+c.Money.Out.Amount
-		}
+		p.Cases = append(p.Cases, newCaseView(&w.cases[i], 1))
+	}
+	for _, c := range r.OpenCases() {
+		p.Open, p.In, p.Out = p.Open+1, p.In+c.Money.In.Amount, p.Out+c.Money.Out.Amount
 	}
 	for a := range r.ordered() {
 		if len(p.Table) == cmp.Or(r.Limits.Top, DefaultTop) {

@@ -174,9 +174,8 @@ type Result struct {
 	Labels   ledger.Labels // see ReadLabels
 	Limits   Limits
 
-	ledger    *ledger.Ledger
-	data      string // the folder, if the result is from Read
-	payments  *ledger.Payments
+	ledger    *ledger.Ledger                // its Payments are never nil
+	data      string                        // the folder, if the result is from Read
 	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint
 
@@ -204,7 +203,7 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	}
 	run.Rules.Itemize, l = false, new(*l.Without(run.LeftOut.Dropped))
 	l.Payments = l.Itemized()
-	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l, payments: l.Payments,
+	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l,
 		neighbours: sync.OnceValue(func() neighbours { return neighboursOf(l) })}
 	r.work = sync.OnceValue(func() *casework { return newCasework(r) })
 	for _, a := range r.Accounts[r.ranked():] {

@@ -174,10 +174,10 @@ func readRun(dir string) (Run, error) {
 	var run Run
 	path := filepath.Join(dir, RunFile)
 	text, err := os.ReadFile(path)
-	if below, _ := filepath.Glob(filepath.Join(dir, "*", RunFile)); err != nil && below != nil {
-		return run, fmt.Errorf("%w: name the folder of one run, such as %s", err, filepath.Dir(below[0]))
-	}
 	if err != nil {
+		if below, _ := filepath.Glob(filepath.Join(dir, "*", RunFile)); below != nil {
+			return run, fmt.Errorf("%w: name the folder of one run, such as %s", err, filepath.Dir(below[0]))
+		}
 		return run, fmt.Errorf("%w: it is written with scores.csv, and belongs beside it", err)
 	}
 	if err := json.Unmarshal(text, &run); err != nil {

@@ -30,7 +30,7 @@ func (r *Result) Transfers(id string) (in, out []Transfer) {
 	if !found {
 		return in, out
 	}
-	for _, f := range cases.Flows(r.payments, at) {
+	for _, f := range cases.Flows(r.ledger.Payments, at) {
 		list, other := &out, f.To
 		if f.To == (ledger.Endpoint{Bank: r.Run.Bank, ID: id}) {
 			list, other = &in, f.From

@@ -50,7 +50,7 @@ func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 	}
 	for i, account := range alerts {
 		n.places[account] = int32(i + 1)
-		n.turnover = append(n.turnover, Turnover(p, account))
+		n.turnover = append(n.turnover, max(p.In[account].Float(), p.Out[account].Float()))
 	}
 	n.flows = flows(p, func(account uint32) bool { return n.places[account] > 0 })
 	for _, f := range n.flows {
@@ -104,11 +104,6 @@ func (c *circle) routine(r role) bool { return c.peers[r] >= several && c.peers[
 
 // common implements [Party.Common].
 func (c *circle) common(r role) bool { return c.crowded(r) || c.routine(r) }
-
-// Turnover returns the larger of what an account of the bank received and paid.
-func Turnover(p *ledger.Payments, account int) float64 {
-	return max(p.In[account].Float(), p.Out[account].Float())
-}
 
 // alert returns the index of an account among the alerts, or a negative number.
 func (n *network) alert(account uint32) int { return int(n.places[account]) - 1 }

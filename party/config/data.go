@@ -38,7 +38,7 @@ func (p *Party) LatestDataDir() (string, error) {
 	for _, entry := range slices.Backward(entries) {
 		rest := strings.TrimPrefix(entry.Name(), prefix)
 		month := rest[:min(len(rest), len(monthLayout))]
-		if dir := strings.Join(parts, month); isMonth(month) && exists(dir) {
+		if dir := strings.Join(parts, month); IsMonth(month) && exists(dir) {
 			return dir, nil
 		}
 	}
@@ -57,13 +57,13 @@ func (p *Party) splitData() []string {
 
 // Month returns the month of a propagation, or "" if it has none, or its id names several.
 func Month(m schema.PropagateManifest) (month string) {
-	if isMonth(m.Covers) {
+	if IsMonth(m.Covers) {
 		return m.Covers
 	}
 	id := m.Session
 	digitAt := func(i int) bool { return i >= 0 && i < len(id) && id[i] >= '0' && id[i] <= '9' }
 	for from, to := 0, len(monthLayout); to <= len(id); from, to = from+1, to+1 {
-		if !isMonth(id[from:to]) || digitAt(from-1) || digitAt(to) {
+		if !IsMonth(id[from:to]) || digitAt(from-1) || digitAt(to) {
 			continue
 		}
 		if month != "" && month != id[from:to] {
@@ -74,7 +74,8 @@ func Month(m schema.PropagateManifest) (month string) {
 	return month
 }
 
-func isMonth(text string) bool {
+// IsMonth reports whether a text names a month, as 2026-11 does.
+func IsMonth(text string) bool {
 	_, err := time.Parse(monthLayout, text)
 	return err == nil
 }

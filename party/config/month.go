@@ -68,7 +68,7 @@ func cutMonth(path string, now time.Time) (file, month string) {
 		year, m, _ := now.UTC().Date()
 		return file, time.Date(year, m-1, 1, 0, 0, 0, 0, time.UTC).Format(monthLayout)
 	}
-	if _, err := time.Parse(monthLayout, month); err != nil {
+	if !IsMonth(month) {
 		return path, ""
 	}
 	return file, month

@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"time"
 
 	"riskprop/party/analysis"
+	"riskprop/party/config"
 )
 
 // checkFresh returns an error if the session is about a month, and the data are those of a session
@@ -17,7 +17,7 @@ import (
 // on.
 func (r *run) checkFresh(covers string) error {
 	watermark, name := r.watermarkFile()
-	if _, err := os.Stat(watermark.Path(name)); !isMonth(covers) || !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(watermark.Path(name)); !config.IsMonth(covers) || !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	earlier, err := filepath.Glob(filepath.Join(r.Config.Scores, "*", analysis.RunFile))
@@ -42,14 +42,9 @@ func (r *run) checkFresh(covers string) error {
 		if err != nil || json.Unmarshal(text, &run) != nil || run.Data.Digest != digest(run.Rules.Reconcile) {
 			continue
 		}
-		if about := run.Parameters["covers"]; isMonth(about) && about != covers {
+		if about := run.Parameters["covers"]; config.IsMonth(about) && about != covers {
 			return fmt.Errorf("the data in %s are those of %s, which was about %s: put the files for %s there", r.dataName(), run.Session, about, covers)
 		}
 	}
 	return nil
-}
-
-func isMonth(covers string) bool {
-	_, err := time.Parse("2006-01", covers)
-	return err == nil
 }

@@ -65,13 +65,13 @@ func (u *UI) Labels(labels ledger.Labels) {
 func (u *UI) Cases(r *analysis.Result, most int) {
 	t := &human.Table{Left: []int{1, 2, 3}}
 	t.Add("case", "from", "through", "to", "in", "out")
-	shown := slices.DeleteFunc(slices.Clone(r.Cases()), func(c analysis.Case) bool { return c.Number > most || c.Open() == 0 })
-	for _, c := range shown {
+	open := r.OpenCases()
+	for _, c := range open[:min(most, len(open))] {
 		from, through, to := c.Route()
 		t.Add(fmt.Sprint(c.Number), human.Printable(from), human.Printable(through), human.Printable(to),
 			fmt.Sprintf("%.2f", c.Money.In.Amount), fmt.Sprintf("%.2f", c.Money.Out.Amount))
 	}
-	if len(shown) > 0 {
+	if len(open) > 0 {
 		u.Table(t)
 	}
 }
