@@ -79,22 +79,6 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// checkSizes checks the party's data against the limits of the manifest.
-func (c Config) checkSizes() error {
-	accounts, shared := len(c.Ledger.Accounts), make(map[string]int)
-	for _, edge := range c.Ledger.Shared(int(c.Manifest.Periods)) {
-		bank := c.Ledger.Peer(edge)
-		if shared[bank]++; shared[bank] > int(c.Manifest.MaxEdges) {
-			return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more", c.Ledger.Bank,
-				c.Manifest.MaxEdges, bank)
-		}
-	}
-	if accounts > int(c.maxAccounts()) {
-		return fmt.Errorf("%s has %d accounts, max_accounts allows %d", c.Ledger.Bank, accounts, c.maxAccounts())
-	}
-	return nil
-}
-
 // maxAccounts returns the largest number of accounts that a bank may announce.
 func (c Config) maxAccounts() uint32 {
 	if c.Manifest.MaxAccounts == 0 {
@@ -143,24 +127,6 @@ func NewMachine(config Config, identity *party.Identity) (*party.Machine, error)
 	}
 	session := party.Session{Proto: schema.Propagate, ID: config.Manifest.Session, Roster: config.Roster}
 	return party.NewMachine(session, identity, config.Input(), first)
-}
-
-// withoutEdges returns a copy without the edges of the ledger. The rounds after agree have them as
-// flows.
-func (s *setup) withoutEdges() *setup {
-	copied := *s
-	copied.Ledger = &ledger.Ledger{Bank: s.Ledger.Bank, Rules: s.Ledger.Rules, Accounts: s.Ledger.Accounts}
-	return &copied
-}
-
-// Input returns the digest of everything that the party brings, as [party.NewMachine] needs it.
-func (c Config) Input() [32]byte {
-	manifest := schema.Encode(c.Manifest)
-	if c.Ledger == nil {
-		return schema.Digest("riskprop/v1 input", manifest)
-	}
-	digest := c.Ledger.Digest()
-	return schema.Digest("riskprop/v1 input", manifest, digest[:])
 }
 
 // accounts returns the number of the party's own accounts.

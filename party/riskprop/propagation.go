@@ -1,0 +1,81 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/ledger"
+	"riskprop/party/propagate"
+)
+
+// propagate takes part in a propagation.
+func (r *run) propagate(ctx context.Context, log bus.Log) error {
+	setup, err := r.setup(ctx, log)
+	if err != nil {
+		return err
+	}
+	digest := r.ledger.Digest()
+	r.ledger = nil // so that its memory is freed as soon as the rounds do not need it
+	machine, err := propagate.NewMachine(setup, r.identity)
+	if err != nil {
+		return err
+	}
+	r.outcome.Key = fmt.Sprintf("%x", setup.KeyID)
+	if err := r.runNode(ctx, log, machine); err != nil {
+		if m, ok := propagate.Unaccepted(machine); ok && party.VerdictOf(err).Ended() {
+			r.reportMatching(setup.Manifest, m)
+			r.writeUnmatched(setup.Manifest, digest, m)
+		}
+		return err
+	}
+	done := machine.Round().(*propagate.Done)
+	r.reportMatching(setup.Manifest, done.Report.Matching)
+	return r.finish(ctx, setup.Manifest, done, r.results(setup.Manifest, digest, done))
+}
+
+// readLedger reads the member's data with the rules of a session, and warns of what is odd in them.
+func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
+	l, err := r.loadLedger(rules)
+	if err == nil && len(l.Warnings) > 0 { // they name accounts
+		r.Notify(Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.dataName())
+	}
+	if err == nil && len(l.Edges) == 0 {
+		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.dataName())
+	}
+	return l, err
+}
+
+// loadLedger reads the member's data with the rules of a session.
+func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
+	if r.data == nil {
+		if r.Config.Data == "" || r.Config.Scores == "" {
+			return nil, fmt.Errorf("the configuration of %s lacks data or scores: a member that propagates needs both", r.Config.Name)
+		}
+		manifest, err := r.session.Propagation()
+		if err != nil {
+			return nil, err
+		}
+		dir, err := r.Config.DataDir(manifest)
+		if err != nil {
+			return nil, err
+		}
+		r.data = Dir(dir)
+	}
+	l, err := r.data.Read(rules, r.Config.Name, r.roster().Names())
+	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // its text names accounts and scores, and may go to a log
+		return nil, fmt.Errorf("%s: this value cannot be used: run riskprop doctor to see it, with the same --config and --session",
+			value.Where)
+	}
+	return l, err
+}
+
+// dataName says where the member's data are.
+func (r *run) dataName() string {
+	if dir, ok := r.data.(Dir); ok {
+		return string(dir)
+	}
+	return "Party.Data"
+}
