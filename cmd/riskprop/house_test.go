@@ -55,16 +55,19 @@ func arrows() []row {
 		// Rows and values from the bytes of users' tables.
 		{"party/ledger/tabular", pure, "", x},
 
+		// Loops and sorts on all processors.
+		{"party/internal/parallel", pure, "", std},
+
 		// What lies on the log.
 		{"schema", pure, "", "github.com/vmihailenco/msgpack/v5"},
 
 		// The fold over the log, and the rounds.
-		{"party", pure, "schema crypto/sample crypto/seal", std},
+		{"party", pure, "schema crypto/sample crypto/seal party/internal/parallel", std},
 		{"party/keygen", pure, "party schema crypto/*", std},
-		{"party/propagate", pure, "party schema crypto/* party/ledger party/plain", std},
-		{"party/ledger", pure, "crypto/fixed party/ledger/tabular", x},
-		{"party/cases", pure, "party/ledger", std},
-		{"party/plain", pure, "party/ledger schema crypto/fixed crypto/sample", std},
+		{"party/propagate", pure, "party schema crypto/* party/ledger party/plain party/internal/parallel", std},
+		{"party/ledger", pure, "crypto/fixed party/ledger/tabular party/internal/parallel", x},
+		{"party/cases", pure, "party/ledger party/internal/parallel", std},
+		{"party/plain", pure, "party/internal/parallel party/ledger schema crypto/fixed crypto/sample", std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
 		// Which tests run.
@@ -83,7 +86,7 @@ func arrows() []row {
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
 			"party/human party/internal/scrypt", "filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/human party/internal/page " +
-			"party/internal/page/layered party/cases party/ledger party/ledger/tabular party/plain", std},
+			"party/internal/page/layered party/internal/parallel party/cases party/ledger party/ledger/tabular party/plain", std},
 		{"party/learn", shell, "party/ledger party/ledger/tabular", "gonum.org/v1/gonum " + x},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/node party/session", zerolog + " " + x},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
@@ -346,7 +349,7 @@ func TestArrowsRefuse(t *testing.T) {
 	for folder, r := range rows {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
-				"party/cases party/internal/page/layered"), folder)
+				"party/cases party/internal/page/layered party/internal/parallel"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}
