@@ -51,7 +51,8 @@
 // same state. If its head is missing there, it sends the same bytes again: all its randomness
 // comes from [Secrets], and sealing is deterministic. A secret or a costly result that a later
 // round needs is a message of the party to itself, sealed like any other. So are random bytes from
-// outside, which a key generation begins with: what the log holds of them counts.
+// outside, which a key generation begins with: what the log holds of them counts. The parts of a
+// round that only served to compute the next one need not be read again ([Machine.Skip]).
 //
 // # Errors
 //

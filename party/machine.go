@@ -38,6 +38,8 @@ type Machine struct {
 	number int  // of round
 	heads  roundHeads
 
+	skipped bool // the round before was skipped, so this party must not send in this one; see Skip
+
 	// Nobody waits for excluded members, nor for those that have left.
 	excluded Set     // the last round was completed without them, but they can take part again
 	left     Set     // they aborted or broke the protocol, and the session could go on without them
@@ -181,7 +183,7 @@ func (m *Machine) Excluded() []string { return m.names(m.excluded) }
 func (m *Machine) Observing() bool { return m.self >= 0 && m.left.Has(m.self) }
 
 // MustSend reports whether the messages and the head of this party are due.
-func (m *Machine) MustSend() bool { return m.self >= 0 && !m.hasHead(m.self) && !m.Observing() }
+func (m *Machine) MustSend() bool { return m.self >= 0 && !m.hasSent() && !m.Observing() }
 
 // names lists the members of a set in the roster's order.
 func (m *Machine) names(set Set) []string {
@@ -305,7 +307,7 @@ func (m *Machine) enter(round Round, transcript [32]byte) {
 	members := m.session.Roster.Len()
 	m.round, m.plan = round, round.Plan()
 	m.heads = roundHeads{transcript: transcript, byMember: make([]signedHead, members), votes: make([]vote, members)}
-	m.closed, m.absent, m.next = false, 0, nil
+	m.closed, m.absent, m.next, m.skipped = false, 0, nil, false
 	m.parts, m.unfetched, m.collector, m.restored = nil, make(map[schema.Slot]int), nil, nil
 }
 

@@ -99,7 +99,7 @@ func (m *Machine) Abort(culprit, reason string) (Effect, bool) {
 	slot := m.slot(m.self, schema.All, schema.HeadPart)
 	if m.plan.Majority {
 		slot.Round += m.numbers() - 1
-	} else if m.hasHead(m.self) {
+	} else if m.hasSent() {
 		slot.Round++
 	}
 	head := schema.Head{Transcript: m.heads.transcript, Abort: &schema.Abort{Culprit: culprit, Reason: schema.Printable(reason)}, Software: schema.Version(m.Software)}

@@ -3,8 +3,9 @@
 //
 // [Run] reads the heads of a session, opens every record, folds it into the machine, and performs
 // the effects that are due: it fetches the parts of a complete round, and writes what the party has
-// to send. It keeps no state that matters. After a restart it reads the log from the beginning, and
-// goes on where the log ends.
+// to send. It keeps no state that matters. After a restart it reads the heads from the beginning,
+// skips the parts that the party no longer needs ([party.Machine.Skip]), and goes on where the log
+// ends.
 //
 // On a [bus.Remote] log, the node keeps a window of parts in flight, and applies parts while it
 // reads others. It uses any other log one call at a time.
@@ -58,8 +59,8 @@ type Config struct {
 	Logger  zerolog.Logger // gets a line for each round: session, protocol, round, phase, party, records, bytes, seconds
 	Observe func(Event)    // called for every event, one at a time; it may use the machine. May be nil
 
-	// ReadOnly makes Run write nothing, and return ErrIncomplete if the log ends before the
-	// session.
+	// ReadOnly makes Run write nothing, skip no round, and return ErrIncomplete if the log ends
+	// before the session.
 	ReadOnly bool
 	// PartTimeout is how long Run waits for a part that a head lists and the log does not hold yet,
 	// as replicas may lag behind. 0 means 30 seconds. If a majority has voted to complete the round
@@ -181,7 +182,7 @@ func (n *node) fold(record bus.Record) error {
 	if err := n.apply(record); err != nil {
 		return err
 	}
-	for n.Machine.HeadsComplete() {
+	for n.Machine.HeadsComplete() && !n.skip() {
 		if len(n.Machine.Waiting()) > 0 { // for withheld parts: an abort comes first, whenever the log is read
 			if err := n.readAborts(); err != nil {
 				return err

@@ -20,6 +20,14 @@ type foundPart struct {
 	data   []byte            // so that it is not downloaded again; nil if it is for another member
 }
 
+// skip completes a round without its parts if the party had gone beyond it before this run.
+func (n *node) skip() bool {
+	return !n.ReadOnly && n.sentRound < 0 && n.Machine.Skip(func(slot schema.Slot) []byte {
+		head, _ := n.Log.Get(n.ctx, slot.Subject()) // without it the parts are read, which reports a failing log
+		return head
+	})
+}
+
 // lookup restores what this party wrote before a restart: a part, and from a remote log the rest
 // of its message. There can only be any in the first round in which this run sends.
 func (n *node) lookup(first schema.Slot) error {
