@@ -18,7 +18,7 @@ import (
 func checkingFunctions() map[string][]string {
 	return map[string][]string{
 		".": {"applyHead", "checkHead", "checkVote", "errOutOfOrder", "errOtherTranscript", "checkRefs", "leave",
-			"applyPart", "openPart", "proceed", "nextRound", "newInbox", "verified", "join", "count", "countAll", "store"},
+			"applyPart", "openPart", "proceed", "nextRound", "newInbox", "verified", "join", "count", "store"},
 		"keygen":    {"Verify", "Next", "open", "values", "checkUnits"},
 		"propagate": {"Verify", "Next", "match", "refusal", "decrypt", "scoresOf", "Add", "checked"},
 		"../schema": {"Count", "Follows"},
@@ -88,12 +88,12 @@ func errorsWithoutRow() map[string]string {
 		"party Machine.nextRound 1":          on,
 		"party Machine.nextRound 2":          on,
 		"party Machine.newInbox 1":           on,
-		"party Machine.newInbox 2":           on,
-		"party Machine.newInbox 3":           "collects what Verify says about the manifests, see TestDisagreement in package keygen",
-		"party Machine.newInbox 4":           "see TestTooManyFaults",
+		"party Machine.newInbox 2":           "collects what Verify says about the manifests, see TestDisagreement in package keygen",
+		"party Machine.newInbox 3":           "see TestTooManyFaults",
 		"party Machine.verified 1":           on,
 		"party Machine.verified 2":           on,
 		"party Machine.verified 3":           on,
+		"party Machine.verified 4":           on,
 		"party Machine.count 1":              on,
 		"party Machine.errOutOfOrder 1":      "see TestChangedInput",
 		"party Machine.checkRefs 2":          "see TestUnplannedRecipient",
@@ -102,7 +102,6 @@ func errorsWithoutRow() map[string]string {
 		"party Machine.applyPart 4":          on,
 		"party Machine.openPart 2":           on,
 		"party Machine.join 1":               on,
-		"party Machine.countAll 1":           on,
 		"party Machine.store 1":              on,
 		"party Machine.store 3":              on,
 	}

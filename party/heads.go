@@ -126,10 +126,20 @@ func (m *Machine) applyHead(event schema.Event) error {
 		return nil
 	}
 	m.expectParts(event.Sender)
-	if releaser, ok := m.round.(Releaser); ok && event.Sender == m.self {
-		m.round = releaser.Release()
+	if event.Sender == m.self {
+		m.release()
 	}
 	return m.proceed()
+}
+
+// release drops what this party needed to compute its messages, unless it computes them again.
+func (m *Machine) release() {
+	if releaser, ok := m.round.(Releaser); ok {
+		m.round = releaser.Release()
+	}
+	if !slices.ContainsFunc(m.plan.Messages, func(message Message) bool { return message.Withheld }) {
+		m.restored = nil
+	}
 }
 
 // Speaks reports whether a head is of the session's protocol.

@@ -3,6 +3,7 @@ package party
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"riskprop/schema"
 )
@@ -67,7 +68,7 @@ func (m *Machine) applyPart(event schema.Event) error {
 	}
 	body, err := m.openPart(event)
 	if err == nil {
-		err = m.store(p, &body)
+		err = m.store(at, &body)
 	}
 	if err != nil {
 		err = m.blame(m.plan.Messages[p.message], err)
@@ -101,13 +102,14 @@ func (m *Machine) openPart(event schema.Event) (schema.PartBody, error) {
 }
 
 // store keeps the data of a part, or hands them to the collector.
-func (m *Machine) store(p *incomingPart, body *schema.PartBody) error {
+func (m *Machine) store(at int, body *schema.PartBody) error {
+	p := &m.parts[at]
 	message := m.plan.Messages[p.message]
 	count, err := body.Count(message.Width)
 	if err != nil {
 		return err
 	}
-	if m.collects() {
+	if m.collects() && !message.Whole {
 		if last := int64(body.First) + int64(count); last > int64(message.Max) {
 			return fmt.Errorf("%d elements, %d to %d are due", last, message.Min, message.Max)
 		}
@@ -115,9 +117,32 @@ func (m *Machine) store(p *incomingPart, body *schema.PartBody) error {
 			return err
 		}
 		body.Data = nil
+	} else {
+		body.Data = m.place(at, body.Data)
 	}
 	p.body, p.count = body, count
 	return nil
+}
+
+// place moves the data of a part behind those of the part before, so that join finds the message in
+// one piece and does not hold it twice. The first part brings the room for all, as far as it does
+// not rest on another member's word. A part that comes out of order stays where it is.
+func (m *Machine) place(at int, data []byte) []byte {
+	p := &m.parts[at]
+	if p.slot.Part == 0 {
+		room := 0
+		for ; at < len(m.parts) && m.parts[at].message == p.message; at++ {
+			room += int(m.parts[at].ref.Size)
+		}
+		if message := m.plan.Messages[p.message]; message.From != m.self {
+			room = min(room, message.Min*message.Width)
+		}
+		return append(make([]byte, 0, room), data...)
+	}
+	if before := m.parts[at-1].body; before != nil && cap(before.Data)-len(before.Data) >= len(data) {
+		return append(before.Data[len(before.Data):], data...)
+	}
+	return data
 }
 
 // collects reports whether the round has a collector, which it makes if need be. An auditor has
@@ -136,8 +161,7 @@ func (m *Machine) newInbox(next *following) (Inbox, error) {
 	members := m.session.Roster.Len()
 	inbox := Inbox{Self: m.self, Transcript: m.heads.transcript, Broadcast: make([][]byte, members), Private: make([][]byte, members)}
 	if m.collects() {
-		inbox.Absent, inbox.Left, inbox.Collected = next.absent, next.reasons, m.collector
-		return inbox, m.countAll()
+		inbox.Collected = m.collector
 	}
 	var differences []string
 	for i, message := range m.plan.Messages {
@@ -175,12 +199,17 @@ func (m *Machine) newInbox(next *following) (Inbox, error) {
 	return inbox, nil
 }
 
-// verified returns the elements of message i, or the error that its sender has made.
+// verified returns the elements of message i, or the error that its sender has made. Of a collected
+// message it only counts them.
 func (m *Machine) verified(i int, message Message) ([]byte, error) {
 	for _, p := range m.parts {
 		if p.message == i && p.err != nil {
 			return nil, p.err
 		}
+	}
+	if m.collects() && !message.Whole {
+		_, err := m.count(i, message)
+		return nil, err
 	}
 	data, err := m.join(i, message)
 	if err != nil {
@@ -190,18 +219,6 @@ func (m *Machine) verified(i int, message Message) ([]byte, error) {
 		return nil, m.blame(message, err)
 	}
 	return data, nil
-}
-
-// countAll checks the parts of every collected message; see count.
-func (m *Machine) countAll() error {
-	for i, message := range m.plan.Messages {
-		if m.canRead(message) && m.hasHead(message.From) {
-			if _, err := m.count(i, message); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }
 
 // count returns the number of elements of message i. Its parts must follow one another, and have as
@@ -228,13 +245,17 @@ func (m *Machine) join(i int, message Message) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	data := make([]byte, 0, total*message.Width)
+	data := []byte{}
 	for _, p := range m.parts {
-		if p.message == i {
-			at := len(data)
-			data = append(data, p.body.Data...)
-			p.body.Data = data[at:]
+		if p.message != i {
+			continue
 		}
+		if p.slot.Part == 0 {
+			data = slices.Grow(p.body.Data[:0], total*message.Width) // see place
+		}
+		at := len(data)
+		data = append(data, p.body.Data...)
+		p.body.Data = data[at:]
 	}
-	return data, nil
+	return slices.Clip(data), nil
 }

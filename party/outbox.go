@@ -195,7 +195,11 @@ func (m *Machine) Restore(slot schema.Slot, record []byte) bool {
 		if message.From != m.self || message.To != to {
 			continue
 		}
-		data, err := schema.Join(m.restored[to], body, message.Width)
+		data := m.restored[to]
+		if data == nil {
+			data = make([]byte, 0, message.Min*message.Width)
+		}
+		data, err := schema.Join(data, body, message.Width)
 		if err != nil || len(data) > message.Max*message.Width {
 			return false
 		}

@@ -45,7 +45,7 @@ type Plan struct {
 	Name     string
 	Final    bool // the session has ended with a result, which the round holds
 	Messages []Message
-	Collect  func() Collector // makes a collector for all messages, which are not verified then; nil: none
+	Collect  func() Collector // makes a collector for all messages but whole ones, which alone are verified; nil: none
 
 	// Majority is set if the session can go on without some members from this round on, as long as
 	// a majority of the roster is left. Votes decide who they are. All messages of such a round
@@ -86,6 +86,9 @@ type Message struct {
 	// Fresh is set for a message of a party to itself with new random data, which another copy of
 	// the party would choose differently. What the log holds counts: [Secrets.Restored] returns it.
 	Fresh bool
+	// Whole keeps a message from the round's [Collector]: it is verified, and is in the [Inbox].
+	// Set it for a party's own message in round 0, or the later randomness does not depend on it.
+	Whole bool
 }
 
 // Everybody is the recipient of a broadcast.
@@ -106,7 +109,7 @@ type Inbox struct {
 	Left       []error   // why some of these have left: a [Blame], an [Aborted], or an error that wraps [ErrSplit]
 	Broadcast  [][]byte  // messages to all
 	Private    [][]byte  // messages to this party, its own included
-	Collected  Collector // all messages, if the plan has a collector; Broadcast and Private are empty then
+	Collected  Collector // the plan's collector, if any; Broadcast and Private have only whole messages then
 }
 
 // EachToEach plans the same kind of message from each of the first senders to every member.

@@ -24,15 +24,6 @@ type pendingMessage struct {
 	parts    int
 }
 
-// add appends the elements of a chunk.
-func (p *pendingMessage) add(data []byte) {
-	if len(p.data) == 0 {
-		p.data = slices.Clip(data)
-	} else {
-		p.data = append(p.data, data...)
-	}
-}
-
 func (m *Machine) newWriter(yield func(Effect, error) bool) *writer {
 	return &writer{machine: m, yield: yield, pending: make([]pendingMessage, m.session.Roster.Len()+1)}
 }
@@ -70,14 +61,12 @@ func (w *writer) send() error {
 		if err != nil {
 			return err
 		}
-		message, pending := w.message(chunk.To), w.pendingTo(chunk.To)
-		pending.add(chunk.Data)
-		if !w.flush(message, false) {
+		if !w.add(w.message(chunk.To), chunk.Data) {
 			return nil
 		}
 	}
 	for _, message := range m.plan.Messages {
-		if message.From == m.self && !w.flush(message, true) {
+		if message.From == m.self && !w.end(message) {
 			return nil
 		}
 	}
@@ -124,18 +113,33 @@ func (w *writer) pendingTo(to int) *pendingMessage {
 	return &w.pending[to]
 }
 
-// flush yields the full parts of a message, and at its end the rest. It returns false if the caller
-// stops.
-func (w *writer) flush(message Message, end bool) bool {
+// add yields the parts that a chunk fills, and returns false if the caller stops. It copies the
+// rest, so that the chunk can be freed.
+func (w *writer) add(message Message, data []byte) bool {
 	pending := w.pendingTo(message.To)
 	full := schema.PerPart(message.Width) * message.Width
-	for len(pending.data) >= full || end && len(pending.data) > 0 {
-		if !w.writePart(message, pending.data[:min(full, len(pending.data))]) {
+	for len(pending.data)+len(data) >= full {
+		taken := full - len(pending.data)
+		part := data[:taken]
+		if taken < full {
+			part = append(pending.data, part...)
+		}
+		if data, pending.data = data[taken:], nil; !w.writePart(message, part) {
 			return false
 		}
-		pending.data = pending.data[min(full, len(pending.data)):]
 	}
-	if end && (pending.elements < message.Min || pending.elements > message.Max) {
+	pending.data = append(pending.data, data...)
+	return true
+}
+
+// end yields the last part of a message, and returns false if the caller stops.
+func (w *writer) end(message Message) bool {
+	pending := w.pendingTo(message.To)
+	rest := pending.data
+	if pending.data = nil; len(rest) > 0 && !w.writePart(message, rest) {
+		return false
+	}
+	if pending.elements < message.Min || pending.elements > message.Max {
 		panic(fmt.Sprintf("party: round %s sends %d elements, %d to %d were planned",
 			w.machine.plan.Name, pending.elements, message.Min, message.Max))
 	}
@@ -191,17 +195,15 @@ func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 		if !message.Withheld {
 			continue
 		}
-		pending := w.pendingTo(chunk.To)
-		pending.add(chunk.Data)
-		if pending.elements*message.Width+len(pending.data) == message.Max*message.Width {
-			return w.flush(message, true) // the other messages need not be computed
-		}
-		if !w.flush(message, false) {
+		if !w.add(message, chunk.Data) {
 			return false
+		}
+		if pending := w.pendingTo(chunk.To); pending.elements*message.Width+len(pending.data) == message.Max*message.Width {
+			return w.end(message) // the other messages need not be computed
 		}
 	}
 	for _, message := range m.plan.Messages {
-		if message.From == m.self && message.Withheld && !w.flush(message, true) {
+		if message.From == m.self && message.Withheld && !w.end(message) {
 			return false
 		}
 	}

@@ -1,0 +1,185 @@
+package party_test
+
+import (
+	"bytes"
+	"errors"
+	"iter"
+	"runtime"
+	"slices"
+	"testing"
+	"weak"
+
+	"riskprop/party"
+	"riskprop/party/partytest"
+	"riskprop/schema"
+)
+
+// bulky is a protocol of one round, in which every member broadcasts one element and sends some
+// parts to every member, in two chunks. With collect, only the broadcasts and the own message are
+// whole.
+type bulky struct {
+	parts     int
+	collect   bool
+	short     bool         // the last element is missing
+	made      func([]byte) // gets every large chunk
+	verified  []party.Message
+	allocated uint64 // by the process, at the last call of Verify
+	collected [3][]byte
+	inbox     party.Inbox
+}
+
+const bulkyWidth = 1 << 10
+
+func (r *bulky) count() int { return r.parts*schema.PerPart(bulkyWidth) - 1 }
+
+func (r *bulky) message(from int) []byte {
+	data := make([]byte, r.count()*bulkyWidth)
+	for i := range r.count() {
+		data[i*bulkyWidth], data[i*bulkyWidth+1], data[i*bulkyWidth+2] = byte(from), byte(i), byte(i>>8)
+	}
+	return data
+}
+
+func (r *bulky) Plan() party.Plan {
+	plan := party.Plan{Name: "bulky", Messages: append(party.EachToAll(3, 1, 1), party.EachToEach(3, 3, bulkyWidth, r.count())...)}
+	for i, m := range plan.Messages {
+		plan.Messages[i].Whole = m.To == party.Everybody || m.To == m.From
+	}
+	if r.collect {
+		plan.Collect = func() party.Collector { return r }
+	}
+	if r.short {
+		plan.Messages[4].Min-- // from alice to bob
+	}
+	return plan
+}
+
+func (r *bulky) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		for to := range 3 {
+			data := r.message(s.Self())
+			if r.short && to == 1 {
+				data = data[:len(data)-bulkyWidth]
+			}
+			if r.made != nil {
+				r.made(data)
+			}
+			if !yield(party.Chunk{To: to, Data: data[:bulkyWidth]}, nil) || !yield(party.Chunk{To: to, Data: data[bulkyWidth:]}, nil) {
+				return
+			}
+		}
+		yield(party.Chunk{To: party.Everybody, Data: []byte{byte(s.Self())}}, nil)
+	}
+}
+
+func (r *bulky) Add(message party.Message, _ int, data []byte) error {
+	r.collected[message.From] = append(r.collected[message.From], data...)
+	return nil
+}
+
+func (r *bulky) Verify(message party.Message, _ []byte) error {
+	r.verified, r.allocated = append(r.verified, message), allocated()
+	return nil
+}
+
+func (r *bulky) Next(in party.Inbox) (party.Round, error) {
+	r.inbox = in
+	return party.Ended{}, nil
+}
+
+func allocated() uint64 {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return stats.TotalAlloc
+}
+
+func (w *world) machinesOf(t testing.TB, rounds ...*bulky) (machines []*party.Machine) {
+	t.Helper()
+	for i, round := range rounds {
+		m, err := party.NewMachine(w.session(), w.identities[i], [32]byte{}, round)
+		if err != nil {
+			t.Fatal(err)
+		}
+		machines = append(machines, m)
+	}
+	return machines
+}
+
+func TestWholeMessagesBesideACollector(t *testing.T) {
+	w, bob := newWorld(t), &bulky{parts: 2, collect: true}
+	if err := partytest.Run(w.log, w.machinesOf(t, &bulky{parts: 2}, bob, &bulky{parts: 2})...); err != nil {
+		t.Fatal(err)
+	}
+	for from := range 3 {
+		whole, collected := []byte(nil), bob.message(from)
+		if from == 1 {
+			whole, collected = collected, nil
+		}
+		if !bytes.Equal(bob.inbox.Private[from], whole) || !bytes.Equal(bob.collected[from], collected) ||
+			!bytes.Equal(bob.inbox.Broadcast[from], []byte{byte(from)}) {
+			t.Errorf("the messages from %d are not where they belong", from)
+		}
+	}
+	if bob.inbox.Collected != bob || len(bob.verified) != 4 || slices.ContainsFunc(bob.verified, func(m party.Message) bool { return !m.Whole }) {
+		t.Errorf("verified %v", bob.verified)
+	}
+}
+
+func TestShortMessageBesideWholeOnes(t *testing.T) {
+	w := newWorld(t)
+	err := partytest.Run(w.log, w.machinesOf(t, &bulky{parts: 1, short: true}, &bulky{parts: 1, collect: true}, &bulky{parts: 1})...)
+	if blame, ok := errors.AsType[*party.Blame](err); !ok || blame.Party != "alice" || !blame.Private {
+		t.Errorf("%v", err)
+	}
+}
+
+// Parts give the same message in any order, and joining them takes no second copy of it.
+func TestPartsAreJoinedInPlace(t *testing.T) {
+	const parts = 4
+	w := newWorld(t)
+	if err := partytest.Run(w.log, w.machinesOf(t, &bulky{parts: parts}, &bulky{parts: parts}, &bulky{parts: parts})...); err != nil {
+		t.Fatal(err)
+	}
+	for _, order := range [][]schema.Part{{0, 1, 2, 3}, {3, 2, 1, 0}, {0, 2, 3, 1}, {1, 0, 3, 2}} {
+		round := &bulky{parts: parts}
+		m, before := w.machinesOf(t, round)[0], uint64(0)
+		apply := func(subject string) {
+			event, err := w.log.Event(subject)
+			if before = allocated(); err != nil || m.Apply(event) != nil {
+				t.Fatalf("%s does not apply: %v", subject, err)
+			}
+		}
+		for _, subject := range w.log.Heads {
+			apply(subject)
+		}
+		slots := []schema.Slot{}
+		for effect := range m.Ready() {
+			slots = append(slots, effect.Slot)
+		}
+		slices.SortStableFunc(slots, func(a, b schema.Slot) int { return slices.Index(order, a.Part) - slices.Index(order, b.Part) })
+		for _, slot := range slots {
+			apply(slot.Subject())
+		}
+		for from, data := range round.inbox.Private {
+			if !bytes.Equal(data, round.message(from)) {
+				t.Errorf("order %v: the message from %d differs", order, from)
+			}
+		}
+		if last := round.allocated - before; !m.Done() || order[parts-1] != 0 && last > parts*schema.MaxRecord {
+			t.Errorf("order %v: done %t; the last part allocated %d bytes", order, m.Done(), last)
+		}
+	}
+}
+
+// The writer does not keep a chunk for the sake of its last elements.
+func TestSentChunksAreFreed(t *testing.T) {
+	var last weak.Pointer[byte]
+	m := newWorld(t).machinesOf(t, &bulky{parts: 2, made: func(chunk []byte) {
+		if runtime.GC(); last.Value() != nil {
+			t.Error("the chunk before is still in use")
+		}
+		last = weak.Make(&chunk[0])
+	}})
+	for range m[0].Ready() {
+	}
+}
