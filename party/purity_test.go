@@ -50,7 +50,10 @@ func exceptions() []exception {
 		{"party/ledger margin", mapOrder, "the keys are sorted"},
 		{"party/ledger Match", mapOrder, "it only counts"},
 		{"party/plain", floating, "the reference for the encrypted computation"},
-		{"party/propagate current", floating, "passes an initial score on"},
+		{"party/internal/parallel", parallel, "spreads work over all processors; results do not depend on how many"},
+		{"party/internal/parallel", outside, "asks for the number of processors"},
+		{"party/internal/parallel Ordered", channel, "results are yielded in order"},
+		{"party/propagate initialScores", floating, "passes an initial score on"},
 		{"party/propagate scoresOf", floating, "passes a final score on"},
 	}
 }

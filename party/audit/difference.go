@@ -6,12 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
+	"slices"
 	"strconv"
 
 	"riskprop/bus"
 	"riskprop/crypto/fixed"
 	"riskprop/party"
 	"riskprop/party/config"
+	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/node"
@@ -128,7 +131,7 @@ func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.D
 		return "", err
 	}
 	bits := int(s.Propagate.ScoreBits)
-	then := propagate.InitialScores(key.Key, own)
+	then := initialScores(s.Propagate, key, own)
 	if len(then) != len(l.Accounts) {
 		return fmt.Sprintf("%s has %d accounts, and had %d then", config.AccountsFile, len(l.Accounts), len(then)), nil
 	}
@@ -151,6 +154,18 @@ func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.D
 			"or from one that does not take part is not what it was then; the log does not tell which", nil
 	}
 	return "an account's id or own funds, a score after its ninth digit, or a transaction within the bank or from one that does not take part is not what it was then; the log does not tell which", nil
+}
+
+// initialScores decodes a member's message to itself in the first round of scores; PROTOCOL.md,
+// section 3.2.
+func initialScores(m schema.PropagateManifest, key *keygen.Done, own []byte) (scores []*big.Int) {
+	if m.Protocol() < schema.Protocol5 {
+		return propagate.InitialScores(key.Key, own)
+	}
+	for score := range slices.Chunk(own, 8) {
+		scores = append(scores, new(big.Int).SetBytes(score))
+	}
+	return scores
 }
 
 // lineOf returns the first place in a file of the member's data whose row has these values, by

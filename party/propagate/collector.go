@@ -11,20 +11,22 @@ type sourceCollector struct {
 	*setup
 	first   []int           // by member: the number of its first source
 	count   []int           // by member
-	sources *modular.Buffer // begins with the scores of the party's own accounts
+	sources *modular.Buffer // begins with the scores of the party's own accounts, except in step 0
 }
 
-// newSourceCollector makes room for the party's own scores and for those that each member sends.
-func newSourceCollector(s *setup, receive []int) *sourceCollector {
+// newSourceCollector makes room for the scores that each member sends in a step. The party's own
+// need none in step 0, where it has them in the clear.
+func newSourceCollector(s *setup, step int, receive []int) *sourceCollector {
 	c := &sourceCollector{setup: s, first: make([]int, s.n), count: make([]int, s.n)}
-	total := s.accounts()
+	if step > 0 {
+		c.count[s.self] = s.accounts()
+	}
+	total := c.count[s.self]
 	for member, count := range receive {
-		if member == s.self {
-			c.count[member] = s.accounts()
-			continue
+		if member != s.self {
+			c.first[member], c.count[member] = total, count
+			total += count
 		}
-		c.first[member], c.count[member] = total, count
-		total += count
 	}
 	c.sources = s.Key.Ring().Buffer(total)
 	return c
@@ -32,6 +34,9 @@ func newSourceCollector(s *setup, receive []int) *sourceCollector {
 
 // Add implements party.Collector.
 func (c *sourceCollector) Add(message party.Message, first int, data []byte) error {
+	if message.From == c.self && c.count[c.self] == 0 {
+		return nil
+	}
 	v, err := c.decode(data)
 	if err != nil {
 		return err

@@ -29,9 +29,8 @@ func (r *final) Plan() party.Plan {
 
 func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		update := r.updates(r.previous)
 		pack := func(from, to int) *modular.Vector { // from and to count packed ciphertexts
-			updated := r.lift(update(from*r.perCiphertext, min(to*r.perCiphertext, r.opened())))
+			updated := r.lift(r.update(r.previous, from*r.perCiphertext, min(to*r.perCiphertext, r.opened())))
 			packed := updated.Horner(r.perCiphertext, r.packing.SlotBits())
 			return r.rerandomize(s, packed, func(i int) int { return from + i })
 		}

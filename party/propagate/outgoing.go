@@ -1,84 +1,118 @@
 package propagate
 
 import (
+	"iter"
+
 	"riskprop/crypto/modular"
 	"riskprop/party"
+	"riskprop/party/internal/parallel"
 )
 
-// outgoing holds the party's own scores that other members need, while the messages of a round are
-// computed.
+// outgoing makes the messages to the other members in a round of scores. An account is
+// re-randomized once, for the first member that needs it, and later members get the same bytes. So
+// a part can be computed while those before it are still under way.
 type outgoing struct {
 	*agreed
-	step     int
-	position []int32 // by account: position in scores, or -1 if nobody needs it
-	state    []state // by position
-	scores   *modular.Buffer
+	step   int
+	send   [][]int // by member: accounts
+	slots  []slot  // by account
+	scores []byte  // encoded; as computed until they are first sent, and then as they were sent
 }
 
-// state says how a score is sent.
-type state uint8
+// slot says where the score of an account is kept.
+type slot struct {
+	position int32 // in scores
+	first    int32 // the first member that needs it, or -1 if nobody does
+}
 
-const (
-	single state = iota // one member needs it; it is re-randomized when it is sent
-	shared              // several members need it; it is re-randomized when it is first sent
-	cached              // a shared score that has been re-randomized: all members get the same ciphertext
-)
-
-// newOutgoing returns an empty buffer for the accounts that send lists by member.
-func newOutgoing(s *agreed, step int, send [][]int) *outgoing {
-	o := &outgoing{agreed: s, step: step, position: make([]int32, s.accounts())}
-	for _, accounts := range send {
+// newOutgoing makes room for the accounts that send lists by member.
+func newOutgoing(a *agreed, step int, send [][]int) *outgoing {
+	o := &outgoing{agreed: a, step: step, send: send, slots: make([]slot, a.accounts())}
+	for account := range o.slots {
+		o.slots[account].first = -1
+	}
+	count := 0
+	for member, accounts := range send {
 		for _, account := range accounts {
-			o.position[account]++
+			if o.slots[account].first < 0 {
+				o.slots[account] = slot{int32(count), int32(member)}
+				count++
+			}
 		}
 	}
-	for account, recipients := range o.position {
-		o.position[account] = -1
-		switch {
-		case recipients == 1:
-			o.position[account], o.state = int32(len(o.state)), append(o.state, single)
-		case recipients > 1:
-			o.position[account], o.state = int32(len(o.state)), append(o.state, shared)
-		}
-	}
-	o.scores = s.Key.Ring().Buffer(len(o.state))
+	o.scores = make([]byte, count*a.width())
 	return o
 }
 
-// add takes the scores of accounts from, from+1, …, and keeps those that others need. Scores must
-// be added in the order of the accounts.
-func (o *outgoing) add(from int, scores *modular.Vector) {
-	var needed []int
-	for i := range scores.Len() {
-		if o.position[from+i] >= 0 {
-			needed = append(needed, i)
-		}
-	}
-	o.scores.Append(scores.Select(needed))
+// score returns the memory for the score of an account that some member needs.
+func (o *outgoing) score(account int) []byte {
+	return o.scores[int(o.slots[account].position)*o.width():][:o.width()]
 }
 
-// rerandomized returns re-randomized ciphertexts of some accounts, with noise. An account that
-// several members need is re-randomized only once.
-func (o *outgoing) rerandomized(s *party.Secrets, accounts []int) *modular.Vector {
-	positions := make([]int, len(accounts))
-	var pending, index []int // what is not re-randomized yet: positions, and indices in accounts
-	for i, account := range accounts {
-		positions[i] = int(o.position[account])
-		if o.state[positions[i]] != cached {
-			pending, index = append(pending, positions[i]), append(index, i)
+// keep takes the encoded scores of accounts first, first+1, …, and keeps those that others need.
+func (o *outgoing) keep(first int, data []byte) {
+	for i := range len(data) / o.width() {
+		if o.slots[first+i].first >= 0 {
+			copy(o.score(first+i), data[i*o.width():])
 		}
 	}
-	out := o.Key.Ring().Buffer(len(accounts))
-	out.Append(o.scores.Vector().Select(positions))
-	account := func(k int) int { return accounts[index[k]] }
-	rerandomized := o.rerandomize(s, o.blur(s, o.step, o.scores.Vector().Select(pending), account), account)
-	for k, position := range pending {
-		ciphertext := rerandomized.Slice(k, k+1)
-		out.Put(index[k], ciphertext)
-		if o.state[position] == shared {
-			o.scores.Put(position, ciphertext)
-			o.state[position] = cached
+}
+
+// gather returns the encoded scores of some accounts.
+func (o *outgoing) gather(accounts []int) []byte {
+	data := make([]byte, 0, len(accounts)*o.width())
+	for _, account := range accounts {
+		data = append(data, o.score(account)...)
+	}
+	return data
+}
+
+// kept returns the scores of some accounts that have not been sent yet.
+func (o *outgoing) kept(accounts []int) *modular.Vector {
+	v, err := o.decode(o.gather(accounts))
+	if err != nil {
+		panic("propagate: " + err.Error()) // this party has encoded them
+	}
+	return v
+}
+
+// unsent returns the accounts of a part that no earlier member gets.
+func (o *outgoing) unsent(p part) (accounts []int) {
+	for _, account := range o.send[p.to][p.first:p.end] {
+		if int(o.slots[account].first) == p.to {
+			accounts = append(accounts, account)
 		}
 	}
-	return out.Vector()
+	return accounts
+}
+
+// chunks yields the messages to all other members: the current scores with noise, re-randomized.
+func (o *outgoing) chunks(s *party.Secrets, current func(accounts []int) *modular.Vector) iter.Seq[party.Chunk] {
+	var parts []part
+	for to, accounts := range o.send {
+		parts = append(parts, split(to, s.Restored(to), len(accounts), o.width())...)
+	}
+	rerandomized := func(p part) []byte {
+		accounts := o.unsent(p)
+		account := func(i int) int { return accounts[i] }
+		return o.rerandomize(s, o.blur(s, o.step, current(accounts), account), account).Append(nil)
+	}
+	return func(yield func(party.Chunk) bool) {
+		for p, data := range computed(parts, parallel.Ahead(), rerandomized) {
+			all := o.send[p.to][p.first:p.end]
+			accounts := all
+			if p.restored == nil {
+				accounts = o.unsent(p)
+			}
+			for i, account := range accounts {
+				copy(o.score(account), data[i*o.width():])
+			}
+			if len(accounts) < len(all) {
+				data = o.gather(all)
+			}
+			if !yield(party.Chunk{To: p.to, Data: data}) {
+				return
+			}
+		}
+	}
 }

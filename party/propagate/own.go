@@ -50,8 +50,8 @@ func CompareEdges(l *ledger.Ledger, now, then []byte) (Change, ledger.Edge) {
 	return Unchanged, ledger.Edge{}
 }
 
-// InitialScores returns the scores in a party's message to itself in the first round of scores, in
-// units of 2^-score_bits. They are encrypted without randomness, as 1 + N·score.
+// InitialScores returns the scores in a party's message to itself in the first round of scores of
+// protocol 4, in units of 2^-score_bits. They are encrypted without randomness, as 1 + N·score.
 func InitialScores(key *paillier.Key, own []byte) []*big.Int {
 	width := key.Ring().Width()
 	scores := make([]*big.Int, len(own)/width)

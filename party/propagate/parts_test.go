@@ -2,6 +2,7 @@ package propagate
 
 import (
 	"bytes"
+	"sync/atomic"
 	"testing"
 
 	"riskprop/schema"
@@ -17,18 +18,18 @@ func TestParts(t *testing.T) {
 		for i := range message {
 			message[i] = byte(i / 7)
 		}
-		for restored, computed := range map[int]int{0: 3, step - 1: 3, step: 2, step + 1: 2, 2 * step: 1, count: 0} {
+		for restored, want := range map[int]int{0: 3, step - 1: 3, step: 2, step + 1: 2, 2 * step: 1, count: 0} {
 			var got []byte
-			calls := 0
-			for data := range parts(message[:restored*width], count, width, func(from, to int) []byte {
-				calls++
-				return message[from*width : to*width]
+			var calls atomic.Int64
+			for _, data := range computed(split(0, message[:restored*width], count, width), 2, func(p part) []byte {
+				calls.Add(1)
+				return message[p.first*width : p.end*width]
 			}) {
 				got = append(got, data...)
 			}
-			if !bytes.Equal(got, message) || calls != computed {
+			if !bytes.Equal(got, message) || calls.Load() != int64(want) {
 				t.Errorf("elements of %d bytes, %d restored: %d parts computed, want %d; the message is right: %t",
-					width, restored, calls, computed, bytes.Equal(got, message))
+					width, restored, calls.Load(), want, bytes.Equal(got, message))
 			}
 		}
 	}

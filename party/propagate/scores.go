@@ -2,19 +2,18 @@ package propagate
 
 import (
 	"iter"
-	"math/big"
 
-	"riskprop/crypto/fixed"
 	"riskprop/crypto/modular"
 	"riskprop/party"
+	"riskprop/party/internal/parallel"
 	"riskprop/schema"
 )
 
 // scores is the round of one iteration in one period; PROTOCOL.md, section 3.2. In scores.z.i every
-// party sends its scores as they are before iteration i of period z. It computes their ciphertexts
-// and sends them to itself. To every other member it sends re-randomized ciphertexts of the source
-// accounts that the member needs, in the agreed order. What a party receives goes to a
-// sourceCollector, which the plan names, and the next round computes the iteration from it.
+// party sends its scores as they are before iteration i of period z. It computes them and sends
+// them to itself. To every other member it sends re-randomized ciphertexts of the source accounts
+// that the member needs, in the agreed order. What a party receives goes to a sourceCollector,
+// which the plan names, and the next round computes the iteration from it.
 type scores struct {
 	*agreed
 	step     int        // from 0; period = step / iterations
@@ -24,31 +23,21 @@ type scores struct {
 // encrypted holds the scores that a party has at the end of a round.
 type encrypted struct {
 	step    int
+	initial []uint64        // in step 0: the scores of the party's own accounts, which sources lacks then
 	sources *modular.Vector // first the party's own accounts, then what each member has sent; numbered as in flows
 }
 
 func (a *agreed) iterations() int { return a.Manifest.Iterations() }
 
-// updates returns a function that computes the scores of the step after e for a range of accounts,
-// with one multi-exponentiation for each account.
-func (a *agreed) updates(e *encrypted) func(from, to int) *modular.Vector {
-	return func(from, to int) *modular.Vector { return e.sources.MultiExp(a.sums(e.step, from, to)) }
-}
-
-// current returns a function that computes the encrypted scores of this step for a range of
-// accounts. The initial scores are encrypted without randomness, since no other member gets them in
-// this form.
-func (r *scores) current() func(from, to int) *modular.Vector {
-	if r.previous != nil {
-		return r.updates(r.previous)
+// update computes the scores of the step after e for a range of accounts, with one
+// multi-exponentiation for each account.
+func (a *agreed) update(e *encrypted, from, to int) *modular.Vector {
+	sums := a.sums(e.step, from, to)
+	if e.step > 0 {
+		return e.sources.MultiExp(sums)
 	}
-	return func(from, to int) *modular.Vector {
-		initial := make([]*big.Int, to-from)
-		for i := range initial {
-			initial[i] = r.scaled(from+i, fixed.Score(r.Ledger.Accounts[from+i].Score, int(r.Manifest.ScoreBits)))
-		}
-		return r.Key.Embed(initial)
-	}
+	own, foreign := splitSums(sums, e.initial)
+	return e.sources.MultiExp(foreign).Mul(a.Key.Embed(own))
 }
 
 func (r *scores) period() int { return r.step / r.iterations() }
@@ -62,12 +51,24 @@ func (r *scores) Plan() party.Plan {
 	for from := range r.n {
 		for to := range r.n {
 			low, high := r.expectedCount(from, to)
-			plan.Messages = append(plan.Messages, party.Message{From: from, To: to, Width: r.width(), Min: low, Max: high})
+			message := party.Message{From: from, To: to, Width: r.width(), Min: low, Max: high}
+			if from == to {
+				message.Width = r.ownWidth()
+			}
+			plan.Messages = append(plan.Messages, message)
 		}
 	}
-	common, period := r.agreed, r.period() // so that the plan does not keep r.previous alive
-	plan.Collect = func() party.Collector { return newSourceCollector(common.setup, common.flows[period].receive) }
+	common, step, period := r.agreed, r.step, r.period() // so that the plan does not keep r.previous alive
+	plan.Collect = func() party.Collector { return newSourceCollector(common.setup, step, common.flows[period].receive) }
 	return plan
+}
+
+// ownWidth returns the size of a score in a party's message to itself.
+func (r *scores) ownWidth() int {
+	if r.step == 0 && r.Manifest.Protocol() >= schema.Protocol5 {
+		return initialWidth
+	}
+	return r.width()
 }
 
 // expectedCount returns the limits for the number of ciphertexts from one member to another, as far
@@ -88,42 +89,30 @@ func (r *scores) expectedCount(from, to int) (low, high int) {
 
 func (r *scores) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		send := r.flows[r.period()].send
-		out := newOutgoing(r.agreed, r.step, send)
-		more, err := r.sendOwn(s, out, yield)
-		if err != nil {
-			yield(party.Chunk{}, err)
+		out := newOutgoing(r.agreed, r.step, r.flows[r.period()].send)
+		own := func(p part) []byte { return r.update(r.previous, p.first, p.end).Append(nil) }
+		current := out.kept
+		if r.step == 0 {
+			initial := r.initialScores()
+			own = func(p part) []byte { return r.encodeInitial(initial[p.first:p.end]) }
+			current = func(accounts []int) *modular.Vector {
+				return r.embed(len(accounts), func(i int) uint64 { return initial[accounts[i]] })
+			}
 		}
-		if !more || err != nil {
-			return
+		for p, data := range computed(split(r.self, s.Restored(r.self), r.accounts(), r.ownWidth()), parallel.Ahead(), own) {
+			if r.step > 0 {
+				out.keep(p.first, data)
+			}
+			if !yield(party.Chunk{To: r.self, Data: data}, nil) {
+				return
+			}
 		}
-		for to, accounts := range send {
-			selected := func(from, to int) *modular.Vector { return out.rerandomized(s, accounts[from:to]) }
-			if !sendParts(s, to, len(accounts), r.Key.Ring(), selected, yield) {
+		for chunk := range out.chunks(s, current) {
+			if !yield(chunk, nil) {
 				return
 			}
 		}
 	}
-}
-
-// sendOwn sends the scores of this step to the party itself, and adds those that others need to
-// out. It computes only what was not restored after a restart. It reports whether the caller wants
-// more.
-func (r *scores) sendOwn(s *party.Secrets, out *outgoing, yield func(party.Chunk, error) bool) (bool, error) {
-	compute, width, restored := r.current(), r.width(), s.Restored(r.self)
-	for at, step := 0, schema.PerPart(width)*width; at < len(restored); at += step {
-		part, err := r.decode(restored[at:min(at+step, len(restored))])
-		if err != nil {
-			return false, err
-		}
-		out.add(at/width, part)
-	}
-	more := sendParts(s, r.self, r.accounts(), r.Key.Ring(), func(from, to int) *modular.Vector {
-		part := compute(from, to)
-		out.add(from, part)
-		return part
-	}, yield)
-	return more, nil
 }
 
 // Release drops the scores of the step before.
@@ -140,6 +129,9 @@ func (r *scores) Next(in party.Inbox) (party.Round, error) {
 			return nil, err
 		}
 		kept = &encrypted{step: r.step, sources: sources}
+		if r.step == 0 {
+			kept.initial = r.initialScores()
+		}
 	}
 	if r.step+1 < r.packing.Steps {
 		return &scores{agreed: r.agreed, step: r.step + 1, previous: kept}, nil

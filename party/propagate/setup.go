@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"math/big"
 
 	"riskprop/crypto/fixed"
@@ -165,36 +164,3 @@ func (s *setup) ciphertexts(data []byte) (*modular.Vector, error) {
 
 // decode decodes a message of ciphertexts without checking that they are units.
 func (s *setup) decode(data []byte) (*modular.Vector, error) { return s.Key.Ring().Decode(data) }
-
-// sendParts yields a message of elements of a ring part by part, each as soon as it is computed. It
-// does not compute parts that were restored after a restart, but yields them again. It reports
-// whether the caller wants more.
-func sendParts(secrets *party.Secrets, to, count int, ring *modular.Ring, compute func(from, to int) *modular.Vector,
-	yield func(party.Chunk, error) bool) bool {
-	encoded := func(from, to int) []byte { return compute(from, to).Append(nil) }
-	for data := range parts(secrets.Restored(to), count, ring.Width(), encoded) {
-		if !yield(party.Chunk{To: to, Data: data}, nil) {
-			return false
-		}
-	}
-	return true
-}
-
-// parts yields the parts of a message of so many elements, as far as possible from its beginning,
-// which was restored.
-func parts(restored []byte, count, width int, compute func(from, to int) []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		for at, step := 0, schema.PerPart(width); at < count; at += step {
-			end := min(at+step, count)
-			var data []byte
-			if len(restored) >= end*width {
-				data = restored[at*width : end*width]
-			} else {
-				data = compute(at, end)
-			}
-			if !yield(data) {
-				return
-			}
-		}
-	}
-}

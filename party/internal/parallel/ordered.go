@@ -1,0 +1,50 @@
+package parallel
+
+import (
+	"iter"
+	"runtime"
+)
+
+// Ordered yields compute(0) to compute(n-1) in order. While the caller handles one result, the next
+// ones are computed concurrently, at most ahead of them. When the loop ends, no call is running. A
+// panic in one of them is raised again on the caller's goroutine.
+func Ordered[T any](n, ahead int, compute func(i int) T) iter.Seq2[int, T] {
+	type result struct {
+		value   T
+		failure any
+	}
+	return func(yield func(int, T) bool) {
+		var running []chan result // oldest first
+		defer func() {
+			for _, done := range running {
+				<-done
+			}
+		}()
+		started := 0
+		fill := func() {
+			for ; started < n && len(running) < max(1, ahead); started++ {
+				done := make(chan result, 1)
+				running = append(running, done)
+				go func(i int) {
+					var r result
+					defer func() { r.failure = recover(); done <- r }()
+					r.value = compute(i)
+				}(started)
+			}
+		}
+		fill()
+		for i := range n {
+			r := <-running[0]
+			if running = running[1:]; r.failure != nil {
+				panic(r.failure)
+			}
+			if fill(); !yield(i, r.value) {
+				return
+			}
+		}
+	}
+}
+
+// Ahead returns how many calls [Ordered] needs to keep all processors busy, if each call uses all
+// of them except for a few per cent of its work.
+func Ahead() int { return 2 + runtime.GOMAXPROCS(0)/4 }

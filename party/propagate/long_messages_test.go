@@ -1,0 +1,85 @@
+package propagate_test
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/party/partytest"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// longMessages returns a session of protocol 4 in which all of alice's messages of scores have two
+// parts. Most accounts go to both bob and charlie, at different positions.
+func longMessages(t *testing.T) (*consortium, []propagate.Config) {
+	c := newConsortium(t, three(), 512)
+	accounts := schema.PerPart(c.keys[0].Key.Ring().Width()) + 100
+	var scores, own, toBob, toCharlie strings.Builder
+	for i := range accounts {
+		fmt.Fprintf(&scores, "a%d,0.%04d\n", i, i)
+		if i%7 == 0 {
+			fmt.Fprintf(&own, "a%d,alice,a%d,alice,%d,0\n", i, i/100, i+1)
+		}
+		if i >= 40 {
+			fmt.Fprintf(&toBob, "a%d,alice,x,bob,%d,0\n", i, i+1)
+		}
+		if i < accounts-40 {
+			fmt.Fprintf(&toCharlie, "a%d,alice,p,charlie,%d,0\n", i, i%50+1)
+		}
+	}
+	const back = "x,bob,a1,alice,5,0\n"
+	configs := c.configs(read(t, map[string]bank{
+		"alice":   {scores.String(), own.String() + toBob.String() + toCharlie.String() + back},
+		"bob":     {"x,0.25\ny,1\n", toBob.String() + back},
+		"charlie": {"p,0.125\n", toCharlie.String()},
+	}, three()), 1, 0.5, 0.25)
+	for i := range configs {
+		configs[i].Manifest.MaxAccounts = uint32(accounts)
+	}
+	return c, configs
+}
+
+// checkLongMessages compares the log of that session with the one that version 0.1.0 writes.
+func checkLongMessages(t *testing.T, log *partytest.Log) {
+	t.Helper()
+	h := sha256.New()
+	for _, subject := range slices.Sorted(maps.Keys(log.Records)) {
+		if !strings.HasSuffix(subject, ".head") { // they name the software
+			fmt.Fprintf(h, "%s %x\n", subject, sha256.Sum256(log.Records[subject]))
+		}
+	}
+	if got := fmt.Sprintf("%x", h.Sum(nil)); got != "dd7b0e9c67887e3c70e154a30643d2622894f0ec5cfbc2f52b0b2a29aa66348f" {
+		t.Errorf("the digest of the log is %s", got)
+	}
+}
+
+// TestLongMessages stops alice between the two parts for bob, so that what charlie gets is partly
+// restored and partly computed.
+func TestLongMessages(t *testing.T) {
+	c, configs := longMessages(t)
+	log := partytest.NewLog(c.roster)
+	var readers []*partytest.Reader
+	for i, config := range configs {
+		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
+	}
+	readers[0].Fault = func(s partytest.Step) error {
+		if s.Op == partytest.Append && strings.HasSuffix(s.Subject, ".2.bob.alice.1") {
+			return errCrash
+		}
+		return nil
+	}
+	if err := partytest.RunReaders(readers...); !errors.Is(err, errCrash) {
+		t.Fatal(err, log.Order)
+	}
+	readers[0].Close()
+	readers[0] = partytest.NewReader(log, c.machine(t, 0, configs[0]))
+	if err := partytest.RunReaders(readers...); err != nil {
+		t.Fatal(err)
+	}
+	checkLongMessages(t, log)
+}
