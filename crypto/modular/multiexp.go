@@ -1,12 +1,11 @@
 package modular
 
 import (
-	"cmp"
 	"fmt"
 	"iter"
-	"math/bits"
 	"runtime"
 	"slices"
+	"sync/atomic"
 )
 
 // Sums describes weighted sums over the n elements of a vector, in compressed row format. Row k
@@ -59,22 +58,25 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 		panic(err.Error())
 	}
 	c := v.ring.context
-	segments, sizes := s.segments(c.e.lanes, runtime.GOMAXPROCS(0))
-	jobs := planJobs(sizes, c.e.lanes)
+	segments := s.segments(c.e.lanes * runtime.GOMAXPROCS(0))
+	order := make([]int, len(segments)) // the longest first, so that all lanes finish at about the same time
+	for k := range order {
+		order[k] = k
+	}
+	slices.SortFunc(order, func(a, b int) int { return segments[b].terms() - segments[a].terms() })
 	parts := v.ring.empty(len(segments))
-	spread(len(jobs), heavy, func(chunks iter.Seq2[int, int]) {
-		w := c.worker(0)
-		sum := &rowWorker{worker: w, v: v, sums: s}
-		for from, to := range chunks {
-			for _, j := range jobs[from:to] {
-				if k := j.segments[0]; j.long {
-					window, _ := sizes[k].sortedWindow(c.e.lanes)
-					sum.sorted(parts.residue(k), segments[k], sizes[k].longest, window)
-				} else {
-					sum.sideBySide(parts, segments, j.segments)
-				}
-			}
+	var taken atomic.Int64
+	start := func(lane *chain) bool {
+		i := int(taken.Add(1)) - 1
+		if i < len(order) {
+			g := segments[order[i]]
+			lane.start(parts.residue(order[i]), v, s.Index[g.from:g.to], s.Weights[g.from:g.to])
 		}
+		return i < len(order)
+	}
+	spread(len(segments), c.e.lanes, func(iter.Seq2[int, int]) { // lanes take segments, not chunks
+		w := c.worker(2)
+		w.follow(start)
 		c.pool.Put(w)
 	})
 	if len(segments) == s.Rows() {
@@ -83,94 +85,33 @@ func (v *Vector) MultiExp(s Sums) *Vector {
 	return parts.join(segments, s.Rows())
 }
 
-// minSegment is the smallest number of terms for which a separate chain of squarings pays off.
-const minSegment = 1024
+// Limits for the number of terms at which a row is cut. Shorter segments cost more for each term,
+// and longer ones take more working memory.
+const (
+	minSegment = 32
+	maxSegment = 2048
+)
 
 // segment is a run of consecutive terms of one row.
 type segment struct{ row, from, to int }
 
-// rowSize holds the numbers that determine the cost of a row.
-type rowSize struct {
-	terms   int // terms with a nonzero weight
-	longest int // bits of the longest weight
-}
+func (g segment) terms() int { return g.to - g.from }
 
-func (r *rowSize) add(weight uint64) {
-	r.terms++
-	r.longest = max(r.longest, bits.Len64(weight))
-}
-
-// segments cuts rows into segments and returns them with their sizes. It cuts a row if the row
-// alone would keep a core busy. It also cuts the rows that are left over for an incomplete pack, so
-// that they fill the pack.
-func (s Sums) segments(lanes, cores int) ([]segment, []rowSize) {
-	pieces := make([]int, s.Rows()) // number of pieces of each row
-	limit := max(minSegment, ceilDiv(len(s.Index), cores))
-	short := make([]int, 0, s.Rows()) // rows that are computed side by side, one in each lane
-	for k := range pieces {
-		n := s.Offsets[k+1] - s.Offsets[k]
-		pieces[k] = max(1, ceilDiv(n, limit))
-		if n > 0 && !s.size(s.Offsets[k], s.Offsets[k+1]).long(lanes) {
-			short = append(short, k)
+// segments cuts the rows that have more than their share of the terms, given the number of lanes of
+// all cores together.
+func (s Sums) segments(lanes int) []segment {
+	share := max(minSegment, ceilDiv(len(s.Index), lanes))
+	limit := ceilDiv(share, ceilDiv(share, maxSegment))
+	segments := make([]segment, 0, s.Rows()+len(s.Index)/limit)
+	for k := range s.Rows() {
+		from, end := s.Offsets[k], s.Offsets[k+1]
+		for left := max(1, ceilDiv(end-from, limit)); left > 0; left-- {
+			to := from + (end-from)/left
+			segments = append(segments, segment{k, from, to})
+			from = to
 		}
 	}
-	slices.SortStableFunc(short, func(a, b int) int {
-		return cmp.Compare(s.Offsets[b+1]-s.Offsets[b], s.Offsets[a+1]-s.Offsets[a])
-	})
-	rest := short[len(short)/lanes*lanes:]
-	for _, k := range rest {
-		pieces[k] = min(lanes/len(rest), s.Offsets[k+1]-s.Offsets[k])
-	}
-	segments := make([]segment, 0, s.Rows()+lanes)
-	sizes := make([]rowSize, 0, s.Rows()+lanes)
-	for k, p := range pieces {
-		from, n := s.Offsets[k], s.Offsets[k+1]-s.Offsets[k]
-		for i := range p {
-			segments = append(segments, segment{k, from + n*i/p, from + n*(i+1)/p})
-			sizes = append(sizes, s.size(from+n*i/p, from+n*(i+1)/p))
-		}
-	}
-	return segments, sizes
-}
-
-// size returns the size of a run of terms.
-func (s Sums) size(from, to int) rowSize {
-	var size rowSize
-	for _, weight := range s.Weights[from:to] {
-		if weight != 0 {
-			size.add(weight)
-		}
-	}
-	return size
-}
-
-// job is a unit of work for one goroutine: either up to a pack of segments side by side, or one
-// long segment spread over all lanes.
-type job struct {
-	segments []int // positions in the list of segments
-	long     bool
-}
-
-// planJobs groups segments of similar size, the largest first.
-func planJobs(sizes []rowSize, lanes int) []job {
-	order := make([]int, len(sizes))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int {
-		return cmp.Or(cmp.Compare(sizes[b].terms, sizes[a].terms), cmp.Compare(sizes[b].longest, sizes[a].longest))
-	})
-	jobs := make([]job, 0, len(sizes))
-	for len(order) > 0 {
-		n := 1
-		long := sizes[order[0]].long(lanes)
-		for !long && n < min(lanes, len(order)) {
-			n++
-		}
-		jobs = append(jobs, job{order[:n], long})
-		order = order[n:]
-	}
-	return jobs
+	return segments
 }
 
 // join multiplies the parts of each row. It processes as many rows side by side as there are

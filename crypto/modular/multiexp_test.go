@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"math/bits"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -58,7 +59,7 @@ func TestMultiExpOfLongRows(t *testing.T) { eachPath(t, testMultiExpOfLongRows) 
 func testMultiExpOfLongRows(t *testing.T, e *engine) {
 	s := newSource(5)
 	v := s.vector(newRing(s.modulus(256), e), 300)
-	sums := s.sums(v.Len(), 40, 0, 5000, 1, 0, 100, 2*minSegment+1, 600, 0)
+	sums := s.sums(v.Len(), 40, 0, 5000, 1, 0, 100, 2*maxSegment+1, 600, 0)
 	got := v.MultiExp(sums)
 	wantInts(t, "MultiExp", got, refMultiExp(v.Ints(), sums, v.ring.m))
 }
@@ -72,73 +73,43 @@ func TestMultiExpAtTheSystemsSize(t *testing.T) {
 	})
 }
 
-// Rows side by side and long rows must give the same result for every window and size of groups,
-// regardless of which ones the cost functions prefer.
-func TestAllWindowsAgree(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		m := moduli(128).Draw(rt, "m")
-		xs := residues(m, 8).Draw(rt, "xs")
-		if len(xs) == 0 {
-			return
-		}
-		v := drawRing(rt, m).Vector(xs)
-		weights := rapid.SliceOfN(rapid.Uint64Min(1), v.Len(), v.Len()).Draw(rt, "weights")
-		s := Sums{Offsets: []int{0, v.Len()}, Weights: weights}
-		for i := range weights {
-			s.Index = append(s.Index, uint32(i))
-		}
-		want := refMultiExp(xs, s, m)
-		size, row := s.size(0, v.Len()), segment{0, 0, v.Len()}
-		w := &rowWorker{worker: v.ring.context.worker(0), v: v, sums: s}
-		for group := 1; group <= maxTableBits; group++ {
-			for window := 1; window*group <= maxTableBits; window++ {
-				w.collectTerms(0, row)
-				got := v.ring.empty(1)
-				w.store(got.words, w.interleave(joint{size.terms, size.longest, ceilDiv(size.terms, group), window}))
-				wantInts(rt, fmt.Sprintf("groups of %d with window %d", group, window), got, want)
+// Weights that are equal, close together, far apart or near a multiple of each other take every
+// branch of a chain, and must not make it long.
+func TestChainsOfRelatedWeights(t *testing.T) {
+	weights := []uint64{1, 2, 3, 4, 7, 1 << 31, 1<<31 + 1, 3 << 31, 3<<31 - 1, math.MaxUint64 / 3, math.MaxUint64}
+	eachPath(t, func(t *testing.T, plain *engine) {
+		s := newSource(22)
+		e, log := traced(plain)
+		v := s.vector(newRing(s.modulus(128), e), 3)
+		for i, a := range weights {
+			for j, b := range weights[i:] {
+				for _, c := range weights[i+j:] {
+					sums := Sums{Offsets: []int{0, 3}, Index: []uint32{0, 1, 2}, Weights: []uint64{b, c, a}}
+					var got *Vector
+					if log.run(func() { got = v.MultiExp(sums) }); log.products > 2*bits.Len64(c)+bits.Len64(b) {
+						t.Errorf("weights %d take %d products", sums.Weights, log.products)
+					}
+					wantInts(t, fmt.Sprint("weights ", sums.Weights), got, refMultiExp(v.Ints(), sums, v.ring.m))
+				}
 			}
-		}
-		for window := 1; window <= 9; window++ {
-			got := v.ring.empty(1)
-			w.sorted(got.words, row, size.longest, window)
-			wantInts(rt, fmt.Sprintf("a long row with window %d", window), got, want)
 		}
 	})
 }
 
-func TestCostRule(t *testing.T) {
-	for _, c := range []struct {
-		terms, longest int
-		want           joint
-	}{
-		{5, 1, joint{5, 1, 5, 1}},
-		{10, 40, joint{10, 40, 2, 1}},
-		{1, 64, joint{1, 64, 1, 4}},
-	} {
-		if got := newJoint(c.terms, c.longest); got != c.want {
-			t.Errorf("%d terms of %d bits: got %+v, want %+v", c.terms, c.longest, got, c.want)
+// A batch must have work for every lane of a large machine, even if most terms are in one row.
+func TestSegmentsFillAllLanes(t *testing.T) {
+	const lanes = 32 * maxLanes
+	sums := newSource(23).sums(10, 32, 0, 20_000, 18, 18)
+	segments, next := sums.segments(lanes), 0
+	for _, g := range segments {
+		if g.from != next || g.from < sums.Offsets[g.row] || g.to > sums.Offsets[g.row+1] ||
+			g.terms() > ceilDiv(len(sums.Index), lanes) {
+			t.Errorf("segment %+v after term %d", g, next)
 		}
+		next = g.to
 	}
-	for _, lanes := range []int{1, maxLanes} {
-		cost := func(terms int) int {
-			if row := (rowSize{terms, 40}); row.long(lanes) {
-				_, cost := row.sortedWindow(lanes)
-				return cost * lanes
-			}
-			return newJoint(terms, 40).cost()
-		}
-		// More terms must never cost less, and a term must never cost more than in a separate row.
-		last := 0
-		for n := 1; n < 20_000; n += n/2 + 1 {
-			c := cost(n)
-			if c < last || c > n*cost(1) {
-				t.Errorf("%d lanes: %d terms cost %d after %d", lanes, n, c, last)
-			}
-			last = c
-		}
-		if (rowSize{10, 40}).long(lanes) || !(rowSize{10_000, 40}).long(lanes) {
-			t.Errorf("%d lanes: only the row of 10,000 terms should count as long, not that of 10", lanes)
-		}
+	if next != len(sums.Index) || len(segments) > lanes+sums.Rows() {
+		t.Errorf("%d segments for %d of %d terms", len(segments), next, len(sums.Index))
 	}
 }
 

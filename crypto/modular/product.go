@@ -37,7 +37,7 @@ func (v *Vector) productOfBlocks() *Vector {
 	c := v.ring.context
 	run := productBlock * c.e.lanes
 	out := v.ring.empty(ceilDiv(v.n, run))
-	c.each(out.n, heavy, 4, func(w *worker, b int) {
+	c.each(out.n, heavy, 3, func(w *worker, b int) {
 		w.product(out.residue(b), v.residues(b*run, min(v.n, (b+1)*run)))
 	})
 	return out
@@ -54,7 +54,8 @@ func (w *worker) product(out, residues []uint64) {
 		w.load(x, residues[:whole])
 		w.mul(p, p, x)
 	}
-	w.store(out, w.multiplyLanes([][]uint64{p}))
+	w.multiplyLanes(p)
+	w.store(out, p)
 }
 
 // partial sets the first lanes of z to the given residues.

@@ -130,9 +130,8 @@ func TestSelectionsHaveNoAddresses(t *testing.T) {
 	}
 }
 
-// Computing rows side by side, or a long row over all lanes, must take at most the given multiple
-// of the products that separate rows take with the better of two textbook methods. The plans must
-// also predict the actual number of products.
+// Rows must take at most the given multiple of the products that they take with the better of two
+// textbook methods, if those could keep all lanes busy.
 func TestProductsOfWeightedSums(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // so that no row is cut for another core
 	s := newSource(18)
@@ -140,30 +139,23 @@ func TestProductsOfWeightedSums(t *testing.T) {
 	for _, plain := range engines() {
 		for _, c := range []struct {
 			rows, terms int
-			ratio       float64 // limit for the products, relative to separate rows
+			ratio       float64
 		}{
-			{8, 10, 1.15}, {16, 10, 1.15}, {8, 1, 1.15}, {8, 2, 1.15}, {8, 3, 1.15}, {8, 5, 1.15}, {8, 30, 1.15},
+			{32, 1, 1.15}, {32, 2, 1}, {32, 3, 1}, {32, 5, 0.95}, {8, 10, 0.9}, {32, 18, 0.85}, {8, 30, 0.8},
 			{1, 1000, 1.25}, {1, 10000, 1.15},
 		} {
 			e, log := traced(plain)
 			v := s.vector(newRing(m, e), 300)
 			sums := s.sums(v.Len(), 40, slices.Repeat([]int{c.terms}, c.rows)...)
-			var separate, planned float64
+			var separate float64
 			for k := range c.rows {
 				separate += float64(separateCost(sums.Weights[k*c.terms:(k+1)*c.terms])) / float64(e.lanes)
-				if size := sums.size(k*c.terms, (k+1)*c.terms); size.long(e.lanes) {
-					_, cost := size.sortedWindow(e.lanes)
-					planned += float64(cost)
-				} else {
-					planned += float64(newJoint(c.terms, 40).cost()) / float64(e.lanes)
-				}
 			}
 			log.run(func() { v.MultiExp(sums) })
-			took := float64(log.products)
-			result := fmt.Sprintf("%s: %d rows of %d terms take %.0f products, planned %.0f; separate rows %.0f",
-				e.name, c.rows, c.terms, took, planned, separate)
+			result := fmt.Sprintf("%s: %d rows of %d terms take %d products; separate rows %.0f",
+				e.name, c.rows, c.terms, log.products, separate)
 			t.Log(result)
-			if took > c.ratio*separate || took > 1.1*planned+8 || planned > 1.25*took+8 {
+			if float64(log.products) > c.ratio*separate {
 				t.Error(result)
 			}
 		}

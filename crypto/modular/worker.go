@@ -85,13 +85,12 @@ func (w *worker) gather(z []uint64) {
 		copy(z, w.from[0])
 		return
 	}
-	n := w.digits
-	a, b, c, d := w.from[0][:n], w.from[1][:n], w.from[2][:n], w.from[3][:n]
-	e, f, g, h := w.from[4][:n], w.from[5][:n], w.from[6][:n], w.from[7][:n]
-	for i := range n {
-		row := (*[maxLanes]uint64)(z[i*maxLanes:])
-		row[0], row[1], row[2], row[3] = a[i], b[i], c[i], d[i]
-		row[4], row[5], row[6], row[7] = e[i], f[i], g[i], h[i]
+	for l, lanes, n := 0, w.e.lanes, w.digits; l < lanes; l += 4 {
+		a, b, c, d := w.from[l][:n], w.from[l+1][:n], w.from[l+2][:n], w.from[l+3][:n]
+		for i, at := 0, l; i < n; i, at = i+1, at+lanes {
+			row := z[at : at+4 : at+4]
+			row[0], row[1], row[2], row[3] = a[i], b[i], c[i], d[i]
+		}
 	}
 }
 
@@ -112,9 +111,21 @@ func (w *worker) residue(residues []uint64, i int) []uint64 {
 
 // scatter writes the first lanes of z to the residues w.to.
 func (w *worker) scatter(z []uint64, lanes int) {
-	for l, out := range w.to[:lanes] {
-		for d := range w.digits {
-			out[d] = z[d*w.e.lanes+l]
+	l, step, n := 0, w.e.lanes, w.digits
+	if step == 1 {
+		copy(w.to[0], z)
+		return
+	}
+	for ; l+4 <= lanes; l += 4 {
+		a, b, c, d := w.to[l][:n], w.to[l+1][:n], w.to[l+2][:n], w.to[l+3][:n]
+		for i, at := 0, l; i < n; i, at = i+1, at+step {
+			row := z[at : at+4 : at+4]
+			a[i], b[i], c[i], d[i] = row[0], row[1], row[2], row[3]
+		}
+	}
+	for ; l < lanes; l++ {
+		for i := range n {
+			w.to[l][i] = z[i*step+l]
 		}
 	}
 }
@@ -170,31 +181,13 @@ func (w *worker) number(z []uint64, l int) *big.Int {
 	return setWords(new(big.Int), w.value)
 }
 
-// multiplyLanes returns a pack whose lane k is the product of all lanes of packs[k]. There can be
-// as many packs as lanes. It overwrites the packs. Every step halves the number of lanes left in
-// each pack and combines two packs into one.
-func (w *worker) multiplyLanes(packs [][]uint64) []uint64 {
-	lanes := w.e.lanes
-	x, y := w.take(1), w.take(1)
-	// Each pack holds have products, spread over each lanes.
-	for have, each := 1, lanes; each > 1; have, each = 2*have, each/2 {
-		half := each / 2
-		for k := 0; k < len(packs); k += 2 {
-			p, q := packs[k], packs[min(k+1, len(packs)-1)]
-			for d := 0; d < w.size; d += lanes {
-				for i := range have {
-					for j := range half {
-						to, from := d+i*half+j, d+i*each+j
-						x[to], x[to+lanes/2] = p[from], q[from]
-						y[to], y[to+lanes/2] = p[from+half], q[from+half]
-					}
-				}
-			}
-			w.mul(p, x, y)
-			packs[k/2] = p
+// multiplyLanes sets every lane of z to the product of all lanes. It takes a pack.
+func (w *worker) multiplyLanes(z []uint64) {
+	mate := w.take(1)
+	for distance := 1; distance < w.e.lanes; distance *= 2 {
+		for i := range mate {
+			mate[i] = z[i^distance]
 		}
-		packs = packs[:ceilDiv(len(packs), 2)]
+		w.mul(z, z, mate)
 	}
-	w.taken -= 2 * w.size
-	return packs[0]
 }

@@ -1,0 +1,140 @@
+package modular
+
+import "slices"
+
+// chain computes a product of powers one multiplication at a time, by the method of Bos and Coster
+// (de Rooij, "Efficient exponentiation using precomputation and vector addition chains", 1994). For
+// the two largest weights a >= b it uses
+//
+//	x^a·y^b = x^(a-b)·(x·y)^b
+//
+// or, if a is much larger, x^a = (x²)^(a/2). It needs no tables, and every term costs less the more
+// terms there are. Each lane of a pack follows its own chain.
+type chain struct {
+	heap   []term     // the terms that are left, the largest weight first
+	bases  [][]uint64 // by term: at first residues of the vector, which are not modified
+	memory []uint64   // a residue for each term, for its base once that changes
+	out    []uint64   // the product of the factors that are finished
+	empty  bool       // there is none so far
+}
+
+// term is a base to the power of a weight that is not zero.
+type term struct {
+	weight uint64
+	base   int
+}
+
+// halving is the ratio of the two largest weights from which the larger one is halved.
+const halving = 3
+
+// start begins the chain that sets out to the product of v[index[i]]^weights[i].
+func (c *chain) start(out []uint64, v *Vector, index []uint32, weights []uint64) {
+	c.heap, c.bases = slices.Grow(c.heap[:0], len(index)), slices.Grow(c.bases[:0], len(index))
+	for i, weight := range weights {
+		if weight != 0 {
+			c.heap = append(c.heap, term{weight, len(c.bases)})
+			c.bases = append(c.bases, v.residue(int(index[i])))
+		}
+	}
+	for i := len(c.heap)/2 - 1; i >= 0; i-- {
+		c.sink(i)
+	}
+	c.memory = slices.Grow(c.memory[:0], len(c.bases)*len(out))
+	c.out, c.empty = out, true
+	copy(out, v.ring.context.oneResidue)
+}
+
+// next returns the next multiplication, z = x·y, or nil if the chain is complete. The caller must
+// perform it before the next call.
+func (c *chain) next() (z, x, y []uint64) {
+	for len(c.heap) > 0 {
+		first, second := c.heap[0], term{}
+		for _, t := range c.heap[1:min(3, len(c.heap))] {
+			if t.weight > second.weight {
+				second = t
+			}
+		}
+		x = c.bases[first.base]
+		switch {
+		case first.weight/halving < second.weight:
+			c.lower(first.weight - second.weight)
+			y = c.bases[second.base]
+			return c.replace(second.base), x, y
+		case first.weight%2 == 0:
+			c.lower(first.weight / 2)
+			return c.replace(first.base), x, x
+		}
+		c.lower(first.weight - 1)
+		if !c.empty {
+			return c.out, x, c.out
+		}
+		copy(c.out, x)
+		c.empty = false
+	}
+	return nil, nil, nil
+}
+
+// replace returns the memory for a base that is about to change.
+func (c *chain) replace(base int) []uint64 {
+	c.bases[base] = c.memory[base*len(c.out) : (base+1)*len(c.out)]
+	return c.bases[base]
+}
+
+// lower lowers the largest weight, and drops its term if nothing is left.
+func (c *chain) lower(weight uint64) {
+	c.heap[0].weight = weight
+	if weight == 0 {
+		last := len(c.heap) - 1
+		c.heap[0], c.heap = c.heap[last], c.heap[:last]
+	}
+	c.sink(0)
+}
+
+// sink moves a term down to its place in the heap.
+func (c *chain) sink(i int) {
+	h := c.heap
+	for child := 2*i + 1; child < len(h); i, child = child, 2*child+1 {
+		if child+1 < len(h) && h[child+1].weight > h[child].weight {
+			child++
+		}
+		if h[i].weight >= h[child].weight {
+			return
+		}
+		h[i], h[child] = h[child], h[i]
+	}
+}
+
+// follow completes chains, one in each lane. It calls start for a lane that is free, until that
+// returns false. It takes two packs.
+func (w *worker) follow(start func(c *chain) bool) {
+	var chains [maxLanes]chain
+	var others [maxLanes][]uint64
+	xs, ys := w.take(1), w.take(1)
+	for more := true; ; {
+		busy, squares := 0, true
+		for l := range w.e.lanes {
+			z, x, y := chains[l].next()
+			for z == nil && more {
+				more = start(&chains[l])
+				z, x, y = chains[l].next()
+			}
+			if z != nil {
+				w.to[busy], w.from[busy], others[busy] = z, x, y
+				busy, squares = busy+1, squares && &x[0] == &y[0]
+			}
+		}
+		if busy == 0 {
+			return
+		}
+		for l := busy; l < w.e.lanes; l++ {
+			w.from[l], others[l] = w.oneResidue, w.oneResidue
+		}
+		if x := w.gathered(xs); squares {
+			w.e.sqr(xs, x, &w.ops)
+		} else {
+			w.from = others
+			w.mul(xs, x, w.gathered(ys))
+		}
+		w.scatter(xs, busy)
+	}
+}
