@@ -56,28 +56,27 @@ func (c *context) setOne(t []uint64) {
 	c.e.mul(c.one, c.toForm, c.plainOne, &operands{m: c.m, k0: c.k0, t: t})
 }
 
-// ringContext returns a context with the same modulus in all lanes.
-func ringContext(e *engine, m *big.Int) *context {
-	var c *context
-	if root := rootOf(m); root != nil {
-		c = pairContext(e, root)
-	} else {
-		c = newContext(e, m.BitLen())
-		c.setModulus(0, m)
-	}
+// ringContext returns a context with the same modulus in all lanes, and room for bitLen bits.
+func ringContext(e *engine, m *big.Int, bitLen int) *context {
+	c := newContext(e, bitLen)
+	c.setModulus(0, m)
+	c.setOne(aligned(e.scratch(c.digits)))
+	c.fillLanes()
+	return c
+}
+
+// fillLanes copies lane 0 to all lanes, and sets oneResidue.
+func (c *context) fillLanes() {
+	lanes := c.e.lanes
 	for _, pack := range [][]uint64{c.m, c.k0, c.toForm, c.one, c.offset} {
 		for i := range pack {
-			pack[i] = pack[i/e.lanes*e.lanes]
+			pack[i] = pack[i/lanes*lanes]
 		}
-	}
-	if !c.e.pairs {
-		c.setOne(aligned(e.scratch(c.digits)))
 	}
 	c.oneResidue = make([]uint64, c.digits)
 	for d := range c.digits {
-		c.oneResidue[d] = c.one[d*e.lanes]
+		c.oneResidue[d] = c.one[d*lanes]
 	}
-	return c
 }
 
 // mask returns a mask for the bits of a digit. For 64-bit digits the shift gives 0, and so all bits
@@ -134,17 +133,18 @@ func (c *context) lane(words, pack []uint64, l int) {
 // depend on the values.
 func (c *context) subtractModulus(pack []uint64) (subtracted [maxLanes]uint64) {
 	mask, lanes := c.mask(), c.e.lanes
-	var borrow, keep [maxLanes]uint64
-	for i, x := range pack {
-		_, borrow[i%lanes] = bits.Sub64(x, c.m[i], borrow[i%lanes])
-	}
+	m := c.m[:len(pack)]
 	for l := range lanes {
-		keep[l], subtracted[l], borrow[l] = borrow[l]-1, 1-borrow[l], 0
-	}
-	for i, x := range pack {
-		var z uint64
-		z, borrow[i%lanes] = bits.Sub64(x, c.m[i]&keep[i%lanes], borrow[i%lanes])
-		pack[i] = z & mask
+		var borrow, z uint64
+		for i := l; i < len(pack); i += lanes {
+			_, borrow = bits.Sub64(pack[i], m[i], borrow)
+		}
+		keep := borrow - 1
+		subtracted[l], borrow = 1-borrow, 0
+		for i := l; i < len(pack); i += lanes {
+			z, borrow = bits.Sub64(pack[i], m[i]&keep, borrow)
+			pack[i] = z & mask
+		}
 	}
 	return subtracted
 }

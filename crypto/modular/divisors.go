@@ -4,6 +4,8 @@ import (
 	"iter"
 	"math/big"
 	"math/bits"
+
+	"riskprop/crypto/modular/internal/ifma"
 )
 
 const (
@@ -49,7 +51,7 @@ func newDivisors(e *engine, primes []int) *Divisors {
 		require(p >= 3 && p%2 == 1, "divisor %d is not odd and at least 3", p)
 		require(bits.Len(uint(p)) <= maxPrimeBits, "divisor %d is not below 2^50", p)
 	}
-	if e.lanes > 1 {
+	if e.lanes == ifma.Lanes {
 		return &Divisors{packs: newDivisorPacks(primes)}
 	}
 	d := &Divisors{}

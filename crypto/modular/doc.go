@@ -29,19 +29,23 @@
 //
 // # Paths
 //
-// There are three implementations, called paths, with identical results. The path is chosen once,
+// There are four implementations, called paths, with identical results. The path is chosen once,
 // when the package is first used; see [Path].
 //
 //   - ifma multiplies eight residues at once (AVX512-IFMA, 52-bit digits).
+//   - avx2 multiplies four residues at once (VPMULUDQ, on the halves of 56-bit digits). It leaves
+//     moduli of more than 6,888 bits to the next path, unless they are squares.
 //   - adx multiplies one residue at a time (MULX, ADCX and ADOX, 64-bit digits).
 //   - portable multiplies one residue at a time, in Go. It runs on all machines.
 //
 // Each path has its own kernels, functions that multiply, square and select. All paths share one
-// set of algorithms, which work on packs of eight residues or one residue. Residues are kept in
-// Montgomery form until they leave a vector. Montgomery multiplication needs no division: it costs
-// as much as two plain multiplications, and conversion in either direction costs one Montgomery
-// multiplication. Modulo a square, such as N² for Paillier's ciphertexts, residues are pairs of
-// numbers modulo N, and multiplications are faster by half.
+// set of algorithms, which work on packs of as many residues as the kernels multiply at once. A
+// pack takes the same time however many of its lanes are used, so batches should fill them.
+//
+// Residues are kept in Montgomery form until they leave a vector. Montgomery multiplication needs
+// no division: it costs as much as two plain multiplications, and conversion in either direction
+// costs one Montgomery multiplication. Modulo a square, such as N² for Paillier's ciphertexts,
+// residues are pairs of numbers modulo N, and multiplications are faster by half.
 //
 // # Constant time
 //

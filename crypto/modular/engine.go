@@ -17,14 +17,14 @@ const maxLanes = ifma.Lanes
 // work on packs, with one residue in each lane: digit d of lane l is word d·lanes+l.
 type engine struct {
 	name      string // of the path
-	lanes     int    // residues in a pack: 1 or 8
+	lanes     int    // residues in a pack: 1, 4 or 8
 	digitBits int
 	// selectCost·entries/digits is the cost of a masked selection, in multiplications. A selection
 	// reads every digit of every entry, whereas the time of a multiplication grows with the square
 	// of the number of digits.
 	selectCost float64
-	// tableSize is the maximum size in bytes of a table that is read in full for every selection.
-	// It should fit into a core's own cache.
+	// tableSize is the maximum size in bytes of the table of a fixed base. Only one of its blocks at
+	// a time has to fit into a core's own cache.
 	tableSize int
 	digits    func(bits int) int                  // digits of a residue
 	scratch   func(digits int) int                // words of operands.t
@@ -44,6 +44,18 @@ type engine struct {
 	shift func(z, by []uint64, o *operands)
 	steps steps
 	pairs bool // residues are pairs; see ofPairs
+	// fallback, if not nil, takes over for moduli of more than maxBits bits. For a square, the bits
+	// of the root count.
+	fallback *engine
+	maxBits  int
+}
+
+// suited returns the engine for products of numbers with the given length.
+func (e *engine) suited(bitLen int) *engine {
+	if e.fallback != nil && bitLen > e.maxBits {
+		return e.fallback
+	}
+	return e
 }
 
 // operands holds the arguments of a product other than its factors.
@@ -54,22 +66,25 @@ type operands struct {
 	offset []uint64 // a pack, only for squares; see pairs
 }
 
-// steps are the parts of a product. t has two packs, and the others have one.
+// steps are the parts of a product. t holds a number of two packs as columns, in a form that only
+// the steps know. work has two packs, and the others have one unless stated otherwise.
 type steps struct {
+	columns int                              // packs of t
 	product func(t, x, y, work []uint64)     // t = x·y
 	add     func(t, x, y, work []uint64)     // t = t + x·y
 	square  func(t, x, work []uint64)        // t = x²
-	reduce  func(z, t []uint64, o *operands) // z = t/R mod m; the lower half of t becomes the quotient
+	reduce  func(z, t []uint64, o *operands) // z = t/R mod m; the first pack of t becomes the quotient
 	// subtract sets t = t·2^shift + offset + (R-1-q).
 	subtract func(t, q, offset []uint64, shift uint64)
-	carry    func(t []uint64) // propagates the carries, if they were postponed
+	load     func(t, x []uint64) // t = x, which has two packs
+	carry    func(z, t []uint64) // z = t, with two packs; it can overwrite t
 }
 
 // ifmaEngine multiplies eight residues at once. Values are below 2m. Its selectCost follows from
 // the instruction counts.
 func ifmaEngine() *engine {
 	return &engine{
-		name: "ifma", lanes: ifma.Lanes, digitBits: ifma.DigitBits, selectCost: 0.7, tableSize: 1 << 19,
+		name: "ifma", lanes: ifma.Lanes, digitBits: ifma.DigitBits, selectCost: 0.7, tableSize: 1 << 21,
 		digits: ifma.Digits, scratch: ifma.Scratch,
 		mul:        func(z, x, y []uint64, o *operands) { ifma.Mul(z, x, y, o.m, (*[ifma.Lanes]uint64)(o.k0), o.t) },
 		sqr:        func(z, x []uint64, o *operands) { ifma.Sqr(z, x, o.m, (*[ifma.Lanes]uint64)(o.k0), o.t) },
@@ -78,18 +93,20 @@ func ifmaEngine() *engine {
 		lookupRows: bits.Len(ifma.LookupEntries) - 1,
 		arrange:    transpose,
 		shift: func(z, by []uint64, o *operands) {
-			for l, bits := range by {
-				by[l] = 1 << (bits & 63)
-			}
-			ifma.Scale(z, (*[ifma.Lanes]uint64)(by), o.m, (*[ifma.Lanes]uint64)(o.k0))
+			ifma.Scale(z, (*[ifma.Lanes]uint64)(powersOfTwo(by)), o.m, (*[ifma.Lanes]uint64)(o.k0))
 		},
 		steps: steps{
+			columns:  2,
 			product:  func(t, x, y, _ []uint64) { ifma.Product(t, x, y) },
 			add:      func(t, x, y, _ []uint64) { ifma.AddProduct(t, x, y) },
 			square:   func(t, x, _ []uint64) { ifma.Square(t, x) },
 			reduce:   func(z, t []uint64, o *operands) { ifma.Reduce(z, t, o.m, (*[ifma.Lanes]uint64)(o.k0)) },
 			subtract: ifma.SubtractQuotient,
-			carry:    ifma.Carry,
+			load:     func(t, x []uint64) { copy(t, x) },
+			carry: func(z, t []uint64) {
+				ifma.Carry(t)
+				copy(z, t)
+			},
 		},
 	}
 }
@@ -107,6 +124,7 @@ func scalarEngine(name string, k *scalar.Kernel) *engine {
 		arrange: func(table, entries []uint64, _ int) { copy(table, entries) },
 		shift:   func(z, by []uint64, o *operands) { scalar.Shift(z, z, o.m, o.k0[0], by[0]) },
 		steps: steps{
+			columns: 2,
 			product: k.Product,
 			add: func(t, x, y, work []uint64) {
 				k.Product(work[:len(t)], x, y, work[len(t):])
@@ -115,9 +133,18 @@ func scalarEngine(name string, k *scalar.Kernel) *engine {
 			square:   k.Square,
 			reduce:   func(z, t []uint64, o *operands) { k.Reduce(z, t, o.m, o.k0[0]) },
 			subtract: scalar.SubtractQuotient,
-			carry:    func([]uint64) {},
+			load:     func(t, x []uint64) { copy(t, x) },
+			carry:    func(z, t []uint64) { copy(z, t) },
 		},
 	}
+}
+
+// powersOfTwo replaces exponents by their powers of two, and returns them.
+func powersOfTwo(exponents []uint64) []uint64 {
+	for l, e := range exponents {
+		exponents[l] = 1 << (e & 63)
+	}
+	return exponents
 }
 
 // transpose sets the table to the given number of entries, with the first digits of all entries in

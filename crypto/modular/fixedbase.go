@@ -1,12 +1,18 @@
 package modular
 
-import "math/big"
+import (
+	"math/big"
+	"runtime"
+)
 
-const maxCombRows = 12
+const (
+	maxCombRows  = 12
+	maxCombPacks = 8 // packs that go through the table together
+)
 
 // FixedBase raises one base to many exponents with the comb method (Lim and Lee, "More flexible
 // exponentiation with precomputation", CRYPTO '94). It is immutable and safe for concurrent use.
-// Its table takes up to 1 MiB, so that it fits into a core's own cache.
+// Its table takes up to 2 MiB.
 //
 // The bits of an exponent are arranged in rows of columns bits each, with rows·columns >= bits.
 // Each column forms a digit of rows bits. The columns are grouped into blocks of depth columns. The
@@ -23,6 +29,7 @@ type FixedBase struct {
 	bits  int
 	shape comb
 	table []uint64 // the entries of one block after another, in the engine's order
+	short bool     // they are short entries; see shorten
 }
 
 // comb is the shape of a table.
@@ -50,7 +57,7 @@ func newComb(e *engine, bits, digits int) comb {
 			if c.blocks<<rows*digits*8 > e.tableSize {
 				continue
 			}
-			cost := float64(c.blocks*depth)*(1+lookup(1<<rows, digits)) + float64(depth-1)
+			cost := float64(columns)*(1+lookup(1<<rows, digits)) + float64(depth-1)
 			if lowest == 0 || cost < lowest {
 				best, lowest = c, cost
 			}
@@ -59,7 +66,7 @@ func newComb(e *engine, bits, digits int) comb {
 	return best
 }
 
-// FixedBase precomputes powers of base for exponents below 2^bits. That takes some thousand
+// FixedBase precomputes powers of base for exponents below 2^bits. That takes some ten thousand
 // multiplications and should be done once for each key. The base can be any integer and is reduced
 // modulo m. FixedBase panics if bits is negative.
 func (r *Ring) FixedBase(base *big.Int, bits int) *FixedBase {
@@ -67,16 +74,19 @@ func (r *Ring) FixedBase(base *big.Int, bits int) *FixedBase {
 	k := r.context
 	c := newComb(k.e, bits, k.digits)
 	f := &FixedBase{ring: r, bits: bits, shape: c, table: aligned(c.blocks << c.rows * k.digits)}
-	powers := f.powers(base)
+	powers, all := f.powers(base), r.empty(c.blocks<<c.rows)
+	entries := func(block int) []uint64 { return all.residues(block<<c.rows, (block+1)<<c.rows) }
 	k.each(c.blocks, heavy, 2, func(w *worker, block int) {
-		entries := make([]uint64, k.digits<<c.rows)
-		copy(w.residue(entries, 0), k.oneResidue)
+		copy(entries(block), k.oneResidue)
 		for row := range c.rows {
-			copy(w.residue(entries, 1<<row), powers.residue(row*c.blocks+block))
-			w.products(entries, 1<<row)
+			copy(w.residue(entries(block), 1<<row), powers.residue(row*c.blocks+block))
+			w.products(entries(block), 1<<row)
 		}
-		k.e.arrange(f.block(k, block), entries, 1<<c.rows)
 	})
+	f.short = shorten(all, c)
+	for block := range c.blocks {
+		k.e.arrange(f.block(k, block), entries(block), 1<<c.rows)
+	}
 	return f
 }
 
@@ -127,45 +137,70 @@ func (f *FixedBase) Exp(exps []*big.Int) *Vector {
 	for i, e := range exps {
 		require(nonNegative(e) && e.BitLen() <= f.bits, "exponent %d is not in [0, 2^%d)", i, f.bits)
 	}
-	return f.ring.fill(len(exps), heavy, 2, func(w *worker, out []uint64, at int) {
-		secret, z := w.secrets(f.bits), w.take(1)
-		for l := range w.e.lanes {
-			secret.set(l, exps[min(at+l, len(exps)-1)])
-		}
-		f.exponentiate(w, z, secret)
-		w.store(out, z)
+	k, out := f.ring.context, f.ring.empty(len(exps))
+	// Packs go through the table together, as long as that leaves work for every core.
+	packs := min(max(1, len(exps)/(2*k.e.lanes*runtime.GOMAXPROCS(0))), maxCombPacks)
+	size := packs * k.e.lanes
+	k.each(ceilDiv(len(exps), size), heavy, 1+packs*(1+k.e.steps.columns/2), func(w *worker, i int) {
+		from, to := i*size, min(len(exps), (i+1)*size)
+		f.exponentiate(w, out.residues(from, to), exps[from:to])
 	})
+	return out
 }
 
-// exponentiate sets every lane of z to the power for its exponent. Neither branches nor addresses
-// depend on the exponents.
-func (f *FixedBase) exponentiate(w *worker, z []uint64, e *secrets) {
-	c, factor := f.shape, w.take(1)
+// exponentiate sets out to the powers for up to maxCombPacks packs of exponents. All of them use a
+// block while it is in the cache. Neither branches nor addresses depend on the exponents.
+func (f *FixedBase) exponentiate(w *worker, out []uint64, exps []*big.Int) {
+	c, lanes, factor := f.shape, w.e.lanes, w.take(1)
+	packs, secret := ceilDiv(len(exps), lanes), w.secrets(f.bits)
+	var zs, totals [maxCombPacks][]uint64
+	for p := range packs {
+		zs[p], totals[p] = w.take(1), w.take(w.e.steps.columns/2)
+		clear(totals[p])
+	}
+	for i := range packs * lanes {
+		secret.set(i, exps[min(i, len(exps)-1)])
+	}
 	for place := c.depth - 1; place >= 0; place-- {
-		if place < c.depth-1 {
-			w.sqr(z, 1)
-		}
 		for block := range c.blocks {
-			for l := range w.e.lanes {
-				w.index[l] = e.column(l, c, block*c.depth+place)
+			first, column := block == 0 && place == c.depth-1, block*c.depth+place
+			for p, z := range zs[:packs] {
+				if block == 0 && !first {
+					w.sqr(z, 1)
+				}
+				if column >= c.columns {
+					continue
+				}
+				for l := range lanes {
+					w.index[l] = secret.column(p*lanes+l, c, column)
+				}
+				w.e.lookup(factor, f.block(w.context, block), w.index)
+				if f.short {
+					w.addShort(totals[p], factor, block)
+					clear(factor[w.size/2:])
+				}
+				switch {
+				case first:
+					copy(z, factor)
+				case f.short:
+					w.mulShort(z, factor)
+				default:
+					w.mul(z, z, factor)
+				}
 			}
-			if block == 0 && place == c.depth-1 {
-				w.e.lookup(z, f.block(w.context, block), w.index)
-				continue
-			}
-			w.e.lookup(factor, f.block(w.context, block), w.index)
-			w.mul(z, z, factor)
 		}
+	}
+	for p, z := range zs[:packs] {
+		if f.short {
+			w.mulTotal(z, totals[p], factor)
+		}
+		w.store(out[p*w.size:min(len(out), (p+1)*w.size)], z)
 	}
 }
 
-// column returns the digit formed by the bits of lane l's exponent in one column, or 0 if there is
-// no such column.
+// column returns the digit formed by the bits of exponent l in one column.
 func (x *secrets) column(l int, c comb, column int) uint64 {
 	var digit uint64
-	if column >= c.columns {
-		return 0
-	}
 	value := x.value[l*x.words:][:x.words]
 	for row := range c.rows {
 		if bit := row*c.columns + column; bit < x.bits {

@@ -24,7 +24,8 @@ func allFour(bases []*big.Int) bool {
 
 // expFour computes out[i] = 4^exp mod mod for all members. Neither branches nor addresses depend on
 // the exponents.
-func (c *class) expFour(e *engine, out []*big.Int, element element) {
+func (c *class) expFour(out []*big.Int, element element) {
+	e := c.e
 	window := bits.Len(uint(e.digitBits/2)) - 1
 	digits := ceilDiv(c.expBits, window)
 	one := big.NewInt(1)
@@ -35,7 +36,7 @@ func (c *class) expFour(e *engine, out []*big.Int, element element) {
 		_, exp, mod = element(i)
 		return start, exp, mod
 	}
-	c.each(e, out, started, 0, window*(digits+1), func(w *worker, z []uint64, x *secrets) {
+	c.each(out, started, 0, window*(digits+1), func(w *worker, z []uint64, x *secrets) {
 		x.add(offsets)
 		for k := digits; k >= 0; k-- {
 			if k < digits {

@@ -30,7 +30,12 @@ func (v *Vector) NonUnit() int {
 	return index
 }
 
-func (v *Vector) productIsUnit() bool { return coprime(v.Product(), v.ring.m) }
+func (v *Vector) productIsUnit() bool {
+	if root := v.ring.root; root != nil { // it has the same prime factors
+		v = v.productOfBlocks(root)
+	}
+	return coprime(v.Product(), v.ring.m)
+}
 
 // coprime reports whether gcd(x, m) = 1, for x >= 0 and m > 0.
 func coprime(x, m *big.Int) bool {

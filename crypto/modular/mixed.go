@@ -34,7 +34,7 @@ func expBatch(e *engine, bases, exps, mods []*big.Int) []*big.Int {
 		if four && c.expBits > 0 {
 			exp = c.expFour
 		}
-		exp(e, out, func(i int) (base, exp, mod *big.Int) { return bases[i], pick(exps, i), pick(mods, i) })
+		exp(out, func(i int) (base, exp, mod *big.Int) { return bases[i], pick(exps, i), pick(mods, i) })
 	}
 	return out
 }
@@ -42,6 +42,7 @@ func expBatch(e *engine, bases, exps, mods []*big.Int) []*big.Int {
 // class is a set of elements of a batch whose moduli have the same number of digits, so that they
 // can share a pack.
 type class struct {
+	e       *engine
 	digits  int
 	modBits int   // bits of the longest modulus
 	expBits int   // bits of the longest exponent
@@ -51,16 +52,15 @@ type class struct {
 // classify divides the elements 0..n-1 of a batch into classes, in descending order of digits.
 func classify(e *engine, n int, exps, mods []*big.Int) []*class {
 	var classes []*class
-	byDigits := make(map[int]*class)
 	for i := range n {
 		bitLen := pick(mods, i).BitLen()
+		e := e.suited(bitLen)
 		digits := e.digits(bitLen)
-		c, known := byDigits[digits]
-		if !known {
-			c = &class{digits: digits}
-			byDigits[digits] = c
-			classes = append(classes, c)
+		k := slices.IndexFunc(classes, func(c *class) bool { return c.e == e && c.digits == digits })
+		if k < 0 {
+			k, classes = len(classes), append(classes, &class{e: e, digits: digits})
 		}
+		c := classes[k]
 		c.members = append(c.members, i)
 		c.modBits = max(c.modBits, bitLen)
 		c.expBits = max(c.expBits, pick(exps, i).BitLen())
@@ -73,15 +73,15 @@ func classify(e *engine, n int, exps, mods []*big.Int) []*class {
 type element func(i int) (base, exp, mod *big.Int)
 
 // exp computes out[i] for all members.
-func (c *class) exp(e *engine, out []*big.Int, element element) {
+func (c *class) exp(out []*big.Int, element element) {
 	if c.expBits == 0 {
 		for _, i := range c.members {
 			out[i] = big.NewInt(1)
 		}
 		return
 	}
-	window := fixedWindow(e, c.expBits, c.digits)
-	c.each(e, out, element, secretPacks(window), c.expBits, func(w *worker, z []uint64, x *secrets) {
+	window := fixedWindow(c.e, c.expBits, c.digits)
+	c.each(out, element, secretPacks(window), c.expBits, func(w *worker, z []uint64, x *secrets) {
 		w.setOne(w.ops.t)
 		w.expSecret(z, x, window)
 	})
@@ -90,8 +90,8 @@ func (c *class) exp(e *engine, out []*big.Int, element element) {
 // each calls power for all members, a pack at a time. It must raise each lane of z, which is in
 // Montgomery form, to its exponent in x, for which there are expBits bits. It can take the given
 // number of packs.
-func (c *class) each(e *engine, out []*big.Int, element element, packs, expBits int,
-	power func(w *worker, z []uint64, x *secrets)) {
+func (c *class) each(out []*big.Int, element element, packs, expBits int, power func(w *worker, z []uint64, x *secrets)) {
+	e := c.e
 	spread(ceilDiv(len(c.members), e.lanes), heavy, func(chunks iter.Seq2[int, int]) {
 		w := newContext(e, c.modBits).newWorker()
 		w.reserve(1 + packs)

@@ -17,16 +17,19 @@ import "math/big"
 // R is at least 16·N, and a and b stay below 2N. Since a is an integer and not a residue, whoever
 // subtracts N from it must add 1 to b.
 
+// spareBits is the length of R beyond that of N.
+const spareBits = 4
+
 // ofPairs returns an engine for residues that are pairs.
 func (e *engine) ofPairs() *engine {
 	p, s := *e, e.steps
 	p.pairs = true
 	p.selectCost = 1.6 * e.selectCost // because products are faster
-	p.digits = func(bits int) int { return 2 * e.digits(ceilDiv(bits, 2)+4) }
-	p.scratch = func(digits int) int { return 2 * e.scratch(digits/2) }
+	p.digits = func(bits int) int { return 2 * e.digits(ceilDiv(bits, 2)+spareBits) }
+	p.scratch = func(digits int) int { return (2*s.columns + 4) * digits / 2 * e.lanes }
 	p.mul = func(z, x, y []uint64, o *operands) {
 		n := len(z) / 2
-		t, sum, work := o.t[:2*n], o.t[2*n:4*n], o.t[4*n:]
+		t, sum, work := s.memory(o)
 		s.product(sum, x[:n], y[n:], work)
 		s.add(sum, x[n:], y[:n], work)
 		s.product(t, x[:n], y[:n], work)
@@ -34,7 +37,7 @@ func (e *engine) ofPairs() *engine {
 	}
 	p.sqr = func(z, x []uint64, o *operands) {
 		n := len(z) / 2
-		t, sum, work := o.t[:2*n], o.t[2*n:4*n], o.t[4*n:]
+		t, sum, work := s.memory(o)
 		s.product(sum, x[:n], x[n:], work)
 		s.square(t, x[:n], work)
 		s.reducePair(z, t, sum, 1, o)
@@ -43,8 +46,14 @@ func (e *engine) ofPairs() *engine {
 	return &p
 }
 
+// memory divides the working memory for pairs into the columns of two numbers and the rest.
+func (s *steps) memory(o *operands) (t, sum, work []uint64) {
+	size := s.columns * len(o.m)
+	return o.t[:size], o.t[size : 2*size], o.t[2*size:]
+}
+
 // reducePair sets z to (t + sum·2^shift·N)/R.
-func (s steps) reducePair(z, t, sum []uint64, shift uint64, o *operands) {
+func (s *steps) reducePair(z, t, sum []uint64, shift uint64, o *operands) {
 	n := len(z) / 2
 	s.reduce(z[:n], t, o)
 	s.subtract(sum, t[:n], o.offset, shift)
@@ -53,8 +62,8 @@ func (s steps) reducePair(z, t, sum []uint64, shift uint64, o *operands) {
 
 // split converts numbers below N², one in each lane, to pairs (a, b) with a + b·N ≡ x/R.
 func (w *worker) split(z []uint64) {
-	t, sum := w.ops.t[:len(z)], w.ops.t[len(z):2*len(z)]
-	copy(t, z)
+	t, sum, _ := w.e.steps.memory(&w.ops)
+	w.e.steps.load(t, z)
 	clear(sum)
 	w.e.steps.reducePair(z, t, sum, 0, &w.ops)
 }
@@ -62,22 +71,25 @@ func (w *worker) split(z []uint64) {
 // join converts pairs from Montgomery form to numbers below N². The reductions give at most N and
 // N+2, so a single subtraction is enough.
 func (w *worker) join(z []uint64) {
-	s, n := w.e.steps, len(z)/2
-	t, sum, work := w.ops.t[:2*n], w.ops.t[2*n:4*n], w.ops.t[4*n:]
-	clear(w.ops.t[:4*n])
-	copy(t, z[:n])
-	copy(sum, z[n:])
+	s, n := &w.e.steps, len(z)/2
+	t, sum, work := s.memory(&w.ops)
+	// load sets columns to x + above·R.
+	load := func(t, x, above []uint64) {
+		copy(work, x)
+		clear(work[n : 2*n])
+		copy(work[n:], above)
+		s.load(t, work[:2*n])
+	}
+	load(t, z[:n], nil)
 	s.reduce(z[:n], t, &w.ops)
 	over := w.subtractModulus(z[:n])
-	copy(sum[n:], over[:w.e.lanes]) // this is R, and 1 after the reduction
+	load(sum, z[n:], over[:w.e.lanes]) // R is 1 after the reduction
 	s.subtract(sum, t[:n], w.ops.offset, 0)
 	s.reduce(z[n:], sum, &w.ops)
 	w.subtractModulus(z[n:])
-	clear(t)
-	copy(t, z[:n])
+	load(t, z[:n], nil)
 	s.add(t, z[n:], w.m, work)
-	s.carry(t)
-	copy(z, t)
+	s.carry(z, t)
 }
 
 // rootOf returns the root of a square, or nil.
@@ -89,7 +101,7 @@ func rootOf(m *big.Int) *big.Int {
 	return root
 }
 
-// pairContext returns a context for the ring modulo the square of root. Only lane 0 is set.
+// pairContext returns a context for the ring modulo the square of root.
 func pairContext(e *engine, root *big.Int) *context {
 	square := new(big.Int).Mul(root, root)
 	c := newContext(e.ofPairs(), square.BitLen())
@@ -110,5 +122,6 @@ func pairContext(e *engine, root *big.Int) *context {
 	}
 	set(c.one, 1)
 	set(c.toForm, 3)
+	c.fillLanes()
 	return c
 }

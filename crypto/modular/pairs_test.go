@@ -9,7 +9,9 @@ import (
 // roots of all lengths, with operands that are extreme in either part of the pair.
 func TestSquares(t *testing.T) {
 	s := newSource(30)
-	for _, bits := range []int{2, 3, 4, 31, 32, 33, 60, 61, 64, 65, 128, 516, 517, 518, 519, 520, 521, 1024, 2048, 3072, 4096} {
+	for _, bits := range []int{
+		2, 3, 4, 31, 32, 33, 50, 51, 60, 61, 64, 65, 128, 516, 517, 518, 519, 520, 521, 1024, 2048, 2290, 2291, 3072, 4096,
+	} {
 		for _, root := range s.extreme(bits) {
 			m := new(big.Int).Mul(root, root)
 			last := new(big.Int).Sub(root, big.NewInt(1))
@@ -32,7 +34,7 @@ func TestSquares(t *testing.T) {
 func TestPartsOfPairs(t *testing.T) {
 	s := newSource(31)
 	eachPath(t, func(t *testing.T, e *engine) {
-		for _, bits := range []int{2, 3, 59, 60, 61, 62, 63, 64, 514, 515, 516, 517, 518, 2048, 4096} {
+		for _, bits := range []int{2, 3, 50, 51, 59, 60, 61, 62, 63, 64, 514, 515, 516, 517, 518, 2048, 2290, 2291, 4096} {
 			for _, root := range s.extreme(bits) {
 				w := newRing(new(big.Int).Mul(root, root), e).context.worker(2)
 				x, z := w.take(1), w.take(1)
@@ -45,6 +47,10 @@ func TestPartsOfPairs(t *testing.T) {
 				for name, multiply := range map[string]func(){
 					"product": func() { w.mul(z, x, x) },
 					"square":  func() { w.e.sqr(z, x, &w.ops) },
+					"short": func() {
+						copy(z, x)
+						w.mulShort(z, x)
+					},
 				} {
 					multiply()
 					for _, part := range [][]uint64{z[:w.size/2], z[w.size/2:]} {

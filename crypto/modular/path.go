@@ -11,15 +11,15 @@ import (
 )
 
 // Path returns the implementation that this program uses: "ifma" (eight residues at once,
-// AVX512-IFMA), "adx" (one residue at a time, MULX, ADCX and ADOX) or "portable" (one residue at a
-// time, in Go). By default it is the first of these that the build and the machine support. It is
-// determined once, when the package is first used. Builds for other processors than amd64, or with
-// the tag purego, support only "portable".
+// AVX512-IFMA), "avx2" (four residues at once), "adx" (one residue at a time, MULX, ADCX and ADOX)
+// or "portable" (one residue at a time, in Go). By default it is the first of these that the build
+// and the machine support. It is determined once, when the package is first used. Builds for other
+// processors than amd64, or with the tag purego, support only "portable".
 //
-// The environment variable RISKPROP_MODULAR selects another path: ifma, adx, portable, or auto for
-// the default. If it has another value, or names a path that this build or machine does not
-// support, Path panics, and so does every function that needs the path. The path affects running
-// times but not results.
+// The environment variable RISKPROP_MODULAR selects another path: ifma, avx2, adx, portable, or
+// auto for the default. If it has another value, or names a path that this build or machine does
+// not support, Path panics, and so does every function that needs the path. The path affects
+// running times but not results.
 func Path() string { return selected().name }
 
 // CheckPath returns the error with which Path would panic, so that a program can report it when it
@@ -47,10 +47,14 @@ func supported() []*engine {
 	if ifma.Available() {
 		list = append(list, ifmaEngine())
 	}
+	scalars := []*engine{scalarEngine("portable", scalar.Portable())}
 	if adx := scalar.ADX(); adx != nil {
-		list = append(list, scalarEngine("adx", adx))
+		scalars = slices.Insert(scalars, 0, scalarEngine("adx", adx))
 	}
-	return append(list, scalarEngine("portable", scalar.Portable()))
+	if e := avx2Engine(scalars[0]); e != nil {
+		list = append(list, e)
+	}
+	return append(list, scalars...)
 }
 
 // choose returns the engine for a value of the environment variable.
@@ -61,9 +65,9 @@ func choose(value string, supported []*engine) (*engine, error) {
 	if i := slices.IndexFunc(supported, func(e *engine) bool { return e.name == value }); i >= 0 {
 		return supported[i], nil
 	}
-	if value == "ifma" || value == "adx" {
+	if value == "ifma" || value == "avx2" || value == "adx" {
 		return nil, fmt.Errorf("modular: %s=%s: this build or machine lacks the instructions; unset it",
 			choice.Variable, value)
 	}
-	return nil, fmt.Errorf("modular: %s=%q: want auto, ifma, adx or portable", choice.Variable, value)
+	return nil, fmt.Errorf("modular: %s=%q: want auto, ifma, avx2, adx or portable", choice.Variable, value)
 }

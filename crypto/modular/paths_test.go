@@ -20,7 +20,10 @@ func boundaries() []int {
 	for bits := 520; bits < MaxBits; bits += 520 {
 		sizes = append(sizes, bits-2, bits-1)
 	}
-	return append(sizes, MaxBits-1, MaxBits)
+	for _, digits := range []int{1, 2, 3, 4, 41, 123} { // of the path avx2
+		sizes = append(sizes, 56*digits-2, 56*digits-1)
+	}
+	return append(sizes, 56*123, 56*123+1, MaxBits-1, MaxBits)
 }
 
 // extreme returns three moduli of the given bit length: a random one, one with all bits set, and
@@ -126,9 +129,12 @@ func TestPathsInUse(t *testing.T) {
 	if e, err := choose(choice.Value(), supported()); err != nil || Path() != e.name || CheckPath() != nil {
 		t.Errorf("path %s, %v; want %v, %v", Path(), CheckPath(), e, err)
 	}
-	for _, bits := range []int{2, 63, 64, 256, MaxBits} {
-		if got := NewRing(newSource(15).modulus(bits)).context.e.name; got != Path() {
-			t.Errorf("a ring for %d bits uses path %s, want %s", bits, got, Path())
+	for _, bits := range []int{2, 63, 64, 256, MaxBits / 2} {
+		n := newSource(15).modulus(bits)
+		for _, m := range []*big.Int{n, new(big.Int).Mul(n, n)} {
+			if got := NewRing(m).context.e.name; got != Path() {
+				t.Errorf("a ring for %d bits uses path %s, want %s", m.BitLen(), got, Path())
+			}
 		}
 	}
 }
@@ -141,6 +147,9 @@ func TestChoiceOfPath(t *testing.T) {
 	}{
 		{"", "ifma adx portable", "ifma"},
 		{"auto", "ifma portable", "ifma"},
+		{"auto", "avx2 adx portable", "avx2"},
+		{"avx2", "ifma avx2 adx portable", "avx2"},
+		{"avx2", "adx portable", "lacks the instructions"},
 		{"auto", "adx portable", "adx"},
 		{"", "portable", "portable"},
 		{"portable", "ifma adx portable", "portable"},
@@ -148,8 +157,8 @@ func TestChoiceOfPath(t *testing.T) {
 		{"ifma", "ifma adx portable", "ifma"},
 		{"adx", "ifma portable", "lacks the instructions"},
 		{"ifma", "adx portable", "lacks the instructions"},
-		{"fast", "ifma adx portable", `RISKPROP_MODULAR="fast": want auto, ifma, adx or portable`},
-		{"big", "ifma adx portable", `RISKPROP_MODULAR="big": want auto, ifma, adx or portable`},
+		{"fast", "ifma adx portable", `RISKPROP_MODULAR="fast": want auto, ifma, avx2, adx or portable`},
+		{"big", "ifma adx portable", `RISKPROP_MODULAR="big": want auto, ifma, avx2, adx or portable`},
 		{"ADX", "ifma adx portable", "want auto"},
 	} {
 		var engines []*engine

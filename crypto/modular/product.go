@@ -24,7 +24,7 @@ func (v *Vector) Mul(u *Vector) *Vector {
 // constant-time.
 func (v *Vector) Product() *big.Int {
 	for v.n > 1 {
-		v = v.productOfBlocks()
+		v = v.productOfBlocks(v.ring)
 	}
 	if v.n == 0 {
 		return big.NewInt(1)
@@ -32,35 +32,28 @@ func (v *Vector) Product() *big.Int {
 	return v.At(0)
 }
 
-// productOfBlocks multiplies runs of productBlock packs.
-func (v *Vector) productOfBlocks() *Vector {
-	c := v.ring.context
+// productOfBlocks multiplies runs of productBlock packs, in the vector's ring or that of its root.
+func (v *Vector) productOfBlocks(r *Ring) *Vector {
+	c := r.context
 	run := productBlock * c.e.lanes
-	out := v.ring.empty(ceilDiv(v.n, run))
+	out := r.empty(ceilDiv(v.n, run))
 	c.each(out.n, heavy, 3, func(w *worker, b int) {
-		w.product(out.residue(b), v.residues(b*run, min(v.n, (b+1)*run)))
+		z, x := w.take(1), w.take(1)
+		for at := b * run; at < min(v.n, (b+1)*run); at += c.e.lanes {
+			for l := range c.e.lanes {
+				w.from[l] = c.oneResidue
+				if at+l < v.n {
+					w.from[l] = v.residue(at + l)[:c.digits]
+				}
+			}
+			if at == b*run {
+				w.gather(z)
+			} else {
+				w.mul(z, z, w.gathered(x))
+			}
+		}
+		w.multiplyLanes(z)
+		w.store(out.residue(b), z)
 	})
 	return out
-}
-
-// product sets out to the product of one or more residues.
-func (w *worker) product(out, residues []uint64) {
-	p, x := w.take(1), w.take(1)
-	copy(p, w.one)
-	whole := w.size // words in a full pack of residues
-	first := len(residues) % whole
-	w.partial(p, residues[:first])
-	for residues = residues[first:]; len(residues) > 0; residues = residues[whole:] {
-		w.load(x, residues[:whole])
-		w.mul(p, p, x)
-	}
-	w.multiplyLanes(p)
-	w.store(out, p)
-}
-
-// partial sets the first lanes of z to the given residues.
-func (w *worker) partial(z, residues []uint64) {
-	for i, x := range residues {
-		z[i%w.digits*w.e.lanes+i/w.digits] = x
-	}
 }

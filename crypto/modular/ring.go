@@ -14,6 +14,7 @@ type Ring struct {
 	words   []uint64 // m as 64-bit words, least significant first
 	width   int
 	context *context
+	root    *Ring // if m is a square: modulo its root, with the first halves of pairs as residues
 }
 
 // NewRing returns the ring of integers modulo m. It panics if m is even, below 3 or longer than
@@ -23,7 +24,17 @@ func NewRing(m *big.Int) *Ring { return newRing(m, selected()) }
 // newRing returns the ring for an engine.
 func newRing(m *big.Int, e *engine) *Ring {
 	require(validModulus(m), "modulus must be odd, at least 3 and at most %d bits long", MaxBits)
-	c := ringContext(e, m)
+	root := rootOf(m)
+	if root == nil {
+		return ringOf(m, ringContext(e.suited(m.BitLen()), m, m.BitLen()))
+	}
+	e = e.suited(root.BitLen())
+	r := ringOf(m, pairContext(e, root))
+	r.root = ringOf(root, ringContext(e, root, root.BitLen()+spareBits))
+	return r
+}
+
+func ringOf(m *big.Int, c *context) *Ring {
 	return &Ring{
 		m: new(big.Int).Set(m), words: wordsOf(make([]uint64, c.words), m), width: (m.BitLen() + 7) / 8, context: c,
 	}

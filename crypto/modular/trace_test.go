@@ -68,6 +68,10 @@ func traced(e *engine) (*engine, *trace) {
 		add(0, "reduce %d", len(z))
 		steps.reduce(z, t, o)
 	}
+	copied.steps.subtract = func(t, q, offset []uint64, shift uint64) {
+		add(0, "subtract %d %d", len(q), shift)
+		steps.subtract(t, q, offset, shift)
+	}
 	return &copied, log
 }
 
@@ -82,7 +86,8 @@ func (t *trace) run(compute func()) []string {
 func TestSecretExponentsDoNotShowInTheCalls(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // makes the order of calls deterministic
 	s := newSource(17)
-	m, base := s.modulus(512), s.number(512)
+	m := s.modulus(512)
+	base := new(big.Int).Sub(m, big.NewInt(2))
 	const bits = 200
 	secret := []*big.Int{
 		new(big.Int), big.NewInt(1), oddAbove(1, bits-1),
@@ -93,6 +98,9 @@ func TestSecretExponentsDoNotShowInTheCalls(t *testing.T) {
 		e, log := traced(plain)
 		r := newRing([]*big.Int{m, squared}[i/len(engines())], e)
 		v, f := r.Vector(s.numbers(3, 512)), r.FixedBase(base, bits)
+		if f.short != (r.root != nil) {
+			t.Fatalf("%s: the base must be a unit, so that short entries are tested", e.name)
+		}
 		bound := oddAbove(1, bits-1) // an exponent of full length fixes the public bound
 		for name, compute := range map[string]func(x *big.Int){
 			"ExpSecret": func(x *big.Int) { v.ExpSecret(x, bits).Append(nil) },
@@ -191,7 +199,7 @@ func TestProductsOfFixedBase(t *testing.T) {
 		f := newRing(s.modulus(1024), e).FixedBase(s.number(1024), 512)
 		for _, n := range []int{1, 8, 9} {
 			log.run(func() { f.Exp(s.numbers(n, 512)) })
-			each := f.shape.blocks*f.shape.depth + f.shape.depth - 2
+			each := f.shape.columns + f.shape.depth - 2
 			if want := ceilDiv(n, e.lanes) * each; log.products != want {
 				t.Errorf("%s: %d exponentiations take %d products, want %d", e.name, n, log.products, want)
 			}

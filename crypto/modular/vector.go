@@ -10,6 +10,7 @@ import (
 // modulus, rounded up to a multiple of 64; if the modulus is a square, there are two more words. On
 // the path ifma the number of bits is rounded up to a multiple of 520, or of 1,040 for a square,
 // and stored as 52-bit digits in 64-bit words. That takes 640 bytes for a modulus of 4,096 bits.
+// The path avx2 stores 56-bit digits, which takes 592 bytes.
 type Vector struct {
 	ring  *Ring
 	n     int

@@ -24,7 +24,7 @@ type worker struct {
 	to     [maxLanes][]uint64
 	index  []uint64 // one word for each lane
 	value  []uint64 // one residue that is not in Montgomery form
-	secret *secrets // an exponent for each lane
+	secret *secrets
 }
 
 func (c *context) newWorker() *worker {
@@ -59,10 +59,10 @@ func (w *worker) take(packs int) []uint64 {
 	return w.memory[from:w.taken:w.taken]
 }
 
-// secrets returns memory for an exponent in each lane.
+// secrets returns memory for the exponents of a fixed base.
 func (w *worker) secrets(bits int) *secrets {
 	if w.secret == nil || w.secret.bits != bits {
-		w.secret = newSecrets(w.e.lanes, bits)
+		w.secret = newSecrets(maxCombPacks*w.e.lanes, bits)
 	}
 	return w.secret
 }

@@ -11,7 +11,7 @@ go build -o "$fresh/asm" .
 # Compares everything except the first line, which names the generator.
 same() { diff -u --label "committed $1" --label "generated" <(tail -n +2 "$1") <(tail -n +2 "$2"); }
 
-for kernel in ifma adx; do
+for kernel in ifma avx2 adx; do
 	"$fresh/asm" -kernel "$kernel" -out "$fresh/${kernel}_amd64.s" -stubs "$fresh/${kernel}_amd64.go"
 	for file in "${kernel}_amd64.s" "${kernel}_amd64.go"; do
 		same ../*/"$file" "$fresh/$file" # the file is in one of the packages

@@ -2,6 +2,7 @@
 // next to it. Run it in this directory:
 //
 //	go run . -kernel ifma -out ../ifma/ifma_amd64.s -stubs ../ifma/ifma_amd64.go
+//	go run . -kernel avx2 -out ../avx2/avx2_amd64.s -stubs ../avx2/avx2_amd64.go
 //	go run . -kernel adx -out ../scalar/adx_amd64.s -stubs ../scalar/adx_amd64.go
 //
 // The generator is a separate module, so that the library does not depend on the tools that it
@@ -18,7 +19,7 @@ import (
 )
 
 func main() {
-	kernel := flag.String("kernel", "", "the `kernel` to write: ifma or adx")
+	kernel := flag.String("kernel", "", "the `kernel` to write: ifma, avx2 or adx")
 	flag.Parse() // -out and -stubs, the output files, are flags of avo
 	files := []string{flag.Lookup("out").Value.String(), flag.Lookup("stubs").Value.String()}
 	if err := generate(*kernel, files); err != nil {
@@ -39,11 +40,14 @@ func generate(kernel string, files []string) error {
 	case "ifma":
 		pkg = "ifma"
 		ifmaKernels()
+	case "avx2":
+		pkg = "avx2"
+		avx2Kernels()
 	case "adx":
 		pkg = "scalar"
 		adxKernels()
 	default:
-		return fmt.Errorf("-kernel %q: want ifma or adx", kernel)
+		return fmt.Errorf("-kernel %q: want ifma, avx2 or adx", kernel)
 	}
 	build.ConstraintExpr("amd64,!purego")
 	if err := flag.Set("pkg", pkg); err != nil {

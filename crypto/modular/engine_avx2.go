@@ -1,0 +1,47 @@
+//go:build amd64 && !purego
+
+package modular
+
+import (
+	"math/bits"
+
+	"riskprop/crypto/modular/internal/avx2"
+)
+
+// avx2Engine multiplies four residues at once, and is nil if the machine lacks the instructions.
+// Values are below 2m. Moduli that are too long for its columns go to the fallback.
+func avx2Engine(fallback *engine) *engine {
+	if !avx2.Available() {
+		return nil
+	}
+	type lanes = *[avx2.Lanes]uint64
+	// The working memory starts with columns, and the kernels use its last two packs.
+	columns := func(o *operands) []uint64 { return o.t[:4*len(o.m)] }
+	work := func(o *operands) []uint64 { return o.t[len(o.t)-2*len(o.m):] }
+	reduce := func(z, t []uint64, o *operands) { avx2.Reduce(z, t, o.m, lanes(o.k0), work(o)) }
+	return &engine{
+		name: "avx2", lanes: avx2.Lanes, digitBits: avx2.DigitBits, selectCost: 0.15, tableSize: 1 << 21,
+		fallback: fallback, maxBits: (avx2.MaxDigits - 1) * avx2.DigitBits,
+		digits:  avx2.Digits,
+		scratch: func(digits int) int { return 6 * digits * avx2.Lanes },
+		mul: func(z, x, y []uint64, o *operands) {
+			avx2.Product(columns(o), x, y, work(o))
+			reduce(z, columns(o), o)
+		},
+		sqr: func(z, x []uint64, o *operands) {
+			avx2.Square(columns(o), x, work(o))
+			reduce(z, columns(o), o)
+		},
+		choose:     func(z, table, index []uint64) { avx2.Select(z, table, lanes(index)) },
+		lookup:     func(z, table, index []uint64) { avx2.Lookup(z, table, lanes(index)) },
+		lookupRows: bits.Len(avx2.LookupEntries) - 1,
+		arrange:    func(table, entries []uint64, _ int) { avx2.Arrange(table, entries) },
+		shift: func(z, by []uint64, o *operands) {
+			avx2.Scale(z, lanes(powersOfTwo(by)), o.m, lanes(o.k0), columns(o), work(o))
+		},
+		steps: steps{
+			columns: 4, product: avx2.Product, add: avx2.AddProduct, square: avx2.Square, reduce: reduce,
+			subtract: avx2.SubtractQuotient, load: avx2.Load, carry: avx2.Carry,
+		},
+	}
+}

@@ -1,0 +1,223 @@
+//go:build amd64 && !purego
+
+package avx2
+
+import (
+	"math/big"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/crypto/modular/internal/kerneltest"
+)
+
+const digitMask = 1<<DigitBits - 1
+
+// bench hands out guarded memory, and checks the guards at the end of a test.
+type bench struct {
+	*testing.T
+	random *rand.Rand
+}
+
+func newBench(t *testing.T) bench {
+	if !Available() {
+		t.Skip("this machine has no AVX2")
+	}
+	return bench{t, rand.New(rand.NewPCG(1, 2))}
+}
+
+func (b bench) dirty(digits int) []uint64 {
+	g := kerneltest.Dirty(digits * Lanes)
+	b.Cleanup(func() {
+		if !g.Intact() {
+			b.Errorf("a kernel wrote outside an operand of %d digits", digits)
+		}
+	})
+	return g.Words
+}
+
+// pack returns numbers that are a few bits shorter than their digits. All bits are set in lane 0,
+// which fills the columns as far as possible.
+func (b bench) pack(digits, spare int) []uint64 {
+	z := b.dirty(digits)
+	for i := range z {
+		if z[i] = digitMask; i%Lanes > 0 {
+			z[i] &= b.random.Uint64()
+		}
+		if i >= len(z)-Lanes {
+			z[i] >>= spare
+		}
+	}
+	return z
+}
+
+// modulus returns odd numbers just below R/2^spare, and their k0.
+func (b bench) modulus(digits, spare int) (m []uint64, k0 *[Lanes]uint64) {
+	m, k0 = b.pack(digits, spare), new([Lanes]uint64)
+	for l := range Lanes {
+		m[l] |= 1
+		m[len(m)-Lanes+l] |= 1 << (DigitBits - 1 - spare)
+		k0[l] = -new(big.Int).ModInverse(lane(m, l), power(1)).Uint64() & digitMask
+	}
+	return m, k0
+}
+
+func power(digits int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(digits*DigitBits)) }
+
+func lane(pack []uint64, l int) *big.Int {
+	x := new(big.Int)
+	for i := len(pack) - Lanes + l; i >= 0; i -= Lanes {
+		x.Lsh(x, DigitBits).Add(x, new(big.Int).SetUint64(pack[i]))
+	}
+	return x
+}
+
+func times(x, y []uint64, l int) *big.Int { return new(big.Int).Mul(lane(x, l), lane(y, l)) }
+
+// reduced checks that t + q·m = z·R, where R has as many digits as q, and that z is below 2m.
+func (b bench) reduced(what string, z, q, m []uint64, t func(l int) *big.Int) {
+	b.Helper()
+	for l := range Lanes {
+		left, right := t(l), new(big.Int).Mul(lane(z, l), power(len(q)/Lanes))
+		if left.Add(left, times(q, m, l)).Cmp(right) != 0 || lane(z, l).Cmp(new(big.Int).Lsh(lane(m, l), 1)) >= 0 ||
+			slices.Max(z) > digitMask || slices.Max(q) > digitMask {
+			b.Errorf("%s with %d digits, lane %d: got %x", what, len(z)/Lanes, l, lane(z, l))
+		}
+	}
+}
+
+func TestProductsOfEveryLength(t *testing.T) {
+	b := newBench(t)
+	for n := 1; n <= MaxDigits; n++ {
+		m, k0 := b.modulus(n, 2)
+		x, y, z, columns, work := b.pack(n, 2), b.pack(n, 2), b.dirty(n), b.dirty(4*n), b.dirty(2*n)
+		q := columns[:len(z)]
+		Product(columns, x, y, work)
+		Reduce(z, columns, m, k0, work)
+		b.reduced("product", z, q, m, func(l int) *big.Int { return times(x, y, l) })
+
+		Square(columns, x, work)
+		Reduce(z, columns, m, k0, work)
+		b.reduced("square", z, q, m, func(l int) *big.Int { return times(x, x, l) })
+
+		digit := b.pack(1, 1)
+		copy(z, x)
+		Scale(z, (*[Lanes]uint64)(digit), m, k0, columns, work)
+		b.reduced("scale", z, q[:Lanes], m, func(l int) *big.Int { return times(x, digit, l) })
+	}
+}
+
+// The columns must have room for the sum in a product of pairs, even with the largest quotient.
+func TestSumsOfEveryLength(t *testing.T) {
+	b := newBench(t)
+	for n := 1; n <= MaxDigits; n++ {
+		m, k0 := b.modulus(n, 2)
+		x, y, q, offset := b.pack(n, 2), b.pack(n, 2), b.pack(n, 0), b.pack(n, 2)
+		z, columns, work := b.dirty(n), b.dirty(4*n), b.dirty(2*n)
+		for i := range q {
+			q[i] ^= digitMask
+		}
+		sum := func(l int) *big.Int {
+			s := times(x, y, l)
+			s.Lsh(s, 1).Add(s, lane(offset, l)).Add(s, power(n)).Sub(s, lane(q, l))
+			return s.Sub(s, big.NewInt(1))
+		}
+		for shift := range uint64(2) {
+			if Product(columns, x, y, work); shift == 0 {
+				AddProduct(columns, y, x, work)
+			}
+			SubtractQuotient(columns, q, offset, shift)
+			digits := b.dirty(2 * n)
+			Carry(digits, columns)
+			Reduce(z, columns, m, k0, work)
+			b.reduced("sum", z, columns[:len(z)], m, sum)
+			Load(columns, digits)
+			Reduce(z, columns, m, k0, work)
+			b.reduced("carried sum", z, columns[:len(z)], m, sum)
+		}
+	}
+}
+
+// A reduction fills the columns most if all bits of the quotient are set. Lane 0 is made that way.
+func TestFullestColumns(t *testing.T) {
+	b := newBench(t)
+	for n := 1; n <= MaxDigits; n++ {
+		m, k0 := b.modulus(n, 2)
+		x, z, rest, columns, work := b.pack(n, 2), b.dirty(n), b.dirty(n), b.dirty(4*n), b.dirty(2*n)
+		twice := func(l int) *big.Int { return new(big.Int).Lsh(times(x, x, l), 1) }
+		for l := range Lanes { // the sum is m modulo R
+			r := new(big.Int).Sub(lane(m, l), twice(l))
+			for d := range n {
+				rest[d*Lanes+l] = new(big.Int).Mod(r, power(1)).Uint64()
+				r.Rsh(r, DigitBits)
+			}
+		}
+		Product(columns, x, x, work)
+		AddProduct(columns, x, x, work)
+		SubtractQuotient(columns, slices.Repeat([]uint64{digitMask}, len(x)), rest, 0)
+		Reduce(z, columns, m, k0, work)
+		if slices.Min(columns[:len(z)]) != digitMask {
+			t.Errorf("%d digits: the quotient is %x", n, columns[:len(z)])
+		}
+		b.reduced("sum", z, columns[:len(z)], m, func(l int) *big.Int { return new(big.Int).Add(twice(l), lane(rest, l)) })
+	}
+}
+
+func TestSelectionsOfEveryEntry(t *testing.T) {
+	b := newBench(t)
+	for _, n := range []int{1, 7, 8, 9, 19} {
+		packs, entries, z := b.dirty(n*LookupEntries), b.dirty(n*LookupEntries/Lanes), b.dirty(n)
+		for i := range packs {
+			packs[i], entries[i/Lanes] = b.random.Uint64(), b.random.Uint64()
+		}
+		table := b.dirty(len(entries) / Lanes)
+		Arrange(table, entries)
+		for e := range uint64(LookupEntries + 2) {
+			index := &[Lanes]uint64{e, e ^ 127, e * 37 % 131, e<<32 | 5}
+			selected, found := make([]uint64, len(z)), make([]uint64, len(z))
+			for i := range z {
+				if k := int(index[i%Lanes]); k < LookupEntries {
+					selected[i], found[i] = packs[k*len(z)+i], entries[k*n+i/Lanes]
+				}
+			}
+			if Select(z, packs, index); !slices.Equal(z, selected) {
+				t.Errorf("Select of %v with %d digits: got %x, want %x", index, n, z, selected)
+			}
+			if Lookup(z, table, index); !slices.Equal(z, found) {
+				t.Errorf("Lookup of %v with %d digits: got %x, want %x", index, n, z, found)
+			}
+		}
+	}
+}
+
+// Values from memory must stay in vector registers. Then they reach no flag and no address.
+func TestValuesStayInVectorRegisters(t *testing.T) {
+	const (
+		general = `(?:[ABCD]X|[SD]I|R\d+)`
+		vector  = `V(?:MOVDQU|PADDQ|PAND|POR|PXOR|PMULUDQ|PS[LR]LQ|PCMPEQQ|PERMD|PERMILPS|PBROADCASTQ|PMOVZXBD|MOVQ)`
+	)
+	harmless := regexp.MustCompile(`^(?:` + strings.Join([]string{
+		`|//.*|#include .*|TEXT .*|\w+:|RET|VZEROUPPER|J\w+ +\w+`,
+		vector + ` .*, [XY]\d+`,
+		`VMOVDQU +Y\d+, \d*\(` + general + `\)`,
+		`(?:MOVQ|ADDQ|SUBQ|ANDQ|CMPQ) +(?:` + general + `|\$[-\w]+|\w+\+\d+\(FP\)), ` + general,
+		`LEAQ .*`,
+	}, "|") + `)$`)
+	for _, leak := range []string{"VMOVQ X1, AX", "MOVQ (SI), AX", "CMPQ AX, (SI)", "VPTEST Y1, Y2", "VPGATHERQQ Y0, (SI)(Y1*8), Y2"} {
+		if harmless.MatchString(leak) {
+			t.Errorf("%s counts as harmless", leak)
+		}
+	}
+	text, err := os.ReadFile("avx2_amd64.s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if !harmless.MatchString(strings.TrimSpace(line)) {
+			t.Errorf("this could leak a value: %s", line)
+		}
+	}
+}

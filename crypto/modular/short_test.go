@@ -1,0 +1,108 @@
+package modular
+
+import (
+	"math/big"
+	"runtime"
+	"testing"
+)
+
+// wantPowers checks a fixed base modulo root² with extreme and random exponents.
+func wantPowers(t *testing.T, e *engine, root, base *big.Int, bits, count int) *FixedBase {
+	t.Helper()
+	r := newRing(new(big.Int).Mul(root, root), e)
+	f := r.FixedBase(base, bits)
+	exps := newSource(40).corners(new(big.Int).Lsh(big.NewInt(1), uint(bits)), count-1)
+	exps = append(exps, new(big.Int))
+	wantInts(t, "FixedBase", f.Exp(exps), refMap(exps, func(x *big.Int) *big.Int { return refExp(base, x, r.m) }))
+	return f
+}
+
+// unit returns a random unit modulo root².
+func (s source) unit(root *big.Int) *big.Int {
+	for {
+		if x := s.number(2*root.BitLen() + 64); coprime(x, root) {
+			return x
+		}
+	}
+}
+
+// The sum of short entries doubles with every squaring. It must fit for the shortest root that gets
+// such entries, whatever the depth.
+func TestShortEntriesAtTheirLimit(t *testing.T) {
+	eachPath(t, func(t *testing.T, e *engine) {
+		s := newSource(41)
+		for _, size := range []int{1, 1 << 15, e.tableSize} {
+			small := *e
+			small.tableSize = size
+			shortest := 0
+			for bits := 2; bits < 200 && (shortest == 0 || bits < shortest+2); bits++ {
+				for _, root := range s.extreme(bits) {
+					if wantPowers(t, &small, root, s.unit(root), 70, 3).short && shortest == 0 {
+						shortest = bits
+					}
+				}
+			}
+			if shortest <= 2 {
+				t.Errorf("tables of %d bytes: short entries from %d bits", size, shortest)
+			}
+		}
+	})
+}
+
+// With a depth of 1, hundreds of entries are added up between two squarings.
+func TestManyShortEntries(t *testing.T) {
+	eachPath(t, func(t *testing.T, e *engine) {
+		s, large := newSource(42), *e
+		large.tableSize = 1 << 23
+		root := s.extreme(50)[1]
+		if f := wantPowers(t, &large, root, s.unit(root), 2500, 4); !f.short || f.shape.blocks < 256 {
+			t.Errorf("a table of the shape %+v, short: %t", f.shape, f.short)
+		}
+	})
+}
+
+func TestOnlyUnitsHaveShortEntries(t *testing.T) {
+	eachPath(t, func(t *testing.T, e *engine) {
+		factor := newSource(43).modulus(64)
+		root := new(big.Int).Mul(factor, factor) // so the root is a square too
+		for i, base := range []*big.Int{big.NewInt(2), new(big.Int), factor, root} {
+			if f := wantPowers(t, e, root, base, 20, 6); f.short != (i == 0) {
+				t.Errorf("base %v: short is %t", base, f.short)
+			}
+		}
+	})
+}
+
+func TestPacksShareAPassOverTheTable(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	eachPath(t, func(t *testing.T, e *engine) {
+		s, small := newSource(44), *e
+		small.tableSize = 1 << 16
+		root := s.modulus(100)
+		for _, packs := range []int{4, 7, 2*maxCombPacks + 3} {
+			wantPowers(t, &small, root, s.unit(root), 50, packs*e.lanes+1)
+		}
+	})
+}
+
+func TestNonUnitsModuloASquare(t *testing.T) {
+	eachPath(t, func(t *testing.T, e *engine) {
+		s := newSource(45)
+		p, q := s.modulus(64), s.modulus(64)
+		root := new(big.Int).Mul(p, q)
+		r, xs := newRing(new(big.Int).Mul(root, root), e), make([]*big.Int, productBlock*e.lanes+3)
+		for i := range xs {
+			xs[i] = s.unit(root)
+		}
+		if got := r.Vector(xs).NonUnit(); got != -1 {
+			t.Errorf("unit %d counts as none", got)
+		}
+		for i, x := range []*big.Int{new(big.Int), root, p, q} { // each is in front of those before
+			at := (len(xs) - 1) * (3 - i) / 3
+			xs[at] = new(big.Int).Mul(x, xs[at])
+			if got := r.Vector(xs).NonUnit(); got != at {
+				t.Errorf("a multiple of %v at %d: got %d", x, at, got)
+			}
+		}
+	})
+}
