@@ -40,6 +40,7 @@ func arrows() []row {
 	return slices.Concat(commandRows(), []row{
 		// Arithmetic and cryptography, on bytes and integers alone.
 		{"crypto/modular", pure, "crypto/modular/internal/*", x},
+		{"crypto/modular/internal/avx2", pure, "", x},
 		{"crypto/modular/internal/ifma", pure, "", x},
 		{"crypto/modular/internal/scalar", pure, "", x},
 		{"crypto/modular/internal/kerneltest", pure, "", std},
