@@ -47,7 +47,6 @@ func exceptions() []exception {
 		{"party/ledger/tabular ParseScore", floating, "the scores of a bank's files"},
 		{"party/ledger", floating, "the scores of a bank's files"},
 		{"party/ledger decimals", floatText, "the file with the results"},
-		{"party/ledger margin", mapOrder, "the keys are sorted"},
 		{"party/ledger Match", mapOrder, "it only counts"},
 		{"party/plain", floating, "the reference for the encrypted computation"},
 		{"party/internal/parallel", parallel, "spreads work over all processors; results do not depend on how many"},

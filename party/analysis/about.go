@@ -43,18 +43,18 @@ func (r *Result) rows() []row {
 
 // idle says how many accounts get no score from others in a period.
 func (r *Result) idle() string {
-	paid := make([]map[string]bool, r.Run.Periods)
-	for e := range r.ledger.Arcs(r.ledger.Unmatched()) {
-		if e.Period < r.Run.Periods && isIncome(r.ledger, e.Edge) {
-			if paid[e.Period] == nil {
-				paid[e.Period] = make(map[string]bool)
+	l, paid := r.ledger, make([]bool, len(r.ledger.Accounts))
+	least, most, all := len(r.Accounts), 0, l.Unmatched()
+	for period := range r.Run.Periods {
+		clear(paid)
+		idle := len(r.Accounts)
+		first, end := l.Period(period)
+		for arc := range l.ArcsOf(all, first, end) {
+			if arc.To < len(paid) && !paid[arc.To] {
+				paid[arc.To], idle = true, idle-1
 			}
-			paid[e.Period][e.Destination.ID] = true
 		}
-	}
-	least, most := len(r.Accounts), 0
-	for _, accounts := range paid {
-		least, most = min(least, len(r.Accounts)-len(accounts)), max(most, len(r.Accounts)-len(accounts))
+		least, most = min(least, idle), max(most, idle)
 	}
 	if least == most {
 		return fmt.Sprint(least)

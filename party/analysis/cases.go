@@ -147,7 +147,8 @@ func (w *casework) describe(r *Result) {
 	}
 	unconfirmed := make(map[[2]ledger.Endpoint]bool)
 	for _, at := range r.Run.Unconfirmed {
-		unconfirmed[[2]ledger.Endpoint{r.ledger.Edges[at].Source, r.ledger.Edges[at].Destination}] = true
+		e := r.ledger.Entry(at)
+		unconfirmed[[2]ledger.Endpoint{e.Source, e.Destination}] = true
 	}
 	for i := range w.cases {
 		c, doubted := &w.cases[i], make(map[ledger.Endpoint]bool)

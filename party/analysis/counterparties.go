@@ -38,8 +38,8 @@ type neighbours struct {
 func neighboursOf(l *ledger.Ledger) neighbours {
 	n := neighbours{degree: make([]float64, len(l.Accounts))}
 	for arc := range l.Arcs(l.Unmatched()) {
-		if at, known := l.Index(arc.Destination.ID); known && arc.Destination.Bank == l.Bank {
-			n.degree[at] += math.Sqrt(arc.Amount.Float())
+		if arc.To < len(l.Accounts) {
+			n.degree[arc.To] += math.Sqrt(arc.Amount.Float())
 		}
 	}
 	for values := range plain.Inside(l, nil).Values(plain.Options{}) {
@@ -77,7 +77,7 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 // counterparties returns those of an account with their amounts and weights, the largest first.
 func (r *Result) counterparties(account ledger.Endpoint) []Counterparty {
 	all := make(map[ledger.Endpoint]Counterparty)
-	for i, e := range r.ledger.Edges {
+	for i, e := range r.ledger.All() {
 		if e.LeftOut || e.Source != account && e.Destination != account || !r.ledger.Feeds(e) {
 			continue
 		}

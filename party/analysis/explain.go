@@ -105,10 +105,17 @@ func (r *Result) explainIncome(a Account) string {
 // there are several more than most, these are added up in one.
 func (r *Result) Payers(id string, most int) [][]Payer {
 	byPeriod := make([][]Payer, r.Run.Periods)
-	for _, e := range r.ledger.Edges {
-		if isIncome(r.ledger, e) && e.Destination.ID == id && e.Period < len(byPeriod) && byPeriod[e.Period] == nil {
-			byPeriod[e.Period] = r.payers(id, e.Period, e.Period+1, most)
-		}
+	account, known := r.ledger.Index(id)
+	if !known {
+		return byPeriod
+	}
+	edges := make([][]uint32, r.Run.Periods)
+	for _, i := range r.inbound().of(account) {
+		period := r.ledger.Entry(int(i)).Period
+		edges[period] = append(edges[period], i)
+	}
+	for period := range byPeriod {
+		byPeriod[period] = r.payers(edges[period], most)
 	}
 	return byPeriod
 }

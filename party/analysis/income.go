@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 )
 
@@ -30,19 +31,12 @@ type payer struct {
 	unconfirmed bool // its bank does not list the payments
 }
 
-// incomes returns the income of the bank's accounts by id, from those edges for which counts
-// returns true. For unconfirmed, see [Run].
-func incomes(l *ledger.Ledger, unconfirmed []int, counts func(ledger.Edge) bool) map[string]*income {
-	all := make(map[string]*income)
-	for i, e := range l.Edges {
-		if !isIncome(l, e) || !counts(e) {
-			continue
-		}
-		in, amount := all[e.Destination.ID], e.Amount.Float()
-		if in == nil {
-			in = new(income)
-			all[e.Destination.ID] = in
-		}
+// incomeOf returns the income from some edges that end at one account. For unconfirmed, see [Run].
+func incomeOf(l *ledger.Ledger, unconfirmed []int, edges []uint32) *income {
+	in := &income{payers: make([]payer, 0, len(edges))}
+	for _, i := range edges {
+		e := l.Entry(int(i))
+		amount := e.Amount.Float()
 		in.total += amount
 		switch {
 		case e.Source == e.Destination:
@@ -50,17 +44,52 @@ func incomes(l *ledger.Ledger, unconfirmed []int, counts func(ledger.Edge) bool)
 		case e.FromOutside():
 			in.outside += amount
 		default:
-			_, found := slices.BinarySearch(unconfirmed, i)
+			_, found := slices.BinarySearch(unconfirmed, int(i))
 			in.payers = append(in.payers, payer{e.Source, amount, found})
 			if found {
 				in.unconfirmed += amount
 			}
 		}
 	}
-	for _, in := range all {
-		in.payers = addUp(in.payers)
+	in.payers = addUp(in.payers)
+	return in
+}
+
+// inbound lists, for each account of a compact ledger, the edges that count as its income.
+type inbound struct {
+	offsets []uint32
+	edges   []uint32
+}
+
+// inboundOf takes the edges of so many periods.
+func inboundOf(l *ledger.Ledger, periods int) inbound {
+	end, _ := l.Period(periods)
+	counted := parallel.Collect(end, stride, func(from, to int, add func(uint32)) {
+		for i := from; i < to; i++ {
+			if isIncome(l, l.Entry(i)) {
+				add(uint32(i))
+			}
+		}
+	})
+	in := inbound{make([]uint32, len(l.Accounts)+2), make([]uint32, len(counted))}
+	for _, i := range counted {
+		_, account := l.Numbers(int(i))
+		in.offsets[account+2]++
 	}
-	return all
+	for i := range len(l.Accounts) {
+		in.offsets[i+2] += in.offsets[i+1]
+	}
+	for _, i := range counted { // moves the start of each account to its end
+		_, account := l.Numbers(int(i))
+		in.edges[in.offsets[account+1]] = i
+		in.offsets[account+1]++
+	}
+	return in
+}
+
+// of returns those of an account, ascending.
+func (in inbound) of(account int) []uint32 {
+	return in.edges[in.offsets[account]:in.offsets[account+1]]
 }
 
 // addUp adds up what each payer has paid in several periods, and puts the largest first.
@@ -81,21 +110,25 @@ func addUp(payers []payer) []payer {
 
 // foreignPayees counts, by own account, the accounts at other banks that send it their scores
 // though they have not paid it. Only the neighbourhood method has any, and it has one period.
-func foreignPayees(l *ledger.Ledger, unconfirmed []int) map[string]int {
+func foreignPayees(l *ledger.Ledger, unconfirmed []int) []int {
+	counts := make([]int, len(l.Accounts))
 	if !l.Rules.Neighbourhood {
-		return nil
+		return counts
 	}
-	counts, payers := make(map[string]int), make(map[[2]ledger.Endpoint]bool)
-	edges := l.Without(unconfirmed).Edges
-	for _, e := range edges {
-		if isIncome(l, e) && l.Peer(e) != l.Bank {
-			payers[[2]ledger.Endpoint{e.Destination, e.Source}] = true
+	l = l.Without(unconfirmed)
+	in := inboundOf(l, 1)
+	payer := func(edge uint32, payee ledger.Endpoint) int { return l.Entry(int(edge)).Source.Compare(payee) }
+	for _, account := range parallel.Collect(l.Len(), stride, func(from, to int, add func(uint32)) {
+		for i := from; i < to; i++ {
+			if e := l.Entry(i); e.Destination.Bank != l.Bank && !e.LeftOut {
+				account, _ := l.Numbers(i)
+				if _, pays := slices.BinarySearchFunc(in.of(account), e.Destination, payer); !pays {
+					add(uint32(account))
+				}
+			}
 		}
-	}
-	for _, e := range edges {
-		if e.Destination.Bank != l.Bank && !e.LeftOut && !payers[[2]ledger.Endpoint{e.Source, e.Destination}] {
-			counts[e.Source.ID]++
-		}
+	}) {
+		counts[account]++
 	}
 	return counts
 }
@@ -106,15 +139,10 @@ func (a Account) unconfirmedText() string {
 		a.Unconfirmed, percent(a.Unconfirmed/a.Income))
 }
 
-// payers returns who has paid an account in the periods before end, with amounts: the largest, up
-// to a number, and all others together.
-func (r *Result) payers(id string, begin, end, most int) []Payer {
-	in := incomes(r.ledger, r.Run.Unconfirmed, func(e ledger.Edge) bool {
-		return e.Period >= begin && e.Period < end && e.Destination.ID == id
-	})[id]
-	if in == nil {
-		return nil
-	}
+// payers returns who has paid an account by some edges, with amounts: the largest, up to a number,
+// and all others together.
+func (r *Result) payers(edges []uint32, most int) []Payer {
+	in := incomeOf(r.ledger, r.Run.Unconfirmed, edges)
 	shown := listed(len(in.payers), most)
 	var list []Payer
 	rest := 0.0

@@ -66,7 +66,7 @@ func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	return disk.File{Path: filepath.Join(folder, UnmatchedFile), Text: func(to io.Writer) error {
 		w := tabular.NewWriter(to)
 		w.Write("id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "reason", "effect")
-		for i, e := range l.Edges {
+		for i, e := range l.All() {
 			if reason, listed := reasons[m.Status[i]]; listed && !e.LeftOut {
 				w.Write(e.Source.ID, e.Source.Bank, e.Destination.ID, e.Destination.Bank,
 					e.Amount.String(), strconv.Itoa(e.Period), reason, effects[l.Effect(m, i)])
@@ -89,7 +89,7 @@ func (p Match) Warning(bank string) string {
 // names are probably missing in its mapping, so that they pass for outside banks.
 func CheckMembers(l *ledger.Ledger, members []string) error {
 	active := map[string]bool{l.Bank: true}
-	for _, e := range l.Edges {
+	for _, e := range l.All() {
 		active[l.Peer(e)] = true
 	}
 	if idle := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return active[name] }); len(idle) > 0 {

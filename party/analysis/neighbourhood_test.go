@@ -71,7 +71,7 @@ func TestNeighbourhoodFile(t *testing.T) {
 	r := example(t, config.Parameters{Method: schema.Neighbourhood, Noise: 1, OpenShare: 0.5})
 	files := r.Files("")
 	want := strings.Replace(strings.Join(Columns(), ","), ",list,", ",list,g,priority,basis,", 1)
-	if header, _, _ := strings.Cut(string(files[0].Data), "\n"); header != want {
+	if header, _, _ := strings.Cut(string(content(t, files[0])), "\n"); header != want {
 		t.Error(header)
 	}
 	for _, want := range []string{`"delta": []`, `"method": "neighbourhood"`, `"noise": 1`, `"open_share": 0.5`, `"opened": 20`} {
@@ -79,7 +79,7 @@ func TestNeighbourhoodFile(t *testing.T) {
 			t.Errorf("run.json lacks %s", want)
 		}
 	}
-	back, err := ledger.ParseScores(ledger.File{Data: files[0].Data})
+	back, err := ledger.ParseScores(ledger.File{Data: content(t, files[0])})
 	if err != nil || !slices.ContainsFunc(back, func(s ledger.Score) bool { return s.G < 0 }) {
 		t.Fatalf("no negative g: %v", err)
 	}

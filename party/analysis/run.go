@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"math"
 	"path/filepath"
 	"slices"
@@ -65,6 +66,7 @@ type Rules struct {
 	Neighbourhood bool         `json:"neighbourhood,omitempty"`
 	MinAmount     fixed.Amount `json:"min_amount,omitzero"`
 	Itemize       bool         `json:"-"`
+	Compact       bool         `json:"-"`
 }
 
 // outside says what payments from banks that do not take part do.
@@ -174,12 +176,13 @@ type Result struct {
 	Labels   ledger.Labels // see ReadLabels
 	Limits   Limits
 
-	ledger    *ledger.Ledger                // its Payments are never nil
+	ledger    *ledger.Ledger                // compact; its Payments are never nil
 	data      string                        // the folder, if the result is from Read
 	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint
 
 	neighbours    func() neighbours // computes them once
+	inbound       func() inbound    // computes it once
 	work          func() *casework  // computes it once
 	withheldRanks []int             // the ranks alone of the accounts whose scores are withheld, ascending
 }
@@ -187,7 +190,7 @@ type Result struct {
 // newResult works out what the scores of a bank mean. It completes the description of the run.
 func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	run.Software, run.Bank, run.Rules = config.Build(), l.Bank, Rules(l.Rules)
-	run.Data = Data{fmt.Sprintf("%x", l.Digest()), len(l.Accounts), len(l.Edges)}
+	run.Data = Data{fmt.Sprintf("%x", l.Digest()), len(l.Accounts), l.Len()}
 	run.LeftOut.Unscored, run.LeftOut.Kinds = l.Counts.Unscored, l.Counts.LeftOut
 	run.LeftOut.FromOutside, run.LeftOut.ToOutside = l.Counts.FromOutside, l.Counts.ToOutside
 	if l.Rules.Outside {
@@ -201,9 +204,10 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	if l.Rules.Neighbourhood {
 		run.Method, run.Delta, run.Opened = schema.Neighbourhood, []float64{}, bases[ledger.BasisJoint]
 	}
-	run.Rules.Itemize, l = false, new(*l.Without(run.LeftOut.Dropped))
+	run.Rules.Itemize, run.Rules.Compact, l = false, false, new(*l.Compact().Without(run.LeftOut.Dropped))
 	l.Payments = l.Itemized()
 	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l,
+		inbound:    sync.OnceValue(func() inbound { return inboundOf(l, run.Periods) }),
 		neighbours: sync.OnceValue(func() neighbours { return neighboursOf(l) })}
 	r.work = sync.OnceValue(func() *casework { return newCasework(r) })
 	for _, a := range r.Accounts[r.ranked():] {
@@ -268,7 +272,8 @@ func (r *Result) Files(folder string) []disk.File {
 		panic("analysis: " + err.Error()) // numbers and texts can be encoded
 	}
 	paths := Paths(folder)
-	list := append([]disk.File{{Path: paths[0], Data: format(r.Run, r.Accounts)}, {Path: paths[1], Data: append(run, '\n')}},
+	scores := func(to io.Writer) error { return writeScores(to, r.Run, r.Accounts) }
+	list := append([]disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: append(run, '\n')}},
 		r.ReportFiles(folder)...)
 	if r.unmatched != nil {
 		list = append(list, r.unmatched(folder))

@@ -3,10 +3,12 @@ package analysis
 import (
 	"bytes"
 	"encoding/csv"
+	"io"
 	"os"
 	"slices"
 	"strconv"
 
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 )
 
@@ -94,13 +96,30 @@ func (a Account) Row() []string {
 	return row
 }
 
-// format returns scores.csv.
-func format(run Run, accounts []Account) []byte {
+// writeScores writes scores.csv.
+func writeScores(to io.Writer, run Run, accounts []Account) error {
+	header := Account{neighbourhood: run.Rules.Neighbourhood}.Header()
+	if _, err := to.Write(formatRows(1, func(int) []string { return header })); err != nil {
+		return err
+	}
+	const piece = 256
+	for batch := range slices.Chunk(accounts, 32*piece) {
+		for _, text := range parallel.Map(len(batch), piece, func(from, to int) []byte {
+			return formatRows(to-from, func(i int) []string { return batch[from+i].Row() })
+		}) {
+			if _, err := to.Write(text); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func formatRows(n int, row func(i int) []string) []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out) // writing to a bytes.Buffer never fails
-	w.Write(Account{neighbourhood: run.Rules.Neighbourhood}.Header())
-	for _, a := range accounts {
-		w.Write(a.Row())
+	for i := range n {
+		w.Write(row(i))
 	}
 	w.Flush()
 	return out.Bytes()

@@ -49,7 +49,7 @@ func Read(data, scoresFile string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := input.Read(ledger.Rules(run.Rules).Itemized(), run.Bank, run.Banks)
+	l, err := input.Read(ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
 	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
 		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
 	}
@@ -59,7 +59,7 @@ func Read(data, scoresFile string) (*Result, error) {
 	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
 		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
 	}
-	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= len(l.Edges) }) {
+	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= l.Len() }) {
 		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
 	}
 	if err := checkAccounts(l, scores); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
@@ -65,12 +66,13 @@ func (a Account) Priority() float64 { return ledger.Priority(a.Initial, a.G) }
 // table returns the accounts of a bank, sorted by rank, then id. Accounts with a withheld score
 // come last.
 func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
+	l = l.Compact()
 	self, inside, alone := run.baselines(l)
-	income := incomes(l, run.Unconfirmed, func(e ledger.Edge) bool { return e.Period < run.Periods })
-	payees := foreignPayees(l, run.Unconfirmed)
+	in, payees := inboundOf(l, run.Periods), foreignPayees(l, run.Unconfirmed)
 	payments := l.Itemized()
 	list, aloneScores := make([]Account, len(scores)), make([]float64, len(scores))
-	for i, s := range scores {
+	each(len(scores), func(i int) {
+		s := scores[i]
 		at, _ := l.Index(s.ID)
 		s.Initial, s.Final, s.G = round(s.Initial), round(s.Final), round(s.G)
 		a := &list[i]
@@ -81,16 +83,31 @@ func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
 			a.confine(round(self[at].Final), round(inside[at].Final))
 			a.aloneRest = round(alone[at].Final) - a.Self - a.OwnBank
 		}
-		if in := income[s.ID]; in != nil {
-			a.paid(l.Bank, in)
+		if edges := in.of(at); len(edges) > 0 {
+			a.paid(l.Bank, incomeOf(l, run.Unconfirmed, edges))
 		}
-		a.ForeignSources = a.ForeignPayers + payees[s.ID]
-	}
+		a.ForeignSources = a.ForeignPayers + payees[at]
+	})
 	rank(list, scores, aloneScores)
-	slices.SortFunc(list, func(a, b Account) int { // rank 0 comes last
-		return cmp.Or(cmp.Compare(uint(a.Rank-1), uint(b.Rank-1)), strings.Compare(a.ID, b.ID))
+	parallel.Sort(list, func(a, b Account) int {
+		if a.Rank != b.Rank {
+			return cmp.Compare(uint(a.Rank-1), uint(b.Rank-1)) // rank 0 comes last
+		}
+		return strings.Compare(a.ID, b.ID)
 	})
 	return list
+}
+
+// stride is the number of accounts or edges that a processor takes at a time.
+const stride = 1 << 10
+
+// each calls do for the numbers below n, on all processors.
+func each(n int, do func(i int)) {
+	parallel.Ranges(n, stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			do(i)
+		}
+	})
 }
 
 // baselines returns three scores for each of the ledger's accounts: without any other account,
@@ -110,11 +127,11 @@ func (r Run) baselines(l *ledger.Ledger) (self, inside, alone []ledger.Score) {
 // rank fills in the ranks, and what follows from them.
 func rank(list []Account, scores []ledger.Score, alone []float64) {
 	joint, single := openRanking(scores), newRanking(alone)
-	for i := range list {
+	each(len(list), func(i int) {
 		a := &list[i]
 		a.RankAlone, _ = single.of(alone[i])
 		if a.Withheld {
-			continue
+			return
 		}
 		var lower int
 		a.Rank, lower = joint.of(a.Final)
@@ -126,7 +143,7 @@ func rank(list []Account, scores []ledger.Score, alone []float64) {
 		if a.List = Known; a.Rise() > 0 && a.Final >= 2*before {
 			a.List = New
 		}
-	}
+	})
 }
 
 // split divides the score into its parts, given what has stayed in the account, and what its bank
@@ -185,7 +202,7 @@ func newRanking(scores []float64) ranking {
 	for i, x := range scores {
 		r[i] = coarse(x)
 	}
-	slices.Sort(r)
+	parallel.Sort(r, cmp.Compare)
 	return r
 }
 
@@ -194,9 +211,10 @@ func openRanking(scores []ledger.Score) ranking {
 	var open []float64
 	for _, s := range scores {
 		if !s.Withheld {
-			open = append(open, round(s.Final))
+			open = append(open, s.Final)
 		}
 	}
+	each(len(open), func(i int) { open[i] = round(open[i]) })
 	return newRanking(open)
 }
 

@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"slices"
@@ -97,7 +98,11 @@ func TestRanks(t *testing.T) {
 func TestFormat(t *testing.T) {
 	l := read(t, ledger.Rules{}, "=1+2,0.3,\n'a,0.1,\nw,0.2,\n", "secret,there,=1+2,here,3,0,\n'a,here,=1+2,here,7,0,\n")
 	scores := []ledger.Score{{ID: "'a", Initial: 0.1, Final: 0.05}, {ID: "=1+2", Initial: 0.3, Final: 1. / 3}, {ID: "w", Initial: 0.2, Withheld: true}}
-	text := format(Run{}, table(l, scores, Run{Delta: []float64{0.5}, Periods: 1}))
+	var written bytes.Buffer
+	if err := writeScores(&written, Run{}, table(l, scores, Run{Delta: []float64{0.5}, Periods: 1})); err != nil {
+		t.Fatal(err)
+	}
+	text := written.Bytes()
 	const want = "id,initial_score,risk_score,rise,rank,rank_alone,percentile,part_self,part_own_bank,part_other_banks,foreign_payers,main_payer_bank,main_payer_share,list,amount_in,amount_out\n" +
 		"'=1+2,0.300000000000,0.333333333333,0.033333333333,1,1,50.00,0.150000000000,0.035000000000,0.148333333333,1,here,0.7000,known,10,0\n" +
 		"''a,0.100000000000,0.050000000000,-0.050000000000,2,3,0.00,0.050000000000,0.000000000000,0.000000000000,0,,,known,0,7\n" +

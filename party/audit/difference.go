@@ -179,9 +179,10 @@ func (a *audit) lineOf(name string, values map[string]string) (string, error) {
 	if name == config.TransactionsFile {
 		file, key = input.Transactions, "id_destination"
 	}
+	path, _ := file.Open()
 	rows, err := openTable(file, key)
 	if err != nil {
-		return file.Name, nil
+		return path, nil
 	}
 	wanted := make(map[int]string) // by field
 	for column, value := range values {
@@ -197,8 +198,8 @@ func (a *audit) lineOf(name string, values map[string]string) (string, error) {
 				at == period && sameValue(rows.Row[at], value))
 		}
 		if same {
-			return fmt.Sprintf("%s:%d", file.Name, rows.Line), nil
+			return fmt.Sprintf("%s:%d", path, rows.Line), nil
 		}
 	}
-	return file.Name, nil
+	return path, nil
 }

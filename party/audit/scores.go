@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"math"
@@ -83,8 +82,9 @@ func openScores(f ledger.File) (*tabular.Reader, error) {
 }
 
 // openTable opens a file whose header has these columns. Its values have been checked already.
-func openTable(f ledger.File, columns ...string) (*tabular.Reader, error) {
-	rows, err := tabular.NewReader(f.Name, bytes.NewReader(f.Data), tabular.Options{IsHeader: tabular.HasColumns(columns...)})
+func openTable(f ledger.Input, columns ...string) (*tabular.Reader, error) {
+	name, content := f.Open()
+	rows, err := tabular.NewReader(name, content, tabular.Options{IsHeader: tabular.HasColumns(columns...)})
 	if err == nil {
 		rows.Use()
 		rows.Keys(tabular.Column(rows.Header, columns[0]))

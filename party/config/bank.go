@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -22,7 +23,8 @@ const (
 // maxBankFile is the largest size of a file that is read, in bytes: some 800 million payments.
 const maxBankFile = 1 << 36
 
-// ReadBank reads the files of a bank's folder.
+// ReadBank returns the files of a bank's folder. They are read when they are used, and that fails
+// if they have changed by then.
 func ReadBank(dir string) (f ledger.Files, err error) {
 	if f.Accounts, err = readBankFile(filepath.Join(dir, AccountsFile)); err != nil {
 		return f, err
@@ -38,19 +40,52 @@ func ReadBank(dir string) (f ledger.Files, err error) {
 	return f, err
 }
 
-// readBankFile reads a file of a bank's folder.
-func readBankFile(path string) (ledger.File, error) {
+// readBankFile returns a file of a bank's folder.
+func readBankFile(path string) (ledger.Input, error) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return ledger.File{}, fmt.Errorf("%s is missing: the folder of a bank holds %s and %s", path, AccountsFile, TransactionsFile)
+		return nil, fmt.Errorf("%s is missing: the folder of a bank holds %s and %s", path, AccountsFile, TransactionsFile)
 	case err != nil:
-		return ledger.File{}, err
+		return nil, err
 	case !info.Mode().IsRegular():
-		return ledger.File{}, fmt.Errorf("%s is not a regular file", path)
+		return nil, fmt.Errorf("%s is not a regular file", path)
 	case info.Size() > maxBankFile:
-		return ledger.File{}, fmt.Errorf("%s has %d bytes: at most %d are read", path, info.Size(), maxBankFile)
+		return nil, fmt.Errorf("%s has %d bytes: at most %d are read", path, info.Size(), maxBankFile)
 	}
-	data, err := os.ReadFile(path)
-	return ledger.File{Name: path, Data: data}, err
+	f := unchanged{path, info}
+	if _, err := f.ReadAt(nil, 0); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// unchanged reads a file as long as it stays as it was. It opens it for each read, so that nothing
+// has to be closed.
+type unchanged struct {
+	path string
+	info fs.FileInfo
+}
+
+// Open implements [ledger.Input].
+func (u unchanged) Open() (string, *io.SectionReader) {
+	return u.path, io.NewSectionReader(u, 0, u.info.Size())
+}
+
+// ReadAt implements [io.ReaderAt].
+func (u unchanged) ReadAt(p []byte, offset int64) (int, error) {
+	file, err := os.Open(u.path)
+	if err != nil {
+		return 0, err
+	}
+	defer file.Close()
+	n, readErr := file.ReadAt(p, offset)
+	now, err := file.Stat()
+	if err != nil {
+		return 0, err
+	}
+	if !os.SameFile(now, u.info) || now.Size() != u.info.Size() || !now.ModTime().Equal(u.info.ModTime()) {
+		return 0, errors.New("the file has changed while it was read: wait until it is complete, and start again")
+	}
+	return n, readErr
 }

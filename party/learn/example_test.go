@@ -29,8 +29,9 @@ func Example() {
 	chosen := features.Select(labels.ByID)
 	result, err := features.Train(context.Background(), chosen.Reported, 1)
 	check(err)
-	files.Accounts.Data, err = features.Ledger.Rescore(files.Accounts, result.Scores)
+	rescored, err := features.Ledger.Rescore(files.Accounts, result.Scores)
 	check(err)
+	files.Accounts = ledger.File{Name: "accounts.csv", Data: rescored}
 
 	fmt.Println(len(result.Scores), "scores from", len(chosen.Reported), "reports")
 	fmt.Println("better than a guess:", result.Quality.AveragePrecision > 5*result.Quality.BaseRate)

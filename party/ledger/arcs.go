@@ -1,6 +1,10 @@
 package ledger
 
-import "iter"
+import (
+	"iter"
+
+	"riskprop/party/internal/parallel"
+)
 
 // Arc is an entry of the ledger in a direction in which a score travels along it: from its Source
 // to its Destination. The bank of the destination supplies the amount, and the other one confirms
@@ -9,6 +13,8 @@ type Arc struct {
 	Edge
 	Entry  int // see [Ledger.Entry]
 	Effect Effect
+
+	From, To int // in a compact ledger, the [Ledger.Numbers] of Source and Destination
 }
 
 // Effect is what an arc contributes to the score of its destination.
@@ -21,18 +27,16 @@ const (
 	Unconfirmed               // it has a weight, and a score of 0
 )
 
-// Orient yields an edge in each direction in which it carries a score. That is the direction of the
-// money or, with Neighbourhood, both directions of an edge between two accounts.
-func (r Rules) Orient(e Edge) iter.Seq[Edge] {
-	return func(yield func(Edge) bool) {
-		switch {
-		case !r.Neighbourhood:
-			yield(e)
-		case e.joinsAccounts() && yield(e):
-			e.Source, e.Destination = e.Destination, e.Source
-			yield(e)
-		}
+// directions returns in how many directions an edge carries a score: in that of the money or, with
+// Neighbourhood, in both if it is between two accounts.
+func (r Rules) directions(e Edge) int {
+	switch {
+	case !r.Neighbourhood:
+		return 1
+	case e.joinsAccounts():
+		return 2
 	}
+	return 0
 }
 
 // joinsAccounts reports whether an edge is neither own funds nor money from outside.
@@ -40,37 +44,34 @@ func (e Edge) joinsAccounts() bool { return !e.FromOutside() && e.Source != e.De
 
 // Arcs yields the arcs of all entries that are not Ignored, in the order of the entries. It is the
 // one view of the network that both methods compute on, in the clear and under encryption.
-func (l *Ledger) Arcs(m Matching) iter.Seq[Arc] {
+func (l *Ledger) Arcs(m Matching) iter.Seq[Arc] { return l.ArcsOf(m, 0, l.Entries()) }
+
+// ArcsOf yields those of the entries from ≤ i < to. Two banks find the same arcs Counted.
+func (l *Ledger) ArcsOf(m Matching, from, to int) iter.Seq[Arc] {
 	return func(yield func(Arc) bool) {
-		for i := range len(l.Edges) + len(l.Margin) {
-			for arc := range l.ArcsOf(m, i) {
-				if !yield(arc) {
+		for i := from; i < to; i++ {
+			a := Arc{Edge: l.Entry(i), Entry: i}
+			if l.graph != nil {
+				a.From, a.To = l.Numbers(i)
+			}
+			for range l.Rules.directions(a.Edge) {
+				if a.Effect = l.effect(m, i, a.LeftOut, a.Destination.Bank == l.Bank); a.Effect != Ignored && !yield(a) {
 					return
 				}
-			}
-		}
-	}
-}
-
-// ArcsOf yields those of entry i. Two banks find the same arcs Counted.
-func (l *Ledger) ArcsOf(m Matching, i int) iter.Seq[Arc] {
-	return func(yield func(Arc) bool) {
-		for e := range l.Rules.Orient(l.Entry(i)) {
-			if effect := l.effect(m, i, e.Destination.Bank == l.Bank); effect != Ignored && !yield(Arc{e, i, effect}) {
-				return
+				a.Source, a.Destination, a.From, a.To = a.Destination, a.Source, a.To, a.From
 			}
 		}
 	}
 }
 
 // effect returns the effect of an arc of entry i that ends at this bank, or at the other.
-func (l *Ledger) effect(m Matching, i int, inbound bool) Effect {
+func (l *Ledger) effect(m Matching, i int, leftOut, inbound bool) Effect {
 	switch status := m.Status[i]; {
-	case l.Entry(i).LeftOut || status == Excluded || !l.Rules.Reconcile && status != Agreed:
+	case leftOut || status == Excluded || !l.Rules.Reconcile && status != Agreed:
 		return Ignored
 	case !inbound && status.inPeriod():
 		return Counted
-	case !inbound || i >= len(l.Edges):
+	case !inbound || i >= l.Len():
 		return Ignored // the destination's bank has not booked it in the period
 	case status == Unlisted:
 		return Unconfirmed
@@ -88,21 +89,27 @@ func (l *Ledger) Feeds(e Edge) bool {
 
 // Effect returns the effect of entry i on the bank's own account or, if it feeds none, on the
 // other bank's.
-func (l *Ledger) Effect(m Matching, i int) Effect { return l.effect(m, i, l.Feeds(l.Entry(i))) }
+func (l *Ledger) Effect(m Matching, i int) Effect {
+	e := l.Entry(i)
+	return l.effect(m, i, e.LeftOut, l.Feeds(e))
+}
 
 // Income returns the indexes of the edges that feed the bank with an effect, in ascending order.
 // It omits those that the bank leaves out itself.
 func (l *Ledger) Income(m Matching, effect Effect) []int {
-	var list []int
-	for i, e := range l.Edges {
-		if l.Feeds(e) && !e.LeftOut && l.Effect(m, i) == effect {
-			list = append(list, i)
+	return parallel.Collect(l.Len(), stride, func(from, to int, add func(int)) {
+		for i := from; i < to; i++ {
+			if l.effect(m, i, false, true) != effect {
+				continue
+			}
+			if e := l.Entry(i); l.Feeds(e) && !e.LeftOut {
+				add(i)
+			}
 		}
-	}
-	return list
+	})
 }
 
 // Unmatched returns the matching of a bank that takes its own books on trust: all entries agree.
 func (l *Ledger) Unmatched() Matching {
-	return Matching{Status: make([]Status, len(l.Edges)+len(l.Margin))}
+	return Matching{Status: make([]Status, l.Entries())}
 }

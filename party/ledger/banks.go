@@ -14,9 +14,14 @@ import (
 // [Read] refuses may be missing, and so are names that differ from the bank's own only in case,
 // punctuation or character width, which are typing errors.
 func Banks(own string, transactions File) ([]string, error) {
-	t, err := open(transactions, []string{"bank_source", "bank_destination"}, 2)
+	return Files{Transactions: transactions}.Banks(own)
+}
+
+// Banks is like the function [Banks].
+func (f Files) Banks(own string) ([]string, error) {
+	t, err := open(f.Transactions, []string{"bank_source", "bank_destination"}, 2)
 	if errors.Is(err, tabular.ErrEmpty) {
-		t, err = openTransactions(transactions, open) // its error names all columns
+		t, err = openTransactions(f.Transactions, open) // its error names all columns
 	}
 	if err != nil {
 		return nil, err
@@ -45,6 +50,9 @@ func (r *reader) member(t *Table, column int) (*member, error) {
 	text := t.Text(column)
 	if m, seen := r.banks[text]; seen {
 		return m, nil
+	}
+	if t.postpone() {
+		return nil, nil
 	}
 	if text == "" {
 		return nil, t.errorf(column, "the name of a bank is missing")

@@ -1,24 +1,17 @@
 package ledger
 
 import (
-	"iter"
 	"strings"
 )
 
-// Canonical is like [Ledger.Shared], with the ids spelled as two banks compare them: with
-// Reconcile, an id in lower case is in upper case. The reader has merged such twins, so distinct
-// ids stay distinct, and both banks count the same number of sources on their common edges.
-func (l *Ledger) Canonical(periods int) iter.Seq2[int, Edge] {
-	return func(yield func(int, Edge) bool) {
-		for i, e := range l.Shared(periods) {
-			if l.Rules.Reconcile {
-				e.Source.ID, e.Destination.ID = canonical(e.Source.ID), canonical(e.Destination.ID)
-			}
-			if !yield(i, e) {
-				return
-			}
-		}
+// Canonical returns an edge with the ids spelled as two banks compare them: with Reconcile, an id
+// in lower case is in upper case. The reader has merged such twins, so distinct ids stay distinct,
+// and both banks count the same number of sources on their common edges.
+func (r Rules) Canonical(e Edge) Edge {
+	if r.Reconcile {
+		e.Source.ID, e.Destination.ID = canonical(e.Source.ID), canonical(e.Destination.ID)
 	}
+	return e
 }
 
 // canonical depends on the id alone, so that no other row can change whether a pair matches.

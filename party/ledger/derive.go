@@ -5,12 +5,22 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 )
 
 // Without returns a ledger in which the edges with these indexes are left out.
 func (l *Ledger) Without(edges []int) *Ledger {
 	if len(edges) == 0 {
 		return l
+	}
+	if l.graph != nil {
+		g := *l.graph
+		g.dropped = make([]bool, l.Len())
+		copy(g.dropped, l.graph.dropped)
+		for _, at := range edges {
+			g.dropped[at] = true
+		}
+		return l.with(g)
 	}
 	copied := *l
 	copied.Edges = slices.Clone(l.Edges)
@@ -20,22 +30,35 @@ func (l *Ledger) Without(edges []int) *Ledger {
 	return &copied
 }
 
-// AtLeast returns a ledger with a higher [Rules.MinAmount]. The margin has no amounts, and stays.
-func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
-	copied := *l
-	copied.Rules.MinAmount, copied.Edges = amount, slices.Clone(l.Edges)
-	copied.leaveOutSmall()
-	return &copied
+// copy returns a compact copy of the ledger, whose edges may be changed.
+func (l *Ledger) copy() *Ledger {
+	l = l.Compact()
+	g := *l.graph
+	g.edges, g.dropped = make([]link, l.Len()), nil
+	for i := range g.edges {
+		g.edges[i] = l.graph.link(i)
+	}
+	return l.with(g)
 }
 
-// leaveOutSmall applies [Rules.MinAmount].
-func (l *Ledger) leaveOutSmall() {
-	for i, e := range l.Edges {
-		if e.Amount.Compare(l.Rules.MinAmount) < 0 && !e.LeftOut && e.joinsAccounts() {
-			l.Edges[i].LeftOut = true
-			l.Counts.Small++
+// AtLeast returns a ledger with a higher [Rules.MinAmount]. The margin has no amounts, and stays.
+func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
+	c := l.copy()
+	c.Rules.MinAmount = amount
+	c.Counts.Small += c.Rules.leaveOutSmall(c.graph.edges, uint32(len(c.Accounts)))
+	return c.inForm(l.graph != nil)
+}
+
+// leaveOutSmall applies [Rules.MinAmount], given the number of the zero endpoint. It returns how
+// many edges that leaves out.
+func (r Rules) leaveOutSmall(edges []link, outside uint32) (count int) {
+	for i, k := range edges {
+		if k.amount.Compare(r.MinAmount) < 0 && !k.leftOut && k.source != outside && k.source != k.destination {
+			edges[i].leftOut = true
+			count++
 		}
 	}
+	return count
 }
 
 // OnePeriod returns a ledger in which the edges of all periods are added up in period 0. It has no
@@ -44,31 +67,29 @@ func (l *Ledger) OnePeriod() *Ledger {
 	if l.Periods() == 1 {
 		return l
 	}
-	copied, all := *l, slices.Clone(l.Edges)
-	for i := range all {
-		all[i].Period = 0
+	c := l.copy()
+	g, sorted := c.graph, identity(c.Endpoints())
+	parallel.Sort(sorted, func(a, b uint32) int { return c.endpoint(a).Compare(c.endpoint(b)) })
+	for i := range g.edges {
+		g.edges[i].period = 0
 	}
-	slices.SortFunc(all, Edge.compare)
-	copied.Edges, copied.Margin = all[:0], nil
-	for _, e := range all {
-		if last := len(copied.Edges) - 1; last >= 0 && copied.Edges[last].compare(e) == 0 {
-			copied.Edges[last] = l.Rules.merge(copied.Edges[last], e)
-		} else {
-			copied.Edges = append(copied.Edges, e)
-		}
-	}
-	return &copied
+	relabel(g.edges, inverse(sorted))
+	g.edges, _ = c.Rules.addUp(g.edges)
+	relabel(g.edges, sorted)
+	g.margin = nil
+	return c.inForm(l.graph != nil)
 }
 
 // ReadOnePeriod is like [Files.Read], and adds up all periods before it applies a minimum amount.
 func (f Files) ReadOnePeriod(rules Rules, bank string, banks []string) (*Ledger, error) {
 	least := rules.MinAmount
-	rules.MinAmount = fixed.Amount{}
+	compact := rules.Compact
+	rules.MinAmount, rules.Compact = fixed.Amount{}, true
 	l, err := f.Read(rules, bank, banks)
 	if err != nil {
 		return nil, err
 	}
-	return l.OnePeriod().AtLeast(least), nil
+	return l.OnePeriod().AtLeast(least).inForm(compact), nil
 }
 
 // CheckPeriods returns an error if the ledger has more periods than its method takes.

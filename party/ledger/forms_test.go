@@ -123,17 +123,3 @@ func TestLargeInputsTakeLittleMemory(t *testing.T) {
 		}
 	}
 }
-
-func TestMemoryFollowsDistinctEdges(t *testing.T) {
-	var s sums
-	one := money(t, "1")
-	for i := range uint32(100_000) {
-		s.add(sum{source: i % 2, amount: one})
-	}
-	if cap(s.list)+cap(s.prints) > 5000 || s.repeated() != 99_998 {
-		t.Errorf("room for %d and %d, %d repeated", cap(s.list), cap(s.prints), s.repeated())
-	}
-	if edges := s.edges([]Endpoint{{}, {"bob", "b"}}); len(edges) != 2 || edges[1].Amount != money(t, "50000") {
-		t.Errorf("%v", edges)
-	}
-}

@@ -20,7 +20,7 @@ func (p *Payments) excuse(t *Table, err error) error {
 }
 
 // open opens the transactions with the further columns, or without them if p is nil.
-func (p *Payments) open(f File, open opener) (*Table, error) {
+func (p *Payments) open(f Input, open opener) (*Table, error) {
 	if p == nil {
 		return openTransactions(f, open)
 	}
@@ -39,9 +39,9 @@ func (p *Payments) open(f File, open opener) (*Table, error) {
 	return t, err
 }
 
-// add adds the current row of the accounts or of the transactions.
-func (p *Payments) add(t *Table, s sum) error {
-	row := Payment{From: s.source, To: s.destination, Count: 1, Period: s.period, Day: math.NaN()}
+// describe returns the current row of the accounts or of the transactions, without its amount.
+func (p *Payments) describe(t *Table, s link) (Payment, error) {
+	row := Payment{From: s.source, To: s.destination, Count: 1, Period: uint16(s.period), Day: math.NaN()}
 	given := func(column int) bool { // own funds need none of them
 		return column < len(t.Columns) && t.Has(column) && (s.source != s.destination || t.Text(column) != "")
 	}
@@ -53,7 +53,7 @@ func (p *Payments) add(t *Table, s sum) error {
 		row.Count, errCount = t.count()
 	}
 	if err := cmp.Or(errDay, errCount); err != nil && !p.lenient {
-		return err
+		return row, err
 	} else if err != nil {
 		p.doubt(t, "a day or count that is no plain number is not shown in the report: write it as in 12.5")
 	}
@@ -63,21 +63,20 @@ func (p *Payments) add(t *Table, s sum) error {
 		}
 	}
 	if given(kind) {
-		row.Kind = p.kind(t.Text(kind))
+		row.Kind = p.kind(t, t.Text(kind))
 	}
-	p.append(row, s.amount)
-	return nil
+	return row, nil
 }
 
 // doubt adds a warning about the current row, unless an earlier row had the same.
 func (p *Payments) doubt(t *Table, text string) {
-	if !slices.ContainsFunc(p.Warnings, func(w string) bool { return strings.HasSuffix(w, text) }) {
+	if !slices.ContainsFunc(p.Warnings, func(w string) bool { return strings.HasSuffix(w, text) }) && !t.postpone() {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("%s:%d: %s", t.Name, t.Line(0), text))
 	}
 }
 
-func (p *Payments) kind(name string) uint16 {
-	if _, found := p.kinds[name]; !found && len(p.kinds) < maxKinds {
+func (p *Payments) kind(t *Table, name string) uint16 {
+	if _, found := p.kinds[name]; !found && len(p.kinds) < maxKinds && !t.postpone() {
 		name = strings.Clone(name)
 		p.kinds[name], p.Kinds = uint16(len(p.Kinds)), append(p.Kinds, name)
 	}
@@ -103,5 +102,5 @@ func (r *reader) withdraw(t *Table, when int) error {
 	if err != nil {
 		return err
 	}
-	return r.payments.add(t, sum{source: source.number, period: uint16(when), amount: money})
+	return r.keep(t, link{source: source.number, period: int32(when), amount: money})
 }

@@ -35,15 +35,17 @@
 //
 // A Ledger is sorted. Files with the same content give equal ledgers with equal digests, whatever
 // their order, quoting, or splitting of amounts.
+//
+// # Large ledgers
+//
+// A ledger has one of two forms. By default its edges are in the fields Edges and Margin, at 96
+// bytes each. A compact one, see [Rules.Compact], holds them as numbers in 32 bytes, and these
+// fields are nil. All functions take both forms, and [Ledger.All] and [Ledger.Entry] read both.
 package ledger
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
-	"hash"
-	"math"
 	"slices"
+	"sort"
 	"strings"
 
 	"riskprop/crypto/fixed"
@@ -55,15 +57,6 @@ const (
 	// MaxID is the length of the longest account id, in characters.
 	MaxID = 100
 )
-
-// File is the content of a file and the name that errors cite, such as "data/alice/accounts.csv".
-type File struct {
-	Name string
-	Data []byte
-}
-
-// Files are the input files of a bank. Margin is optional, and is read only with [Rules.Reconcile].
-type Files struct{ Accounts, Transactions, Margin File }
 
 // Account is an account of the bank with its initial score, from 0 to 1.
 type Account struct {
@@ -98,29 +91,6 @@ type Edge struct {
 // FromOutside reports whether the money came from banks that do not take part.
 func (e Edge) FromOutside() bool { return e.Source == Endpoint{} }
 
-// compare orders edges by period, destination and source. No two edges of a ledger are equal in all
-// three.
-func (e Edge) compare(o Edge) int {
-	if c := cmp.Compare(e.Period, o.Period); c != 0 {
-		return c
-	}
-	if c := e.Destination.Compare(o.Destination); c != 0 {
-		return c
-	}
-	return e.Source.Compare(o.Source)
-}
-
-// merge returns the sum of two edges of the same pair and period.
-func (r Rules) merge(a, b Edge) Edge {
-	switch {
-	case !r.Reconcile || a.LeftOut == b.LeftOut:
-		a.Amount, a.LeftOut = a.Amount.Add(b.Amount), a.LeftOut || b.LeftOut
-	case a.LeftOut:
-		return b
-	}
-	return a
-}
-
 // Ledger is what one bank brings to a propagation, as returned by [Read].
 type Ledger struct {
 	Bank     string
@@ -135,6 +105,8 @@ type Ledger struct {
 	Margin []Edge
 
 	Payments *Payments // nil without Rules.Itemize; not part of the digest
+
+	graph *graph // in a compact ledger, in place of Edges and Margin
 }
 
 // Counts says what was read and does not count, or counts in another way.
@@ -159,71 +131,18 @@ func (l *Ledger) Peer(e Edge) string {
 
 // Periods returns the number of periods: the highest period of an edge plus 1, and at least 1.
 func (l *Ledger) Periods() int {
-	if len(l.Edges) == 0 {
+	if l.Len() == 0 {
 		return 1
 	}
-	return l.Edges[len(l.Edges)-1].Period + 1
+	return l.Entry(l.Len()-1).Period + 1
 }
 
-// Digest returns the SHA-256 of an injective encoding of the bank, its accounts, edges and margin.
-// It does not depend on how the files are written.
-func (l *Ledger) Digest() [32]byte {
-	d := digest{sha256.New(), nil}
-	d.text("riskprop ledger 1")
-	d.text(l.Bank)
-	d.number(uint64(len(l.Accounts)))
-	for _, a := range l.Accounts {
-		d.text(a.ID)
-		d.number(math.Float64bits(a.Score))
-		d.flush()
+// Period returns the indexes first ≤ i < end of the edges of a period.
+func (l *Ledger) Period(period int) (first, end int) {
+	search := func(period int) int {
+		return sort.Search(l.Len(), func(i int) bool { return l.Entry(i).Period >= period })
 	}
-	d.edges(l.Edges)
-	if len(l.Margin) > 0 {
-		d.edges(l.Margin)
-	}
-	d.flush()
-	return [32]byte(d.hash.Sum(nil))
-}
-
-func (d *digest) edges(edges []Edge) {
-	d.number(uint64(len(edges)))
-	for _, e := range edges {
-		d.number(uint64(e.Period))
-		for _, end := range []Endpoint{e.Source, e.Destination} {
-			d.text(end.Bank)
-			d.text(end.ID)
-		}
-		amount := e.Amount.Bytes()
-		d.buf = append(d.buf, amount[:]...)
-		d.flag(e.LeftOut)
-		d.flush()
-	}
-}
-
-// digest hashes numbers as 8 bytes, big-endian, and texts after their length.
-type digest struct {
-	hash hash.Hash
-	buf  []byte // not yet hashed
-}
-
-func (d *digest) number(n uint64) { d.buf = binary.BigEndian.AppendUint64(d.buf, n) }
-
-func (d *digest) flag(set bool) {
-	if set {
-		d.buf = append(d.buf, 1)
-		return
-	}
-	d.buf = append(d.buf, 0)
-}
-
-func (d *digest) text(s string) {
-	d.number(uint64(len(s)))
-	d.buf = append(d.buf, s...)
-}
-
-func (d *digest) flush() {
-	d.hash.Write(d.buf)
-	d.buf = d.buf[:0]
+	return search(period), search(period + 1)
 }
 
 // Index returns the index of an account in Accounts, and whether the bank has it.

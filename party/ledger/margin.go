@@ -1,41 +1,51 @@
 package ledger
 
 import (
-	"maps"
 	"slices"
 
 	"riskprop/crypto/fixed"
 )
 
-// margin reads the margin file. The edges have been added up.
-func (r *reader) margin(f File) error {
+// margin returns the rows of the margin file. The transactions have been read.
+func (r *reader) margin(f Input) ([]link, error) {
 	t, err := openTransactions(f, open)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	l := r.ledger
-	r.inMargin = true
-	sums := make(map[Edge]fixed.Amount) // by pair and period: of the rows that are not left out
-	if err := t.each(func() error { return r.marginRow(t, sums) }); err != nil {
-		return err
+	r.inMargin, r.rows = true, nil
+	if err := r.each(t, (*reader).marginRow); err != nil {
+		return nil, err
 	}
-	counts := func(pair Edge) bool { return !sums[pair].IsZero() && sums[pair].Compare(l.Rules.MinAmount) >= 0 }
-	l.Warnings = append(l.Warnings, t.warnings()...)
-	// A pair with a row that counts in the margin is not left out wholly.
-	l.Edges = slices.DeleteFunc(l.Edges, func(e Edge) bool {
-		return e.LeftOut && counts(e.pair())
-	})
-	for _, e := range slices.SortedFunc(maps.Keys(sums), Edge.compare) {
-		if _, listed := slices.BinarySearchFunc(l.Edges, e, Edge.compare); !listed {
-			e.LeftOut = !counts(e)
-			l.Margin = append(l.Margin, e)
+	r.ledger.Warnings = append(r.ledger.Warnings, t.warnings()...)
+	return r.rows, nil
+}
+
+// addMargin returns the edges and the margin of a ledger, given the rows of the margin. Their
+// amounts are zero where they are left out. Numbers are in the order of the endpoints.
+func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
+	if len(rows) == 0 {
+		return edges, nil
+	}
+	pairs, _ := r.addUp(rows)
+	kept := edges[:0]
+	for _, pair := range pairs {
+		for len(edges) > 0 && edges[0].compare(pair) < 0 {
+			kept, edges = append(kept, edges[0]), edges[1:]
+		}
+		counts := !pair.amount.IsZero() && pair.amount.Compare(r.MinAmount) >= 0
+		listed := len(edges) > 0 && edges[0].compare(pair) == 0
+		if listed && edges[0].leftOut && counts { // a pair with a row that counts in the margin is not left out wholly
+			edges, listed = edges[1:], false
+		}
+		if !listed {
+			margin = append(margin, link{pair.source, pair.destination, pair.period, !counts, fixed.Amount{}})
 		}
 	}
-	return nil
+	return append(kept, edges...), margin
 }
 
 // marginRow adds the pair of the current row if it can confirm an edge of another member.
-func (r *reader) marginRow(t *Table, sums map[Edge]fixed.Amount) error {
+func (r *reader) marginRow(t *Table) error {
 	when, err := periodOf(t)
 	if err != nil {
 		return err
@@ -52,16 +62,17 @@ func (r *reader) marginRow(t *Table, sums map[Edge]fixed.Amount) error {
 		return err
 	}
 	switch own := r.ledger.Bank; {
-	case source.Bank == "" || destination.Bank == "":
-	case source.Bank != own && destination.Bank != own:
+	case source.bank == "" || destination.bank == "":
+	case source.bank != own && destination.bank != own:
 		return t.errorf(sourceBank, "neither account is at %s: use the margin file of this bank", own)
-	case source.Bank == destination.Bank, source.Bank == own && !source.scored:
-	case destination.Bank == own && !destination.scored && r.ledger.Rules.Neighbourhood: // it would have to send a score
+	case source.bank == destination.bank, source.bank == own && !source.scored:
+	case destination.bank == own && !destination.scored && r.ledger.Rules.Neighbourhood: // it would have to send a score
 	default:
-		e := Edge{Period: when, Source: source.Endpoint, Destination: destination.Endpoint}
 		money, err := r.marginAmount(t)
-		sums[e] = sums[e].Add(money)
-		return err
+		if err != nil {
+			return err
+		}
+		return r.keep(t, link{source.number, destination.number, int32(when), false, money})
 	}
 	return nil
 }

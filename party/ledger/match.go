@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 )
 
 // Status says how the other bank lists the pair of accounts of an edge.
@@ -60,18 +61,13 @@ func (p PeerMatch) Unmatched() (edges, money float64) {
 	return float64(p.OnlyHere+p.OnlyThere) / float64(max(1, p.Edges())), money
 }
 
-// Entry returns entry i of the ledger. The entries are its edges, followed by its margin.
-func (l *Ledger) Entry(i int) Edge {
-	if i < len(l.Edges) {
-		return l.Edges[i]
-	}
-	return l.Margin[i-len(l.Edges)]
-}
-
 // Shared yields the entries that a session with this many periods compares with other members.
-func (l *Ledger) Shared(periods int) iter.Seq2[int, Edge] {
+func (l *Ledger) Shared(periods int) iter.Seq2[int, Edge] { return l.SharedOf(periods, 0, l.Entries()) }
+
+// SharedOf yields those among the entries from ≤ i < to.
+func (l *Ledger) SharedOf(periods, from, to int) iter.Seq2[int, Edge] {
 	return func(yield func(int, Edge) bool) {
-		for i := range len(l.Edges) + len(l.Margin) {
+		for i := from; i < to; i++ {
 			if e := l.Entry(i); e.Period < periods && l.Peer(e) != l.Bank && !yield(i, e) {
 				return
 			}
@@ -82,16 +78,31 @@ func (l *Ledger) Shared(periods int) iter.Seq2[int, Edge] {
 // Summarize returns the matching for the statuses of all entries. On input, peers count what only
 // the other banks list, in OnlyThere and LeftOut.
 func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matching {
-	byName := make(map[string]*PeerMatch)
-	for i := range peers {
-		byName[peers[i].Peer] = &peers[i]
+	places := make(map[string]int)
+	for i, p := range peers {
+		places[p.Peer] = i
 	}
-	for i, e := range l.Shared(periods) {
-		if p := byName[l.Peer(e)]; p != nil {
-			p.add(e, status[i], i >= len(l.Edges))
+	for _, part := range parallel.Map(l.Entries(), stride, func(from, to int) []PeerMatch {
+		part := make([]PeerMatch, len(peers))
+		for i, e := range l.SharedOf(periods, from, to) {
+			if at, present := places[l.Peer(e)]; present {
+				part[at].add(e, status[i], i >= l.Len())
+			}
+		}
+		return part
+	}) {
+		for i := range peers {
+			peers[i].join(part[i])
 		}
 	}
 	return Matching{Status: status, Peers: peers}
+}
+
+// join adds what add has counted in another summary.
+func (p *PeerMatch) join(o PeerMatch) {
+	p.Agreed, p.AmountsDiffer, p.InMargin = p.Agreed+o.Agreed, p.AmountsDiffer+o.AmountsDiffer, p.InMargin+o.InMargin
+	p.OnlyHere, p.LeftOut, p.Money = p.OnlyHere+o.OnlyHere, p.LeftOut+o.LeftOut, p.Money.Add(o.Money)
+	p.MoneyDiffers, p.MoneyOnlyHere = p.MoneyDiffers.Add(o.MoneyDiffers), p.MoneyOnlyHere.Add(o.MoneyOnlyHere)
 }
 
 func (p *PeerMatch) add(e Edge, status Status, margin bool) {
@@ -124,17 +135,16 @@ func Match(ledgers []*Ledger) []Matching {
 	for b, l := range ledgers {
 		spelled[b] = make(map[int]string)
 		position[l.Bank] = b
-		for _, e := range l.Edges {
-			periods = max(periods, e.Period+1)
-		}
-		status[b] = make([]Status, len(l.Edges)+len(l.Margin))
+		periods = max(periods, l.Periods())
+		status[b] = make([]Status, l.Entries())
 		for _, peer := range ledgers {
 			peers[b] = append(peers[b], PeerMatch{Peer: peer.Bank})
 		}
 	}
 	waiting := make(map[Edge]entry) // by pair: listed by one bank so far
 	for b, l := range ledgers {
-		for i, e := range l.Canonical(periods) {
+		for i, e := range l.Shared(periods) {
+			e = l.Rules.Canonical(e)
 			if first, found := waiting[e.pair()]; found && first.ledger != b {
 				other := ledgers[first.ledger]
 				status[b][i] = other.lists(first.index, e)
@@ -160,7 +170,7 @@ func Match(ledgers []*Ledger) []Matching {
 		switch p := &peers[position[l.Peer(pair)]][only.ledger]; {
 		case l.Entry(only.index).LeftOut:
 			p.LeftOut++
-		case only.index < len(l.Edges):
+		case only.index < l.Len():
 			p.OnlyThere++
 		}
 	}
@@ -177,7 +187,7 @@ func (l *Ledger) lists(i int, theirs Edge) Status {
 	switch e := l.Entry(i); {
 	case e.LeftOut:
 		return Excluded
-	case i >= len(l.Edges):
+	case i >= l.Len():
 		return InMargin
 	case e.Amount != theirs.Amount || theirs.LeftOut: // the amount of a left-out edge has no tag
 		return AmountDiffers

@@ -13,15 +13,17 @@ import (
 
 // An opener reads the header of a file. The first `required` of the wanted columns must be there,
 // and no wanted column may occur twice.
-type opener func(f File, columns []string, required int) (*Table, error)
+type opener func(f Input, columns []string, required int) (*Table, error)
 
 // open is the opener for all the forms in docs/formats.md.
-func open(f File, columns []string, required int) (*Table, error) {
+func open(f Input, columns []string, required int) (*Table, error) {
 	isHeader := tabular.HasColumns(columns[:required]...)
-	r, err := tabular.NewReader(f.Name, bytes.NewReader(f.Data), tabular.Options{IsHeader: isHeader, Canonical: true})
-	other := tabular.CheckFormat(f.Data) // a title can look like markup, and an archive can show a header
-	if other != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(f.Data, 0) >= 0) {
-		return nil, fmt.Errorf("%s: %w", f.Name, other)
+	name, source := f.Open()
+	start := startOf(f, 1<<16)
+	r, err := tabular.NewReader(name, source, tabular.Options{IsHeader: isHeader, Canonical: true})
+	other := tabular.CheckFormat(start) // a title can look like markup, and an archive can show a header
+	if other != nil && (err != nil || !isHeader(r.Header) || bytes.IndexByte(start, 0) >= 0) {
+		return nil, fmt.Errorf("%s: %w", name, other)
 	}
 	if errors.Is(err, tabular.ErrEmpty) {
 		return nil, fmt.Errorf("%w: its first line names the columns %s", err, strings.Join(columns[:required], ","))
@@ -29,7 +31,7 @@ func open(f File, columns []string, required int) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Name: f.Name, Columns: columns, reader: r}
+	t := &Table{Name: name, Columns: columns, reader: r, source: source}
 	if err := t.locate(r.Header, required, tabular.Columns); err != nil {
 		return nil, err
 	}
@@ -72,7 +74,10 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 const maxProblems = 100_000
 
 // each calls do for every row below the header. It returns what is wrong with all of them.
-func (t *Table) each(do func() error) error {
+func (t *Table) each(do func() error) error { return t.eachThen(do, func() {}) }
+
+// eachThen is like each, and calls then between the rows.
+func (t *Table) eachThen(do func() error, then func()) error {
 	found := new(Problems)
 	for err := t.Next(); err != io.EOF && found.Count < maxProblems; err = t.Next() {
 		if err == nil {
@@ -85,6 +90,7 @@ func (t *Table) each(do func() error) error {
 			t.doubtQuotes()
 		}
 		found.Add(err)
+		then()
 	}
 	return found.err()
 }
@@ -97,6 +103,9 @@ type doubt struct {
 
 // warn adds a warning about the current row.
 func (t *Table) warn(text string) {
+	if t.postpone() {
+		return
+	}
 	if at := slices.IndexFunc(t.doubts, func(d doubt) bool { return d.text == text }); at >= 0 {
 		t.doubts[at].count++
 	} else if len(t.doubts) < maxKept {

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 )
 
 // paymentColumns are the columns that only [Payments] have. Other readers pass over them in
@@ -55,16 +56,16 @@ func (p *Payments) Nobody() uint32 { return uint32(len(p.Ledger.Accounts)) }
 // also the optional columns day, count and date. It keeps each row, in 40 bytes.
 func (f Files) Payments(bank string) (*Payments, error) {
 	p := new(Payments)
-	if err := p.read(f, newReader(Rules{Reconcile: true}, bank, []string{bank}), open, open); err != nil {
+	if err := p.read(f, newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch), open, open); err != nil {
 		return nil, err
 	}
 	return p, nil
 }
 
 // itemize reads the files of a ledger again, with the openers that accepted them.
-func (l *Ledger) itemize(f Files, accounts, transactions opener) error {
+func (l *Ledger) itemize(f Files, accounts, transactions opener, batch int) error {
 	l.Payments = &Payments{lenient: true}
-	r := newReader(Rules{Reconcile: l.Rules.Reconcile}, l.Bank, []string{l.Bank})
+	r := newReader(Rules{Reconcile: l.Rules.Reconcile}, l.Bank, []string{l.Bank}, batch)
 	err := l.Payments.read(f, r, accounts, transactions)
 	l.Warnings = append(l.Warnings, l.Payments.Warnings...)
 	return err
@@ -76,22 +77,16 @@ func (l *Ledger) Itemized() *Payments {
 	if l.Payments != nil {
 		return l.Payments
 	}
-	p, endpoints := &Payments{Ledger: &Ledger{Bank: l.Bank, Accounts: l.Accounts}, Kinds: []string{""}}, []Endpoint{{}}
-	numbers := map[Endpoint]uint32{{}: 0}
-	number := func(e Endpoint) uint32 {
-		if _, found := numbers[e]; !found {
-			numbers[e], endpoints = uint32(len(endpoints)), append(endpoints, e)
-		}
-		return numbers[e]
+	l = l.Compact()
+	p := &Payments{Ledger: &Ledger{Bank: l.Bank, Accounts: l.Accounts}, Kinds: []string{""}, List: make([]Payment, 0, l.Len())}
+	for number := range uint32(l.Endpoints()) {
+		p.Endpoints = append(p.Endpoints, l.endpoint(number))
 	}
-	for _, a := range l.Accounts {
-		number(Endpoint{l.Bank, a.ID})
+	for _, k := range l.graph.edges {
+		p.append(Payment{From: k.source, To: k.destination, Count: 1, Period: uint16(k.period), Day: math.NaN()}, k.amount)
 	}
-	for _, e := range l.Edges {
-		row := Payment{From: number(e.Source), To: number(e.Destination), Count: 1, Period: uint16(e.Period), Day: math.NaN()}
-		p.append(row, e.Amount)
-	}
-	p.renumber(endpoints)
+	p.grow()
+	p.In, p.Out = p.In[:p.Nobody()], p.Out[:p.Nobody()]
 	return p
 }
 
@@ -104,35 +99,17 @@ func (p *Payments) read(f Files, r *reader, accounts, transactions opener) error
 		return err
 	}
 	p.Currency = r.currency
-	p.renumber(r.endpoints)
-	return nil
-}
-
-// renumber replaces the numbers of a reader, whose endpoints are given, by the final ones.
-func (p *Payments) renumber(endpoints []Endpoint) {
-	scored := p.Nobody()
-	order, rank := sorted(len(endpoints), func(a, b uint32) int {
-		if ownA, ownB := 0 < a && a <= scored, 0 < b && b <= scored; ownA && !ownB {
-			return -1
-		} else if ownB && !ownA {
-			return 1
+	r.banks = nil // frees their memory
+	_, final := r.orders()
+	numbers := inverse(final)
+	parallel.Ranges(len(p.List), stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			p.List[i].From, p.List[i].To = numbers[p.List[i].From], numbers[p.List[i].To]
 		}
-		return endpoints[a].Compare(endpoints[b])
 	})
-	for i, row := range p.List {
-		p.List[i].From, p.List[i].To = rank[row.From], rank[row.To]
-	}
 	p.grow()
-	p.Endpoints, p.In, p.Out = pick(endpoints, order), pick(p.In, order[:scored]), pick(p.Out, order[:scored])
-}
-
-// pick returns the elements at some indices.
-func pick[T any](list []T, indices []uint32) []T {
-	picked := make([]T, len(indices))
-	for i, at := range indices {
-		picked[i] = list[at]
-	}
-	return picked
+	p.Endpoints, p.In, p.Out = pick(r.endpoints, final), pick(p.In, final[:p.Nobody()]), pick(p.Out, final[:p.Nobody()])
+	return nil
 }
 
 // grow makes room in In and Out for the accounts read so far, which a reader numbers from 1.

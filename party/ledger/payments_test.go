@@ -134,10 +134,11 @@ func TestRescore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files.Accounts.Data, err = before.Ledger.Rescore(files.Accounts, []float64{1, 0.0125})
+	rescored, err := before.Ledger.Rescore(files.Accounts, []float64{1, 0.0125})
+	files.Accounts = File{"A.csv", rescored}
 	const want = "Name,ID,Risk Score,own_funds\n\"Jo, Ltd\",z,0.0125,\"1.000,50\"\n'=1+1,nl91 abna 0417 1643 00,1,\n"
-	if string(files.Accounts.Data) != want || err != nil {
-		t.Fatalf("%s%v", files.Accounts.Data, err)
+	if string(rescored) != want || err != nil {
+		t.Fatalf("%s%v", rescored, err)
 	}
 	after, err := files.Payments("a")
 	if err != nil || !slices.Equal(after.Ledger.Accounts, []Account{{"NL91ABNA0417164300", 1}, {"z", 0.0125}}) ||

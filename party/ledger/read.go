@@ -31,14 +31,19 @@ const (
 )
 
 // Read reads the files of a bank, which takes part with the others in the list banks. See the
-// package documentation for the files. Read takes O(n log n) time. Its memory grows with the
-// accounts and edges, and by 8 bytes for each distinct row.
+// package documentation for the files. Read takes O(n log n) time, on all processors. Its memory
+// grows with the accounts and edges, and by 32 bytes for each row while it works.
 func Read(rules Rules, bank string, banks []string, accounts, transactions File) (*Ledger, error) {
 	return Files{Accounts: accounts, Transactions: transactions}.Read(rules, bank, banks)
 }
 
 // Read is like the function [Read], and also reads the margin.
 func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
+	return f.read(rules, bank, banks, firstBatch)
+}
+
+// read takes the size of the first batch; with 0 there are none.
+func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledger, error) {
 	if !slices.Contains(banks, bank) {
 		return nil, fmt.Errorf("bank %s is none of those that take part: %s", Quote(bank), strings.Join(banks, ", "))
 	}
@@ -52,7 +57,7 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	var first, second opener
 	for _, second = range openers {
 		for _, first = range openers {
-			r = newReader(rules, bank, banks)
+			r = newReader(rules, bank, banks, batch)
 			if err = r.accounts(f.Accounts, first); err == nil {
 				break
 			}
@@ -67,20 +72,20 @@ func (f Files) Read(rules Rules, bank string, banks []string) (*Ledger, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.ledger.Counts.Repeated = r.sums.repeated()
-	r.ledger.Edges = r.sums.edges(r.endpoints)
-	r.ledger.leaveOutSmall()
-	if rules.Reconcile && f.Margin.Data != nil {
-		if err := r.margin(f.Margin); err != nil {
+	rows, margin := r.rows, []link(nil)
+	if rules.Reconcile && f.Margin != nil {
+		if margin, err = r.margin(f.Margin); err != nil {
 			return nil, err
 		}
 	}
+	r.banks, r.rows = nil, nil // frees their memory
+	l := r.finish(rows, margin)
 	if rules.Itemize {
-		if err := r.ledger.itemize(f, first, second); err != nil {
+		if err := l.itemize(f, first, second, batch); err != nil {
 			return nil, err
 		}
 	}
-	return r.ledger, nil
+	return l.inForm(rules.Compact), nil
 }
 
 // reader reads the files of a bank into its ledger.
@@ -90,9 +95,11 @@ type reader struct {
 	members   map[string][]string // the same by their folded form
 	banks     map[string]*member  // by the names seen so far; nil if the bank does not take part
 	endpoints []Endpoint          // the zero one, the accounts with a score, and then all others
-	sums      sums
+	rows      []link
 	inMargin  bool      // the edges are final, and so are the spellings in them
-	payments  *Payments // if set, it takes the place of sums, and every bank takes part
+	payments  *Payments // if set, it takes the place of rows, and every bank takes part
+	batch     int       // the size of the first one in a file
+	draft     *draft    // set in a fork, which changes nothing else; see batch
 
 	currency       string          // of all amounts
 	unscored       map[string]bool // own source accounts without a score
@@ -100,10 +107,10 @@ type reader struct {
 	unscoredSample string          // the first of these accounts and its line
 }
 
-func newReader(rules Rules, bank string, banks []string) *reader {
+func newReader(rules Rules, bank string, banks []string, batch int) *reader {
 	r := &reader{ledger: &Ledger{Bank: bank, Rules: rules}, names: banks, members: make(map[string][]string),
 		banks: map[string]*member{bank: {bank, make(map[string]uint32)}}, endpoints: []Endpoint{{}},
-		sums: sums{rules: rules}, unscored: make(map[string]bool)}
+		batch: batch, unscored: make(map[string]bool)}
 	for _, name := range banks {
 		folded := tabular.Fold(name)
 		r.members[folded] = append(r.members[folded], name)
@@ -113,15 +120,23 @@ func newReader(rules Rules, bank string, banks []string) *reader {
 
 // side is one side of a transaction.
 type side struct {
-	Endpoint
+	bank    string // empty for the zero endpoint
 	number  uint32 // index in reader.endpoints
 	scored  bool   // an account of the bank itself, with a score
-	unknown bool   // the id is a placeholder, and Endpoint is zero
+	unknown bool   // the id is a placeholder, and the endpoint is zero
+}
+
+// isScored reports whether a number is that of an account of the bank with a score.
+func (r *reader) isScored(number uint32) bool {
+	return 0 < number && int(number) <= len(r.ledger.Accounts)
 }
 
 // number returns the index of an account in endpoints, and adds it if it is new.
 func (r *reader) number(t *Table, bank *member, id string) uint32 {
 	number, found := bank.accounts[id]
+	if !found && t.postpone() {
+		return 0
+	}
 	if !found && r.ledger.Rules.Reconcile {
 		number, found = r.mergeTwin(bank, id)
 	}
@@ -139,7 +154,7 @@ func (r *reader) number(t *Table, bank *member, id string) uint32 {
 }
 
 // accounts adds the accounts and their own funds.
-func (r *reader) accounts(f File, open opener) error {
+func (r *reader) accounts(f Input, open opener) error {
 	l := r.ledger
 	t, err := open(f, []string{accountID: "id", accountScore: "risk_score", accountFunds: "own_funds"}, accountScore+1)
 	if err != nil {
@@ -185,17 +200,14 @@ func (r *reader) addFunds(t *Table, column, when int, account uint32) error {
 		return err
 	}
 	r.ledger.Counts.OwnFunds++
-	if r.payments != nil {
-		return r.payments.add(t, sum{source: account, destination: account, period: uint16(when), amount: money})
+	if r.payments == nil && !r.ledger.Rules.OwnFunds {
+		return nil
 	}
-	if r.ledger.Rules.OwnFunds {
-		r.sums.add(sum{source: account, destination: account, period: uint16(when), amount: money})
-	}
-	return nil
+	return r.keep(t, link{source: account, destination: account, period: int32(when), amount: money})
 }
 
 // openTransactions opens a file of transactions, or the margin.
-func openTransactions(f File, open opener, more ...string) (*Table, error) {
+func openTransactions(f Input, open opener, more ...string) (*Table, error) {
 	columns := []string{
 		sourceID: "id_source", sourceBank: "bank_source",
 		destinationID: "id_destination", destinationBank: "bank_destination",
@@ -212,30 +224,30 @@ func openTransactions(f File, open opener, more ...string) (*Table, error) {
 }
 
 // transactions adds the transactions, each as an edge.
-func (r *reader) transactions(f File, open opener) error {
+func (r *reader) transactions(f Input, open opener) error {
 	t, err := r.payments.open(f, open)
 	if err != nil {
 		return err
 	}
 	l := r.ledger
-	if err := t.each(func() error { return r.payments.excuse(t, r.row(t)) }); err != nil {
+	if err := r.each(t, func(r *reader, t *Table) error { return r.payments.excuse(t, r.row(t)) }); err != nil {
 		return err
 	}
 	l.Warnings = append(l.Warnings, t.warnings()...)
 	if len(l.Rules.LeaveOut) > 0 && !t.Has(kind) {
 		l.Warnings = append(l.Warnings, fmt.Sprintf(
 			"%s: no column kind: transactions that the session leaves out (%s) are known from the other banks alone",
-			f.Name, strings.Join(l.Rules.LeaveOut, ", ")))
+			t.Name, strings.Join(l.Rules.LeaveOut, ", ")))
 	}
-	if len(l.Rules.LeaveOut) > 0 && t.Has(kind) && l.Counts.LeftOut == 0 && r.sums.rows > 0 {
+	if len(l.Rules.LeaveOut) > 0 && t.Has(kind) && l.Counts.LeftOut == 0 && len(r.rows) > 0 {
 		l.Warnings = append(l.Warnings, fmt.Sprintf(
 			"%s: no transaction is of a kind that the session leaves out (%s): are they called something else here?",
-			f.Name, strings.Join(l.Rules.LeaveOut, ", ")))
+			t.Name, strings.Join(l.Rules.LeaveOut, ", ")))
 	}
 	if r.omitted > 0 {
 		l.Warnings = append(l.Warnings, fmt.Sprintf(
 			"%s: transactions left out because their source has no score in the accounts file: %d, of %d accounts, the first %s",
-			f.Name, r.omitted, len(r.unscored), r.unscoredSample))
+			t.Name, r.omitted, len(r.unscored), r.unscoredSample))
 	}
 	l.Counts.Unscored = len(r.unscored)
 	return nil
@@ -264,7 +276,7 @@ func (r *reader) row(t *Table) error {
 	if t.Text(sourceID) == "" && t.Text(sourceBank) == "" && destination.unknown {
 		return nil
 	}
-	if t.Text(sourceID) == "" && t.Text(sourceBank) == "" && destination.Bank == r.ledger.Bank {
+	if t.Text(sourceID) == "" && t.Text(sourceBank) == "" && destination.bank == r.ledger.Bank {
 		if err := r.checkScored(t, destination); err != nil {
 			return err
 		}
@@ -281,7 +293,7 @@ func (r *reader) row(t *Table) error {
 	if err != nil {
 		return err
 	}
-	if own := r.ledger.Bank; source.Bank != own && destination.Bank != own {
+	if own := r.ledger.Bank; source.bank != own && destination.bank != own {
 		if source.unknown && t.Text(sourceBank) == own || destination.unknown {
 			return nil
 		}
@@ -290,12 +302,15 @@ func (r *reader) row(t *Table) error {
 				"(a bank is named by its configuration, or else by its folder)",
 			Quote(t.Text(sourceBank)), Quote(t.Text(destinationBank)), own, own)
 	}
-	return r.add(t, source, destination, Edge{Period: when, Source: source.Endpoint, Destination: destination.Endpoint, Amount: money})
+	return r.add(t, source, destination, link{source.number, destination.number, int32(when), false, money})
 }
 
 // checkCurrency returns an error unless all amounts are in one currency, since they are added up.
 func (r *reader) checkCurrency(t *Table) error {
 	if !t.Has(currency) {
+		return nil
+	}
+	if r.currency == "" && t.postpone() { // a later row may set it
 		return nil
 	}
 	if r.currency == "" {
@@ -309,38 +324,71 @@ func (r *reader) checkCurrency(t *Table) error {
 }
 
 // add adds the transaction of the current row, if it can count.
-func (r *reader) add(t *Table, source, destination side, e Edge) error {
+func (r *reader) add(t *Table, source, destination side, k link) error {
 	l := r.ledger
-	if e.Destination == (Endpoint{}) && r.payments == nil {
+	if destination.bank == "" && r.payments == nil {
 		l.Counts.ToOutside++
 		return nil
 	}
 	if err := r.checkScored(t, destination); err != nil {
 		return err
 	}
-	if source.Bank == l.Bank && !source.scored && !(r.payments.isLenient() && destination.scored) {
+	if source.bank == l.Bank && !source.scored && !(r.payments.isLenient() && destination.scored) {
+		if t.postpone() {
+			return nil
+		}
+		id := r.endpoints[source.number].ID
 		if r.omitted == 0 {
-			r.unscoredSample = fmt.Sprintf("%s in line %d", Quote(e.Source.ID), t.lineOf(sourceID))
+			r.unscoredSample = fmt.Sprintf("%s in line %d", Quote(id), t.lineOf(sourceID))
 		}
 		r.omitted++
-		r.unscored[e.Source.ID] = true
+		r.unscored[id] = true
 		return nil
 	}
 	if r.payments != nil {
-		return r.payments.add(t, sum{source.number, destination.number, uint16(e.Period), false, e.Amount})
+		return r.keep(t, k)
 	}
-	e.LeftOut = r.leftOut(t)
-	if e.LeftOut && e.Source == e.Destination { // or else the account's own funds would go with it
+	k.leftOut = r.leftOut(t)
+	if k.leftOut && k.source == k.destination { // or else the account's own funds would go with it
 		return nil
 	}
-	if e.FromOutside() {
+	if source.bank == "" {
 		l.Counts.FromOutside++
-		if !l.Rules.Outside || e.LeftOut { // nobody else lists it, so it need not be an edge
+		if !l.Rules.Outside || k.leftOut { // nobody else lists it, so it need not be an edge
 			return nil
 		}
 	}
-	r.sums.add(sum{source.number, destination.number, uint16(e.Period), e.LeftOut, e.Amount})
+	return r.keep(t, k)
+}
+
+// keep adds the current row of any of the files.
+func (r *reader) keep(t *Table, k link) (err error) {
+	row := kept{link: k}
+	if r.payments != nil {
+		if row.payment, err = r.payments.describe(t, k); err != nil {
+			return err
+		}
+	}
+	if r.draft != nil {
+		r.draft.kept, r.draft.keeps = row, true
+	} else {
+		r.store(&row)
+	}
 	return nil
+}
+
+// kept is a row that counts.
+type kept struct {
+	link
+	payment Payment // only for reader.payments
+}
+
+func (r *reader) store(row *kept) {
+	if r.payments != nil {
+		r.payments.append(row.payment, row.amount)
+	} else {
+		r.rows = append(r.rows, row.link)
+	}
 }
 
 // leftOut reports whether the rules leave out the current row, and counts it.
@@ -357,8 +405,9 @@ func (r *reader) leftOut(t *Table) bool {
 
 // checkScored returns an error if an account of the bank that receives money has no score.
 func (r *reader) checkScored(t *Table, account side) error {
-	if account.Bank == r.ledger.Bank && !account.scored {
-		return t.errorf(destinationID, "account %s receives money but has no score: add it to the accounts file", Quote(account.ID))
+	if account.bank == r.ledger.Bank && !account.scored {
+		return t.errorf(destinationID, "account %s receives money but has no score: add it to the accounts file",
+			Quote(r.endpoints[account.number].ID))
 	}
 	return nil
 }
@@ -395,5 +444,5 @@ func (r *reader) endpoint(t *Table, id, bank int) (side, error) {
 		}
 		number = r.number(t, m, account)
 	}
-	return side{Endpoint: r.endpoints[number], number: number, scored: int(number) <= len(r.ledger.Accounts)}, nil
+	return side{bank: m.name, number: number, scored: r.isScored(number)}, nil
 }

@@ -412,7 +412,7 @@ func FuzzRead(f *testing.F) {
 			t.Fatalf("itemized: %+v, %v", with, err)
 		}
 		if !slices.IsSortedFunc(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) }) ||
-			!slices.IsSortedFunc(l.Edges, Edge.compare) {
+			!slices.IsSortedFunc(l.Edges, compareEdges) {
 			t.Fatal("not sorted")
 		}
 		own := make(map[string]bool)

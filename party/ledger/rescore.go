@@ -12,7 +12,7 @@ import (
 // Rescore returns the ledger's accounts file with other values in the column risk_score, given in
 // the order of Accounts. The result is plain CSV with the same rows, columns and ids; titles and
 // totals are left out.
-func (l *Ledger) Rescore(accounts File, scores []float64) ([]byte, error) {
+func (l *Ledger) Rescore(accounts Input, scores []float64) ([]byte, error) {
 	if len(scores) != len(l.Accounts) {
 		return nil, fmt.Errorf("%d scores for %d accounts", len(scores), len(l.Accounts))
 	}

@@ -44,7 +44,7 @@ func NewRows(text io.Reader, comma rune) *Rows {
 
 // Rows returns a reader for the file.
 func (f File) Rows() *Rows {
-	return NewRows(bytes.NewReader(bytes.TrimPrefix(f.Data, []byte("\ufeff"))), 0)
+	return NewRows(textOf(f), 0)
 }
 
 // Header returns the first row, which stays valid. See [Column].

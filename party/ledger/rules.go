@@ -28,11 +28,20 @@ type Rules struct {
 	// Itemize also keeps the single payments, for reports; see [Ledger.Itemized]. It changes no
 	// score, and need not be the same for all members.
 	Itemize bool
+	// Compact gives a compact ledger, whose fields Edges and Margin are nil; see the package
+	// documentation. It must not be changed. It too need not be the same for all members.
+	Compact bool
 }
 
 // Itemized returns the rules with Itemize set.
 func (r Rules) Itemized() Rules {
 	r.Itemize = true
+	return r
+}
+
+// Compacted returns the rules with Compact set.
+func (r Rules) Compacted() Rules {
+	r.Compact = true
 	return r
 }
 

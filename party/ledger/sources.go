@@ -9,65 +9,66 @@ import (
 // Sources tells on which accounts at other banks the scores of a bank's accounts depend. From a
 // score that depends on few of them, the bank may be able to compute theirs.
 type Sources struct {
-	ledger *Ledger
-	index  map[string]int // of the accounts
-	edges  iter.Seq[Edge]
-	payers sets
-	agreed *Sources // the same for the edges whose amounts agree; nil if all do
+	accounts int
+	hops     iter.Seq[hop]
+	payers   sets
+	agreed   *Sources // the same for the edges whose amounts agree; nil if all do
+}
+
+// hop is an arc that brings the score of another account to one of the bank. The bank's accounts
+// are numbered as in Ledger.Accounts, and those of other banks follow.
+type hop struct {
+	period   int
+	from, to uint32
 }
 
 // Sources returns the sources for some of the ledger's edges, which can be gone through several
 // times. Payers counts up to most. With [Rules.Neighbourhood], a payee counts as a payer too.
 func (l *Ledger) Sources(edges iter.Seq[Edge], most int) *Sources {
-	edges = l.Rules.orientAll(edges)
-	s := &Sources{l, make(map[string]int, len(l.Accounts)), edges, newSets(len(l.Accounts), most), nil}
-	for i, account := range l.Accounts {
-		s.index[account.ID] = i
-	}
-	for e := range edges {
-		if s.fromOtherBank(e) {
-			s.payers.add(s.index[e.Destination.ID], e.Source)
-		}
-	}
-	return s
+	c := (&Ledger{Bank: l.Bank, Rules: l.Rules, Accounts: l.Accounts, Edges: slices.Collect(edges)}).Compact()
+	return c.MatchedSources(c.Unmatched(), most)
 }
 
 // MatchedSources returns the sources for the edges that count after matching. A payer counts
 // towards a minimum only if both banks list the same amount: by editing its own amounts, a bank
 // could otherwise shrink all payers of an account but one to nothing.
 func (l *Ledger) MatchedSources(m Matching, most int) *Sources {
-	counted := l.Income(m, Counted)
-	agreed := slices.DeleteFunc(slices.Clone(counted), func(i int) bool { return m.Status[i] != Agreed })
-	s := l.Sources(l.selected(counted), most)
-	if len(agreed) < len(counted) {
-		s.agreed = l.Sources(l.selected(agreed), most)
+	l = l.Compact()
+	s := newSources(len(l.Accounts), l.hops(m, false), most)
+	if slices.ContainsFunc(m.Status, func(s Status) bool { return s != Agreed }) {
+		s.agreed = newSources(len(l.Accounts), l.hops(m, true), most)
 	}
 	return s
 }
 
-// orientAll applies [Rules.Orient] to some edges.
-func (r Rules) orientAll(edges iter.Seq[Edge]) iter.Seq[Edge] {
-	return func(yield func(Edge) bool) {
-		for e := range edges {
-			for arc := range r.Orient(e) {
-				if !yield(arc) {
-					return
-				}
+// hops yields those of the edges of a compact ledger that count, or only of the agreed ones.
+func (l *Ledger) hops(m Matching, agreed bool) iter.Seq[hop] {
+	own := uint32(len(l.Accounts)) // also the number of the zero endpoint
+	return func(yield func(hop) bool) {
+		for i := range l.Len() {
+			k := l.graph.link(i)
+			if l.effect(m, i, k.leftOut, true) != Counted || agreed && m.Status[i] != Agreed || k.source == own {
+				continue
 			}
-		}
-	}
-}
-
-// selected yields the edges with these indexes.
-func (l *Ledger) selected(indexes []int) iter.Seq[Edge] {
-	return func(yield func(Edge) bool) {
-		for _, i := range indexes {
-			if !yield(l.Edges[i]) {
+			if k.destination < own && !yield(hop{int(k.period), k.source, k.destination}) ||
+				l.Rules.Neighbourhood && k.source < own && !yield(hop{int(k.period), k.destination, k.source}) {
 				return
 			}
 		}
 	}
 }
+
+func newSources(accounts int, hops iter.Seq[hop], most int) *Sources {
+	s := &Sources{accounts: accounts, hops: hops, payers: newSets(accounts, most)}
+	for h := range hops {
+		if s.isForeign(h) {
+			s.payers.add(h.to, h.from)
+		}
+	}
+	return s
+}
+
+func (s *Sources) isForeign(h hop) bool { return int(h.from) >= s.accounts }
 
 // Few reports whether an account has a payer at another bank, but fewer than least that count
 // towards a minimum.
@@ -83,7 +84,7 @@ func (s *Sources) Payers(account int) int { return len(s.payers.of[account]) }
 // of them at all, also through other accounts of this bank. The least must not be above the most
 // that Payers counts.
 func (s *Sources) Withheld(least, periods, iterations int) []bool {
-	withheld := make([]bool, len(s.ledger.Accounts))
+	withheld := make([]bool, s.accounts)
 	if least < 2 {
 		return withheld
 	}
@@ -101,33 +102,25 @@ func (s *Sources) Withheld(least, periods, iterations int) []bool {
 // follow follows the steps of the computation: in each of them, an account comes to depend on what
 // its payers depended on before.
 func (s *Sources) follow(most, periods, iterations int) sets {
-	all, before := newSets(len(s.ledger.Accounts), most), make([]int, len(s.ledger.Accounts))
-	type link struct {
-		own, destination int // own is the source if it is an account of the bank, or else -1
-		foreign          Endpoint
-	}
-	links := make([][]link, periods)
-	for e := range s.edges {
-		switch {
-		case e.Period >= periods:
-		case s.fromOtherBank(e):
-			links[e.Period] = append(links[e.Period], link{-1, s.index[e.Destination.ID], e.Source})
-		case e.Source.Bank == e.Destination.Bank && !e.LeftOut:
-			links[e.Period] = append(links[e.Period], link{own: s.index[e.Source.ID], destination: s.index[e.Destination.ID]})
+	all, before := newSets(s.accounts, most), make([]int, s.accounts)
+	byPeriod := make([][]hop, periods)
+	for h := range s.hops {
+		if h.period < periods {
+			byPeriod[h.period] = append(byPeriod[h.period], h)
 		}
 	}
-	for _, period := range links {
+	for _, hops := range byPeriod {
 		for range iterations {
-			for _, l := range period {
-				if l.own >= 0 {
-					before[l.own] = len(all.of[l.own])
+			for _, h := range hops {
+				if !s.isForeign(h) {
+					before[h.from] = len(all.of[h.from])
 				}
 			}
-			for _, l := range period {
-				if l.own >= 0 {
-					all.add(l.destination, all.of[l.own][:before[l.own]]...)
+			for _, h := range hops {
+				if s.isForeign(h) {
+					all.add(h.to, h.from)
 				} else {
-					all.add(l.destination, l.foreign)
+					all.add(h.to, all.of[h.from][:before[h.from]]...)
 				}
 			}
 		}
@@ -135,20 +128,15 @@ func (s *Sources) follow(most, periods, iterations int) sets {
 	return all
 }
 
-// fromOtherBank reports whether an edge brings income from a bank that takes part.
-func (s *Sources) fromOtherBank(e Edge) bool {
-	return e.Destination.Bank == s.ledger.Bank && e.Source.Bank != s.ledger.Bank && !e.FromOutside() && !e.LeftOut
-}
-
 // sets holds a set of accounts at other banks for each account, up to a size.
 type sets struct {
 	most int
-	of   [][]Endpoint
+	of   [][]uint32
 }
 
-func newSets(accounts, most int) sets { return sets{most, make([][]Endpoint, accounts)} }
+func newSets(accounts, most int) sets { return sets{most, make([][]uint32, accounts)} }
 
-func (s sets) add(account int, sources ...Endpoint) {
+func (s sets) add(account uint32, sources ...uint32) {
 	for _, source := range sources {
 		if len(s.of[account]) < s.most && !slices.Contains(s.of[account], source) {
 			s.of[account] = append(s.of[account], source)

@@ -6,6 +6,8 @@ package ledger
 import (
 	"bytes"
 	"errors"
+	"io"
+	"math"
 	"strings"
 	"unicode/utf8"
 
@@ -18,16 +20,10 @@ var errNotStrict = errors.New("not strict CSV")
 func (t *Table) strict() bool { return t.reader == nil }
 
 // openStrict is the opener of protocol 4.
-func openStrict(f File, columns []string, required int) (*Table, error) {
-	if !utf8.Valid(f.Data) {
-		return nil, errNotStrict
-	}
-	comma := f.Rows().Comma
-	text, err := boundRecords(bytes.TrimPrefix(f.Data, []byte("\ufeff")), byte(comma))
-	if err != nil {
-		return nil, err
-	}
-	t := &Table{Rows: NewRows(bytes.NewReader(text), comma), Name: f.Name, Columns: columns}
+func openStrict(f Input, columns []string, required int) (*Table, error) {
+	comma, source := NewRows(textOf(f), 0).Comma, textOf(f)
+	text := &records{lines: tabular.NewLines(source), comma: byte(comma)}
+	t := &Table{Rows: NewRows(text, comma), Name: nameOf(f), Columns: columns, source: source, records: text}
 	t.apostropheOnly = true
 	if err := t.Next(); err != nil {
 		return nil, err
@@ -42,31 +38,65 @@ func openStrict(f File, columns []string, required int) (*Table, error) {
 	})
 }
 
-// boundRecords keeps huge records from encoding/csv, which needs 100 bytes for each field. It drops
+// records hands text to encoding/csv one record at a time, so that nothing is read ahead. It
+// refuses text that is not UTF-8.
+//
+// It also keeps huge records from encoding/csv, which needs 100 bytes for each field. It drops
 // those without values, and refuses those that cannot be a row: with one field, or over a million.
-func boundRecords(text []byte, comma byte) ([]byte, error) {
-	var kept []byte
-	copied, start, commas, quoted := 0, 0, 0, false
-	for i := 0; i <= len(text); i++ {
-		switch {
-		case i == len(text), (text[i] == '\n' || text[i] == '\r') && !quoted:
-			if i-start > tabular.MaxRow && (commas == 0 || commas > tabular.MaxRow) {
-				if len(bytes.Trim(text[start:i], " \t\""+string(rune(comma)))) > 0 {
-					return nil, errNotStrict
-				}
-				kept, copied = append(kept, text[copied:start]...), i
-			}
-			start, commas = i+1, 0
-		case text[i] == '"':
-			quoted = !quoted
-		case text[i] == comma && !quoted:
+type records struct {
+	lines  *tabular.Lines
+	comma  byte
+	count  int // lines taken so far
+	record bytes.Buffer
+}
+
+func (r *records) Read(p []byte) (int, error) {
+	if r.record.Len() > 0 {
+		return r.record.Read(p)
+	}
+	record, err := r.next()
+	if err != nil {
+		return 0, err
+	}
+	if len(record) > tabular.MaxRow && !r.hasFields(record) {
+		if record = bytes.Trim(record, " \t\""+string(rune(r.comma))); len(record) > 0 {
+			return 0, errNotStrict
+		}
+	}
+	r.record.Write(record)
+	r.record.WriteByte('\n')
+	return r.record.Read(p)
+}
+
+// next returns the lines up to one that ends outside quotes.
+func (r *records) next() (record []byte, err error) {
+	for quotes := 0; ; record = append(record, '\n') {
+		line, err := r.lines.Next(math.MaxInt)
+		if err == io.EOF && record != nil || !utf8.Valid(line) {
+			return nil, errNotStrict
+		}
+		if err != nil {
+			return nil, err
+		}
+		r.count++
+		if quotes += bytes.Count(line, []byte{'"'}); quotes%2 == 0 && record == nil {
+			return line, nil
+		}
+		if record = append(record, line...); quotes%2 == 0 {
+			return record, nil
+		}
+	}
+}
+
+// hasFields reports whether a record has as many fields as a row can.
+func (r *records) hasFields(record []byte) bool {
+	commas, quoted := 0, false
+	for _, c := range record {
+		if quoted = quoted != (c == '"'); c == r.comma && !quoted {
 			commas++
 		}
 	}
-	if copied == 0 {
-		return text, nil
-	}
-	return append(kept, text[copied:]...), nil
+	return 0 < commas && commas <= tabular.MaxRow
 }
 
 // cutApostrophe is [Unescape] as protocol 4 knows it.

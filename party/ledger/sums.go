@@ -2,115 +2,126 @@ package ledger
 
 import (
 	"cmp"
-	"encoding/binary"
 	"slices"
 
-	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 )
 
-// sum is an edge whose endpoints are numbers, which makes it small and quick to sort.
-type sum struct {
-	source, destination uint32
-	period              uint16
-	leftOut             bool
-	amount              fixed.Amount
-}
+// This file turns the rows of a reader into the entries of a ledger. A reader numbers endpoints as
+// they come: 0 is the zero one, and the bank's accounts follow.
 
-func (s sum) compare(o sum) int {
-	if s.period != o.period {
-		return cmp.Compare(s.period, o.period)
+// compare orders links by period, destination and source. If the numbers are in the order of the
+// endpoints, that is the order of edges.
+func (k link) compare(o link) int {
+	if k.period != o.period {
+		return cmp.Compare(k.period, o.period)
 	}
-	return cmp.Compare(s.pair(), o.pair())
+	return cmp.Compare(uint64(k.destination)<<32|uint64(k.source), uint64(o.destination)<<32|uint64(o.source))
 }
 
-func (s sum) pair() uint64 { return uint64(s.destination)<<32 | uint64(s.source) }
-
-// fingerprint hashes a row with the finaliser of SplitMix64.
-func (s sum) fingerprint() (h uint64) {
-	if s.leftOut {
-		h = 1 << 63
-	}
-	amount := s.amount.Bytes()
-	high, low := binary.BigEndian.Uint64(amount[:]), binary.BigEndian.Uint64(amount[8:])
-	for _, word := range [...]uint64{uint64(s.period), s.pair(), high, low} {
-		h += word + 0x9e3779b97f4a7c15
-		h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
-		h = (h ^ h>>27) * 0x94d049bb133111eb
-		h ^= h >> 31
-	}
-	return h
-}
-
-// sums adds up rows while they are read. Beyond the edges, it keeps 8 bytes for each distinct row,
-// to count repeated ones.
-type sums struct {
-	rules  Rules
-	list   []sum
-	prints []uint64
-	rows   int
-}
-
-func (s *sums) add(row sum) {
-	const least = 1 << 10
-	if len(s.list) == cap(s.list) {
-		s.merge()
-		s.list = slices.Grow(s.list, max(least, 2*len(s.list)))
-	}
-	if len(s.prints) == cap(s.prints) {
-		distinct := s.rows - s.repeated()
-		s.prints = slices.Grow(s.prints, max(least, 2*distinct))
-	}
-	s.list, s.prints, s.rows = append(s.list, row), append(s.prints, row.fingerprint()), s.rows+1
-}
-
-// repeated returns the number of rows that equal an earlier one.
-func (s *sums) repeated() int {
-	slices.Sort(s.prints)
-	s.prints = slices.Compact(s.prints)
-	return s.rows - len(s.prints)
-}
-
-// merge sorts the list, and leaves one sum for each pair and period.
-func (s *sums) merge() {
-	slices.SortFunc(s.list, sum.compare)
-	merged := s.list[:0]
-	for _, next := range s.list {
-		if len(merged) == 0 || merged[len(merged)-1].compare(next) != 0 {
-			merged = append(merged, next)
+// addUp sorts rows, and leaves one sum for each pair and period. It also returns the number of rows
+// that equal an earlier one.
+func (r Rules) addUp(rows []link) (sums []link, repeated int) {
+	parallel.Sort(rows, func(a, b link) int {
+		if c := a.compare(b); c != 0 || a.leftOut == b.leftOut {
+			return cmp.Or(c, a.amount.Compare(b.amount))
+		} else if a.leftOut {
+			return 1
+		}
+		return -1
+	})
+	var previous link
+	sums = rows[:0]
+	for _, row := range rows {
+		if len(sums) == 0 || previous.compare(row) != 0 {
+			sums, previous = append(sums, row), row
 			continue
 		}
-		last := &merged[len(merged)-1]
-		e := s.rules.merge(Edge{Amount: last.amount, LeftOut: last.leftOut}, Edge{Amount: next.amount, LeftOut: next.leftOut})
-		last.amount, last.leftOut = e.Amount, e.LeftOut
+		if row == previous {
+			repeated++
+		}
+		// With Reconcile, rows that are left out matter only if all are. They come last.
+		if sum := &sums[len(sums)-1]; !r.Reconcile || sum.leftOut == row.leftOut {
+			sum.amount, sum.leftOut = sum.amount.Add(row.amount), row.leftOut
+		}
+		previous = row
 	}
-	s.list = merged
+	if len(sums) < cap(sums)/4*3 {
+		sums = slices.Clone(sums)
+	}
+	return sums, repeated
 }
 
-// edges returns the sorted edges, given the endpoints by their numbers. It uses up the sums.
-func (s *sums) edges(endpoints []Endpoint) []Edge {
-	order, rank := sorted(len(endpoints), func(a, b uint32) int { return endpoints[a].Compare(endpoints[b]) })
-	for i, row := range s.list {
-		s.list[i].source, s.list[i].destination = rank[row.source], rank[row.destination]
-	}
-	s.merge()
-	edges := make([]Edge, len(s.list))
-	for i, row := range s.list {
-		edges[i] = Edge{Period: int(row.period), Source: endpoints[order[row.source]], Destination: endpoints[order[row.destination]],
-			Amount: row.amount, LeftOut: row.leftOut}
-	}
-	*s = sums{}
-	return edges
+// finish returns the compact ledger, given the rows of the transactions and of the margin.
+func (r *reader) finish(rows, margin []link) *Ledger {
+	l := r.ledger
+	sorted, final := r.orders()
+	ranks := inverse(sorted)
+	relabel(rows, ranks)
+	relabel(margin, ranks)
+	g := graph{others: newDirectory(pick(r.endpoints, final[len(l.Accounts):]))}
+	g.edges, l.Counts.Repeated = l.Rules.addUp(rows)
+	l.Counts.Small = l.Rules.leaveOutSmall(g.edges, 0)
+	g.edges, g.margin = l.Rules.addMargin(g.edges, margin)
+	numbers := pick(inverse(final), sorted)
+	relabel(g.edges, numbers)
+	relabel(g.margin, numbers)
+	return l.with(g)
 }
 
-// sorted returns the numbers below n in an order, and the place of each number in it.
-func sorted(n int, compare func(a, b uint32) int) (order, rank []uint32) {
-	order, rank = make([]uint32, n), make([]uint32, n)
-	for i := range order {
-		order[i] = uint32(i)
+// orders returns the reader's numbers in the order of their endpoints, and in that of
+// [Ledger.Numbers].
+func (r *reader) orders() (sorted, final []uint32) {
+	sorted = identity(len(r.endpoints))
+	parallel.Sort(sorted, byEndpoint(r.endpoints))
+	final = make([]uint32, len(sorted))
+	own, others := final[:0], final[len(r.ledger.Accounts):][:0]
+	for _, number := range sorted {
+		if r.isScored(number) {
+			own = append(own, number)
+		} else {
+			others = append(others, number)
+		}
 	}
-	slices.SortFunc(order, compare)
+	return sorted, final
+}
+
+func byEndpoint(endpoints []Endpoint) func(a, b uint32) int {
+	return func(a, b uint32) int { return endpoints[a].Compare(endpoints[b]) }
+}
+
+// relabel replaces the numbers in links.
+func relabel(links []link, numbers []uint32) {
+	parallel.Ranges(len(links), stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			links[i].source, links[i].destination = numbers[links[i].source], numbers[links[i].destination]
+		}
+	})
+}
+
+// identity returns the numbers below n.
+func identity(n int) []uint32 {
+	numbers := make([]uint32, n)
+	for i := range numbers {
+		numbers[i] = uint32(i)
+	}
+	return numbers
+}
+
+// inverse returns the place of each number in a permutation.
+func inverse(order []uint32) []uint32 {
+	places := make([]uint32, len(order))
 	for i, number := range order {
-		rank[number] = uint32(i)
+		places[number] = uint32(i)
 	}
-	return order, rank
+	return places
+}
+
+// pick returns the elements at some indices.
+func pick[T any](list []T, indices []uint32) []T {
+	picked := make([]T, len(indices))
+	for i, at := range indices {
+		picked[i] = list[at]
+	}
+	return picked
 }

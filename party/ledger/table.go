@@ -26,6 +26,11 @@ type Table struct {
 	reader  *tabular.Reader        // if set, it takes the place of Rows
 	respell func(id string) string // if set, it is applied to the ids of newID
 	doubts  []doubt
+
+	source  *io.SectionReader // the file, as far as it has been read
+	records *records          // what Rows reads, if the table is strict
+	skipped int               // lines that Rows has not seen
+	fork    *fork             // nil unless the table is one
 }
 
 // Next reads the next row; the first one is the header. Its error is io.EOF at the end, or says
@@ -52,6 +57,7 @@ func (t *Table) Next() error {
 		return fmt.Errorf("%s:%d: %w; the rest of the file was not read", t.Name, t.last+1, err)
 	}
 	t.last, err = t.explain(parse, len(t.Row))
+	t.last += t.skipped
 	return fmt.Errorf("%s:%d: %w", t.Name, t.last, err)
 }
 
@@ -73,7 +79,7 @@ func (t *Table) Line(field int) int {
 		return t.reader.Line
 	}
 	line, _ := t.FieldPos(field)
-	return line
+	return t.skipped + line
 }
 
 // lineOf returns the line of the value in a column.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 
+	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 )
 
@@ -12,6 +14,7 @@ type Network struct {
 	ledgers []*ledger.Ledger
 	rules   ledger.Rules
 	initial []float64 // scores of all accounts, bank after bank, and then of those without a ledger
+	banks   []int32   // by account: the index of its ledger; nil if no score leaves a bank
 	periods [][]arc
 	dropped [][]int // by ledger; see Result
 	matched []ledger.Matching
@@ -19,54 +22,55 @@ type Network struct {
 
 // arc is a [ledger.Arc] that counts. Accounts are numbered as in Network.initial.
 type arc struct {
-	source      int // outside: none, with a score of 0
-	destination int
+	source      int32 // outside: none, with a score of 0
+	destination int32
 	weight      float64
-	foreign     bool // the score leaves its bank
 }
 
 const outside = -1
 
-// newNetwork returns a network without arcs, and the numbers of its accounts.
-func newNetwork(ledgers []*ledger.Ledger, matched []ledger.Matching) (*Network, map[ledger.Endpoint]int) {
+// newNetwork returns a network without arcs.
+func newNetwork(ledgers []*ledger.Ledger, matched []ledger.Matching) *Network {
 	n := &Network{ledgers: ledgers, dropped: make([][]int, len(ledgers)), matched: matched}
-	numbers := make(map[ledger.Endpoint]int)
 	for _, l := range ledgers {
 		n.rules = l.Rules
 		for _, a := range l.Accounts {
-			numbers[ledger.Endpoint{Bank: l.Bank, ID: a.ID}] = len(n.initial)
 			n.initial = append(n.initial, a.Score)
 		}
 	}
-	return n, numbers
+	return n
 }
 
 // Join returns the joint network of ledgers, which must be of different banks and have the same
 // rules. [ledger.Ledger.Arcs] says which edges between two banks count.
 func Join(ledgers []*ledger.Ledger) *Network {
-	n, numbers := newNetwork(ledgers, ledger.Match(ledgers))
+	n, numbers := newNetwork(ledgers, ledger.Match(ledgers)), make(map[ledger.Endpoint]int)
+	for i, l := range ledgers {
+		for _, a := range l.Accounts {
+			numbers[ledger.Endpoint{Bank: l.Bank, ID: a.ID}] = len(n.banks)
+			n.banks = append(n.banks, int32(i))
+		}
+	}
 	for i, l := range ledgers {
 		m := n.matched[i]
 		n.dropped[i] = l.Income(m, ledger.Ignored)
-		for a := range l.Arcs(m) {
+		n.add(l, m, func(a ledger.Arc) (from, to int, counts bool) {
 			if a.Destination.Bank != l.Bank {
-				continue
+				return 0, 0, false
 			}
 			from, known := numbers[ledger.Endpoint{Bank: a.Source.Bank, ID: cmp.Or(m.Spelled[a.Entry], a.Source.ID)}]
 			if a.FromOutside() || a.Effect == ledger.Unconfirmed {
 				from, known = outside, true
 			}
-			if known {
-				n.add(a, from, numbers[a.Destination])
-			}
-		}
+			return from, numbers[a.Destination], known
+		})
 	}
 	return n
 }
 
 // Alone returns the network of a bank by itself, the local baseline: accounts at other banks have
 // a score of 0. With the neighbourhood method they pass on the scores of the bank's own accounts.
-// Edges for which muted is true carry a score of 0; it may be nil.
+// Edges for which muted is true carry a score of 0; it may be nil, and is called concurrently.
 func Alone(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network {
 	return local(l, muted, l.Rules.Neighbourhood)
 }
@@ -76,43 +80,44 @@ func Alone(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network {
 func Inside(l *ledger.Ledger, muted func(ledger.Edge) bool) *Network { return local(l, muted, false) }
 
 func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *Network {
-	n, numbers := newNetwork([]*ledger.Ledger{l}, make([]ledger.Matching, 1))
-	number := func(account ledger.Endpoint) int {
-		at, known := numbers[account]
-		switch {
-		case known:
-		case throughOthers:
-			at, numbers[account], n.initial = len(n.initial), len(n.initial), append(n.initial, 0)
-		default:
-			at = outside
-		}
-		return at
+	l = l.Compact()
+	n := newNetwork([]*ledger.Ledger{l}, make([]ledger.Matching, 1))
+	if throughOthers {
+		n.initial = append(n.initial, make([]float64, l.Endpoints()-len(n.initial))...)
 	}
-	for a := range l.Arcs(l.Unmatched()) {
-		if a.Entry >= len(l.Edges) {
-			break
+	n.add(l, l.Unmatched(), func(a ledger.Arc) (from, to int, counts bool) {
+		if a.From >= len(n.initial) || muted != nil && muted(a.Edge) {
+			a.From = outside
 		}
-		from, to := number(a.Source), number(a.Destination)
-		if muted != nil && muted(a.Edge) {
-			from = outside
-		}
-		if to != outside {
-			a.Source = a.Destination // nothing is sent, so nothing is blurred
-			n.add(a, from, to)
-		}
-	}
+		return a.From, a.To, a.To < len(n.initial)
+	})
 	return n
 }
 
-func (n *Network) add(a ledger.Arc, from, to int) {
-	for len(n.periods) <= a.Period {
-		n.periods = append(n.periods, nil)
+// add adds those arcs of a ledger's edges that count, between the accounts that place returns.
+func (n *Network) add(l *ledger.Ledger, m ledger.Matching, place func(ledger.Arc) (from, to int, counts bool)) {
+	for period := range l.Periods() {
+		first, end := l.Period(period)
+		arcs := parallel.Collect(end-first, 1<<12, func(from, to int, add func(arc)) {
+			for a := range l.ArcsOf(m, first+from, first+to) {
+				if from, to, counts := place(a); counts {
+					add(arc{int32(from), int32(to), n.weight(a.Amount)})
+				}
+			}
+		})
+		if period == len(n.periods) {
+			n.periods = append(n.periods, arcs)
+		} else {
+			n.periods[period] = append(n.periods[period], arcs...)
+		}
 	}
-	weight := a.Amount.Float()
+}
+
+func (n *Network) weight(amount fixed.Amount) float64 {
 	if n.rules.Neighbourhood {
-		weight = math.Sqrt(weight)
+		return math.Sqrt(amount.Float())
 	}
-	n.periods[a.Period] = append(n.periods[a.Period], arc{from, to, weight, a.Source.Bank != a.Destination.Bank})
+	return amount.Float()
 }
 
 // arcs returns those of a period.

@@ -24,6 +24,7 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -94,7 +95,7 @@ func Select(l *ledger.Ledger, count int) (opened []int, closed []ledger.Score) {
 	for i := range closed {
 		opened[i], closed[i].Local = i, true
 	}
-	slices.SortFunc(opened, func(a, b int) int { return cmp.Or(cmp.Compare(closed[b].Final, closed[a].Final), a-b) })
+	parallel.Sort(opened, func(a, b int) int { return cmp.Or(cmp.Compare(closed[b].Final, closed[a].Final), a-b) })
 	opened = opened[:min(count, len(opened))]
 	slices.Sort(opened)
 	return opened, closed

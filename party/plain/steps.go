@@ -124,7 +124,7 @@ func (s *state) step(arcs []arc, keep, take float64) {
 			continue
 		}
 		sent := s.values[e.source]
-		if e.foreign && s.noise != nil {
+		if s.noise != nil && s.banks != nil && s.banks[e.source] != s.banks[e.destination] {
 			sent += s.noise[e.source]
 		}
 		s.sums[e.destination].risk += float64(e.weight * sent)

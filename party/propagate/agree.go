@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"slices"
 
 	"riskprop/party"
 	"riskprop/party/ledger"
@@ -38,6 +39,13 @@ func (r *agree) Plan() party.Plan {
 	return plan
 }
 
+// compact returns the round with a compact ledger, which has the numbers that flows need.
+func (r *agree) compact() *agree {
+	copied := *r.setup
+	copied.Ledger = r.Ledger.Compact()
+	return &agree{&copied}
+}
+
 func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		if s.Self() != r.self {
@@ -57,14 +65,18 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		if !yield(party.Chunk{To: party.Everybody, Data: schema.Encode(announcement)}, nil) {
 			return
 		}
-		own := append(digest[:], r.ownTags(s)...)
-		for peer, group := range r.byPeer() {
-			data := own
-			if peer != r.self {
-				data = sortTags(selectTags(own[tagWidth:], group))
-			}
-			if len(data) > 0 && !yield(party.Chunk{To: peer, Data: data}, nil) {
+		entries := r.sharedEntries()
+		message := make([]byte, (1+len(entries))*tagWidth)
+		own := tags(message[copy(message, digest[:]):])
+		r.putTags(own, s, entries)
+		for peer := range r.n {
+			if peer == r.self && !yield(party.Chunk{To: peer, Data: message}, nil) {
 				return
+			}
+			for part := range slices.Chunk(own.sortedFor(peer, entries), schema.PerPart(tagWidth)) {
+				if !yield(party.Chunk{To: peer, Data: own.of(part)}, nil) {
+					return
+				}
 			}
 		}
 	}
@@ -110,7 +122,7 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 	}
 	next := &agreed{setup: r.setup, announced: announced}
 	if in.Self >= 0 {
-		if err := r.match(next, in); err != nil {
+		if err := r.compact().match(next, in); err != nil {
 			return nil, err
 		}
 		next.setup = r.withoutEdges()
@@ -131,13 +143,16 @@ func (r *agree) match(next *agreed, in party.Inbox) error {
 		return fmt.Errorf("%w: the data of %s have changed since this session began: use the files that it began with, or begin a new session",
 			party.ErrInput, r.Ledger.Bank)
 	}
-	groups, status := r.byPeer(), make([]ledger.Status, len(r.Ledger.Edges)+len(r.Ledger.Margin))
+	entries, status := r.sharedEntries(), make([]ledger.Status, r.Ledger.Entries())
 	var peers []ledger.PeerMatch
-	for peer, group := range groups {
+	sources := r.newNumbering()
+	for peer := range r.n {
 		if peer != r.self {
+			group := tags(own[tagWidth:]).sortedFor(peer, entries)
 			rest := r.intersect(own[tagWidth:], in.Private[peer], group, status)
 			rest.Peer = r.Roster.Member(peer).Name
 			peers = append(peers, rest)
+			sources.add(peer, group, ledger.Matching{Status: status})
 		}
 	}
 	m := r.Ledger.Summarize(status, peers, int(r.Manifest.Periods))
@@ -147,7 +162,7 @@ func (r *agree) match(next *agreed, in party.Inbox) error {
 		next.report.Peers = append(next.report.Peers,
 			PeerCounts{p.Peer, next.announced[peer], p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut})
 	}
-	next.flows = r.sortFlows(m, groups)
+	next.flows = sources.flows(m)
 	next.selection = r.selectAccounts(next.report.Dropped)
 	next.countSources()
 	return nil

@@ -3,9 +3,9 @@ package propagate
 import (
 	"cmp"
 	"math"
-	"slices"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 )
 
@@ -30,8 +30,9 @@ type flows struct {
 }
 
 type income struct {
-	source uint32       // number of the source, or outside
-	amount fixed.Amount // see setup.weight
+	account uint32
+	source  uint32       // number of the source, or outside
+	amount  fixed.Amount // see setup.weight
 }
 
 // of returns the income of an own account.
@@ -40,121 +41,126 @@ func (f *flows) of(account int) []income { return f.incomes[f.offsets[account]:f
 // outside is the source of unconfirmed income and of income from non-members. Its score is 0.
 const outside = math.MaxUint32
 
-// sortFlows sorts the edges into periods. Both sides of a pair go through their agreed edges in the
-// order of the tags, so they number the source accounts alike.
-func (s *setup) sortFlows(m ledger.Matching, groups [][]listed) []flows {
-	index := make(map[string]int, s.accounts())
-	for i, account := range s.Ledger.Accounts {
-		index[account.ID] = i
+// numbering gives the sources at other banks their numbers. Both sides of a pair go through their
+// agreed edges in the order of the tags, and a source has the position of its first edge.
+type numbering struct {
+	*setup
+	periods   []flows
+	positions []uint32 // by edge with a foreign source: its position among those that its bank sends
+
+	// By number in the ledger: the last list in which the account has occurred, and where.
+	seen  []struct{ list, position uint32 }
+	lists uint32 // so far; there is one for each peer and period
+}
+
+func (s *setup) newNumbering() *numbering {
+	n := &numbering{setup: s, periods: make([]flows, s.Manifest.Periods), positions: make([]uint32, s.Ledger.Len()),
+		seen: make([]struct{ list, position uint32 }, s.Ledger.Endpoints())}
+	for z := range n.periods {
+		n.periods[z] = flows{send: make([][]int, s.n), receive: make([]int, s.n)}
 	}
-	builders := make([]builder, s.Manifest.Periods)
-	for z := range builders {
-		builders[z] = newBuilder(s.n)
-	}
-	for arc := range s.Ledger.Arcs(m) {
-		switch {
-		case arc.Effect == ledger.Unconfirmed || arc.FromOutside():
-			builders[arc.Period].income(index[arc.Destination.ID], s.self, outside, s.weight(arc))
-		case arc.Source.Bank == arc.Destination.Bank:
-			builders[arc.Period].income(index[arc.Destination.ID], s.self, index[arc.Source.ID], s.weight(arc))
-		}
-	}
-	for peer, group := range groups {
-		for _, one := range group {
-			for arc := range s.Ledger.ArcsOf(m, one.edge) {
-				switch b := &builders[arc.Period]; {
-				case arc.Effect != ledger.Counted:
-				case arc.Source.Bank == s.Ledger.Bank:
-					b.outgo(peer, index[arc.Source.ID])
-				default:
-					b.income(index[arc.Destination.ID], peer, b.received(peer, arc.Source.ID), s.weight(arc))
+	return n
+}
+
+// add numbers the sources that the party and a peer send each other, given their entries in the
+// order of the tags.
+func (n *numbering) add(peer int, group []listed, m ledger.Matching) {
+	type use struct{ period, entry, source uint32 }
+	byPeriod := make([][]use, len(n.periods))
+	for _, part := range parallel.Map(len(group), stride, func(from, to int) []use {
+		uses := make([]use, 0, to-from)
+		for _, one := range group[from:to] {
+			for arc := range n.Ledger.ArcsOf(m, int(one.entry), int(one.entry)+1) {
+				if arc.Effect == ledger.Counted {
+					uses = append(uses, use{uint32(arc.Period), one.entry, uint32(arc.From)})
 				}
 			}
 		}
-	}
-	periods := make([]flows, len(builders))
-	for z := range builders {
-		periods[z] = builders[z].build(s.self, s.accounts())
-	}
-	return periods
-}
-
-// builder collects the flows of one period.
-type builder struct {
-	send     [][]int
-	sent     []map[int]bool   // by member: the accounts in send
-	position []map[string]int // by member: positions of its source accounts, by id
-	rows     []row
-}
-
-// row is one income. Its source is still numbered within its member.
-type row struct {
-	account, member, source int
-	amount                  fixed.Amount
-}
-
-func newBuilder(members int) builder {
-	b := builder{send: make([][]int, members), sent: make([]map[int]bool, members),
-		position: make([]map[string]int, members)}
-	for i := range members {
-		b.sent[i], b.position[i] = make(map[int]bool), make(map[string]int)
-	}
-	return b
-}
-
-func (b *builder) outgo(peer, account int) {
-	if !b.sent[peer][account] {
-		b.sent[peer][account] = true
-		b.send[peer] = append(b.send[peer], account)
-	}
-}
-
-// received returns the position of a foreign source among those that its bank sends. A source has
-// the position of its first edge.
-func (b *builder) received(peer int, id string) int {
-	at, known := b.position[peer][id]
-	if !known {
-		at = len(b.position[peer])
-		b.position[peer][id] = at
-	}
-	return at
-}
-
-func (b *builder) income(account, member, source int, amount fixed.Amount) {
-	b.rows = append(b.rows, row{account, member, source, amount})
-}
-
-func (b *builder) build(self, accounts int) flows {
-	f := flows{send: b.send, receive: make([]int, len(b.send)), offsets: make([]int, accounts+1)}
-	first := make([]int, len(b.send)) // number of each member's first source
-	next := accounts
-	for member := range b.position {
-		if member != self {
-			f.receive[member] = len(b.position[member])
-			first[member] = next
-			next += f.receive[member]
+		return uses
+	}) {
+		for _, u := range part {
+			byPeriod[u.period] = append(byPeriod[u.period], u)
 		}
 	}
-	for i, r := range b.rows {
-		if r.source != outside {
-			b.rows[i].source += first[r.member]
+	for z, uses := range byPeriod {
+		f := &n.periods[z]
+		n.lists++
+		for _, u := range uses {
+			seen, own := &n.seen[u.source], int(u.source) < n.accounts()
+			switch {
+			case seen.list == n.lists:
+			case own:
+				f.send[peer] = append(f.send[peer], int(u.source))
+			default:
+				seen.position = uint32(f.receive[peer])
+				f.receive[peer]++
+			}
+			if seen.list = n.lists; !own {
+				n.positions[u.entry] = seen.position
+			}
 		}
 	}
-	slices.SortFunc(b.rows, func(x, y row) int {
-		return cmp.Or(cmp.Compare(x.account, y.account), cmp.Compare(x.source, y.source))
+}
+
+// flows returns those of all periods, after all peers have been added.
+func (n *numbering) flows(m ledger.Matching) []flows {
+	for z := range n.periods {
+		f := &n.periods[z]
+		f.incomes = n.incomes(m, z)
+		parallel.Ranges(len(f.incomes), stride, func(from, to int) {
+			for i := from; i < to; i++ {
+				f.incomes[i].amount = n.weight(ledger.Arc{Edge: ledger.Edge{Amount: f.incomes[i].amount}})
+			}
+		})
+		f.arrange(n.accounts())
+	}
+	return n.periods
+}
+
+// incomes returns those of a period, with amounts in place of weights.
+func (n *numbering) incomes(m ledger.Matching, period int) []income {
+	firsts, next := make([]uint32, n.n), n.accounts() // number of each member's first source
+	for member, count := range n.periods[period].receive {
+		firsts[member], next = uint32(next), next+count
+	}
+	first, end := n.Ledger.Period(period)
+	return parallel.Collect(end-first, stride, func(from, to int, add func(income)) {
+		for arc := range n.Ledger.ArcsOf(m, first+from, first+to) {
+			switch one := (income{uint32(arc.To), uint32(arc.From), arc.Amount}); {
+			case arc.To >= n.accounts():
+			case arc.Effect == ledger.Unconfirmed || arc.FromOutside():
+				one.source = outside
+				add(one)
+			case arc.From < n.accounts():
+				add(one)
+			default:
+				one.source = firsts[n.peerOf(arc.Edge)] + n.positions[arc.Entry]
+				add(one)
+			}
+		}
 	})
-	f.incomes = slices.Grow(f.incomes, len(b.rows))
-	for i, r := range b.rows {
-		if i > 0 && r.source != outside && r.account == b.rows[i-1].account && r.source == b.rows[i-1].source {
-			last := &f.incomes[len(f.incomes)-1] // accounts that have paid each other are one term
-			last.amount = last.amount.Add(r.amount)
+}
+
+// arrange sorts the incomes by account and source, and sets the offsets.
+func (f *flows) arrange(accounts int) {
+	parallel.Sort(f.incomes, func(a, b income) int {
+		if x, y := uint64(a.account)<<32|uint64(a.source), uint64(b.account)<<32|uint64(b.source); x != y {
+			return cmp.Compare(x, y)
+		}
+		return a.amount.Compare(b.amount)
+	})
+	f.offsets = make([]int, accounts+1)
+	merged := f.incomes[:0]
+	for _, one := range f.incomes {
+		if at := len(merged) - 1; at >= 0 && one.source != outside && one.account == merged[at].account && one.source == merged[at].source {
+			merged[at].amount = merged[at].amount.Add(one.amount) // accounts that have paid each other are one term
 			continue
 		}
-		f.offsets[r.account+1]++
-		f.incomes = append(f.incomes, income{uint32(r.source), r.amount})
+		f.offsets[one.account+1]++
+		merged = append(merged, one)
 	}
+	f.incomes = merged
 	for a := range accounts {
 		f.offsets[a+1] += f.offsets[a]
 	}
-	return f
 }

@@ -3,24 +3,40 @@ package propagate
 import (
 	"fmt"
 
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
 
 // checkSizes checks the party's data against the limits of the manifest.
 func (c Config) checkSizes() error {
-	accounts, shared := len(c.Ledger.Accounts), make(map[string]int)
-	for _, edge := range c.Ledger.Shared(int(c.Manifest.Periods)) {
-		bank := c.Ledger.Peer(edge)
-		if shared[bank]++; shared[bank] > int(c.Manifest.MaxEdges) {
-			return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more", c.Ledger.Bank,
-				c.Manifest.MaxEdges, bank)
+	l, accounts := c.Ledger, len(c.Ledger.Accounts)
+	if l.Entries() > int(c.Manifest.MaxEdges) {
+		for _, bank := range c.Roster.Names() {
+			if c.sharedWith(bank) > int(c.Manifest.MaxEdges) {
+				return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more", l.Bank, c.Manifest.MaxEdges, bank)
+			}
 		}
 	}
 	if accounts > int(c.maxAccounts()) {
 		return fmt.Errorf("%s has %d accounts, max_accounts allows %d", c.Ledger.Bank, accounts, c.maxAccounts())
 	}
 	return nil
+}
+
+// sharedWith returns the number of entries that have tags for a bank.
+func (c Config) sharedWith(bank string) (total int) {
+	for _, count := range parallel.Map(c.Ledger.Entries(), stride, func(from, to int) (count int) {
+		for _, edge := range c.Ledger.SharedOf(int(c.Manifest.Periods), from, to) {
+			if c.Ledger.Peer(edge) == bank {
+				count++
+			}
+		}
+		return count
+	}) {
+		total += count
+	}
+	return total
 }
 
 // withoutEdges returns a copy without the edges of the ledger. The rounds after agree have them as

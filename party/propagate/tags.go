@@ -2,13 +2,14 @@ package propagate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
-	"sort"
 
 	"riskprop/crypto/seal"
 	"riskprop/party"
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 )
 
@@ -33,70 +34,111 @@ func (s *setup) peerOf(edge ledger.Edge) int {
 	return peer
 }
 
-// listed is an entry of the ledger, with the position of its tags among the party's own.
-type listed struct{ edge, tag int }
+// stride is the number of entries that a processor takes at a time.
+const stride = 1 << 12
 
-// byPeer groups the entries that have tags by the other bank.
-func (s *setup) byPeer() [][]listed {
-	groups, tags := make([][]listed, s.n), 0
-	for i, edge := range s.Ledger.Shared(int(s.Manifest.Periods)) {
-		peer := s.peerOf(edge)
-		groups[peer] = append(groups[peer], listed{i, tags})
-		tags++
-	}
-	return groups
+// shared is an entry of the ledger that has tags.
+type shared struct {
+	entry uint32
+	peer  uint32
 }
 
-// ownTags returns the tags of all edges with other banks, in the order of the ledger.
-func (s *setup) ownTags(secrets *party.Secrets) []byte {
-	taggers := make([]*seal.Tagger, s.n)
-	for peer := range taggers {
-		taggers[peer] = seal.NewTagger(secrets.Shared(peer, "edges"))
-	}
-	tags := make([]byte, 0, len(s.Ledger.Edges)*tagWidth)
-	for i, edge := range s.Ledger.Canonical(int(s.Manifest.Periods)) {
-		peer := s.peerOf(edge)
-		period := binary.BigEndian.AppendUint64(nil, uint64(edge.Period))
-		amount := edge.Amount.Bytes()
-		edgeTag := taggers[peer].Tag([]byte("edge"), period, []byte(edge.Source.Bank), []byte(edge.Source.ID),
-			[]byte(edge.Destination.Bank), []byte(edge.Destination.ID))
-		var amountTag [16]byte
-		switch {
-		case edge.LeftOut:
-		case i >= len(s.Ledger.Edges):
-			amountTag = marginTag()
-		default:
-			amountTag = taggers[peer].Tag([]byte("amount"), edgeTag[:], amount[:])
+// sharedEntries lists the entries with other banks, in the order of the ledger and of the party's
+// own tags.
+func (s *setup) sharedEntries() []shared {
+	return parallel.Collect(s.Ledger.Entries(), stride, func(from, to int, add func(shared)) {
+		for i, edge := range s.Ledger.SharedOf(int(s.Manifest.Periods), from, to) {
+			add(shared{uint32(i), uint32(s.peerOf(edge))})
 		}
-		tags = append(append(tags, edgeTag[:]...), amountTag[:]...)
+	})
+}
+
+// putTags computes the tags of entries.
+func (s *setup) putTags(own tags, secrets *party.Secrets, entries []shared) {
+	keys := make([][32]byte, s.n)
+	for peer := range keys {
+		keys[peer] = secrets.Shared(peer, "edges")
 	}
-	return tags
+	parallel.Ranges(len(entries), stride, func(from, to int) {
+		taggers := make([]tagger, s.n)
+		for i := from; i < to; i++ {
+			one := entries[i]
+			t := &taggers[one.peer]
+			if t.Tagger == nil {
+				t.Tagger = seal.NewTagger(keys[one.peer])
+			}
+			t.put(own.at(i), s.Ledger.Rules.Canonical(s.Ledger.Entry(int(one.entry))), int(one.entry) >= s.Ledger.Len())
+		}
+	})
 }
 
-// selectTags returns the tags of some edges.
-func selectTags(own []byte, group []listed) []byte {
-	tags := make([]byte, 0, len(group)*tagWidth)
-	for _, one := range group {
-		tags = append(tags, byTag(own).at(one.tag)...)
+// tagger computes the tags for one peer.
+type tagger struct {
+	*seal.Tagger
+	text []byte // holds the parts of a tag, which would otherwise be allocated one by one
+}
+
+func (t *tagger) part(text string) []byte {
+	t.text = append(t.text, text...)
+	return t.text[len(t.text)-len(text):]
+}
+
+// put writes both tags of an entry to zeroed bytes.
+func (t *tagger) put(to []byte, edge ledger.Edge, margin bool) {
+	amount := edge.Amount.Bytes()
+	t.text = binary.BigEndian.AppendUint64(append(t.text[:0], amount[:]...), uint64(edge.Period))
+	money, period := t.text[:len(amount)], t.text[len(amount):]
+	*(*[16]byte)(to) = t.Tag(t.part("edge"), period, t.part(edge.Source.Bank), t.part(edge.Source.ID),
+		t.part(edge.Destination.Bank), t.part(edge.Destination.ID))
+	switch {
+	case edge.LeftOut:
+	case margin:
+		*(*[16]byte)(to[16:]) = marginTag()
+	default:
+		*(*[16]byte)(to[16:]) = t.Tag(t.part("amount"), to[:16], money)
 	}
-	return tags
 }
 
-// sortTags sorts tags in place, so that their order reveals nothing about the ledger.
-func sortTags(tags []byte) []byte {
-	sort.Sort(byTag(tags))
-	return tags
+// tags are those of some entries.
+type tags []byte
+
+func (t tags) at(i int) []byte { return t[i*tagWidth : (i+1)*tagWidth] }
+func (t tags) len() int        { return len(t) / tagWidth }
+
+// listed is an entry of the ledger, with the position of its tags among the party's own.
+type listed struct {
+	prefix     uint64 // of the tags, which nearly always decides the order
+	entry, tag uint32
 }
 
-type byTag []byte
+// sortedFor returns the entries with a peer in the order of their tags. That order reveals nothing
+// about the ledger, and both banks have their common pairs in it.
+func (t tags) sortedFor(peer int, entries []shared) []listed {
+	group := parallel.Collect(len(entries), stride, func(from, to int, add func(listed)) {
+		for i := from; i < to; i++ {
+			if int(entries[i].peer) == peer {
+				add(listed{binary.BigEndian.Uint64(t.at(i)), entries[i].entry, uint32(i)})
+			}
+		}
+	})
+	parallel.Sort(group, func(a, b listed) int {
+		if a.prefix != b.prefix {
+			return cmp.Compare(a.prefix, b.prefix)
+		}
+		return bytes.Compare(t.at(int(a.tag)), t.at(int(b.tag)))
+	})
+	return group
+}
 
-func (b byTag) at(i int) []byte    { return b[i*tagWidth : (i+1)*tagWidth] }
-func (b byTag) Len() int           { return len(b) / tagWidth }
-func (b byTag) Less(i, j int) bool { return bytes.Compare(b.at(i), b.at(j)) < 0 }
-func (b byTag) Swap(i, j int) {
-	swapped := [tagWidth]byte(b.at(i))
-	copy(b.at(i), b.at(j))
-	copy(b.at(j), swapped[:])
+// of returns the tags of some entries.
+func (t tags) of(group []listed) []byte {
+	picked := make(tags, len(group)*tagWidth)
+	parallel.Ranges(len(group), stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			copy(picked.at(i), t.at(int(group[i].tag)))
+		}
+	})
+	return picked
 }
 
 // PeerCounts counts the edges between this bank and a peer, by whether both list them. An edge is
@@ -120,30 +162,44 @@ func (c PeerCounts) String() string {
 	return text
 }
 
-// intersect merges the party's own tags with those of a peer, which are sorted, and sets the status
-// of each entry in the group. It sorts the group by tag, so both sides have their common pairs in
-// the same order. It returns the counts of what only the peer lists.
-func (s *setup) intersect(own, theirs byTag, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
-	slices.SortFunc(group, func(a, b listed) int { return bytes.Compare(own.at(a.tag), own.at(b.tag)) })
+// intersect merges the party's own tags with those of a peer, and sets the status of each entry in
+// the group. Both are sorted. It returns the counts of what only the peer lists.
+func (s *setup) intersect(own, theirs tags, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
 	for _, one := range group {
-		status[one.edge] = ledger.Unlisted
+		status[one.entry] = ledger.Unlisted
 	}
-	for tags := range slices.Chunk(theirs, tagWidth) {
-		pair, amount := tags[:16], [16]byte(tags[16:])
+	for _, part := range parallel.Map(theirs.len(), stride, func(from, to int) ledger.PeerMatch {
+		first, _ := slices.BinarySearchFunc(group, theirs.at(from)[:16], own.comparePair)
+		return s.merge(own, theirs[from*tagWidth:to*tagWidth], group[first:], status)
+	}) {
+		rest.LeftOut, rest.OnlyThere = rest.LeftOut+part.LeftOut, rest.OnlyThere+part.OnlyThere
+	}
+	return rest
+}
+
+// comparePair compares the tag of an entry's pair with another one.
+func (t tags) comparePair(one listed, pair []byte) int {
+	return bytes.Compare(t.at(int(one.tag))[:16], pair)
+}
+
+// merge is intersect for a range of the peer's tags. It sets the status only of entries among them.
+func (s *setup) merge(own, theirs tags, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
+	for both := range slices.Chunk(theirs, tagWidth) {
+		pair, amount := both[:16], [16]byte(both[16:])
 		listing := ledger.AmountDiffers
 		if leftOut(amount) {
 			listing = ledger.Excluded
 		} else if reconciles(s.Manifest) && amount == marginTag() {
 			listing = ledger.InMargin
 		}
-		for len(group) > 0 && bytes.Compare(own.at(group[0].tag)[:16], pair) < 0 {
+		for len(group) > 0 && own.comparePair(group[0], pair) < 0 {
 			group = group[1:]
 		}
-		switch both := len(group) > 0 && bytes.HasPrefix(own.at(group[0].tag), pair); {
-		case both && listing == ledger.AmountDiffers && bytes.Equal(own.at(group[0].tag), tags):
-			status[group[0].edge] = ledger.Agreed
-		case both:
-			status[group[0].edge] = listing
+		switch common := len(group) > 0 && own.comparePair(group[0], pair) == 0; {
+		case common && listing == ledger.AmountDiffers && bytes.Equal(own.at(int(group[0].tag)), both):
+			status[group[0].entry] = ledger.Agreed
+		case common:
+			status[group[0].entry] = listing
 		case listing == ledger.Excluded:
 			rest.LeftOut++
 		case listing != ledger.InMargin:

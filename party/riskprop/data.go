@@ -15,7 +15,9 @@ import (
 // Data is a bank's accounts and payments. [Dir] and [Records] implement it, and so does
 // [ledger.Files], for CSV text in memory.
 type Data interface {
-	// Read returns the ledger of bank, which is one of banks, under the rules of a session.
+	// Read returns the ledger of bank, which is one of banks, under the rules of a session. These
+	// may ask for a compact ledger, which has no field Edges: to change the edges, clear
+	// rules.Compact first.
 	Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error)
 }
 

@@ -20,6 +20,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	digest := r.ledger.Digest()
 	r.ledger = nil // so that its memory is freed as soon as the rounds do not need it
 	machine, err := propagate.NewMachine(setup, r.identity)
+	setup.Ledger = nil
 	if err != nil {
 		return err
 	}
@@ -42,7 +43,7 @@ func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	if err == nil && len(l.Warnings) > 0 { // they name accounts
 		r.Notify(Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.dataName())
 	}
-	if err == nil && len(l.Edges) == 0 {
+	if err == nil && l.Len() == 0 {
 		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.dataName())
 	}
 	return l, err
@@ -64,7 +65,7 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 		}
 		r.data = Dir(dir)
 	}
-	l, err := r.data.Read(rules, r.Config.Name, r.roster().Names())
+	l, err := r.data.Read(rules.Compacted(), r.Config.Name, r.roster().Names())
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // its text names accounts and scores, and may go to a log
 		return nil, fmt.Errorf("%s: this value cannot be used: run riskprop doctor to see it, with the same --config and --session",
 			value.Where)

@@ -28,7 +28,9 @@ type scanner struct {
 	notes     *notes
 }
 
-func newScanner(text io.Reader, n *notes) *scanner { return &scanner{lines: lines{in: text}, notes: n} }
+func newScanner(text io.Reader, n *notes) *scanner {
+	return &scanner{lines: lines{Lines: Lines{in: text}}, notes: n}
+}
 
 // detect chooses the delimiter, and consumes a "sep=" line.
 func (s *scanner) detect(o Options) rune {

@@ -132,7 +132,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	if err != nil {
 		return nil, err
 	}
-	l, err := input.Read(p.Rules().Itemized(), bank, banks)
+	l, err := input.Read(p.Rules().Itemized().Compacted(), bank, banks)
 	if err == nil {
 		err = l.CheckPeriods()
 	}
@@ -156,7 +156,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 // warnEmptyPeriods warns if most periods have no payment, as when a date was taken for a period.
 func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
 	used := make(map[int]bool)
-	for _, e := range l.Edges {
+	for _, e := range l.All() {
 		used[e.Period] = true
 	}
 	if l.Periods() > 2*len(used)+1 {

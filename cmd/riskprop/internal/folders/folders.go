@@ -116,7 +116,7 @@ func Name(dir string) (string, error) {
 
 // Named returns a bank and all others that its transactions name and that could take part, sorted.
 func Named(bank string, files ledger.Files) ([]string, error) {
-	banks, err := ledger.Banks(bank, files.Transactions)
+	banks, err := files.Banks(bank)
 	return slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank }), err
 }
 
@@ -156,7 +156,7 @@ func (in *Input) Edges() int {
 	}
 	distinct := make(map[place]struct{})
 	for _, l := range in.Ledgers {
-		for _, e := range l.Edges {
+		for _, e := range l.All() {
 			distinct[place{e.Period, e.Source, e.Destination}] = struct{}{}
 		}
 	}

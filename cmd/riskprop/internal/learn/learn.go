@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -64,7 +65,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	if err != nil {
 		return err
 	}
-	if len(input.Transactions.Data) >= largeFile {
+	if _, content := input.Transactions.Open(); content.Size() >= largeFile {
 		debug.SetGCPercent(20)
 	}
 	features, err := learn.Read(ctx, input, bank)
@@ -168,11 +169,11 @@ func (o Options) copy(u *ui.UI, input ledger.Files, l *ledger.Ledger, scores []f
 		return nil, err
 	}
 	files := []disk.File{
-		{Path: o.path(config.TransactionsFile), Data: input.Transactions.Data},
+		{Path: o.path(config.TransactionsFile), Text: copyOf(input.Transactions)},
 		{Path: o.path(config.LabelsFile), Data: labels},
 	}
-	if input.Margin.Data != nil {
-		files = append(files, disk.File{Path: o.path(config.MarginFile), Data: input.Margin.Data})
+	if input.Margin != nil {
+		files = append(files, disk.File{Path: o.path(config.MarginFile), Text: copyOf(input.Margin)})
 	}
 	entries, err := os.ReadDir(string(o.Data))
 	if err != nil {
@@ -189,4 +190,13 @@ func (o Options) copy(u *ui.UI, input ledger.Files, l *ledger.Ledger, scores []f
 	}
 	// The accounts get their name last, so that a folder that a crash has left incomplete is refused.
 	return append(files, disk.File{Path: o.path(config.AccountsFile), Data: accounts}), nil
+}
+
+// copyOf returns a function that writes the content of a file.
+func copyOf(f ledger.Input) func(io.Writer) error {
+	return func(to io.Writer) error {
+		_, content := f.Open()
+		_, err := io.Copy(to, content)
+		return err
+	}
 }

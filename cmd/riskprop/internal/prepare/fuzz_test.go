@@ -45,7 +45,7 @@ func FuzzPrepare(f *testing.F) {
 			t.Fatal(err)
 		}
 		if _, err := input.Read(ledger.DefaultRules(), "a", []string{"a", "b"}); err != nil {
-			t.Errorf("%q gives\n%s\n%s\n%v", table, input.Accounts.Data, input.Transactions.Data, err)
+			t.Errorf("%q gives files that are refused: %v", table, err)
 		}
 	})
 }

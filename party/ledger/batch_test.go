@@ -1,0 +1,183 @@
+package ledger
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/crypto/fixed"
+)
+
+func compareEdges(a, b Edge) int {
+	return cmp.Or(a.Period-b.Period, a.Destination.Compare(b.Destination), a.Source.Compare(b.Source))
+}
+
+// described returns all that reading gives.
+func described(l *Ledger, err error) string {
+	if problems, several := err.(*Problems); several {
+		return fmt.Sprint(problems.Count, problems.First)
+	} else if err != nil {
+		return err.Error()
+	}
+	p := l.Payments
+	return fmt.Sprintln(l.Accounts, l.Edges, l.Margin, l.Counts, l.Warnings, p.List, p.Endpoints, p.Kinds, p.Currency, p.In, p.Out)
+}
+
+const batchAccounts = "id,risk_score,own_funds\na0,0.1,5\na1,0.2,\na2,0,\nä3,1,\nNL91ABNA0417164300,0.5,\n"
+
+// compareBatches reads transactions with and without forks, under both protocols, and returns how
+// often they were accepted.
+func compareBatches(t *testing.T, transactions []byte, size int) (accepted int) {
+	t.Helper()
+	file := File{"T.csv", transactions}
+	files := Files{File{"A.csv", []byte(batchAccounts)}, file, file}
+	for _, rules := range []Rules{
+		{OwnFunds: true, Outside: true, LeaveOut: []string{"wages"}},
+		{Reconcile: true, OwnFunds: true, LeaveOut: []string{"wages"}, MinAmount: fixed.Units(50_000)},
+	} {
+		l, err := files.read(rules.Itemized(), "alice", banks, 0)
+		if err == nil {
+			accepted++
+		}
+		if got, want := described(files.read(rules.Itemized(), "alice", banks, size)), described(l, err); got != want {
+			t.Fatalf("reconcile %v, batches from %d bytes:\n%q\ngives\n%s\nand line by line\n%s", rules.Reconcile, size, transactions, got, want)
+		}
+	}
+	return accepted
+}
+
+// oddTransactions returns a table in which a few cells and lines are unusual.
+func oddTransactions(random *rand.Rand) []byte {
+	choose := func(list ...string) string { return list[random.IntN(len(list))] }
+	odd := func(usual string, others ...string) string {
+		if random.IntN(60) == 0 {
+			return choose(others...)
+		}
+		return usual
+	}
+	broken, comma, end := random.IntN(3) == 0, choose(",", ",", ";", "\t"), choose("\n", "\n", "\r\n", "\r")
+	header := "id_source,bank_source,id_destination,bank_destination,amount,period,kind,currency,date,note"
+	lines := []string{strings.ReplaceAll(header, ",", comma)}
+	for range 150 {
+		own := odd(choose("a0", "a1", "a2"), "ä3", "A1", " a2 ", "nl91 abna 0417 1643 00")
+		other := odd(fmt.Sprint("b", random.IntN(8)), "B1", "N/A", "Total", "'=b", "''=b", `"b2"`, "\ufeffb3", "b\u00a04")
+		bank := odd(choose("bob", "charlie"), "dave", "bop", "unknown")
+		row := []string{odd(own, "unscored"), "alice", other, bank}
+		if random.IntN(2) == 0 && !strings.HasPrefix(own, "A") && !strings.HasPrefix(own, "n") {
+			row = []string{other, bank, own, "alice"}
+		}
+		row = append(row, odd(fmt.Sprint(1+random.IntN(3)), "2.5", "1.234", "9.000", "€ 3"), odd("0", "1", "2"),
+			odd("", "wages", "Wages", "gift"), odd("EUR", "eur"), odd("2026-11-03", "3.11.2026", ""),
+			odd("", `"x""y"`, "\"two\nlines\"", "é", "\"a\n"+lines[len(lines)-1]+"\n\""))
+		if broken {
+			at := random.IntN(len(row))
+			row[at] = odd(row[at], "", `"`, `x"y`, "\xe9", "1,5", `"1,5"`, "USD", "-1")
+		}
+		lines = append(lines, strings.Join(row, comma))
+		if extra := odd("-", "", "   ", comma+comma, lines[0], "# remark", "Total"+comma+"12"); extra != "-" && random.IntN(3) == 0 {
+			lines = append(lines, extra)
+		}
+	}
+	return []byte(strings.Join(lines, end) + choose(end, ""))
+}
+
+func TestBatchesChangeNothing(t *testing.T) {
+	random, accepted := rand.New(rand.NewPCG(27, 1)), 0
+	for range 150 {
+		accepted += compareBatches(t, oddTransactions(random), 1<<random.IntN(12))
+	}
+	if accepted < 60 {
+		t.Errorf("only %d of 300 readings have succeeded: the test compares little but errors", accepted)
+	}
+}
+
+func FuzzBatches(f *testing.F) {
+	random := rand.New(rand.NewPCG(27, 2))
+	for range 5 {
+		f.Add(oddTransactions(random)[:800], uint8(100))
+	}
+	f.Fuzz(func(t *testing.T, transactions []byte, size uint8) { compareBatches(t, transactions, int(size)) })
+}
+
+// largeFiles returns files of many pieces and batches, in which each pair has ten rows.
+func largeFiles(rows int) Files {
+	text := bytes.NewBufferString(goodHeader)
+	for i := range rows {
+		fmt.Fprintf(text, "payer-with-a-long-id-%d,bob,a%d,alice,%d.5,0\n", i*7919%(rows/10), i%2, 1+i%(rows/5))
+	}
+	return Files{Accounts: File{"A.csv", []byte(batchAccounts)}, Transactions: File{"T.csv", text.Bytes()}}
+}
+
+func TestForksReadMostRows(t *testing.T) {
+	const rows = 60_000
+	files := largeFiles(rows)
+	for name, open := range map[string]opener{"strict": openStrict, "lenient": open} {
+		r, itself := newReader(Rules{}, "alice", banks, firstBatch), 0
+		if err := r.accounts(files.Accounts, open); err != nil {
+			t.Fatal(err)
+		}
+		table, err := openTransactions(files.Transactions, open)
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = r.each(table, func(r *reader, t *Table) error {
+			if r.draft == nil {
+				itself++
+			}
+			return r.row(t)
+		})
+		if err != nil || len(r.rows) != rows || itself > rows/5 || cap(r.rows) > rows*3/2 {
+			t.Errorf("%s: %d rows with room for %d, %d not by forks, %v", name, len(r.rows), cap(r.rows), itself, err)
+		}
+		l := r.finish(r.rows, nil)
+		if l.Len() != rows/10 || cap(l.graph.edges) > rows/8 || l.Counts.Repeated != rows*4/5 {
+			t.Errorf("%s: %d edges with room for %d, %d rows repeated", name, l.Len(), cap(l.graph.edges), l.Counts.Repeated)
+		}
+	}
+}
+
+// TestFormsAgree: a compact ledger has the entries and the digest of the default form, however it
+// has come about.
+func TestFormsAgree(t *testing.T) {
+	random := rand.New(rand.NewPCG(27, 3))
+	for read := 0; read < 20; {
+		files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", oddTransactions(random)}, File{"M.csv", oddTransactions(random)}}
+		rules := Rules{Reconcile: true, OwnFunds: true, Outside: true, LeaveOut: []string{"wages"}}
+		l, err := files.Read(rules, "alice", banks)
+		if err != nil {
+			continue
+		}
+		read++
+		compact, _ := files.Read(rules.Compacted(), "alice", banks)
+		for name, derive := range map[string]func(*Ledger) *Ledger{
+			"itself":     func(l *Ledger) *Ledger { return l },
+			"without":    func(l *Ledger) *Ledger { return l.Without([]int{1, 4}).Without([]int{2}) },
+			"at least":   func(l *Ledger) *Ledger { return l.Without([]int{3}).AtLeast(fixed.Units(30_000)) },
+			"one period": (*Ledger).OnePeriod,
+			"rescored": func(l *Ledger) *Ledger {
+				l = new(*l)
+				l.Accounts = slices.Clone(l.Accounts)
+				l.Accounts[0].Score = 0.75
+				return l
+			},
+		} {
+			want := derive(l)
+			if !slices.IsSortedFunc(want.Edges, compareEdges) || !slices.IsSortedFunc(want.Margin, compareEdges) {
+				t.Fatalf("%s: not sorted: %v, %v", name, want.Edges, want.Margin)
+			}
+			for _, c := range []*Ledger{compact, l.Compact()} {
+				c.Digest() // which it keeps
+				got := derive(c)
+				expanded := got.inForm(false)
+				if got.Edges != nil || got.Digest() != want.Digest() || got.Counts != want.Counts ||
+					!slices.Equal(expanded.Edges, want.Edges) || !slices.Equal(expanded.Margin, want.Margin) {
+					t.Fatalf("%s: got %v, want %v", name, expanded, want)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package ledger
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
+)
+
+// stride is the number of entries that a processor takes at a time.
+const stride = 1 << 12
+
+// link is an edge whose endpoints are numbers: small, quick to sort, and without pointers.
+type link struct {
+	source, destination uint32
+	period              int32
+	leftOut             bool
+	amount              fixed.Amount
+}
+
+// graph holds the entries of a compact ledger. It is immutable, and copies of a ledger share it.
+type graph struct {
+	edges, margin []link // in the order of Ledger.Edges and Ledger.Margin; see Ledger.Numbers
+	dropped       []bool // by edge: left out afterwards, by Without; or nil
+	others        directory
+	digest        *cachedDigest
+}
+
+// directory holds a sorted list of endpoints in a few allocations.
+type directory struct {
+	ids     string
+	offsets []int    // the id of endpoint i is ids[offsets[i]:offsets[i+1]]
+	banks   []string // ascending
+	ends    []int    // by bank: the index after its last endpoint
+}
+
+func newDirectory(endpoints []Endpoint) directory {
+	d := directory{offsets: make([]int, len(endpoints)+1)}
+	for i, e := range endpoints {
+		if d.offsets[i+1] = d.offsets[i] + len(e.ID); i == 0 || e.Bank != endpoints[i-1].Bank {
+			d.banks, d.ends = append(d.banks, e.Bank), append(d.ends, 0)
+		}
+		d.ends[len(d.ends)-1] = i + 1
+	}
+	var ids strings.Builder
+	ids.Grow(d.offsets[len(endpoints)])
+	for _, e := range endpoints {
+		ids.WriteString(e.ID)
+	}
+	d.ids = ids.String()
+	return d
+}
+
+func (d *directory) at(i int) Endpoint {
+	bank, _ := slices.BinarySearch(d.ends, i+1)
+	return Endpoint{d.banks[bank], d.ids[d.offsets[i]:d.offsets[i+1]]}
+}
+
+// Len returns the number of edges.
+func (l *Ledger) Len() int {
+	if l.graph != nil {
+		return len(l.graph.edges)
+	}
+	return len(l.Edges)
+}
+
+// Entries returns the number of entries: the edges, followed by the margin.
+func (l *Ledger) Entries() int {
+	if l.graph != nil {
+		return len(l.graph.edges) + len(l.graph.margin)
+	}
+	return len(l.Edges) + len(l.Margin)
+}
+
+// Entry returns entry i of the ledger; see [Ledger.Entries].
+func (l *Ledger) Entry(i int) Edge {
+	switch {
+	case l.graph != nil:
+		k := l.graph.link(i)
+		return Edge{int(k.period), l.endpoint(k.source), l.endpoint(k.destination), k.amount, k.leftOut}
+	case i < len(l.Edges):
+		return l.Edges[i]
+	}
+	return l.Margin[i-len(l.Edges)]
+}
+
+// All yields the edges with their indexes.
+func (l *Ledger) All() iter.Seq2[int, Edge] {
+	return func(yield func(int, Edge) bool) {
+		for i := range l.Len() {
+			if !yield(i, l.Entry(i)) {
+				return
+			}
+		}
+	}
+}
+
+func (g *graph) link(i int) link {
+	if i >= len(g.edges) {
+		return g.margin[i-len(g.edges)]
+	}
+	k := g.edges[i]
+	k.leftOut = k.leftOut || g.dropped != nil && g.dropped[i]
+	return k
+}
+
+func (l *Ledger) endpoint(number uint32) Endpoint {
+	if int(number) < len(l.Accounts) {
+		return Endpoint{l.Bank, l.Accounts[number].ID}
+	}
+	return l.graph.others.at(int(number) - len(l.Accounts))
+}
+
+// Numbers returns the numbers of the endpoints of entry i of a compact ledger. The accounts in
+// Accounts have their index. The next number is that of the zero endpoint, and all others follow,
+// by bank and id.
+func (l *Ledger) Numbers(i int) (source, destination int) {
+	k := l.graph.link(i)
+	return int(k.source), int(k.destination)
+}
+
+// Endpoints returns the bound of the [Ledger.Numbers] of a compact ledger.
+func (l *Ledger) Endpoints() int { return len(l.Accounts) + len(l.graph.others.offsets) - 1 }
+
+// Compact returns the ledger if it is compact, or else a compact copy.
+func (l *Ledger) Compact() *Ledger {
+	if l.graph != nil {
+		return l
+	}
+	numbers, endpoints := map[Endpoint]uint32{{}: 0}, []Endpoint{{}}
+	for _, a := range l.Accounts {
+		numbers[Endpoint{l.Bank, a.ID}], endpoints = uint32(len(endpoints)), append(endpoints, Endpoint{l.Bank, a.ID})
+	}
+	number := func(e Endpoint) uint32 {
+		n, found := numbers[e]
+		if !found {
+			n, endpoints = uint32(len(endpoints)), append(endpoints, e)
+			numbers[e] = n
+		}
+		return n
+	}
+	links := make([]link, l.Entries())
+	for i := range links {
+		e := l.Entry(i)
+		links[i] = link{number(e.Source), number(e.Destination), int32(e.Period), e.LeftOut, e.Amount}
+	}
+	others := identity(len(endpoints))[len(l.Accounts):] // of which the first is replaced by the zero one
+	others[0] = 0
+	parallel.Sort(others, byEndpoint(endpoints))
+	relabel(links, inverse(slices.Concat(identity(len(l.Accounts) + 1)[1:], others)))
+	return l.with(graph{edges: links[:l.Len()], margin: links[l.Len():], others: newDirectory(pick(endpoints, others))})
+}
+
+// with returns a compact copy of the ledger with other entries.
+func (l *Ledger) with(g graph) *Ledger {
+	copied := *l
+	g.digest = &cachedDigest{owner: &copied}
+	copied.Edges, copied.Margin, copied.graph, copied.Rules.Compact = nil, nil, &g, true
+	return &copied
+}
+
+// inForm returns a compact ledger as it is, or else a copy in the default form.
+func (l *Ledger) inForm(compact bool) *Ledger {
+	if compact {
+		return l
+	}
+	entries := make([]Edge, l.Entries())
+	parallel.Ranges(len(entries), stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			entries[i] = l.Entry(i)
+		}
+	})
+	copied := *l
+	copied.Edges, copied.graph, copied.Rules.Compact = slices.Clip(entries[:l.Len()]), nil, false
+	if len(entries) > l.Len() {
+		copied.Margin = entries[l.Len():]
+	}
+	return &copied
+}

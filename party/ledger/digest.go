@@ -1,0 +1,77 @@
+package ledger
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"hash"
+	"math"
+	"sync"
+
+	"riskprop/party/internal/parallel"
+)
+
+// cachedDigest is the digest of a compact ledger. A copy of the ledger may have been changed, so it
+// holds for the owner alone.
+type cachedDigest struct {
+	owner *Ledger
+	once  sync.Once
+	value [32]byte
+}
+
+// Digest returns the SHA-256 of an injective encoding of the bank, its accounts, edges and margin.
+// It does not depend on how the files are written. A compact ledger computes it once.
+func (l *Ledger) Digest() [32]byte {
+	if l.graph == nil || l.graph.digest.owner != l {
+		return l.digest()
+	}
+	cached := l.graph.digest
+	cached.once.Do(func() { cached.value = l.digest() })
+	return cached.value
+}
+
+func (l *Ledger) digest() [32]byte {
+	h := sha256.New()
+	h.Write(appendText(appendText(nil, "riskprop ledger 1"), l.Bank))
+	hashList(h, len(l.Accounts), func(b []byte, i int) []byte {
+		return binary.BigEndian.AppendUint64(appendText(b, l.Accounts[i].ID), math.Float64bits(l.Accounts[i].Score))
+	})
+	hashList(h, l.Len(), func(b []byte, i int) []byte { return appendEdge(b, l.Entry(i)) })
+	if margin := l.Entries() - l.Len(); margin > 0 {
+		hashList(h, margin, func(b []byte, i int) []byte { return appendEdge(b, l.Entry(l.Len()+i)) })
+	}
+	return [32]byte(h.Sum(nil))
+}
+
+// hashList hashes the length of a list and its elements, which it encodes on all processors.
+func hashList(h hash.Hash, n int, encode func(b []byte, i int) []byte) {
+	const piece, batch = 512, 32 * 512
+	h.Write(binary.BigEndian.AppendUint64(nil, uint64(n)))
+	var buffers [batch / piece][]byte
+	for first := 0; first < n; first += batch {
+		for _, encoded := range parallel.Map(min(batch, n-first), piece, func(from, to int) []byte {
+			b := buffers[from/piece][:0]
+			for i := from; i < to; i++ {
+				b = encode(b, first+i)
+			}
+			buffers[from/piece] = b
+			return b
+		}) {
+			h.Write(encoded)
+		}
+	}
+}
+
+func appendEdge(b []byte, e Edge) []byte {
+	b = binary.BigEndian.AppendUint64(b, uint64(e.Period))
+	b = appendText(appendText(b, e.Source.Bank), e.Source.ID)
+	b = appendText(appendText(b, e.Destination.Bank), e.Destination.ID)
+	amount := e.Amount.Bytes()
+	if b = append(b, amount[:]...); e.LeftOut {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
+func appendText(b []byte, text string) []byte {
+	return append(binary.BigEndian.AppendUint64(b, uint64(len(text))), text...)
+}
