@@ -1,10 +1,12 @@
 package party
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
 
+	"riskprop/party/internal/parallel"
 	"riskprop/schema"
 )
 
@@ -63,10 +65,14 @@ func (m *Machine) applyPart(event schema.Event) error {
 		return ErrStale
 	}
 	p := &m.parts[at]
-	if err := p.ref.Verify(event.Raw); err != nil {
-		return err
+	body, found := m.takeUnsealed(event)
+	var err error
+	if !found {
+		if err := p.ref.Verify(event.Raw); err != nil {
+			return err
+		}
+		body, err = m.openPart(event.Sender, event)
 	}
-	body, err := m.openPart(event)
 	if err == nil {
 		err = m.store(at, &body)
 	}
@@ -93,10 +99,45 @@ func (m *Machine) applyPart(event schema.Event) error {
 	return nil
 }
 
+// unsealedPart is a part that is as its sender has signed it, and has been opened.
+type unsealedPart struct {
+	slot schema.Slot
+	raw  []byte
+	body schema.PartBody
+}
+
+// Unseal verifies and opens parts on all processors, which [Machine.Apply] otherwise does one at a
+// time. Calling it changes no result. It uses only the slot and the record of each event, and
+// forgets the parts of the call before.
+func (m *Machine) Unseal(parts []schema.Event) {
+	m.unsealed = make([]unsealedPart, len(parts))
+	parallel.For(len(parts), func(i int) {
+		event := parts[i]
+		at, awaited := m.unfetched[event.Slot]
+		if !awaited || m.parts[at].ref.Verify(event.Raw) != nil {
+			return
+		}
+		if body, err := m.openPart(m.plan.Messages[m.parts[at].message].From, event); err == nil {
+			m.unsealed[i] = unsealedPart{event.Slot, event.Raw, body}
+		}
+	})
+}
+
+// takeUnsealed returns the content of a part if Unseal has opened this very record.
+func (m *Machine) takeUnsealed(event schema.Event) (schema.PartBody, bool) {
+	for i, part := range m.unsealed {
+		if part.slot == event.Slot && bytes.Equal(part.raw, event.Raw) {
+			m.unsealed[i] = unsealedPart{}
+			return part.body, true
+		}
+	}
+	return schema.PartBody{}, false
+}
+
 // openPart unseals and decodes a part whose digest its sender has signed.
-func (m *Machine) openPart(event schema.Event) (schema.PartBody, error) {
+func (m *Machine) openPart(sender int, event schema.Event) (schema.PartBody, error) {
 	if event.Slot.To != schema.All {
-		return m.keys.Open(event.Sender, event.Slot, m.heads.transcript, event.Raw)
+		return m.keys.Open(sender, event.Slot, m.heads.transcript, event.Raw)
 	}
 	return schema.Decode[schema.PartBody](event.Raw, schema.MaxRecord)
 }

@@ -52,6 +52,7 @@ type Machine struct {
 	next      *following          // the last result of follow
 	parts     []incomingPart      // by sender in the order of the heads, then by message of the plan, then by number
 	unfetched map[schema.Slot]int // the parts that have not been read: index in parts
+	unsealed  []unsealedPart      // by the last call of Unseal, and not applied yet
 	collector Collector           // nil until the first part is read; see Plan.Collect
 	restored  map[int][]byte      // what the log holds of this party's own messages, by recipient; see Restore
 }
@@ -308,7 +309,7 @@ func (m *Machine) enter(round Round, transcript [32]byte) {
 	m.round, m.plan = round, round.Plan()
 	m.heads = roundHeads{transcript: transcript, byMember: make([]signedHead, members), votes: make([]vote, members)}
 	m.closed, m.absent, m.next, m.skipped = false, 0, nil, false
-	m.parts, m.unfetched, m.collector, m.restored = nil, make(map[schema.Slot]int), nil, nil
+	m.parts, m.unfetched, m.unsealed, m.collector, m.restored = nil, make(map[schema.Slot]int), nil, nil, nil
 }
 
 // canRead reports whether a message is addressed to this party or to all.

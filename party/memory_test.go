@@ -183,3 +183,46 @@ func TestSentChunksAreFreed(t *testing.T) {
 	for range m[0].Ready() {
 	}
 }
+
+// Unseal vouches for the very records that it was given, and for no wrong one.
+func TestUnseal(t *testing.T) {
+	w, round := newWorld(t), &bulky{parts: 2}
+	if err := partytest.Run(w.log, w.machinesOf(t, &bulky{parts: 2}, &bulky{parts: 2}, &bulky{parts: 2})...); err != nil {
+		t.Fatal(err)
+	}
+	m := w.machinesOf(t, round)[0]
+	for r := partytest.NewReader(w.log, m); !m.HeadsComplete(); {
+		if _, err := r.Step(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var parts, forged []schema.Event
+	for effect := range m.Ready() {
+		event, _ := w.log.Event(effect.Slot.Subject())
+		parts = append(parts, event)
+		event.Raw = slices.Clone(event.Raw)
+		event.Raw[len(event.Raw)-1]++ // a broadcast still decodes
+		forged = append(forged, event)
+	}
+	for _, unsealed := range [][]schema.Event{forged, parts} {
+		m.Unseal(unsealed)
+		for _, event := range forged {
+			if err := m.Apply(event); !errors.Is(err, schema.ErrUntrusted) {
+				t.Fatalf("%s: %v", event.Slot.Subject(), err)
+			}
+		}
+	}
+	for _, event := range parts {
+		if err := m.Apply(event); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for from, data := range round.inbox.Private {
+		if !bytes.Equal(data, round.message(from)) {
+			t.Errorf("the message from %d differs", from)
+		}
+	}
+	if !m.Done() {
+		t.Error("the round is not complete")
+	}
+}

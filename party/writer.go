@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/internal/parallel"
 	"riskprop/schema"
 )
 
@@ -14,7 +15,18 @@ type writer struct {
 	machine *Machine
 	yield   func(Effect, error) bool
 	pending []pendingMessage // by member; the last one is the broadcast
-	refs    []schema.Ref     // of the parts so far
+	batch   []outgoingPart   // the parts that are sealed next
+	refs    []schema.Ref     // of the parts before these
+}
+
+// maxBatch is the largest number of parts that are sealed at once.
+const maxBatch = 8
+
+// outgoingPart is a part before it is sealed.
+type outgoingPart struct {
+	message Message
+	slot    schema.Slot
+	body    schema.PartBody
 }
 
 // pendingMessage is the end of a message, which does not fill a part yet.
@@ -132,11 +144,14 @@ func (w *writer) add(message Message, data []byte) bool {
 	return true
 }
 
-// end yields the last part of a message, and returns false if the caller stops.
+// end yields the last parts of a message, and returns false if the caller stops.
 func (w *writer) end(message Message) bool {
 	pending := w.pendingTo(message.To)
 	rest := pending.data
 	if pending.data = nil; len(rest) > 0 && !w.writePart(message, rest) {
+		return false
+	}
+	if !w.flush() {
 		return false
 	}
 	if pending.elements < message.Min || pending.elements > message.Max {
@@ -146,26 +161,46 @@ func (w *writer) end(message Message) bool {
 	return true
 }
 
-// writePart seals one part and yields it.
+// writePart adds a part to the batch, and yields the batch if it is full. Batches grow with the
+// number of parts, so that they delay the upload of a round by a sixteenth at most.
 func (w *writer) writePart(message Message, data []byte) bool {
-	m, pending := w.machine, w.pendingTo(message.To)
-	body := schema.PartBody{First: uint32(pending.elements), Width: uint32(message.Width), Data: data}
-	to := recipient(m.session.Roster, message.To)
-	slot := m.slot(m.self, to, schema.Part(pending.parts))
-	if message.To != Everybody {
-		body.Mark = m.mark(slot, data)
-	}
-	record := schema.Encode(body)
-	if message.To != Everybody {
-		record = m.keys.pairs[message.To].Seal(record, []byte(slot.Subject()), m.heads.transcript[:])
-	}
+	pending := w.pendingTo(message.To)
+	w.batch = append(w.batch, outgoingPart{
+		message: message,
+		slot:    w.machine.slot(w.machine.self, recipient(w.machine.session.Roster, message.To), schema.Part(pending.parts)),
+		body:    schema.PartBody{First: uint32(pending.elements), Width: uint32(message.Width), Data: data},
+	})
 	pending.elements += len(data) / message.Width
 	pending.parts++
-	w.refs = append(w.refs, schema.NewRef(to, record))
-	if message.Withheld && !m.closed {
-		return true
+	return len(w.batch) < min(len(w.refs)/16, maxBatch) || w.flush()
+}
+
+// flush seals the parts of the batch on all processors and yields them. It returns false if the
+// caller stops.
+func (w *writer) flush() bool {
+	m, batch := w.machine, w.batch
+	records, refs := make([][]byte, len(batch)), make([]schema.Ref, len(batch))
+	parallel.For(len(batch), func(i int) {
+		records[i] = m.sealPart(batch[i])
+		refs[i] = schema.NewRef(batch[i].slot.To, records[i])
+	})
+	w.batch, w.refs = nil, append(w.refs, refs...)
+	for i, p := range batch {
+		effect := Effect{Op: Append, Slot: p.slot, Data: records[i], FirstWins: p.message.Fresh}
+		if (!p.message.Withheld || m.closed) && !w.yield(effect, nil) {
+			return false
+		}
 	}
-	return w.yield(Effect{Op: Append, Slot: slot, Data: record, FirstWins: message.Fresh}, nil)
+	return true
+}
+
+// sealPart returns the record of a part.
+func (m *Machine) sealPart(p outgoingPart) []byte {
+	if p.message.To == Everybody {
+		return schema.Encode(p.body)
+	}
+	p.body.Mark = m.mark(p.slot, p.body.Data)
+	return m.keys.pairs[p.message.To].Seal(schema.Encode(p.body), []byte(p.slot.Subject()), m.heads.transcript[:])
 }
 
 // sendWithheld computes this party's withheld message again and yields its parts, unless they are
