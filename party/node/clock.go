@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
 	"riskprop/party"
+	"riskprop/schema"
 )
 
 // The time between two reports of the same wait. Ticks are up to a second apart.
@@ -42,9 +44,12 @@ type clock struct {
 type waiting struct {
 	since    time.Time // the first tick
 	reported time.Time // the last report
-	enough   time.Time // the first tick with the heads of a majority
+	enough   time.Time // the first tick with the heads of a majority, or the last that saw a member at work
 	over     time.Time // the first tick at which the others were not waited for any more
 	spare    int       // ticks until the download counts as ended
+
+	signed  party.Set             // the members whose head is there
+	written map[party.Message]int // the parts of missing members that were on the log at the last look
 }
 
 // watch calls tick for every value of Ticks, until the session has ended.
@@ -148,7 +153,11 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 	if w.spare = max(w.spare-1, 0); n.backlog {
 		w.spare = spareTicks
 	}
-	if w.over.IsZero() && (now.Sub(w.enough) >= n.Grace && w.spare == 0 || n.deadlinePassed(now)) {
+	expired := func() bool { return w.over.IsZero() && now.Sub(w.enough) >= n.Grace && w.spare == 0 }
+	if expired() && n.othersAtWork() {
+		w.enough = now
+	}
+	if expired() || w.over.IsZero() && n.deadlinePassed(now) {
 		w.over = now
 	}
 	if err := n.prefetch(); err != nil {
@@ -162,6 +171,27 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 	}
 	_, err := n.hold(nil)
 	return false, err
+}
+
+// othersAtWork reports whether an awaited member has written further parts since the last call.
+// Parts are not signed, but the plan bounds their number, and so the delay.
+func (n *node) othersAtWork() (working bool) {
+	w, awaited := &n.clock.waiting, n.Machine.Waiting()
+	if w.written == nil {
+		w.written = make(map[party.Message]int)
+	}
+	for _, message := range n.Machine.Round().Plan().Messages {
+		parts, known := schema.Parts(message.Max, message.Width), w.written[message]
+		if parts < 2 || w.signed.Has(message.From) || !slices.Contains(awaited, n.Roster.Member(message.From).Name) {
+			continue
+		}
+		more := sort.Search(parts-known, func(i int) bool {
+			_, err := n.Log.Get(n.ctx, n.partOf(message, known+i).Subject())
+			return err != nil
+		})
+		w.written[message], working = known+more, working || more > 0
+	}
+	return working
 }
 
 // vote appends the vote of this party that is due. With overdue it does not wait for the members

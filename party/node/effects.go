@@ -11,10 +11,16 @@ import (
 )
 
 // perform performs the effects that are due. While parts are being written, the machine computes
-// the next one; everything else waits for the writes.
-func (n *node) perform() error {
+// the next one, and the node reads ahead; everything else waits for the writes.
+func (n *node) perform() (err error) {
 	w := n.newWriting()
 	defer w.close()
+	var ahead *readingAhead
+	defer func() {
+		if ahead != nil {
+			ahead.end(err == nil)
+		}
+	}()
 	var fetches []schema.Slot // they come last
 	withheld := make(map[schema.Slot]bool)
 	for effect, err := range n.Machine.Ready() {
@@ -29,6 +35,9 @@ func (n *node) perform() error {
 			return n.settle(err)
 		case effect.Op == party.Append && n.ReadOnly: // a part of an old round, which is on the log
 		case part:
+			if ahead == nil && n.Machine.MustSend() { // only now, since lookups come first
+				ahead = n.readAhead()
+			}
 			err = w.begin(effect)
 		case effect.Op == party.Append:
 			err = n.append(effect)

@@ -117,6 +117,8 @@ func (n *node) reportRounds() error {
 		plan := n.Machine.Round().Plan()
 		n.shown, n.clock.waiting = number, waiting{}
 		clear(n.pages)
+		clear(n.found)
+		clear(n.failures)
 		n.majority = plan.Majority
 		n.round = roundStats{began: time.Now(), name: n.Machine.Name(), phase: plan.Phase}
 		n.reportLeft()

@@ -25,15 +25,20 @@ type transfer struct {
 	fresh  bool
 	fill   byte
 	silent bool // in the machines of the others
+	vague  bool // the plan does not tell the size, so nothing is read ahead
 }
 
 func (r *transfer) Plan() party.Plan {
 	count := r.parts * schema.PerPart(bulkWidth)
-	return party.Plan{
+	plan := party.Plan{
 		Name:     "transfer",
 		Messages: []party.Message{{To: r.to, Width: bulkWidth, Min: count, Max: count, Fresh: r.fresh}},
 		Collect:  func() party.Collector { return r },
 	}
+	if r.vague {
+		plan.Messages[0].Min = 0
+	}
+	return plan
 }
 
 // Add takes each part as it arrives, as the rounds of scores do. Otherwise the machine would join
@@ -49,24 +54,27 @@ func (r *transfer) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 }
 
 // BenchmarkLink runs a party over TLS and a link with a round trip of 40 ms. It reports the share
-// of the link that its parts fill, and the gain over one part at a time.
+// of the link that its parts fill, the gain over one part at a time, and that of reading ahead,
+// which is 2 if the download is hidden behind the upload.
 func BenchmarkLink(b *testing.B) {
 	for _, c := range []struct{ mbit, parts int }{{1, 4}, {10, 24}, {100, 200}, {1000, 600}} {
 		b.Run(fmt.Sprint(c.mbit, "Mbit"), func(b *testing.B) {
 			for b.Loop() {
-				up, down := linkRates(b, c.mbit, c.parts, func(log bus.Log) bus.Log { return log })
-				oneUp, oneDown := linkRates(b, c.mbit, min(c.parts, 50), func(log bus.Log) bus.Log { return struct{ bus.Log }{log} })
+				up, down := linkRates(b, c.mbit, c.parts, false, unwrapped)
+				bothUp, bothDown := linkRates(b, c.mbit, c.parts, true, unwrapped)
+				oneUp, oneDown := linkRates(b, c.mbit, min(c.parts, 50), false, func(log bus.Log) bus.Log { return struct{ bus.Log }{log} })
 				b.ReportMetric(100*up/float64(c.mbit), "%up")
 				b.ReportMetric(100*down/float64(c.mbit), "%down")
 				b.ReportMetric(up/oneUp, "x-up")
 				b.ReportMetric(down/oneDown, "x-down")
+				b.ReportMetric((1/up+1/down)/(1/bothUp+1/bothDown), "x-ahead")
 			}
 		})
 	}
 }
 
 // linkRates returns the Mbit/s at which alice writes a sealed message to herself and reads it back.
-func linkRates(b *testing.B, mbit, parts int, wrap func(bus.Log) bus.Log) (up, down float64) {
+func linkRates(b *testing.B, mbit, parts int, ahead bool, wrap func(bus.Log) bus.Log) (up, down float64) {
 	w := newWorld(b)
 	site := servertest.New(b, 1, true, w.roster.Names()...)
 	site.StartAll(b)
@@ -86,7 +94,7 @@ func linkRates(b *testing.B, mbit, parts int, wrap func(bus.Log) bus.Log) (up, d
 	if err != nil {
 		b.Fatal(err)
 	}
-	configs := w.transferNodes(b, &transfer{bulk: bulk{parts: parts}})
+	configs := w.transferNodes(b, &transfer{bulk: bulk{parts: parts}, vague: !ahead})
 	configs[0].Log, configs[1].Log, configs[2].Log = wrap(log), site.Open(b, "bob"), site.Open(b, "charlie")
 	var sent time.Time
 	var megabits float64

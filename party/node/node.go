@@ -8,7 +8,9 @@
 // ends.
 //
 // On a [bus.Remote] log, the node keeps a window of parts in flight, and applies parts while it
-// reads others. It uses any other log one call at a time.
+// reads others. While the party computes and uploads a round, the node downloads the parts that
+// the others have written for it so far: up to half of the memory that is free under GOMEMLIMIT,
+// or 1 GiB without a limit. It uses any other log one call at a time.
 //
 // Records that no member signed, and repetitions, are noise: they are counted, logged and ignored.
 // Noise in the slot of a member's next head is a warning, as the slot cannot be written again: the
@@ -24,6 +26,7 @@
 // Time comes in as events, through [Config].Ticks. While the node waits for others, it reports
 // every nine seconds whom it is waiting for. After the deadline it appends an abort. If the session
 // can go on without some members, the node votes for that after [Config].Grace, or at the deadline.
+// The grace begins again if a missing member has written more of a long message meanwhile.
 // Both are heads on the log, and what becomes of the session is decided by the order in which the
 // log holds them.
 //
@@ -41,6 +44,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 	"time"
 
@@ -80,7 +84,7 @@ type Config struct {
 	// if the deadline has not passed by the log's clock. If Now is nil or fails, the party's own
 	// clock counts.
 	Now func(context.Context) (time.Time, error)
-	// Grace is how long a party waits for members without which the session can go on.
+	// Grace is how long a party waits for silent members without which the session can go on.
 	Grace time.Duration
 	// Connected reports whether the log answers. Meanwhile the node does not wait for anybody,
 	// since what it has read may be stale. Nil: it always answers.
@@ -160,7 +164,7 @@ type node struct {
 	clock     clock
 	warned    map[string]int // by member: one more than the last round in which its noise was a warning
 
-	found        map[schema.Slot]foundPart // by lookup
+	found        map[schema.Slot]foundPart // in this round, by lookup and readAhead
 	failures     map[schema.Slot]failedPart
 	warnedAbsent int  // one more than the last round with a warning of an absent part
 	backlog      bool // prefetch is still downloading; false after finitely many calls
@@ -223,9 +227,24 @@ func (n *node) apply(record bus.Record) error {
 		n.pages[event.Slot.From] = n.pages[event.Slot.From].and(event)
 		return nil
 	}
+	if err == nil && event.Head.Kind == schema.Regular {
+		n.noteHead(event.Sender)
+	}
 	n.reportHead(kind, event, record)
 	n.reportLeft()
 	return n.settle(err)
+}
+
+// largeRound is the number of bytes written from which a round's memory is worth a collection.
+const largeRound = 8 << 20
+
+// noteHead notes a member's head. With its own, the party has let go of the round before. That
+// memory must be free before it receives this round, or the process grows by as much again.
+func (n *node) noteHead(member int) {
+	n.clock.signed |= party.SetOf(member)
+	if n.Roster.Member(member).Name == n.Machine.Self() && n.round.bytes >= largeRound {
+		runtime.GC()
+	}
 }
 
 // noise logs a record that was ignored.

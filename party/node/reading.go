@@ -14,10 +14,10 @@ import (
 	"riskprop/schema"
 )
 
-// foundPart is a part that this party wrote to a remote log before a restart.
+// foundPart is a part that this party wrote to a remote log before a restart, or has read ahead.
 type foundPart struct {
-	digest [sha256.Size]byte // so that it is not uploaded again
-	data   []byte            // so that it is not downloaded again; nil if it is for another member
+	digest [sha256.Size]byte // so that it is not uploaded again; zero if it was read ahead
+	data   []byte            // so that it is not downloaded again; may be nil
 }
 
 // skip completes a round without its parts if the party had gone beyond it before this run.
@@ -50,7 +50,8 @@ func (n *node) lookup(first schema.Slot) error {
 		whole = whole && err == nil && n.Machine.Restore(slot, data)
 		if remote && err == nil {
 			part := foundPart{digest: sha256.Sum256(data)}
-			if slot.To == slot.From || slot.To == schema.All {
+			// The machine holds the restored part as well, so a long message is left to readAhead.
+			if (slot.To == slot.From || slot.To == schema.All) && slot.Part < leastAhead {
 				part.data = data
 			}
 			n.found[slot] = part
@@ -59,8 +60,44 @@ func (n *node) lookup(first schema.Slot) error {
 	})
 }
 
-// getEach is bus.GetEach, except that it takes the parts that lookup has found from memory.
+// getEach is getFound for parts that each applies. It has them unsealed in batches, which grow with
+// the download, so that a short one does not wait for them to fill.
 func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
+	var batch []schema.Event
+	flush := func() error {
+		defer func() { batch = nil }()
+		if len(batch) > 1 {
+			n.Machine.Unseal(batch)
+		}
+		for _, part := range batch {
+			if err := each(part.Slot, part.Raw, nil); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	read := 0
+	err := n.getFound(slots, func(slot schema.Slot, data []byte, err error) error {
+		if err != nil {
+			if failure := flush(); failure != nil {
+				return failure
+			}
+			return each(slot, nil, err)
+		}
+		read++
+		if batch = append(batch, schema.Event{Slot: slot, Raw: data}); len(batch) < min(read/16, 8) {
+			return nil
+		}
+		return flush()
+	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}
+
+// getFound is bus.GetEach, except that it takes the parts that were found before from memory.
+func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var failure error
 	missing := func(yield func(schema.Slot) bool) {
 		for slot := range slots {
