@@ -42,8 +42,12 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	packed := (t.Opened(f.Accounts) + per - 1) / per
 	threshold := max(1, (min(len(f.Peers)+1, schema.MaxMembers)-1)/2)
 	speed := cmp.Or(speeds()[modular.Path()], speeds()["portable"])
+	own := steps * ciphertext // of an account, in the bank's messages to itself
+	if t.Protocol() >= schema.Protocol5 {
+		own += 8 - ciphertext
+	}
 	return runCost{
-		Written: int64(tags*shared + steps*f.Accounts*ciphertext + t.Iterations()*f.sent*ciphertext +
+		Written: int64(tags*shared + f.Accounts*own + t.Iterations()*f.sent*ciphertext +
 			packed*(ciphertext+residue+threshold*ciphertext)),
 		Memory: cost.Party(f.Accounts, f.Edges, keyBits),
 		CPU:    f.milliseconds(t, speed) / 1000,
