@@ -8,7 +8,7 @@ periods: 3                           # those of the example data; with your own 
 iterations: 3
 delta: 0.8
 noise: 0                             # exact scores, for the example data; with real ones take 0.05: see docs/disclosure.md
-grace: 1m                            # how long the opening of the scores waits for missing banks
+grace: 1m                            # how long the opening of the scores waits for silent banks
 rules: own_funds                     # or reference: cash does not count, and without income a score shrinks
 # leave_out: [wages]                 # kinds of transactions that do not count
 outside: income                      # money from banks that do not take part counts, with a score of 0; or ignore

@@ -75,11 +75,11 @@ const ShareUnit = 1_000_000
 // MaxAccounts is the largest number of accounts of a bank.
 const MaxAccounts = 1 << 24
 
-// MaxEdges is the largest number of edges between two banks. A party numbers those with all banks in
-// 32 bits.
+// MaxEdges is the largest number of edges between two banks in a manifest of version 1.
 const MaxEdges = 1 << 27
 
-const _ uint32 = 1 + MaxMembers*MaxEdges
+// MaxEdges2 is that in a manifest of version 2: half of a country's 500 million payments.
+const MaxEdges2 = 1 << 28
 
 // MaxIterations is the largest number of iterations in a period.
 const MaxIterations = 1000
@@ -221,8 +221,10 @@ func (m PropagateManifest) Validate() error {
 		return fmt.Errorf("max_accounts %d is above 2^24", m.MaxAccounts)
 	case m.Grace > maxGrace:
 		return fmt.Errorf("grace is %d s: at most %d s are allowed", m.Grace, maxGrace)
-	case m.MaxEdges < 1 || m.MaxEdges > MaxEdges:
-		return fmt.Errorf("max_edges %d is not between 1 and 2^27", m.MaxEdges)
+	case m.MaxEdges < 1 || m.MaxEdges > MaxEdges2:
+		return fmt.Errorf("max_edges %d is not between 1 and 2^28", m.MaxEdges)
+	case m.MaxEdges > MaxEdges && m.Version == ManifestVersion:
+		return fmt.Errorf("max_edges %d is above 2^27, which needs version: 2", m.MaxEdges)
 	case m.WeightBits < 8 || m.WeightBits > 62:
 		return fmt.Errorf("weight_bits %d is not between 8 and 62", m.WeightBits)
 	case m.Deadline > MaxDeadline:

@@ -85,6 +85,8 @@ func TestPropagateManifestValidate(t *testing.T) {
 		"no edges":               {func(m *PropagateManifest) { m.MaxEdges = 0 }, false},
 		"most edges":             {func(m *PropagateManifest) { m.MaxEdges = MaxEdges }, true},
 		"too many edges":         {func(m *PropagateManifest) { m.MaxEdges = MaxEdges + 1 }, false},
+		"most edges, version 2":  {func(m *PropagateManifest) { m.Version, m.MaxEdges = 2, MaxEdges2 }, true},
+		"too many, version 2":    {func(m *PropagateManifest) { m.Version, m.MaxEdges = 2, MaxEdges2+1 }, false},
 		"most periods":           {func(m *PropagateManifest) { m.Periods = 10000 }, true},
 		"too many periods":       {func(m *PropagateManifest) { m.Periods = 10001 }, false},
 		"no iteration":           {func(m *PropagateManifest) { m.Delta = nil }, false},

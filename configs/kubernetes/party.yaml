@@ -5,6 +5,10 @@
 #
 # party.yaml is that of the folder systemd, without metrics_folder: the alert on a killed party uses kube-state-metrics.
 # For the first key, make a Job from this one, with --session /etc/riskprop/keygen.yaml.
+#
+# The sizes suit a bank with 100,000 accounts. For a larger one, take the processors and the memory from riskprop bench
+# --estimate, and with a memory limit set GOMEMLIMIT to nine tenths of it. The volume holds the data and the results of
+# every month that is kept: 180 million rows, a fifth of a large country, are about 9 GB.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -37,7 +41,7 @@ spec:
               startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, failureThreshold: 60} # answers before the data are read
               livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 10, failureThreshold: 12}
               readinessProbe: {httpGet: {path: /readyz, port: metrics}}
-              resources: {requests: {cpu: "1", memory: 1Gi}} # riskprop bench --estimate says what a large run needs
+              resources: {requests: {cpu: "1", memory: 1Gi}}
               securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
               volumeMounts:
                 - {name: files, mountPath: /etc/riskprop, readOnly: true}
@@ -55,4 +59,4 @@ metadata:
   name: riskprop-party
 spec:
   accessModes: [ReadWriteOnce]
-  resources: {requests: {storage: 1Gi}}
+  resources: {requests: {storage: 5Gi}}

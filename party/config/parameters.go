@@ -42,7 +42,7 @@ func defaultKeygen() schema.KeygenManifest {
 
 func defaultPropagate() schema.PropagateManifest {
 	return schema.PropagateManifest{Version: schema.ManifestVersion2, Session: schema.Propagate, KeySession: schema.Keygen,
-		ScoreBits: DefaultScoreBits, WeightBits: DefaultWeightBits, MaxEdges: DefaultMaxEdges, Grace: uint32(defaultGrace / time.Second)}
+		ScoreBits: DefaultScoreBits, WeightBits: DefaultWeightBits, MaxEdges: schema.MaxEdges2, Grace: uint32(defaultGrace / time.Second)}
 }
 
 // Deltas returns Delta, or its default.

@@ -24,7 +24,7 @@ const (
 	DefaultScoreBits  = 32      // fixed-point bits of an initial score
 	DefaultWeightBits = 32      // fixed-point bits of a weight
 
-	DefaultMaxEdges = 1 << 22 // between two banks
+	DefaultMaxEdges = 1 << 22 // between two banks, in version 1; in version 2 it is schema.MaxEdges2
 	defaultGrace    = time.Minute
 )
 
@@ -51,7 +51,7 @@ type Session struct {
 	Kind     string // schema.Keygen or schema.Propagate
 	ID       string
 	Deadline time.Time     // UTC; zero: none
-	Grace    time.Duration // how long the opening of the scores waits for missing members
+	Grace    time.Duration // how long the opening of the scores waits for silent members
 
 	file      string                   // for errors
 	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster
@@ -135,6 +135,9 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 	p.ScoreBits = m.count32Or("score_bits", p.ScoreBits)
 	p.WeightBits = m.count32Or("weight_bits", p.WeightBits)
 	p.MaxAccounts = m.count32Or("max_accounts", 0)
+	if p.Version == schema.ManifestVersion {
+		p.MaxEdges = DefaultMaxEdges
+	}
 	p.MaxEdges = m.count32Or("max_edges", p.MaxEdges)
 	if m.has("grace") {
 		p.Grace = uint32(m.duration("grace", math.MaxUint32*time.Second) / time.Second)

@@ -67,8 +67,8 @@ func (o *Options) checkEstimate() error {
 		return fmt.Errorf("%d accounts take less time to measure than to estimate: leave out --estimate", o.Accounts)
 	case o.Accounts/banks > schema.MaxAccounts:
 		return fmt.Errorf("a bank can have at most %d accounts: choose fewer, or more banks", schema.MaxAccounts)
-	case o.Transactions/banks/banks > schema.MaxEdges/2:
-		return fmt.Errorf("two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks", schema.MaxEdges)
+	case o.Transactions/banks/banks > schema.MaxEdges2/2:
+		return fmt.Errorf("two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks", schema.MaxEdges2)
 	}
 	return nil
 }

@@ -1,0 +1,75 @@
+package check
+
+import (
+	"math"
+	"testing"
+
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// nationalBank returns the facts of the first of some banks in a country with 30 million accounts
+// and 500 million payments, each between another two random accounts.
+func nationalBank(shares []float64) *facts {
+	const accounts, payments = 30e6, 500e6
+	own := shares[0]
+	f := &facts{Accounts: int(own * accounts), Edges: int(own * (2 - own) * payments)}
+	for _, share := range shares[1:] {
+		f.Peers = append(f.Peers, peer{Edges: int(2 * own * share * payments)})
+		f.sent += int(own * accounts * -math.Expm1(-share*payments/accounts))
+	}
+	return f
+}
+
+// A country fits the defaults of a session file, the limits of the records, and the formula and the
+// quotas in docs/deployment.md.
+func TestNationalCaseFitsTheLimits(t *testing.T) {
+	session, err := config.ParseSession("run.yaml",
+		[]byte("version: 2\nkind: propagate\nsession: s\nkey_session: k\nperiods: 1\niterations: 3\ndelta: 0.8\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	manifest, err := session.Propagation()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		shares []float64
+		quota  float64
+	}{
+		{[]float64{0.2, 0.2, 0.2, 0.2, 0.2}, 70e9},
+		{[]float64{0.4, 0.35, 0.1, 0.1, 0.05}, 120e9},
+		{[]float64{0.5, 0.47, 0.01, 0.01, 0.01}, 120e9},
+	} {
+		f, shared := nationalBank(c.shares), 0
+		within := func(name string, need, limit int) {
+			if need > limit {
+				t.Errorf("%v: %s: %d, the limit is %d", c.shares, name, need, limit)
+			}
+		}
+		for _, p := range f.Peers {
+			within("max_edges", p.Edges, int(manifest.MaxEdges))
+			shared += p.Edges
+		}
+		const tags, ciphertext = 32, 1024 // bytes, with the longest key
+		tagParts, scoreParts := schema.Parts(1+shared, tags), schema.Parts(f.Accounts, ciphertext)
+		within("max_accounts", f.Accounts, schema.MaxAccounts)
+		within("parts of a message", max(tagParts, scoreParts), schema.MaxPart+1)
+		within("pages of a head", max(2*tagParts, len(c.shares)*scoreParts)/schema.PerPage, schema.MaxPage)
+
+		written := float64(f.cost(terms{PropagateManifest: manifest}, config.DefaultKeyBits).Written)
+		within("quota", int(written), int(0.8*c.quota))
+		page := schema.Head{Kind: schema.Page, Parts: make([]schema.Ref, schema.PerPage)}
+		for i := range page.Parts {
+			page.Parts[i] = schema.Ref{To: "a-name-of-the-greatest-length-32", Size: schema.MaxRecord}
+		}
+		pageSize := len(schema.SignHead(schema.Slot{Part: schema.HeadPart}, page, nil))
+		within("size of a head", pageSize, schema.MaxHead)
+		within("smallest quota of heads", pageSize*int(written)/schema.MaxRecord/schema.PerPage, 64<<20)
+
+		k := float64(f.sent) / float64(f.Accounts)
+		if formula := float64(f.Accounts)*(3*(1+k)*512-400) + float64(shared)*64; math.Abs(formula/written-1) > 0.02 {
+			t.Errorf("%v: the formula gives %.3g bytes, and check %.3g", c.shares, formula, written)
+		}
+	}
+}
