@@ -45,3 +45,13 @@ func avx2Engine(fallback *engine) *engine {
 		},
 	}
 }
+
+// gatherFours and scatterFours move as many residues into and out of a pack as AVX2 can, also for
+// the path ifma, and return their number.
+func gatherFours(pack []uint64, lanes int, residues [][]uint64, digits int) int {
+	return avx2.Gather(pack, lanes, residues, digits)
+}
+
+func scatterFours(pack []uint64, lanes int, residues [][]uint64, digits int) int {
+	return avx2.Scatter(pack, lanes, residues, digits)
+}

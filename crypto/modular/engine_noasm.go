@@ -2,5 +2,8 @@
 
 package modular
 
-// avx2Engine returns nil, because this build does not contain its kernels.
-func avx2Engine(*engine) *engine { return nil }
+// This build does not contain the kernels for AVX2; see engine_avx2.go.
+
+func avx2Engine(*engine) *engine                      { return nil }
+func gatherFours([]uint64, int, [][]uint64, int) int  { return 0 }
+func scatterFours([]uint64, int, [][]uint64, int) int { return 0 }

@@ -85,11 +85,9 @@ func (w *worker) gather(z []uint64) {
 		copy(z, w.from[0])
 		return
 	}
-	for l, lanes, n := 0, w.e.lanes, w.digits; l < lanes; l += 4 {
-		a, b, c, d := w.from[l][:n], w.from[l+1][:n], w.from[l+2][:n], w.from[l+3][:n]
-		for i, at := 0, l; i < n; i, at = i+1, at+lanes {
-			row := z[at : at+4 : at+4]
-			row[0], row[1], row[2], row[3] = a[i], b[i], c[i], d[i]
+	for l := gatherFours(z, w.e.lanes, w.from[:w.e.lanes], w.digits); l < w.e.lanes; l++ {
+		for d, digit := range w.from[l][:w.digits] {
+			z[d*w.e.lanes+l] = digit
 		}
 	}
 }
@@ -111,21 +109,13 @@ func (w *worker) residue(residues []uint64, i int) []uint64 {
 
 // scatter writes the first lanes of z to the residues w.to.
 func (w *worker) scatter(z []uint64, lanes int) {
-	l, step, n := 0, w.e.lanes, w.digits
-	if step == 1 {
+	if w.e.lanes == 1 {
 		copy(w.to[0], z)
 		return
 	}
-	for ; l+4 <= lanes; l += 4 {
-		a, b, c, d := w.to[l][:n], w.to[l+1][:n], w.to[l+2][:n], w.to[l+3][:n]
-		for i, at := 0, l; i < n; i, at = i+1, at+step {
-			row := z[at : at+4 : at+4]
-			a[i], b[i], c[i], d[i] = row[0], row[1], row[2], row[3]
-		}
-	}
-	for ; l < lanes; l++ {
-		for i := range n {
-			w.to[l][i] = z[i*step+l]
+	for l := scatterFours(z, w.e.lanes, w.to[:lanes], w.digits); l < lanes; l++ {
+		for d := range w.digits {
+			w.to[l][d] = z[d*w.e.lanes+l]
 		}
 	}
 }

@@ -43,6 +43,8 @@ func avx2Kernels() {
 	quotientAVX2()
 	selectAVX2()
 	lookupAVX2()
+	transposeAVX2("gatherAVX2", true, "gatherAVX2 sets four lanes of the pack to residues of at least four digits.")
+	transposeAVX2("scatterAVX2", false, "scatterAVX2 sets residues of at least four digits to four lanes of the pack.")
 }
 
 // span loads the start and the end of a slice.

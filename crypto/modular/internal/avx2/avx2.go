@@ -29,8 +29,8 @@ const (
 	lazyDigits = MaxDigits / 3
 )
 
-// Available reports whether the machine supports the instructions. Otherwise the kernels must not
-// be called.
+// Available reports whether the machine supports the instructions. Otherwise only Gather and
+// Scatter may be called.
 func Available() bool { return cpu.X86.HasAVX2 }
 
 // Digits returns the number of digits of residues for moduli of up to the given bit length.
@@ -98,6 +98,24 @@ func Load(t, x []uint64) { unpackAVX2(t, x) }
 
 // Carry sets z, which has 2n digits, to t.
 func Carry(z, t []uint64) { carryAVX2(z, t) }
+
+// Gather sets the first lanes of a pack, which can have any number of lanes, to residues of n
+// digits. It takes four residues at a time, and returns how many it took: none if n is below four
+// or the instructions are not available.
+func Gather(pack []uint64, lanes int, residues [][]uint64, n int) (done int) {
+	for r := residues; Available() && len(r) >= 4 && n >= 4; r, done = r[4:], done+4 {
+		gatherAVX2(pack[done:n*lanes], lanes, r[0][:n], r[1][:n], r[2][:n], r[3][:n])
+	}
+	return done
+}
+
+// Scatter is the inverse of Gather.
+func Scatter(pack []uint64, lanes int, residues [][]uint64, n int) (done int) {
+	for r := residues; Available() && len(r) >= 4 && n >= 4; r, done = r[4:], done+4 {
+		scatterAVX2(pack[done:n*lanes], lanes, r[0][:n], r[1][:n], r[2][:n], r[3][:n])
+	}
+	return done
+}
 
 // Select sets lane l of z to lane l of entry index[l] of a table of packs, or to zero if there is
 // no such entry. It always reads the whole table, which must not be empty.

@@ -58,3 +58,13 @@ func selectAVX2(z []uint64, table []uint64, index *[4]uint64)
 //
 //go:noescape
 func lookupAVX2(z []uint64, table []uint64, index *[4]uint64)
+
+// gatherAVX2 sets four lanes of the pack to residues of at least four digits.
+//
+//go:noescape
+func gatherAVX2(pack []uint64, lanes int, a []uint64, b []uint64, c []uint64, d []uint64)
+
+// scatterAVX2 sets residues of at least four digits to four lanes of the pack.
+//
+//go:noescape
+func scatterAVX2(pack []uint64, lanes int, a []uint64, b []uint64, c []uint64, d []uint64)

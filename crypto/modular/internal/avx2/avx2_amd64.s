@@ -1618,3 +1618,135 @@ lookupAVX2_digit:
 	JNE       lookupAVX2_digit
 	VZEROUPPER
 	RET
+
+// func gatherAVX2(pack []uint64, lanes int, a []uint64, b []uint64, c []uint64, d []uint64)
+// Requires: AVX, AVX2
+TEXT ·gatherAVX2(SB), NOSPLIT, $0-128
+	MOVQ a_base+32(FP), R8
+	MOVQ b_base+56(FP), R9
+	MOVQ c_base+80(FP), R10
+	MOVQ d_base+104(FP), BX
+	MOVQ pack_base+0(FP), SI
+	MOVQ lanes+24(FP), DX
+	SHLQ $0x03, DX
+	MOVQ a_len+40(FP), R12
+	SUBQ $0x04, R12
+	MOVQ $0x00000000, CX
+	JMP  gatherAVX2_square_test
+
+gatherAVX2_square:
+	MOVQ        CX, DI
+	IMULQ       DX, DI
+	ADDQ        SI, DI
+	LEAQ        (DI)(DX*2), AX
+	VMOVDQU     (R8)(CX*8), Y4
+	VMOVDQU     (R9)(CX*8), Y5
+	VPUNPCKLQDQ Y5, Y4, Y0
+	VPUNPCKHQDQ Y5, Y4, Y1
+	VMOVDQU     (R10)(CX*8), Y4
+	VMOVDQU     (BX)(CX*8), Y5
+	VPUNPCKLQDQ Y5, Y4, Y2
+	VPUNPCKHQDQ Y5, Y4, Y3
+	VPERM2I128  $0x20, Y2, Y0, Y4
+	VMOVDQU     Y4, (DI)
+	VPERM2I128  $0x20, Y3, Y1, Y4
+	VMOVDQU     Y4, (DI)(DX*1)
+	VPERM2I128  $0x31, Y2, Y0, Y4
+	VMOVDQU     Y4, (AX)
+	VPERM2I128  $0x31, Y3, Y1, Y4
+	VMOVDQU     Y4, (AX)(DX*1)
+	ADDQ        $0x00000004, CX
+
+gatherAVX2_square_test:
+	LEAQ        1(CX), R11
+	CMPQ        R11, R12
+	JLS         gatherAVX2_square
+	MOVQ        R12, CX
+	MOVQ        CX, DI
+	IMULQ       DX, DI
+	ADDQ        SI, DI
+	LEAQ        (DI)(DX*2), AX
+	VMOVDQU     (R8)(CX*8), Y4
+	VMOVDQU     (R9)(CX*8), Y5
+	VPUNPCKLQDQ Y5, Y4, Y0
+	VPUNPCKHQDQ Y5, Y4, Y1
+	VMOVDQU     (R10)(CX*8), Y4
+	VMOVDQU     (BX)(CX*8), Y5
+	VPUNPCKLQDQ Y5, Y4, Y2
+	VPUNPCKHQDQ Y5, Y4, Y3
+	VPERM2I128  $0x20, Y2, Y0, Y4
+	VMOVDQU     Y4, (DI)
+	VPERM2I128  $0x20, Y3, Y1, Y4
+	VMOVDQU     Y4, (DI)(DX*1)
+	VPERM2I128  $0x31, Y2, Y0, Y4
+	VMOVDQU     Y4, (AX)
+	VPERM2I128  $0x31, Y3, Y1, Y4
+	VMOVDQU     Y4, (AX)(DX*1)
+	VZEROUPPER
+	RET
+
+// func scatterAVX2(pack []uint64, lanes int, a []uint64, b []uint64, c []uint64, d []uint64)
+// Requires: AVX, AVX2
+TEXT ·scatterAVX2(SB), NOSPLIT, $0-128
+	MOVQ a_base+32(FP), R8
+	MOVQ b_base+56(FP), R9
+	MOVQ c_base+80(FP), R10
+	MOVQ d_base+104(FP), BX
+	MOVQ pack_base+0(FP), SI
+	MOVQ lanes+24(FP), DX
+	SHLQ $0x03, DX
+	MOVQ a_len+40(FP), R12
+	SUBQ $0x04, R12
+	MOVQ $0x00000000, CX
+	JMP  scatterAVX2_square_test
+
+scatterAVX2_square:
+	MOVQ        CX, DI
+	IMULQ       DX, DI
+	ADDQ        SI, DI
+	LEAQ        (DI)(DX*2), AX
+	VMOVDQU     (DI), Y4
+	VMOVDQU     (DI)(DX*1), Y5
+	VPUNPCKLQDQ Y5, Y4, Y0
+	VPUNPCKHQDQ Y5, Y4, Y1
+	VMOVDQU     (AX), Y4
+	VMOVDQU     (AX)(DX*1), Y5
+	VPUNPCKLQDQ Y5, Y4, Y2
+	VPUNPCKHQDQ Y5, Y4, Y3
+	VPERM2I128  $0x20, Y2, Y0, Y4
+	VMOVDQU     Y4, (R8)(CX*8)
+	VPERM2I128  $0x20, Y3, Y1, Y4
+	VMOVDQU     Y4, (R9)(CX*8)
+	VPERM2I128  $0x31, Y2, Y0, Y4
+	VMOVDQU     Y4, (R10)(CX*8)
+	VPERM2I128  $0x31, Y3, Y1, Y4
+	VMOVDQU     Y4, (BX)(CX*8)
+	ADDQ        $0x00000004, CX
+
+scatterAVX2_square_test:
+	LEAQ        1(CX), R11
+	CMPQ        R11, R12
+	JLS         scatterAVX2_square
+	MOVQ        R12, CX
+	MOVQ        CX, DI
+	IMULQ       DX, DI
+	ADDQ        SI, DI
+	LEAQ        (DI)(DX*2), AX
+	VMOVDQU     (DI), Y4
+	VMOVDQU     (DI)(DX*1), Y5
+	VPUNPCKLQDQ Y5, Y4, Y0
+	VPUNPCKHQDQ Y5, Y4, Y1
+	VMOVDQU     (AX), Y4
+	VMOVDQU     (AX)(DX*1), Y5
+	VPUNPCKLQDQ Y5, Y4, Y2
+	VPUNPCKHQDQ Y5, Y4, Y3
+	VPERM2I128  $0x20, Y2, Y0, Y4
+	VMOVDQU     Y4, (R8)(CX*8)
+	VPERM2I128  $0x20, Y3, Y1, Y4
+	VMOVDQU     Y4, (R9)(CX*8)
+	VPERM2I128  $0x31, Y2, Y0, Y4
+	VMOVDQU     Y4, (R10)(CX*8)
+	VPERM2I128  $0x31, Y3, Y1, Y4
+	VMOVDQU     Y4, (BX)(CX*8)
+	VZEROUPPER
+	RET

@@ -193,17 +193,46 @@ func TestSelectionsOfEveryEntry(t *testing.T) {
 	}
 }
 
+func TestGatherAndScatter(t *testing.T) {
+	b := newBench(t)
+	for n := 4; n <= 13; n++ {
+		for _, lanes := range []int{4, 8} {
+			pack, in, out := b.dirty(n*lanes/Lanes), make([][]uint64, lanes), make([][]uint64, lanes)
+			want := make([]uint64, n*lanes)
+			for l := range lanes {
+				in[l], out[l] = b.pack(n, 0), b.dirty(n)
+				for d := range n {
+					want[d*lanes+l] = in[l][d]
+				}
+			}
+			if done := Gather(pack, lanes, in, n); done != lanes || !slices.Equal(pack, want) {
+				t.Errorf("%d residues of %d digits: got %x, want %x", done, n, pack, want)
+			}
+			done := Scatter(pack, lanes, out[:lanes-1], n)
+			if done != lanes-4 || Scatter(pack, lanes, out, n) != lanes {
+				t.Errorf("%d of %d residues were scattered", done, lanes-1)
+			}
+			for l := range lanes {
+				if !slices.Equal(out[l][:n], in[l][:n]) || out[l][n] != ^uint64(0) {
+					t.Errorf("lane %d of %d with %d digits: got %x, want %x", l, lanes, n, out[l], in[l][:n])
+				}
+			}
+		}
+	}
+}
+
 // Values from memory must stay in vector registers. Then they reach no flag and no address.
 func TestValuesStayInVectorRegisters(t *testing.T) {
 	const (
 		general = `(?:[ABCD]X|[SD]I|R\d+)`
 		vector  = `V(?:MOVDQU|PADDQ|PAND|POR|PXOR|PMULUDQ|PS[LR]LQ|PCMPEQQ|PERMD|PERMILPS|PBROADCASTQ|PMOVZXBD|MOVQ)`
+		shuffle = `V(?:PUNPCK[LH]QDQ|PERM2I128)`
 	)
 	harmless := regexp.MustCompile(`^(?:` + strings.Join([]string{
 		`|//.*|#include .*|TEXT .*|\w+:|RET|VZEROUPPER|J\w+ +\w+`,
-		vector + ` .*, [XY]\d+`,
-		`VMOVDQU +Y\d+, \d*\(` + general + `\)`,
-		`(?:MOVQ|ADDQ|SUBQ|ANDQ|CMPQ) +(?:` + general + `|\$[-\w]+|\w+\+\d+\(FP\)), ` + general,
+		`(?:` + vector + `|` + shuffle + `) .*, [XY]\d+`,
+		`VMOVDQU +Y\d+, \d*\(.*\)`,
+		`(?:MOVQ|ADDQ|SUBQ|ANDQ|SHLQ|IMULQ|CMPQ) +(?:` + general + `|\$[-\w]+|\w+\+\d+\(FP\)), ` + general,
 		`LEAQ .*`,
 	}, "|") + `)$`)
 	for _, leak := range []string{"VMOVQ X1, AX", "MOVQ (SI), AX", "CMPQ AX, (SI)", "VPTEST Y1, Y2", "VPGATHERQQ Y0, (SI)(Y1*8), Y2"} {
