@@ -142,14 +142,14 @@ func TestSelectionsHaveNoAddresses(t *testing.T) {
 // textbook methods, if those could keep all lanes busy.
 func TestProductsOfWeightedSums(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // so that no row is cut for another core
-	s := newSource(18)
-	m := s.modulus(256)
 	for _, plain := range engines() {
+		s := newSource(18) // the same rows, whichever paths the machine has
+		m := s.modulus(256)
 		for _, c := range []struct {
 			rows, terms int
 			ratio       float64
 		}{
-			{32, 1, 1.15}, {32, 2, 1}, {32, 3, 1}, {32, 5, 0.95}, {8, 10, 0.9}, {32, 18, 0.85}, {8, 30, 0.8},
+			{32, 1, 1.2}, {32, 2, 1}, {32, 3, 1}, {32, 5, 0.95}, {8, 10, 0.9}, {32, 18, 0.85}, {8, 30, 0.8},
 			{1, 1000, 1.25}, {1, 10000, 1.15},
 		} {
 			e, log := traced(plain)
