@@ -11,7 +11,7 @@ import (
 
 // The metric x_mathbig is the speed relative to plain math/big on one core, measured in the same
 // run. It includes the speedup from several cores; use -cpu 1 to measure the algorithms alone. The
-// sub-benchmarks run on the path that the program uses and on the portable one.
+// sub-benchmarks run on every path that the machine supports.
 
 // compare runs fast as the benchmark and reports its speed relative to slow. The two alternate, so
 // that both are affected equally by other load on the machine.
@@ -34,13 +34,17 @@ func relate(b *testing.B, unit string, slow, fast func()) {
 	b.ReportMetric(float64(reference)/float64(b.Elapsed()), unit)
 }
 
-// eachUse runs a benchmark on the path that the program uses and on the portable one.
+// eachUse runs a benchmark on every path that the machine supports.
 func eachUse(b *testing.B, run func(b *testing.B, e *engine)) {
 	for _, e := range supported() {
-		if e.name == Path() || e.name == "portable" {
-			b.Run(e.name, func(b *testing.B) { run(b, e) })
-		}
+		b.Run(e.name, func(b *testing.B) { run(b, e) })
 	}
+}
+
+// ciphertexts returns the ring modulo N² for a key of 2,048 bits, and a unit.
+func (s source) ciphertexts(e *engine) (*Ring, *big.Int) {
+	n := s.modulus(2048)
+	return newRing(new(big.Int).Mul(n, n), e), s.unit(n)
 }
 
 // The benchmark computes eight exponentiations with exponents of half the bits. Each has its own
@@ -121,8 +125,8 @@ func BenchmarkFixedBase(b *testing.B) {
 		b.Run(fmt.Sprintf("exponents=%d", n), func(b *testing.B) {
 			eachUse(b, func(b *testing.B, e *engine) {
 				s := newSource(2)
-				r, base, exps := newRing(s.modulus(4096), e), s.number(4096), s.numbers(n, 1024)
-				f := r.FixedBase(base, 1024)
+				r, base := s.ciphertexts(e)
+				f, exps := r.FixedBase(base, 1024), s.numbers(n, 1024)
 				compare(b, func() {
 					for _, e := range exps {
 						refExp(base, e, r.m)
@@ -136,7 +140,7 @@ func BenchmarkFixedBase(b *testing.B) {
 func BenchmarkFixedBaseTable(b *testing.B) {
 	eachUse(b, func(b *testing.B, e *engine) {
 		s := newSource(3)
-		r, base := newRing(s.modulus(4096), e), s.number(4096)
+		r, base := s.ciphertexts(e)
 		for b.Loop() {
 			r.FixedBase(base, 1024)
 		}
@@ -147,11 +151,12 @@ func BenchmarkMultiExp(b *testing.B) {
 	for _, c := range []struct {
 		name        string
 		rows, terms int
-	}{{"terms=1", 16, 1}, {"terms=10", 16, 10}, {"terms=100", 8, 100}, {"terms=2000", 1, 2000}} {
+	}{{"terms=1", 16, 1}, {"terms=18", 16, 18}, {"terms=100", 8, 100}, {"terms=2000", 1, 2000}} {
 		b.Run(c.name, func(b *testing.B) {
 			eachUse(b, func(b *testing.B, e *engine) {
 				s := newSource(4)
-				v := s.vector(newRing(s.modulus(4096), e), 100)
+				r, _ := s.ciphertexts(e)
+				v := s.vector(r, 100)
 				sums := s.sums(v.Len(), 40, slices.Repeat([]int{c.terms}, c.rows)...)
 				xs := v.Ints()
 				compare(b, func() { refMultiExp(xs, sums, v.ring.m) }, func() { v.MultiExp(sums) })
@@ -208,7 +213,8 @@ func BenchmarkInverse(b *testing.B) {
 func BenchmarkConversion(b *testing.B) {
 	eachUse(b, func(b *testing.B, e *engine) {
 		s := newSource(9)
-		v := s.vector(newRing(s.modulus(4096), e), 256)
+		r, _ := s.ciphertexts(e)
+		v := s.vector(r, 256)
 		blob := v.Append(nil)
 		relate(b, "x_product", func() { v.Mul(v) }, func() {
 			w, err := v.ring.Decode(blob)

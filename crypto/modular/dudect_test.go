@@ -48,7 +48,8 @@ func BenchmarkConstantTime(b *testing.B) {
 		},
 		"FixedBase": func(e *engine) func(x *big.Int) {
 			s := newSource(31)
-			f := newRing(s.modulus(1024), e).FixedBase(s.number(1024), bits)
+			n := s.modulus(512)
+			f := newRing(new(big.Int).Mul(n, n), e).FixedBase(s.unit(n), bits)
 			return func(x *big.Int) { f.Exp([]*big.Int{x}) }
 		},
 		"ExpBatch": func(e *engine) func(x *big.Int) {
