@@ -98,9 +98,10 @@ func Start(cfg Config) (*Server, error) {
 // server of a cluster can use JetStream only once most of the cluster's servers are running, and
 // logs that.
 //
-// The file must enable JetStream, name a store directory, and set sync_interval to always. It must not
-// admit clients without authentication, nor those of other machines without TLS. Its settings for logging
-// are ignored in favour of logger.
+// The file must enable JetStream, name a store directory, and set sync_interval to always, unless
+// its server_name begins with riskprop-workers: the server of a bank's workers has no JetStream.
+// It must not admit clients without authentication, nor those of other machines without TLS. Its
+// settings for logging are ignored in favour of logger.
 //
 // The errors are those of Start. If the file cannot be used, the error wraps ErrConfig and says
 // why.
@@ -113,7 +114,7 @@ func StartFile(path string, logger zerolog.Logger) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	if opts.Cluster.Port != 0 {
+	if opts.Cluster.Port != 0 && !forWorkers(opts) {
 		logger.Info().Str("component", "nats-server").Int("routes", len(opts.Routes)).
 			Msg("takes connections; the log is there as soon as most of the cluster's servers are")
 	}
@@ -156,12 +157,12 @@ func readFile(path string) (*server.Options, error) {
 	opts.DisableJetStreamBanner = true
 	opts.ReconnectErrorReports = reconnectReports
 	switch {
-	case !opts.JetStream:
+	case !forWorkers(opts) && !opts.JetStream:
 		return nil, fmt.Errorf("%w: %s: no jetstream block", ErrConfig, path)
-	case opts.StoreDir == "":
+	case opts.JetStream && opts.StoreDir == "":
 		return nil, fmt.Errorf("%w: %s: set store_dir in the jetstream block: the default is a temporary directory",
 			ErrConfig, path)
-	case !opts.SyncAlways:
+	case opts.JetStream && !opts.SyncAlways:
 		return nil, fmt.Errorf("%w: %s: set sync_interval to always in the jetstream block: "+
 			"otherwise acknowledged records can be lost", ErrConfig, path)
 	case admitsAnybody(opts):
@@ -172,6 +173,11 @@ func readFile(path string) (*server.Options, error) {
 		return nil, fmt.Errorf("%w: %s: clients of other machines need TLS: set tls in the websocket block", ErrConfig, path)
 	}
 	return opts, nil
+}
+
+// forWorkers reports whether a server passes jobs between a bank's party and its workers.
+func forWorkers(opts *server.Options) bool {
+	return strings.HasPrefix(opts.ServerName, "riskprop-workers")
 }
 
 // admitsAnybody reports whether a server lets clients in that do not authenticate.
@@ -271,6 +277,9 @@ func options(cfg Config) *server.Options {
 // start locks the store directory and runs a server on it. If the server fails, start unlocks the
 // directory.
 func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
+	if forWorkers(opts) {
+		return run(opts, logger)
+	}
 	if err := os.MkdirAll(opts.StoreDir, 0o700); err != nil {
 		return nil, fmt.Errorf("natsserver: create store directory: %w", err)
 	}
@@ -299,15 +308,16 @@ func run(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	log := newLogger(logger)
 	ns.SetLoggerV2(log, logger.GetLevel() <= zerolog.DebugLevel, logger.GetLevel() <= zerolog.TraceLevel, false)
 	ns.Start()
-	if err := ready(ns, log); err != nil {
+	if err := ready(ns, log, !forWorkers(opts)); err != nil {
 		s.Shutdown()
 		return nil, fmt.Errorf("%w: %w", ErrStart, err)
 	}
 	return s, nil
 }
 
-// ready waits until the server accepts connections, and checks that it syncs every write.
-func ready(ns *server.Server, log *logger) error {
+// ready waits until the server accepts connections, and checks that one that stores syncs
+// every write.
+func ready(ns *server.Server, log *logger, stores bool) error {
 	for deadline := time.Now().Add(startTimeout); !ns.ReadyForConnections(startPoll); {
 		if err := log.fatal(); err != nil {
 			return err
@@ -315,6 +325,9 @@ func ready(ns *server.Server, log *logger) error {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("not ready after %v", startTimeout)
 		}
+	}
+	if !stores {
+		return nil
 	}
 	if !ns.JetStreamEnabled() {
 		return errors.New("JetStream is not enabled")

@@ -158,7 +158,7 @@ func statusTable(section string) (rows string) {
 func TestReportingCommandsHaveJSON(t *testing.T) {
 	silent := []string{
 		"gen", "key export", "key import", "audit export", "audit grant", // write the file that they are given
-		"server", "log watch", // services, with --json-logs
+		"server", "log watch", "worker", // services, with --json-logs
 		"help", "completion", "version",
 	}
 	for _, command := range testParser(t, new(commandLine)).Model.Leaves(true) {

@@ -23,7 +23,7 @@ import (
 const configsFolder = "../../configs"
 
 // build makes the binary for processes that a test ends as it likes.
-func build(t *testing.T) string {
+func build(t testing.TB) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "riskprop")
 	if out, err := exec.Command("go", "build", "-o", path, ".").CombinedOutput(); err != nil {

@@ -64,8 +64,9 @@ func arrows() []row {
 
 		// The fold over the log, and the rounds.
 		{"party", pure, "schema crypto/sample crypto/seal party/internal/parallel", std},
+		{"party/internal/job", pure, "crypto/*", std},
 		{"party/keygen", pure, "party schema crypto/*", std},
-		{"party/propagate", pure, "party schema crypto/* party/ledger party/plain party/internal/parallel", std},
+		{"party/propagate", pure, "party schema crypto/* party/internal/job party/ledger party/plain party/internal/parallel", std},
 		{"party/ledger", pure, "crypto/fixed party/ledger/tabular party/internal/parallel", x},
 		{"party/cases", pure, "party/ledger party/internal/parallel", std},
 		{"party/plain", pure, "party/internal/parallel party/ledger schema crypto/fixed crypto/sample", std},
@@ -90,6 +91,8 @@ func arrows() []row {
 			"party/internal/page/layered party/internal/parallel party/cases party/ledger party/ledger/tabular party/plain", std},
 		{"party/learn", shell, "party/ledger party/ledger/tabular", "gonum.org/v1/gonum " + x},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/node party/session", zerolog + " " + x},
+		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
+			"party/internal/parallel", "github.com/nats-io/nats.go"},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
 		{"party/audit", shell, "bus bus/archive bus/jet schema crypto/fixed party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
@@ -129,7 +132,7 @@ func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
 		shared   = "causal cost folders infer logspec metricstest naive param service tables ui usage watch"
-		commands = "answers audit bench check doctor evaluate gen learn local logadmin member prepare server setup status"
+		commands = "answers audit bench check doctor evaluate gen learn local logadmin member prepare server setup status worker"
 	)
 	ours := "bus bus/* crypto/* schema party party/* exampledata exampledata/* cmd/internal/cluster"
 	for name := range strings.FieldsSeq(shared) {
@@ -150,7 +153,7 @@ func impure() []string {
 // owners are the modules that one folder keeps from all others, "*" notwithstanding.
 func owners() map[string]string {
 	return map[string]string{
-		"github.com/nats-io/nats.go":         "bus/jet",
+		"github.com/nats-io/nats.go":         "bus/jet party/internal/workers",
 		"github.com/nats-io/nats-server/v2":  "bus/natsserver bus/jet",
 		"github.com/vmihailenco/msgpack/v5":  "schema",
 		"github.com/goccy/go-yaml":           "party/config",
@@ -350,7 +353,7 @@ func TestArrowsRefuse(t *testing.T) {
 	for folder, r := range rows {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
-				"party/cases party/internal/page/layered party/internal/parallel"), folder)
+				"party/cases party/internal/job party/internal/page/layered party/internal/parallel"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}

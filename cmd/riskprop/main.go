@@ -37,6 +37,7 @@ import (
 	"riskprop/cmd/riskprop/internal/setup"
 	"riskprop/cmd/riskprop/internal/status"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/cmd/riskprop/internal/worker"
 	"riskprop/crypto/modular"
 	"riskprop/party"
 	"riskprop/party/config"
@@ -87,6 +88,9 @@ type commandLine struct {
 	Party  member.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
 	Status status.Options `cmd:"" group:"member" answer:"" help:"Show a session's progress, and who it is waiting for."`
 	Key    keyCommand     `cmd:"" group:"member" help:"Show, export and import a member's key share."`
+
+	WorkerConfig worker.ConfigOptions `cmd:"" group:"member" help:"Generate the server and the credentials for a bank's workers."`
+	Worker       worker.Options       `cmd:"" group:"member" help:"Compute for the bank's party on another machine."`
 
 	ServerConfig setup.ServerOptions `cmd:"" group:"operator" help:"Generate the configuration of the NATS servers."`
 	Server       server.Options      `cmd:"" group:"operator" help:"Run a NATS server until it is interrupted."`

@@ -62,10 +62,12 @@ func program(ctx context.Context, ts *testscript.TestScript, args ...string) *ex
 
 // makeBanks: banks makes the files of alice, bob and charlie, of an operator and an auditor, and of
 // one server on a free port, SERVER, with the configurations that a consortium begins with.
+// SPARE_PORT is free too.
 func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 	start := time.Now()
-	free, err := linktest.FreePorts(1)
+	free, err := linktest.FreePorts(2)
 	ts.Check(err)
+	ts.Setenv("SPARE_PORT", strconv.Itoa(free+1))
 	port := strconv.Itoa(free)
 	ts.Setenv("SERVER", "127.0.0.1:"+port)
 	puts := []string{"consortium"}

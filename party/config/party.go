@@ -34,6 +34,7 @@ type Party struct {
 	State         string   // folder where the party notes which log it has written to; that of the identity, unless it is given
 	Metrics       string   // host:port to serve metrics at; empty: none
 	MetricsFolder string   // folder for files that node_exporter reads; empty: none
+	Workers       *Workers // nil: the party computes everything itself
 
 	literalMonths int // how often MONTH is in the part of Data that is the file's own folder
 }
@@ -65,7 +66,7 @@ const (
 func ParseParty(file string, data []byte) (*Party, error) {
 	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers", "ca", "monitor",
 		"data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
-		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca")
+		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers")
 	p := &Party{
 		Name:     m.name("name"),
 		Identity: m.path("identity"), Passphrase: m.passphrase(), Consortium: m.path("consortium"),
@@ -85,6 +86,9 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	}
 	if m.has("monitor") {
 		p.Monitor = m.texts("monitor", maxServers, checkMonitor)
+	}
+	if m.has("workers") {
+		p.Workers = m.mapping("workers", "servers", "ca", "credentials", "jobs").workers(p.Servers)
 	}
 	if p.State = m.pathOr("state"); p.State == "" {
 		p.State = filepath.Dir(p.Identity)

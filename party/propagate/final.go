@@ -5,6 +5,7 @@ import (
 
 	"riskprop/crypto/modular"
 	"riskprop/party"
+	"riskprop/party/internal/job"
 )
 
 // final is the round in which every party packs its final scores, several into one ciphertext c,
@@ -31,8 +32,7 @@ func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		pack := func(from, to int) *modular.Vector { // from and to count packed ciphertexts
 			updated := r.lift(r.update(r.previous, from*r.perCiphertext, min(to*r.perCiphertext, r.opened())))
-			packed := updated.Horner(r.perCiphertext, r.packing.SlotBits())
-			return r.rerandomize(s, packed, func(i int) int { return from + i })
+			return r.rerandomize(s, r.pack(updated), func(i int) int { return from + i })
 		}
 		sendParts(s, r.self, r.packed(r.accounts()), r.Key.Ring(), pack, func(chunk party.Chunk, err error) bool {
 			ciphertexts, decodeErr := r.decode(chunk.Data)
@@ -43,6 +43,14 @@ func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 			return yield(chunk, err) && yield(party.Chunk{To: party.Everybody, Data: residues}, nil)
 		})
 	}
+}
+
+// pack puts several final scores into each ciphertext.
+func (s *setup) pack(v *modular.Vector) *modular.Vector {
+	if s.Workers != nil {
+		return job.Packs(s.Workers, s.Key, v, s.perCiphertext, s.packing.SlotBits())
+	}
+	return v.Horner(s.perCiphertext, s.packing.SlotBits())
 }
 
 // Release drops the scores of the last step.

@@ -5,7 +5,6 @@ import (
 
 	"riskprop/crypto/modular"
 	"riskprop/party"
-	"riskprop/party/internal/parallel"
 )
 
 // outgoing makes the messages to the other members in a round of scores. An account is
@@ -98,7 +97,7 @@ func (o *outgoing) chunks(s *party.Secrets, current func(accounts []int) *modula
 		return o.rerandomize(s, o.blur(s, o.step, current(accounts), account), account).Append(nil)
 	}
 	return func(yield func(party.Chunk) bool) {
-		for p, data := range computed(parts, parallel.Ahead(), rerandomized) {
+		for p, data := range computed(parts, o.ahead(), rerandomized) {
 			all := o.send[p.to][p.first:p.end]
 			accounts := all
 			if p.restored == nil {

@@ -5,7 +5,6 @@ import (
 
 	"riskprop/crypto/modular"
 	"riskprop/party"
-	"riskprop/party/internal/parallel"
 	"riskprop/schema"
 )
 
@@ -23,8 +22,8 @@ type scores struct {
 // encrypted holds the scores that a party has at the end of a round.
 type encrypted struct {
 	step    int
-	initial []uint64        // in step 0: the scores of the party's own accounts, which sources lacks then
-	sources *modular.Vector // first the party's own accounts, then what each member has sent; numbered as in flows
+	initial []uint64 // in step 0: the scores of the party's own accounts, which sources lacks then
+	sources store    // first the party's own accounts, then what each member has sent; numbered as in flows
 }
 
 func (a *agreed) iterations() int { return a.Manifest.Iterations() }
@@ -34,10 +33,10 @@ func (a *agreed) iterations() int { return a.Manifest.Iterations() }
 func (a *agreed) update(e *encrypted, from, to int) *modular.Vector {
 	sums := a.sums(e.step, from, to)
 	if e.step > 0 {
-		return e.sources.MultiExp(sums)
+		return e.sources.sums(sums)
 	}
 	own, foreign := splitSums(sums, e.initial)
-	return e.sources.MultiExp(foreign).Mul(a.Key.Embed(own))
+	return e.sources.sums(foreign).Mul(a.Key.Embed(own))
 }
 
 func (r *scores) period() int { return r.step / r.iterations() }
@@ -99,7 +98,7 @@ func (r *scores) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 				return r.embed(len(accounts), func(i int) uint64 { return initial[accounts[i]] })
 			}
 		}
-		for p, data := range computed(split(r.self, s.Restored(r.self), r.accounts(), r.ownWidth()), parallel.Ahead(), own) {
+		for p, data := range computed(split(r.self, s.Restored(r.self), r.accounts(), r.ownWidth()), r.ahead(), own) {
 			if r.step > 0 {
 				out.keep(p.first, data)
 			}

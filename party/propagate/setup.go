@@ -10,6 +10,8 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/crypto/paillier"
 	"riskprop/party"
+	"riskprop/party/internal/job"
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -22,6 +24,7 @@ type Config struct {
 	KeyID    [32]byte
 	Share    *big.Int       // this party's share of the decryption key; nil for an auditor, and in a replay without it
 	Ledger   *ledger.Ledger // this party's data; nil for an auditor
+	Workers  job.Runner     // computes randomizers and weighted sums; set by package riskprop, otherwise nil
 }
 
 // Rules returns the rules of a session, with which every party reads its data.
@@ -139,6 +142,14 @@ func (s *setup) packed(accounts int) int {
 // width returns the size of a ciphertext in bytes.
 func (s *setup) width() int { return s.Key.Ring().Width() }
 
+// ahead returns how many parts of scores are computed at once.
+func (s *setup) ahead() int {
+	if s.Workers == nil {
+		return parallel.Ahead()
+	}
+	return max(parallel.Ahead(), s.Workers.Capacity())
+}
+
 // rerandomize multiplies every ciphertext by a fresh encryption of zero, made as the manifest says.
 // The randomness of ciphertext i depends on name(i), which no other ciphertext of the round may
 // have. So a part can be computed without the parts before it.
@@ -147,6 +158,9 @@ func (s *setup) rerandomize(secrets *party.Secrets, v *modular.Vector, name func
 }
 
 func (c Config) randomizeWith(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
+	if c.Workers != nil {
+		return v.Mul(job.Randomizers(c.Workers, c.Key, c.Manifest.FullRandomizer, stream, v.Len()))
+	}
 	if c.Manifest.FullRandomizer {
 		return c.Key.RerandomizeFullEach(stream, v)
 	}

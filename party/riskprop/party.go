@@ -35,9 +35,10 @@ type Party struct {
 
 // Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
 type Trace struct {
-	Loaded    func(*ledger.Ledger) // the data are read and checked; nil in a key generation
-	Connected func(*jet.Log)       // the log answers; it is closed when Run returns
-	Observe   func(node.Event)     // something has happened in the session
+	Loaded    func(*ledger.Ledger)    // the data are read and checked; nil in a key generation
+	Connected func(*jet.Log)          // the log answers; it is closed when Run returns
+	Observe   func(node.Event)        // something has happened in the session
+	Jobs      func(count func() Jobs) // a propagation with workers begins; count may be called from any goroutine
 }
 
 // LoadParty reads the files that the command party takes as --config and --session.
@@ -112,6 +113,7 @@ type Outcome struct {
 	Left     []Departure   `json:"left,omitempty"`          // why members have left; the session went on
 
 	Matching []analysis.Match `json:"matching,omitempty"`
+	Jobs     *Jobs            `json:"jobs,omitempty"` // of a party with workers
 
 	// Result has the ranked scores of a propagation. It is nil if the data changed during the
 	// session; then only scores.csv is written, without ranks.

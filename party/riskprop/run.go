@@ -17,6 +17,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/job"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
@@ -37,7 +38,8 @@ type run struct {
 	output   disk.Output    // for its scores
 	start    time.Time
 	ticks    <-chan time.Time
-	log      *jet.Log // nil before there is a connection, and in tests without one
+	log      *jet.Log   // nil before there is a connection, and in tests without one
+	workers  job.Runner // nil without workers
 	outcome  Outcome
 }
 
@@ -62,6 +64,15 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	}
 	if notice := r.session.Notice(); notice != "" {
 		r.Notify(Info, "%s", notice)
+	}
+	switch {
+	case r.Config.Workers == nil || r.session.Kind != schema.Propagate:
+	case r.dry:
+		if err := r.rehearseWorkers(ctx); err != nil {
+			return err
+		}
+	default:
+		defer r.startWorkers(ctx)()
 	}
 	timeout := jet.Forever
 	if r.dry {
@@ -186,6 +197,7 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 		return propagate.Config{}, err
 	}
 	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share, Ledger: r.ledger}
+	setup.Workers = r.workers
 	return setup, r.checkRuns(ctx, log, manifest)
 }
 

@@ -4,6 +4,7 @@
 //
 //   - doctor.go runs the checks and writes their findings.
 //   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
+//   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
 //   - line.go times the line, and reads the latest records.
@@ -118,6 +119,7 @@ func (c *checker) checkAll(ctx context.Context) {
 		c.checkState()
 		c.checkKeys(ctx)
 		c.checkMetrics()
+		c.checkWorkers(ctx)
 	}
 	servers := c.checkServers(ctx)
 	if len(servers) > 0 && c.id != nil && c.consortium != nil {

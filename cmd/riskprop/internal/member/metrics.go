@@ -16,12 +16,14 @@ import (
 	"riskprop/cmd/riskprop/internal/service"
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/party/riskprop"
 )
 
 // metrics are the Prometheus series of a party in one session. The label round is the kind of a
 // round, so that the number of series does not grow with the rounds.
 type metrics struct {
 	registry *prometheus.Registry
+	own      prometheus.Registerer // adds the labels of the session
 
 	round                                 prometheus.Gauge
 	awaited                               *prometheus.GaugeVec
@@ -60,6 +62,7 @@ func newMetrics(session, protocol, party string) *metrics {
 	}
 	labels := prometheus.Labels{"session": session, "protocol": protocol, "party": party}
 	own := prometheus.WrapRegistererWith(labels, m.registry)
+	m.own = own
 	counter := func(name, help string) prometheus.Counter {
 		c := prometheus.NewCounter(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help})
 		own.MustRegister(c)
@@ -113,6 +116,22 @@ func (m *metrics) addLog(log *jet.Log) {
 	} {
 		m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "riskprop_log_" + c.name, Help: c.help},
 			func() float64 { return float64(c.of(log.Stats())) }))
+	}
+}
+
+// addJobs adds the counters of a party with workers.
+func (m *metrics) addJobs(count func() riskprop.Jobs) {
+	for _, c := range []struct {
+		name, help string
+		of         func(riskprop.Jobs) int64
+	}{
+		{"jobs_remote_total", "Jobs whose answer came from a worker.", func(j riskprop.Jobs) int64 { return j.Remote }},
+		{"jobs_repeated_total", "Attempts without a usable answer.", func(j riskprop.Jobs) int64 { return j.Repeated }},
+		{"jobs_local_total", "Jobs that the party has computed itself.", func(j riskprop.Jobs) int64 { return j.Local }},
+		{"wrong_workers_total", "Workers that have given a wrong answer.", func(j riskprop.Jobs) int64 { return int64(len(j.Wrong)) }},
+	} {
+		m.own.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "riskprop_" + c.name, Help: c.help},
+			func() float64 { return float64(c.of(count())) }))
 	}
 }
 

@@ -93,6 +93,7 @@ func runMonitored(ctx context.Context, p *riskprop.Party, address string) (*risk
 			log.Store(connected)
 			m.started()
 		},
+		Jobs: m.addJobs,
 		Observe: func(e node.Event) {
 			cpu.start()
 			m.observe(e)

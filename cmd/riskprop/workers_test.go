@@ -1,0 +1,210 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"riskprop/bus/linktest"
+	"riskprop/cmd/internal/cluster"
+	"riskprop/cmd/riskprop/internal/usage"
+	"riskprop/party/partytest/long"
+	"riskprop/party/riskprop"
+)
+
+var workersAccounts = flag.Int("workers-accounts", 20_000, "accounts of all banks together in BenchmarkWorkers")
+
+// site is a consortium of processes with a key, and a network of 17 payments an account.
+type site struct {
+	*cluster.Cluster
+	tb       testing.TB
+	sessions int
+}
+
+func newSite(tb testing.TB, keyBits, accounts int) *site {
+	c, err := cluster.New(tb.Context(), cluster.Config{Binary: build(tb), Dir: tb.TempDir(),
+		Banks: []string{"alice", "bob", "charlie"}, ServerCount: 1, Quota: 10})
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(c.Stop)
+	s := &site{Cluster: c, tb: tb}
+	s.run("gen", "--out", c.Path("data"), "--accounts", fmt.Sprint(accounts), "--transactions", fmt.Sprint(17*accounts))
+	keys, err := c.NewSession(cluster.SessionConfig{ID: "keys", KeyBits: keyBits, Line: func(string, string) {}})
+	if err == nil {
+		err = keys.Run(tb.Context())
+	}
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return s
+}
+
+func (s *site) run(args ...string) {
+	if _, err := s.Run(s.tb.Context(), args...); err != nil {
+		s.tb.Fatal(err)
+	}
+}
+
+// start starts a process, and waits until it says something.
+func (s *site) start(name, ready string, args ...string) *cluster.Process {
+	said := make(chan struct{})
+	say := sync.OnceFunc(func() { close(said) })
+	p := &cluster.Process{Path: s.Binary, Args: append([]string{"riskprop"}, args...), Dir: s.Path(name + ".work"),
+		Log: s.Path(name + ".log"),
+		Line: func(line string) {
+			if strings.Contains(line, ready) {
+				say()
+			}
+		},
+		Ended: func(err error) { s.tb.Errorf("%s has ended: %v", name, err); say() },
+	}
+	s.tb.Cleanup(p.Stop)
+	p.Start()
+	<-said
+	return p
+}
+
+// startWorkers starts a server and two workers, in this order, and returns the section for a party.
+func (s *site) startWorkers(name string) (processes []*cluster.Process, section string) {
+	port, err := linktest.FreePorts(1)
+	if err != nil {
+		s.tb.Fatal(err)
+	}
+	dir, url := s.Path(name), fmt.Sprint("tls://127.0.0.1:", port)
+	s.run("worker-config", "--out", dir, "--port", fmt.Sprint(port))
+	processes = append(processes, s.start(name, "Ready", "server", "--config", filepath.Join(dir, "workers.conf")))
+	for i := range 2 {
+		processes = append(processes, s.start(fmt.Sprint(name, "-", i), "takes jobs", "worker", "--server", url,
+			"--ca", filepath.Join(dir, "ca.pem"), "--credentials", filepath.Join(dir, "worker.nk")))
+	}
+	return processes, fmt.Sprintf("workers:\n  servers: [%s]\n  ca: %[2]s/ca.pem\n  credentials: %[2]s/party.nk\n", url, dir)
+}
+
+// propagation is what the parties of a session have used and found.
+type propagation struct {
+	cpu    float64
+	jobs   map[string]riskprop.Jobs // by bank
+	scores []byte                   // the files of all banks
+}
+
+// propagate runs three iterations, with more configuration for some banks. It tells complete of
+// each round that alice has completed.
+func (s *site) propagate(more map[string]string, complete func(round string)) propagation {
+	s.sessions++
+	var mu sync.Mutex
+	result := propagation{jobs: make(map[string]riskprop.Jobs)}
+	session, err := s.NewSession(cluster.SessionConfig{ID: fmt.Sprint("run-", s.sessions), Data: "../data", KeySession: "keys",
+		Periods: 1, Iterations: 3, Delta: "0.5", Grace: time.Hour, Line: func(bank, line string) {
+			if round, ok := cluster.ParseRound([]byte(line)); ok && bank == "alice" {
+				complete(round.Name)
+			}
+			var outcome riskprop.Outcome
+			if json.Unmarshal([]byte(line), &outcome) == nil && outcome.Jobs != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				result.jobs[bank] = *outcome.Jobs
+			}
+		}})
+	if err != nil {
+		s.tb.Fatal(err)
+	}
+	for bank, text := range more {
+		path := s.Path(session.ID, bank+".yaml")
+		before, err := os.ReadFile(path)
+		if err = cmp.Or(err, os.WriteFile(path, append(before, text...), 0o600)); err != nil {
+			s.tb.Fatal(err)
+		}
+	}
+	if err := session.Run(s.tb.Context()); err != nil {
+		s.tb.Fatal(err)
+	}
+	for _, bank := range s.Banks {
+		scores, err := os.ReadFile(session.Scores(bank))
+		if err != nil {
+			s.tb.Fatal(err)
+		}
+		result.scores = append(result.scores, scores...)
+		result.cpu += cpuOf(session.Parties[bank])
+	}
+	return result
+}
+
+// cpuOf stops processes, and returns their CPU time.
+func cpuOf(processes ...*cluster.Process) (sum float64) {
+	for _, p := range processes {
+		p.Stop()
+		cpu, _ := usage.Of(p.State())
+		sum += cpu
+	}
+	return sum
+}
+
+// BenchmarkWorkers runs a propagation with a key of 2048 bits in turn without workers, and with a
+// server and two workers for each bank. It reports the parties' share of the CPU time of parties,
+// workers and workers' servers, and how much more that is than the parties use alone: the median,
+// and the extremes of -benchtime=Nx pairs.
+func BenchmarkWorkers(b *testing.B) {
+	s := newSite(b, 2048, *workersAccounts)
+	var shares, growths []float64
+	for b.Loop() {
+		alone := s.propagate(nil, func(string) {})
+		var servers, workers []*cluster.Process
+		sections := make(map[string]string)
+		for _, bank := range s.Banks {
+			processes, section := s.startWorkers(fmt.Sprint(bank, "-workers-", s.sessions))
+			servers, workers, sections[bank] = append(servers, processes[0]), append(workers, processes[1:]...), section
+		}
+		helped := s.propagate(sections, func(string) {})
+		if !bytes.Equal(helped.scores, alone.scores) {
+			b.Fatal("the scores with workers differ from those without")
+		}
+		working, serving := cpuOf(workers...), cpuOf(servers...)
+		total := helped.cpu + working + serving
+		b.Logf("CPU seconds: %.1f alone; %.1f parties, %.1f workers, %.1f their servers; jobs: %+v",
+			alone.cpu, helped.cpu, working, serving, helped.jobs)
+		shares, growths = append(shares, 100*helped.cpu/total), append(growths, 100*(total/alone.cpu-1))
+	}
+	for unit, values := range map[string][]float64{"party-%": shares, "growth-%": growths} {
+		slices.Sort(values)
+		b.ReportMetric((values[(len(values)-1)/2]+values[len(values)/2])/2, unit)
+		b.ReportMetric(values[0], "min-"+unit)
+		b.ReportMetric(values[len(values)-1], "max-"+unit)
+	}
+}
+
+// TestWorkersFail freezes one of alice's workers before the first jobs, then kills the other, and
+// then their server.
+func TestWorkersFail(t *testing.T) {
+	long.Test(t)
+	s := newSite(t, 512, 9000)
+	alone := s.propagate(nil, func(string) {})
+	processes, section := s.startWorkers("workers")
+	frozen, thaw := make(chan struct{}), make(chan struct{})
+	defer close(thaw)
+	go processes[1].Freeze(func() { close(frozen); <-thaw })
+	<-frozen
+	helped := s.propagate(map[string]string{"alice": section}, func(round string) {
+		switch round {
+		case "scores.0.1":
+			processes[2].Kill()
+		case "scores.0.2":
+			processes[0].Kill()
+		}
+	})
+	if jobs := helped.jobs["alice"]; jobs.Remote == 0 || jobs.Local == 0 || jobs.Wrong != nil {
+		t.Errorf("jobs: %+v", jobs)
+	}
+	if !bytes.Equal(helped.scores, alone.scores) {
+		t.Error("the scores with workers differ from those without")
+	}
+}

@@ -1,0 +1,209 @@
+// Package job cuts the heavy arithmetic of a propagation into jobs that another machine can
+// compute, and checks the answers. A job carries all its operands, so it can be repeated anywhere.
+//
+// A job is a header and a list of items. Its answer is one residue modulo N² for each item. All
+// numbers are big-endian, and a residue has as many bytes as N².
+//
+//	header   the kind (1 byte), the size of N (2 bytes), N, and the residue h_s
+//
+//	kind       item                                                          result
+//	1 powers   an exponent α with half as many bits as N, rounded up         h_s^α
+//	2 units    a number ρ of the size of N                                   ρ^N
+//	3 sums     a count (1 byte), and so many weights w (8 bytes), each       ∏ c^w
+//	           followed by a residue c
+//	4 packs    g residues c_i, or fewer in the last item                     ∏ c_i^(2^(i·s))
+//
+// The header of packs goes on with g (1 byte) and s (2 bytes).
+package job
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"sync"
+
+	"riskprop/crypto/modular"
+	"riskprop/crypto/paillier"
+)
+
+type kind byte
+
+const (
+	powers kind = 1 + iota
+	units
+	sums
+	packs
+)
+
+const (
+	itemBits   = 11
+	maxItems   = 1 << itemBits
+	weightSize = 8
+)
+
+// ErrMalformed is wrapped by the errors for what is not a job.
+var ErrMalformed = errors.New("malformed job")
+
+// header returns the beginning of a job.
+func header(k kind, key *paillier.Key) []byte {
+	n := key.N.Bytes()
+	data := append(binary.BigEndian.AppendUint16([]byte{byte(k)}, uint16(len(n))), n...)
+	return append(data, key.HS.FillBytes(make([]byte, key.Ring().Width()))...)
+}
+
+// Probe returns a job without secrets: 2^3 modulo 15².
+func Probe() []byte { return []byte{byte(powers), 0, 1, 15, 2, 3} }
+
+// exponentBits returns the size of α; PROTOCOL.md, section 2.13.
+func exponentBits(n *big.Int) int { return (n.BitLen() + 1) / 2 }
+
+// Computer computes jobs and checks answers. It keeps the tables of the last few keys. The zero
+// value is ready, and safe for concurrent use.
+type Computer struct {
+	mu   sync.Mutex
+	keys map[string]*key // by N and h_s, encoded
+}
+
+const maxKeys = 8
+
+// key is what a job needs of a public key.
+type key struct {
+	n     *big.Int
+	ring  *modular.Ring
+	table func() *modular.FixedBase // for an exponent
+	wide  func() *modular.FixedBase // for the sum of all exponents of a job
+}
+
+// parsed is a job whose structure has been checked. Its items share the job's memory.
+type parsed struct {
+	*key
+	kind  kind
+	items [][]byte // of a sum, the terms without their count
+
+	group, shift int // of packs
+}
+
+func (c *Computer) parse(data []byte) (parsed, error) {
+	if len(data) < 3 || kind(data[0]) < powers || kind(data[0]) > packs {
+		return parsed{}, fmt.Errorf("%w: unknown kind", ErrMalformed)
+	}
+	j, size, data := parsed{kind: kind(data[0])}, int(binary.BigEndian.Uint16(data[1:])), data[3:]
+	if size == 0 || size > min(len(data), modular.MaxBits/16) || data[0] == 0 {
+		return parsed{}, fmt.Errorf("%w: a modulus of %d bytes", ErrMalformed, size)
+	}
+	n := new(big.Int).SetBytes(data[:size])
+	width := (new(big.Int).Mul(n, n).BitLen() + 7) / 8
+	if n.Bit(0) == 0 || n.BitLen() < 2 || len(data) < size+width {
+		return parsed{}, fmt.Errorf("%w: no public key", ErrMalformed)
+	}
+	j.key = c.key(n, data[:size+width], size)
+	if data = data[size+width:]; j.kind == packs && len(data) >= 3 {
+		j.group, j.shift, data = int(data[0]), int(binary.BigEndian.Uint16(data[1:])), data[3:]
+	}
+	if j.group*j.shift > n.BitLen() {
+		return parsed{}, fmt.Errorf("%w: %d values of %d bits do not fit into a plaintext", ErrMalformed, j.group, j.shift)
+	}
+	for len(data) > 0 {
+		length := size
+		switch j.kind {
+		case powers:
+			length = (exponentBits(n) + 7) / 8
+		case sums:
+			length, data = int(data[0])*(weightSize+width), data[1:]
+		case packs:
+			length = min(j.group, len(data)/width) * width
+		}
+		if length == 0 || length > len(data) || len(j.items) == maxItems {
+			return parsed{}, fmt.Errorf("%w: item %d is empty, incomplete or one too many", ErrMalformed, len(j.items))
+		}
+		j.items, data = append(j.items, data[:length]), data[length:]
+	}
+	if len(j.items) == 0 {
+		return parsed{}, fmt.Errorf("%w: no items", ErrMalformed)
+	}
+	return j, nil
+}
+
+// key returns the key whose encoding is N, of the given size, and h_s.
+func (c *Computer) key(n *big.Int, encoded []byte, size int) *key {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if k := c.keys[string(encoded)]; k != nil && k.n.Cmp(n) == 0 {
+		return k
+	}
+	if c.keys == nil || len(c.keys) == maxKeys {
+		c.keys = make(map[string]*key)
+	}
+	ring, base := modular.NewRing(new(big.Int).Mul(n, n)), new(big.Int).SetBytes(encoded[size:])
+	table := func(bits int) func() *modular.FixedBase {
+		return sync.OnceValue(func() *modular.FixedBase { return ring.FixedBase(base, bits) })
+	}
+	k := &key{n: n, ring: ring, table: table(exponentBits(n)), wide: table(exponentBits(n) + itemBits)}
+	c.keys[string(encoded)] = k
+	return k
+}
+
+// Compute returns the results of a job. An error wraps [ErrMalformed].
+func (c *Computer) Compute(data []byte) (*modular.Vector, error) {
+	j, err := c.parse(data)
+	if err != nil {
+		return nil, err
+	}
+	if !j.randomizers() {
+		return j.combine(j.items)
+	}
+	numbers := j.numbers()
+	if j.kind == units {
+		return j.ring.Vector(numbers).Exp(j.n), nil
+	}
+	for i, exponent := range numbers {
+		if exponent.BitLen() > exponentBits(j.n) {
+			return nil, fmt.Errorf("%w: exponent %d is too long", ErrMalformed, i)
+		}
+	}
+	return j.table().Exp(numbers), nil
+}
+
+func (j parsed) randomizers() bool { return j.kind == powers || j.kind == units }
+
+// combine computes items of sums or packs.
+func (j parsed) combine(items [][]byte) (*modular.Vector, error) {
+	if j.kind == sums {
+		return j.sums(items)
+	}
+	v, err := j.ring.Decode(slices.Concat(items...))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+	}
+	return v.Horner(j.group, j.shift), nil
+}
+
+func (j parsed) numbers() []*big.Int {
+	numbers := make([]*big.Int, len(j.items))
+	for i, item := range j.items {
+		numbers[i] = new(big.Int).SetBytes(item)
+	}
+	return numbers
+}
+
+func (k *key) sums(rows [][]byte) (*modular.Vector, error) {
+	width, terms := k.ring.Width(), 0
+	for _, row := range rows {
+		terms += len(row) / (weightSize + width)
+	}
+	s, operands := modular.Sums{Offsets: []int{0}}, make([]byte, 0, terms*width)
+	for _, row := range rows {
+		for ; len(row) > 0; row = row[weightSize+width:] {
+			s.Index, s.Weights = append(s.Index, uint32(len(s.Index))), append(s.Weights, binary.BigEndian.Uint64(row))
+			operands = append(operands, row[weightSize:][:width]...)
+		}
+		s.Offsets = append(s.Offsets, len(s.Index))
+	}
+	v, err := k.ring.Decode(operands)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+	}
+	return v.MultiExp(s), nil
+}

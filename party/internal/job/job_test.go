@@ -1,0 +1,218 @@
+package job
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"math/big"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"riskprop/crypto/fixed"
+	"riskprop/crypto/modular"
+	"riskprop/crypto/paillier"
+	"riskprop/crypto/paillier/pailliertest"
+	"riskprop/crypto/sample"
+)
+
+// recorder computes jobs, checks that the answers pass, and keeps the jobs.
+type recorder struct {
+	Computer
+	testing.TB
+	jobs [][]byte
+}
+
+func (r *recorder) Limit() int    { return MinLimit }
+func (r *recorder) Capacity() int { return 1 }
+
+func (r *recorder) Run(n int, encode func(int, []byte) []byte) (results []*modular.Vector) {
+	for i := range n {
+		data := encode(i, nil)
+		v, err := r.Compute(data)
+		if err != nil {
+			r.Fatal(err)
+		}
+		answer := v.Append(nil)
+		if v, err = r.Check(data, answer, func(n int) int { return i % n }); err != nil || max(len(data), len(answer)) > MinLimit {
+			r.Fatalf("a job of %d bytes with an answer of %d: %v", len(data), len(answer), err)
+		}
+		r.jobs, results = append(r.jobs, data), append(results, v)
+	}
+	return results
+}
+
+func testKey(bits int) *paillier.Key {
+	key, _ := pailliertest.Deal(sample.Hash("job"), bits, 3, 1)
+	return key
+}
+
+func stream(i int) io.Reader { return sample.Hash("randomizer", big.NewInt(int64(i)).Bytes()) }
+
+func ones(key *paillier.Key, n int) *modular.Vector {
+	return key.Embed(slices.Repeat([]*big.Int{new(big.Int)}, n))
+}
+
+// randomSums returns ciphertexts, and sums over them with rows of these lengths.
+func randomSums(key *paillier.Key, lengths ...int) (*modular.Vector, modular.Sums) {
+	sources, random := key.RerandomizeEach(stream, ones(key, 50)), rand.New(rand.NewPCG(1, 2))
+	s := modular.Sums{Offsets: []int{0}}
+	for _, length := range lengths {
+		for range length {
+			s.Index, s.Weights = append(s.Index, random.Uint32N(50)), append(s.Weights, random.Uint64()>>random.IntN(65))
+		}
+		s.Offsets = append(s.Offsets, len(s.Index))
+	}
+	return sources, s
+}
+
+func TestRandomizers(t *testing.T) {
+	key := testKey(256)
+	for _, c := range []struct {
+		full    bool
+		n, jobs int
+	}{{false, 0, 0}, {false, 1, 1}, {false, powersPerJob + 1, 2}, {true, 1, 1}, {true, 2 * unitsPerJob, 2}} {
+		r, want := &recorder{TB: t}, key.RerandomizeEach
+		if c.full {
+			want = key.RerandomizeFullEach
+		}
+		got := Randomizers(r, key, c.full, stream, c.n)
+		if !bytes.Equal(got.Append(nil), want(stream, ones(key, c.n)).Append(nil)) || len(r.jobs) != c.jobs {
+			t.Errorf("%+v: other randomizers, or %d jobs", c, len(r.jobs))
+		}
+	}
+}
+
+func TestSums(t *testing.T) {
+	key := testKey(256)
+	for name, c := range map[string]struct {
+		lengths []int
+		jobs    int
+	}{
+		"no rows":           {nil, 0},
+		"empty rows":        {[]int{0, 0}, 0},
+		"around a piece":    {[]int{0, 1, termsPerItem, 0, termsPerItem + 1, 17, 0}, 1},
+		"longer than a job": {[]int{3, 6000, 2}, 3},
+		"many short rows":   {slices.Repeat([]int{1}, maxItems+1), 2},
+	} {
+		r := &recorder{TB: t}
+		sources, s := randomSums(key, c.lengths...)
+		got := Sums(r, key, sources.Append(nil), s)
+		if !bytes.Equal(got.Append(nil), sources.MultiExp(s).Append(nil)) || len(r.jobs) != c.jobs {
+			t.Errorf("%s: other sums, or %d jobs", name, len(r.jobs))
+		}
+	}
+}
+
+func TestPacks(t *testing.T) {
+	key := testKey(256)
+	for n, jobs := range map[int]int{0: 0, 1: 1, 5: 1, 5 * packsPerJob: 1, 5*packsPerJob + 7: 2} {
+		r, v := &recorder{TB: t}, key.RerandomizeEach(stream, ones(key, n))
+		if !bytes.Equal(Packs(r, key, v, 5, 51).Append(nil), v.Horner(5, 51).Append(nil)) || len(r.jobs) != jobs {
+			t.Errorf("%d ciphertexts: other packs, or %d jobs", n, len(r.jobs))
+		}
+	}
+}
+
+func TestLongestItemFits(t *testing.T) {
+	const width = modular.MaxBits / 8
+	if size := 3 + width/2 + width + 1 + termsPerItem*(weightSize+width); size > MinLimit {
+		t.Errorf("a sum has %d bytes", size)
+	}
+	group, err := fixed.Packing{ScoreBits: 8, WeightBits: 1, Steps: 1}.PerCiphertext(modular.MaxBits / 2) // the least of a manifest
+	if size := 6 + width/2 + (1+group)*width; err != nil || group > 255 || size > MinLimit {
+		t.Errorf("a pack of %d has %d bytes: %v", group, size, err)
+	}
+}
+
+// examples returns a job of each kind, with three items.
+func examples(t testing.TB, key *paillier.Key) [][]byte {
+	r := &recorder{TB: t}
+	Randomizers(r, key, false, stream, 3)
+	Randomizers(r, key, true, stream, 3)
+	sources, s := randomSums(key, 2, 1, 2)
+	Sums(r, key, sources.Append(nil), s)
+	Packs(r, key, sources.Slice(0, 5), 2, 30)
+	return r.jobs
+}
+
+// TestWrongAnswers changes the last result, and samples each item in turn.
+func TestWrongAnswers(t *testing.T) {
+	key, c := testKey(256), new(Computer)
+	width := key.Ring().Width()
+	last := func(x *big.Int) func([]byte) []byte {
+		return func(answer []byte) []byte { return append(answer[:2*width], x.FillBytes(make([]byte, width))...) }
+	}
+	for _, data := range examples(t, key) {
+		for name, lie := range map[string]struct {
+			change func([]byte) []byte
+			unit   bool // so only the sample can find it in a sum
+		}{
+			"one short":   {func(answer []byte) []byte { return answer[width:] }, false},
+			"one long":    {func(answer []byte) []byte { return append(answer, answer[:width]...) }, false},
+			"the modulus": {last(key.Ring().Modulus()), false},
+			"zero":        {last(new(big.Int)), false},
+			"N":           {last(key.N), false},
+			"one":         {last(big.NewInt(1)), true},
+			"a bit":       {func(answer []byte) []byte { answer[3*width-1] ^= 1; return answer }, true},
+		} {
+			for sample := range 3 {
+				v, _ := c.Compute(data)
+				_, err := c.Check(data, lie.change(v.Append(nil)), func(int) int { return sample })
+				if passes := kind(data[0]) >= sums && lie.unit && sample != 2; passes != (err == nil) {
+					t.Errorf("kind %d, %s, sample %d: %v", data[0], name, sample, err)
+				}
+			}
+		}
+	}
+}
+
+func TestMalformed(t *testing.T) {
+	for name, data := range map[string][]byte{
+		"nothing":              nil,
+		"unknown kind":         {5, 0, 1, 15, 2, 3},
+		"no modulus":           {1, 0, 0, 15, 2, 3},
+		"a leading zero":       {1, 0, 2, 0, 15, 2, 3},
+		"an even modulus":      {1, 0, 1, 14, 2, 3},
+		"the modulus 1":        {1, 0, 1, 1, 2, 1},
+		"a huge modulus":       append([]byte{1, 2, 1}, bytes.Repeat([]byte{0xff}, 2000)...),
+		"no base":              {1, 0, 1, 15},
+		"no items":             {1, 0, 1, 15, 2},
+		"too many items":       append([]byte{1, 0, 1, 15, 2}, make([]byte, maxItems+1)...),
+		"a long exponent":      {1, 0, 1, 15, 2, 4},
+		"an empty sum":         {3, 0, 1, 15, 2, 0},
+		"packs of nothing":     {4, 0, 1, 15, 2, 0, 0, 1, 7},
+		"packs without a size": {4, 0, 1, 15, 2, 7},
+		"too wide a pack":      {4, 0, 1, 15, 2, 2, 0, 3, 7, 7},
+		"half a term":          {3, 0, 1, 15, 2, 1, 0, 0, 0, 0},
+		"too large an operand": {3, 0, 1, 15, 2, 1, 0, 0, 0, 0, 0, 0, 0, 1, 225},
+	} {
+		if _, err := new(Computer).Compute(data); !errors.Is(err, ErrMalformed) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if v, err := new(Computer).Compute(Probe()); err != nil || v.At(0).Int64() != 8 {
+		t.Errorf("the probe: %v", err)
+	}
+}
+
+// FuzzCompute checks that no job makes a worker panic, and that its randomizers are never refused.
+func FuzzCompute(f *testing.F) {
+	for _, data := range append(examples(f, testKey(128)), Probe()) {
+		f.Add(data)
+	}
+	c := new(Computer)
+	f.Fuzz(func(t *testing.T, data []byte) {
+		v, err := c.Compute(data)
+		if err != nil {
+			if !errors.Is(err, ErrMalformed) {
+				t.Fatal(err)
+			}
+			return
+		}
+		_, err = c.Check(data, v.Append(nil), func(n int) int { return n / 2 })
+		if err != nil && (kind(data[0]) < sums || v.NonUnit() < 0) || len(c.keys) > maxKeys {
+			t.Fatal(err, len(c.keys))
+		}
+	})
+}

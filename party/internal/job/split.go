@@ -1,0 +1,103 @@
+package job
+
+import (
+	"encoding/binary"
+	"io"
+	"slices"
+
+	"riskprop/crypto/modular"
+	"riskprop/crypto/paillier"
+	"riskprop/crypto/sample"
+)
+
+// Runner has jobs computed. It cannot fail: what nobody else computes, it computes itself.
+type Runner interface {
+	// Run returns the results of jobs 0 to n-1. It calls encode, concurrently, for each job whose
+	// turn has come, to append it to a buffer.
+	Run(n int, encode func(i int, buffer []byte) []byte) []*modular.Vector
+	// Limit returns the largest size of a job or an answer, which is at least [MinLimit].
+	Limit() int
+	// Capacity returns the number of jobs that may be under way.
+	Capacity() int
+}
+
+// MinLimit is enough for the longest item under the largest key.
+const MinLimit = 192 << 10
+
+// A job should take a core about a second at most, and have enough items that recomputing one of
+// them costs little. So a longer sum is cut into pieces.
+const (
+	powersPerJob = 1024
+	unitsPerJob  = 128
+	packsPerJob  = 128
+	termsPerItem = 128
+)
+
+// Randomizers returns the factors by which [paillier.Key.RerandomizeEach], or with full
+// [paillier.Key.RerandomizeFullEach], multiplies n ciphertexts. A job has only the numbers that are
+// drawn from the streams.
+func Randomizers(r Runner, key *paillier.Key, full bool, stream func(i int) io.Reader, n int) *modular.Vector {
+	k, perJob, size := powers, powersPerJob, (exponentBits(key.N)+7)/8
+	if full {
+		k, perJob, size = units, unitsPerJob, len(key.N.Bytes())
+	}
+	begin := header(k, key)
+	perJob = min(perJob, (r.Limit()-len(begin))/key.Ring().Width())
+	return concat(key, r.Run((n+perJob-1)/perJob, func(job int, data []byte) []byte {
+		data, item := append(data, begin...), make([]byte, size)
+		for i := job * perJob; i < min(n, (job+1)*perJob); i++ {
+			if full {
+				sample.Unit(stream(i), key.N).FillBytes(item)
+			} else {
+				sample.Bits(stream(i), exponentBits(key.N)).FillBytes(item)
+			}
+			data = append(data, item...)
+		}
+		return data
+	}))
+}
+
+// Sums is [modular.Vector.MultiExp] over encoded ciphertexts, which must be units.
+func Sums(r Runner, key *paillier.Key, sources []byte, s modular.Sums) *modular.Vector {
+	begin, width, limit := header(sums, key), key.Ring().Width(), r.Limit()
+	type item struct{ from, to int } // terms
+	var jobs [][]item
+	join, size := modular.Sums{Offsets: []int{0}}, limit
+	for row := range s.Rows() {
+		for from := s.Offsets[row]; from < s.Offsets[row+1]; from += termsPerItem {
+			to := min(from+termsPerItem, s.Offsets[row+1])
+			length := 1 + (to-from)*(weightSize+width)
+			if size += length; size > limit || len(jobs[len(jobs)-1]) == maxItems {
+				jobs, size = append(jobs, nil), len(begin)+length
+			}
+			jobs[len(jobs)-1] = append(jobs[len(jobs)-1], item{from, to})
+			join.Index, join.Weights = append(join.Index, uint32(len(join.Index))), append(join.Weights, 1)
+		}
+		join.Offsets = append(join.Offsets, len(join.Index))
+	}
+	return concat(key, r.Run(len(jobs), func(job int, data []byte) []byte {
+		items := jobs[job]
+		data = slices.Grow(data, len(begin)+len(items)+(items[len(items)-1].to-items[0].from)*(weightSize+width))
+		data = append(data, begin...)
+		for _, item := range items {
+			data = append(data, byte(item.to-item.from))
+			for i := item.from; i < item.to; i++ {
+				data = append(binary.BigEndian.AppendUint64(data, s.Weights[i]), sources[int(s.Index[i])*width:][:width]...)
+			}
+		}
+		return data
+	})).MultiExp(join)
+}
+
+// Packs is [modular.Vector.Horner] for units whose groups fit into a plaintext.
+func Packs(r Runner, key *paillier.Key, v *modular.Vector, group, shift int) *modular.Vector {
+	begin := binary.BigEndian.AppendUint16(append(header(packs, key), byte(group)), uint16(shift))
+	perJob := group * min(packsPerJob, (r.Limit()-len(begin))/(group*key.Ring().Width()))
+	return concat(key, r.Run((v.Len()+perJob-1)/perJob, func(job int, data []byte) []byte {
+		return v.Slice(job*perJob, min(v.Len(), (job+1)*perJob)).Append(append(data, begin...))
+	}))
+}
+
+func concat(key *paillier.Key, results []*modular.Vector) *modular.Vector {
+	return modular.Concat(append(results, key.Ring().Vector(nil))...)
+}

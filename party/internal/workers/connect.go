@@ -1,0 +1,146 @@
+// Package workers carries jobs between a party and its workers, by request and reply over a NATS
+// server inside the bank. The workers are a queue group, so the server distributes the jobs.
+//
+// A worker confirms a job with an empty reply at once, and again every second until it sends the
+// answer. So the party needs no estimate of how long a job takes: it repeats one about which it
+// hears nothing.
+package workers
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/job"
+)
+
+const (
+	service    = "riskprop-worker"
+	subject    = "riskprop.jobs.v1" // a new format of jobs gets a new subject
+	queueGroup = "workers"
+	nameHeader = "Riskprop-Worker" // in every reply
+	serverName = "riskprop-workers"
+
+	headerRoom = 1 << 10 // of max_payload
+	largestJob = 1 << 20 // larger ones would save nothing
+
+	heartbeat = time.Second
+	silence   = 4 * time.Second // after which a worker or a server counts as gone
+)
+
+// ErrRefused is wrapped if a server is not one for workers.
+var ErrRefused = errors.New("jobs reveal the bank's data, so they go only through a server that the bank runs for its workers, " +
+	"never through the consortium's: see riskprop worker-config")
+
+var errLost = errors.New("the connection to the workers' server is lost")
+
+// conn is a connection to a server that has been checked. It does not reconnect, since an address
+// may lead to another server the next time.
+type conn struct {
+	*nats.Conn
+	closed chan struct{}
+}
+
+// dial connects to the first server that can be reached. It reads the files again.
+func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
+	if err := w.Validate(); err != nil {
+		return nil, err
+	}
+	if err := config.CheckPrivate(w.Credentials); err != nil {
+		return nil, fmt.Errorf("the credentials for the workers' server: %w", err)
+	}
+	login, err := nats.NkeyOptionFromSeed(w.Credentials)
+	if err != nil {
+		return nil, fmt.Errorf("%s has no seed of a NATS user (SU…): name a file from riskprop worker-config", w.Credentials)
+	}
+	secure := &tls.Config{MinVersion: tls.VersionTLS13}
+	if w.CA != "" {
+		roots, err := client.ReadRoots(w.CA)
+		if err != nil {
+			return nil, err
+		}
+		secure.RootCAs = x509.NewCertPool()
+		secure.RootCAs.AppendCertsFromPEM(roots)
+	}
+	var errs []error
+	for _, server := range w.Servers {
+		c := &conn{closed: make(chan struct{})}
+		c.Conn, err = nats.Connect(server, login, nats.Secure(secure.Clone()), nats.Name(name), nats.NoReconnect(),
+			nats.IgnoreDiscoveredServers(), nats.Timeout(silence), nats.FlusherTimeout(silence), nats.PingInterval(silence),
+			nats.SyncQueueLen(256), nats.ClosedHandler(func(*nats.Conn) { close(c.closed) }),
+			nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
+				hooks.Logger.Warn().Err(err).Msg("the workers' server reports an error")
+			}))
+		if err == nil {
+			if err = c.check(); err == nil {
+				return c, nil
+			}
+			c.Close()
+		}
+		errs = append(errs, fmt.Errorf("the workers' server %s: %w", server, explain(err)))
+	}
+	return nil, errors.Join(errs...)
+}
+
+// check refuses a server by what it says of itself, whatever its address.
+func (c *conn) check() error {
+	if err := c.FlushTimeout(silence); err != nil { // the account's max_payload arrives after the login
+		return err
+	}
+	name := c.ConnectedServerName()
+	jetStream, _ := c.ConnectedServerJetStream()
+	switch limit := c.limit(); {
+	case !c.IsConnected():
+		return nats.ErrConnectionClosed
+	case jetStream:
+		return fmt.Errorf("it has JetStream, like a server of the log; %w", ErrRefused)
+	case !strings.HasPrefix(name, serverName):
+		return fmt.Errorf("its server_name %.40q does not begin with %s; %w", name, serverName, ErrRefused)
+	case limit < job.MinLimit:
+		return fmt.Errorf("max_payload is %d bytes: raise it to 1MB, or at least to 256KB", c.MaxPayload())
+	}
+	return nil
+}
+
+// limit returns the largest size of a job or an answer.
+func (c *conn) limit() int { return int(min(c.MaxPayload(), largestJob)) - headerRoom }
+
+// explain adds the remedy to an error of the client library.
+func explain(err error) error {
+	_, unverified := errors.AsType[*tls.CertificateVerificationError](err)
+	switch {
+	case unverified:
+		return fmt.Errorf("%w: name the ca.pem of this server, and the host that its certificate has", err)
+	case errors.Is(err, nats.ErrAuthorization):
+		return fmt.Errorf("it does not admit these credentials; %w", ErrRefused)
+	case errors.Is(err, nats.ErrNoServers):
+		return fmt.Errorf("%w: check that it is running and that the address is right", err)
+	}
+	return err
+}
+
+// unreachable reports whether an error of dial may pass when a server comes up.
+func unreachable(err error) bool {
+	_, network := errors.AsType[*net.OpError](err)
+	return network || errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF)
+}
+
+// sleep reports whether ctx has outlasted a pause.
+func sleep(ctx context.Context, pause time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(pause):
+		return true
+	}
+}

@@ -1,0 +1,315 @@
+package workers
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"math/big"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/micro"
+
+	"riskprop/crypto/modular"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/internal/job"
+	"riskprop/party/internal/parallel"
+)
+
+const (
+	defaultJobs = 32
+	attempts    = 4 // at workers, before the party computes a job itself
+)
+
+// timing says how long a party waits.
+type timing struct {
+	silence time.Duration // for any reply about a job
+	longest time.Duration // for the answer of a worker that keeps confirming the job
+	rest    time.Duration // before it tries workers again that have all been failing
+}
+
+// Stats counts the jobs of a party.
+type Stats struct {
+	Remote, Repeated, Local int64
+	Wrong                   []string // workers that have given a wrong answer
+}
+
+// Pool is a party's [job.Runner].
+type Pool struct {
+	client.Hooks
+	timing
+	ctx      context.Context
+	stop     context.CancelFunc
+	dialing  sync.WaitGroup
+	computer job.Computer
+	buffers  chan []byte   // one for each job that may be under way
+	cores    chan struct{} // a token for each job that is being computed here
+
+	mu      sync.Mutex
+	nc      *conn // nil while there is no connection
+	stats   Stats
+	used    map[string]int       // by worker: its answers that were used
+	wrong   map[string]bool      // by worker
+	slow    map[string]time.Time // by worker: until when its jobs are repeated at once
+	heard   time.Time            // last reply of a worker that is neither
+	resting time.Time            // until then jobs are computed here
+	alone   bool                 // the party has said that no worker answers
+}
+
+// Start returns a pool that keeps connecting to the workers' server. When ctx ends, it computes
+// all jobs itself. The caller closes it.
+func Start(ctx context.Context, c config.Workers, name string, hooks client.Hooks) *Pool {
+	p := newPool(ctx, c.Jobs, hooks)
+	nc, err := dial(c, name, hooks)
+	p.nc = nc
+	p.dialing.Go(func() {
+		for said := ""; ; nc, err = dial(c, name, hooks) {
+			if err == nil {
+				p.use(nc)
+				said, err = "", errLost
+			}
+			if kind := trouble(err); p.ctx.Err() == nil && kind != said {
+				p.Notify(client.Warning, "%v; meanwhile the party computes everything itself", err)
+				said = kind
+			}
+			if !sleep(p.ctx, heartbeat) {
+				return
+			}
+		}
+	})
+	return p
+}
+
+func newPool(ctx context.Context, jobs int, hooks client.Hooks) *Pool {
+	if jobs <= 0 {
+		jobs = defaultJobs
+	}
+	p := &Pool{Hooks: hooks, timing: timing{silence: silence, longest: 2 * time.Minute, rest: 30 * time.Second},
+		buffers: make(chan []byte, jobs), cores: make(chan struct{}, parallel.Ahead()),
+		used: make(map[string]int), wrong: make(map[string]bool), slow: make(map[string]time.Time)}
+	p.ctx, p.stop = context.WithCancel(ctx)
+	for range jobs {
+		p.buffers <- nil
+	}
+	return p
+}
+
+// trouble returns the kind of an error of the connection, so that each is reported once.
+func trouble(err error) string {
+	switch {
+	case errors.Is(err, errLost), unreachable(err):
+		return "away"
+	case errors.Is(err, ErrRefused):
+		return "refused"
+	}
+	return "unusable"
+}
+
+// use offers a connection to the jobs until it is lost or the pool ends.
+func (p *Pool) use(nc *conn) {
+	p.locked(func() { p.nc = nc })
+	select {
+	case <-nc.closed:
+	case <-p.ctx.Done():
+	}
+	p.locked(func() { p.nc = nil })
+	nc.Close()
+}
+
+func (p *Pool) locked(do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}
+
+// Close disconnects from the server.
+func (p *Pool) Close() {
+	p.stop()
+	p.dialing.Wait()
+}
+
+// Stats returns the counts so far.
+func (p *Pool) Stats() (s Stats) {
+	p.locked(func() { s, s.Wrong = p.stats, slices.Sorted(maps.Keys(p.wrong)) })
+	return s
+}
+
+// Capacity implements [job.Runner].
+func (p *Pool) Capacity() int { return cap(p.buffers) }
+
+// Limit implements [job.Runner].
+func (p *Pool) Limit() int {
+	var nc *conn
+	if p.locked(func() { nc = p.nc }); nc == nil {
+		return job.MinLimit // fits whichever server comes
+	}
+	return max(job.MinLimit, nc.limit())
+}
+
+// Run implements [job.Runner].
+func (p *Pool) Run(n int, encode func(i int, buffer []byte) []byte) []*modular.Vector {
+	results := make([]*modular.Vector, n)
+	var jobs sync.WaitGroup
+	for i := range n {
+		buffer := <-p.buffers
+		jobs.Go(func() {
+			buffer = encode(i, buffer[:0])
+			results[i] = p.run(buffer)
+			p.buffers <- buffer
+		})
+	}
+	jobs.Wait()
+	return results
+}
+
+// run has a job computed, at last here.
+func (p *Pool) run(data []byte) *modular.Vector {
+	for failures := 0; ; {
+		if nc := p.available(); nc != nil && failures < attempts {
+			results, err := p.ask(nc, data)
+			if err == nil {
+				return results
+			}
+			if !errors.Is(err, nats.ErrNoResponders) {
+				failures++
+			}
+			p.failed(err, failures)
+			continue
+		}
+		select {
+		case p.cores <- struct{}{}:
+			defer func() { <-p.cores }()
+			results, err := p.computer.Compute(data)
+			if err != nil {
+				panic("workers: " + err.Error()) // this party has encoded it
+			}
+			p.locked(func() { p.stats.Local++ })
+			return results
+		case <-time.After(heartbeat): // a worker may have joined
+		}
+	}
+}
+
+// available returns the connection, or nil if jobs are to be computed here for now.
+func (p *Pool) available() (nc *conn) {
+	p.locked(func() {
+		if p.ctx.Err() == nil && time.Now().After(p.resting) {
+			nc = p.nc
+		}
+	})
+	if nc == nil || nc.IsClosed() {
+		return nil
+	}
+	return nc
+}
+
+// failed counts a job's failure, and lets the workers rest if none of them seems to be of use.
+func (p *Pool) failed(err error, failures int) {
+	p.Logger.Debug().Err(err).Int("failures", failures).Msg("a job is repeated")
+	warn := false
+	p.locked(func() {
+		rest := heartbeat
+		if !errors.Is(err, nats.ErrNoResponders) {
+			if p.stats.Repeated++; failures < 2 || time.Since(p.heard) < p.silence {
+				return
+			}
+			rest = p.rest
+		}
+		p.resting, p.alone, warn = time.Now().Add(rest), true, !p.alone
+	})
+	if warn {
+		p.Notify(client.Warning, "no worker takes jobs (%v); meanwhile the party computes everything itself", err)
+	}
+}
+
+// ask sends a job to the queue group, and returns the results if they pass the checks.
+func (p *Pool) ask(nc *conn, data []byte) (*modular.Vector, error) {
+	replies, err := nc.SubscribeSync(nc.NewInbox()) // so that a late answer to another attempt is dropped
+	if err != nil {
+		return nil, err
+	}
+	defer replies.Unsubscribe() // fails only with the connection
+	if err := nc.PublishRequest(subject, replies.Subject, data); err != nil {
+		nc.Close() // a write has failed, or max_payload has shrunk
+		return nil, err
+	}
+	for begun := time.Now(); ; {
+		reply, err := replies.NextMsg(p.silence)
+		if err != nil {
+			return nil, err
+		}
+		name := printable(reply.Header.Get(nameHeader))
+		if refusal := reply.Header.Get(micro.ErrorHeader); refusal != "" {
+			return nil, fmt.Errorf("worker %s: %s", name, printable(refusal))
+		}
+		if len(reply.Data) > 0 {
+			return p.accept(name, data, reply.Data)
+		}
+		if err := p.confirmed(name, time.Since(begun)); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// confirmed notes that a worker has had a job for some time, and says why not to wait for it.
+func (p *Pool) confirmed(name string, since time.Duration) (err error) {
+	p.locked(func() {
+		if since > p.longest {
+			p.slow[name] = time.Now().Add(5 * p.longest)
+		}
+		switch {
+		case p.wrong[name]:
+			err = fmt.Errorf("worker %s has been wrong", name)
+		case time.Now().Before(p.slow[name]):
+			err = fmt.Errorf("worker %s has taken more than %v for a job", name, p.longest)
+		default:
+			p.heard, p.resting = time.Now(), time.Time{}
+		}
+	})
+	return err
+}
+
+// accept checks an answer. It names a worker whose answer is wrong, and takes no other from it.
+func (p *Pool) accept(name string, data, answer []byte) (*modular.Vector, error) {
+	results, err := p.computer.Check(data, answer, unpredictable)
+	var caught, back bool
+	var used int
+	p.locked(func() {
+		switch {
+		case p.wrong[name]:
+			err = fmt.Errorf("worker %s has been wrong", name)
+		case err != nil:
+			p.wrong[name], caught, used = true, true, p.used[name]
+		default:
+			p.stats.Remote++
+			p.used[name]++
+			p.heard, p.alone, back = time.Now(), false, p.alone
+		}
+	})
+	if caught {
+		p.Notify(client.Warning, "worker %s has given a wrong answer: %v. Stop it and examine its machine. "+
+			"The party takes no more answers from it; %d earlier ones passed the checks and were used", name, err, used)
+	}
+	if back {
+		p.Notify(client.Info, "  workers take jobs again")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return results, nil
+}
+
+// unpredictable returns a number below n.
+func unpredictable(n int) int {
+	i, _ := rand.Int(rand.Reader, big.NewInt(int64(n))) // never fails
+	return int(i.Int64())
+}
+
+// printable returns a text from a worker, fit for the log.
+func printable(text string) string { return human.Printable(fmt.Sprintf("%.128s", text)) }

@@ -1,0 +1,159 @@
+package workers
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/micro"
+
+	"riskprop/crypto/modular"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/job"
+	"riskprop/party/internal/parallel"
+)
+
+// maxQueued bounds the jobs that a worker holds, and so its memory.
+const maxQueued = 1024
+
+// worker computes jobs.
+type worker struct {
+	client.Hooks
+	name    string
+	compute func(job []byte) (*modular.Vector, error)
+	cores   chan struct{} // a token for each job that is being computed
+	done    atomic.Int64
+}
+
+// Serve computes jobs until ctx ends, which is not an error. It waits for a server that is away,
+// and gives up on one that it must not use or whose files are wrong from the start.
+func Serve(ctx context.Context, c config.Workers, hooks client.Hooks) error {
+	host, _ := os.Hostname()
+	name := fmt.Sprintf("%.64s/%d/%.6s", host, os.Getpid(), rand.Text()) // containers can share host and pid
+	return newWorker(name, hooks).run(ctx, c)
+}
+
+func newWorker(name string, hooks client.Hooks) *worker {
+	return &worker{Hooks: hooks, name: name, compute: new(job.Computer).Compute, cores: make(chan struct{}, parallel.Ahead())}
+}
+
+func (w *worker) run(ctx context.Context, c config.Workers) error {
+	for served, warned := false, false; ; {
+		nc, err := dial(c, w.name, w.Hooks)
+		if err == nil {
+			if err = w.serve(ctx, nc); errors.Is(err, errLost) {
+				served, warned = true, false
+			}
+		}
+		if errors.Is(err, ErrRefused) || !served && !unreachable(err) {
+			return err
+		}
+		if ctx.Err() == nil && !warned {
+			w.Notify(client.Warning, "%v; this worker keeps trying", err)
+			warned = true
+		}
+		if !sleep(ctx, heartbeat) {
+			w.Notify(client.Info, "Stopped after %d jobs.", w.done.Load())
+			return nil
+		}
+	}
+}
+
+// serve computes the jobs of one connection, and closes it. When ctx ends, it finishes the jobs
+// that it has begun and hands the others back.
+func (w *worker) serve(ctx context.Context, nc *conn) error {
+	defer nc.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	queued := make(chan struct{}, maxQueued)
+	handle := func(request micro.Request) {
+		r := reply{nc, request.Reply(), w.name}
+		select {
+		case queued <- struct{}{}:
+			go func() {
+				defer func() { <-queued }()
+				w.answer(ctx, r, request.Data())
+			}()
+		default:
+			r.fail("503", "the worker is busy or stopping")
+		}
+	}
+	s, err := micro.AddService(nc.Conn, micro.Config{Name: service, Version: "1.0.0", QueueGroup: queueGroup,
+		DoneHandler: func(micro.Service) { cancel() }, // the service stops by itself after an error
+		Metadata:    map[string]string{nameHeader: w.name},
+		Endpoint:    &micro.EndpointConfig{Subject: subject, Handler: micro.HandlerFunc(handle)}})
+	if err != nil {
+		return err
+	}
+	defer s.Stop() // fails only with the connection
+	if err := errors.Join(nc.FlushTimeout(silence), nc.LastError()); err != nil {
+		return fmt.Errorf("cannot take jobs: %w: use the credentials of a worker", err)
+	}
+	w.Notify(client.Info, "Worker %s takes jobs from %s. Arithmetic: %s.", w.name, nc.ConnectedUrlRedacted(), modular.Path())
+	select {
+	case <-ctx.Done():
+	case <-nc.closed:
+	}
+	cancel()
+	_ = s.Stop()
+	for range maxQueued {
+		queued <- struct{}{}
+	}
+	_ = nc.FlushTimeout(silence) // the party repeats what does not arrive
+	return errLost
+}
+
+// answer computes a job when its turn has come, and confirms it until then.
+func (w *worker) answer(ctx context.Context, r reply, data []byte) {
+	finished := make(chan struct{})
+	go func() {
+		defer close(finished)
+		select {
+		case w.cores <- struct{}{}:
+			defer func() { <-w.cores }()
+		case <-ctx.Done():
+			r.fail("503", "the worker is stopping")
+			return
+		}
+		results, err := w.compute(data)
+		if err != nil {
+			w.Logger.Warn().Err(err).Msg("a job was refused")
+			r.fail("400", err.Error())
+			return
+		}
+		w.done.Add(1)
+		r.send(nats.Header{}, results.Append(nil))
+	}()
+	ticker := time.NewTicker(heartbeat)
+	defer ticker.Stop()
+	for {
+		r.send(nats.Header{}, nil)
+		select {
+		case <-finished:
+			return
+		case <-ticker.C:
+		}
+	}
+}
+
+// reply sends the replies to a job. A [micro.Request] must not be used after its handler has
+// returned.
+type reply struct {
+	nc       *conn
+	to, name string
+}
+
+func (r reply) send(header nats.Header, data []byte) {
+	header.Set(nameHeader, r.name)
+	_ = r.nc.PublishMsg(&nats.Msg{Subject: r.to, Header: header, Data: data}) // the party repeats what does not arrive
+}
+
+func (r reply) fail(code, text string) {
+	r.send(nats.Header{micro.ErrorCodeHeader: {code}, micro.ErrorHeader: {text}}, nil)
+}

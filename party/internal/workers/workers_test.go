@@ -1,0 +1,299 @@
+package workers
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/big"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nkeys"
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/certificate"
+	"riskprop/bus/linktest"
+	"riskprop/bus/natsserver"
+	"riskprop/crypto/modular"
+	"riskprop/crypto/paillier/pailliertest"
+	"riskprop/crypto/sample"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/job"
+)
+
+// bank has the files of a workers' server, which can be started with several configurations.
+type bank struct {
+	*testing.T
+	config.Workers
+	dir, common string
+
+	mu       sync.Mutex
+	warnings []string
+}
+
+const proper = "server_name: riskprop-workers"
+
+func newBank(t *testing.T) *bank {
+	t.Parallel()
+	b := &bank{T: t, dir: t.TempDir()}
+	ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
+	b.must(err)
+	port, err := linktest.FreePorts(1)
+	b.must(err)
+	user, err := nkeys.CreateUser()
+	b.must(err)
+	public, _ := user.PublicKey()
+	seed, _ := user.Seed()
+	b.Workers = config.Workers{Servers: []string{fmt.Sprint("tls://127.0.0.1:", port)}, CA: b.write("ca.pem", ca),
+		Credentials: b.write("user.nk", seed)}
+	b.common = fmt.Sprintf("listen: 127.0.0.1:%d\ntls: {cert_file: %q, key_file: %q}\nauthorization: {users: [{nkey: %s}]}\n",
+		port, b.write("cert.pem", pairs[0].Cert), b.write("key.pem", pairs[0].Key), public)
+	return b
+}
+
+func (b *bank) must(err error) {
+	b.Helper()
+	if err != nil {
+		b.Fatal(err)
+	}
+}
+
+func (b *bank) write(name string, data []byte) string {
+	path := filepath.Join(b.dir, name)
+	b.must(os.WriteFile(path, data, 0o600))
+	return path
+}
+
+func (b *bank) server(settings string) *natsserver.Server {
+	s, err := natsserver.StartFile(b.write("server.conf", []byte(b.common+settings)), zerolog.Nop())
+	b.must(err)
+	b.Cleanup(s.Shutdown)
+	return s
+}
+
+// ofTheLog returns the settings of a server like the consortium's.
+func (b *bank) ofTheLog() string {
+	return fmt.Sprintf("server_name: riskprop-workers\njetstream: {store_dir: %q, sync_interval: always}", b.TempDir())
+}
+
+// worker starts a worker that passes its results through change, and waits until it takes jobs. The
+// result stops it and returns its error.
+func (b *bank) worker(name string, change func(*modular.Vector) *modular.Vector) (stop func() error) {
+	ready := make(chan struct{})
+	say := sync.OnceFunc(func() { close(ready) })
+	w := newWorker(name, client.Hooks{Progress: func(client.Event) { say() }})
+	if honest := w.compute; change != nil {
+		w.compute = func(data []byte) (*modular.Vector, error) {
+			v, err := honest(data)
+			return change(v), err
+		}
+	}
+	ctx, cancel := context.WithCancel(b.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- w.run(ctx, b.Workers); say() }()
+	stop = sync.OnceValue(func() error { cancel(); return <-ended })
+	b.Cleanup(func() { _ = stop() })
+	<-ready
+	return stop
+}
+
+// member joins the queue group with a handler of its own.
+func (b *bank) member(handle func(*conn, *nats.Msg)) {
+	nc, err := dial(b.Workers, "member", client.Hooks{})
+	b.must(err)
+	b.Cleanup(nc.Close)
+	_, err = nc.QueueSubscribe(subject, queueGroup, func(m *nats.Msg) { handle(nc, m) })
+	b.must(errors.Join(err, nc.Flush()))
+}
+
+func (b *bank) pool() *Pool {
+	p := Start(b.Context(), b.Workers, "party", client.Hooks{Progress: func(e client.Event) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		if e.Kind == client.Warning {
+			b.warnings = append(b.warnings, e.Text)
+		}
+	}})
+	b.Cleanup(p.Close)
+	return p
+}
+
+// warned returns the number of the party's warnings that contain a text.
+func (b *bank) warned(text string) int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(slices.DeleteFunc(slices.Clone(b.warnings), func(w string) bool { return !strings.Contains(w, text) }))
+}
+
+// run runs so many jobs, checks their results, and returns the pool's counts.
+func (b *bank) run(p *Pool, jobs int) Stats {
+	b.Helper()
+	for _, v := range p.Run(jobs, func(_ int, buffer []byte) []byte { return append(buffer, job.Probe()...) }) {
+		if v.Len() != 1 || v.At(0).Int64() != 8 {
+			b.Fatal("the result is", v.Ints())
+		}
+	}
+	return p.Stats()
+}
+
+// until repeats a step until it reports success.
+func (b *bank) until(step func() bool) {
+	b.Helper()
+	for deadline := time.Now().Add(time.Minute); !step(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			b.Fatal("it has not happened in a minute")
+		}
+	}
+}
+
+func TestJoinAndLeave(t *testing.T) {
+	b := newBank(t)
+	p := b.pool()
+	if s := b.run(p, 3); s.Local != 3 {
+		t.Errorf("without a server: %+v", s)
+	}
+	server := b.server(proper)
+	b.until(func() bool { b.run(p, 1); return b.warned("no worker") > 0 })
+	if s := p.Stats(); s.Remote != 0 || s.Repeated != 0 {
+		t.Errorf("without a worker: %+v", s)
+	}
+	stop := b.worker("one", nil)
+	b.until(func() bool { return b.run(p, 1).Remote > 0 })
+	if before, s := p.Stats(), b.run(p, 100); s.Remote != before.Remote+100 || s.Local != before.Local {
+		t.Errorf("with a worker: %+v after %+v", s, before)
+	}
+	server.Shutdown()
+	before := b.run(p, 1)
+	b.server(proper)
+	b.until(func() bool { return b.run(p, 1).Remote > before.Remote })
+	b.must(stop())
+	if before, s := p.Stats(), b.run(p, 5); s.Local != before.Local+5 || s.Wrong != nil {
+		t.Errorf("after the worker has left: %+v after %+v", s, before)
+	}
+}
+
+func TestWrongWorker(t *testing.T) {
+	b := newBank(t)
+	b.server(proper)
+	var lies sync.Once
+	b.worker("faulty\x1b", func(v *modular.Vector) *modular.Vector {
+		lies.Do(func() { v = v.Mul(v) })
+		return v
+	})
+	p := b.pool()
+	p.rest = 0
+	b.run(p, 1)
+	if s := b.run(p, 10); s.Remote != 0 || s.Local != 11 || len(s.Wrong) != 1 {
+		t.Errorf("its right answers were used afterwards: %+v", s)
+	}
+	b.worker("honest", nil)
+	s := b.run(p, 100)
+	if s.Remote == 0 || s.Remote != int64(p.used["honest"]) || len(s.Wrong) != 1 || !strings.Contains(s.Wrong[0], "faulty") ||
+		strings.Contains(s.Wrong[0], "\x1b") || b.warned("wrong answer") != 1 || b.warned("honest") != 0 {
+		t.Errorf("%+v after %q", s, b.warnings)
+	}
+}
+
+// TestUselessWorkers checks that none of them is named, and that after a few attempts the party
+// stops asking.
+func TestUselessWorkers(t *testing.T) {
+	for name, handle := range map[string]func(*conn, *nats.Msg){
+		"stalled":  func(*conn, *nats.Msg) {},
+		"dying":    func(nc *conn, m *nats.Msg) { reply{nc, m.Reply, "w"}.send(nats.Header{}, nil) },
+		"refusing": func(nc *conn, m *nats.Msg) { reply{nc, m.Reply, "w"}.fail("400", "no") },
+		"endless": func(nc *conn, m *nats.Msg) {
+			go func() {
+				for !nc.IsClosed() {
+					reply{nc, m.Reply, "w"}.send(nats.Header{}, nil)
+					time.Sleep(10 * time.Millisecond)
+				}
+			}()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBank(t)
+			b.server(proper)
+			b.member(handle)
+			p := b.pool()
+			p.silence, p.longest = 100*time.Millisecond, 200*time.Millisecond
+			if s := b.run(p, 1); s.Local != 1 || s.Repeated < 2 || s.Repeated > attempts || s.Wrong != nil {
+				t.Errorf("%+v", s)
+			}
+			b.until(func() bool { return p.Stats().Repeated == b.run(p, 1).Repeated })
+		})
+	}
+}
+
+// TestSlowWorker checks that a job may take longer than the party waits for a reply.
+func TestSlowWorker(t *testing.T) {
+	b := newBank(t)
+	b.server(proper)
+	b.worker("slow", func(v *modular.Vector) *modular.Vector { time.Sleep(silence + heartbeat/2); return v })
+	if s := b.run(b.pool(), 1); s.Remote != 1 || s.Repeated != 0 {
+		t.Errorf("%+v", s)
+	}
+}
+
+func TestMalformedJob(t *testing.T) {
+	b := newBank(t)
+	b.server(proper)
+	b.worker("one", nil)
+	p := b.pool()
+	if _, err := p.ask(p.available(), []byte("no job")); err == nil || !strings.Contains(err.Error(), job.ErrMalformed.Error()) {
+		t.Error(err)
+	}
+	if s := b.run(p, 1); s.Remote != 1 {
+		t.Errorf("afterwards: %+v", s)
+	}
+}
+
+func TestMaxPayload(t *testing.T) {
+	b := newBank(t)
+	server := b.server(proper + "\nmax_payload: 64KB")
+	if _, err := Find(t.Context(), b.Workers, "party", client.Hooks{}); err == nil || !strings.Contains(err.Error(), "max_payload") {
+		t.Error(err)
+	}
+	server.Shutdown()
+	b.server(proper + "\nmax_payload: 200KB")
+	b.worker("one", nil)
+	p := b.pool()
+	key, _ := pailliertest.Deal(sample.Hash("key"), 256, 3, 1)
+	source := key.RerandomizeEach(func(int) io.Reader { return sample.Hash("r") }, key.Embed([]*big.Int{big.NewInt(5)}))
+	sums := modular.Sums{Offsets: []int{0, 10_000}, Index: make([]uint32, 10_000), Weights: slices.Repeat([]uint64{3}, 10_000)}
+	got := job.Sums(p, key, source.Append(nil), sums)
+	if s := p.Stats(); s.Remote != 4 || s.Repeated != 0 || !bytes.Equal(got.Append(nil), source.MultiExp(sums).Append(nil)) {
+		t.Errorf("another sum, or %+v", s)
+	}
+}
+
+// TestServerOfTheLog puts a server like the consortium's at the workers' address, with their name,
+// certificate and user, while party and worker are running.
+func TestServerOfTheLog(t *testing.T) {
+	b := newBank(t)
+	server := b.server(proper)
+	ended := make(chan error, 1)
+	go func() { ended <- Serve(t.Context(), b.Workers, client.Hooks{}) }()
+	p := b.pool()
+	b.until(func() bool { return b.run(p, 1).Remote > 0 })
+	server.Shutdown()
+	b.server(b.ofTheLog())
+	if err := <-ended; !errors.Is(err, ErrRefused) {
+		t.Errorf("the worker: %v", err)
+	}
+	if _, err := Find(t.Context(), b.Workers, "party", client.Hooks{}); !errors.Is(err, ErrRefused) {
+		t.Errorf("the probe: %v", err)
+	}
+	b.until(func() bool { return b.warned("JetStream") > 0 })
+	if p.available() != nil || b.run(p, 1).Local == 0 {
+		t.Errorf("the party uses that server: %+v", p.Stats())
+	}
+}
