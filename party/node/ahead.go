@@ -43,9 +43,8 @@ func (n *node) readAhead() *readingAhead {
 	if reads, _ := bus.Window(n.Log); reads == 0 {
 		return a
 	}
-	self, _ := n.Roster.Index(n.Machine.Self())
 	messages := slices.DeleteFunc(slices.Clone(n.Machine.Round().Plan().Messages), func(m party.Message) bool {
-		return m.To != self && m.To != party.Everybody || m.Withheld || schema.Parts(m.Min, m.Width) < leastAhead
+		return !n.canRead(m) || m.Withheld || schema.Parts(m.Min, m.Width) < leastAhead
 	})
 	total := 0.0
 	for _, m := range messages {
@@ -136,6 +135,11 @@ func (a *readingAhead) end(written bool) {
 			a.node.found[slot] = foundPart{data: data}
 		}
 	}
+}
+
+// canRead reports whether the servers let this party read a message from another member.
+func (n *node) canRead(message party.Message) bool {
+	return message.To == party.Everybody || n.Roster.Member(message.To).Name == n.Machine.Self()
 }
 
 // partOf returns the slot of a part of a message in the current round.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"riskprop/bus"
+	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
 	"riskprop/schema"
@@ -187,3 +188,39 @@ func TestBatches(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// votedOwn is votedBulk with a long message of charlie to himself.
+type votedOwn struct{ votedBulk }
+
+func (r *votedOwn) Plan() party.Plan {
+	plan := r.votedBulk.Plan()
+	plan.Messages = append(plan.Messages, party.Message{From: 2, To: 2, Width: schema.MaxRecord / 2, Min: longMessage, Max: longMessage})
+	return plan
+}
+
+// The servers let a member read only what is addressed to it or to all.
+func TestAsksForNoForeignPart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		var configs []node.Config
+		for i := range 2 {
+			config := w.bulkNode(t, i, &votedOwn{votedBulk{bulk{parts: 2, compute: func(int) { time.Sleep(time.Second / 3) }}}})
+			config.Ticks, config.Grace = time.Tick(time.Second), time.Minute
+			config.Log = readsAhead{w.store.Open(func(step mem.Step) error {
+				if strings.Contains(step.Subject, ".charlie.charlie.") {
+					t.Errorf("member %d asks for %s", i, step.Subject)
+				}
+				return nil
+			})}
+			configs = append(configs, config)
+		}
+		if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil {
+			t.Error(errs)
+		}
+	})
+}
+
+// readsAhead is a bus.Remote without delay.
+type readsAhead struct{ bus.Log }
+
+func (readsAhead) Window() (reads, writes int) { return testWindow, testWindow }

@@ -182,7 +182,7 @@ func (n *node) othersAtWork() (working bool) {
 	}
 	for _, message := range n.Machine.Round().Plan().Messages {
 		parts, known := schema.Parts(message.Max, message.Width), w.written[message]
-		if parts < 2 || w.signed.Has(message.From) || !slices.Contains(awaited, n.Roster.Member(message.From).Name) {
+		if parts < 2 || !n.canRead(message) || w.signed.Has(message.From) || !slices.Contains(awaited, n.Roster.Member(message.From).Name) {
 			continue
 		}
 		more := sort.Search(parts-known, func(i int) bool {
