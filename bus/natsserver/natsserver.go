@@ -177,7 +177,7 @@ func readFile(path string) (*server.Options, error) {
 
 // forWorkers reports whether a server passes jobs between a bank's party and its workers.
 func forWorkers(opts *server.Options) bool {
-	return strings.HasPrefix(opts.ServerName, "riskprop-workers")
+	return !opts.JetStream && strings.HasPrefix(opts.ServerName, "riskprop-workers")
 }
 
 // admitsAnybody reports whether a server lets clients in that do not authenticate.
