@@ -351,6 +351,9 @@ func (s *Server) InProcessConn() (net.Conn, error) {
 // nats://host:port without TLS.
 func (s *Server) URL() string { return s.nats.ClientURL() }
 
+// HasStore reports whether the server has JetStream, as all have but that of a bank's workers.
+func (s *Server) HasStore() bool { return s.lock != nil }
+
 // Accounts returns the number of accounts that the server knows, with its own.
 func (s *Server) Accounts() int { return s.nats.NumLoadedAccounts() }
 

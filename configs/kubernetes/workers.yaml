@@ -2,7 +2,8 @@
 #
 #     riskprop worker-config --out workers --host riskprop-workers --home /etc/riskprop
 #     cd workers
-#     kubectl create secret generic riskprop-workers-server --from-file=workers.conf --from-file=server.pem --from-file=server-key.pem
+#     kubectl create secret generic riskprop-workers-server --from-file=workers.conf --from-file=server.pem \
+#       --from-file=server-key.pem --from-file=ca.pem
 #     kubectl create secret generic riskprop-worker --from-file=ca.pem --from-file=worker.nk
 #
 # Add --from-file=party.nk and --from-file=workers-ca.pem=ca.pem to the party's Secret, and to its party.yaml:

@@ -37,10 +37,13 @@ func (c *sourceCollector) Add(message party.Message, first int, data []byte) err
 	return c.sources.put(c.first[message.From]+first, data)
 }
 
-// checked returns the sources, after checking that each is a unit. All of them must have been
-// added.
+// checked returns the sources, after checking that those of other members are units. The party's
+// own are products of units. All of them must have been added.
 func (c *sourceCollector) checked() (store, error) {
 	for member, first := range c.first {
+		if member == c.self {
+			continue
+		}
 		if err := c.sources.check(first, first+c.count[member]); err != nil {
 			return nil, &party.Fault{Member: member, Private: true, Err: err}
 		}

@@ -89,11 +89,12 @@ func TestSums(t *testing.T) {
 		lengths []int
 		jobs    int
 	}{
-		"no rows":           {nil, 0},
-		"empty rows":        {[]int{0, 0}, 0},
-		"around a piece":    {[]int{0, 1, termsPerItem, 0, termsPerItem + 1, 17, 0}, 1},
-		"longer than a job": {[]int{3, 6000, 2}, 3},
-		"many short rows":   {slices.Repeat([]int{1}, maxItems+1), 2},
+		"no rows":             {nil, 0},
+		"empty rows":          {[]int{0, 0}, 0},
+		"around a piece":      {[]int{0, 1, termsPerItem, 0, termsPerItem + 1, 17, 0}, 1},
+		"an empty and a long": {[]int{0, termsPerItem + 1}, 1},
+		"longer than a job":   {[]int{3, 6000, 2}, 3},
+		"many short rows":     {slices.Repeat([]int{1}, maxItems+1), 2},
 	} {
 		r := &recorder{TB: t}
 		sources, s := randomSums(key, c.lengths...)

@@ -3,6 +3,7 @@ package job
 import (
 	"encoding/binary"
 	"io"
+	"math/big"
 	"slices"
 
 	"riskprop/crypto/modular"
@@ -37,21 +38,24 @@ const (
 // [paillier.Key.RerandomizeFullEach], multiplies n ciphertexts. A job has only the numbers that are
 // drawn from the streams.
 func Randomizers(r Runner, key *paillier.Key, full bool, stream func(i int) io.Reader, n int) *modular.Vector {
-	k, perJob, size := powers, powersPerJob, (exponentBits(key.N)+7)/8
 	if full {
-		k, perJob, size = units, unitsPerJob, len(key.N.Bytes())
+		return raise(r, key, units, n, func(i int) *big.Int { return sample.Unit(stream(i), key.N) })
+	}
+	return raise(r, key, powers, n, func(i int) *big.Int { return sample.Bits(stream(i), exponentBits(key.N)) })
+}
+
+// raise runs jobs of the kind powers or units for n numbers.
+func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.Int) *modular.Vector {
+	perJob, size := powersPerJob, (exponentBits(key.N)+7)/8
+	if k == units {
+		perJob, size = unitsPerJob, len(key.N.Bytes())
 	}
 	begin := header(k, key)
 	perJob = min(perJob, (r.Limit()-len(begin))/key.Ring().Width())
 	return concat(key, r.Run((n+perJob-1)/perJob, func(job int, data []byte) []byte {
 		data, item := append(data, begin...), make([]byte, size)
 		for i := job * perJob; i < min(n, (job+1)*perJob); i++ {
-			if full {
-				sample.Unit(stream(i), key.N).FillBytes(item)
-			} else {
-				sample.Bits(stream(i), exponentBits(key.N)).FillBytes(item)
-			}
-			data = append(data, item...)
+			data = append(data, number(i).FillBytes(item)...)
 		}
 		return data
 	}))
@@ -63,6 +67,7 @@ func Sums(r Runner, key *paillier.Key, sources []byte, s modular.Sums) *modular.
 	type item struct{ from, to int } // terms
 	var jobs [][]item
 	join, size := modular.Sums{Offsets: []int{0}}, limit
+	whole := true // every row is one item
 	for row := range s.Rows() {
 		for from := s.Offsets[row]; from < s.Offsets[row+1]; from += termsPerItem {
 			to := min(from+termsPerItem, s.Offsets[row+1])
@@ -74,8 +79,9 @@ func Sums(r Runner, key *paillier.Key, sources []byte, s modular.Sums) *modular.
 			join.Index, join.Weights = append(join.Index, uint32(len(join.Index))), append(join.Weights, 1)
 		}
 		join.Offsets = append(join.Offsets, len(join.Index))
+		whole = whole && len(join.Index) == row+1
 	}
-	return concat(key, r.Run(len(jobs), func(job int, data []byte) []byte {
+	pieces := concat(key, r.Run(len(jobs), func(job int, data []byte) []byte {
 		items := jobs[job]
 		data = slices.Grow(data, len(begin)+len(items)+(items[len(items)-1].to-items[0].from)*(weightSize+width))
 		data = append(data, begin...)
@@ -86,7 +92,11 @@ func Sums(r Runner, key *paillier.Key, sources []byte, s modular.Sums) *modular.
 			}
 		}
 		return data
-	})).MultiExp(join)
+	}))
+	if whole {
+		return pieces
+	}
+	return pieces.MultiExp(join)
 }
 
 // Packs is [modular.Vector.Horner] for units whose groups fit into a plaintext.

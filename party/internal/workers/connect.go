@@ -42,7 +42,10 @@ const (
 var ErrRefused = errors.New("jobs reveal the bank's data, so they go only through a server that the bank runs for its workers, " +
 	"never through the consortium's: see riskprop worker-config")
 
-var errLost = errors.New("the connection to the workers' server is lost")
+var (
+	errLost     = errors.New("the connection to the workers' server is lost")
+	errNoAnswer = errors.New("it cannot be reached: check that it is running and that the address is right")
+)
 
 // conn is a connection to a server that has been checked. It does not reconnect, since an address
 // may lead to another server the next time.
@@ -124,7 +127,7 @@ func explain(err error) error {
 	case errors.Is(err, nats.ErrAuthorization):
 		return fmt.Errorf("it does not admit these credentials; %w", ErrRefused)
 	case errors.Is(err, nats.ErrNoServers):
-		return fmt.Errorf("%w: check that it is running and that the address is right", err)
+		return errNoAnswer
 	}
 	return err
 }
@@ -132,7 +135,7 @@ func explain(err error) error {
 // unreachable reports whether an error of dial may pass when a server comes up.
 func unreachable(err error) bool {
 	_, network := errors.AsType[*net.OpError](err)
-	return network || errors.Is(err, nats.ErrNoServers) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF)
+	return network || errors.Is(err, errNoAnswer) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF)
 }
 
 // sleep reports whether ctx has outlasted a pause.

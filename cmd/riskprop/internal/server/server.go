@@ -1,4 +1,4 @@
-// Package server runs one of the servers that hold the log.
+// Package server runs one of the servers that hold the log, or that of a bank's workers.
 package server
 
 import (
@@ -21,7 +21,7 @@ import (
 // Options are those of the command server.
 type Options struct {
 	ui.LogOptions
-	Config string `required:"" placeholder:"FILE" help:"Configuration of this server, as server-config writes it. At SIGHUP the server reads it again, with the certificates."`
+	Config string `required:"" placeholder:"FILE" help:"Configuration of this server, as server-config or worker-config writes it. At SIGHUP the server reads it again, with the certificates."`
 }
 
 // Run runs a server until ctx ends, which is not an error. At SIGHUP the server reads its
@@ -37,7 +37,11 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	}
 	defer server.Shutdown()
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1)) // as it was before
-	limitMemory(server.Accounts())
+	if server.HasStore() {
+		limitMemory(server.Accounts())
+	} else if os.Getenv("GOGC") == "" { // with so small a heap, every few jobs would start a collection
+		defer debug.SetGCPercent(debug.SetGCPercent(400))
+	}
 	reload := make(chan os.Signal, 1)
 	signal.Notify(reload, syscall.SIGHUP)
 	defer signal.Stop(reload)
@@ -53,7 +57,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 				u.Warn("the server goes on as before: %v", err)
 				continue
 			}
-			limitMemory(server.Accounts())
+			if server.HasStore() {
+				limitMemory(server.Accounts())
+			}
 			u.Say("Read %s and the certificates again.", o.Config)
 		case <-ctx.Done():
 			server.Shutdown()

@@ -28,7 +28,7 @@ type ConfigOptions struct {
 	Out  param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
 	Host string       `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which the party and the workers reach the server (default: ${default})."`
 	Port uint16       `default:"4333" help:"Port of the server."`
-	Home string       `placeholder:"DIR" help:"Where the server finds its certificate and key (default: the folder of --out)."`
+	Home string       `placeholder:"DIR" help:"Where the server finds the .pem files (default: the folder of --out)."`
 	ui.Format
 }
 
@@ -50,7 +50,7 @@ func (o ConfigOptions) Run(u *ui.UI) error {
 		return err
 	}
 	path := func(name string) string { return filepath.Join(out, name) }
-	u.Say("Start the server, which needs workers.conf, server.pem and server-key.pem, on %s:", o.Host)
+	u.Say("Start the server, which needs workers.conf and the three .pem files, on %s:", o.Host)
 	u.Say("  riskprop server --config %s", filepath.Join(cmp.Or(o.Home, out), "workers.conf"))
 	u.Say("Start a worker on each machine, with ca.pem and worker.nk:")
 	u.Say("  riskprop worker --server tls://%s --ca %s --credentials %s", address, path("ca.pem"), path("worker.nk"))
@@ -88,7 +88,7 @@ func (o ConfigOptions) files(address string) ([]disk.File, error) {
 	var conf bytes.Buffer
 	err = template.Must(template.New("").Parse(serverTemplate)).Execute(&conf, map[string]string{
 		"Listen": listen, "Address": address, "Party": party, "Worker": worker,
-		"Cert": filepath.Join(home, "server.pem"), "Key": filepath.Join(home, "server-key.pem")})
+		"Cert": filepath.Join(home, "server.pem"), "Key": filepath.Join(home, "server-key.pem"), "CA": filepath.Join(home, "ca.pem")})
 	return []disk.File{
 		{Path: "workers.conf", Data: conf.Bytes(), Mode: disk.Secret},
 		{Path: "server.pem", Data: pairs[0].Cert, Mode: disk.Public},
