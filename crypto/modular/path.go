@@ -19,7 +19,8 @@ import (
 // The environment variable RISKPROP_MODULAR selects another path: ifma, avx2, adx, portable, or
 // auto for the default. If it has another value, or names a path that this build or machine does
 // not support, Path panics, and so does every function that needs the path. The path affects
-// running times but not results.
+// running times but not results. On a processor that splits 256-bit instructions into halves, adx
+// can be faster than avx2.
 func Path() string { return selected().name }
 
 // CheckPath returns the error with which Path would panic, so that a program can report it when it

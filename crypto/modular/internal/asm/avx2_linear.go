@@ -29,8 +29,7 @@ func unpackAVX2() {
 // the digit before.
 func carryAVX2() {
 	begin("carryAVX2", "func(z, t []uint64)",
-		"carryAVX2 sets the digits z to the value of the columns t, two for each digit. z can be the start of",
-		"t.")
+		"carryAVX2 sets the digits z to the value of the columns t, two for each digit.")
 	span("z", RDI, R8)
 	Load(Param("t").Base(), RSI)
 	fill(1<<(2*limbBits)-1, Y14)

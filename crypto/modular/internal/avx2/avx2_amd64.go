@@ -25,8 +25,7 @@ func sqrAVX2(t []uint64, x []uint64)
 //go:noescape
 func reduceAVX2(t []uint64, m []uint64, k0 *[4]uint64)
 
-// carryAVX2 sets the digits z to the value of the columns t, two for each digit. z can be the start of
-// t.
+// carryAVX2 sets the digits z to the value of the columns t, two for each digit.
 //
 //go:noescape
 func carryAVX2(z []uint64, t []uint64)

@@ -235,7 +235,8 @@ func TestValuesStayInVectorRegisters(t *testing.T) {
 		`(?:MOVQ|ADDQ|SUBQ|ANDQ|SHLQ|IMULQ|CMPQ) +(?:` + general + `|\$[-\w]+|\w+\+\d+\(FP\)), ` + general,
 		`LEAQ .*`,
 	}, "|") + `)$`)
-	for _, leak := range []string{"VMOVQ X1, AX", "MOVQ (SI), AX", "CMPQ AX, (SI)", "VPTEST Y1, Y2", "VPGATHERQQ Y0, (SI)(Y1*8), Y2"} {
+	leaks := []string{"VMOVQ X1, AX", "MOVQ (SI), AX", "CMPQ AX, (SI)", "VPTEST Y1, Y2", "VPGATHERQQ Y0, (SI)(Y1*8), Y2"}
+	for _, leak := range leaks {
 		if harmless.MatchString(leak) {
 			t.Errorf("%s counts as harmless", leak)
 		}
