@@ -64,7 +64,8 @@ func (r *bulky) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 			if r.made != nil {
 				r.made(data)
 			}
-			if !yield(party.Chunk{To: to, Data: data[:bulkyWidth]}, nil) || !yield(party.Chunk{To: to, Data: data[bulkyWidth:]}, nil) {
+			if !yield(party.Chunk{To: to, Data: data[:bulkyWidth]}, nil) ||
+				!yield(party.Chunk{To: to, Data: data[bulkyWidth:]}, nil) {
 				return
 			}
 		}
@@ -120,14 +121,16 @@ func TestWholeMessagesBesideACollector(t *testing.T) {
 			t.Errorf("the messages from %d are not where they belong", from)
 		}
 	}
-	if bob.inbox.Collected != bob || len(bob.verified) != 4 || slices.ContainsFunc(bob.verified, func(m party.Message) bool { return !m.Whole }) {
+	if bob.inbox.Collected != bob || len(bob.verified) != 4 ||
+		slices.ContainsFunc(bob.verified, func(m party.Message) bool { return !m.Whole }) {
 		t.Errorf("verified %v", bob.verified)
 	}
 }
 
 func TestShortMessageBesideWholeOnes(t *testing.T) {
 	w := newWorld(t)
-	err := partytest.Run(w.log, w.machinesOf(t, &bulky{parts: 1, short: true}, &bulky{parts: 1, collect: true}, &bulky{parts: 1})...)
+	machines := w.machinesOf(t, &bulky{parts: 1, short: true}, &bulky{parts: 1, collect: true}, &bulky{parts: 1})
+	err := partytest.Run(w.log, machines...)
 	if blame, ok := errors.AsType[*party.Blame](err); !ok || blame.Party != "alice" || !blame.Private {
 		t.Errorf("%v", err)
 	}
@@ -137,7 +140,8 @@ func TestShortMessageBesideWholeOnes(t *testing.T) {
 func TestPartsAreJoinedInPlace(t *testing.T) {
 	const parts = 4
 	w := newWorld(t)
-	if err := partytest.Run(w.log, w.machinesOf(t, &bulky{parts: parts}, &bulky{parts: parts}, &bulky{parts: parts})...); err != nil {
+	machines := w.machinesOf(t, &bulky{parts: parts}, &bulky{parts: parts}, &bulky{parts: parts})
+	if err := partytest.Run(w.log, machines...); err != nil {
 		t.Fatal(err)
 	}
 	for _, order := range [][]schema.Part{{0, 1, 2, 3}, {3, 2, 1, 0}, {0, 2, 3, 1}, {1, 0, 3, 2}} {
@@ -156,7 +160,9 @@ func TestPartsAreJoinedInPlace(t *testing.T) {
 		for effect := range m.Ready() {
 			slots = append(slots, effect.Slot)
 		}
-		slices.SortStableFunc(slots, func(a, b schema.Slot) int { return slices.Index(order, a.Part) - slices.Index(order, b.Part) })
+		slices.SortStableFunc(slots, func(a, b schema.Slot) int {
+			return slices.Index(order, a.Part) - slices.Index(order, b.Part)
+		})
 		for _, slot := range slots {
 			apply(slot.Subject())
 		}

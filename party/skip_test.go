@@ -82,7 +82,7 @@ func TestSkipNeedsOwnHead(t *testing.T) {
 		"unsigned":         schema.SignHead(slot, schema.Head{Transcript: transcript}, nil),
 		"other transcript": partytest.SignHead(slot, schema.Head{Transcript: [32]byte{1}}),
 		"other protocol":   partytest.SignHead(slot, schema.Head{Transcript: transcript, Protocol: schema.Protocol5}),
-		"abort":            partytest.SignHead(slot, schema.Head{Transcript: transcript, Abort: &schema.Abort{Reason: "a wrong part"}}),
+		"abort":            partytest.SignHead(slot, schema.Head{Transcript: transcript, Abort: &schema.Abort{}}),
 		"vote":             partytest.SignHead(slot, schema.Head{Transcript: transcript, Kind: schema.Vote}),
 	} {
 		if m.Skip(func(schema.Slot) []byte { return record }) || m.StateDigest() != before {

@@ -82,7 +82,8 @@ func TestReadsAheadWhileItComputes(t *testing.T) {
 		{timedTransfer{bobTakes: 3 * time.Second}, 2, longMessage - 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			if early, all, err := readAhead(t, c.round, unwrapped); err != nil || early < c.least || early > c.most || all != longMessage {
+			early, all, err := readAhead(t, c.round, unwrapped)
+			if err != nil || early < c.least || early > c.most || all != longMessage {
 				t.Errorf("%v a part: %d parts read ahead, %d in all: %v", c.round.perPart, early, all, err)
 			}
 		})
@@ -95,7 +96,8 @@ func TestReadingAheadKeepsToTheMemoryLimit(t *testing.T) {
 	metrics.Read(live)
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(int64(live[0].Value.Uint64()) + 8<<20))
 	synctest.Test(t, func(t *testing.T) {
-		if early, all, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, unwrapped); err != nil || early > 8 || all != longMessage {
+		early, all, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, unwrapped)
+		if err != nil || early > 8 || all != longMessage {
 			t.Errorf("%d parts read ahead, %d in all: %v", early, all, err)
 		}
 	})
@@ -118,7 +120,8 @@ func (l garbling) Get(ctx context.Context, subject string) ([]byte, error) {
 // A part that was read ahead counts only if its sender signs it. Nobody is blamed otherwise.
 func TestPartsReadAheadAreVerified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, func(log bus.Log) bus.Log { return garbling{log, ".alice.3"} })
+		garbled := func(log bus.Log) bus.Log { return garbling{log, ".alice.3"} }
+		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, garbled)
 		if early != longMessage || !errors.Is(err, party.ErrMissing) || party.Culprit(err) != "" {
 			t.Errorf("%d parts read ahead: %v", early, err)
 		}
@@ -194,7 +197,8 @@ type votedOwn struct{ votedBulk }
 
 func (r *votedOwn) Plan() party.Plan {
 	plan := r.votedBulk.Plan()
-	plan.Messages = append(plan.Messages, party.Message{From: 2, To: 2, Width: schema.MaxRecord / 2, Min: longMessage, Max: longMessage})
+	plan.Messages = append(plan.Messages,
+		party.Message{From: 2, To: 2, Width: schema.MaxRecord / 2, Min: longMessage, Max: longMessage})
 	return plan
 }
 

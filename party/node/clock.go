@@ -182,7 +182,8 @@ func (n *node) othersAtWork() (working bool) {
 	}
 	for _, message := range n.Machine.Round().Plan().Messages {
 		parts, known := schema.Parts(message.Max, message.Width), w.written[message]
-		if parts < 2 || !n.canRead(message) || w.signed.Has(message.From) || !slices.Contains(awaited, n.Roster.Member(message.From).Name) {
+		missing := !w.signed.Has(message.From) && slices.Contains(awaited, n.Roster.Member(message.From).Name)
+		if !missing || parts < 2 || !n.canRead(message) {
 			continue
 		}
 		more := sort.Search(parts-known, func(i int) bool {

@@ -62,7 +62,8 @@ func BenchmarkLink(b *testing.B) {
 			for b.Loop() {
 				up, down := linkRates(b, c.mbit, c.parts, false, unwrapped)
 				bothUp, bothDown := linkRates(b, c.mbit, c.parts, true, unwrapped)
-				oneUp, oneDown := linkRates(b, c.mbit, min(c.parts, 50), false, func(log bus.Log) bus.Log { return struct{ bus.Log }{log} })
+				local := func(log bus.Log) bus.Log { return struct{ bus.Log }{log} }
+				oneUp, oneDown := linkRates(b, c.mbit, min(c.parts, 50), false, local)
 				b.ReportMetric(100*up/float64(c.mbit), "%up")
 				b.ReportMetric(100*down/float64(c.mbit), "%down")
 				b.ReportMetric(up/oneUp, "x-up")
