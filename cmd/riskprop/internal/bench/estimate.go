@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"runtime"
 
 	"github.com/rs/zerolog"
 
@@ -16,13 +15,17 @@ import (
 	"riskprop/schema"
 )
 
-// samples are the numbers of accounts that an estimate measures. Time and traffic are lines through
-// the two: a part that each run has, and a part for each account.
+// samples are the numbers of accounts that an estimate measures. CPU time and traffic are lines
+// through the two: a part that each run has, and a part for each account. The time by the clock is
+// not extrapolated, since it depends on what else the machine did in those seconds.
 var samples = [2]int{10_000, 50_000}
 
 // otherAccounts are those of a server that belong to no bank: the operator's, an auditor's, and two of
 // nats-server's own.
 const otherAccounts = 4
+
+// defaultLine is the speed of a bank's line in Mbit/s.
+const defaultLine = 1000
 
 // estimateReport is the JSON object of an estimate, for banks of the same size.
 type estimateReport struct {
@@ -32,14 +35,23 @@ type estimateReport struct {
 	Iterations   int     `json:"iterations"`
 	Samples      [2]int  `json:"measured_accounts"`
 	Seconds      float64 `json:"seconds"`           // with all parties and the server on this machine
-	CPU          float64 `json:"cpu_seconds"`       // of a party
+	CPU          float64 `json:"cpu_seconds"`       // of a party without workers
 	Processors   int     `json:"processors"`        // of a bank's machine
 	Alone        float64 `json:"computing_seconds"` // of a party with these processors to itself
-	Serial       float64 `json:"serial_seconds"`    // of these on one processor: reading the data, tags, and reasons
+	Serial       float64 `json:"serial_seconds"`    // of these on one processor
 	Memory       int64   `json:"peak_bytes"`        // of a party
 	Server       int64   `json:"server_peak_bytes"`
 	Log          int64   `json:"log_bytes"`  // written by all parties together
 	Read         int64   `json:"read_bytes"` // by a party, at most
+
+	Growth     float64 `json:"row_cost_factor"` // CPU time for a row of data, against the larger sample
+	Workers    int     `json:"workers"`         // each with as many processors
+	Line       float64 `json:"line_mbit"`
+	RoundTrip  float64 `json:"round_trip_seconds"`
+	Transfer   float64 `json:"transfer_seconds"`        // of a party's upload and download, one after the other
+	Session    float64 `json:"session_seconds"`         // from start to end, with a machine, a line and workers for each bank
+	Overlapped float64 `json:"overlapped_seconds"`      // the same if a party reads whole rounds ahead
+	Limit      int64   `json:"overlapped_memory_limit"` // the GOMEMLIMIT with which it does
 }
 
 // estimate measures the samples, and shows what they say about the propagation.
@@ -54,7 +66,12 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err != nil {
 		return err
 	}
-	e := o.extrapolate(b.report)
+	u.Show("  measuring how the cost of a row grows …")
+	exponent, err := o.rowExponent(ctx)
+	if err != nil {
+		return err
+	}
+	e := o.extrapolate(b.report, exponent)
 	e.show(u)
 	return u.Report(e)
 }
@@ -68,36 +85,66 @@ func (o *Options) checkEstimate() error {
 	case o.Accounts/banks > schema.MaxAccounts:
 		return fmt.Errorf("a bank can have at most %d accounts: choose fewer, or more banks", schema.MaxAccounts)
 	case o.Transactions/banks/banks > schema.MaxEdges2/2:
-		return fmt.Errorf("two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks", schema.MaxEdges2)
+		return fmt.Errorf("two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks",
+			schema.MaxEdges2)
 	}
 	return nil
 }
 
-// extrapolate draws a line through two measurements for every cost.
-func (o *Options) extrapolate(measured *Report) *estimateReport {
+// extrapolate draws a line through two measurements for every cost. The cost of a row of data also
+// grows with a power of the number of rows.
+func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateReport {
 	small, large, parties := measured.Runs[0], measured.Runs[1], float64(measured.Parties)
 	at := func(cost func(r runReport) float64) float64 {
-		slope := (cost(large) - cost(small)) / float64(large.Accounts-small.Accounts)
+		slope := max(0, cost(large)-cost(small)) / float64(large.Accounts-small.Accounts)
 		return math.Max(0, cost(large)+slope*float64(o.Accounts-large.Accounts))
 	}
-	edges := o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks) // of a bank: few are within it
+	stageOf := func(phase string) stage {
+		bytes := at(func(r runReport) float64 { return float64(r.phase(phase).Bytes) })
+		cpu := at(func(r runReport) float64 { return r.phase(phase).CPU })
+		s := stage{cpu: cpu / parties, up: bytes / parties, down: bytes / parties}
+		if phase == propagate.Packing || phase == propagate.Opening { // only these have large messages for all
+			s.down = bytes
+		}
+		return s
+	}
 	e := &estimateReport{
 		Accounts: o.Accounts, Transactions: o.Transactions, Parties: measured.Parties, Iterations: measured.Iterations,
-		Samples: samples, Processors: cmp.Or(o.Processors, runtime.GOMAXPROCS(0)),
-		Seconds: at(func(r runReport) float64 { return r.Rounds.Seconds + r.Around.Seconds }),
-		CPU:     at(func(r runReport) float64 { return r.CPUAll }) / parties,
-		Serial:  at(func(r runReport) float64 { return r.Around.CPU + r.phase(propagate.Setup).CPU }) / parties,
-		Memory:  memory.Party(o.Accounts/o.Banks, edges, int(o.KeyBits)),
-		Server:  memory.Server(o.Banks + otherAccounts),
-		Log:     int64(at(func(r runReport) float64 { return float64(r.Rounds.Bytes) })),
+		Samples: samples, Processors: cmp.Or(o.Processors, measured.Processors),
+		Memory: o.partyMemory(), Server: memory.Server(o.Banks + otherAccounts),
+		Growth:  math.Pow(float64(o.Accounts)/float64(large.Accounts), rowExponent),
+		Workers: o.Workers, Line: cmp.Or(o.Line, defaultLine), RoundTrip: o.RoundTrip.Seconds(),
 	}
+	w := work{data: stageOf(propagate.Setup), encryption: stageOf(propagate.Encryption), scores: stageOf(propagate.Scores),
+		packing: stageOf(propagate.Packing), opening: stageOf(propagate.Opening)}
+	w.data.cpu = e.Growth * (w.data.cpu + at(func(r runReport) float64 { return r.Around.CPU })/parties)
+	if e.Serial = w.data.cpu; measured.Processors > 1 { // one processor cannot tell what runs in parallel
+		e.Serial = min(e.Serial, e.Growth*at(func(r runReport) float64 { return serial(r.restart, measured.Processors) }))
+	}
+	total := w.total()
+	e.CPU, e.Log, e.Read = total.cpu, int64(total.up*parties), int64(total.down)
 	e.Alone = e.Serial + (e.CPU-e.Serial)/float64(e.Processors)
-	// Only the last two phases have large messages for all. Every other message has one reader.
-	forAll := int64(at(func(r runReport) float64 {
-		return float64(r.phase(propagate.Packing).Bytes + r.phase(propagate.Opening).Bytes)
-	}))
-	e.Read = forAll + (e.Log-forAll)/int64(e.Parties)
+	server, here := measured.Server.CPU*float64(e.Log)/float64(small.Rounds.Bytes+large.Rounds.Bytes), float64(measured.Processors)
+	e.Seconds = e.Serial*max(1, parties/here) + (parties*(e.CPU-e.Serial)+server)/here
+	e.Transfer = (total.up + total.down) / e.rate()
+	e.Session, e.Overlapped = e.session(w, memory.ReadAhead), e.session(w, math.Inf(1))
+	e.Limit = e.Memory + 2*int64(w.largestDownload(e.Iterations))
 	return e
+}
+
+// partyMemory returns the peak memory of a party in a random network.
+func (o *Options) partyMemory() int64 {
+	accounts := o.Accounts / o.Banks
+	edges := o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks)             // few are within the bank
+	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks)) // the chance that an account pays into the bank
+	return memory.Party(accounts, edges, int(pays*float64(o.Accounts-accounts)), int(o.KeyBits))
+}
+
+// serial returns the seconds that a process with several processors to itself spent on one of them,
+// by Amdahl's law.
+func serial(c cost, processors int) float64 {
+	p := float64(processors)
+	return min(c.CPU, max(0, (p*c.Seconds-c.CPU)/(p-1)))
 }
 
 // phase returns the cost of a phase.
@@ -118,11 +165,16 @@ func (e *estimateReport) show(u *ui.UI) {
 	t.Add("time with all parties on this machine", human.Duration(e.Seconds))
 	t.Add(fmt.Sprintf("computing of a bank alone on %d processors", e.Processors), human.Duration(e.Alone))
 	t.Add("of that, what more processors do not shorten", human.Duration(e.Serial))
+	t.Add(fmt.Sprintf("transfer at %g Mbit/s and %g ms", e.Line, 1000*e.RoundTrip), human.Duration(e.Transfer))
+	t.Add("whole run, with a machine and "+human.Count(e.Workers, "worker")+" at each bank", human.Duration(e.Session))
+	if e.Overlapped < e.Session {
+		t.Add("the same with a GOMEMLIMIT of "+human.Size(e.Limit), human.Duration(e.Overlapped))
+	}
 	t.Add("memory of a party", human.Size(e.Memory))
 	t.Add("memory of a server", human.Size(e.Server))
 	t.Add("read from the log by a party, at most", human.Size(e.Read))
 	t.Add("written to the log by a party", human.Size(e.Log/int64(e.Parties)))
 	t.Add("written to the log by all, for each server", human.Size(e.Log))
 	u.Table(t)
-	u.Say("A bank waits for the slowest one in each round, and for the network.")
+	u.Say("The largest or slowest bank sets the pace. The servers and the workers' network must keep up with all banks.")
 }

@@ -1,26 +1,87 @@
 package bench
 
 import (
+	"math"
 	"testing"
+	"time"
 
 	memory "riskprop/cmd/riskprop/internal/cost"
 	"riskprop/party/propagate"
 )
 
-// TestExtrapolate: time and traffic are lines through the measurements. More processors shorten
-// neither the first round, nor what a party does before and after the session.
-func TestExtrapolate(t *testing.T) {
+// measuredSamples returns samples of four banks on two processors. At 12,800 accounts, a party has:
+//
+//	             CPU s   MB written
+//	data         51      100           20 s of them on one processor
+//	encryption   100     1,000
+//	scores       400     2,500         in two rounds
+//	packing      100     25
+//	opening      200     25
+func measuredSamples() *Report {
 	run := func(accounts int, x float64) runReport {
+		phase := func(name string, cpu, megabytes float64) phaseReport {
+			return phaseReport{Phase: name, cost: cost{CPU: cpu * x, Bytes: int64(megabytes * 1e6 * x)}}
+		}
 		return runReport{
-			Accounts: accounts, Rounds: cost{Seconds: 1 + x, Bytes: int64(8 * x)}, Around: &cost{Seconds: 1, CPU: 4 + x}, CPUAll: 4 + 8*x,
-			Phases: []phaseReport{{Phase: propagate.Setup, cost: cost{CPU: x}}, {Phase: propagate.Opening, cost: cost{Bytes: int64(x)}}},
+			Accounts: accounts, Rounds: cost{Seconds: 1000, Bytes: int64(146e6 * x)}, Around: &cost{CPU: 4 + x},
+			restart: cost{Seconds: 0.35 * x, CPU: 0.5 * x},
+			Phases: []phaseReport{phase(propagate.Setup, 1, 4), phase(propagate.Encryption, 4, 40),
+				phase(propagate.Scores, 16, 100), phase(propagate.Packing, 4, 1), phase(propagate.Opening, 8, 1)},
 		}
 	}
+	return &Report{Parties: 4, Iterations: 3, Processors: 2, Server: &serverUsage{CPU: 6},
+		Runs: []runReport{run(128, 1), run(640, 5)}}
+}
+
+func near(t *testing.T, name string, got, want float64) {
+	t.Helper()
+	if !(math.Abs(got-want) <= 1e-6*want) {
+		t.Errorf("%s is %v, want %v", name, got, want)
+	}
+}
+
+func TestExtrapolate(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 12_800, Transactions: 30_000, Processors: 10, KeyBits: 4096}
-	got := o.extrapolate(&Report{Parties: 4, Iterations: 3, Runs: []runReport{run(128, 1), run(640, 5)}})
-	want := estimateReport{Accounts: 12_800, Transactions: 30_000, Parties: 4, Iterations: 3, Samples: samples, Seconds: 102, CPU: 201,
-		Processors: 10, Alone: 66, Serial: 51, Memory: memory.Party(3200, 13_125, 4096), Server: memory.Server(8), Log: 800, Read: 275}
-	if *got != want {
-		t.Errorf("got %+v\nwant %+v", *got, want)
+	e := o.extrapolate(measuredSamples(), 0)
+	near(t, "CPU", e.CPU, 851)
+	near(t, "serial", e.Serial, 20)
+	near(t, "alone", e.Alone, 20+83.1)
+	near(t, "on this machine", e.Seconds, (4*851+100)/2)
+	near(t, "log", float64(e.Log), 4*3650e6)
+	near(t, "read", float64(e.Read), 3800e6)
+	near(t, "transfer", e.Transfer, (3650+3800)/125.)
+	if e.Memory != memory.Party(3200, 13_125, 4256, 4096) || e.Server != memory.Server(8) {
+		t.Errorf("memory: %d and %d", e.Memory, e.Server)
+	}
+
+	grown := o.extrapolate(measuredSamples(), math.Log(2)/math.Log(20))
+	near(t, "CPU with rows twice as dear", grown.CPU, 851+51)
+	near(t, "serial with rows twice as dear", grown.Serial, 40)
+
+	one := measuredSamples()
+	one.Processors = 1
+	near(t, "serial, measured on one processor", o.extrapolate(one, 0).Serial, 51)
+}
+
+func TestEstimateOfASession(t *testing.T) {
+	const data = 20 + 3.1 // seconds of computing
+	late := 1 - memory.ReadAhead/1250e6
+	for name, c := range map[string]struct {
+		Options
+		overlapped float64
+	}{
+		"processors are the limit": {Options{}, data + 1.6 + 30 + 20 + 10 + 20},
+		"the line is":              {Options{Line: 8}, data + 200 + 3000 + 500 + 100 + 100},
+		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3900 + 21*8.388608},
+		"two workers":              {Options{Line: 1e6, Workers: 2}, data + 0.0016 + 60*(1-memory.Kept)/2 + 20},
+		"many workers":             {Options{Line: 1e6, Workers: 100}, data + 0.0016 + 60*memory.Kept + 20},
+		"workers outrun the line":  {Options{Workers: 100}, data + 1.6 + 24 + max(4, 20*memory.Kept) + 10*memory.Kept + 20},
+	} {
+		c.Banks, c.Accounts, c.Processors = 4, 12_800, 10
+		e := c.extrapolate(measuredSamples(), 0)
+		near(t, name, e.Overlapped, c.overlapped)
+		if c.Line == 0 && c.RoundTrip == 0 {
+			near(t, name+", with the default memory", e.Session, c.overlapped+late*3700/125)
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
@@ -19,20 +20,23 @@ import (
 
 // Options are those of the command bench.
 type Options struct {
-	Accounts     int          `default:"300" help:"Accounts of all banks together."`
-	Transactions int          `default:"880" help:"Transactions of all banks together."`
-	Banks        int          `default:"3" help:"Banks, 3 to 31."`
-	Iterations   uint32       `default:"2" help:"Iterations, in one period."`
-	KeyBits      uint32       `default:"2048" help:"Bits of the shared key."`
-	Seed         uint64       `default:"1" help:"Seed of the data."`
-	Processes    bool         `help:"Run the server and each party in a process of its own, with TLS between them. Otherwise all run in this process."`
-	Scale        Sizes        `placeholder:"N,N,…" help:"Propagate once for each number of accounts (1k, 10k, 1M), with transactions in proportion."`
-	Against      string       `enum:",naive" default:"" placeholder:"naive" help:"Compare with the straightforward computation, which is measured on a sample."`
-	Repeat       int          `default:"1" placeholder:"N" help:"Generate N keys, and show the quartiles of their seconds."`
-	Only         string       `enum:",keygen,propagate" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted."`
-	Estimate     bool         `help:"Measure two small propagations with the same proportions, and estimate this one from them."`
-	Processors   int          `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
-	Keep         param.Folder `placeholder:"DIR" help:"Keep the data in this new folder, and with --processes all files of the consortium."`
+	Accounts     int           `default:"300" help:"Accounts of all banks together."`
+	Transactions int           `default:"880" help:"Transactions of all banks together."`
+	Banks        int           `default:"3" help:"Banks, 3 to 31."`
+	Iterations   uint32        `default:"2" help:"Iterations, in one period."`
+	KeyBits      uint32        `default:"2048" help:"Bits of the shared key."`
+	Seed         uint64        `default:"1" help:"Seed of the data."`
+	Processes    bool          `help:"Run the server and each party in a process of its own, with TLS between them. Otherwise all run in this process."`
+	Scale        Sizes         `placeholder:"N,N,…" help:"Propagate once for each number of accounts (1k, 10k, 1M), with transactions in proportion."`
+	Against      string        `enum:",naive" default:"" placeholder:"naive" help:"Compare with the straightforward computation, which is measured on a sample."`
+	Repeat       int           `default:"1" placeholder:"N" help:"Generate N keys, and show the quartiles of their seconds."`
+	Only         string        `enum:",keygen,propagate" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted."`
+	Estimate     bool          `help:"Measure two small propagations with the same proportions, and estimate this one from them."`
+	Processors   int           `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
+	Workers      int           `placeholder:"N" help:"With --estimate: the workers of a bank, each with as many processors."`
+	Line         float64       `placeholder:"MBIT" help:"With --estimate: the Mbit/s of a bank's line to the servers, in each direction. Without it 1000."`
+	RoundTrip    time.Duration `placeholder:"TIME" help:"With --estimate: the round trip on that line, such as 40ms. Without it none."`
+	Keep         param.Folder  `placeholder:"DIR" help:"Keep the data in this new folder, and with --processes all files of the consortium."`
 	ui.Format
 }
 
@@ -100,6 +104,14 @@ func (o *Options) Validate() error {
 		return errors.New("--processors needs --estimate: measurements use the processors of this machine")
 	case o.Processors < 0:
 		return fmt.Errorf("--processors is %d: choose at least 1", o.Processors)
+	case (o.Workers != 0 || o.Line != 0 || o.RoundTrip != 0) && !o.Estimate:
+		return errors.New("--workers, --line and --round-trip need --estimate: measurements use this machine alone")
+	case o.Workers < 0:
+		return fmt.Errorf("--workers is %d: choose 0 or more", o.Workers)
+	case o.Line != 0 && !(o.Line >= 0.001 && o.Line <= 1e6):
+		return fmt.Errorf("--line is %v: choose 0.001 to 1000000 Mbit/s", o.Line)
+	case o.RoundTrip < 0:
+		return fmt.Errorf("--round-trip is %v: choose a time such as 40ms", o.RoundTrip)
 	}
 	return nil
 }
@@ -110,6 +122,7 @@ type plan struct {
 	terms    *terms
 	datasets []dataset // one for each propagation
 	quota    int       // of each bank on the log, in GB
+	restart  bool      // see measurement
 }
 
 // dataset describes the data of a propagation.
@@ -135,7 +148,7 @@ func (o *Options) plan() (*plan, error) {
 	if o.Repeat < 1 || o.Repeat > maxRepeat {
 		return nil, fmt.Errorf("repetitions are %d: choose 1 to %d", o.Repeat, maxRepeat)
 	}
-	p := new(plan)
+	p := &plan{restart: o.Estimate}
 	for _, accounts := range append(Sizes{o.Accounts}, o.Scale...) {
 		data, err := o.dataset(accounts)
 		if err != nil {

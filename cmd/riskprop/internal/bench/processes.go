@@ -24,6 +24,7 @@ type processes struct {
 	logger  zerolog.Logger
 	terms   *terms
 	cluster *cluster.Cluster
+	restart bool   // see measurement
 	key     string // session of the last key
 }
 
@@ -33,7 +34,7 @@ func newProcesses(ctx context.Context, u *ui.UI, logger zerolog.Logger, binary, 
 	if err != nil {
 		return nil, err
 	}
-	return &processes{ui: u, logger: logger, terms: p.terms, cluster: c}, nil
+	return &processes{ui: u, logger: logger, terms: p.terms, cluster: c, restart: p.restart}, nil
 }
 
 func (r *processes) generateKey(ctx context.Context, session string) (*measurement, error) {
@@ -98,7 +99,30 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	}
 	sum := m.rounds()
 	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
-	return m, outcomes, nil
+	if r.restart && config.KeySession != "" {
+		m.restart, err = runAgain(ctx, session.Parties[r.cluster.Banks[0]])
+	}
+	return m, outcomes, err
+}
+
+// runAgain runs a party whose session has ended, and returns its cost.
+func runAgain(ctx context.Context, party *cluster.Process) (cost, error) {
+	ended := make(chan error, 1)
+	again := &cluster.Process{Path: party.Path, Args: party.Args, Dir: party.Dir, Log: party.Log,
+		Ended: func(err error) { ended <- err }}
+	defer again.Stop()
+	start := time.Now()
+	again.Start()
+	select {
+	case <-ctx.Done():
+		return cost{}, context.Cause(ctx)
+	case err := <-ended:
+		if err != nil {
+			return cost{}, err
+		}
+	}
+	cpu, _ := usage.Of(again.State())
+	return cost{Seconds: time.Since(start).Seconds(), CPU: cpu}, nil
 }
 
 // sharedKey reads the share of every bank from the log.

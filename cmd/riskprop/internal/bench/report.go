@@ -56,6 +56,8 @@ type runReport struct {
 	Peaks      []int64       `json:"peak_bytes"`             // memory of every party, or of the process with all
 	PerAccount float64       `json:"peak_bytes_per_account"` // of all parties together
 	MaxError   float64       `json:"max_error"`              // against the computation in the clear
+
+	restart cost // see measurement
 }
 
 // phaseReport is the cost of a phase of a propagation.
@@ -128,7 +130,7 @@ func (r *Report) around(m *measurement) *cost {
 // addRun adds a propagation that updates all scores a number of times.
 func (r *Report) addRun(m *measurement, in *folders.Input, updates int) *runReport {
 	run := runReport{Accounts: in.Accounts(), Edges: in.Edges(),
-		Rounds: m.rounds(), Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks}
+		Rounds: m.rounds(), Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks, restart: m.restart}
 	for _, p := range phases(updates) {
 		if spent, ok := m.phases[p.name]; ok {
 			run.Phases = append(run.Phases, phaseReport{Phase: p.name, label: p.label, cost: spent,

@@ -1,8 +1,6 @@
 package check
 
 import (
-	"cmp"
-
 	"riskprop/cmd/riskprop/internal/cost"
 
 	"riskprop/crypto/modular"
@@ -15,15 +13,6 @@ type runCost struct {
 	Written int64   `json:"bytes_written"` // to the log
 	Memory  int64   `json:"peak_bytes"`
 	CPU     float64 `json:"cpu_seconds"`
-}
-
-// speed has the milliseconds that a core takes for an account, for each update of its score, and
-// for each edge in an update.
-type speed struct{ account, update, edge float64 }
-
-// speeds are those of the ways in which package modular computes.
-func speeds() map[string]speed {
-	return map[string]speed{"ifma": {0.25, 0.2, 0.02}, "adx": {1, 0.7, 0.03}, "portable": {1.9, 1.15, 0.15}}
 }
 
 // cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, section 3, if the
@@ -41,7 +30,6 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	}
 	packed := (t.Opened(f.Accounts) + per - 1) / per
 	threshold := max(1, (min(len(f.Peers)+1, schema.MaxMembers)-1)/2)
-	speed := cmp.Or(speeds()[modular.Path()], speeds()["portable"])
 	own := steps * ciphertext // of an account, in the bank's messages to itself
 	if t.Protocol() >= schema.Protocol5 {
 		own += 8 - ciphertext
@@ -49,18 +37,18 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	return runCost{
 		Written: int64(tags*shared + f.Accounts*own + t.Iterations()*f.sent*ciphertext +
 			packed*(ciphertext+residue+threshold*ciphertext)),
-		Memory: cost.Party(f.Accounts, f.Edges, keyBits),
-		CPU:    f.milliseconds(t, speed) / 1000,
+		Memory: cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), keyBits),
+		CPU:    f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
 	}
 }
 
 // milliseconds estimates the computing time.
-func (f *facts) milliseconds(t terms, s speed) float64 {
+func (f *facts) milliseconds(t terms, s cost.Speed) float64 {
 	accounts, steps := float64(f.Accounts), float64(t.Iterations()*int(t.Periods))
 	if !t.Neighbourhood {
-		return accounts*(s.account+steps*s.update) + float64(t.Iterations()*f.Edges)*s.edge
+		return accounts*(s.Account+steps*s.Update) + float64(t.Iterations()*f.Edges)*s.Edge
 	}
 	// The last step and the opening are for the opened accounts only.
 	share := float64(t.Opened(f.Accounts)) / max(1, accounts)
-	return accounts*(share*s.account+steps*s.update) + (steps-1+share)*float64(2*f.terms)*s.edge
+	return accounts*(share*s.Account+steps*s.Update) + (steps-1+share)*float64(2*f.terms)*s.Edge
 }

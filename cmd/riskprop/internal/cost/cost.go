@@ -1,14 +1,55 @@
-// Package cost has the formulas for memory that several commands share. Sizes are in bytes.
+// Package cost has every constant of the estimates that check and bench --estimate make, each with
+// how to measure it. Sizes are in bytes.
 package cost
 
-// Party returns the peak memory of a party, for the accounts and the edges of its bank. The figures
-// were fitted to riskprop bench --processes with keys of 2048 bits, 30,000 to a million accounts a
-// bank, and 3 to 12 edges an account. What was measured was within a sixth.
-func Party(accounts, edges, keyBits int) int64 {
-	const base, account, edge = 58_000_000, 1200, 520
-	return int64(base + account*accounts*keyBits/2048 + edge*edges)
+import "cmp"
+
+// The peak memory of a party, from peak_bytes of bench --processes --only propagate --json.
+const (
+	// baseBytes is the peak with --accounts 300.
+	baseBytes = 55_000_000
+	// The peak is in the round agree if the key is short and the network dense. With --key-bits 256,
+	// rowBytes is the slope between two values of --transactions, for each edge of a bank, and
+	// accountBytes is what remains for each account of a bank.
+	rowBytes, accountBytes = 115, 250
+	// Otherwise it is in a round of scores. Of each edge, flowBytes are left then, and the collector
+	// lets garbage grow by a fifth of the live heap. Check both with --key-bits 2048.
+	flowBytes, garbage = 25, 1.2
+)
+
+// The transfer of parts, as packages bus/jet and party/node do it without GOMEMLIMIT.
+const (
+	Window    = 16 * 512 << 10 // in flight in each direction, at most
+	ReadAhead = 1 << 30        // downloaded while a round is computed, at most
+	// RoundTrips is the number that a round waits for: the last part, the head, and the first read.
+	RoundTrips = 3
+)
+
+// Kept is the share of the rounds of scores and of final that a party computes although it has
+// workers. It is the ratio of the party's cpu_seconds over these rounds, with workers and without.
+const Kept = 0.2
+
+// Party returns the peak memory of a party, for the accounts and the edges of its bank, and the
+// number of scores that it receives in a round.
+func Party(accounts, edges, received, keyBits int) int64 {
+	ciphertext := float64(keyBits / 4)
+	sources, outgoing := float64(accounts+received)*ciphertext, float64(min(accounts, received))*ciphertext
+	scores := flowBytes*float64(edges) + garbage*(sources+outgoing+min(sources, ReadAhead))
+	return baseBytes + accountBytes*int64(accounts) + max(rowBytes*int64(edges), int64(scores))
 }
 
 // Server returns the size that a server with so many accounts keeps to. That is enough for what is
 // read and written at the same time: with less, it reads blocks of the log from disk repeatedly.
 func Server(accounts int) int64 { return int64(accounts) * (64 << 20) }
+
+// Speed has the milliseconds that a core takes with a key of 2048 bits for an account, for each
+// update of its score, and for each edge in an update. They solve the equations of three runs of
+// bench that differ in --iterations and --transactions. Only check, which runs no session, uses
+// them.
+type Speed struct{ Account, Update, Edge float64 }
+
+// SpeedOf returns the speed of a path of package modular.
+func SpeedOf(path string) Speed {
+	adx := Speed{1, 0.7, 0.03}
+	return cmp.Or(map[string]Speed{"ifma": {0.25, 0.2, 0.02}, "avx2": adx, "adx": adx}[path], Speed{1.9, 1.15, 0.15})
+}
