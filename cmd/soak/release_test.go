@@ -1,0 +1,248 @@
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/cmd/internal/cluster"
+	"riskprop/party/analysis"
+	"riskprop/party/ledger"
+)
+
+// The benchmarks in this file compare the working tree with a commit, which they build from the
+// git history. Each iteration runs both in turn, and a figure is the median of the iterations.
+var (
+	baseline   = flag.String("baseline", "fb5f9d9", "commit to compare with, or none")
+	ledgerRows = flag.Int("rows", 1_000_000, "rows of each bank in BenchmarkLedger")
+	ledgerBits = flag.Int("key-bits", 512, "bits of the key in BenchmarkLedger")
+	protocols  = flag.String("versions", "1,2", "versions of the session file that the working tree runs in BenchmarkLedger")
+)
+
+// output runs a command that must succeed.
+func output(b *testing.B, dir, name string, args ...string) []byte {
+	b.Helper()
+	cmd := exec.Command(name, args...)
+	cmd.Dir = dir
+	out, err := cmd.Output()
+	if exit, ok := err.(*exec.ExitError); ok {
+		b.Fatalf("%s %v: %v\n%s", name, args, err, exit.Stderr)
+	} else if err != nil {
+		b.Fatal(err)
+	}
+	return out
+}
+
+func write(b *testing.B, path, text string) {
+	b.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		b.Fatal(err)
+	}
+}
+
+// profiling makes a party write a CPU profile beside its configuration.
+const profiling = `package main
+
+import ("os"; "runtime/pprof"; "slices")
+
+func init() {
+	if at := slices.Index(os.Args, "--config"); at > 0 && os.Args[1] == "party" {
+		file, _ := os.Create(os.Args[at+1] + ".pprof")
+		pprof.StartCPUProfile(file)
+	}
+}
+
+func exitProfiled(status int) { pprof.StopCPUProfile(); os.Exit(status) }
+`
+
+// buildProfiled builds a commit with profiling, or the working tree if commit is empty.
+func buildProfiled(b *testing.B, commit string) string {
+	work := b.TempDir()
+	root := strings.TrimSpace(string(output(b, "", "git", "rev-parse", "--show-toplevel")))
+	if commit != "" {
+		output(b, root, "git", "archive", "--prefix", "src/", "-o", filepath.Join(work, "src.tar"), commit)
+		output(b, work, "tar", "-xf", "src.tar")
+		root = filepath.Join(work, "src")
+	}
+	source := filepath.Join(root, "cmd", "riskprop")
+	text, err := os.ReadFile(filepath.Join(source, "main.go"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	overlay := make(map[string]string)
+	for name, text := range map[string]string{
+		"main.go": strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("), "profiling.go": profiling,
+	} {
+		overlay[filepath.Join(source, name)] = filepath.Join(work, name)
+		write(b, filepath.Join(work, name), text)
+	}
+	list, _ := json.Marshal(struct{ Replace map[string]string }{overlay}) // strings can be encoded
+	write(b, filepath.Join(work, "overlay.json"), string(list))
+	binary := filepath.Join(work, "riskprop")
+	output(b, source, "go", "build", "-trimpath", "-buildvcs=false", "-overlay", filepath.Join(work, "overlay.json"), "-o", binary)
+	return binary
+}
+
+// serialSeconds returns the CPU time in a profile that more processors would not share: all but the
+// loops that use every processor, the background garbage collector and the scheduler.
+func serialSeconds(b *testing.B, profile string) float64 {
+	const shared = `modular\.spread|parallel\.(For|Ordered).*func|runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)`
+	top := output(b, "", "go", "tool", "pprof", "-top", "-unit=s", "-nodefraction=0", "-ignore="+shared, profile)
+	match := regexp.MustCompile(`accounting for ([0-9.]+)s`).FindSubmatch(top)
+	if match == nil {
+		b.Fatalf("no total in\n%.300s", top)
+	}
+	seconds, _ := strconv.ParseFloat(string(match[1]), 64) // it has matched
+	return seconds
+}
+
+// figures holds the results of all iterations, by unit.
+type figures map[string][]float64
+
+func (f figures) add(unit string, x float64) { f[unit] = append(f[unit], x) }
+
+// report reports the medians, and logs the ranges.
+func (f figures) report(b *testing.B) {
+	var ranges []string
+	for unit, list := range f {
+		slices.Sort(list)
+		median := (list[len(list)/2] + list[(len(list)-1)/2]) / 2
+		b.ReportMetric(median, unit)
+		ranges = append(ranges, fmt.Sprintf("%s %.3g to %.3g", unit, list[0], list[len(list)-1]))
+	}
+	slices.Sort(ranges)
+	b.Log(strings.Join(ranges, "; "))
+}
+
+// partyCost is what one party has used, as it reports it.
+type partyCost struct {
+	CPU    float64 `json:"cpu_seconds"`
+	Peak   float64 `json:"peak_bytes"`
+	serial float64
+	scores []ledger.Score
+}
+
+// runFirstWith runs a session in which the first bank has this binary.
+func runFirstWith(b *testing.B, c *cluster.Cluster, binary, version string, config cluster.SessionConfig) (cost partyCost) {
+	first := c.Banks[0]
+	config.Line = func(bank, line string) {
+		if bank == first && strings.Contains(line, `"peak_bytes"`) {
+			if err := json.Unmarshal([]byte(line), &cost); err != nil {
+				b.Error(err)
+			}
+		}
+	}
+	s, err := c.NewSession(config)
+	if err != nil {
+		b.Fatal(err)
+	}
+	terms, err := os.ReadFile(c.Path(s.ID, "session.yaml"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	write(b, c.Path(s.ID, "session.yaml"), strings.Replace(string(terms), "version: 2", "version: "+version, 1))
+	s.Parties[first].Path = binary
+	if err := s.Run(b.Context()); err != nil {
+		b.Fatal(err)
+	}
+	if config.KeySession != "" {
+		cost.serial = serialSeconds(b, c.Path(s.ID, first+".yaml.pprof"))
+		if cost.scores, err = analysis.ReadScores(s.Scores(first)); err != nil {
+			b.Fatal(err)
+		}
+	}
+	return cost
+}
+
+// BenchmarkLedger measures the party of one of five banks, with 17 payments an account. The other
+// four run the working tree. Figures that begin with v1 or v2 are of the working tree with a session
+// file of that version; ratios are the baseline's figure divided by these.
+func BenchmarkLedger(b *testing.B) {
+	now, dir := buildProfiled(b, ""), b.TempDir()
+	payments := *ledgerRows * 25 / 9 // a bank has a side in 9 of 25
+	output(b, dir, now, "gen", "--banks", "5", "--accounts", fmt.Sprint(payments*3/50), "--transactions", fmt.Sprint(payments),
+		"--out", "data")
+	folders, err := os.ReadDir(filepath.Join(dir, "data"))
+	if err != nil {
+		b.Fatal(err)
+	}
+	config := cluster.Config{Binary: now, Dir: dir, ServerCount: 1, Quota: 8}
+	for _, folder := range folders {
+		config.Banks = append(config.Banks, folder.Name())
+	}
+	c, err := cluster.New(b.Context(), config)
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer c.Stop()
+	runFirstWith(b, c, now, "1", cluster.SessionConfig{ID: "key", KeyBits: *ledgerBits})
+	var before string
+	if *baseline != "none" {
+		before = buildProfiled(b, *baseline)
+	}
+	all, runs := make(figures), 0
+	run := func(name, binary, version string) partyCost {
+		runs++
+		cost := runFirstWith(b, c, binary, version, cluster.SessionConfig{ID: fmt.Sprint("run-", runs), Data: "../data",
+			KeySession: "key", Periods: 1, Iterations: 3, Delta: "0.5", Grace: 24 * time.Hour})
+		all.add(name+"-cpu-s", cost.CPU)
+		all.add(name+"-serial-s", cost.serial)
+		all.add(name+"-MB", cost.Peak/1e6)
+		return cost
+	}
+	for b.Loop() {
+		var old partyCost
+		if before != "" {
+			old = run("baseline", before, "1")
+		}
+		for version := range strings.SplitSeq(*protocols, ",") {
+			cost := run("v"+version, now, version)
+			if before == "" {
+				continue
+			}
+			for i, want := range old.scores { // equal amounts are rounded in the order of the tags, which each session has anew
+				if cost.scores[i].ID != want.ID || math.Abs(cost.scores[i].Final-want.Final) > 1e-9 {
+					b.Fatalf("version %s: the score is %+v, and the baseline's %+v", version, cost.scores[i], want)
+				}
+			}
+			all.add("v"+version+"-serial-ratio", old.serial/cost.serial)
+			all.add("v"+version+"-memory-ratio", old.Peak/cost.Peak)
+		}
+	}
+	all.report(b)
+}
+
+// BenchmarkArithmetic measures the CPU time of all parties on a dense network, with 2048 bits.
+func BenchmarkArithmetic(b *testing.B) {
+	measure := func(binary string) float64 {
+		var report struct {
+			Propagations []struct {
+				CPU float64 `json:"all_cpu_seconds"`
+			}
+		}
+		out := output(b, "", binary, "bench", "--accounts", "20000", "--transactions", "340000", "--iterations", "3",
+			"--only", "propagate", "--json")
+		if err := json.Unmarshal(out, &report); err != nil {
+			b.Fatal(err)
+		}
+		return report.Propagations[0].CPU
+	}
+	before, now, all := buildProfiled(b, *baseline), buildProfiled(b, ""), make(figures)
+	for b.Loop() {
+		old, cpu := measure(before), measure(now)
+		all.add("baseline-cpu-s", old)
+		all.add("cpu-s", cpu)
+		all.add("ratio", old/cpu)
+	}
+	all.report(b)
+}
