@@ -102,6 +102,23 @@ func TestAsk(t *testing.T) {
 	}
 }
 
+// A counterparty is said to deal with others in smaller sums only if it does.
+func TestNoteOnSums(t *testing.T) {
+	for _, c := range []struct {
+		others, each int
+		smaller      bool
+	}{{2, 9000, false}, {12, 9000, false}, {12, 50, true}} {
+		accounts, payments := "mule,1,\n", "mule,here,shop,there,9000,0,\n"
+		for i := range c.others {
+			accounts, payments = accounts+fmt.Sprintf("c%d,0,\n", i), payments+fmt.Sprintf("c%d,here,shop,there,%d,0,\n", i, c.each)
+		}
+		list := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5}).Cases()
+		if note := list[0].Counterparties[0].Note(); note == "" || strings.Contains(note, "smaller") != c.smaller {
+			t.Errorf("%+v: %q", c, note)
+		}
+	}
+}
+
 // The mules that do not fit into the alerts do not make their herder an employer.
 func TestRingPastTheLimit(t *testing.T) {
 	var accounts, payments string

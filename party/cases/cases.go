@@ -80,6 +80,7 @@ type Party struct {
 	// Routine is set if it is common by the second condition, so that its sums are no surprise. With
 	// fewer than ten others, it must also have less than half of the case's turnover.
 	Routine bool
+	Alike   bool // it is common by the second condition, whatever its share of the turnover
 	Joins   bool // it is significant for several alerts, and not common
 }
 
@@ -149,7 +150,7 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 			places[other] = len(all)
 			around := n.circles[other]
 			all = append(all, Party{Endpoint: n.endpoints[other], Others: around.others, Suspects: around.suspects,
-				Common: around.common(r), Routine: around.routine(r)})
+				Common: around.common(r), Routine: around.routine(r), Alike: around.routine(r)})
 		}
 		p := &all[places[other]]
 		p.Flow.Add(f)
