@@ -52,6 +52,9 @@ func ParseAmount(s string) (Amount, error) {
 // unitsOf converts a string of digits, which counts ten-thousandths. It returns an error unless
 // 0 < amount <= 2^63.
 func unitsOf(digits string) (Amount, error) {
+	if small, err := strconv.ParseUint(digits, 10, 64); err == nil && small > 0 {
+		return Units(small), nil
+	}
 	units, ok := new(big.Int).SetString(digits, 10)
 	if !ok {
 		panic("fixed: not a string of digits")

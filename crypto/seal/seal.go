@@ -160,15 +160,16 @@ func (p *Pair) aead(vector [32]byte, context [][]byte) cipher.AEAD {
 // The info string consists of the label and the parts, each preceded by its length in 4 bytes, so
 // that different lists of parts never give the same string.
 func Derive(secret []byte, label string, parts ...[]byte) [32]byte {
-	info := lengthPrefixed(nil, []byte(label))
-	for _, part := range parts {
-		info = lengthPrefixed(info, part)
-	}
-	key, err := hkdf.Key(sha256.New, secret, nil, string(info), 32)
+	key, err := hkdf.Extract(sha256.New, secret, nil)
 	if err != nil {
-		panic("seal: " + err.Error()) // cannot happen: HKDF can output 32 bytes
+		panic("seal: " + err.Error()) // cannot happen: any secret will do
 	}
-	return [32]byte(key)
+	// The first block of HKDF-Expand. hkdf.Expand would need copies of a part, which can be gigabytes.
+	t := NewTagger([32]byte(key))
+	t.write([]byte(label))
+	t.write(parts...)
+	t.mac.Write([]byte{1})
+	return [32]byte(t.mac.Sum(t.buf[:0]))
 }
 
 // Tag returns a 16-byte keyed digest of the parts. Equal parts have equal tags, and a tag reveals
@@ -187,14 +188,14 @@ func NewTagger(key [32]byte) *Tagger { return &Tagger{mac: hmac.New(sha256.New, 
 // Tag returns the same as the function [Tag], without allocating.
 func (t *Tagger) Tag(parts ...[]byte) [16]byte {
 	t.mac.Reset()
+	t.write(parts...)
+	return [16]byte(t.mac.Sum(t.buf[:0]))
+}
+
+// write hashes each part after its length.
+func (t *Tagger) write(parts ...[]byte) {
 	for _, part := range parts {
 		t.mac.Write(binary.BigEndian.AppendUint32(t.buf[:0], uint32(len(part))))
 		t.mac.Write(part)
 	}
-	return [16]byte(t.mac.Sum(t.buf[:0]))
-}
-
-func lengthPrefixed(dst, part []byte) []byte {
-	dst = binary.BigEndian.AppendUint32(dst, uint32(len(part)))
-	return append(dst, part...)
 }
