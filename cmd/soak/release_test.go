@@ -96,7 +96,7 @@ func buildProfiled(b *testing.B, commit string) string {
 // serialSeconds returns the CPU time in a profile that more processors would not share: all but the
 // loops that use every processor, the background garbage collector and the scheduler.
 func serialSeconds(b *testing.B, profile string) float64 {
-	const shared = `modular\.spread|parallel\.(For|Ordered).*func|runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)`
+	const shared = `modular\.spread|parallel\.For\.func|\.Ordered\[.*\]\.(func)?\d+\.\d+\.\d+$|runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)`
 	top := output(b, "", "go", "tool", "pprof", "-top", "-unit=s", "-nodefraction=0", "-ignore="+shared, profile)
 	match := regexp.MustCompile(`accounting for ([0-9.]+)s`).FindSubmatch(top)
 	if match == nil {

@@ -70,7 +70,7 @@ func oddTransactions(random *rand.Rand) []byte {
 		if random.IntN(2) == 0 && !strings.HasPrefix(own, "A") && !strings.HasPrefix(own, "n") {
 			row = []string{other, bank, own, "alice"}
 		}
-		row = append(row, odd(fmt.Sprint(1+random.IntN(3)), "2.5", "1.234", "9.000", "€ 3"), odd("0", "1", "2"),
+		row = append(row, odd(fmt.Sprint(1+random.IntN(3)), "2.5", "1.234", "9.000", "€ 3", "922337203685478", "9000000000000000000"), odd("0", "1", "2"),
 			odd("", "wages", "Wages", "gift"), odd("EUR", "eur"), odd("2026-11-03", "3.11.2026", ""),
 			odd("", `"x""y"`, "\"two\nlines\"", "é", "\"a\n"+lines[len(lines)-1]+"\n\""))
 		if broken {
@@ -134,8 +134,8 @@ func TestForksReadMostRows(t *testing.T) {
 			t.Errorf("%s: %d rows with room for %d, %d not by forks, %v", name, len(r.rows), cap(r.rows), itself, err)
 		}
 		l := r.finish(r.rows, nil)
-		if l.Len() != rows/10 || cap(l.graph.edges) > rows/8 || l.Counts.Repeated != rows*4/5 {
-			t.Errorf("%s: %d edges with room for %d, %d rows repeated", name, l.Len(), cap(l.graph.edges), l.Counts.Repeated)
+		if l.Len() != rows/10 || l.Counts.Repeated != rows*4/5 {
+			t.Errorf("%s: %d edges, %d rows repeated", name, l.Len(), l.Counts.Repeated)
 		}
 	}
 }

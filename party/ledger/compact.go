@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"encoding/binary"
 	"iter"
+	"math"
 	"slices"
 	"strings"
 
@@ -12,20 +14,73 @@ import (
 // stride is the number of entries that a processor takes at a time.
 const stride = 1 << 12
 
-// link is an edge whose endpoints are numbers: small, quick to sort, and without pointers.
+// link is an edge whose endpoints are numbers: small, and quick to sort.
 type link struct {
 	source, destination uint32
-	period              int32
+	period              uint16
 	leftOut             bool
 	amount              fixed.Amount
 }
 
-// graph holds the entries of a compact ledger. It is immutable, and copies of a ledger share it.
+// graph holds the entries of a compact ledger by column, without padding or pointers. It is
+// immutable, and copies of a ledger share its columns.
 type graph struct {
-	edges, margin []link // in the order of Ledger.Edges and Ledger.Margin; see Ledger.Numbers
-	dropped       []bool // by edge: left out afterwards, by Without; or nil
-	others        directory
-	digest        *cachedDigest
+	edges   int         // the entries after these are the margin
+	pairs   [][2]uint32 // see Ledger.Numbers
+	amounts []uint64    // in ten-thousandths, or isLarge plus an index in large
+	large   []fixed.Amount
+	periods []uint16
+	leftOut []bool
+	others  directory
+	digest  *cachedDigest
+}
+
+// isLarge marks the amounts that take more than 63 bits.
+const isLarge = 1 << 63
+
+func newGraph(edges, margin []link, others directory) graph {
+	n := len(edges) + len(margin)
+	g := graph{edges: len(edges), pairs: make([][2]uint32, n), amounts: make([]uint64, n),
+		periods: make([]uint16, n), leftOut: make([]bool, n), others: others}
+	at := func(i int) *link {
+		if i < len(edges) {
+			return &edges[i]
+		}
+		return &margin[i-len(edges)]
+	}
+	for _, large := range parallel.Map(n, stride, func(from, to int) (large []int) {
+		for i := from; i < to; i++ {
+			k := at(i)
+			amount := k.amount.Bytes()
+			g.pairs[i], g.periods[i], g.leftOut[i] = [2]uint32{k.source, k.destination}, k.period, k.leftOut
+			if g.amounts[i] = binary.BigEndian.Uint64(amount[8:]); k.amount.Compare(fixed.Units(isLarge)) >= 0 {
+				large = append(large, i)
+			}
+		}
+		return large
+	}) {
+		for _, i := range large {
+			g.amounts[i], g.large = isLarge+uint64(len(g.large)), append(g.large, at(i).amount)
+		}
+	}
+	return g
+}
+
+func (g *graph) link(i int) link {
+	k := link{g.pairs[i][0], g.pairs[i][1], g.periods[i], g.leftOut[i], fixed.Units(g.amounts[i])}
+	if g.amounts[i] >= isLarge {
+		k.amount = g.large[g.amounts[i]-isLarge]
+	}
+	return k
+}
+
+// links returns a copy of all entries.
+func (g *graph) links() (edges, margin []link) {
+	all := make([]link, len(g.pairs))
+	for i := range all {
+		all[i] = g.link(i)
+	}
+	return all[:g.edges], all[g.edges:]
 }
 
 // directory holds a sorted list of endpoints in a few allocations.
@@ -61,7 +116,7 @@ func (d *directory) at(i int) Endpoint {
 // Len returns the number of edges.
 func (l *Ledger) Len() int {
 	if l.graph != nil {
-		return len(l.graph.edges)
+		return l.graph.edges
 	}
 	return len(l.Edges)
 }
@@ -69,7 +124,7 @@ func (l *Ledger) Len() int {
 // Entries returns the number of entries: the edges, followed by the margin.
 func (l *Ledger) Entries() int {
 	if l.graph != nil {
-		return len(l.graph.edges) + len(l.graph.margin)
+		return len(l.graph.pairs)
 	}
 	return len(l.Edges) + len(l.Margin)
 }
@@ -97,15 +152,6 @@ func (l *Ledger) All() iter.Seq2[int, Edge] {
 	}
 }
 
-func (g *graph) link(i int) link {
-	if i >= len(g.edges) {
-		return g.margin[i-len(g.edges)]
-	}
-	k := g.edges[i]
-	k.leftOut = k.leftOut || g.dropped != nil && g.dropped[i]
-	return k
-}
-
 func (l *Ledger) endpoint(number uint32) Endpoint {
 	if int(number) < len(l.Accounts) {
 		return Endpoint{l.Bank, l.Accounts[number].ID}
@@ -117,8 +163,7 @@ func (l *Ledger) endpoint(number uint32) Endpoint {
 // Accounts have their index. The next number is that of the zero endpoint, and all others follow,
 // by bank and id.
 func (l *Ledger) Numbers(i int) (source, destination int) {
-	k := l.graph.link(i)
-	return int(k.source), int(k.destination)
+	return int(l.graph.pairs[i][0]), int(l.graph.pairs[i][1])
 }
 
 // Endpoints returns the bound of the [Ledger.Numbers] of a compact ledger.
@@ -144,13 +189,16 @@ func (l *Ledger) Compact() *Ledger {
 	links := make([]link, l.Entries())
 	for i := range links {
 		e := l.Entry(i)
-		links[i] = link{number(e.Source), number(e.Destination), int32(e.Period), e.LeftOut, e.Amount}
+		if e.Period < 0 || e.Period > math.MaxUint16 {
+			panic("ledger: an edge has a period beyond MaxPeriod")
+		}
+		links[i] = link{number(e.Source), number(e.Destination), uint16(e.Period), e.LeftOut, e.Amount}
 	}
 	others := identity(len(endpoints))[len(l.Accounts):] // of which the first is replaced by the zero one
 	others[0] = 0
 	parallel.Sort(others, byEndpoint(endpoints))
 	relabel(links, inverse(slices.Concat(identity(len(l.Accounts) + 1)[1:], others)))
-	return l.with(graph{edges: links[:l.Len()], margin: links[l.Len():], others: newDirectory(pick(endpoints, others))})
+	return l.with(newGraph(links[:l.Len()], links[l.Len():], newDirectory(pick(endpoints, others))))
 }
 
 // with returns a compact copy of the ledger with other entries.

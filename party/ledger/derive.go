@@ -15,10 +15,9 @@ func (l *Ledger) Without(edges []int) *Ledger {
 	}
 	if l.graph != nil {
 		g := *l.graph
-		g.dropped = make([]bool, l.Len())
-		copy(g.dropped, l.graph.dropped)
+		g.leftOut = slices.Clone(g.leftOut)
 		for _, at := range edges {
-			g.dropped[at] = true
+			g.leftOut[at] = true
 		}
 		return l.with(g)
 	}
@@ -30,22 +29,13 @@ func (l *Ledger) Without(edges []int) *Ledger {
 	return &copied
 }
 
-// copy returns a compact copy of the ledger, whose edges may be changed.
-func (l *Ledger) copy() *Ledger {
-	l = l.Compact()
-	g := *l.graph
-	g.edges, g.dropped = make([]link, l.Len()), nil
-	for i := range g.edges {
-		g.edges[i] = l.graph.link(i)
-	}
-	return l.with(g)
-}
-
 // AtLeast returns a ledger with a higher [Rules.MinAmount]. The margin has no amounts, and stays.
 func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
-	c := l.copy()
-	c.Rules.MinAmount = amount
-	c.Counts.Small += c.Rules.leaveOutSmall(c.graph.edges, uint32(len(c.Accounts)))
+	c := l.Compact()
+	edges, margin := c.graph.links()
+	small := Rules{MinAmount: amount}.leaveOutSmall(edges, uint32(len(c.Accounts)))
+	c = c.with(newGraph(edges, margin, c.graph.others))
+	c.Rules.MinAmount, c.Counts.Small = amount, c.Counts.Small+small
 	return c.inForm(l.graph != nil)
 }
 
@@ -67,17 +57,17 @@ func (l *Ledger) OnePeriod() *Ledger {
 	if l.Periods() == 1 {
 		return l
 	}
-	c := l.copy()
-	g, sorted := c.graph, identity(c.Endpoints())
+	c := l.Compact()
+	sorted := identity(c.Endpoints())
 	parallel.Sort(sorted, func(a, b uint32) int { return c.endpoint(a).Compare(c.endpoint(b)) })
-	for i := range g.edges {
-		g.edges[i].period = 0
+	edges, _ := c.graph.links()
+	for i := range edges {
+		edges[i].period = 0
 	}
-	relabel(g.edges, inverse(sorted))
-	g.edges, _ = c.Rules.addUp(g.edges)
-	relabel(g.edges, sorted)
-	g.margin = nil
-	return c.inForm(l.graph != nil)
+	relabel(edges, inverse(sorted))
+	edges, _ = c.Rules.addUp(edges)
+	relabel(edges, sorted)
+	return c.with(newGraph(edges, nil, c.graph.others)).inForm(l.graph != nil)
 }
 
 // ReadOnePeriod is like [Files.Read], and adds up all periods before it applies a minimum amount.

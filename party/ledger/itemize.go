@@ -41,7 +41,7 @@ func (p *Payments) open(f Input, open opener) (*Table, error) {
 
 // describe returns the current row of the accounts or of the transactions, without its amount.
 func (p *Payments) describe(t *Table, s link) (Payment, error) {
-	row := Payment{From: s.source, To: s.destination, Count: 1, Period: uint16(s.period), Day: math.NaN()}
+	row := Payment{From: s.source, To: s.destination, Count: 1, Period: s.period, Day: math.NaN()}
 	given := func(column int) bool { // own funds need none of them
 		return column < len(t.Columns) && t.Has(column) && (s.source != s.destination || t.Text(column) != "")
 	}
@@ -102,5 +102,5 @@ func (r *reader) withdraw(t *Table, when int) error {
 	if err != nil {
 		return err
 	}
-	return r.keep(t, link{source: source.number, period: int32(when), amount: money})
+	return r.keep(t, link{source: source.number, period: uint16(when), amount: money})
 }

@@ -39,7 +39,7 @@
 // # Large ledgers
 //
 // A ledger has one of two forms. By default its edges are in the fields Edges and Margin, at 96
-// bytes each. A compact one, see [Rules.Compact], holds them as numbers in 32 bytes, and these
+// bytes each. A compact one, see [Rules.Compact], holds them as numbers in 19 bytes, and these
 // fields are nil. All functions take both forms, and [Ledger.All] and [Ledger.Entry] read both.
 package ledger
 

@@ -72,7 +72,7 @@ func (r *reader) marginRow(t *Table) error {
 		if err != nil {
 			return err
 		}
-		return r.keep(t, link{source.number, destination.number, int32(when), false, money})
+		return r.keep(t, link{source.number, destination.number, uint16(when), false, money})
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"maps"
 	"math"
 
 	"riskprop/crypto/fixed"
@@ -62,10 +63,13 @@ func (f Files) Payments(bank string) (*Payments, error) {
 	return p, nil
 }
 
-// itemize reads the files of a ledger again, with the openers that accepted them.
-func (l *Ledger) itemize(f Files, accounts, transactions opener, batch int) error {
+// itemize reads the files of a ledger again, with the openers that accepted them. It takes over the
+// accounts that the ledger's reader has numbered.
+func (l *Ledger) itemize(f Files, before *reader, accounts, transactions opener) error {
 	l.Payments = &Payments{lenient: true}
-	r := newReader(Rules{Reconcile: l.Rules.Reconcile}, l.Bank, []string{l.Bank}, batch)
+	r := newReader(Rules{Reconcile: l.Rules.Reconcile}, l.Bank, []string{l.Bank}, before.batch)
+	r.banks, r.endpoints, before.banks, before.endpoints = before.banks, before.endpoints, nil, nil
+	maps.DeleteFunc(r.banks, func(_ string, m *member) bool { return m == nil })
 	err := l.Payments.read(f, r, accounts, transactions)
 	l.Warnings = append(l.Warnings, l.Payments.Warnings...)
 	return err
@@ -82,8 +86,9 @@ func (l *Ledger) Itemized() *Payments {
 	for number := range uint32(l.Endpoints()) {
 		p.Endpoints = append(p.Endpoints, l.endpoint(number))
 	}
-	for _, k := range l.graph.edges {
-		p.append(Payment{From: k.source, To: k.destination, Count: 1, Period: uint16(k.period), Day: math.NaN()}, k.amount)
+	for i := range l.Len() {
+		k := l.graph.link(i)
+		p.append(Payment{From: k.source, To: k.destination, Count: 1, Period: k.period, Day: math.NaN()}, k.amount)
 	}
 	p.grow()
 	p.In, p.Out = p.In[:p.Nobody()], p.Out[:p.Nobody()]

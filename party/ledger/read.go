@@ -78,10 +78,10 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 			return nil, err
 		}
 	}
-	r.banks, r.rows = nil, nil // frees their memory
+	r.rows = nil
 	l := r.finish(rows, margin)
 	if rules.Itemize {
-		if err := l.itemize(f, first, second, batch); err != nil {
+		if err := l.itemize(f, r, first, second); err != nil {
 			return nil, err
 		}
 	}
@@ -203,7 +203,7 @@ func (r *reader) addFunds(t *Table, column, when int, account uint32) error {
 	if r.payments == nil && !r.ledger.Rules.OwnFunds {
 		return nil
 	}
-	return r.keep(t, link{source: account, destination: account, period: int32(when), amount: money})
+	return r.keep(t, link{source: account, destination: account, period: uint16(when), amount: money})
 }
 
 // openTransactions opens a file of transactions, or the margin.
@@ -302,7 +302,7 @@ func (r *reader) row(t *Table) error {
 				"(a bank is named by its configuration, or else by its folder)",
 			Quote(t.Text(sourceBank)), Quote(t.Text(destinationBank)), own, own)
 	}
-	return r.add(t, source, destination, link{source.number, destination.number, int32(when), false, money})
+	return r.add(t, source, destination, link{source.number, destination.number, uint16(when), false, money})
 }
 
 // checkCurrency returns an error unless all amounts are in one currency, since they are added up.

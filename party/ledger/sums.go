@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"cmp"
-	"slices"
 
 	"riskprop/party/internal/parallel"
 )
@@ -46,9 +45,6 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 		}
 		previous = row
 	}
-	if len(sums) < cap(sums)/4*3 {
-		sums = slices.Clone(sums)
-	}
 	return sums, repeated
 }
 
@@ -59,14 +55,13 @@ func (r *reader) finish(rows, margin []link) *Ledger {
 	ranks := inverse(sorted)
 	relabel(rows, ranks)
 	relabel(margin, ranks)
-	g := graph{others: newDirectory(pick(r.endpoints, final[len(l.Accounts):]))}
-	g.edges, l.Counts.Repeated = l.Rules.addUp(rows)
-	l.Counts.Small = l.Rules.leaveOutSmall(g.edges, 0)
-	g.edges, g.margin = l.Rules.addMargin(g.edges, margin)
+	rows, l.Counts.Repeated = l.Rules.addUp(rows)
+	l.Counts.Small = l.Rules.leaveOutSmall(rows, 0)
+	rows, margin = l.Rules.addMargin(rows, margin)
 	numbers := pick(inverse(final), sorted)
-	relabel(g.edges, numbers)
-	relabel(g.margin, numbers)
-	return l.with(g)
+	relabel(rows, numbers)
+	relabel(margin, numbers)
+	return l.with(newGraph(rows, margin, newDirectory(pick(r.endpoints, final[len(l.Accounts):]))))
 }
 
 // orders returns the reader's numbers in the order of their endpoints, and in that of

@@ -2,7 +2,6 @@ package propagate
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -24,14 +23,15 @@ const maxAnnouncement = 16 << 10 // bytes
 func (r *agree) Plan() party.Plan {
 	plan := party.Plan{Name: "agree", Phase: Setup, Protocol: r.Manifest.Protocol(),
 		Rest: append(firstRounds(r.Manifest)[1:], r.roundsFrom(0)...)}
-	maxEdges := int(r.Manifest.MaxEdges)
+	members, maxEdges := r.n, int(r.Manifest.MaxEdges)
+	plan.Collect = func() party.Collector { return &comparison{parts: make([][]tagPart, members)} }
 	for from := range r.n {
 		plan.Messages = append(plan.Messages,
-			party.Message{From: from, To: party.Everybody, Width: 1, Min: 1, Max: maxAnnouncement})
+			party.Message{From: from, To: party.Everybody, Width: 1, Min: 1, Max: maxAnnouncement, Whole: true})
 		for to := range r.n {
 			own := party.Message{From: from, To: to, Width: tagWidth, Max: maxEdges}
 			if from == to {
-				own.Min, own.Max = 1, 1+r.n*maxEdges
+				own.Min, own.Max, own.Whole = 1, 1+r.n*maxEdges, true
 			}
 			plan.Messages = append(plan.Messages, own)
 		}
@@ -65,15 +65,15 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		if !yield(party.Chunk{To: party.Everybody, Data: schema.Encode(announcement)}, nil) {
 			return
 		}
-		entries := r.sharedEntries()
-		message := make([]byte, (1+len(entries))*tagWidth)
+		all := r.sharedEntries()
+		message := make([]byte, (1+len(all.entries))*tagWidth)
 		own := tags(message[copy(message, digest[:]):])
-		r.putTags(own, s, entries)
+		r.putTags(own, s, all)
 		for peer := range r.n {
 			if peer == r.self && !yield(party.Chunk{To: peer, Data: message}, nil) {
 				return
 			}
-			for part := range slices.Chunk(own.sortedFor(peer, entries), schema.PerPart(tagWidth)) {
+			for part := range slices.Chunk(own.sortedFor(peer, all), schema.PerPart(tagWidth)) {
 				if !yield(party.Chunk{To: peer, Data: own.of(part)}, nil) {
 					return
 				}
@@ -100,15 +100,7 @@ func (r *agree) Verify(message party.Message, data []byte) error {
 	case message.From:
 		return nil
 	}
-	for at := 0; at < len(data); at += tagWidth {
-		if at > 0 && bytes.Compare(data[at-tagWidth:at-tagWidth/2], data[at:at+tagWidth/2]) >= 0 {
-			return errors.New("its tags are not in ascending order")
-		}
-		if len(r.Manifest.LeaveOut) == 0 && r.Manifest.MinAmount == 0 && leftOut([16]byte(data[at+tagWidth/2:])) {
-			return errors.New("it leaves out a transaction, and no rule of the session does")
-		}
-	}
-	return nil
+	return r.checkTags([]tagPart{{tags: data}})
 }
 
 func (r *agree) Next(in party.Inbox) (party.Round, error) {
@@ -143,26 +135,18 @@ func (r *agree) match(next *agreed, in party.Inbox) error {
 		return fmt.Errorf("%w: the data of %s have changed since this session began: use the files that it began with, or begin a new session",
 			party.ErrInput, r.Ledger.Bank)
 	}
-	entries, status := r.sharedEntries(), make([]ledger.Status, r.Ledger.Entries())
-	var peers []ledger.PeerMatch
-	sources := r.newNumbering()
-	for peer := range r.n {
-		if peer != r.self {
-			group := tags(own[tagWidth:]).sortedFor(peer, entries)
-			rest := r.intersect(own[tagWidth:], in.Private[peer], group, status)
-			rest.Peer = r.Roster.Member(peer).Name
-			peers = append(peers, rest)
-			sources.add(peer, group, ledger.Matching{Status: status})
-		}
+	c := in.Collected.(*comparison)
+	if err := c.compare(r.setup, own[tagWidth:]); err != nil {
+		return err
 	}
-	m := r.Ledger.Summarize(status, peers, int(r.Manifest.Periods))
+	m := r.Ledger.Summarize(c.status, slices.Clone(c.rests), int(r.Manifest.Periods))
 	next.report.Matching, next.report.Dropped = m, r.Ledger.Income(m, ledger.Ignored)
 	for _, p := range m.Peers {
 		peer, _ := r.Roster.Index(p.Peer)
 		next.report.Peers = append(next.report.Peers,
 			PeerCounts{p.Peer, next.announced[peer], p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut})
 	}
-	next.flows = sources.flows(m)
+	next.flows = r.sortFlows(m, c.orders)
 	next.selection = r.selectAccounts(next.report.Dropped)
 	next.countSources()
 	return nil

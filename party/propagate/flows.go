@@ -53,26 +53,40 @@ type numbering struct {
 	lists uint32 // so far; there is one for each peer and period
 }
 
-func (s *setup) newNumbering() *numbering {
+// sortFlows sorts the edges into periods. Orders has, by member, the entries with it in the order of
+// their tags.
+func (s *setup) sortFlows(m ledger.Matching, orders [][]uint32) []flows {
 	n := &numbering{setup: s, periods: make([]flows, s.Manifest.Periods), positions: make([]uint32, s.Ledger.Len()),
 		seen: make([]struct{ list, position uint32 }, s.Ledger.Endpoints())}
 	for z := range n.periods {
 		n.periods[z] = flows{send: make([][]int, s.n), receive: make([]int, s.n)}
 	}
-	return n
+	for peer, entries := range orders {
+		n.add(peer, entries, m)
+	}
+	for z := range n.periods {
+		f := &n.periods[z]
+		f.incomes = n.incomes(m, z)
+		parallel.Ranges(len(f.incomes), stride, func(from, to int) {
+			for i := from; i < to; i++ {
+				f.incomes[i].amount = n.weight(f.incomes[i].amount)
+			}
+		})
+		f.arrange(n.accounts())
+	}
+	return n.periods
 }
 
-// add numbers the sources that the party and a peer send each other, given their entries in the
-// order of the tags.
-func (n *numbering) add(peer int, group []listed, m ledger.Matching) {
+// add numbers the sources that the party and a peer send each other.
+func (n *numbering) add(peer int, entries []uint32, m ledger.Matching) {
 	type use struct{ period, entry, source uint32 }
 	byPeriod := make([][]use, len(n.periods))
-	for _, part := range parallel.Map(len(group), stride, func(from, to int) []use {
+	for _, part := range parallel.Map(len(entries), stride, func(from, to int) []use {
 		uses := make([]use, 0, to-from)
-		for _, one := range group[from:to] {
-			for arc := range n.Ledger.ArcsOf(m, int(one.entry), int(one.entry)+1) {
+		for _, entry := range entries[from:to] {
+			for arc := range n.Ledger.ArcsOf(m, int(entry), int(entry)+1) {
 				if arc.Effect == ledger.Counted {
-					uses = append(uses, use{uint32(arc.Period), one.entry, uint32(arc.From)})
+					uses = append(uses, use{uint32(arc.Period), entry, uint32(arc.From)})
 				}
 			}
 		}
@@ -102,22 +116,7 @@ func (n *numbering) add(peer int, group []listed, m ledger.Matching) {
 	}
 }
 
-// flows returns those of all periods, after all peers have been added.
-func (n *numbering) flows(m ledger.Matching) []flows {
-	for z := range n.periods {
-		f := &n.periods[z]
-		f.incomes = n.incomes(m, z)
-		parallel.Ranges(len(f.incomes), stride, func(from, to int) {
-			for i := from; i < to; i++ {
-				f.incomes[i].amount = n.weight(ledger.Arc{Edge: ledger.Edge{Amount: f.incomes[i].amount}})
-			}
-		})
-		f.arrange(n.accounts())
-	}
-	return n.periods
-}
-
-// incomes returns those of a period, with amounts in place of weights.
+// incomes returns those of a period, with amounts in place of weights. All peers have been added.
 func (n *numbering) incomes(m ledger.Matching, period int) []income {
 	firsts, next := make([]uint32, n.n), n.accounts() // number of each member's first source
 	for member, count := range n.periods[period].receive {

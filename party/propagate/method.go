@@ -5,7 +5,6 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/modular"
-	"riskprop/party/ledger"
 )
 
 // This file has all that the two methods do differently, apart from the direction of the arcs;
@@ -13,12 +12,12 @@ import (
 // sources) in each step. The neighbourhood method does so on y = x/√d, where d is the account's
 // degree: the sum of its weights.
 
-// weight returns what an arc weighs in the mean.
-func (s *setup) weight(arc ledger.Arc) fixed.Amount {
+// weight returns what the amount of an arc weighs in the mean.
+func (s *setup) weight(amount fixed.Amount) fixed.Amount {
 	if s.Manifest.Neighbourhood {
-		return arc.Amount.Sqrt()
+		return amount.Sqrt()
 	}
-	return arc.Amount
+	return amount
 }
 
 // coefficients returns keep and take of an account in a step, in units of 2^-weight_bits.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"slices"
 
 	"riskprop/crypto/seal"
 	"riskprop/party"
@@ -37,37 +36,43 @@ func (s *setup) peerOf(edge ledger.Edge) int {
 // stride is the number of entries that a processor takes at a time.
 const stride = 1 << 12
 
-// shared is an entry of the ledger that has tags.
-type shared struct {
-	entry uint32
-	peer  uint32
-}
-
 // sharedEntries lists the entries with other banks, in the order of the ledger and of the party's
 // own tags.
-func (s *setup) sharedEntries() []shared {
-	return parallel.Collect(s.Ledger.Entries(), stride, func(from, to int, add func(shared)) {
-		for i, edge := range s.Ledger.SharedOf(int(s.Manifest.Periods), from, to) {
-			add(shared{uint32(i), uint32(s.peerOf(edge))})
+func (s *setup) sharedEntries() shared {
+	entries := parallel.Collect(s.Ledger.Entries(), stride, func(from, to int, add func(uint32)) {
+		for i := range s.Ledger.SharedOf(int(s.Manifest.Periods), from, to) {
+			add(uint32(i))
 		}
 	})
+	peers := make([]uint8, len(entries))
+	parallel.Ranges(len(entries), stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			peers[i] = uint8(s.peerOf(s.Ledger.Entry(int(entries[i]))))
+		}
+	})
+	return shared{entries, peers}
+}
+
+// shared are the entries of the ledger that have tags, and the member on the other side of each.
+type shared struct {
+	entries []uint32
+	peers   []uint8
 }
 
 // putTags computes the tags of entries.
-func (s *setup) putTags(own tags, secrets *party.Secrets, entries []shared) {
+func (s *setup) putTags(own tags, secrets *party.Secrets, all shared) {
 	keys := make([][32]byte, s.n)
 	for peer := range keys {
 		keys[peer] = secrets.Shared(peer, "edges")
 	}
-	parallel.Ranges(len(entries), stride, func(from, to int) {
+	parallel.Ranges(len(all.entries), stride, func(from, to int) {
 		taggers := make([]tagger, s.n)
 		for i := from; i < to; i++ {
-			one := entries[i]
-			t := &taggers[one.peer]
+			entry, t := int(all.entries[i]), &taggers[all.peers[i]]
 			if t.Tagger == nil {
-				t.Tagger = seal.NewTagger(keys[one.peer])
+				t.Tagger = seal.NewTagger(keys[all.peers[i]])
 			}
-			t.put(own.at(i), s.Ledger.Rules.Canonical(s.Ledger.Entry(int(one.entry))), int(one.entry) >= s.Ledger.Len())
+			t.put(own.at(i), s.Ledger.Rules.Canonical(s.Ledger.Entry(entry)), entry >= s.Ledger.Len())
 		}
 	})
 }
@@ -103,7 +108,6 @@ func (t *tagger) put(to []byte, edge ledger.Edge, margin bool) {
 type tags []byte
 
 func (t tags) at(i int) []byte { return t[i*tagWidth : (i+1)*tagWidth] }
-func (t tags) len() int        { return len(t) / tagWidth }
 
 // listed is an entry of the ledger, with the position of its tags among the party's own.
 type listed struct {
@@ -113,11 +117,11 @@ type listed struct {
 
 // sortedFor returns the entries with a peer in the order of their tags. That order reveals nothing
 // about the ledger, and both banks have their common pairs in it.
-func (t tags) sortedFor(peer int, entries []shared) []listed {
-	group := parallel.Collect(len(entries), stride, func(from, to int, add func(listed)) {
+func (t tags) sortedFor(peer int, all shared) []listed {
+	group := parallel.Collect(len(all.entries), stride, func(from, to int, add func(listed)) {
 		for i := from; i < to; i++ {
-			if int(entries[i].peer) == peer {
-				add(listed{binary.BigEndian.Uint64(t.at(i)), entries[i].entry, uint32(i)})
+			if int(all.peers[i]) == peer {
+				add(listed{binary.BigEndian.Uint64(t.at(i)), all.entries[i], uint32(i)})
 			}
 		}
 	})
@@ -160,51 +164,4 @@ func (c PeerCounts) String() string {
 		text += fmt.Sprintf(", %d left out by the rules", c.LeftOut)
 	}
 	return text
-}
-
-// intersect merges the party's own tags with those of a peer, and sets the status of each entry in
-// the group. Both are sorted. It returns the counts of what only the peer lists.
-func (s *setup) intersect(own, theirs tags, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
-	for _, one := range group {
-		status[one.entry] = ledger.Unlisted
-	}
-	for _, part := range parallel.Map(theirs.len(), stride, func(from, to int) ledger.PeerMatch {
-		first, _ := slices.BinarySearchFunc(group, theirs.at(from)[:16], own.comparePair)
-		return s.merge(own, theirs[from*tagWidth:to*tagWidth], group[first:], status)
-	}) {
-		rest.LeftOut, rest.OnlyThere = rest.LeftOut+part.LeftOut, rest.OnlyThere+part.OnlyThere
-	}
-	return rest
-}
-
-// comparePair compares the tag of an entry's pair with another one.
-func (t tags) comparePair(one listed, pair []byte) int {
-	return bytes.Compare(t.at(int(one.tag))[:16], pair)
-}
-
-// merge is intersect for a range of the peer's tags. It sets the status only of entries among them.
-func (s *setup) merge(own, theirs tags, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
-	for both := range slices.Chunk(theirs, tagWidth) {
-		pair, amount := both[:16], [16]byte(both[16:])
-		listing := ledger.AmountDiffers
-		if leftOut(amount) {
-			listing = ledger.Excluded
-		} else if reconciles(s.Manifest) && amount == marginTag() {
-			listing = ledger.InMargin
-		}
-		for len(group) > 0 && own.comparePair(group[0], pair) < 0 {
-			group = group[1:]
-		}
-		switch common := len(group) > 0 && own.comparePair(group[0], pair) == 0; {
-		case common && listing == ledger.AmountDiffers && bytes.Equal(own.at(int(group[0].tag)), both):
-			status[group[0].entry] = ledger.Agreed
-		case common:
-			status[group[0].entry] = listing
-		case listing == ledger.Excluded:
-			rest.LeftOut++
-		case listing != ledger.InMargin:
-			rest.OnlyThere++
-		}
-	}
-	return rest
 }

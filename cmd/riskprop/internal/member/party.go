@@ -79,13 +79,15 @@ func runMonitored(ctx context.Context, p *riskprop.Party, address string) (*risk
 		}
 		defer stop()
 	}
+	usual := debug.SetGCPercent(garbagePerCent)
+	defer debug.SetGCPercent(usual)
 	var cpu cpuHook
 	p.Hooks.Logger = p.Hooks.Logger.Hook(&cpu)
 	p.Trace = riskprop.Trace{
 		Loaded: func(l *ledger.Ledger) {
 			m.preparing.Store(false)
-			if l != nil && len(l.Accounts) >= manyAccounts {
-				debug.SetGCPercent(garbagePerCent)
+			if l == nil || len(l.Accounts) < manyAccounts {
+				debug.SetGCPercent(usual)
 			}
 		},
 		Connected: func(connected *jet.Log) {
@@ -104,9 +106,9 @@ func runMonitored(ctx context.Context, p *riskprop.Party, address string) (*risk
 	return outcome, err
 }
 
-// From manyAccounts accounts on, most of a party's memory is ciphertexts that live for a whole
-// round and hold no pointers. Collecting garbage more often then costs next to no time.
+// From manyAccounts accounts on, most of a party's memory is edges, tags and ciphertexts, which live
+// long and hold no pointers. Collecting garbage more often then costs little time.
 const (
 	manyAccounts   = 10_000
-	garbagePerCent = 20 // of the live heap, in place of Go's 100
+	garbagePerCent = 10 // of the live heap, in place of Go's 100
 )

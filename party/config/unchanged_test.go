@@ -1,0 +1,41 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"riskprop/party/ledger"
+)
+
+// A bank's files are read in several passes, which must not see different contents.
+func TestFileChangesBetweenPasses(t *testing.T) {
+	const payments = "id_source,bank_source,id_destination,bank_destination,amount\nb,bob,a,alice,5\n"
+	write := func(path, text string) {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, change := range map[string]func(path string) error{
+		"appended": func(path string) error { write(path, payments+"c,bob,a,alice,7\n"); return nil },
+		"removed":  os.Remove,
+		"replaced": func(path string) error { write(path+".new", payments); return os.Rename(path+".new", path) },
+	} {
+		dir := t.TempDir()
+		write(filepath.Join(dir, AccountsFile), "id,risk_score\na,0.5\n")
+		write(filepath.Join(dir, TransactionsFile), payments)
+		files, err := ReadBank(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if l, err := files.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}); err != nil || l.Len() != 1 {
+			t.Fatalf("%+v, %v", l, err)
+		}
+		if err := change(filepath.Join(dir, TransactionsFile)); err != nil {
+			t.Fatal(err)
+		}
+		if l, err := files.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}); err == nil {
+			t.Errorf("%s: read as %+v", name, l)
+		}
+	}
+}

@@ -1,0 +1,133 @@
+package propagate
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"riskprop/party"
+	"riskprop/party/internal/parallel"
+	"riskprop/party/ledger"
+)
+
+// comparison collects the tags that other members send in agree, and compares them with the party's
+// own. It frees them as it goes: a party's memory is at its peak here.
+type comparison struct {
+	parts [][]tagPart // by member, ascending; nil once they have been compared
+
+	// The result.
+	status []ledger.Status    // by entry
+	rests  []ledger.PeerMatch // for each peer, the counts of what only it lists
+	orders [][]uint32         // by member: the entries with it, in the order of their tags
+}
+
+// tagPart is a part of a member's tags.
+type tagPart struct {
+	first int
+	tags
+}
+
+// Add implements party.Collector.
+func (c *comparison) Add(message party.Message, first int, data []byte) error {
+	if c.parts == nil {
+		return nil
+	}
+	parts := &c.parts[message.From]
+	at, again := slices.BinarySearchFunc(*parts, first, func(p tagPart, first int) int { return p.first - first })
+	if !again {
+		*parts = slices.Insert(*parts, at, tagPart{})
+	}
+	(*parts)[at] = tagPart{first, data}
+	return nil
+}
+
+// compare computes the result, unless it is there. All parts must have been added.
+func (c *comparison) compare(s *setup, own tags) error {
+	if c.parts == nil {
+		return nil
+	}
+	for peer, parts := range c.parts {
+		if err := s.checkTags(parts); err != nil {
+			return &party.Fault{Member: peer, Private: true, Err: err}
+		}
+	}
+	all := s.sharedEntries()
+	c.status, c.orders = make([]ledger.Status, s.Ledger.Entries()), make([][]uint32, s.n)
+	for peer := range s.n {
+		if peer == s.self {
+			continue
+		}
+		group := own.sortedFor(peer, all)
+		rest := s.intersect(own, c.parts[peer], group, c.status)
+		rest.Peer, c.parts[peer] = s.Roster.Member(peer).Name, nil
+		c.rests, c.orders[peer] = append(c.rests, rest), make([]uint32, len(group))
+		for i, one := range group {
+			c.orders[peer][i] = one.entry
+		}
+	}
+	c.parts = nil
+	return nil
+}
+
+// checkTags checks the tags that a member has sent to another.
+func (s *setup) checkTags(parts []tagPart) error {
+	var last []byte
+	for _, part := range parts {
+		for both := range slices.Chunk(part.tags, tagWidth) {
+			if last != nil && bytes.Compare(last, both[:16]) >= 0 {
+				return errors.New("its tags are not in ascending order")
+			}
+			if last = both[:16]; len(s.Manifest.LeaveOut) == 0 && s.Manifest.MinAmount == 0 && leftOut([16]byte(both[16:])) {
+				return errors.New("it leaves out a transaction, and no rule of the session does")
+			}
+		}
+	}
+	return nil
+}
+
+// intersect merges the party's own tags with those of a peer, and sets the status of each entry in
+// the group. Both are sorted. It returns the counts of what only the peer lists.
+func (s *setup) intersect(own tags, theirs []tagPart, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
+	for _, one := range group {
+		status[one.entry] = ledger.Unlisted
+	}
+	for _, part := range parallel.Map(len(theirs), 1, func(i, _ int) ledger.PeerMatch {
+		first, _ := slices.BinarySearchFunc(group, theirs[i].at(0)[:16], own.comparePair)
+		return s.merge(own, theirs[i].tags, group[first:], status)
+	}) {
+		rest.LeftOut, rest.OnlyThere = rest.LeftOut+part.LeftOut, rest.OnlyThere+part.OnlyThere
+	}
+	return rest
+}
+
+// comparePair compares the tag of an entry's pair with another one.
+func (t tags) comparePair(one listed, pair []byte) int {
+	return bytes.Compare(t.at(int(one.tag))[:16], pair)
+}
+
+// merge is intersect for a part of the peer's tags. It sets the status only of entries among them.
+func (s *setup) merge(own, theirs tags, group []listed, status []ledger.Status) (rest ledger.PeerMatch) {
+	for both := range slices.Chunk(theirs, tagWidth) {
+		pair, amount := both[:16], [16]byte(both[16:])
+		listing := ledger.AmountDiffers
+		if leftOut(amount) {
+			listing = ledger.Excluded
+		} else if reconciles(s.Manifest) && amount == marginTag() {
+			listing = ledger.InMargin
+		}
+		for len(group) > 0 && own.comparePair(group[0], pair) < 0 {
+			group = group[1:]
+		}
+		switch common := len(group) > 0 && own.comparePair(group[0], pair) == 0; {
+		case common && listing == ledger.AmountDiffers && bytes.Equal(own.at(int(group[0].tag)), both):
+			status[group[0].entry] = ledger.Agreed
+		case common:
+			status[group[0].entry] = listing
+		case listing == ledger.Excluded:
+			rest.LeftOut++
+		case listing != ledger.InMargin:
+			rest.OnlyThere++
+		}
+	}
+	return rest
+}
