@@ -1,0 +1,39 @@
+package node_test
+
+import (
+	"errors"
+	"runtime/debug"
+	"testing"
+	"weak"
+
+	"riskprop/party"
+)
+
+// releasing is a transfer with data that only Send needs.
+type releasing struct {
+	transfer
+	previous *[1 << 20]byte
+	collect  func()
+}
+
+func (r *releasing) Plan() party.Plan {
+	rest := r.Release().(*releasing) // so that the plan does not keep r alive
+	plan := rest.transfer.Plan()
+	plan.Collect = func() party.Collector { rest.collect(); return rest }
+	return plan
+}
+
+func (r *releasing) Release() party.Round { return &releasing{transfer: r.transfer, collect: r.collect} }
+
+// The memory of the round before is free when the collector of a large round takes as much again.
+func TestReleasedMemoryIsCollectedFirst(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	w, round := newWorld(t), &releasing{transfer: transfer{bulk: bulk{parts: longMessage}}, previous: new([1 << 20]byte)}
+	previous, freed := weak.Make(round.previous), false
+	round.collect = func() { freed = previous.Value() == nil }
+	configs := w.transferNodes(t, &transfer{bulk: round.bulk})
+	configs[0] = w.bulkNode(t, 0, round)
+	if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil || !freed {
+		t.Errorf("freed %t: %v", freed, errs)
+	}
+}
