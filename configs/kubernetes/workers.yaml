@@ -30,7 +30,7 @@ spec:
           image: riskprop:0.2.0
           args: [worker, --server, "tls://riskprop-workers:4333", --ca, /etc/riskprop/ca.pem, --credentials, /etc/riskprop/worker.nk, --json-logs]
           env: [{name: GOTRACEBACK, value: crash}]
-          resources: {requests: {cpu: "4", memory: 512Mi}, limits: {cpu: "4"}} # all get equal shares of the jobs
+          resources: {requests: {cpu: "4", memory: 1Gi}, limits: {cpu: "4"}} # all get equal shares of the jobs
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: files, mountPath: /etc/riskprop, readOnly: true}]
       volumes:
@@ -58,7 +58,7 @@ spec:
           args: [server, --config, /etc/riskprop/workers.conf, --json-logs]
           env: [{name: GOTRACEBACK, value: crash}]
           ports: [{name: jobs, containerPort: 4333}]
-          resources: {requests: {cpu: "1", memory: 512Mi}}
+          resources: {requests: {cpu: "1", memory: 1Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: files, mountPath: /etc/riskprop, readOnly: true}]
       volumes:

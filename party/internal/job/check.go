@@ -1,15 +1,18 @@
 package job
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 
 	"riskprop/crypto/modular"
 )
 
 // Check decodes the answer to one of the caller's own jobs, or says what is wrong with it. It
-// recomputes the item that pick chooses among n, which the author of the answer must not know.
+// recomputes the items that pick chooses among n. The author of the answer must not know them.
 //
 // Of randomizers it also checks the product, which any accidental error changes: the product of
 // the powers is the power of the sum. Sums and packs have no such shortcut. They must be units,
@@ -26,30 +29,74 @@ func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Ve
 	if err != nil {
 		return nil, err
 	}
-	sample := pick(len(j.items))
-	var want *modular.Vector // the sample, and for randomizers their product
-	switch j.kind {
-	case powers:
-		exponents, sum := j.numbers(), new(big.Int)
-		for _, exponent := range exponents {
+	if j.randomizers() {
+		err = j.checkRandomizers(v, pick(v.Len()))
+	} else {
+		err = j.checkCombined(v, pick)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+var errSample = errors.New("the recomputed sample differs")
+
+func (j parsed) checkRandomizers(v *modular.Vector, sample int) error {
+	var want *modular.Vector // the sample and the product
+	if numbers := j.numbers(); j.kind == units {
+		want = j.ring.Vector([]*big.Int{numbers[sample], j.ring.Vector(numbers).Product()}).Exp(j.n)
+	} else {
+		sum := new(big.Int)
+		for _, exponent := range numbers {
 			sum.Add(sum, exponent)
 		}
-		want = j.wide().Exp([]*big.Int{exponents[sample], sum})
-	case units:
-		numbers := j.numbers()
-		want = j.ring.Vector([]*big.Int{numbers[sample], j.ring.Vector(numbers).Product()}).Exp(j.n)
-	default:
-		if want, err = j.combine(j.items[sample : sample+1]); err != nil {
-			panic("job: " + err.Error())
-		}
+		want = j.wide().Exp([]*big.Int{numbers[sample], sum})
 	}
 	switch {
 	case want.At(0).Cmp(v.At(sample)) != 0:
-		return nil, errors.New("the recomputed sample differs")
-	case !j.randomizers() && v.NonUnit() >= 0:
-		return nil, errors.New("a result is not a ciphertext")
-	case j.randomizers() && want.At(1).Cmp(v.Product()) != 0:
-		return nil, errors.New("the product of the randomizers is wrong")
+		return errSample
+	case want.At(1).Cmp(v.Product()) != 0:
+		return errors.New("the product of the randomizers is wrong")
 	}
-	return v, nil
+	return nil
+}
+
+// itemsPerSample is how many sums or packs there are for each one that is recomputed, at most.
+const itemsPerSample = 128
+
+func (j parsed) checkCombined(v *modular.Vector, pick func(n int) int) error {
+	var sample []int // one of each run of items
+	for from := 0; from < v.Len(); from += itemsPerSample {
+		sample = append(sample, from+pick(min(itemsPerSample, v.Len()-from)))
+	}
+	want, err := j.only(sample).combine()
+	switch {
+	case err != nil:
+		panic("job: " + err.Error())
+	case !bytes.Equal(want.Append(nil), v.Select(sample).Append(nil)):
+		return errSample
+	case v.NonUnit() >= 0:
+		return errors.New("a result is not a ciphertext")
+	}
+	return nil
+}
+
+// only returns a job with some items, in ascending order, and only the operands that these need.
+func (j parsed) only(items []int) parsed {
+	part, width := parsed{key: j.key, kind: j.kind, group: j.group, shift: j.shift}, j.ring.Width()
+	for _, i := range items {
+		item := slices.Clone(j.items[i])
+		part.items = append(part.items, item)
+		if j.kind == packs {
+			part.operands = append(part.operands, item...)
+			continue
+		}
+		for term := range slices.Chunk(item, termSize) {
+			operand := j.operands[int(binary.BigEndian.Uint16(term[8:]))*width:][:width]
+			binary.BigEndian.PutUint16(term[8:], uint16(len(part.operands)/width))
+			part.operands = append(part.operands, operand...)
+		}
+	}
+	return part
 }

@@ -9,11 +9,12 @@
 //	kind       item                                                          result
 //	1 powers   an exponent α with half as many bits as N, rounded up         h_s^α
 //	2 units    a number ρ of the size of N                                   ρ^N
-//	3 sums     a count (1 byte), and so many weights w (8 bytes), each       ∏ c^w
-//	           followed by a residue c
+//	3 sums     a count (1 byte), and so many terms: a weight w (8 bytes)     ∏ c^w
+//	           and the number of an operand c (2 bytes)
 //	4 packs    g residues c_i, or fewer in the last item                     ∏ c_i^(2^(i·s))
 //
-// The header of packs goes on with g (1 byte) and s (2 bytes).
+// The header of sums goes on with a count (2 bytes) and so many residues, the operands. That of
+// packs goes on with g (1 byte) and s (2 bytes).
 package job
 
 import (
@@ -38,9 +39,9 @@ const (
 )
 
 const (
-	itemBits   = 11
-	maxItems   = 1 << itemBits
-	weightSize = 8
+	itemBits = 11
+	maxItems = 1 << itemBits
+	termSize = 10
 )
 
 // ErrMalformed is wrapped by the errors for what is not a job.
@@ -82,7 +83,8 @@ type parsed struct {
 	kind  kind
 	items [][]byte // of a sum, the terms without their count
 
-	group, shift int // of packs
+	operands     []byte // of sums, and all items of packs
+	group, shift int    // of packs
 }
 
 func (c *Computer) parse(data []byte) (parsed, error) {
@@ -99,11 +101,9 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 		return parsed{}, fmt.Errorf("%w: no public key", ErrMalformed)
 	}
 	j.key = c.key(n, data[:size+width], size)
-	if data = data[size+width:]; j.kind == packs && len(data) >= 3 {
-		j.group, j.shift, data = int(data[0]), int(binary.BigEndian.Uint16(data[1:])), data[3:]
-	}
-	if j.group*j.shift > n.BitLen() {
-		return parsed{}, fmt.Errorf("%w: %d values of %d bits do not fit into a plaintext", ErrMalformed, j.group, j.shift)
+	data, ok := j.parameters(data[size+width:])
+	if !ok {
+		return parsed{}, fmt.Errorf("%w: its header is incomplete, or a pack does not fit into a plaintext", ErrMalformed)
 	}
 	for len(data) > 0 {
 		length := size
@@ -111,7 +111,7 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 		case powers:
 			length = (exponentBits(n) + 7) / 8
 		case sums:
-			length, data = int(data[0])*(weightSize+width), data[1:]
+			length, data = int(data[0])*termSize, data[1:]
 		case packs:
 			length = min(j.group, len(data)/width) * width
 		}
@@ -124,6 +124,25 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 		return parsed{}, fmt.Errorf("%w: no items", ErrMalformed)
 	}
 	return j, nil
+}
+
+// parameters takes the rest of the header, which depends on the kind, and returns the items.
+func (j *parsed) parameters(data []byte) (items []byte, ok bool) {
+	switch {
+	case j.randomizers():
+		return data, true
+	case len(data) < 3:
+		return nil, false
+	case j.kind == packs:
+		j.group, j.shift, j.operands = int(data[0]), int(binary.BigEndian.Uint16(data[1:])), data[3:]
+		return j.operands, j.group*j.shift <= j.n.BitLen()
+	}
+	end := 2 + int(binary.BigEndian.Uint16(data))*j.ring.Width()
+	if end > len(data) {
+		return nil, false
+	}
+	j.operands = data[2:end]
+	return data[end:], true
 }
 
 // key returns the key whose encoding is N, of the given size, and h_s.
@@ -152,7 +171,7 @@ func (c *Computer) Compute(data []byte) (*modular.Vector, error) {
 		return nil, err
 	}
 	if !j.randomizers() {
-		return j.combine(j.items)
+		return j.combine()
 	}
 	numbers := j.numbers()
 	if j.kind == units {
@@ -168,18 +187,6 @@ func (c *Computer) Compute(data []byte) (*modular.Vector, error) {
 
 func (j parsed) randomizers() bool { return j.kind == powers || j.kind == units }
 
-// combine computes items of sums or packs.
-func (j parsed) combine(items [][]byte) (*modular.Vector, error) {
-	if j.kind == sums {
-		return j.sums(items)
-	}
-	v, err := j.ring.Decode(slices.Concat(items...))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
-	}
-	return v.Horner(j.group, j.shift), nil
-}
-
 func (j parsed) numbers() []*big.Int {
 	numbers := make([]*big.Int, len(j.items))
 	for i, item := range j.items {
@@ -188,21 +195,24 @@ func (j parsed) numbers() []*big.Int {
 	return numbers
 }
 
-func (k *key) sums(rows [][]byte) (*modular.Vector, error) {
-	width, terms := k.ring.Width(), 0
-	for _, row := range rows {
-		terms += len(row) / (weightSize + width)
+// combine computes a job of sums or packs.
+func (j parsed) combine() (*modular.Vector, error) {
+	v, err := j.ring.Decode(j.operands)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
-	s, operands := modular.Sums{Offsets: []int{0}}, make([]byte, 0, terms*width)
-	for _, row := range rows {
-		for ; len(row) > 0; row = row[weightSize+width:] {
-			s.Index, s.Weights = append(s.Index, uint32(len(s.Index))), append(s.Weights, binary.BigEndian.Uint64(row))
-			operands = append(operands, row[weightSize:][:width]...)
+	if j.kind == packs {
+		return v.Horner(j.group, j.shift), nil
+	}
+	s := modular.Sums{Offsets: []int{0}}
+	for _, item := range j.items {
+		for term := range slices.Chunk(item, termSize) {
+			s.Weights = append(s.Weights, binary.BigEndian.Uint64(term))
+			s.Index = append(s.Index, uint32(binary.BigEndian.Uint16(term[8:])))
 		}
 		s.Offsets = append(s.Offsets, len(s.Index))
 	}
-	v, err := k.ring.Decode(operands)
-	if err != nil {
+	if err := s.Validate(v.Len()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	return v.MultiExp(s), nil

@@ -94,10 +94,17 @@ func TestSums(t *testing.T) {
 		"around a piece":      {[]int{0, 1, termsPerItem, 0, termsPerItem + 1, 17, 0}, 1},
 		"an empty and a long": {[]int{0, termsPerItem + 1}, 1},
 		"longer than a job":   {[]int{3, 6000, 2}, 3},
+		"few operands":        {slices.Repeat([]int{100}, 150), 1},
 		"many short rows":     {slices.Repeat([]int{1}, maxItems+1), 2},
 	} {
 		r := &recorder{TB: t}
 		sources, s := randomSums(key, c.lengths...)
+		if name == "longer than a job" { // with as many operands as terms
+			sources = modular.Concat(slices.Repeat([]*modular.Vector{sources}, len(s.Index))...)
+			for i := range s.Index {
+				s.Index[i] += uint32(50 * i)
+			}
+		}
 		got := Sums(r, key, sources.Append(nil), s)
 		if !bytes.Equal(got.Append(nil), sources.MultiExp(s).Append(nil)) || len(r.jobs) != c.jobs {
 			t.Errorf("%s: other sums, or %d jobs", name, len(r.jobs))
@@ -117,7 +124,7 @@ func TestPacks(t *testing.T) {
 
 func TestLongestItemFits(t *testing.T) {
 	const width = modular.MaxBits / 8
-	if size := 3 + width/2 + width + 1 + termsPerItem*(weightSize+width); size > MinLimit {
+	if size := 5 + width/2 + width + 1 + termsPerItem*(termSize+width); size > MinLimit {
 		t.Errorf("a sum has %d bytes", size)
 	}
 	group, err := fixed.Packing{ScoreBits: 8, WeightBits: 1, Steps: 1}.PerCiphertext(modular.MaxBits / 2) // the least of a manifest
@@ -168,6 +175,20 @@ func TestWrongAnswers(t *testing.T) {
 	}
 }
 
+// TestSampleCoversLongAnswers makes each run of sums wrong in turn.
+func TestSampleCoversLongAnswers(t *testing.T) {
+	key, r := testKey(256), &recorder{TB: t}
+	sources, s := randomSums(key, slices.Repeat([]int{2}, 2*itemsPerSample+1)...)
+	right, width := Sums(r, key, sources.Append(nil), s).Append(nil), key.Ring().Width()
+	for from := 0; from < s.Rows(); from += itemsPerSample {
+		answer := slices.Clone(right)
+		copy(answer[from*width:], ones(key, itemsPerSample).Append(nil))
+		if _, err := r.Check(r.jobs[0], answer, func(n int) int { return n - 1 }); !errors.Is(err, errSample) {
+			t.Errorf("from %d on: %v", from, err)
+		}
+	}
+}
+
 func TestMalformed(t *testing.T) {
 	for name, data := range map[string][]byte{
 		"nothing":              nil,
@@ -181,12 +202,14 @@ func TestMalformed(t *testing.T) {
 		"no items":             {1, 0, 1, 15, 2},
 		"too many items":       append([]byte{1, 0, 1, 15, 2}, make([]byte, maxItems+1)...),
 		"a long exponent":      {1, 0, 1, 15, 2, 4},
-		"an empty sum":         {3, 0, 1, 15, 2, 0},
+		"an empty sum":         {3, 0, 1, 15, 2, 0, 1, 7, 0},
 		"packs of nothing":     {4, 0, 1, 15, 2, 0, 0, 1, 7},
 		"packs without a size": {4, 0, 1, 15, 2, 7},
 		"too wide a pack":      {4, 0, 1, 15, 2, 2, 0, 3, 7, 7},
-		"half a term":          {3, 0, 1, 15, 2, 1, 0, 0, 0, 0},
-		"too large an operand": {3, 0, 1, 15, 2, 1, 0, 0, 0, 0, 0, 0, 0, 1, 225},
+		"half a term":          {3, 0, 1, 15, 2, 0, 1, 7, 1, 0, 0, 0, 0},
+		"too large an operand": {3, 0, 1, 15, 2, 0, 1, 225, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0},
+		"an unknown operand":   {3, 0, 1, 15, 2, 0, 1, 7, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1},
+		"too few operands":     {3, 0, 1, 15, 2, 0, 9, 7, 7},
 	} {
 		if _, err := new(Computer).Compute(data); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%s: %v", name, err)

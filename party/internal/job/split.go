@@ -3,6 +3,7 @@ package job
 import (
 	"encoding/binary"
 	"io"
+	"math"
 	"math/big"
 	"slices"
 
@@ -63,40 +64,61 @@ func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.I
 
 // Sums is [modular.Vector.MultiExp] over encoded ciphertexts, which must be units.
 func Sums(r Runner, key *paillier.Key, sources []byte, s modular.Sums) *modular.Vector {
-	begin, width, limit := header(sums, key), key.Ring().Width(), r.Limit()
-	type item struct{ from, to int } // terms
-	var jobs [][]item
-	join, size := modular.Sums{Offsets: []int{0}}, limit
-	whole := true // every row is one item
+	begin, width := header(sums, key), key.Ring().Width()
+	jobs, join := cut(s, width, r.Limit()-len(begin)-2)
+	pieces := concat(key, r.Run(len(jobs), func(i int, data []byte) []byte {
+		j := jobs[i]
+		data = slices.Grow(data, len(begin)+2+len(j.sources)*width+len(j.items))
+		data = binary.BigEndian.AppendUint16(append(data, begin...), uint16(len(j.sources)))
+		for _, source := range j.sources {
+			data = append(data, sources[int(source)*width:][:width]...)
+		}
+		return append(data, j.items...)
+	}))
+	for row, offset := range join.Offsets {
+		if offset != row {
+			return pieces.MultiExp(join)
+		}
+	}
+	return pieces // every row is one item
+}
+
+// sumsJob is a job of sums without its header, whose operands are still to be copied.
+type sumsJob struct {
+	sources []uint32 // of the operands
+	items   []byte
+	count   int // of the items
+}
+
+// cut distributes sums over jobs whose operands and items, and whose answers, have at most so many
+// bytes. It also returns the sums that join the results of the items into those of the rows.
+func cut(s modular.Sums, width, room int) (jobs []*sumsJob, join modular.Sums) {
+	var j *sumsJob
+	operands := make(map[uint32]uint16) // of j, by source
+	join.Offsets = []int{0}
 	for row := range s.Rows() {
 		for from := s.Offsets[row]; from < s.Offsets[row+1]; from += termsPerItem {
-			to := min(from+termsPerItem, s.Offsets[row+1])
-			length := 1 + (to-from)*(weightSize+width)
-			if size += length; size > limit || len(jobs[len(jobs)-1]) == maxItems {
-				jobs, size = append(jobs, nil), len(begin)+length
+			terms := min(termsPerItem, s.Offsets[row+1]-from)
+			if j == nil || j.count == min(maxItems, room/width) || len(j.sources)+terms > math.MaxUint16 ||
+				(len(j.sources)+terms)*width+len(j.items)+1+terms*termSize > room {
+				j = new(sumsJob)
+				jobs = append(jobs, j)
+				clear(operands)
 			}
-			jobs[len(jobs)-1] = append(jobs[len(jobs)-1], item{from, to})
+			j.items, j.count = append(j.items, byte(terms)), j.count+1
+			for i := from; i < from+terms; i++ {
+				operand, known := operands[s.Index[i]]
+				if !known {
+					operand, j.sources = uint16(len(j.sources)), append(j.sources, s.Index[i])
+					operands[s.Index[i]] = operand
+				}
+				j.items = binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint64(j.items, s.Weights[i]), operand)
+			}
 			join.Index, join.Weights = append(join.Index, uint32(len(join.Index))), append(join.Weights, 1)
 		}
 		join.Offsets = append(join.Offsets, len(join.Index))
-		whole = whole && len(join.Index) == row+1
 	}
-	pieces := concat(key, r.Run(len(jobs), func(job int, data []byte) []byte {
-		items := jobs[job]
-		data = slices.Grow(data, len(begin)+len(items)+(items[len(items)-1].to-items[0].from)*(weightSize+width))
-		data = append(data, begin...)
-		for _, item := range items {
-			data = append(data, byte(item.to-item.from))
-			for i := item.from; i < item.to; i++ {
-				data = append(binary.BigEndian.AppendUint64(data, s.Weights[i]), sources[int(s.Index[i])*width:][:width]...)
-			}
-		}
-		return data
-	}))
-	if whole {
-		return pieces
-	}
-	return pieces.MultiExp(join)
+	return jobs, join
 }
 
 // Packs is [modular.Vector.Horner] for units whose groups fit into a plaintext.

@@ -32,7 +32,7 @@ const (
 	serverName = "riskprop-workers"
 
 	headerRoom = 1 << 10 // of max_payload
-	largestJob = 1 << 20 // larger ones would save nothing
+	largestJob = 4 << 20 // larger ones would save little
 
 	heartbeat = time.Second
 	silence   = 4 * time.Second // after which a worker or a server counts as gone

@@ -20,7 +20,7 @@ import (
 )
 
 // maxQueued bounds the jobs that a worker holds, and so its memory.
-const maxQueued = 1024
+const maxQueued = 256
 
 // worker computes jobs.
 type worker struct {

@@ -268,7 +268,11 @@ func TestMaxPayload(t *testing.T) {
 	p := b.pool()
 	key, _ := pailliertest.Deal(sample.Hash("key"), 256, 3, 1)
 	source := key.RerandomizeEach(func(int) io.Reader { return sample.Hash("r") }, key.Embed([]*big.Int{big.NewInt(5)}))
-	sums := modular.Sums{Offsets: []int{0, 10_000}, Index: make([]uint32, 10_000), Weights: slices.Repeat([]uint64{3}, 10_000)}
+	source = source.Select(make([]int, 10_000))
+	sums := modular.Sums{Offsets: []int{0, 10_000}, Weights: slices.Repeat([]uint64{3}, 10_000)}
+	for i := range uint32(10_000) {
+		sums.Index = append(sums.Index, i)
+	}
 	got := job.Sums(p, key, source.Append(nil), sums)
 	if s := p.Stats(); s.Remote != 4 || s.Repeated != 0 || !bytes.Equal(got.Append(nil), source.MultiExp(sums).Append(nil)) {
 		t.Errorf("another sum, or %+v", s)
