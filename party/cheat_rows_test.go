@@ -20,7 +20,7 @@ func checkingFunctions() map[string][]string {
 		".": {"applyHead", "checkHead", "checkVote", "errOutOfOrder", "errOtherTranscript", "checkRefs", "leave",
 			"applyPart", "openPart", "proceed", "nextRound", "newInbox", "verified", "join", "count", "store"},
 		"keygen":    {"Verify", "Next", "open", "values", "checkUnits"},
-		"propagate": {"Verify", "Next", "match", "refusal", "decrypt", "scoresOf", "Add", "checked"},
+		"propagate": {"Verify", "Next", "match", "refusal", "decrypt", "scoresOf", "Add", "checked", "compare", "checkTags"},
 		"../schema": {"Count", "Follows"},
 	}
 }
@@ -56,6 +56,8 @@ func errorsWithoutRow() map[string]string {
 		"propagate agree.Next 1":             checked,
 		"propagate agree.Next 2":             on,
 		"propagate agree.match 1":            own,
+		"propagate agree.match 2":            on,
+		"propagate comparison.compare 1":     on,
 		"propagate agree.Next 3":             on,
 		"propagate agreed.refusal 2":         "see TestMaxUnmatched and TestLyingTags in package propagate",
 		"propagate agreed.refusal 3":         "the party's own data, see TestPolicies",

@@ -82,25 +82,23 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
+// Verify checks an announcement. The collector checks the tags of other members.
 func (r *agree) Verify(message party.Message, data []byte) error {
-	switch message.To {
-	case party.Everybody:
-		theirs, err := schema.Decode[schema.Announcement](data, maxAnnouncement)
-		if err != nil {
-			return err
-		}
-		sender := r.Roster.Member(message.From).Name
-		if err := schema.Compare(r.Manifest.Fields(), theirs.Manifest.Fields(), sender); err != nil {
-			return err
-		}
-		if theirs.Accounts > r.maxAccounts() {
-			return fmt.Errorf("it announces %d accounts, %d are allowed", theirs.Accounts, r.maxAccounts())
-		}
-		return nil
-	case message.From:
+	if message.To != party.Everybody {
 		return nil
 	}
-	return r.checkTags([]tagPart{{tags: data}})
+	theirs, err := schema.Decode[schema.Announcement](data, maxAnnouncement)
+	if err != nil {
+		return err
+	}
+	sender := r.Roster.Member(message.From).Name
+	if err := schema.Compare(r.Manifest.Fields(), theirs.Manifest.Fields(), sender); err != nil {
+		return err
+	}
+	if theirs.Accounts > r.maxAccounts() {
+		return fmt.Errorf("it announces %d accounts, %d are allowed", theirs.Accounts, r.maxAccounts())
+	}
+	return nil
 }
 
 func (r *agree) Next(in party.Inbox) (party.Round, error) {
