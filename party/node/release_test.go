@@ -23,7 +23,9 @@ func (r *releasing) Plan() party.Plan {
 	return plan
 }
 
-func (r *releasing) Release() party.Round { return &releasing{transfer: r.transfer, collect: r.collect} }
+func (r *releasing) Release() party.Round {
+	return &releasing{transfer: r.transfer, collect: r.collect}
+}
 
 // The memory of the round before is free when the collector of a large round takes as much again.
 func TestReleasedMemoryIsCollectedFirst(t *testing.T) {
