@@ -82,7 +82,7 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 			nats.IgnoreDiscoveredServers(), nats.Timeout(silence), nats.FlusherTimeout(silence), nats.PingInterval(silence),
 			nats.SyncQueueLen(256), nats.ClosedHandler(func(*nats.Conn) { close(c.closed) }),
 			nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
-				hooks.Logger.Warn().Err(err).Msg("the workers' server reports an error")
+				hooks.Logger.Debug().Err(err).Msg("nats")
 			}))
 		if err == nil {
 			if err = c.check(); err == nil {
@@ -110,7 +110,7 @@ func (c *conn) check() error {
 	case !strings.HasPrefix(name, serverName):
 		return fmt.Errorf("its server_name %.40q does not begin with %s; %w", name, serverName, ErrRefused)
 	case limit < job.MinLimit:
-		return fmt.Errorf("max_payload is %d bytes: raise it to 1MB, or at least to 256KB", c.MaxPayload())
+		return fmt.Errorf("max_payload is %d bytes: raise it to 4MB, or at least to 256KB", c.MaxPayload())
 	}
 	return nil
 }

@@ -25,7 +25,9 @@ func Find(ctx context.Context, c config.Workers, name string, hooks client.Hooks
 	defer nc.Close()
 	names, err := nc.ping(ctx)
 	if err == nil && len(names) > 0 {
-		_, err = newPool(ctx, 1, client.Hooks{}).ask(nc, job.Probe())
+		p := newPool(ctx, 1, hooks)
+		defer p.Close()
+		_, _, err = p.ask(nc, job.Probe())
 	}
 	if denied := nc.LastError(); errors.Is(denied, nats.ErrPermissionViolation) {
 		return nil, fmt.Errorf("%w: use the party's credentials, not those of a worker", denied)

@@ -27,13 +27,6 @@ const (
 	attempts    = 4 // at workers, before the party computes a job itself
 )
 
-// timing says how long a party waits.
-type timing struct {
-	silence time.Duration // for any reply about a job
-	longest time.Duration // for the answer of a worker that keeps confirming the job
-	rest    time.Duration // before it tries workers again that have all been failing
-}
-
 // Stats counts the jobs of a party.
 type Stats struct {
 	Remote, Repeated, Local int64
@@ -43,7 +36,9 @@ type Stats struct {
 // Pool is a party's [job.Runner].
 type Pool struct {
 	client.Hooks
-	timing
+	silence time.Duration // how long it waits for any reply about a job
+	longest time.Duration // and for the answer of a worker that keeps confirming the job
+
 	ctx      context.Context
 	stop     context.CancelFunc
 	dialing  sync.WaitGroup
@@ -51,25 +46,30 @@ type Pool struct {
 	buffers  chan []byte   // one for each job that may be under way
 	cores    chan struct{} // a token for each job that is being computed here
 
-	mu      sync.Mutex
-	nc      *conn // nil while there is no connection
-	stats   Stats
-	used    map[string]int       // by worker: its answers that were used
-	wrong   map[string]bool      // by worker
-	slow    map[string]time.Time // by worker: until when its jobs are repeated at once
-	heard   time.Time            // last reply of a worker that is neither
-	resting time.Time            // until then jobs are computed here
-	alone   bool                 // the party has said that no worker answers
+	mu    sync.Mutex
+	nc    *conn // the last connection; may be nil or closed
+	stats Stats
+	used  map[string]int       // by worker: its answers that were used
+	wrong map[string]bool      // by worker
+	slow  map[string]time.Time // by worker: until when its jobs are repeated at once
+	heard time.Time            // last reply of a worker that is neither
+	alone bool                 // no worker is of use, so jobs are computed here
 }
 
 // Start returns a pool that keeps connecting to the workers' server. When ctx ends, it computes
 // all jobs itself. The caller closes it.
 func Start(ctx context.Context, c config.Workers, name string, hooks client.Hooks) *Pool {
 	p := newPool(ctx, c.Jobs, hooks)
-	nc, err := dial(c, name, hooks)
+	p.connect(c, name)
+	return p
+}
+
+// connect returns after the first attempt, and goes on in the background.
+func (p *Pool) connect(c config.Workers, name string) {
+	nc, err := dial(c, name, p.Hooks)
 	p.nc = nc
 	p.dialing.Go(func() {
-		for said := ""; ; nc, err = dial(c, name, hooks) {
+		for said := ""; ; nc, err = dial(c, name, p.Hooks) {
 			if err == nil {
 				p.use(nc)
 				said, err = "", errLost
@@ -83,14 +83,13 @@ func Start(ctx context.Context, c config.Workers, name string, hooks client.Hook
 			}
 		}
 	})
-	return p
 }
 
 func newPool(ctx context.Context, jobs int, hooks client.Hooks) *Pool {
 	if jobs <= 0 {
 		jobs = defaultJobs
 	}
-	p := &Pool{Hooks: hooks, timing: timing{silence: silence, longest: 2 * time.Minute, rest: 30 * time.Second},
+	p := &Pool{Hooks: hooks, silence: silence, longest: 2 * time.Minute,
 		buffers: make(chan []byte, jobs), cores: make(chan struct{}, parallel.Ahead()),
 		used: make(map[string]int), wrong: make(map[string]bool), slow: make(map[string]time.Time)}
 	p.ctx, p.stop = context.WithCancel(ctx)
@@ -111,15 +110,21 @@ func trouble(err error) string {
 	return "unusable"
 }
 
-// use offers a connection to the jobs until it is lost or the pool ends.
+// use offers a connection to the jobs until it is lost or the pool ends. While the party is alone,
+// it looks for workers with test jobs.
 func (p *Pool) use(nc *conn) {
+	defer context.AfterFunc(p.ctx, nc.Close)()
 	p.locked(func() { p.nc = nc })
-	select {
-	case <-nc.closed:
-	case <-p.ctx.Done():
+	for {
+		select {
+		case <-nc.closed:
+			return
+		case <-time.After(heartbeat):
+			if p.available() == nil {
+				_, _, _ = p.ask(nc, job.Probe()) // a worker's confirmation is all that matters
+			}
+		}
 	}
-	p.locked(func() { p.nc = nil })
-	nc.Close()
 }
 
 func (p *Pool) locked(do func()) {
@@ -172,8 +177,9 @@ func (p *Pool) Run(n int, encode func(i int, buffer []byte) []byte) []*modular.V
 func (p *Pool) run(data []byte) *modular.Vector {
 	for failures := 0; ; {
 		if nc := p.available(); nc != nil && failures < attempts {
-			results, err := p.ask(nc, data)
+			results, name, err := p.ask(nc, data)
 			if err == nil {
+				p.locked(func() { p.stats.Remote++; p.used[name]++ })
 				return results
 			}
 			if !errors.Is(err, nats.ErrNoResponders) {
@@ -199,7 +205,7 @@ func (p *Pool) run(data []byte) *modular.Vector {
 // available returns the connection, or nil if jobs are to be computed here for now.
 func (p *Pool) available() (nc *conn) {
 	p.locked(func() {
-		if p.ctx.Err() == nil && time.Now().After(p.resting) {
+		if p.ctx.Err() == nil && !p.alone {
 			nc = p.nc
 		}
 	})
@@ -209,58 +215,66 @@ func (p *Pool) available() (nc *conn) {
 	return nc
 }
 
-// failed counts a job's failure, and lets the workers rest if none of them seems to be of use.
+// failed counts a job's failure, and does without the workers if none of them seems to be of use.
 func (p *Pool) failed(err error, failures int) {
 	p.Logger.Debug().Err(err).Int("failures", failures).Msg("a job is repeated")
 	warn := false
 	p.locked(func() {
-		rest := heartbeat
 		if !errors.Is(err, nats.ErrNoResponders) {
 			if p.stats.Repeated++; failures < 2 || time.Since(p.heard) < p.silence {
 				return
 			}
-			rest = p.rest
 		}
-		p.resting, p.alone, warn = time.Now().Add(rest), true, !p.alone
+		p.alone, warn = true, !p.alone
 	})
 	if warn {
 		p.Notify(client.Warning, "no worker takes jobs (%v); meanwhile the party computes everything itself", err)
 	}
 }
 
-// ask sends a job to the queue group, and returns the results if they pass the checks.
-func (p *Pool) ask(nc *conn, data []byte) (*modular.Vector, error) {
+// ask sends a job to the queue group. It returns the results if they pass the checks, and the name
+// of the worker.
+func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string, err error) {
 	replies, err := nc.SubscribeSync(nc.NewInbox()) // so that a late answer to another attempt is dropped
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	defer replies.Unsubscribe() // fails only with the connection
 	if err := nc.PublishRequest(subject, replies.Subject, data); err != nil {
 		nc.Close() // a write has failed, or max_payload has shrunk
-		return nil, err
+		return nil, "", err
 	}
 	for begun := time.Now(); ; {
 		reply, err := replies.NextMsg(p.silence)
-		if err != nil {
-			return nil, err
+		if errors.Is(err, nats.ErrTimeout) {
+			err = fmt.Errorf("no reply for %v", p.silence)
 		}
-		name := printable(reply.Header.Get(nameHeader))
+		if err != nil {
+			return nil, "", err
+		}
+		name = printable(reply.Header.Get(nameHeader))
 		if refusal := reply.Header.Get(micro.ErrorHeader); refusal != "" {
-			return nil, fmt.Errorf("worker %s: %s", name, printable(refusal))
+			return nil, name, fmt.Errorf("worker %s: %s", name, printable(refusal))
 		}
 		if len(reply.Data) > 0 {
-			return p.accept(name, data, reply.Data)
+			if results, err = p.computer.Check(data, reply.Data, unpredictable); err != nil {
+				p.distrust(name, err)
+			}
 		}
-		if err := p.confirmed(name, time.Since(begun)); err != nil {
-			return nil, err
+		if err := p.heardFrom(name, time.Since(begun)); err != nil {
+			return nil, name, err
+		}
+		if results != nil {
+			return results, name, nil
 		}
 	}
 }
 
-// confirmed notes that a worker has had a job for some time, and says why not to wait for it.
-func (p *Pool) confirmed(name string, since time.Duration) (err error) {
+// heardFrom notes a reply about a job of some age, or says why it is of no use.
+func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
+	back := false
 	p.locked(func() {
-		if since > p.longest {
+		if age > p.longest {
 			p.slow[name] = time.Now().Add(5 * p.longest)
 		}
 		switch {
@@ -269,40 +283,23 @@ func (p *Pool) confirmed(name string, since time.Duration) (err error) {
 		case time.Now().Before(p.slow[name]):
 			err = fmt.Errorf("worker %s has taken more than %v for a job", name, p.longest)
 		default:
-			p.heard, p.resting = time.Now(), time.Time{}
-		}
-	})
-	return err
-}
-
-// accept checks an answer. It names a worker whose answer is wrong, and takes no other from it.
-func (p *Pool) accept(name string, data, answer []byte) (*modular.Vector, error) {
-	results, err := p.computer.Check(data, answer, unpredictable)
-	var caught, back bool
-	var used int
-	p.locked(func() {
-		switch {
-		case p.wrong[name]:
-			err = fmt.Errorf("worker %s has been wrong", name)
-		case err != nil:
-			p.wrong[name], caught, used = true, true, p.used[name]
-		default:
-			p.stats.Remote++
-			p.used[name]++
 			p.heard, p.alone, back = time.Now(), false, p.alone
 		}
 	})
-	if caught {
-		p.Notify(client.Warning, "worker %s has given a wrong answer: %v. Stop it and examine its machine. "+
-			"The party takes no more answers from it; %d earlier ones passed the checks and were used", name, err, used)
-	}
 	if back {
 		p.Notify(client.Info, "  workers take jobs again")
 	}
-	if err != nil {
-		return nil, err
+	return err
+}
+
+// distrust names a worker whose answer is wrong.
+func (p *Pool) distrust(name string, err error) {
+	var known bool
+	var used int
+	if p.locked(func() { known, used, p.wrong[name] = p.wrong[name], p.used[name], true }); !known {
+		p.Notify(client.Warning, "worker %s has given a wrong answer: %v. Stop it and examine its machine. "+
+			"The party takes no more answers from it; %d earlier ones passed the checks and were used", name, err, used)
 	}
-	return results, nil
 }
 
 // unpredictable returns a number below n.

@@ -123,7 +123,7 @@ func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 		}
 		results, err := w.compute(data)
 		if err != nil {
-			w.Logger.Warn().Err(err).Msg("a job was refused")
+			w.Notify(client.Warning, "%v: are party and worker of the same version?", err)
 			r.fail("400", err.Error())
 			return
 		}

@@ -190,12 +190,12 @@ func TestWrongWorker(t *testing.T) {
 		return v
 	})
 	p := b.pool()
-	p.rest = 0
 	b.run(p, 1)
 	if s := b.run(p, 10); s.Remote != 0 || s.Local != 11 || len(s.Wrong) != 1 {
 		t.Errorf("its right answers were used afterwards: %+v", s)
 	}
 	b.worker("honest", nil)
+	b.until(func() bool { return b.run(p, 1).Remote > 0 })
 	s := b.run(p, 100)
 	if s.Remote == 0 || s.Remote != int64(p.used["honest"]) || len(s.Wrong) != 1 || !strings.Contains(s.Wrong[0], "faulty") ||
 		strings.Contains(s.Wrong[0], "\x1b") || b.warned("wrong answer") != 1 || b.warned("honest") != 0 {
@@ -223,12 +223,16 @@ func TestUselessWorkers(t *testing.T) {
 			b := newBank(t)
 			b.server(proper)
 			b.member(handle)
-			p := b.pool()
+			p := newPool(t.Context(), 0, client.Hooks{})
 			p.silence, p.longest = 100*time.Millisecond, 200*time.Millisecond
+			p.connect(b.Workers, "party")
+			defer p.Close()
 			if s := b.run(p, 1); s.Local != 1 || s.Repeated < 2 || s.Repeated > attempts || s.Wrong != nil {
 				t.Errorf("%+v", s)
 			}
-			b.until(func() bool { return p.Stats().Repeated == b.run(p, 1).Repeated })
+			if name != "dying" { // that one confirms test jobs too
+				b.until(func() bool { return p.Stats().Repeated == b.run(p, 1).Repeated })
+			}
 		})
 	}
 }
@@ -248,7 +252,7 @@ func TestMalformedJob(t *testing.T) {
 	b.server(proper)
 	b.worker("one", nil)
 	p := b.pool()
-	if _, err := p.ask(p.available(), []byte("no job")); err == nil || !strings.Contains(err.Error(), job.ErrMalformed.Error()) {
+	if _, _, err := p.ask(p.available(), []byte("no job")); err == nil || !strings.Contains(err.Error(), job.ErrMalformed.Error()) {
 		t.Error(err)
 	}
 	if s := b.run(p, 1); s.Remote != 1 {
