@@ -8,34 +8,47 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"riskprop/bus/linktest"
+	"riskprop/party/config"
 )
 
-var release = flag.String("release", "", "make the files of a release, such as v0.1.0, in testdata/releases")
+var release = flag.String("release", "", "make the files of a release, such as v0.2.0, in testdata/releases")
+
+// maxReleaseSize is the most bytes that the files of a release may have.
+const maxReleaseSize = 800_000
 
 // TestReleases: this version reads what each release has written, and comes to the same results.
 // The files of a release are made by
 //
-//	go test ./cmd/riskprop -run Releases -release v0.1.0
+//	go test ./cmd/riskprop -run Releases -release v0.2.0 \
+//		-ldflags "-X riskprop/party/config.version=0.2.0"
 //
 // immediately before it, and stay as they are from then on.
 func TestReleases(t *testing.T) {
 	const releases = "testdata/releases"
 	if *release != "" {
+		if version := strings.TrimPrefix(*release, "v"); config.Build() != version {
+			t.Fatalf(`the files would record the version %q: add -ldflags "-X riskprop/party/config.version=%s"`, config.Build(), version)
+		}
 		folder, err := filepath.Abs(filepath.Join(releases, *release))
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Run("make", func(t *testing.T) {
+		write := func(t *testing.T) {
 			runScripts(t, testscript.Params{Files: []string{releases + "/make.txtar"}}, func(env *testscript.Env) error {
 				env.Setenv("RELEASE", folder)
 				return os.RemoveAll(folder)
 			})
-		})
+		}
+		// The search for a key takes a random number of rounds, and they are all in the files.
+		for t.Run("make", write) && folderSize(t, folder) > maxReleaseSize {
+			t.Log("the files are too large: making them again")
+		}
 	}
 	folders, err := filepath.Glob(releases + "/v*")
 	if err != nil || len(folders) == 0 {
@@ -43,16 +56,35 @@ func TestReleases(t *testing.T) {
 	}
 	for _, folder := range folders {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
-			port, err := linktest.FreePorts(1)
-			if err != nil {
-				t.Fatal(err)
+			scripts := []string{releases + "/read.txtar"}
+			if filepath.Base(folder) != "v0.1.0" { // the only release without protocol 5
+				scripts = append(scripts, releases+"/read5.txtar")
 			}
-			runScripts(t, testscript.Params{Files: []string{releases + "/read.txtar"}}, func(env *testscript.Env) error {
+			runScripts(t, testscript.Params{Files: scripts}, func(env *testscript.Env) error {
+				port, err := linktest.FreePorts(1)
+				if err != nil {
+					return err
+				}
 				env.Setenv("PORT", strconv.Itoa(port))
 				return copyRelease(env.WorkDir, folder, port)
 			})
 		})
 	}
+}
+
+// folderSize returns the bytes of all files below a folder.
+func folderSize(t *testing.T, folder string) (size int64) {
+	t.Helper()
+	err := filepath.Walk(folder, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() {
+			size += info.Size()
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return size
 }
 
 // copyRelease copies the files of a release for their owner alone, with another port of the server.

@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UBHW4D4GXUQIQQUOJAVCIGHDMTXHJELQQRUEG6ZFTLPXBTLQDRBPUHAA

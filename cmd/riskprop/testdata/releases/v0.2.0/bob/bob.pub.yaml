@@ -1,0 +1,6 @@
+version: 1
+name: bob
+role: member
+sign: 692db98c44e49bf28aeb2afd1e338f53ce3b4e178e8fbff5cdbac20ec5a4f783
+seal: ca67ccc6fc4b79c280d33c29ea541d08ac774cebef4f2c7443fffd5086fd3c15
+nkey: UBOK7A4BNUWIRLPVBYALT7TNL7CSTVLFK5ICTORVDTRFYJRVEMRE7I2M

@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UBCEGDJ5EVEMOMWM23RJFR2ARYTHVELCO2G56MEQDTJPIKXI5W2GLP6R
