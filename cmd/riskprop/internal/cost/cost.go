@@ -13,8 +13,8 @@ const (
 	// accountBytes is what remains for each account of a bank.
 	rowBytes, accountBytes = 115, 250
 	// Otherwise it is in a round of scores. Of each edge, flowBytes are left then, and the collector
-	// lets garbage grow by a fifth of the live heap. Check both with --key-bits 2048.
-	flowBytes, garbage = 25, 1.2
+	// lets garbage grow by a tenth of the live heap. Check both with --key-bits 2048.
+	flowBytes, garbage = 25, 1.1
 )
 
 // The transfer of parts, as packages bus/jet and party/node do it without GOMEMLIMIT.
