@@ -76,6 +76,9 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	e := o.extrapolate(b.report, exponent)
 	e.show(u)
+	if wasBusy(b.report) {
+		u.Warn("this machine was busy, so too much counts as work for one processor: estimate again when it is idle")
+	}
 	return u.Report(e)
 }
 
@@ -148,6 +151,13 @@ func (o *Options) partyMemory() int64 {
 func serial(c cost, processors int) float64 {
 	p := float64(processors)
 	return min(c.CPU, max(0, (p*c.Seconds-c.CPU)/(p-1)))
+}
+
+// wasBusy reports whether a party that should have had the machine to itself got less than one
+// processor. The difference between the samples leaves out the waits that every run has.
+func wasBusy(measured *Report) bool {
+	small, large := measured.Runs[0].restart, measured.Runs[1].restart
+	return large.Seconds-small.Seconds > 1.1*(large.CPU-small.CPU)
 }
 
 // phase returns the cost of a phase.

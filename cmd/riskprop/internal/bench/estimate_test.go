@@ -85,3 +85,11 @@ func TestEstimateOfASession(t *testing.T) {
 		}
 	}
 }
+
+func TestBusyMachineIsNoticed(t *testing.T) {
+	idle, busy := measuredSamples(), measuredSamples()
+	busy.Runs[1].restart.Seconds *= 2
+	if wasBusy(idle) || !wasBusy(busy) {
+		t.Errorf("idle: %t, busy: %t", wasBusy(idle), wasBusy(busy))
+	}
+}
