@@ -18,9 +18,6 @@ import (
 // samples are the numbers of accounts that an estimate measures. CPU time and traffic are lines
 // through the two: a part that each run has, and a part for each account. The time by the clock is
 // not extrapolated, since it depends on what else the machine did in those seconds.
-//
-// Both stay below 10,000 accounts a bank. From there on a party collects garbage early, which is
-// expensive while its heap is small, and would tilt the line.
 var samples = [2]int{6_000, 29_000}
 
 // otherAccounts are those of a server that belong to no bank: the operator's, an auditor's, and two of

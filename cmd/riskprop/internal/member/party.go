@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -79,17 +78,11 @@ func runMonitored(ctx context.Context, p *riskprop.Party, address string) (*risk
 		}
 		defer stop()
 	}
-	usual := debug.SetGCPercent(garbagePerCent)
-	defer debug.SetGCPercent(usual)
+	defer limitGarbage()()
 	var cpu cpuHook
 	p.Hooks.Logger = p.Hooks.Logger.Hook(&cpu)
 	p.Trace = riskprop.Trace{
-		Loaded: func(l *ledger.Ledger) {
-			m.preparing.Store(false)
-			if l == nil || len(l.Accounts) < manyAccounts {
-				debug.SetGCPercent(usual)
-			}
-		},
+		Loaded: func(*ledger.Ledger) { m.preparing.Store(false) },
 		Connected: func(connected *jet.Log) {
 			m.addLog(connected)
 			log.Store(connected)
@@ -105,10 +98,3 @@ func runMonitored(ctx context.Context, p *riskprop.Party, address string) (*risk
 	m.ended(err)
 	return outcome, err
 }
-
-// From manyAccounts accounts on, most of a party's memory is edges, tags and ciphertexts, which live
-// long and hold no pointers. Collecting garbage more often then costs little time.
-const (
-	manyAccounts   = 10_000
-	garbagePerCent = 10 // of the live heap, in place of Go's 100
-)
