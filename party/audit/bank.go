@@ -175,7 +175,7 @@ func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *sessi
 		return nil, nil, err
 	}
 	if l != nil {
-		result.Unscored, result.Small, result.margin = l.Counts.Unscored, l.Counts.Small, len(l.Margin) > 0
+		result.Unscored, result.Small, result.margin = l.Counts.Unscored, l.Counts.Small, l.Entries() > l.Len()
 	}
 	w := &witness{Log: src.log, machine: machine, keyless: a.bank.grant != nil, firstRound: firstRound}
 	_, failure = node.Run(ctx, node.Config{Log: w, Roster: s.Roster, Machine: machine, Logger: a.replays, PartTimeout: a.partTimeout})
@@ -264,7 +264,7 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 	if err != nil {
 		return nil, err
 	}
-	l, err := input.Read(rules, b.name, s.Roster.Names())
+	l, err := input.Read(rules.Compacted(), b.name, s.Roster.Names())
 	if err != nil {
 		return nil, fmt.Errorf("no session can have begun with these data: %w", err)
 	}

@@ -51,7 +51,7 @@ func (o *Options) reading(ctx context.Context, scale float64, times int) (float6
 	for range times {
 		debug.FreeOSMemory() // so that every size pays for its page faults, as a new process does
 		before := usage.CPU()
-		if _, err := files.Read(config.Parameters{}.Rules(), bank.Bank, exampledata.BankNames(o.Banks)); err != nil {
+		if _, err := files.Read(config.Parameters{}.Rules().Compacted(), bank.Bank, exampledata.BankNames(o.Banks)); err != nil {
 			return 0, err
 		}
 		spent += usage.CPU() - before

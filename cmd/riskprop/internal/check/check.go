@@ -215,7 +215,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	// All that can count is read, so that it can be said how much of it does.
 	all := propagate.Rules(t.PropagateManifest)
 	all.OwnFunds, all.Outside = true, true
-	l, err := input.Read(all, b.name, members)
+	l, err := input.Read(all.Compacted(), b.name, members)
 	if err != nil {
 		r.add(u, err)
 		return nil, nil
@@ -237,7 +237,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 		u.Say("This assumes that all other banks in the data (%d) take part. Name those that do with --with.", len(f.Peers))
 	}
 	if t.fromFile && f.Periods > int(t.Periods) { // the later ones may have only what the session does not count
-		if l, err = input.Read(propagate.Rules(t.PropagateManifest), b.name, members); err != nil {
+		if l, err = input.Read(propagate.Rules(t.PropagateManifest).Compacted(), b.name, members); err != nil {
 			return nil, err
 		}
 		f.Periods = l.Periods()

@@ -45,15 +45,16 @@ type peer struct {
 
 // factsOf counts what is in a ledger that has all that can count.
 func factsOf(l *ledger.Ledger, t terms) *facts {
-	f := &facts{Bank: l.Bank, Accounts: len(l.Accounts), Edges: len(l.Edges), Periods: l.Periods(),
+	l = l.Compact()
+	f := &facts{Bank: l.Bank, Accounts: len(l.Accounts), Edges: l.Len(), Periods: l.Periods(),
 		Peers: []peer{}, Small: l.Counts.Small, Warnings: l.Warnings, counts: l.Counts}
 	for _, a := range l.Accounts {
 		if a.Score > 0 {
 			f.Scored++
 		}
 	}
-	peers, income := make(map[string]*peer), make(map[string]bool)
-	for _, e := range l.Edges {
+	peers, income := make(map[string]*peer), make([]bool, len(l.Accounts))
+	for i, e := range l.All() {
 		other := l.Peer(e)
 		if other != l.Bank {
 			if peers[other] == nil {
@@ -68,8 +69,9 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 			continue
 		}
 		amount := e.Amount.Float()
-		if e.Destination.Bank == l.Bank {
-			income[e.Destination.ID] = true
+		if _, to := l.Numbers(i); to < len(income) && !income[to] {
+			income[to] = true
+			f.WithIncome++
 		}
 		switch {
 		case e.FromOutside():
@@ -82,8 +84,8 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 			peers[other].Income += amount
 		}
 	}
-	for _, e := range l.Margin { // it has tags too, and max_edges counts it
-		if p := peers[l.Peer(e)]; p != nil && e.Period < int(t.Periods) {
+	for _, e := range l.SharedOf(int(t.Periods), l.Len(), l.Entries()) { // the margin has tags too, and max_edges counts it
+		if p := peers[l.Peer(e)]; p != nil {
 			p.Edges++
 		}
 	}
@@ -91,7 +93,6 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 		f.Peers = append(f.Peers, *p)
 	}
 	slices.SortFunc(f.Peers, func(a, b peer) int { return cmp.Or(cmp.Compare(b.Income, a.Income), cmp.Compare(a.Name, b.Name)) })
-	f.WithIncome = len(income)
 	f.countArcs(l)
 	f.countPayers(l, t)
 	f.Cost = f.cost(t, config.DefaultKeyBits)
@@ -101,20 +102,22 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 // countArcs counts the scores that the bank sends and adds up, if the other banks list the same.
 func (f *facts) countArcs(l *ledger.Ledger) {
 	type sending struct {
-		period       int
-		source, bank string
+		source int
+		bank   string
 	}
-	sent := make(map[sending]bool)
-	for arc := range l.Arcs(l.Unmatched()) {
-		switch {
-		case arc.Entry >= len(l.Edges):
-		case arc.Destination.Bank == l.Bank:
-			f.terms++
-		default:
-			sent[sending{arc.Period, arc.Source.ID, arc.Destination.Bank}] = true
+	all := l.Unmatched()
+	for period := range l.Periods() {
+		sent := make(map[sending]bool)
+		first, end := l.Period(period)
+		for arc := range l.ArcsOf(all, first, end) {
+			if arc.Destination.Bank == l.Bank {
+				f.terms++
+			} else {
+				sent[sending{arc.From, arc.Destination.Bank}] = true
+			}
 		}
+		f.sent += len(sent)
 	}
-	f.sent = len(sent)
 }
 
 // countPayers counts the accounts that are opened by their sources at other banks, and those that
@@ -130,7 +133,7 @@ func (f *facts) countPayers(l *ledger.Ledger, t terms) {
 			opened = append(opened, account)
 		}
 	}
-	sources := l.Sources(slices.Values(l.Edges), max(most, int(t.MinSources)))
+	sources := l.MatchedSources(l.Unmatched(), max(most, int(t.MinSources)))
 	for _, account := range opened {
 		f.Payers[min(most, sources.Payers(account))]++
 	}

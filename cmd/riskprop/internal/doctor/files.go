@@ -119,8 +119,8 @@ func (c *checker) checkData() {
 		c.unknown("data", "the files in %s can be read, but not checked without the consortium", dir)
 		return
 	}
-	l, err := input.Read(ledger.DefaultRules(), c.party.Name, c.roster.Names())
-	switch current, refused := input.Read(config.Parameters{}.Rules(), c.party.Name, c.roster.Names()); {
+	l, err := input.Read(ledger.DefaultRules().Compacted(), c.party.Name, c.roster.Names())
+	switch current, refused := input.Read(config.Parameters{}.Rules().Compacted(), c.party.Name, c.roster.Names()); {
 	case refused == nil && err == nil:
 		l = current
 	case refused == nil:
@@ -142,7 +142,7 @@ func (c *checker) checkData() {
 		c.warn("data", "check whether this is intended", "%s: %s", dir, l.Warnings[0])
 		return
 	}
-	text := fmt.Sprintf("%s can be used (accounts: %d, transactions: %d", dir, len(l.Accounts), len(l.Edges))
+	text := fmt.Sprintf("%s can be used (accounts: %d, transactions: %d", dir, len(l.Accounts), l.Len())
 	if n := l.Counts.FromOutside + l.Counts.ToOutside; n > 0 {
 		text += fmt.Sprintf(", with banks that do not take part: %d", n)
 	}
