@@ -1,15 +1,18 @@
 package propagate
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 
 	"riskprop/crypto/modular"
 	"riskprop/party"
+	"riskprop/schema"
 )
 
 // outgoing makes the messages to the other members in a round of scores. An account is
-// re-randomized once, for the first member that needs it, and later members get the same bytes. So
-// a part can be computed while those before it are still under way.
+// re-randomized once, for the first part that has it, and later parts get the same bytes. So a
+// part can be computed while those before it are still under way.
 type outgoing struct {
 	*agreed
 	step   int
@@ -21,7 +24,7 @@ type outgoing struct {
 // slot says where the score of an account is kept.
 type slot struct {
 	position int32 // in scores
-	first    int32 // the first member that needs it, or -1 if nobody does
+	first    int32 // the turn of the first part that has it, or -1 if nobody needs it
 }
 
 // newOutgoing makes room for the accounts that send lists by member.
@@ -32,16 +35,22 @@ func newOutgoing(a *agreed, step int, send [][]int) *outgoing {
 	}
 	count := 0
 	for member, accounts := range send {
-		for _, account := range accounts {
-			if o.slots[account].first < 0 {
-				o.slots[account] = slot{int32(count), int32(member)}
+		for i, account := range accounts {
+			if turn := o.turn(member, i); o.slots[account].first < 0 {
+				o.slots[account] = slot{int32(count), turn}
 				count++
+			} else {
+				o.slots[account].first = min(o.slots[account].first, turn)
 			}
 		}
 	}
 	o.scores = make([]byte, count*a.width())
 	return o
 }
+
+// turn returns when the part with element i of the message to a member is sent. Members take turns,
+// so that each can download all along, and the upload keeps step with the re-randomizing.
+func (o *outgoing) turn(member, i int) int32 { return int32(i/schema.PerPart(o.width())*o.n + member) }
 
 // score returns the memory for the score of an account that some member needs.
 func (o *outgoing) score(account int) []byte {
@@ -75,10 +84,11 @@ func (o *outgoing) kept(accounts []int) *modular.Vector {
 	return v
 }
 
-// unsent returns the accounts of a part that no earlier member gets.
+// unsent returns the accounts of a part that no earlier part has.
 func (o *outgoing) unsent(p part) (accounts []int) {
+	turn := o.turn(p.to, p.first)
 	for _, account := range o.send[p.to][p.first:p.end] {
-		if int(o.slots[account].first) == p.to {
+		if o.slots[account].first == turn {
 			accounts = append(accounts, account)
 		}
 	}
@@ -91,6 +101,7 @@ func (o *outgoing) chunks(s *party.Secrets, current func(accounts []int) *modula
 	for to, accounts := range o.send {
 		parts = append(parts, split(to, s.Restored(to), len(accounts), o.width())...)
 	}
+	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(o.turn(a.to, a.first), o.turn(b.to, b.first)) })
 	rerandomized := func(p part) []byte {
 		accounts := o.unsent(p)
 		account := func(i int) int { return accounts[i] }
