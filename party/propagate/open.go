@@ -1,6 +1,7 @@
 package propagate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"riskprop/crypto/sample"
 	"riskprop/crypto/seal"
 	"riskprop/party"
+	"riskprop/party/internal/parallel"
 )
 
 // ErrNoShare is wrapped if a replay without the share of the key cannot open the party's scores.
@@ -89,16 +91,28 @@ func (r *open) statement(member int, partials []byte) paillier.Statement {
 
 func (r *open) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		if r.attempt == 0 && !r.sendPartials(s, r.self, r.packed[r.self], yield) {
-			return
+		assigned, width := r.assignedTo(r.self), r.residueWidth()
+		residues := map[int][]byte{party.Everybody: assigned}
+		if r.attempt == 0 {
+			residues[r.self] = r.packed[r.self]
 		}
-		assigned := r.assignedTo(r.self)
-		partials := make([]byte, 0, len(assigned))
-		more := r.sendPartials(s, party.Everybody, assigned, func(chunk party.Chunk, err error) bool {
-			partials = append(partials, chunk.Data...)
-			return yield(chunk, err)
+		parts := append(split(r.self, s.Restored(r.self), len(residues[r.self])/width, width),
+			split(party.Everybody, nil, len(assigned)/width, width)...)
+		// Both messages advance together. The others see only the broadcast, and wait while it grows.
+		slices.SortStableFunc(parts, func(a, b part) int {
+			return cmp.Compare(a.first*len(residues[b.to]), b.first*len(residues[a.to]))
 		})
-		if !more || len(assigned) == 0 {
+		decrypt := func(p part) []byte { return r.partials(residues[p.to][p.first*width : p.end*width]).Append(nil) }
+		partials := make([]byte, 0, len(assigned))
+		for p, data := range computed(parts, parallel.Ahead(), decrypt) {
+			if p.to == party.Everybody {
+				partials = append(partials, data...)
+			}
+			if !yield(party.Chunk{To: p.to, Data: data}, nil) {
+				return
+			}
+		}
+		if len(assigned) == 0 {
 			return
 		}
 		nonce := func(statement [32]byte) io.Reader { return nonceStream(s, r.Share, statement) }
@@ -106,14 +120,6 @@ func (r *open) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		padding := make([]byte, r.proofElements()*r.residueWidth()-len(proof))
 		yield(party.Chunk{To: party.Everybody, Data: append(proof, padding...)}, nil)
 	}
-}
-
-// sendPartials yields this party's partial decryptions of residues. It reports whether the caller
-// wants more.
-func (r *open) sendPartials(s *party.Secrets, to int, residues []byte, yield func(party.Chunk, error) bool) bool {
-	width := r.residueWidth()
-	partial := func(from, to int) *modular.Vector { return r.partials(residues[from*width : to*width]) }
-	return sendParts(s, to, len(residues)/width, r.Key.ResidueRing(), partial, yield)
 }
 
 // partials returns this party's partial decryptions of residues that a member has published.
