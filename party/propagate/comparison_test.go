@@ -53,7 +53,9 @@ func manyTags(t *testing.T) []*ledger.Ledger {
 	return readBooks(t, protocol5().Compacted(), all)
 }
 
-func roomForTags(m *schema.PropagateManifest) { m.MaxEdges, m.MaxAccounts, m.LimitUnmatched = 1<<15, 200, false }
+func roomForTags(m *schema.PropagateManifest) {
+	m.MaxEdges, m.MaxAccounts, m.LimitUnmatched = 1<<15, 200, false
+}
 
 func TestTagsInSeveralParts(t *testing.T) {
 	ledgers := manyTags(t)
@@ -87,5 +89,25 @@ func TestTagRepeatedAcrossParts(t *testing.T) {
 	})
 	if party.VerdictOf(r.errs[0]) != party.VerdictBlame || party.Culprit(r.errs[0]) != "bob" {
 		t.Errorf("alice ends with %v", r.errs[0])
+	}
+}
+
+// Equal amounts cannot all be rounded up. Which of them are must not depend on the tags, which each
+// session has anew.
+func TestSessionsRoundAlike(t *testing.T) {
+	var scores, payments strings.Builder
+	for i := range 7 {
+		fmt.Fprintf(&scores, "a%d,0.%d\n", i, i+1)
+		payments.WriteString(pays(fmt.Sprint("a", i), 100, ""))
+	}
+	ledgers := readBooks(t, protocol5(), [3]books{{accounts: scores.String(), transactions: payments.String()},
+		{accounts: "x,0\n", transactions: payments.String()}, {accounts: "c,0\n"}})
+	var results []float64
+	for session := range 4 {
+		r := try(t, ledgers, func(m *schema.PropagateManifest) { m.Session = fmt.Sprint("run-", session) }, nil)
+		results = append(results, r.done(t, 1).Scores[0].Final)
+	}
+	if slices.Min(results) != slices.Max(results) {
+		t.Errorf("the sessions give %v", results)
 	}
 }

@@ -41,100 +41,103 @@ func (f *flows) of(account int) []income { return f.incomes[f.offsets[account]:f
 // outside is the source of unconfirmed income and of income from non-members. Its score is 0.
 const outside = math.MaxUint32
 
-// numbering gives the sources at other banks their numbers. Both sides of a pair go through their
-// agreed edges in the order of the tags, and a source has the position of its first edge.
-type numbering struct {
-	*setup
-	periods   []flows
-	positions []uint32 // by edge with a foreign source: its position among those that its bank sends
-
-	// By number in the ledger: the last list in which the account has occurred, and where.
-	seen  []struct{ list, position uint32 }
-	lists uint32 // so far; there is one for each peer and period
-}
-
 // sortFlows sorts the edges into periods. Orders has, by member, the entries with it in the order of
 // their tags.
 func (s *setup) sortFlows(m ledger.Matching, orders [][]uint32) []flows {
-	n := &numbering{setup: s, periods: make([]flows, s.Manifest.Periods), positions: make([]uint32, s.Ledger.Len()),
-		seen: make([]struct{ list, position uint32 }, s.Ledger.Endpoints())}
-	for z := range n.periods {
-		n.periods[z] = flows{send: make([][]int, s.n), receive: make([]int, s.n)}
-	}
+	periods, lists := make([]flows, s.Manifest.Periods), make([][][]uint32, s.n)
 	for peer, entries := range orders {
-		n.add(peer, entries, m)
+		lists[peer] = s.sourcesOf(entries, m)
 	}
-	for z := range n.periods {
-		f := &n.periods[z]
-		f.incomes = n.incomes(m, z)
-		parallel.Ranges(len(f.incomes), stride, func(from, to int) {
-			for i := from; i < to; i++ {
-				f.incomes[i].amount = n.weight(f.incomes[i].amount)
+	numbers := make([]uint32, s.Ledger.Endpoints()) // of the sources in flows, by their number in the ledger
+	for z := range periods {
+		f := &periods[z]
+		f.send, f.receive = make([][]int, s.n), make([]int, s.n)
+		next := uint32(s.accounts())
+		for peer := range s.n {
+			for _, source := range lists[peer][z] {
+				if int(source) < s.accounts() {
+					f.send[peer] = append(f.send[peer], int(source))
+				} else {
+					numbers[source], next = next, next+1
+					f.receive[peer]++
+				}
 			}
-		})
-		f.arrange(n.accounts())
+		}
+		f.incomes = s.incomes(m, z)
+		// The order of an account's terms decides which of equal weights are rounded up. In protocol 4
+		// it is that of the session's tags, and in protocol 5 that of the ledger.
+		if reconciles(s.Manifest) {
+			f.arrange(s.accounts())
+			f.renumber(s.accounts(), numbers)
+		} else {
+			f.renumber(s.accounts(), numbers)
+			f.arrange(s.accounts())
+		}
 	}
-	return n.periods
+	return periods
 }
 
-// add numbers the sources that the party and a peer send each other.
-func (n *numbering) add(peer int, entries []uint32, m ledger.Matching) {
-	type use struct{ period, entry, source uint32 }
-	byPeriod := make([][]use, len(n.periods))
+// sourcesOf returns, by period, the accounts whose scores the party and a peer send each other, as
+// numbers of the ledger. Both go through their agreed edges in the order of the tags, and an account
+// has the position of its first edge.
+func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
+	type use struct{ period, source uint32 }
+	byPeriod := make([][]uint32, s.Manifest.Periods)
 	for _, part := range parallel.Map(len(entries), stride, func(from, to int) []use {
 		uses := make([]use, 0, to-from)
 		for _, entry := range entries[from:to] {
-			for arc := range n.Ledger.ArcsOf(m, int(entry), int(entry)+1) {
+			for arc := range s.Ledger.ArcsOf(m, int(entry), int(entry)+1) {
 				if arc.Effect == ledger.Counted {
-					uses = append(uses, use{uint32(arc.Period), entry, uint32(arc.From)})
+					uses = append(uses, use{uint32(arc.Period), uint32(arc.From)})
 				}
 			}
 		}
 		return uses
 	}) {
 		for _, u := range part {
-			byPeriod[u.period] = append(byPeriod[u.period], u)
+			byPeriod[u.period] = append(byPeriod[u.period], u.source)
 		}
 	}
-	for z, uses := range byPeriod {
-		f := &n.periods[z]
-		n.lists++
-		for _, u := range uses {
-			seen, own := &n.seen[u.source], int(u.source) < n.accounts()
-			switch {
-			case seen.list == n.lists:
-			case own:
-				f.send[peer] = append(f.send[peer], int(u.source))
-			default:
-				seen.position = uint32(f.receive[peer])
-				f.receive[peer]++
-			}
-			if seen.list = n.lists; !own {
-				n.positions[u.entry] = seen.position
+	after := make([]uint16, s.Ledger.Endpoints()) // the period after the last in which an account has occurred
+	for z, sources := range byPeriod {
+		byPeriod[z] = nil
+		for _, source := range sources {
+			if after[source] != uint16(z+1) {
+				after[source], byPeriod[z] = uint16(z+1), append(byPeriod[z], source)
 			}
 		}
 	}
+	return byPeriod
 }
 
-// incomes returns those of a period, with amounts in place of weights. All peers have been added.
-func (n *numbering) incomes(m ledger.Matching, period int) []income {
-	firsts, next := make([]uint32, n.n), n.accounts() // number of each member's first source
-	for member, count := range n.periods[period].receive {
-		firsts[member], next = uint32(next), next+count
-	}
-	first, end := n.Ledger.Period(period)
-	return parallel.Collect(end-first, stride, func(from, to int, add func(income)) {
-		for arc := range n.Ledger.ArcsOf(m, first+from, first+to) {
-			switch one := (income{uint32(arc.To), uint32(arc.From), arc.Amount}); {
-			case arc.To >= n.accounts():
+// incomes returns those of a period, with the sources numbered as in the ledger.
+func (s *setup) incomes(m ledger.Matching, period int) []income {
+	first, end := s.Ledger.Period(period)
+	incomes := parallel.Collect(end-first, stride, func(from, to int, add func(income)) {
+		for arc := range s.Ledger.ArcsOf(m, first+from, first+to) {
+			switch {
+			case arc.To >= s.accounts():
 			case arc.Effect == ledger.Unconfirmed || arc.FromOutside():
-				one.source = outside
-				add(one)
-			case arc.From < n.accounts():
-				add(one)
+				add(income{uint32(arc.To), outside, arc.Amount})
 			default:
-				one.source = firsts[n.peerOf(arc.Edge)] + n.positions[arc.Entry]
-				add(one)
+				add(income{uint32(arc.To), uint32(arc.From), arc.Amount})
+			}
+		}
+	})
+	parallel.Ranges(len(incomes), stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			incomes[i].amount = s.weight(incomes[i].amount)
+		}
+	})
+	return incomes
+}
+
+// renumber gives the sources at other banks their numbers in flows.
+func (f *flows) renumber(accounts int, numbers []uint32) {
+	parallel.Ranges(len(f.incomes), stride, func(from, to int) {
+		for i, one := range f.incomes[from:to] {
+			if one.source != outside && int(one.source) >= accounts {
+				f.incomes[from+i].source = numbers[one.source]
 			}
 		}
 	})

@@ -146,7 +146,7 @@ func (c *consortium) altered(t tb, member int, config propagate.Config, alter al
 	if alter != nil {
 		first = partytest.Cheat(first, alter)
 	}
-	session := party.Session{Proto: schema.Propagate, ID: "run", Roster: c.roster}
+	session := party.Session{Proto: schema.Propagate, ID: config.Manifest.Session, Roster: c.roster}
 	m, err := party.NewMachine(session, id, config.Input(), first)
 	if err != nil {
 		t.Fatal(err)
