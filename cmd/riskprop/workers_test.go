@@ -92,7 +92,7 @@ func (s *site) startWorkers(name string) (processes []*cluster.Process, section 
 
 // propagation is what the parties of a session have used and found.
 type propagation struct {
-	cpu    float64
+	cpu    map[string]float64       // by bank
 	jobs   map[string]riskprop.Jobs // by bank
 	scores []byte                   // the files of all banks
 }
@@ -102,7 +102,7 @@ type propagation struct {
 func (s *site) propagate(more map[string]string, complete func(round string)) propagation {
 	s.sessions++
 	var mu sync.Mutex
-	result := propagation{jobs: make(map[string]riskprop.Jobs)}
+	result := propagation{cpu: make(map[string]float64), jobs: make(map[string]riskprop.Jobs)}
 	session, err := s.NewSession(cluster.SessionConfig{ID: fmt.Sprint("run-", s.sessions), Data: "../data", KeySession: "keys",
 		Periods: 1, Iterations: 3, Delta: "0.5", Grace: time.Hour, Line: func(bank, line string) {
 			if round, ok := cluster.ParseRound([]byte(line)); ok && bank == "alice" {
@@ -134,7 +134,7 @@ func (s *site) propagate(more map[string]string, complete func(round string)) pr
 			s.tb.Fatal(err)
 		}
 		result.scores = append(result.scores, scores...)
-		result.cpu += cpuOf(session.Parties[bank])
+		result.cpu[bank] = cpuOf(session.Parties[bank])
 	}
 	return result
 }
@@ -149,30 +149,31 @@ func cpuOf(processes ...*cluster.Process) (sum float64) {
 	return sum
 }
 
-// BenchmarkWorkers runs a propagation with a key of 2048 bits in turn without workers, and with a
-// server and two workers for each bank. It reports the parties' share of the CPU time of parties,
-// workers and workers' servers, and how much more that is than the parties use alone: the median,
-// and the extremes of -benchtime=Nx pairs.
+// BenchmarkWorkers gives one of three equal banks a server and two workers, each bank in turn, and
+// compares it with the other two. They are in the same session, since this machine's speed may
+// change more between two sessions than workers cost.
 func BenchmarkWorkers(b *testing.B) {
 	s := newSite(b, 2048, *workersAccounts)
 	var shares, growths []float64
+	var scores []byte
 	for b.Loop() {
-		alone := s.propagate(nil, func(string) {})
-		var servers, workers []*cluster.Process
-		sections := make(map[string]string)
-		for _, bank := range s.Banks {
-			processes, section := s.startWorkers(fmt.Sprint(bank, "-workers-", s.sessions))
-			servers, workers, sections[bank] = append(servers, processes[0]), append(workers, processes[1:]...), section
+		bank := s.Banks[s.sessions%len(s.Banks)]
+		processes, section := s.startWorkers(fmt.Sprint("workers-", s.sessions))
+		run := s.propagate(map[string]string{bank: section}, func(string) {})
+		if scores != nil && !bytes.Equal(run.scores, scores) {
+			b.Fatal("the scores depend on which bank has workers")
 		}
-		helped := s.propagate(sections, func(string) {})
-		if !bytes.Equal(helped.scores, alone.scores) {
-			b.Fatal("the scores with workers differ from those without")
+		scores = run.scores
+		working, serving, alone := cpuOf(processes[1:]...), cpuOf(processes[0]), 0.0
+		for other, cpu := range run.cpu {
+			if other != bank {
+				alone += cpu / 2
+			}
 		}
-		working, serving := cpuOf(workers...), cpuOf(servers...)
-		total := helped.cpu + working + serving
-		b.Logf("CPU seconds: %.1f alone; %.1f parties, %.1f workers, %.1f their servers; jobs: %+v",
-			alone.cpu, helped.cpu, working, serving, helped.jobs)
-		shares, growths = append(shares, 100*helped.cpu/total), append(growths, 100*(total/alone.cpu-1))
+		total := run.cpu[bank] + working + serving
+		b.Logf("CPU seconds: %.1f alone; %.1f party, %.1f workers, %.1f their server; jobs: %+v",
+			alone, run.cpu[bank], working, serving, run.jobs[bank])
+		shares, growths = append(shares, 100*run.cpu[bank]/total), append(growths, 100*(total/alone-1))
 	}
 	for unit, values := range map[string][]float64{"party-%": shares, "growth-%": growths} {
 		slices.Sort(values)
