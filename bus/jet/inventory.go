@@ -109,7 +109,7 @@ func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 		if original, err := o.last(ctx, heads.Name, last.Subject); err != nil || original.Seq > 0 {
 			return err
 		}
-		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: %s", ErrIncomplete, heads.Name, RestoreAdvice)
+		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: %s", ErrIncomplete, heads.Name, RestoreAdvice())
 	})
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func WrittenSince(ctx context.Context, nc *Conn, cfg LogConfig, head, other stri
 type lostError []string
 
 func (e lostError) Error() string {
-	remedy := "or else use a backup: " + RestoreAdvice
+	remedy := "or else use a backup: " + RestoreAdvice()
 	if len(e) == 1 && !strings.Contains(e[0], HeadsStream("", "")) && !strings.Contains(e[0], PartsStream("", "")) {
 		remedy = "or, " + commonAdvice
 	}

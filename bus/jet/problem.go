@@ -20,9 +20,11 @@ import (
 var ErrLimit = errors.New("a limit of the NATS server or account is too low")
 
 // RestoreAdvice tells an operator how to replace a log with a backup. Its wording may change.
-const RestoreAdvice = "a restore drops everything newer than the backup, so first have the parties export newer sessions " +
-	"and keys (riskprop audit export, riskprop key export); then stop the servers, move their stores away and keep them, " +
-	"start the servers and run riskprop log restore"
+func RestoreAdvice() string {
+	return "a restore drops everything newer than the backup, so first have the parties export newer sessions " +
+		"and keys (riskprop audit export, riskprop key export); then stop the servers, move their stores away and keep them, " +
+		"start the servers and run riskprop log restore"
+}
 
 // commonAdvice is the repair of a common stream that no server can read.
 const commonAdvice = "if only the common stream is affected, nothing is lost: riskprop log backup --without-common " +

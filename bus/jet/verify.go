@@ -254,9 +254,9 @@ func (v *verifier) remedy() string {
 		sound := slices.DeleteFunc(slices.Clone(s.servers), func(server string) bool { return v.damage[server] != "" })
 		if len(sound) == 0 && len(s.servers) >= max(s.replicas, 1) {
 			if v.commonDamaged {
-				return commonAdvice + "; otherwise " + RestoreAdvice
+				return commonAdvice + "; otherwise " + RestoreAdvice()
 			}
-			return RestoreAdvice
+			return RestoreAdvice()
 		}
 		sound = slices.DeleteFunc(sound, func(server string) bool { return v.behind[server] != "" })
 		known, intact = known && len(sound) > 0, append(intact, sound...)

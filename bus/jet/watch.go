@@ -109,7 +109,7 @@ func (o *operator) progress(ctx context.Context, member string) (p Progress, err
 	}
 	p.Written = own.CachedInfo().State.LastSeq
 	if some && p.Written == 0 {
-		return p, fmt.Errorf("%w: the stream has lost the heads of %s: %s", ErrIncomplete, member, RestoreAdvice)
+		return p, fmt.Errorf("%w: the stream has lost the heads of %s: %s", ErrIncomplete, member, RestoreAdvice())
 	}
 	return p, nil
 }

@@ -246,7 +246,7 @@ func (o RestoreOptions) restore(ctx context.Context, u *ui.UI, logger zerolog.Lo
 // unchanged adds what to do to an error before anything was written.
 func unchanged(err error) error {
 	if errors.Is(err, jet.ErrInUse) {
-		err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice)
+		err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
 	}
 	return fmt.Errorf("nothing was changed: %w", err)
 }

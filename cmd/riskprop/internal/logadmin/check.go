@@ -121,7 +121,7 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 func (x *inspector) withRemedy(err error) error {
 	switch {
 	case x.problems > x.harmless:
-		return fmt.Errorf("%w: if no server has the records, use a backup: %s", err, jet.RestoreAdvice)
+		return fmt.Errorf("%w: if no server has the records, use a backup: %s", err, jet.RestoreAdvice())
 	case x.disordered:
 		return fmt.Errorf("%w: %s", err, reorderAdvice)
 	}

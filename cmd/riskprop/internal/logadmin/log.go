@@ -219,7 +219,7 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		x := s.inspector(u)
 		err := s.check(ctx, x)
 		if _, hasRemedy := errors.AsType[*jet.Problem](err); errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
-			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice)
+			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
 		}
 		if err != nil {
 			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w", err)

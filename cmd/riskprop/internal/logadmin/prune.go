@@ -118,7 +118,7 @@ func prune(ctx context.Context, u *ui.UI, log, latest, trash string, keep int) e
 		if results[i] != nil {
 			u.Warn("kept %s: %v", folder, results[i])
 			kept = fmt.Errorf("%w: expired backups may hold the only copy of some records: move them to another "+
-				"folder, or go back to one: %s", ErrDamaged, jet.RestoreAdvice)
+				"folder, or go back to one: %s", ErrDamaged, jet.RestoreAdvice())
 			continue
 		}
 		if err := remove(u, log, folder, trash); err != nil {
