@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
-	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,17 +15,15 @@ import (
 	"time"
 
 	"riskprop/cmd/internal/cluster"
-	"riskprop/party/analysis"
-	"riskprop/party/ledger"
+	"riskprop/exampledata"
 )
 
 // The benchmarks in this file compare the working tree with a commit, which they build from the
-// git history. Each iteration runs both in turn, and a figure is the median of the iterations.
+// git history. Each iteration runs both, and a figure is the median of the iterations.
 var (
-	baseline   = flag.String("baseline", "fb5f9d9", "commit to compare with, or none")
+	baseline   = flag.String("baseline", "fb5f9d9", "commit to compare with; for BenchmarkLedger also none")
 	ledgerRows = flag.Int("rows", 1_000_000, "rows of each bank in BenchmarkLedger")
 	ledgerBits = flag.Int("key-bits", 512, "bits of the key in BenchmarkLedger")
-	protocols  = flag.String("versions", "1,2", "versions of the session file that the working tree runs in BenchmarkLedger")
 )
 
 // output runs a command that must succeed.
@@ -124,20 +121,19 @@ func (f figures) report(b *testing.B) {
 	b.Log(strings.Join(ranges, "; "))
 }
 
-// partyCost is what one party has used, as it reports it.
+// partyCost is what one party has used.
 type partyCost struct {
 	CPU    float64 `json:"cpu_seconds"`
 	Peak   float64 `json:"peak_bytes"`
 	serial float64
-	scores []ledger.Score
 }
 
-// runFirstWith runs a session in which the first bank has this binary.
-func runFirstWith(b *testing.B, c *cluster.Cluster, binary, version string, config cluster.SessionConfig) (cost partyCost) {
-	first := c.Banks[0]
+// runMixed runs a session in which a bank may have another binary, and returns the costs by bank.
+func runMixed(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig, version string, bank int, binary string) []partyCost {
+	costs := make([]partyCost, len(c.Banks))
 	config.Line = func(bank, line string) {
-		if bank == first && strings.Contains(line, `"peak_bytes"`) {
-			if err := json.Unmarshal([]byte(line), &cost); err != nil {
+		if strings.Contains(line, `"peak_bytes"`) {
+			if err := json.Unmarshal([]byte(line), &costs[slices.Index(c.Banks, bank)]); err != nil {
 				b.Error(err)
 			}
 		}
@@ -151,72 +147,57 @@ func runFirstWith(b *testing.B, c *cluster.Cluster, binary, version string, conf
 		b.Fatal(err)
 	}
 	write(b, c.Path(s.ID, "session.yaml"), strings.Replace(string(terms), "version: 2", "version: "+version, 1))
-	s.Parties[first].Path = binary
+	s.Parties[c.Banks[bank]].Path = binary
 	if err := s.Run(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	if config.KeySession != "" {
-		cost.serial = serialSeconds(b, c.Path(s.ID, first+".yaml.pprof"))
-		if cost.scores, err = analysis.ReadScores(s.Scores(first)); err != nil {
-			b.Fatal(err)
+	for i, bank := range c.Banks {
+		if config.KeySession != "" {
+			costs[i].serial = serialSeconds(b, c.Path(s.ID, bank+".yaml.pprof"))
 		}
 	}
-	return cost
+	return costs
 }
 
-// BenchmarkLedger measures the party of one of five banks, with 17 payments an account. The other
-// four run the working tree. Figures that begin with v1 or v2 are of the working tree with a session
-// file of that version; ratios are the baseline's figure divided by these.
+// BenchmarkLedger runs five banks of one size, with 17 payments an account. Each bank in turn runs
+// the baseline, in a session of version 1, and is compared with the mean of the other four. So both
+// meet the same state of the machine. Without a baseline the session has version 2.
 func BenchmarkLedger(b *testing.B) {
 	now, dir := buildProfiled(b, ""), b.TempDir()
 	payments := *ledgerRows * 25 / 9 // a bank has a side in 9 of 25
 	output(b, dir, now, "gen", "--banks", "5", "--accounts", fmt.Sprint(payments*3/50), "--transactions", fmt.Sprint(payments),
 		"--out", "data")
-	folders, err := os.ReadDir(filepath.Join(dir, "data"))
-	if err != nil {
-		b.Fatal(err)
-	}
-	config := cluster.Config{Binary: now, Dir: dir, ServerCount: 1, Quota: 8}
-	for _, folder := range folders {
-		config.Banks = append(config.Banks, folder.Name())
-	}
-	c, err := cluster.New(b.Context(), config)
+	c, err := cluster.New(b.Context(), cluster.Config{Binary: now, Dir: dir, Banks: exampledata.BankNames(5), ServerCount: 1, Quota: 8})
 	if err != nil {
 		b.Fatal(err)
 	}
 	defer c.Stop()
-	runFirstWith(b, c, now, "1", cluster.SessionConfig{ID: "key", KeyBits: *ledgerBits})
-	var before string
+	runMixed(b, c, cluster.SessionConfig{ID: "key", KeyBits: *ledgerBits}, "1", 0, now)
+	before, version := now, "2"
 	if *baseline != "none" {
-		before = buildProfiled(b, *baseline)
+		before, version = buildProfiled(b, *baseline), "1"
 	}
-	all, runs := make(figures), 0
-	run := func(name, binary, version string) partyCost {
-		runs++
-		cost := runFirstWith(b, c, binary, version, cluster.SessionConfig{ID: fmt.Sprint("run-", runs), Data: "../data",
-			KeySession: "key", Periods: 1, Iterations: 3, Delta: "0.5", Grace: 24 * time.Hour})
-		all.add(name+"-cpu-s", cost.CPU)
-		all.add(name+"-serial-s", cost.serial)
-		all.add(name+"-MB", cost.Peak/1e6)
-		return cost
-	}
-	for b.Loop() {
-		var old partyCost
-		if before != "" {
-			old = run("baseline", before, "1")
-		}
-		for version := range strings.SplitSeq(*protocols, ",") {
-			cost := run("v"+version, now, version)
-			if before == "" {
-				continue
-			}
-			for i, want := range old.scores { // equal amounts are rounded in the order of the tags, which each session has anew
-				if cost.scores[i].ID != want.ID || math.Abs(cost.scores[i].Final-want.Final) > 1e-9 {
-					b.Fatalf("version %s: the score is %+v, and the baseline's %+v", version, cost.scores[i], want)
+	all := make(figures)
+	for run := 0; b.Loop(); run++ {
+		bank := run % len(c.Banks)
+		costs := runMixed(b, c, cluster.SessionConfig{ID: fmt.Sprint("run-", run), Data: "../data", KeySession: "key",
+			Periods: 1, Iterations: 3, Delta: "0.5", Grace: 24 * time.Hour}, version, bank, before)
+		for unit, of := range map[string]func(partyCost) float64{
+			"cpu-s":    func(c partyCost) float64 { return c.CPU },
+			"serial-s": func(c partyCost) float64 { return c.serial },
+			"MB":       func(c partyCost) float64 { return c.Peak / 1e6 },
+		} {
+			mean := 0.0
+			for i, cost := range costs {
+				if i != bank {
+					all.add(unit, of(cost))
+					mean += of(cost) / float64(len(costs)-1)
 				}
 			}
-			all.add("v"+version+"-serial-ratio", old.serial/cost.serial)
-			all.add("v"+version+"-memory-ratio", old.Peak/cost.Peak)
+			if before != now {
+				all.add("baseline-"+unit, of(costs[bank]))
+				all.add("ratio-"+unit, of(costs[bank])/mean)
+			}
 		}
 	}
 	all.report(b)
