@@ -93,7 +93,8 @@ func buildProfiled(b *testing.B, commit string) string {
 // serialSeconds returns the CPU time in a profile that more processors would not share: all but the
 // loops that use every processor, the background garbage collector and the scheduler.
 func serialSeconds(b *testing.B, profile string) float64 {
-	const shared = `modular\.spread|parallel\.For\.func|\.Ordered\[.*\]\.(func)?\d+\.\d+\.\d+$|runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)`
+	const shared = `modular\.spread|parallel\.For\.func|\.Ordered\[.*\]\.(func)?\d+\.\d+\.\d+$|` +
+		`runtime\.(gcBgMarkWorker|bgsweep|bgscavenge|mcall)`
 	top := output(b, "", "go", "tool", "pprof", "-top", "-unit=s", "-nodefraction=0", "-ignore="+shared, profile)
 	match := regexp.MustCompile(`accounting for ([0-9.]+)s`).FindSubmatch(top)
 	if match == nil {
@@ -129,7 +130,8 @@ type partyCost struct {
 }
 
 // runMixed runs a session in which a bank may have another binary, and returns the costs by bank.
-func runMixed(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig, version string, bank int, binary string) []partyCost {
+func runMixed(b *testing.B, c *cluster.Cluster, config cluster.SessionConfig,
+	version string, bank int, binary string) []partyCost {
 	costs := make([]partyCost, len(c.Banks))
 	config.Line = func(bank, line string) {
 		if strings.Contains(line, `"peak_bytes"`) {
@@ -167,7 +169,8 @@ func BenchmarkLedger(b *testing.B) {
 	payments := *ledgerRows * 25 / 9 // a bank has a side in 9 of 25
 	output(b, dir, now, "gen", "--banks", "5", "--accounts", fmt.Sprint(payments*3/50), "--transactions", fmt.Sprint(payments),
 		"--out", "data")
-	c, err := cluster.New(b.Context(), cluster.Config{Binary: now, Dir: dir, Banks: exampledata.BankNames(5), ServerCount: 1, Quota: 8})
+	c, err := cluster.New(b.Context(), cluster.Config{Binary: now, Dir: dir, Banks: exampledata.BankNames(5),
+		ServerCount: 1, Quota: 8})
 	if err != nil {
 		b.Fatal(err)
 	}

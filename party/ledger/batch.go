@@ -126,7 +126,8 @@ func (b *batch) draft(text string, drafts []draft) {
 		d, c := &drafts[i], &r.ledger.Counts
 		*d, *c, r.draft, text = draft{size: int32(len(line) + 1)}, Counts{}, d, rest
 		d.valid = t.parse(line) && b.row(&r, t) == nil && !t.fork.postponed && (t.strict() || t.fork.reader.Neutral())
-		d.leftOut, d.fromOutside, d.toOutside, d.ownFunds = int8(c.LeftOut), int8(c.FromOutside), int8(c.ToOutside), int8(c.OwnFunds)
+		d.leftOut, d.ownFunds = int8(c.LeftOut), int8(c.OwnFunds)
+		d.fromOutside, d.toOutside = int8(c.FromOutside), int8(c.ToOutside)
 	}
 }
 

@@ -44,7 +44,8 @@ func compareBatches(t *testing.T, transactions []byte, size int) (accepted int) 
 			accepted++
 		}
 		if got, want := described(files.read(rules.Itemized(), "alice", banks, size)), described(l, err); got != want {
-			t.Fatalf("reconcile %v, batches from %d bytes:\n%q\ngives\n%s\nand line by line\n%s", rules.Reconcile, size, transactions, got, want)
+			t.Fatalf("reconcile %v, batches from %d bytes:\n%q\ngives\n%s\nand line by line\n%s",
+				rules.Reconcile, size, transactions, got, want)
 		}
 	}
 	return accepted
@@ -70,7 +71,8 @@ func oddTransactions(random *rand.Rand) []byte {
 		if random.IntN(2) == 0 && !strings.HasPrefix(own, "A") && !strings.HasPrefix(own, "n") {
 			row = []string{other, bank, own, "alice"}
 		}
-		row = append(row, odd(fmt.Sprint(1+random.IntN(3)), "2.5", "1.234", "9.000", "€ 3", "922337203685478", "9000000000000000000"), odd("0", "1", "2"),
+		row = append(row, odd(fmt.Sprint(1+random.IntN(3)), "2.5", "1.234", "9.000", "€ 3", "922337203685478", "9000000000000000000"),
+			odd("0", "1", "2"),
 			odd("", "wages", "Wages", "gift"), odd("EUR", "eur"), odd("2026-11-03", "3.11.2026", ""),
 			odd("", `"x""y"`, "\"two\nlines\"", "é", "\"a\n"+lines[len(lines)-1]+"\n\""))
 		if broken {
@@ -78,7 +80,8 @@ func oddTransactions(random *rand.Rand) []byte {
 			row[at] = odd(row[at], "", `"`, `x"y`, "\xe9", "1,5", `"1,5"`, "USD", "-1")
 		}
 		lines = append(lines, strings.Join(row, comma))
-		if extra := odd("-", "", "   ", comma+comma, lines[0], "# remark", "Total"+comma+"12"); extra != "-" && random.IntN(3) == 0 {
+		extra := odd("-", "", "   ", comma+comma, lines[0], "# remark", "Total"+comma+"12")
+		if extra != "-" && random.IntN(3) == 0 {
 			lines = append(lines, extra)
 		}
 	}
@@ -145,7 +148,8 @@ func TestForksReadMostRows(t *testing.T) {
 func TestFormsAgree(t *testing.T) {
 	random := rand.New(rand.NewPCG(27, 3))
 	for read := 0; read < 20; {
-		files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", oddTransactions(random)}, File{"M.csv", oddTransactions(random)}}
+		files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", oddTransactions(random)},
+			File{"M.csv", oddTransactions(random)}}
 		rules := Rules{Reconcile: true, OwnFunds: true, Outside: true, LeaveOut: []string{"wages"}}
 		l, err := files.Read(rules, "alice", banks)
 		if err != nil {

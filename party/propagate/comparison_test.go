@@ -66,7 +66,8 @@ func TestTagsInSeveralParts(t *testing.T) {
 		if !slices.Equal(got.Status, want.Matching.Status) || !reflect.DeepEqual(got.Peers, want.Matching.Peers) {
 			t.Errorf("%s matches as %+v, want %+v", want.Bank, got.Peers, want.Matching.Peers)
 		}
-		if p := got.Peers[0]; p.Edges() <= schema.PerPart(32) || min(p.AmountsDiffer, p.InMargin, p.OnlyHere, p.OnlyThere, p.LeftOut) == 0 {
+		p := got.Peers[0]
+		if p.Edges() <= schema.PerPart(32) || min(p.AmountsDiffer, p.InMargin, p.OnlyHere, p.OnlyThere, p.LeftOut) == 0 {
 			t.Errorf("the example lacks a case: %+v", p)
 		}
 		for i, score := range done.Scores {

@@ -154,7 +154,8 @@ func (f *flows) arrange(accounts int) {
 	f.offsets = make([]int, accounts+1)
 	merged := f.incomes[:0]
 	for _, one := range f.incomes {
-		if at := len(merged) - 1; at >= 0 && one.source != outside && one.account == merged[at].account && one.source == merged[at].source {
+		at := len(merged) - 1
+		if at >= 0 && one.source != outside && one.account == merged[at].account && one.source == merged[at].source {
 			merged[at].amount = merged[at].amount.Add(one.amount) // accounts that have paid each other are one term
 			continue
 		}
