@@ -110,12 +110,12 @@ func cheatsOfAgree(b *banks) []cheat {
 	tags := func(change func([]byte) []byte) map[string]alteration { return by("bob", altering("agree", 0, change)) }
 	const disorder = "its tags are not in ascending order"
 	return []cheat{
-		{"agree: no announcement", "propagate agree.Verify 1",
+		{"agree: no announcement", "propagate agree.Verify 2",
 			by("bob", altering("agree", party.Everybody, fill(0xc1))), named("not a msgpack array")},
-		{"agree: another manifest", "propagate agree.Verify 2",
+		{"agree: another manifest", "propagate agree.Verify 3",
 			announce(func(a *schema.Announcement) { a.Manifest.ScoreBits++ }),
 			outcome{want: "score_bits is 32 here and 33 at bob", is: schema.ErrDisagree}},
-		{"agree: too many accounts", "propagate agree.Verify 3",
+		{"agree: too many accounts", "propagate agree.Verify 4",
 			announce(func(a *schema.Announcement) { a.Accounts = 9 }), named("it announces 9 accounts, 8 are allowed")},
 		{"agree: tags in another order", "propagate setup.checkTags 1",
 			tags(func(data []byte) []byte { return slices.Concat(data[32:64], data[:32], data[64:]) }), only(disorder)},

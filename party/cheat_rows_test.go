@@ -56,6 +56,7 @@ func errorsWithoutRow() map[string]string {
 		"propagate agree.Next 1":             checked,
 		"propagate agree.Next 2":             on,
 		"propagate agree.match 1":            own,
+		"propagate agree.Verify 1":           on,
 		"propagate agree.match 2":            on,
 		"propagate comparison.compare 1":     on,
 		"propagate agree.Next 3":             on,

@@ -82,10 +82,12 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-// Verify checks an announcement. The collector checks the tags of other members.
 func (r *agree) Verify(message party.Message, data []byte) error {
-	if message.To != party.Everybody {
+	if message.To == message.From {
 		return nil
+	}
+	if message.To != party.Everybody { // only for a caller that does without the collector
+		return r.checkTags([]tagPart{{tags: data}})
 	}
 	theirs, err := schema.Decode[schema.Announcement](data, maxAnnouncement)
 	if err != nil {
@@ -133,7 +135,7 @@ func (r *agree) match(next *agreed, in party.Inbox) error {
 		return fmt.Errorf("%w: the data of %s have changed since this session began: use the files that it began with, or begin a new session",
 			party.ErrInput, r.Ledger.Bank)
 	}
-	c := in.Collected.(*comparison)
+	c := comparisonOf(in)
 	if err := c.compare(r.setup, own[tagWidth:]); err != nil {
 		return err
 	}

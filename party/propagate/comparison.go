@@ -27,6 +27,21 @@ type tagPart struct {
 	tags
 }
 
+// comparisonOf returns the collector of an inbox, or makes one if the caller has brought the tags as
+// whole messages.
+func comparisonOf(in party.Inbox) *comparison {
+	if c, ok := in.Collected.(*comparison); ok {
+		return c
+	}
+	c := &comparison{parts: make([][]tagPart, len(in.Private))}
+	for member, data := range in.Private {
+		if member != in.Self && len(data) > 0 {
+			c.parts[member] = []tagPart{{tags: data}}
+		}
+	}
+	return c
+}
+
 // Add implements party.Collector.
 func (c *comparison) Add(message party.Message, first int, data []byte) error {
 	if c.parts == nil {
