@@ -116,7 +116,7 @@ type Counts struct {
 	FromOutside int // transactions from banks that do not take part
 	ToOutside   int // transactions to such banks, which never count
 	OwnFunds    int // rows with money that did not come by a transaction
-	Repeated    int // transactions that are like another one: the same accounts, period and amount
+	Repeated    int // transactions that are like another one: the same accounts, period and amount; none from outside
 	Small       int // edges that are left out for being below the minimum amount
 }
 

@@ -318,6 +318,15 @@ func TestRules(t *testing.T) {
 	}
 }
 
+// Payers at banks that do not take part are not told apart, so their rows are no duplicates.
+func TestOutsidePayersAreNoDuplicates(t *testing.T) {
+	rows := goodHeader + "x,dave,a1,alice,10,0\ny,dave,a1,alice,10,0\nb1,bob,a1,alice,10,0\nb1,bob,a1,alice,10,0\n"
+	l, err := Read(DefaultRules(), "alice", banks, File{"A.csv", []byte(goodAccounts)}, File{"T.csv", []byte(rows)})
+	if err != nil || l.Counts.Repeated != 1 {
+		t.Errorf("%+v, %v", l, err)
+	}
+}
+
 func TestOneCurrency(t *testing.T) {
 	const header, row = "id_source,bank_source,id_destination,bank_destination,amount,currency\n", "b1,bob,a1,alice,5,"
 	l := mustRead(t, goodAccounts, header+row+"EUR\n"+row+"EUR\n"+row+"EUR\n")

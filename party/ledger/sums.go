@@ -19,7 +19,7 @@ func (k link) compare(o link) int {
 }
 
 // addUp sorts rows, and leaves one sum for each pair and period. It also returns the number of rows
-// that equal an earlier one.
+// that equal an earlier one. Numbers are in the order of the endpoints.
 func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 	parallel.Sort(rows, func(a, b link) int {
 		if c := a.compare(b); c != 0 || a.leftOut == b.leftOut {
@@ -36,7 +36,7 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 			sums, previous = append(sums, row), row
 			continue
 		}
-		if row == previous {
+		if row == previous && row.source != 0 { // payers from outside are all alike
 			repeated++
 		}
 		// With Reconcile, rows that are left out matter only if all are. They come last.
