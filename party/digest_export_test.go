@@ -18,6 +18,14 @@ func (m *Machine) StateDigest() [32]byte {
 	return digest(reflect.ValueOf(&copied))
 }
 
+// DigestBesideCollector is StateDigest without the collector, which keeps the last part of a round
+// even if the round is refused; see [Collector].
+func (m *Machine) DigestBesideCollector() [32]byte {
+	copied := *m
+	copied.collector = nil
+	return copied.StateDigest()
+}
+
 func digest(v reflect.Value) [32]byte {
 	w := walker{met: make(map[pointer]uint64)}
 	w.value(v)

@@ -229,11 +229,18 @@ func refusals(t *testing.T, start func(int, alteration) *party.Machine, alter al
 	machines := []*party.Machine{start(0, nil), start(1, alter), start(2, nil), start(-1, nil)}
 	log, refused := partytest.NewLog(newWorld(t).roster), 0
 	readers, before := make([]*partytest.Reader, len(machines)), make([][32]byte, len(machines))
+	state := func(m *party.Machine) [32]byte {
+		if m.Name() == "agree" { // tags are checked when all are there
+			return m.DigestBesideCollector()
+		}
+		return m.StateDigest()
+	}
+	last := make([]string, len(machines))
 	for i, m := range machines {
 		readers[i] = partytest.NewReader(log, m)
 		readers[i].Fault = func(step partytest.Step) error {
 			if !step.After {
-				before[i] = m.StateDigest()
+				before[i], last[i] = state(m), step.Subject
 			}
 			return nil
 		}
@@ -250,8 +257,14 @@ func refusals(t *testing.T, start func(int, alteration) *party.Machine, alter al
 			if err == nil {
 				continue
 			}
-			if refused++; machines[i].StateDigest() != before[i] {
+			if refused++; state(machines[i]) != before[i] {
 				t.Errorf("machine %d: %v: the state has changed", i, err)
+			}
+			if machines[i].Name() == "agree" {
+				event, _ := log.Event(last[i])
+				if again := machines[i].Apply(event); again == nil || again.Error() != err.Error() {
+					t.Errorf("machine %d: first %v, then %v", i, err, again)
+				}
 			}
 			readers[i] = nil
 		}
