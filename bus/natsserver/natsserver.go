@@ -158,7 +158,8 @@ func readFile(path string) (*server.Options, error) {
 	opts.ReconnectErrorReports = reconnectReports
 	switch {
 	case !forWorkers(opts) && !opts.JetStream:
-		return nil, fmt.Errorf("%w: %s: no jetstream block", ErrConfig, path)
+		return nil, fmt.Errorf("%w: %s: no jetstream block; a server for workers needs none if its server_name begins "+
+			"with riskprop-workers", ErrConfig, path)
 	case opts.JetStream && opts.StoreDir == "":
 		return nil, fmt.Errorf("%w: %s: set store_dir in the jetstream block: the default is a temporary directory",
 			ErrConfig, path)

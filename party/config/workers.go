@@ -35,7 +35,7 @@ func (w Workers) Validate() error {
 
 func checkWorkersServer(text string) error {
 	if address, err := bareURL(text); err != nil || address.Scheme != "tls" || address.Path != "" {
-		return errors.New("this must be an address with TLS, such as tls://workers.bank.example:4333")
+		return errors.New("this must be an address with TLS, a host and a port, and no login, such as tls://workers.bank.example:4333")
 	}
 	return nil
 }

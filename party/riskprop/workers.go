@@ -38,7 +38,9 @@ func (r *run) startWorkers(ctx context.Context) (stop func()) {
 		pool.Close()
 		jobs := Jobs(pool.Stats())
 		r.outcome.Jobs = &jobs
-		r.Notify(Info, "Jobs: %d done by workers, %d repeated, %d done locally.", jobs.Remote, jobs.Repeated, jobs.Local)
+		if jobs.Remote+jobs.Local > 0 {
+			r.Notify(Info, "Jobs: %d done by workers, %d repeated, %d done locally.", jobs.Remote, jobs.Repeated, jobs.Local)
+		}
 	}
 }
 

@@ -115,6 +115,14 @@ func (c *conn) check() error {
 	return nil
 }
 
+// denied returns an error if the server has denied something to a party.
+func (c *conn) denied() error {
+	if err := c.LastError(); errors.Is(err, nats.ErrPermissionViolation) {
+		return fmt.Errorf("%w: use the party's credentials, not those of a worker", err)
+	}
+	return nil
+}
+
 // limit returns the largest size of a job or an answer.
 func (c *conn) limit() int { return int(min(c.MaxPayload(), largestJob)) - headerRoom }
 
@@ -125,7 +133,8 @@ func explain(err error) error {
 	case unverified:
 		return fmt.Errorf("%w: name the ca.pem of this server, and the host that its certificate has", err)
 	case errors.Is(err, nats.ErrAuthorization):
-		return fmt.Errorf("it does not admit these credentials; %w", ErrRefused)
+		return fmt.Errorf("it does not admit these credentials: use files from the same run of worker-config as its own. "+
+			"If it is another server: %w", ErrRefused)
 	case errors.Is(err, nats.ErrNoServers):
 		return errNoAnswer
 	}

@@ -3,12 +3,10 @@ package workers
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/micro"
 
 	"riskprop/party/client"
@@ -29,8 +27,8 @@ func Find(ctx context.Context, c config.Workers, name string, hooks client.Hooks
 		defer p.Close()
 		_, _, err = p.ask(nc, job.Probe())
 	}
-	if denied := nc.LastError(); errors.Is(denied, nats.ErrPermissionViolation) {
-		return nil, fmt.Errorf("%w: use the party's credentials, not those of a worker", denied)
+	if err := nc.denied(); err != nil {
+		return nil, err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("a test job for the workers has failed: %w", err)

@@ -1,6 +1,7 @@
 package workers
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -247,7 +248,7 @@ func (p *Pool) ask(nc *conn, data []byte) (results *modular.Vector, name string,
 	for begun := time.Now(); ; {
 		reply, err := replies.NextMsg(p.silence)
 		if errors.Is(err, nats.ErrTimeout) {
-			err = fmt.Errorf("no reply for %v", p.silence)
+			err = cmp.Or(nc.denied(), fmt.Errorf("no reply for %v", p.silence))
 		}
 		if err != nil {
 			return nil, "", err

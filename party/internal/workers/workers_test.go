@@ -40,6 +40,20 @@ type bank struct {
 	warnings []string
 }
 
+// The server denies this user what a party must do, as it denies it to a worker.
+func TestPartyWithAWorkersCredentials(t *testing.T) {
+	b := newBank(t)
+	b.common = strings.Replace(b.common, "}]}", `, permissions: {publish: "_INBOX.>"}}]}`, 1)
+	b.server(proper)
+	p := newPool(t.Context(), 1, client.Hooks{})
+	p.silence = 100 * time.Millisecond
+	p.connect(b.Workers, "party")
+	defer p.Close()
+	if _, _, err := p.ask(p.available(), job.Probe()); !errors.Is(err, nats.ErrPermissionViolation) {
+		t.Error(err)
+	}
+}
+
 const proper = "server_name: riskprop-workers"
 
 func newBank(t *testing.T) *bank {

@@ -56,7 +56,7 @@ func (o ConfigOptions) Run(u *ui.UI) error {
 	u.Say("  riskprop worker --server tls://%s --ca %s --credentials %s", address, path("ca.pem"), path("worker.nk"))
 	u.Say("Add to the party's configuration:")
 	u.Say("  workers:\n    servers: [%q]\n    ca: %s\n    credentials: %s", "tls://"+address, path("ca.pem"), path("party.nk"))
-	u.Say("The certificate expires in a year. Keep server-key.pem, worker.nk and party.nk secret.")
+	u.Say("The certificate expires in a year. Keep workers.conf, server-key.pem, worker.nk and party.nk secret.")
 	var paths []string
 	for _, f := range files {
 		paths = append(paths, filepath.Join(string(o.Out), f.Path))
