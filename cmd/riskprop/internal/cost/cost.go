@@ -43,13 +43,13 @@ func Party(accounts, edges, received, keyBits int) int64 {
 func Server(accounts int) int64 { return int64(accounts) * (64 << 20) }
 
 // Speed has the milliseconds that a core takes with a key of 2048 bits for an account, for each
-// update of its score, and for each edge in an update. They solve the equations of three runs of
-// bench that differ in --iterations and --transactions. Only check, which runs no session, uses
-// them.
+// update of its score, and for each edge in an update. They are rough: fitted to runs of bench that
+// differ in --iterations and --transactions, and scaled by operation counts for ifma and portable.
+// Only check, which runs no session, uses them.
 type Speed struct{ Account, Update, Edge float64 }
 
 // SpeedOf returns the speed of a path of package modular.
 func SpeedOf(path string) Speed {
-	adx := Speed{1, 0.7, 0.03}
-	return cmp.Or(map[string]Speed{"ifma": {0.25, 0.2, 0.02}, "avx2": adx, "adx": adx}[path], Speed{1.9, 1.15, 0.15})
+	known := map[string]Speed{"ifma": {0.25, 0.16, 0.014}, "avx2": {0.6, 0.3, 0.013}, "adx": {1, 0.6, 0.021}}
+	return cmp.Or(known[path], Speed{1.9, 1, 0.1})
 }
