@@ -159,7 +159,30 @@ func TestTailContinuesIfTheLogIsUnchanged(t *testing.T) {
 	x.nothingMore(t)
 }
 
-// Any number of processes of one party can read at the same time. Each gets all records in order.
+// heartbeats returns a function that counts the heartbeats that a party's readers have got since.
+func heartbeats(t *testing.T, s *site, party string) func() uint64 {
+	nc := s.connect(t, party)
+	sub, err := nc.SubscribeSync(jet.Deliveries(stream, party))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var count uint64
+	return func() uint64 {
+		if err := nc.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		for m, err := sub.NextMsg(0); err == nil; m, err = sub.NextMsg(0) {
+			if m.Header.Get("Nats-Last-Stream") != "" {
+				count++
+			}
+		}
+		return count
+	}
+}
+
+// Any number of processes of one party can read at the same time. Each gets all records in order,
+// and none interrupts another. Only a heartbeat can: between a twin's parking and rewinding, it
+// looks as if that twin had died.
 func TestTwinsRead(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 3, 4, 5} {
@@ -168,6 +191,7 @@ func TestTwinsRead(t *testing.T) {
 			s := newSite(t)
 			writer := s.open(t)
 			write(t, writer, 1, 300)
+			beats := heartbeats(t, s, "twin")
 			twins, logs := make([]*tailing, n), make([]*jet.Log, n)
 			for i := range twins {
 				logs[i] = s.handle(t, s.connect(t, "twin"), jet.Config{Stream: stream, Party: "twin", Auditor: true})
@@ -177,8 +201,8 @@ func TestTwinsRead(t *testing.T) {
 			for i, x := range twins {
 				x.expect(t, 1, 310)
 				x.nothingMore(t)
-				if got := logs[i].Stats(); got != (jet.Stats{}) {
-					t.Errorf("twin %d has %+v", i, got)
+				if got := logs[i].Stats(); got.Noise != 0 || got.Retries != 0 || got.Rebuilt > beats() {
+					t.Errorf("twin %d has %+v after %d heartbeats", i, got, beats())
 				}
 			}
 		})
