@@ -17,7 +17,8 @@
 //
 // A [FixedBase] raises a base that is known in advance to many exponents. [ExpBatch] and
 // [JacobiBatch] process batches in which every element has its own modulus, as in the search for a
-// biprime. [Divisors] performs trial division.
+// biprime. [Divisors] performs trial division. A [Codec] hands residues to another process without
+// converting them.
 //
 // # Conventions
 //

@@ -138,7 +138,7 @@ func NewKey(p Params) (*Key, error) {
 		shareBits:  d.KeyShareBound().BitLen(),
 		correction: correction.Quo(correction, p.N),
 	}
-	k.randomizer = sync.OnceValue(func() *modular.FixedBase { return k.ring.FixedBase(k.HS, k.randomizerBits()) })
+	k.randomizer = sync.OnceValue(func() *modular.FixedBase { return k.ring.FixedBase(k.HS, RandomizerBits(k.N)) })
 	k.base = k.residues.Vector([]*big.Int{k.Y}).Exp(k.N)
 	if !k.verificationFits() {
 		return nil, ErrVerification
@@ -173,7 +173,7 @@ func (k *Key) Rerandomize(r io.Reader, v *modular.Vector) *modular.Vector {
 func (k *Key) RerandomizeEach(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	exponents := make([]*big.Int, v.Len())
 	for i := range exponents {
-		exponents[i] = sample.Bits(stream(i), k.randomizerBits())
+		exponents[i] = sample.Bits(stream(i), RandomizerBits(k.N))
 	}
 	return v.Mul(k.randomizer().Exp(exponents))
 }
@@ -234,7 +234,8 @@ func (k *Key) pieces(data []byte) iter.Seq[[]byte] {
 	return slices.Chunk(data, pieceLength*k.residues.Width())
 }
 
-func (k *Key) randomizerBits() int { return (k.N.BitLen() + 1) / 2 }
+// RandomizerBits returns the size of the exponent α of a randomizer h_s^α modulo n².
+func RandomizerBits(n *big.Int) int { return (n.BitLen() + 1) / 2 }
 
 // RandomizerBase returns h_s = (-y² mod n)^n mod n² [DJN10]. The unit y of Z_n must be derived from
 // the transcript by hashing, so that nobody knows anything else about it. The modulus n must be odd

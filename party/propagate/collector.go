@@ -1,14 +1,17 @@
 package propagate
 
-import "riskprop/party"
+import (
+	"riskprop/crypto/modular"
+	"riskprop/party"
+)
 
 // sourceCollector takes over the ciphertexts of a round of scores. It puts each of them where the
 // next step needs it, in the order of flows. So a party holds them only once.
 type sourceCollector struct {
 	*setup
-	first   []int // by member: the number of its first source
-	count   []int // by member
-	sources store // begins with the scores of the party's own accounts, except in step 0
+	first   []int           // by member: the number of its first source
+	count   []int           // by member
+	sources *modular.Buffer // begins with the scores of the party's own accounts, except in step 0
 }
 
 // newSourceCollector makes room for the scores that each member sends in a step. The party's own
@@ -25,7 +28,7 @@ func newSourceCollector(s *setup, step int, receive []int) *sourceCollector {
 			total += count
 		}
 	}
-	c.sources = s.newStore(total)
+	c.sources = s.Key.Ring().Buffer(total)
 	return c
 }
 
@@ -34,19 +37,25 @@ func (c *sourceCollector) Add(message party.Message, first int, data []byte) err
 	if message.From == c.self && c.count[c.self] == 0 {
 		return nil
 	}
-	return c.sources.put(c.first[message.From]+first, data)
+	v, err := c.decode(data)
+	if err != nil {
+		return err
+	}
+	c.sources.Put(c.first[message.From]+first, v)
+	return nil
 }
 
 // checked returns the sources, after checking that those of other members are units. The party's
 // own are products of units. All of them must have been added.
-func (c *sourceCollector) checked() (store, error) {
+func (c *sourceCollector) checked() (*modular.Vector, error) {
+	sources := c.sources.Vector()
 	for member, first := range c.first {
 		if member == c.self {
 			continue
 		}
-		if err := c.sources.check(first, first+c.count[member]); err != nil {
+		if err := c.Key.Check(sources.Slice(first, first+c.count[member])); err != nil {
 			return nil, &party.Fault{Member: member, Private: true, Err: err}
 		}
 	}
-	return c.sources, nil
+	return sources, nil
 }

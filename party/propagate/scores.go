@@ -5,6 +5,7 @@ import (
 
 	"riskprop/crypto/modular"
 	"riskprop/party"
+	"riskprop/party/internal/job"
 	"riskprop/schema"
 )
 
@@ -22,8 +23,8 @@ type scores struct {
 // encrypted holds the scores that a party has at the end of a round.
 type encrypted struct {
 	step    int
-	initial []uint64 // in step 0: the scores of the party's own accounts, which sources lacks then
-	sources store    // first the party's own accounts, then what each member has sent; numbered as in flows
+	initial []uint64        // in step 0: the scores of the party's own accounts, which sources lacks then
+	sources *modular.Vector // first the party's own accounts, then what each member has sent; numbered as in flows
 }
 
 func (a *agreed) iterations() int { return a.Manifest.Iterations() }
@@ -33,10 +34,17 @@ func (a *agreed) iterations() int { return a.Manifest.Iterations() }
 func (a *agreed) update(e *encrypted, from, to int) *modular.Vector {
 	sums := a.sums(e.step, from, to)
 	if e.step > 0 {
-		return e.sources.sums(sums)
+		return a.multiExp(e.sources, sums)
 	}
 	own, foreign := splitSums(sums, e.initial)
-	return e.sources.sums(foreign).Mul(a.Key.Embed(own))
+	return a.multiExp(e.sources, foreign).Mul(a.Key.Embed(own))
+}
+
+func (s *setup) multiExp(sources *modular.Vector, sums modular.Sums) *modular.Vector {
+	if s.Workers != nil {
+		return job.Sums(s.Workers, s.Key, sources, sums)
+	}
+	return sources.MultiExp(sums)
 }
 
 func (r *scores) period() int { return r.step / r.iterations() }

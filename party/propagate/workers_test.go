@@ -75,8 +75,7 @@ func TestWorkersKeepTheLog(t *testing.T) {
 	}
 }
 
-// TestLiesWithWorkers checks that a party with workers blames as one without does, although it keeps
-// what it receives encoded.
+// TestLiesWithWorkers checks that a party with workers blames as one without does.
 func TestLiesWithWorkers(t *testing.T) {
 	c, configs := longMessages(t)
 	key := configs[0].Key

@@ -22,10 +22,10 @@ func (c *Computer) Check(data, answer []byte, pick func(n int) int) (*modular.Ve
 	if err != nil {
 		panic("job: " + err.Error())
 	}
-	if want := len(j.items) * j.ring.Width(); len(answer) != want {
+	if want := len(j.items) * j.codec.Width(); len(answer) != want {
 		return nil, fmt.Errorf("it has %d bytes, and %d are due", len(answer), want)
 	}
-	v, err := j.ring.Decode(answer)
+	v, err := j.codec.Decode(answer)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (j parsed) checkCombined(v *modular.Vector, pick func(n int) int) error {
 
 // only returns a job with some items, in ascending order, and only the operands that these need.
 func (j parsed) only(items []int) parsed {
-	part, width := parsed{key: j.key, kind: j.kind, group: j.group, shift: j.shift}, j.ring.Width()
+	part, width := parsed{key: j.key, kind: j.kind, group: j.group, shift: j.shift}, j.codec.Width()
 	for _, i := range items {
 		item := slices.Clone(j.items[i])
 		part.items = append(part.items, item)

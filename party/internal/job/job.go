@@ -2,9 +2,11 @@
 // compute, and checks the answers. A job carries all its operands, so it can be repeated anywhere.
 //
 // A job is a header and a list of items. Its answer is one residue modulo N² for each item. All
-// numbers are big-endian, and a residue has as many bytes as N².
+// numbers are big-endian. Residues are encoded by a [modular.Codec], in the radix that the party's
+// machine computes with, so a worker of the same kind converts nothing.
 //
-//	header   the kind (1 byte), the size of N (2 bytes), N, and the residue h_s
+//	header   the kind (1 byte), the size of N (2 bytes), N, the radix (2 bytes), and h_s, which has
+//	         twice the size of N
 //
 //	kind       item                                                          result
 //	1 powers   an exponent α with half as many bits as N, rounded up         h_s^α
@@ -47,24 +49,22 @@ const (
 // ErrMalformed is wrapped by the errors for what is not a job.
 var ErrMalformed = errors.New("malformed job")
 
-// header returns the beginning of a job.
-func header(k kind, key *paillier.Key) []byte {
-	n := key.N.Bytes()
+// header returns the beginning of a job, and the codec of its residues.
+func header(k kind, key *paillier.Key) ([]byte, *modular.Codec) {
+	n, radix := key.N.Bytes(), key.Ring().Radix()
 	data := append(binary.BigEndian.AppendUint16([]byte{byte(k)}, uint16(len(n))), n...)
-	return append(data, key.HS.FillBytes(make([]byte, key.Ring().Width()))...)
+	data = binary.BigEndian.AppendUint16(data, uint16(radix))
+	return append(data, key.HS.FillBytes(make([]byte, 2*len(n)))...), key.Ring().Codec(radix)
 }
 
 // Probe returns a job without secrets: 2^3 modulo 15².
-func Probe() []byte { return []byte{byte(powers), 0, 1, 15, 2, 3} }
-
-// exponentBits returns the size of α; PROTOCOL.md, section 2.13.
-func exponentBits(n *big.Int) int { return (n.BitLen() + 1) / 2 }
+func Probe() []byte { return []byte{byte(powers), 0, 1, 15, 0, 0, 0, 2, 3} }
 
 // Computer computes jobs and checks answers. It keeps the tables of the last few keys. The zero
 // value is ready, and safe for concurrent use.
 type Computer struct {
 	mu   sync.Mutex
-	keys map[string]*key // by N and h_s, encoded
+	keys map[string]*key // by the header without its kind
 }
 
 const maxKeys = 8
@@ -73,6 +73,7 @@ const maxKeys = 8
 type key struct {
 	n     *big.Int
 	ring  *modular.Ring
+	codec *modular.Codec
 	table func() *modular.FixedBase // for an exponent
 	wide  func() *modular.FixedBase // for the sum of all exponents of a job
 }
@@ -96,12 +97,12 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 		return parsed{}, fmt.Errorf("%w: a modulus of %d bytes", ErrMalformed, size)
 	}
 	n := new(big.Int).SetBytes(data[:size])
-	width := (new(big.Int).Mul(n, n).BitLen() + 7) / 8
-	if n.Bit(0) == 0 || n.BitLen() < 2 || len(data) < size+width {
+	end := size + 2 + 2*size
+	if n.Bit(0) == 0 || n.BitLen() < 2 || len(data) < end {
 		return parsed{}, fmt.Errorf("%w: no public key", ErrMalformed)
 	}
-	j.key = c.key(n, data[:size+width], size)
-	data, ok := j.parameters(data[size+width:])
+	j.key = c.key(n, data[:end], size)
+	data, ok := j.parameters(data[end:])
 	if !ok {
 		return parsed{}, fmt.Errorf("%w: its header is incomplete, or a pack does not fit into a plaintext", ErrMalformed)
 	}
@@ -109,11 +110,11 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 		length := size
 		switch j.kind {
 		case powers:
-			length = (exponentBits(n) + 7) / 8
+			length = (paillier.RandomizerBits(n) + 7) / 8
 		case sums:
 			length, data = int(data[0])*termSize, data[1:]
 		case packs:
-			length = min(j.group, len(data)/width) * width
+			length = min(j.group, len(data)/j.codec.Width()) * j.codec.Width()
 		}
 		if length == 0 || length > len(data) || len(j.items) == maxItems {
 			return parsed{}, fmt.Errorf("%w: item %d is empty, incomplete or one too many", ErrMalformed, len(j.items))
@@ -137,7 +138,7 @@ func (j *parsed) parameters(data []byte) (items []byte, ok bool) {
 		j.group, j.shift, j.operands = int(data[0]), int(binary.BigEndian.Uint16(data[1:])), data[3:]
 		return j.operands, j.group*j.shift <= j.n.BitLen()
 	}
-	end := 2 + int(binary.BigEndian.Uint16(data))*j.ring.Width()
+	end := 2 + int(binary.BigEndian.Uint16(data))*j.codec.Width()
 	if end > len(data) {
 		return nil, false
 	}
@@ -145,21 +146,22 @@ func (j *parsed) parameters(data []byte) (items []byte, ok bool) {
 	return data[end:], true
 }
 
-// key returns the key whose encoding is N, of the given size, and h_s.
+// key returns the key whose encoding is N, of the given size, the radix and h_s.
 func (c *Computer) key(n *big.Int, encoded []byte, size int) *key {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if k := c.keys[string(encoded)]; k != nil && k.n.Cmp(n) == 0 {
+	if k := c.keys[string(encoded)]; k != nil {
 		return k
 	}
 	if c.keys == nil || len(c.keys) == maxKeys {
 		c.keys = make(map[string]*key)
 	}
-	ring, base := modular.NewRing(new(big.Int).Mul(n, n)), new(big.Int).SetBytes(encoded[size:])
+	ring, base := modular.NewRing(new(big.Int).Mul(n, n)), new(big.Int).SetBytes(encoded[size+2:])
 	table := func(bits int) func() *modular.FixedBase {
 		return sync.OnceValue(func() *modular.FixedBase { return ring.FixedBase(base, bits) })
 	}
-	k := &key{n: n, ring: ring, table: table(exponentBits(n)), wide: table(exponentBits(n) + itemBits)}
+	k := &key{n: n, ring: ring, codec: ring.Codec(int(binary.BigEndian.Uint16(encoded[size:]))),
+		table: table(paillier.RandomizerBits(n)), wide: table(paillier.RandomizerBits(n) + itemBits)}
 	c.keys[string(encoded)] = k
 	return k
 }
@@ -170,6 +172,23 @@ func (c *Computer) Compute(data []byte) (*modular.Vector, error) {
 	if err != nil {
 		return nil, err
 	}
+	return j.compute()
+}
+
+// Answer is [Computer.Compute] with the results encoded.
+func (c *Computer) Answer(data []byte) ([]byte, error) {
+	j, err := c.parse(data)
+	if err != nil {
+		return nil, err
+	}
+	results, err := j.compute()
+	if err != nil {
+		return nil, err
+	}
+	return j.codec.Append(nil, results), nil
+}
+
+func (j parsed) compute() (*modular.Vector, error) {
 	if !j.randomizers() {
 		return j.combine()
 	}
@@ -178,7 +197,7 @@ func (c *Computer) Compute(data []byte) (*modular.Vector, error) {
 		return j.ring.Vector(numbers).Exp(j.n), nil
 	}
 	for i, exponent := range numbers {
-		if exponent.BitLen() > exponentBits(j.n) {
+		if exponent.BitLen() > paillier.RandomizerBits(j.n) {
 			return nil, fmt.Errorf("%w: exponent %d is too long", ErrMalformed, i)
 		}
 	}
@@ -197,7 +216,7 @@ func (j parsed) numbers() []*big.Int {
 
 // combine computes a job of sums or packs.
 func (j parsed) combine() (*modular.Vector, error) {
-	v, err := j.ring.Decode(j.operands)
+	v, err := j.codec.Decode(j.operands)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}

@@ -2,6 +2,7 @@ package job
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"io"
 	"math/big"
@@ -29,12 +30,12 @@ func (r *recorder) Capacity() int { return 1 }
 func (r *recorder) Run(n int, encode func(int, []byte) []byte) (results []*modular.Vector) {
 	for i := range n {
 		data := encode(i, nil)
-		v, err := r.Compute(data)
+		answer, err := r.Answer(data)
 		if err != nil {
 			r.Fatal(err)
 		}
-		answer := v.Append(nil)
-		if v, err = r.Check(data, answer, func(n int) int { return i % n }); err != nil || max(len(data), len(answer)) > MinLimit {
+		v, err := r.Check(data, answer, func(n int) int { return i % n })
+		if err != nil || max(len(data), len(answer)) > MinLimit {
 			r.Fatalf("a job of %d bytes with an answer of %d: %v", len(data), len(answer), err)
 		}
 		r.jobs, results = append(r.jobs, data), append(results, v)
@@ -105,7 +106,7 @@ func TestSums(t *testing.T) {
 				s.Index[i] += uint32(50 * i)
 			}
 		}
-		got := Sums(r, key, sources.Append(nil), s)
+		got := Sums(r, key, sources, s)
 		if !bytes.Equal(got.Append(nil), sources.MultiExp(s).Append(nil)) || len(r.jobs) != c.jobs {
 			t.Errorf("%s: other sums, or %d jobs", name, len(r.jobs))
 		}
@@ -123,12 +124,12 @@ func TestPacks(t *testing.T) {
 }
 
 func TestLongestItemFits(t *testing.T) {
-	const width = modular.MaxBits / 8
-	if size := 5 + width/2 + width + 1 + termsPerItem*(termSize+width); size > MinLimit {
+	const width = modular.MaxBits/8 + 2
+	if size := 7 + width/2 + width + 1 + termsPerItem*(termSize+width); size > MinLimit {
 		t.Errorf("a sum has %d bytes", size)
 	}
 	group, err := fixed.Packing{ScoreBits: 8, WeightBits: 1, Steps: 1}.PerCiphertext(modular.MaxBits / 2) // the least of a manifest
-	if size := 6 + width/2 + (1+group)*width; err != nil || group > 255 || size > MinLimit {
+	if size := 8 + width/2 + (1+group)*width; err != nil || group > 255 || size > MinLimit {
 		t.Errorf("a pack of %d has %d bytes: %v", group, size, err)
 	}
 }
@@ -139,7 +140,7 @@ func examples(t testing.TB, key *paillier.Key) [][]byte {
 	Randomizers(r, key, false, stream, 3)
 	Randomizers(r, key, true, stream, 3)
 	sources, s := randomSums(key, 2, 1, 2)
-	Sums(r, key, sources.Append(nil), s)
+	Sums(r, key, sources, s)
 	Packs(r, key, sources.Slice(0, 5), 2, 30)
 	return r.jobs
 }
@@ -147,26 +148,27 @@ func examples(t testing.TB, key *paillier.Key) [][]byte {
 // TestWrongAnswers changes the last result, and samples each item in turn.
 func TestWrongAnswers(t *testing.T) {
 	key, c := testKey(256), new(Computer)
-	width := key.Ring().Width()
+	_, codec := header(sums, key)
+	width, limit := codec.Width(), new(big.Int).Lsh(key.N, 1)
 	last := func(x *big.Int) func([]byte) []byte {
-		return func(answer []byte) []byte { return append(answer[:2*width], x.FillBytes(make([]byte, width))...) }
+		return func(answer []byte) []byte { return codec.Append(answer[:2*width], key.Ring().Vector([]*big.Int{x})) }
 	}
 	for _, data := range examples(t, key) {
 		for name, lie := range map[string]struct {
 			change func([]byte) []byte
 			unit   bool // so only the sample can find it in a sum
 		}{
-			"one short":   {func(answer []byte) []byte { return answer[width:] }, false},
-			"one long":    {func(answer []byte) []byte { return append(answer, answer[:width]...) }, false},
-			"the modulus": {last(key.Ring().Modulus()), false},
-			"zero":        {last(new(big.Int)), false},
-			"N":           {last(key.N), false},
-			"one":         {last(big.NewInt(1)), true},
-			"a bit":       {func(answer []byte) []byte { answer[3*width-1] ^= 1; return answer }, true},
+			"one short": {func(answer []byte) []byte { return answer[width:] }, false},
+			"one long":  {func(answer []byte) []byte { return append(answer, answer[:width]...) }, false},
+			"too large": {func(answer []byte) []byte { limit.FillBytes(answer[len(answer)-width/2:]); return answer }, false},
+			"zero":      {last(new(big.Int)), false},
+			"N":         {last(key.N), false},
+			"one":       {last(big.NewInt(1)), true},
+			"a bit":     {func(answer []byte) []byte { answer[3*width-1] ^= 1; return answer }, true},
 		} {
 			for sample := range 3 {
-				v, _ := c.Compute(data)
-				_, err := c.Check(data, lie.change(v.Append(nil)), func(int) int { return sample })
+				answer, _ := c.Answer(data)
+				_, err := c.Check(data, lie.change(answer), func(int) int { return sample })
 				if passes := kind(data[0]) >= sums && lie.unit && sample != 2; passes != (err == nil) {
 					t.Errorf("kind %d, %s, sample %d: %v", data[0], name, sample, err)
 				}
@@ -179,37 +181,63 @@ func TestWrongAnswers(t *testing.T) {
 func TestSampleCoversLongAnswers(t *testing.T) {
 	key, r := testKey(256), &recorder{TB: t}
 	sources, s := randomSums(key, slices.Repeat([]int{2}, 2*itemsPerSample+1)...)
-	right, width := Sums(r, key, sources.Append(nil), s).Append(nil), key.Ring().Width()
+	_, codec := header(sums, key)
+	right := codec.Append(nil, Sums(r, key, sources, s))
 	for from := 0; from < s.Rows(); from += itemsPerSample {
 		answer := slices.Clone(right)
-		copy(answer[from*width:], ones(key, itemsPerSample).Append(nil))
+		copy(answer[from*codec.Width():], codec.Append(nil, ones(key, itemsPerSample)))
 		if _, err := r.Check(r.jobs[0], answer, func(n int) int { return n - 1 }); !errors.Is(err, errSample) {
 			t.Errorf("from %d on: %v", from, err)
 		}
 	}
 }
 
+// A party on another path has another radix.
+func TestOtherRadix(t *testing.T) {
+	key, c := testKey(256), new(Computer)
+	_, own := header(sums, key)
+	other := key.Ring().Codec(key.Ring().Radix() + 12)
+	sources, _ := randomSums(key)
+	r := &recorder{TB: t}
+	want := Packs(r, key, sources, 5, 51)
+	data := r.jobs[0][:len(r.jobs[0])-sources.Len()*own.Width()]
+	binary.BigEndian.PutUint16(data[3+len(key.N.Bytes()):], uint16(key.Ring().Radix()+12))
+	answer, err := c.Answer(other.Append(data, sources))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := other.Decode(answer); err != nil || !bytes.Equal(got.Append(nil), want.Append(nil)) {
+		t.Errorf("other packs, or %v", err)
+	}
+}
+
 func TestMalformed(t *testing.T) {
+	job := func(k kind, rest ...byte) []byte { return append([]byte{byte(k), 0, 1, 15, 0, 0, 0, 2}, rest...) }
+	for _, data := range [][]byte{job(sums, 0, 1, 7, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0), job(packs, 2, 0, 2, 7, 0, 7, 0)} {
+		if _, err := new(Computer).Compute(data); err != nil {
+			t.Errorf("%v: %v", data, err)
+		}
+	}
 	for name, data := range map[string][]byte{
 		"nothing":              nil,
-		"unknown kind":         {5, 0, 1, 15, 2, 3},
-		"no modulus":           {1, 0, 0, 15, 2, 3},
-		"a leading zero":       {1, 0, 2, 0, 15, 2, 3},
-		"an even modulus":      {1, 0, 1, 14, 2, 3},
-		"the modulus 1":        {1, 0, 1, 1, 2, 1},
+		"unknown kind":         job(5, 3),
+		"no modulus":           {1, 0, 0, 0, 0, 0, 2, 3},
+		"a leading zero":       {1, 0, 2, 0, 15, 0, 0, 0, 0, 0, 2, 3},
+		"an even modulus":      {1, 0, 1, 14, 0, 0, 0, 2, 3},
+		"the modulus 1":        {1, 0, 1, 1, 0, 0, 0, 2, 1},
 		"a huge modulus":       append([]byte{1, 2, 1}, bytes.Repeat([]byte{0xff}, 2000)...),
-		"no base":              {1, 0, 1, 15},
-		"no items":             {1, 0, 1, 15, 2},
-		"too many items":       append([]byte{1, 0, 1, 15, 2}, make([]byte, maxItems+1)...),
-		"a long exponent":      {1, 0, 1, 15, 2, 4},
-		"an empty sum":         {3, 0, 1, 15, 2, 0, 1, 7, 0},
-		"packs of nothing":     {4, 0, 1, 15, 2, 0, 0, 1, 7},
-		"packs without a size": {4, 0, 1, 15, 2, 7},
-		"too wide a pack":      {4, 0, 1, 15, 2, 2, 0, 3, 7, 7},
-		"half a term":          {3, 0, 1, 15, 2, 0, 1, 7, 1, 0, 0, 0, 0},
-		"too large an operand": {3, 0, 1, 15, 2, 0, 1, 225, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0},
-		"an unknown operand":   {3, 0, 1, 15, 2, 0, 1, 7, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1},
-		"too few operands":     {3, 0, 1, 15, 2, 0, 9, 7, 7},
+		"no base":              {1, 0, 1, 15, 0, 0},
+		"no items":             job(powers),
+		"too many items":       job(powers, make([]byte, maxItems+1)...),
+		"a long exponent":      job(powers, 4),
+		"an empty sum":         job(sums, 0, 1, 7, 0, 0),
+		"packs of nothing":     job(packs, 0, 0, 1, 7, 0),
+		"packs without a size": job(packs, 7),
+		"too wide a pack":      job(packs, 2, 0, 3, 7, 0, 7, 0),
+		"half a term":          job(sums, 0, 1, 7, 0, 1, 0, 0, 0, 0),
+		"too large an operand": job(sums, 0, 1, 30, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0),
+		"an unknown operand":   job(sums, 0, 1, 7, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1),
+		"too few operands":     job(sums, 0, 9, 7, 7),
 	} {
 		if _, err := new(Computer).Compute(data); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
@@ -234,7 +262,8 @@ func FuzzCompute(f *testing.F) {
 			}
 			return
 		}
-		_, err = c.Check(data, v.Append(nil), func(n int) int { return n / 2 })
+		answer, _ := c.Answer(data)
+		_, err = c.Check(data, answer, func(n int) int { return n / 2 })
 		if err != nil && (kind(data[0]) < sums || v.NonUnit() < 0) || len(c.keys) > maxKeys {
 			t.Fatal(err, len(c.keys))
 		}

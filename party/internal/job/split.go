@@ -42,17 +42,17 @@ func Randomizers(r Runner, key *paillier.Key, full bool, stream func(i int) io.R
 	if full {
 		return raise(r, key, units, n, func(i int) *big.Int { return sample.Unit(stream(i), key.N) })
 	}
-	return raise(r, key, powers, n, func(i int) *big.Int { return sample.Bits(stream(i), exponentBits(key.N)) })
+	return raise(r, key, powers, n, func(i int) *big.Int { return sample.Bits(stream(i), paillier.RandomizerBits(key.N)) })
 }
 
 // raise runs jobs of the kind powers or units for n numbers.
 func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.Int) *modular.Vector {
-	perJob, size := powersPerJob, (exponentBits(key.N)+7)/8
+	perJob, size := powersPerJob, (paillier.RandomizerBits(key.N)+7)/8
 	if k == units {
 		perJob, size = unitsPerJob, len(key.N.Bytes())
 	}
-	begin := header(k, key)
-	perJob = min(perJob, (r.Limit()-len(begin))/key.Ring().Width())
+	begin, codec := header(k, key)
+	perJob = min(perJob, (r.Limit()-len(begin))/codec.Width())
 	return concat(key, r.Run((n+perJob-1)/perJob, func(job int, data []byte) []byte {
 		data, item := append(data, begin...), make([]byte, size)
 		for i := job * perJob; i < min(n, (job+1)*perJob); i++ {
@@ -62,16 +62,17 @@ func raise(r Runner, key *paillier.Key, k kind, n int, number func(i int) *big.I
 	}))
 }
 
-// Sums is [modular.Vector.MultiExp] over encoded ciphertexts, which must be units.
-func Sums(r Runner, key *paillier.Key, sources []byte, s modular.Sums) *modular.Vector {
-	begin, width := header(sums, key), key.Ring().Width()
+// Sums is [modular.Vector.MultiExp] over ciphertexts, which must be units.
+func Sums(r Runner, key *paillier.Key, sources *modular.Vector, s modular.Sums) *modular.Vector {
+	begin, codec := header(sums, key)
+	width := codec.Width()
 	jobs, join := cut(s, width, r.Limit()-len(begin)-2)
 	pieces := concat(key, r.Run(len(jobs), func(i int, data []byte) []byte {
 		j := jobs[i]
 		data = slices.Grow(data, len(begin)+2+len(j.sources)*width+len(j.items))
 		data = binary.BigEndian.AppendUint16(append(data, begin...), uint16(len(j.sources)))
 		for _, source := range j.sources {
-			data = append(data, sources[int(source)*width:][:width]...)
+			data = codec.Append(data, sources.Slice(source, source+1))
 		}
 		return append(data, j.items...)
 	}))
@@ -85,7 +86,7 @@ func Sums(r Runner, key *paillier.Key, sources []byte, s modular.Sums) *modular.
 
 // sumsJob is a job of sums without its header, whose operands are still to be copied.
 type sumsJob struct {
-	sources []uint32 // of the operands
+	sources []int // of the operands
 	items   []byte
 	count   int // of the items
 }
@@ -109,7 +110,7 @@ func cut(s modular.Sums, width, room int) (jobs []*sumsJob, join modular.Sums) {
 			for i := from; i < from+terms; i++ {
 				operand, known := operands[s.Index[i]]
 				if !known {
-					operand, j.sources = uint16(len(j.sources)), append(j.sources, s.Index[i])
+					operand, j.sources = uint16(len(j.sources)), append(j.sources, int(s.Index[i]))
 					operands[s.Index[i]] = operand
 				}
 				j.items = binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint64(j.items, s.Weights[i]), operand)
@@ -123,10 +124,11 @@ func cut(s modular.Sums, width, room int) (jobs []*sumsJob, join modular.Sums) {
 
 // Packs is [modular.Vector.Horner] for units whose groups fit into a plaintext.
 func Packs(r Runner, key *paillier.Key, v *modular.Vector, group, shift int) *modular.Vector {
-	begin := binary.BigEndian.AppendUint16(append(header(packs, key), byte(group)), uint16(shift))
-	perJob := group * min(packsPerJob, (r.Limit()-len(begin))/(group*key.Ring().Width()))
+	begin, codec := header(packs, key)
+	begin = binary.BigEndian.AppendUint16(append(begin, byte(group)), uint16(shift))
+	perJob := group * min(packsPerJob, (r.Limit()-len(begin))/(group*codec.Width()))
 	return concat(key, r.Run((v.Len()+perJob-1)/perJob, func(job int, data []byte) []byte {
-		return v.Slice(job*perJob, min(v.Len(), (job+1)*perJob)).Append(append(data, begin...))
+		return codec.Append(append(data, begin...), v.Slice(job*perJob, min(v.Len(), (job+1)*perJob)))
 	}))
 }
 

@@ -26,7 +26,7 @@ const maxQueued = 256
 type worker struct {
 	client.Hooks
 	name    string
-	compute func(job []byte) (*modular.Vector, error)
+	compute func(job []byte) (answer []byte, err error)
 	cores   chan struct{} // a token for each job that is being computed
 	done    atomic.Int64
 }
@@ -40,7 +40,7 @@ func Serve(ctx context.Context, c config.Workers, hooks client.Hooks) error {
 }
 
 func newWorker(name string, hooks client.Hooks) *worker {
-	return &worker{Hooks: hooks, name: name, compute: new(job.Computer).Compute, cores: make(chan struct{}, parallel.Ahead())}
+	return &worker{Hooks: hooks, name: name, compute: new(job.Computer).Answer, cores: make(chan struct{}, parallel.Ahead())}
 }
 
 func (w *worker) run(ctx context.Context, c config.Workers) error {
@@ -121,14 +121,14 @@ func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 			r.fail("503", "the worker is stopping")
 			return
 		}
-		results, err := w.compute(data)
+		answer, err := w.compute(data)
 		if err != nil {
 			w.Notify(client.Warning, "%v: are party and worker of the same version?", err)
 			r.fail("400", err.Error())
 			return
 		}
 		w.done.Add(1)
-		r.send(nats.Header{}, results.Append(nil))
+		r.send(nats.Header{}, answer)
 	}()
 	ticker := time.NewTicker(heartbeat)
 	defer ticker.Stop()

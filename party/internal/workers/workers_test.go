@@ -99,16 +99,16 @@ func (b *bank) ofTheLog() string {
 	return fmt.Sprintf("server_name: riskprop-workers\njetstream: {store_dir: %q, sync_interval: always}", b.TempDir())
 }
 
-// worker starts a worker that passes its results through change, and waits until it takes jobs. The
+// worker starts a worker that passes its answers through change, and waits until it takes jobs. The
 // result stops it and returns its error.
-func (b *bank) worker(name string, change func(*modular.Vector) *modular.Vector) (stop func() error) {
+func (b *bank) worker(name string, change func([]byte) []byte) (stop func() error) {
 	ready := make(chan struct{})
 	say := sync.OnceFunc(func() { close(ready) })
 	w := newWorker(name, client.Hooks{Progress: func(client.Event) { say() }})
 	if honest := w.compute; change != nil {
-		w.compute = func(data []byte) (*modular.Vector, error) {
-			v, err := honest(data)
-			return change(v), err
+		w.compute = func(data []byte) ([]byte, error) {
+			answer, err := honest(data)
+			return change(answer), err
 		}
 	}
 	ctx, cancel := context.WithCancel(b.Context())
@@ -199,9 +199,9 @@ func TestWrongWorker(t *testing.T) {
 	b := newBank(t)
 	b.server(proper)
 	var lies sync.Once
-	b.worker("faulty\x1b", func(v *modular.Vector) *modular.Vector {
-		lies.Do(func() { v = v.Mul(v) })
-		return v
+	b.worker("faulty\x1b", func(answer []byte) []byte {
+		lies.Do(func() { answer[0] ^= 1 })
+		return answer
 	})
 	p := b.pool()
 	b.run(p, 1)
@@ -255,7 +255,7 @@ func TestUselessWorkers(t *testing.T) {
 func TestSlowWorker(t *testing.T) {
 	b := newBank(t)
 	b.server(proper)
-	b.worker("slow", func(v *modular.Vector) *modular.Vector { time.Sleep(silence + heartbeat/2); return v })
+	b.worker("slow", func(answer []byte) []byte { time.Sleep(silence + heartbeat/2); return answer })
 	if s := b.run(b.pool(), 1); s.Remote != 1 || s.Repeated != 0 {
 		t.Errorf("%+v", s)
 	}
@@ -291,7 +291,7 @@ func TestMaxPayload(t *testing.T) {
 	for i := range uint32(10_000) {
 		sums.Index = append(sums.Index, i)
 	}
-	got := job.Sums(p, key, source.Append(nil), sums)
+	got := job.Sums(p, key, source, sums)
 	if s := p.Stats(); s.Remote != 4 || s.Repeated != 0 || !bytes.Equal(got.Append(nil), source.MultiExp(sums).Append(nil)) {
 		t.Errorf("another sum, or %+v", s)
 	}

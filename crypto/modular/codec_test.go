@@ -1,0 +1,69 @@
+package modular
+
+import (
+	"bytes"
+	"errors"
+	"math/big"
+	"slices"
+	"testing"
+)
+
+// meaning returns the residues that an encoding stands for, by the definition.
+func meaning(blob []byte, root *big.Int, radix int) (xs []*big.Int) {
+	m, size := new(big.Int).Mul(root, root), root.BitLen()/8+1
+	inverse := new(big.Int).Exp(big.NewInt(2), big.NewInt(int64(-radix)), m)
+	for pair := range slices.Chunk(blob, 2*size) {
+		x := new(big.Int).SetBytes(pair[size:])
+		x.Mul(x, root).Add(x, new(big.Int).SetBytes(pair[:size]))
+		xs = append(xs, x.Mod(x.Mul(x, inverse), m))
+	}
+	return xs
+}
+
+// Every path must read what every other has written, in the radix of either, and compute with it.
+func TestCodecAcrossPaths(t *testing.T) {
+	s := newSource(40)
+	for _, bits := range []int{2, 7, 8, 52, 60, 61, 64, 516, 517, 2048, 4096} {
+		root := s.modulus(bits)
+		m := new(big.Int).Mul(root, root)
+		largest := new(big.Int).Lsh(root, 1)
+		extreme := bytes.Repeat(largest.Sub(largest, big.NewInt(1)).FillBytes(make([]byte, bits/8+1)), 2)
+		var rings []*Ring
+		for _, e := range engines() {
+			rings = append(rings, newRing(m, e))
+		}
+		for _, from := range rings {
+			v := from.Vector(s.corners(m, 5))
+			v = v.Mul(v)
+			for _, to := range rings {
+				for _, radix := range []int{from.Radix(), to.Radix(), 0} {
+					blob := from.Codec(radix).Append([]byte{1}, v)[1:]
+					wantInts(t, "Append", v, meaning(blob, root, radix))
+					blob = append(blob, extreme...)
+					got, err := to.Codec(radix).Decode(blob)
+					if err != nil {
+						t.Fatal(err)
+					}
+					want := to.Vector(meaning(blob, root, radix))
+					wantInts(t, "Decode", got, want.Ints())
+					wantInts(t, "product", got.Mul(got), want.Mul(want).Ints())
+				}
+			}
+		}
+	}
+}
+
+func TestCodecRefuses(t *testing.T) {
+	r := NewRing(big.NewInt(15 * 15))
+	c := r.Codec(r.Radix())
+	if _, err := c.Decode([]byte{1, 2, 3}); !errors.Is(err, ErrLength) {
+		t.Errorf("half a residue: %v", err)
+	}
+	for _, blob := range [][]byte{{29, 29, 30, 0, 255, 0}, {0, 0, 0, 30}} {
+		if _, err := c.Decode(blob); !sameError(err, &ElementError{Index: 1, Err: ErrRange}) {
+			t.Errorf("%v: %v", blob, err)
+		}
+	}
+	wantPanic(t, "no square", func() { NewRing(big.NewInt(15)).Codec(0) })
+	wantPanic(t, "another ring", func() { c.Append(nil, NewRing(big.NewInt(49)).Vector(nil)) })
+}
