@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	"riskprop/party/ledger"
 )
@@ -53,7 +54,7 @@ func readBankFile(path string) (ledger.Input, error) {
 	case info.Size() > maxBankFile:
 		return nil, fmt.Errorf("%s has %d bytes: at most %d are read", path, info.Size(), maxBankFile)
 	}
-	f := unchanged{path, info}
+	f := &unchanged{path: path, info: info}
 	if _, err := f.ReadAt(nil, 0); err != nil {
 		return nil, err
 	}
@@ -63,17 +64,29 @@ func readBankFile(path string) (ledger.Input, error) {
 // unchanged reads a file as long as it stays as it was. It opens it for each read, so that nothing
 // has to be closed.
 type unchanged struct {
-	path string
-	info fs.FileInfo
+	path    string
+	info    fs.FileInfo
+	failure atomic.Pointer[error] // the first, which is final
 }
 
 // Open implements [ledger.Input].
-func (u unchanged) Open() (string, *io.SectionReader) {
+func (u *unchanged) Open() (string, *io.SectionReader) {
 	return u.path, io.NewSectionReader(u, 0, u.info.Size())
 }
 
 // ReadAt implements [io.ReaderAt].
-func (u unchanged) ReadAt(p []byte, offset int64) (int, error) {
+func (u *unchanged) ReadAt(p []byte, offset int64) (int, error) {
+	if failure := u.failure.Load(); failure != nil {
+		return 0, *failure
+	}
+	n, err := u.read(p, offset)
+	if err != nil && err != io.EOF {
+		u.failure.CompareAndSwap(nil, &err)
+	}
+	return n, err
+}
+
+func (u *unchanged) read(p []byte, offset int64) (int, error) {
 	file, err := os.Open(u.path)
 	if err != nil {
 		return 0, err

@@ -1,6 +1,9 @@
 package config
 
 import (
+	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -36,6 +39,27 @@ func TestFileChangesBetweenPasses(t *testing.T) {
 		}
 		if l, err := files.Read(ledger.DefaultRules(), "alice", []string{"alice", "bob"}); err == nil {
 			t.Errorf("%s: read as %+v", name, l)
+		}
+	}
+}
+
+// Protocol 4 turns to another parser after an error, which must not succeed if the disk was at fault.
+func TestReadErrorsLast(t *testing.T) {
+	path := filepath.Join(t.TempDir(), AccountsFile)
+	if err := os.WriteFile(path, []byte("id,risk_score\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file, err := readBankFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, move := range [][2]string{{path, path + ".away"}, {path + ".away", path}} {
+		if err := os.Rename(move[0], move[1]); err != nil {
+			t.Fatal(err)
+		}
+		_, content := file.Open()
+		if _, err := io.ReadAll(content); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("at %s: %v", move[1], err)
 		}
 	}
 }

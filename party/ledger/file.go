@@ -19,7 +19,7 @@ func (f File) Open() (string, *io.SectionReader) {
 // Input is a file that need not be in memory.
 type Input interface {
 	// Open returns the name that errors cite, and a new reader of the content. A file is read several
-	// times, so reading must fail if it has changed.
+	// times, so reading must fail if it has changed, and must keep failing after an error.
 	Open() (name string, content *io.SectionReader)
 }
 
