@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -182,6 +183,41 @@ func TestFormsAgree(t *testing.T) {
 					t.Fatalf("%s: got %v, want %v", name, expanded, want)
 				}
 			}
+		}
+	}
+}
+
+// A fork cannot read 7.000 before the decimal mark is settled, which may happen within its batch.
+func TestMarkSettledWithinABatch(t *testing.T) {
+	for name, rows := range map[string][3]string{
+		"withdrawal": {"a0,alice,,,1.000,withdrawal,1\n", "b,bob,a0,alice,2.50,,1\n", "a0,alice,,,7.000,withdrawal,1\n"},
+		"day":        {"b,bob,a0,alice,2,,1.500\n", "b,bob,a0,alice,2,,2.5\n", "b,bob,a0,alice,2,,3.500\n"},
+	} {
+		text := "id_source,bank_source,id_destination,bank_destination,amount,kind,day\n" + rows[0] +
+			strings.Repeat("b,bob,a0,alice,5,,1\n", 10_050) + rows[1] + rows[2] // beyond the search for the mark
+		files := Files{Accounts: File{"A.csv", []byte(batchAccounts)}, Transactions: File{"T.csv", []byte(text)}}
+		rules := Rules{Reconcile: true}.Itemized()
+		if described(files.Read(rules, "alice", banks)) != described(files.read(rules, "alice", banks, 0)) {
+			t.Errorf("%s: other payments than line by line", name)
+		}
+	}
+}
+
+// Text after a stray quote is not collected in the hope of a second one.
+func TestStrictStopsAtAStrayQuote(t *testing.T) {
+	const header, row = "id_source,bank_source,id_destination,bank_destination,amount,note\n", "b,bob,a0,alice,5,"
+	for note, accepted := range map[string]bool{
+		`12" pipe`: false, `"a","b" c"`: false, "\"two\nlines\"x\"": false,
+		"\"two\nlines\"": true, " \u00a0\"a \"\"b\"\"\nc\"\"\n\"": true,
+	} {
+		text := header + row + note + "\n" + strings.Repeat(row+"\n", 20_000)
+		table, err := openTransactions(File{"T.csv", []byte(text)}, openStrict)
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = table.Next()
+		if read, _ := table.source.Seek(0, io.SeekCurrent); (err == nil) != accepted || read > int64(len(text))/2 {
+			t.Errorf("%q: %v after %d bytes", note, err, read)
 		}
 	}
 }

@@ -12,7 +12,7 @@ func (p *Payments) isLenient() bool { return p != nil && p.lenient }
 
 // excuse turns the error of a row that the ledger has skipped into a warning. P may be nil.
 func (p *Payments) excuse(t *Table, err error) error {
-	if err != nil && p.isLenient() {
+	if err != nil && p.isLenient() && !t.postpone() {
 		p.doubt(t, "a payment that counts in no score cannot be read, and is missing from the amounts: correct it")
 		return nil
 	}
@@ -52,7 +52,7 @@ func (p *Payments) describe(t *Table, s link) (Payment, error) {
 	if given(count) {
 		row.Count, errCount = t.count()
 	}
-	if err := cmp.Or(errDay, errCount); err != nil && !p.lenient {
+	if err := cmp.Or(errDay, errCount); err != nil && (!p.lenient || t.postpone()) {
 		return row, err
 	} else if err != nil {
 		p.doubt(t, "a day or count that is no plain number is not shown in the report: write it as in 12.5")

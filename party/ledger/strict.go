@@ -85,7 +85,18 @@ func (r *records) next() (record []byte, err error) {
 		if record = append(record, line...); quotes%2 == 0 {
 			return record, nil
 		}
+		if r.endsInStrayQuote(line) {
+			return nil, errNotStrict
+		}
 	}
+}
+
+// endsInStrayQuote reports whether the last quote of a line that ends within quotes follows other
+// text of its field. Package csv refuses that, wherever the next quote may be.
+func (r *records) endsInStrayQuote(line []byte) bool {
+	before := line[:max(0, bytes.LastIndexByte(line, '"'))]
+	field := bytes.TrimSpace(before[bytes.LastIndexByte(before, r.comma)+1:])
+	return len(field) > 0 && field[len(field)-1] != '"'
 }
 
 // hasFields reports whether a record has as many fields as a row can.
