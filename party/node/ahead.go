@@ -76,8 +76,8 @@ func aheadBudget() float64 {
 	return max(0, float64(limit)-float64(live[0].Value.Uint64())) / 2
 }
 
-// follow reads the parts of a message as they appear. It gives up at an error of the log, which the
-// node will meet by itself.
+// follow reads the parts of a message as they appear. It gives up at an oversized part or an error
+// of the log, which the node will meet by itself.
 func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map[schema.Slot][]byte) {
 	for len(slots) > 0 {
 		select {
@@ -100,6 +100,9 @@ func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map
 				if errors.Is(err, bus.ErrNone) {
 					absent = append(absent, slot)
 					return nil
+				}
+				if len(data) > schema.MaxRecord {
+					return bus.ErrInvalid
 				}
 				read[slot] = data
 				return err

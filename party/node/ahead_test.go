@@ -117,6 +117,27 @@ func (l garbling) Get(ctx context.Context, subject string) ([]byte, error) {
 	return data, err
 }
 
+// inflating is a log whose parts for bob are as large as the servers allow.
+type inflating struct{ bus.Log }
+
+func (l inflating) Get(ctx context.Context, subject string) ([]byte, error) {
+	data, err := l.Log.Get(ctx, subject)
+	if err == nil && strings.Contains(subject, ".bob.alice.") {
+		data = make([]byte, bus.MaxRecord)
+	}
+	return data, err
+}
+
+// The budget counts parts of the largest proper size, so a sender must not make them larger.
+func TestOversizedPartsAreNotReadAhead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		early, _, err := readAhead(t, timedTransfer{bobTakes: time.Minute}, func(log bus.Log) bus.Log { return inflating{log} })
+		if early != 1 || !errors.Is(err, party.ErrMissing) {
+			t.Errorf("%d parts read ahead: %v", early, err)
+		}
+	})
+}
+
 // A part that was read ahead counts only if its sender signs it. Nobody is blamed otherwise.
 func TestPartsReadAheadAreVerified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -140,6 +161,7 @@ func TestGraceAwaitsAMemberAtWork(t *testing.T) {
 		"slow":         {6, 6, 50 * time.Second, nil, 300 * time.Second},
 		"silent":       {6, 0, 0, []string{"charlie"}, grace},
 		"falls silent": {6, 2, 50 * time.Second, []string{"charlie"}, 3 * grace},
+		"dies early":   {6, 2, 0, []string{"charlie"}, grace},
 		"small round":  {1, 0, 0, []string{"charlie"}, grace},
 		"past the end": {12, 12, 55 * time.Second, []string{"charlie"}, 10 * time.Minute},
 	} {

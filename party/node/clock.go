@@ -148,6 +148,7 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 	w := &n.clock.waiting
 	if w.enough.IsZero() {
 		w.enough = now
+		n.othersAtWork() // what is there by now does not extend the grace
 	}
 	// While this party is still downloading, it is not the others who are late.
 	if w.spare = max(w.spare-1, 0); n.backlog {
@@ -187,7 +188,11 @@ func (n *node) othersAtWork() (working bool) {
 			continue
 		}
 		more := sort.Search(parts-known, func(i int) bool {
-			_, err := n.Log.Get(n.ctx, n.partOf(message, known+i).Subject())
+			slot := n.partOf(message, known+i)
+			data, err := n.Log.Get(n.ctx, slot.Subject())
+			if err == nil && len(data) <= schema.MaxRecord {
+				n.found[slot] = foundPart{data: data}
+			}
 			return err != nil
 		})
 		w.written[message], working = known+more, working || more > 0

@@ -164,7 +164,7 @@ type node struct {
 	clock     clock
 	warned    map[string]int // by member: one more than the last round in which its noise was a warning
 
-	found        map[schema.Slot]foundPart // in this round, by lookup and readAhead
+	found        map[schema.Slot]foundPart // in this round, by lookup, readAhead and othersAtWork
 	failures     map[schema.Slot]failedPart
 	warnedAbsent int  // one more than the last round with a warning of an absent part
 	backlog      bool // prefetch is still downloading; false after finitely many calls
