@@ -103,13 +103,12 @@ func writeScores(to io.Writer, run Run, accounts []Account) error {
 		return err
 	}
 	const piece = 256
-	for batch := range slices.Chunk(accounts, 32*piece) {
-		for _, text := range parallel.Map(len(batch), piece, func(from, to int) []byte {
-			return formatRows(to-from, func(i int) []string { return batch[from+i].Row() })
-		}) {
-			if _, err := to.Write(text); err != nil {
-				return err
-			}
+	for _, text := range parallel.Ordered((len(accounts)+piece-1)/piece, 32, func(i int) []byte {
+		some := accounts[i*piece : min(len(accounts), (i+1)*piece)]
+		return formatRows(len(some), func(i int) []string { return some[i].Row() })
+	}) {
+		if _, err := to.Write(text); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -70,8 +70,11 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		own := tags(message[copy(message, digest[:]):])
 		r.putTags(own, s, all)
 		for peer := range r.n {
-			if peer == r.self && !yield(party.Chunk{To: peer, Data: message}, nil) {
-				return
+			if peer == r.self {
+				if !yield(party.Chunk{To: peer, Data: message}, nil) {
+					return
+				}
+				continue
 			}
 			for part := range slices.Chunk(own.sortedFor(peer, all), schema.PerPart(tagWidth)) {
 				if !yield(party.Chunk{To: peer, Data: own.of(part)}, nil) {

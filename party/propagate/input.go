@@ -12,8 +12,9 @@ import (
 func (c Config) checkSizes() error {
 	l, accounts := c.Ledger, len(c.Ledger.Accounts)
 	if l.Entries() > int(c.Manifest.MaxEdges) {
-		for _, bank := range c.Roster.Names() {
-			if c.sharedWith(bank) > int(c.Manifest.MaxEdges) {
+		shared := c.shared()
+		for member, bank := range c.Roster.Names() {
+			if shared[member] > int(c.Manifest.MaxEdges) {
 				return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more", l.Bank, c.Manifest.MaxEdges, bank)
 			}
 		}
@@ -24,19 +25,23 @@ func (c Config) checkSizes() error {
 	return nil
 }
 
-// sharedWith returns the number of entries that have tags for a bank.
-func (c Config) sharedWith(bank string) (total int) {
-	for _, count := range parallel.Map(c.Ledger.Entries(), stride, func(from, to int) (count int) {
+// shared returns, by member, the number of entries that have tags for it.
+func (c Config) shared() []int {
+	totals := make([]int, c.Roster.Len())
+	for _, counts := range parallel.Map(c.Ledger.Entries(), stride, func(from, to int) []int {
+		counts := make([]int, len(totals))
 		for _, edge := range c.Ledger.SharedOf(int(c.Manifest.Periods), from, to) {
-			if c.Ledger.Peer(edge) == bank {
-				count++
+			if member, found := c.Roster.Index(c.Ledger.Peer(edge)); found {
+				counts[member]++
 			}
 		}
-		return count
+		return counts
 	}) {
-		total += count
+		for member, count := range counts {
+			totals[member] += count
+		}
 	}
-	return total
+	return totals
 }
 
 // withoutEdges returns a copy without the edges of the ledger. The rounds after agree have them as
