@@ -22,9 +22,18 @@ const (
 // work on a bank's data.
 func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 	scale := min(1, probeRows/float64(o.Accounts+o.Transactions))
-	spent := make(map[int]float64)
+	banks, spent := make(map[int]exampledata.Folder), make(map[int]float64)
+	for _, times := range []int{probeRatio, 1} {
+		scale := scale / float64(times)
+		all, err := exampledata.Random(exampledata.Config{Banks: o.Banks, Periods: 1, Seed: o.Seed,
+			Accounts: max(o.Banks, int(scale*float64(o.Accounts))), Transactions: int(scale * float64(o.Transactions))})
+		if err != nil {
+			return 0, err
+		}
+		banks[times] = all[0]
+	}
 	for _, times := range []int{probeRatio, 1, 1, probeRatio} { // so that a drift in speed cancels out
-		seconds, err := o.reading(ctx, scale/float64(times), times)
+		seconds, err := o.reading(ctx, banks[times], times)
 		if err != nil {
 			return 0, err
 		}
@@ -37,14 +46,8 @@ func (o *Options) rowExponent(ctx context.Context) (float64, error) {
 	return math.Log(large/small) / math.Log(probeRatio), nil
 }
 
-// reading returns the CPU time for reading the data of one bank in a scaled network several times.
-func (o *Options) reading(ctx context.Context, scale float64, times int) (float64, error) {
-	banks, err := exampledata.Random(exampledata.Config{Banks: o.Banks, Periods: 1, Seed: o.Seed,
-		Accounts: max(o.Banks, int(scale*float64(o.Accounts))), Transactions: int(scale * float64(o.Transactions))})
-	if err != nil {
-		return 0, err
-	}
-	bank := banks[0]
+// reading returns the CPU time for reading the data of a bank several times.
+func (o *Options) reading(ctx context.Context, bank exampledata.Folder, times int) (float64, error) {
 	files := ledger.Files{Accounts: ledger.File{Name: config.AccountsFile, Data: bank.Accounts},
 		Transactions: ledger.File{Name: config.TransactionsFile, Data: bank.Transactions}}
 	spent := 0.0
