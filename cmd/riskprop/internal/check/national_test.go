@@ -38,6 +38,7 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		quota  float64
 	}{
 		{[]float64{0.2, 0.2, 0.2, 0.2, 0.2}, 70e9},
+		{[]float64{0.4, 0.15, 0.15, 0.15, 0.15}, 130e9},
 		{[]float64{0.4, 0.35, 0.1, 0.1, 0.05}, 120e9},
 		{[]float64{0.5, 0.47, 0.01, 0.01, 0.01}, 120e9},
 	} {
