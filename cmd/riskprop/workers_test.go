@@ -18,6 +18,7 @@ import (
 	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/usage"
 	"riskprop/party/partytest/long"
+	"riskprop/party/propagate"
 	"riskprop/party/riskprop"
 )
 
@@ -92,9 +93,10 @@ func (s *site) startWorkers(name string) (processes []*cluster.Process, section 
 
 // propagation is what the parties of a session have used and found.
 type propagation struct {
-	cpu    map[string]float64       // by bank
-	jobs   map[string]riskprop.Jobs // by bank
-	scores []byte                   // the files of all banks
+	cpu     map[string]float64       // by bank
+	scoring map[string]float64       // by bank: of that, in the rounds that have jobs
+	jobs    map[string]riskprop.Jobs // by bank
+	scores  []byte                   // the files of all banks
 }
 
 // propagate runs three iterations, with more configuration for some banks. It tells complete of
@@ -102,16 +104,23 @@ type propagation struct {
 func (s *site) propagate(more map[string]string, complete func(round string)) propagation {
 	s.sessions++
 	var mu sync.Mutex
-	result := propagation{cpu: make(map[string]float64), jobs: make(map[string]riskprop.Jobs)}
+	result := propagation{cpu: make(map[string]float64), scoring: make(map[string]float64),
+		jobs: make(map[string]riskprop.Jobs)}
 	session, err := s.NewSession(cluster.SessionConfig{ID: fmt.Sprint("run-", s.sessions), Data: "../data", KeySession: "keys",
 		Periods: 1, Iterations: 3, Delta: "0.5", Grace: time.Hour, Line: func(bank, line string) {
-			if round, ok := cluster.ParseRound([]byte(line)); ok && bank == "alice" {
+			round, ok := cluster.ParseRound([]byte(line))
+			if ok && bank == "alice" {
 				complete(round.Name)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if ok && round.Phase == propagate.Setup {
+				result.scoring[bank] = -round.CPU
+			} else if ok && round.Phase == propagate.Packing {
+				result.scoring[bank] += round.CPU
 			}
 			var outcome riskprop.Outcome
 			if json.Unmarshal([]byte(line), &outcome) == nil && outcome.Jobs != nil {
-				mu.Lock()
-				defer mu.Unlock()
 				result.jobs[bank] = *outcome.Jobs
 			}
 		}})
@@ -154,7 +163,7 @@ func cpuOf(processes ...*cluster.Process) (sum float64) {
 // change more between two sessions than workers cost.
 func BenchmarkWorkers(b *testing.B) {
 	s := newSite(b, 2048, *workersAccounts)
-	var shares, growths []float64
+	var shares, growths, kept []float64
 	var scores []byte
 	for b.Loop() {
 		bank := s.Banks[s.sessions%len(s.Banks)]
@@ -164,18 +173,19 @@ func BenchmarkWorkers(b *testing.B) {
 			b.Fatal("the scores depend on which bank has workers")
 		}
 		scores = run.scores
-		working, serving, alone := cpuOf(processes[1:]...), cpuOf(processes[0]), 0.0
+		working, serving, alone, scoring := cpuOf(processes[1:]...), cpuOf(processes[0]), 0.0, 0.0
 		for other, cpu := range run.cpu {
 			if other != bank {
-				alone += cpu / 2
+				alone, scoring = alone+cpu/2, scoring+run.scoring[other]/2
 			}
 		}
 		total := run.cpu[bank] + working + serving
 		b.Logf("CPU seconds: %.1f alone; %.1f party, %.1f workers, %.1f their server; jobs: %+v",
 			alone, run.cpu[bank], working, serving, run.jobs[bank])
 		shares, growths = append(shares, 100*run.cpu[bank]/total), append(growths, 100*(total/alone-1))
+		kept = append(kept, 100*run.scoring[bank]/scoring)
 	}
-	for unit, values := range map[string][]float64{"party-%": shares, "growth-%": growths} {
+	for unit, values := range map[string][]float64{"party-%": shares, "growth-%": growths, "kept-%": kept} {
 		slices.Sort(values)
 		b.ReportMetric((values[(len(values)-1)/2]+values[len(values)/2])/2, unit)
 		b.ReportMetric(values[0], "min-"+unit)

@@ -2,12 +2,18 @@ package main
 
 import (
 	"context"
+	"flag"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"riskprop/bus/linktest"
+)
+
+var (
+	slowAccounts = flag.Int("accounts", 15_000, "accounts of all banks together in BenchmarkSlowRun")
+	slowLine     = flag.Float64("line", 1, "Mbit/s of each bank in BenchmarkSlowRun")
 )
 
 func buildRiskprop(t testing.TB) string {
@@ -19,11 +25,11 @@ func buildRiskprop(t testing.TB) string {
 	return binary
 }
 
-// slowRun runs a propagation with all banks at 1 Mbit/s, and checks the scores and the log. It
+// slowRun runs a propagation with all banks on slow lines, and checks the scores and the log. It
 // returns the duration of the run and the bytes on alice's link.
-func slowRun(t testing.TB, accounts int) (took time.Duration, up, down int64) {
+func slowRun(t testing.TB) (took time.Duration, up, down int64) {
 	s, err := newSoak(t.Context(), options{
-		Riskprop: buildRiskprop(t), Dir: t.TempDir(), KeyBits: 512, Accounts: accounts, Grace: time.Minute, Links: true,
+		Riskprop: buildRiskprop(t), Dir: t.TempDir(), KeyBits: 512, Accounts: *slowAccounts, Grace: time.Minute, Links: true,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +47,7 @@ func slowRun(t testing.TB, accounts int) (took time.Duration, up, down int64) {
 	}
 	keyUp, keyDown := run("key", linktest.Shape{})
 	begun := time.Now()
-	up, down = run("run", linktest.Shape{Mbit: 1, RoundTrip: bankRoundTrip})
+	up, down = run("run", linktest.Shape{Mbit: *slowLine, RoundTrip: bankRoundTrip})
 	took = time.Since(begun)
 	if err := s.checkLog(t.Context()); err != nil || s.retries > 0 || s.excluded > 0 {
 		t.Errorf("%d parties failed, %d results lack a member: %v", s.retries, s.excluded, err)
@@ -54,14 +60,14 @@ func slowRun(t testing.TB, accounts int) (took time.Duration, up, down int64) {
 	return took, up - keyUp, down - keyDown
 }
 
-// BenchmarkSlowRun is a whole run with full parts at 1 Mbit/s. %transfer is the share of its time
-// that the bytes on alice's link take at that rate.
+// BenchmarkSlowRun is a whole run with full parts. %transfer is the share of its time that the bytes
+// on alice's link take, up and down one after the other.
 func BenchmarkSlowRun(b *testing.B) {
 	for b.Loop() {
-		took, up, down := slowRun(b, 15_000)
+		took, up, down := slowRun(b)
 		b.ReportMetric(took.Seconds(), "s/run")
 		b.ReportMetric(float64(up)/1e6, "MB-up")
 		b.ReportMetric(float64(down)/1e6, "MB-down")
-		b.ReportMetric(100*float64(up+down)*8/1e6/took.Seconds(), "%transfer")
+		b.ReportMetric(100*float64(up+down)*8/1e6 / *slowLine / took.Seconds(), "%transfer")
 	}
 }
