@@ -86,6 +86,15 @@ func TestEstimateOfASession(t *testing.T) {
 	}
 }
 
+// Short messages are not read ahead, so on a slow line upload and download add up.
+func TestShortMessagesDoNotOverlap(t *testing.T) {
+	o := &Options{Banks: 4, Accounts: 256, Processors: 10, Line: 0.008}
+	e := o.extrapolate(measuredSamples(), 0)
+	if e.Overlapped != e.Session || e.Session < e.Transfer || e.Session > 1.001*e.Transfer {
+		t.Errorf("%v and %v seconds, of which %v are transfer", e.Session, e.Overlapped, e.Transfer)
+	}
+}
+
 func TestBusyMachineIsNoticed(t *testing.T) {
 	idle, busy := measuredSamples(), measuredSamples()
 	busy.Runs[1].restart.Seconds *= 2

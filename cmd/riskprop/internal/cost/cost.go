@@ -19,15 +19,16 @@ const (
 
 // The transfer of parts, as packages bus/jet and party/node do it without GOMEMLIMIT.
 const (
-	Window    = 16 * 512 << 10 // in flight in each direction, at most
-	ReadAhead = 1 << 30        // downloaded while a round is computed, at most
+	Window     = 16 * 512 << 10 // in flight in each direction, at most
+	ReadAhead  = 1 << 30        // downloaded while a round is computed, at most
+	LeastAhead = 16 * 512 << 10 // size of a message that is read ahead, at least
 	// RoundTrips is the number that a round waits for: the last part, the head, and the first read.
 	RoundTrips = 3
 )
 
 // Kept is the share of the rounds of scores and of final that a party computes although it has
-// workers. It is the ratio of the party's cpu_seconds over these rounds, with workers and without.
-const Kept = 0.2
+// workers. BenchmarkWorkers reports it.
+const Kept = 0.16
 
 // Party returns the peak memory of a party, for the accounts and the edges of its bank, and the
 // number of scores that it receives in a round.
