@@ -50,7 +50,7 @@ type estimateReport struct {
 	RoundTrip  float64 `json:"round_trip_seconds"`
 	Transfer   float64 `json:"transfer_seconds"`        // of a party's upload and download, one after the other
 	Session    float64 `json:"session_seconds"`         // from start to end, with a machine, a line and workers for each bank
-	Overlapped float64 `json:"overlapped_seconds"`      // the same if a party reads whole rounds ahead
+	Overlapped float64 `json:"overlapped_seconds"`      // the same if memory does not limit reading ahead
 	Limit      int64   `json:"overlapped_memory_limit"` // the GOMEMLIMIT with which it does
 }
 

@@ -64,26 +64,25 @@ func TestExtrapolate(t *testing.T) {
 }
 
 func TestEstimateOfASession(t *testing.T) {
-	const data = 20 + 3.1 // seconds of computing
-	late := 1 - memory.ReadAhead/1250e6
+	const data = 20 + 3.1          // seconds of computing
+	const late = 1 - memory.Hidden // of the 3,700 MB that are read in the rounds of scores and after them
 	for name, c := range map[string]struct {
 		Options
 		overlapped float64
 	}{
-		"processors are the limit": {Options{}, data + 1.6 + 30 + 20 + 10 + 20},
-		"the line is":              {Options{Line: 8}, data + 200 + 3000 + 500 + 100 + 100},
-		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3900 + 21*8.388608},
-		"two workers":              {Options{Line: 1e6, Workers: 2}, data + 0.0016 + 60*(1-memory.Kept)/2 + 20},
-		"many workers":             {Options{Line: 1e6, Workers: 100}, data + 0.0016 + 60*memory.Kept + 20},
-		"workers outrun the line":  {Options{Workers: 100}, data + 1.6 + 24 + max(4, 20*memory.Kept) + 10*memory.Kept + 20},
+		"processors are the limit": {Options{}, data + 1.6 + 30 + 20 + 10 + 20 + late*3700/125},
+		"the line is":              {Options{Line: 8}, data + 200 + 3000 + 500 + 100 + 100 + late*3500},
+		"the window is":            {Options{RoundTrip: 8388608 * time.Microsecond}, data + 3900 + late*3500 + 21*8.388608},
+		"two workers":              {Options{Line: 1e6, Workers: 2}, data + 0.0016 + 60*(1-memory.Kept)/2 + 20 + late*0.0296},
+		"many workers":             {Options{Line: 1e6, Workers: 100}, data + 0.0016 + 60*memory.Kept + 20 + late*0.0296},
+		"workers outrun the line":  {Options{Workers: 100}, data + 1.6 + 24 + 4 + 10*memory.Kept + 20 + late*3700/125},
 	} {
 		c.Banks, c.Accounts, c.Processors = 4, 12_800, 10
 		e := c.extrapolate(measuredSamples(), 0)
 		near(t, name, e.Overlapped, c.overlapped)
-		if c.Line == 0 && c.RoundTrip == 0 {
-			near(t, name+", with the default memory", e.Session, c.overlapped+late*3700/125)
-		}
 	}
+	e := (&Options{Banks: 4, Accounts: 25_600, Processors: 10}).extrapolate(measuredSamples(), 0)
+	near(t, "with the default memory", e.Session, e.Overlapped+(memory.Hidden-memory.ReadAhead/2500e6)*7400/125)
 }
 
 // Short messages are not read ahead, so on a slow line upload and download add up.

@@ -30,8 +30,9 @@ func (e *estimateReport) rate() float64 { return min(e.Line*1e6/8, memory.Window
 
 // session returns the seconds of a whole run, if a party reads so many bytes of a round ahead.
 func (e *estimateReport) session(w work, ahead float64) float64 {
-	processors, rate, early := float64(e.Processors), e.rate(), min(1, ahead/w.largestDownload(e.Iterations))
-	if w.largestDownload(e.Iterations) < float64(e.Parties)*memory.LeastAhead {
+	processors, rate, largest := float64(e.Processors), e.rate(), w.largestDownload(e.Iterations)
+	early := min(memory.Hidden, ahead/largest) // the share of a download that overlaps
+	if largest < float64(e.Parties)*memory.LeastAhead {
 		early = 0
 	}
 	seconds := func(s stage, workers int) float64 {

@@ -22,6 +22,9 @@ const (
 	Window     = 16 * 512 << 10 // in flight in each direction, at most
 	ReadAhead  = 1 << 30        // downloaded while a round is computed, at most
 	LeastAhead = 16 * 512 << 10 // size of a message that is read ahead, at least
+	// Hidden is the share of a download that is done when the upload ends, at most. It is 2 - 2/x for
+	// the x-ahead of BenchmarkLink in package node.
+	Hidden = 2. / 3
 	// RoundTrips is the number that a round waits for: the last part, the head, and the first read.
 	RoundTrips = 3
 )
