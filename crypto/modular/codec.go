@@ -90,11 +90,3 @@ func (c *Codec) Decode(blob []byte) (*Vector, error) {
 	}
 	return v.scaled(c.in), nil
 }
-
-// scaled returns the residues times the only one of factor, or unchanged if factor is nil.
-func (v *Vector) scaled(factor *Vector) *Vector {
-	if factor == nil {
-		return v
-	}
-	return v.Mul(factor.Select(make([]int, v.n)))
-}

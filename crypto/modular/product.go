@@ -20,6 +20,14 @@ func (v *Vector) Mul(u *Vector) *Vector {
 	})
 }
 
+// scaled returns the residues times the only one of factor, or unchanged if factor is nil.
+func (v *Vector) scaled(factor *Vector) *Vector {
+	if factor == nil {
+		return v
+	}
+	return v.Mul(factor.Select(make([]int, v.n)))
+}
+
 // Product returns the product of all residues in [0, m), or 1 if there are none. It is
 // constant-time.
 func (v *Vector) Product() *big.Int {

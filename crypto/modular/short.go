@@ -33,7 +33,7 @@ func shorten(entries *Vector, c comb) bool {
 		return false
 	}
 	minusR := new(big.Int).Lsh(big.NewInt(-1), uint(n*root.context.e.digitBits))
-	b = b.Mul(inverses).Mul(root.Vector([]*big.Int{minusR}).Select(make([]int, entries.n)))
+	b = b.Mul(inverses).scaled(root.Vector([]*big.Int{minusR}))
 	for i := range entries.n {
 		copy(entries.residue(i)[n:], b.residue(i))
 	}
