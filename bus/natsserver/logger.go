@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/nats-io/nats-server/v2/server"
 	"github.com/rs/zerolog"
 )
 
@@ -45,8 +47,17 @@ func newLogger(to zerolog.Logger) *logger {
 // Noticef logs at level info.
 func (l *logger) Noticef(format string, v ...any) { l.to.Info().Msgf(format, v...) }
 
-// Warnf logs at level warn.
-func (l *logger) Warnf(format string, v ...any) { l.report(l.trouble.Warn, fmt.Sprintf(format, v...)) }
+// Warnf logs at level warn. A stream that could not be opened fails a start, since the server has
+// deleted it.
+func (l *logger) Warnf(format string, v ...any) {
+	text := fmt.Sprintf(format, v...)
+	for _, value := range v {
+		if err, ok := value.(error); ok && server.IsNatsErr(err, server.JSStreamStoreFailedF) {
+			l.remember(strings.TrimSpace(text) + ": " + storeRemedy)
+		}
+	}
+	l.report(l.trouble.Warn, text)
+}
 
 // Errorf logs at level error.
 func (l *logger) Errorf(format string, v ...any) {
@@ -78,6 +89,11 @@ func (l *logger) Tracef(format string, v ...any) { l.to.Trace().Msgf(format, v..
 func (l *logger) Fatalf(format string, v ...any) {
 	text := fmt.Sprintf(format, v...)
 	l.to.Error().Bool("fatal", true).Msg(text)
+	l.remember(text)
+}
+
+// remember keeps a reason why the server must not start.
+func (l *logger) remember(text string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.fatals = append(l.fatals, errors.New(text))

@@ -12,7 +12,10 @@
 // NATS server would open a directory that is already in use, and corrupt it. The server does not
 // handle signals.
 //
-// It is the only package that imports nats-server.
+// nats-server deletes a stream that it fails to open. Both functions fail instead, and keep the
+// stream's files.
+//
+// It is the only package that runs nats-server.
 package natsserver
 
 import (
@@ -45,6 +48,8 @@ const (
 	startTimeout = 60 * time.Second
 	startPoll    = 50 * time.Millisecond
 	lockName     = "riskprop.lock"
+	// releaseEvery is how often a server looks whether a stream that it has skipped was repaired.
+	releaseEvery = time.Second
 )
 
 // Errors that callers distinguish.
@@ -53,7 +58,7 @@ var (
 	ErrLocked = errors.New("store directory is in use: stop the other server, or choose another directory")
 	// ErrConfig means that the configuration file cannot be used.
 	ErrConfig = errors.New("server configuration")
-	// ErrStart means that the server did not start. The error also wraps the server's own error.
+	// ErrStart means that the server did not start. The error also wraps the cause.
 	ErrStart = errors.New("NATS server did not start")
 )
 
@@ -80,6 +85,8 @@ type Server struct {
 	nats *server.Server
 	lock *os.File
 	stop sync.Once
+
+	releasing sync.WaitGroup // ends soon after the server
 
 	reloads atomic.Int64
 }
@@ -288,14 +295,34 @@ func start(opts *server.Options, logger zerolog.Logger) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("natsserver: lock %s: %w", opts.StoreDir, err)
 	}
-	if err := checkStore(opts); err != nil {
-		return nil, errors.Join(err, lock.Close())
-	}
-	s, err := run(opts, logger)
+	s, err := runOnStore(opts, logger)
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	s.lock = lock
+	return s, nil
+}
+
+// runOnStore runs a server on a locked store, and protects the streams in it.
+func runOnStore(opts *server.Options, logger zerolog.Logger) (*Server, error) {
+	if err := checkStore(opts); err != nil {
+		return nil, err
+	}
+	k := keeper{root: filepath.Join(opts.StoreDir, server.JetStreamStoreDir), logger: logger}
+	if err := k.keep(); err != nil {
+		return nil, fmt.Errorf("%w: %w: %s", ErrStart, err, storeRemedy)
+	}
+	s, err := run(opts, logger)
+	if err != nil {
+		return nil, errors.Join(err, k.putBack())
+	}
+	if k.release(s.nats) {
+		s.releasing.Go(func() {
+			for s.nats.Running() && k.release(s.nats) {
+				time.Sleep(releaseEvery)
+			}
+		})
+	}
 	return s, nil
 }
 
@@ -327,8 +354,8 @@ func ready(ns *server.Server, log *logger, stores bool) error {
 			return fmt.Errorf("not ready after %v", startTimeout)
 		}
 	}
-	if !stores {
-		return nil
+	if err := log.fatal(); err != nil || !stores {
+		return err
 	}
 	if !ns.JetStreamEnabled() {
 		return errors.New("JetStream is not enabled")
@@ -364,6 +391,7 @@ func (s *Server) Shutdown() {
 	s.stop.Do(func() {
 		s.nats.Shutdown()
 		s.nats.WaitForShutdown()
+		s.releasing.Wait()
 		if s.lock != nil {
 			s.lock.Close() // releases the lock; nothing was written, so the error does not matter
 		}

@@ -1,0 +1,50 @@
+package natsserver_test
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// obeyModes takes root's capabilities from the test's thread, which ends with the test.
+func obeyModes(t *testing.T) {
+	runtime.LockOSThread()
+	var none [2]unix.CapUserData
+	if err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A file or folder that the server cannot use, such as one that root has left, stops the start.
+func TestStoreOfAnotherUser(t *testing.T) {
+	t.Parallel()
+	s := newStopped(t, 1)
+	for _, c := range []struct {
+		name string
+		mode fs.FileMode
+	}{
+		{parts + "msgs/1.blk", 0}, {parts + "msgs/1.blk", 0o400}, {parts + "meta.inf", 0},
+		{parts + "msgs", 0}, {parts + "msgs", 0o500}, {parts, 0o500},
+		{"streams/RISK/obs/alice/meta.inf", 0}, {"streams", 0o300}, {".", 0},
+	} {
+		t.Run(c.name+" "+c.mode.String(), func(t *testing.T) {
+			obeyModes(t)
+			path := s.path(c.name)
+			if err := os.Chmod(path, c.mode); err != nil {
+				t.Fatal(err)
+			}
+			if err := s.try(); !errors.Is(err, fs.ErrPermission) || !strings.Contains(err.Error(), path) {
+				t.Errorf("StartFile = %v", err)
+			}
+			if err := os.Chmod(path, 0o700); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+	s.wantIntact()
+}

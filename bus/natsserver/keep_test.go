@@ -1,0 +1,202 @@
+package natsserver_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/jet"
+	"riskprop/bus/natsserver"
+	"riskprop/bus/serverconf"
+	"riskprop/bus/serverconf/servertest"
+)
+
+const (
+	parts  = "streams/RISK-PARTS-alice/"
+	record = "risk.s.keygen.1.all.alice.0"
+)
+
+// stopped is a stopped server whose log has one part of alice.
+type stopped struct {
+	*servertest.Site
+	t *testing.T
+}
+
+func newStopped(t *testing.T, servers int) stopped {
+	s := stopped{servertest.New(t, servers, false, "alice"), t}
+	s.StartAll(t)
+	s.must(s.Open(t, "alice").Append(t.Context(), record, []byte("share")))
+	s.eventually(func() bool {
+		info, err := os.Stat(s.path(parts + "msgs/1.blk"))
+		return err == nil && info.Size() > 0
+	})
+	s.Servers[0].Shutdown()
+	return s
+}
+
+func (s stopped) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s stopped) eventually(done func() bool) {
+	s.t.Helper()
+	for ticks, end := time.Tick(20*time.Millisecond), time.Now().Add(time.Minute); !done(); <-ticks {
+		if time.Now().After(end) {
+			s.t.Fatal("timed out")
+		}
+	}
+}
+
+// path returns the path of a file in the folder of the log's account.
+func (s stopped) path(name string) string {
+	return filepath.Join(s.Config.Servers[0].StoreDir, "jetstream", serverconf.Owner, name)
+}
+
+// try starts the server and stops it again.
+func (s stopped) try() error {
+	server, err := natsserver.StartFile(s.Write(s.t, 0), zerolog.Nop())
+	if err == nil {
+		server.Shutdown()
+	}
+	return err
+}
+
+func (s stopped) prepare() error {
+	nc, err := jet.Dial(s.t.Context(), s.URLs(), s.Credentials(servertest.Operator))
+	s.must(err)
+	defer nc.Close()
+	return jet.Prepare(s.t.Context(), nc, s.Log())
+}
+
+// holding returns the blocks in the store that have the part, wherever they are.
+func (s stopped) holding() (blocks []string) {
+	s.must(filepath.WalkDir(s.Config.Servers[0].StoreDir, func(path string, _ os.DirEntry, err error) error {
+		if data, _ := os.ReadFile(path); strings.Contains(string(data), "share") && !strings.Contains(path, "_js_") {
+			blocks = append(blocks, path)
+		}
+		return err
+	}))
+	return blocks
+}
+
+// wantIntact starts the server, which must return the part and keep no second name for it.
+func (s stopped) wantIntact() {
+	s.t.Helper()
+	s.Start(s.t, 0)
+	if data, err := s.Open(s.t, "alice").Get(s.t.Context(), record); err != nil || string(data) != "share" {
+		s.t.Fatalf("Get = %q, %v", data, err)
+	}
+	s.Servers[0].Shutdown()
+	if blocks := s.holding(); len(blocks) != 1 {
+		s.t.Errorf("the part is in %v", blocks)
+	}
+}
+
+// nats-server deletes a stream that it fails to open. A folder in place of a block makes a read
+// fail, as a failing disk does.
+func TestReadErrorAtStart(t *testing.T) {
+	t.Parallel()
+	for name, servers := range map[string]int{"single": 1, "cluster": 3} {
+		t.Run(name, func(t *testing.T) {
+			s := newStopped(t, servers)
+			s.must(os.Mkdir(s.path(parts+"msgs/2.blk"), 0o700))
+			s.must(os.RemoveAll(s.path(parts + "msgs/index.db")))
+			for range 2 {
+				if err := s.try(); !errors.Is(err, natsserver.ErrStart) {
+					t.Errorf("StartFile = %v", err)
+				}
+				if blocks := s.holding(); len(blocks) != 1 || blocks[0] != s.path(parts+"msgs/1.blk") {
+					t.Fatalf("the part is in %v", blocks)
+				}
+			}
+			s.must(os.Remove(s.path(parts + "msgs/2.blk")))
+			s.wantIntact()
+		})
+	}
+}
+
+// A start can be killed at any step, also while nats-server deletes a stream.
+func TestKilledStart(t *testing.T) {
+	t.Parallel()
+	const kept = "riskprop.kept/RISK-PARTS-alice/"
+	for name, missing := range map[string]string{
+		"while linking":        kept + "meta.inf",
+		"before the first one": kept + "msgs",
+		"after linking":        "nothing",
+		"while deleting":       parts + "msgs/1.blk",
+		"after deleting":       parts,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newStopped(t, 1)
+			s.must(os.MkdirAll(s.path(kept+"msgs"), 0o700))
+			for _, file := range []string{"meta.inf", "meta.sum", "msgs/1.blk"} {
+				s.must(os.Link(s.path(parts+file), s.path(kept+file)))
+			}
+			s.must(os.RemoveAll(s.path(missing)))
+			s.wantIntact()
+		})
+	}
+}
+
+// A stream that was skipped at the start is deleted if recreating it fails. The next start puts it
+// back, unless a new stream has records of its own: then both are kept.
+func TestFailedRepair(t *testing.T) {
+	t.Parallel()
+	for _, then := range []string{"nothing", "create", "write"} {
+		t.Run(then, func(t *testing.T) {
+			s := newStopped(t, 1)
+			s.must(os.WriteFile(s.path(parts+"meta.key"), nil, 0o600))
+			s.Start(t, 0)
+			if err := s.prepare(); err == nil {
+				t.Error("Prepare has replaced the stream with an empty one")
+			}
+			if then != "nothing" {
+				s.must(s.prepare())
+			}
+			if then == "write" {
+				s.must(s.Open(t, "alice").Append(t.Context(), "risk.t.keygen.1.all.alice.0", []byte("share")))
+			}
+			s.Servers[0].Shutdown()
+			s.must(s.try())
+			if then == "write" {
+				if blocks := s.holding(); len(blocks) != 2 {
+					t.Errorf("the parts are in %v", blocks)
+				}
+				return
+			}
+			s.must(os.Remove(s.path(parts + "meta.key")))
+			s.wantIntact()
+		})
+	}
+}
+
+// A repaired stream that the operator deletes stays deleted.
+func TestRetireAfterRepair(t *testing.T) {
+	t.Parallel()
+	s := newStopped(t, 1)
+	s.must(os.Remove(s.path(parts + "meta.inf")))
+	s.Start(t, 0)
+	s.must(s.prepare())
+	s.eventually(func() bool {
+		_, err := os.Stat(s.path("riskprop.kept"))
+		return errors.Is(err, os.ErrNotExist)
+	})
+	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(servertest.Operator))
+	s.must(err)
+	defer nc.Close()
+	_, err = jet.Delete(t.Context(), nc, servertest.Stream)
+	s.must(err)
+	s.Servers[0].Shutdown()
+	s.must(s.try())
+	if _, err := os.Stat(s.path(parts)); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the stream is back: %v", err)
+	}
+}
