@@ -1,4 +1,5 @@
-// Package jet implements [bus.Log] on NATS JetStream. It is the only package that imports nats.go.
+// Package jet implements [bus.Log] on NATS JetStream. Apart from party/internal/workers, it is the
+// only package that imports nats.go.
 //
 // # Streams
 //

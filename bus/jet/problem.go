@@ -30,6 +30,9 @@ func RestoreAdvice() string {
 const commonAdvice = "if only the common stream is affected, nothing is lost: riskprop log backup --without-common " +
 	"saves the other streams, and riskprop log restore rebuilds it from them"
 
+// diskAdvice is the repair of a server that cannot write.
+const diskAdvice = "the operator must free space on its disk or repair the disk, and then restart the server"
+
 // Problem is an error with a known remedy. It wraps errors such as [ErrLimit] or [ErrVersion].
 type Problem struct {
 	Cause, Remedy string
@@ -136,8 +139,9 @@ func translate(err error) error {
 	case errors.Is(err, nats.ErrMaxPayload):
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
 	case errors.Is(err, nats.ErrNoResponders), errors.Is(err, jetstream.ErrNoStreamResponse):
-		return fmt.Errorf("%w: too few servers are running, or there is no such log, or it lacks a stream or consumer: "+
-			"check the log's name, and ask the operator to run riskprop doctor and riskprop log create", err)
+		return fmt.Errorf("%w: too few servers are running, or their disks are full, or there is no such log, "+
+			"or it lacks a stream or consumer: check the log's name, and ask the operator to run riskprop doctor "+
+			"and riskprop log create", err)
 	case noRoom(api):
 		return fmt.Errorf("the servers' disks are too small for the quotas of all members: choose a smaller one "+
 			"(riskprop log create --quota), or free disk space and restart the servers: %w", err)

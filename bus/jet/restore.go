@@ -84,7 +84,7 @@ func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo)
 }
 
 // probeSubject matches the head that riskprop doctor or a dry run writes, in a session of its own.
-var probeSubject = regexp.MustCompile(`\.risk\.note-[0-9a-f]{12}\.keygen\.0\.all\.[^.]+\.head$`)
+var probeSubject = regexp.MustCompile(`\.risk\.note-[0-9a-f]{12}\.keygen\.0\.(all\.[^.]+\.head|probe\.[^.]+\.0)$`)
 
 // onlyProbes reports whether a stream is known to have never had anything but probes.
 func (o *operator) onlyProbes(ctx context.Context, s *jetstream.StreamInfo) bool {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -92,7 +93,7 @@ func (l *Log) transfer(ctx context.Context, w *partWindow, try func(context.Cont
 		}
 		timedOut := errors.Is(err, context.DeadlineExceeded)
 		if timedOut {
-			err = fmt.Errorf("%w: the servers are electing a leader, overloaded or cut off (riskprop doctor)", err)
+			err = l.explainTimeout(err, subjects)
 		}
 		if !errors.Is(err, errAgain) {
 			l.outages.Met(err)
@@ -120,6 +121,18 @@ func (l *Log) transfer(ctx context.Context, w *partWindow, try func(context.Cont
 			deadline = deadline.Add(time.Since(queued))
 		}
 	}
+}
+
+// explainTimeout adds the likely cause to the timeout of a request to subjects. A server whose
+// store has failed gives no answer to a write.
+func (l *Log) explainTimeout(err error, subjects []string) error {
+	write := len(subjects) > 0 && !strings.HasPrefix(subjects[0], l.api(""))
+	if write && l.nc.IsConnected() && l.nc.ConnectedClusterName() == "" {
+		const cause = "the server %q does not acknowledge writes, so its disk is full, failing or overloaded"
+		return problem(fmt.Sprintf(cause, l.nc.ConnectedServerName()), "if that lasts, "+diskAdvice, err)
+	}
+	const causes = "the servers are electing a leader, overloaded, cut off or out of disk space"
+	return fmt.Errorf("%w: %s (riskprop doctor)", err, causes)
 }
 
 // once makes one attempt with tryTimeout.

@@ -68,6 +68,9 @@ type StreamState struct {
 	Messages uint64
 	Bytes    uint64 // size on each replica's disk
 	Quota    int64  // maximum of Bytes, or -1
+
+	Created time.Time
+	First   time.Time // when the first message was stored; before Created if it was recovered
 }
 
 // AlmostFull reports whether a member has used most of the quota of a stream.
@@ -88,6 +91,10 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	if err := o.admit(ctx); err != nil {
 		return err
 	}
+	// This fails first on a full disk, where creating a lost stream again would delete its files.
+	if err := o.rewriteStreams(ctx); err != nil {
+		return err
+	}
 	for _, member := range cfg.Members {
 		// The parts come first: if their quota is refused, the heads must not keep a share of it.
 		for _, want := range []jetstream.StreamConfig{o.parts(member), o.heads(member)} {
@@ -100,15 +107,12 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 		return err
 	}
 	for _, reader := range cfg.readers() {
-		err := o.eachConsumer(ctx, reader, func(ctx context.Context) error {
-			_, err := o.js.CreateOrUpdatePushConsumer(ctx, cfg.Name, o.consumer(reader))
-			return err
-		})
+		err := o.eachConsumer(ctx, reader, func(ctx context.Context) error { return o.prepareConsumer(ctx, reader) })
 		if err != nil {
 			return err
 		}
 	}
-	return nil
+	return o.rewriteStreams(ctx)
 }
 
 // Check returns the state of the streams that exist: those of the members, then the common one. The
@@ -275,6 +279,10 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 		if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // a cluster's servers learn of a new stream one by one
 			return fmt.Errorf("%w: %w", errAgain, err)
 		}
+		if o.cannotOpen(err) { // a retry would create an empty stream
+			return problem("the server cannot open the stream's files, and has deleted any that it had",
+				diskAdvice+"; riskprop server then puts them back, a stock nats-server does not")
+		}
 		return err
 	case !errors.As(err, &wrong):
 		return err
@@ -336,6 +344,8 @@ func stateOf(member string, info *jetstream.StreamInfo) StreamState {
 		Messages: info.State.Msgs,
 		Bytes:    info.State.Bytes,
 		Quota:    info.Config.MaxBytes,
+		Created:  info.Created,
+		First:    info.State.FirstTime,
 	}
 	if info.Cluster != nil {
 		s.Leader = info.Cluster.Leader

@@ -56,11 +56,7 @@ func (s *lossSite) backups() []string {
 
 // lose restarts the server without a file or folder.
 func (s *lossSite) lose(path string) {
-	s.Server.Shutdown()
-	s.must(os.RemoveAll(path))
-	s.Start(false)
-	s.Configure("oscar")
-	s.Configure("alice")
+	s.restart(func() { s.must(os.RemoveAll(path)) })
 }
 
 // A stream that the server no longer lists fails every routine job. log create recovers it if its
@@ -80,6 +76,7 @@ func TestLostStream(t *testing.T) {
 			s.log(statusEnded, "check")
 			s.log(statusFailed, "watch")
 			s.log(afterCreate, "create")
+			s.log(afterCreate, "create") // a second call does not forget the loss
 			s.log(afterCreate, "check")
 			s.log(afterCreate, "backup", "--out=elsewhere")
 			s.log(afterCreate, "backup", "--out=backups", "--keep=1")

@@ -13,8 +13,9 @@
 // A check is left out if it needs something that an earlier one found to be missing. So the first
 // failure is the one to correct first.
 //
-// A run writes at most one record to the log: an abort, in a session of its own that nobody else
-// joins. It tries nothing that is forbidden, since the servers would report that as an attack.
+// A run writes at most two records to the log: an abort and a part, in a session of its own that
+// nobody else joins. It tries nothing that is forbidden, since the servers would report that as an
+// attack.
 package doctor
 
 import (
@@ -122,10 +123,10 @@ func (c *checker) checkAll(ctx context.Context) {
 		c.checkWorkers(ctx)
 	}
 	servers := c.checkServers(ctx)
+	c.checkMonitors(ctx) // a server that refuses writes makes the log look damaged
 	if len(servers) > 0 && c.id != nil && c.consortium != nil {
 		c.checkLog(ctx, servers)
 	}
-	c.checkMonitors(ctx)
 }
 
 // add keeps a finding and writes it.

@@ -89,7 +89,7 @@ func (s *site) expect(name string, want ...string) {
 }
 
 // TestHealthy checks that every role finds everything in order, that members see one another, and
-// that each run of a member writes one record.
+// that each run of a member writes two records.
 func TestHealthy(t *testing.T) {
 	s := newSite(t).start(true)
 	for name := range s.IDs {
@@ -105,13 +105,13 @@ func TestHealthy(t *testing.T) {
 		"clock ok", "name ok 127.0.0.1", "tcp ok", "tls ok TLS 1.3", "account ok", "log ok",
 		"rights ok", "publish ok risk.note-", "read ok", "skew ok",
 		"peers warning no other member", "sync unknown no monitor")
-	if n := s.Records(); n != 1 {
+	if n := s.Records(); n != 2 {
 		t.Errorf("%d records", n)
 	}
 	s.expect("bob", "peers ok last seen: alice ", "rights ok")
 	s.expect("charlie", "peers ok bob ")
 	s.expect("audrey", "peers ok last seen: alice ")
-	if n := s.Records(); n != 3 {
+	if n := s.Records(); n != 6 {
 		t.Errorf("%d records", n)
 	}
 	if s.Server.Shutdown(); strings.Contains(s.Log.String(), `"level":"error"`) {
@@ -454,13 +454,15 @@ func TestMonitors(t *testing.T) {
 	s := newSite(t).monitored()
 	s.expect("oscar", "sync ok acknowledges a write when it is on the disk", "room ok 0 B of")
 	for page, want := range map[string]string{
-		`{"config":{"sync_always":false}}`:                                       "sync FAILED does not sync",
-		`{"storage":799000,"config":{"sync_always":true,"max_storage":1000000}}`: "room ok of",
-		`{"storage":800000,"config":{"sync_always":true,"max_storage":1000000}}`: "room warning are used",
-		`{"config":{"sync_always":true}}`:                                        "room unknown how much",
-		`{}`:                                                                     "sync warning not the monitoring",
-		`<html>`:                                                                 "sync warning not the monitoring",
-		"":                                                                       "sync warning 404",
+		`{"config":{"sync_always":false}}`:                                        "sync FAILED does not sync",
+		`{"storage":799000,"config":{"sync_always":true,"max_storage":1000000}}`:  "room ok of",
+		`{"storage":800000,"config":{"sync_always":true,"max_storage":1000000}}`:  "room warning are used",
+		`{"config":{"sync_always":true}}`:                                         "room unknown how much",
+		`{"disabled":true,"config":{}}`:                                           "writes FAILED JetStream",
+		`{"storage":1000001,"config":{"sync_always":true,"max_storage":1000000}}`: "writes FAILED limit",
+		`{}`:     "sync warning not the monitoring",
+		`<html>`: "sync warning not the monitoring",
+		"":       "sync warning 404",
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if page == "" || r.URL.Path != "/jsz" {

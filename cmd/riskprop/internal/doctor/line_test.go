@@ -41,7 +41,7 @@ func TestLongDownload(t *testing.T) {
 	}
 	s.Configure("alice", "servers: [tls://"+address+"]")
 	s.expect("alice", "read ok", "line ok Mbit/s", "peers warning")
-	if up, _ := link.Bytes(); up < 512<<10 || s.Records() != heads+1 {
+	if up, _ := link.Bytes(); up < 512<<10 || s.Records() != heads+2 {
 		t.Errorf("%d bytes sent, %d records", up, s.Records())
 	}
 }

@@ -24,7 +24,7 @@ const testReason = "a test by riskprop doctor: this is not a session"
 // theirs.
 func reasonOf(fingerprint string) string { return testReason + ", " + fingerprint }
 
-// logCheck checks the log for a member or the auditor. A member writes one record, in a session of
+// logCheck checks the log for a member or the auditor. A member writes its probes in a session of
 // its own.
 type logCheck struct {
 	*checker
@@ -240,10 +240,15 @@ func (l *logCheck) checkRights(ctx context.Context) {
 	}
 }
 
-// checkPublish writes the record of this run.
+// checkPublish writes the record of this run, and then a part that no head lists: the stream of
+// parts can refuse writes while the stream of heads accepts them.
 func (l *logCheck) checkPublish(ctx context.Context) bool {
 	l.before = l.now()
 	err := l.log.Append(ctx, l.slot.Subject(), l.data)
+	if err == nil {
+		part := schema.Slot{Session: l.slot.Session, Proto: l.slot.Proto, To: "probe", From: l.slot.From}
+		err = l.log.Append(ctx, part.Subject(), []byte(testReason))
+	}
 	if err != nil {
 		l.report("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full", err)
 		return false

@@ -78,7 +78,7 @@ func TestLog(t *testing.T) {
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s: %s, want %s\n%s", name, strings.Join(got, " "), c.want, stdout)
 		}
-		if n := len(store.Records()); n > 1 {
+		if n := len(store.Records()); n > 2 {
 			t.Errorf("%s: %d records", name, n)
 		}
 	}

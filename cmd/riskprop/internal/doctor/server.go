@@ -1,28 +1,22 @@
 package doctor
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"net"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
 
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/party/client"
 	"riskprop/party/human"
 )
 
 const (
-	maxMonitor = 1 << 20 // bytes of a page of a server's monitoring
-
 	expiresSoon = 30 * 24 * time.Hour // warn about a certificate that expires earlier
 	almostFull  = 80                  // percent; warn about a server that has used more of its storage
 )
@@ -196,28 +190,23 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 // logError logs what a connection reports apart from any call.
 func (c *checker) logError(err error) { c.logger.Debug().Err(err).Msg("nats") }
 
-// storage is what the checks need of a page about a server's JetStream.
-type storage struct {
-	Used   uint64 `json:"storage"`          // bytes
-	Quotas uint64 `json:"reserved_storage"` // bytes, of all streams
-	Config *struct {
-		SyncAlways bool   `json:"sync_always"`
-		Limit      uint64 `json:"max_storage"` // bytes; the server derives it from the disk when it starts
-		Store      string `json:"store_dir"`
-	} `json:"config"`
-}
-
-// checkMonitors asks the servers' monitoring whether every write is synced, and how much storage is
-// left.
+// checkMonitors asks the servers' monitoring whether writes are accepted and synced, and how much
+// storage is left.
 func (c *checker) checkMonitors(ctx context.Context) {
 	if len(c.party.Monitor) == 0 {
-		c.unknown("sync", "the configuration names no monitor that could tell whether the servers sync every write")
+		c.unknown("sync", "the configuration names no monitor that could tell whether the servers accept and sync writes")
 	}
 	for _, address := range c.party.Monitor {
-		page, err := c.readMonitor(ctx, address)
+		limited, cancel := context.WithTimeout(ctx, c.timeout)
+		page, err := monitor.Read(limited, address)
+		cancel()
 		if err != nil {
 			c.warn("sync", "correct monitor in the configuration, or remove it: often only the server's own machine "+
 				"can reach it", "%v", err)
+			continue
+		}
+		if page.Refusal != "" {
+			c.fail("writes", monitor.Remedy, "%s: the server refuses writes: %s", address, page.Refusal)
 			continue
 		}
 		c.checkRoom(address, page)
@@ -233,7 +222,7 @@ func (c *checker) checkMonitors(ctx context.Context) {
 // checkRoom checks how much of its storage a server has used, and that it has room for the quotas of all
 // members. The disk can have less than the server has found when it started; that is seen only on the
 // server's own machine.
-func (c *checker) checkRoom(address string, s storage) {
+func (c *checker) checkRoom(address string, s monitor.Storage) {
 	used, limit := human.Size(int64(s.Used)), human.Size(int64(s.Config.Limit))
 	room := s.Config.Limit
 	if free, err := c.free(s.Config.Store); err == nil {
@@ -252,27 +241,4 @@ func (c *checker) checkRoom(address string, s storage) {
 	default:
 		c.ok("room", "%s: %s of %s are used", address, used, limit)
 	}
-}
-
-// readMonitor reads the page about JetStream from a server's monitoring.
-func (c *checker) readMonitor(ctx context.Context, address string) (page storage, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/jsz", nil)
-	if err != nil {
-		return page, err
-	}
-	answer, err := new(http.Client).Do(request)
-	if err != nil {
-		return page, err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return page, fmt.Errorf("%s answers %s", request.URL, answer.Status)
-	}
-	err = json.NewDecoder(bufio.NewReader(io.LimitReader(answer.Body, maxMonitor))).Decode(&page)
-	if err != nil || page.Config == nil {
-		return page, fmt.Errorf("%s is not the monitoring of a NATS server with JetStream", request.URL)
-	}
-	return page, nil
 }

@@ -169,7 +169,8 @@ func (s *site) dial(ctx context.Context, u *ui.UI, logger zerolog.Logger, patien
 }
 
 // prepare prepares the log and says what it has done. Lost streams are an error unless repair is
-// set. A recreated stream adopts whatever is left on disk, so then the whole log is checked.
+// set. A recreated stream may or may not have found its records on disk, so then the whole log is
+// checked, also by later repairs.
 func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
@@ -201,7 +202,8 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 			return fmt.Errorf("%s has written %s already: --quota must be larger", s.Member, human.Size(int64(s.Bytes)))
 		}
 	}
-	if did != "Found" {
+	// A single server may hold damaged metadata of a stream that works, which Prepare replaces.
+	if did != "Found" || repair && s.connection.ConnectedClusterName() == "" {
 		log.NewQuota = quotaOf(log, states)
 		if err := jet.Prepare(ctx, s.connection, log); err != nil {
 			return err
@@ -212,7 +214,7 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 	if err != nil {
 		return err
 	}
-	if lost {
+	if lost || repair && partsReplaced(log, states) {
 		refill, cancel := context.WithTimeout(ctx, backupPatience)
 		defer cancel()
 		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
@@ -221,7 +223,7 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		if _, hasRemedy := errors.AsType[*jet.Problem](err); errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
 			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
 		}
-		if err != nil {
+		if lost && err != nil || errors.Is(err, ErrDamaged) {
 			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w", err)
 		}
 	}
@@ -239,6 +241,20 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		s.report.Streams = append(s.report.Streams, streamSize{state.Name, state.Messages, int64(state.Bytes)})
 	}
 	return nil
+}
+
+// partsReplaced reports whether a member's parts were recreated after it had written heads, and
+// have no record from before.
+func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
+	for i := 1; i < len(states); i++ {
+		heads, parts := states[i-1], states[i]
+		recreated := heads.Messages > 0 && heads.First.Before(parts.Created)
+		recovered := parts.Messages > 0 && parts.First.Before(parts.Created)
+		if parts.Name == jet.PartsStream(log.Name, heads.Member) && recreated && !recovered {
+			return true
+		}
+	}
+	return false
 }
 
 // quotaOf returns the quota for new streams: the largest that a member has, where 0 is none, or the

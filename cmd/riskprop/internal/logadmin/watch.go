@@ -25,6 +25,7 @@ type watcher struct {
 	missing *prometheus.GaugeVec
 	mended  prometheus.Counter
 	answers prometheus.Gauge
+	refuses *prometheus.GaugeVec
 
 	since    map[string]time.Time // by member: when heads were first found missing
 	reported map[string]bool
@@ -40,6 +41,8 @@ func newWatcher(u *ui.UI) *watcher {
 			Help: "Times that the common stream had to be made to take heads."}),
 		answers: prometheus.NewGauge(prometheus.GaugeOpts{Name: "riskprop_log_answers",
 			Help: "1 if the streams of all members answer, otherwise 0."}),
+		refuses: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "riskprop_server_refuses_writes",
+			Help: "1 if a server's monitoring shows that it cannot store records, otherwise 0."}, []string{"monitor"}),
 	}
 }
 
@@ -63,7 +66,13 @@ func (s *site) watch(ctx context.Context, u *ui.UI) error {
 		defer stop()
 		running.Go(func() { surveys.repeat(ctx, s) })
 	}
+	if len(s.party.Monitor) == 0 {
+		u.Warn("%s has no monitor, so a server that refuses writes goes unnoticed", s.file)
+	}
 	u.Say("Watching the log. Interrupt this to stop.")
+	for _, address := range s.party.Monitor {
+		running.Go(func() { w.watchWrites(ctx, address) })
+	}
 	running.Go(func() { s.patrol(ctx, u) })
 	err := jet.Watch(ctx, s.connection, s.log, func(all map[string]jet.Progress, mended bool, err error) {
 		w.report(time.Now(), s.log.Name, all, mended, err)
@@ -98,7 +107,7 @@ func (s *site) patrol(ctx context.Context, u *ui.UI) {
 // registryOf returns the series of a watch and its surveys.
 func registryOf(w *watcher, s *survey) *prometheus.Registry {
 	registry := service.NewRegistry()
-	registry.MustRegister(w.missing, w.mended, w.answers, s.stored, s.quota, s.behind, s.ends)
+	registry.MustRegister(w.missing, w.mended, w.answers, w.refuses, s.stored, s.quota, s.behind, s.ends)
 	return registry
 }
 
