@@ -10,6 +10,7 @@ tests:
       - {series: 'riskprop_connected{party="alice"}', values: '0 0 1x15'}
       - {series: 'riskprop_last_end_timestamp_seconds{verdict="done"}', values: '1x15'}
       - {series: 'riskprop_log_answers', values: '0 1x15'}
+      - {series: 'riskprop_server_refuses_writes{monitor="a"}', values: '1 0x15'}
       - {series: 'riskprop_missing_heads{member="bob"}', values: '1 0x15'}
       - {series: 'riskprop_replicas_behind{stream="RISK"}', values: '1 0x15'}
       - {series: 'riskprop_stored_bytes{member="bob"}', values: '80x15'}
@@ -26,6 +27,7 @@ tests:
       - {series: 'riskprop_connected{party="alice"}', values: '0x16'}
       - {series: 'riskprop_last_end_timestamp_seconds{session="s", verdict="missing"}', values: '1x16'}
       - {series: 'riskprop_log_answers', values: '0x16'}
+      - {series: 'riskprop_server_refuses_writes{monitor="a"}', values: '0x15 1'}
       - {series: 'riskprop_missing_heads{member="bob"}', values: '1x16'}
       - {series: 'riskprop_replicas_behind{stream="RISK"}', values: '1x16'}
       - {series: 'riskprop_stored_bytes{member="bob"}', values: '81x16'}
@@ -48,6 +50,7 @@ tests:
           - {labels: '{alertname="RiskpropCutOff"}', value: 1}
           - {labels: '{alertname="RiskpropNoResult"}', value: 1}
           - {labels: '{alertname="RiskpropLogDoesNotAnswer"}', value: 1}
+          - {labels: '{alertname="RiskpropServerRefusesWrites"}', value: 1}
           - {labels: '{alertname="RiskpropHeadsMissing"}', value: 1}
           - {labels: '{alertname="RiskpropReplicasBehind"}', value: 1}
           - {labels: '{alertname="RiskpropQuotaNearlyUsed"}', value: 1}
@@ -72,7 +75,7 @@ tests:
           - {labels: '{alertname="RiskpropPartyKilled", session="dead"}', value: 1}
           - {labels: '{alertname="RiskpropPartyKilled", session="looping"}', value: 1}
           - {labels: '{alertname="RiskpropPartyKilled", session="dead twice"}', value: 1}
-  - name: under Kubernetes one job is healthy, one has recovered, one loops, and one has given up
+  - name: under Kubernetes one job is healthy, one has recovered, one loops, and one has given up; other pods have failed
     interval: 1m
     input_series:
       - {series: 'kube_pod_status_phase{namespace="n", pod="riskprop-party-1-aaaaa", phase="Failed"}', values: '0x5'}
@@ -84,6 +87,8 @@ tests:
       - {series: 'kube_job_status_succeeded{namespace="n", job_name="riskprop-party-3"}', values: '0x5'}
       - {series: 'kube_job_status_failed{namespace="n", job_name="riskprop-party-4"}', values: '1x5'}
       - {series: 'kube_job_status_failed{namespace="n", job_name="unrelated"}', values: '1x5'}
+      - {series: 'kube_pod_status_phase{namespace="n", pod="riskprop-worker-5d8f7c-aaaaa", phase="Failed"}', values: '1x5'}
+      - {series: 'kube_pod_status_phase{namespace="n", pod="riskprop-server-0", phase="Failed"}', values: '1x5'}
     promql_expr_test:
       - expr: count by (job_name) (ALERTS{alertstate="firing", alertname="RiskpropPodFailed"})
         eval_time: 5m

@@ -42,6 +42,7 @@ groups:
           max by (namespace, job_name) (
             kube_job_status_failed{job_name=~"riskprop-.+"}
             or label_replace(kube_pod_status_phase{pod=~"riskprop-.+", phase="Failed"}, "job_name", "$1", "pod", "(.+)-[^-]+")
+              and on (namespace, job_name) kube_job_status_succeeded # only pods of a Job that exists
           ) > 0
           unless on (namespace, job_name) kube_job_status_succeeded > 0
         annotations:

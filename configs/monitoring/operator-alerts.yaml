@@ -9,6 +9,11 @@ groups:
         annotations:
           summary: the log does not answer, or riskprop log watch does not run
           action: See what the watch and the servers log. All parties wait meanwhile, and nothing is lost.
+      - alert: RiskpropServerRefusesWrites
+        expr: riskprop_server_refuses_writes == 1
+        annotations:
+          summary: 'the server at {{ $labels.monitor }} cannot store records'
+          action: Free space on its disk or repair the disk, then restart the server. It does not recover by itself.
       - alert: RiskpropHeadsMissing
         expr: riskprop_missing_heads > 0
         for: 2m

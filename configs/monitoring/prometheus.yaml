@@ -1,6 +1,6 @@
 # A configuration of Prometheus for one machine: prometheus --config.file prometheus.yaml. A bank takes the lines about the party and
 # its own alerts, the operator those about the log. The parties and the watch serve metrics where their configuration says so.
-global: {scrape_interval: 15s}
+global: {scrape_interval: 10s, evaluation_interval: 10s}
 rule_files: [bank-alerts.yaml, operator-alerts.yaml]
 scrape_configs:
   - job_name: riskprop-party # down between two sessions
