@@ -19,7 +19,7 @@
 //	open         partial decryptions of these residues, with proofs
 //	stand-in.k   the same by other members, in place of those that have been excluded meanwhile
 //
-// From open on the session can go on without some members, as long as t+1 are present.
+// From open on the session can go on without some members, as long as a majority is present.
 //
 // Between two rounds of scores every party updates all its accounts under encryption, with one
 // multi-exponentiation for each account: E(new) = E(old)^(w_0) · ∏ E(source j)^(w_j). The weights

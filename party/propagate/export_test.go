@@ -22,7 +22,7 @@ func Previous(r party.Round) weak.Pointer[encrypted] {
 
 // RerandomizeWith re-randomizes as the manifest says, with the given streams.
 func RerandomizeWith(c Config, stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
-	return c.randomizeWith(stream, v)
+	return c.rerandomize(stream, v)
 }
 
 // NonceStream is the randomness of the proof that a member's replay makes with a share of the key.

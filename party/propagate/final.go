@@ -12,6 +12,9 @@ import (
 // and publishes c mod N; PROTOCOL.md, section 3.3. This residue is all that the others need to help
 // with the decryption, and it does not depend on the scores. The party sends c itself to nobody but
 // itself, sealed. After a restart it makes the residues from that copy.
+//
+// Workers compute the packs, but never their randomizers: whoever has c needs only the log and one
+// more share of the key to decrypt it.
 type final struct {
 	*agreed
 	previous *encrypted // nil for an auditor, and as soon as this party has sent its messages
@@ -32,7 +35,7 @@ func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
 		pack := func(from, to int) *modular.Vector { // from and to count packed ciphertexts
 			updated := r.lift(r.update(r.previous, from*r.perCiphertext, min(to*r.perCiphertext, r.opened())))
-			return r.rerandomize(s, r.pack(updated), func(i int) int { return from + i })
+			return r.rerandomizeHere(randomizerStreams(s, func(i int) int { return from + i }), r.pack(updated))
 		}
 		sendParts(s, r.self, r.packed(r.accounts()), r.Key.Ring(), pack, func(chunk party.Chunk, err error) bool {
 			ciphertexts, decodeErr := r.decode(chunk.Data)

@@ -105,7 +105,7 @@ func (o *outgoing) chunks(s *party.Secrets, current func(accounts []int) *modula
 	rerandomized := func(p part) []byte {
 		accounts := o.unsent(p)
 		account := func(i int) int { return accounts[i] }
-		return o.rerandomize(s, o.blur(s, o.step, current(accounts), account), account).Append(nil)
+		return o.rerandomize(randomizerStreams(s, account), o.blur(s, o.step, current(accounts), account)).Append(nil)
 	}
 	return func(yield func(party.Chunk) bool) {
 		for p, data := range computed(parts, o.ahead(), rerandomized) {

@@ -150,17 +150,24 @@ func (s *setup) ahead() int {
 	return max(parallel.Ahead(), s.Workers.Capacity())
 }
 
-// rerandomize multiplies every ciphertext by a fresh encryption of zero, made as the manifest says.
-// The randomness of ciphertext i depends on name(i), which no other ciphertext of the round may
-// have. So a part can be computed without the parts before it.
-func (s *setup) rerandomize(secrets *party.Secrets, v *modular.Vector, name func(i int) int) *modular.Vector {
-	return s.randomizeWith(func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("randomizer %d", name(i))) }, v)
+// randomizerStreams returns the randomness for re-randomizing. The stream of ciphertext i depends
+// on name(i), which no other ciphertext of the round may have. So a part can be computed without
+// the parts before it.
+func randomizerStreams(secrets *party.Secrets, name func(i int) int) func(i int) io.Reader {
+	return func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("randomizer %d", name(i))) }
 }
 
-func (c Config) randomizeWith(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
+// rerandomize is rerandomizeHere, with the help of the workers if there are any.
+func (c Config) rerandomize(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	if c.Workers != nil {
 		return v.Mul(job.Randomizers(c.Workers, c.Key, c.Manifest.FullRandomizer, stream, v.Len()))
 	}
+	return c.rerandomizeHere(stream, v)
+}
+
+// rerandomizeHere multiplies every ciphertext by a fresh encryption of zero, made in this process
+// as the manifest says.
+func (c Config) rerandomizeHere(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	if c.Manifest.FullRandomizer {
 		return c.Key.RerandomizeFullEach(stream, v)
 	}

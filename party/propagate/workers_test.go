@@ -3,6 +3,7 @@ package propagate_test
 import (
 	"math/big"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -98,6 +99,55 @@ func TestLiesWithWorkers(t *testing.T) {
 		}
 		if texts[0] != texts[1] {
 			t.Errorf("%s: without and with workers: %q", name, texts)
+		}
+	}
+}
+
+// recording is a worker that keeps the results of all jobs.
+type recording struct {
+	nearby
+	mu      sync.Mutex
+	results []*big.Int
+}
+
+func (w *recording) Run(n int, encode func(int, []byte) []byte) []*modular.Vector {
+	results := w.nearby.Run(n, encode)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, v := range results {
+		w.results = append(w.results, v.Ints()...)
+	}
+	return results
+}
+
+// With the final ciphertext and the log, one more share of the key would open a bank's scores. So
+// the ciphertext must be neither a result of the bank's workers nor the product of two.
+func TestWorkersLackTheFinalCiphertext(t *testing.T) {
+	c := newConsortium(t, three(), 512)
+	ring := c.keys[0].Key.Ring()
+	pay := paid("a", "5") + pays("a", 3, "")
+	ledgers := readBooks(t, protocol5(), [3]books{{"a,0.5\n", pay, ""}, {"x,0.25\n", pay, ""}})
+	for _, full := range []bool{false, true} {
+		configs := c.changed(ledgers, func(m *schema.PropagateManifest) { m.FullRandomizer = full }, 0.5)
+		workers := &recording{results: []*big.Int{big.NewInt(1)}}
+		configs[0].Workers = workers
+		final := new(big.Int)
+		c.mustFinish(t, configs, [3]alteration{func(round string, chunk party.Chunk) party.Chunk {
+			if round == "final" && chunk.To == 0 {
+				final.SetBytes(chunk.Data)
+			}
+			return chunk
+		}})
+		if final.Sign() == 0 || len(workers.results) < 4 { // 1, a randomizer, a sum and a pack
+			t.Fatalf("full: %t: the ciphertext is %v after %d results", full, final, len(workers.results))
+		}
+		for i, a := range workers.results {
+			for j, b := range workers.results[:i] {
+				product := new(big.Int).Mul(a, b)
+				if product.Mod(product, ring.Modulus()).Cmp(final) == 0 {
+					t.Errorf("full: %t: it is the product of results %d and %d", full, j, i)
+				}
+			}
 		}
 	}
 }
