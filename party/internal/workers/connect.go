@@ -45,6 +45,12 @@ var ErrRefused = errors.New("jobs reveal the bank's data, so they go only throug
 var (
 	errLost     = errors.New("the connection to the workers' server is lost")
 	errNoAnswer = errors.New("it cannot be reached: check that it is running and that the address is right")
+
+	errExpired = errors.New("renew the certificate with riskprop worker-config, or correct this machine's clock")
+
+	// A service keeps the files with which it was started.
+	errUnverified = errors.New("name the ca.pem of this server, and the host that its certificate has; " +
+		"after a renewal, restart the party and the workers with the new files")
 )
 
 // conn is a connection to a server that has been checked. It does not reconnect, since an address
@@ -129,9 +135,12 @@ func (c *conn) limit() int { return int(min(c.MaxPayload(), largestJob)) - heade
 // explain adds the remedy to an error of the client library.
 func explain(err error) error {
 	_, unverified := errors.AsType[*tls.CertificateVerificationError](err)
+	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
 	switch {
+	case ok && invalid.Reason == x509.Expired: // or not yet valid
+		return fmt.Errorf("%w: %w", err, errExpired)
 	case unverified:
-		return fmt.Errorf("%w: name the ca.pem of this server, and the host that its certificate has", err)
+		return fmt.Errorf("%w: %w", err, errUnverified)
 	case errors.Is(err, nats.ErrAuthorization):
 		return fmt.Errorf("it does not admit these credentials: use files from the same run of worker-config as its own. "+
 			"If it is another server: %w", ErrRefused)
@@ -145,6 +154,19 @@ func explain(err error) error {
 func unreachable(err error) bool {
 	_, network := errors.AsType[*net.OpError](err)
 	return network || errors.Is(err, errNoAnswer) || errors.Is(err, nats.ErrTimeout) || errors.Is(err, io.EOF)
+}
+
+// trouble returns the kind of an error of the connection, so that each is reported once.
+func trouble(err error) string {
+	switch {
+	case errors.Is(err, errLost), unreachable(err):
+		return "away"
+	case errors.Is(err, ErrRefused):
+		return "refused"
+	case errors.Is(err, errExpired):
+		return "expired"
+	}
+	return "unusable"
 }
 
 // sleep reports whether ctx has outlasted a pause.

@@ -100,17 +100,6 @@ func newPool(ctx context.Context, jobs int, hooks client.Hooks) *Pool {
 	return p
 }
 
-// trouble returns the kind of an error of the connection, so that each is reported once.
-func trouble(err error) string {
-	switch {
-	case errors.Is(err, errLost), unreachable(err):
-		return "away"
-	case errors.Is(err, ErrRefused):
-		return "refused"
-	}
-	return "unusable"
-}
-
 // use offers a connection to the jobs until it is lost or the pool ends. While the party is alone,
 // it looks for workers with test jobs.
 func (p *Pool) use(nc *conn) {

@@ -44,19 +44,19 @@ func newWorker(name string, hooks client.Hooks) *worker {
 }
 
 func (w *worker) run(ctx context.Context, c config.Workers) error {
-	for served, warned := false, false; ; {
+	for served, said := false, ""; ; {
 		nc, err := dial(c, w.name, w.Hooks)
 		if err == nil {
 			if err = w.serve(ctx, nc); errors.Is(err, errLost) {
-				served, warned = true, false
+				served, said = true, ""
 			}
 		}
 		if errors.Is(err, ErrRefused) || !served && !unreachable(err) {
 			return err
 		}
-		if ctx.Err() == nil && !warned {
+		if kind := trouble(err); ctx.Err() == nil && kind != said {
 			w.Notify(client.Warning, "%v; this worker keeps trying", err)
-			warned = true
+			said = kind
 		}
 		if !sleep(ctx, heartbeat) {
 			w.Notify(client.Info, "Stopped after %d jobs.", w.done.Load())

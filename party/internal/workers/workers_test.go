@@ -319,3 +319,45 @@ func TestServerOfTheLog(t *testing.T) {
 		t.Errorf("the party uses that server: %+v", p.Stats())
 	}
 }
+
+// certify gives the server a certificate of a new CA from some time, and returns the CA.
+func (b *bank) certify(issued time.Time) (ca []byte) {
+	ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, issued)
+	b.must(err)
+	b.write("cert.pem", pairs[0].Cert)
+	b.write("key.pem", pairs[0].Key)
+	return ca
+}
+
+func TestExpiredCertificate(t *testing.T) {
+	b := newBank(t)
+	b.write("ca.pem", b.certify(time.Now().AddDate(-2, 0, 0)))
+	b.server(proper)
+	if err := Serve(t.Context(), b.Workers, client.Hooks{}); !errors.Is(err, errExpired) {
+		t.Error(err)
+	}
+}
+
+// The server comes back with a renewed certificate, and the worker still has the old CA.
+func TestRenewalUnderARunningWorker(t *testing.T) {
+	b := newBank(t)
+	server := b.server(proper)
+	events := make(chan client.Event, 10)
+	go func() { _ = Serve(t.Context(), b.Workers, client.Hooks{Progress: func(e client.Event) { events <- e }}) }()
+	next := func() client.Event {
+		b.until(func() bool { return len(events) > 0 })
+		return <-events
+	}
+	if e := next(); e.Kind != client.Info {
+		t.Fatal(e)
+	}
+	server.Shutdown()
+	if e := next(); e.Kind != client.Warning || !strings.Contains(e.Text, errLost.Error()) {
+		t.Fatal(e)
+	}
+	b.certify(time.Now())
+	b.server(proper)
+	if e := next(); e.Kind != client.Warning || !strings.Contains(e.Text, errUnverified.Error()) {
+		t.Error(e)
+	}
+}
