@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress"
 	"github.com/parquet-go/parquet-go/format"
 
 	"riskprop/party/ledger/tabular"
@@ -59,12 +60,24 @@ func (p *parquetFile) open() (err error) {
 	if err := checkFooter(p.data); err != nil {
 		return err
 	}
-	p.file, err = parquet.OpenFile(p.data, p.data.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
+	p.file, err = parquet.OpenFile(p.data, p.data.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true),
+		parquet.FileCompressionCodecs(orEmpty{&parquet.Snappy}, orEmpty{&parquet.Gzip}, orEmpty{&parquet.Brotli}))
 	if err != nil {
 		return damaged(err)
 	}
 	p.addColumns(p.file.Root())
 	return nil
+}
+
+// orEmpty is a codec that unpacks no bytes to no bytes, as those for zstd and LZ4 do anyway. Spark
+// writes a page of version 2 like this if all its values are null.
+type orEmpty struct{ compress.Codec }
+
+func (c orEmpty) Decode(dst, src []byte) ([]byte, error) {
+	if len(src) == 0 {
+		return dst[:0], nil
+	}
+	return c.Codec.Decode(dst, src)
 }
 
 // addColumns adds the columns of a group. The fields of a struct are named like debtor.iban.

@@ -175,6 +175,31 @@ func TestParquet(t *testing.T) {
 	wantError(t, parquetOf(t, []struct{ List []int }{{[]int{1}}}), Options{}, `:2: column "List"`)
 }
 
+// sparing is a codec that writes no bytes for no values, as parquet-java does in a page of version 2.
+type sparing struct{ compress.Codec }
+
+func (c sparing) Encode(dst, src []byte) ([]byte, error) {
+	if len(src) == 0 {
+		return dst[:0], nil
+	}
+	return c.Codec.Encode(dst, src)
+}
+
+func TestParquetPageOfNulls(t *testing.T) {
+	type row struct {
+		ID  string
+		Fee *float64
+	}
+	rows := []row{{"a", nil}, {"b", new(0.5)}}
+	for _, codec := range []compress.Codec{&parquet.Snappy, &parquet.Gzip, &parquet.Zstd, &parquet.Brotli, &parquet.Lz4Raw} {
+		t.Run(codec.String(), func(t *testing.T) {
+			data := parquetOf(t, rows, parquet.Compression(sparing{codec}), parquet.DataPageVersion(2),
+				parquet.MaxRowsPerRowGroup(1))
+			wantRows(t, data, Options{}, "ID|Fee", "a|n:", "b|n:0.5")
+		})
+	}
+}
+
 func TestTypedNumbersIgnoreTheDecimalSetting(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "t")
 	check(t, os.WriteFile(path, parquetOf(t, []struct {
