@@ -343,7 +343,8 @@ func TestRenewalUnderARunningWorker(t *testing.T) {
 	b := newBank(t)
 	server := b.server(proper)
 	events := make(chan client.Event, 10)
-	go func() { _ = Serve(t.Context(), b.Workers, client.Hooks{Progress: func(e client.Event) { events <- e }}) }()
+	hooks := client.Hooks{Progress: func(e client.Event) { events <- e }}
+	go func() { _ = Serve(t.Context(), b.Workers, hooks) }()
 	next := func() client.Event {
 		b.until(func() bool { return len(events) > 0 })
 		return <-events

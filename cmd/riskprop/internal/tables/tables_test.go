@@ -191,7 +191,8 @@ func TestParquetPageOfNulls(t *testing.T) {
 		Fee *float64
 	}
 	rows := []row{{"a", nil}, {"b", new(0.5)}}
-	for _, codec := range []compress.Codec{&parquet.Snappy, &parquet.Gzip, &parquet.Zstd, &parquet.Brotli, &parquet.Lz4Raw} {
+	codecs := []compress.Codec{&parquet.Snappy, &parquet.Gzip, &parquet.Zstd, &parquet.Brotli, &parquet.Lz4Raw}
+	for _, codec := range codecs {
 		t.Run(codec.String(), func(t *testing.T) {
 			data := parquetOf(t, rows, parquet.Compression(sparing{codec}), parquet.DataPageVersion(2),
 				parquet.MaxRowsPerRowGroup(1))
