@@ -191,7 +191,8 @@ func (a *audit) source(session party.Session) (*source, error) {
 			return s, nil
 		}
 	}
-	return nil, fmt.Errorf("the session %s is not in %s: name a file that has it under --file as well", session.ID, strings.Join(a.Files, ", "))
+	return nil, fmt.Errorf("the session %s is not in %s: name a file that has it as well",
+		session.ID, strings.Join(a.Files, ", "))
 }
 
 // checkCopy compares a session that was audited with the copy in a second file.

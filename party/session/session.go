@@ -173,7 +173,8 @@ func (s *Description) CheckRoster() error {
 	if known := s.Roster.Digest(); s.Keygen.Roster == known || s.Propagate.Roster == known {
 		return nil
 	}
-	return fmt.Errorf("%s began with other members or keys: name the consortium's file of that time under --consortium", s.ID)
+	return fmt.Errorf("%s began with other members or keys: riskprop audit reads it, "+
+		"with the consortium's file of that time under --consortium", s.ID)
 }
 
 // Deadline returns the session's deadline as a Unix time in seconds, or 0.
