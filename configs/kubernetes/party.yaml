@@ -20,7 +20,7 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 1000
-      podFailurePolicy: # 3 is the end of a session, 2 a wrong command line; after 1 or a crash it resumes
+      podFailurePolicy: # 3 is the end of a session, 2 a wrong command line; after 1, a crash or a reboot a new pod resumes
         rules:
           - action: FailJob
             onExitCodes: {operator: In, values: [2, 3]}
