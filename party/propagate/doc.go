@@ -1,6 +1,6 @@
 // Package propagate moves risk scores through the joint transaction network of several banks. Each
 // bank knows its own accounts and its own transactions. In the end it knows the scores of its own
-// accounts, and no other bank does. In every iteration all accounts change at once:
+// accounts, which are opened to no other bank. In every iteration all accounts change at once:
 //
 //	new(a) = (1-δ)·old(a) + δ · Σ amount·old(source) / Σ amount       over a's income in the period
 //

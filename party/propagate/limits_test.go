@@ -114,7 +114,7 @@ func TestJacobiSymbolShowsInternalPayments(t *testing.T) {
 }
 
 // Alice's account is paid by bob's and pays nobody, so its score is never sent. Bob sends a value
-// with which the result is out of range only if that score is above 0.7.
+// with which the result is out of range only if that score is above 0.7. The others finish anyway.
 func TestRangeErrorShowsOneBit(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	value := c.keys[0].Key.Embed([]*big.Int{big.NewInt(33 << 32 / 10)}) // (score + 3.3)/2 > 2 if score > 0.7
@@ -130,6 +130,9 @@ func TestRangeErrorShowsOneBit(t *testing.T) {
 		machines, errs := c.alteredRun(t, configs, [3]alteration{1: fromBob})
 		if _, aborts := machines[0].AbortFor(errs[0]); aborts != want {
 			t.Errorf("score %s: alice aborts: %t, after %v", score, aborts, errs[0])
+		}
+		if err := errors.Join(errs[1:]...); err != nil || !machines[1].Done() || !machines[2].Done() {
+			t.Errorf("score %s: the others have no result: %v", score, err)
 		}
 	}
 }
