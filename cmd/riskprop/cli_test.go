@@ -63,7 +63,7 @@ Results and narrative go to standard output, warnings and errors to standard err
 
 | Signal | Effect |
 |---|---|
-| SIGINT, SIGTERM | Stops a command cleanly with status 1; 'server' and 'log watch' exit with 0. A second signal ends the process at once. |
+| SIGINT, SIGTERM | Stops a command cleanly with status 1; 'server', 'worker' and 'log watch' exit with 0. A second signal ends the process at once. |
 | SIGHUP | 'server' reloads its configuration and certificates. Other commands ignore it: they read the CA certificates whenever they connect. |
 
 A crash ends the process with SIGABRT (status 134 in a shell), without a core dump.
