@@ -24,11 +24,11 @@ import (
 
 // Options say what to audit, and how to show it.
 type Options struct {
-	File       []string         `placeholder:"FILE" help:"Audit a file from riskprop audit export, offline. Several files are read together: the key generation may be in another one."`
-	Config     string           `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
-	Session    param.Session    `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
-	Follow     bool             `help:"Wait until the session has ended, and show what happens."`
-	Consortium param.Consortium `placeholder:"FILE" help:"The consortium's public file, to compare the file's with (default: that of --config)."`
+	File       []string      `placeholder:"FILE" help:"Audit a file from riskprop audit export, offline. Several files are read together: the key generation may be in another one."`
+	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
+	Session    param.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
+	Follow     bool          `help:"Wait until the session has ended, and show what happens."`
+	Consortium string        `placeholder:"FILE" help:"The consortium's public file, to compare the file's with (default: that of --config)."`
 
 	As             string `placeholder:"NAME" help:"Replay the side of this member, with its identity and data from --config."`
 	Grant          string `placeholder:"FILE" help:"Replay a member's side with a file from riskprop audit grant, and --data."`
@@ -46,9 +46,8 @@ type Options struct {
 
 // options returns the flags as the library takes them.
 func (o Options) options() verify.Options {
-	return verify.Options{Files: o.File, Config: o.Config, Session: string(o.Session), Consortium: string(o.Consortium),
-		IgnoreLag: o.IgnoreLag, As: o.As, Grant: o.Grant, Data: o.Data, Scores: o.Scores,
-		Follow: o.Follow, Digests: o.JSON || o.HTML != ""}
+	return verify.Options{Files: o.File, Config: o.Config, Session: string(o.Session), Consortium: o.Consortium, IgnoreLag: o.IgnoreLag,
+		As: o.As, Grant: o.Grant, Data: o.Data, Scores: o.Scores, Follow: o.Follow, Digests: o.JSON || o.HTML != ""}
 }
 
 // Validate returns an error if the options do not go together.
@@ -56,8 +55,7 @@ func (o *Options) Validate() error {
 	if err := o.options().Validate(); err != nil {
 		return err
 	}
-	if o.Compare != "" && (len(o.File) != 1 || o.As+o.Grant+o.Config+o.HTML != "" ||
-		o.Consortium != "" || o.Session != "") {
+	if o.Compare != "" && (len(o.File) != 1 || o.As+o.Grant+o.Config+o.Consortium+string(o.Session)+o.HTML != "") {
 		return errors.New("--compare needs one --file, and goes with no other option but --json")
 	}
 	return nil

@@ -3,6 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -16,17 +17,29 @@ import (
 
 // ListOptions say which sessions to list.
 type ListOptions struct {
-	Config     string           `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor."`
-	Consortium param.Consortium `placeholder:"FILE" help:"The consortium's public file, to list the sessions of an earlier one (default: that of --config)."`
-	Since      time.Time        `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day."`
-	All        bool             `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
+	Config     string    `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor."`
+	Consortium oneFile   `placeholder:"FILE" help:"The consortium's public file, to list the sessions of an earlier one (default: that of --config)."`
+	Since      time.Time `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day."`
+	All        bool      `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
 	ui.Format
 	param.Lag
 }
 
+// oneFile is a flag that refuses a second file: the list would silently lack the sessions of the
+// first.
+type oneFile string
+
+func (f *oneFile) UnmarshalText(text []byte) error {
+	if *f != "" {
+		return errors.New("name one file, and run the command again for each other one")
+	}
+	*f = oneFile(text)
+	return nil
+}
+
 // Run replays the sessions of a log, and shows what they were and how they ended.
 func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	options, err := Options{Config: o.Config, Consortium: o.Consortium, Lag: o.Lag}.connect(u, logger)
+	options, err := Options{Config: o.Config, Consortium: string(o.Consortium), Lag: o.Lag}.connect(u, logger)
 	if err != nil {
 		return err
 	}
@@ -40,11 +53,11 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 
 // ExportOptions say which session to write to which file.
 type ExportOptions struct {
-	Config     string           `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor. A member's file also has what is sealed for it."`
-	Session    param.Session    `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
-	File       string           `required:"" aliases:"out" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. If an export to it was interrupted, this one goes on."`
-	Consortium param.Consortium `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
-	Alone      bool             `help:"Leave out the key generation of a propagation."`
+	Config     string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor. A member's file also has what is sealed for it."`
+	Session    param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
+	File       string        `required:"" aliases:"out" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. If an export to it was interrupted, this one goes on."`
+	Consortium string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
+	Alone      bool          `help:"Leave out the key generation of a propagation."`
 	param.Lag
 }
 
@@ -59,13 +72,13 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 
 // GrantOptions say which session a supervisor may replay.
 type GrantOptions struct {
-	Config         string           `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Session        param.Session    `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
-	File           string           `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
-	From           []string         `placeholder:"FILE" help:"Read the session from a file that the member has exported, in place of the log."`
-	Consortium     param.Consortium `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
-	Data           string           `placeholder:"DIR" help:"Folder with the accounts and transactions with which the member has taken part (default: that of --config)."`
-	PassphraseFile string           `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
+	Config         string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
+	Session        param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
+	File           string        `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
+	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, in place of the log."`
+	Consortium     string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
+	Data           string        `placeholder:"DIR" help:"Folder with the accounts and transactions with which the member has taken part (default: that of --config)."`
+	PassphraseFile string        `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
 }
 
 // Run writes the keys of a member for one session to an encrypted file.
