@@ -2,6 +2,7 @@ package disk
 
 import (
 	"bufio"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,8 +10,8 @@ import (
 	"path/filepath"
 )
 
-// Output is a folder for results. They replace what is there, unless New is set, all together or not at
-// all.
+// Output is a folder for results. They replace what is there, unless New is set. No file is ever
+// half-written, but a crash while they get their names can leave some old ones beside the new.
 type Output struct {
 	Dir     string
 	New     bool // no file is there yet: none is overwritten
@@ -25,12 +26,16 @@ func (o Output) Path(path ...string) string {
 	return filepath.Join(append([]string{o.Dir}, path...)...)
 }
 
-// Check returns the error with which Write would fail, before there are any results. It writes empty
-// temporary files, and removes them again with the folders made for them.
+// Check returns the error with which Write would fail, before there are any results. It writes
+// small temporary files, and removes them again with the folders made for them. So it notices a
+// full disk, but not one with too little room for the results.
 func (o Output) Check(paths ...string) error {
+	// A file system needs no free block for a tiny file, and perhaps none for zeros.
+	block := make([]byte, 4096)
+	rand.Read(block) // never fails
 	s := &staged{Output: o}
 	for _, path := range paths {
-		if err := s.add(File{Path: path}); err != nil {
+		if err := s.add(File{Path: path, Data: block}); err != nil {
 			return errors.Join(err, s.discard())
 		}
 	}
