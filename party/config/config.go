@@ -31,7 +31,7 @@
 // # Writing
 //
 // A file is never overwritten. It appears under its name when it is complete and on the disk, or
-// not at all; see package files.
+// not at all; see package disk.
 //
 // # Secrets
 //
