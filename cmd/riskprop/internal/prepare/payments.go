@@ -49,6 +49,9 @@ func (n *network) addPayment(t *table) {
 
 // countRow records for the report what becomes of a row.
 func (n *network) countRow(t *table, p payment, paidOut bool) {
+	if c := &n.clock; c.before(p.day+day(c.Margin)) || !c.End.IsZero() && p.day > dayOf(c.End)+day(c.Margin) {
+		n.left.far++
+	}
 	switch {
 	case p.flags&reverses != 0:
 		n.left.reversals++

@@ -19,6 +19,8 @@ import (
 type counts struct {
 	rows, filtered, toItself, nothing, paidOut, nowhere, early, late, others, reversals int
 
+	far int // rows from before or after the margin
+
 	twice, unbooked, unmarked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
 
 	mirrored, unmatchedMoney float64
@@ -117,9 +119,14 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 	return u.Report(map[string]any{"out": dir, "rows": n.left.rows, "left_out": leftOut, "banks": written})
 }
 
-// warnOfPeriods warns of dates that leave all periods empty, or more than a year in a row.
+// warnOfPeriods warns of dates that leave out most rows, or leave all periods empty, or more than a
+// year in a row.
 func (n *network) warnOfPeriods(u *ui.UI) {
 	c := n.calendar()
+	if rows := n.left.rows - n.left.filtered; 2*n.left.far > rows {
+		u.Warn("time.start and time.end leave out %d of %d rows, besides the margin: "+
+			"check that the mapping is for the period of this export", n.left.far, rows)
+	}
 	if n.idle {
 		u.Warn("no payment is from time.start to time.end: all are in the margin")
 	}

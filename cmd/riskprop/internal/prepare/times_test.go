@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -16,7 +17,7 @@ func TestMargin(t *testing.T) {
 	runExamples(t, mapping, "f,fb,t,tb,x,d,k", []example{
 		{name: "both ends", mapping: october + "}", rows: ends, want: "1,a,3,a,4,0,", margin: "1,a,2,b,10,0,"},
 		{name: "wider", mapping: october + ", margin: 6d}", rows: ends, want: "1,a,3,a,4,0,", margin: "1,a,2,b,27,0,"},
-		{name: "off", mapping: october + ", margin: 0}", rows: ends, want: "1,a,3,a,4,0,"},
+		{name: "off", mapping: october + ", margin: 0}", rows: ends, want: "1,a,3,a,4,0,", warning: "4 of 5 rows"},
 		{name: "listed in the period", mapping: october + "}",
 			rows: "2,b,1,a,1,30.9.26, / 2,b,1,a,2,9.10.26, / 2,b,1,a,4,1.11.26,x",
 			want: "2,b,1,a,2,0,", margin: "2,b,1,a,4,0,x"},
@@ -124,4 +125,17 @@ func FuzzDates(f *testing.F) {
 			t.Errorf("%q is %v, want %v", text, got.wall, want)
 		}
 	})
+}
+
+// Last month's mapping keeps only the margin of this month's export.
+func TestDatesThatLeaveOutMostRows(t *testing.T) {
+	const export = "from,to,amount,date\nx,y,1,2026-10-30\nx,y,2,2026-11-10\nx,y,3,2026-11-15\n" +
+		"x,y,4,2026-11-20\nx,y,5,2026-12-02\n"
+	for month, warns := range map[string]bool{"10": true, "11": false, "12": true} {
+		o := prepare(t, "version: 1\ntransactions: {source: from, destination: to, amount: amount, time: date}\n"+
+			"time: {layout: YYYY-MM-DD, period: month, start: 2026-"+month+"-01, end: 2026-"+month+"-30}\n", export)
+		if o.err != nil || strings.Contains(o.stderr, "leave out 4 of 5 rows") != warns {
+			t.Errorf("month %s: %v\n%s", month, o.err, o.stderr)
+		}
+	}
 }
