@@ -29,8 +29,9 @@ const (
 // draft is what a fork makes of a line.
 type draft struct {
 	kept
-	size         int32 // of the line, with its end
-	valid, keeps bool
+	size                int32 // of the line, with its end
+	month               month // of its date, if it is dated
+	valid, keeps, dated bool
 
 	leftOut, fromOutside, toOutside, ownFunds int8 // added to the Counts
 }
@@ -78,6 +79,9 @@ func (b *batch) take(d *draft) {
 	c := &b.ledger.Counts
 	c.LeftOut, c.OwnFunds = c.LeftOut+int(d.leftOut), c.OwnFunds+int(d.ownFunds)
 	c.FromOutside, c.ToOutside = c.FromOutside+int(d.fromOutside), c.ToOutside+int(d.toOutside)
+	if d.dated {
+		b.ledger.months[d.month]++
+	}
 	if d.keeps {
 		b.store(&d.kept)
 	}
@@ -139,7 +143,7 @@ type fork struct {
 }
 
 func (t *Table) newFork() *Table {
-	f := &Table{Name: t.Name, Columns: t.Columns, Field: t.Field, fork: new(fork)}
+	f := &Table{Name: t.Name, Columns: t.Columns, Field: t.Field, dateField: t.dateField, fork: new(fork)}
 	if t.strict() {
 		f.Rows = NewRows(&f.fork.line, t.Comma)
 		f.apostropheOnly, f.FieldsPerRecord, f.begun = true, t.FieldsPerRecord, true

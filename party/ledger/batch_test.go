@@ -25,7 +25,8 @@ func described(l *Ledger, err error) string {
 		return err.Error()
 	}
 	p := l.Payments
-	return fmt.Sprintln(l.Accounts, l.Edges, l.Margin, l.Counts, l.Warnings, p.List, p.Endpoints, p.Kinds, p.Currency, p.In, p.Out)
+	return fmt.Sprintln(l.Accounts, l.Edges, l.Margin, l.Counts, l.months, l.Warnings,
+		p.List, p.Endpoints, p.Kinds, p.Currency, p.In, p.Out)
 }
 
 const batchAccounts = "id,risk_score,own_funds\na0,0.1,5\na1,0.2,\na2,0,\nä3,1,\nNL91ABNA0417164300,0.5,\n"

@@ -14,7 +14,8 @@
 // for each transaction with an account of the bank on at least one side. A transaction between two
 // banks is in the files of both. An optional column currency must be the same in all lines. The
 // other bank may be one that does not take part. A line without a source has own funds of the
-// destination in a period. The optional columns day, count and date matter to [Payments] alone.
+// destination in a period. The optional columns day, count and date change no score: they are for
+// [Payments], and the last also for [Ledger.CheckMonth].
 //
 // The optional margin file has the same columns. It lists payments with other banks that were
 // booked shortly before or after their line's period. They confirm pairs and carry no weight.
@@ -107,6 +108,9 @@ type Ledger struct {
 	Payments *Payments // nil without Rules.Itemize; not part of the digest
 
 	graph *graph // in a compact ledger, in place of Edges and Margin
+
+	months    map[month]int // rows of the transactions by their dates; 0: unreadable. Not part of the digest
+	datedFile string        // the name of their file
 }
 
 // Counts says what was read and does not count, or counts in another way.

@@ -62,6 +62,7 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 		}
 		t.Field = append(t.Field, append(fields, -1)[0])
 	}
+	t.dateField = tabular.Column(header, "date")
 	for field, name := range header {
 		if name != "" && !slices.Contains(t.Field, field) {
 			t.ignored = append(t.ignored, name)

@@ -8,8 +8,8 @@ import (
 	"riskprop/party/internal/parallel"
 )
 
-// paymentColumns are the columns that only [Payments] have. Other readers pass over them in
-// silence, whatever they hold.
+// paymentColumns are the columns that only [Payments] have. Other readers accept whatever
+// they hold.
 func paymentColumns() []string { return []string{"day", "count", "date"} }
 
 // Limits of the columns day, count and kind.

@@ -27,6 +27,8 @@ type Table struct {
 	respell func(id string) string // if set, it is applied to the ids of newID
 	doubts  []doubt
 
+	dateField int // -1: none. It is not among the wanted columns, so that it can fail no file
+
 	source  *io.SectionReader // the file, as far as it has been read
 	records *records          // what Rows reads, if the table is strict
 	skipped int               // lines that Rows has not seen

@@ -47,6 +47,7 @@ func (r *reader) transactions(f Input, open opener) error {
 		return err
 	}
 	l := r.ledger
+	l.months, l.datedFile = make(map[month]int), t.Name
 	if err := r.each(t, func(r *reader, t *Table) error { return r.payments.excuse(t, r.row(t)) }); err != nil {
 		return err
 	}
@@ -72,6 +73,7 @@ func (r *reader) transactions(f Input, open opener) error {
 
 // row adds the current row.
 func (r *reader) row(t *Table) error {
+	r.countDate(t)
 	if err := r.checkCurrency(t); err != nil {
 		return err
 	}

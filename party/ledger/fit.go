@@ -1,0 +1,80 @@
+package ledger
+
+// This file says whether data fit the terms of a session. Its messages name no account.
+
+import "fmt"
+
+// month is a month as the number YYYYMM. It is 0 for what is none.
+type month uint32
+
+func (m month) String() string { return fmt.Sprintf("%04d-%02d", m/100, m%100) }
+
+// monthOf returns the month of a date in ISO form.
+func monthOf(date string) month { return month(parseDate(date) / 100) }
+
+// covered returns the month that a text such as 2026-11 names.
+func covered(text string) month {
+	if len(text) != len("2026-11") {
+		return 0
+	}
+	return monthOf(text + "-01")
+}
+
+// countDate counts the date of the current row, if it has one.
+func (r *reader) countDate(t *Table) {
+	switch {
+	case t.dateField < 0 || t.Row[t.dateField] == "":
+	case r.draft != nil:
+		r.draft.month, r.draft.dated = monthOf(t.Row[t.dateField]), true
+	default:
+		r.ledger.months[monthOf(t.Row[t.dateField])]++
+	}
+}
+
+// CheckMonth returns an error if covers is a month, such as 2026-11, and the transactions are of
+// another one. Their month is the last that has more than half as many rows as the fullest, so
+// earlier months and a few stray rows do not matter. Data without dates pass, and so do those in
+// which too few dates can be read to tell; see [Ledger.SessionWarnings].
+func (l *Ledger) CheckMonth(covers string) error {
+	var most int
+	for _, rows := range l.months {
+		most = max(most, rows)
+	}
+	var found month
+	for m, rows := range l.months {
+		if 2*rows > most {
+			found = max(found, m)
+		}
+	}
+	wanted := covered(covers)
+	if wanted == 0 || found == 0 || found == wanted {
+		return nil
+	}
+	return fmt.Errorf("%s has %d rows dated %s, and %d dated %s, which the session covers: put that month's files "+
+		"there; if prepare made them, correct time.start and time.end in its mapping",
+		l.datedFile, l.months[found], found, l.months[wanted], wanted)
+}
+
+// SessionWarnings say why the data may not fit the ledger's rules, or the month that covers names.
+func (l *Ledger) SessionWarnings(covers string) (list []string) {
+	if rows := l.months[0]; rows > 0 && covered(covers) != 0 {
+		list = append(list, fmt.Sprintf("%s: the dates of %d rows cannot be compared with %s, which the session "+
+			"covers: write them as in 2026-11-03", l.datedFile, rows, covers))
+	}
+	if l.mostlySmall() {
+		list = append(list, fmt.Sprintf("min_amount is %s and leaves out most edges between accounts (%d): "+
+			"check that it is in the currency unit of the data", l.Rules.MinAmount, l.Counts.Small))
+	}
+	return list
+}
+
+// mostlySmall reports whether the minimum amount leaves out most edges between accounts.
+func (l *Ledger) mostlySmall() bool {
+	excess := l.Counts.Small
+	for i := 0; i < l.Len() && excess > 0; i++ {
+		if e := l.Entry(i); !e.LeftOut && !e.FromOutside() && e.Source != e.Destination {
+			excess--
+		}
+	}
+	return excess > 0
+}
