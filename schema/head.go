@@ -220,7 +220,7 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 		return fmt.Errorf("%d parts from number %d on, %d is the highest", len(h.Parts), h.First, MaxPart)
 	}
 	for i, ref := range h.Parts {
-		if _, member := roster.Index(ref.To); !member && ref.To != All {
+		if _, member := roster.Index(ref.To); !member && ref.To != All && !roster.former {
 			return fmt.Errorf("part for %.40q, which is not a member", ref.To)
 		}
 		if ref.Size == 0 || ref.Size > MaxRecord {

@@ -28,6 +28,7 @@ type Member struct {
 type Roster struct {
 	members []Member
 	digest  [32]byte
+	former  bool // see WithFormer
 }
 
 // NewRoster sorts and checks the members. There must be 3 to 31. All names must be valid, and all
@@ -129,6 +130,14 @@ func (r *Roster) Index(name string) (int, bool) {
 
 // Digest returns a digest of all names and keys.
 func (r *Roster) Digest() [32]byte { return r.digest }
+
+// WithFormer returns a roster with which [Open] also accepts heads that list parts for others than
+// its members. It serves to look up what members have signed under an earlier roster, never to run
+// or replay a session.
+func (r Roster) WithFormer() *Roster {
+	r.former = true
+	return &r
+}
 
 // verify reports whether signature is a valid signature of member i.
 func (r *Roster) verify(i int, message, signature []byte) bool {
