@@ -64,6 +64,9 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 	return folder
 }
 
+// ErrOtherAccounts is wrapped by [Result.Follow] if the two runs have no account in common.
+var ErrOtherAccounts = errors.New("none of the accounts of this run")
+
 // Follow makes the result the successor of an earlier run of the bank, given by its scores.csv or
 // its folder. Alerts of that run are repeated in this one. Errors may name accounts.
 func (r *Result) Follow(path string) error {
@@ -106,7 +109,7 @@ func (r *Result) Follow(path string) error {
 		p.accounts[s.ID], shared = then, shared+1
 	}
 	if shared == 0 && len(scores) > 0 && len(current) > 0 {
-		return fmt.Errorf("%s has none of the accounts of this run: name a run with the same ids", path)
+		return fmt.Errorf("%s has %w: name a run with the same ids", path, ErrOtherAccounts)
 	}
 	r.previous = p
 	return nil

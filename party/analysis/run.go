@@ -260,7 +260,7 @@ func Size(accounts int) int64 {
 }
 
 // Write writes the files of [Paths] and, for a joint run, unmatched.csv into a folder, for the
-// owner alone. They replace files of the same names, all or none.
+// owner alone. They replace files of the same names, once all are complete.
 func (r *Result) Write(dir string) error {
 	return disk.Output{Dir: dir, Private: true}.Write(r.Files("")...)
 }

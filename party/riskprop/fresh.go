@@ -1,24 +1,45 @@
 package riskprop
 
 import (
+	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
+	"riskprop/bus/jet"
+	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/session"
 )
 
-// checkFresh returns an error if the session is about a month, and the data are those of a session
-// about another one. Then the files of this month have not arrived yet. A session that has begun goes
-// on.
-func (r *run) checkFresh(covers string) error {
+// hasBegun reports whether this member has begun the session, by its watermark or else by the log.
+// It does not wait long for the log, since a refusal needs none.
+func (r *run) hasBegun(ctx context.Context) bool {
 	watermark, name := r.watermarkFile()
-	if _, err := os.Stat(watermark.Path(name)); !config.IsMonth(covers) || !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(watermark.Path(name)); err == nil {
+		return true
+	}
+	log, done, err := r.Connect(ctx, jet.Config{RetryFor: 3 * time.Second})
+	if err != nil {
+		return false
+	}
+	defer done()
+	own := party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}
+	_, err = session.SignedBy(ctx, log, own, r.Config.Name)
+	return err == nil
+}
+
+// checkFresh returns an error if the session is about a month and the data are of another one: by
+// their dates, or because a session about another month has used them.
+func (r *run) checkFresh() error {
+	if !config.IsMonth(r.covers) {
 		return nil
+	}
+	if err := r.ledger.CheckMonth(r.covers); err != nil || r.Config.Scores == "" {
+		return err
 	}
 	earlier, err := filepath.Glob(filepath.Join(r.Config.Scores, "*", analysis.RunFile))
 	if err != nil {
@@ -42,8 +63,9 @@ func (r *run) checkFresh(covers string) error {
 		if err != nil || json.Unmarshal(text, &run) != nil || run.Data.Digest != digest(run.Rules.Reconcile) {
 			continue
 		}
-		if about := run.Parameters["covers"]; config.IsMonth(about) && about != covers {
-			return fmt.Errorf("the data in %s are those of %s, which was about %s: put the files for %s there", r.dataName(), run.Session, about, covers)
+		if about := run.Parameters["covers"]; config.IsMonth(about) && about != r.covers {
+			return fmt.Errorf("the data in %s are those of %s, which was about %s: put the files for %s there",
+				r.dataName(), run.Session, about, r.covers)
 		}
 	}
 	return nil

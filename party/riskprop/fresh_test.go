@@ -3,6 +3,8 @@ package riskprop
 import (
 	"strings"
 	"testing"
+
+	"riskprop/party/ledger"
 )
 
 // TestPartyWithDataOfLastMonth: a party does not begin the session of a month with the data of
@@ -14,15 +16,36 @@ func TestPartyWithDataOfLastMonth(t *testing.T) {
 		b.write(t, session+".yaml", strings.Replace(testPropagate, "session: run", "session: "+session, 1)+"covers: "+covers+"\n")
 	}
 	for _, session := range []string{"november", "november", "again", "year"} {
+		if err := b.prepared(t, session+".yaml").checkFresh(); err != nil {
+			t.Errorf("%s: %v", session, err)
+		}
 		b.succeed(t, session+".yaml")
 	}
-	records := len(b.store.Records())
-	a := b.one(t.Context(), "alice", "december.yaml", nil)
-	if a.err == nil || !strings.Contains(a.err.Error(), ", which was about 2026-11: put the files for 2026-12 there") || len(b.store.Records()) != records {
-		t.Errorf("%v", a.err)
+	err := b.prepared(t, "december.yaml").checkFresh()
+	if err == nil || !strings.Contains(err.Error(), ", which was about 2026-11: put the files for 2026-12 there") {
+		t.Errorf("%v", err)
 	}
-	for _, name := range b.names {
-		b.data(t, name, "acc-"+name[:1]+"1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+	b.data(t, "alice", "acc-a1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+	if err := b.prepared(t, "december.yaml").checkFresh(); err != nil {
+		t.Error(err)
 	}
-	b.succeed(t, "december.yaml")
+}
+
+// A program that passes its data and takes no files is refused another month too.
+func TestPartyInMemoryWithDatesOfLastMonth(t *testing.T) {
+	b := newBanks(t)
+	b.edit(t, "run.yaml", "run.yaml", "covers: 2026-11")
+	p, err := LoadParty(b.path("alice.yaml"), b.path("run.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Config.Scores, p.Config.Servers = "", nil
+	p.Data = ledger.Files{
+		Accounts: ledger.File{Name: "accounts", Data: []byte("id,risk_score\na,0\n")},
+		Transactions: ledger.File{Name: "payments", Data: []byte(
+			"id_source,bank_source,id_destination,bank_destination,amount,date\na,alice,b,bob,1,2026-10-31\n")},
+	}
+	if _, err := p.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "payments has 1 rows dated 2026-10") {
+		t.Error(err)
+	}
 }

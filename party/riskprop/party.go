@@ -57,9 +57,10 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 // Run takes part in the session until it ends, waiting for servers and members as long as ctx and
 // the session's deadline allow. After a crash or a cancellation, another Run resumes from the log.
 //
-// Like the command, it refuses to sign on a log that was rolled back or replaced, to exceed
-// max_runs, and to use another month's data. Once the identity is loaded, there is an outcome even
-// if there is an error.
+// Like the command, it refuses to go on with a key generation on a log that was rolled back, to go
+// on with any session on a log of another name, to exceed max_runs, and to use another month's
+// data. An incomplete result is an error. Once the identity is loaded, there is an outcome even if
+// there is an error.
 func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	r, err := p.open(ctx)
 	if err != nil {
@@ -116,7 +117,7 @@ type Outcome struct {
 	Jobs     *Jobs            `json:"jobs,omitempty"` // of a party with workers
 
 	// Result has the ranked scores of a propagation. It is nil if the data changed during the
-	// session; then only scores.csv is written, without ranks.
+	// session; then Run returns an error, and writes only scores-unranked.csv.
 	Result *analysis.Result `json:"-"`
 }
 

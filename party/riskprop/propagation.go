@@ -34,7 +34,7 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	}
 	done := machine.Round().(*propagate.Done)
 	r.reportMatching(setup.Manifest, done.Report.Matching)
-	return r.finish(ctx, setup.Manifest, done, r.results(setup.Manifest, digest, done))
+	return r.finish(ctx, setup.Manifest, digest, done)
 }
 
 // readLedger reads the member's data with the rules of a session, and warns of what is odd in them.

@@ -56,7 +56,7 @@ func readyFor(session string) string { return "ready for " + session + ", which 
 
 // rehearse says to the other members that this one is ready, and compares its file with theirs.
 func (r *run) rehearse(ctx context.Context, log bus.Log) error {
-	if deadline := r.session.Deadline; !deadline.IsZero() && time.Now().After(deadline) {
+	if deadline := r.session.Deadline; !deadline.IsZero() && r.hasPassed(ctx, deadline) {
 		return fmt.Errorf("the deadline of %s has passed at %s: agree on a session with another name and a later one",
 			r.session.ID, deadline.Format(human.Time))
 	}

@@ -2,8 +2,13 @@ package riskprop
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"riskprop/bus/disk"
@@ -15,43 +20,84 @@ import (
 	"riskprop/schema"
 )
 
-// results returns the files with the scores and what they mean. For the latter it reads the data
-// again. If that fails, the scores alone are written, which nothing else can give.
-func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) []disk.File {
+// unrankedFile has the scores alone, if the data have changed during the session.
+const unrankedFile = "scores-unranked.csv"
+
+// results returns the files to write, the scores first. To say what the scores mean, it reads the
+// data again, the labels and the previous run. If that fails it returns an error too, and only the
+// files that do not depend on what is missing.
+func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *propagate.Done) ([]disk.File, error) {
 	l, err := r.reloadLedger(propagate.Rules(manifest).Itemized(), digest)
 	if err != nil {
-		r.Notify(Warning, "there is nothing but the scores, without ranks and reasons: %v. Put the files back as they were and start the party again: it gets the rest", err)
-		return []disk.File{{Path: r.scoresPath(), Data: ledger.FormatScores(done.Scores)}}
+		unranked := disk.File{Path: filepath.Join(r.session.ID, unrankedFile), Data: ledger.FormatScores(done.Scores)}
+		return []disk.File{unranked}, fmt.Errorf("no ranks and no report were written: %w. Restore the data", err)
 	}
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
 	result.Run.Consortium = r.Consortium.Fingerprint()
-	result.Labels = r.readLabels(l)
-	if previous := result.FindPrevious(r.Config.Scores); previous != "" && result.Follow(previous) != nil {
-		r.Notify(Warning, "the report is not compared with %s, which cannot be read: riskprop report says why", previous)
-	}
 	r.outcome.Result = result
-	return result.Files(r.session.ID)
+	result.Labels, err = r.readLabels(l)
+	if err == nil {
+		err = r.followPrevious(result)
+	}
+	files := result.Files(r.session.ID)
+	if err != nil || r.hasReport(result.Run) {
+		files = slices.DeleteFunc(files, func(f disk.File) bool {
+			return slices.Contains(analysis.ReportPaths(r.session.ID), f.Path)
+		})
+	}
+	if err != nil {
+		return files, fmt.Errorf("no report was written: %w. Correct or remove that", err)
+	}
+	return files, nil
 }
 
-// readLabels reads the labels in the bank's folder. Its reports name no account: they may go to a
-// log.
-func (r *run) readLabels(l *ledger.Ledger) ledger.Labels {
+// followPrevious compares a result with the run of the month before, if there is one.
+func (r *run) followPrevious(result *analysis.Result) error {
+	previous := result.FindPrevious(r.Config.Scores)
+	if previous == "" {
+		return nil
+	}
+	switch err := result.Follow(previous); {
+	case errors.Is(err, analysis.ErrOtherAccounts):
+		r.Notify(Warning, "the report is not compared with %s, which has other accounts", previous)
+	case err != nil: // its text may name accounts
+		return fmt.Errorf("the previous run in %s cannot be read (riskprop report says why)", previous)
+	}
+	return nil
+}
+
+// hasReport reports whether the report and the cases of a run are in its folder already. They stay
+// then: somebody may have rebuilt them, and may be working from them.
+func (r *run) hasReport(run analysis.Run) bool {
+	for _, path := range analysis.ReportPaths(r.session.ID) {
+		if _, err := os.Stat(r.output.Path(path)); err != nil {
+			return false
+		}
+	}
+	var stored analysis.Run
+	text, err := os.ReadFile(r.output.Path(r.session.ID, analysis.RunFile))
+	return err == nil && json.Unmarshal(text, &stored) == nil &&
+		stored.Data == run.Data && maps.Equal(stored.Parameters, run.Parameters)
+}
+
+// readLabels reads the labels in the bank's folder. Its reports and errors name no account: they
+// may go to a log.
+func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	dir, ok := r.data.(Dir)
 	if !ok {
-		return ledger.Labels{}
+		return ledger.Labels{}, nil
 	}
 	labels, err := analysis.ReadLabels(string(dir), l)
 	switch {
 	case err != nil:
-		r.Notify(Warning, "the report does without the labels in %s, which cannot be read: riskprop alone says why", dir)
-		return ledger.Labels{}
+		return ledger.Labels{}, fmt.Errorf("%s in %s cannot be read (riskprop check says why)", config.LabelsFile, dir)
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
 			config.LabelsFile, dir)
 	case labels.ByID != nil:
 		r.Notify(Remark, "%s", labels.Summary)
 	}
-	return labels
+	return labels, nil
 }
 
 // reloadLedger reads the data again, and checks that they are those with which the session began.
@@ -93,18 +139,19 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 	}
 }
 
-// finish writes the results, and says what is worth knowing about them.
-func (r *run) finish(ctx context.Context, m schema.PropagateManifest, done *propagate.Done, results []disk.File) error {
+// finish writes the results, and says what is worth knowing about them. It returns an error unless
+// they are complete.
+func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32]byte, done *propagate.Done) error {
+	files, incomplete := r.results(m, digest, done)
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	if r.outcome.Accounts = len(done.Scores); r.Config.Scores != "" {
-		if err := r.output.Write(results...); err != nil {
+	r.outcome.Accounts = len(done.Scores)
+	if r.Config.Scores != "" {
+		if err := r.output.Write(files...); err != nil {
 			return fmt.Errorf("%w: fix this and start the party again: it finds the scores on the log", err)
 		}
-		r.outcome.Scores = r.output.Path(r.scoresPath())
-	} else if r.outcome.Result == nil {
-		return errors.New("the data have changed during the session: restore them and run again, which finds the scores on the log")
+		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.output.Path(files[0].Path))
 	}
 	r.reportPayments(m, done.Report.Peers)
 	r.reportMembers(done.Report)
@@ -114,11 +161,13 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, done *prop
 		source = "counterparty"
 	}
 	r.Notify(Info, "Accounts with a single %s at another bank, whose score theirs may reveal: %d", source, done.Report.SingleSource)
-	if r.outcome.Scores != "" {
-		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.outcome.Scores)
+	if incomplete != nil {
+		return fmt.Errorf("%w, and start the party again: it finds the scores on the log", incomplete)
 	}
-	if r.outcome.Scores != "" && r.outcome.Result != nil {
-		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
+	if r.Config.Scores != "" {
+		r.outcome.Scores = r.output.Path(r.session.ID, config.ScoresFile)
+		_ = os.Remove(r.output.Path(r.session.ID, unrankedFile)) // rarely there, and in nobody's way
+		r.Notify(Info, "The report is %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
 	}
 	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -35,12 +34,15 @@ type run struct {
 	patience time.Duration // see setBackPatience, which is the default
 	dry      bool
 	ledger   *ledger.Ledger // for a propagation
+	covers   string         // what its data are to cover
 	output   disk.Output    // for its scores
 	start    time.Time
 	ticks    <-chan time.Time
 	log      *jet.Log   // nil before there is a connection, and in tests without one
 	workers  job.Runner // nil without workers
 	outcome  Outcome
+
+	logTime func(context.Context) (time.Time, error) // the log's clock; nil like log
 }
 
 // conclude completes the outcome.
@@ -57,6 +59,12 @@ func (r *run) conclude(begun time.Time, err error) {
 // connectAndRun connects to the log and runs the session.
 func (r *run) connectAndRun(ctx context.Context) error {
 	if err := r.prepare(); err != nil {
+		return err
+	}
+	if err := r.checkFresh(); err != nil && !r.hasBegun(ctx) {
+		return err
+	}
+	if err := r.prepareScores(); err != nil {
 		return err
 	}
 	if r.trace.Loaded != nil {
@@ -86,7 +94,8 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	for _, problem := range log.CheckServer(schema.MaxRecord) {
 		r.Notify(Warning, "%v", problem)
 	}
-	if r.log = log; r.trace.Connected != nil {
+	r.log, r.logTime = log, log.Now
+	if r.trace.Connected != nil {
 		r.trace.Connected(log)
 	}
 	defer r.ReportOutages(ctx, log.Outage)()
@@ -99,7 +108,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	return r.runSession(ctx, log)
 }
 
-// prepare checks everything that can be checked before anything is sent.
+// prepare checks the folder for the state and the session's file, and reads the data.
 func (r *run) prepare() error {
 	if err := prepareOutput(r.watermarkFile()); err != nil {
 		return fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
@@ -115,19 +124,29 @@ func (r *run) prepare() error {
 	if r.ledger, err = r.readLedger(propagate.Rules(manifest)); err != nil {
 		return err
 	}
+	r.covers = manifest.Covers
+	for _, warning := range r.ledger.SessionWarnings(r.covers) {
+		r.Notify(Warning, "%s", warning)
+	}
 	if r.dry {
 		if err := analysis.CheckMembers(r.ledger, r.roster().Names()); err != nil {
 			r.Notify(Warning, "%v", err)
 		}
-		for _, warning := range analysis.DisclosureWarnings(r.ledger, r.readLabels(r.ledger).ByID, manifest) {
+		labels, err := r.readLabels(r.ledger)
+		if err != nil {
+			r.Notify(Warning, "there will be no report: %v", err)
+		}
+		for _, warning := range analysis.DisclosureWarnings(r.ledger, labels.ByID, manifest) {
 			r.Notify(Warning, "%s", warning)
 		}
 	}
-	if r.Config.Scores == "" {
-		return nil // the scores are only returned
-	}
-	if err := r.checkFresh(manifest.Covers); err != nil {
-		return err
+	return nil
+}
+
+// prepareScores checks that the results of a propagation can be written.
+func (r *run) prepareScores() error {
+	if r.session.Kind == schema.Keygen || r.Config.Scores == "" {
+		return nil
 	}
 	if err := os.MkdirAll(r.Config.Scores, 0o700); err != nil { // stays, since other parties may write beside it
 		return fmt.Errorf("cannot make the folder for the scores: %w", err)
@@ -146,9 +165,6 @@ func prepareOutput(output disk.Output, paths ...string) error {
 	}
 	return output.Check(paths...)
 }
-
-// scoresPath returns the path of the results in the folder for scores.
-func (r *run) scoresPath() string { return filepath.Join(r.session.ID, config.ScoresFile) }
 
 // runSession runs the session on a log.
 func (r *run) runSession(ctx context.Context, log bus.Log) error {
@@ -211,12 +227,15 @@ func (r *run) current() bool {
 	return r.log == nil || r.log.Current()
 }
 
-// logTime returns the time by the log's clock.
-func (r *run) logTime(ctx context.Context) (time.Time, error) {
-	if r.log == nil {
-		return time.Time{}, errors.New("there is no log yet")
+// hasPassed reports whether a time has passed by the rule of a node: by this machine's clock, and
+// by the log's if it tells its time.
+func (r *run) hasPassed(ctx context.Context, at time.Time) bool {
+	passed := time.Now().After(at)
+	if !passed || r.logTime == nil {
+		return passed
 	}
-	return r.log.Now(ctx)
+	now, err := r.logTime(ctx)
+	return err != nil || !now.Before(at)
 }
 
 // runNode runs the session's machine to its end, and shows what happens.

@@ -85,6 +85,15 @@ func (b *banks) write(t *testing.T, name, text string) {
 	}
 }
 
+func (b *banks) read(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(b.path(name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
 func (b *banks) data(t *testing.T, bank, accounts, transactions string) {
 	t.Helper()
 	b.write(t, bank+"/accounts.csv", "id,risk_score\n"+accounts)
@@ -149,6 +158,9 @@ func (b *banks) one(ctx context.Context, name, session string, change func(*run)
 		return attempt{nil, err, out.String()}
 	}
 	if err = run.prepare(); err == nil {
+		err = run.prepareScores()
+	}
+	if err == nil {
 		if change != nil {
 			change(run)
 		}
@@ -300,25 +312,6 @@ func TestPartyWithChangedData(t *testing.T) {
 	}
 }
 
-// TestPartyWithoutDataInTheEnd: a bank's data go while its session runs. It gets its scores all the
-// same, and is told why there is nothing else.
-func TestPartyWithoutDataInTheEnd(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
-	ended := b.take(t, t.Context(), b.together("run.yaml"), func(r *run) {
-		if r.Config.Name == "bob" {
-			_ = os.Remove(b.path("bob/accounts.csv"))
-		}
-	})
-	scores, err := analysis.ReadScores(b.path("scores-bob/run/scores.csv"))
-	if a := ended["bob"]; a.err != nil || err != nil || len(scores) != 1 || !strings.Contains(a.out, "there is nothing but the scores, without ranks and reasons: ") || !strings.Contains(a.out, "Put the files back as they were and start the party again") {
-		t.Errorf("%v, %v, %v: %s", a.err, err, scores, a.out)
-	}
-	if _, err := os.Stat(b.path("scores-alice/run/report.html")); err != nil {
-		t.Error(err)
-	}
-}
-
 // TestPartyThatDisagrees: the session's file differs at one member. All end with the same status,
 // and each knows in which field and with whom.
 func TestPartyThatDisagrees(t *testing.T) {
@@ -338,16 +331,13 @@ func TestPartyThatDisagrees(t *testing.T) {
 	}
 }
 
-// TestPartyAfterTheDeadline: charlie does not come. Those who wait end the session, with the same
-// status and reason; so does charlie, when he comes.
-func TestPartyAfterTheDeadline(t *testing.T) {
-	b := newBanks(t)
-	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
-	clock := func(r *run) {
+// clockFrom gives a party a fast clock that begins at a time.
+func clockFrom(t *testing.T, start time.Time) func(*run) {
+	return func(r *run) {
 		ticks := make(chan time.Time, 1)
 		r.ticks = ticks
 		go func() {
-			for now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC); ; now = now.Add(time.Second) {
+			for now := start; ; now = now.Add(time.Second) {
 				select {
 				case ticks <- now:
 				case <-t.Context().Done():
@@ -356,6 +346,14 @@ func TestPartyAfterTheDeadline(t *testing.T) {
 			}
 		}()
 	}
+}
+
+// TestPartyAfterTheDeadline: charlie does not come. Those who wait end the session, with the same
+// status and reason; so does charlie, when he comes.
+func TestPartyAfterTheDeadline(t *testing.T) {
+	b := newBanks(t)
+	b.edit(t, "keys.yaml", "late.yaml", "deadline: 2026-01-01T00:00:00Z")
+	clock := clockFrom(t, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	ended := b.take(t, t.Context(), map[string]string{"alice": "late.yaml", "bob": "late.yaml"}, clock)
 	ended["charlie"] = b.one(t.Context(), "charlie", "late.yaml", nil)
 	for name, a := range ended {

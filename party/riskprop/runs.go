@@ -14,69 +14,88 @@ import (
 	"riskprop/schema"
 )
 
-// checkRuns returns an error if this member has had scores opened in max_runs sessions that cover
-// the same data, or still can have in those that it has begun. Every session gives other sums of
-// the same scores, and from enough of them a bank can compute the scores of others. A session that
-// has begun goes on.
+// progress is how far a propagation has come, by the heads on the log.
+type progress struct {
+	round   int  // the last in which this member has listed parts
+	aborted bool // by anybody
+}
+
+// checkRuns returns an error if this member has sent scores in max_runs other sessions that cover
+// the same data, or still can. Every session gives other sums of the same scores, with fresh noise,
+// and what was sent in one can be opened in another. A session goes on if it has sent scores
+// itself, or has ended.
 func (r *run) checkRuns(ctx context.Context, log bus.Log, manifest schema.PropagateManifest) error {
 	if manifest.MaxRuns == 0 {
 		return nil
 	}
-	var begun, earlier []string
-	var resumed bool
-	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(record bus.Record) error {
-		event, err := schema.Open(record.Subject, record.Data, r.roster())
-		if slot := event.Slot; err == nil && slot.From == r.Config.Name && slot.Proto == schema.Propagate {
-			resumed = resumed || slot.Session == r.session.ID
-			if len(event.Head.Parts) > 0 { // aborts and probes have no manifest
-				begun = append(begun, slot.Session)
+	var others, earlier []string // that this member has begun; that count
+	sessions := make(map[string]progress)
+	roster := r.roster().WithFormer()
+	err := bus.ReadAll(ctx, log, 0, schema.HeadFilter("*", schema.Propagate), func(record bus.Record) error {
+		event, err := schema.Open(record.Subject, record.Data, roster)
+		if err != nil {
+			return nil
+		}
+		slot, p := event.Slot, sessions[event.Slot.Session]
+		p.aborted = p.aborted || event.Head.Abort != nil
+		if slot.From == r.Config.Name && slot.Page == 0 && len(event.Head.Parts) > 0 {
+			p.round = slot.Round
+			if slot.Round == 0 && slot.Session != r.session.ID {
+				others = append(others, slot.Session)
 			}
 		}
+		sessions[slot.Session] = p
 		return nil
 	})
-	if err != nil || resumed {
+	if err != nil || sessions[r.session.ID].aborted {
 		return err
 	}
-	for _, session := range begun {
-		counts, err := r.opens(ctx, log, session, manifest.Covers)
+	if sent, err := r.sentScores(ctx, log, manifest, sessions[r.session.ID]); err != nil || sent {
+		return err
+	}
+	for _, id := range others {
+		other := party.Session{Proto: schema.Propagate, ID: id, Roster: roster}
+		own, err := session.SignedBy(ctx, log, other, r.Config.Name)
+		if errors.Is(err, bus.ErrNone) {
+			return fmt.Errorf("max_runs cannot be checked: the log does not return the manifest that %s has signed "+
+				"for %s: ask the operator to run riskprop log check", r.Config.Name, id)
+		}
 		if err != nil {
 			return err
 		}
-		if counts {
-			earlier = append(earlier, session)
+		m := own.Propagate
+		if m.Covers != manifest.Covers {
+			continue
+		}
+		sent, err := r.sentScores(ctx, log, m, sessions[id])
+		if err != nil {
+			return err
+		}
+		expired := m.Deadline > 0 && r.hasPassed(ctx, time.Unix(int64(m.Deadline), 0))
+		if sent || !sessions[id].aborted && !expired && m.Roster == manifest.Roster {
+			earlier = append(earlier, id)
 		}
 	}
 	if len(earlier) >= int(manifest.MaxRuns) {
-		return fmt.Errorf("%s covers %s, as %s did, and max_runs allows %d such sessions: each reveals more about the scores of other banks",
-			r.session.ID, manifest.Covers, strings.Join(earlier, ", "), manifest.MaxRuns)
+		return fmt.Errorf("%s covers %s, as %s did, and max_runs allows %d such sessions: each reveals more about the "+
+			"scores of other banks. If all banks accept that, they all set max_runs: %d; see docs/troubleshooting.md",
+			r.session.ID, manifest.Covers, strings.Join(earlier, ", "), manifest.MaxRuns, len(earlier)+1)
 	}
 	return nil
 }
 
-// opens reports whether a session that this member has begun covers the same data, and has opened
-// scores or still can. It cannot if somebody has ended it before, or if its deadline has passed.
-func (r *run) opens(ctx context.Context, log bus.Log, id, covers string) (bool, error) {
-	own, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Propagate, ID: id, Roster: r.roster()}, r.Config.Name)
-	if errors.Is(err, bus.ErrNone) {
-		return false, fmt.Errorf("max_runs cannot be checked: the log does not return the manifest that %s has signed for %s: "+
-			"ask the operator to run riskprop log check", r.Config.Name, id)
+// sentScores reports whether this member has sent scores in a session. Parts precede their head,
+// and their recipient can open them without it.
+func (r *run) sentScores(ctx context.Context, log bus.Log, m schema.PropagateManifest, p progress) (bool, error) {
+	first := propagate.EncryptionRound(m)
+	if p.round >= first {
+		return true, nil
 	}
-	if err != nil || own.Propagate.Covers != covers {
-		return false, err
-	}
-	final := propagate.PackingRound(own.Propagate)
-	ended := own.Propagate.Deadline > 0 && time.Now().Unix() > int64(own.Propagate.Deadline)
-	opens := false
-	err = bus.ReadAll(ctx, log, 0, schema.HeadFilter(id, schema.Propagate), func(record bus.Record) error {
-		event, err := schema.Open(record.Subject, record.Data, r.roster())
-		switch {
-		case err != nil || event.Slot.Round > final:
-		case event.Head.Abort != nil: // all were still needed
-			ended = true
-		case event.Slot.Round == final && event.Slot.Page == 0 && event.Slot.From == r.Config.Name:
-			opens = true
+	for _, name := range r.roster().Names() {
+		part := schema.Slot{Session: m.Session, Proto: schema.Propagate, Round: first, To: name, From: r.Config.Name}
+		if _, err := log.Get(ctx, part.Subject()); !errors.Is(err, bus.ErrNone) {
+			return true, err
 		}
-		return nil
-	})
-	return opens || !ended, err
+	}
+	return false, nil
 }

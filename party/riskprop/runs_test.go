@@ -2,6 +2,7 @@ package riskprop
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -13,10 +14,12 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
 )
 
 // TestLimitedRuns: with max_runs, sessions that cover the same data do not begin once so many have
-// opened scores. One that has begun can be repeated, and other data count apart.
+// sent scores. One that has begun can be repeated, and other data count apart.
 func TestLimitedRuns(t *testing.T) {
 	b := newBanks(t)
 	b.succeed(t, "keys.yaml")
@@ -33,7 +36,7 @@ func TestLimitedRuns(t *testing.T) {
 	b.succeed(t, one)
 	b.edit(t, session("failed", "Q4"), "differs.yaml", "mismatch: fail")
 	files := b.together("failed.yaml")
-	files["charlie"] = "differs.yaml" // ends the session before scores are opened, so it does not count
+	files["charlie"] = "differs.yaml" // ends the session before scores are sent, so it does not count
 	for name, a := range b.take(t, t.Context(), files, nil) {
 		if a.err == nil {
 			t.Errorf("%s has scores of a session that failed", name)
@@ -42,7 +45,7 @@ func TestLimitedRuns(t *testing.T) {
 	b.succeed(t, two)
 	for name, a := range b.take(t, t.Context(), b.together(session("three", "Q4")), nil) {
 		const want = "three covers Q4, as one, two did, and max_runs allows 2 such sessions: each reveals more about the scores of other banks"
-		if a.err == nil || a.err.Error() != want {
+		if a.err == nil || !strings.HasPrefix(a.err.Error(), want) || !strings.Contains(a.err.Error(), "max_runs: 3") {
 			t.Errorf("%s: %v", name, a.err)
 		}
 	}
@@ -50,7 +53,7 @@ func TestLimitedRuns(t *testing.T) {
 	b.succeed(t, session("next", "2027-Q1"))
 }
 
-// TestRunsThatGoOn: a session that has neither opened scores nor ended counts as well. Otherwise
+// TestRunsThatGoOn: a session that has neither sent scores nor ended counts as well. Otherwise
 // any number could be begun at once.
 func TestRunsThatGoOn(t *testing.T) {
 	b := newBanks(t)
@@ -70,6 +73,151 @@ func TestRunsThatGoOn(t *testing.T) {
 		t.Errorf("%v", a.err)
 	}
 	b.succeed(t, "begun.yaml")
+}
+
+// once writes the file of a session that allows one run on its data.
+func (b *banks) once(t *testing.T, id, more string) string {
+	t.Helper()
+	b.write(t, id+".yaml", strings.Replace(testPropagate, "session: run", "session: "+id, 1)+
+		"covers: Q4\nmax_runs: 1\n"+more)
+	return id + ".yaml"
+}
+
+// interrupt runs a session until each party is about to write a record that a filter matches.
+func (b *banks) interrupt(t *testing.T, session, filter string) {
+	t.Helper()
+	cut := errors.New("the link is cut")
+	b.hook = func(step mem.Step) error {
+		if step.Op == mem.Append && bus.Match(filter, step.Subject) {
+			return cut
+		}
+		return nil
+	}
+	for name, a := range b.take(t, t.Context(), b.together(session), nil) {
+		if !errors.Is(a.err, cut) {
+			t.Fatalf("%s: %v", name, a.err)
+		}
+	}
+	b.hook = nil
+}
+
+// admits reports whether max_runs lets alice take part in a session. Change may be nil.
+func (b *banks) admits(t *testing.T, session string, change func(*run)) bool {
+	t.Helper()
+	r := b.prepared(t, session)
+	if change != nil {
+		change(r)
+	}
+	_, err := r.setup(t.Context(), b.store.Open(nil))
+	if err != nil && !strings.Contains(err.Error(), "max_runs allows") {
+		t.Fatal(err)
+	}
+	return err == nil
+}
+
+// A member that stalls a session and then aborts it keeps the scores that were sent to it.
+func TestRunsCountOnceScoresAreSent(t *testing.T) {
+	for cut, sent := range map[string]bool{
+		"1.*.*.*":      false,
+		"1.all.*.head": true, // the recipient can open parts that no head lists
+		"2.*.*.*":      true,
+	} {
+		b := newBanks(t)
+		b.succeed(t, "keys.yaml")
+		first := b.once(t, "first", "deadline: 2099-01-01T00:00:00Z\n")
+		b.interrupt(t, first, "risk.first.propagate."+cut)
+		bob := b.one(t.Context(), "bob", first, clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
+		if !party.VerdictOf(bob.err).Ended() {
+			t.Fatalf("cut at %s, bob has not aborted: %v", cut, bob.err)
+		}
+		if b.admits(t, b.once(t, "second", ""), nil) == sent {
+			t.Errorf("cut at %s, another session is admitted: %t", cut, sent)
+		}
+		records := len(b.store.Records())
+		alice := b.one(t.Context(), "alice", first, nil)
+		if party.VerdictOf(alice.err) != party.VerdictAborted || len(b.store.Records()) != records {
+			t.Errorf("cut at %s, alice goes on after the abort: %v", cut, alice.err)
+		}
+	}
+}
+
+// A session that has expired before its scores does not count, so it must not send them later.
+func TestRunsThatExpire(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	first, second := b.once(t, "first", "deadline: 2020-01-01T00:00:00Z\n"), b.once(t, "second", "")
+	b.interrupt(t, first, "risk.first.propagate.1.*.*.*")
+	if b.admits(t, second, logClock(2019)) {
+		t.Error("the deadline counts as passed, though the log's clock is before it")
+	}
+	if !b.admits(t, first, nil) {
+		t.Error("the only session does not resume")
+	}
+	b.succeed(t, second)
+	if b.admits(t, first, nil) {
+		t.Error("the expired session resumes after another one has taken its place")
+	}
+}
+
+// logClock gives a party a log whose clock shows a year.
+func logClock(year int) func(*run) {
+	return func(r *run) {
+		r.logTime = func(context.Context) (time.Time, error) { return time.Date(year, 6, 1, 0, 0, 0, 0, time.UTC), nil }
+	}
+}
+
+func TestDryRunAsksTheLogsClock(t *testing.T) {
+	b := newBanks(t)
+	b.edit(t, "keys.yaml", "due.yaml", "deadline: 2020-01-01T00:00:00Z")
+	for year, passes := range map[int]bool{2019: true, 2020: false} {
+		r := b.prepared(t, "due.yaml")
+		logClock(year)(r)
+		if err := r.rehearse(t.Context(), b.store.Open(nil)); (err == nil) != passes {
+			t.Errorf("in %d: %v", year, err)
+		}
+	}
+}
+
+// Alice's heads list parts for bob, whom the new consortium file no longer has.
+func TestRunsOfAnEarlierRoster(t *testing.T) {
+	for cut, sent := range map[string]bool{"1.*.*.*": false, "1.all.*.head": true, "4.*.*.*": true} {
+		b := newBanks(t)
+		b.succeed(t, "keys.yaml")
+		b.interrupt(t, b.once(t, "first", ""), "risk.first.propagate."+cut)
+		b.replaceBob(t)
+		b.write(t, "keys.yaml", strings.Replace(testKeygen, "session: keys", "session: keys2", 1))
+		b.succeed(t, "keys.yaml")
+		b.write(t, "second.yaml", strings.NewReplacer("session: run", "session: second", "keys", "keys2").
+			Replace(testPropagate)+"covers: Q4\nmax_runs: 1\n")
+		if b.admits(t, "second.yaml", nil) == sent {
+			t.Errorf("cut at %s, another session is admitted: %t", cut, sent)
+		}
+	}
+}
+
+// replaceBob gives bob's place in the consortium to dave.
+func (b *banks) replaceBob(t *testing.T) {
+	t.Helper()
+	old, err := config.Load(b.path("consortium.yaml"), config.ParseConsortium)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dave, err := config.NewIdentity("dave", config.Member, rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	publics := []config.Public{dave.Public()}
+	for _, name := range []string{"alice", "charlie", "operator"} {
+		public, _ := old.Find(name)
+		publics = append(publics, public)
+	}
+	consortium, err := config.NewConsortium(publics, 0)
+	if err := errors.Join(err, testbed.WriteIdentity(b.path("dave.identity"), dave, nil)); err != nil {
+		t.Fatal(err)
+	}
+	b.write(t, "consortium.yaml", string(consortium.Marshal()))
+	b.write(t, "dave.yaml", strings.ReplaceAll(b.read(t, "bob.yaml"), "bob", "dave"))
+	b.names = consortium.Roster().Names()
 }
 
 // TestKindsOfAnotherBank: a bank is told when another one has left out transactions that it would
@@ -181,6 +329,12 @@ func TestRollbackIsReportedEarly(t *testing.T) {
 
 func (b *banks) dryRun(t *testing.T, session string) error {
 	t.Helper()
+	return b.prepared(t, session).rehearse(t.Context(), b.store.Open(nil))
+}
+
+// prepared returns alice's party before it connects.
+func (b *banks) prepared(t *testing.T, session string) *run {
+	t.Helper()
 	r, err := b.open(t.Context(), "alice", session, Hooks{})
 	if err == nil {
 		err = r.prepare()
@@ -188,5 +342,5 @@ func (b *banks) dryRun(t *testing.T, session string) error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.rehearse(t.Context(), b.store.Open(nil))
+	return r
 }

@@ -1,0 +1,142 @@
+package riskprop
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/party"
+	"riskprop/party/analysis"
+)
+
+var completeResult = []string{"cases.csv", "cases.graphml", "report.html", "run.json", "scores.csv", "unmatched.csv"}
+
+// wantFiles compares the names in a folder with a sorted list.
+func (b *banks) wantFiles(t *testing.T, folder string, want ...string) {
+	t.Helper()
+	entries, err := os.ReadDir(b.path(folder))
+	var names []string
+	for _, entry := range entries {
+		names = append(names, entry.Name())
+	}
+	if err != nil || !slices.Equal(names, want) {
+		t.Errorf("%s has %v, want %v: %v", folder, names, want, err)
+	}
+}
+
+// A bank whose data change while its session runs gets its scores, but under another name and with
+// an error. With the old data it gets the rest.
+func TestDataThatChangeInASession(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	accounts := b.read(t, "bob/accounts.csv")
+	changeBob := func(r *run) {
+		if r.Config.Name == "bob" {
+			b.write(t, "bob/accounts.csv", "id,risk_score\nacc-b1,0.5\n")
+		}
+	}
+	ended := b.take(t, t.Context(), b.together("run.yaml"), changeBob)
+	if bob := ended["bob"].run.outcome; bob.Verdict != party.VerdictFailed || bob.Scores != "" {
+		t.Errorf("%+v", bob)
+	}
+	b.wantFiles(t, "scores-alice/run", completeResult...)
+	b.wantFiles(t, "scores-bob/run", "scores-unranked.csv")
+	if scores, err := analysis.ReadScores(b.path("scores-bob/run/scores-unranked.csv")); len(scores) != 1 {
+		t.Errorf("%v, %v", scores, err)
+	}
+
+	b.write(t, "bob/accounts.csv", accounts)
+	if a := b.one(t.Context(), "bob", "run.yaml", nil); a.err != nil {
+		t.Fatal(a.err)
+	}
+	b.wantFiles(t, "scores-bob/run", completeResult...)
+
+	complete := b.read(t, "scores-bob/run/scores.csv")
+	a := b.one(t.Context(), "bob", "run.yaml", changeBob)
+	if a.err == nil || b.read(t, "scores-bob/run/scores.csv") != complete {
+		t.Errorf("a rerun has succeeded, or replaced the complete scores: %v", a.err)
+	}
+}
+
+// newMonths returns banks that have run October, and have data and a file for November.
+func newMonths(t *testing.T) *banks {
+	t.Helper()
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.write(t, "october.yaml", strings.Replace(testPropagate, "session: run", "session: run-2026-10", 1))
+	b.write(t, "november.yaml", strings.Replace(testPropagate, "session: run", "session: run-2026-11", 1))
+	b.write(t, "alice/labels.csv", "id,label\nacc-a1,reported\n")
+	b.succeed(t, "october.yaml")
+	return b
+}
+
+// A report without the outcomes or the previous month would show old alerts as new ones.
+func TestReportWithoutItsInputs(t *testing.T) {
+	const folder = "scores-alice/run-2026-11"
+	for _, file := range []string{"alice/labels.csv", "scores-alice/run-2026-10/cases.csv"} {
+		b := newMonths(t)
+		intact := b.read(t, file)
+		b.write(t, file, "acc-a1\n")
+		alice := b.take(t, t.Context(), b.together("november.yaml"), nil)["alice"]
+		outcome := alice.run.outcome
+		if outcome.Verdict != party.VerdictFailed || strings.Contains(alice.out+outcome.Reason, "acc-a1") {
+			t.Errorf("%s: %v\n%s", file, alice.err, alice.out)
+		}
+		b.wantFiles(t, folder, "run.json", "scores.csv", "unmatched.csv")
+
+		b.write(t, file, intact)
+		if a := b.one(t.Context(), "alice", "november.yaml", nil); a.err != nil {
+			t.Fatal(a.err)
+		}
+		b.wantFiles(t, folder, completeResult...)
+
+		cases := b.read(t, folder+"/cases.csv")
+		b.write(t, file, "acc-a1\n")
+		a := b.one(t.Context(), "alice", "november.yaml", nil)
+		if a.err == nil || b.read(t, folder+"/cases.csv") != cases {
+			t.Errorf("%s: a rerun has succeeded, or replaced the complete cases: %v", file, a.err)
+		}
+	}
+}
+
+// A bank that gives its accounts new ids each month has nothing to compare, and lacks nothing.
+func TestPreviousMonthWithOtherIDs(t *testing.T) {
+	b := newMonths(t)
+	for _, file := range []string{"alice/accounts.csv", "alice/transactions.csv", "alice/labels.csv"} {
+		b.write(t, file, strings.ReplaceAll(b.read(t, file), "acc-a1", "acc-a2"))
+	}
+	b.succeed(t, "november.yaml")
+	b.wantFiles(t, "scores-alice/run-2026-11", completeResult...)
+}
+
+// A rerun keeps a report that somebody may have rebuilt, unless it is incomplete or of another run.
+func TestRerunKeepsTheReport(t *testing.T) {
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.succeed(t, "run.yaml")
+	const folder, rebuilt = "scores-alice/run/", "with other limits"
+	scores, description := b.read(t, folder+"scores.csv"), b.read(t, folder+"run.json")
+	describe := func(old, new string) func() {
+		return func() { b.write(t, folder+"run.json", strings.Replace(description, old, new, 1)) }
+	}
+	for name, c := range map[string]struct {
+		change func()
+		kept   bool
+	}{
+		"damaged scores":   {func() { b.write(t, folder+"scores.csv", "") }, true},
+		"an upgrade":       {describe(`"software": "`, `"software": "older `), true},
+		"other data":       {describe(`"digest": "`, `"digest": "0`), false},
+		"other parameters": {describe(`"key_session": "`, `"key_session": "old-`), false},
+		"no report":        {func() { _ = os.Remove(b.path(folder + "report.html")) }, false},
+	} {
+		b.write(t, folder+"cases.csv", rebuilt)
+		c.change()
+		a := b.one(t.Context(), "alice", "run.yaml", nil)
+		kept := b.read(t, folder+"cases.csv") == rebuilt
+		if a.err != nil || kept != c.kept || b.read(t, folder+"scores.csv") != scores {
+			t.Errorf("%s: the cases are kept: %t; %v", name, kept, a.err)
+		}
+		b.wantFiles(t, folder, completeResult...)
+	}
+}
