@@ -224,7 +224,11 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 		t.Periods = uint32(l.Periods())
 	}
 	f := factsOf(l, t)
-	labels, _ := analysis.ReadLabels(b.folder, l) // a session does without labels that it cannot read
+	labels, err := analysis.ReadLabels(b.folder, l)
+	if err != nil {
+		f.Warnings = append(f.Warnings, fmt.Sprintf("%v; until then, a party writes no report", err))
+	}
+	f.Warnings = append(f.Warnings, l.SessionWarnings(t.Covers)...)
 	f.Warnings = append(f.Warnings, analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest)...)
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)
@@ -241,6 +245,9 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 			return nil, err
 		}
 		f.Periods = l.Periods()
+	}
+	if err := l.CheckMonth(t.Covers); err != nil {
+		r.add(u, err)
 	}
 	for _, refusal := range f.refusals(t) {
 		r.add(u, fmt.Errorf("%s: %s", b.name, refusal))

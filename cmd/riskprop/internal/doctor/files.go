@@ -105,7 +105,7 @@ func (c *checker) checkData() {
 		c.fail("data", remedy, "no folder is configured")
 		return
 	}
-	dir, err := c.dataDir()
+	dir, covers, err := c.dataDir()
 	if err != nil {
 		c.fail("data", "make the month's folder, or correct data in the configuration or --session", "%v", err)
 		return
@@ -138,8 +138,12 @@ func (c *checker) checkData() {
 		return
 	}
 	c.results = analysis.Size(len(l.Accounts))
-	if len(l.Warnings) > 0 {
-		c.warn("data", "check whether this is intended", "%s: %s", dir, l.Warnings[0])
+	if err := l.CheckMonth(covers); err != nil {
+		c.fail("data", "replace the files, or name another month with --session", "%v", err)
+		return
+	}
+	if warnings := append(l.SessionWarnings(covers), l.Warnings...); len(warnings) > 0 {
+		c.warn("data", "check whether this is intended", "%s: %s", dir, warnings[0])
 		return
 	}
 	text := fmt.Sprintf("%s can be used (accounts: %d, transactions: %d", dir, len(l.Accounts), l.Len())
@@ -149,20 +153,23 @@ func (c *checker) checkData() {
 	c.ok("data", "%s)", text)
 }
 
-// dataDir returns the folder with the data of the session, or with the latest ones.
-func (c *checker) dataDir() (string, error) {
+// dataDir returns the folder with the data of the session and what that covers, or the folder with
+// the latest data.
+func (c *checker) dataDir() (dir, covers string, err error) {
 	if c.session == "" {
-		return c.party.LatestDataDir()
+		dir, err = c.party.LatestDataDir()
+		return dir, "", err
 	}
 	session, err := config.LoadSession(c.session)
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
 	manifest, err := session.Propagation()
 	if err != nil {
-		return "", err
+		return "", "", err
 	}
-	return c.party.DataDir(manifest)
+	dir, err = c.party.DataDir(manifest)
+	return dir, manifest.Covers, err
 }
 
 // checkScores checks that results can be written, that there is room for them, and that other users
