@@ -12,5 +12,5 @@ iterations: 3
 delta: 0.8
 noise: 0.05                          # blurs the scores that leave a bank; see docs/disclosure.md
                                      # It drowns scores that are only 0 or 1: use neighbourhood.yaml for those
-covers: MONTH
+covers: MONTH                        # data with dates of another month are refused: use riskprop prepare --days
 max_unmatched: 0.2                   # fail before any score is sent if two exports do not fit together

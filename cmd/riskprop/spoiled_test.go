@@ -1,0 +1,33 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// TestSpoiledMonth repeats a month by the command of the manual, with the shipped templates.
+func TestSpoiledMonth(t *testing.T) {
+	repair := codeBlocks(readPage(t, "docs/troubleshooting.md"), "sh")
+	if len(repair) == 0 {
+		t.Fatal("the page has no command")
+	}
+	files := make(map[string]string)
+	for _, name := range []string{"monthly", "neighbourhood"} {
+		files[name+".yaml"] = readPage(t, "configs/"+name+".yaml")
+		files["repair-"+name+".sh"] = strings.ReplaceAll(repair[0], "neighbourhood.yaml", name+".yaml")
+	}
+	runScripts(t, testscript.Params{Dir: "testdata/spoiled"}, func(env *testscript.Env) (err error) {
+		year, month, _ := time.Now().UTC().Date()
+		env.Setenv("OVERDUE", time.Date(year, month-2, 1, 0, 0, 0, 0, time.UTC).Format("2006-01"))
+		for name, text := range files {
+			err = errors.Join(err, os.WriteFile(filepath.Join(env.WorkDir, name), []byte(text), 0o600))
+		}
+		return err
+	})
+}
