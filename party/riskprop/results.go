@@ -2,10 +2,8 @@ package riskprop
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -40,12 +38,10 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 		err = r.followPrevious(result)
 	}
 	files := result.Files(r.session.ID)
-	if err != nil || r.hasReport(result.Run) {
+	if err != nil {
 		files = slices.DeleteFunc(files, func(f disk.File) bool {
 			return slices.Contains(analysis.ReportPaths(r.session.ID), f.Path)
 		})
-	}
-	if err != nil {
 		return files, fmt.Errorf("no report was written: %w. Correct or remove that", err)
 	}
 	return files, nil
@@ -64,20 +60,6 @@ func (r *run) followPrevious(result *analysis.Result) error {
 		return fmt.Errorf("the previous run in %s cannot be read (riskprop report says why)", previous)
 	}
 	return nil
-}
-
-// hasReport reports whether the report and the cases of a run are in its folder already. They stay
-// then: somebody may have rebuilt them, and may be working from them.
-func (r *run) hasReport(run analysis.Run) bool {
-	for _, path := range analysis.ReportPaths(r.session.ID) {
-		if _, err := os.Stat(r.output.Path(path)); err != nil {
-			return false
-		}
-	}
-	var stored analysis.Run
-	text, err := os.ReadFile(r.output.Path(r.session.ID, analysis.RunFile))
-	return err == nil && json.Unmarshal(text, &stored) == nil &&
-		stored.Data == run.Data && maps.Equal(stored.Parameters, run.Parameters)
 }
 
 // readLabels reads the labels in the bank's folder. Its reports and errors name no account: they
@@ -167,7 +149,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	if r.Config.Scores != "" {
 		r.outcome.Scores = r.output.Path(r.session.ID, config.ScoresFile)
 		_ = os.Remove(r.output.Path(r.session.ID, unrankedFile)) // rarely there, and in nobody's way
-		r.Notify(Info, "The report is %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
+		r.Notify(Info, "Wrote %s: open it in a browser", r.output.Path(r.session.ID, analysis.ReportFile))
 	}
 	return nil
 }

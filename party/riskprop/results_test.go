@@ -109,34 +109,3 @@ func TestPreviousMonthWithOtherIDs(t *testing.T) {
 	b.succeed(t, "november.yaml")
 	b.wantFiles(t, "scores-alice/run-2026-11", completeResult...)
 }
-
-// A rerun keeps a report that somebody may have rebuilt, unless it is incomplete or of another run.
-func TestRerunKeepsTheReport(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
-	b.succeed(t, "run.yaml")
-	const folder, rebuilt = "scores-alice/run/", "with other limits"
-	scores, description := b.read(t, folder+"scores.csv"), b.read(t, folder+"run.json")
-	describe := func(old, new string) func() {
-		return func() { b.write(t, folder+"run.json", strings.Replace(description, old, new, 1)) }
-	}
-	for name, c := range map[string]struct {
-		change func()
-		kept   bool
-	}{
-		"damaged scores":   {func() { b.write(t, folder+"scores.csv", "") }, true},
-		"an upgrade":       {describe(`"software": "`, `"software": "older `), true},
-		"other data":       {describe(`"digest": "`, `"digest": "0`), false},
-		"other parameters": {describe(`"key_session": "`, `"key_session": "old-`), false},
-		"no report":        {func() { _ = os.Remove(b.path(folder + "report.html")) }, false},
-	} {
-		b.write(t, folder+"cases.csv", rebuilt)
-		c.change()
-		a := b.one(t.Context(), "alice", "run.yaml", nil)
-		kept := b.read(t, folder+"cases.csv") == rebuilt
-		if a.err != nil || kept != c.kept || b.read(t, folder+"scores.csv") != scores {
-			t.Errorf("%s: the cases are kept: %t; %v", name, kept, a.err)
-		}
-		b.wantFiles(t, folder, completeResult...)
-	}
-}
