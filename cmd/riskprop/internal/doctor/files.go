@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/rs/zerolog"
@@ -139,7 +140,11 @@ func (c *checker) checkData() {
 	}
 	c.results = analysis.Size(len(l.Accounts))
 	if err := l.CheckMonth(covers); err != nil {
-		c.fail("data", "replace the files, or name another month with --session", "%v", err)
+		report := c.fail
+		if c.session == "" { // the folder's month need not be what its session covers
+			report = c.warn
+		}
+		report("data", "replace the files, or name the session with --session", "%v", err)
 		return
 	}
 	if warnings := append(l.SessionWarnings(covers), l.Warnings...); len(warnings) > 0 {
@@ -153,12 +158,17 @@ func (c *checker) checkData() {
 	c.ok("data", "%s)", text)
 }
 
-// dataDir returns the folder with the data of the session and what that covers, or the folder with
-// the latest data.
+// dataDir returns the folder with the data of the session and what that covers, or the folder of
+// the latest month and that month.
 func (c *checker) dataDir() (dir, covers string, err error) {
 	if c.session == "" {
 		dir, err = c.party.LatestDataDir()
-		return dir, "", err
+		for _, month := range regexp.MustCompile(`[0-9]{4}-[0-9]{2}`).FindAllString(dir, -1) {
+			if !strings.Contains(c.party.Data, month) {
+				covers = month
+			}
+		}
+		return dir, covers, err
 	}
 	session, err := config.LoadSession(c.session)
 	if err != nil {
