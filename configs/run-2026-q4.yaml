@@ -1,4 +1,5 @@
-# A propagation with the key of keys-2026, which serves any number of them. A session's id is never used again.
+# A propagation with the key of keys-2026. A key can serve many, but only one for each keeps them apart: see party/SECURITY.md.
+# A session's id is never used again.
 version: 2
 kind: propagate
 session: run-2026-q4
