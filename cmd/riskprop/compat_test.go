@@ -44,7 +44,8 @@ func TestCompat(t *testing.T) {
 // columns at the end of each line.
 func extends(ts *testscript.TestScript, _ bool, args []string) {
 	now, then := slices.Collect(strings.Lines(ts.ReadFile(args[0]))), slices.Collect(strings.Lines(ts.ReadFile(args[1])))
-	if !slices.EqualFunc(now, then, func(a, b string) bool { return strings.HasPrefix(a, strings.TrimSuffix(b, "\n")+",") }) {
+	longer := func(a, b string) bool { return strings.HasPrefix(a, strings.TrimSuffix(b, "\n")+",") }
+	if len(then) == 0 || !slices.EqualFunc(now, then, longer) {
 		ts.Fatalf("%q does not extend %q", now, then)
 	}
 }
@@ -53,7 +54,9 @@ func extends(ts *testscript.TestScript, _ bool, args []string) {
 // once it has completed that many rounds.
 func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 	rounds, err := strconv.Atoi(args[0])
-	ts.Check(err)
+	if err != nil || rounds < 1 {
+		ts.Fatalf("%q is not a positive number of rounds", args[0])
+	}
 	ctx, kill := context.WithTimeout(context.Background(), patience)
 	defer kill()
 	cmd := exec.CommandContext(ctx, ts.Getenv("OLD"), "--verbose", "party", "--session", args[1], "--config", args[2]+".yaml")
@@ -68,7 +71,7 @@ func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 		}
 	}
 	kill()
-	if err := cmd.Wait(); rounds > 0 {
-		ts.Fatalf("%s ended %d rounds early: %v", args[2], rounds, err)
+	if err := cmd.Wait(); rounds > 0 || cmd.ProcessState.Exited() {
+		ts.Fatalf("%s ended before the kill, with %d rounds to go: %v", args[2], rounds, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -57,44 +58,85 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 	scripts.Setup = func(env *testscript.Env) error {
 		env.Setenv("TMPDIR", env.WorkDir+"/tmp")
 		env.Setenv("EXAMPLE", example)
-		env.Values[ensembleKey{}] = new(ensemble)
+		env.Values[ensembleKey{}] = &ensemble{t: env.T()}
 		return errors.Join(os.Mkdir(env.WorkDir+"/tmp", 0o700), setup(env))
 	}
-	scripts.Cmds = map[string]func(*testscript.TestScript, bool, []string){
-		"status":   statusIs,
-		"write":    writeText,
-		"near":     near,
-		"empty":    empty,
-		"banks":    makeBanks,
-		"serve":    serve,
-		"reload":   reload,
-		"take":     take,
-		"due":      due,
-		"mode":     mode,
-		"replace":  replace,
-		"cut":      cut,
-		"quicken":  quicken,
-		"discreet": discreet,
-
-		"crash-old": crashOld,
-		"extends":   extends,
-		"daemon":    daemon,
+	if scripts.Cmds == nil {
+		scripts.Cmds = scriptCommands()
 	}
 	testscript.Run(t, scripts)
+}
+
+// scriptCommand is a command of a script. neg is set if the line begins with "!".
+type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
+
+func scriptCommands() map[string]scriptCommand {
+	const many = math.MaxInt
+	return map[string]scriptCommand{
+		"status":   strict(statusIs, 1, many),
+		"write":    strict(writeText, 2, 2),
+		"near":     strict(near, 2, 2),
+		"empty":    strict(empty, 1, many),
+		"banks":    strict(makeBanks, 0, 0),
+		"serve":    serve,
+		"reload":   strict(reload, 0, 0),
+		"take":     strict(take, 3, many),
+		"due":      strict(due, 2, 2),
+		"mode":     strict(mode, 2, many),
+		"replace":  strict(replace, 3, 3),
+		"cut":      strict(cut, 3, 3),
+		"quicken":  strict(quicken, 1, 1),
+		"discreet": strict(discreet, 1, 1),
+
+		"crash-old": strict(crashOld, 3, 3),
+		"extends":   strict(extends, 2, 2),
+		"daemon":    strict(daemon, 3, many),
+	}
+}
+
+// strict makes a command refuse what it would ignore: a negation, or a wrong number of arguments.
+func strict(command scriptCommand, least, most int) scriptCommand {
+	return func(ts *testscript.TestScript, neg bool, args []string) {
+		if neg {
+			ts.Fatalf("this command cannot be negated")
+		}
+		if len(args) < least || len(args) > most {
+			ts.Fatalf("wrong number of arguments: %q", args)
+		}
+		command(ts, false, args)
+	}
 }
 
 // statusIs: status N ARGS... runs riskprop with ARGS, which must exit with status N.
 func statusIs(ts *testscript.TestScript, _ bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
+	err = ts.Exec("riskprop", args[1:]...)
+	ensembleOf(ts).hear(args[1:], ts.ReadFile("stdout"), ts.ReadFile("stderr"))
+	ts.Check(exited(err, ts.ReadFile("stderr"), want))
+}
+
+// stackTrace matches what the Go runtime prints when a program crashes.
+var stackTrace = regexp.MustCompile(`(?m)^goroutine \d+ .*\]:$`)
+
+// exited checks that a process, whose run returned err, has exited with the wanted status. It must
+// not have crashed: the status of a panic is that of a usage error.
+func exited(err error, stderr string, want int) error {
 	got := 0
-	if exit, ok := errors.AsType[*exec.ExitError](ts.Exec("riskprop", args[1:]...)); ok {
+	if err != nil {
+		exit, ok := errors.AsType[*exec.ExitError](err)
+		if !ok || !exit.Exited() {
+			return fmt.Errorf("no exit status, want %d: %w", want, err)
+		}
 		got = exit.ExitCode()
 	}
-	ensembleOf(ts).hear(args[1:], ts.ReadFile("stdout"), ts.ReadFile("stderr"))
-	if got != want {
-		ts.Fatalf("status %d, want %d", got, want)
+	if stackTrace.MatchString(stderr) {
+		return fmt.Errorf("a crash, want status %d", want)
 	}
+	if got != want {
+		return fmt.Errorf("status %d, want %d", got, want)
+	}
+	return nil
 }
 
 // writeText: write FILE 'TEXT' writes a text with the escapes of a Go string.
@@ -120,13 +162,13 @@ func near(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(sameScores(scores[0], scores[1]))
 }
 
-// sameScores compares scores, up to 1e-9.
+// sameScores compares scores, up to 1e-9. There must be some.
 func sameScores(a, b []ledger.Score) error {
-	if len(a) != len(b) {
+	if len(a) != len(b) || len(a) == 0 {
 		return fmt.Errorf("%d scores and %d", len(a), len(b))
 	}
 	for i := range a {
-		if a[i].ID != b[i].ID || a[i].Initial != b[i].Initial || math.Abs(a[i].Final-b[i].Final) > 1e-9 {
+		if a[i].ID != b[i].ID || a[i].Initial != b[i].Initial || !(math.Abs(a[i].Final-b[i].Final) <= 1e-9) {
 			return fmt.Errorf("%v and %v", a[i], b[i])
 		}
 	}

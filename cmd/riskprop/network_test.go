@@ -21,7 +21,7 @@ import (
 func TestNetwork(t *testing.T) {
 	long.Test(t)
 	if _, err := exec.LookPath("tinyproxy"); err != nil {
-		t.Skip("tinyproxy is not installed: apt-get install tinyproxy-bin")
+		t.Fatal("tinyproxy is not installed: apt-get install tinyproxy-bin")
 	}
 	server := filepath.Join(t.TempDir(), "nats-server")
 	if out, err := exec.Command("go", "build", "-o", server, "github.com/nats-io/nats-server/v2").CombinedOutput(); err != nil {
@@ -43,6 +43,9 @@ func TestNetwork(t *testing.T) {
 // daemon: daemon LOG READY PROGRAM ARGS... starts a program and waits until it prints READY. Its
 // output goes to the file LOG, and it ends with the script.
 func daemon(ts *testscript.TestScript, _ bool, args []string) {
+	if args[1] == "" {
+		ts.Fatalf("no text to wait for")
+	}
 	log, err := os.Create(ts.MkAbs(args[0]))
 	ts.Check(err)
 	cmd := exec.Command(args[2], args[3:]...)

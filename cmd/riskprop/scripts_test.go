@@ -26,11 +26,30 @@ import (
 
 // ensemble is what a script has running, and all that its commands have printed.
 type ensemble struct {
+	t      testscript.T
 	pace   time.Duration // how long it took to make the banks' files, in a process for each
-	said   bytes.Buffer
+	said   transcript
 	shares []string     // of keys, that were in files
 	stop   func() error // ends the server; nil: none runs
 	reload func() error // has the server read its files again
+}
+
+// transcript is an output that several processes share.
+type transcript struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (w *transcript) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.text.Write(p)
+}
+
+func (w *transcript) String() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.text.String()
 }
 
 type ensembleKey struct{}
@@ -43,7 +62,7 @@ func (e *ensemble) hear(args []string, texts ...string) {
 	if len(args) > 0 && slices.Contains([]string{"plain", "demo", "doctor"}, args[0]) {
 		return
 	}
-	e.said.WriteString(strings.Join(texts, ""))
+	fmt.Fprint(&e.said, strings.Join(texts, ""))
 }
 
 // patience is how long a script waits for a process that ends by itself, or that is asked to.
@@ -101,12 +120,15 @@ func (w *told) Write(p []byte) (int, error) {
 }
 
 // serve: serve CONF runs a server, which is ready when the next command begins, and ends with the
-// script at the latest. ! serve ends it, in order.
+// script at the latest. ! serve ends it. Either way it must stop in order.
 func serve(ts *testscript.TestScript, neg bool, args []string) {
 	e := ensembleOf(ts)
-	if neg {
+	switch {
+	case neg && len(args) == 0 && e.stop != nil:
 		ts.Check(e.stop())
 		return
+	case neg || len(args) != 1 || e.stop != nil:
+		ts.Fatalf("want serve CONF while no server runs, or ! serve while one does")
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	conf, old := strings.CutPrefix(args[0], "old:") // see TestCompat
@@ -117,8 +139,10 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(os.Interrupt) }, patience
 	ended, stdout := make(chan error, 1), &told{texts: make(chan string, 1000)}
 	until := func(text string) error {
-		for {
+		for late := time.After(patience); ; {
 			select {
+			case <-late:
+				return fmt.Errorf("the server does not say %q", text)
 			case said := <-stdout.texts:
 				if strings.Contains(said, text) {
 					return nil
@@ -130,19 +154,26 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	var stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = stdout, &stderr
+	cmd.Stdout, cmd.Stderr = io.MultiWriter(&e.said, stdout), io.MultiWriter(&e.said, &stderr)
 	ts.Check(cmd.Start())
 	go func() { ended <- cmd.Wait() }()
-	e.stop = sync.OnceValue(func() error {
+	e.stop = func() error {
+		e.stop, e.reload = nil, nil
 		cancel()
 		err := <-ended
-		e.hear(cmd.Args[1:], stdout.all.String(), stderr.String())
 		if cmd.ProcessState.ExitCode() != statusOK || !strings.HasSuffix(stdout.all.String(), "Stopped.\n") {
 			return fmt.Errorf("the server: %w: %s%s", err, stdout.all.String(), stderr.String())
 		}
 		return nil
+	}
+	ts.Defer(func() {
+		if e.stop == nil {
+			return
+		}
+		if err := e.stop(); err != nil { // such as a crash or a data race
+			e.t.Fatal(err)
+		}
 	})
-	ts.Defer(func() { _ = e.stop() }) // what the script is about is over
 	e.reload = func() error {
 		return errors.Join(cmd.Process.Signal(syscall.SIGHUP), until("Read "+conf+" and the certificates again."))
 	}
@@ -152,7 +183,12 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // reload has the server read its files again.
-func reload(ts *testscript.TestScript, _ bool, _ []string) { ts.Check(ensembleOf(ts).reload()) }
+func reload(ts *testscript.TestScript, _ bool, _ []string) {
+	if ensembleOf(ts).reload == nil {
+		ts.Fatalf("no server runs")
+	}
+	ts.Check(ensembleOf(ts).reload())
+}
 
 // take: take STATUS SESSION MEMBER[=SESSION]... lets members take part in a session, at the same
 // time, until all have ended, and each with STATUS; what alice has printed is in alice.stdout and
@@ -166,6 +202,7 @@ func take(ts *testscript.TestScript, _ bool, args []string) {
 		name           string
 		cmd            *exec.Cmd
 		stdout, stderr bytes.Buffer
+		err            error
 	}
 	var parts []*part
 	for _, arg := range args[2:] {
@@ -183,7 +220,7 @@ func take(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	var all sync.WaitGroup
 	for _, p := range parts {
-		all.Go(func() { _ = p.cmd.Run() }) // what comes of it is in its state
+		all.Go(func() { p.err = p.cmd.Run() })
 	}
 	all.Wait()
 	for _, p := range parts {
@@ -194,8 +231,8 @@ func take(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Logf("%s: %s%s", p.name, p.stdout.String(), lastLine(p.stderr.String()))
 	}
 	for _, p := range parts {
-		if got := p.cmd.ProcessState.ExitCode(); got != want {
-			ts.Fatalf("%s: status %d, want %d: %s", p.name, got, want, p.stderr.String())
+		if err := exited(p.err, p.stderr.String(), want); err != nil {
+			ts.Fatalf("%s: %v: %s", p.name, err, p.stderr.String())
 		}
 	}
 }
@@ -219,10 +256,11 @@ func due(ts *testscript.TestScript, _ bool, args []string) {
 // a Go string.
 func replace(ts *testscript.TestScript, _ bool, args []string) {
 	text := ts.ReadFile(args[0])
-	if !strings.Contains(text, args[1]) {
-		ts.Fatalf("%s has no %q", args[0], args[1])
+	changed := strings.ReplaceAll(text, args[1], unquoted(ts, args[2]))
+	if args[1] == "" || changed == text {
+		ts.Fatalf("%s has no %q to change", args[0], args[1])
 	}
-	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.ReplaceAll(text, args[1], unquoted(ts, args[2]))), 0o600))
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(changed), 0o600))
 }
 
 // cut: cut N FILE NEW makes a file of the first N bytes of another one, which has more.
@@ -280,15 +318,16 @@ func discreet(ts *testscript.TestScript, _ bool, args []string) {
 	least, err := strconv.Atoi(args[0])
 	ts.Check(err)
 	secrets := slices.Concat(seeds(ts), numbers(ts), ensembleOf(ts).shares)
-	if len(secrets) < least {
-		ts.Fatalf("only %d secrets to look for", len(secrets))
+	said := ensembleOf(ts).said.String()
+	if len(secrets) < least || said == "" {
+		ts.Fatalf("only %d secrets to look for, in %d bytes", len(secrets), len(said))
 	}
 	for _, secret := range secrets {
 		if len(secret) < 5 {
 			ts.Fatalf("%q is too short to be told from what is none", secret)
 		}
-		if at := strings.Index(ensembleOf(ts).said.String(), secret); at >= 0 {
-			ts.Fatalf("%q was printed or logged: ...%.200s", secret, ensembleOf(ts).said.String()[max(at-100, 0):])
+		if at := strings.Index(said, secret); at >= 0 {
+			ts.Fatalf("%q was printed or logged: ...%.200s", secret, said[max(at-100, 0):])
 		}
 	}
 }

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"runtime"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// TestScriptCommands: the commands of the scripts fail when they should.
+func TestScriptCommands(t *testing.T) {
+	scripts := testscript.Params{Dir: "testdata/commands", ContinueOnError: true, Cmds: scriptCommands()}
+	scripts.Cmds["fails"] = fails
+	runScripts(t, scripts, func(*testscript.Env) error { return nil })
+}
+
+// fails: fails [!] COMMAND ARGS... runs a command of this package, which must fail the script.
+func fails(ts *testscript.TestScript, _ bool, args []string) {
+	neg := args[0] == "!"
+	if neg {
+		args = args[1:]
+	}
+	defer func() {
+		switch cause := recover().(type) { // ts.Fatalf panics
+		case nil:
+			ts.Fatalf("%s has passed", args[0])
+		case runtime.Error:
+			ts.Fatalf("%s has crashed: %v", args[0], cause)
+		}
+	}()
+	scriptCommands()[args[0]](ts, neg, args[1:])
+}
