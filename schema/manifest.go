@@ -134,7 +134,7 @@ func (m PropagateManifest) Fields() []Field {
 		{"max_accounts", decimal(m.MaxAccounts)}, {"max_edges", decimal(m.MaxEdges)},
 		{"grace", decimal(m.Grace) + "s"}, {"deadline", deadlineText(m.Deadline)},
 	}
-	if m.Version != ManifestVersion2 {
+	if m.Protocol() < Protocol5 {
 		return fields
 	}
 	fields = append(fields, Field{"max_unmatched", limitText(m.LimitUnmatched, shareText(m.MaxUnmatched))})

@@ -35,7 +35,8 @@ func (m PropagateManifest) Protocol() uint8 { return protocolOf(m.Version) }
 // tagged "-". It is released, and testdata/wire.txt pins its bytes.
 type manifest4 PropagateManifest
 
-// manifest5 is the encoding of a version 2 manifest. New fields go here.
+// manifest5 is the encoding of a version 2 manifest. It is released too: a new field needs a new
+// version, with a struct of its own.
 type manifest5 struct {
 	Base           manifest4
 	LimitUnmatched bool
@@ -48,7 +49,7 @@ type manifest5 struct {
 
 // EncodeMsgpack encodes the manifest in the layout of its version. Use [Encode].
 func (m PropagateManifest) EncodeMsgpack(enc *msgpack.Encoder) error {
-	if m.Version != ManifestVersion2 {
+	if m.Protocol() < Protocol5 {
 		return enc.Encode(manifest4(m))
 	}
 	return enc.Encode(manifest5{manifest4(m), m.LimitUnmatched, m.MaxUnmatched, m.Neighbourhood, m.MinAmount, m.Noise, m.OpenShare})

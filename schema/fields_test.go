@@ -1,0 +1,63 @@
+package schema
+
+import (
+	"errors"
+	"maps"
+	"math"
+	"slices"
+	"testing"
+)
+
+// TestEveryFieldCounts: in every version, a change of any field changes the encoding and makes
+// members disagree, unless the version does not encode the field and refuses it. The test finds new
+// versions and fields by itself.
+func TestEveryFieldCounts(t *testing.T) {
+	versions := 0
+	for version := range uint8(math.MaxUint8) {
+		if protocolOf(version) == 0 {
+			continue
+		}
+		versions++
+		keygen, propagate := sampleKeygen, sampleManifest
+		keygen.Version, propagate.Version = version, version
+		checkFields(t, keygen, func(m KeygenManifest) error { return m.Validate(3) })
+		checkFields(t, propagate, PropagateManifest.Validate)
+	}
+	if versions < 2 {
+		t.Errorf("only %d versions", versions)
+	}
+}
+
+type anyManifest interface {
+	KeygenManifest | PropagateManifest
+	Fields() []Field
+	Protocol() uint8
+}
+
+// checkFields changes each field of a valid manifest. It does the same to every manifest that
+// results, since one field may hide another, and another member may send an invalid manifest.
+func checkFields[M anyManifest](t *testing.T, sample M, validate func(M) error) {
+	t.Helper()
+	if err := validate(sample); err != nil {
+		t.Fatalf("%T of protocol %d: %v", sample, sample.Protocol(), err)
+	}
+	for _, base := range slices.AppendSeq([]M{sample}, maps.Values(changed(t, sample))) {
+		encoding, fields := Encode(base), base.Fields()
+		for field, other := range changed(t, base) {
+			encoded := !slices.Equal(encoding, Encode(other))
+			compared := errors.Is(Compare(fields, other.Fields(), "bob"), ErrDisagree)
+			refused := validate(base) != nil || validate(other) != nil
+			if encoded && !compared || !encoded && !refused {
+				t.Fatalf("%T of protocol %d, field %s: encoded %t, compared %t, refused %t\n%+v\n%+v",
+					base, base.Protocol(), field, encoded, compared, refused, base, other)
+			}
+		}
+		if validate(base) != nil {
+			continue
+		}
+		decoded, err := Decode[M](encoding, math.MaxInt)
+		if err != nil || !slices.Equal(decoded.Fields(), fields) {
+			t.Fatalf("%+v is decoded as %+v: %v", base, decoded, err)
+		}
+	}
+}
