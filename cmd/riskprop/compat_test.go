@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"flag"
 	"os"
@@ -21,6 +22,7 @@ var oldBinary = flag.String("old", "", "path of a released riskprop binary, whic
 
 // TestCompat runs this version together with a released binary, which .ci/compat builds. Scripts
 // run it as $OLD, or with the prefix old: in take and serve. It is alone in the folder $OLDBIN.
+// $SAME is the command that compares a scores.csv of this version with one of the release.
 func TestCompat(t *testing.T) {
 	if *oldBinary == "" {
 		t.Skip("needs a released binary: run .ci/compat, or pass -old")
@@ -33,7 +35,21 @@ func TestCompat(t *testing.T) {
 	if err := os.Symlink(binary, link); err != nil {
 		t.Fatal(err)
 	}
-	runScripts(t, testscript.Params{Dir: "testdata/compat"}, func(env *testscript.Env) error {
+	help, err := exec.Command(link, "plain", "--help").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Protocol 5 came with the neighbourhood method, and with further columns in scores.csv.
+	five := bytes.Contains(help, []byte("neighbourhood"))
+	scripts := testscript.Params{Files: []string{"testdata/compat/release.txtar"}}
+	scripts.Condition = condition("protocol5", five)
+	same := "extends"
+	if five {
+		scripts.Files = append(scripts.Files, "testdata/compat/protocol5.txtar")
+		same = "cmp"
+	}
+	runScripts(t, scripts, func(env *testscript.Env) error {
+		env.Setenv("SAME", same)
 		env.Setenv("OLD", link)
 		env.Setenv("OLDBIN", filepath.Dir(link))
 		return nil

@@ -49,11 +49,8 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 		t.Fatal(err)
 	}
 	scripts.RequireExplicitExec = true
-	scripts.Condition = func(name string) (bool, error) {
-		if name != "long" {
-			return false, fmt.Errorf("unknown condition %q", name)
-		}
-		return long.Enabled(), nil
+	if scripts.Condition == nil {
+		scripts.Condition = condition("long", long.Enabled())
 	}
 	scripts.Setup = func(env *testscript.Env) error {
 		env.Setenv("TMPDIR", env.WorkDir+"/tmp")
@@ -65,6 +62,16 @@ func runScripts(t *testing.T, scripts testscript.Params, setup func(*testscript.
 		scripts.Cmds = scriptCommands()
 	}
 	testscript.Run(t, scripts)
+}
+
+// condition lets scripts ask for one condition.
+func condition(known string, holds bool) func(string) (bool, error) {
+	return func(name string) (bool, error) {
+		if name != known {
+			return false, fmt.Errorf("unknown condition %q", name)
+		}
+		return holds, nil
+	}
 }
 
 // scriptCommand is a command of a script. neg is set if the line begins with "!".
