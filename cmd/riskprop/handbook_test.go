@@ -28,19 +28,42 @@ func TestHandbook(t *testing.T) {
 	}
 }
 
-// runPages runs the code blocks marked "sh test" of some pages as one script, on free ports and
-// with a small key. Every command must succeed. It returns the directory in which the script
-// began, which stands in for a release archive.
-func runPages(t *testing.T, pages ...string) string {
-	t.Helper()
-	// A reader waits for a server to reload before typing the next command.
-	script := `set -euxo pipefail
-trap 'builtin kill $(jobs -p) || true; wait' EXIT
+// shellPrelude makes bash behave as a reader does, who waits for a server to reload before typing
+// the next command, and sees every process that fails. The wait of bash reports only the last one.
+const shellPrelude = `set -euxo pipefail
+shopt -s inherit_errexit
+trap 'builtin kill $(jobs -p) || true; builtin wait' EXIT
+wait() {
+	local pid
+	for pid in "${@:?name the processes to wait for}"; do builtin wait "$pid" || return; done
+}
 kill() {
 	builtin kill "$@"
 	[ "$1" != -HUP ] || until grep -q 'Read .* again' "$SERVER_LOG"; do sleep 0.1; done
 }
 `
+
+func TestShellPrelude(t *testing.T) {
+	for script, passes := range map[string]bool{
+		`true & a=$!; true & wait $a $!`:  true,
+		`false & a=$!; true & wait $a $!`: false,
+		`false & wait`:                    false,
+		`false | true`:                    false,
+		`a=$(false; true)`:                false,
+	} {
+		err := exec.CommandContext(t.Context(), "bash", "-c", shellPrelude+script).Run()
+		if (err == nil) != passes {
+			t.Errorf("%s: %v", script, err)
+		}
+	}
+}
+
+// runPages runs the code blocks marked "sh test" of some pages as one script, on free ports and
+// with a small key. Every command must succeed. It returns the directory in which the script
+// began, which stands in for a release archive.
+func runPages(t *testing.T, pages ...string) string {
+	t.Helper()
+	script := shellPrelude
 	for _, page := range pages {
 		blocks := codeBlocks(readPage(t, page), "sh test")
 		if len(blocks) == 0 {
@@ -103,14 +126,47 @@ func codeBlocks(page, info string) []string {
 // TestDocumentedCommands checks that the program understands every command that a document has
 // within its text, or in a code block that no test runs.
 func TestDocumentedCommands(t *testing.T) {
+	count := 0
 	for file := range documents(t, moduleRoot(t)) {
 		commands := captures("`riskprop ([^`]+)`", readPage(t, file))
 		for _, block := range codeBlocks(readPage(t, file), "sh") {
 			commands = append(commands, captures(`(?m)^(?:\./)?riskprop ([^#>|&\n]+)`, block)...)
 		}
+		count += len(commands)
 		for _, command := range commands {
 			if err := understood(strings.Fields(command)); err != nil {
 				t.Errorf("%s: riskprop %s: %v", file, command, err)
+			}
+		}
+	}
+	if count < 50 {
+		t.Errorf("only %d commands were found", count)
+	}
+	for _, wrong := range []string{"bogus", "log bogus", "party --bogus", "party bogus", "audit --bogus", "demo --method bogus"} {
+		if understood(strings.Fields(wrong)) == nil {
+			t.Errorf("riskprop %s is understood", wrong)
+		}
+	}
+}
+
+// TestDeployedCommands does the same for the systemd units and the Kubernetes manifests, whose own
+// tools do not know the program's flags.
+func TestDeployedCommands(t *testing.T) {
+	flat := strings.NewReplacer("\\\n", " ", ",", "", `"`, "")
+	for files, pattern := range map[string]string{
+		"systemd/*.service": `(?m)^Exec\w+=\S*/riskprop (.*)`,
+		"kubernetes/*.yaml": `args: \[(.*)\]`,
+	} {
+		for _, path := range glob(t, files) {
+			text, err := os.ReadFile(path)
+			commands := captures(pattern, flat.Replace(string(text)))
+			if len(commands) == 0 {
+				t.Errorf("%s has no command: %v", path, err)
+			}
+			for _, command := range commands {
+				if err := understood(strings.Fields(command)); err != nil {
+					t.Errorf("%s: riskprop %s: %v", path, command, err)
+				}
 			}
 		}
 	}

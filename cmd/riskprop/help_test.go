@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/alecthomas/kong"
+
+	"riskprop/party/partytest/long"
 )
 
 // testParser returns a new parser of command lines.
@@ -130,7 +132,7 @@ func TestCompletionScripts(t *testing.T) {
 		"fish": `riskprop completion fish | source; complete -C "riskprop init --role=au"`,
 	} {
 		t.Run(shell, func(t *testing.T) {
-			if _, err := exec.LookPath(shell); err != nil {
+			if _, err := exec.LookPath(shell); err != nil && !long.Enabled() {
 				t.Skip(err)
 			}
 			cmd := exec.CommandContext(t.Context(), shell, "-c", script)
