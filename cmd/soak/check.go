@@ -38,7 +38,7 @@ func (s *soak) check(done *session) error {
 
 // same returns an error unless two lists have the same accounts and, up to 1e-9, the same scores.
 func same(got, want []ledger.Score) error {
-	if len(got) != len(want) {
+	if len(got) != len(want) || len(want) == 0 {
 		return fmt.Errorf("%d scores, not %d", len(got), len(want))
 	}
 	for i := range got {

@@ -63,8 +63,8 @@ func main() {
 
 // run runs sessions until the time is over.
 func (o options) run(ctx context.Context) error {
-	if o.Pace <= 0 {
-		return fmt.Errorf("--pace is %v, want a positive duration", o.Pace)
+	if o.Pace <= 0 || o.Minutes <= 0 {
+		return fmt.Errorf("--pace is %v and --minutes is %d: both must be positive", o.Pace, o.Minutes)
 	}
 	if o.Seed == 0 {
 		o.Seed = uint64(time.Now().UnixNano())

@@ -3,8 +3,11 @@ package main
 import (
 	"errors"
 	"math"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"riskprop/cmd/internal/cluster"
 	"riskprop/party/ledger"
@@ -27,6 +30,18 @@ func TestSameScores(t *testing.T) {
 		if err := same(c.got, want); (err == nil) != c.ok {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+	if same(nil, nil) == nil {
+		t.Error("no scores pass for the right ones")
+	}
+}
+
+// TestNoTime: a soak that would run no session is refused before it makes its folder.
+func TestNoTime(t *testing.T) {
+	o := options{Pace: time.Second, Dir: filepath.Join(t.TempDir(), "soak")}
+	err := o.run(t.Context())
+	if _, missing := os.Stat(o.Dir); err == nil || missing == nil {
+		t.Errorf("%v, %v", err, missing)
 	}
 }
 

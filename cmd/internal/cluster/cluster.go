@@ -88,7 +88,13 @@ func ServerName(i int) string { return fmt.Sprintf("nats-%d", i+1) }
 // startWatch watches the log, as an operator does, until the cluster stops.
 func (c *Cluster) startWatch() {
 	c.watch = c.process(c.Path("nats", "watch"), "log", "watch", "--config", c.Path("nats", operator+".yaml"))
-	c.watch.Ended = func(error) { time.AfterFunc(time.Second, c.watch.Start) } // no server could be reached
+	c.watch.Ended = func(err error) {
+		if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 2 { // a panic
+			c.fail(fmt.Errorf("the watch has crashed: %w", err))
+			return
+		}
+		time.AfterFunc(time.Second, c.watch.Start) // no server could be reached
+	}
 	c.watch.Start()
 }
 

@@ -105,3 +105,22 @@ func TestCluster(t *testing.T) {
 		t.Errorf("without a server: %v", err)
 	}
 }
+
+// TestWatchCrashes: the watch is started again if it reaches no server, but a panic is a failure.
+func TestWatchCrashes(t *testing.T) {
+	c := &Cluster{Config: Config{Binary: filepath.Join(t.TempDir(), "watch"), Dir: t.TempDir()}}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	c.alive, c.fail = context.WithCancelCause(ctx)
+	const script = "#!/bin/sh\ntest -e $0.again && exit 2\ntouch $0.again\nexit 1\n"
+	if err := os.WriteFile(c.Binary, []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	c.startWatch()
+	defer c.Stop()
+	<-c.alive.Done()
+	exit, ok := errors.AsType[*exec.ExitError](context.Cause(c.alive))
+	if !ok || exit.ExitCode() != 2 {
+		t.Error(context.Cause(c.alive))
+	}
+}
