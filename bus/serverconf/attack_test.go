@@ -65,6 +65,9 @@ func newVictims(t *testing.T, tls bool, edit func(string) string, widenings ...w
 		}
 		return text
 	}
+	if len(widenings) == 0 && edit == nil {
+		v.site.Edit = nil
+	}
 	v.site.StartAll(t)
 	v.alice, v.charlie = v.site.Open(t, "alice"), v.site.Open(t, "charlie")
 	mustAppend(t, v.alice, head("alice", 0))

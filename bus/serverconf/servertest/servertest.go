@@ -32,7 +32,7 @@ type Site struct {
 	Config  serverconf.Config
 	CA      []byte                   // PEM; nil without TLS
 	Servers []*natsserver.Server     // one for each server; nil until it is started
-	Edit    func(text string) string // changes each configuration file; may be nil
+	Edit    func(text string) string // must change each configuration file; may be nil
 	JWTs    map[string]string        // of the parties, for servers that know them by it
 
 	dir  string
@@ -121,6 +121,9 @@ func (s *Site) Write(t testing.TB, server int) string {
 		t.Fatal(err)
 	}
 	if s.Edit != nil {
+		if s.Edit(text) == text {
+			t.Fatal("Edit changes nothing in the configuration")
+		}
 		text = s.Edit(text)
 	}
 	return s.write(t, serverconf.ServerName(server)+".conf", []byte(text))

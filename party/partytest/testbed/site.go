@@ -26,7 +26,7 @@ type Site struct {
 	IDs        map[string]*config.Identity
 	Consortium *config.Consortium
 	Hub        serverconf.Config
-	Edit       func(string) string // changes the server's configuration; may be nil
+	Edit       func(string) string // must change the server's configuration; may be nil
 	Plain      bool                // without TLS
 	Host       string              // of the server's certificate
 	Born       time.Time           // when the certificate begins
@@ -123,6 +123,9 @@ func (c *Site) Start(log bool) *Site {
 		c.T.Fatal(err)
 	}
 	if c.Edit != nil {
+		if c.Edit(text) == text {
+			c.T.Fatal("Edit changes nothing in the configuration")
+		}
 		text = c.Edit(text)
 	}
 	c.Write("nats-1.conf", text)

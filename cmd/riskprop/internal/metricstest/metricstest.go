@@ -29,7 +29,7 @@ func Compare(t *testing.T, audience string, registry *prometheus.Registry, other
 		if err != nil {
 			t.Fatal(err)
 		}
-		named := regexp.MustCompile(`\b(riskprop|process|go)_[a-z_]+\b`).FindAllString(string(text), -1)
+		named := regexp.MustCompile(`\b(riskprop|process|go)_\w+`).FindAllString(string(text), -1)
 		if len(named) < 5 {
 			t.Errorf("%s%s names only %q", audience, file, named)
 		}
