@@ -36,7 +36,7 @@ func TestWalkthrough(t *testing.T) {
 		}
 		for _, s := range got {
 			const fees = 1e-4
-			if want := want[s.ID[len(s.ID)-4:]]; math.Abs(s.Final-want) > fees {
+			if want := want[s.ID[len(s.ID)-4:]]; !(math.Abs(s.Final-want) <= fees) {
 				t.Errorf("%s has the score %v, and %v with clean data", s.ID, s.Final, want)
 			}
 		}

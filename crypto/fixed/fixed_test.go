@@ -105,7 +105,7 @@ func TestFloatRoundsSubnormalNumbersOnce(t *testing.T) {
 func TestScoreAndFloatAreInverse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x := rapid.Float64Range(0, 1).Draw(t, "x")
-		if got := Float(Score(x, 32), 32); math.Abs(got-x) > 0x1p-33 {
+		if got := Float(Score(x, 32), 32); !(math.Abs(got-x) <= 0x1p-33) {
 			t.Fatalf("%v was converted back to %v", x, got)
 		}
 	})

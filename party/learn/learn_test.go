@@ -76,7 +76,7 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 func TestSamplingIsCorrected(t *testing.T) {
 	accounts, _, ids := bank(3*leastOthers, 0)
 	r := train(t, read(t, accounts, header+"\n"), ids[:20], 1)
-	if got, want := r.Scores[20], score(math.Log(20/float64(len(ids)-20))); math.Abs(got/want-1) > 0.01 || len(r.Importance) > 0 {
+	if got, want := r.Scores[20], score(math.Log(20/float64(len(ids)-20))); !(math.Abs(got/want-1) <= 0.01) || len(r.Importance) > 0 {
 		t.Errorf("the score is %v, want %v; importance %v", got, want, r.Importance)
 	}
 }
@@ -130,7 +130,7 @@ func TestSelect(t *testing.T) {
 
 func TestJudge(t *testing.T) {
 	got := judge([]float64{1, 4, 3, 3, 2}, []bool{false, true, true, false, false})
-	if math.Abs(got.AveragePrecision-(1+2.0/3)/2) > 1e-12 || got.AUC != 5.5/6 || got.BaseRate != 0.4 {
+	if !(math.Abs(got.AveragePrecision-(1+2.0/3)/2) <= 1e-12) || got.AUC != 5.5/6 || got.BaseRate != 0.4 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -151,7 +151,7 @@ func TestRegressionConverges(t *testing.T) {
 		for i, row := range s.rows {
 			gradient += (sigmoid(r.logOdds(row)) - s.y[i]) * r.standard(j, row[j])
 		}
-		if math.Abs(gradient) > 0.05 {
+		if !(math.Abs(gradient) <= 0.05) {
 			t.Errorf("the gradient of weight %d is %v", j, gradient)
 		}
 	}

@@ -81,7 +81,7 @@ func TestNeighbourhoodFollowsItsFormula(t *testing.T) {
 				for i, s := range result.Scores {
 					a := 3*i + bank
 					priority := (q[a] + 0.0001) * (0.05 + g[a]) * (0.05 + g[a])
-					if math.Abs(s.G-g[a]) > 1e-12 || math.Abs(s.Final-priority/(priority+0.0025)) > 1e-12 {
+					if !(math.Abs(s.G-g[a]) <= 1e-12) || !(math.Abs(s.Final-priority/(priority+0.0025)) <= 1e-12) {
 						t.Errorf("seed %d, %d banks: %+v, want g = %v", seed, len(results), s, g[a])
 					}
 				}

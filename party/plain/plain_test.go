@@ -72,7 +72,7 @@ func (p *pool) propagate(t interface{ Fatalf(string, ...any) }, delta []float64,
 
 func compare(t interface{ Errorf(string, ...any) }, what string, got, want map[string]float64) {
 	for _, id := range slices.Sorted(maps.Keys(want)) {
-		if x, ok := got[id]; !ok || math.Abs(x-want[id]) > 1e-12 {
+		if x, ok := got[id]; !ok || !(math.Abs(x-want[id]) <= 1e-12) {
 			t.Errorf("%s: %s has %v, want %v", what, id, x, want[id])
 		}
 	}
@@ -250,7 +250,7 @@ func number(i int) string { return fmt.Sprintf("n%d", i) }
 
 func same(t *rapid.T, what string, got, want []float64) {
 	for i := range want {
-		if math.Abs(got[i]-want[i]) > 1e-12 {
+		if !(math.Abs(got[i]-want[i]) <= 1e-12) {
 			t.Fatalf("%s: account %d has %v, want %v", what, i, got[i], want[i])
 		}
 	}

@@ -80,7 +80,7 @@ func TestCosts(t *testing.T) {
 	costs := r.costs()
 	for phase, want := range map[string]cost{"setup": {4, 3, 101}, "scores": {4, 3, 40}} {
 		got := costs[phase]
-		if math.Abs(got.Seconds-want.Seconds) > 1e-6 || got.CPU != want.CPU || got.Bytes != want.Bytes {
+		if !(math.Abs(got.Seconds-want.Seconds) <= 1e-6) || got.CPU != want.CPU || got.Bytes != want.Bytes {
 			t.Errorf("%s: %+v, not %+v", phase, got, want)
 		}
 	}

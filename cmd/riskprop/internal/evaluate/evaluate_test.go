@@ -28,7 +28,7 @@ func TestQuality(t *testing.T) {
 		average += float64(i+1) / float64(30*i+4) / 10
 	}
 	want := Quality{Precision: 2.0 / 34, Average: average, First: 0.4, Layers: 0.4}
-	if math.Abs(got[Average]-want[Average]) > 1e-12 {
+	if !(math.Abs(got[Average]-want[Average]) <= 1e-12) {
 		t.Errorf("average precision %v, want %v", got[Average], want[Average])
 	}
 	if got[Average] = want[Average]; got != want {
@@ -49,11 +49,11 @@ func TestQualityWithoutReported(t *testing.T) {
 
 func TestEstimate(t *testing.T) {
 	got := estimate([]float64{0.1, 0.2, 0.3})
-	if math.Abs(got.Mean-20) > 1e-9 || math.Abs(got.Plus-4.30*10/math.Sqrt(3)) > 1e-9 {
+	if !(math.Abs(got.Mean-20) <= 1e-9) || !(math.Abs(got.Plus-4.30*10/math.Sqrt(3)) <= 1e-9) {
 		t.Errorf("%+v", got)
 	}
 	for freedom, want := range map[int]float64{1: 12.71, 10: 2.23, 11: 2.20, 29: 2.05, 99: 1.98} {
-		if got := student(freedom); math.Abs(got-want) > 0.02 {
+		if got := student(freedom); !(math.Abs(got-want) <= 0.02) {
 			t.Errorf("%d degrees of freedom: %v, want %v", freedom, got, want)
 		}
 	}

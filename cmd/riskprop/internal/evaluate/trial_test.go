@@ -101,7 +101,7 @@ func TestTies(t *testing.T) {
 			}
 		}
 		tr := trial{ledgers: []*ledger.Ledger{l}, labels: []labels{own}}
-		if got := tr.measure(Row{Method: byScore})[alone]; math.Abs(got-0.1) > 0.02 {
+		if got := tr.measure(Row{Method: byScore})[alone]; !(math.Abs(got-0.1) <= 0.02) {
 			t.Errorf("launderers from %d: %v, want their share", first, got)
 		}
 	}
@@ -113,7 +113,7 @@ func TestPrecision(t *testing.T) {
 	l := &ledger.Ledger{Accounts: []ledger.Account{{ID: "a", Score: 1}, {ID: "b", Score: 0.5}, {ID: "c", Score: 0.2}}}
 	tr := trial{ledgers: []*ledger.Ledger{l, l, l},
 		labels: []labels{{"a": ledger.Reported, "b": "mule", "c": "mule"}, {"c": "mule"}, nil}}
-	if got, want := tr.measure(Row{Method: byScore})[alone], (1+1+1.0/3)/3; math.Abs(got-want) > 1e-12 {
+	if got, want := tr.measure(Row{Method: byScore})[alone], (1+1+1.0/3)/3; !(math.Abs(got-want) <= 1e-12) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }

@@ -111,7 +111,7 @@ func TestSolvers(t *testing.T) {
 }
 
 func TestBestGuess(t *testing.T) {
-	if guess, share := BestGuess([]float64{0.9, 0.3, 0.1, 0.319, 0.301}); math.Abs(guess-0.3095) > 0.001 || share != 0.6 {
+	if guess, share := BestGuess([]float64{0.9, 0.3, 0.1, 0.319, 0.301}); !(math.Abs(guess-0.3095) <= 0.001) || share != 0.6 {
 		t.Errorf("%v is near a share of %v", guess, share)
 	}
 }
@@ -141,7 +141,7 @@ func TestViewAgreesWithPlain(t *testing.T) {
 		if !near(v.effect().times(sent), foreign, 1e-12) {
 			t.Errorf("%s: the model differs from the propagation", method)
 		}
-		if a, b := dot(foreign, foreign), dot(v.effect().transposed(foreign), sent); a == 0 || math.Abs(a-b) > 1e-9 {
+		if a, b := dot(foreign, foreign), dot(v.effect().transposed(foreign), sent); a == 0 || !(math.Abs(a-b) <= 1e-9) {
 			t.Errorf("%s: the transposed matrix gives %v, want %v", method, b, a)
 		}
 	}
