@@ -9,12 +9,16 @@ trap 'rm -rf "$fresh"' EXIT
 go build -o "$fresh/asm" .
 
 # Compares everything except the first line, which names the generator.
-same() { diff -u --label "committed $1" --label "generated" <(tail -n +2 "$1") <(tail -n +2 "$2"); }
+same() {
+	tail -n +2 "$1" >"$fresh/committed"
+	tail -n +2 "$2" | diff -u --label "committed $1" --label generated "$fresh/committed" -
+}
 
-for kernel in ifma avx2 adx; do
+for place in ifma/ifma avx2/avx2 scalar/adx; do
+	kernel=${place#*/}
 	"$fresh/asm" -kernel "$kernel" -out "$fresh/${kernel}_amd64.s" -stubs "$fresh/${kernel}_amd64.go"
 	for file in "${kernel}_amd64.s" "${kernel}_amd64.go"; do
-		same ../*/"$file" "$fresh/$file" # the file is in one of the packages
+		same "../${place%/*}/$file" "$fresh/$file"
 	done
 done
 
