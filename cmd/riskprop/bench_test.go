@@ -33,7 +33,8 @@ func TestBenchJSON(t *testing.T) {
 		for _, p := range run.Phases {
 			seconds, written = seconds+p.Seconds, written+p.Bytes
 		}
-		if !(math.Abs(seconds-run.Rounds.Seconds) <= 1e-6) || written != run.Rounds.Bytes || written < 10_000 || run.Micros <= 0 || r.Seconds < seconds {
+		if !(math.Abs(seconds-run.Rounds.Seconds) <= 1e-6) || written != run.Rounds.Bytes ||
+			written < 10_000 || run.Micros <= 0 || r.Seconds < seconds {
 			t.Errorf("%v s, %d bytes in the phases of %+v", seconds, written, run)
 		}
 		peaks := 1

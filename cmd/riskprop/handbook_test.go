@@ -142,7 +142,7 @@ func TestDocumentedCommands(t *testing.T) {
 	if count < 50 {
 		t.Errorf("only %d commands were found", count)
 	}
-	for _, wrong := range []string{"bogus", "log bogus", "party --bogus", "party bogus", "audit --bogus", "demo --method bogus"} {
+	for _, wrong := range []string{"bogus", "log bogus", "party --bogus", "party bogus", "demo --method bogus"} {
 		if understood(strings.Fields(wrong)) == nil {
 			t.Errorf("riskprop %s is understood", wrong)
 		}

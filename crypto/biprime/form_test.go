@@ -304,7 +304,8 @@ func TestExpected(t *testing.T) {
 			primes++
 		}
 	}
-	if expected := float64(tries) * float64(tries) / float64(primes) / float64(primes); !(math.Abs(expected/float64(f.Expected)-1) <= 0.1) {
+	expected := float64(tries) * float64(tries) / float64(primes) / float64(primes)
+	if !(math.Abs(expected/float64(f.Expected)-1) <= 0.1) {
 		t.Errorf("one of %.0f candidates has two primes, Expected is %d", expected, f.Expected)
 	}
 }

@@ -49,7 +49,8 @@ func TestProperties(t *testing.T) {
 				members = append(members, p.Endpoints[alerts[i]])
 				in, out = in+p.In[alerts[i]].Float(), out+p.Out[alerts[i]].Float()
 			}
-			if !(math.Abs(c.In.Amount+c.Within.Amount-in) <= 1e-6) || !(math.Abs(c.Out.Amount+c.Within.Amount-out) <= 1e-6) {
+			if !(math.Abs(c.In.Amount+c.Within.Amount-in) <= 1e-6) ||
+				!(math.Abs(c.Out.Amount+c.Within.Amount-out) <= 1e-6) {
 				t.Errorf("seed %d: %v in, %v within and %v out, but the accounts have %v and %v",
 					seed, c.In.Amount, c.Within.Amount, c.Out.Amount, in, out)
 			}

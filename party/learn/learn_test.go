@@ -76,7 +76,8 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 func TestSamplingIsCorrected(t *testing.T) {
 	accounts, _, ids := bank(3*leastOthers, 0)
 	r := train(t, read(t, accounts, header+"\n"), ids[:20], 1)
-	if got, want := r.Scores[20], score(math.Log(20/float64(len(ids)-20))); !(math.Abs(got/want-1) <= 0.01) || len(r.Importance) > 0 {
+	got, want := r.Scores[20], score(math.Log(20/float64(len(ids)-20)))
+	if !(math.Abs(got/want-1) <= 0.01) || len(r.Importance) > 0 {
 		t.Errorf("the score is %v, want %v; importance %v", got, want, r.Importance)
 	}
 }

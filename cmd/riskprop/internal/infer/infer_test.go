@@ -111,7 +111,8 @@ func TestSolvers(t *testing.T) {
 }
 
 func TestBestGuess(t *testing.T) {
-	if guess, share := BestGuess([]float64{0.9, 0.3, 0.1, 0.319, 0.301}); !(math.Abs(guess-0.3095) <= 0.001) || share != 0.6 {
+	guess, share := BestGuess([]float64{0.9, 0.3, 0.1, 0.319, 0.301})
+	if !(math.Abs(guess-0.3095) <= 0.001) || share != 0.6 {
 		t.Errorf("%v is near a share of %v", guess, share)
 	}
 }
