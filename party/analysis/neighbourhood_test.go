@@ -46,11 +46,11 @@ func TestPartsInRange(t *testing.T) {
 		r := example(t, p)
 		baseline, below := Alone(r.ledger, r.Run.Banks, r.Run.Delta), 0
 		for _, a := range r.Accounts {
-			if min(a.Self, a.OwnBank, a.OtherBanks) < 0 || math.Abs(a.Self+a.OwnBank+a.OtherBanks-a.Final) > 1e-13 {
+			if min(a.Self, a.OwnBank, a.OtherBanks) < 0 || !(math.Abs(a.Self+a.OwnBank+a.OtherBanks-a.Final) <= 1e-13) {
 				t.Errorf("%s: parts of %+v", name, a)
 			}
 			alone, _ := baseline.Find(a.ID)
-			if a.RankAlone != alone.Rank || math.Abs(a.Alone()-alone.Final) > 1e-11 || alone.OtherBanks != 0 {
+			if a.RankAlone != alone.Rank || !(math.Abs(a.Alone()-alone.Final) <= 1e-11) || alone.OtherBanks != 0 {
 				t.Errorf("%s: %+v, and alone %+v", name, a, alone)
 			}
 			if a.Local != (p.OpenShare > 0 && a.RankAlone > 10) || a.Local && (a.Final != alone.Final || a.OtherBanks != 0) {
@@ -126,7 +126,7 @@ func TestCounterparties(t *testing.T) {
 		t.Errorf("%+v", z)
 	}
 	inside := plain.Inside(r.ledger, nil).Run(plain.Options{})[0].Scores[0].G
-	if sum := others(r.Counterparties("a", 1)); math.Abs(*sum.Contribution-inside) > 1e-12 || sum.Share != 1 {
+	if sum := others(r.Counterparties("a", 1)); !(math.Abs(*sum.Contribution-inside) <= 1e-12) || sum.Share != 1 {
 		t.Errorf("%+v, and g is %v", sum, inside)
 	}
 	if a, _ := r.Find("a"); a.ForeignPayers != 1 || a.ForeignSources != 2 {

@@ -41,7 +41,7 @@ func TestStory(t *testing.T) {
 	r := newResult(run, ledgers[1], plain.Propagate(ledgers, run.Delta, run.Periods)[1].Scores)
 	a := r.Accounts[1]
 	if a.ID != "NL-BOB-0008" || a.Rank != 2 || a.RankAlone != 40 || a.Percentile != 95 || a.List != New || a.ForeignPayers != 4 ||
-		a.MainBank != "alice" || math.Abs(a.MainShare-0.95) > 0.01 || a.OtherBanks < 0.99*a.Final {
+		a.MainBank != "alice" || !(math.Abs(a.MainShare-0.95) <= 0.01) || a.OtherBanks < 0.99*a.Final {
 		t.Errorf("%+v", a)
 	}
 	if got := r.Story(); got != "NL-BOB-0008 ranks 2nd of 40 with the others, last alone" {
@@ -69,7 +69,7 @@ func TestParts(t *testing.T) {
 	} {
 		a := table[i]
 		if a.ID != want.id || a.Rank != want.rank || a.RankAlone != want.alone || a.List != want.list ||
-			math.Abs(a.Self-want.self)+math.Abs(a.OwnBank-want.ownBank)+math.Abs(a.OtherBanks-want.foreign) > 1e-11 {
+			!(math.Abs(a.Self-want.self)+math.Abs(a.OwnBank-want.ownBank)+math.Abs(a.OtherBanks-want.foreign) <= 1e-11) {
 			t.Errorf("%+v, want %+v", a, want)
 		}
 	}

@@ -210,7 +210,7 @@ func TestDeltas(t *testing.T) {
 			t.Fatalf("%d deltas, %v", len(manifest.Delta), err)
 		}
 		for i, x := range floats {
-			if got := float64(manifest.Delta[i]); math.Abs(got-math.Ldexp(x, bits)) > 1+math.Ldexp(1, bits-50) {
+			if got := float64(manifest.Delta[i]); !(math.Abs(got-math.Ldexp(x, bits)) <= 1+math.Ldexp(1, bits-50)) {
 				t.Fatalf("delta %d is %v, want about %v", i, got, math.Ldexp(x, bits))
 			}
 		}

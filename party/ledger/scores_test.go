@@ -64,7 +64,7 @@ func TestScoresAreReadBack(t *testing.T) {
 			t.Fatalf("%v, %v", back, err)
 		}
 		for i, s := range sortScores(scores) {
-			if b := back[i]; b.ID != s.ID || math.Abs(b.Initial-s.Initial) > 1e-12 || math.Abs(b.Final-s.Final) > 1e-12 {
+			if b := back[i]; b.ID != s.ID || !(math.Abs(b.Initial-s.Initial) <= 1e-12) || !(math.Abs(b.Final-s.Final) <= 1e-12) {
 				t.Fatalf("%v came back as %v", s, b)
 			}
 		}

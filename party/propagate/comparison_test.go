@@ -71,7 +71,7 @@ func TestTagsInSeveralParts(t *testing.T) {
 			t.Errorf("the example lacks a case: %+v", p)
 		}
 		for i, score := range done.Scores {
-			if math.Abs(score.Final-want.Scores[i].Final) > 1e-7 {
+			if !(math.Abs(score.Final-want.Scores[i].Final) <= 1e-7) {
 				t.Fatalf("%+v, want %+v", score, want.Scores[i])
 			}
 		}

@@ -49,7 +49,7 @@ func TestEditedAmounts(t *testing.T) {
 				if !c.isolated {
 					weight = 0
 				}
-				if s := r.done(t, 1).Scores[i]; s.Withheld == c.isolated || math.Abs(s.Final-0.7*weight) > 1e-6 {
+				if s := r.done(t, 1).Scores[i]; s.Withheld == c.isolated || !(math.Abs(s.Final-0.7*weight) <= 1e-6) {
 					t.Errorf("%+v", s)
 				}
 			}

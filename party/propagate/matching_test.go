@@ -127,7 +127,7 @@ func TestMatchingRules(t *testing.T) {
 			r := try(t, readBooks(t, rules, banks), nil, nil)
 			bob := r.done(t, 1)
 			edges, money := bob.Report.Matching.Peers[0].Unmatched()
-			if math.Abs(bob.Scores[0].Final-c.score) > 1e-9 || r.sent != 1+c.sent || edges != c.edges || money != c.money {
+			if !(math.Abs(bob.Scores[0].Final-c.score) <= 1e-9) || r.sent != 1+c.sent || edges != c.edges || money != c.money {
 				t.Errorf("score %v, %d sent, unmatched %v and %v", bob.Scores[0].Final, r.sent, edges, money)
 			}
 			if theirs, _ := r.done(t, 0).Report.Matching.Peers[0].Unmatched(); theirs != edges {
@@ -135,7 +135,7 @@ func TestMatchingRules(t *testing.T) {
 			}
 			compare(t, readBooks(t, rules, banks), 1, []float64{0.5})
 			rules.Reconcile = false
-			if got := try(t, readBooks(t, rules, banks), nil, nil).done(t, 1).Scores[0].Final; math.Abs(got-c.protocol4) > 1e-9 {
+			if got := try(t, readBooks(t, rules, banks), nil, nil).done(t, 1).Scores[0].Final; !(math.Abs(got-c.protocol4) <= 1e-9) {
 				t.Errorf("protocol 4 gives %v", got)
 			}
 		})

@@ -64,7 +64,7 @@ func TestMatchingRulesBackwards(t *testing.T) {
 		"arrives next month": {"a,alice,b,alice,100,0,\n", pay, pay, "", 1},
 	} {
 		ledgers := readBooks(t, neighbourhood(0), [3]books{{"a,1\nb,0\n", c.alice, c.aliceMargin}, {"x,0\n", c.bob, c.bobMargin}})
-		if got := try(t, ledgers, nil, nil).done(t, 1).Scores[0].G; math.Abs(got-c.g) > 1e-9 {
+		if got := try(t, ledgers, nil, nil).done(t, 1).Scores[0].G; !(math.Abs(got-c.g) <= 1e-9) {
 			t.Errorf("%s: g is %v, want %v", name, got, c.g)
 		}
 		compare(t, ledgers, 1, nil)
@@ -89,7 +89,7 @@ func TestProbe(t *testing.T) {
 		banks := [3]books{{"a,0.7\nb,0\n", other + c.alice, c.margin}, {"x,0\n", c.bob, ""}}
 		r := try(t, readBooks(t, neighbourhood(c.minAmount), banks), nil, nil)
 		got, want := r.done(t, 1).Scores[0].G, 0.7*math.Sqrt(c.weight/(30+c.weight))
-		if math.Abs(got-want) > 1e-9 || (r.sent > 0) != (c.weight > 0) {
+		if !(math.Abs(got-want) <= 1e-9) || (r.sent > 0) != (c.weight > 0) {
 			t.Errorf("%s: g is %v, want %v; %d scores sent", name, got, want, r.sent)
 		}
 	}
@@ -188,8 +188,8 @@ func TestOpenShare(t *testing.T) {
 		} else {
 			opened, lowestOpened = opened+1, min(lowestOpened, alone[i].Final)
 		}
-		if s.ID != want.ID || math.Abs(s.G-want.G) > 1e-9 ||
-			s.Local != simulated[i].Local || math.Abs(s.Final-simulated[i].Final) > 1e-9 {
+		if s.ID != want.ID || !(math.Abs(s.G-want.G) <= 1e-9) ||
+			s.Local != simulated[i].Local || !(math.Abs(s.Final-simulated[i].Final) <= 1e-9) {
 			t.Errorf("%+v, want %+v; in the clear %+v", s, want, simulated[i])
 		}
 	}

@@ -67,7 +67,7 @@ func TestNoiseHasItsDeviation(t *testing.T) {
 		simulated := plain.Join(ledgers).Run(plain.Options{Delta: []float64{0.5, 0.5}, Periods: 1, Noise: sigma})
 		for how, scores := range map[string][]ledger.Score{"encrypted": done[1].Scores, "plain": simulated[1].Scores} {
 			// The key is new in each run, and so is the noise. The limits are six standard errors.
-			if mean, deviation := moments(scores, exact[1].Scores); math.Abs(mean) > 0.25*c.want || math.Abs(deviation/c.want-1) > 0.17 {
+			if mean, deviation := moments(scores, exact[1].Scores); !(math.Abs(mean) <= 0.25*c.want) || !(math.Abs(deviation/c.want-1) <= 0.17) {
 				t.Errorf("%s, %s: mean %v, deviation %v, want %v", name, how, mean, deviation, c.want)
 			}
 		}

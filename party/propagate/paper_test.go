@@ -86,7 +86,7 @@ func (w world) final(t *testing.T) []float64 {
 	for b, done := range propagated(t, ledgers, worldPeriods, w.delta...) {
 		for k, score := range done.Scores {
 			byName[banks[b]+"/"+score.ID] = score.Final
-			if math.Abs(score.Final-want[b].Scores[k].Final) > 1e-9 {
+			if !(math.Abs(score.Final-want[b].Scores[k].Final) <= 1e-9) {
 				t.Errorf("%s of %s has %v, in the clear %v", score.ID, banks[b], score.Final, want[b].Scores[k].Final)
 			}
 		}
@@ -108,7 +108,7 @@ func (w world) final(t *testing.T) []float64 {
 func near(t *testing.T, what string, got, want []float64) {
 	t.Helper()
 	for i := range want {
-		if math.Abs(got[i]-want[i]) > 4e-11 {
+		if !(math.Abs(got[i]-want[i]) <= 4e-11) {
 			t.Errorf("%s: account %d has %v, want %v", what, i, got[i], want[i])
 		}
 	}
@@ -201,7 +201,7 @@ func TestExtremesOfEncryptedRuns(t *testing.T) {
 			}
 			for k, score := range want.Scores {
 				got := done[b].Scores[k].Final
-				if math.Abs(got-score.Final) > 1e-9 || (what == "all at 1" && got != 1) {
+				if !(math.Abs(got-score.Final) <= 1e-9) || (what == "all at 1" && got != 1) {
 					t.Errorf("%s: %s has %v, want %v", what, score.ID, got, score.Final)
 				}
 			}

@@ -43,7 +43,7 @@ func TestKnownAnswer(t *testing.T) {
 		"i": .125}
 	for _, done := range propagated(t, read(t, banks, []string{"alice", "bob", "charlie"}), 1, .5, .5, .5) {
 		for _, score := range done.Scores {
-			if math.Abs(score.Final-want[score.ID]) > 1e-9 {
+			if !(math.Abs(score.Final-want[score.ID]) <= 1e-9) {
 				t.Errorf("%s: %v, want %v", score.ID, score.Final, want[score.ID])
 			}
 			delete(want, score.ID)
@@ -68,7 +68,7 @@ func compare(t tb, ledgers []*ledger.Ledger, periods int, deltas []float64) {
 		}
 		for k, score := range want.Scores {
 			got := done[i].Scores[k]
-			if got.ID != score.ID || got.Initial != score.Initial || math.Abs(got.Final-score.Final)+math.Abs(got.G-score.G) > 1e-9 {
+			if got.ID != score.ID || got.Initial != score.Initial || !(math.Abs(got.Final-score.Final)+math.Abs(got.G-score.G) <= 1e-9) {
 				t.Fatal(want.Bank, "has", got, "want", score)
 			}
 		}

@@ -122,7 +122,7 @@ func TestMinSources(t *testing.T) {
 	want := map[string]float64{"none": 0.125, "from3": 0.625, "from4": 0.625, "well": 0.5}
 	for _, s := range done[1].Scores {
 		final, open := want[s.ID]
-		if s.Withheld == open || math.Abs(s.Final-final) > 1e-9 {
+		if s.Withheld == open || !(math.Abs(s.Final-final) <= 1e-9) {
 			t.Errorf("%+v, want %v", s, final)
 		}
 	}

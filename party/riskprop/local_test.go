@@ -25,7 +25,7 @@ func TestLocalHasTheDefaultsOfTheCommand(t *testing.T) {
 		for bank, result := range outcome.Results {
 			expected := must(analysis.ReadScores("../../exampledata/" + bank + "/expected.csv"))
 			for _, want := range expected {
-				if got, _ := result.Find(want.ID); math.Abs(got.Final-want.Final) > 1e-9 {
+				if got, _ := result.Find(want.ID); !(math.Abs(got.Final-want.Final) <= 1e-9) {
 					t.Errorf("%s: %v, want %v", want.ID, got.Final, want.Final)
 				}
 			}

@@ -55,7 +55,7 @@ func TestWritten(t *testing.T) {
 			estimated += factsOf(l, terms).cost(terms, p.KeyBits).Written
 			measured += c.BytesWritten()[l.Bank] - before[l.Bank]
 		}
-		if math.Abs(float64(estimated)/float64(measured)-1) > 0.02 {
+		if !(math.Abs(float64(estimated)/float64(measured)-1) <= 0.02) {
 			t.Errorf("%s: %d bytes are estimated, and %d were written", session, estimated, measured)
 		}
 	}

@@ -69,7 +69,7 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		within("smallest quota of heads", pageSize*int(written)/schema.MaxRecord/schema.PerPage, 64<<20)
 
 		k := float64(f.sent) / float64(f.Accounts)
-		if formula := float64(f.Accounts)*(3*(1+k)*512-400) + float64(shared)*64; math.Abs(formula/written-1) > 0.02 {
+		if formula := float64(f.Accounts)*(3*(1+k)*512-400) + float64(shared)*64; !(math.Abs(formula/written-1) <= 0.02) {
 			t.Errorf("%v: the formula gives %.3g bytes, and check %.3g", c.shares, formula, written)
 		}
 	}
