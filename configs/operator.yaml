@@ -6,4 +6,4 @@ consortium: consortium.yaml
 servers: [tls://127.0.0.1:4222]
 log: RISK                           # its name, the same at all parties
 ca: nats/ca.pem
-monitor: [http://127.0.0.1:8222]
+monitor: [http://127.0.0.1:8222]    # where doctor and log watch see that a server refuses writes

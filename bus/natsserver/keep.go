@@ -118,7 +118,8 @@ func (k keeper) putBack() error {
 			err = errors.Join(os.RemoveAll(stream), move(kept, stream))
 		default:
 			aside := twin(kept, fmt.Sprint("riskprop.replaced-", time.Now().Unix()))
-			k.logger.Warn().Str("folder", aside).Msg("a stream was replaced: keep its old files until riskprop log check passes")
+			k.logger.Warn().Str("folder", aside).
+				Msg("a stream was replaced: keep its old files until riskprop log check passes")
 			err = move(kept, aside)
 		}
 		if err != nil {
@@ -162,8 +163,9 @@ func contains(folder, other string) (bool, error) {
 		if err != nil {
 			return false, err
 		}
+		hasRecords := filepath.Ext(block.Name()) == ".blk" && want.Mode().IsRegular() && want.Size() > 0
 		have, _ := os.Lstat(filepath.Join(folder, "msgs", block.Name())) // nil is not the same file
-		if filepath.Ext(block.Name()) == ".blk" && want.Mode().IsRegular() && want.Size() > 0 && !os.SameFile(have, want) {
+		if hasRecords && !os.SameFile(have, want) {
 			return false, nil
 		}
 	}

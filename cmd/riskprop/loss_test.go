@@ -56,6 +56,8 @@ func (s *lossSite) backups() []string {
 
 // lose restarts the server without a file or folder.
 func (s *lossSite) lose(path string) {
+	_, err := os.Stat(path)
+	s.must(err)
 	s.restart(func() { s.must(os.RemoveAll(path)) })
 }
 

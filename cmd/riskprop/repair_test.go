@@ -19,7 +19,11 @@ func (s *lossSite) corrupt(stream, subject string) {
 	path := "store/jetstream/RISKPROP/streams/" + stream + "/msgs/1.blk"
 	block, err := os.ReadFile(path)
 	s.must(err)
-	block[bytes.Index(block, []byte(subject))+100] ^= 1
+	at := bytes.Index(block, []byte(subject))
+	if at < 0 {
+		s.t.Fatalf("%s has no record under %s", stream, subject)
+	}
+	block[at+100] ^= 1
 	s.must(os.WriteFile(path, block, 0o600))
 	s.Start(false)
 	s.Configure("oscar")

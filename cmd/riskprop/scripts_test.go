@@ -100,6 +100,7 @@ func makeBanks(ts *testscript.TestScript, _ bool, _ []string) {
 		text, err := os.ReadFile(filepath.Join(configsFolder, name+".yaml"))
 		ts.Check(err)
 		text = bytes.ReplaceAll(text, []byte(":4222"), []byte(":"+port))
+		text = bytes.ReplaceAll(text, []byte("monitor:"), []byte("# monitor:")) // the port is not the test's
 		ts.Check(os.WriteFile(ts.MkAbs(name+".yaml"), text, 0o600))
 	}
 	ts.Check(ts.Exec("riskprop", puts...))

@@ -194,7 +194,7 @@ func (c *checker) logError(err error) { c.logger.Debug().Err(err).Msg("nats") }
 // storage is left.
 func (c *checker) checkMonitors(ctx context.Context) {
 	if len(c.party.Monitor) == 0 {
-		c.unknown("sync", "the configuration names no monitor that could tell whether the servers accept and sync writes")
+		c.unknown("sync", "the configuration names no monitor, which would show whether writes are stored and synced")
 	}
 	for _, address := range c.party.Monitor {
 		limited, cancel := context.WithTimeout(ctx, c.timeout)
