@@ -116,3 +116,23 @@ func TestRepairOfMissingLog(t *testing.T) {
 		cancel()
 	})
 }
+
+// A member without its stream of parts cannot write, although its heads are in order.
+func TestWatchMissesParts(t *testing.T) {
+	t.Parallel()
+	h := newHosted(t, 1, "")
+	h.must(h.prepare(0))
+	nc := h.operator()
+	_, err := nc.Request("$JS.API.STREAM.DELETE."+repaired, nil, time.Minute)
+	h.must(err)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var reported error
+	_ = jet.Watch(ctx, nc, h.Log(), func(_ map[string]jet.Progress, _ bool, err error) {
+		reported = err
+		cancel()
+	})
+	if !errors.Is(reported, jet.ErrIncomplete) {
+		t.Errorf("Watch reports %v", reported)
+	}
+}

@@ -62,6 +62,7 @@ func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
 			p, err := o.progress(ctx, member)
 			if err == nil {
 				all[member] = p
+				_, err = o.js.Stream(ctx, PartsStream(o.want.Name, member))
 			}
 			return err
 		})
@@ -70,7 +71,7 @@ func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
 				"if their stores were lost, run riskprop log restore before any session; otherwise riskprop log check",
 				ErrIncomplete, err)
 		} else if err != nil {
-			errs = append(errs, fmt.Errorf("stream %s: %w", HeadsStream(o.want.Name, member), err))
+			errs = append(errs, fmt.Errorf("the streams of %s: %w", member, err))
 		}
 	}
 	return all, errors.Join(append(errs, lost)...)
