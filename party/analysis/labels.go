@@ -20,10 +20,10 @@ import (
 // judged. Without that file, ByID is nil. The warnings may name accounts.
 func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	path := filepath.Join(dir, config.LabelsFile)
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) { // a dangling link is an error
 		return ledger.Labels{}, nil
 	}
+	text, err := os.ReadFile(path)
 	if err != nil {
 		return ledger.Labels{}, err
 	}

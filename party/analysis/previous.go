@@ -48,13 +48,16 @@ func (r Run) month() string { return config.Month(r.period()) }
 
 // FindPrevious returns the folder of the bank's run for the latest month before that of the
 // result, among the folders in dir, or "" if there is none. Of several, it prefers one with the
-// same method, and then the last by name.
+// same method, and then the last by name. A run with a damaged run.json counts by its name.
 func (r *Result) FindPrevious(dir string) (folder string) {
 	entries, _ := os.ReadDir(dir) // a first run has no folder yet
 	var best Run
 	for _, entry := range entries {
 		run, err := readRun(filepath.Join(dir, entry.Name()))
-		if err != nil || run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
+		if err != nil && entry.IsDir() && !errors.Is(err, fs.ErrNotExist) { // Follow reports the damage
+			run = Run{Session: entry.Name(), Bank: r.Run.Bank, Method: r.Run.Method}
+		}
+		if run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
 			continue
 		}
 		if run.month() > best.month() || run.month() == best.month() && (run.Method == r.Run.Method || best.Method != r.Run.Method) {

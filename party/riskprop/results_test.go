@@ -1,6 +1,7 @@
 package riskprop
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -74,7 +75,8 @@ func newMonths(t *testing.T) *banks {
 // A report without the outcomes or the previous month would show old alerts as new ones.
 func TestReportWithoutItsInputs(t *testing.T) {
 	const folder = "scores-alice/run-2026-11"
-	for _, file := range []string{"alice/labels.csv", "scores-alice/run-2026-10/cases.csv"} {
+	const previous = "scores-alice/run-2026-10/"
+	for _, file := range []string{"alice/labels.csv", previous + "cases.csv", previous + "run.json"} {
 		b := newMonths(t)
 		intact := b.read(t, file)
 		b.write(t, file, "acc-a1\n")
@@ -97,6 +99,20 @@ func TestReportWithoutItsInputs(t *testing.T) {
 		if a.err == nil || b.read(t, folder+"/cases.csv") != cases {
 			t.Errorf("%s: a rerun has succeeded, or replaced the complete cases: %v", file, a.err)
 		}
+	}
+}
+
+// A link to labels that are gone is not a bank without labels.
+func TestLinkToMissingLabels(t *testing.T) {
+	b := newMonths(t)
+	labels := b.path("alice/labels.csv")
+	if err := errors.Join(os.Remove(labels), os.Symlink("gone.csv", labels)); err != nil {
+		t.Fatal(err)
+	}
+	const file = "scores-alice/run-2026-10/cases.csv"
+	cases := b.read(t, file)
+	if a := b.one(t.Context(), "alice", "october.yaml", nil); a.err == nil || b.read(t, file) != cases {
+		t.Errorf("a rerun has succeeded, or replaced the complete cases: %v", a.err)
 	}
 }
 
