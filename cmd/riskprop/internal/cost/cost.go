@@ -31,7 +31,7 @@ const (
 
 // Kept is the share of the rounds of scores and of final that a party computes although it has
 // workers. BenchmarkWorkers reports it.
-const Kept = 0.16
+const Kept = 0.19
 
 // Party returns the peak memory of a party, for the accounts and the edges of its bank, and the
 // number of scores that it receives in a round.
