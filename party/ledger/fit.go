@@ -2,7 +2,11 @@ package ledger
 
 // This file says whether data fit the terms of a session. Its messages name no account.
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
 
 // month is a month as the number YYYYMM. It is 0 for what is none.
 type month uint32
@@ -36,14 +40,12 @@ func (r *reader) countDate(t *Table) {
 // earlier months and a few stray rows do not matter. Data without dates pass, and so do those in
 // which too few dates can be read to tell; see [Ledger.SessionWarnings].
 func (l *Ledger) CheckMonth(covers string) error {
-	var most int
-	for _, rows := range l.months {
-		most = max(most, rows)
-	}
 	var found month
-	for m, rows := range l.months {
-		if 2*rows > most {
-			found = max(found, m)
+	var most int
+	for _, m := range slices.Sorted(maps.Keys(l.months)) {
+		most = max(most, l.months[m])
+		if 2*l.months[m] > most {
+			found = m
 		}
 	}
 	wanted := covered(covers)
