@@ -392,6 +392,7 @@ func (s *Server) Shutdown() {
 		s.nats.Shutdown()
 		s.nats.WaitForShutdown()
 		s.releasing.Wait()
+		s.nats.SetLogger(nil, false, false) // some of its goroutines log after the shutdown
 		if s.lock != nil {
 			s.lock.Close() // releases the lock; nothing was written, so the error does not matter
 		}
