@@ -44,7 +44,9 @@ func FuzzPrepare(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := input.Read(ledger.DefaultRules(), "a", []string{"a", "b"}); err != nil {
+		_, err = input.Read(ledger.DefaultRules(), "a", []string{"a", "b"})
+		// prepare does not guess that "A" or "B" is a member. The party refuses such a name, with the remedy.
+		if err != nil && !strings.Contains(err.Error(), "takes part as") {
 			t.Errorf("%q gives files that are refused: %v", table, err)
 		}
 	})
