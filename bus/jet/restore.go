@@ -83,7 +83,8 @@ func (o *operator) checkUnused(ctx context.Context, all []*jetstream.StreamInfo)
 	return nil
 }
 
-// probeSubject matches the head that riskprop doctor or a dry run writes, in a session of its own.
+// probeSubject matches the head that riskprop doctor or a dry run writes, in a session of its own,
+// and the part that doctor adds.
 var probeSubject = regexp.MustCompile(`\.risk\.note-[0-9a-f]{12}\.keygen\.0\.(all\.[^.]+\.head|probe\.[^.]+\.0)$`)
 
 // onlyProbes reports whether a stream is known to have never had anything but probes.

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"io"
-	"os"
 	"regexp"
 	"strings"
 	"sync"
@@ -15,18 +13,17 @@ import (
 
 // corrupt restarts the server with one bit changed in a stream's first record under a subject.
 func (s *lossSite) corrupt(stream, subject string) {
-	s.Server.Shutdown()
-	path := "store/jetstream/RISKPROP/streams/" + stream + "/msgs/1.blk"
-	block, err := os.ReadFile(path)
-	s.must(err)
-	at := bytes.Index(block, []byte(subject))
-	if at < 0 {
-		s.t.Fatalf("%s has no record under %s", stream, subject)
-	}
-	block[at+100] ^= 1
-	s.must(os.WriteFile(path, block, 0o600))
-	s.Start(false)
-	s.Configure("oscar")
+	s.restart(func() {
+		s.edit(stream+"/msgs/1.blk", func(text string) string {
+			at := strings.Index(text, subject)
+			if at < 0 {
+				s.t.Fatalf("%s has no record under %s", stream, subject)
+			}
+			block := []byte(text)
+			block[at+100] ^= 1
+			return string(block)
+		})
+	})
 }
 
 // wantInOrder checks that one line of text matches all patterns, in that order.

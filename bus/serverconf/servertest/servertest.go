@@ -121,10 +121,11 @@ func (s *Site) Write(t testing.TB, server int) string {
 		t.Fatal(err)
 	}
 	if s.Edit != nil {
-		if s.Edit(text) == text {
+		edited := s.Edit(text)
+		if edited == text {
 			t.Fatal("Edit changes nothing in the configuration")
 		}
-		text = s.Edit(text)
+		text = edited
 	}
 	return s.write(t, serverconf.ServerName(server)+".conf", []byte(text))
 }

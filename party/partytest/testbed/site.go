@@ -123,10 +123,11 @@ func (c *Site) Start(log bool) *Site {
 		c.T.Fatal(err)
 	}
 	if c.Edit != nil {
-		if c.Edit(text) == text {
+		edited := c.Edit(text)
+		if edited == text {
 			c.T.Fatal("Edit changes nothing in the configuration")
 		}
-		text = c.Edit(text)
+		text = edited
 	}
 	c.Write("nats-1.conf", text)
 	if c.Server, err = natsserver.StartFile("nats-1.conf", zerolog.New(zerolog.SyncWriter(&c.Log))); err != nil {
