@@ -40,6 +40,7 @@ func FuzzPrepare(f *testing.F) {
 			}
 			return
 		}
+		checkKept(t, filepath.Join(out, "a"))
 		input, err := config.ReadBank(filepath.Join(out, "a"))
 		if err != nil {
 			t.Fatal(err)

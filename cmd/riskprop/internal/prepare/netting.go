@@ -29,7 +29,8 @@ const (
 type payment struct {
 	booking
 	amount money
-	count  uint32 // of these rows, less those that were netted
+	count  uint32 // of payments, less those that were netted
+	rows   uint32 // of the tables, less those that were netted; at least 1
 }
 
 // pair identifies the two accounts, in either direction.
@@ -82,6 +83,7 @@ func addUp(payments []payment, order func(a, b payment) int) []payment {
 		if last := len(sums) - 1; last >= 0 && sums[last].booking == p.booking && sums[last].amount+p.amount <= math.MaxInt64 {
 			sums[last].amount += p.amount
 			sums[last].count += p.count
+			sums[last].rows += p.rows
 			continue
 		}
 		sums = append(sums, p)
@@ -124,15 +126,14 @@ func (n *network) net() {
 			}
 		}
 	}
-	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool {
-		return p.amount == 0 || p.flags&reverses != 0 || p.source == p.destination
-	})
+	n.drop(fateNetted, func(p payment) bool { return p.amount == 0 || p.flags&reverses != 0 })
+	n.drop(fateUnused, func(p payment) bool { return p.source == p.destination })
 	for _, p := range n.payments {
 		if k := n.kinds[p.kind]; n.days && p.destination == 0 && (k.cashIn || k.cashOut) {
 			n.withdrawals = append(n.withdrawals, p)
 		}
 	}
-	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool { return p.destination == 0 })
+	n.drop(fateUnused, func(p payment) bool { return p.destination == 0 })
 }
 
 // upTo returns the latest bookings of a pair that are not after a day.
@@ -156,7 +157,11 @@ func (n *network) dropMirrored(pair []payment) {
 				c := &near[j]
 				if c.source == d.source && c.flags == d.flags&^debited && c.day >= d.day-days &&
 					(!exact || c.amount == d.amount) {
-					n.left.mirrored += offset(d, c).float()
+					m, count := min(d.amount, c.amount), min(d.count, c.count)
+					n.left.mirrored += m.float()
+					n.takeOff(d, m, count)
+					c.amount -= m
+					c.count -= count
 				}
 			}
 		}
@@ -169,12 +174,13 @@ func (n *network) dropMirrored(pair []payment) {
 	match(days, false)
 }
 
-// offset takes the smaller amount off both payments, and returns it.
-func offset(a, b *payment) money {
-	m, rows := min(a.amount, b.amount), min(a.count, b.count)
-	a.amount, b.amount = a.amount-m, b.amount-m
-	a.count, b.count = a.count-rows, b.count-rows
-	return m
+// takeOff nets a part of a payment. Its last row stays with the rest of the money.
+func (n *network) takeOff(p *payment, m money, count uint32) {
+	rows := min(count, p.rows-1)
+	p.amount -= m
+	p.count -= count
+	p.rows -= rows
+	n.totals.move(fateNetted, rows, m)
 }
 
 // fit rates a payment as the original of a reversal; 0 rules it out. Being large enough
@@ -222,6 +228,8 @@ func (n *network) reverse(r *payment, earlier []payment) {
 			n.left.bothWays.addAt(where)
 		}
 		r.source, r.destination, r.flags = best.source, best.destination, r.flags&^(eitherWay|orSwapped)
-		offset(r, best)
+		m, count := min(r.amount, best.amount), min(r.count, best.count)
+		n.takeOff(r, m, count)
+		n.takeOff(best, m, count)
 	}
 }

@@ -55,6 +55,8 @@ type network struct {
 	signed   bool                   // a minus has given the direction of a row
 	repeats  repeats
 	left     counts
+	totals   totals
+	records  map[uint32]*record // by bank
 }
 
 // key is the key of an account: an id is unique only within its bank.
@@ -86,7 +88,7 @@ func newNetwork(described *config.Map, own string, banks int) *network {
 		business: map[string]int32{"": 0}, kinds: make([]kind, 1), kindOf: map[string]uint16{"": 0},
 		clock: newClock(described.Time), repeats: repeats{seed: maphash.MakeSeed(), seen: make(map[uint64]struct{})},
 		directory: newDirectory(described.Banks, own), coded: make(map[bankCode]uint32), standIn: make(map[uint32]bool),
-		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate),
+		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate), records: make(map[uint32]*record),
 	}
 	for name, rate := range described.Rates {
 		name = config.FoldValue(name)
@@ -232,7 +234,7 @@ func (n *network) settle(problems *ledger.Problems) {
 	}
 	m, unmatched := n.described, n.left.unmatched
 	if m.Negative == "" && m.Reversals == nil && unmatched.count > 0 &&
-		(!n.counted.set || unmatched.count > max(2, n.left.rows/10)) {
+		(!n.counted.set || unmatched.count > max(2, n.totals.fates[fateRead].rows/10)) {
 		problems.Addf("%s: negative amounts that reverse no payment: %d; if this is a statement, map account and counterparty; "+
 			"if a minus only marks outgoing payments, write negative: debit; or else negative: reversal", unmatched.first,
 			unmatched.count)

@@ -2,6 +2,7 @@ package prepare
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -66,12 +67,17 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		}
 	}
 	before := len(n.payments)
-	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool {
+	n.drop(fateUnused, func(p payment) bool {
 		return !chosen[n.accounts[p.destination].bank] && (p.source == 0 || !chosen[n.accounts[p.source].bank])
 	})
 	if n.own != "" {
 		if n.left.others = before - len(n.payments); before > 0 && len(n.payments) == 0 {
 			p.Addf("no payment is from or to bank %s: the tables name the banks %s; say under banks which of them it is", n.own, n.otherBanks())
+		}
+	}
+	for _, p := range n.payments {
+		if !n.clock.covers(p.day) { // finish needs them for the margin
+			n.totals.move(fateOutside, p.rows, p.amount)
 		}
 	}
 	return banks
@@ -117,6 +123,7 @@ func (n *network) write(dir string, banks []uint32) error {
 		}
 		add(config.AccountsFile, func(w io.Writer) error { return n.writeAccounts(w, bank) })
 		add(config.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.written(), n.days) })
+		add(totalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(n.records[bank]) })
 		if slices.ContainsFunc(n.margin, func(p payment) bool { return n.involves(p, bank) }) {
 			add(config.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin, false) })
 		}

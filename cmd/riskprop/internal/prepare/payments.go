@@ -12,16 +12,15 @@ import (
 
 // addPayment adds a row of a table of transactions.
 func (n *network) addPayment(t *table) {
-	n.left.rows++
 	counts, marked := n.classify(t)
 	if !counts {
-		n.left.filtered++
+		n.totals.addRow(fateFiltered, n.filteredAmount(t))
 		return
 	}
 	if n.repeats.add(t.Row) {
 		n.left.twice.add(t)
 	}
-	p := payment{booking: booking{kind: n.kind(t)}, count: 1}
+	p := payment{booking: booking{kind: n.kind(t)}, count: 1, rows: 1}
 	p.amount, p.flags = n.entry(t, marked)
 	p.day = n.day(t)
 	paidOut := false
@@ -39,8 +38,10 @@ func (n *network) addPayment(t *table) {
 	n.exported.add(p.day)
 	n.countRow(t, p, paidOut)
 	if p.amount == 0 || p.source == p.destination {
+		n.totals.addRow(fateUnused, p.amount)
 		return
 	}
+	n.totals.addRow(fateKept, p.amount)
 	if p.flags&reverses != 0 && n.reversalAt[p.booking] == "" {
 		n.reversalAt[p.booking] = t.place()
 	}
@@ -288,12 +289,18 @@ func (n *network) rate(t *table, column int, number tabular.Number) config.Rate 
 			ledger.Quote(*n.currency)))
 		return 0
 	}
+	rate := n.listedRate(text)
+	if rate == 0 {
+		t.fail(currency, "there is no rate for this currency: add it under rates")
+	}
+	return rate
+}
+
+// listedRate returns the rate that the mapping gives a currency, or 0.
+func (n *network) listedRate(text string) config.Rate {
 	rate, exact := n.described.Rates[text]
 	if !exact && text != "GBp" { // pence
 		rate = n.rates[config.FoldValue(text)]
-	}
-	if rate == 0 {
-		t.fail(currency, "there is no rate for this currency: add it under rates")
 	}
 	return rate
 }
@@ -305,6 +312,7 @@ func (n *network) amount(t *table, column int) (m money, negative bool) {
 		rate := config.OneRate
 		if !t.customers {
 			rate = n.rate(t, column, number)
+			n.totals.addWritten(number)
 		}
 		m, err = convert(number, rate)
 	}

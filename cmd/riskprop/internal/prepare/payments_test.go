@@ -33,6 +33,7 @@ func runExamples(t *testing.T, mapping, header string, examples []example) {
 			}
 			o.wantSuccess(t)
 			wantFile(t, "a/transactions.csv", transactions+lines(e.want))
+			checkKept(t, "out/a")
 			if e.margin != "" {
 				wantFile(t, "a/margin.csv", transactions+lines(e.margin))
 			} else if text, err := os.ReadFile("out/a/margin.csv"); !errors.Is(err, os.ErrNotExist) {
@@ -174,7 +175,7 @@ func TestMemoryFollowsBookings(t *testing.T) {
 	const bookings, rows = 5000, 40
 	var payments []payment
 	for i := range uint32(bookings * rows) {
-		payments = collect(payments, payment{booking{source: i * 7919 % bookings}, 1, 1})
+		payments = collect(payments, payment{booking{source: i * 7919 % bookings}, 1, 1, 1})
 	}
 	sums := addUp(payments, byPair)
 	if cap(payments) > 3*bookings || len(sums) != bookings {

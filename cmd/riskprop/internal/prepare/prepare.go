@@ -8,6 +8,7 @@
 //   - payments.go turns a row into a payment, with number.go, times.go and dates.go.
 //   - network.go keeps accounts and payments, index.go finds an account, and banks.go its bank.
 //   - netting.go adds up payments and nets reversals; periods.go assigns periods and the margin.
+//   - totals.go accounts for all rows and money; figures.go and previous.go compare two months.
 //   - output.go chooses the banks, scores their accounts and writes their folders.
 //
 // # Rules
@@ -36,6 +37,7 @@ package prepare
 import (
 	"context"
 	"fmt"
+	"math/big"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -46,14 +48,17 @@ import (
 
 // Options are those of the command prepare.
 type Options struct {
-	From    string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}."`
-	Map     string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
-	Suggest bool         `xor:"map,out,json" required:"" help:"Print a mapping for a table to start from, and write nothing."`
-	Out     param.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
-	Bank    config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
-	Banks   int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
-	Days    bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
-	Files   []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`
+	From        string       `placeholder:"PRESET" xor:"map" required:"" help:"Data set whose files these are: ${presets}."`
+	Map         string       `placeholder:"FILE" xor:"map" required:"" help:"Description of your own tables, in place of --from."`
+	Suggest     bool         `xor:"map,out,json" required:"" help:"Print a mapping for a table to start from, and write nothing."`
+	Out         param.Folder `xor:"out" required:"" placeholder:"DIR" help:"Folder in which every bank gets a new folder."`
+	Bank        config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
+	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
+	Days        bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
+	Previous    string       `placeholder:"DIR" help:"Last month's --out: warn of large changes in rows, money, days, cash, members and accounts."`
+	ControlRows *int         `placeholder:"N" help:"Fail unless the tables of transactions have so many rows."`
+	ControlSum  *big.Rat     `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
+	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`
 	ui.Format
 }
 
@@ -81,11 +86,20 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		}
 	}
 	if problems.Count == 0 {
+		if err := n.totals.check(o.ControlRows, o.ControlSum); err != nil {
+			return err
+		}
 		n.settle(problems)
 	}
 	banks := n.choose(o.Banks, problems)
 	if problems.Count > 0 {
 		return tell(u, problems)
+	}
+	for _, bank := range banks {
+		n.records[bank], err = n.reconcile(bank, o.Previous)
+		if err != nil {
+			return err
+		}
 	}
 	u.Show("  writing %s …", o.Out)
 	n.finish()

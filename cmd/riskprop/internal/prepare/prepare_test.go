@@ -463,6 +463,10 @@ func TestPresets(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, path := range written {
+				if filepath.Base(path) == totalsFile {
+					checkTotals(t, filepath.Dir(path))
+					continue
+				}
 				text, err := os.ReadFile(path)
 				if err != nil {
 					t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 
 // counts are rows that were read, and those that are left out or noteworthy.
 type counts struct {
-	rows, filtered, toItself, nothing, paidOut, nowhere, early, late, others, reversals int
+	toItself, nothing, paidOut, nowhere, early, late, others, reversals int
 
 	far int // rows from before or after the margin
 
@@ -62,14 +62,15 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 	for _, a := range n.all {
 		accounts, used[a.bank] = accounts+1, true
 	}
+	rows := n.totals.fates[fateRead].rows
 	u.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
-		n.left.rows, n.when(n.counted.first), n.when(n.counted.last), accounts, len(used))
+		rows, n.when(n.counted.first), n.when(n.counted.last), accounts, len(used))
 	leftOut, written := map[string]int{}, map[string]any{}
 	for _, left := range []struct {
 		count    int
 		key, why string
 	}{
-		{n.left.filtered, "filtered", "by only and skip"},
+		{n.totals.fates[fateFiltered].rows, "filtered", "by only and skip"},
 		{n.left.toItself, "to_itself", "from an account to itself"},
 		{n.left.nothing, "zero_amount", "with an amount of 0"},
 		{n.left.paidOut, "cash_out", "with cash that was paid out"},
@@ -107,23 +108,32 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 	n.warnOfCodes(u)
 	n.warnOfOddIDs(u)
 	n.warnOfBanks(u)
+	u.Table(n.totals.table())
+	u.Say("Control sum, of the amounts as they are written: %s.", n.totals.control.amount().FloatString(2))
 	table := human.Table{}
 	table.Add("bank", "accounts", "transactions, added up")
 	for _, bank := range banks {
 		accounts, payments := n.count(bank)
 		table.Add(human.Printable(n.banks[bank]), strconv.Itoa(accounts), strconv.Itoa(payments))
-		written[n.banks[bank]] = map[string]int{"accounts": accounts, "transactions": payments}
+		r := n.records[bank]
+		written[n.banks[bank]] = map[string]any{"accounts": accounts, "transactions": payments, "totals": r}
+		for _, a := range r.Alarms {
+			u.Warn("a large change at %s: %s", human.Printable(n.banks[bank]), a.Message)
+		}
+		if r.Alarms != nil && len(r.Alarms) == 0 {
+			u.Say("No large change from last month at %s.", human.Printable(n.banks[bank]))
+		}
 	}
 	u.Table(&table)
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
-	return u.Report(map[string]any{"out": dir, "rows": n.left.rows, "left_out": leftOut, "banks": written})
+	return u.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written})
 }
 
 // warnOfPeriods warns of dates that leave out most rows, or leave all periods empty, or more than a
 // year in a row.
 func (n *network) warnOfPeriods(u *ui.UI) {
 	c := n.calendar()
-	if rows := n.left.rows - n.left.filtered; 2*n.left.far > rows {
+	if rows := n.totals.fates[fateRead].rows - n.totals.fates[fateFiltered].rows; 2*n.left.far > rows {
 		u.Warn("time.start and time.end leave out %d of %d rows, besides the margin: "+
 			"check that the mapping is for the period of this export", n.left.far, rows)
 	}

@@ -1,0 +1,157 @@
+package prepare
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"slices"
+	"strconv"
+
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger/tabular"
+)
+
+// total is a number of rows with their money, which may exceed 64 bits.
+type total struct {
+	rows  int
+	money big.Int
+}
+
+func (t *total) add(rows int, m int64) {
+	t.rows += rows
+	t.money.Add(&t.money, big.NewInt(m))
+}
+
+// amount returns the money in the currency of the result.
+func (t *total) amount() *big.Rat { return new(big.Rat).SetFrac(&t.money, big.NewInt(int64(unit))) }
+
+// What becomes of a row of transactions. The total of fateRead is the sum of the others.
+const (
+	fateRead     = iota
+	fateKept     // counts in the scores
+	fateNetted   // a reversal, what it takes back, or the second statement's copy of a payment
+	fateFiltered // by only and skip
+	fateOutside  // of the period
+	fateUnused   // can change no score, like cash that is paid out
+)
+
+var fateNames = [...]string{"read", "kept", "netted", "filtered", "outside", "unused"}
+
+// totals account for the rows of transactions.
+type totals struct {
+	fates [len(fateNames)]total
+	// control sums the amounts as they are written: signed and not converted. Its rows are the
+	// amounts that had to be rounded.
+	control total
+}
+
+// addWritten adds an amount to the control sum.
+func (t *totals) addWritten(number tabular.Number) {
+	m, _ := convert(number, config.OneRate) // 0 if it is too large, and then the sums differ
+	signed, rounded := int64(m), 0
+	if number.Negative {
+		signed = -signed
+	}
+	if len(number.Fraction) > 4 {
+		rounded = 1
+	}
+	t.control.add(rounded, signed)
+}
+
+// addRow accounts for a row that becomes no payment.
+func (t *totals) addRow(fate int, m money) {
+	t.fates[fateRead].add(1, int64(m))
+	t.fates[fate].add(1, int64(m))
+}
+
+// move accounts for a part of the payments that is no longer kept.
+func (t *totals) move(fate int, rows uint32, m money) {
+	t.fates[fateKept].add(-int(rows), -int64(m))
+	t.fates[fate].add(int(rows), int64(m))
+}
+
+// drop removes the payments that meet a condition, and accounts for them.
+func (n *network) drop(fate int, condition func(payment) bool) {
+	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool {
+		met := condition(p)
+		if met {
+			n.totals.move(fate, p.rows, p.amount)
+		}
+		return met
+	})
+}
+
+// filteredAmount returns the money of a row that does not count. Such a row may have an unreadable
+// amount, which is taken for 0, or a currency without a rate, which is not converted.
+func (n *network) filteredAmount(t *table) (sum money) {
+	for _, column := range []int{amountColumn, debitColumn, creditColumn} {
+		number, err := tabular.ParseNumber(t.text(column), 0)
+		if err == tabular.ErrAmbiguous { // only then may the row affect how the column is read
+			number, err = t.Number(t.field[column])
+		}
+		if err == nil {
+			n.totals.addWritten(number)
+			m, _ := convert(number, cmp.Or(n.listedRate(t.text(currency)), config.OneRate))
+			sum = max(sum, m)
+		}
+	}
+	return sum
+}
+
+// check compares what was read with the control totals, either of which may be nil.
+func (t *totals) check(rows *int, sum *big.Rat) error {
+	if read := t.fates[fateRead].rows; rows != nil && *rows != read {
+		return fmt.Errorf("--control-rows is %d, and %d rows were read: look for a file or sheet that is missing, "+
+			"cut off or there twice; nothing was written", *rows, read)
+	}
+	if sum == nil {
+		return nil
+	}
+	read := t.control.amount()
+	difference := new(big.Rat).Sub(sum, read)
+	tolerance := big.NewRat(100+int64(t.control.rows), 2*int64(unit)) // half a cent, and the rounding
+	if difference.Abs(difference).Cmp(tolerance) > 0 {
+		return fmt.Errorf("--control-sum is %s, and the amounts that were read add up to %s: look for lost rows, "+
+			"and check the column of amounts, its signs and its decimal mark; nothing was written",
+			sum.FloatString(2), read.FloatString(2))
+	}
+	return nil
+}
+
+// table shows the totals.
+func (t *totals) table() *human.Table {
+	table := new(human.Table)
+	table.Add("", "rows", "money")
+	for fate, name := range fateNames {
+		table.Add(name, strconv.Itoa(t.fates[fate].rows), t.fates[fate].amount().FloatString(2))
+	}
+	return table
+}
+
+// totalsFile is the file in a bank's folder that holds a record.
+const totalsFile = "totals.json"
+
+// record is what a bank's folder keeps of the totals, and what next month is compared with.
+type record struct {
+	Version    int                    `json:"version"`
+	Rows       map[string]int         `json:"rows"`  // by fate
+	Money      map[string]json.Number `json:"money"` // by fate
+	ControlSum json.Number            `json:"control_sum"`
+	Daily      []float64              `json:"daily"` // rows kept; one entry if the days are unknown
+	Figures    map[string]figure      `json:"figures"`
+	Alarms     []alarm                `json:"alarms"` // nil without --previous
+}
+
+func (t *totals) record() *record {
+	r := &record{
+		Version: 1, Rows: make(map[string]int), Money: make(map[string]json.Number),
+		Figures: make(map[string]figure), ControlSum: json.Number(t.control.amount().FloatString(4)),
+	}
+	for fate, name := range fateNames {
+		r.Rows[name] = t.fates[fate].rows
+		r.Money[name] = json.Number(t.fates[fate].amount().FloatString(4))
+	}
+	return r
+}
