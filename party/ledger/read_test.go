@@ -179,7 +179,7 @@ func TestErrorsInAccounts(t *testing.T) {
 		{"missing column", "id,score\n", `A.csv:1: column risk_score is missing: the header has "id", "score"`},
 		{"column after blank lines", "\n\nid,x\n", `A.csv:3: column risk_score is missing: the header has "id", "x"`},
 		{"double column", "id,risk_score,id\n", `A.csv:1: column id is there twice: remove one`},
-		{"too few fields", "id,risk_score\na\n", `A.csv:2: the line has 1 fields, the header has 2: put a field with the delimiter in quotes`},
+		{"too few fields", "id,risk_score\na\n", `A.csv:2: the line has 1 field, the header has 2: complete it, or remove it if it is no data`},
 		{"too many fields", "id,risk_score\na,0.5\nb,0.5,\n", `A.csv:3: the line has 3 fields, the header has 2: put a field with the delimiter in quotes`},
 		{"stray quote", "id,risk_score\na\"b,1\n",
 			`A.csv:2: a quote within a field: put the field in quotes and double the quotes inside`},

@@ -40,7 +40,7 @@ var (
 
 // Options describe a table. The zero value detects everything.
 type Options struct {
-	Delimiter rune   // 0: that of a "sep=" line, or else a comma, semicolon, tab or bar
+	Delimiter rune   // 0: that of a "sep=" line, or else a comma, semicolon, tab, bar, tilde or U+0001
 	Encoding  string // see CheckEncoding; "": UTF-8, UTF-16 or, with a note, Windows-1252
 	Decimal   rune   // '.' or ','; 0: see Reader.Number
 
@@ -81,9 +81,10 @@ type Record struct {
 	Line   int
 	Faults []Fault // never reused
 
-	stray   []int // cells with a quote that is not CSV syntax
-	foreign []int // cells that were not UTF-8
-	err     error // why the row is malformed
+	text    string // the line of delimited text, if the record has only one
+	stray   []int  // cells with a quote that is not CSV syntax
+	foreign []int  // cells that were not UTF-8
+	err     error  // why the row is malformed
 }
 
 // Fault says why a cell has no usable value. It is an error only if the field is used.
@@ -136,8 +137,9 @@ type Reader struct {
 
 	unused           []bool
 	keys             []int
-	named            int // width of the header without trailing empty names
-	width, widthLine int // of the first data row
+	named            int    // width of the header without trailing empty names
+	width, widthLine int    // of the first data row
+	widthText        string // that row's line
 	malformed        int
 	columns          []numberColumn
 	notes            notes
@@ -235,6 +237,9 @@ func (r *Reader) Next() error {
 				continue
 			}
 			record.err = r.accept(record)
+			if record.err != nil && r.text != nil {
+				record.err = r.acceptEscaped(record)
+			}
 		}
 		if record.err == nil {
 			return nil
@@ -336,7 +341,9 @@ func (r *Reader) checkWidth(record Record) error {
 	n, header := len(record.Cells), len(r.Header)
 	fits := n >= r.named && isEmpty(record.Cells[min(n, header):])
 	if fits && r.width == 0 {
-		if r.width, r.widthLine = n, record.Line; n > header {
+		r.width, r.widthLine = n, record.Line
+		r.widthText = record.text
+		if n > header {
 			r.notes.add(noteTrailing, record.Line)
 		}
 	}
@@ -345,6 +352,8 @@ func (r *Reader) checkWidth(record Record) error {
 		return nil
 	case len(record.stray) > 0:
 		return errOpenQuote
+	case n == 1:
+		return fmt.Errorf("the line has 1 field, the header has %d: complete it, or remove it if it is no data", header)
 	case fits && r.width != header:
 		return fmt.Errorf("the line has %d fields, line %d has %d: %s", n, r.widthLine, r.width, remedy)
 	}

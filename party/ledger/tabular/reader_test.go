@@ -86,6 +86,14 @@ func TestFormsGiveTheSameRows(t *testing.T) {
 		"open quote":         {text: edit("X", `"rent`), note: noteStray},
 		"two open quotes":    {text: edit("X", `"rent`, "Z", `"gift`), note: noteStray},
 		"undoubled quotes":   {text: edit("X", `"the "Ritz" bar, Paris"`), note: noteStray},
+		"escaped quotes":     {text: edit("Y", `"a \"b\", c"`, "Z", `"\",\\"`), note: noteEscapes},
+		"escaped delimiter":  {text: strings.ReplaceAll(edit("X", `a\,b`), ",", ";"), note: noteEscapes},
+		"final backslash":    {text: edit("X", `C:\`, "Y", `"C:\"`)},
+		"path, trailing":     {text: edit("X", `C:\,`, "Y", "Y,", "Z", "Z,"), note: noteTrailing},
+		"tilde":              {text: edit(",", "~")},
+		"tilde, no header":   {text: strings.ReplaceAll(body, ",", "~"), options: Options{NoHeader: true}},
+		"tildes in text":     {text: strings.ReplaceAll(body, "\n", "~a~b~c~d~e\n"), options: Options{NoHeader: true}},
+		"Hive":               {text: edit(",", "\x01")},
 		"multi-line note":    {text: edit("X", "\"rent,\n\n\"\"May\"\", 2026\"")},
 		"wide prose":         {text: edit("X", "\"for\nbread, milk, tea, eggs\""), note: noteMultiline},
 		"text formula":       {text: edit("a1", `="a1"`)},
@@ -125,6 +133,49 @@ func TestDoubtfulRowsAreErrors(t *testing.T) {
 		if got, r, err := payments(strings.NewReader(c.text), Options{}); err == nil || r.Line != c.line {
 			t.Errorf("%s: %s, %v", name, got, err)
 		}
+	}
+}
+
+func TestBackslashes(t *testing.T) {
+	got, _, err := payments(strings.NewReader(clean+`"a\"1\\", b\,2 ,5,`+"\n"+`c\,d\,6,`), Options{})
+	if want := ` a"1\>b,2:5 c\>d\:6`; err != nil || !strings.HasSuffix(got, want) {
+		t.Errorf("%s, %v", got, err)
+	}
+	for text, named := range map[string]bool{
+		edit("a3", `a3\`, "Y", `x\,y`): true, edit("Y", "\"a \\\"b\\\", c\nd\""): true, edit("a4", "a\\\n4"): true,
+		edit("X", `a\,`): true, edit("Y", `\N,y`): false,
+	} {
+		got, _, err := payments(strings.NewReader(text), Options{})
+		if err == nil || strings.Contains(err.Error(), "backslash") != named {
+			t.Errorf("%q: %s, %v", text, got, err)
+		}
+	}
+}
+
+func TestClientOutput(t *testing.T) {
+	for _, line := range []string{
+		"Completion time: 2026-11-02T09:15:02.1234567+01:00", "Changed database context to 'dwh'.", "1> go",
+		"SQL> spool off", "SQL> select a, b from t;", "Elapsed: 00:00:00.01", "3 rows selected.", "1,234 rows selected.",
+		"PL/SQL procedure successfully completed.", "Time: 12 ms", "Time: 1234,567 ms (00:01,235)", "COPY 3", `dwh=# \q`,
+		"3 rows in set, 1 warning (0.00 sec)", "Query OK, 0 rows affected (0.00 sec)", "+----+---+", "mysql> notee", "Bye",
+		"  3 record(s) selected.", "DB20000I  The TERMINATE command completed successfully.", "db2 => quit",
+	} {
+		got, r, err := payments(strings.NewReader("SET\n"+clean+"\n"+line+"\n"), Options{})
+		if err != nil || got != "a1>é2:5 a3>a4:6.5 a5>a6:7" || len(r.Notes()) != 2 {
+			t.Errorf("%s: %s, %v", line, got, err)
+		}
+	}
+	for _, line := range []string{ // damaged rows, and signs that rows are missing
+		"Time: 12 ms,a8", "Time Inc", "Bye,a8", "1,234", "COPY SHOP", "a7> b", "SQL> x,a8,5,X,Y", "only showing top 20 rows",
+		"ORA-01555: snapshot too old", "ERROR 2013 (HY000): Lost connection", "SQL0952N  Processing was cancelled",
+	} {
+		if got, _, err := payments(strings.NewReader(clean+line), Options{}); err == nil {
+			t.Errorf("%s is skipped: %s", line, got)
+		}
+	}
+	r, err := NewReader("t", strings.NewReader("SQL> select a, b, c, d from t;\n"+clean), Options{})
+	if err != nil || r.HeaderLine != 2 {
+		t.Errorf("%+v, %v", r, err)
 	}
 }
 

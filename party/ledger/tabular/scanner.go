@@ -39,7 +39,7 @@ func (s *scanner) detect(o Options) rune {
 		size += len(first) + 1
 		s.drop(1)
 	}
-	candidates := []rune(",;\t|")
+	candidates := []rune(",;\t|\x01~")
 	if hint := strings.Trim(first, `" `); len(hint) > 4 && strings.EqualFold(hint[:4], "sep=") {
 		if c, size := utf8.DecodeRuneInString(hint[4:]); c != '"' && strings.Trim(hint[4+size:], "\",;\t") == "" {
 			candidates = []rune{c}
@@ -50,11 +50,16 @@ func (s *scanner) detect(o Options) rune {
 		candidates = []rune{o.Delimiter}
 	}
 	best, most := candidates[0], 0
+	mostRecords := 0
 	for _, c := range candidates {
 		s.delimiter = string(c)
 		sample := s.sample()
 		width, records := commonWidth(sample)
 		score := width * records
+		if c == '~' && records <= mostRecords { // tildes also divide the text of a payment
+			score = 0
+		}
+		mostRecords = max(mostRecords, records)
 		if at := findHeader(sample, o); at >= 0 && len(sample[at].Cells) > 1 {
 			score += maxTitles * MaxColumns
 		}
@@ -123,7 +128,15 @@ func (s *scanner) record(at int) (Record, int) {
 	if s.cells = r.Cells; len(r.Cells) > MaxColumns {
 		return Record{Line: r.Line, err: errWide}, n
 	}
-	ascii := n == 1 && isASCII(line)
+	if n == 1 {
+		r.text = line
+	}
+	s.clean(&r, n == 1 && isASCII(line))
+	return r, n
+}
+
+// clean decodes and trims the cells of a record.
+func (s *scanner) clean(r *Record, ascii bool) {
 	for i, cell := range r.Cells {
 		if ascii && (cell == "" || cell[0] > '\'' && cell[len(cell)-1] > '"') {
 			continue
@@ -136,7 +149,6 @@ func (s *scanner) record(at int) (Record, int) {
 		}
 		r.Cells[i] = Unescape(trim(cell))
 	}
-	return r, n
 }
 
 // repair handles a line whose quotes do not pair up: a field continues on the next lines, has

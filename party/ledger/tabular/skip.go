@@ -14,6 +14,7 @@ const (
 	noteHeader    = "skipped as a repeated header"
 	noteTotal     = "skipped as a total"
 	noteStray     = "a stray quote in an unused column was read as text"
+	noteEscapes   = "a backslash before a quote or the delimiter was read as an escape"
 	noteMultiline = "a quoted field spans lines that are as wide as rows, and was read as one value"
 	noteWindows   = "not UTF-8, read as Windows-1252"
 	noteTrailing  = "rows have more delimiters than the header, and the empty fields at their end were ignored"
@@ -70,6 +71,17 @@ var footer = regexp.MustCompile("(?i)^(# |// |-- |```" + `|\(?\d+ (rows?|records
 	`[*= -]*(end of|ende de[rs]|einde|fin d[eu]|generated|exported|created|printed|erstellt|page|seite|source|notes?|` +
 	`number of|anzahl|rows|records|count)[ :])`)
 
+// client matches a whole line that a database client prints around a result: a prompt, a timing or
+// a report of success. An error message is not among them, since rows may be missing.
+var client = regexp.MustCompile(`^((SQL|mysql|MariaDB \S+|sqlite|hive|db2 =|\w+=\*?|\d\d?)[>#]( .*)?|\+[-+]+|` +
+	`(Completion time|Total execution time|Elapsed|Time|Time taken):? [\d:.,T+ -]+(ms|seconds)?( \([\d:.,]+\))?|` +
+	`Time taken: .* row\(s\)|SQL Server Execution Times:|CPU time = .* ms\.|` +
+	`[\d,.]+ rows? (in set|selected)\b.*|Query OK,.*|Empty set \(.*|no rows selected|Bye|` +
+	`(COPY|SELECT) \d+|BEGIN|COMMIT|ROLLBACK|SET|RESET|Timing is o(n|ff)\.|Output format is \w+\.|` +
+	`Changed (database context|language setting) to .*|Warning: Null value is eliminated .*|` +
+	`(Commit complete|Session altered|Commands? completed successfully|PL/SQL procedure successfully completed)\.|` +
+	`Disconnected from Oracle .*|Version \d+(\.\d+){4}|(DB2\d{4}I|SQL3104N|SQL3105N) .*)$`)
+
 // skip returns why a non-empty row is not data, or "".
 func (r *Reader) skip(cells []string) string {
 	first, short := cells[0], r.text != nil && len(cells) < r.named
@@ -77,6 +89,7 @@ func (r *Reader) skip(cells []string) string {
 	case len(cells) >= r.named && slices.EqualFunc(cells[:r.named], r.Header[:r.named], strings.EqualFold):
 		return noteHeader
 	case r.named > 1 && isEmpty(cells[1:]) && (short && first[0] == '#' || footer.MatchString(first)),
+		short && client.MatchString(strings.Join(cells[:lastFilled(cells)+1], ",")),
 		r.text != nil && len(cells) != max(r.width, r.named) && strings.HasPrefix(first, "# "),
 		strings.HasPrefix(first, "--") && strings.Trim(strings.Join(cells, ""), "-+ ") == "":
 		return noteComment
