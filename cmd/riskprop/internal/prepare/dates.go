@@ -143,7 +143,7 @@ func (d *dates) withTime(date time.Time, text string) (stamp, bool) {
 // are left out.
 var zoneHours = map[string]int{
 	"Z": 0, "UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "MEZ": 1, "CEST": 2, "MESZ": 2, "EET": 2, "EEST": 3,
-	"EST": -5, "EDT": -4,
+	"EST": -5, "EDT": -4, "UTC UTC": 0, "GMT GMT": 0, "CET CET": 1, "CET CEST": 2,
 }
 
 // zone returns the zone that an offset, an abbreviation or an IANA name stands for, or nil.
@@ -157,12 +157,27 @@ func (d *dates) zone(text string) *time.Location {
 	} else if found := zoneOffset.FindStringSubmatch(text); found != nil {
 		zone = time.FixedZone("", digits(found[1]+"60")*(60*digits(found[2])+digits(found[3])))
 	} else if strings.Contains(text, "/") {
-		zone, _ = time.LoadLocation(text) // nil if it is unknown
+		name, _, _ := strings.Cut(text, " ")                                            // an abbreviation may follow
+		zone, _ = time.LoadLocation(zoneWord.ReplaceAllStringFunc(name, spellZoneWord)) // nil if it is unknown
 	}
 	if len(d.zones) < 1000 {
 		d.zones[strings.Clone(text)] = zone
 	}
 	return zone
+}
+
+var zoneWord = regexp.MustCompile(`[A-Za-z]+`)
+
+// spellZoneWord returns a word of a zone's name in the case that the IANA database has.
+func spellZoneWord(word string) string {
+	const irregular = "US GMT UTC UCT ACT LHI NSW IN au es of McMurdo DumontDUrville ComodRivadavia DeNoronha " +
+		"EasterIsland BajaNorte BajaSur"
+	for spelled := range strings.FieldsSeq(irregular) {
+		if strings.EqualFold(word, spelled) {
+			return spelled
+		}
+	}
+	return strings.ToUpper(word[:1]) + strings.ToLower(word[1:])
 }
 
 // digits returns the value of a group that has matched digits, or else 0.
