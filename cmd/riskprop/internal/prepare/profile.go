@@ -33,24 +33,56 @@ type profile struct {
 
 // sample is the beginning of a table.
 type sample struct {
-	columns    []*profile
-	header     []string
-	headerless bool
-	rows       int
-	partial    bool // the table has more rows
+	path      string // of its first file
+	columns   []*profile
+	header    []string
+	delimiter rune
+	rows      int
+	fault     error // of the first row that cannot be read
 }
 
-func readSample(path string) (*sample, error) {
-	s := new(sample)
-	t, err := tables.Open(path, tables.Options{Options: tabular.Options{Headerless: func(row []string) bool {
-		return tabular.LooksLikeData(row) && !slices.ContainsFunc(row, func(cell string) bool {
-			return amountRole.best.MatchString(tabular.Fold(cell))
-		})
-	}}})
-	if err != nil {
-		return nil, err
+// readSamples returns a sample for each header among the files, so that the parts of a table give
+// one. The first is that of the transactions.
+func readSamples(paths []string) ([]*sample, error) {
+	var samples []*sample
+	for _, path := range paths {
+		t, err := tables.Open(path, tables.Options{Options: tabular.Options{
+			IsHeader: func(row []string) bool {
+				return !tabular.LooksLikeData(row) && (moneyRole.count(row) > 0 && partyRole.count(row) > 1 ||
+					samples != nil && scoreRole.count(row) > 0 && holderRole.count(row) > 0)
+			},
+			Headerless: func(row []string) bool {
+				return tabular.LooksLikeData(row) && !slices.ContainsFunc(row, func(cell string) bool {
+					return amountRole.best.MatchString(tabular.Fold(cell))
+				})
+			},
+		}})
+		if errors.Is(err, tabular.ErrEmpty) && len(paths) > 2 { // a part without rows
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		at := slices.IndexFunc(samples, func(s *sample) bool { return slices.Equal(s.header, t.Header) })
+		if at < 0 {
+			at = len(samples)
+			samples = append(samples, newSample(t.Reader))
+		}
+		samples[at].read(t.Reader)
+		if err := t.Close(); err != nil {
+			return nil, err
+		}
 	}
-	s.header, s.headerless = t.Header, t.Header[0] == "column 1"
+	for _, s := range samples {
+		if s.rows == 0 {
+			return nil, cmp.Or(s.fault, fmt.Errorf("%s: the table has no rows: export some to get a mapping", s.path))
+		}
+	}
+	return samples, nil
+}
+
+func newSample(t *tabular.Reader) *sample {
+	s := &sample{path: t.Name, header: t.Header, delimiter: t.Delimiter}
 	names := make(map[string]int)
 	for _, name := range t.Header {
 		names[strings.ToLower(name)]++
@@ -62,19 +94,19 @@ func readSample(path string) (*sample, error) {
 		}
 		s.columns = append(s.columns, c)
 	}
+	return s
+}
+
+// read adds rows until the sample is full.
+func (s *sample) read(t *tabular.Reader) {
 	t.Use()
 	t.Keys()
-	var first error
-	for err := t.Next(); err != io.EOF && !s.partial; err = t.Next() {
-		if first = cmp.Or(first, err); err == nil {
-			s.add(t.Reader)
+	for err := t.Next(); err != io.EOF && s.rows < min(sampleRows, sampleCells/len(s.columns)); err = t.Next() {
+		s.fault = cmp.Or(s.fault, err)
+		if err == nil {
+			s.add(t)
 		}
 	}
-	if s.rows == 0 {
-		return nil, errors.Join(cmp.Or(first,
-			fmt.Errorf("%s: the table has no rows: export some to get a mapping", path)), t.Close())
-	}
-	return s, t.Close()
 }
 
 func (s *sample) add(r *tabular.Reader) {
@@ -85,7 +117,6 @@ func (s *sample) add(r *tabular.Reader) {
 		}
 	}
 	s.rows++
-	s.partial = s.rows >= min(sampleRows, sampleCells/len(s.columns))
 }
 
 // mostly reports whether at least four in five values pass a test.
@@ -120,25 +151,50 @@ func mostFrequent(counts map[string]int, test func(string) bool) []string {
 // German, Dutch and French.
 type role struct {
 	name, best, not *regexp.Regexp
+	whole           *regexp.Regexp    // names with nothing but the words of name and best, and fillers
 	values          func(string) bool // typical ones
 	strict          bool              // a column with other values is ruled out
 }
 
 func newRole(name, best, not string, values func(string) bool, strict bool) role {
 	compile := func(pattern string) *regexp.Regexp { return regexp.MustCompile(cmp.Or(pattern, `\b\B`)) } // or never
-	return role{compile(name), compile(best), compile(not), values, strict}
+	whole := compile("^(" + name + "|" + best + "|" + fillers + ")+$")
+	return role{compile(name), compile(best), compile(not), whole, values, strict}
+}
+
+// fits reports whether a folded name suggests the role.
+func (r role) fits(name string) bool { return r.name.MatchString(name) && !r.not.MatchString(name) }
+
+// count returns how many names of a header suggest the role.
+func (r role) count(header []string) (n int) {
+	for _, name := range header {
+		if r.fits(tabular.Fold(name)) {
+			n++
+		}
+	}
+	return n
 }
 
 const (
-	payerWords = `payer|debtor|dbtr|sender|^from|from$|source|^src|orig|remitter|ordering|debitacc|auftraggeber|zahler|` +
-		`zahlungspflicht|^von|betaler|opdrachtgever|afzender|^van|payeur|debiteur|emetteur|donneur`
-	payeeWords = `payee|creditor|cdtr|receiver|recipient|bene|^to($|acc|iban|bank|bic|id)|dest|^dst|target|creditacc|empfa|` +
-		`begue?nstig|^an$|ontvanger|^naar|crediteur|creancier`
-	otherWords   = `counter|contra|other|partner|gegen|beteiligt|tegen|contrepartie`
+	// fillers do not change what a name means.
+	fillers = `id|no|nr|num(ber|mer|ero)?|code|of|de?|s|acc|bban|party|partij|customer(acc|id)\w*|` +
+		`trans(action|actie|aktion)?|txn?|trx|payment|operation|mutatie|entry|execution|book(ed|ing)|eur|usd|gbp|chf`
+
+	payerWords = `payer|debtor|dbtr|sender|^from|from$|source|^src|orig(in(ator|ating)?)?|remitter|ordering|` +
+		`debitacc(ount|t)?|auftraggeber|zahler|zahlungspflicht(iger)?|^von|betaler|opdrachtgever|afzender|^van|payeur|` +
+		`debiteur|emetteur|donneur(dordre)?`
+	payeeWords = `payee|creditor|cdtr|receiver|recipient|bene(ficiary|ficiaire)?|^to($|acc(ount|t)?|iban|bank|bic|id)|` +
+		`dest(ination)?|^dst|target|creditacc(ount|t)?|empfa(e?nger)?|begue?nstig(ter|de)?|^an$|ontvanger|^naar|` +
+		`crediteur|creancier`
+	otherWords   = `counter|contra|other|partner|gegen|beteiligt(er)?|tegen|contrepartie`
 	accountWords = `iban|account|acct|konto|rekening|compte`
 	bankWords    = `bic|swift|blz|bank(id|code|leitzahl)?$|^bank(orig|dest|source|de[rs]|van|von)|banque|agent|agt|sortcode`
 	notAnID      = `balance|saldo|solde|amount|betrag|currency|country|location|adres|address|daysin|type|bezeichnung|` +
-		`name$|^name[^od]|^naam|^nom`
+		`name$|^name[^od]|^naam|^nom|(txn?|trx|trans(action)?|payment|operation)(id|no|nr|num|code)`
+	amountWords = `amount|amt|betrag|umsatz|bedrag|montant|^value$|^sum(me)?`
+	debitWords  = `deb[ie]t|soll|belastung|^af$|(paid|money)out|withdraw(al)?|ausgang`
+	timeWords   = `dat(e|um)?|dt(tm)?$|time(stamp)?|tag$|^day|booked(at|on)?|valuta|^value(date|dt)`
+	bookedWords = `book(ing|g)?|buchung|boek(ing)?|compta(ble)?|post(ing|ed(at|on)?)?|^dat(e|um)$`
 )
 
 var (
@@ -146,21 +202,23 @@ var (
 	payeeRole        = newRole(payeeWords, accountWords, notAnID+"|"+bankWords+"|zahlungspflicht|auftraggeber", isIBAN, false)
 	counterpartyRole = newRole(otherWords, accountWords, notAnID+"|"+bankWords, isIBAN, false)
 	holderRole       = newRole(accountWords+"|^id$", `auftrag|own|eigen`, notAnID+"|"+bankWords+"|"+otherWords, isIBAN, false)
+	partyRole        = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords+"|^to$", "", notAnID, nil, false)
 
-	amountRole = newRole(`amount|amt|betrag|umsatz|bedrag|montant|^value$|^sum`, `^(amount|betrag|bedrag|montant)(eur)?$`,
+	amountRole = newRole(amountWords, `^(amount|betrag|bedrag|montant)(eur)?$`,
 		`orig|ursprung|oorspr|fee|balance`, isNumber, true)
-	debitRole  = newRole(`deb[ie]t|soll|belastung|^af$|(paid|money)out|withdraw|ausgang`, "", accountWords, isNumber, true)
-	creditRole = newRole(`credit|haben|gutschrift|^bij$|(paid|money)in|deposit|eingang`, "",
+	moneyRole  = newRole(amountWords+"|"+debitWords, "", `fee|balance|`+accountWords, isNumber, true)
+	debitRole  = newRole(debitWords, `amount|amt|betrag`, accountWords, isNumber, true)
+	creditRole = newRole(`credit|haben|gutschrift|^bij$|(paid|money)in|deposit|eingang`, `amount|amt|betrag`,
 		accountWords+"|creditor", isNumber, true)
 	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`,
-		"", "", isDirection, false)
-	currencyRole = newRole(`currency|ccy|wae?hrung|munt|valuta$|devise`, "", `orig|oorspr`, isCurrency, true)
-	timeRole     = newRole(`dat|dt(tm)?$|time|tag$|^day|booked|valuta`, `book|buchung|boek|compta|post|^dat(e|um)$`, `birth`,
-		isDate, true)
-	clockRole = newRole(`time|zeit|tijd|heure`, "", "",
+		`(ind(icator)?|flag|kennzeichen)$`, "", isDirection, false)
+	currencyRole = newRole(`currency|ccy|wae?hrung|munt(soort)?|valuta$|devise`, "", `orig|oorspr`, isCurrency, true)
+	timeRole     = newRole(timeWords, bookedWords, `birth`, isDate, true)
+	unixRole     = newRole(timeWords+"|unix|epoch|^ts$", bookedWords, `birth`, isUnix, true)
+	clockRole    = newRole(`time(ofday)?|(uhr)?zeit|tijd|heure`, bookedWords, "",
 		func(text string) bool { return isTimeOfDay(text) && strings.Contains(text, ":") && !isDate(text) }, true)
 	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
-	kindRole = newRole(`kind|type|categor|kategorie|buchungstext|art$|soort|nature|^code$|format$`,
+	kindRole = newRole(`kind|type|categor(y|ie)?|kategorie|buchungstext|(umsatz)?art$|soort|nature|^code$|format$`,
 		`^(kind|type)$|trans|payment|buchung|soort`, accountWords, nil, false)
 	reversalRole = newRole(`revers|rvsl|storno|extourne`, "", "", nil, false)
 	labelRole    = newRole(`^is(sar|fraud|.*laundering)`, `laundering`, "", nil, false)
@@ -206,6 +264,9 @@ func anyText(string) bool { return true }
 var isDate = regexp.MustCompile(`^(\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|\d{4}-\d\d-\d\dT|(19|20)\d\d[01]\d[0-3]\d$|` +
 	`\d\d?[-. ]*\pL{3,9}[-. ]*\d\d(\d\d)?\b|\pL{3,9} \d\d?, \d{4})`).MatchString
 
+// isUnix matches the seconds since 1970 of a time from 2001 to 2033.
+var isUnix = regexp.MustCompile(`^1\d{9}(\.0)?$`).MatchString
+
 // choice is the column for a role, or none.
 type choice struct {
 	*profile
@@ -216,7 +277,7 @@ type choice struct {
 func (s *sample) byName(r role) (best choice) {
 	rating := 0
 	for _, c := range s.columns {
-		if c.taken || !r.name.MatchString(c.folded) || r.not.MatchString(c.folded) {
+		if c.taken || !r.fits(c.folded) {
 			continue
 		}
 		points := 1
@@ -230,6 +291,9 @@ func (s *sample) byName(r role) (best choice) {
 		}
 		if points > rating {
 			best, rating = choice{profile: c}, points
+			if !r.whole.MatchString(c.folded) {
+				best.doubt = "chosen by a part of its name"
+			}
 		} else if points == rating {
 			best.doubt = "or " + ledger.Quote(c.name)
 		}

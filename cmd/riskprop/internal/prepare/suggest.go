@@ -21,29 +21,32 @@ import (
 
 // suggest prints a mapping for a table of transactions and, if there is one, a table of accounts.
 func suggest(u *ui.UI, paths []string, own string) error {
-	if len(paths) > 2 {
-		return errors.New("--suggest takes a table of transactions and, after it, at most one of accounts")
-	}
-	s, err := readSample(paths[0])
+	samples, err := readSamples(paths)
 	if err != nil {
 		return err
 	}
+	if samples == nil || len(samples) > 2 {
+		return errors.New("--suggest takes a table of transactions and, after it, at most one of accounts; " +
+			"the parts of a table have the same header")
+	}
+	s := samples[0]
 	d := &draft{sample: s}
 	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.",
-		ledger.Quote(filepath.Base(paths[0])), s.rows)
+		ledger.Quote(filepath.Base(s.path)), s.rows)
 	d.addf("# All keys are explained in docs/data.md.")
 	if name := fittingPreset(s.header); name != "" {
 		d.addf("# The header fits --from %s, which needs no mapping.", name)
 	}
 	d.addf("version: 1")
-	if s.headerless {
+	if s.delimiter == '~' || s.delimiter == '\x01' {
+		d.addf("delimiter: %q", string(s.delimiter))
+	}
+	if s.header[0] == "column 1" {
 		d.add("header: false", "the first row looks like data")
 	}
 	d.transactions(own)
-	if len(paths) == 2 {
-		if d.sample, err = readSample(paths[1]); err != nil {
-			return err
-		}
+	if len(samples) == 2 {
+		d.sample = samples[1]
 		d.addf("accounts:")
 		d.required("id", d.find(holderRole))
 		d.column("score", d.byName(scoreRole))
@@ -111,7 +114,7 @@ func isNegative(text string) bool {
 }
 
 func (d *draft) transactions(own string) {
-	when := cmp.Or(d.byName(timeRole), d.byName(stepRole), d.byValues(isDate)).take()
+	when := cmp.Or(d.byName(timeRole), d.byName(unixRole), d.byName(stepRole), d.byValues(isDate)).take()
 	direction := d.find(directionRole).take()
 	amount, debit, credit := d.byName(amountRole), d.byName(debitRole), d.byName(creditRole)
 	if debit.profile != nil && credit.profile != nil && debit != credit && (amount.profile == nil || amount.filled < d.rows) {
@@ -133,7 +136,7 @@ func (d *draft) transactions(own string) {
 	}
 	d.column("credit", credit)
 	d.column("direction", direction)
-	currencies := d.column("currency", d.currency())
+	currencies := d.column("currency", d.currency(cmp.Or(amount, debit)))
 	timed := d.column("time", when) != nil && (when.mostly(func(text string) bool { return strings.Contains(text, ":") }) ||
 		d.column("time_of_day", d.byName(clockRole)) != nil)
 	kinds := d.column("kind", d.byName(kindRole))
@@ -163,10 +166,15 @@ func (d *draft) transactions(own string) {
 }
 
 // currency also accepts names such as "US Dollar", but not the German Valuta, which is a date.
-func (d *draft) currency() choice {
+func (d *draft) currency(amount choice) choice {
 	byName := currencyRole
 	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }
-	return cmp.Or(d.byName(byName), d.byValues(isCurrency))
+	c := cmp.Or(d.byName(byName), d.byValues(isCurrency))
+	if c.profile != nil && len(c.values) > 1 &&
+		(d.byName(moneyRole).profile != nil || amount.profile != nil && namesCurrency(amount.name)) {
+		c.doubt = "remove this if the amounts are converted already"
+	}
+	return c
 }
 
 // sides adds and returns the columns of accounts and banks. directed says that rows have a
@@ -182,22 +190,28 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 		if own.profile != nil && other.profile == nil {
 			own.doubt = "this may be the counterparty; every row needs both accounts"
 		}
-		return []*profile{d.required("account", own), d.required("counterparty", other),
+		return []*profile{d.required("account", own), d.party("counterparty", other),
 			d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
 	}
-	side := func(key string, r role) *profile {
-		c := cmp.Or(d.find(r), d.anotherAccount())
-		if c.profile != nil && !c.mostly(func(text string) bool { return strings.ContainsAny(text, "0123456789") }) {
-			c.doubt = "the values look like names, not account numbers"
-		}
-		return d.required(key, c)
-	}
+	side := func(key string, r role) *profile { return d.party(key, cmp.Or(d.find(r), d.anotherAccount())) }
 	columns = []*profile{side("source", payerRole), side("destination", payeeRole)}
 	from := d.find(bankRole(payerWords)).take()
 	if to := d.find(bankRole(payeeWords)); from.profile != nil && to.profile != nil {
 		columns = append(columns, d.column("source_bank", from), d.column("destination_bank", to))
 	}
 	return columns, false
+}
+
+// party adds the column of a payer, payee or counterparty.
+func (d *draft) party(key string, c choice) *profile {
+	switch {
+	case c.profile == nil:
+	case !c.mostly(func(text string) bool { return strings.ContainsAny(text, "0123456789") }):
+		c.doubt = "the values look like names, not account numbers"
+	case len(c.values) == 1 && c.filled > 2 && !c.mostly(isIBAN):
+		c.doubt = "it has only one value"
+	}
+	return d.required(key, c)
 }
 
 func (d *draft) anotherAccount() choice {
@@ -235,8 +249,9 @@ var (
 		`terugboek|extourne|annulation`).MatchString
 	isCash = regexp.MustCompile(`(?i)cash($|[^b])|\batm\b|^bar($|geld|ein|aus)|geldautoma|contant|` +
 		`^storting|esp[eè]ces`).MatchString
-	isMinorUnit  = regexp.MustCompile(`cent|minor|pence`).MatchString
-	isWithdrawal = regexp.MustCompile(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`).MatchString
+	namesCurrency = regexp.MustCompile(`\p{Sc}|(?i:eur|usd|gbp|chf|local|base)|\([A-Z]{3}\)`).MatchString
+	isMinorUnit   = regexp.MustCompile(`cent|minor|pence`).MatchString
+	isWithdrawal  = regexp.MustCompile(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`).MatchString
 )
 
 func (d *draft) filters(kinds *profile) {
@@ -262,13 +277,14 @@ func (d *draft) filters(kinds *profile) {
 	}
 }
 
-// layoutsOf returns the layouts that read the most dates of a column, each with another result.
+// layoutsOf returns the layouts that read the most dates of a column, each with another result. The
+// first gives the shortest span of days.
 func layoutsOf(c *profile) (layouts []string, days span) {
 	most := 1
 	var results []span
 	for _, layout := range []string{
 		"YYYY-MM-DD", "DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY", "MM.DD.YYYY",
-		"DD-MMM-YY", "DD MMM YY", "DDMMMYY", "YY-MM-DD", "YY/MM/DD",
+		"DD-MMM-YY", "DD MMM YY", "DDMMMYY", "YY-MM-DD", "YY/MM/DD", "YY.MM.DD",
 	} {
 		clock, read, result := newClock(config.Time{Layout: layout}), 0, span{}
 		for text := range c.values {
@@ -281,8 +297,11 @@ func layoutsOf(c *profile) (layouts []string, days span) {
 			most, layouts, results = read, nil, nil
 		}
 		if read == most && !slices.Contains(results, result) {
-			layouts, results = append(layouts, layout), append(results, result)
-			days = results[0]
+			at := len(layouts)
+			if at == 0 || result.last-result.first < days.last-days.first {
+				at, days = 0, result
+			}
+			layouts, results = slices.Insert(layouts, at, layout), append(results, result)
 		}
 	}
 	return layouts, days
@@ -298,6 +317,10 @@ func (d *draft) time(c *profile, timed bool) {
 	switch {
 	case c.folded == "period" && layouts == nil:
 		d.addf("  layout: periods")
+		return
+	case c.mostly(isUnix):
+		d.addf("  layout: unix\n  period: month")
+		d.add("  # zone: Europe/Amsterdam", "the consortium's time zone; add start and end, the same at all banks")
 		return
 	case layouts == nil:
 		d.add("  layout: days", "or hours, or the form of a date such as DD.MM.YYYY")

@@ -1,11 +1,15 @@
 package prepare
 
 import (
+	"errors"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"unicode"
+
+	"github.com/xuri/excelize/v2"
 
 	"riskprop/party/config"
 )
@@ -62,6 +66,11 @@ func TestSuggestMarksDoubts(t *testing.T) {
 func TestSuggestedLines(t *testing.T) {
 	for want, table := range map[string]string{
 		`amount: amount_cents +# UNSURE`:                  "from,to,amount_cents / 1,2,300",
+		`(?s)delimiter: "~"\n.*amount: amount\n`:          "from~to~amount / 1~2~3,50",
+		`delimiter: "\\x01"\n`:                            "1\x012\x013.50",
+		`layout: YY.MM.DD +# UNSURE`:                      "from,to,amount,date / 1,2,3,26.10.01 / 1,2,3,26.10.28",
+		`layout: DD.MM.YYYY +# UNSURE`:                    "from,to,amount,date / 1,2,3,01.10.26 / 1,2,3,28.10.26",
+		`(?s)time: booked\n.*layout: unix\n`:              "from,to,amount,booked / 1,2,3,1790812800",
 		`account: Kontonummer +# UNSURE`:                  "Kontonummer;Betrag / " + deA + ";-5,00 / " + deB + ";7,00",
 		`(?s)time: BookgDt\n  time_of_day: Time\n.*zone:`: "ValDt,BookgDt,Time,from,to,Amt / 2026-10-01,2026-10-02,23:30,1,2,3",
 	} {
@@ -69,6 +78,108 @@ func TestSuggestedLines(t *testing.T) {
 			t.Errorf("want %s in\n%s", want, o.stdout)
 		}
 	}
+}
+
+func TestSuggestMarksWhatItDoesNotUnderstand(t *testing.T) {
+	const sides, dated = "from,to,amount,", " / 1,2,3,2026-10-14 / 4,5,6,2026-10-15"
+	for table, key := range map[string]string{
+		"source_system,to,amount / T24,2,3 / T25,2,3":                                  "source",
+		"source,to,amount / T24,2,3 / T24,3,3 / T24,4,3":                               "source",
+		"original_txn_id,to,amount / 1,2,3":                                            "source",
+		"source_txn_id,to,amount / 1,2,3":                                              "source",
+		"from,target_system,amount / 1,S4,3":                                           "destination",
+		"account,contract_no,amount / 1,2,-3":                                          "counterparty",
+		"account,counterparty,amount / 1,Acme,-3":                                      "counterparty",
+		"account_manager,counterparty,amount / 1,2,-3":                                 "account",
+		"from,to,vat_amount / 1,2,3":                                                   "amount",
+		sides + "load_date" + dated:                                                    "time",
+		sides + "Ladedatum" + dated:                                                    "time",
+		sides + "updated_at" + dated:                                                   "time",
+		sides + "customer_type / 1,2,3,retail":                                         "kind",
+		sides + "Foreign Currency / 1,2,3,HUF":                                         "currency",
+		sides + "Original Amount,Currency / 1,2,3,900,HUF / 1,2,3,3,EUR":               "currency",
+		"from,to,Amount (EUR),Currency / 1,2,3,HUF / 1,2,3,EUR":                        "currency",
+		"account,counterparty,Debit EUR,Credit EUR,Currency / 1,2,3,,HUF / 1,2,,3,EUR": "currency",
+		sides + "date / 1,2,3,26.10.01 / 1,2,3,26.10.28":                               "layout",
+	} {
+		if o := suggestFor(t, lines(table)); !regexp.MustCompile(`(?m)^  ` + key + `: .*# UNSURE`).MatchString(o.stdout) {
+			t.Errorf("%s: %s is not marked in\n%s", table, key, o.stdout)
+		}
+	}
+}
+
+func TestSuggestLeavesClearHeadersUnmarked(t *testing.T) {
+	const list, statement = " / 2026-10-14,1,2,3,EUR,x / 2026-10-15,4,5,6,USD,y", " / 2026-10-14,1,2,-3 / 2026-10-15,1,5,6"
+	for _, table := range []string{
+		"booked,payer,payee,amount,currency,kind" + list,
+		"booking_date,source_account_id,destination_account_id,amount,currency_code,transaction_type" + list,
+		"Transaction Date,From Account,To Account,Transaction Amount,Transaction Currency,Payment Type" + list,
+		"posted_at_date,originator_account_no,beneficiary_account_number,txn_amt,ccy,txn_type" + list,
+		"timestamp,sender_id,receiver_id,value,currency,category" + list,
+		"value_date,debit_account,credit_account,amount,currency,type" + list,
+		"BookgDt,DbtrAcct,CdtrAcct,Amt,Ccy,Code" + list,
+		"Buchungsdatum,Konto Auftraggeber,Empfängerkonto,Betrag,Währung,Umsatzart" + list,
+		"Boekdatum,Van rekening,Naar rekening,Bedrag,Munt,Mutatiesoort" + list,
+		"Date d'opération,Compte débiteur,Compte bénéficiaire,Montant,Devise,Nature" + list,
+		"Posting Date,Account Number,Counterparty Account,Amount (EUR)" + statement,
+		"Buchungstag,Auftragskonto,Gegenkonto,Umsatz" + statement,
+		"Datum,IBAN/BBAN,Tegenrekening IBAN/BBAN,Bedrag (EUR)" + statement,
+		"Date comptable,Numéro de compte,Compte contrepartie,Montant" + statement,
+	} {
+		o := suggestFor(t, lines(table))
+		if columns, _, ok := strings.Cut(o.stdout, "\ntime:"); !ok || strings.Contains(columns, "# UNSURE") {
+			t.Errorf("%s:\n%s", table, o.stdout)
+		}
+	}
+}
+
+func TestSuggestJoinsParts(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const header = "from,to,amount,date\n"
+	rows := []string{"1,2,3,2026-10-01\n", "", "4,5,6,2026-10-30\n"}
+	write(t, "accounts", "account,score\n1,0.5\n")
+	write(t, "whole", header+strings.Join(rows, ""))
+	write(t, "empty", "")
+	for i, row := range rows {
+		write(t, strconv.Itoa(i), header+row)
+	}
+	want := runWith(t, Options{Suggest: true, Files: []string{"whole", "accounts"}})
+	got := runWith(t, Options{Suggest: true, Files: []string{"0", "1", "empty", "2", "accounts", "accounts"}})
+	if got.err != nil || got.stdout != strings.Replace(want.stdout, "whole", "0", 1) || !strings.Contains(got.stdout, "\n  score: score\n") {
+		t.Errorf("%v\n%s\nwant\n%s", got.err, got.stdout, want.stdout)
+	}
+	write(t, "third", "a,b\n1,2\n")
+	for _, files := range [][]string{{"0", "accounts", "third"}, {"1", "empty"}, {"empty"}, {"1", "accounts"}} {
+		if o := runWith(t, Options{Suggest: true, Files: files}); o.err == nil {
+			t.Errorf("%s:\n%s", files, o.stdout)
+		}
+	}
+}
+
+func TestSuggestFindsTheSheet(t *testing.T) {
+	book := excelize.NewFile()
+	for name, rows := range map[string][][]string{
+		"Sheet1":   {{"Report", "Payments"}, {"Total amount", "1250.50", "EUR"}},
+		"Payments": {{"October"}, {"payer", "payee", "amount"}, {nlA, nlB, "1250.50"}},
+		"Fields":   {{"Field", "Type", "Meaning"}, {"amount", "decimal", "what the payer's account was debited"}},
+		"Query":    {{"select payer, payee, amount from payments"}},
+	} {
+		_, err := book.NewSheet(name)
+		for i, row := range rows {
+			err = errors.Join(err, book.SetSheetRow(name, "A"+strconv.Itoa(i+1), &row))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	data, err := book.WriteToBuffer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := suggestFor(t, data.String())
+	o.wantSuccess(t)
+	prepare(t, o.stdout+"  BBBBNL2A: b\n", data.String()).wantSuccess(t)
+	wantFile(t, "a/transactions.csv", transactions+nlA+",a,"+nlB+",b,1250.5,0,\n")
 }
 
 // FuzzSuggest checks that every suggestion parses and is safe to print.
