@@ -148,7 +148,7 @@ func guessHeader(sample []Record, noHeader, ragged bool) int {
 	width, _ := commonWidth(sample)
 	for i, r := range sample {
 		n := filled(r.Cells)
-		wide := ragged || len(r.Cells) >= width-1 && !client.MatchString(strings.Join(r.Cells, ","))
+		wide := ragged || len(r.Cells) >= width-1
 		if wide && n >= min(2, width) && (2*n > width || n > 2 && (noHeader || LooksLikeData(r.Cells))) {
 			return i
 		}

@@ -360,6 +360,4 @@ func (r *Reader) checkWidth(record Record) error {
 	return fmt.Errorf("the line has %d fields, the header has %d: %s", n, header, remedy)
 }
 
-func isEmpty(cells []string) bool {
-	return !slices.ContainsFunc(cells, func(cell string) bool { return cell != "" })
-}
+func isEmpty(cells []string) bool { return lastFilled(cells) < 0 }

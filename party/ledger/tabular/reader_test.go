@@ -157,23 +157,26 @@ func TestClientOutput(t *testing.T) {
 		"Completion time: 2026-11-02T09:15:02.1234567+01:00", "Changed database context to 'dwh'.", "1> go",
 		"SQL> spool off", "SQL> select a, b from t;", "Elapsed: 00:00:00.01", "3 rows selected.", "1,234 rows selected.",
 		"PL/SQL procedure successfully completed.", "Time: 12 ms", "Time: 1234,567 ms (00:01,235)", "COPY 3", `dwh=# \q`,
-		"3 rows in set, 1 warning (0.00 sec)", "Query OK, 0 rows affected (0.00 sec)", "+----+---+", "mysql> notee", "Bye",
+		"3 rows in set, 1 warning (0.00 sec)", "Query OK, 0 rows affected (0.00 sec)", "+----+---+",
+		"mysql> notee", "Bye",
 		"  3 record(s) selected.", "DB20000I  The TERMINATE command completed successfully.", "db2 => quit",
 	} {
 		got, r, err := payments(strings.NewReader("SET\n"+clean+"\n"+line+"\n"), Options{})
-		if err != nil || got != "a1>é2:5 a3>a4:6.5 a5>a6:7" || len(r.Notes()) != 2 {
+		if err != nil || got != "a1>é2:5 a3>a4:6.5 a5>a6:7" || len(r.Notes()) != 1 {
 			t.Errorf("%s: %s, %v", line, got, err)
 		}
 	}
 	for _, line := range []string{ // damaged rows, and signs that rows are missing
-		"Time: 12 ms,a8", "Time Inc", "Bye,a8", "1,234", "COPY SHOP", "a7> b", "SQL> x,a8,5,X,Y", "only showing top 20 rows",
+		"Time: 12 ms,a8", "Time Inc", "Bye,a8", "1,234", "COPY SHOP", "a7> b", "SQL> x,a8,5,X,Y",
+		"only showing top 20 rows",
 		"ORA-01555: snapshot too old", "ERROR 2013 (HY000): Lost connection", "SQL0952N  Processing was cancelled",
 	} {
 		if got, _, err := payments(strings.NewReader(clean+line), Options{}); err == nil {
 			t.Errorf("%s is skipped: %s", line, got)
 		}
 	}
-	r, err := NewReader("t", strings.NewReader("SQL> select a, b, c, d from t;\n"+clean), Options{})
+	r, err := NewReader("t", strings.NewReader("SQL> select a, to, b, c from t;\n"+clean),
+		Options{IsHeader: HasColumns("to")})
 	if err != nil || r.HeaderLine != 2 {
 		t.Errorf("%+v, %v", r, err)
 	}

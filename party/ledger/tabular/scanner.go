@@ -32,10 +32,13 @@ func newScanner(text io.Reader, n *notes) *scanner {
 	return &scanner{lines: lines{Lines: Lines{in: text}}, notes: n}
 }
 
-// detect chooses the delimiter, and consumes a "sep=" line.
+// detect chooses the delimiter, and consumes a "sep=" line and a database client's first lines.
 func (s *scanner) detect(o Options) rune {
 	first, ok := s.peek(0)
-	for size := 0; ok && size < maxBlank && strings.Trim(first, " ,;\t|") == ""; first, ok = s.peek(0) {
+	for size := 0; ok && size < maxBlank; first, ok = s.peek(0) {
+		if strings.Trim(first, " ,;\t|") != "" && !client.MatchString(first) { // an echoed query can pass for a header
+			break
+		}
 		size += len(first) + 1
 		s.drop(1)
 	}
