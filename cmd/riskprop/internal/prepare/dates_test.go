@@ -12,7 +12,8 @@ func TestZoneNamesInCapitals(t *testing.T) {
 		"Europe/London", "America/New_York", "America/Port-au-Prince", "US/Eastern", "Europe/Isle_of_Man", "Etc/GMT+5",
 		"Africa/Dar_es_Salaam", "America/Argentina/ComodRivadavia", "Antarctica/McMurdo", "Australia/NSW", "Etc/UTC",
 	} {
-		for _, text := range []string{name, strings.ToLower(name), strings.ToUpper(name), strings.ToUpper(name) + " EST"} {
+		upper := strings.ToUpper(name)
+		for _, text := range []string{name, strings.ToLower(name), upper, upper + " EST"} {
 			s, ok := d.parse("31-OCT-26 11.30.00.000000000 PM " + text)
 			if !ok || s.unread || !strings.EqualFold(s.zone.String(), name) || s.wall.Hour() != 23 {
 				t.Errorf("%s: %+v", text, s)

@@ -193,7 +193,6 @@ const (
 		`name$|^name[^od]|^naam|^nom|(txn?|trx|trans(action)?|payment|operation)(id|no|nr|num|code)`
 	amountWords = `amount|amt|betrag|umsatz|bedrag|montant|^value$|^sum(me)?`
 	debitWords  = `deb[ie]t|soll|belastung|^af$|(paid|money)out|withdraw(al)?|ausgang`
-	timeWords   = `dat(e|um)?|dt(tm)?$|time(stamp)?|tag$|^day|booked(at|on)?|valuta|^value(date|dt)`
 	bookedWords = `book(ing|g)?|buchung|boek(ing)?|compta(ble)?|post(ing|ed(at|on)?)?|^dat(e|um)$`
 )
 
@@ -202,7 +201,7 @@ var (
 	payeeRole        = newRole(payeeWords, accountWords, notAnID+"|"+bankWords+"|zahlungspflicht|auftraggeber", isIBAN, false)
 	counterpartyRole = newRole(otherWords, accountWords, notAnID+"|"+bankWords, isIBAN, false)
 	holderRole       = newRole(accountWords+"|^id$", `auftrag|own|eigen`, notAnID+"|"+bankWords+"|"+otherWords, isIBAN, false)
-	partyRole        = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords+"|^to$", "", notAnID, nil, false)
+	partyRole        = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords, "", notAnID, nil, false)
 
 	amountRole = newRole(amountWords, `^(amount|betrag|bedrag|montant)(eur)?$`,
 		`orig|ursprung|oorspr|fee|balance`, isNumber, true)
@@ -213,9 +212,9 @@ var (
 	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`,
 		`(ind(icator)?|flag|kennzeichen)$`, "", isDirection, false)
 	currencyRole = newRole(`currency|ccy|wae?hrung|munt(soort)?|valuta$|devise`, "", `orig|oorspr`, isCurrency, true)
-	timeRole     = newRole(timeWords, bookedWords, `birth`, isDate, true)
-	unixRole     = newRole(timeWords+"|unix|epoch|^ts$", bookedWords, `birth`, isUnix, true)
-	clockRole    = newRole(`time(ofday)?|(uhr)?zeit|tijd|heure`, bookedWords, "",
+	timeRole     = newRole(`dat(e|um)?|dt(tm)?$|time(stamp)?|tag$|^day|booked(at|on)?|valuta|^value(date|dt)|unix|epoch`,
+		bookedWords, `birth`, func(text string) bool { return isDate(text) || isUnix(text) }, true)
+	clockRole = newRole(`time(ofday)?|(uhr)?zeit|tijd|heure`, bookedWords, "",
 		func(text string) bool { return isTimeOfDay(text) && strings.Contains(text, ":") && !isDate(text) }, true)
 	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
 	kindRole = newRole(`kind|type|categor(y|ie)?|kategorie|buchungstext|(umsatz)?art$|soort|nature|^code$|format$`,

@@ -114,7 +114,7 @@ func isNegative(text string) bool {
 }
 
 func (d *draft) transactions(own string) {
-	when := cmp.Or(d.byName(timeRole), d.byName(unixRole), d.byName(stepRole), d.byValues(isDate)).take()
+	when := cmp.Or(d.byName(timeRole), d.byName(stepRole), d.byValues(isDate)).take()
 	direction := d.find(directionRole).take()
 	amount, debit, credit := d.byName(amountRole), d.byName(debitRole), d.byName(creditRole)
 	if debit.profile != nil && credit.profile != nil && debit != credit && (amount.profile == nil || amount.filled < d.rows) {
@@ -277,8 +277,7 @@ func (d *draft) filters(kinds *profile) {
 	}
 }
 
-// layoutsOf returns the layouts that read the most dates of a column, each with another result. The
-// first gives the shortest span of days.
+// layoutsOf returns the layouts that read the most dates of a column, each with another result.
 func layoutsOf(c *profile) (layouts []string, days span) {
 	most := 1
 	var results []span
@@ -297,11 +296,8 @@ func layoutsOf(c *profile) (layouts []string, days span) {
 			most, layouts, results = read, nil, nil
 		}
 		if read == most && !slices.Contains(results, result) {
-			at := len(layouts)
-			if at == 0 || result.last-result.first < days.last-days.first {
-				at, days = 0, result
-			}
-			layouts, results = slices.Insert(layouts, at, layout), append(results, result)
+			layouts, results = append(layouts, layout), append(results, result)
+			days = results[0]
 		}
 	}
 	return layouts, days
@@ -319,8 +315,7 @@ func (d *draft) time(c *profile, timed bool) {
 		d.addf("  layout: periods")
 		return
 	case c.mostly(isUnix):
-		d.addf("  layout: unix\n  period: month")
-		d.add("  # zone: Europe/Amsterdam", "the consortium's time zone; add start and end, the same at all banks")
+		d.addf("  layout: unix\n  period: month\n  # UNSURE: add start, end and zone, the same at all banks")
 		return
 	case layouts == nil:
 		d.add("  layout: days", "or hours, or the form of a date such as DD.MM.YYYY")

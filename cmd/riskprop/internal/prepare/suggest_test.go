@@ -68,8 +68,7 @@ func TestSuggestedLines(t *testing.T) {
 		`amount: amount_cents +# UNSURE`:                  "from,to,amount_cents / 1,2,300",
 		`(?s)delimiter: "~"\n.*amount: amount\n`:          "from~to~amount / 1~2~3,50",
 		`delimiter: "\\x01"\n`:                            "1\x012\x013.50",
-		`layout: YY.MM.DD +# UNSURE`:                      "from,to,amount,date / 1,2,3,26.10.01 / 1,2,3,26.10.28",
-		`layout: DD.MM.YYYY +# UNSURE`:                    "from,to,amount,date / 1,2,3,01.10.26 / 1,2,3,28.10.26",
+		`layout: .* UNSURE.* YY.MM.DD`:                    "from,to,amount,date / 1,2,3,26.10.01 / 1,2,3,26.10.28",
 		`(?s)time: booked\n.*layout: unix\n`:              "from,to,amount,booked / 1,2,3,1790812800",
 		`account: Kontonummer +# UNSURE`:                  "Kontonummer;Betrag / " + deA + ";-5,00 / " + deB + ";7,00",
 		`(?s)time: BookgDt\n  time_of_day: Time\n.*zone:`: "ValDt,BookgDt,Time,from,to,Amt / 2026-10-01,2026-10-02,23:30,1,2,3",
@@ -102,14 +101,16 @@ func TestSuggestMarksWhatItDoesNotUnderstand(t *testing.T) {
 		"account,counterparty,Debit EUR,Credit EUR,Currency / 1,2,3,,HUF / 1,2,,3,EUR": "currency",
 		sides + "date / 1,2,3,26.10.01 / 1,2,3,26.10.28":                               "layout",
 	} {
-		if o := suggestFor(t, lines(table)); !regexp.MustCompile(`(?m)^  ` + key + `: .*# UNSURE`).MatchString(o.stdout) {
+		o := suggestFor(t, lines(table))
+		if !regexp.MustCompile(`(?m)^  ` + key + `: .*# UNSURE`).MatchString(o.stdout) {
 			t.Errorf("%s: %s is not marked in\n%s", table, key, o.stdout)
 		}
 	}
 }
 
 func TestSuggestLeavesClearHeadersUnmarked(t *testing.T) {
-	const list, statement = " / 2026-10-14,1,2,3,EUR,x / 2026-10-15,4,5,6,USD,y", " / 2026-10-14,1,2,-3 / 2026-10-15,1,5,6"
+	const list = " / 2026-10-14,1,2,3,EUR,x / 2026-10-15,4,5,6,USD,y"
+	const statement = " / 2026-10-14,1,2,-3 / 2026-10-15,1,5,6"
 	for _, table := range []string{
 		"booked,payer,payee,amount,currency,kind" + list,
 		"booking_date,source_account_id,destination_account_id,amount,currency_code,transaction_type" + list,
@@ -145,7 +146,8 @@ func TestSuggestJoinsParts(t *testing.T) {
 	}
 	want := runWith(t, Options{Suggest: true, Files: []string{"whole", "accounts"}})
 	got := runWith(t, Options{Suggest: true, Files: []string{"0", "1", "empty", "2", "accounts", "accounts"}})
-	if got.err != nil || got.stdout != strings.Replace(want.stdout, "whole", "0", 1) || !strings.Contains(got.stdout, "\n  score: score\n") {
+	same := got.stdout == strings.Replace(want.stdout, "whole", "0", 1)
+	if got.err != nil || !same || !strings.Contains(got.stdout, "\n  score: score\n") {
 		t.Errorf("%v\n%s\nwant\n%s", got.err, got.stdout, want.stdout)
 	}
 	write(t, "third", "a,b\n1,2\n")
