@@ -55,6 +55,8 @@ func open(doc *document, data []byte, keys []string) *mapping {
 	top, err := parseYAML(doc.file, data, cmp.Or(doc.limits, fileLimits))
 	if err == nil {
 		err = checkKind(doc.file, top, keys)
+	} else {
+		err = withCause(err, data)
 	}
 	if err != nil {
 		doc.err = err

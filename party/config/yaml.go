@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -78,6 +79,22 @@ func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error)
 		return nil, errorAt(file, tree.Docs[0].Body.GetToken(), "this must be a mapping: lines of the form \"key: value\"")
 	}
 	return top, nil
+}
+
+var (
+	fence  = regexp.MustCompile("(?m)^[ \ufeff]*(```|~~~)")
+	tabbed = regexp.MustCompile(`(?m)^ *\t[ \t]*(\S+:|- )`)
+)
+
+// withCause adds the likely cause to the error of a file that cannot be parsed.
+func withCause(err error, data []byte) error {
+	switch {
+	case fence.Match(data):
+		return fmt.Errorf("%w; the file has a Markdown fence: keep only the lines inside it", err)
+	case tabbed.Match(data):
+		return fmt.Errorf("%w; a line is indented with a tab: use spaces", err)
+	}
+	return err
 }
 
 // plainSpace replaces the no-break spaces that come with text copied from a web page, and the line

@@ -67,6 +67,23 @@ func TestYAMLErrors(t *testing.T) {
 	}
 }
 
+func TestYAMLCauses(t *testing.T) {
+	for text, cause := range map[string]string{
+		"```yaml\nversion: 1\nname: secret\n```\n":          "Markdown fence",
+		"Here it is:\n\n```\nversion: 1\nname: secret\n```": "Markdown fence",
+		"~~~\r\nversion: 1\r\nname: secret\r\n~~~":          "Markdown fence",
+		"version: 1\nname: secret\n```":                     "Markdown fence",
+		"version: 1\nnats:\n\tname: secret\n\tb: c":         "indented with a tab",
+		"version: 1\nservers:\n\t- secret":                  "indented with a tab",
+		"version: 1\nnats:\n  a: b\n \tname: secret":        "indented with a tab",
+	} {
+		_, err := ParseParty("p.yaml", []byte(text))
+		if err == nil || !strings.Contains(err.Error(), cause) || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
 // TestYAMLLimits checks that files are refused early which would take the parser minutes, or
 // overflow its stack.
 func TestYAMLLimits(t *testing.T) {
