@@ -152,7 +152,8 @@ func NewReader(name string, text io.Reader, o Options) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	r.text = newScanner(decoded, &r.notes)
+	r.text = &scanner{notes: &r.notes}
+	r.text.in = decoded
 	r.Delimiter = r.text.detect(o)
 	r.source = r.text.next
 	if err := r.readHeader(r.text.sample()); err != nil {

@@ -3,7 +3,6 @@ package tabular
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"unicode"
@@ -26,10 +25,6 @@ type scanner struct {
 	sawUTF8   bool // some non-ASCII text was valid UTF-8
 	wasted    int  // bytes searched in vain for closing quotes, less an allowance for each row
 	notes     *notes
-}
-
-func newScanner(text io.Reader, n *notes) *scanner {
-	return &scanner{lines: lines{Lines: Lines{in: text}}, notes: n}
 }
 
 // detect chooses the delimiter, and consumes a "sep=" line and a database client's first lines.
