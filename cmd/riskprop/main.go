@@ -13,6 +13,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -138,6 +139,9 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
+// thousands matches a flag with an amount such as 1.500, which may be meant as 1500.
+var thousands = regexp.MustCompile(`--min-(amount|turnover)[ =][1-9]\d{0,2}\.\d{3}\b`)
+
 // run runs a command line until it is done or ctx ends, and returns the exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -169,6 +173,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	if line.Quiet {
 		u.Quiet(command.Selected().Tag.Has("answer"))
+	}
+	for _, flag := range thousands.FindAllString(strings.Join(args, " "), -1) {
+		u.Warn("%s has a decimal point: write thousands without a separator", flag)
 	}
 	command.BindTo(ctx, (*context.Context)(nil))
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {

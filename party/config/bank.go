@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 
 	"riskprop/party/ledger"
@@ -39,6 +40,21 @@ func ReadBank(dir string) (f ledger.Files, err error) {
 	}
 	f.Margin, err = readBankFile(margin)
 	return f, err
+}
+
+// IgnoredFiles warns of each file in a bank's folder that seems to be meant as a missing margin.csv
+// or labels.csv, such as Labels.csv or margin.csv.txt.
+func IgnoredFiles(dir string) (warnings []string) {
+	entries, _ := os.ReadDir(dir) // ReadBank needs no right to list the folder
+	for _, entry := range entries {
+		for stem, name := range map[string]string{"margin": MarginFile, "label": LabelsFile} {
+			if strings.Contains(strings.ToLower(entry.Name()), stem) && !exists(filepath.Join(dir, name)) {
+				warnings = append(warnings,
+					fmt.Sprintf("%q in %s is not read: if it should be, save it as %s", entry.Name(), dir, name))
+			}
+		}
+	}
+	return warnings
 }
 
 // readBankFile returns a file of a bank's folder.

@@ -7,6 +7,23 @@ import (
 	"testing"
 )
 
+func TestIgnoredFiles(t *testing.T) {
+	for files, want := range map[string]int{
+		"margin.csv.csv labels.xlsx": 2, "Labels.csv.txt": 1, "label.csv margins.csv": 2, "alice_LABELS(1).csv": 1,
+		"labels.csv labels.xlsx margin.csv totals.json scores.csv": 0,
+	} {
+		dir := t.TempDir()
+		for name := range strings.FieldsSeq(files) {
+			if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := IgnoredFiles(dir); len(got) != want {
+			t.Errorf("%s: %q", files, got)
+		}
+	}
+}
+
 // TestLargeFile: a file that is far too large is refused before it is read. This one takes no room:
 // it is all hole.
 func TestLargeFile(t *testing.T) {

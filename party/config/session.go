@@ -10,6 +10,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/ledger/tabular"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -52,6 +53,7 @@ type Session struct {
 	ID       string
 	Deadline time.Time     // UTC; zero: none
 	Grace    time.Duration // how long the opening of the scores waits for silent members
+	Warnings []string      // about values that may not mean what was intended
 
 	file      string                   // for errors
 	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster
@@ -87,6 +89,11 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		s.propagate.Version, s.propagate.Session, s.propagate.Deadline = s.Version, s.ID, deadline
 		m.propagate(&s.propagate)
 		s.Grace = time.Duration(s.propagate.Grace) * time.Second
+	}
+	amount := m.textOr("min_amount", "")
+	if _, err := tabular.ParseNumber(amount, 0); err == tabular.ErrAmbiguous {
+		s.Warnings = []string{fmt.Sprintf("%s: min_amount: %s has a decimal point: write thousands without a separator",
+			file, amount)}
 	}
 	if err := m.verdict(nil); err != nil {
 		return nil, err

@@ -139,7 +139,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	if err != nil {
 		return nil, err
 	}
-	for _, w := range append(l.SessionWarnings(""), l.Warnings...) {
+	for _, w := range slices.Concat(config.IgnoredFiles(string(o.Data)), l.SessionWarnings(""), l.Warnings) {
 		u.Warn("%s", w)
 	}
 	warnEmptyPeriods(u, l)

@@ -13,6 +13,7 @@ import (
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/config"
 )
 
 // ReportOptions are those of the command report.
@@ -67,7 +68,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := r.ReadLabels(); err != nil {
 		return err
 	}
-	for _, w := range slices.Concat(r.Labels.Warnings, r.Warnings()) {
+	for _, w := range slices.Concat(config.IgnoredFiles(string(o.Data)), r.Labels.Warnings, r.Warnings()) {
 		u.Warn("%s", w)
 	}
 	run := analysis.Folder(string(o.Scores))

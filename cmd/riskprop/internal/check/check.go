@@ -115,6 +115,7 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 type terms struct {
 	schema.PropagateManifest
 	fromFile bool // otherwise the data say how many periods there are
+	warnings []string
 }
 
 // source is the word for an account that sends its score to another.
@@ -128,7 +129,7 @@ func (t terms) source() string {
 func termsOf(u *ui.UI, path string) (terms, error) {
 	if path == "" {
 		manifest, err := config.Parameters{}.Propagate(1)
-		return terms{manifest, false}, err
+		return terms{manifest, false, nil}, err
 	}
 	session, err := config.LoadSession(path)
 	if err != nil {
@@ -138,7 +139,7 @@ func termsOf(u *ui.UI, path string) (terms, error) {
 	if notice := session.Notice(); err == nil && notice != "" {
 		u.Say("%s", notice)
 	}
-	return terms{manifest, true}, err
+	return terms{manifest, true, session.Warnings}, err
 }
 
 // banks returns the banks to look at, and the names of all that take part; nil if the transactions
@@ -226,10 +227,11 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	f := factsOf(l, t)
 	labels, err := analysis.ReadLabels(b.folder, l)
 	if err != nil {
-		f.Warnings = append(f.Warnings, fmt.Sprintf("%v; until then, a party writes no report", err))
+		f.Warnings = append(f.Warnings,
+			fmt.Sprintf("%v; until then, alone and plain refuse the folder, and a party writes no report", err))
 	}
-	f.Warnings = append(f.Warnings, l.SessionWarnings(t.Covers)...)
-	f.Warnings = append(f.Warnings, analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest)...)
+	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.warnings,
+		l.SessionWarnings(t.Covers), analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)
 	if !guessed {
