@@ -125,7 +125,11 @@ func (r *run) prepare() error {
 		return err
 	}
 	r.covers = manifest.Covers
-	for _, warning := range r.ledger.SessionWarnings(r.covers) {
+	warnings := append(r.ledger.SessionWarnings(r.covers), r.session.Warnings...)
+	if dir, ok := r.data.(Dir); ok {
+		warnings = append(warnings, config.IgnoredFiles(string(dir))...)
+	}
+	for _, warning := range warnings {
 		r.Notify(Warning, "%s", warning)
 	}
 	if r.dry {
