@@ -56,6 +56,7 @@ type TransactionColumns struct {
 	Debit, Credit                           string // in place of Amount
 	Direction                               string // says whether Amount is a debit or a credit
 	TimeOfDay                               string // if Time has only the date
+	Count                                   string // how many payments a row adds up
 }
 
 // Negative says what a negative amount means. It is empty if the mapping does not say.
@@ -119,8 +120,11 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	if m.has("header") {
 		described.Header = new(m.choice("header", "true", "false") == "true")
 	}
-	if m.has("delimiter") {
-		described.Delimiter = map[string]rune{",": ',', ";": ';', "|": '|', "tab": '\t'}[m.choice("delimiter", ",", ";", "|", "tab")]
+	if text, _ := plain(m.fields["delimiter"]); text == "\x01" { // which choice refuses as invisible
+		described.Delimiter = 1
+	} else if m.has("delimiter") {
+		delimiters := map[string]rune{",": ',', ";": ';', "|": '|', "~": '~', "tab": '\t', `\x01`: 1}
+		described.Delimiter = delimiters[m.choice("delimiter", ",", ";", "|", "~", "tab", `\x01`)]
 	}
 	if m.has("accounts") {
 		a := m.mapping("accounts", "id", "bank", "score", "own_funds", "business", "label")
@@ -156,7 +160,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 func (m *mapping) mapTransactions() TransactionColumns {
 	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
 		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time",
-		"time_of_day", "kind", "label")
+		"time_of_day", "kind", "label", "count")
 	exclude := func(why string, keys ...string) {
 		for _, key := range keys {
 			if t.has(key) {
@@ -166,6 +170,7 @@ func (m *mapping) mapTransactions() TransactionColumns {
 	}
 	c := TransactionColumns{
 		Currency: t.textOr("currency", ""), Time: t.textOr("time", ""), Kind: t.textOr("kind", ""), Label: t.textOr("label", ""),
+		Count: t.textOr("count", ""),
 	}
 	if c.TimeOfDay = t.textOr("time_of_day", ""); c.Time == "" {
 		exclude("name the column with the date, too: transactions.time", "time_of_day")

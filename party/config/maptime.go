@@ -18,7 +18,7 @@ const (
 
 // Time says how times are written, and how long a period is. With the zero value there is one period.
 type Time struct {
-	Layout string        // of the date, such as DD.MM.YYYY; empty: numbers
+	Layout string        // of the date, such as DD.MM.YYYY, or unix; empty: numbers
 	Unit   time.Duration // of the numbers; 0: they are periods
 	Days   int           // length of a period; 0: a month of the calendar
 	Start  time.Time     // when period 0 begins; zero: the first day in the tables, or day 0 of one bank's numbers
@@ -58,6 +58,11 @@ func (m *mapping) mapTime(described *Map) {
 		t.Unit = 24 * time.Hour
 	case "hours":
 		t.Unit = time.Hour
+	case "unix":
+		t.Layout = layout
+		if described.Transactions.TimeOfDay != "" {
+			f.refuse("layout", "Unix times include the time of day: remove transactions.time_of_day")
+		}
 	default:
 		var err error
 		t.Layout, err = dateLayout(layout)
@@ -122,7 +127,7 @@ func dateLayout(layout string) (string, error) {
 	}
 	found := layoutForm.FindStringSubmatch(strings.Replace(layout, "MON", "MMM", 1))
 	if found == nil || !strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
-		return "", errors.New("this must be days, hours, periods, or the form of a date made of YYYY or YY, MM " +
+		return "", errors.New("this must be days, hours, periods, unix, or the form of a date made of YYYY or YY, MM " +
 			"or MMM, and DD, " +
 			"such as YYYY-MM-DD or DD-MMM-YY")
 	}
