@@ -74,14 +74,14 @@ type directory struct {
 	countries map[string]map[string]bool // of the BICs and IBAN prefixes of each member
 }
 
-func newDirectory(banks map[string]string, own string) directory {
-	d := directory{banks, make(map[string]string), make(map[string]string), make(map[string]map[string]bool)}
+func newDirectory(m *config.Map, own string) directory {
+	d := directory{m.Banks, make(map[string]string), make(map[string]string), make(map[string]map[string]bool)}
 	implied := make(map[string]string)
-	put := func(m map[string]string, code, name string) {
-		if other, there := m[code]; there && other != name {
+	put := func(names map[string]string, code, name string) {
+		if other, there := names[code]; there && other != name {
 			name = ""
 		}
-		m[code] = name
+		names[code] = name
 	}
 	add := func(code, name string) {
 		put(d.folded, code, name)
@@ -98,8 +98,11 @@ func newDirectory(banks map[string]string, own string) directory {
 			d.countries[name][code[4:6]] = true
 		}
 	}
-	for code, name := range banks {
+	for code, name := range m.Banks {
 		add(foldCode(code), name)
+		if m.StripZeros {
+			put(implied, strings.TrimLeft(code, "0"), name)
+		}
 	}
 	if bicForm.MatchString(own) {
 		add(foldCode(own), own)
@@ -121,7 +124,7 @@ func (d directory) byText(text string) string {
 			return name
 		}
 	}
-	code := foldCode(text)
+	code := foldCode(asWhole(text))
 	if name, listed := d.folded[code]; listed || !bicForm.MatchString(code) {
 		return name
 	}

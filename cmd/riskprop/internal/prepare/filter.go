@@ -1,14 +1,13 @@
 package prepare
 
 import (
-	"fmt"
 	"hash/maphash"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
 	"riskprop/party/config"
-	"riskprop/party/ledger"
 )
 
 // conditions returns those of a mapping, in the order of their columns from firstCondition on.
@@ -20,7 +19,8 @@ func (n *network) classify(t *table) (counts, reversal bool) {
 	met := func(list []config.Condition) (count int) {
 		for _, c := range list {
 			text := config.FoldValue(t.text(column))
-			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) {
+			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) ||
+				slices.Contains(c.Values, asWhole(text)) {
 				count++
 			}
 			column++
@@ -32,8 +32,11 @@ func (n *network) classify(t *table) (counts, reversal bool) {
 		return false, false
 	}
 	reversal = met(m.Reversals) > 0
-	if t.status >= 0 && !reversal && isUnbooked(t.Row[t.status]) && n.left.unbooked.add(t) {
-		n.left.unbooked.first += fmt.Sprintf(" (%s)", ledger.Quote(t.Row[t.status]))
+	for _, field := range t.status {
+		if !reversal && isUnbooked(t.Row[field]) {
+			n.left.unbooked.addValue(t, t.Row[field])
+			break
+		}
 	}
 	return true, reversal
 }
@@ -56,10 +59,7 @@ func matches(pattern, text string) bool {
 }
 
 // isStatus reports whether a header names a column with the status of a payment.
-func isStatus(name string) bool {
-	name = strings.ToLower(name)
-	return strings.Contains(name, "statu") || slices.Contains([]string{"state", "sts", "info", "état", "etat"}, name)
-}
+var isStatus = regexp.MustCompile(`(?i)statu|(^|[^aeiour])sts|(\b|_)(state?|etat)$|^(info|état)$`).MatchString
 
 // isUnbooked reports whether a status says that no money has moved.
 func isUnbooked(status string) bool {

@@ -30,6 +30,7 @@ const (
 	creditColumn
 	directionColumn
 	timeOfDayColumn
+	countColumn
 	firstCondition // see conditions
 )
 
@@ -48,7 +49,7 @@ func columnsOf(m *config.Map) (transactions, accounts []string) {
 	t, a := m.Transactions, m.Accounts
 	transactions = []string{
 		t.Source, t.SourceBank, t.Destination, t.DestinationBank, t.Amount, t.Currency, t.Time, t.Kind, t.Label,
-		t.Account, t.Counterparty, t.CounterpartyBank, t.Debit, t.Credit, t.Direction, t.TimeOfDay,
+		t.Account, t.Counterparty, t.CounterpartyBank, t.Debit, t.Credit, t.Direction, t.TimeOfDay, t.Count,
 	}
 	for _, c := range conditions(m) {
 		transactions = append(transactions, c.Column)

@@ -82,7 +82,7 @@ func addUp(payments []payment, order func(a, b payment) int) []payment {
 	for _, p := range payments {
 		if last := len(sums) - 1; last >= 0 && sums[last].booking == p.booking && sums[last].amount+p.amount <= math.MaxInt64 {
 			sums[last].amount += p.amount
-			sums[last].count += p.count
+			sums[last].count = min(maxCount, sums[last].count+p.count)
 			sums[last].rows += p.rows
 			continue
 		}

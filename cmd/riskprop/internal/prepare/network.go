@@ -32,6 +32,8 @@ type network struct {
 	labelled map[uint32]bool   // accounts with a label, or with a transaction that has one
 	business map[string]int32  // lines of business; 0: not known
 
+	subaccounts bool // an id such as 41.1 shows that 41.0 may be one too
+
 	directory directory
 	coded     map[bankCode]uint32 // banks by the code in their IBANs
 	standIn   map[uint32]bool     // banks that stand for an unlisted code, or for none
@@ -52,7 +54,7 @@ type network struct {
 	idle     bool                   // all payments are in the margin
 	rates    map[string]config.Rate // by currency in upper case
 	currency *string                // of the first payment, if there are no rates
-	signed   bool                   // a minus has given the direction of a row
+	sides    [2]int                 // rows of statements: credits and debits
 	repeats  repeats
 	left     counts
 	totals   totals
@@ -87,7 +89,7 @@ func newNetwork(described *config.Map, own string, banks int) *network {
 		labelled: make(map[uint32]bool),
 		business: map[string]int32{"": 0}, kinds: make([]kind, 1), kindOf: map[string]uint16{"": 0},
 		clock: newClock(described.Time), repeats: repeats{seed: maphash.MakeSeed(), seen: make(map[uint64]struct{})},
-		directory: newDirectory(described.Banks, own), coded: make(map[bankCode]uint32), standIn: make(map[uint32]bool),
+		directory: newDirectory(described, own), coded: make(map[bankCode]uint32), standIn: make(map[uint32]bool),
 		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate), records: make(map[uint32]*record),
 	}
 	for name, rate := range described.Rates {
@@ -146,9 +148,7 @@ func (n *network) accountAt(t *table, k key) uint32 {
 		return i
 	}
 	n.checkBank(t, k)
-	if c := k.id[:1]; len(k.id) >= 6 && strings.Contains("09Xx", c) && strings.Trim(k.id, c) == "" {
-		n.left.dummies.add(t)
-	}
+	n.checkID(t, k.id)
 	i := uint32(len(n.accounts))
 	k.id = strings.Clone(k.id) // or else it would keep the whole row
 	n.accounts = append(n.accounts, account{id: k.id, bank: k.bank})
@@ -220,6 +220,11 @@ func (n *network) addAccount(t *table) {
 
 // settle turns the rows that were read into net payments between accounts at known banks.
 func (n *network) settle(problems *ledger.Problems) {
+	if n.left.floats.count > 0 && !n.subaccounts {
+		problems.Addf("%s: account ids were written as floating-point numbers, which lose zeros and digits: "+
+			"export them as text (in pandas: dtype=str)", n.left.floats.first)
+	}
+	n.findPadded()
 	n.placeAccounts()
 	n.known, n.repeats.seen = nil, nil // no longer needed, and large
 	n.net()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -20,7 +21,7 @@ func (n *network) addPayment(t *table) {
 	if n.repeats.add(t.Row) {
 		n.left.twice.add(t)
 	}
-	p := payment{booking: booking{kind: n.kind(t)}, count: 1, rows: 1}
+	p := payment{booking: booking{kind: n.kind(t)}, count: t.count(), rows: 1}
 	p.amount, p.flags = n.entry(t, marked)
 	p.day = n.day(t)
 	paidOut := false
@@ -92,6 +93,9 @@ func (n *network) countRow(t *table, p payment, paidOut bool) {
 func (n *network) statementSides(t *table, p *payment) (paidOut bool) {
 	k := n.kinds[p.kind]
 	debit := p.flags&debited != 0
+	if p.flags&reverses == 0 {
+		n.sides[p.flags&debited]++
+	}
 	p.destination = n.accountAt(t, key{n.name(n.own), t.id(holder)})
 	if !k.cashIn && !k.cashOut && !t.blank(counterparty) {
 		p.source = n.account(t, counterparty, counterpartyBank)
@@ -154,7 +158,6 @@ func (n *network) entry(t *table, marked bool) (m money, f flags) {
 		if m, negative = n.amount(t, amountColumn); negative != (meaning == config.NegativeCredit) {
 			f = debited
 		}
-		n.signed = n.signed || negative
 	default:
 		m, reversed = n.amount(t, amountColumn)
 	}
@@ -221,12 +224,14 @@ func (n *network) direction(t *table) flags {
 	text := config.FoldValue(t.text(directionColumn))
 	f, usual := directions[text]
 	switch {
-	case n.described.Debits[text]:
+	case lists(n.described.Debits, text):
 		return debited
-	case n.described.Credits[text]:
+	case lists(n.described.Credits, text):
 		return 0
 	case !usual:
 		t.fail(directionColumn, "this is neither debit nor credit: list it under direction.debit or direction.credit")
+	case text == "D" && len(n.described.Debits) > 0:
+		n.left.deposits.add(t)
 	}
 	return f
 }
@@ -250,8 +255,7 @@ func (n *network) kind(t *table) uint16 {
 	if text = strings.Clone(t.clean(kindColumn)); len(n.kinds) > maxKinds {
 		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?", maxKinds))
 	}
-	upper := config.FoldValue(text)
-	if all := dataSets[n.preset].kinds; all != nil && !slices.Contains(all, upper) {
+	if all := dataSets[n.preset].kinds; all != nil && !slices.Contains(all, config.FoldValue(text)) {
 		t.fail(kindColumn, "--from "+n.preset+" has no such kind: "+notOfPreset)
 	}
 	if t.failed {
@@ -260,7 +264,7 @@ func (n *network) kind(t *table) uint16 {
 	n.kindOf[text] = uint16(len(n.kinds))
 	n.kinds = append(n.kinds, kind{
 		name: text, suspect: n.described.Reversals == nil && isReversal(text),
-		cashIn: n.described.CashIn[upper], cashOut: n.described.CashOut[upper],
+		cashIn: lists(n.described.CashIn, text), cashOut: lists(n.described.CashOut, text),
 	})
 	return n.kindOf[text]
 }
@@ -328,10 +332,18 @@ func (n *network) day(t *table) day {
 	}
 	n.clock.dates.typed = t.Kind(t.field[timeColumn]) >= tabular.Date
 	column := timeColumn
-	d, err := n.clock.read(t.text(column))
+	text := t.text(column)
+	if n.clock.swappable {
+		form := 0
+		if len(text) >= len(time.DateOnly) && text[4] == '-' && text[7] == '-' {
+			form = 1
+		}
+		t.dateForms[form].add(t)
+	}
+	d, err := n.clock.read(text)
 	if err == nil && !t.blank(timeOfDayColumn) {
 		column = timeOfDayColumn
-		d, err = n.clock.readAt(t.text(timeColumn), t.text(column))
+		d, err = n.clock.readAt(text, t.text(column))
 	}
 	switch {
 	case err != nil:

@@ -54,7 +54,8 @@ func TestStatements(t *testing.T) {
 	runExamples(t, mapping+" / "+months, "own,other,bank,amount,day,kind", []example{
 		{name: "signs", rows: "1,2,b,-5,1.10.26, / 1,2,b,7,1.10.26,", want: "2,b,1,a,7,0, / 1,a,2,b,5,0,"},
 		{name: "inverted signs", mapping: "negative: credit", rows: "1,2,b,-5,1.10.26,", want: "2,b,1,a,5,0,"},
-		{name: "no signs", rows: "1,2,b,5,1.10.26,", want: "2,b,1,a,5,0,", warning: "transactions.direction"},
+		{name: "no signs", rows: "1,2,b,2,1.10.26, / 1,2,b,3,1.10.26,", want: "2,b,1,a,5,0,",
+			warning: "transactions.direction"},
 		{name: "in two statements", rows: "1,2,a,-5,1.10.26,out / 2,1,a,5,1.10.26,in", want: "1,a,2,a,5,0,in"},
 		{name: "in two without a bank", rows: "1,2,,-5,1.10.26, / 2,1,,5,1.10.26,", want: "1,a,2,a,5,0,"},
 		{name: "in two months", rows: "1,2,a,-5,31.10.26, / 2,1,a,5,2.11.26,", want: "1,a,2,a,5,1,"},

@@ -7,6 +7,7 @@
 //   - header.go finds the columns of a table, table.go reads its rows, and filter.go selects them.
 //   - payments.go turns a row into a payment, with number.go, times.go and dates.go.
 //   - network.go keeps accounts and payments, index.go finds an account, and banks.go its bank.
+//   - ids.go notices ids that were mangled on their way.
 //   - netting.go adds up payments and nets reversals; periods.go assigns periods and the margin.
 //   - totals.go accounts for all rows and money; figures.go and previous.go compare two months.
 //   - output.go chooses the banks, scores their accounts and writes their folders.

@@ -22,6 +22,7 @@ type counts struct {
 	far int // rows from before or after the margin
 
 	twice, unbooked, unmarked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
+	floats, padded, deposits                                                                   tally
 
 	mirrored, unmatchedMoney float64
 }
@@ -38,6 +39,13 @@ func (c *tally) add(t *table) bool {
 		c.first = t.place()
 	}
 	return c.count == 1
+}
+
+// addValue is add for a row of which a value is shown too.
+func (c *tally) addValue(t *table, value string) {
+	if c.add(t) {
+		c.first += " (" + ledger.Quote(value) + ")"
+	}
 }
 
 func (c *tally) addAt(place string) { c.count, c.first = c.count+1, cmp.Or(c.first, place) }
@@ -174,7 +182,12 @@ func (n *network) warnOfRows(u *ui.UI) {
 			"they are taken off the latest; export them with the original's payer and a negative amount to be exact"},
 		{n.left.conflicts, "accounts whose IBAN belongs to another bank than their row says",
 			"the row counts, so add its code under banks if both are the same bank"},
-		{n.left.dummies, "account ids that repeat one character", "if they stand for no account, list them under missing"},
+		{n.left.dummies, "account ids that look like placeholders", "if they stand for no account, list them under missing"},
+		{n.left.floats, "account ids that look like floating-point numbers", "they count as written, so export ids as text"},
+		{n.left.padded, "pairs of ids that differ only in leading zeros",
+			"they are two accounts, so export all ids in one form if they are not"},
+		{n.left.deposits, "rows with the direction D, which the mapping does not list",
+			"they are debits unless you list D, for a deposit, under direction.credit"},
 		{n.left.movedToUTC, "times that fall on another day in UTC",
 			"that day counts unless time.zone names the consortium's zone"},
 		{n.left.unreadZone, "times that end in an unknown zone", "they count as written; export an offset such as +01:00"},
@@ -183,9 +196,13 @@ func (n *network) warnOfRows(u *ui.UI) {
 			u.Warn("%s: %d, the first in %s; %s", w.what, w.count, w.first, w.remedy)
 		}
 	}
-	if c := n.described.Transactions; c.Account != "" && c.Debit == "" && c.Direction == "" && !n.signed {
-		u.Warn("no amount is negative, so all rows have the same direction: " +
-			"if a column tells debits from credits, name it under transactions.direction")
+	if slices.Min(n.sides[:]) == 0 && slices.Max(n.sides[:]) > 1 {
+		u.Warn("all rows have the same direction: if a column tells debits from credits, name it under " +
+			"transactions.direction, and list its values under direction.debit and direction.credit")
+	}
+	if n.clock.atMidnight() {
+		u.Warn("all times are at the same hour, as local midnight is in UTC, so dates may be a day early: " +
+			"set time.zone, and time.export_zone: UTC if the times have no offset")
 	}
 }
 
@@ -297,14 +314,14 @@ func (n *network) warnOfOddIDs(u *ui.UI) {
 	}
 }
 
-// warnOfBanks names the banks that differ from one in the description only in the branch:
-// the last three of the eleven characters of a SWIFT code.
+// warnOfBanks names the banks that differ from one in the description only in leading zeros or in the
+// branch: the last three of the eleven characters of a SWIFT code.
 func (n *network) warnOfBanks(u *ui.UI) {
 	office := func(code string) string {
-		if len(code) == 11 {
+		if len(code) == 11 && !isDigit(code[0]) {
 			code = code[:8]
 		}
-		return strings.ToUpper(code)
+		return strings.ToUpper(strings.TrimLeft(asWhole(code), "0"))
 	}
 	offices, members := make(map[string]bool), make(map[string]bool)
 	for code, name := range n.described.Banks {
@@ -312,7 +329,8 @@ func (n *network) warnOfBanks(u *ui.UI) {
 	}
 	near := slices.DeleteFunc(slices.Clone(n.banks), func(name string) bool { return members[name] || !offices[office(name)] })
 	if len(near) > 0 {
-		u.Warn("these banks look like some under banks, and count as others: %s; add them there if they are the same", ledger.QuoteAll(near))
+		u.Warn("these banks look like some under banks, but for the branch or leading zeros, and count as others: %s; "+
+			"add them there if they are the same", ledger.QuoteAll(near))
 	}
 }
 

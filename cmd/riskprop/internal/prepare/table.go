@@ -7,13 +7,13 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"riskprop/cmd/riskprop/internal/tables"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -29,7 +29,8 @@ type table struct {
 	missing   map[string]bool                      // see config.Map
 	blanks    map[string]bool                      // a cache for blank
 	customers bool                                 // this is a table of accounts
-	status    int                                  // the field with the status of a payment; -1: none
+	status    []int                                // the fields that may have the status of a payment
+	dateForms [2]tally                             // dates in the layout, and in ISO form
 	signs     [2]struct{ positive, negative bool } // seen on credits and on debits
 }
 
@@ -49,6 +50,10 @@ func read(ctx context.Context, u *ui.UI, n *network, path string, p *ledger.Prob
 	err = t.each(ctx, u, add)
 	for _, note := range t.Notes() {
 		u.Warn("%s", note)
+	}
+	if text, iso := t.dateForms[0], t.dateForms[1]; text.count > 0 && iso.count > 0 {
+		u.Warn("date cells or ISO dates, as in %s, stand beside text dates, as in %s: a spreadsheet may have swapped "+
+			"day and month up to the 12th, so export the file again without opening it in one", iso.first, text.first)
 	}
 	return errors.Join(err, t.Close())
 }
@@ -93,13 +98,13 @@ func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
 				t.Name, n.preset, ledger.QuoteAll(unknown), notOfPreset)
 		}
 	}
-	if t.status = slices.IndexFunc(t.Header, isStatus); t.status < 0 && len(n.described.Skip) > 0 {
-		t.status = t.field[firstCondition+len(n.described.Only)]
-	} else if t.status < 0 {
-		t.status = t.field[kindColumn]
+	for field, name := range t.Header {
+		if isStatus(name) || field == t.field[kindColumn] || slices.Contains(t.field[firstCondition:], field) {
+			t.status = append(t.status, field)
+		}
 	}
 	if t.Use(t.field...); t.Format == tables.Parquet { // unused columns would be empty
-		t.Use(append(slices.Clone(t.field), t.status)...)
+		t.Use(slices.Concat(t.field, t.status)...)
 		n.repeats.partial = true
 	}
 	t.Keys(t.field[source], t.field[destination], t.field[holder], t.field[counterparty])
@@ -143,7 +148,7 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 // isNull reports whether a text is what databases write where there is no value.
 func isNull(text string) bool {
 	switch text {
-	case `\N`, "NULL", "null", "(null)":
+	case `\N`, `\\N`, "NULL", "null", "(null)":
 		return true
 	}
 	return false
@@ -164,7 +169,7 @@ func (t *table) text(column int) string {
 // spreadsheet is not blank: there is a value, and it was lost.
 func (t *table) blank(column int) bool {
 	text := t.text(column)
-	if t.missing != nil && t.missing[config.FoldValue(text)] {
+	if lists(t.missing, text) {
 		return true
 	}
 	if text == "" || isDigit(text[len(text)-1]) {
@@ -221,6 +226,21 @@ func (t *table) id(column int) string {
 		id = rest
 	}
 	return ledger.NormalizeID(id)
+}
+
+// maxCount is the largest count that a party reads.
+const maxCount = 1_000_000_000
+
+// count returns the number of payments that the current row adds up.
+func (t *table) count() uint32 {
+	if t.blank(countColumn) {
+		return 1
+	}
+	count, err := strconv.ParseUint(strings.TrimSuffix(t.text(countColumn), ".0"), 10, 32)
+	if err != nil || count < 1 || count > maxCount {
+		t.fail(countColumn, "a count is a whole number from 1 to a billion, without separators")
+	}
+	return uint32(count)
 }
 
 // flag returns the value of a column that says yes or no.

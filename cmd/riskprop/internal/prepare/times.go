@@ -25,12 +25,18 @@ type clock struct {
 	unread bool // the last time ends in text that is no known zone
 	moved  bool // it is on another day in UTC, and the mapping names no zone
 
+	swappable bool // the layout has numbers for day and month before the year
+	minutes   span // the times of day in UTC, if the mapping names no zone
+
 	dates *dates
 	cache map[string]day
 }
 
 func newClock(t config.Time) clock {
-	return clock{Time: t, dates: newDates(t.Layout), cache: make(map[string]day)}
+	return clock{
+		Time: t, dates: newDates(t.Layout), cache: make(map[string]day),
+		swappable: strings.HasSuffix(t.Layout, "Y") && !strings.Contains(t.Layout, "MMM"),
+	}
 }
 
 // hasDays reports whether the tables have days, and not just periods.
@@ -64,6 +70,13 @@ func (c *clock) read(text string) (day, error) {
 }
 
 func (c *clock) parse(text string) (day, error) {
+	if c.Layout == "unix" {
+		seconds, _ := strconv.ParseFloat(text, 64)
+		if !(seconds >= 1e8 && seconds < 1e10) { // neither YYYYMMDD nor milliseconds
+			return 0, errors.New("a time is the seconds since 1970 here, such as 1790812800")
+		}
+		return c.inZone(stamp{wall: time.Unix(int64(seconds), 0).UTC(), timed: true, zone: time.UTC})
+	}
 	if c.Layout != "" {
 		return c.parseDate(text)
 	}
@@ -118,8 +131,18 @@ func (c *clock) inZone(s stamp) (day, error) {
 	if zone := cmp.Or(s.zone, c.ExportZone); s.timed && zone != nil {
 		at = time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), 0, 0, zone).In(cmp.Or(c.Zone, time.UTC))
 	}
+	if c.Zone == nil {
+		c.minutes.add(day(60*at.Hour() + at.Minute()))
+	}
 	c.unread, c.moved = s.unread, c.Zone == nil && at.Day() != s.wall.Day()
 	return dayOf(at), nil
+}
+
+// atMidnight reports whether all times are what midnight east of Greenwich is in UTC, in summer or
+// in winter.
+func (c *clock) atMidnight() bool {
+	first, last := c.minutes.first, c.minutes.last
+	return first >= 11*60 && first%15 == 0 && (last == first || last == first+60)
 }
 
 // ofFile returns the period that the name of a file tells.
