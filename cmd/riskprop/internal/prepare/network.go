@@ -58,7 +58,7 @@ type network struct {
 	repeats  repeats
 	left     counts
 	totals   totals
-	records  map[uint32]*record // by bank
+	records  map[string]*record // by bank
 }
 
 // key is the key of an account: an id is unique only within its bank.
@@ -90,7 +90,7 @@ func newNetwork(described *config.Map, own string, banks int) *network {
 		business: map[string]int32{"": 0}, kinds: make([]kind, 1), kindOf: map[string]uint16{"": 0},
 		clock: newClock(described.Time), repeats: repeats{seed: maphash.MakeSeed(), seen: make(map[uint64]struct{})},
 		directory: newDirectory(described, own), coded: make(map[bankCode]uint32), standIn: make(map[uint32]bool),
-		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate), records: make(map[uint32]*record),
+		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate), records: make(map[string]*record),
 	}
 	for name, rate := range described.Rates {
 		name = config.FoldValue(name)

@@ -123,7 +123,7 @@ func (n *network) write(dir string, banks []uint32) error {
 		}
 		add(config.AccountsFile, func(w io.Writer) error { return n.writeAccounts(w, bank) })
 		add(config.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.written(), n.days) })
-		add(totalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(n.records[bank]) })
+		add(totalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(n.records[name]) })
 		if slices.ContainsFunc(n.margin, func(p payment) bool { return n.involves(p, bank) }) {
 			add(config.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin, false) })
 		}

@@ -38,7 +38,6 @@ package prepare
 import (
 	"context"
 	"fmt"
-	"math/big"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -57,8 +56,8 @@ type Options struct {
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
 	Days        bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
 	Previous    string       `placeholder:"DIR" help:"Last month's --out: warn of large changes in rows, money, days, cash, members and accounts."`
-	ControlRows *int         `placeholder:"N" help:"Fail unless the tables of transactions have so many rows."`
-	ControlSum  *big.Rat     `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
+	ControlRows controlTotal `placeholder:"N" help:"Fail unless the tables of transactions have so many rows."`
+	ControlSum  controlTotal `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
 	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`
 	ui.Format
 }
@@ -87,7 +86,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		}
 	}
 	if problems.Count == 0 {
-		if err := n.totals.check(o.ControlRows, o.ControlSum); err != nil {
+		if err := n.totals.check(o.ControlRows.value, o.ControlSum.value); err != nil {
 			return err
 		}
 		n.settle(problems)
@@ -97,7 +96,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return tell(u, problems)
 	}
 	for _, bank := range banks {
-		n.records[bank], err = n.reconcile(bank, o.Previous)
+		n.records[n.banks[bank]], err = n.reconcile(bank, o.Previous)
 		if err != nil {
 			return err
 		}

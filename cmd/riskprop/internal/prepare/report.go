@@ -123,8 +123,8 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 	for _, bank := range banks {
 		accounts, payments := n.count(bank)
 		table.Add(human.Printable(n.banks[bank]), strconv.Itoa(accounts), strconv.Itoa(payments))
-		r := n.records[bank]
-		written[n.banks[bank]] = map[string]any{"accounts": accounts, "transactions": payments, "totals": r}
+		written[n.banks[bank]] = map[string]int{"accounts": accounts, "transactions": payments}
+		r := n.records[n.banks[bank]]
 		for _, a := range r.Alarms {
 			u.Warn("a large change at %s: %s", human.Printable(n.banks[bank]), a.Message)
 		}
@@ -134,7 +134,7 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 	}
 	u.Table(&table)
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
-	return u.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written})
+	return u.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written, "totals": n.records})
 }
 
 // warnOfPeriods warns of dates that leave out most rows, or leave all periods empty, or more than a

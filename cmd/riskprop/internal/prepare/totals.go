@@ -100,11 +100,21 @@ func (n *network) filteredAmount(t *table) (sum money) {
 	return sum
 }
 
+// controlTotal is a number from the system that wrote an export, in any form that amounts have.
+type controlTotal struct{ value *big.Rat }
+
+// UnmarshalText implements [encoding.TextUnmarshaler].
+func (c *controlTotal) UnmarshalText(text []byte) error {
+	number, err := tabular.ParseNumber(string(text), 0)
+	c.value, _ = new(big.Rat).SetString(number.String())
+	return err
+}
+
 // check compares what was read with the control totals, either of which may be nil.
-func (t *totals) check(rows *int, sum *big.Rat) error {
-	if read := t.fates[fateRead].rows; rows != nil && *rows != read {
-		return fmt.Errorf("--control-rows is %d, and %d rows were read: look for a file or sheet that is missing, "+
-			"cut off or there twice; nothing was written", *rows, read)
+func (t *totals) check(rows, sum *big.Rat) error {
+	if read := t.fates[fateRead].rows; rows != nil && rows.RatString() != strconv.Itoa(read) {
+		return fmt.Errorf("--control-rows is %s, and %d rows were read: look for a file or sheet that is missing, "+
+			"cut off or there twice; nothing was written", rows.RatString(), read)
 	}
 	if sum == nil {
 		return nil

@@ -129,7 +129,7 @@ func TestControlTotals(t *testing.T) {
 	huge := "f,t,d,c" + strings.Repeat(" / 1,2,,900000000000000.01", 3)
 	for _, c := range []struct {
 		mapping, table string
-		rows           int
+		rows           int64
 		sum, problem   string
 	}{
 		{fatesMap, fatesRows, 14, "-490.50000001", ""},
@@ -149,7 +149,7 @@ func TestControlTotals(t *testing.T) {
 		write(t, "t.csv", lines(c.table))
 		o := runWith(t, Options{
 			Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t.csv"},
-			ControlRows: &c.rows, ControlSum: exact(t, c.sum),
+			ControlRows: controlTotal{big.NewRat(c.rows, 1)}, ControlSum: controlTotal{exact(t, c.sum)},
 		})
 		if c.problem == "" {
 			o.wantSuccess(t)
