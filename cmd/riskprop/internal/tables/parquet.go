@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/google/uuid"
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress"
 	"github.com/parquet-go/parquet-go/format"
@@ -35,9 +36,7 @@ type parquetFile struct {
 type parquetColumn struct {
 	leaf   *parquet.Column
 	format func(parquet.Value) string // nil if the type is not supported
-	pages  parquet.Pages
-	page   parquet.Page
-	values parquet.ValueReader
+	values parquet.ColumnChunkValueReader
 	buffer []parquet.Value
 	unread []parquet.Value
 }
@@ -61,7 +60,8 @@ func (p *parquetFile) open() (err error) {
 		return err
 	}
 	p.file, err = parquet.OpenFile(p.data, p.data.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true),
-		parquet.FileCompressionCodecs(orEmpty{&parquet.Snappy}, orEmpty{&parquet.Gzip}, orEmpty{&parquet.Brotli}))
+		parquet.FileCompressionCodecs(sized{&parquet.Snappy}, sized{&parquet.Gzip}, sized{&parquet.Brotli},
+			sized{&parquet.Zstd}, sized{&parquet.Lz4Raw}))
 	if err != nil {
 		return damaged(err)
 	}
@@ -69,16 +69,29 @@ func (p *parquetFile) open() (err error) {
 	return nil
 }
 
-// orEmpty is a codec that unpacks no bytes to no bytes, as those for zstd and LZ4 do anyway. Spark
-// writes a page of version 2 like this if all its values are null.
-type orEmpty struct{ compress.Codec }
+// sized is a codec that unpacks a page to at most the size in its header, which the library passes
+// as the length of dst. It unpacks no bytes to no bytes: Spark writes a page of version 2 like this
+// if all its values are null.
+type sized struct{ compress.Codec }
 
-func (c orEmpty) Decode(dst, src []byte) ([]byte, error) {
+func (c sized) Decode(dst, src []byte) ([]byte, error) {
 	if len(src) == 0 {
 		return dst[:0], nil
 	}
-	return c.Codec.Decode(dst, src)
+	page, err := c.Codec.Decode(dst, src)
+	return page[:min(len(page), len(dst))], err
 }
+
+// unpadded is a column chunk with the pages of [pageCheck.unpad].
+type unpadded struct {
+	*parquet.FileColumnChunk
+	pages io.Reader
+}
+
+func (u unpadded) Pages() parquet.Pages { return u.PagesFrom(u) }
+
+// ReadAt ignores the offset, as the library reads the pages of a chunk once and in order.
+func (u unpadded) ReadAt(p []byte, _ int64) (int, error) { return u.pages.Read(p) }
 
 // addColumns adds the columns of a group. The fields of a struct are named like debtor.iban.
 func (p *parquetFile) addColumns(group *parquet.Column) {
@@ -156,40 +169,37 @@ func (p *parquetFile) nextGroup() error {
 	}
 	group, chunks := p.file.RowGroups()[p.group], p.file.Metadata().RowGroups[p.group].Columns
 	p.group, p.left = p.group+1, group.NumRows()
-	check := pageCheck{data: p.data, budget: max(maxPages, 4*p.data.Size())}
+	check := pageCheck{data: p.data, budget: max(maxPages, 4*p.data.Size()),
+		padded: strings.HasPrefix(p.file.Metadata().CreatedBy, "fastparquet")}
 	for _, field := range p.fields {
 		c := &p.columns[field]
 		if c.format == nil || p.left == 0 {
 			continue
 		}
-		if err := check.chunk(&chunks[c.leaf.Index()].MetaData, c.leaf, p.left); err != nil {
+		chunk, meta := group.ColumnChunks()[c.leaf.Index()], &chunks[c.leaf.Index()].MetaData
+		if err := check.chunk(meta, c.leaf, p.left); err != nil {
 			return err
 		}
-		if c.pages != nil {
-			_ = c.pages.Close() // only returns buffers
+		if check.padded {
+			meta.TotalCompressedSize = math.MaxInt64 // the new headers may be longer
+			chunk = unpadded{chunk.(*parquet.FileColumnChunk), io.MultiReader(check.pages...)}
 		}
-		c.pages, c.values, c.unread = group.ColumnChunks()[c.leaf.Index()].Pages(), nil, nil
+		if c.values != nil {
+			_ = c.values.Close() // only returns buffers
+		}
+		c.values, c.unread = parquet.NewColumnChunkValueReader(chunk), nil
 		c.buffer = make([]parquet.Value, 64)
 	}
 	return nil
 }
 
 func (c *parquetColumn) next() (value parquet.Value, err error) {
-	for len(c.unread) == 0 {
-		if c.values == nil {
-			parquet.Release(c.page)
-			if c.page, err = c.pages.ReadPage(); err != nil {
-				return value, err
-			}
-			c.values = c.page.Values()
-		}
+	if len(c.unread) == 0 {
 		n, err := c.values.ReadValues(c.buffer)
-		if err != nil && err != io.EOF {
+		if err != nil {
 			return value, err
 		}
-		if c.unread = c.buffer[:n]; err == io.EOF || n == 0 {
-			c.values = nil
-		}
+		c.unread = c.buffer[:n]
 	}
 	value, c.unread = c.unread[0], c.unread[1:]
 	return value, nil
@@ -202,12 +212,10 @@ func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
 		logical = l.Value
 	}
 	switch l := logical.(type) {
-	case nil, *format.StringType, *format.EnumType, *format.JsonType:
-	case *format.NullType:
-		return tabular.Text, func(parquet.Value) string { return "" }
+	case nil, *format.StringType, *format.EnumType, *format.JsonType, *format.NullType:
 	case *format.IntType:
 		if !l.IsSigned {
-			return tabular.Numeric, formatUnsigned
+			return tabular.Numeric, func(v parquet.Value) string { return strconv.FormatUint(v.Uint64(), 10) }
 		}
 	case *format.DecimalType:
 		if l.Scale < 0 || l.Scale > 100 {
@@ -218,16 +226,13 @@ func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
 		return tabular.Date, func(v parquet.Value) string { return day(int64(v.Int32())).Format(time.DateOnly) }
 	case *format.TimestampType:
 		if l.IsAdjustedToUTC {
-			return tabular.Instant, timeFormatter(t, l.Unit, time.RFC3339Nano)
+			return tabular.Instant, timeFormatter(l.Unit, time.RFC3339Nano)
 		}
-		return tabular.LocalTime, timeFormatter(t, l.Unit, localLayout)
+		return tabular.LocalTime, timeFormatter(l.Unit, localLayout)
 	case *format.TimeType:
-		return tabular.Text, timeFormatter(t, l.Unit, time.TimeOnly)
+		return tabular.Text, timeFormatter(l.Unit, time.TimeOnly)
 	case *format.UUIDType:
-		return tabular.Text, func(v parquet.Value) string {
-			b := v.ByteArray()
-			return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
-		}
+		return tabular.Text, func(v parquet.Value) string { return uuid.UUID(v.ByteArray()).String() }
 	default:
 		return tabular.Text, nil
 	}
@@ -247,25 +252,13 @@ func formatter(t parquet.Type) (tabular.Kind, func(parquet.Value) string) {
 
 func day(sinceEpoch int64) time.Time { return time.Unix(sinceEpoch*24*60*60, 0).UTC() }
 
-func timeFormatter(t parquet.Type, unit format.TimeUnit, layout string) func(parquet.Value) string {
-	if t.Kind() != parquet.Int32 && t.Kind() != parquet.Int64 {
-		return nil
+// timeFormatter takes integers: the library drops a logical type that does not fit its column.
+func timeFormatter(unit format.TimeUnit, layout string) func(parquet.Value) string {
+	tick := int64(unit.Value.Duration())
+	perSecond := int64(time.Second) / tick
+	return func(v parquet.Value) string {
+		return time.Unix(v.Int64()/perSecond, v.Int64()%perSecond*tick).UTC().Format(layout)
 	}
-	convert := func(n int64) time.Time { return time.Unix(0, n) }
-	switch unit.Value.(type) {
-	case *format.MilliSeconds:
-		convert = time.UnixMilli
-	case *format.MicroSeconds:
-		convert = time.UnixMicro
-	}
-	return func(v parquet.Value) string { return convert(v.Int64()).UTC().Format(layout) }
-}
-
-func formatUnsigned(v parquet.Value) string {
-	if v.Kind() == parquet.Int32 {
-		return strconv.FormatUint(uint64(v.Uint32()), 10)
-	}
-	return strconv.FormatUint(v.Uint64(), 10)
 }
 
 // formatReal treats NaN as null, as data frames do.

@@ -75,6 +75,8 @@ type pageCheck struct {
 	data             *io.SectionReader
 	budget           int64
 	packed, unpacked []byte
+	padded           bool        // fastparquet wrote the file
+	pages            []io.Reader // of the last chunk, without the padding
 }
 
 // chunk checks the pages of a column, and takes its dictionary and largest page off the budget.
@@ -83,7 +85,9 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 	if meta.DictionaryPageOffset != 0 {
 		start = meta.DictionaryPageOffset
 	}
-	in := bufio.NewReader(io.NewSectionReader(p.data, start, meta.TotalCompressedSize))
+	section := io.NewSectionReader(p.data, start, meta.TotalCompressedSize)
+	in := bufio.NewReader(section)
+	p.pages = nil
 	var largest, total int64
 	for rows > 0 {
 		var h format.PageHeader
@@ -106,6 +110,10 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 		if err != nil {
 			return err
 		}
+		if p.padded {
+			read, _ := section.Seek(0, io.SeekCurrent) // never fails
+			p.unpad(h, start+read-int64(in.Buffered()+len(p.packed)), meta.Codec)
+		}
 		if h.Type == format.DictionaryPage {
 			p.budget -= size
 		} else {
@@ -119,6 +127,19 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 		return damaged(errInconsistent)
 	}
 	return nil
+}
+
+// unpad adds the page whose body is at an offset. Fastparquet ends each page of version 1 with 8
+// spare bytes. The library takes them for plain values: it warns on stderr or, for INT96, fails.
+func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.CompressionCodec) {
+	if h.Type == format.DataPage && h.DataPageHeader.V.Encoding == format.Plain {
+		h.UncompressedPageSize -= 8
+		if codec == format.Uncompressed {
+			h.CompressedPageSize -= 8
+		}
+	}
+	header, _ := thrift.Marshal(new(thrift.CompactProtocol), &h) // it writes to memory
+	p.pages = append(p.pages, bytes.NewReader(header), io.NewSectionReader(p.data, offset, int64(h.CompressedPageSize)))
 }
 
 // page checks that the encodings of a page hold no more values than its header says. It returns by

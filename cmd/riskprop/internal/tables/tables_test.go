@@ -9,6 +9,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -201,6 +202,26 @@ func TestParquetPageOfNulls(t *testing.T) {
 	}
 }
 
+// The library prints its warnings with println, so only another process can see them.
+func TestPaddedParquet(t *testing.T) {
+	const child = "RISKPROP_TEST_PADDED"
+	if os.Getenv(child) == "" {
+		cmd := exec.Command(os.Args[0], "-test.run=^TestPaddedParquet$")
+		cmd.Env = append(os.Environ(), child+"=1")
+		if out, err := cmd.CombinedOutput(); err != nil || bytes.Contains(out, []byte("parquet:")) {
+			t.Errorf("%v: %s", err, out)
+		}
+		return
+	}
+	// Fastparquet 2025.12 wrote these with times="int96", in two row groups.
+	for _, codec := range []string{"uncompressed", "snappy", "zstd"} {
+		data, err := os.ReadFile("testdata/padded." + codec + ".parquet")
+		check(t, err)
+		wantRows(t, data, Options{}, "id|kind|n|time", "a|cash|n:0|i:2026-10-01T00:00:00Z", "|wire|n:1|i:",
+			"|cash|n:0|i:2026-10-03T12:00:00Z")
+	}
+}
+
 func TestTypedNumbersIgnoreTheDecimalSetting(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "t")
 	check(t, os.WriteFile(path, parquetOf(t, []struct {
@@ -242,13 +263,16 @@ func TestHugeCountsInParquet(t *testing.T) {
 func FuzzParquet(f *testing.F) {
 	f.Add(parquetOf(f, bookings()))
 	f.Add(parquetOf(f, bookings(), parquet.DataPageVersion(1), parquet.Compression(&parquet.Snappy)))
+	padded, err := os.ReadFile("testdata/padded.uncompressed.parquet")
+	check(f, err)
+	f.Add(padded)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		table := new(Table)
 		err := table.openParquet("t", io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), Options{})
 		for rows := 0; err == nil && rows < 100; rows++ {
 			table.Use()
-			if err = table.Next(); err == nil && len(table.Row) != len(table.Header) {
-				t.Fatalf("%q under %q", table.Row, table.Header)
+			if err = table.Next(); err == nil && len(table.Row) != len(table.Reader.Header) {
+				t.Fatalf("%q under %q", table.Row, table.Reader.Header)
 			}
 		}
 	})
