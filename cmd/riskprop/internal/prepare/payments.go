@@ -273,7 +273,8 @@ func (n *network) kind(t *table) uint16 {
 func (n *network) rate(t *table, column int, number tabular.Number) config.Rate {
 	text := number.Currency
 	switch {
-	case t.has(currency) && !number.In(t.text(currency)):
+	// A currency column counts for more than the format of a typed number.
+	case t.has(currency) && t.Kind(t.field[column]) == tabular.Text && !number.In(t.text(currency)):
 		t.fail(column, "the row's currency is "+ledger.Quote(t.text(currency))+": correct one of the two")
 		return 0
 	case t.has(currency):
@@ -286,7 +287,7 @@ func (n *network) rate(t *table, column int, number tabular.Number) config.Rate 
 			n.currency = new(strings.Clone(text))
 		}
 		if text == *n.currency || config.FoldValue(text) == config.FoldValue(*n.currency) ||
-			column != currency && number.In(*n.currency) {
+			column != currency && (number.In(*n.currency) || tabular.Number{Currency: *n.currency}.In(text)) {
 			return config.OneRate
 		}
 		t.fail(column, fmt.Sprintf("the first payment is in %s: write under rates what each currency is worth",

@@ -6,6 +6,7 @@ package tables
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -46,8 +48,10 @@ type Table struct {
 	Format Format
 	Sheet  string // that is read, for xlsx
 
-	progress func() (done, all int)
-	closers  []io.Closer
+	currencies map[int]string // by field, what the number formats of the current row show
+	sheets     []string       // that may hold rows of the table
+	progress   func() (done, all int)
+	closers    []io.Closer
 }
 
 // Open opens a file and reads its header. Errors name the path.
@@ -61,6 +65,42 @@ func Open(path string, o Options) (*Table, error) {
 		return nil, errors.Join(err, t.Close())
 	}
 	return t, nil
+}
+
+// Next is like [tabular.Reader.Next], and sets aside the currencies of number formats.
+func (t *Table) Next() error {
+	if err := t.Reader.Next(); err != nil {
+		return err
+	}
+	if t.Format == XLSX {
+		clear(t.currencies)
+		for field, text := range t.Row {
+			if t.Kind(field) == tabular.Numeric {
+				t.Row[field], t.currencies[field], _ = strings.Cut(text, " ")
+			}
+		}
+	}
+	return nil
+}
+
+// Number is like [tabular.Reader.Number]. The currency of a number in
+// a worksheet is the one that its format shows.
+func (t *Table) Number(field int) (tabular.Number, error) {
+	n, err := t.Reader.Number(field)
+	n.Currency = cmp.Or(n.Currency, t.currencies[field])
+	return n, err
+}
+
+// Notes is like [tabular.Reader.Notes], and names the other sheets that have a table.
+func (t *Table) Notes() []string {
+	notes := t.Reader.Notes()
+	for _, sheet := range t.sheets {
+		if sheet != t.Sheet {
+			notes = append(notes, fmt.Sprintf("%s: the sheet %.31q has data, and was not read: %s",
+				t.Name, sheet, sheetsRemedy))
+		}
+	}
+	return notes
 }
 
 func (t *Table) open(file *os.File, o Options) error {

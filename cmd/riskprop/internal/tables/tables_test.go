@@ -8,11 +8,13 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -61,6 +63,15 @@ func read(t testing.TB, data []byte, o Options) ([]string, error) {
 		rows = append(rows, strings.Join(table.Row, "|"))
 	}
 	return rows, nil
+}
+
+func open(t *testing.T, data []byte, o Options) *Table {
+	path := filepath.Join(t.TempDir(), "t")
+	check(t, os.WriteFile(path, data, 0o600))
+	table, err := Open(path, o)
+	check(t, err)
+	t.Cleanup(func() { check(t, table.Close()) })
+	return table
 }
 
 func wantRows(t *testing.T, data []byte, o Options, want ...string) {
@@ -315,6 +326,103 @@ func TestWorkbook(t *testing.T) {
 
 const firstSheet = "xl/worksheets/sheet1.xml"
 const sheetStart = `<worksheet><sheetData><row><c t="inlineStr"><is><t>id</t></is></c></row>`
+const sheetEnd = `</sheetData></worksheet>`
+
+func TestUnreadSheetsAreNamed(t *testing.T) {
+	header, row := []any{"id", "amount", "date"}, []any{"x", 5, "2026-10-31"}
+	for _, c := range []struct {
+		sheet string
+		rows  [][]any
+		named bool
+	}{
+		{"", [][]any{row}, true},
+		{"", [][]any{{"Page 2"}, {"no", "sum", "day"}, row}, true},
+		{"sheet1", [][]any{row}, true},
+		{"sheet1", [][]any{header, row}, true},
+		{"sheet1", [][]any{{"id"}, {"x"}}, true},
+		{"", [][]any{{"select 1"}}, false},
+		{"sheet1", [][]any{{"Period", "2026-10"}, {"Rows", 2}}, false},
+	} {
+		data := workbookOf(t, func(f *excelize.File) error {
+			_, err := f.NewSheet("More")
+			for i, row := range c.rows {
+				err = errors.Join(err, f.SetSheetRow("More", "A"+strconv.Itoa(i+1), &row))
+			}
+			return err
+		})
+		table := open(t, data, Options{Sheet: c.sheet, Options: tabular.Options{IsHeader: tabular.HasColumns("id")}})
+		notes := strings.Join(table.Notes(), "\n")
+		if table.Sheet != "Sheet1" || strings.Contains(notes, `"More"`) != c.named ||
+			strings.Contains(notes, "Sheet1") {
+			t.Errorf("%v: read %s: %s", c, table.Sheet, notes)
+		}
+	}
+}
+
+func TestNumberFormats(t *testing.T) {
+	for _, c := range [][2]string{
+		{`0000000;@`, "0004101"},
+		{`0000000;\-0000000;0`, "0004101"},
+		{`[$-409]0000000_ `, "0004101"},
+		{`#0000000`, "0004101"},
+		{`000-0000`, "0004101"},
+		{`General;@`, "4101"},
+		{`#,##0.00`, "4101"},
+		{`0.00%`, "4101"},
+		{`0.00E+00`, "4101"},
+		{`#,##0.00\ [$€-407]`, "4101€"},
+		{`[$HUF]\ #,##0`, "4101HUF"},
+		{`[$$-409]0`, "4101$"},
+		{`0\ [$лв.-402]`, "4101лв"},
+		{`"$"#,##0_);[Red]\("$"#,##0\)`, "4101$"},
+		{`0 \C\H\F`, "4101CHF"},
+		{`General "zł"`, "4101zł"},
+		{`£0`, "4101£"},
+		{`_-* #,##0.00\ "€"_-;\-* #,##0.00\ "€"_-;_-* "-"??\ "€"_-;_-@_-`, "4101€"},
+		{`_-* #,##0.00\ _€_-;\-* #,##0.00\ _€_-`, "4101"},
+		{`0 "CR";0 "DR"`, "4101"},
+		{`0 "items"`, "4101"},
+	} {
+		code, want := c[0], c[1]
+		table := open(t, workbookOf(t, func(f *excelize.File) error {
+			style, err := f.NewStyle(&excelize.Style{CustomNumFmt: &code})
+			return errors.Join(err, f.SetCellStyle("Sheet1", "A4", "A4", style))
+		}), Options{})
+		check(t, table.Next())
+		if n, err := table.Number(0); err != nil || n.String() != "4101" || table.Row[0]+n.Currency != want {
+			t.Errorf("%s: %q, %+v, %v", code, table.Row[0], n, err)
+		}
+		check(t, table.Next())
+		if n, err := table.Number(0); err != nil || n.Currency != "" {
+			t.Errorf("%s: the next row has %+v, %v", code, n, err)
+		}
+	}
+}
+
+func TestWorkbookLayouts(t *testing.T) {
+	data := workbookOf(t, nil)
+	want, err := read(t, data, Options{})
+	check(t, err)
+	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	check(t, err)
+	for _, changes := range [][]string{
+		{"xl/", ""},
+		{"xl/", "Book/Parts/", "workbook.xml", "Main.xml", "styles.xml", "s.xml", "sharedStrings.xml", "t.xml"},
+		{`Target="xl/`, `Target="./xl/`, `Target="styles`, `Target="../xl/styles`,
+			`Target="worksheets/`, `Target="/xl/worksheets\`},
+		{"http://schemas.openxmlformats.org/officeDocument/2006/", "http://purl.oclc.org/ooxml/officeDocument/",
+			"http://schemas.openxmlformats.org/spreadsheetml/2006/", "http://purl.oclc.org/ooxml/spreadsheetml/"},
+	} {
+		var moved []byte
+		replacer := strings.NewReplacer(changes...)
+		for _, f := range archive.File {
+			text, err := fs.ReadFile(archive, f.Name)
+			check(t, err)
+			moved = withPart(t, moved, replacer.Replace(f.Name), replacer.Replace(string(text)))
+		}
+		wantRows(t, moved, Options{}, want...)
+	}
+}
 
 func TestDamagedWorksheets(t *testing.T) {
 	for word, rest := range map[string]string{

@@ -57,24 +57,29 @@ func (p *part) nextElement() (xml.StartElement, error) {
 // escaped matches how a workbook writes characters that XML lacks.
 var escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
-// content reads the rest of a cell or shared string: its value or text, without phonetic hints.
-func (p *part) content() (text string, formula bool, err error) {
-	var value []byte
-	wanted, phonetic := false, false
+// content reads the rest of a cell or shared string: its value or text, without phonetic hints. Of
+// a cell that has both, the text counts only if it is an inline string.
+func (p *part) content(inline bool) (text string, formula bool, err error) {
+	var value, runs []byte
+	element, phonetic := "", false
 	for depth := p.depth; p.depth >= depth && err == nil; {
 		var token xml.Token
 		switch token, err = p.token(); t := token.(type) {
 		case xml.StartElement:
-			name := t.Name.Local
-			formula, phonetic = formula || name == "f", phonetic || name == "rPh"
-			wanted = name == "v" || name == "t" && !phonetic
+			element = t.Name.Local
+			formula, phonetic = formula || element == "f", phonetic || element == "rPh"
 		case xml.EndElement:
-			wanted = false
+			element = ""
 		case xml.CharData:
-			if wanted {
+			if element == "v" {
 				value = append(value, t...)
+			} else if element == "t" && !phonetic {
+				runs = append(runs, t...)
 			}
 		}
+	}
+	if value == nil || inline && runs != nil {
+		value = runs
 	}
 	if text = string(value); strings.Contains(text, "_x") {
 		text = escaped.ReplaceAllStringFunc(text, func(code string) string {
@@ -161,11 +166,11 @@ func (w *worksheet) readRow() error {
 		if err != nil || column <= len(r.Cells) || column > tabular.MaxColumns {
 			return damaged(errInconsistent)
 		}
-		raw, formula, err := w.content()
+		cellType := attribute(cell, "t")
+		raw, formula, err := w.content(cellType == "inlineStr")
 		if err != nil {
 			return err
 		}
-		cellType := attribute(cell, "t")
 		if raw == "" && (!formula || cellType == "str") || w.reader != nil && column > len(w.reader.Header) {
 			continue
 		}
@@ -229,6 +234,9 @@ func (b *workbook) number(x float64, format numberFormat) (string, tabular.Kind,
 	text := formatFloat(x, 1e15, 64)
 	if len(text) < format.digits && strings.Trim(text, "0123456789") == "" {
 		text = strings.Repeat("0", format.digits-len(text)) + text
+	}
+	if format.currency != "" && x != 0 {
+		text += " " + format.currency // which Table.Next takes off again
 	}
 	return text, tabular.Numeric, nil
 }

@@ -46,8 +46,9 @@ type sheet struct {
 
 // numberFormat is what a number format says about the value of a cell.
 type numberFormat struct {
-	date   bool
-	digits int // to which an integer is padded with zeros
+	date     bool
+	digits   int    // to which an integer is padded with zeros
+	currency string // the sign or code that is shown
 }
 
 func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
@@ -55,23 +56,35 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 	if err := b.open(data); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
+	t.currencies = make(map[int]string)
 	var all, filled, fitting []string
 	for _, s := range b.sheets {
-		if all = append(all, s.name); o.Sheet == "" && s.hidden || o.Sheet != "" && !strings.EqualFold(o.Sheet, s.name) {
+		all = append(all, s.name)
+		named := strings.EqualFold(o.Sheet, s.name)
+		if s.hidden && !named {
 			continue
 		}
 		p, err := b.openPart(s.part, maxWorkbook)
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
 		w := &worksheet{part: p, book: b, merged: make(map[int]int)}
-		if w.reader, err = tabular.FromRecords(name, w.next, o.Options); errors.Is(err, tabular.ErrEmpty) {
+		if err != nil {
+			err = fmt.Errorf("%s: %w", name, err)
+		} else {
+			w.reader, err = tabular.FromRecords(name, w.next, o.Options)
+		}
+		if errors.Is(err, tabular.ErrEmpty) {
 			continue
-		} else if err != nil {
+		}
+		fits := err == nil && o.IsHeader != nil && o.IsHeader(w.reader.Header)
+		if fits || err != nil || len(w.reader.Header) > 2 { // a cover or a query has fewer columns
+			t.sheets = append(t.sheets, s.name)
+		}
+		if o.Sheet != "" && !named {
+			continue
+		}
+		if err != nil {
 			return err
 		}
 		w.reader.AtEnd = w.checkMerged
-		fits := o.IsHeader != nil && o.IsHeader(w.reader.Header)
 		if filled = append(filled, s.name); fits {
 			fitting = append(fitting, s.name)
 		}
@@ -83,12 +96,15 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 	case len(fitting) == 1, len(filled) == 1:
 		return nil
 	case len(filled) > 1:
-		return fmt.Errorf("%s: the sheets %.31q have data: name the sheet to read", name, filled[:min(20, len(filled))])
+		return fmt.Errorf("%s: the sheets %.31q have data, and only one is read: name it or, %s",
+			name, filled[:min(20, len(filled))], sheetsRemedy)
 	case o.Sheet != "":
 		return fmt.Errorf("%s: no sheet %.31q with data: choose one of %.31q", name, o.Sheet, all[:min(20, len(all))])
 	}
 	return fmt.Errorf("%s: %w", name, tabular.ErrEmpty)
 }
+
+const sheetsRemedy = "if the table goes on in another sheet, save each sheet as a file of its own, with the header"
 
 func (b *workbook) open(data *io.SectionReader) (err error) {
 	defer recoverDamage(&err)
@@ -97,8 +113,10 @@ func (b *workbook) open(data *io.SectionReader) (err error) {
 		return fmt.Errorf("this is a ZIP archive or an xlsx workbook, and %w", damaged(err))
 	}
 	for _, f := range archive.File {
-		b.parts[strings.ToLower(strings.ReplaceAll(f.Name, `\`, "/"))] = f
+		b.parts[partName(f.Name)] = f
 	}
+	root, _ := b.related("") // without it, the usual place is tried
+	main := cmp.Or(root["officeDocument"], "xl/workbook.xml")
 	switch {
 	case b.parts["xl/workbook.bin"] != nil:
 		return errors.New("this is a binary Excel workbook (xlsb): save it as xlsx or CSV")
@@ -106,68 +124,90 @@ func (b *workbook) open(data *io.SectionReader) (err error) {
 		return errors.New("this is an OpenDocument file (ods): save it as xlsx or CSV")
 	case b.parts["word/document.xml"] != nil:
 		return errors.New("this is a Word document (docx): export the table as CSV")
-	case b.parts["xl/workbook.xml"] == nil:
+	case b.parts[main] == nil:
 		return errors.New("this is a ZIP archive: unpack it, and give the tables in it")
 	}
-	return b.readMetadata()
+	return b.readMetadata(main)
 }
 
-// readMetadata gives excelize a copy of the workbook without its cells.
-func (b *workbook) readMetadata() error {
-	const relationships = "xl/_rels/workbook.xml.rels"
-	var (
-		stripped bytes.Buffer
-		related  struct {
-			Relationship []struct {
-				ID     string `xml:"Id,attr"`
-				Type   string `xml:",attr"`
-				Target string `xml:",attr"`
-			}
-		}
-	)
-	archive := zip.NewWriter(&stripped)
-	for _, name := range []string{"_rels/.rels", "xl/workbook.xml", relationships, "xl/styles.xml"} {
-		if b.parts[name] == nil {
-			continue
-		}
-		p, err := b.openPart(name, maxMetadata)
-		if err != nil {
-			return err
-		}
-		text, err := io.ReadAll(p.text.R)
-		if bytes.Count(text, []byte("<")) > 200_000 || bytes.Count(text, []byte("=")) > 600_000 {
-			return errors.New("the workbook has too many styles or names: save the sheet as CSV")
-		}
-		if err == nil && name == relationships {
-			err = xml.Unmarshal(text, &related)
-		}
-		if err = cmp.Or(err, archive.Copy(b.parts[name])); err != nil {
-			return damaged(err)
+// metadata returns the text of a part that is decoded as a whole, or nil if there is no such part.
+func (b *workbook) metadata(name string) ([]byte, error) {
+	if b.parts[name] == nil {
+		return nil, nil
+	}
+	p, err := b.openPart(name, maxMetadata)
+	if err != nil {
+		return nil, err
+	}
+	text, err := io.ReadAll(p.text.R)
+	if err != nil {
+		return nil, damaged(err)
+	}
+	if bytes.Count(text, []byte("<")) > 200_000 || bytes.Count(text, []byte("=")) > 600_000 {
+		return nil, errors.New("the workbook has too many styles or names: save the sheet as CSV")
+	}
+	return text, nil
+}
+
+// related returns the parts to which a part refers, or the package if the name is empty. Each is
+// listed by its type, such as "styles", and by its type and id, such as "worksheetrId1".
+func (b *workbook) related(name string) (map[string]string, error) {
+	folder, base := path.Split(name)
+	text, err := b.metadata(folder + "_rels/" + base + ".rels")
+	if text == nil {
+		return nil, err
+	}
+	var list struct {
+		Relationship []struct {
+			ID           string `xml:"Id,attr"`
+			Type, Target string `xml:",attr"`
 		}
 	}
-	_ = archive.Close() // it writes to memory
+	if err := xml.Unmarshal(text, &list); err != nil {
+		return nil, damaged(err)
+	}
+	parts := make(map[string]string)
+	for _, r := range list.Relationship {
+		target, absolute := strings.CutPrefix(partName(r.Target), "/")
+		if !absolute {
+			target = path.Join(folder, target)
+		}
+		kind := path.Base(r.Type)
+		parts[kind], parts[kind+r.ID] = target, target
+	}
+	return parts, nil
+}
+
+func partName(name string) string { return strings.ToLower(strings.ReplaceAll(name, `\`, "/")) }
+
+// readMetadata gives excelize a copy of the workbook without its cells, and with the styles in the
+// only place where it looks for them.
+func (b *workbook) readMetadata(main string) error {
+	related, err := b.related(main)
+	book, bookErr := b.metadata(main)
+	styles, stylesErr := b.metadata(cmp.Or(related["styles"], "xl/styles.xml"))
+	if err := cmp.Or(err, bookErr, stylesErr, b.readStrings(related["sharedStrings"])); err != nil {
+		return err
+	}
+	const root = `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">` +
+		`<Relationship Target="xl/workbook.xml" Type="` + excelize.SourceRelationshipOfficeDocument +
+		`"/></Relationships>`
+	var stripped bytes.Buffer
+	archive := zip.NewWriter(&stripped) // it writes to memory, and does not fail
+	for name, text := range map[string][]byte{
+		"_rels/.rels": []byte(root), "xl/workbook.xml": book, "xl/styles.xml": styles,
+	} {
+		w, _ := archive.Create(name)
+		_, _ = w.Write(text)
+	}
+	_ = archive.Close()
 	f, err := excelize.OpenReader(&stripped)
 	if err != nil {
 		return damaged(err)
 	}
 	defer f.Close()
-	worksheets := make(map[string]string)
-	for _, r := range related.Relationship {
-		target, absolute := strings.CutPrefix(strings.ToLower(r.Target), "/")
-		if !absolute {
-			target = path.Join("xl", target)
-		}
-		switch path.Base(r.Type) {
-		case "worksheet":
-			worksheets[r.ID] = target
-		case "sharedStrings":
-			if err := b.readStrings(target); err != nil {
-				return err
-			}
-		}
-	}
 	for _, s := range f.WorkBook.Sheets.Sheet {
-		if part, ok := worksheets[s.ID]; ok {
+		if part, ok := related["worksheet"+s.ID]; ok {
 			b.sheets = append(b.sheets, sheet{s.Name, part, s.State != "" && s.State != "visible"})
 		}
 	}
@@ -189,9 +229,10 @@ func (b *workbook) readFormats(f *excelize.File) {
 			code := strings.ToLower(literals.ReplaceAllString(custom.FormatCode, ""))
 			numeric := strings.ContainsAny(code, "#0") && !strings.Contains(code, "s.0")
 			n := numberFormat{date: !numeric && strings.ContainsAny(code, "ymdhs")}
-			if strings.Trim(code, "0") == "" {
-				n.digits = min(len(code), 40)
+			if positive, _, _ := strings.Cut(code, ";"); strings.Trim(positive, "#0 -") == "" {
+				n.digits = min(strings.Count(positive, "0"), 40)
 			}
+			n.currency = currencyOf(custom.FormatCode)
 			formats[custom.NumFmtID] = n
 		}
 	}
@@ -202,8 +243,24 @@ func (b *workbook) readFormats(f *excelize.File) {
 	}
 }
 
+var (
+	// tagged matches a currency in a format code, such as [$€-407] or [$HUF].
+	tagged = regexp.MustCompile(`^[^;]*\[\$([^\]-]*[^\]. -])`)
+	// unworded matches all of a format code but the words and signs beside a positive number.
+	unworded = regexp.MustCompile(`;.*|\[[^\]]*\]|[_*].|(?i:general)|[\\"#0?,.()+-]`)
+)
+
+// currencyOf returns the currency that a format code shows, or "".
+func currencyOf(code string) string {
+	if match := tagged.FindStringSubmatch(code); match != nil {
+		return match[1]
+	}
+	n, _ := tabular.ParseNumber("1 "+unworded.ReplaceAllString(code, ""), '.') // other words give no currency
+	return n.Currency
+}
+
 func (b *workbook) readStrings(name string) error {
-	if b.parts[name] == nil || len(b.offsets) > 1 {
+	if b.parts[name] == nil {
 		return nil
 	}
 	p, err := b.openPart(name, maxStrings)
@@ -211,7 +268,7 @@ func (b *workbook) readStrings(name string) error {
 		var element xml.StartElement
 		if element, err = p.nextElement(); element.Name.Local == "si" {
 			var text string
-			text, _, err = p.content()
+			text, _, err = p.content(true)
 			b.shared.WriteString(text)
 			b.offsets = append(b.offsets, uint32(b.shared.Len()))
 		}
