@@ -1,6 +1,7 @@
 // Package tables opens a file as a table: delimited text (plain, gzip or zstd, also from a pipe),
 // Parquet or xlsx. The format is recognised by content, and other formats are refused by name.
 // Package riskprop/party/ledger/tabular describes how to read the rows and their values.
+// [Files] lists the parts of a table that is a folder.
 package tables
 
 import (
@@ -45,29 +46,39 @@ const (
 // [tabular.Reader.Use] leaves out are not decoded and stay empty, unless it leaves out all.
 type Table struct {
 	*tabular.Reader
+	Header []string // that of the Reader, and then the partition columns
 	Format Format
 	Sheet  string // that is read, for xlsx
 
+	partition  []string       // the values of the partition columns
 	currencies map[int]string // by field, what the number formats of the current row show
 	sheets     []string       // that may hold rows of the table
 	progress   func() (done, all int)
 	closers    []io.Closer
 }
 
-// Open opens a file and reads its header. Errors name the path.
+// Open opens a file and reads its header. Folders of the path that are named key=value become
+// partition columns, unless the file has such a column. Errors name the path.
 func Open(path string, o Options) (*Table, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	t := &Table{closers: []io.Closer{file}, progress: func() (int, int) { return position(file) }}
-	if err := t.open(file, o); err != nil {
+	keys, values := partitions(path)
+	if err := t.open(file, o.withColumns(keys)); err != nil {
 		return nil, errors.Join(err, t.Close())
+	}
+	t.Header = slices.Clone(t.Reader.Header)
+	for i, key := range keys {
+		if tabular.Column(t.Reader.Header, key) < 0 {
+			t.Header, t.partition = append(t.Header, key), append(t.partition, values[i])
+		}
 	}
 	return t, nil
 }
 
-// Next is like [tabular.Reader.Next], and sets aside the currencies of number formats.
+// Next is like [tabular.Reader.Next], and adds the partition columns to the row.
 func (t *Table) Next() error {
 	if err := t.Reader.Next(); err != nil {
 		return err
@@ -80,12 +91,16 @@ func (t *Table) Next() error {
 			}
 		}
 	}
+	t.Row = append(t.Row, t.partition...)
 	return nil
 }
 
-// Number is like [tabular.Reader.Number]. The currency of a number in
+// Number is like [tabular.Reader.Number], also for a partition column. The currency of a number in
 // a worksheet is the one that its format shows.
 func (t *Table) Number(field int) (tabular.Number, error) {
+	if field >= len(t.Reader.Header) {
+		return tabular.ParseNumber(t.Row[field], '.')
+	}
 	n, err := t.Reader.Number(field)
 	n.Currency = cmp.Or(n.Currency, t.currencies[field])
 	return n, err
