@@ -40,6 +40,7 @@ import (
 	"fmt"
 
 	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/tables"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -64,8 +65,12 @@ type Options struct {
 
 // Run reads the tables and writes the folders of the banks.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	files, err := tables.Files(o.Files)
+	if err != nil {
+		return err
+	}
 	if o.Suggest {
-		return suggest(u, o.Files, string(o.Bank))
+		return suggest(u, files, string(o.Bank))
 	}
 	described, err := preset(o.From)
 	if o.Map != "" {
@@ -80,7 +85,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	n := newNetwork(described, string(o.Bank), o.Banks)
 	n.preset, n.days = o.From, o.Days
 	problems := new(ledger.Problems)
-	for _, path := range o.Files {
+	for _, path := range files {
 		if err := read(ctx, u, n, path, problems); err != nil {
 			return err
 		}
