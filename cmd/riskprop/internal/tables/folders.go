@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,8 +17,10 @@ import (
 var (
 	// marker matches the files that lie beside tables and hold no rows: markers of jobs, checksums,
 	// mappings, and what file managers and spreadsheets leave.
-	marker = regexp.MustCompile(`^(_SUCCESS|_(common_)?metadata|_(started|committed)_(vacuum)?\d+|\.DS_Store|` +
+	marker = regexp.MustCompile(`^(_SUCCESS|_(common_)?metadata|\.DS_Store|` +
 		`\.(git)?keep|Thumbs\.db|desktop\.ini|(\._|~\$|\.~lock\.).*)$|(\.(crc|md5|sha1|sha256|ya?ml)|_\$folder\$)$`)
+	// commit matches the markers of a Databricks job.
+	commit = regexp.MustCompile(`^_(started|committed)_(vacuum)?\d+$`)
 	// textPart matches what Spark, BigQuery and Hive call a part that is not Parquet.
 	textPart = regexp.MustCompile(`^(part-[\w-]+|.*0{6}\d{6}|00\d{4}_\d+)(\.c\d+)?(\.(csv|tsv|txt))?(\.(gz|zst))?$`)
 	// transient matches hidden files and folders, and files that are still being written.
@@ -61,6 +64,8 @@ func (l *listing) add(path string) error {
 		return err
 	case info.IsDir():
 		return l.addFolder(path)
+	case commit.MatchString(info.Name()):
+		return checkCommit(path)
 	case marker.MatchString(info.Name()), isEmptyPart(path, info):
 		return nil
 	case slices.ContainsFunc(l.bySize[info.Size()], func(other fs.FileInfo) bool { return os.SameFile(info, other) }):
@@ -119,6 +124,22 @@ func checkFolder(folder string) error {
 	}
 	if inner.MatchString(filepath.Base(folder)) {
 		return checkFolder(filepath.Join(folder, ".."))
+	}
+	return nil
+}
+
+// checkCommit refuses the marker of a Databricks job that did not end, or whose files replace
+// others that are still there.
+func checkCommit(path string) error {
+	folder, name := filepath.Split(path)
+	text, err := os.ReadFile(folder + strings.Replace(name, "_started_", "_committed_", 1))
+	var job struct{ Removed []string }
+	_ = json.Unmarshal(text, &job) // other text names no files
+	if err != nil || slices.ContainsFunc(job.Removed, func(name string) bool {
+		_, err := os.Stat(folder + name)
+		return err == nil
+	}) {
+		return fmt.Errorf(superseded, path)
 	}
 	return nil
 }

@@ -56,6 +56,8 @@ func TestFilesRefuses(t *testing.T) {
 		{"t/_spark_metadata/0", "v1", "t", "t/_spark_metadata"},
 		{"t/_temporary/0/part-0.csv", "id", "t", "t/_temporary"},
 		{"t/_temporary/0/part-0.csv", "id", "t/_temporary", "t/_temporary"},
+		{"t/_started_7", "", "t", "t/_started_7"},
+		{"t/data/_committed_7", `{"added":[],"removed":["b.csv"]}`, "t", "_committed_7"},
 		{"t/.ipynb_checkpoints/a.csv", "id", "t", ".ipynb_checkpoints"},
 		{"t/c.csv._COPYING_", "id", "t", "c.csv._COPYING_"},
 		{"t/latest", "->day=1", "t", "t/latest/a.csv"},
