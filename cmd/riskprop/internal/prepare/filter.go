@@ -59,7 +59,8 @@ func matches(pattern, text string) bool {
 }
 
 // isStatus reports whether a header names a column with the status of a payment.
-var isStatus = regexp.MustCompile(`(?i)statu|(^|[^aeiour])sts|(\b|_)(state?|etat)$|^(info|état)$`).MatchString
+var isStatus = regexp.MustCompile(
+	`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|^(info|[eé]tat)$`).MatchString
 
 // isUnbooked reports whether a status says that no money has moved.
 func isUnbooked(status string) bool {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -68,5 +69,24 @@ func TestCurrencyInNumberFormat(t *testing.T) {
 		}
 		o.wantSuccess(t)
 		wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,"+c.want+",0,\n")
+	}
+}
+
+// TestSuggestForAFolder: the draft has the partition column, and reads the folder.
+func TestSuggestForAFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, day := range []string{"2026-10-01", "2026-10-02"} {
+		if err := os.MkdirAll("export/booking_date="+day, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		write(t, "export/booking_date="+day+"/part-00000.csv", "payer,payee,amount\n1,2,3.50\n")
+		write(t, "export/booking_date="+day+"/part-00001.csv", "")
+	}
+	draft := runWith(t, Options{Suggest: true, Bank: "a", Files: []string{"export"}})
+	draft.wantSuccess(t)
+	write(t, "map.yaml", draft.stdout)
+	runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"export"}}).wantSuccess(t)
+	if r := checkKept(t, "out/a"); !slices.Equal(r.Daily[:2], []float64{1, 1}) {
+		t.Errorf("%+v from\n%s", r, draft.stdout)
 	}
 }

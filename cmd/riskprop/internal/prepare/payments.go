@@ -290,8 +290,8 @@ func (n *network) rate(t *table, column int, number tabular.Number) config.Rate 
 			column != currency && (number.In(*n.currency) || tabular.Number{Currency: *n.currency}.In(text)) {
 			return config.OneRate
 		}
-		t.fail(column, fmt.Sprintf("the first payment is in %s: write under rates what each currency is worth",
-			ledger.Quote(*n.currency)))
+		t.fail(column, fmt.Sprintf("this payment is in %s and the first in %s: map a column of currencies, "+
+			"and write under rates what each is worth", ledger.Quote(text), ledger.Quote(*n.currency)))
 		return 0
 	}
 	rate := n.listedRate(text)

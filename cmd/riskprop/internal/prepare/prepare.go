@@ -59,7 +59,7 @@ type Options struct {
 	Previous    string       `placeholder:"DIR" help:"Last month's --out: warn of large changes in rows, money, days, cash, members and accounts."`
 	ControlRows controlTotal `placeholder:"N" help:"Fail unless the tables of transactions have so many rows."`
 	ControlSum  controlTotal `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
-	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx. The header tells which is which."`
+	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx, or folders of them. The header tells which is which."`
 	ui.Format
 }
 

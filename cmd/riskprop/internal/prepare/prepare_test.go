@@ -195,7 +195,7 @@ rates: {EUR: 1, JPY: 0.0061}
 	}
 	withoutRates, _, _ := strings.Cut(german, "rates")
 	prepare(t, withoutRates, "von;an;Betrag;Währung\n1;2;12,50;USD\n1;3;10000;JPY\n").wantProblem(t,
-		`t1.csv:3: column Währung: the first payment is in "USD": write under rates what each currency is worth, found "JPY"`)
+		`t1.csv:3: column Währung: this payment is in "JPY" and the first in "USD"`)
 }
 
 // TestCash: cash that is paid in is own funds and makes the initial score, and cash that is paid

@@ -57,18 +57,15 @@ func readSamples(paths []string) ([]*sample, error) {
 				})
 			},
 		}})
-		if errors.Is(err, tabular.ErrEmpty) && len(paths) > 2 { // a part without rows
-			continue
-		}
 		if err != nil {
 			return nil, err
 		}
 		at := slices.IndexFunc(samples, func(s *sample) bool { return slices.Equal(s.header, t.Header) })
 		if at < 0 {
 			at = len(samples)
-			samples = append(samples, newSample(t.Reader))
+			samples = append(samples, newSample(t))
 		}
-		samples[at].read(t.Reader)
+		samples[at].read(t)
 		if err := t.Close(); err != nil {
 			return nil, err
 		}
@@ -81,7 +78,7 @@ func readSamples(paths []string) ([]*sample, error) {
 	return samples, nil
 }
 
-func newSample(t *tabular.Reader) *sample {
+func newSample(t *tables.Table) *sample {
 	s := &sample{path: t.Name, header: t.Header, delimiter: t.Delimiter}
 	names := make(map[string]int)
 	for _, name := range t.Header {
@@ -98,7 +95,7 @@ func newSample(t *tabular.Reader) *sample {
 }
 
 // read adds rows until the sample is full.
-func (s *sample) read(t *tabular.Reader) {
+func (s *sample) read(t *tables.Table) {
 	t.Use()
 	t.Keys()
 	for err := t.Next(); err != io.EOF && s.rows < min(sampleRows, sampleCells/len(s.columns)); err = t.Next() {
@@ -109,7 +106,7 @@ func (s *sample) read(t *tabular.Reader) {
 	}
 }
 
-func (s *sample) add(r *tabular.Reader) {
+func (s *sample) add(r *tables.Table) {
 	for i, text := range r.Row {
 		if c := s.columns[i]; text != "" && len(text) <= ledger.MaxID && !tabular.IsPlaceholder(text) {
 			c.values[strings.Clone(text)]++

@@ -25,7 +25,7 @@ func suggest(u *ui.UI, paths []string, own string) error {
 	if err != nil {
 		return err
 	}
-	if samples == nil || len(samples) > 2 {
+	if len(samples) > 2 {
 		return errors.New("--suggest takes a table of transactions and, after it, at most one of accounts; " +
 			"the parts of a table have the same header")
 	}

@@ -140,18 +140,19 @@ func TestSuggestJoinsParts(t *testing.T) {
 	rows := []string{"1,2,3,2026-10-01\n", "", "4,5,6,2026-10-30\n"}
 	write(t, "accounts", "account,score\n1,0.5\n")
 	write(t, "whole", header+strings.Join(rows, ""))
-	write(t, "empty", "")
+	write(t, "more", "account,score\n2,0.5\n")
+	write(t, "part-00000.csv", "")
 	for i, row := range rows {
 		write(t, strconv.Itoa(i), header+row)
 	}
 	want := runWith(t, Options{Suggest: true, Files: []string{"whole", "accounts"}})
-	got := runWith(t, Options{Suggest: true, Files: []string{"0", "1", "empty", "2", "accounts", "accounts"}})
+	got := runWith(t, Options{Suggest: true, Files: []string{"0", "1", "part-00000.csv", "2", "accounts", "more"}})
 	same := got.stdout == strings.Replace(want.stdout, "whole", "0", 1)
 	if got.err != nil || !same || !strings.Contains(got.stdout, "\n  score: score\n") {
 		t.Errorf("%v\n%s\nwant\n%s", got.err, got.stdout, want.stdout)
 	}
 	write(t, "third", "a,b\n1,2\n")
-	for _, files := range [][]string{{"0", "accounts", "third"}, {"1", "empty"}, {"empty"}, {"1", "accounts"}} {
+	for _, files := range [][]string{{"0", "accounts", "third"}, {"1", "part-00000.csv"}, {"part-00000.csv"}, {"1", "accounts"}} {
 		if o := runWith(t, Options{Suggest: true, Files: files}); o.err == nil {
 			t.Errorf("%s:\n%s", files, o.stdout)
 		}
