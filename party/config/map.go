@@ -184,6 +184,9 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		c.Source, c.SourceBank = t.text("source"), t.textOr("source_bank", "")
 		c.Destination, c.DestinationBank = t.text("destination"), t.textOr("destination_bank", "")
 	}
+	if c.Source+c.Account == c.Destination+c.Counterparty {
+		exclude("the two sides of a payment need two columns", "destination", "counterparty")
+	}
 	if t.has("debit") || t.has("credit") {
 		exclude("remove this, since debit and credit give the amount and its direction", "amount", "direction")
 		c.Debit, c.Credit = t.text("debit"), t.text("credit")

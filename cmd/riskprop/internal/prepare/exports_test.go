@@ -114,3 +114,18 @@ func TestCountColumn(t *testing.T) {
 		prepare(t, lines(mapping), lines("f,t,x,c / 1,2,30,"+count)).wantProblem(t, "t1.csv:2: column c")
 	}
 }
+
+func TestCashOnTheOtherSide(t *testing.T) {
+	const rows = "1,2,5, / ,1,9,atm / 1,,3,atm"
+	runExamples(t, "transactions: {source: f, destination: t, amount: x, kind: k}", "f,t,x,k", []example{
+		{name: "only out", mapping: "cash: {out: [atm]}", rows: rows, want: "1,a,2,a,5,0,", warning: "t1.csv:3"},
+		{name: "only in", mapping: "cash: {in: [atm]}", rows: rows, want: ",,1,a,9,0,atm / 1,a,2,a,5,0,", warning: "t1.csv:4"},
+		{name: "both", mapping: "cash: {in: [atm], out: [atm]}", rows: rows, want: ",,1,a,9,0,atm / 1,a,2,a,5,0,"},
+	})
+}
+
+func TestOneColumnForBothSides(t *testing.T) {
+	runExamples(t, "transactions: {source: f, destination: f, amount: x}", "f,x", []example{
+		{name: "refused", rows: "1,5", problem: "map.yaml:2"},
+	})
+}

@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -8,7 +9,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/parquet-go/parquet-go"
 	"github.com/xuri/excelize/v2"
 )
 
@@ -88,5 +91,63 @@ func TestSuggestForAFolder(t *testing.T) {
 	runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"export"}}).wantSuccess(t)
 	if r := checkKept(t, "out/a"); !slices.Equal(r.Daily[:2], []float64{1, 1}) {
 		t.Errorf("%+v from\n%s", r, draft.stdout)
+	}
+}
+
+// prepareFolder prepares a folder with these files.
+func prepareFolder(t *testing.T, columns string, files map[string]string) outcome {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	write(t, "map.yaml", lines("version: 1 / transactions: {"+columns+"} / "+months))
+	for path, text := range files {
+		if err := os.MkdirAll(filepath.Dir("t/"+path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		write(t, "t/"+path, text)
+	}
+	return runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t"}})
+}
+
+func TestFolderThatWasLoadedTwice(t *testing.T) {
+	const columns, table = "source: f, destination: t, amount: x, time: day", "f,t,x\n1,2,3\n"
+	for second, repeated := range map[string]bool{"load=2/day=2026-10-01": true, "load=1/day=2026-10-02": false} {
+		o := prepareFolder(t, columns, map[string]string{"load=1/day=2026-10-01/a.csv": table, second + "/a.csv": table})
+		o.wantSuccess(t)
+		if strings.Contains(o.stderr, second+"/a.csv:2") != repeated {
+			t.Errorf("%s: %s", second, o.stderr)
+		}
+	}
+}
+
+func TestDelimiterOfPartsWithoutAHeader(t *testing.T) {
+	prepareFolder(t, "source: column 1, destination: column 2, amount: column 3, time: day",
+		map[string]string{"day=2026-10-01/part-0.csv": "1,2,3,rent; nov\n1,2,4,\n"}).wantSuccess(t)
+	wantFile(t, "a/transactions.csv", transactions+"1,a,2,a,7,0,\n")
+}
+
+// Compressed text is never empty, so a part of no bytes is a failed copy.
+func TestCompressedPartOfNoBytes(t *testing.T) {
+	prepareFolder(t, "source: f, destination: t, amount: x, time: d", map[string]string{
+		"part-00000.csv": "f,t,x,d\n1,2,3,2026-10-01\n", "part-00001.csv.gz": "",
+	}).wantProblem(t, "part-00001.csv.gz")
+}
+
+// Parquet keeps a time in UTC, and so loses the day on which it was booked.
+func TestInstantsWithoutAZone(t *testing.T) {
+	type row struct {
+		F, T, X int64
+		D       time.Time `parquet:",timestamp(millisecond)"`
+	}
+	for minutes, warned := range map[time.Duration]bool{0: false, 23*60 + 17: true} {
+		var file bytes.Buffer
+		at := time.Date(2026, 10, 1, 0, 0, 0, 0, time.UTC).Add(minutes * time.Minute)
+		if err := parquet.Write(&file, []row{{1, 2, 3, at}}); err != nil {
+			t.Fatal(err)
+		}
+		o := prepareFolder(t, "source: f, destination: t, amount: x, time: d", map[string]string{"a": file.String()})
+		o.wantSuccess(t)
+		if strings.Contains(o.stderr, "time.zone") != warned {
+			t.Errorf("%s: %s", at, o.stderr)
+		}
 	}
 }

@@ -111,6 +111,7 @@ func (n *network) statementSides(t *table, p *payment) (paidOut bool) {
 // paymentSides sets the accounts of a row that names payer and payee.
 func (n *network) paymentSides(t *table, p *payment) (paidOut bool) {
 	k := n.kinds[p.kind]
+	paidOut = k.cashOut && !(k.cashIn && t.blank(source)) // a kind may be listed for both
 	if !t.blank(source) || k.cashIn && n.described.CashFromSource && t.text(sourceBank) != "" {
 		p.source = n.account(t, source, sourceBank)
 	}
@@ -119,7 +120,7 @@ func (n *network) paymentSides(t *table, p *payment) (paidOut bool) {
 	}
 	switch {
 	case t.failed:
-	case k.cashOut:
+	case paidOut:
 		p.destination = 0
 	case k.cashIn && n.described.CashFromSource:
 		p.source, p.destination = 0, p.source
@@ -131,7 +132,10 @@ func (n *network) paymentSides(t *table, p *payment) (paidOut bool) {
 	case len(n.described.CashIn) > 0, t.text(source)+t.text(sourceBank) != "" && !strings.EqualFold(k.name, "cash"):
 		p.flags |= notCash
 	}
-	return k.cashOut
+	if (k.cashIn || k.cashOut) && p.source == 0 && p.destination == 0 {
+		n.left.cashless.add(t)
+	}
+	return paidOut
 }
 
 // isForeign reports whether an account is known to be at another bank than the one of the tables.
@@ -331,7 +335,8 @@ func (n *network) day(t *table) day {
 	if !t.has(timeColumn) {
 		return n.clock.day
 	}
-	n.clock.dates.typed = t.Kind(t.field[timeColumn]) >= tabular.Date
+	kind := t.Kind(t.field[timeColumn])
+	n.clock.dates.typed = kind >= tabular.Date
 	column := timeColumn
 	text := t.text(column)
 	if n.clock.swappable {
@@ -351,7 +356,7 @@ func (n *network) day(t *table) day {
 		t.fail(column, err.Error())
 	case n.clock.unread:
 		n.left.unreadZone.add(t)
-	case n.clock.moved:
+	case n.clock.moved, kind == tabular.Instant && n.clock.Zone == nil && !strings.HasSuffix(text, "T00:00:00Z"):
 		n.left.movedToUTC.add(t)
 	}
 	return d

@@ -56,7 +56,7 @@ type Options struct {
 	Bank        config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
 	Days        bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
-	Previous    string       `placeholder:"DIR" help:"Last month's --out: warn of large changes in rows, money, days, cash, members and accounts."`
+	Previous    param.Folder `placeholder:"DIR" help:"Last month's --out: warn of large changes in rows, money, days, cash, members and accounts."`
 	ControlRows controlTotal `placeholder:"N" help:"Fail unless the tables of transactions have so many rows."`
 	ControlSum  controlTotal `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
 	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx, or folders of them. The header tells which is which."`
@@ -101,7 +101,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return tell(u, problems)
 	}
 	for _, bank := range banks {
-		n.records[n.banks[bank]], err = n.reconcile(bank, o.Previous)
+		n.records[n.banks[bank]], err = n.reconcile(bank, string(o.Previous))
 		if err != nil {
 			return err
 		}

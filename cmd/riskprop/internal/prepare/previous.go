@@ -17,6 +17,7 @@ import (
 	"riskprop/cmd/riskprop/internal/tables"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/ledger/tabular"
 )
 
 // alarm is a large change from last month.
@@ -62,12 +63,15 @@ func readPrevious(dir string) (*record, *index, error) {
 		return nil, nil, err
 	}
 	defer t.Close()
-	known := newIndex()
+	known, id := newIndex(), tabular.Column(t.Header, "id")
+	if id < 0 {
+		return nil, nil, fmt.Errorf("%s has no column id", t.Name)
+	}
 	for err := t.Next(); err != io.EOF; err = t.Next() {
 		if err != nil {
 			return nil, nil, err
 		}
-		known.add(key{id: t.Row[0]}, 1)
+		known.add(key{id: t.Row[id]}, 1)
 	}
 	return r, known, nil
 }
@@ -111,14 +115,15 @@ func (r *record) compare(before *record) {
 				"the export lacks a file, sheet or partition, or is of another month, or day and month are swapped")
 		}
 	}
-	const amounts = "amounts are in another unit or currency, or debits and credits are mixed up"
+	const amounts = "amounts are in another unit or currency, debits and credits are mixed up, or a payday is missing"
 	check(moneyIn, shareFactor, "money in for each row kept", amounts)
 	check(moneyOut, shareFactor, "money out for each row kept", amounts)
-	check(cashShare, shareFactor, "share of cash deposits", "a kind has changed, or is missing under cash.in")
+	check(cashShare, shareFactor, "share of cash deposits",
+		"a kind has changed or is missing under cash.in, or payer and payee are swapped")
 	for _, name := range slices.Sorted(maps.Keys(before.Figures)) {
 		if member, ok := strings.CutPrefix(name, bankShare); ok {
 			check(name, shareFactor, "share of rows with "+human.Printable(member),
-				"one of its codes is written in another way, or is missing under banks")
+				"one of its codes has changed or is missing under banks, or the export lacks these payments")
 		}
 	}
 	if was, is := before.Figures[recurring], r.Figures[knownShare]; is.Value < was.Value && differ(was, is, volumeFactor) {

@@ -57,7 +57,8 @@ func prepareMonth(t *testing.T, month time.Month, entries []entry, out, previous
 	}
 	write(t, "t.csv", string(table))
 	return runWith(t, Options{
-		Map: "map.yaml", Out: param.Folder(out), Bank: "a", Banks: 3, Files: []string{"t.csv"}, Previous: previous,
+		Map: "map.yaml", Out: param.Folder(out), Bank: "a", Banks: 3, Files: []string{"t.csv"},
+		Previous: param.Folder(previous),
 	})
 }
 
@@ -191,6 +192,8 @@ func TestPreviousThatCannotBeRead(t *testing.T) {
 		prepareMonth(t, time.May, entries, "out", "may").wantProblem(t, "may/a/totals.json")
 	}
 	write(t, "may/a/totals.json", string(good))
+	write(t, "may/a/accounts.csv", "risk_score\n0\n")
+	prepareMonth(t, time.May, entries, "out", "may").wantProblem(t, "may/a/accounts.csv")
 	write(t, "may/a/accounts.csv", "id,risk_score\n\"1")
 	prepareMonth(t, time.May, entries, "out", "may").wantProblem(t, "may/a/accounts.csv:2")
 }

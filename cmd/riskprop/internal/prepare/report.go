@@ -22,7 +22,7 @@ type counts struct {
 	far int // rows from before or after the margin
 
 	twice, unbooked, unmarked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
-	floats, padded, deposits                                                                   tally
+	floats, padded, deposits, cashless                                                         tally
 
 	mirrored, unmatchedMoney float64
 }
@@ -186,9 +186,11 @@ func (n *network) warnOfRows(u *ui.UI) {
 		{n.left.floats, "account ids that look like floating-point numbers", "they count as written, so export ids as text"},
 		{n.left.padded, "pairs of ids that differ only in leading zeros",
 			"they are two accounts, so export all ids in one form if they are not"},
+		{n.left.cashless, "rows of cash that have no account on the usual side",
+			"they are left out, so list their kind under both cash.in and cash.out, or set cash.account"},
 		{n.left.deposits, "rows with the direction D, which the mapping does not list",
 			"they are debits unless you list D, for a deposit, under direction.credit"},
-		{n.left.movedToUTC, "times that fall on another day in UTC",
+		{n.left.movedToUTC, "times that may fall on another day in UTC",
 			"that day counts unless time.zone names the consortium's zone"},
 		{n.left.unreadZone, "times that end in an unknown zone", "they count as written; export an offset such as +01:00"},
 	} {

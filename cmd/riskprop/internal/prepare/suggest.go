@@ -81,7 +81,7 @@ func (d *draft) column(key string, c choice) *profile {
 }
 
 func (d *draft) required(key string, c choice) *profile {
-	return d.column(key, cmp.Or(c, choice{&profile{name: "FILL IN"}, "no column was recognised"}))
+	return d.column(key, cmp.Or(c, choice{&profile{name: "FILL IN " + key}, "no column was recognised"}))
 }
 
 // isMappable reports whether a mapping can hold a text.
@@ -247,7 +247,7 @@ func (d *draft) decimal(amounts ...*profile) {
 var (
 	isReversal = regexp.MustCompile(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
 		`terugboek|extourne|annulation`).MatchString
-	isCash = regexp.MustCompile(`(?i)cash($|[^b])|\batm\b|^bar($|geld|ein|aus)|geldautoma|contant|` +
+	isCash = regexp.MustCompile(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
 		`^storting|esp[eè]ces`).MatchString
 	namesCurrency = regexp.MustCompile(`\p{Sc}|(?i:eur|usd|gbp|chf|local|base)|\([A-Z]{3}\)`).MatchString
 	isMinorUnit   = regexp.MustCompile(`cent|minor|pence`).MatchString

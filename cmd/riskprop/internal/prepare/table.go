@@ -30,6 +30,7 @@ type table struct {
 	blanks    map[string]bool                      // a cache for blank
 	customers bool                                 // this is a table of accounts
 	status    []int                                // the fields that may have the status of a payment
+	used      []int                                // the fields of the mapping and of status
 	dateForms [2]tally                             // dates in the layout, and in ISO form
 	signs     [2]struct{ positive, negative bool } // seen on credits and on debits
 }
@@ -84,6 +85,7 @@ func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
 		u.Say("%s is taken for a header. If it is data, write header: false in the mapping.", t.place())
 	}
 	if t.customers {
+		t.used = t.field
 		t.Use(t.field...)
 		t.Keys(t.field[accountID])
 		return n.addAccount, nil
@@ -103,8 +105,10 @@ func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
 			t.status = append(t.status, field)
 		}
 	}
-	if t.Use(t.field...); t.Format == tables.Parquet { // unused columns would be empty
-		t.Use(slices.Concat(t.field, t.status)...)
+	t.Use(t.field...)
+	t.used = slices.Concat(t.field, t.status)
+	if t.Format == tables.Parquet { // unused columns would be empty
+		t.Use(t.used...)
 		n.repeats.partial = true
 	}
 	t.Keys(t.field[source], t.field[destination], t.field[holder], t.field[counterparty])
@@ -131,8 +135,8 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 		switch err := t.Next(); err {
 		case nil:
 			t.failed = false
-			for i, text := range t.Row {
-				if isNull(text) {
+			for i, text := range t.Row { // an unused partition, such as the date of a load, would hide repeats
+				if isNull(text) || i >= len(t.Reader.Header) && !slices.Contains(t.used, i) {
 					t.Row[i] = ""
 				}
 			}

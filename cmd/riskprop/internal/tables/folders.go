@@ -98,6 +98,9 @@ func isEmptyPart(path string, info fs.FileInfo) bool {
 	if !info.Mode().IsRegular() || info.Size() > 64 || !textPart.MatchString(info.Name()) {
 		return false
 	}
+	if ext := filepath.Ext(path); info.Size() == 0 && (ext == ".gz" || ext == ".zst") { // a failed copy
+		return false
+	}
 	t, err := Open(path, Options{})
 	if err == nil {
 		_ = t.Close() // it was only read

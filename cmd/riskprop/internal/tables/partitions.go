@@ -46,9 +46,9 @@ func (o Options) withColumns(keys []string) Options {
 		return o
 	}
 	o.IsHeader = func(row []string) bool { return isHeader(slices.Concat(row, keys)) }
-	o.Headerless = func(row []string) bool {
-		// If the keys are all the names that are wanted, any row passes for the header.
-		return headerless(slices.Concat(row, keys)) || isHeader(keys) && tabular.LooksLikeData(row)
+	o.Headerless = func(row []string) bool { return headerless(slices.Concat(row, keys)) }
+	if isHeader(keys) { // they are all the names that are wanted, so any row would pass for the header
+		o.IsHeader, o.Headerless = nil, tabular.LooksLikeData
 	}
 	return o
 }
