@@ -53,7 +53,8 @@ func compareBatches(t *testing.T, transactions []byte, size int) (accepted int) 
 	return accepted
 }
 
-// oddTransactions returns a table in which a few cells and lines are unusual.
+// oddTransactions returns a table in which a few cells and lines are unusual. It must not change:
+// TestReleasedDigests pins the results.
 func oddTransactions(random *rand.Rand) []byte {
 	choose := func(list ...string) string { return list[random.IntN(len(list))] }
 	odd := func(usual string, others ...string) string {

@@ -1,0 +1,44 @@
+package ledger
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"riskprop/crypto/fixed"
+)
+
+// TestReleasedDigests: stored runs, and members that have not upgraded, depend on these digests. The
+// values are those of release 0.2.0, and must never be replaced.
+func TestReleasedDigests(t *testing.T) {
+	wages := []string{"wages"}
+	for name, c := range map[string]struct {
+		rules Rules
+		want  string
+	}{
+		"4, reference": {Rules{}, "23 files, 8bd8c0d7184158ab"},
+		"4":            {Rules{OwnFunds: true, Outside: true, LeaveOut: wages}, "23 files, f251cee8fcc4beac"},
+		"5": {Rules{Reconcile: true, OwnFunds: true, Outside: true, LeaveOut: wages},
+			"13 files, a156863d18dee895"},
+		"5, neighbourhood": {Rules{Reconcile: true, Neighbourhood: true, MinAmount: fixed.Units(25_000)},
+			"11 files, f3e6f53447a53b36"},
+	} {
+		for _, rules := range []Rules{c.rules, c.rules.Itemized().Compacted()} {
+			random, all, accepted := rand.New(rand.NewPCG(37, 1)), sha256.New(), 0
+			for seed := range 60 {
+				files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", oddTransactions(random)}, nil}
+				if seed%2 == 0 {
+					files.Margin = File{"M.csv", oddTransactions(random)}
+				}
+				if l, err := files.Read(rules, "alice", banks); err == nil {
+					fmt.Fprintln(all, seed, l.Digest())
+					accepted++
+				}
+			}
+			if got := fmt.Sprintf("%d files, %.8x", accepted, all.Sum(nil)); got != c.want {
+				t.Errorf("protocol %s, itemized %v: got %q, want %q", name, rules.Itemize, got, c.want)
+			}
+		}
+	}
+}
