@@ -7,6 +7,11 @@ import (
 
 // numberColumn is what the numbers of a column have shown so far.
 type numberColumn struct {
+	shown
+	aside shown // to NumberAside
+}
+
+type shown struct {
 	mark     rune
 	line     int  // that showed the mark
 	assumed  bool // only the delimiter speaks for the mark
@@ -56,6 +61,16 @@ func (r *Reader) Number(field int) (Number, error) {
 			c.currency, n.Currency)
 	}
 	return n, nil
+}
+
+// NumberAside is like Number, and keeps apart what the numbers show. It is for a second use of a
+// column, which takes further rows and must not change what Number returns.
+func (r *Reader) NumberAside(field int) (Number, error) {
+	c := &r.columns[field]
+	c.shown, c.aside = c.aside, c.shown
+	n, err := r.Number(field)
+	c.shown, c.aside = c.aside, c.shown
+	return n, err
 }
 
 // searchMark looks ahead, once for each column, for a number that shows the decimal mark.
