@@ -39,47 +39,52 @@ func (f Files) Banks(own string) ([]string, error) {
 	return slices.Sorted(maps.Keys(banks)), nil
 }
 
-// member is a bank that takes part.
-type member struct {
+// bank is a bank that the files name.
+type bank struct {
 	name     string
+	member   bool              // it takes part
 	accounts map[string]uint32 // by id, the index in reader.endpoints
 }
 
-// member returns the bank that a column of the current row names, or nil if it does not take part.
-func (r *reader) member(t *Table, column int) (*member, error) {
+// parseBank returns the bank that a column of the current row names.
+func (r *reader) parseBank(t *Table, column int) (*bank, error) {
 	text := t.Text(column)
-	if m, seen := r.banks[text]; seen {
-		return m, nil
-	}
-	if t.postpone() {
-		return nil, nil
+	if b, seen := r.banks[text]; seen {
+		return b, nil
 	}
 	if text == "" {
 		return nil, t.errorf(column, "the name of a bank is missing")
 	}
-	text = strings.Clone(text)
 	folded := tabular.Fold(text)
-	alike, others := r.members[folded], r.names
-	switch {
-	case slices.Contains(alike, text):
-		// The members may have been taken from this file by Banks, with its typing errors.
-		r.banks[text], others = &member{text, make(map[string]uint32)}, append([]string{r.ledger.Bank}, alike...)
-	case alike != nil && (r.ledger.Rules.Reconcile && folded != "" || Column(alike, text) >= 0):
-		return nil, t.errorf(column, "bank %s takes part as %s: write its name in the same way", Quote(text), printable(alike[0]))
-	case r.payments != nil:
-		r.banks[text] = &member{text, make(map[string]uint32)}
-	case tabular.IsPlaceholder(text):
-		t.warn(fmt.Sprintf("bank %s counts as one that does not take part", Quote(text)))
-		fallthrough
-	default:
-		r.banks[text] = nil
+	alike := r.members[folded]
+	member := slices.Contains(alike, text)
+	if !member && alike != nil && (r.ledger.Rules.Reconcile && folded != "" || Column(alike, text) >= 0) {
+		return nil, t.errorf(column, "bank %s takes part as %s: write its name in the same way",
+			Quote(text), printable(alike[0]))
+	}
+	return &bank{name: text, member: member}, nil
+}
+
+// addBank returns the reader's bank of the same name. It adds a new one, and warns of an odd name.
+func (r *reader) addBank(t *Table, b *bank) *bank {
+	if known, seen := r.banks[b.name]; seen {
+		return known
+	}
+	b.name, b.accounts = strings.Clone(b.name), make(map[string]uint32)
+	r.banks[b.name] = b
+	folded, others := tabular.Fold(b.name), r.names
+	if b.member { // the members may have been taken from this file by Banks, with its typing errors
+		others = append([]string{r.ledger.Bank}, r.members[folded]...)
+	} else if tabular.IsPlaceholder(b.name) && (r.list == nil || r.list.report) {
+		t.warn(fmt.Sprintf("bank %s counts as one that does not take part", Quote(b.name)))
 	}
 	for _, other := range others[:min(len(others), 100)] {
-		if other != text && resembles(folded, tabular.Fold(other)) {
-			t.warn(fmt.Sprintf("bank %s counts as another bank than %s: correct it if it is mistyped", Quote(text), Quote(other)))
+		if other != b.name && resembles(folded, tabular.Fold(other)) {
+			t.warn(fmt.Sprintf("bank %s counts as another bank than %s: correct it if it is mistyped",
+				Quote(b.name), Quote(other)))
 		}
 	}
-	return r.banks[text], nil
+	return b
 }
 
 // printable quotes a name only if it needs it.

@@ -118,28 +118,37 @@ func largeFiles(rows int) Files {
 	return Files{Accounts: File{"A.csv", []byte(batchAccounts)}, Transactions: File{"T.csv", text.Bytes()}}
 }
 
+// countedText counts the rows that no fork has read.
+type countedText struct {
+	text
+	rows int
+}
+
+func (c *countedText) next(t *Table) error {
+	c.rows++
+	return c.text.next(t)
+}
+
 func TestForksReadMostRows(t *testing.T) {
 	const rows = 60_000
 	files := largeFiles(rows)
 	for name, open := range map[string]opener{"strict": openStrict, "lenient": open} {
-		r, itself := newReader(Rules{}, "alice", banks, firstBatch), 0
+		r := newReader(Rules{}, "alice", banks, firstBatch)
+		r.sinks = []sink{r.addEdge}
 		if err := r.accounts(files.Accounts, open); err != nil {
 			t.Fatal(err)
 		}
-		table, err := openTransactions(files.Transactions, open)
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = r.each(table, func(r *reader, t *Table) error {
-			if r.draft == nil {
-				itself++
-			}
-			return r.row(t)
+		counted := new(countedText)
+		err := r.transactions(files.Transactions, func(f Input, columns []string, required int) (*Table, error) {
+			table, err := open(f, columns, required)
+			counted.text, table.text = table.text, counted
+			return table, err
 		})
-		if err != nil || len(r.rows) != rows || itself > rows/5 || cap(r.rows) > rows*3/2 {
-			t.Errorf("%s: %d rows with room for %d, %d not by forks, %v", name, len(r.rows), cap(r.rows), itself, err)
+		if err != nil || len(r.rows) != rows || counted.rows > rows/100 || cap(r.rows) > rows*3/2 {
+			t.Errorf("%s: %d rows with room for %d, %d not by forks, %v",
+				name, len(r.rows), cap(r.rows), counted.rows, err)
 		}
-		l := r.finish(r.rows, nil)
+		l := r.finish()
 		if l.Len() != rows/10 || l.Counts.Repeated != rows*4/5 {
 			t.Errorf("%s: %d edges, %d rows repeated", name, l.Len(), l.Counts.Repeated)
 		}
@@ -205,6 +214,38 @@ func TestMarkSettledWithinABatch(t *testing.T) {
 	}
 }
 
+// countedFile counts the bytes that are read.
+type countedFile struct {
+	File
+	read int
+}
+
+func (c *countedFile) Open() (string, *io.SectionReader) {
+	return c.Name, io.NewSectionReader(c, 0, int64(len(c.Data)))
+}
+
+func (c *countedFile) ReadAt(p []byte, offset int64) (int, error) {
+	n, err := bytes.NewReader(c.Data).ReadAt(p, offset)
+	c.read += n
+	return n, err
+}
+
+func TestItemizingTakesOnePass(t *testing.T) {
+	files := largeFiles(20_000)
+	text := files.Transactions.(File)
+	for _, reconcile := range []bool{false, true} {
+		file := &countedFile{File: text}
+		files.Transactions = file
+		l, err := files.Read(Rules{Reconcile: reconcile}.Itemized(), "alice", banks)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if passes := file.read / len(text.Data); passes != 1 || len(l.Payments.List) != 20_001 {
+			t.Errorf("reconcile %v: %d passes for %d payments", reconcile, passes, len(l.Payments.List))
+		}
+	}
+}
+
 // Text after a stray quote is not collected in the hope of a second one.
 func TestStrictStopsAtAStrayQuote(t *testing.T) {
 	const header, row = "id_source,bank_source,id_destination,bank_destination,amount,note\n", "b,bob,a0,alice,5,"
@@ -213,13 +254,14 @@ func TestStrictStopsAtAStrayQuote(t *testing.T) {
 		"\"two\nlines\"": true, " \u00a0\"a \"\"b\"\"\nc\"\"\n\"": true,
 	} {
 		text := header + row + note + "\n" + strings.Repeat(row+"\n", 20_000)
-		table, err := openTransactions(File{"T.csv", []byte(text)}, openStrict)
+		file := &countedFile{File: File{"T.csv", []byte(text)}}
+		table, err := openTransactions(file, openStrict)
 		if err != nil {
 			t.Fatal(err)
 		}
 		err = table.Next()
-		if read, _ := table.source.Seek(0, io.SeekCurrent); (err == nil) != accepted || read > int64(len(text))/2 {
-			t.Errorf("%q: %v after %d bytes", note, err, read)
+		if (err == nil) != accepted || file.read > len(text)/2 {
+			t.Errorf("%q: %v after %d bytes", note, err, file.read)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func (r Rules) Canonical(e Edge) Edge {
 
 // canonical depends on the id alone, so that no other row can change whether a pair matches.
 func canonical(id string) string {
-	if strings.ContainsFunc(id, isUpperASCII) {
+	if strings.ContainsFunc(id, isUpper) {
 		return id
 	}
 	return twin(id)
@@ -25,23 +25,22 @@ func canonical(id string) string {
 // twin returns an id in the opposite case. An id in mixed case, such as a base64 pseudonym, is its
 // own twin. Only ASCII letters count, so that tags do not depend on the version of Unicode.
 func twin(id string) string {
-	if strings.ContainsFunc(id, isUpperASCII) && strings.ContainsFunc(id, isLowerASCII) {
+	if strings.ContainsFunc(id, isUpper) && strings.ContainsFunc(id, isLowerASCII) {
 		return id
 	}
 	return strings.Map(func(r rune) rune {
-		if isUpperASCII(r) || isLowerASCII(r) {
+		if isUpper(r) || isLowerASCII(r) {
 			return r ^ ('a' - 'A')
 		}
 		return r
 	}, id)
 }
 
-func isUpperASCII(r rune) bool { return 'A' <= r && r <= 'Z' }
 func isLowerASCII(r rune) bool { return 'a' <= r && r <= 'z' }
 
 // mergeTwin makes a new id an alias of its twin, if the reader knows that. A foreign account with
 // both spellings gets the canonical one, whatever the order of the rows.
-func (r *reader) mergeTwin(bank *member, id string) (number uint32, found bool) {
+func (r *reader) mergeTwin(bank *bank, id string) (number uint32, found bool) {
 	if number, found = bank.accounts[twin(id)]; found {
 		id = strings.Clone(id)
 		if bank.accounts[id] = number; bank.name != r.ledger.Bank && !r.inMargin {

@@ -42,28 +42,22 @@ func newGraph(edges, margin []link, others directory) graph {
 	n := len(edges) + len(margin)
 	g := graph{edges: len(edges), pairs: make([][2]uint32, n), amounts: make([]uint64, n),
 		periods: make([]uint16, n), leftOut: make([]bool, n), others: others}
-	at := func(i int) *link {
-		if i < len(edges) {
-			return &edges[i]
-		}
-		return &margin[i-len(edges)]
+	for i, k := range edges {
+		g.set(i, k)
 	}
-	for _, large := range parallel.Map(n, stride, func(from, to int) (large []int) {
-		for i := from; i < to; i++ {
-			k := at(i)
-			amount := k.amount.Bytes()
-			g.pairs[i], g.periods[i], g.leftOut[i] = [2]uint32{k.source, k.destination}, k.period, k.leftOut
-			if g.amounts[i] = binary.BigEndian.Uint64(amount[8:]); k.amount.Compare(fixed.Units(isLarge)) >= 0 {
-				large = append(large, i)
-			}
-		}
-		return large
-	}) {
-		for _, i := range large {
-			g.amounts[i], g.large = isLarge+uint64(len(g.large)), append(g.large, at(i).amount)
-		}
+	for i, k := range margin {
+		g.set(g.edges+i, k)
 	}
 	return g
+}
+
+func (g *graph) set(i int, k link) {
+	amount := k.amount.Bytes()
+	g.pairs[i], g.amounts[i] = [2]uint32{k.source, k.destination}, binary.BigEndian.Uint64(amount[8:])
+	g.periods[i], g.leftOut[i] = k.period, k.leftOut
+	if k.amount.Compare(fixed.Units(isLarge)) >= 0 {
+		g.amounts[i], g.large = isLarge+uint64(len(g.large)), append(g.large, k.amount)
+	}
 }
 
 func (g *graph) link(i int) link {
@@ -174,10 +168,8 @@ func (l *Ledger) Compact() *Ledger {
 	if l.graph != nil {
 		return l
 	}
-	numbers, endpoints := map[Endpoint]uint32{{}: 0}, []Endpoint{{}}
-	for _, a := range l.Accounts {
-		numbers[Endpoint{l.Bank, a.ID}], endpoints = uint32(len(endpoints)), append(endpoints, Endpoint{l.Bank, a.ID})
-	}
+	numbers := make(map[Endpoint]uint32)
+	var endpoints []Endpoint
 	number := func(e Endpoint) uint32 {
 		n, found := numbers[e]
 		if !found {
@@ -186,6 +178,10 @@ func (l *Ledger) Compact() *Ledger {
 		}
 		return n
 	}
+	for _, a := range l.Accounts {
+		number(Endpoint{l.Bank, a.ID})
+	}
+	number(Endpoint{})
 	links := make([]link, l.Entries())
 	for i := range links {
 		e := l.Entry(i)
@@ -194,10 +190,10 @@ func (l *Ledger) Compact() *Ledger {
 		}
 		links[i] = link{number(e.Source), number(e.Destination), uint16(e.Period), e.LeftOut, e.Amount}
 	}
-	others := identity(len(endpoints))[len(l.Accounts):] // of which the first is replaced by the zero one
-	others[0] = 0
+	order := identity(len(endpoints))
+	others := order[len(l.Accounts):]
 	parallel.Sort(others, byEndpoint(endpoints))
-	relabel(links, inverse(slices.Concat(identity(len(l.Accounts) + 1)[1:], others)))
+	relabel(links, inverse(order))
 	return l.with(newGraph(links[:l.Len()], links[l.Len():], newDirectory(pick(endpoints, others))))
 }
 

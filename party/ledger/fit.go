@@ -24,17 +24,6 @@ func covered(text string) month {
 	return monthOf(text + "-01")
 }
 
-// countDate counts the date of the current row, if it has one.
-func (r *reader) countDate(t *Table) {
-	switch {
-	case t.dateField < 0 || t.Row[t.dateField] == "":
-	case r.draft != nil:
-		r.draft.month, r.draft.dated = monthOf(t.Row[t.dateField]), true
-	default:
-		r.ledger.months[monthOf(t.Row[t.dateField])]++
-	}
-}
-
 // CheckMonth returns an error if covers is a month, such as 2026-11, and the transactions are of
 // another one. Their month is the last that has more than half as many rows as the fullest, so
 // earlier months and a few stray rows do not matter. Data without dates pass, and so do those in

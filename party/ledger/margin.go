@@ -6,18 +6,26 @@ import (
 	"riskprop/crypto/fixed"
 )
 
-// margin returns the rows of the margin file. The transactions have been read.
-func (r *reader) margin(f Input) ([]link, error) {
+// margin keeps the rows of the margin file. The transactions have been read.
+func (r *reader) margin(f Input) error {
 	t, err := openTransactions(f, open)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	r.inMargin, r.rows = true, nil
-	if err := r.each(t, (*reader).marginRow); err != nil {
-		return nil, err
+	r.inMargin = true
+	err = r.each(t, r.parseMargin, func(w *row) error {
+		r.admit(t, &w.source)
+		r.admit(t, &w.destination)
+		if w.form != void {
+			r.marginRows = append(room(r.marginRows, t), w.link())
+		}
+		return w.err
+	})
+	if err != nil {
+		return err
 	}
 	r.ledger.Warnings = append(r.ledger.Warnings, t.warnings()...)
-	return r.rows, nil
+	return nil
 }
 
 // addMargin returns the edges and the margin of a ledger, given the rows of the margin. Their
@@ -44,47 +52,38 @@ func (r Rules) addMargin(edges, rows []link) (_, margin []link) {
 	return append(kept, edges...), margin
 }
 
-// marginRow adds the pair of the current row if it can confirm an edge of another member.
-func (r *reader) marginRow(t *Table) error {
-	when, err := periodOf(t)
-	if err != nil {
+// parseMargin parses a row of the margin. It is void unless it can confirm another member's edge.
+func (r *reader) parseMargin(t *Table, w *row) (err error) {
+	w.form = void
+	if w.period, err = periodOf(t); err != nil || t.isBlank(sourceID, sourceBank) { // own funds
 		return err
 	}
-	if t.Text(sourceID) == "" && t.Text(sourceBank) == "" { // own funds
+	if w.source, err = r.parseSide(t, sourceID, sourceBank); err != nil {
+		return err
+	}
+	if w.destination, err = r.parseSide(t, destinationID, destinationBank); err != nil {
+		return err
+	}
+	rules := &r.ledger.Rules
+	switch {
+	case !w.source.member || !w.destination.member:
+		return nil
+	case !w.source.own && !w.destination.own:
+		return t.errorf(sourceBank, "neither account is at %s: use the margin file of this bank", r.ledger.Bank)
+	case w.source.own && (w.destination.own || !w.source.scored):
+		return nil
+	case w.destination.own && !w.destination.scored && rules.Neighbourhood: // it would have to send a score
 		return nil
 	}
-	source, err := r.endpoint(t, sourceID, sourceBank)
-	if err != nil {
-		return err
-	}
-	destination, err := r.endpoint(t, destinationID, destinationBank)
-	if err != nil {
-		return err
-	}
-	switch own := r.ledger.Bank; {
-	case source.bank == "" || destination.bank == "":
-	case source.bank != own && destination.bank != own:
-		return t.errorf(sourceBank, "neither account is at %s: use the margin file of this bank", own)
-	case source.bank == destination.bank, source.bank == own && !source.scored:
-	case destination.bank == own && !destination.scored && r.ledger.Rules.Neighbourhood: // it would have to send a score
+	// The size of an amount matters only for a minimum amount: otherwise a cent paid just outside the
+	// period would get a score sent.
+	w.form = transfer
+	switch {
+	case slices.Contains(rules.LeaveOut, t.Text(kind)):
+	case rules.MinAmount.IsZero():
+		w.amount = fixed.Units(1)
 	default:
-		money, err := r.marginAmount(t)
-		if err != nil {
-			return err
-		}
-		return r.keep(t, link{source.number, destination.number, uint16(when), false, money})
+		return w.parseAmount(t, amount, r.currency)
 	}
 	return nil
-}
-
-// marginAmount returns what the current row adds to its pair. Its size matters only for a minimum
-// amount: otherwise a cent paid just outside the period would get a score sent.
-func (r *reader) marginAmount(t *Table) (fixed.Amount, error) {
-	switch rules := r.ledger.Rules; {
-	case slices.Contains(rules.LeaveOut, t.Text(kind)):
-		return fixed.Amount{}, nil
-	case rules.MinAmount.IsZero():
-		return fixed.Units(1), nil
-	}
-	return t.money(amount, r.currency)
 }

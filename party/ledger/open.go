@@ -31,7 +31,7 @@ func open(f Input, columns []string, required int) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Name: name, Columns: columns, reader: r, source: source}
+	t := &Table{Name: name, Columns: columns, text: anyText{r}, reader: r, size: source.Size(), line: r.Line}
 	if err := t.locate(r.Header, required, tabular.Columns); err != nil {
 		return nil, err
 	}
@@ -55,10 +55,10 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 			if tabular.LooksLikeData(header) {
 				err = fmt.Errorf("%w, which looks like data: add a line that names the columns", err)
 			}
-			return &ValueError{Where: fmt.Sprintf("%s:%d: column %s is missing", t.Name, t.Line(0), column), Err: err}
+			return &ValueError{Where: fmt.Sprintf("%s:%d: column %s is missing", t.Name, t.line, column), Err: err}
 		}
 		if len(fields) > 1 {
-			return fmt.Errorf("%s:%d: column %s is there twice: remove one", t.Name, t.Line(0), column)
+			return fmt.Errorf("%s:%d: column %s is there twice: remove one", t.Name, t.line, column)
 		}
 		t.Field = append(t.Field, append(fields, -1)[0])
 	}
@@ -71,27 +71,24 @@ func (t *Table) locate(header []string, required int, find func(header []string,
 	return nil
 }
 
-// maxProblems is the number of faulty rows at which reading stops.
-const maxProblems = 100_000
-
 // each calls do for every row below the header. It returns what is wrong with all of them.
-func (t *Table) each(do func() error) error { return t.eachThen(do, func() {}) }
+func (t *Table) each(do func() error) error {
+	return t.eachOf(func() error {
+		if err := t.text.next(t); err != nil {
+			return err
+		}
+		return do()
+	})
+}
 
-// eachThen is like each, and calls then between the rows.
-func (t *Table) eachThen(do func() error, then func()) error {
+// eachOf calls next until it returns io.EOF, and returns its other errors.
+func (t *Table) eachOf(next func() error) error {
 	found := new(Problems)
-	for err := t.Next(); err != io.EOF && found.Count < maxProblems; err = t.Next() {
-		if err == nil {
-			err = do()
-		}
-		if t.strict() {
-			if err != nil {
-				return err
-			}
-			t.doubtQuotes()
-		}
+	for err := next(); err != io.EOF; err = next() {
 		found.Add(err)
-		then()
+		if !t.text.review(t, found.Count) {
+			break
+		}
 	}
 	return found.err()
 }
@@ -104,13 +101,18 @@ type doubt struct {
 
 // warn adds a warning about the current row.
 func (t *Table) warn(text string) {
-	if t.postpone() {
-		return
-	}
 	if at := slices.IndexFunc(t.doubts, func(d doubt) bool { return d.text == text }); at >= 0 {
 		t.doubts[at].count++
 	} else if len(t.doubts) < maxKept {
-		t.doubts = append(t.doubts, doubt{text, t.Line(0), 1})
+		t.doubts = append(t.doubts, doubt{text, t.line, 1})
+	}
+}
+
+// warnOnce adds a warning about the current row to a list, unless an earlier row had the same.
+func (t *Table) warnOnce(list *[]string, text string) {
+	same := func(w string) bool { return strings.HasPrefix(w, t.Name) && strings.HasSuffix(w, text) }
+	if !slices.ContainsFunc(*list, same) {
+		*list = append(*list, fmt.Sprintf("%s:%d: %s", t.Name, t.line, text))
 	}
 }
 
@@ -119,7 +121,7 @@ func (t *Table) warnings() (list []string) {
 	if len(t.ignored) > 0 {
 		list = append(list, fmt.Sprintf("%s: columns ignored: %s", t.Name, QuoteAll(t.ignored)))
 	}
-	if !t.strict() {
+	if !t.plain() {
 		list = append(list, t.reader.Notes()...)
 	}
 	for _, d := range t.doubts {

@@ -1,11 +1,9 @@
 package ledger
 
 import (
-	"maps"
 	"math"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
 )
 
 // paymentColumns are the columns that only [Payments] have. Other readers accept whatever
@@ -44,10 +42,6 @@ type Payments struct {
 	Currency  string         // empty without that column
 	In, Out   []fixed.Amount // by account of the bank: all that it received, own funds included, and paid
 	Warnings  []string       // about days, counts and dates that were passed over
-
-	kinds map[string]uint16
-	// lenient is set for a ledger that has been accepted: nothing that it ignores may be an error.
-	lenient bool
 }
 
 // Nobody returns the number that stands for all unnamed accounts.
@@ -56,23 +50,16 @@ func (p *Payments) Nobody() uint32 { return uint32(len(p.Ledger.Accounts)) }
 // Payments reads the accounts and transactions as [Files.Read] does with [Rules.Reconcile], and
 // also the optional columns day, count and date. It keeps each row, in 40 bytes.
 func (f Files) Payments(bank string) (*Payments, error) {
-	p := new(Payments)
-	if err := p.read(f, newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch), open, open); err != nil {
+	r := newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch)
+	r.addList(false)
+	if err := r.accounts(f.Accounts, open); err != nil {
 		return nil, err
 	}
-	return p, nil
-}
-
-// itemize reads the files of a ledger again, with the openers that accepted them. It takes over the
-// accounts that the ledger's reader has numbered.
-func (l *Ledger) itemize(f Files, before *reader, accounts, transactions opener) error {
-	l.Payments = &Payments{lenient: true}
-	r := newReader(Rules{Reconcile: l.Rules.Reconcile}, l.Bank, []string{l.Bank}, before.batch)
-	r.banks, r.endpoints, before.banks, before.endpoints = before.banks, before.endpoints, nil, nil
-	maps.DeleteFunc(r.banks, func(_ string, m *member) bool { return m == nil })
-	err := l.Payments.read(f, r, accounts, transactions)
-	l.Warnings = append(l.Warnings, l.Payments.Warnings...)
-	return err
+	if err := r.transactions(f.Transactions, open); err != nil {
+		return nil, err
+	}
+	_, final := r.orders()
+	return r.list.finish(final), nil
 }
 
 // Itemized returns the payments of the ledger. If it was read without [Rules.Itemize], its edges
@@ -93,28 +80,6 @@ func (l *Ledger) Itemized() *Payments {
 	p.grow()
 	p.In, p.Out = p.In[:p.Nobody()], p.Out[:p.Nobody()]
 	return p
-}
-
-func (p *Payments) read(f Files, r *reader, accounts, transactions opener) error {
-	p.Ledger, p.Kinds, p.kinds, r.payments = r.ledger, []string{""}, map[string]uint16{"": 0}, p
-	if err := r.accounts(f.Accounts, accounts); err != nil {
-		return err
-	}
-	if err := r.transactions(f.Transactions, transactions); err != nil {
-		return err
-	}
-	p.Currency = r.currency
-	r.banks = nil // frees their memory
-	_, final := r.orders()
-	numbers := inverse(final)
-	parallel.Ranges(len(p.List), stride, func(from, to int) {
-		for i := from; i < to; i++ {
-			p.List[i].From, p.List[i].To = numbers[p.List[i].From], numbers[p.List[i].To]
-		}
-	})
-	p.grow()
-	p.Endpoints, p.In, p.Out = pick(r.endpoints, final), pick(p.In, final[:p.Nobody()]), pick(p.Out, final[:p.Nobody()])
-	return nil
 }
 
 // grow makes room in In and Out for the accounts read so far, which a reader numbers from 1.

@@ -104,6 +104,15 @@ z,a,,,50,Withdrawal,,
 	}
 }
 
+// The ledger ignores a withdrawal, so its amount must not settle the decimal mark of the others.
+func TestItemizingLeavesTheDecimalMark(t *testing.T) {
+	files := paymentFiles("id,risk_score\nz,0\n", paymentHeader+",kind\nz,a,,,\"1,5\",withdrawal\nx,b,z,a,2.5,\n")
+	l, err := files.Read(Rules{Reconcile: true}.Itemized(), "a", []string{"a", "b"})
+	if err != nil || l.Len() != 1 || l.Edges[0].Amount != money(t, "2.5") || len(l.Payments.Warnings) != 1 {
+		t.Errorf("%+v, %v", l, err)
+	}
+}
+
 // A row that has lost its destination is no withdrawal.
 func TestWithdrawalNeedsItsKind(t *testing.T) {
 	for kind, accepted := range map[string]bool{Withdrawal: true, "": false, "rent": false} {

@@ -1,7 +1,9 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -17,7 +19,8 @@ const (
 
 // Read reads the files of a bank, which takes part with the others in the list banks. See the
 // package documentation for the files. Read takes O(n log n) time, on all processors. Its memory
-// grows with the accounts and edges, and by 32 bytes for each row while it works.
+// grows with the accounts and edges, and by 32 bytes for each row while it works. It takes one pass
+// over each file, unless protocol 4 finds that one is not strict CSV.
 func Read(rules Rules, bank string, banks []string, accounts, transactions File) (*Ledger, error) {
 	return Files{Accounts: accounts, Transactions: transactions}.Read(rules, bank, banks)
 }
@@ -39,10 +42,13 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 	}
 	var r *reader
 	var err error
-	var first, second opener
-	for _, second = range openers {
-		for _, first = range openers {
+	for _, second := range openers {
+		for _, first := range openers {
 			r = newReader(rules, bank, banks, batch)
+			r.sinks = []sink{r.addEdge}
+			if rules.Itemize {
+				r.addList(true)
+			}
 			if err = r.accounts(f.Accounts, first); err == nil {
 				break
 			}
@@ -57,34 +63,30 @@ func (f Files) read(rules Rules, bank string, banks []string, batch int) (*Ledge
 	if err != nil {
 		return nil, err
 	}
-	rows, margin := r.rows, []link(nil)
 	if rules.Reconcile && f.Margin != nil {
-		if margin, err = r.margin(f.Margin); err != nil {
+		if err := r.margin(f.Margin); err != nil {
 			return nil, err
 		}
 	}
-	r.rows = nil
-	l := r.finish(rows, margin)
-	if rules.Itemize {
-		if err := l.itemize(f, r, first, second); err != nil {
-			return nil, err
-		}
-	}
-	return l.inForm(rules.Compact), nil
+	return r.finish().inForm(rules.Compact), nil
 }
 
-// reader reads the files of a bank into its ledger.
+// reader reads the files of a bank. A row of the transactions takes three steps: it is parsed into a
+// value (parse.go), its accounts get numbers (admit), and the sinks keep what they need of it
+// (edges.go, list.go). Only the first step runs on all processors (batch.go).
 type reader struct {
 	ledger    *Ledger
 	names     []string            // of the banks that take part
 	members   map[string][]string // the same by their folded form
-	banks     map[string]*member  // by the names seen so far; nil if the bank does not take part
+	banks     map[string]*bank    // by the names seen so far
 	endpoints []Endpoint          // the zero one, the accounts with a score, and then all others
-	rows      []link
-	inMargin  bool      // the edges are final, and so are the spellings in them
-	payments  *Payments // if set, it takes the place of rows, and every bank takes part
-	batch     int       // the size of the first one in a file
-	draft     *draft    // set in a fork, which changes nothing else; see batch
+	inMargin  bool                // the edges are final, and so are the spellings in them
+	batch     int                 // the size of the first one in a file
+
+	sinks      []sink
+	rows       []link // what the sink addEdge has kept
+	marginRows []link
+	list       *list // the sink for single payments, if there is one
 
 	currency       string          // of all amounts
 	unscored       map[string]bool // own source accounts without a score
@@ -92,10 +94,13 @@ type reader struct {
 	unscoredSample string          // the first of these accounts and its line
 }
 
-func newReader(rules Rules, bank string, banks []string, batch int) *reader {
-	r := &reader{ledger: &Ledger{Bank: bank, Rules: rules}, names: banks, members: make(map[string][]string),
-		banks: map[string]*member{bank: {bank, make(map[string]uint32)}}, endpoints: []Endpoint{{}},
-		batch: batch, unscored: make(map[string]bool)}
+// A sink keeps what it needs of a row that has no error, and whose accounts have numbers.
+type sink func(t *Table, w *row)
+
+func newReader(rules Rules, own string, banks []string, batch int) *reader {
+	r := &reader{ledger: &Ledger{Bank: own, Rules: rules}, names: banks, members: make(map[string][]string),
+		banks:     map[string]*bank{own: {name: own, member: true, accounts: make(map[string]uint32)}},
+		endpoints: []Endpoint{{}}, batch: batch, unscored: make(map[string]bool)}
 	for _, name := range banks {
 		folded := tabular.Fold(name)
 		r.members[folded] = append(r.members[folded], name)
@@ -103,25 +108,29 @@ func newReader(rules Rules, bank string, banks []string, batch int) *reader {
 	return r
 }
 
-// side is one side of a transaction.
-type side struct {
-	bank    string // empty for the zero endpoint
-	number  uint32 // index in reader.endpoints
-	scored  bool   // an account of the bank itself, with a score
-	unknown bool   // the id is a placeholder, and the endpoint is zero
-}
-
 // isScored reports whether a number is that of an account of the bank with a score.
 func (r *reader) isScored(number uint32) bool {
 	return 0 < number && int(number) <= len(r.ledger.Accounts)
 }
 
-// number returns the index of an account in endpoints, and adds it if it is new.
-func (r *reader) number(t *Table, bank *member, id string) uint32 {
-	number, found := bank.accounts[id]
-	if !found && t.postpone() {
-		return 0
+// admit gives a side its number. It adds a bank and an account that are new, and warns of them.
+func (r *reader) admit(t *Table, s *side) {
+	if s.placeholder {
+		t.warn("a placeholder such as N/A is not an account: money from it counts as from outside, " +
+			"and money to it does not count")
 	}
+	if s.bank == nil || s.number != 0 {
+		return
+	}
+	b := r.addBank(t, s.bank)
+	if s.id != "" {
+		s.number = r.number(t, b, s.id)
+	}
+}
+
+// number returns the index of an account in endpoints, and adds it if it is new.
+func (r *reader) number(t *Table, bank *bank, id string) uint32 {
+	number, found := bank.accounts[id]
 	if !found && r.ledger.Rules.Reconcile {
 		number, found = r.mergeTwin(bank, id)
 	}
@@ -131,8 +140,8 @@ func (r *reader) number(t *Table, bank *member, id string) uint32 {
 		}
 		id, number = strings.Clone(id), uint32(len(r.endpoints)) // or the whole row would stay in memory
 		bank.accounts[id], r.endpoints = number, append(r.endpoints, Endpoint{bank.name, id})
-		if !r.ledger.Rules.Reconcile {
-			t.doubtID(id)
+		if bank.member {
+			r.doubtID(t, id)
 		}
 	}
 	return number
@@ -149,6 +158,7 @@ func (r *reader) accounts(f Input, open opener) error {
 		t.respell = NormalizeID
 	}
 	lines := make(map[string]int)
+	var w row
 	err = t.each(func() error {
 		if l.Rules.Reconcile && tabular.IsPlaceholder(t.Text(accountID)) {
 			t.warn("skipped, since a placeholder such as N/A is not an account")
@@ -171,52 +181,97 @@ func (r *reader) accounts(f Input, open opener) error {
 		if t.isZero(accountFunds) {
 			return nil
 		}
-		return r.addFunds(t, accountFunds, 0, number)
+		account := side{number: number, own: true, scored: true, member: true}
+		w = row{form: funds, source: account, destination: account}
+		if err := w.parseAmount(t, accountFunds, ""); err != nil {
+			return err
+		}
+		w.item = item{amount: w.amount, day: math.NaN(), count: 1, listed: true}
+		r.add(t, &w)
+		return nil
 	})
 	l.Warnings = append(l.Warnings, t.warnings()...)
 	slices.SortFunc(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
 	return err
 }
 
-// addFunds adds money that an account did not get by a transaction, if the rules count it.
-func (r *reader) addFunds(t *Table, column, when int, account uint32) error {
-	money, err := t.money(column, r.currency)
+// transactions hands the transactions to the sinks.
+func (r *reader) transactions(f Input, open opener) error {
+	parse := r.parseTransaction
+	if r.list != nil {
+		open, parse = r.list.opener(open), r.list.parse
+	}
+	t, err := openTransactions(f, open)
 	if err != nil {
 		return err
 	}
-	r.ledger.Counts.OwnFunds++
-	if r.payments == nil && !r.ledger.Rules.OwnFunds {
-		return nil
-	}
-	return r.keep(t, link{source: account, destination: account, period: uint16(when), amount: money})
-}
-
-// keep adds the current row of any of the files.
-func (r *reader) keep(t *Table, k link) (err error) {
-	row := kept{link: k}
-	if r.payments != nil {
-		if row.payment, err = r.payments.describe(t, k); err != nil {
+	l := r.ledger
+	l.months, l.datedFile = make(map[month]int), t.Name
+	err = r.each(t, parse, func(w *row) error {
+		if err := cmp.Or(r.checkCurrency(t, w), w.err); err != nil {
 			return err
 		}
+		if w.dated {
+			l.months[w.month]++
+		}
+		r.admit(t, &w.destination)
+		r.admit(t, &w.source)
+		r.add(t, w)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	if r.draft != nil {
-		r.draft.kept, r.draft.keeps = row, true
-	} else {
-		r.store(&row)
+	l.Warnings = append(l.Warnings, t.warnings()...)
+	warn := func(format string, args ...any) {
+		l.Warnings = append(l.Warnings, t.Name+": "+fmt.Sprintf(format, args...))
+	}
+	switch kinds := strings.Join(l.Rules.LeaveOut, ", "); {
+	case len(l.Rules.LeaveOut) == 0:
+	case !t.Has(kind):
+		warn("no column kind: transactions that the session leaves out (%s) are known from the other banks alone", kinds)
+	case l.Counts.LeftOut == 0 && len(r.rows) > 0:
+		warn("no transaction is of a kind that the session leaves out (%s): are they called something else here?", kinds)
+	}
+	if r.omitted > 0 {
+		warn("transactions left out because their source has no score in the accounts file: %d, of %d accounts, "+
+			"the first %s", r.omitted, len(r.unscored), r.unscoredSample)
+	}
+	l.Counts.Unscored = len(r.unscored)
+	return nil
+}
+
+// checkCurrency returns an error unless all amounts are in one currency, since they are added up.
+func (r *reader) checkCurrency(t *Table, w *row) error {
+	if r.currency == "" {
+		r.currency = strings.Clone(w.currency)
+	}
+	if w.currency != r.currency && (t.plain() || !strings.EqualFold(w.currency, r.currency)) {
+		return t.errorf(currency, "found %s after %s: amounts in several currencies cannot be added up; "+
+			"riskprop prepare converts them", Quote(w.currency), Quote(r.currency))
 	}
 	return nil
 }
 
-// kept is a row that counts.
-type kept struct {
-	link
-	payment Payment // only for reader.payments
+// add hands a row to the sinks.
+func (r *reader) add(t *Table, w *row) {
+	if w.doubtful {
+		t.warn("a point before three digits is read as a decimal point: if it separates thousands, remove it")
+	}
+	if w.form == funds && !w.leftOut {
+		r.ledger.Counts.OwnFunds++
+	}
+	for _, add := range r.sinks {
+		add(t, w)
+	}
 }
 
-func (r *reader) store(row *kept) {
-	if r.payments != nil {
-		r.payments.append(row.payment, row.amount)
-	} else {
-		r.rows = append(r.rows, row.link)
+// omit counts a row that a sink leaves out because its source has no score.
+func (r *reader) omit(t *Table, w *row) {
+	id := r.endpoints[w.source.number].ID
+	if r.omitted == 0 {
+		r.unscoredSample = fmt.Sprintf("%s in line %d", Quote(id), t.idLine)
 	}
+	r.omitted++
+	r.unscored[id] = true
 }

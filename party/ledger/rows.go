@@ -7,8 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
+
+	"riskprop/party/ledger/tabular"
 )
 
 // Rows reads the rows of a CSV file as people save it. Lines end in LF, CRLF or CR. Spaces around a
@@ -26,7 +29,13 @@ type Rows struct {
 // comma, semicolon, tab or bar that the header has most often. A row is valid until the next one is
 // read.
 func NewRows(text io.Reader, comma rune) *Rows {
-	buffered := bufio.NewReader(&lines{text: text})
+	all := tabular.NewLines(text)
+	return newRows(&lines{next: func() ([]byte, error) { return all.Next(math.MaxInt) }}, comma)
+}
+
+// newRows is like NewRows, for text whose lines end in LF.
+func newRows(text io.Reader, comma rune) *Rows {
+	buffered := bufio.NewReader(text)
 	if comma == 0 {
 		start, _ := buffered.Peek(buffered.Size()) // an error comes again
 		header, _, _ := strings.Cut(strings.TrimSpace(string(start)), "\n")
@@ -94,27 +103,20 @@ func (r *Rows) explain(parse *csv.ParseError, fields int) (line int, plain error
 	return parse.StartLine, errors.New("a quoted field that does not end as one: close it with a quote, before the delimiter or the end of the line")
 }
 
-// lines is a text in which every line ends in LF.
+// lines is a text in which every line ends in LF. It asks for the next line only when it needs it.
 type lines struct {
-	text io.Reader
-	cr   bool // the last byte was a CR
+	next func() ([]byte, error)
+	rest bytes.Buffer
 }
 
 func (l *lines) Read(p []byte) (int, error) {
-	n, err := l.text.Read(p)
-	if !l.cr && !bytes.ContainsRune(p[:n], '\r') {
-		return n, err
-	}
-	kept := 0
-	for _, b := range p[:n] {
-		if !l.cr || b != '\n' {
-			p[kept] = b
-			if b == '\r' {
-				p[kept] = '\n'
-			}
-			kept++
+	if l.rest.Len() == 0 {
+		line, err := l.next()
+		if err != nil {
+			return 0, err
 		}
-		l.cr = b == '\r'
+		l.rest.Write(line)
+		l.rest.WriteByte('\n')
 	}
-	return kept, err
+	return l.rest.Read(p)
 }

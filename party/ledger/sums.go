@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"slices"
 
 	"riskprop/party/internal/parallel"
 )
@@ -48,9 +49,10 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 	return sums, repeated
 }
 
-// finish returns the compact ledger, given the rows of the transactions and of the margin.
-func (r *reader) finish(rows, margin []link) *Ledger {
+// finish returns the compact ledger.
+func (r *reader) finish() *Ledger {
 	l := r.ledger
+	rows, margin := r.rows, r.marginRows
 	sorted, final := r.orders()
 	ranks := inverse(sorted)
 	relabel(rows, ranks)
@@ -61,23 +63,30 @@ func (r *reader) finish(rows, margin []link) *Ledger {
 	numbers := pick(inverse(final), sorted)
 	relabel(rows, numbers)
 	relabel(margin, numbers)
-	return l.with(newGraph(rows, margin, newDirectory(pick(r.endpoints, final[len(l.Accounts):]))))
+	l = l.with(newGraph(rows, margin, newDirectory(r.endpoints[len(l.Accounts):])))
+	if r.list != nil {
+		l.Payments = r.list.finish(final)
+		l.Warnings = slices.Concat(l.Warnings, l.Payments.Warnings)
+	}
+	return l
 }
 
-// orders returns the reader's numbers in the order of their endpoints, and in that of
-// [Ledger.Numbers].
+// orders ends the reading. It returns the reader's numbers in the order of their endpoints, and in
+// that of [Ledger.Numbers], into which it brings the endpoints.
 func (r *reader) orders() (sorted, final []uint32) {
+	r.banks = nil // frees their memory
 	sorted = identity(len(r.endpoints))
 	parallel.Sort(sorted, byEndpoint(r.endpoints))
-	final = make([]uint32, len(sorted))
-	own, others := final[:0], final[len(r.ledger.Accounts):][:0]
+	var others []uint32
 	for _, number := range sorted {
 		if r.isScored(number) {
-			own = append(own, number)
+			final = append(final, number)
 		} else {
 			others = append(others, number)
 		}
 	}
+	final = append(final, others...)
+	r.endpoints = pick(r.endpoints, final)
 	return sorted, final
 }
 

@@ -23,26 +23,20 @@ type Table struct {
 	last    int      // line on which the current row ends
 	ended   bool     // the text could not be read to its end
 
-	reader  *tabular.Reader        // if set, it takes the place of Rows
-	respell func(id string) string // if set, it is applied to the ids of newID
-	doubts  []doubt
+	// The rest is set by an opener. This package takes its rows from text.
+	text         text
+	reader       *tabular.Reader        // takes the place of Rows, unless the text is strict
+	size, likely int64                  // the bytes of the file, and an estimate of its lines
+	line, idLine int                    // on which the current row begins, and its first wanted column
+	respell      func(id string) string // if set, it is applied to the ids of newID
+	doubts       []doubt
 
 	dateField int // -1: none. It is not among the wanted columns, so that it can fail no file
-
-	source  *io.SectionReader // the file, as far as it has been read
-	records *records          // what Rows reads, if the table is strict
-	skipped int               // lines that Rows has not seen
-	fork    *fork             // nil unless the table is one
 }
 
 // Next reads the next row; the first one is the header. Its error is io.EOF at the end, or says
 // which row cannot be read, and why.
 func (t *Table) Next() error {
-	if t.reader != nil {
-		err := t.reader.Next()
-		t.Row = t.reader.Row
-		return err
-	}
 	if t.ended {
 		return io.EOF
 	}
@@ -59,7 +53,6 @@ func (t *Table) Next() error {
 		return fmt.Errorf("%s:%d: %w; the rest of the file was not read", t.Name, t.last+1, err)
 	}
 	t.last, err = t.explain(parse, len(t.Row))
-	t.last += t.skipped
 	return fmt.Errorf("%s:%d: %w", t.Name, t.last, err)
 }
 
@@ -77,15 +70,9 @@ func (t *Table) Text(column int) string {
 
 // Line returns the line, from 1, on which a field of the current row begins.
 func (t *Table) Line(field int) int {
-	if t.reader != nil {
-		return t.reader.Line
-	}
 	line, _ := t.FieldPos(field)
-	return t.skipped + line
+	return line
 }
-
-// lineOf returns the line of the value in a column.
-func (t *Table) lineOf(column int) int { return t.Line(t.Field[column]) }
 
 // Problems are several errors about files.
 type Problems struct {
@@ -146,7 +133,7 @@ func (e *ValueError) Unwrap() error { return e.Err }
 // errorf returns an error about the current row's value in a column.
 func (t *Table) errorf(column int, format string, args ...any) error {
 	return &ValueError{
-		Where: fmt.Sprintf("%s:%d: column %s", t.Name, t.lineOf(column), t.Columns[column]),
+		Where: fmt.Sprintf("%s:%d: column %s", t.Name, t.line, t.Columns[column]),
 		Err:   fmt.Errorf(format, args...),
 	}
 }
@@ -167,15 +154,6 @@ func (t *Table) id(column int) (string, error) {
 	return id, nil
 }
 
-// Rounded says what is wrong with an id for which [IsRounded] returns true.
-const Rounded = "a spreadsheet has rounded this account number: export the file again, without opening it in one"
-
-// IsRounded reports whether an id is a long number as spreadsheets write it, such as 1.23457E+15.
-func IsRounded(id string) bool {
-	mantissa, exponent, found := strings.Cut(id, "E+")
-	return found && mantissa != "" && exponent != "" && strings.Trim(mantissa, "0123456789.,") == "" && strings.Trim(exponent, "0123456789") == ""
-}
-
 // newID is like id, but also refuses an id that is in lines already, and adds its line there.
 func (t *Table) newID(column int, lines map[string]int) (string, error) {
 	id, err := t.id(column)
@@ -188,6 +166,6 @@ func (t *Table) newID(column int, lines map[string]int) (string, error) {
 	if line, double := lines[id]; double {
 		return "", t.errorf(column, "an account has one line, and %s is in line %d already", Quote(id), line)
 	}
-	lines[id] = t.lineOf(column)
+	lines[id] = t.line
 	return id, nil
 }

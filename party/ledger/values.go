@@ -10,10 +10,14 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
+// plain reports whether values must have their plain form. Otherwise strict text is refused, and
+// read again as any text.
+func (t *Table) plain() bool { return t.reader == nil }
+
 // score parses the value of a column as a score.
 func (t *Table) score(column int) (float64, error) {
 	x, err := fixed.ParseDecimal(t.Text(column))
-	if err != nil && !t.strict() {
+	if err != nil && !t.plain() {
 		if other, failed := tabular.ParseScore(t.Text(column)); failed == nil {
 			x, err = other, nil
 		}
@@ -27,13 +31,12 @@ func (t *Table) score(column int) (float64, error) {
 	return x, nil
 }
 
-// money parses the value of a column as a positive amount in a currency, which may be unknown.
-func (t *Table) money(column int, currency string) (money fixed.Amount, err error) {
+// money parses the value of a column as a positive amount in a currency, which may be unknown. For
+// aside, see [tabular.Reader.NumberAside].
+func (t *Table) money(column int, currency string, aside bool) (money fixed.Amount, err error) {
 	text := t.Text(column)
-	if t.strict() {
-		t.doubtAmount(text)
-	} else if text != "" && len(text) <= MaxID {
-		text, err = t.plainAmount(column, currency)
+	if !t.plain() && text != "" && len(text) <= MaxID {
+		text, err = t.plainAmount(column, currency, aside)
 	}
 	if err == nil {
 		money, err = fixed.ParseAmount(text)
@@ -45,8 +48,12 @@ func (t *Table) money(column int, currency string) (money fixed.Amount, err erro
 }
 
 // plainAmount respells an amount for [fixed.ParseAmount].
-func (t *Table) plainAmount(column int, currency string) (string, error) {
-	n, err := t.reader.Number(t.Field[column])
+func (t *Table) plainAmount(column int, currency string, aside bool) (string, error) {
+	number := t.reader.Number
+	if aside {
+		number = t.reader.NumberAside
+	}
+	n, err := number(t.Field[column])
 	switch {
 	case err != nil:
 		return "", err
@@ -62,7 +69,7 @@ func (t *Table) plainAmount(column int, currency string) (string, error) {
 // isZero reports whether an optional amount is missing or 0.
 func (t *Table) isZero(column int) bool {
 	text := t.Text(column)
-	if t.strict() || text == "" {
+	if t.plain() || text == "" {
 		return strings.Trim(text, "0.") == ""
 	}
 	n, err := tabular.ParseNumber(text, 0)
@@ -70,12 +77,12 @@ func (t *Table) isZero(column int) bool {
 }
 
 // periodOf returns the period of the current transaction, 0 if the file has no such column.
-func periodOf(t *Table) (int, error) {
+func periodOf(t *Table) (uint16, error) {
 	if !t.Has(period) {
 		return 0, nil
 	}
 	text := t.Text(period)
-	if len(text) > 2 && !t.strict() && strings.ContainsAny(text, ".,Ee") { // data frames write 0.0
+	if len(text) > 2 && !t.plain() && strings.ContainsAny(text, ".,Ee") { // data frames write 0.0
 		if n, err := tabular.ParseNumber(text, 0); err == nil && n.Currency == "" {
 			text = n.String()
 		}
@@ -85,5 +92,5 @@ func periodOf(t *Table) (int, error) {
 		return 0, t.errorf(period, "a period is a whole number from 0 to %d, without leading zeros, found %s",
 			MaxPeriod, Quote(t.Text(period)))
 	}
-	return n, nil
+	return uint16(n), nil
 }

@@ -57,7 +57,7 @@ func (t *Table) count() (uint32, error) {
 
 // float parses the value of a column as a number without a currency.
 func (t *Table) float(column int) (float64, error) {
-	if t.strict() {
+	if t.plain() {
 		return strconv.ParseFloat(t.Text(column), 64)
 	}
 	n, err := t.reader.Number(t.Field[column])

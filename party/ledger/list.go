@@ -1,0 +1,173 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/internal/parallel"
+	"riskprop/party/ledger/tabular"
+)
+
+// list keeps the payments one by one, with all banks.
+type list struct {
+	*reader
+	*Payments
+	kinds map[string]uint16
+
+	// report is set if the payments go with a ledger. They then include withdrawals and all that its
+	// accounts have received, and nothing that the ledger accepts is an error.
+	report bool
+}
+
+// item is what a list needs of a row, beyond what the ledger does.
+type item struct {
+	amount  fixed.Amount
+	day     float64
+	count   uint32
+	date    Date
+	flaw    string // the warning about a value that cannot be read
+	badDate bool
+	listed  bool
+}
+
+// addList adds a list to the sinks.
+func (r *reader) addList(report bool) {
+	r.list = &list{r, &Payments{Ledger: r.ledger, Kinds: []string{""}}, map[string]uint16{"": 0}, report}
+	r.sinks = append(r.sinks, r.list.add)
+}
+
+// opener returns an opener that also finds the further columns of single payments.
+func (p *list) opener(open opener) opener {
+	return func(f Input, columns []string, required int) (*Table, error) {
+		t, err := open(f, append(columns, paymentColumns()...), required)
+		switch {
+		case err != nil && p.report:
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%v; until then, the report has no days or dates", err))
+			return open(f, columns, required)
+		case err != nil, t.plain():
+		case p.report: // a stray quote in a column that is passed over must not cost the row
+			t.reader.Use(t.Field[:day]...)
+		default:
+			t.reader.Use(t.Field[:date]...)
+		}
+		return t, err
+	}
+}
+
+// parse parses a row of the transactions, with all that a list needs of it.
+func (p *list) parse(t *Table, w *row) error {
+	if err := p.parseTransaction(t, w); err != nil {
+		return err
+	}
+	err := p.parsePayment(t, w)
+	if err != nil {
+		w.item.flaw = "a payment that counts in no score cannot be read, and is missing from the amounts: correct it"
+	} else if w.item.listed {
+		err = w.parseTime(t)
+	}
+	if p.report {
+		return nil
+	}
+	return err
+}
+
+// parsePayment parses the source and the amount that the ledger has passed over, and decides
+// whether the row is listed.
+func (p *list) parsePayment(t *Table, w *row) (err error) {
+	if w.form == withdrawal && !p.report || w.destination.placeholder && t.isBlank(sourceID, sourceBank) {
+		return nil
+	}
+	source := w.source
+	if w.form == withdrawal || w.destination.placeholder {
+		if source, err = p.parseSide(t, sourceID, sourceBank); err != nil {
+			return err
+		}
+	}
+	if w.form == withdrawal && !source.scored {
+		return nil
+	}
+	if source.scored || !p.report { // a new account would get a number, which can respell its twin
+		w.source = source
+	}
+	// The amount is parsed aside: those that the ledger passes over must not settle its decimal mark.
+	if w.item.amount, err = t.money(amount, w.currency, p.report); err != nil {
+		return err
+	}
+	w.item.listed = source.scored || w.destination.scored && (p.report || !source.own)
+	return nil
+}
+
+// parseTime parses the day, the count and the date. An error leaves the default.
+func (w *row) parseTime(t *Table) error {
+	toItself := w.source.scored && w.source.number == w.destination.number
+	given := func(column int) bool { // own funds need none of them
+		return column < len(t.Columns) && t.Has(column) && (!toItself || t.Text(column) != "")
+	}
+	it := &w.item
+	it.day, it.count = math.NaN(), 1
+	var errDay, errCount error
+	if given(day) {
+		it.day, errDay = t.day()
+	}
+	if given(count) {
+		it.count, errCount = t.count()
+	}
+	if given(date) && t.Text(date) != "" {
+		it.date = parseDate(t.Text(date))
+		it.badDate = it.date == 0
+	}
+	err := cmp.Or(errDay, errCount)
+	if err != nil {
+		it.flaw = "a day or count that is no plain number is not shown in the report: write it as in 12.5"
+	}
+	return err
+}
+
+// add is the sink that keeps the rows that are listed.
+func (p *list) add(t *Table, w *row) {
+	it := &w.item
+	if it.flaw != "" {
+		t.warnOnce(&p.Warnings, it.flaw)
+	}
+	if it.badDate {
+		t.warnOnce(&p.Warnings, "a date in another form than 2026-11-03 is not shown in the report: write it so")
+	}
+	if it.listed {
+		p.List = room(p.List, t)
+		p.append(Payment{From: w.source.number, To: w.destination.number, Count: it.count, Date: it.date,
+			Period: w.period, Kind: p.kind(w.kind), Day: it.day}, it.amount)
+	} else if w.source.own && !p.report {
+		p.omit(t, w)
+	}
+}
+
+// kind returns the index of a kind, and adds it if it is new.
+func (p *list) kind(name string) uint16 {
+	if _, found := p.kinds[name]; !found && len(p.kinds) < maxKinds {
+		name = strings.Clone(name)
+		p.kinds[name], p.Kinds = uint16(len(p.Kinds)), append(p.Kinds, name)
+	}
+	return p.kinds[name]
+}
+
+// finish returns the payments, given the reader's numbers in the order of [Ledger.Numbers].
+func (p *list) finish(final []uint32) *Payments {
+	numbers := inverse(final)
+	for i, e := range p.endpoints {
+		if e.Bank != p.ledger.Bank && tabular.IsPlaceholder(e.ID) { // protocol 4 takes it for an account
+			numbers[final[i]] = p.Nobody()
+		}
+	}
+	parallel.Ranges(len(p.List), stride, func(from, to int) {
+		for i := from; i < to; i++ {
+			p.List[i].From, p.List[i].To = numbers[p.List[i].From], numbers[p.List[i].To]
+		}
+	})
+	p.grow()
+	p.In, p.Out = pick(p.In, final[:p.Nobody()]), pick(p.Out, final[:p.Nobody()])
+	p.Endpoints, p.Currency = p.endpoints, p.currency
+	return p.Payments
+}
