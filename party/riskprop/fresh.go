@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/ledger"
 	"riskprop/party/session"
 )
 
@@ -46,24 +48,24 @@ func (r *run) checkFresh() error {
 		return nil // the folder's name is a pattern
 	}
 	// The digest depends on the protocol, and last month's run may have had the other one.
-	rules := r.ledger.Rules
-	digests := map[bool]string{rules.Reconcile: fmt.Sprintf("%x", r.ledger.Digest())}
-	digest := func(reconcile bool) string {
-		if rules.Reconcile = reconcile; digests[reconcile] == "" {
-			digests[reconcile] = "unreadable"
-			if l, err := r.loadLedger(rules); err == nil {
-				digests[reconcile] = fmt.Sprintf("%x", l.Digest())
-			}
-		}
-		return digests[reconcile]
-	}
+	other := r.ledger.Rules
+	other.Reconcile = !other.Reconcile
+	readAgain := sync.OnceValues(func() (*ledger.Ledger, error) { return r.loadLedger(other) })
 	for _, path := range earlier {
 		var run analysis.Run
 		text, err := os.ReadFile(path)
-		if err != nil || json.Unmarshal(text, &run) != nil || run.Data.Digest != digest(run.Rules.Reconcile) {
+		if err != nil || json.Unmarshal(text, &run) != nil {
 			continue
 		}
-		if about := run.Parameters["covers"]; config.IsMonth(about) && about != r.covers {
+		l, about := r.ledger, run.Parameters["covers"]
+		if !config.IsMonth(about) || about == r.covers {
+			continue
+		}
+		// Data whose dates are not of the run's month are not worth a second reading.
+		if run.Rules.Reconcile == other.Reconcile && l.CheckMonth(about) == nil {
+			l, err = readAgain()
+		}
+		if err == nil && run.Data.Digest == fmt.Sprintf("%x", l.Digest()) {
 			return fmt.Errorf("the data in %s are those of %s, which was about %s: put the files for %s there",
 				r.dataName(), run.Session, about, r.covers)
 		}

@@ -49,3 +49,47 @@ func TestPartyInMemoryWithDatesOfLastMonth(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// countedData counts the readings of a party's data. Each is one pass: see package ledger's
+// TestItemizingTakesOnePass.
+type countedData struct {
+	Data
+	readings int
+}
+
+func (c *countedData) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
+	c.readings++
+	return c.Data.Read(rules, bank, banks)
+}
+
+// The results take one more reading. An earlier result of the other protocol takes one only if it
+// is about another month, and the data have no dates that tell.
+func TestReadingsAfterTheFirst(t *testing.T) {
+	const header = "id_source,bank_source,id_destination,bank_destination,amount,date\n"
+	const row = "acc-a1,alice,acc-b1,bob,10,"
+	const accounts = "acc-a1,0.5\nnl91 abna 0417 1643 00,0\n" // the protocols spell an IBAN differently
+	b := newBanks(t)
+	b.succeed(t, "keys.yaml")
+	b.data(t, "alice", accounts, header+row)
+	b.edit(t, "run.yaml", "run.yaml", "covers: 2026-10")
+	counted := func(r *run) { r.data = &countedData{Data: r.data} }
+	for name, a := range b.take(t, t.Context(), b.together("run.yaml"), counted) {
+		if n := a.run.data.(*countedData).readings; a.err != nil || n != 1 {
+			t.Errorf("%s: %d readings for the results, %v", name, n, a.err)
+		}
+	}
+	for _, c := range []struct {
+		covers, date string
+		readings     int
+	}{{"2026-10", "", 0}, {"2026-11", "2026-11-03", 0}, {"2026-11", "", 1}} {
+		b.data(t, "alice", accounts, header+row+c.date)
+		b.write(t, "next.yaml", "version: 2\nkind: propagate\nsession: next\nkey_session: keys\nperiods: 1\n"+
+			"delta: [0.5]\ncovers: "+c.covers+"\n")
+		r := b.prepared(t, "next.yaml")
+		counted(r)
+		err := r.checkFresh()
+		if n := r.data.(*countedData).readings; n != c.readings || (err != nil) != (n == 1) {
+			t.Errorf("%+v: %d readings, %v", c, n, err)
+		}
+	}
+}
