@@ -47,7 +47,9 @@ func (l *Ledger) CheckMonth(covers string) error {
 }
 
 // SessionWarnings say why the data may not fit the ledger's rules, or the month that covers names.
-func (l *Ledger) SessionWarnings(covers string) (list []string) {
+// With Reconcile, they include ids that have been written as numbers, such as 4100123.0.
+func (l *Ledger) SessionWarnings(covers string) []string {
+	list := slices.Clone(l.idWarnings)
 	if rows := l.months[0]; rows > 0 && covered(covers) != 0 {
 		list = append(list, fmt.Sprintf("%s: the dates of %d rows cannot be compared with %s, which the session "+
 			"covers: write them as in 2026-11-03", l.datedFile, rows, covers))

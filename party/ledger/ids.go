@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"regexp"
 	"strings"
 
 	"riskprop/party/ledger/tabular"
@@ -9,16 +10,37 @@ import (
 // Rounded says what is wrong with an id for which [IsRounded] returns true.
 const Rounded = "a spreadsheet has rounded this account number: export the file again, without opening it in one"
 
-// IsRounded reports whether an id is a long number as spreadsheets write it, such as 1.23457E+15.
-func IsRounded(id string) bool {
-	mantissa, exponent, found := strings.Cut(id, "E+")
-	return found && mantissa != "" && exponent != "" && strings.Trim(mantissa, "0123456789.,") == "" && strings.Trim(exponent, "0123456789") == ""
+// Ids that have been taken for numbers.
+var (
+	exponentID = regexp.MustCompile(`^-?(\d*[.,]\d+[eE]-?|[\d.,]+[eE]\+)\d+$`)
+	floatID    = regexp.MustCompile(`^-?\d+[.,]0+$`)
+	// The reader refuses only these, since stored data with the others must still open.
+	refusedID = regexp.MustCompile(`^[\d.,]+E\+\d+$`)
+)
+
+// IsRounded reports whether an id is a number with an exponent, such as 1.23457E+15, 4.1e+17 or
+// 8.8041277E7. An id with neither a decimal mark nor a plus, such as 12e45678, may be hexadecimal.
+func IsRounded(id string) bool { return strings.ContainsAny(id, ".,+") && exponentID.MatchString(id) }
+
+// asNumber returns the cause and the remedy if an id has been written as a number, or nothing.
+func asNumber(id string) string {
+	const remedy = ": export the ids as text, in pandas with dtype=str"
+	switch {
+	case IsRounded(id):
+		return "an id is written as a number with an exponent, which may stand for several accounts" + remedy
+	case strings.ContainsAny(id, ".,") && floatID.MatchString(id):
+		return "an id is written as a floating-point number, and does not match the same id without .0" + remedy
+	}
+	return ""
 }
 
 // doubtID warns of a new id that may not be the account's. Protocol 4 takes all ids as they are.
 func (r *reader) doubtID(t *Table, id string) {
 	switch {
 	case r.ledger.Rules.Reconcile:
+		if cause := asNumber(id); cause != "" {
+			t.warnOnce(&r.ledger.idWarnings, cause)
+		}
 	case tabular.IsPlaceholder(id), tabular.IsCaption(id):
 		t.warn("a word such as N/A or Total counts as an account in a version 1 session: remove it, or use version 2")
 	case NormalizeID(id) != id:

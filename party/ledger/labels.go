@@ -61,6 +61,9 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 		if err != nil {
 			return err
 		}
+		if cause := asNumber(id); cause != "" && l.Rules.Reconcile {
+			t.warn(cause)
+		}
 		label := t.Text(1)
 		if _, seen := meanings[label]; !seen {
 			meanings[label], outcomeOf[label] = tabular.ClassifyLabel(label), outcome(label)

@@ -109,8 +109,9 @@ type Ledger struct {
 
 	graph *graph // in a compact ledger, in place of Edges and Margin
 
-	months    map[month]int // rows of the transactions by their dates; 0: unreadable. Not part of the digest
-	datedFile string        // the name of their file
+	idWarnings []string      // see SessionWarnings
+	months     map[month]int // rows of the transactions by their dates; 0: unreadable. Not part of the digest
+	datedFile  string        // the name of their file
 }
 
 // Counts says what was read and does not count, or counts in another way.

@@ -148,8 +148,8 @@ func checkScored(t *Table, account side) error {
 	if !account.own || account.scored {
 		return nil
 	}
-	return t.errorf(destinationID, "account %s receives money but has no score: add it to the accounts file",
-		Quote(account.id))
+	return t.errorf(destinationID, "account %s receives money but has no score: %s",
+		Quote(account.id), cmp.Or(asNumber(account.id), "add it to the accounts file"))
 }
 
 // parseSide parses one side of the current row.

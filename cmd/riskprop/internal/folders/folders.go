@@ -166,7 +166,7 @@ func (in *Input) Edges() int {
 // Warn shows the warnings of every bank.
 func (in *Input) Warn(u *ui.UI) {
 	for _, l := range in.Ledgers {
-		for _, w := range l.Warnings {
+		for _, w := range append(l.SessionWarnings(""), l.Warnings...) {
 			u.Warn("%s: %s", l.Bank, w)
 		}
 	}

@@ -72,7 +72,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	if err != nil {
 		return err
 	}
-	for _, w := range append(config.IgnoredFiles(string(o.Data)), features.Ledger.Warnings...) {
+	l := features.Ledger
+	for _, w := range slices.Concat(config.IgnoredFiles(string(o.Data)), l.SessionWarnings(""), l.Warnings) {
 		u.Warn("%s", w)
 	}
 	r := &report{Bank: bank, Accounts: len(features.Ledger.Accounts), Payments: features.Payments, Time: features.Time,
