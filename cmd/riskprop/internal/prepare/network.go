@@ -39,9 +39,8 @@ type network struct {
 	standIn   map[uint32]bool     // banks that stand for an unlisted code, or for none
 	inferred  []string            // codes that are taken for those of the own bank
 
-	payments    []payment // by day; after finish, by period
+	payments    []payment // by day; after finish, by period unless days is set
 	margin      []payment
-	daily       []payment          // with days, after finish: those that count, still by day
 	withdrawals []payment          // of cash, with days: they count in no score, and the report shows them
 	reversalAt  map[booking]string // file and line
 	kinds       []kind

@@ -122,7 +122,7 @@ func (n *network) write(dir string, banks []uint32) error {
 			list = append(list, disk.File{Path: filepath.Join(name, file), Text: text})
 		}
 		add(config.AccountsFile, func(w io.Writer) error { return n.writeAccounts(w, bank) })
-		add(config.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.written(), n.days) })
+		add(config.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.payments, n.days) })
 		add(totalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(n.records[name]) })
 		if slices.ContainsFunc(n.margin, func(p payment) bool { return n.involves(p, bank) }) {
 			add(config.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin, false) })
@@ -196,14 +196,6 @@ func (n *network) usual(bank uint32) map[int32]float64 {
 // involves reports whether a payment has an account of a bank on at least one side.
 func (n *network) involves(p payment, bank uint32) bool {
 	return p.destination > 0 && n.accounts[p.destination].bank == bank || p.source > 0 && n.accounts[p.source].bank == bank
-}
-
-// written returns the rows of the files of transactions.
-func (n *network) written() []payment {
-	if n.days {
-		return n.daily
-	}
-	return n.payments
 }
 
 // writePayments writes the payments with an account of a bank on at least one side. They are by

@@ -79,7 +79,7 @@ func (s *span) add(d day) {
 	s.first, s.last = min(s.first, d), max(s.last, d)
 }
 
-// finish replaces days by periods, adds up the payments, and derives those of the margin.
+// finish adds up the payments by period, or with days by day, and derives those of the margin.
 func (n *network) finish() {
 	c := n.calendar()
 	kept := n.payments[:0]
@@ -96,22 +96,33 @@ func (n *network) finish() {
 				}
 			}
 		}
-		if n.days && period >= 0 {
-			n.daily = append(n.daily, p)
+		if !n.days {
+			p.day = day(period)
 		}
-		if p.day = day(period); period >= 0 {
+		if period >= 0 {
 			kept = append(kept, p)
 		}
 	}
 	for _, p := range n.withdrawals {
 		if c.covers(p.day) && c.period(p.day) >= 0 && c.period(p.day) <= ledger.MaxPeriod {
 			p.flags, p.kind = 0, 0
-			n.daily = append(n.daily, p)
+			kept = append(kept, p)
 		}
 	}
-	n.payments, n.daily = addUp(kept, byPeriod), addUp(n.daily, byPeriod)
-	n.margin = slices.DeleteFunc(addUp(n.margin, byPeriod), func(p payment) bool {
-		_, listed := slices.BinarySearchFunc(n.payments, p, byPeriod)
-		return listed
-	})
+	n.payments, n.margin = addUp(kept, byPeriod), addUp(n.margin, byPeriod)
+	for _, p := range n.payments { // the margin need not repeat what a period has
+		p.day = day(n.periodOf(p))
+		if i, listed := slices.BinarySearchFunc(n.margin, p, byPeriod); listed {
+			n.margin[i].amount = 0
+		}
+	}
+	n.margin = slices.DeleteFunc(n.margin, func(p payment) bool { return p.amount == 0 })
+}
+
+// periodOf returns the period of a payment that finish has kept.
+func (n *network) periodOf(p payment) int {
+	if n.days {
+		return n.calendar().period(p.day)
+	}
+	return int(p.day)
 }

@@ -38,6 +38,7 @@ package prepare
 import (
 	"context"
 	"fmt"
+	"runtime/debug"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/tables"
@@ -82,6 +83,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if o.Banks < 1 || o.Banks > schema.MaxMembers {
 		return fmt.Errorf("--banks is %d: choose 1 to %d", o.Banks, schema.MaxMembers)
 	}
+	defer debug.SetGCPercent(debug.SetGCPercent(50)) // the payments have no pointers, so collecting is cheap
 	n := newNetwork(described, string(o.Bank), o.Banks)
 	n.preset, n.days = o.From, o.Days
 	problems := new(ledger.Problems)

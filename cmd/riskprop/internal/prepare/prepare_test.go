@@ -330,7 +330,7 @@ accounts: {id: id}
 		t.Errorf("%s, want %s", o.stderr, want)
 	}
 	prepare(t, plainMap, header+"1.23457E+15,a,2,b,3,2026-10-01\n").wantProblem(t,
-		`t1.csv:2: column from: a spreadsheet has rounded this account number: export the file again, without opening it in one, found "1.23457E+15"`)
+		`t1.csv:2: column from: a spreadsheet or data frame has rounded this account number: export the ids again, as text, found "1.23457E+15"`)
 	prepare(t, plainMap, header+"#N/A,a,2,b,3,2026-10-01\n").wantProblem(t,
 		`t1.csv:2: column from: a spreadsheet has not found this account number: correct it there, found "#N/A"`)
 }

@@ -149,7 +149,10 @@ func (n *network) warnOfPeriods(u *ui.UI) {
 		u.Warn("no payment is from time.start to time.end: all are in the margin")
 	}
 	for i := 1; i < len(n.payments) && c.Layout != ""; i++ {
-		if a, b := int(n.payments[i-1].day), int(n.payments[i].day); a < b && c.lastDay(b-1)-c.lastDay(a) > 366 {
+		if n.payments[i-1].day == n.payments[i].day {
+			continue
+		}
+		if a, b := n.periodOf(n.payments[i-1]), n.periodOf(n.payments[i]); c.lastDay(b-1)-c.lastDay(a) > 366 {
 			u.Warn("no payment is from %s to %s, and the last is in %s: correct wrong dates, or set time.start and time.end",
 				n.when(c.lastDay(a)+1), n.when(c.lastDay(b-1)), n.latest)
 			return
@@ -357,7 +360,7 @@ func (n *network) count(bank uint32) (accounts, payments int) {
 			accounts++
 		}
 	}
-	for _, p := range n.written() {
+	for _, p := range n.payments {
 		if n.involves(p, bank) {
 			payments++
 		}

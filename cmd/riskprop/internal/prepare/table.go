@@ -224,7 +224,7 @@ func (t *table) id(column int) string {
 	case isFailedLookup(id):
 		t.fail(column, "a spreadsheet has not found this account number: correct it there")
 	case ledger.IsRounded(id):
-		t.fail(column, ledger.Rounded)
+		t.fail(column, "a spreadsheet or data frame has rounded this account number: export the ids again, as text")
 	}
 	if rest, marked := strings.CutPrefix(id, "'"); marked && isIBAN(rest) { // a spreadsheet's mark for text
 		id = rest
