@@ -229,9 +229,11 @@ func (r *reader) transactions(f Input, open opener) error {
 	switch kinds := strings.Join(l.Rules.LeaveOut, ", "); {
 	case len(l.Rules.LeaveOut) == 0:
 	case !t.Has(kind):
-		warn("no column kind: transactions that the session leaves out (%s) are known from the other banks alone", kinds)
+		warn("no column kind: transactions that the session leaves out (%s) are known from the other banks alone",
+			kinds)
 	case l.Counts.LeftOut == 0 && len(r.rows) > 0:
-		warn("no transaction is of a kind that the session leaves out (%s): are they called something else here?", kinds)
+		warn("no transaction is of a kind that the session leaves out (%s): are they called something else here?",
+			kinds)
 	}
 	if r.omitted > 0 {
 		warn("transactions left out because their source has no score in the accounts file: %d, of %d accounts, "+

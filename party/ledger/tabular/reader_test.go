@@ -155,8 +155,10 @@ func TestBackslashes(t *testing.T) {
 func TestClientOutput(t *testing.T) {
 	for _, line := range []string{
 		"Completion time: 2026-11-02T09:15:02.1234567+01:00", "Changed database context to 'dwh'.", "1> go",
-		"SQL> spool off", "SQL> select a, b from t;", "Elapsed: 00:00:00.01", "3 rows selected.", "1,234 rows selected.",
-		"PL/SQL procedure successfully completed.", "Time: 12 ms", "Time: 1234,567 ms (00:01,235)", "COPY 3", `dwh=# \q`,
+		"SQL> spool off", "SQL> select a, b from t;", "Elapsed: 00:00:00.01", "3 rows selected.",
+		"1,234 rows selected.",
+		"PL/SQL procedure successfully completed.", "Time: 12 ms", "Time: 1234,567 ms (00:01,235)", "COPY 3",
+		`dwh=# \q`,
 		"3 rows in set, 1 warning (0.00 sec)", "Query OK, 0 rows affected (0.00 sec)", "+----+---+",
 		"mysql> notee", "Bye",
 		"  3 record(s) selected.", "DB20000I  The TERMINATE command completed successfully.", "db2 => quit",

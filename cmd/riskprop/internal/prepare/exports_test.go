@@ -19,7 +19,8 @@ func TestDamagedIDs(t *testing.T) {
 		{name: "dotted", rows: "41.00.0,a,K1.0,a,5", want: "41.00.0,a,K1.0,a,5,0,"},
 		{name: "float bank", mapping: banks, rows: "1,7.0,2,060417,5", want: "1,a,2,b,5,0,"},
 		{name: "zeros", rows: "0041,a,2,a,5 / 2,a,41,a,3", want: "0041,a,2,a,5,0, / 2,a,41,a,3,0,", warning: `"0041"`},
-		{name: "two widths", rows: "041,b,2,a,5 / 2,a,00041,b,3", want: "041,b,2,a,5,0, / 2,a,00041,b,3,0,", warning: `"041"`},
+		{name: "two widths", rows: "041,b,2,a,5 / 2,a,00041,b,3", want: "041,b,2,a,5,0, / 2,a,00041,b,3,0,",
+			warning: `"041"`},
 		{name: "zeros at two banks", rows: "0041,a,41,b,5", want: "0041,a,41,b,5,0,"},
 		{name: "zeros of a bank", mapping: banks, rows: "1,7,2,60417,5", want: "1,a,2,60417,5,0,", warning: `"60417"`},
 		{name: "stripped zeros", mapping: banks + " / bank_zeros: strip", rows: "1,07,2,60417,5", want: "1,a,2,b,5,0,"},
@@ -32,7 +33,8 @@ func TestDamagedIDs(t *testing.T) {
 }
 
 func TestCodesAsFloats(t *testing.T) {
-	const mapping = "transactions: {account: f, counterparty: t, counterparty_bank: tb, amount: x, kind: k, direction: d} / " +
+	const mapping = "transactions: {account: f, counterparty: t, counterparty_bank: tb, amount: x, " +
+		"kind: k, direction: d} / " +
 		"direction: {debit: [1], credit: [2]} / cash: {in: [10], out: [11]} / skip: {st: [9, '8.0']}"
 	runExamples(t, mapping, "f,t,tb,x,k,d,st", []example{{
 		name: "all", want: ",,1,a,7,0,10.0 / 1,a,2,b,3,0,",
@@ -60,28 +62,35 @@ func TestTimesThatMayBeMisread(t *testing.T) {
 		"time: / " + "  period: 1d /   start: 2026-09-30 /   margin: 0"
 	const iso, amsterdam = "  layout: YYYY-MM-DD", " /   zone: Europe/Amsterdam"
 	runExamples(t, mapping, "f,t,x,d", []example{
-		{name: "date cells beside text", mapping: "  layout: DD/MM/YYYY", rows: "1,2,3,2026-01-10 00:00:00 / 1,2,5,13/10/2026",
+		{name: "date cells beside text", mapping: "  layout: DD/MM/YYYY",
+			rows: "1,2,3,2026-01-10 00:00:00 / 1,2,5,13/10/2026",
 			want: "1,a,2,a,5,13,", warning: "t1.csv:2"},
 		{name: "only date cells", mapping: "  layout: DD/MM/YYYY", rows: "1,2,5,2026-10-01", want: "1,a,2,a,5,1,"},
-		{name: "month names", mapping: "  layout: DD-MMM-YY", rows: "1,2,3,2026-10-01 / 1,2,5,1-Oct-26", want: "1,a,2,a,8,1,"},
+		{name: "month names", mapping: "  layout: DD-MMM-YY", rows: "1,2,3,2026-10-01 / 1,2,5,1-Oct-26",
+			want: "1,a,2,a,8,1,"},
 		{name: "midnight", mapping: iso, rows: "1,2,3,2026-09-30T22:00:00Z / 1,2,5,2026-10-30 23:00:00 UTC",
 			want: "1,a,2,a,3,0, / 1,a,2,a,5,30,", warning: "time.zone"},
-		{name: "midnight in India", mapping: iso, rows: "1,2,3,2026-09-30 18:30:00", want: "1,a,2,a,3,0,", warning: "time.zone"},
+		{name: "midnight in India", mapping: iso, rows: "1,2,3,2026-09-30 18:30:00", want: "1,a,2,a,3,0,",
+			warning: "time.zone"},
 		{name: "with a zone", mapping: iso + amsterdam, rows: "1,2,3,2026-09-30T22:00:00Z", want: "1,a,2,a,3,1,"},
-		{name: "real times", mapping: iso, rows: "1,2,3,2026-09-30T22:00:00Z / 1,2,5,2026-09-30T09:00:00Z", want: "1,a,2,a,8,0,"},
+		{name: "real times", mapping: iso, rows: "1,2,3,2026-09-30T22:00:00Z / 1,2,5,2026-09-30T09:00:00Z",
+			want: "1,a,2,a,8,0,"},
 		{name: "unix", mapping: "  layout: unix" + amsterdam, rows: "1,2,3,1790805599 / 1,2,5,1790805600.0",
 			want: "1,a,2,a,3,0, / 1,a,2,a,5,1,"},
 		{name: "milliseconds", mapping: "  layout: unix", rows: "1,2,3,1790805600000", problem: "t1.csv:2: column d"},
 		{name: "a date as seconds", mapping: "  layout: unix", rows: "1,2,3,20261001", problem: "t1.csv:2: column d"},
-		{name: "midnight in seconds", mapping: "  layout: unix", rows: "1,2,3,1790805600", want: "1,a,2,a,3,0,", warning: "time.zone"},
+		{name: "midnight in seconds", mapping: "  layout: unix", rows: "1,2,3,1790805600", want: "1,a,2,a,3,0,",
+			warning: "time.zone"},
 		{name: "NaN seconds", mapping: "  layout: unix", rows: "1,2,3,NaN", problem: "t1.csv:2: column d"},
 	})
 }
 
 func TestUnixTimesHaveNoTimeOfDay(t *testing.T) {
-	runExamples(t, "transactions: {source: f, destination: t, amount: x, time: d, time_of_day: at}", "f,t,x,d,at", []example{
-		{name: "refused", mapping: "time: {layout: unix, period: month}", rows: "1,2,3,1790805600,23:00", problem: "map.yaml:3"},
-	})
+	runExamples(t, "transactions: {source: f, destination: t, amount: x, time: d, time_of_day: at}", "f,t,x,d,at",
+		[]example{
+			{name: "refused", mapping: "time: {layout: unix, period: month}", rows: "1,2,3,1790805600,23:00",
+				problem: "map.yaml:3"},
+		})
 }
 
 func TestStatusColumns(t *testing.T) {
@@ -103,8 +112,10 @@ func TestCountColumn(t *testing.T) {
 	const mapping = "version: 1 / transactions: {source: f, destination: t, amount: x, count: c}"
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", lines(mapping))
-	write(t, "t.csv", lines("f,t,x,c / 1,2,30,3 / 1,2,40,4.0 / 1,2,-10,1 / 2,1,5, / 3,1,1,1000000000 / 3,1,1,1000000000"))
-	runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Days: true, Files: []string{"t.csv"}}).wantSuccess(t)
+	write(t, "t.csv", lines("f,t,x,c / 1,2,30,3 / 1,2,40,4.0 / 1,2,-10,1 / 2,1,5, / "+
+		"3,1,1,1000000000 / 3,1,1,1000000000"))
+	runWith(t, Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Days: true,
+		Files: []string{"t.csv"}}).wantSuccess(t)
 	wantFile(t, "a/transactions.csv", strings.TrimSpace(transactions)+
 		lines(",count / 2,a,1,a,5,0,,1 / 3,a,1,a,2,0,,1000000000 / 1,a,2,a,60,0,,6"))
 	if r := checkKept(t, "out/a"); r.Rows["read"] != 6 {
@@ -119,7 +130,8 @@ func TestCashOnTheOtherSide(t *testing.T) {
 	const rows = "1,2,5, / ,1,9,atm / 1,,3,atm"
 	runExamples(t, "transactions: {source: f, destination: t, amount: x, kind: k}", "f,t,x,k", []example{
 		{name: "only out", mapping: "cash: {out: [atm]}", rows: rows, want: "1,a,2,a,5,0,", warning: "t1.csv:3"},
-		{name: "only in", mapping: "cash: {in: [atm]}", rows: rows, want: ",,1,a,9,0,atm / 1,a,2,a,5,0,", warning: "t1.csv:4"},
+		{name: "only in", mapping: "cash: {in: [atm]}", rows: rows, want: ",,1,a,9,0,atm / 1,a,2,a,5,0,",
+			warning: "t1.csv:4"},
 		{name: "both", mapping: "cash: {in: [atm], out: [atm]}", rows: rows, want: ",,1,a,9,0,atm / 1,a,2,a,5,0,"},
 	})
 }

@@ -111,7 +111,8 @@ func prepareFolder(t *testing.T, columns string, files map[string]string) outcom
 func TestFolderThatWasLoadedTwice(t *testing.T) {
 	const columns, table = "source: f, destination: t, amount: x, time: day", "f,t,x\n1,2,3\n"
 	for second, repeated := range map[string]bool{"load=2/day=2026-10-01": true, "load=1/day=2026-10-02": false} {
-		o := prepareFolder(t, columns, map[string]string{"load=1/day=2026-10-01/a.csv": table, second + "/a.csv": table})
+		o := prepareFolder(t, columns, map[string]string{"load=1/day=2026-10-01/a.csv": table,
+			second + "/a.csv": table})
 		o.wantSuccess(t)
 		if strings.Contains(o.stderr, second+"/a.csv:2") != repeated {
 			t.Errorf("%s: %s", second, o.stderr)

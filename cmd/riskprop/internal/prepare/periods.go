@@ -92,7 +92,8 @@ func (n *network) finish() {
 		if c.Margin > 0 && p.source != 0 {
 			for other, last := c.near(p.day); other <= last; other++ {
 				if other != period && n.accounts[p.source].bank != n.accounts[p.destination].bank {
-					n.margin = collect(n.margin, payment{booking{p.source, p.destination, day(other), p.kind, 0}, p.amount, p.count, 0})
+					n.margin = collect(n.margin, payment{booking{p.source, p.destination, day(other), p.kind, 0},
+						p.amount, p.count, 0})
 				}
 			}
 		}

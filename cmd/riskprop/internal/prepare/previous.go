@@ -126,7 +126,8 @@ func (r *record) compare(before *record) {
 				"one of its codes has changed or is missing under banks, or the export lacks these payments")
 		}
 	}
-	if was, is := before.Figures[recurring], r.Figures[knownShare]; is.Value < was.Value && differ(was, is, volumeFactor) {
+	was, is := before.Figures[recurring], r.Figures[knownShare]
+	if is.Value < was.Value && differ(was, is, volumeFactor) {
 		raise(knownShare, was.Value, is.Value, "share of known accounts",
 			"ids are written in another way: without their zeros, or with a fraction, an exponent or a prefix")
 	}

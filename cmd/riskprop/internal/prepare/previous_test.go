@@ -47,7 +47,8 @@ func prepareMonth(t *testing.T, month time.Month, entries []entry, out, previous
 	t.Helper()
 	first := time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC)
 	write(t, "map.yaml", lines("version: 1 / banks: {A1: a, B1: b, C1: c} / cash: {in: [cash]} / skip: {k: void} / "+
-		"transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, amount: x, time: d, kind: k} / "+
+		"transactions: {source: f, source_bank: fb, destination: t, destination_bank: tb, "+
+		"amount: x, time: d, kind: k} / "+
 		"time: {layout: YYYY-MM-DD, period: month, start: "+first.Format(time.DateOnly)+
 		", end: "+first.AddDate(0, 1, -1).Format(time.DateOnly)+"}"))
 	table := []byte("f,fb,t,tb,x,d,k\n")
@@ -134,7 +135,8 @@ func TestFaultsShowAgainstLastMonth(t *testing.T) {
 			t.Errorf("%s: alarms %q, want %q: %s", c.name, figures, c.figures, messages)
 		}
 	}
-	if figures, _ := alarmsOf(t, time.February, madeUpMonth(time.February), "again", "february/a"); figures != "unchanged" {
+	figures, _ := alarmsOf(t, time.February, madeUpMonth(time.February), "again", "february/a")
+	if figures != "unchanged" {
 		t.Errorf("the same month again: alarms %q", figures)
 	}
 }
@@ -150,7 +152,8 @@ func TestCleanMonths(t *testing.T) {
 		t.Chdir(t.TempDir())
 		previous := ""
 		for month := time.January; month <= time.June; month++ {
-			if figures, messages := alarmsOf(t, month, thin(madeUpMonth(month)), month.String(), previous); figures != "" {
+			figures, messages := alarmsOf(t, month, thin(madeUpMonth(month)), month.String(), previous)
+			if figures != "" {
 				t.Errorf("%s, %s: %s", name, month, messages)
 			}
 			previous = month.String()

@@ -178,11 +178,11 @@ const (
 		`trans(action|actie|aktion)?|txn?|trx|payment|operation|mutatie|entry|execution|book(ed|ing)|eur|usd|gbp|chf`
 
 	payerWords = `payer|debtor|dbtr|sender|^from|from$|source|^src|orig(in(ator|ating)?)?|remitter|ordering|` +
-		`debitacc(ount|t)?|auftraggeber|zahler|zahlungspflicht(iger)?|^von|betaler|opdrachtgever|afzender|^van|payeur|` +
-		`debiteur|emetteur|donneur(dordre)?`
-	payeeWords = `payee|creditor|cdtr|receiver|recipient|bene(ficiary|ficiaire)?|^to($|acc(ount|t)?|iban|bank|bic|id)|` +
-		`dest(ination)?|^dst|target|creditacc(ount|t)?|empfa(e?nger)?|begue?nstig(ter|de)?|^an$|ontvanger|^naar|` +
-		`crediteur|creancier`
+		`debitacc(ount|t)?|auftraggeber|zahler|zahlungspflicht(iger)?|^von|betaler|opdrachtgever|afzender|` +
+		`^van|payeur|debiteur|emetteur|donneur(dordre)?`
+	payeeWords = `payee|creditor|cdtr|receiver|recipient|bene(ficiary|ficiaire)?|` +
+		`^to($|acc(ount|t)?|iban|bank|bic|id)|dest(ination)?|^dst|target|creditacc(ount|t)?|empfa(e?nger)?|` +
+		`begue?nstig(ter|de)?|^an$|ontvanger|^naar|crediteur|creancier`
 	otherWords   = `counter|contra|other|partner|gegen|beteiligt(er)?|tegen|contrepartie`
 	accountWords = `iban|account|acct|konto|rekening|compte`
 	bankWords    = `bic|swift|blz|bank(id|code|leitzahl)?$|^bank(orig|dest|source|de[rs]|van|von)|banque|agent|agt|sortcode`
@@ -209,7 +209,8 @@ var (
 	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`,
 		`(ind(icator)?|flag|kennzeichen)$`, "", isDirection, false)
 	currencyRole = newRole(`currency|ccy|wae?hrung|munt(soort)?|valuta$|devise`, "", `orig|oorspr`, isCurrency, true)
-	timeRole     = newRole(`dat(e|um)?|dt(tm)?$|time(stamp)?|tag$|^day|booked(at|on)?|valuta|^value(date|dt)|unix|epoch`,
+	timeRole     = newRole(
+		`dat(e|um)?|dt(tm)?$|time(stamp)?|tag$|^day|booked(at|on)?|valuta|^value(date|dt)|unix|epoch`,
 		bookedWords, `birth`, func(text string) bool { return isDate(text) || isUnix(text) }, true)
 	clockRole = newRole(`time(ofday)?|(uhr)?zeit|tijd|heure`, bookedWords, "",
 		func(text string) bool { return isTimeOfDay(text) && strings.Contains(text, ":") && !isDate(text) }, true)

@@ -134,7 +134,8 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 	}
 	u.Table(&table)
 	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
-	return u.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written, "totals": n.records})
+	return u.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written,
+		"totals": n.records})
 }
 
 // warnOfPeriods warns of dates that leave out most rows, or leave all periods empty, or more than a
@@ -185,8 +186,10 @@ func (n *network) warnOfRows(u *ui.UI) {
 			"they are taken off the latest; export them with the original's payer and a negative amount to be exact"},
 		{n.left.conflicts, "accounts whose IBAN belongs to another bank than their row says",
 			"the row counts, so add its code under banks if both are the same bank"},
-		{n.left.dummies, "account ids that look like placeholders", "if they stand for no account, list them under missing"},
-		{n.left.floats, "account ids that look like floating-point numbers", "they count as written, so export ids as text"},
+		{n.left.dummies, "account ids that look like placeholders",
+			"if they stand for no account, list them under missing"},
+		{n.left.floats, "account ids that look like floating-point numbers",
+			"they count as written, so export ids as text"},
 		{n.left.padded, "pairs of ids that differ only in leading zeros",
 			"they are two accounts, so export all ids in one form if they are not"},
 		{n.left.cashless, "rows of cash that have no account on the usual side",
