@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"regexp"
 	"strings"
 
 	"riskprop/party/ledger/tabular"
@@ -10,17 +9,38 @@ import (
 // Rounded says what is wrong with an id for which [IsRounded] returns true.
 const Rounded = "a spreadsheet has rounded this account number: export the file again, without opening it in one"
 
-// Ids that have been taken for numbers.
-var (
-	exponentID = regexp.MustCompile(`^-?(\d*[.,]\d+[eE]-?|[\d.,]+[eE]\+)\d+$`)
-	floatID    = regexp.MustCompile(`^-?\d+[.,]0+$`)
-	// The reader refuses only these, since stored data with the others must still open.
-	refusedID = regexp.MustCompile(`^[\d.,]+E\+\d+$`)
-)
+const digits = "0123456789"
+
+// consistsOf reports whether a text has at least one character, and only those of a set.
+func consistsOf(text, set string) bool { return text != "" && strings.Trim(text, set) == "" }
+
+// fractionOf returns the digits after the mark of a decimal number, or nothing for other text.
+func fractionOf(text string) string {
+	rest := strings.TrimLeft(strings.TrimPrefix(text, "-"), digits)
+	if rest == "" || !consistsOf(rest[:1], ".,") || !consistsOf(rest[1:], digits) {
+		return ""
+	}
+	return rest[1:]
+}
+
+// isRefused reports whether an id is a number as spreadsheets round it, such as 1.23457E+15. The
+// reader refuses no other form, since stored data with one must still open.
+func isRefused(id string) bool {
+	mantissa, exponent, _ := strings.Cut(id, "E+")
+	return consistsOf(exponent, digits) && consistsOf(mantissa, digits+".,")
+}
 
 // IsRounded reports whether an id is a number with an exponent, such as 1.23457E+15, 4.1e+17 or
 // 8.8041277E7. An id with neither a decimal mark nor a plus, such as 12e45678, may be hexadecimal.
-func IsRounded(id string) bool { return strings.ContainsAny(id, ".,+") && exponentID.MatchString(id) }
+func IsRounded(id string) bool {
+	if !strings.ContainsAny(id, ".,+") {
+		return false
+	}
+	id = strings.ToUpper(id)
+	mantissa, exponent, _ := strings.Cut(id, "E")
+	return isRefused(strings.TrimPrefix(id, "-")) ||
+		fractionOf(mantissa) != "" && consistsOf(strings.TrimPrefix(exponent, "-"), digits)
+}
 
 // asNumber returns the cause and the remedy if an id has been written as a number, or nothing.
 func asNumber(id string) string {
@@ -28,7 +48,7 @@ func asNumber(id string) string {
 	switch {
 	case IsRounded(id):
 		return "an id is written as a number with an exponent, which may stand for several accounts" + remedy
-	case strings.ContainsAny(id, ".,") && floatID.MatchString(id):
+	case consistsOf(fractionOf(id), "0"):
 		return "an id is written as a floating-point number, and does not match the same id without .0" + remedy
 	}
 	return ""

@@ -148,7 +148,7 @@ func (t *Table) id(column int) (string, error) {
 		return "", t.errorf(column, "an account id has at most %d characters, found %s", MaxID, Quote(id))
 	case strings.ContainsFunc(id, unicode.IsControl):
 		return "", t.errorf(column, "an account id has no control characters, found %s", Quote(id))
-	case strings.Contains(id, "E+") && refusedID.MatchString(id):
+	case isRefused(id):
 		return "", t.errorf(column, "%s, found %s", Rounded, Quote(id))
 	}
 	return id, nil
