@@ -57,6 +57,11 @@ type PropagateManifest struct {
 	MinAmount      uint64 `msgpack:"-"` // smaller edges are left out; in units of 10^-4
 	Noise          uint32 `msgpack:"-"` // σ of the noise on the scores that leave a bank; see ShareUnit
 	OpenShare      uint32 `msgpack:"-"` // share of each bank's accounts that is opened; 0: all
+
+	// Fields of version 3, in which the session generates its own key: Key and KeySession are zero.
+	KeyBits    uint32 `msgpack:"-"` // as in KeygenManifest
+	Threshold  uint32 `msgpack:"-"` // as in KeygenManifest
+	AlertShare uint32 `msgpack:"-"` // share of each bank's accounts that can become alerts; 0: no such limit
 }
 
 // Announcement is a member's broadcast in round 0 of a propagation.
@@ -137,6 +142,9 @@ func (m PropagateManifest) Fields() []Field {
 	if m.Protocol() < Protocol5 {
 		return fields
 	}
+	if m.OwnKey() { // in the places of key and key_session, since Compare goes by position
+		fields[3], fields[4] = Field{"key_bits", decimal(m.KeyBits)}, Field{"threshold", decimal(m.Threshold)}
+	}
 	fields = append(fields, Field{"max_unmatched", limitText(m.LimitUnmatched, shareText(m.MaxUnmatched))})
 	return append(fields, m.methodFields()...)
 }
@@ -210,7 +218,7 @@ func (m KeygenManifest) Validate(members int) error {
 func (m PropagateManifest) Validate() error {
 	switch {
 	case m.Protocol() == 0:
-		return fmt.Errorf("version %d, want %d or %d", m.Version, ManifestVersion, ManifestVersion2)
+		return fmt.Errorf("version %d, want %d to %d", m.Version, ManifestVersion, ManifestVersion3)
 	case m.Periods < 1 || m.Periods > 10000:
 		return fmt.Errorf("periods %d is not between 1 and 10000", m.Periods)
 	case m.Iterations() < 1 || m.Iterations() > MaxIterations:
@@ -253,10 +261,10 @@ func (m PropagateManifest) Validate() error {
 			return fmt.Errorf("delta of iteration %d is not below 1", i)
 		}
 	}
-	if err := ValidateSession(m.KeySession); err != nil {
-		return fmt.Errorf("key_session: %w", err)
+	if err := ValidateSession(m.Session); err != nil {
+		return err
 	}
-	return ValidateSession(m.Session)
+	return m.validateKey()
 }
 
 // validateKinds checks a list of kinds of transactions.

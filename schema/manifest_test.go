@@ -69,7 +69,7 @@ func TestPropagateManifestValidate(t *testing.T) {
 		ok     bool
 	}{
 		"version 0":              {func(m *PropagateManifest) { m.Version = 0 }, false},
-		"version 3":              {func(m *PropagateManifest) { m.Version = 3 }, false},
+		"version 4":              {func(m *PropagateManifest) { m.Version = 4 }, false},
 		"no session":             {func(m *PropagateManifest) { m.Session = "" }, false},
 		"no key session":         {func(m *PropagateManifest) { m.KeySession = "" }, false},
 		"a key session of two":   {func(m *PropagateManifest) { m.KeySession = "a.b" }, false},

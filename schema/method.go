@@ -20,6 +20,9 @@ const (
 	minNeighbourhoodWeightBits = 32
 )
 
+// With alert_share and fewer bits than these, rounding would decide which accounts are alerts.
+const minAlertBits = 24
+
 // Method returns [Flow] or [Neighbourhood].
 func (m PropagateManifest) Method() string {
 	if m.Neighbourhood {
@@ -36,24 +39,36 @@ func (m PropagateManifest) Iterations() int {
 	return len(m.Delta)
 }
 
-// Opened returns how many of a bank's accounts are opened: OpenShare of them, rounded up.
+// Opened returns how many of a bank's accounts are opened: OpenShare of them, rounded up. With
+// AlertShare, that many take part in the comparison; see [PropagateManifest.Budget].
 func (m PropagateManifest) Opened(accounts int) int {
 	if m.OpenShare == 0 {
 		return accounts
 	}
-	return int((int64(accounts)*int64(m.OpenShare) + ShareUnit - 1) / ShareUnit)
+	return shareOf(accounts, m.OpenShare)
 }
 
-// methodFields returns the fields of version 2 that select the method and limit disclosure.
+// Budget returns how many of a bank's accounts can become alerts: AlertShare of them, rounded up.
+func (m PropagateManifest) Budget(accounts int) int { return shareOf(accounts, m.AlertShare) }
+
+func shareOf(accounts int, share uint32) int {
+	return int((int64(accounts)*int64(share) + ShareUnit - 1) / ShareUnit)
+}
+
+// methodFields returns the fields that select the method and limit disclosure.
 func (m PropagateManifest) methodFields() []Field {
 	opened := "all"
 	if m.OpenShare > 0 {
 		opened = shareText(m.OpenShare)
 	}
-	return []Field{
+	fields := []Field{
 		{"method", m.Method()}, {"min_amount", scaledText(m.MinAmount, 10_000)},
 		{"noise", shareText(m.Noise)}, {"open_share", opened},
 	}
+	if m.OwnKey() {
+		fields = append(fields, Field{"alert_share", limitText(m.AlertShare > 0, shareText(m.AlertShare))})
+	}
+	return fields
 }
 
 // validateMethod checks these fields.
@@ -61,6 +76,14 @@ func (m PropagateManifest) validateMethod() error {
 	switch {
 	case m.Version == ManifestVersion && (m.Neighbourhood || m.MinAmount > 0 || m.Noise > 0 || m.OpenShare > 0):
 		return errors.New("method, min_amount, noise and open_share need version: 2")
+	case m.AlertShare > 0 && !m.OwnKey():
+		return errors.New("alert_share needs version: 3")
+	case m.AlertShare > ShareUnit:
+		return errors.New("alert_share is a share from 0 to 1, such as 0.02")
+	case m.AlertShare > 0 && (m.Noise > 0 || m.OpenShare > 0):
+		return errors.New("alert_share takes the place of noise and open_share: leave these out")
+	case m.AlertShare > 0 && min(m.ScoreBits, m.WeightBits) < minAlertBits:
+		return fmt.Errorf("alert_share needs at least %d score_bits and weight_bits", minAlertBits)
 	case m.Noise > ShareUnit:
 		return errors.New("noise is a standard deviation from 0 to 1, such as 0.05")
 	case m.OpenShare >= ShareUnit:

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 
 	"riskprop/crypto/fixed"
@@ -17,6 +18,16 @@ const (
 // useNeighbourhood selects that method, with its defaults.
 func useNeighbourhood(p *schema.PropagateManifest) {
 	p.Neighbourhood, p.ScoreBits, p.WeightBits = true, neighbourhoodScoreBits, neighbourhoodWeightBits
+}
+
+// useAlerts sets alert_share, after the method. An alert has 26 fractional bits, so by default scores
+// and weights get fewer bits than otherwise; PROTOCOL.md, section 4.
+func useAlerts(p *schema.PropagateManifest, share uint32) {
+	p.AlertShare = share
+	p.ScoreBits, p.WeightBits = 24, 28
+	if p.Neighbourhood {
+		p.ScoreBits, p.WeightBits = 44, 40
+	}
 }
 
 // method reads the method, its periods, and the limits on disclosure.
@@ -90,5 +101,13 @@ func (p Parameters) setMethod(m *schema.PropagateManifest) error {
 		return errors.New("the open share is above 0 and at most 1, such as 0.25")
 	}
 	m.OpenShare = fixed.Millionths(p.OpenShare) % schema.ShareUnit
+	if !(p.AlertShare >= 0 && p.AlertShare <= 1) {
+		return errors.New("the alert share is above 0 and at most 1, such as 0.02")
+	}
+	if p.AlertShare > 0 {
+		m.Version, m.KeySession = schema.ManifestVersion3, ""
+		m.KeyBits, m.Threshold = uint32(cmp.Or(p.KeyBits, DefaultKeyBits)), uint32(p.Threshold)
+		useAlerts(m, fixed.Millionths(p.AlertShare))
+	}
 	return errors.Join(setMinAmount(m, p.MinAmount), setNoise(m, p.Noise))
 }

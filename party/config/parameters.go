@@ -33,6 +33,10 @@ type Parameters struct {
 	MinAmount fixed.Amount // smaller edges are left out
 	Noise     float64      // σ of the noise on the scores that leave a bank, from 0 to 1
 	OpenShare float64      // of each bank's accounts, with the neighbourhood method; 0: all
+
+	// AlertShare is the share of each bank's accounts that can become alerts; no other score is opened.
+	// It excludes Noise and OpenShare, and selects protocol 6. 0: no such limit.
+	AlertShare float64
 }
 
 func defaultKeygen() schema.KeygenManifest {
@@ -75,7 +79,7 @@ func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 }
 
 // Propagate returns the manifest of a propagation over a number of periods, without the roster and
-// the key. An error says which parameter to change.
+// the key, and in protocol 6 without the default of the threshold. An error says which parameter to change.
 func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	m, rules := defaultPropagate(), p.Rules()
 	m.Periods, m.OwnFunds, m.LeaveOut, m.Outside = uint32(periods), rules.OwnFunds, rules.LeaveOut, rules.Outside
@@ -86,7 +90,7 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 		if !(d >= 0 && d < 1) {
 			return m, fmt.Errorf("delta is %v: choose 0 to below 1", d)
 		}
-		m.Delta = append(m.Delta, fixed.Delta(d, DefaultWeightBits))
+		m.Delta = append(m.Delta, fixed.Delta(d, int(m.WeightBits)))
 	}
 	if err := m.Validate(); err != nil {
 		return m, err

@@ -63,7 +63,14 @@ const (
 type Account struct {
 	ID    string
 	Score float64
+
+	// Private is the part of Score that stays in the bank, from 0 to Score. Only the rest is propagated
+	// to other banks.
+	Private float64
 }
+
+// Sent returns the part of the account's initial score that other banks' results depend on.
+func (a Account) Sent() float64 { return a.Score - a.Private }
 
 // Endpoint is one side of a transaction: an account at a bank. An id is unique only within its
 // bank.

@@ -1,5 +1,7 @@
 package ledger
 
+import "math"
+
 // The floors keep an account in the ranking if only its own score, or only its neighbourhood, is
 // risky.
 const (
@@ -12,6 +14,28 @@ const (
 func Priority(q, g float64) float64 {
 	around := neighbourhoodFloor + max(g, 0)
 	return float64((q + scoreFloor) * around * around) // the conversion prevents a fused multiply-add
+}
+
+// AlertScale says how an account's alert value, by which alert_share compares accounts, follows from
+// the value that a propagation computes: it is base + slope·value. That is the score itself or, with
+// Neighbourhood, the root of the priority. Both are 0 for an account that the bank has reported.
+func (r Rules) AlertScale(a Account) (base, slope float64) {
+	switch {
+	case a.Score == 1:
+		return 0, 0
+	case r.Neighbourhood:
+		slope = math.Sqrt(a.Score + scoreFloor)
+		return float64(slope * neighbourhoodFloor), slope
+	}
+	return 0, 1
+}
+
+// AlertBits returns the number of integer bits that hold every alert value; PROTOCOL.md, section 4.
+func (r Rules) AlertBits() int {
+	if r.Neighbourhood {
+		return 22
+	}
+	return 2
 }
 
 // Score returns the result of an account, given the value that a propagation has computed for it.

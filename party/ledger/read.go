@@ -177,7 +177,7 @@ func (r *reader) accounts(f Input, open opener) error {
 			return t.errorf(accountID, "%s and %s in line %d match as one account: remove one, or agree on distinct ids",
 				Quote(id), Quote(other), lines[other])
 		}
-		l.Accounts = append(l.Accounts, Account{r.endpoints[number].ID, score})
+		l.Accounts = append(l.Accounts, Account{ID: r.endpoints[number].ID, Score: score})
 		if t.isZero(accountFunds) {
 			return nil
 		}

@@ -1,0 +1,41 @@
+package schema
+
+import (
+	"errors"
+	"fmt"
+)
+
+// The parameters of the key generation in protocol 6, which its manifest does not state.
+const (
+	ownKappa   = 80
+	ownBatch   = 384
+	ownTrialTo = 1 << 17
+)
+
+// OwnKey reports whether the propagation generates its own key, as it does from protocol 6 on.
+func (m PropagateManifest) OwnKey() bool { return m.Protocol() >= Protocol6 }
+
+// Keygen returns the parameters with which a propagation generates its own key.
+func (m PropagateManifest) Keygen() KeygenManifest {
+	return KeygenManifest{Version: ManifestVersion2, Session: m.Session, Roster: m.Roster,
+		KeyBits: m.KeyBits, Threshold: m.Threshold, Kappa: ownKappa, Batch: ownBatch, TrialTo: ownTrialTo}
+}
+
+// validateKey checks the fields that name or describe the key. The threshold may still be 0, since
+// its default and its limit depend on the consortium.
+func (m PropagateManifest) validateKey() error {
+	switch {
+	case m.OwnKey() && (m.KeySession != "" || m.Key != [32]byte{}):
+		return errors.New("a session of version 3 generates its own key: leave out key_session")
+	case m.OwnKey():
+		k := m.Keygen()
+		k.Threshold = max(k.Threshold, 1)
+		return k.Validate(MaxMembers)
+	case m.KeyBits > 0 || m.Threshold > 0:
+		return errors.New("key_bits and threshold of a propagation need version: 3")
+	}
+	if err := ValidateSession(m.KeySession); err != nil {
+		return fmt.Errorf("key_session: %w", err)
+	}
+	return nil
+}
