@@ -31,6 +31,12 @@ func (l *Ledger) Digest() [32]byte {
 
 func (l *Ledger) digest() [32]byte {
 	h := sha256.New()
+	if l.HasPrivate() { // no other encoding begins so
+		h.Write(appendText(nil, "riskprop sent scores 1"))
+		hashList(h, len(l.Accounts), func(b []byte, i int) []byte {
+			return binary.BigEndian.AppendUint64(b, math.Float64bits(l.Accounts[i].Sent()))
+		})
+	}
 	h.Write(appendText(appendText(nil, "riskprop ledger 1"), l.Bank))
 	hashList(h, len(l.Accounts), func(b []byte, i int) []byte {
 		return binary.BigEndian.AppendUint64(appendText(b, l.Accounts[i].ID), math.Float64bits(l.Accounts[i].Score))

@@ -72,7 +72,7 @@ func TestDoubtfulFilesInBothProtocols(t *testing.T) {
 
 func TestProtocol4KeepsIDsAsTheyAre(t *testing.T) {
 	l := mustRead(t, "id,risk_score,Own Funds\n'x\\u{41},0,5\nTotal,0,5\n"+strings.Repeat(",", 2<<20), goodHeader)
-	if want := []Account{{`'x\u{41}`, 0, 0}, {"Total", 0, 0}}; !slices.Equal(l.Accounts, want) || l.Counts.OwnFunds != 0 {
+	if want := []Account{{ID: `'x\u{41}`}, {ID: "Total"}}; !slices.Equal(l.Accounts, want) || l.Counts.OwnFunds != 0 {
 		t.Errorf("%+v", l)
 	}
 	want := []Score{{ID: "Total", Initial: 1}, {ID: "x;=1\u202e"}}

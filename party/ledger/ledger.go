@@ -7,7 +7,8 @@
 // The accounts file has the columns id and risk_score and a line for each account of the bank. An
 // id has at most 100 characters and is unique within the bank. A score is from 0 to 1. The column
 // own_funds is optional: money that the account did not get by a transaction, above all cash. It
-// counts in period 0.
+// counts in period 0. So is private_score: the whole score, if risk_score is only the part of it that
+// may reach other banks.
 //
 // The transactions file has the columns id_source, bank_source, id_destination, bank_destination,
 // amount and, optionally, period, which is 0 by default, and kind, such as "wages". It has a line
@@ -65,12 +66,32 @@ type Account struct {
 	Score float64
 
 	// Private is the part of Score that stays in the bank, from 0 to Score. Only the rest is propagated
-	// to other banks.
+	// to other banks. See [Account.Raised].
 	Private float64
+	sent    float64 // Score - Private without the rounding error, which would mark the account
+}
+
+// Raised returns the account with a whole score that is at least [Account.Sent]. What it sends stays
+// the same, bit for bit.
+func (a Account) Raised(score float64) Account {
+	if score == a.Score {
+		return a
+	}
+	return Account{ID: a.ID, Score: score, Private: score - a.Sent(), sent: a.Sent()}
 }
 
 // Sent returns the part of the account's initial score that other banks' results depend on.
-func (a Account) Sent() float64 { return a.Score - a.Private }
+func (a Account) Sent() float64 {
+	if a.Score-a.sent == a.Private && a.Private > 0 {
+		return a.sent
+	}
+	return a.Score - a.Private
+}
+
+// HasPrivate reports whether a part of any initial score stays in the bank.
+func (l *Ledger) HasPrivate() bool {
+	return slices.ContainsFunc(l.Accounts, func(a Account) bool { return a.Private > 0 })
+}
 
 // Endpoint is one side of a transaction: an account at a bank. An id is unique only within its
 // bank.

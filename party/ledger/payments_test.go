@@ -150,7 +150,7 @@ func TestRescore(t *testing.T) {
 		t.Fatalf("%s%v", rescored, err)
 	}
 	after, err := files.Payments("a")
-	if err != nil || !slices.Equal(after.Ledger.Accounts, []Account{{"NL91ABNA0417164300", 1, 0}, {"z", 0.0125, 0}}) ||
+	if err != nil || !slices.Equal(after.Ledger.Accounts, []Account{{ID: "NL91ABNA0417164300", Score: 1}, {ID: "z", Score: 0.0125}}) ||
 		after.List[0].Amount != 1000.5 {
 		t.Errorf("%+v, %v", after, err)
 	}

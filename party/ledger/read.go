@@ -14,8 +14,11 @@ import (
 const (
 	accountID = iota
 	accountScore
+	accountPrivate
 	accountFunds
 )
+
+func accountColumns() []string { return []string{"id", "risk_score", "private_score", "own_funds"} }
 
 // Read reads the files of a bank, which takes part with the others in the list banks. See the
 // package documentation for the files. Read takes O(n log n) time, on all processors. Its memory
@@ -150,7 +153,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 // accounts adds the accounts and their own funds.
 func (r *reader) accounts(f Input, open opener) error {
 	l := r.ledger
-	t, err := open(f, []string{accountID: "id", accountScore: "risk_score", accountFunds: "own_funds"}, accountScore+1)
+	t, err := open(f, accountColumns(), accountScore+1)
 	if err != nil {
 		return err
 	}
@@ -168,7 +171,7 @@ func (r *reader) accounts(f Input, open opener) error {
 		if err != nil {
 			return err
 		}
-		score, err := t.score(accountScore)
+		scores, err := t.initialScores()
 		if err != nil {
 			return err
 		}
@@ -177,7 +180,8 @@ func (r *reader) accounts(f Input, open opener) error {
 			return t.errorf(accountID, "%s and %s in line %d match as one account: remove one, or agree on distinct ids",
 				Quote(id), Quote(other), lines[other])
 		}
-		l.Accounts = append(l.Accounts, Account{ID: r.endpoints[number].ID, Score: score})
+		scores.ID = r.endpoints[number].ID
+		l.Accounts = append(l.Accounts, scores)
 		if t.isZero(accountFunds) {
 			return nil
 		}
@@ -193,6 +197,20 @@ func (r *reader) accounts(f Input, open opener) error {
 	l.Warnings = append(l.Warnings, t.warnings()...)
 	slices.SortFunc(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
 	return err
+}
+
+// initialScores returns the account of the current row, without its id.
+func (t *Table) initialScores() (Account, error) {
+	sent, err := t.score(accountScore)
+	if err != nil || t.Text(accountPrivate) == "" {
+		return Account{Score: sent}, err
+	}
+	whole, err := t.score(accountPrivate)
+	if err == nil && whole < sent {
+		err = t.errorf(accountPrivate, "found %s, which is below risk_score: write the whole score here, or leave it empty",
+			Quote(t.Text(accountPrivate)))
+	}
+	return Account{Score: sent}.Raised(whole), err
 }
 
 // transactions hands the transactions to the sinks.

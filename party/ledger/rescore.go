@@ -11,24 +11,41 @@ import (
 
 // Rescore returns the ledger's accounts file with other values in the column risk_score, given in
 // the order of Accounts. The result is plain CSV with the same rows, columns and ids; titles and
-// totals are left out.
+// totals are left out, and private_score is emptied.
 func (l *Ledger) Rescore(accounts Input, scores []float64) ([]byte, error) {
-	if len(scores) != len(l.Accounts) {
-		return nil, fmt.Errorf("%d scores for %d accounts", len(scores), len(l.Accounts))
+	return l.RescoreSent(accounts, scores, scores)
+}
+
+// RescoreSent is like [Ledger.Rescore], but risk_score gets the scores that are sent. Where the whole
+// score is higher, it goes into the column private_score, which is added if necessary.
+func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, error) {
+	if len(scores) != len(l.Accounts) || len(sent) != len(scores) {
+		return nil, fmt.Errorf("%d scores for %d accounts", min(len(scores), len(sent)), len(l.Accounts))
 	}
-	t, err := open(accounts, []string{accountID: "id", accountScore: "risk_score"}, accountScore+1)
+	t, err := open(accounts, accountColumns()[:accountFunds], accountScore+1)
 	if err != nil {
 		return nil, err
 	}
 	var text bytes.Buffer
 	w, spell := tabular.NewWriter(&text), l.speller()
-	w.Write(t.reader.Header...)
+	header, private := t.reader.Header, t.Field[accountPrivate]
+	if private < 0 && !slices.Equal(scores, sent) {
+		private = len(header)
+		header = append(slices.Clip(header), t.Columns[accountPrivate])
+	}
+	w.Write(header...)
 	err = t.each(func() error {
 		i, found := l.Index(spell(t.Text(accountID)))
 		switch {
 		case found:
-			row := slices.Clone(t.Row)
-			row[t.Field[accountScore]] = strings.TrimSuffix(strings.TrimRight(decimals(scores[i]), "0"), ".")
+			row := make([]string, len(header))
+			copy(row, t.Row)
+			row[t.Field[accountScore]] = short(sent[i])
+			if scores[i] > sent[i] {
+				row[private] = short(scores[i])
+			} else if private >= 0 {
+				row[private] = ""
+			}
 			w.Write(row...)
 		case !tabular.IsPlaceholder(t.Text(accountID)):
 			return t.errorf(accountID, "the ledger has no account %s: it was read from another file", Quote(t.Text(accountID)))
@@ -40,4 +57,8 @@ func (l *Ledger) Rescore(accounts Input, scores []float64) ([]byte, error) {
 	}
 	err = w.Flush()
 	return text.Bytes(), err
+}
+
+func short(score float64) string {
+	return strings.TrimSuffix(strings.TrimRight(decimals(score), "0"), ".")
 }

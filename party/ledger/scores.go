@@ -16,9 +16,8 @@ type Score struct {
 	Initial, Final float64
 	Withheld       bool // the final score was not opened, since it could reveal that of another bank's account
 
-	// These are zero unless the method is neighbourhood.
-	G     float64 // the risk of the account's neighbourhood; noise can make it negative
-	Local bool    // open_share has kept it closed, so G and Final are what the bank computes alone
+	G     float64 // the risk of the account's neighbourhood, with that method; noise can make it negative
+	Local bool    // open_share or alert_share has kept it closed, so G and Final are what the bank computes alone
 }
 
 // Basis says on what the result of an account rests.
