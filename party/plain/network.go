@@ -42,12 +42,14 @@ func newNetwork(ledgers []*ledger.Ledger, matched []ledger.Matching) *Network {
 }
 
 // Join returns the joint network of ledgers, which must be of different banks and have the same
-// rules. [ledger.Ledger.Arcs] says which edges between two banks count.
+// rules. [ledger.Ledger.Arcs] says which edges between two banks count. It propagates
+// [ledger.Account.Sent], and [Network.Run] adds each bank's [Private] values.
 func Join(ledgers []*ledger.Ledger) *Network {
 	n, numbers := newNetwork(ledgers, ledger.Match(ledgers)), make(map[ledger.Endpoint]int)
 	for i, l := range ledgers {
 		for _, a := range l.Accounts {
 			numbers[ledger.Endpoint{Bank: l.Bank, ID: a.ID}] = len(n.banks)
+			n.initial[len(n.banks)] = a.Sent()
 			n.banks = append(n.banks, int32(i))
 		}
 	}

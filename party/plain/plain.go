@@ -24,6 +24,7 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
+	"riskprop/crypto/ladder"
 	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/schema"
@@ -35,6 +36,10 @@ type Result struct {
 	Scores   []ledger.Score // sorted by account id
 	Dropped  []int          // income that the matching removes: indexes of the ledger's edges, ascending
 	Matching ledger.Matching
+
+	// Ranges say what the flags of Options.AlertShare tell the bank about each account's alert value,
+	// in units of 2^-[ladder.Fraction]; see [ledger.Rules.AlertScale]. They are nil without that option.
+	Ranges []ladder.Range
 }
 
 // Propagate returns the scores after the given number of periods, in the order of ledgers, which
@@ -53,6 +58,10 @@ type Options struct {
 	Noise     float64 // σ of the noise on the scores that leave a bank; PROTOCOL.md, section 3.8
 	Seed      uint64  // of the noise
 	OpenShare float64 // of each bank's accounts; 0: all. See [Select]
+
+	// AlertShare is the share of each bank's accounts that can get a joint score, as in protocol 6;
+	// 0: all. It excludes Noise and OpenShare.
+	AlertShare float64
 }
 
 // Propagate is [Network.Run] without noise, and with all accounts opened.
@@ -62,14 +71,16 @@ func (n *Network) Propagate(delta []float64, periods int) []Result {
 
 // Run returns the scores of all banks, in the order of the ledgers.
 func (n *Network) Run(o Options) []Result {
-	values := n.initial
-	for step := range n.Values(o) {
-		values = step
-	}
+	values := n.last(o)
 	results := make([]Result, len(n.ledgers))
 	for i, l := range n.ledgers {
 		r := Result{Bank: l.Bank, Dropped: n.dropped[i], Matching: n.matched[i]}
 		r.Scores = slices.Grow(r.Scores, len(l.Accounts))
+		if n.banks != nil { // the network of a bank by itself begins with the whole scores
+			for j, private := range Private(l.Without(r.Dropped), o) {
+				values[j] += private
+			}
+		}
 		for j, a := range l.Accounts {
 			r.Scores = append(r.Scores, l.Rules.Score(a, values[j]))
 		}
@@ -81,19 +92,40 @@ func (n *Network) Run(o Options) []Result {
 			}
 			r.Scores = closed
 		}
+		if o.AlertShare > 0 {
+			r.keepAlerts(l, values, o)
+		}
 		results[i], values = r, values[len(l.Accounts):]
 	}
 	return results
+}
+
+// last returns the values after the last iteration, in a new slice.
+func (n *Network) last(o Options) []float64 {
+	values := slices.Clone(n.initial)
+	for step := range n.Values(o) {
+		values = step
+	}
+	return values
+}
+
+// Closed returns the score that each account has if it stays closed: what the bank computes [Alone].
+func Closed(l *ledger.Ledger, o Options) []ledger.Score {
+	scores := Alone(l, nil).Propagate(o.Delta, o.Periods)[0].Scores
+	for i := range scores {
+		scores[i].Local = true
+	}
+	return scores
 }
 
 // Select returns the count accounts that rank first alone by the neighbourhood method, as ascending
 // indexes; of equal ones it takes the first. It also returns the score that each account has if it
 // stays closed.
 func Select(l *ledger.Ledger, count int) (opened []int, closed []ledger.Score) {
-	closed = Alone(l, nil).Run(Options{})[0].Scores
+	closed = Closed(l, Options{})
 	opened = make([]int, len(closed))
 	for i := range closed {
-		opened[i], closed[i].Local = i, true
+		opened[i] = i
 	}
 	parallel.Sort(opened, func(a, b int) int { return cmp.Or(cmp.Compare(closed[b].Final, closed[a].Final), a-b) })
 	opened = opened[:min(count, len(opened))]

@@ -16,8 +16,8 @@ func (n *Network) Steps(delta []float64, periods int) iter.Seq[[]float64] {
 }
 
 // Values yields the values of all accounts, bank after bank, after each iteration. The last ones
-// are what the banks decrypt, before [ledger.Rules.Score] limits them. Those of the neighbourhood
-// method are q + Uq, and then g. The next iteration overwrites the slice.
+// are what the banks decrypt, before they add [Private] and [ledger.Rules.Score] limits them. Those
+// of the neighbourhood method are q + Uq, and then g. The next iteration overwrites the slice.
 func (n *Network) Values(o Options) iter.Seq[[]float64] {
 	return func(yield func([]float64) bool) {
 		s := newState(n, o)

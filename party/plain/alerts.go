@@ -1,0 +1,27 @@
+package plain
+
+import (
+	"math"
+
+	"riskprop/crypto/fixed"
+	"riskprop/crypto/ladder"
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+// keepAlerts leaves the joint scores of a bank's alerts, given the values of its accounts. All other
+// accounts get their scores alone. Of equal accounts it takes the first, where the protocol draws lots.
+func (r *Result) keepAlerts(l *ledger.Ledger, values []float64, o Options) {
+	numbers := make([]uint64, len(l.Accounts))
+	for i, a := range l.Accounts {
+		base, slope := l.Rules.AlertScale(a)
+		numbers[i] = uint64(math.Ldexp(max(base+float64(slope*values[i]), 0), ladder.Fraction))
+	}
+	budget := schema.PropagateManifest{AlertShare: fixed.Millionths(o.AlertShare)}.Budget(len(numbers))
+	alerts, ranges := ladder.Select(numbers, budget, l.Rules.AlertBits()+ladder.Fraction)
+	scores := Closed(l.Without(r.Dropped), o)
+	for _, i := range alerts {
+		scores[i] = r.Scores[i]
+	}
+	r.Scores, r.Ranges = scores, ranges
+}
