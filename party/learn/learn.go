@@ -44,7 +44,10 @@ const (
 type Result struct {
 	// Scores are in the order of Ledger.Accounts, with six decimals: 1 for a reported account, and for
 	// any other a lower value from models that were trained without it.
-	Scores     []float64
+	Scores []float64
+	// Sent are like Scores, but a reported account too has the value of models that were trained without
+	// it. They hide the reports: ledger.Account{Score: Sent[i]}.Raised(Scores[i]).
+	Sent       []float64
 	Quality    Quality
 	Importance []Importance // of the features that the trees use, the highest first
 }
@@ -76,11 +79,13 @@ func (f *Features) Train(ctx context.Context, reported []string, seed uint64) (*
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{Scores: make([]float64, len(is)), Quality: judge(logOdds, is), Importance: f.importance(gains, classes)}
+	r := &Result{Sent: make([]float64, len(is)), Quality: judge(logOdds, is), Importance: f.importance(gains, classes)}
 	for i, z := range logOdds {
-		if r.Scores[i] = 1; !is[i] {
-			r.Scores[i] = score(z)
-		}
+		r.Sent[i] = score(z)
+	}
+	r.Scores = slices.Clone(r.Sent)
+	for _, i := range classes[1] {
+		r.Scores[i] = 1
 	}
 	return r, nil
 }
