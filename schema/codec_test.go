@@ -136,6 +136,7 @@ func TestWireFormat(t *testing.T) {
 		{"envelope", Encode(sampleEnvelope)}, {"keygen", Encode(sampleKeygen)}, {"propagate", Encode(sampleManifest)},
 		{"announcement", Encode(sampleAnnouncement)},
 		{"record", SignHead(headSlot(), sampleHead, signer("alice"))},
+		{"propagate-2", Encode(sampleManifest2())}, {"propagate-3", Encode(sampleManifest3())},
 	} {
 		fmt.Fprintf(&text, "%s %s\n", line.name, hex.EncodeToString(line.raw))
 	}

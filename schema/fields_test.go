@@ -20,10 +20,15 @@ func TestEveryFieldCounts(t *testing.T) {
 		versions++
 		keygen, propagate := sampleKeygen, sampleManifest
 		keygen.Version, propagate.Version = version, version
-		checkFields(t, keygen, func(m KeygenManifest) error { return m.Validate(3) })
+		if propagate.OwnKey() { // such a version has no key generation
+			propagate = sampleManifest3()
+			propagate.Version = version
+		} else {
+			checkFields(t, keygen, func(m KeygenManifest) error { return m.Validate(3) })
+		}
 		checkFields(t, propagate, PropagateManifest.Validate)
 	}
-	if versions < 2 {
+	if versions < 3 {
 		t.Errorf("only %d versions", versions)
 	}
 }

@@ -146,6 +146,9 @@ var keygenManifests = rapid.Custom(func(t *rapid.T) KeygenManifest {
 	}
 })
 
+// versions draws known versions of a manifest as often as others.
+var versions = rapid.OneOf(rapid.Uint8Range(ManifestVersion, ManifestVersion3), rapid.Uint8())
+
 var propagateManifests = rapid.Custom(func(t *rapid.T) PropagateManifest {
 	number := func(name string) uint32 { return rapid.Uint32().Draw(t, name) }
 	flag := func(name string) bool { return rapid.Bool().Draw(t, name) }
@@ -157,9 +160,9 @@ var propagateManifests = rapid.Custom(func(t *rapid.T) PropagateManifest {
 	if flag("has kinds") {
 		kinds = rapid.SliceOfN(rapid.String(), 0, 5).Draw(t, "kinds")
 	}
-	return PropagateManifest{
+	m := PropagateManifest{
 		OwnFunds: flag("own funds"), LeaveOut: kinds, Covers: rapid.String().Draw(t, "covers"), MaxRuns: number("max runs"), Outside: flag("outside"), MinSources: number("min sources"),
-		Version: rapid.Uint8().Draw(t, "version"), Session: rapid.String().Draw(t, "session"),
+		Version: versions.Draw(t, "version"), Session: rapid.String().Draw(t, "session"),
 		Roster: digests.Draw(t, "roster"), Key: digests.Draw(t, "key"),
 		KeySession: rapid.String().Draw(t, "key session"), Deadline: rapid.Uint64().Draw(t, "deadline"),
 		Periods: number("periods"), Delta: delta,
@@ -167,6 +170,17 @@ var propagateManifests = rapid.Custom(func(t *rapid.T) PropagateManifest {
 		FullRandomizer: flag("full"), LimitDisclosure: flag("limit"), MaxSingleSource: number("single"),
 		MaxAccounts: number("accounts"), MaxEdges: number("edges"), Grace: number("grace"),
 	}
+	if m.Protocol() >= Protocol5 {
+		m.LimitUnmatched, m.MaxUnmatched = flag("limit unmatched"), number("unmatched")
+		m.Neighbourhood, m.MinAmount = flag("neighbourhood"), rapid.Uint64().Draw(t, "min amount")
+		m.Noise, m.OpenShare = number("noise"), number("open share")
+	}
+	if m.OwnKey() {
+		m.Key, m.KeySession = [32]byte{}, ""
+		m.KeyBits, m.Threshold = number("key bits"), number("threshold")
+		m.AlertShare = number("alert share")
+	}
+	return m
 })
 
 var announcements = rapid.Custom(func(t *rapid.T) Announcement {

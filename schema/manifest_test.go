@@ -194,8 +194,9 @@ func changed[M any](t *testing.T, manifest M) map[string]M {
 }
 
 // testFields checks that each field of a manifest has a line of its own in Fields, and that Compare
-// returns an error with its name, both values and the member.
-func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines int) {
+// returns an error with its name, both values and the member. The manifest's version lacks the
+// absent fields.
+func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines int, absent ...string) {
 	t.Helper()
 	own := manifest.Fields()
 	names := map[string]bool{}
@@ -205,8 +206,8 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 		}
 		names[field.Name] = true
 	}
-	if len(own) != lines {
-		t.Errorf("%d lines, want %d", len(own), lines)
+	if len(own) != lines-len(absent) {
+		t.Errorf("%d lines, want %d", len(own), lines-len(absent))
 	}
 	if err := Compare(own, manifest.Fields(), "bob"); err != nil {
 		t.Errorf("a manifest differs from itself: %v", err)
@@ -219,7 +220,11 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 				differs = append(differs, i)
 			}
 		}
-		if len(differs) != 1 && (name != "WeightBits" || len(differs) != 2) { // it is also the unit of delta
+		if slices.Contains(absent, name) && len(differs) == 0 {
+			continue // TestEveryFieldCounts shows that it is refused
+		}
+		// WeightBits is also the unit of delta, and the next version may replace the lines of the key.
+		if len(differs) != 1 && (name != "WeightBits" || len(differs) != 2) && (name != "Version" || len(differs) != 3) {
 			t.Errorf("a change of %s changes %d lines", name, len(differs))
 			continue
 		}
@@ -245,11 +250,13 @@ func TestFieldsShowEveryField(t *testing.T) {
 	testFields(t, sampleKeygen, reflect.TypeFor[KeygenManifest]().NumField())
 	// LimitDisclosure and MaxSingleSource share a line, as do LimitUnmatched and MaxUnmatched.
 	lines := reflect.TypeFor[PropagateManifest]().NumField() - 2
-	testFields(t, sampleManifest2(), lines)
+	ofVersion3 := []string{"KeyBits", "Threshold", "AlertShare"}
+	testFields(t, sampleManifest2(), lines, ofVersion3...)
+	testFields(t, sampleManifest3(), lines, "Key", "KeySession")
 	without := sampleManifest2()
 	without.LimitUnmatched, without.MaxUnmatched = false, 0
 	without.LimitDisclosure, without.MaxSingleSource = false, 0
-	testFields(t, without, lines)
+	testFields(t, without, lines, ofVersion3...)
 }
 
 // Although LimitDisclosure and MaxSingleSource share a line, different values have different texts.

@@ -15,6 +15,65 @@ func sampleManifest2() PropagateManifest {
 	return m
 }
 
+func sampleManifest3() PropagateManifest {
+	m := sampleManifest2()
+	m.Version, m.Noise = ManifestVersion3, 0
+	m.Key, m.KeySession = [32]byte{}, ""
+	m.KeyBits, m.Threshold = 2048, 1
+	m.AlertShare = 20_000
+	return m
+}
+
+func TestManifestLayout3(t *testing.T) {
+	const versionAt = 4 // after the headers of two arrays
+	m := sampleManifest3()
+	m.Version = ManifestVersion2
+	old := Encode(m)
+	base := slices.Clone(old)
+	base[versionAt] = ManifestVersion3
+	m.KeySession = "k1"
+	withKey := Encode(m)
+	withKey[versionAt] = ManifestVersion3
+	extension := []byte{0xcd, 0x08, 0x00, 0x01, 0xcd, 0x4e, 0x20}
+	if got, want := Encode(sampleManifest3()), slices.Concat([]byte{0x94}, base, extension); !bytes.Equal(got, want) {
+		t.Errorf("version 3 is %x, want %x", got, want)
+	}
+	for name, raw := range map[string][]byte{
+		"version 3 in the layout of 2": base,
+		"version 2 in the layout of 3": slices.Concat([]byte{0x94}, old, extension),
+		"a key session":                slices.Concat([]byte{0x94}, withKey, extension),
+		"a further field":              slices.Concat([]byte{0x95}, base, extension, []byte{0}),
+	} {
+		if _, err := Decode[PropagateManifest](raw, 1000); !errors.Is(err, ErrUntrusted) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestValidateVersion3(t *testing.T) {
+	for name, change := range map[string]func(*PropagateManifest){
+		"a key session":    func(m *PropagateManifest) { m.KeySession = "k1" },
+		"a key":            func(m *PropagateManifest) { m.Key[0] = 1 },
+		"no key size":      func(m *PropagateManifest) { m.KeyBits = 0 },
+		"threshold 16":     func(m *PropagateManifest) { m.Threshold = 16 },
+		"a share above 1":  func(m *PropagateManifest) { m.AlertShare = ShareUnit + 1 },
+		"noise":            func(m *PropagateManifest) { m.Noise = 1 },
+		"too few bits":     func(m *PropagateManifest) { m.ScoreBits = minAlertBits - 1 },
+		"an older version": func(m *PropagateManifest) { m.Version, m.KeySession = ManifestVersion2, "k1" },
+	} {
+		m := sampleManifest3()
+		change(&m)
+		if m.Validate() == nil {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+	for accounts, want := range map[int]int{0: 0, 1: 1, 50: 1, 51: 2, MaxAccounts: 335_545} {
+		if got := sampleManifest3().Budget(accounts); got != want {
+			t.Errorf("%d accounts have the budget %d, want %d", accounts, got, want)
+		}
+	}
+}
+
 func TestManifestLayouts(t *testing.T) {
 	const versionAt = 3 // after the header of an array 16
 	old, current := Encode(sampleManifest), Encode(sampleManifest2())
