@@ -37,6 +37,11 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 			m.refuse(key, "this needs version: 2 at the top of the file")
 		}
 	}
+	for _, key := range []string{"key_bits", "threshold", "alert_share"} {
+		if m.has(key) && !p.OwnKey() {
+			m.refuse(key, "in a propagation this needs version: 3 at the top of the file, and no key_session")
+		}
+	}
 	if m.choice("method", schema.Flow, schema.Neighbourhood) == schema.Neighbourhood {
 		useNeighbourhood(p)
 		if p.Periods = m.count32Or("periods", 1); p.Periods != 1 {
@@ -49,6 +54,17 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		}
 	} else {
 		p.Periods = m.count32("periods")
+	}
+	if m.has("alert_share") {
+		useAlerts(p, m.share("alert_share"))
+		if p.AlertShare == 0 {
+			m.refuse("alert_share", "there would be no alerts: write a share above 0, such as 0.02")
+		}
+		for _, key := range []string{"noise", "open_share"} {
+			if m.has(key) {
+				m.refuse(key, "alert_share takes its place: remove the line")
+			}
+		}
 	}
 	if m.has("min_amount") {
 		var amount fixed.Amount

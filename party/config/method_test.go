@@ -51,3 +51,58 @@ func checkRefused(t *testing.T, text, line string) {
 		t.Errorf("%s: %v", line, err)
 	}
 }
+
+const alertSession = "version: 3\nkind: propagate\nsession: run\nmethod: neighbourhood\n"
+
+func TestVersion3Session(t *testing.T) {
+	c := testConsortium(t)
+	for lines, want := range map[string][5]uint32{ // key bits, threshold, alert share, score bits, weight bits
+		"":                                  {2048, 1, 0, 52, 48},
+		"key_bits: 3072\nthreshold: 1\n":    {3072, 1, 0, 52, 48},
+		"alert_share: 0.02\n":               {2048, 1, 20_000, 44, 40},
+		"score_bits: 50\nalert_share: 2%\n": {2048, 1, 20_000, 50, 40},
+	} {
+		s, err := ParseSession("run.yaml", []byte(alertSession+lines))
+		if err != nil {
+			t.Fatalf("%q: %v", lines, err)
+		}
+		m, err := s.PropagateManifest(c, [32]byte{1})
+		got := [5]uint32{m.KeyBits, m.Threshold, m.AlertShare, m.ScoreBits, m.WeightBits}
+		if err != nil || got != want || m.Validate() != nil || s.KeySession() != "" {
+			t.Errorf("%q: %+v, %v", lines, m, err)
+		}
+		if names := s.Differences(c, m.Fields()); names != nil {
+			t.Errorf("%q differs from its manifest in %v", lines, names)
+		}
+	}
+	s, err := ParseSession("run.yaml", []byte(alertSession+"threshold: 2\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.PropagateManifest(c, [32]byte{}); err == nil {
+		t.Error("threshold 2 is accepted for three members")
+	}
+}
+
+func TestVersion3SessionErrors(t *testing.T) {
+	for _, line := range []string{"key_session: keys", "kappa: 80", "batch: 384", "trial_to: 4096", "threshold: 0",
+		"alert_share: 0", "alert_share: 0.0000001", "alert_share: 2", "alert_share: -1%"} {
+		checkRefused(t, alertSession, line)
+	}
+	for _, line := range []string{"noise: 0.05", "open_share: 0.25"} {
+		checkRefused(t, alertSession+"alert_share: 0.02\n", line)
+	}
+	for _, line := range []string{"alert_share: 0.02", "key_bits: 2048", "threshold: 1"} {
+		checkRefused(t, neighbourhoodSession, line)
+	}
+	checkRefused(t, "version: 3\nsession: keys\n", "kind: keygen")
+	const long = "version: 3\nkind: propagate\nsession: run\nperiods: 1\niterations: 20\ndelta: 0.5\n"
+	for _, lines := range []string{"", "alert_share: 0.02\n"} {
+		if _, err := ParseSession("run.yaml", []byte(long+lines)); err != nil {
+			t.Error(err)
+		}
+		if _, err := ParseSession("run.yaml", []byte(long+lines+"key_bits: 512\n")); err == nil {
+			t.Errorf("%q: a score that is longer than the key is accepted", lines)
+		}
+	}
+}

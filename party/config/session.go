@@ -62,12 +62,12 @@ type Session struct {
 
 // ParseSession parses the file of a session.
 func ParseSession(file string, data []byte) (*Session, error) {
-	common := []string{"kind", "session", "deadline"}
-	keygen := []string{"key_bits", "threshold", "kappa", "batch", "trial_to"}
+	common := []string{"kind", "session", "deadline", "key_bits", "threshold"}
+	keygen := []string{"kappa", "batch", "trial_to"}
 	propagate := []string{"key_session", "periods", "iterations", "delta", "score_bits", "weight_bits", "rules", "leave_out", "outside", "min_sources", "covers", "max_runs",
 		"mismatch", "max_unmatched", "randomizer", "disclosure", "max_accounts", "max_edges", "grace",
-		"method", "min_amount", "noise", "open_share"}
-	m := open(&document{file: file, newest: schema.ManifestVersion2}, data, slices.Concat(common, keygen, propagate))
+		"method", "min_amount", "noise", "open_share", "alert_share"}
+	m := open(&document{file: file, newest: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
 	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
 	if !m.has("kind") {
 		m.missing("kind")
@@ -80,6 +80,10 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		deadline = uint64(s.Deadline.Unix())
 	}
 	if s.Kind == schema.Keygen {
+		if s.Version == schema.ManifestVersion3 {
+			m.refuse("kind", "version 3 needs no key generation, since each propagation generates its own key: "+
+				"write kind: propagate, or version: 2")
+		}
 		m.refuseFields(s.Kind, propagate)
 		s.keygen = m.keygen()
 		s.keygen.Version, s.keygen.Session, s.keygen.Deadline = s.Version, s.ID, deadline
@@ -127,17 +131,31 @@ func (m *mapping) count32Or(key string, otherwise uint32) uint32 {
 // keygen reads the fields of a key generation.
 func (m *mapping) keygen() schema.KeygenManifest {
 	k := defaultKeygen()
-	k.KeyBits, k.Threshold = m.count32Or("key_bits", k.KeyBits), m.count32Or("threshold", 0)
+	k.KeyBits, k.Threshold = m.keySize()
 	k.Kappa, k.Batch, k.TrialTo = m.count32Or("kappa", k.Kappa), m.count32Or("batch", k.Batch), m.count32Or("trial_to", k.TrialTo)
-	if m.has("threshold") {
-		m.check("threshold", schema.ValidateThreshold(int(k.Threshold), schema.MaxMembers))
-	}
 	return k
+}
+
+// keySize reads key_bits and threshold. A threshold of 0 stands for the consortium's.
+func (m *mapping) keySize() (bits, threshold uint32) {
+	bits, threshold = m.count32Or("key_bits", DefaultKeyBits), m.count32Or("threshold", 0)
+	if m.has("threshold") {
+		m.check("threshold", schema.ValidateThreshold(int(threshold), schema.MaxMembers))
+	}
+	return bits, threshold
 }
 
 // propagate reads the fields of a propagation.
 func (m *mapping) propagate(p *schema.PropagateManifest) {
-	p.KeySession = m.session("key_session")
+	switch {
+	case !p.OwnKey():
+		p.KeySession = m.session("key_session")
+	case m.has("key_session"):
+		m.refuse("key_session", "a session of version 3 generates its own key: remove the line")
+	default:
+		p.KeySession = ""
+		p.KeyBits, p.Threshold = m.keySize()
+	}
 	m.method(p)
 	p.ScoreBits = m.count32Or("score_bits", p.ScoreBits)
 	p.WeightBits = m.count32Or("weight_bits", p.WeightBits)
@@ -276,11 +294,16 @@ func (s *Session) validate() error {
 		k.Threshold = max(k.Threshold, 1)
 		return k.Validate(schema.MaxMembers)
 	}
-	return propagate.ScorePacking(s.propagate).Validate() // m.propagate has validated the manifest itself
+	packing := propagate.ScorePacking(s.propagate) // m.propagate has validated the manifest itself
+	if err := packing.Validate(); err != nil || !s.propagate.OwnKey() {
+		return err
+	}
+	_, err := packing.PerCiphertext(int(s.propagate.KeyBits))
+	return err
 }
 
 // KeySession returns the id of the session that generates the key. A key generation returns its
-// own.
+// own, and a session of version 3 none.
 func (s *Session) KeySession() string {
 	if s.Kind == schema.Keygen {
 		return s.ID
@@ -299,7 +322,7 @@ func (s *Session) Propagation() (schema.PropagateManifest, error) {
 // Differences returns the names of the parameters in which the file differs from a signed manifest.
 // The key's id is not in the file, and is not compared.
 func (s *Session) Differences(c *Consortium, signed []schema.Field) (names []string) {
-	own := s.propagate.Fields()
+	own := s.withThreshold(c).Fields()
 	if s.Kind == schema.Keygen {
 		manifest, _ := s.KeygenManifest(c) // an invalid one differs from every signed one
 		own = manifest.Fields()
@@ -337,13 +360,27 @@ func (s *Session) KeygenManifest(c *Consortium) (schema.KeygenManifest, error) {
 }
 
 // PropagateManifest returns the manifest that a member sends at the beginning of a propagation with
-// a key.
+// a key. A session of version 3 generates its own, and ignores the argument.
 func (s *Session) PropagateManifest(c *Consortium, key [32]byte) (schema.PropagateManifest, error) {
 	if err := s.check(schema.Propagate); err != nil {
 		return schema.PropagateManifest{}, err
 	}
-	manifest := s.propagate
+	manifest := s.withThreshold(c)
 	manifest.Delta = slices.Clone(s.propagate.Delta)
-	manifest.Roster, manifest.Key = c.Roster().Digest(), key
+	manifest.Roster = c.Roster().Digest()
+	if !manifest.OwnKey() {
+		manifest.Key = key
+	} else if err := schema.ValidateThreshold(int(manifest.Threshold), c.Roster().Len()); err != nil {
+		return schema.PropagateManifest{}, fmt.Errorf("%s: %w", s.file, err)
+	}
 	return manifest, nil
+}
+
+// withThreshold returns the parameters of a propagation, with the default of the threshold.
+func (s *Session) withThreshold(c *Consortium) schema.PropagateManifest {
+	manifest := s.propagate
+	if manifest.OwnKey() && manifest.Threshold == 0 {
+		manifest.Threshold = uint32(c.Threshold)
+	}
+	return manifest
 }

@@ -225,7 +225,7 @@ func TestParseSessionErrors(t *testing.T) {
 		{keygenText, "kind: keygen\n", "", "s.yaml: kind is missing"},
 		{keygenText, "kind: keygen", "kind: sign", "s.yaml:2:7: kind: choose one of keygen, propagate"},
 		{keygenText, "kind: keygen", "kind: propagate",
-			"s.yaml:5:11: key_bits: a session of kind propagate has no such field: remove the line"},
+			"s.yaml:7:8: kappa: a session of kind propagate has no such field: remove the line"},
 		{propagateText, "kind: propagate", "kind: keygen",
 			"s.yaml:5:14: key_session: a session of kind keygen has no such field"},
 		{keygenText, "session: keys-2026\n", "", "s.yaml: session is missing"},
