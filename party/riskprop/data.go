@@ -2,6 +2,7 @@ package riskprop
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"strconv"
@@ -48,6 +49,10 @@ type Account struct {
 	ID       string
 	Score    float64 // initial risk, from 0 to 1
 	OwnFunds float64 // cash and other income that did not come by a payment
+
+	// PrivateScore is the whole initial risk, if Score is only the part that may reach other banks.
+	// 0: the same as Score.
+	PrivateScore float64
 }
 
 // Payment is a row of transactions.csv. Cash has neither From nor FromBank.
@@ -69,8 +74,8 @@ func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.
 		return []string{p.FromBank, p.From, p.ToBank, p.To, decimal(p.Amount), strconv.Itoa(p.Period), p.Kind}
 	}
 	files := ledger.Files{
-		Accounts: table(bank+".Accounts", "id,risk_score,own_funds", r.Accounts, func(a Account) []string {
-			return []string{a.ID, decimal(a.Score), decimal(a.OwnFunds)}
+		Accounts: table(bank+".Accounts", "id,risk_score,own_funds,private_score", r.Accounts, func(a Account) []string {
+			return []string{a.ID, decimal(a.Score), decimal(a.OwnFunds), decimal(cmp.Or(a.PrivateScore, a.Score))}
 		}),
 		Transactions: table(bank+".Payments", paymentColumns, r.Payments, payment),
 	}

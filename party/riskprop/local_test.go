@@ -79,7 +79,8 @@ func TestLocalIsCancelled(t *testing.T) {
 // Records have the digest of the files with the same content, in both protocols.
 func TestRecordsAreReadLikeFiles(t *testing.T) {
 	records := riskprop.Records{
-		Accounts: []riskprop.Account{{ID: "007", Score: 0.125, OwnFunds: 1.234}, {ID: `a,"b"`, Score: 1}, {ID: "=x", Score: 1e-7}},
+		Accounts: []riskprop.Account{{ID: "007", Score: 0.125, OwnFunds: 1.234}, {ID: `a,"b"`, Score: 1},
+			{ID: "=x", Score: 1e-7, PrivateScore: 1}},
 		Payments: []riskprop.Payment{
 			{FromBank: "bob", From: "b", ToBank: "alice", To: "007", Amount: 2.345, Period: 1},
 			{FromBank: "alice", From: "=x", ToBank: "alice", To: `a,"b"`, Amount: 1e9, Kind: "wages"},
@@ -89,7 +90,8 @@ func TestRecordsAreReadLikeFiles(t *testing.T) {
 	}
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n"
 	files := ledger.Files{
-		Accounts:     ledger.File{Data: []byte("id,risk_score,own_funds\n007,0.125,1.2340\n\"a,\"\"b\"\"\",1,\n=x,0.0000001,\n")},
+		Accounts: ledger.File{Data: []byte("id,risk_score,own_funds,private_score\n007,0.125,1.2340,\n" +
+			"\"a,\"\"b\"\"\",1,,\n=x,0.0000001,,1\n")},
 		Transactions: ledger.File{Data: []byte(header + "b,bob,007,alice,2.345,1,\n=x,alice,\"a,\"\"b\"\"\",alice,1000000000.00,0,wages\n,,=x,alice,100.005,0,\n")},
 		Margin:       ledger.File{Data: []byte(header + "007,alice,b,bob,5,0,\n")},
 	}
