@@ -104,6 +104,9 @@ func (r *Result) alerts() selection {
 	s := selection{Most: cmp.Or(r.Limits.Alerts, head(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	var highest, median float64
 	for a := range r.ordered() {
+		if a.limited && a.Initial == 1 { // it would set a bar that hides the scores for which the bank has joined
+			continue
+		}
 		highest, median = a.working(), r.Accounts[r.ranked()/2].working()
 		break
 	}

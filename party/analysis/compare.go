@@ -20,7 +20,8 @@ type Comparison struct {
 	// Recounted is set if the data differ but the files may not: other payments count under other
 	// banks or rules.
 	Recounted bool `json:"recounted"`
-	Noisy     bool `json:"noisy,omitempty"` // a run has noise, which moves ranks by itself
+	Noisy     bool `json:"noisy,omitempty"`   // a run has noise, which moves ranks by itself
+	Limited   bool `json:"limited,omitempty"` // a run has alert_share, so most of its ranks are by the scores alone
 
 	Accounts int `json:"accounts"` // with a score in both runs
 	// Correlation is Spearman's, from -1 to 1; nil if no two of these accounts differ in a run.
@@ -63,6 +64,7 @@ func Compare(run1, run2 string) (*Comparison, error) {
 	}
 	c := compareRanks(runs, scores)
 	c.Noisy = runs[0].Noise+runs[1].Noise > 0
+	c.Limited = runs[0].AlertShare+runs[1].AlertShare > 0
 	c.Parameters, c.Data = differences(runs[0].settings(), runs[1].settings()), differences(runs[0].contents(), runs[1].contents())
 	c.Recounted = runs[0].Data != runs[1].Data && runs[0].counting() != runs[1].counting()
 	return c, nil
@@ -112,6 +114,7 @@ func (r Run) settings() map[string]string {
 		"min_amount":          r.Rules.MinAmount.String(),
 		"noise":               fmt.Sprint(r.Noise),
 		"open_share":          fmt.Sprint(cmp.Or(r.OpenShare, 1)),
+		"alert_share":         cmp.Or(r.Parameters["alert_share"], "none"),
 	}
 	if r.Session == "" {
 		settings["other banks' scores"] = "0, as the bank was alone"
@@ -125,9 +128,10 @@ func (r Run) counting() string { return fmt.Sprint(r.Banks, r.Rules) }
 // contents describes the data of a run.
 func (r Run) contents() map[string]string {
 	return map[string]string{
-		"accounts": fmt.Sprint(r.Data.Accounts),
-		"payments": fmt.Sprint(r.Data.Payments),
-		"digest":   r.Data.Digest[:min(16, len(r.Data.Digest))],
+		"accounts":       fmt.Sprint(r.Data.Accounts),
+		"payments":       fmt.Sprint(r.Data.Payments),
+		"private scores": fmt.Sprint(r.Data.Private),
+		"digest":         r.Data.Digest[:min(16, len(r.Data.Digest))],
 	}
 }
 

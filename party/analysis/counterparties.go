@@ -148,5 +148,8 @@ func (r *Result) explainNeighbourhood(a Account) string {
 	case r.Run.Noise > 0:
 		rest += " and their noise"
 	}
+	if !a.Local && r.Run.Data.Private > 0 {
+		rest += ", or from private scores that " + r.Run.Bank + " has traced through their accounts"
+	}
 	return text + fmt.Sprintf(" The rest, %.4f, %s.\n", a.G-inside, rest)
 }

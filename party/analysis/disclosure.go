@@ -12,12 +12,15 @@ import (
 // They name no account. Labels may be nil.
 func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.PropagateManifest) (list []string) {
 	if m.OpenShare == 0 && marksReported(l.Accounts, labels) {
-		remedy := "agree on method: neighbourhood with open_share: 0.25"
-		if m.Neighbourhood {
-			remedy = "agree on open_share: 0.25"
+		remedy := "keep reports in the bank with riskprop learn --hide-reports or the column private_score"
+		if l.HasPrivate() {
+			remedy = "risk_score, which is sent, sets them apart even without private_score, so lower it for them"
 		}
-		list = append(list, fmt.Sprintf("%s: the scores mark reported customers and nothing limits the opening, so other banks "+
-			"can infer who is reported, with or without noise: %s; see docs/disclosure.md", l.Bank, remedy))
+		if m.AlertShare == 0 {
+			remedy += ", or limit this by open_share with the method neighbourhood"
+		}
+		list = append(list, fmt.Sprintf("%s: the scores mark reported customers, so other banks can infer who is reported, "+
+			"also with noise or alert_share: %s; see docs/disclosure.md", l.Bank, remedy))
 	}
 	const cent = 100
 	if m.Neighbourhood && m.MinAmount <= cent {
@@ -27,19 +30,19 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 	return list
 }
 
-// marksReported reports whether the scores tell who is reported. They do if at least half of the
-// accounts that reach the median score of the reported ones are reported. If no account is labelled
-// so, they do if some have exactly 1, and no more than as many come half way.
+// marksReported reports whether the sent scores tell who is reported. They do if at least half of
+// the accounts that reach the median score of the reported ones are reported. If no account is
+// labelled so, they do if some have exactly 1, and no more than as many come half way.
 func marksReported(accounts []ledger.Account, labels map[string]string) bool {
 	var marked []float64
 	for _, a := range accounts {
 		if labels[a.ID] == ledger.Reported {
-			marked = append(marked, a.Score)
+			marked = append(marked, a.Sent())
 		}
 	}
 	reach := func(score float64) (count int) {
 		for _, a := range accounts {
-			if a.Score >= score {
+			if a.Sent() >= score {
 				count++
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/schema"
 )
 
 func TestMarksReported(t *testing.T) {
@@ -33,6 +34,27 @@ func TestMarksReported(t *testing.T) {
 		}
 		if got := marksReported(accounts, labels); got != c.want {
 			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestWarningOfMarkedReports(t *testing.T) {
+	marked := ledger.Account{ID: "a", Score: 1}
+	hidden, barely := ledger.Account{ID: "a", Score: 0.1}.Raised(1), ledger.Account{ID: "a", Score: 0.9}.Raised(1)
+	for _, c := range []struct {
+		account  ledger.Account
+		manifest schema.PropagateManifest
+		warnings int
+	}{
+		{marked, schema.PropagateManifest{}, 1},
+		{marked, schema.PropagateManifest{AlertShare: 20_000}, 1},
+		{hidden, schema.PropagateManifest{}, 0},
+		{hidden, schema.PropagateManifest{AlertShare: 20_000}, 0},
+		{barely, schema.PropagateManifest{AlertShare: 20_000}, 1},
+	} {
+		l := &ledger.Ledger{Accounts: []ledger.Account{c.account, {Score: 0.2}, {Score: 0.3}, {}}}
+		if got := DisclosureWarnings(l, map[string]string{"a": ledger.Reported}, c.manifest); len(got) != c.warnings {
+			t.Errorf("%+v: %q", c, got)
 		}
 	}
 }

@@ -61,7 +61,18 @@ func (r *Result) remarks(a Account) (list []string) {
 	if a.Unconfirmed > 0 && !a.neighbourhood {
 		list = append(list, a.unconfirmedText())
 	}
+	if at, _ := r.ledger.Index(a.ID); r.ledger.Accounts[at].Private > 0 {
+		list = append(list, fmt.Sprintf("Only %.4f of its initial score can reach other banks; the rest stays in %s.",
+			r.ledger.Accounts[at].Sent(), r.Run.Bank))
+	}
 	switch {
+	case a.Local && a.limited:
+		why := "the session opens at most the " + r.Run.openShare() + " that rank first jointly, whatever their rank alone"
+		if a.Initial == 1 {
+			why = "alert_share passes over accounts with an initial score of 1"
+		}
+		list = append(list, fmt.Sprintf("It was not opened: %s. Its values are those of %s alone, "+
+			"with all scores at other banks at 0.", why, r.Run.Bank))
 	case a.Local && r.Run.Session != "":
 		list = append(list, fmt.Sprintf("It was not opened: the session opens the %s of the accounts that rank first alone, "+
 			"and it ranks %s. Its values are those of %s alone.",

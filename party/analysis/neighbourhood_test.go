@@ -30,7 +30,8 @@ func example(t *testing.T, p config.Parameters) *Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bob := plain.Join(ledgers).Run(plain.Options{Delta: p.Deltas(), Periods: 1, Noise: p.Noise, Seed: 1, OpenShare: p.OpenShare})[1]
+	bob := plain.Join(ledgers).Run(plain.Options{Delta: p.Deltas(), Periods: 1, Noise: p.Noise, Seed: 1,
+		OpenShare: p.OpenShare, AlertShare: p.AlertShare})[1]
 	return Joint(m, names, ledgers[1], bob.Matching, bob.Scores)
 }
 

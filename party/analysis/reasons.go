@@ -113,7 +113,7 @@ func (r *Result) reason(a Account) string {
 	}
 	part := func(x float64) string { return nearly(x/cmp.Or(a.Final, 1)) + " of it " }
 	switch {
-	case a.OtherBanks >= max(a.Self, a.OwnBank):
+	case !a.Local && a.OtherBanks >= max(a.Self, a.OwnBank):
 		text += part(a.OtherBanks) + "came from other banks"
 		if a.MainBank == r.Run.Bank && a.MainShare >= 0.5 && !a.neighbourhood {
 			text += ", through accounts of " + r.Run.Bank
@@ -128,7 +128,7 @@ func (r *Result) reason(a Account) string {
 		text += " " + a.unconfirmedText()
 	}
 	if a.Local && r.Run.Session != "" {
-		text += " It was not opened, so this is its score alone."
+		text += " It was not opened, so this is its score alone, from the data of " + r.Run.Bank + " only."
 	}
 	if r.Run.Session != "" && a.OtherBanks > 0 && r.placeAlone(a) > a.Rank {
 		text += fmt.Sprintf(" Without the other banks it would rank %s, not %s.",

@@ -53,7 +53,9 @@ type Run struct {
 	Method    string  `json:"method,omitempty"`     // empty for flow
 	Noise     float64 `json:"noise,omitempty"`      // σ of the noise on the scores from other banks
 	OpenShare float64 `json:"open_share,omitempty"` // 0: all accounts
-	Opened    int     `json:"opened,omitempty"`     // accounts with a joint score, if the method is neighbourhood
+	Opened    int     `json:"opened,omitempty"`     // accounts with a joint score, with neighbourhood or AlertShare
+
+	AlertShare float64 `json:"alert_share,omitempty"` // of the accounts that can have a joint score; 0: no such limit
 }
 
 // Rules are [ledger.Rules].
@@ -85,6 +87,8 @@ type Data struct {
 	Digest   string `json:"digest"` // of the content; it does not depend on how the files are written
 	Accounts int    `json:"accounts"`
 	Payments int    `json:"payments"` // with the same source, destination and period they are one
+
+	Private int `json:"private_scores,omitempty"` // accounts of whose initial score a part stayed in the bank
 }
 
 // LeftOut says which rows of the data did not count, and why.
@@ -117,13 +121,14 @@ func newRun(m schema.PropagateManifest, banks []string) Run {
 	run := Run{Session: m.Session, Banks: banks, Periods: int(m.Periods), Parameters: make(map[string]string)}
 	run.Protocol = int(m.Protocol())
 	run.Noise, run.OpenShare = float64(m.Noise)/schema.ShareUnit, float64(m.OpenShare)/schema.ShareUnit
+	run.AlertShare = float64(m.AlertShare) / schema.ShareUnit
 	for _, d := range m.Delta {
 		run.Delta = append(run.Delta, math.Ldexp(float64(d), -int(m.WeightBits)))
 	}
 	for _, f := range m.Fields() {
 		run.Parameters[f.Name] = f.Value
 	}
-	if m.Key == [32]byte{} { // computed in the clear
+	if m.Key == [32]byte{} && (!m.OwnKey() || m.Roster == [32]byte{}) { // computed in the clear
 		run.Parameters["key"], run.Parameters["roster"] = "", ""
 	}
 	return run
@@ -143,6 +148,9 @@ func (r *Run) setMatching(l *ledger.Ledger, m ledger.Matching) {
 // deltas returns the δ of each iteration in words. A session rounds them to binary fractions, which
 // is not seen here.
 func (r Run) deltas() string {
+	if r.AlertShare > 0 { // its fractions are too short for nine digits
+		return cmp.Or(r.Parameters["delta"], "none")
+	}
 	list := make([]string, len(r.Delta))
 	for i, d := range r.Delta {
 		list[i] = strconv.FormatFloat(d, 'g', 9, 64)
@@ -150,16 +158,19 @@ func (r Run) deltas() string {
 	return cmp.Or(strings.Join(list, " "), "none")
 }
 
-// NotOpened returns the number of accounts that open_share has kept closed.
+// NotOpened returns the number of accounts that open_share or alert_share has kept closed.
 func (r Run) NotOpened() int {
-	if r.OpenShare == 0 {
+	if r.OpenShare+r.AlertShare == 0 {
 		return 0
 	}
 	return r.Data.Accounts - r.Opened - r.Withheld
 }
 
-// openShare returns OpenShare in words.
-func (r Run) openShare() string { return strconv.FormatFloat(100*r.OpenShare, 'g', 6, 64) + " %" }
+// openShare returns OpenShare or AlertShare in words.
+func (r Run) openShare() string { return fmt.Sprintf("%.6g %%", 100*(r.OpenShare+r.AlertShare)) }
+
+// hasBasis reports whether scores.csv has the column basis.
+func (r Run) hasBasis() bool { return r.Rules.Neighbourhood || r.AlertShare > 0 }
 
 // floor returns the lowest score: that of an account without any risk in or around it.
 func (r Run) floor() float64 { return ledger.Rules(r.Rules).Score(ledger.Account{}, 0).Final }
@@ -190,7 +201,12 @@ type Result struct {
 // newResult works out what the scores of a bank mean. It completes the description of the run.
 func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	run.Software, run.Bank, run.Rules = config.Build(), l.Bank, Rules(l.Rules)
-	run.Data = Data{fmt.Sprintf("%x", l.Digest()), len(l.Accounts), l.Len()}
+	run.Data = Data{Digest: fmt.Sprintf("%x", l.Digest()), Accounts: len(l.Accounts), Payments: l.Len()}
+	for _, a := range l.Accounts {
+		if a.Private > 0 {
+			run.Data.Private++
+		}
+	}
 	run.LeftOut.Unscored, run.LeftOut.Kinds = l.Counts.Unscored, l.Counts.LeftOut
 	run.LeftOut.FromOutside, run.LeftOut.ToOutside = l.Counts.FromOutside, l.Counts.ToOutside
 	if l.Rules.Outside {
@@ -202,7 +218,10 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	}
 	run.Withheld, run.LeftOut.Small = bases[ledger.BasisWithheld], l.Counts.Small
 	if l.Rules.Neighbourhood {
-		run.Method, run.Delta, run.Opened = schema.Neighbourhood, []float64{}, bases[ledger.BasisJoint]
+		run.Method, run.Delta = schema.Neighbourhood, []float64{}
+	}
+	if run.hasBasis() {
+		run.Opened = bases[ledger.BasisJoint]
 	}
 	run.Rules.Itemize, run.Rules.Compact, l = false, false, new(*l.Compact().Without(run.LeftOut.Dropped))
 	l.Payments = l.Itemized()

@@ -52,10 +52,15 @@ var amountColumns = []column{
 
 var flowColumns = slices.Concat(firstColumns, amountColumns)
 
+var basisColumn = column{"basis", func(a Account) string { return string(a.Basis()) }}
+
+// limitedColumns are those of the method flow with alert_share.
+var limitedColumns = slices.Concat(firstColumns, []column{basisColumn}, amountColumns)
+
 var neighbourhoodColumns = slices.Concat(firstColumns, []column{
 	{"g", func(a Account) string { return a.unlessWithheld(a.G, decimals) }},
 	{"priority", func(a Account) string { return a.unlessWithheld(a.Priority(), decimals) }},
-	{"basis", func(a Account) string { return string(a.Basis()) }},
+	basisColumn,
 }, amountColumns)
 
 func number(x float64, decimals int) string { return strconv.FormatFloat(x, 'f', decimals, 64) }
@@ -71,6 +76,9 @@ func (a Account) unlessWithheld(x float64, decimals int) string {
 func (a Account) columns() []column {
 	if a.neighbourhood {
 		return neighbourhoodColumns
+	}
+	if a.limited {
+		return limitedColumns
 	}
 	return flowColumns
 }
@@ -98,7 +106,7 @@ func (a Account) Row() []string {
 
 // writeScores writes scores.csv.
 func writeScores(to io.Writer, run Run, accounts []Account) error {
-	header := Account{neighbourhood: run.Rules.Neighbourhood}.Header()
+	header := Account{neighbourhood: run.Rules.Neighbourhood, limited: run.AlertShare > 0}.Header()
 	if _, err := to.Write(formatRows(1, func(int) []string { return header })); err != nil {
 		return err
 	}

@@ -65,13 +65,14 @@ func Read(data, scoresFile string) (*Result, error) {
 	if err := checkAccounts(l, scores); err != nil {
 		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
 	}
-	if run.Rules.Neighbourhood {
-		if err := checkNeighbourhood(run, scores); err != nil {
+	if run.hasBasis() {
+		if err := checkBasis(run, scores); err != nil {
 			return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
 		}
 	}
-	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, func(s ledger.Score) bool { return s.G != 0 }) {
-		return nil, fmt.Errorf("%s is of the method neighbourhood, and %s beside it is not: use the files of one run",
+	foreign := func(s ledger.Score) bool { return s.G != 0 || s.Local && run.AlertShare == 0 }
+	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, foreign) {
+		return nil, fmt.Errorf("%s is of another method or alert_share than %s beside it: use the files of one run",
 			scoresFile, RunFile)
 	}
 	r := newResult(run, l, scores)
@@ -132,13 +133,13 @@ func readStored(path string) (Run, []ledger.Score, error) {
 	return run, scores, err
 }
 
-// checkNeighbourhood returns an error if the columns g and basis were removed or changed.
-func checkNeighbourhood(run Run, scores []ledger.Score) error {
+// checkBasis returns an error if the columns g and basis were removed or changed.
+func checkBasis(run Run, scores []ledger.Score) error {
 	const tolerance = 0.001 // for a spreadsheet that has saved four decimals
 	joint := 0
 	for _, s := range scores {
 		due := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
-		if !s.Withheld && math.Abs(due.Final-s.Final) > tolerance {
+		if run.Rules.Neighbourhood && !s.Withheld && math.Abs(due.Final-s.Final) > tolerance {
 			return fmt.Errorf("the score of %s does not follow from its g, or the column g or basis is missing", ledger.Quote(s.ID))
 		}
 		if s.Basis() == ledger.BasisJoint {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"riskprop/party/human"
+	"riskprop/party/ledger"
 )
 
 // ranked returns the number of accounts that have a rank.
@@ -30,7 +31,8 @@ func (r *Result) unseen() (count int) {
 		last = max(last, a.Rank)
 	}
 	for _, a := range r.work().Alerts {
-		if a.Status.Open() && !a.Withheld && r.placeAlone(a.Account) > max(last, head(len(r.Accounts))) {
+		joint := a.Basis() == ledger.BasisJoint
+		if a.Status.Open() && joint && r.placeAlone(a.Account) > max(last, head(len(r.Accounts))) {
 			count++
 		}
 	}

@@ -41,6 +41,7 @@ type Account struct {
 	In, Out fixed.Amount
 
 	neighbourhood bool    // the method
+	limited       bool    // by alert_share
 	aloneRest     float64 // by which the score alone exceeds Self and OwnBank
 }
 
@@ -77,9 +78,10 @@ func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
 		s.Initial, s.Final, s.G = round(s.Initial), round(s.Final), round(s.G)
 		a := &list[i]
 		a.Score, a.neighbourhood, aloneScores[i] = s, l.Rules.Neighbourhood, alone[at].Final
+		a.limited = run.AlertShare > 0
 		a.In, a.Out = payments.In[at], payments.Out[at]
 		a.split(round(self[at].Final), round(inside[at].Final))
-		if a.neighbourhood || run.Noise > 0 {
+		if run.hasBasis() || run.Noise > 0 {
 			a.confine(round(self[at].Final), round(inside[at].Final))
 			a.aloneRest = round(alone[at].Final) - a.Self - a.OwnBank
 		}
@@ -148,13 +150,14 @@ func rank(list []Account, scores []ledger.Score, alone []float64) {
 
 // split divides the score into its parts, given what has stayed in the account, and what its bank
 // alone can explain. Encryption rounds, so that a rest of less than exactness is none.
+// With alert_share it rounds more.
 func (a *Account) split(self, alone float64) {
 	a.Self, a.OwnBank = self, round(alone-self)
 	if a.Withheld {
 		return
 	}
 	a.OtherBanks = round(a.Final - alone)
-	if math.Abs(a.OtherBanks) < exactness {
+	if rest := math.Abs(a.OtherBanks); rest < exactness || a.limited && rest < min(alertExactness, a.Final/100) {
 		if a.OwnBank > a.Self {
 			a.OwnBank = round(a.Final - a.Self)
 		} else {
@@ -193,6 +196,9 @@ func (a *Account) paid(bank string, in *income) {
 // exactness is the difference up to which two scores are equal. The encrypted computation differs
 // less from the plain one.
 const exactness = 1e-9
+
+// alertExactness is the same for a score that alert_share releases, which has fewer bits.
+const alertExactness = 1e-5
 
 // ranking ranks scores.
 type ranking []float64 // ascending

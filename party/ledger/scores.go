@@ -41,7 +41,7 @@ func (s Score) Basis() Basis {
 	return BasisJoint
 }
 
-// Columns of a scores file. Only the neighbourhood method has g and basis.
+// Columns of a scores file. Only the neighbourhood method has g.
 const (
 	scoreID = iota
 	scoreInitial
@@ -55,25 +55,35 @@ func scoreColumns() []string {
 }
 
 // FormatScores returns a CSV file with the columns id, initial_score and risk_score, sorted by id,
-// and also g and basis if any score has G or Local. Numbers have 12 decimals; those of a score that
-// was withheld are empty. It does not change its argument.
+// and also g and basis if the scores are of the neighbourhood method, or else basis if any is Local.
+// Numbers have 12 decimals; those of a score that was withheld are empty. It does not change its
+// argument.
 func FormatScores(scores []Score) []byte {
-	width := scoreFinal + 1
-	if slices.ContainsFunc(scores, func(s Score) bool { return s.Local || decimals(s.G) != decimals(0) }) {
-		width = scoreBasis + 1
+	end := scoreBasis // of the columns from g on that are left out
+	if slices.ContainsFunc(scores, Score.hasG) {
+		end = scoreG
+	} else if !slices.ContainsFunc(scores, func(s Score) bool { return s.Local }) {
+		end++
 	}
 	var out bytes.Buffer
 	w := csv.NewWriter(&out) // writing to a bytes.Buffer never fails
-	w.Write(scoreColumns()[:width])
+	w.Write(slices.Delete(scoreColumns(), scoreG, end))
 	for _, s := range sortScores(slices.Clone(scores)) {
 		row := append(s.Row(), decimals(s.G), string(s.Basis()))
 		if s.Withheld {
 			row[scoreG] = ""
 		}
-		w.Write(row[:width])
+		w.Write(slices.Delete(row, scoreG, end))
 	}
 	w.Flush()
 	return out.Bytes()
+}
+
+// hasG reports whether a score has a g, or is what the neighbourhood method gives a closed account
+// whose g is 0.
+func (s Score) hasG() bool {
+	isolated := Rules{Neighbourhood: true}.Score(Account{Score: s.Initial}, 0)
+	return decimals(s.G) != decimals(0) || s.Local && decimals(s.Final) == decimals(isolated.Final)
 }
 
 // Row returns the first three values of the account's line in a scores file.
@@ -86,8 +96,8 @@ func (s Score) Row() []string {
 }
 
 // ParseScores parses a file that [FormatScores] returned, or any other CSV file with these columns.
-// The rules are those for an accounts file. The columns g and basis count only if both are there.
-// The result is sorted by id.
+// The rules are those for an accounts file. The column g counts only beside basis. Without g, basis
+// may be a column of the user's, and only the value alone counts. The result is sorted by id.
 func ParseScores(f File) ([]Score, error) {
 	var scores []Score
 	err := EachScore(f, func(_ int, s Score) error {
@@ -129,6 +139,7 @@ func EachScore(f File, do func(line int, s Score) error) error {
 		if s.Withheld = t.Text(scoreFinal) == ""; !s.Withheld {
 			s.Final, err = t.score(scoreFinal)
 		}
+		s.Local = !s.Withheld && strings.EqualFold(t.Text(scoreBasis), string(BasisAlone))
 		if err == nil && neighbourhood {
 			err = s.readNeighbourhood(t)
 		}
@@ -139,10 +150,9 @@ func EachScore(f File, do func(line int, s Score) error) error {
 	})
 }
 
-// readNeighbourhood reads g and basis of the current row.
+// readNeighbourhood reads g of the current row, and checks its basis.
 func (s *Score) readNeighbourhood(t *Table) (err error) {
-	basis := Basis(strings.ToLower(t.Text(scoreBasis)))
-	if s.Local = basis == BasisAlone && !s.Withheld; basis != s.Basis() {
+	if !strings.EqualFold(t.Text(scoreBasis), string(s.Basis())) {
 		return t.errorf(scoreBasis, "write withheld if risk_score is empty, and otherwise joint or alone, found %s",
 			Quote(t.Text(scoreBasis)))
 	}

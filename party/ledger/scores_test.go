@@ -71,6 +71,20 @@ func TestScoresAreReadBack(t *testing.T) {
 	})
 }
 
+// Closed accounts of the method flow have a basis and no g; those of neighbourhood keep a g of 0.
+func TestScoresWithBasis(t *testing.T) {
+	for header, want := range map[string][]Score{
+		"basis":   {{ID: "a", Final: 0.5}, {ID: "b", Local: true}, {ID: "c", Withheld: true}},
+		"g,basis": {{ID: "a", Initial: 0.9999, Final: 0.5, Local: true}},
+	} {
+		text := FormatScores(want)
+		got, err := ParseScores(File{"S.csv", text})
+		if !strings.HasPrefix(string(text), "id,initial_score,risk_score,"+header+"\n") || !slices.Equal(got, want) {
+			t.Errorf("%s: %+v, %v", text, got, err)
+		}
+	}
+}
+
 // TestScoresWithG: g and the basis survive, also in a spreadsheet's spelling.
 func TestScoresWithG(t *testing.T) {
 	want := []Score{{ID: "a", Final: 0.5, G: 3.125}, {ID: "b", Final: 0.25, G: -0.00005, Local: true}, {ID: "c", Withheld: true}}
