@@ -67,8 +67,17 @@ func TestFindsTheUnreported(t *testing.T) {
 // A model that had seen the accounts that it scores would find random labels, too.
 func TestRandomLabelsAreNotFound(t *testing.T) {
 	accounts, transactions, ids := bank(400, 0)
-	if q := train(t, read(t, accounts, transactions), ids[:80], 1).Quality; q.AUC > 0.6 || q.AveragePrecision > 1.4*q.BaseRate {
+	r := train(t, read(t, accounts, transactions), ids[:80], 1)
+	if q := r.Quality; q.AUC > 0.6 || q.AveragePrecision > 1.4*q.BaseRate {
 		t.Errorf("%+v", q)
+	}
+	// Nor do the scores that are sent tell them, by being higher, lower or of another form.
+	reported := append(slices.Repeat([]bool{true}, 80), make([]bool, 320)...)
+	if q := judge(r.Sent, reported); !(math.Abs(q.AUC-0.5) <= 0.1) || !slices.Equal(r.Sent[80:], r.Scores[80:]) {
+		t.Errorf("sent: %+v", q)
+	}
+	if slices.ContainsFunc(r.Sent, func(x float64) bool { return x >= 1 || x != math.Round(1e6*x)/1e6 }) {
+		t.Errorf("sent: %v", r.Sent)
 	}
 }
 

@@ -31,6 +31,8 @@ type Options struct {
 	TrainOn  []string     `placeholder:"LABEL,…" help:"More labels that mark reported accounts, such as SAR or 1. Other labels are held back."`
 	Bank     config.Name  `placeholder:"NAME" help:"The bank's name in its transactions (default: that of the folder)."`
 	Seed     uint64       `default:"1" help:"Random seed; the same seed gives the same scores."`
+
+	HideReports bool `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
 	ui.Format
 }
 
@@ -39,8 +41,8 @@ func (o Options) Validate() error {
 	switch {
 	case o.Data != "" && o.Out == "" && o.Features == "":
 		return errors.New("give --out for the scores, --features for the table of features, or both")
-	case o.Out == "" && len(o.TrainOn) > 0:
-		return errors.New("--train-on needs --out")
+	case o.Out == "" && (len(o.TrainOn) > 0 || o.HideReports):
+		return errors.New("--train-on and --hide-reports need --out")
 	}
 	return nil
 }
@@ -83,7 +85,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 		if r.Model, err = o.train(ctx, u, features); err != nil {
 			return err
 		}
-		if files, err = o.copy(u, input, features.Ledger, r.Model.scores); err != nil {
+		if files, err = o.copy(u, input, features.Ledger, r.Model); err != nil {
 			return err
 		}
 	}
@@ -156,12 +158,19 @@ func (o Options) train(ctx context.Context, u *ui.UI, f *learn.Features) (*model
 	case err != nil:
 		return nil, err
 	}
-	return &model{o.Seed, len(s.Reported), s.Trained, s.HeldBack, result.Quality, result.Importance, result.Scores}, nil
+	return &model{o.Seed, len(s.Reported), s.Trained, s.HeldBack, result.Quality, result.Importance, o.HideReports,
+		result}, nil
 }
 
 // copy returns the files of the new folder.
-func (o Options) copy(u *ui.UI, input ledger.Files, l *ledger.Ledger, scores []float64) ([]disk.File, error) {
-	accounts, err := l.Rescore(input.Accounts, scores)
+func (o Options) copy(u *ui.UI, input ledger.Files, l *ledger.Ledger, m *model) ([]disk.File, error) {
+	sent := m.result.Scores
+	if o.HideReports {
+		sent = m.result.Sent
+	} else if l.HasPrivate() {
+		u.Warn("private_score is replaced, and the score 1 of reported accounts will be sent: --hide-reports prevents that")
+	}
+	accounts, err := l.RescoreSent(input.Accounts, m.result.Scores, sent)
 	if err != nil {
 		return nil, err
 	}
