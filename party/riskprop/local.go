@@ -73,7 +73,8 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 	if l.Plaintext {
 		l.Hooks.Notify(Activity, "computing in the clear")
 		results = plain.Join(r.ledgers).Run(plain.Options{Delta: l.Parameters.Deltas(), Periods: int(r.propagate.Periods),
-			Noise: l.Parameters.Noise, Seed: rand.Uint64(), OpenShare: l.Parameters.OpenShare})
+			Noise: l.Parameters.Noise, Seed: rand.Uint64(), OpenShare: l.Parameters.OpenShare,
+			AlertShare: l.Parameters.AlertShare})
 	} else if results, err = r.encrypted(ctx); err != nil {
 		return nil, withCause(ctx, err)
 	}

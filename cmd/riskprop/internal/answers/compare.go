@@ -31,6 +31,9 @@ func (o CompareOptions) Run(u *ui.UI) error {
 	if c.Noisy {
 		u.Say("Noise is drawn anew in each session, and moves ranks by itself.")
 	}
+	if c.Limited {
+		u.Say("With alert_share most accounts rank by their scores alone, and one can move just because it was opened in one run.")
+	}
 	correlation := "undefined, as their scores do not vary"
 	if c.Correlation != nil {
 		correlation = fmt.Sprintf("%.3f", *c.Correlation)

@@ -183,17 +183,35 @@ func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]a
 
 // LargestError returns the largest difference between the final scores of a run and those of the
 // plain computation over all periods, or between their values of g. Results are sorted by bank,
-// and their scores by account.
+// and their scores by account. Since alert_share breaks near ties at random, an account that only one
+// side has opened is compared with the one in its place among the other side's joint scores.
 func (in *Input) LargestError(o plain.Options, results []plain.Result) float64 {
 	o.Periods = in.Periods()
 	largest := 0.0
 	for i, want := range plain.Join(in.Ledgers).Run(o) {
 		for k, s := range want.Scores {
-			got := results[i].Scores[k]
-			largest = max(largest, math.Abs(s.Final-got.Final), math.Abs(s.G-got.G))
+			if got := results[i].Scores[k]; got.Local == s.Local {
+				largest = max(largest, math.Abs(s.Final-got.Final), math.Abs(s.G-got.G))
+			}
+		}
+		got := jointScores(results[i].Scores)
+		for k, score := range jointScores(want.Scores) {
+			largest = max(largest, math.Abs(score-got[k]))
 		}
 	}
 	return largest
+}
+
+// jointScores returns the final scores in ascending order, with 0 for a closed account.
+func jointScores(scores []ledger.Score) []float64 {
+	list := make([]float64, len(scores))
+	for i, s := range scores {
+		if !s.Local {
+			list[i] = s.Final
+		}
+	}
+	slices.Sort(list)
+	return list
 }
 
 // Unused returns an error if a folder is not empty.

@@ -39,10 +39,11 @@ type PlainOptions struct {
 // Shared has the flags of both commands.
 type Shared struct {
 	param.Model
-	Noise     float64 `default:"0" placeholder:"SIGMA" help:"Standard deviation of the noise on scores that leave a bank, 0 to 1, such as 0.05."`
-	OpenShare float64 `default:"1" placeholder:"SHARE" help:"Share of each bank's accounts that is opened: those that rank first alone. For the method neighbourhood."`
-	KeyBits   uint32  `default:"2048" help:"Bits of the shared key; below 2048 for tests only."`
-	Threshold *uint32 `placeholder:"T" help:"Number of colluding banks that cannot decrypt; one more can (default: the largest number below half of the banks)."`
+	Noise      float64  `default:"0" placeholder:"SIGMA" help:"Standard deviation of the noise on scores that leave a bank, 0 to 1, such as 0.05."`
+	OpenShare  float64  `default:"1" placeholder:"SHARE" help:"Share of each bank's accounts that is opened: those that rank first alone. For the method neighbourhood."`
+	AlertShare *float64 `placeholder:"SHARE" help:"Open only this share of each bank's accounts, such as 0.02: those that rank first jointly. Excludes --noise and --open-share."`
+	KeyBits    uint32   `default:"2048" help:"Bits of the shared key; below 2048 for tests only."`
+	Threshold  *uint32  `placeholder:"T" help:"Number of colluding banks that cannot decrypt; one more can (default: the largest number below half of the banks)."`
 	ui.Format
 }
 
@@ -118,7 +119,8 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	u.Say("Wrote %s and %s", out.Path("<bank>", analysis.CasesFile), analysis.GraphFile)
 	u.Say("Wrote %s: open it in a browser", out.Path("<bank>", analysis.ReportFile))
 	if !job.Plaintext && o.Noise == 0 {
-		exact := plain.Options{Delta: job.Parameters.Deltas(), OpenShare: o.OpenShare}
+		p := job.Parameters
+		exact := plain.Options{Delta: p.Deltas(), OpenShare: p.OpenShare, AlertShare: p.AlertShare}
 		report.MaxError = new(in.LargestError(exact, scoresOf(in, outcome)))
 		u.Say("Largest error against the plain computation on pooled data (only possible because this is example data): %.1e", *report.MaxError)
 	}
@@ -132,8 +134,12 @@ func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, e
 	if o.OpenShare == 0 {
 		return key, errors.New("--open-share is 0, so nothing would be opened: choose a share up to 1, such as 0.25")
 	}
+	if o.AlertShare != nil && *o.AlertShare == 0 {
+		return key, errors.New("--alert-share is 0, so nothing would be opened: choose a share up to 1, such as 0.02")
+	}
 	if job.Parameters, err = o.Parameters(); err == nil {
 		job.Parameters.Noise, job.Parameters.OpenShare = o.Noise, o.OpenShare
+		job.Parameters.AlertShare = *cmp.Or(o.AlertShare, new(0.0))
 		key, err = job.Parameters.Keygen(len(job.Banks))
 	}
 	if key.KeyBits = o.KeyBits; o.Threshold != nil {
