@@ -1,0 +1,244 @@
+package ladder_test
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"riskprop/crypto/ladder"
+	"riskprop/crypto/sample"
+)
+
+// deal returns every party's share of a vector.
+func deal(t *testing.T, s ladder.Sharing, dealer int, secret ladder.Vector, label string) []ladder.Vector {
+	shares := make([]ladder.Vector, s.Parties)
+	for party, message := range s.Deal(dealer, secret, sample.Hash(label, []byte{byte(dealer)})) {
+		if len(message) != s.Dealt(dealer, party, secret.Len()) {
+			t.Fatalf("%+v: %d bytes from %d to %d", s, len(message), dealer, party)
+		}
+		shares[party] = s.Share(dealer, party, secret.Len(), message)
+	}
+	return shares
+}
+
+// add runs the circuit of all parties on terms whose sums are the numbers, and returns the last term.
+func add(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random *rand.Rand) ([]ladder.Circuit, []uint64) {
+	size, last := ladder.Size(len(numbers)), slices.Clone(numbers)
+	terms := make([][][]ladder.Vector, s.Parties)
+	for party := range terms {
+		terms[party] = make([][]ladder.Vector, bits)
+	}
+	for j := range s.Threshold + 1 {
+		term := last
+		if j < s.Threshold {
+			term = make([]uint64, len(numbers))
+			for i := range term {
+				term[i] = []uint64{random.Uint64(), 0, math.MaxUint64}[i%3] // the last two give the shortest and longest carries
+				last[i] -= term[i]
+			}
+		}
+		for party, share := range deal(t, s, j, s.Embed(ladder.Lists(term, bits)), "term") {
+			for bit := range bits {
+				terms[party][bit] = append(terms[party][bit], share.Slice(bit*size, (bit+1)*size))
+			}
+		}
+	}
+	circuits := make([]ladder.Circuit, s.Parties)
+	for party := range circuits {
+		circuits[party] = ladder.NewCircuit(terms[party])
+	}
+	for bit := range bits {
+		received := make([][]ladder.Vector, s.Parties)
+		for dealer := range s.Multipliers() {
+			products := circuits[dealer].Multiply()
+			if products.Len() != size*ladder.Products(s.Threshold+1, bit) {
+				t.Fatalf("bit %d: products of %d bytes", bit, products.Len())
+			}
+			for party, share := range deal(t, s, dealer, products, fmt.Sprint(bit)) {
+				received[party] = append(received[party], share)
+			}
+		}
+		for party := range circuits {
+			circuits[party] = circuits[party].Next(s.Reduce(received[party]))
+		}
+	}
+	return circuits, last
+}
+
+// open opens a vector with the shares of a random majority.
+func open(t *testing.T, s ladder.Sharing, random *rand.Rand, share func(party int) ladder.Vector) []byte {
+	shares := make([][]byte, s.Parties)
+	for _, party := range random.Perm(s.Parties)[:s.Parties/2+1] {
+		shares[party] = share(party).Bytes()
+	}
+	list, err := s.Open(shares)
+	if err != nil {
+		t.Fatalf("%+v: %v", s, err)
+	}
+	return list
+}
+
+// drawNumbers returns numbers of all sizes, many of them at a rung or just below one.
+func drawNumbers(random *rand.Rand, count, bits int) []uint64 {
+	numbers := make([]uint64, count)
+	for i := range numbers {
+		rung := uint64(4+random.IntN(4)) << random.IntN(bits-2)
+		numbers[i] = []uint64{rung, rung - 1, random.Uint64N(rung), 1<<(bits-3) + random.Uint64N(1<<(bits-8))}[i%4]
+	}
+	return numbers
+}
+
+// The shared computation chooses what Select chooses in the clear, and the masks give the numbers.
+func TestCircuitEqualsSelect(t *testing.T) {
+	sharings := []ladder.Sharing{{Parties: 15, Threshold: 7}, {Parties: 16, Threshold: 1}, {Parties: 31, Threshold: 15}}
+	for n := 3; n <= 9; n++ {
+		for threshold := 1; 2*threshold < n; threshold++ {
+			sharings = append(sharings, ladder.Sharing{Parties: n, Threshold: threshold})
+		}
+	}
+	for i, s := range sharings {
+		random, bits := rand.New(rand.NewPCG(uint64(i), 1)), 28+20*(i%2)
+		numbers := drawNumbers(random, 100, bits)
+		circuits, last := add(t, s, numbers, bits, random)
+		for _, budget := range []int{1, 17, 100} {
+			d := ladder.NewDescent(len(numbers), budget, bits)
+			for !d.Done() {
+				flags := open(t, s, random, func(p int) ladder.Vector { return circuits[p].Flags(d.Rung()).Gather(d.Candidates) })
+				d = d.Next(func(i int) bool { return ladder.Bit(flags, i) == 1 })
+			}
+			if want, _ := ladder.Select(numbers, budget, bits); !slices.Equal(d.Chosen, want) {
+				t.Fatalf("%+v, budget %d: chose %v, want %v", s, budget, d.Chosen, want)
+			}
+		}
+		var masks []byte
+		for bit := range bits {
+			masks = append(masks, open(t, s, random, func(p int) ladder.Vector { return circuits[p].Mask(bit) })...)
+		}
+		for position, want := range numbers {
+			if got := (last[position] + ladder.Number(masks, position, bits)) % (1 << bits); got != want {
+				t.Fatalf("%+v: position %d has %d, want %d", s, position, got, want)
+			}
+		}
+	}
+}
+
+// Every set of parties up to 31 can deal and open, with every threshold.
+func TestEverySharingOpens(t *testing.T) {
+	random, secret := rand.New(rand.NewPCG(2, 2)), []byte("8 bytes.")
+	for n := 3; n <= 31; n++ {
+		for threshold := 1; 2*threshold < n; threshold++ {
+			s := ladder.Sharing{Parties: n, Threshold: threshold}
+			shares := deal(t, s, random.IntN(n), s.Embed(secret), "all")
+			if got := open(t, s, random, func(p int) ladder.Vector { return shares[p] }); !bytes.Equal(got, secret) {
+				t.Errorf("%+v: %q", s, got)
+			}
+		}
+	}
+}
+
+// The shares of any two of five parties take all 64 values about equally often, whatever the secret.
+func TestSharesOfAMinorityAreUniform(t *testing.T) {
+	const positions = 64 * 400
+	s := ladder.Sharing{Parties: 5, Threshold: 2}
+	for _, secret := range []byte{0, 0xff} {
+		shares := deal(t, s, 3, s.Embed(bytes.Repeat([]byte{secret}, positions/8)), "uniform")
+		for a := range shares {
+			for b := range a {
+				var counts [64]int
+				both := append(shares[a].Bytes(), shares[b].Bytes()...)
+				for position := range positions {
+					counts[ladder.Number(both, position, 6)]++
+				}
+				if slices.Min(counts[:]) < 310 || slices.Max(counts[:]) > 490 { // 4.5 deviations
+					t.Errorf("parties %d and %d: %v", a, b, counts)
+				}
+			}
+		}
+	}
+}
+
+func TestWrongSharesAreDetected(t *testing.T) {
+	s := ladder.Sharing{Parties: 5, Threshold: 2}
+	shares := deal(t, s, 0, s.Embed(make([]byte, 8)), "wrong")
+	for liar := range shares {
+		for at := range 8 * s.Planes() {
+			var sent [][]byte
+			for _, share := range shares {
+				sent = append(sent, share.Bytes())
+			}
+			sent[liar][at] ^= 4
+			if _, err := s.Open(sent); !errors.Is(err, ladder.ErrInconsistent) {
+				t.Fatalf("party %d, byte %d: %v", liar, at, err)
+			}
+		}
+	}
+	var sent [][]byte
+	for _, share := range deal(t, s, 0, shares[4], "no bits") {
+		sent = append(sent, share.Bytes())
+	}
+	if _, err := s.Open(sent); !errors.Is(err, ladder.ErrInconsistent) {
+		t.Errorf("values that are not bits: %v", err)
+	}
+}
+
+// The chosen numbers are the largest that reach the lowest rung, up to a relative 2^-12.
+func TestSelectTakesTheLargest(t *testing.T) {
+	const lowest = 1 << 6
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 3))
+		numbers, budget := drawNumbers(random, 200, 10+random.IntN(39)), random.IntN(220)
+		chosen, known := ladder.Select(numbers, budget, 48)
+		eligible, least := 0, uint64(math.MaxUint64)
+		for _, position := range chosen {
+			least = min(least, numbers[position])
+		}
+		for position, number := range numbers {
+			if number >= lowest {
+				eligible++
+			}
+			if !slices.Contains(chosen, uint32(position)) && number > least && number-least >= max(lowest, least>>12) {
+				t.Fatalf("seed %d: %d is chosen, and %d is not", seed, least, number)
+			}
+			if number < known[position].Low || number >= known[position].High {
+				t.Fatalf("seed %d: %d is not in %v", seed, number, known[position])
+			}
+		}
+		if distinct := slices.Compact(slices.Sorted(slices.Values(chosen))); len(distinct) != min(budget, eligible) || len(chosen) != len(distinct) {
+			t.Fatalf("seed %d: %d chosen of %d, with a budget of %d", seed, len(chosen), eligible, budget)
+		}
+	}
+}
+
+// Whatever flags a modified program causes, no more than the budget is chosen, the descent ends, and
+// the other positions fall into few classes.
+func TestAnyFlagsKeepTheCap(t *testing.T) {
+	for seed := range uint64(100) {
+		random := rand.New(rand.NewPCG(seed, 4))
+		const positions = 300
+		budget, steps := 1+random.IntN(30), 0
+		histories := make([]string, positions)
+		d := ladder.NewDescent(positions, budget, 48)
+		for ; !d.Done(); steps++ {
+			density := cmp.Or(float64(seed%2)*float64(random.IntN(2))*0.9, math.Pow(random.Float64(), float64(seed%50*8)))
+			d = d.Next(func(i int) bool {
+				flag := random.Float64() < density
+				histories[d.Candidates[i]] += fmt.Sprint(flag)
+				return flag
+			})
+		}
+		closed := make(map[string]bool)
+		for position, history := range histories {
+			if !slices.Contains(d.Chosen, uint32(position)) {
+				closed[history] = true
+			}
+		}
+		if len(d.Chosen) > budget || steps > 102 || len(closed) > 14 {
+			t.Fatalf("seed %d: %d chosen of %d, %d steps, %d classes", seed, len(d.Chosen), budget, steps, len(closed))
+		}
+	}
+}
