@@ -71,7 +71,11 @@ func NewMachine(session Session, identity *Identity, input [32]byte, first Round
 	if session.Roster.Member(self) != identity.Public() {
 		return nil, fmt.Errorf("the roster lists other keys for %s than its identity has", identity.name)
 	}
-	keys, err := NewSessionKeys(identity, session, input)
+	newKeys := NewSessionKeys
+	if first.Plan().Protocol >= schema.Protocol6 {
+		newKeys = NewHybridKeys
+	}
+	keys, err := newKeys(identity, session, input)
 	if err != nil {
 		return nil, err
 	}
@@ -270,7 +274,7 @@ type following struct {
 	known   int // number of reasons at that time
 	absent  Set // those given, and those whose messages are wrong
 	reasons []error
-	root    [32]byte // of the party's randomness
+	keys    SessionKeys
 	round   Round
 	err     error
 }
@@ -284,7 +288,7 @@ func (m *Machine) follow(absent Set) *following {
 	next := &following{given: absent, known: len(m.reasons), absent: absent, reasons: slices.Clip(m.reasons)}
 	var inbox Inbox
 	if inbox, next.err = m.newInbox(next); next.err == nil {
-		next.root = m.nextRoot(inbox)
+		next.keys = m.nextKeys(inbox)
 		if next.round, next.err = m.round.Next(inbox); next.err != nil {
 			next.err = m.roundError(next.err)
 		}
@@ -298,7 +302,7 @@ func (m *Machine) advance(next *following) {
 	transcript := m.heads.transcriptAfter(m.number, next.absent)
 	m.excluded = next.absent
 	m.left |= next.absent.Without(next.given)
-	m.reasons, m.keys.root = next.reasons, next.root
+	m.reasons, m.keys = next.reasons, next.keys
 	m.number += m.numbers()
 	m.enter(next.round, transcript)
 }

@@ -53,6 +53,12 @@ func exceptions() []exception {
 		{"party/internal/parallel", outside, "asks for the number of processors"},
 		{"party/internal/parallel Ordered", channel, "results are yielded in order"},
 		{"party/propagate initialScores", floating, "passes an initial score on"},
+		{"party/propagate selectAccounts", floating, "passes δ on to package plain"},
+		{"party/propagate privateOf", floating, "passes a value of package plain on"},
+		{"party/propagate scaleOf", floating, "correctly rounded operations, none of them fused"},
+		{"party/propagate alertsOf", floating, "computes a final score"},
+		{"party/propagate score", floating, "computes a final score"},
+		{"party/propagate ", floating, "fields for these functions"},
 		{"party/propagate scoresOf", floating, "passes a final score on"},
 	}
 }

@@ -61,6 +61,8 @@ type Plan struct {
 	Attempt int      // the attempt that the round belongs to, from 1; 0 if it belongs to none
 	Search  bool     // more attempts may be needed: it is not known how many rounds come before Rest
 	Rest    []string // names of the rounds that follow, if all goes well
+
+	hybrid bool // the keys of a party change after this round; see Hybrid
 }
 
 // Rounds returns how many rounds the session will have if this is the plan of round number n, or 0 if

@@ -66,11 +66,16 @@ func (m *Machine) secrets() *Secrets {
 	}
 }
 
-// nextRoot returns the root of the randomness after the current round. It is a new one after round
-// 0: from then on all randomness also depends on what the party sent itself in that round.
-func (m *Machine) nextRoot(inbox Inbox) [32]byte {
-	if m.number > 0 || m.self < 0 {
-		return m.keys.root
+// nextKeys returns the party's keys after the current round. The root is a new one after round 0:
+// from then on all randomness also depends on what the party sent itself in that round.
+func (m *Machine) nextKeys(inbox Inbox) SessionKeys {
+	keys := m.keys
+	switch {
+	case m.self < 0:
+	case m.plan.hybrid:
+		return keys.hybrid(inbox)
+	case m.number == 0:
+		keys.root = seal.Derive(keys.root[:], "riskprop/v1 refreshed root", inbox.Private[m.self])
 	}
-	return seal.Derive(m.keys.root[:], "riskprop/v1 refreshed root", inbox.Private[m.self])
+	return keys
 }

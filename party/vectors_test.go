@@ -51,7 +51,7 @@ func TestRandomnessIsRefreshed(t *testing.T) {
 	for name, own := range map[string][]byte{"nothing": nil, "a byte": {1}, "another byte": {2}} {
 		m := &Machine{keys: SessionKeys{root: id.seed}}
 		before := m.keys.root
-		m.keys.root = m.nextRoot(Inbox{Private: [][]byte{own}})
+		m.keys.root = m.nextKeys(Inbox{Private: [][]byte{own}}).root
 		out := make([]byte, 32)
 		if _, err := io.ReadFull(m.secrets().Stream("word"), out); err != nil {
 			t.Fatal(err)
@@ -62,7 +62,7 @@ func TestRandomnessIsRefreshed(t *testing.T) {
 		found[string(out)] = name
 		after := m.keys.root
 		m.number = 1
-		if m.keys.root = m.nextRoot(Inbox{Private: [][]byte{{3}}}); m.keys.root != after {
+		if m.keys.root = m.nextKeys(Inbox{Private: [][]byte{{3}}}).root; m.keys.root != after {
 			t.Errorf("%s: a message of round 1 changes the root", name)
 		}
 	}

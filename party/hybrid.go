@@ -1,0 +1,142 @@
+package party
+
+import (
+	"crypto/mlkem"
+	"errors"
+	"iter"
+	"slices"
+
+	"riskprop/crypto/seal"
+)
+
+// NewHybridKeys is [NewSessionKeys] for protocol 6, before the rounds of [Hybrid]. The member's key
+// with itself does not follow from its X25519 key, so it is post-quantum from the beginning.
+func NewHybridKeys(id *Identity, session Session, input [32]byte) (SessionKeys, error) {
+	keys, err := NewSessionKeys(id, session, input)
+	if self, member := session.Roster.Index(id.name); member && err == nil {
+		own := seal.Derive(id.seed[:], "riskprop/v1 own pair", []byte(session.Proto), []byte(session.ID))
+		keys.pairs[self] = seal.RestorePair(own)
+	}
+	return keys, err
+}
+
+// Hybrid returns two rounds, and then next. They mix ML-KEM-768 secrets into the key of every two
+// members, and fresh randomness into each party's root; PROTOCOL.md, section 1.9.
+func Hybrid(members int, next Round) Round { return &sealKeys{members, next} }
+
+// sealKeys is the round in which every member broadcasts its encapsulation key.
+type sealKeys struct {
+	members int
+	next    Round
+}
+
+// plan returns the plan of one of the two rounds, which is part of the phase of next.
+func (r *sealKeys) plan(name string, messages []Message) Plan {
+	next := r.next.Plan()
+	return Plan{Name: name, Messages: messages, Phase: next.Phase, Search: true, Rest: next.Rest}
+}
+
+func (r *sealKeys) Plan() Plan {
+	return r.plan("seal-keys", EachToAll(r.members, mlkem.EncapsulationKeySize768, 1))
+}
+
+// decapsulationKey returns a member's private ML-KEM key for the session.
+func (k SessionKeys) decapsulationKey(self int) *mlkem.DecapsulationKey768 {
+	d, z := k.pairs[self].Key("ML-KEM d"), k.pairs[self].Key("ML-KEM z")
+	key, err := mlkem.NewDecapsulationKey768(append(d[:], z[:]...))
+	if err != nil {
+		panic("party: " + err.Error()) // only a wrong length is refused
+	}
+	return key
+}
+
+func (r *sealKeys) Send(s *Secrets) iter.Seq2[Chunk, error] {
+	return func(yield func(Chunk, error) bool) {
+		yield(Chunk{To: Everybody, Data: s.keys.decapsulationKey(s.self).EncapsulationKey().Bytes()}, nil)
+	}
+}
+
+func (r *sealKeys) Verify(_ Message, data []byte) error {
+	if _, err := mlkem.NewEncapsulationKey768(data); err != nil {
+		return errors.New("its ML-KEM key is invalid")
+	}
+	return nil
+}
+
+func (r *sealKeys) Next(in Inbox) (Round, error) { return &sealSecrets{r, in.Broadcast}, nil }
+
+// sealSecrets is the round in which every member encapsulates a secret to every member.
+//
+// Encapsulation is the only use of the system's randomness in a round. A party sends itself all
+// secrets and ciphertexts first, so a restarted party, a twin and a replay take them from the log.
+type sealSecrets struct {
+	*sealKeys
+	keys [][]byte // by member
+}
+
+// encapsulationSize is that of a secret and its ciphertext.
+const encapsulationSize = mlkem.SharedKeySize + mlkem.CiphertextSize768
+
+func (r *sealSecrets) Plan() Plan {
+	var messages []Message
+	for from := range r.members {
+		messages = append(messages,
+			Message{From: from, To: from, Width: r.members * encapsulationSize, Min: 1, Max: 1, Fresh: true})
+	}
+	others := EachToEach(r.members, r.members, mlkem.CiphertextSize768, 1)
+	others = slices.DeleteFunc(others, func(m Message) bool { return m.From == m.To })
+	plan := r.plan("seal-secrets", append(messages, others...))
+	plan.hybrid = true
+	return plan
+}
+
+func (r *sealSecrets) Send(s *Secrets) iter.Seq2[Chunk, error] {
+	return func(yield func(Chunk, error) bool) {
+		own := s.Restored(s.self)
+		for member := len(own) / encapsulationSize; member < r.members; member++ {
+			key, err := mlkem.NewEncapsulationKey768(r.keys[member])
+			if err != nil {
+				panic("party: " + err.Error()) // Verify has checked it
+			}
+			secret, ciphertext := key.Encapsulate()
+			own = slices.Concat(own, secret, ciphertext)
+		}
+		for member := range r.members {
+			data := own[member*encapsulationSize:][mlkem.SharedKeySize:encapsulationSize]
+			if member == s.self {
+				data = own
+			}
+			if !yield(Chunk{To: member, Data: data}, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Verify accepts every ciphertext, as ML-KEM does. After a wrong one its sender's parts do not open.
+func (r *sealSecrets) Verify(Message, []byte) error { return nil }
+
+func (r *sealSecrets) Next(Inbox) (Round, error) { return r.next, nil }
+
+// hybrid returns a party's keys after the round seal-secrets.
+func (k SessionKeys) hybrid(in Inbox) SessionKeys {
+	own, private := in.Private[in.Self], k.decapsulationKey(in.Self)
+	next := SessionKeys{root: seal.Derive(k.root[:], "riskprop/v1 hybrid root", own), pairs: slices.Clone(k.pairs)}
+	for member, ciphertext := range in.Private {
+		if member == in.Self {
+			continue
+		}
+		received, err := private.Decapsulate(ciphertext)
+		if err != nil {
+			panic("party: " + err.Error()) // only a wrong length is refused
+		}
+		fromLow, fromHigh := own[member*encapsulationSize:][:mlkem.SharedKeySize], received
+		if member < in.Self {
+			fromLow, fromHigh = fromHigh, fromLow
+		}
+		classical := k.pairs[member].Secret()
+		secrets := slices.Concat(fromLow, fromHigh, classical[:])
+		next.pairs[member] = seal.RestorePair(seal.Derive(secrets, "riskprop/v1 hybrid pair", in.Transcript[:]))
+	}
+	return next
+}
