@@ -10,14 +10,12 @@ import (
 	"riskprop/schema"
 )
 
-// accept is the round of protocol 5 in which each member accepts the result of the matching by
+// accept is the round, from protocol 5 on, in which each member accepts the result of the matching by
 // signing a head without parts, or aborts; PROTOCOL.md, section 3.1. A mismatch is visible only to
 // the two banks concerned, so without this barrier the others would already be sending scores.
 type accept struct{ *agreed }
 
-func (r *accept) Plan() party.Plan {
-	return party.Plan{Name: "accept", Phase: Setup, Rest: r.roundsFrom(0)}
-}
+func (r *accept) Plan() party.Plan { return r.setupPlan("accept") }
 
 func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
@@ -30,7 +28,12 @@ func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 // Verify panics: the plan has no messages.
 func (r *accept) Verify(party.Message, []byte) error { panic("propagate: accept has no messages") }
 
-func (r *accept) Next(party.Inbox) (party.Round, error) { return &scores{agreed: r.agreed}, nil }
+func (r *accept) Next(party.Inbox) (party.Round, error) {
+	if r.Manifest.OwnKey() {
+		return r.generateKey()
+	}
+	return &scores{agreed: r.agreed}, nil
+}
 
 // Unaccepted returns a member's matching if its machine has stopped in the round accept, where a
 // session of protocol 5 ends when the banks' data differ too much.

@@ -2,48 +2,37 @@ package propagate
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
-	"io"
 	"iter"
 	"slices"
 
 	"riskprop/party"
-	"riskprop/party/ledger"
 	"riskprop/schema"
 )
 
 // agree is the round in which every member broadcasts its manifest, the number of its
-// accounts, and a commitment to its input; PROTOCOL.md, section 3.1. Every two members also
-// exchange tags of the transactions between them. A party sends the digest of its input and its own
-// tags to itself. If it is restarted with other input, it refuses to go on.
+// accounts, and a commitment to its input; PROTOCOL.md, section 3.1. Before protocol 6 it includes
+// the round match. A party sends the digest of its input and its own tags to itself. If it is
+// restarted with other input, it refuses to go on.
 type agree struct{ *setup }
 
 const maxAnnouncement = 16 << 10 // bytes
 
 func (r *agree) Plan() party.Plan {
-	plan := party.Plan{Name: "agree", Phase: Setup, Protocol: r.Manifest.Protocol(),
-		Rest: append(firstRounds(r.Manifest)[1:], r.roundsFrom(0)...)}
-	members, maxEdges := r.n, int(r.Manifest.MaxEdges)
-	plan.Collect = func() party.Collector { return &comparison{parts: make([][]tagPart, members)} }
+	plan := r.setupPlan("agree")
+	plan.Protocol = r.Manifest.Protocol()
 	for from := range r.n {
 		plan.Messages = append(plan.Messages,
-			party.Message{From: from, To: party.Everybody, Width: 1, Min: 1, Max: maxAnnouncement, Whole: true})
-		for to := range r.n {
-			own := party.Message{From: from, To: to, Width: tagWidth, Max: maxEdges}
-			if from == to {
-				own.Min, own.Max, own.Whole = 1, 1+r.n*maxEdges, true
-			}
-			plan.Messages = append(plan.Messages, own)
-		}
+			party.Message{From: from, To: party.Everybody, Width: 1, Min: 1, Max: maxAnnouncement, Whole: true},
+			party.Message{From: from, To: from, Width: tagWidth, Min: 1, Max: 1 + r.n*int(r.Manifest.MaxEdges), Whole: true})
+	}
+	if !r.Manifest.OwnKey() {
+		tags, collect := r.tagMessages()
+		plan.Messages, plan.Collect = append(plan.Messages, tags...), collect
+		slices.SortFunc(plan.Messages, func(a, b party.Message) int { return cmp.Or(a.From-b.From, a.To-b.To) })
 	}
 	return plan
-}
-
-// compact returns the round with a compact ledger, which has the numbers that flows need.
-func (r *agree) compact() *agree {
-	copied := *r.setup
-	copied.Ledger = r.Ledger.Compact()
-	return &agree{&copied}
 }
 
 func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
@@ -52,15 +41,12 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 			yield(party.Chunk{}, fmt.Errorf("%w: these are the data of %s", party.ErrInput, r.Ledger.Bank))
 			return
 		}
-		blinding := make([]byte, 32)
-		if _, err := io.ReadFull(s.Stream("commitment"), blinding); err != nil {
-			panic("propagate: " + err.Error())
-		}
+		blinding := readSeed(s.Stream("commitment"))
 		digest := r.Ledger.Digest()
 		announcement := schema.Announcement{
 			Manifest:   r.Manifest,
 			Accounts:   uint32(r.accounts()),
-			Commitment: schema.Digest("riskprop/v1 commitment", blinding, digest[:]),
+			Commitment: schema.Digest("riskprop/v1 commitment", blinding[:], digest[:]),
 		}
 		if !yield(party.Chunk{To: party.Everybody, Data: schema.Encode(announcement)}, nil) {
 			return
@@ -70,16 +56,11 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		own := tags(message[copy(message, digest[:]):])
 		r.putTags(own, s, all)
 		for peer := range r.n {
-			if peer == r.self {
-				if !yield(party.Chunk{To: peer, Data: message}, nil) {
-					return
-				}
-				continue
+			if peer == r.self && !yield(party.Chunk{To: peer, Data: message}, nil) {
+				return
 			}
-			for part := range slices.Chunk(own.sortedFor(peer, all), schema.PerPart(tagWidth)) {
-				if !yield(party.Chunk{To: peer, Data: own.of(part)}, nil) {
-					return
-				}
+			if peer != r.self && !r.Manifest.OwnKey() && !own.send(peer, all, yield) {
+				return
 			}
 		}
 	}
@@ -115,42 +96,17 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 		}
 		announced[i] = int(announcement.Accounts)
 	}
-	next := &agreed{setup: r.setup, announced: announced}
+	next := &match{setup: r.setup, announced: announced}
 	if in.Self >= 0 {
-		if err := r.compact().match(next, in); err != nil {
-			return nil, err
+		own, digest := in.Private[in.Self], r.Ledger.Digest()
+		if !bytes.Equal(own[:tagWidth], digest[:]) {
+			return nil, fmt.Errorf("%w: the data of %s have changed since this session began: "+
+				"use the files that it began with, or begin a new session", party.ErrInput, r.Ledger.Bank)
 		}
-		next.setup = r.withoutEdges()
+		next.own = own[tagWidth:]
 	}
-	if reconciles(r.Manifest) {
-		return &accept{next}, nil
+	if r.Manifest.OwnKey() {
+		return party.Hybrid(r.n, next), nil
 	}
-	if err := next.refusal(); err != nil {
-		return nil, err
-	}
-	return &scores{agreed: next}, nil
-}
-
-// match finds the edges that both sides list.
-func (r *agree) match(next *agreed, in party.Inbox) error {
-	own, digest := in.Private[r.self], r.Ledger.Digest()
-	if !bytes.Equal(own[:tagWidth], digest[:]) {
-		return fmt.Errorf("%w: the data of %s have changed since this session began: use the files that it began with, or begin a new session",
-			party.ErrInput, r.Ledger.Bank)
-	}
-	c := comparisonOf(in)
-	if err := c.compare(r.setup, own[tagWidth:]); err != nil {
-		return err
-	}
-	m := r.Ledger.Summarize(c.status, slices.Clone(c.rests), int(r.Manifest.Periods))
-	next.report.Matching, next.report.Dropped = m, r.Ledger.Income(m, ledger.Ignored)
-	for _, p := range m.Peers {
-		peer, _ := r.Roster.Index(p.Peer)
-		next.report.Peers = append(next.report.Peers,
-			PeerCounts{p.Peer, next.announced[peer], p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut})
-	}
-	next.flows = r.sortFlows(m, c.orders)
-	next.selection = r.selectAccounts(next.report.Dropped)
-	next.countSources()
-	return nil
+	return next.Next(in)
 }

@@ -16,7 +16,7 @@ import (
 // ciphertexts of every other member. See PROTOCOL.md, section 3.4.
 type decryption struct {
 	*agreed
-	transcript  [32]byte      // before the round final; the proofs are bound to it
+	transcript  [32]byte      // before the round final, or mask; the proofs are bound to it
 	packed      [][]byte      // by owner: its packed scores modulo N, encoded
 	decryptedBy [][]party.Set // by owner and block: the members that have decrypted it partially
 	absent      party.Set     // members that are excluded
@@ -38,6 +38,9 @@ func (o *decryption) length(owner int) int { return len(o.packed[owner]) / o.res
 // block returns the range from ≤ i < to of an owner's list that block b covers.
 func (o *decryption) block(owner, b int) (from, to int) {
 	length := o.length(owner)
+	if alerting(o.Manifest) { // block 0 is the whole list, so the helpers decrypt what they have masked
+		return min(b, 1) * length, length
+	}
 	return b * length / (o.n - 1), (b + 1) * length / (o.n - 1)
 }
 

@@ -21,7 +21,7 @@ type final struct {
 }
 
 func (r *final) Plan() party.Plan {
-	plan := party.Plan{Name: "final", Phase: Packing, Rest: roundsAfter("final")}
+	plan := party.Plan{Name: "final", Phase: Packing, Rest: r.roundsAfter("final")}
 	for from, accounts := range r.announced {
 		count := r.packed(accounts)
 		plan.Messages = append(plan.Messages,
@@ -33,9 +33,17 @@ func (r *final) Plan() party.Plan {
 
 func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
+		a := r.agreed
+		if alerting(r.Manifest) {
+			a = a.shuffled(readSeed(s.SessionStream(orderLabel)))
+		}
 		pack := func(from, to int) *modular.Vector { // from and to count packed ciphertexts
-			updated := r.lift(r.update(r.previous, from*r.perCiphertext, min(to*r.perCiphertext, r.opened())))
-			return r.rerandomizeHere(randomizerStreams(s, func(i int) int { return from + i }), r.pack(updated))
+			first, name := from*r.perCiphertext, func(i int) int { return from + i }
+			updated := r.lift(a.update(r.previous, first, min(to*r.perCiphertext, r.opened())))
+			if alerting(r.Manifest) {
+				updated = a.addBases(updated, first)
+			}
+			return r.rerandomizeHere(randomizerStreams(s, name), r.unmark(s, name, r.pack(updated)))
 		}
 		sendParts(s, r.self, r.packed(r.accounts()), r.Key.Ring(), pack, func(chunk party.Chunk, err error) bool {
 			ciphertexts, decodeErr := r.decode(chunk.Data)
@@ -51,9 +59,9 @@ func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 // pack puts several final scores into each ciphertext.
 func (s *setup) pack(v *modular.Vector) *modular.Vector {
 	if s.Workers != nil {
-		return job.Packs(s.Workers, s.Key, v, s.perCiphertext, s.packing.SlotBits())
+		return job.Packs(s.Workers, s.Key, v, s.perCiphertext, s.slotBits)
 	}
-	return v.Horner(s.perCiphertext, s.packing.SlotBits())
+	return v.Horner(s.perCiphertext, s.slotBits)
 }
 
 // Release drops the scores of the last step.
@@ -71,14 +79,16 @@ func (r *final) Verify(message party.Message, data []byte) error {
 func (r *final) Next(in party.Inbox) (party.Round, error) {
 	next := &open{decryption: newDecryption(r.agreed, in.Transcript)}
 	copy(next.packed, in.Broadcast)
-	if in.Self < 0 {
-		return next, nil
+	if in.Self >= 0 {
+		ciphertexts, err := r.decode(in.Private[in.Self])
+		if err != nil {
+			return nil, err
+		}
+		next.ciphertexts = ciphertexts
 	}
-	ciphertexts, err := r.decode(in.Private[in.Self])
-	if err != nil {
-		return nil, err
+	if alerting(r.Manifest) {
+		return &mask{next}, nil
 	}
-	next.ciphertexts = ciphertexts
 	return next, nil
 }
 

@@ -84,15 +84,25 @@ func (a *agreed) sums(step, from, to int) modular.Sums {
 	return sums
 }
 
-// addSum adds the terms of one account: its old score and its sources.
+// addSum adds the terms of one account: its old score and its sources. With alert_share, the last
+// step includes the account's factor.
 func (a *agreed) addSum(sums *modular.Sums, step, account int) {
 	incomes := a.flows[step/a.iterations()].of(account)
 	keep, take := a.coefficients(step, len(incomes) > 0)
+	if alerting(a.Manifest) && step+1 == a.packing.Steps {
+		factor := a.scaleOf(account).factor
+		if factor == 0 {
+			return
+		}
+		if a.Manifest.Neighbourhood {
+			take = factor
+		}
+	}
 	amounts := make([]fixed.Amount, len(incomes))
 	for i, one := range incomes {
 		amounts[i] = one.amount
 	}
-	weights := fixed.Weights(take, amounts, int(a.Manifest.WeightBits))[1:]
+	weights := fixed.Weights(take, amounts, fixed.MaxWeightBits)[1:]
 	if keep > 0 {
 		sums.Index, sums.Weights = append(sums.Index, uint32(account)), append(sums.Weights, keep)
 	}

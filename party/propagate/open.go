@@ -34,7 +34,10 @@ type open struct {
 }
 
 func (r *open) Plan() party.Plan {
-	plan := party.Plan{Name: "open", Phase: Opening, Rest: roundsAfter("open"), Majority: true}
+	plan := party.Plan{Name: "open", Phase: Opening, Rest: r.roundsAfter("open"), Majority: true}
+	if alerting(r.Manifest) { // the plaintexts are masked, and no output yet
+		plan.Phase, plan.Majority = Comparison, false
+	}
 	if r.attempt > 0 {
 		plan.Name = fmt.Sprintf("stand-in.%d", r.attempt)
 	}
@@ -124,22 +127,15 @@ func (r *open) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 
 // partials returns this party's partial decryptions of residues that a member has published.
 func (r *open) partials(residues []byte) *modular.Vector {
-	v, err := r.Key.ResidueRing().Decode(residues)
-	if err != nil {
-		panic("propagate: " + err.Error()) // Verify has checked them
-	}
-	return r.Key.PartialDecrypt(r.Share, v)
+	return r.Key.PartialDecrypt(r.Share, r.residues(residues))
 }
 
 // nonceStream returns the randomness of a proof. It depends on the share of the key: whoever knows
 // it can compute the share from the proof, and the party grants everything else that is secret in
 // the session to those who audit it.
 func nonceStream(s *party.Secrets, share *big.Int, statement [32]byte) io.Reader {
-	seed := make([]byte, 32)
-	if _, err := io.ReadFull(s.Stream(fmt.Sprintf("nonce %x", statement)), seed); err != nil {
-		panic("propagate: " + err.Error())
-	}
-	return sample.Stream(seal.Derive(share.Bytes(), "riskprop/v1 nonce", seed))
+	seed := readSeed(s.Stream(fmt.Sprintf("nonce %x", statement)))
+	return sample.Stream(seal.Derive(share.Bytes(), "riskprop/v1 nonce", seed[:]))
 }
 
 // Verify checks the proof of a member's partial decryptions.
@@ -204,27 +200,27 @@ func (r *open) sortReceived(in party.Inbox) ([][]*modular.Vector, error) {
 	return received, nil
 }
 
-// done returns the result, when every block is decrypted.
+// done returns what follows when every block is decrypted.
 func (r *open) done(in party.Inbox) (party.Round, error) {
-	report := r.report
-	report.Left = in.Left
-	for i, name := range r.Roster.Names() {
-		if r.absent.Has(i) && i != r.self {
-			report.Excluded = append(report.Excluded, name)
-		}
+	var plaintexts []*big.Int
+	var err error
+	if r.self >= 0 {
+		plaintexts, err = r.decrypt()
 	}
-	if r.self < 0 {
-		return &Done{Report: report}, nil
-	}
-	plaintexts, err := r.decrypt()
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, r.refuse(err)
+	case alerting(r.Manifest):
+		return newDeal(r.decryption, plaintexts), nil
 	}
-	scores, err := r.scoresOf(plaintexts)
-	if err != nil {
-		return nil, err
+	done := r.newDone(in)
+	if r.self >= 0 {
+		done.Scores, done.Err = r.scoresOf(plaintexts)
 	}
-	return &Done{Scores: scores, Report: report}, nil
+	if done.Err != nil && !r.Manifest.OwnKey() {
+		return nil, done.Err
+	}
+	return done, nil
 }
 
 // decrypt decrypts the party's packed scores with its own partial decryptions and, for each block,

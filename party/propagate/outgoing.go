@@ -105,7 +105,8 @@ func (o *outgoing) chunks(s *party.Secrets, current func(accounts []int) *modula
 	rerandomized := func(p part) []byte {
 		accounts := o.unsent(p)
 		account := func(i int) int { return accounts[i] }
-		return o.rerandomize(randomizerStreams(s, account), o.blur(s, o.step, current(accounts), account)).Append(nil)
+		v := o.unmark(s, account, o.blur(s, o.step, current(accounts), account))
+		return o.rerandomize(randomizerStreams(s, account), v).Append(nil)
 	}
 	return func(yield func(party.Chunk) bool) {
 		for p, data := range computed(parts, o.ahead(), rerandomized) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"riskprop/party"
 	"riskprop/schema"
 )
 
@@ -15,19 +16,32 @@ const (
 	Encryption = "encryption"
 	Scores     = "scores"
 	Packing    = "packing"
+	Comparison = "comparison" // with alert_share: from mask to the last bit of the circuit
 	Opening    = "opening"
 )
 
+// Phases returns the phases of a session in their order.
+func Phases(m schema.PropagateManifest) []string {
+	switch {
+	case alerting(m):
+		return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Comparison, Opening}
+	case m.OwnKey():
+		return []string{Setup, schema.Keygen, Encryption, Scores, Packing, Opening}
+	}
+	return []string{Setup, Encryption, Scores, Packing, Opening}
+}
+
 // PackingRound returns the number of the round in which members publish their final scores for
-// opening.
+// opening, in protocols 4 and 5.
 func PackingRound(m schema.PropagateManifest) int {
 	return EncryptionRound(m) + int(m.Periods)*m.Iterations()
 }
 
-// EncryptionRound returns the number of the first round of scores.
+// EncryptionRound returns the number of the first round of scores, in protocols 4 and 5. In protocol
+// 6 it depends on how long the search for a key takes.
 func EncryptionRound(m schema.PropagateManifest) int { return len(firstRounds(m)) }
 
-// firstRounds are the rounds before the first scores.
+// firstRounds are the rounds before the first scores in protocols 4 and 5.
 func firstRounds(m schema.PropagateManifest) []string {
 	if reconciles(m) {
 		return []string{"agree", "accept"}
@@ -35,11 +49,32 @@ func firstRounds(m schema.PropagateManifest) []string {
 	return []string{"agree"}
 }
 
-// lastRounds are the rounds after the last scores, if no member is missing.
-func lastRounds() []string { return []string{"final", "open"} }
+// setupPlan returns the plan of a round before the first scores, without its messages.
+func (s *setup) setupPlan(name string) party.Plan {
+	plan := party.Plan{Name: name, Phase: Setup, Search: s.Manifest.OwnKey(), Rest: s.roundsFrom(0)}
+	if !plan.Search {
+		plan.Rest = append(after(firstRounds(s.Manifest), name), plan.Rest...)
+	}
+	return plan
+}
+
+// lastRounds are the rounds after the last scores, if no member is missing. One round of flags stands
+// for as many as it takes.
+func (s *setup) lastRounds() []string {
+	if !alerting(s.Manifest) {
+		return []string{"final", "open"}
+	}
+	names := []string{"final", "mask", "open", "deal"}
+	for bit := range s.bits() {
+		names = append(names, addName(bit))
+	}
+	return append(names, "flags.1", "release")
+}
 
 // roundsAfter returns the rounds that follow one of the last.
-func roundsAfter(name string) []string { return lastRounds()[slices.Index(lastRounds(), name)+1:] }
+func (s *setup) roundsAfter(name string) []string { return after(s.lastRounds(), name) }
+
+func after(names []string, name string) []string { return names[slices.Index(names, name)+1:] }
 
 // roundsFrom returns the rounds of scores from a step on, and those after them.
 func (s *setup) roundsFrom(step int) []string {
@@ -47,5 +82,5 @@ func (s *setup) roundsFrom(step int) []string {
 	for iterations := s.Manifest.Iterations(); step < s.packing.Steps; step++ {
 		names = append(names, fmt.Sprintf("scores.%d.%d", step/iterations, step%iterations))
 	}
-	return append(names, lastRounds()...)
+	return append(names, s.lastRounds()...)
 }

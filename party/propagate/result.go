@@ -6,6 +6,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party"
+	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 )
 
@@ -14,6 +15,27 @@ type Done struct {
 	party.Ended
 	Scores []ledger.Score // of the party's own accounts, sorted by id; nil for an auditor
 	Report Report
+
+	// In protocol 6 only.
+	Key *keygen.Done // that the session has generated, without a share
+	Err error        // a value is out of range, and there are no Scores. An abort would tell the others
+}
+
+// newDone returns the result without scores, after the last round.
+func (a *agreed) newDone(in party.Inbox) *Done {
+	done := &Done{Report: a.report, Key: a.generated}
+	done.Report.Left = in.Left
+	for i, name := range a.Roster.Names() {
+		if in.Absent.Has(i) && i != a.self {
+			done.Report.Excluded = append(done.Report.Excluded, name)
+		}
+	}
+	return done
+}
+
+// score returns the result of an own account, given its joint value.
+func (a *agreed) score(account int, joint float64) ledger.Score {
+	return a.Ledger.Rules.Score(a.Ledger.Accounts[account], joint+a.selection.privateOf(account))
 }
 
 // Report is what a party should know about its run besides the scores.
@@ -25,6 +47,7 @@ type Report struct {
 	Excluded     []string     // other members without which the scores were opened
 	Left         []error      // why some of these have left; see party.Inbox
 	Matching     ledger.Matching
+	Alerts       []AlertCount // with alert_share, of every bank
 }
 
 // scoresOf unpacks the scores. If one is out of range, it returns an error that names the rows of
@@ -44,7 +67,7 @@ func (a *agreed) scoresOf(plaintexts []*big.Int) ([]ledger.Score, error) {
 			at := a.selection.account(first + k)
 			account := a.Ledger.Accounts[at]
 			if out[at] = (ledger.Score{ID: account.ID, Initial: account.Score, Withheld: true}); !a.withheld[at] {
-				out[at] = a.Ledger.Rules.Score(account, fixed.Float(a.unscaled(at, slot.Sub(slot, offset)), a.packing.ScaleBits()))
+				out[at] = a.score(at, fixed.Float(a.unscaled(at, slot.Sub(slot, offset)), a.packing.ScaleBits()))
 			}
 		}
 	}

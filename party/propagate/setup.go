@@ -12,11 +12,12 @@ import (
 	"riskprop/party"
 	"riskprop/party/internal/job"
 	"riskprop/party/internal/parallel"
+	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
 
-// Config is what a party brings to a propagation.
+// Config is what a party brings to a propagation. In protocol 6 it brings no Key, KeyID and Share.
 type Config struct {
 	Manifest schema.PropagateManifest
 	Roster   *schema.Roster
@@ -49,10 +50,16 @@ func (c Config) Validate() error {
 		return errors.New("the manifest is for another roster")
 	case c.Manifest.Key != c.KeyID:
 		return errors.New("the manifest is for another key")
+	case c.Manifest.OwnKey() && (c.Key != nil || c.Share != nil):
+		return errors.New("the session generates its own key, and takes no other")
+	case c.Manifest.OwnKey():
+		if err := c.Manifest.Keygen().Validate(c.Roster.Len()); err != nil {
+			return err
+		}
 	case c.Key.Parties != c.Roster.Len():
 		return fmt.Errorf("the key is for %d parties, the roster has %d", c.Key.Parties, c.Roster.Len())
 	}
-	if _, err := ScorePacking(c.Manifest).PerCiphertext(c.Key.N.BitLen()); err != nil {
+	if _, err := PerCiphertext(c.Manifest, c.keyBits()); err != nil {
 		return err
 	}
 	if c.Ledger == nil {
@@ -94,6 +101,40 @@ func ScorePacking(m schema.PropagateManifest) fixed.Packing {
 	return fixed.Packing{ScoreBits: int(m.ScoreBits), WeightBits: int(m.WeightBits), Steps: m.Iterations() * int(m.Periods)}
 }
 
+// slotBits returns the width of a final value in a packed plaintext.
+func slotBits(m schema.PropagateManifest) int {
+	packing := ScorePacking(m)
+	switch {
+	case !alerting(m):
+		return packing.SlotBits()
+	case m.Neighbourhood: // the factors are the last weights
+		return packing.ScaleBits() - packing.WeightBits + factorBits + Rules(m).AlertBits()
+	}
+	return packing.ScaleBits() + Rules(m).AlertBits()
+}
+
+// PerCiphertext returns how many final values of a session fit into one ciphertext of a key of the
+// given size. If none does, the error says what to change.
+func PerCiphertext(m schema.PropagateManifest, keyBits int) (int, error) {
+	if !alerting(m) {
+		return ScorePacking(m).PerCiphertext(keyBits)
+	}
+	room := keyBits - 1 - maskBits
+	if slotBits(m) > room {
+		return 0, fmt.Errorf("an alert value takes %d bits, and a key of %d bits has room for %d: "+
+			"use fewer iterations, periods or weight bits, or a longer key", slotBits(m), keyBits, room)
+	}
+	return room / slotBits(m), nil
+}
+
+// keyBits returns the size of the session's key.
+func (c Config) keyBits() int {
+	if c.Manifest.OwnKey() {
+		return int(c.Manifest.KeyBits)
+	}
+	return c.Key.N.BitLen()
+}
+
 // setup holds the parameters of a session. All rounds share it, and none changes it.
 type setup struct {
 	Config
@@ -101,6 +142,11 @@ type setup struct {
 	self          int // index in the roster, or -1 for an auditor
 	packing       fixed.Packing
 	perCiphertext int // scores in one packed ciphertext
+	slotBits      int
+
+	// In protocol 6 these are set, like Key and Share, in a copy after the key generation.
+	generated *keygen.Done
+	signs     *paillier.Signs
 }
 
 // Start returns the first round of a propagation. It returns the error of [Config.Validate].
@@ -112,15 +158,16 @@ func Start(config Config) (party.Round, error) {
 	if config.Ledger != nil {
 		s.self, _ = config.Roster.Index(config.Ledger.Bank)
 	}
+	s.slotBits = slotBits(config.Manifest)
 	var err error
-	s.perCiphertext, err = s.packing.PerCiphertext(config.Key.N.BitLen())
+	s.perCiphertext, err = PerCiphertext(config.Manifest, config.keyBits())
 	return &agree{s}, err
 }
 
 // NewMachine returns the machine of a member in a propagation, or that of an auditor if the
 // identity is nil.
 func NewMachine(config Config, identity *party.Identity) (*party.Machine, error) {
-	if identity != nil && config.Share == nil {
+	if identity != nil && config.Share == nil && !config.Manifest.OwnKey() {
 		return nil, errors.New("a member needs its share of the key")
 	}
 	first, err := Start(config)
@@ -157,6 +204,14 @@ func randomizerStreams(secrets *party.Secrets, name func(i int) int) func(i int)
 	return func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("randomizer %d", name(i))) }
 }
 
+// unmark gives ciphertexts random Jacobi symbols, from protocol 6 on. Name is as in randomizerStreams.
+func (s *setup) unmark(secrets *party.Secrets, name func(i int) int, v *modular.Vector) *modular.Vector {
+	if s.signs == nil {
+		return v
+	}
+	return s.signs.Randomize(func(i int) io.Reader { return secrets.Stream(fmt.Sprintf("sign %d", name(i))) }, v)
+}
+
 // rerandomize is rerandomizeHere, with the help of the workers if there are any.
 func (c Config) rerandomize(stream func(i int) io.Reader, v *modular.Vector) *modular.Vector {
 	if c.Workers != nil {
@@ -181,6 +236,15 @@ func (s *setup) ciphertexts(data []byte) (*modular.Vector, error) {
 		return nil, err
 	}
 	return v, s.Key.Check(v)
+}
+
+// residues decodes residues that have been verified.
+func (s *setup) residues(data []byte) *modular.Vector {
+	v, err := s.Key.ResidueRing().Decode(data)
+	if err != nil {
+		panic("propagate: " + err.Error())
+	}
+	return v
 }
 
 // decode decodes a message of ciphertexts without checking that they are units.

@@ -1,0 +1,315 @@
+package propagate_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party"
+	"riskprop/party/ledger"
+	"riskprop/party/partytest"
+	"riskprop/party/plain"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// session6 is a session of protocol 6 with one period, two iterations of 0.5 and a key of 512 bits.
+type session6 struct {
+	*consortium
+	t       *testing.T
+	ledgers []*ledger.Ledger
+	configs []propagate.Config
+}
+
+func newSession6(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest)) *session6 {
+	var names []string
+	for _, l := range ledgers {
+		names = append(names, l.Bank)
+	}
+	roster, ids, err := partytest.Identities(names...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rules := ledgers[0].Rules
+	m := schema.PropagateManifest{Version: schema.ManifestVersion3, Session: "run", Roster: roster.Digest(), Periods: 1,
+		KeyBits: 512, Threshold: uint32(len(names)-1) / 2, MaxEdges: schema.MaxEdges, AlertShare: 100_000,
+		OwnFunds: rules.OwnFunds, Outside: rules.Outside, LeaveOut: rules.LeaveOut, ScoreBits: 24, WeightBits: 28}
+	m.Delta = []uint64{fixed.Delta(0.5, 28), fixed.Delta(0.5, 28)}
+	if rules.Neighbourhood {
+		m.Neighbourhood, m.Delta = true, nil
+		m.ScoreBits, m.WeightBits = 44, 40
+	}
+	if change != nil {
+		change(&m)
+	}
+	s := &session6{consortium: &consortium{roster: roster, ids: ids}, t: t, ledgers: ledgers}
+	for _, l := range ledgers {
+		s.configs = append(s.configs, propagate.Config{Manifest: m, Roster: roster, Ledger: l})
+	}
+	return s
+}
+
+// reader starts a member on a log, or an auditor for -1.
+func (s *session6) reader(log *partytest.Log, member int, alter alteration) *partytest.Reader {
+	r := partytest.NewReader(log, s.altered(s.t, member, s.configs[max(member, 0)], alter))
+	s.t.Cleanup(r.Close)
+	return r
+}
+
+// readers starts the members, the first of them with alterations, and then an auditor.
+func (s *session6) readers(log *partytest.Log, alter ...alteration) (readers []*partytest.Reader) {
+	alter = append(alter, make([]alteration, len(s.configs))...)
+	for member := range s.configs {
+		readers = append(readers, s.reader(log, member, alter[member]))
+	}
+	return append(readers, s.reader(log, -1, nil))
+}
+
+// until returns a log on which all rounds before one are complete. Whatever follows it is
+// deterministic, if the seals are.
+func (s *session6) until(round string) *partytest.Log {
+	log := partytest.NewLog(s.roster)
+	forward(s.t, round, s.readers(log)...)
+	return log
+}
+
+func (s *session6) copyOf(log *partytest.Log) *partytest.Log {
+	copied := partytest.NewLog(s.roster)
+	for _, subject := range log.Order {
+		if err := copied.Put(subject, log.Records[subject]); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	return copied
+}
+
+// finish runs readers to their results.
+func (s *session6) finish(readers ...*partytest.Reader) (done []*propagate.Done) {
+	s.t.Helper()
+	forward(s.t, "done", readers...)
+	for _, r := range readers {
+		done = append(done, r.Machine.Round().(*propagate.Done))
+	}
+	return done
+}
+
+// drawBanks returns ledgers with random scores and payments. Every tenth account is reported, and
+// every other one of these privately. Bank number i has 10·i more accounts than the first.
+func drawBanks(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.Ledger {
+	random := rand.New(rand.NewPCG(uint64(banks), 6))
+	names, scores, rows := make([]string, banks), make([]string, banks), make([]string, banks)
+	for i := range names {
+		names[i] = fmt.Sprintf("bank%02d", i)
+		for a := range accounts + 10*i {
+			sent, whole := math.Pow(random.Float64(), 2), ""
+			switch a % 20 {
+			case 0:
+				sent = 1
+			case 10:
+				whole = "1"
+			}
+			scores[i] += fmt.Sprintf("a%03d,%v,%s\n", a, sent, whole)
+		}
+	}
+	for range 2 * banks * accounts {
+		from, to := random.IntN(banks), random.IntN(banks)
+		row := fmt.Sprintf("a%03d,%s,a%03d,%s,%d\n",
+			random.IntN(accounts), names[from], random.IntN(accounts), names[to], 1+random.IntN(5000))
+		rows[from] += row
+		if from != to {
+			rows[to] += row
+		}
+	}
+	var ledgers []*ledger.Ledger
+	for i, name := range names {
+		l, err := ledger.Read(ledger.Rules{Reconcile: true, Neighbourhood: neighbourhood, OwnFunds: !neighbourhood}, name, names,
+			ledger.File{Data: []byte("id,risk_score,private_score\n" + scores[i])},
+			ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n" + rows[i])})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ledgers = append(ledgers, l)
+	}
+	return ledgers
+}
+
+// equalsPlain compares the banks' results with those in the clear.
+func (s *session6) equalsPlain(done []*propagate.Done) {
+	s.t.Helper()
+	share := float64(s.configs[0].Manifest.AlertShare) / schema.ShareUnit
+	for i, want := range plain.Join(s.ledgers).Run(plain.Options{Delta: []float64{0.5, 0.5}, Periods: 1, AlertShare: share}) {
+		if len(done[i].Scores) != len(want.Scores) {
+			s.t.Fatalf("%s has %d scores: %v", want.Bank, len(done[i].Scores), done[i].Err)
+		}
+		for k, score := range want.Scores {
+			got := done[i].Scores[k]
+			distance := math.Abs(got.Final-score.Final) + math.Abs(got.G-score.G)/max(1, score.G)
+			if got.ID != score.ID || got.Basis() != score.Basis() || !(distance <= 1e-4) {
+				s.t.Errorf("%s has %+v, want %+v", want.Bank, got, score)
+			}
+		}
+	}
+}
+
+func TestAlertsEqualPlain(t *testing.T) {
+	for _, test := range []struct {
+		banks, threshold int
+		neighbourhood    bool
+		share            uint32
+	}{
+		{3, 1, false, 100_000}, {4, 1, true, 20_000}, {5, 2, true, 100_000}, {5, 1, false, schema.ShareUnit},
+		{3, 1, true, 0}, // opens as protocol 5 does
+	} {
+		s := newSession6(t, drawBanks(t, test.banks, 45, test.neighbourhood), func(m *schema.PropagateManifest) {
+			m.Threshold, m.AlertShare = uint32(test.threshold), test.share
+		})
+		done := s.finish(s.readers(partytest.NewLog(s.roster))...)
+		s.equalsPlain(done)
+		auditor := done[test.banks]
+		if auditor.Key.ID != done[0].Key.ID || auditor.Key.Key.Threshold != test.threshold || done[0].Key.Share != nil {
+			t.Errorf("%+v: the auditor has the key %+v", test, auditor.Key)
+		}
+		if (auditor.Report.Alerts == nil) != (test.share == 0) {
+			t.Errorf("%+v: the auditor counts %v", test, auditor.Report.Alerts)
+		}
+		for i, count := range auditor.Report.Alerts {
+			joint := slices.DeleteFunc(slices.Clone(done[i].Scores), func(s ledger.Score) bool { return s.Local })
+			if count.Released != len(joint) || count.Released > count.Budget || count.Accounts != len(done[i].Scores) {
+				t.Errorf("%+v: the auditor counts %+v, the bank has %d alerts", test, count, len(joint))
+			}
+		}
+	}
+}
+
+// The bound on alert values must hold whatever the books say: the hub's bank books 10^14 where the
+// payers' bank books a cent. Charlie has no account at all.
+func TestAlertOfTheLargestHub(t *testing.T) {
+	banks := [3]books{{accounts: "h,0.9\nk,0.5\nl,0.4\n"}}
+	for i := range 4 {
+		banks[1].accounts += fmt.Sprintf("x%d,0.9\n", i)
+		banks[1].transactions += fmt.Sprintf("x%d,bob,h,alice,0.01,0,\n", i)
+		banks[0].transactions += fmt.Sprintf("x%d,bob,h,alice,100000000000000,0,\n", i)
+	}
+	s := newSession6(t, readBooks(t, neighbourhood(0), banks), func(m *schema.PropagateManifest) { m.AlertShare = schema.ShareUnit })
+	done := s.finish(s.readers(partytest.NewLog(s.roster))...)
+	s.equalsPlain(done)
+	if g := done[0].Scores[0].G; g < 1e4 {
+		t.Errorf("the hub has g = %v", g)
+	}
+}
+
+func TestWithheldAccountsAreNoAlerts(t *testing.T) {
+	banks := [3]books{{"a,0.9\nb,0.1\n", paid("a", "5"), ""}, {"x,0.8\n", paid("a", "5"), ""}}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.MinSources = 2 })
+	done := s.finish(s.readers(partytest.NewLog(s.roster))...)[0]
+	if a, b := done.Scores[0], done.Scores[1]; a.Basis() != ledger.BasisAlone || b.Basis() != ledger.BasisJoint {
+		t.Errorf("%+v", done.Scores)
+	}
+}
+
+// A session repeated on an empty log, with the same identities and data, has another key.
+func TestEveryRunHasItsOwnKey(t *testing.T) {
+	s := newSession6(t, drawBanks(t, 3, 2, false), func(m *schema.PropagateManifest) { m.AlertShare, m.KeyBits = 0, 256 })
+	first, second := s.finish(s.readers(partytest.NewLog(s.roster))...), s.finish(s.readers(partytest.NewLog(s.roster))...)
+	if first[0].Key.Key.N.Cmp(second[0].Key.Key.N) == 0 {
+		t.Error("two runs have one modulus")
+	}
+	config := s.configs[0]
+	config.Key = first[0].Key.Key
+	if config.Validate() == nil {
+		t.Error("a session takes the key of another")
+	}
+}
+
+func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
+	banks := [3]books{{"a,0.9\n", paid("a", "5"), ""}, {"x,0.8\n", paid("a", "6"), ""}}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.FailOnMismatch = true })
+	readers := s.readers(partytest.NewLog(s.roster))
+	errs := runErrors(readers...)
+	if _, ok := propagate.Unaccepted(readers[0].Machine); !ok || party.VerdictOf(errs[0]) != party.VerdictRefused {
+		t.Errorf("alice ends in %s: %v", readers[0].Machine.Name(), errs[0])
+	}
+	if name := readers[2].Machine.Name(); name != "accept" {
+		t.Errorf("charlie has come to %s", name)
+	}
+}
+
+// Bob is killed once in every round, after some of his operations, while alice runs as two copies
+// from the beginning. A second session from the same seals must write the same bytes undisturbed.
+func TestKillsAndTwinsWithAlerts(t *testing.T) {
+	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	log := partytest.NewLog(s.roster)
+	readers := append(s.readers(log), s.reader(log, 0, nil))
+	var sealed *partytest.Log
+	for killed, steps := -1, 0; !readers[1].Machine.Done(); steps++ {
+		for _, r := range readers {
+			if _, err := r.Step(); err != nil {
+				t.Fatal(r.Machine.Name(), err)
+			}
+		}
+		if sealed == nil && readers[1].Machine.Name() == "match" {
+			sealed = s.copyOf(log)
+		}
+		if number := readers[1].Machine.Number(); number > killed && steps%7 == 0 {
+			killed, readers[1] = number, s.reader(log, 1, nil)
+			for readers[1].Machine.Number() < number {
+				if _, err := readers[1].Step(); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+	}
+	done := s.finish(readers...)
+	s.equalsPlain(done)
+	if !slices.Equal(done[0].Scores, done[4].Scores) {
+		t.Error("the twins differ")
+	}
+	s.finish(s.readers(sealed)...)
+	for subject, data := range sealed.Records {
+		if !strings.HasSuffix(subject, ".head") && !bytes.Equal(data, log.Records[subject]) {
+			t.Fatalf("%s differs", subject)
+		}
+	}
+}
+
+// Two of five banks stop. From the first flags on the others finish, and so do the two when they
+// read the log later. Before, the others wait, and nothing has been opened.
+func TestMajorityOpensAlerts(t *testing.T) {
+	s := newSession6(t, drawBanks(t, 5, 12, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	before := s.until("add.27")
+	for _, stops := range [][2]string{{"flags.1", "flags.1"}, {"flags.3", "release"}} {
+		log := s.copyOf(before)
+		present := s.readers(log)[:5]
+		for _, round := range stops {
+			forward(t, round, present...)
+			present = present[1:]
+		}
+		done := s.finish(present...)
+		if want := []string{"bank00", "bank01"}; !slices.Equal(done[0].Report.Excluded, want) {
+			t.Errorf("%v: without %v", stops, done[0].Report.Excluded)
+		}
+		s.equalsPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
+	}
+	present := s.readers(before)[1:]
+	if err := errors.Join(runErrors(present...)...); err != nil || present[0].Machine.Name() != "add.27" {
+		t.Errorf("without a bank the others have come to %s: %v", present[0].Machine.Name(), err)
+	}
+}
+
+func TestWorkersKeepTheAlerts(t *testing.T) {
+	s := newSession6(t, drawBanks(t, 3, 12, true), nil)
+	alone := s.until("scores.0.0")
+	helped := s.copyOf(alone)
+	s.finish(s.readers(alone)...)
+	s.configs = withWorkers(s.configs, &nearby{})
+	s.finish(s.readers(helped)...)
+	if !alone.Equal(helped) {
+		t.Error("workers change the log")
+	}
+}

@@ -1,0 +1,165 @@
+package propagate
+
+import (
+	"fmt"
+	"iter"
+	"math/big"
+
+	"riskprop/crypto/ladder"
+	"riskprop/party"
+)
+
+// contest is what the rounds from deal on have in common. The positions of all owners form one list,
+// in the order of the roster.
+type contest struct {
+	*agreed
+	sharing ladder.Sharing
+	starts  []int    // by owner, and one more: the byte of a plane at which its positions begin
+	masked  []uint64 // by own position: the window of the masked plaintext; nil for an auditor
+}
+
+// size returns the number of bytes of an owner's positions in a plane.
+func (c *contest) size(owner int) int { return c.starts[owner+1] - c.starts[owner] }
+
+// of returns an owner's positions of a vector.
+func (c *contest) of(owner int, v ladder.Vector) ladder.Vector {
+	return v.Slice(c.starts[owner], c.starts[owner+1])
+}
+
+// dealing returns the plan of a round in which the first dealers each share a vector of some size.
+func (c *contest) dealing(name string, dealers int, size func(dealer int) int) party.Plan {
+	plan := party.Plan{Name: name, Phase: Comparison, Rest: c.roundsAfter(name)}
+	for from := range dealers {
+		for to := range c.n {
+			count := c.sharing.Dealt(from, to, size(from)) / ladder.Word
+			plan.Messages = append(plan.Messages, party.Message{From: from, To: to, Width: ladder.Word, Min: count, Max: count})
+		}
+	}
+	return plan
+}
+
+// share yields the party's messages in such a round.
+func (c *contest) share(s *party.Secrets, secret ladder.Vector, yield func(party.Chunk, error) bool) {
+	for to, message := range c.sharing.Deal(c.self, secret, s.Stream("seeds")) {
+		if !yield(party.Chunk{To: to, Data: message}, nil) {
+			return
+		}
+	}
+}
+
+// Verify accepts all bytes: each is part of some share.
+func (c *contest) Verify(party.Message, []byte) error { return nil }
+
+// deal is the round in which the terms of each alert value are shared bit by bit; PROTOCOL.md,
+// section 4.5. A member deals term 0 of its own positions, the window of the masked plaintext, and
+// term j of those whose helper number j it is, minus the window of its mask.
+type deal struct {
+	*contest
+	transcript [32]byte // before the round mask
+}
+
+// newDeal returns the round after the masked plaintexts have been opened.
+func newDeal(masks *decryption, plaintexts []*big.Int) *deal {
+	c := &contest{agreed: masks.agreed, starts: make([]int, masks.n+1)}
+	c.sharing = ladder.Sharing{Parties: c.n, Threshold: c.Key.Threshold}
+	for owner, accounts := range c.announced {
+		c.starts[owner+1] = c.starts[owner] + ladder.Size(accounts)
+	}
+	if c.self >= 0 {
+		c.masked = c.windows(c.accounts(), func(i int) *big.Int { return plaintexts[i] })
+	}
+	return &deal{c, masks.transcript}
+}
+
+// termsSize returns the size of the first terms that a member deals.
+func (r *deal) termsSize(dealer, terms int) (size int) {
+	for j := range terms {
+		size += r.bits() * r.size(r.helped(dealer, j))
+	}
+	return size
+}
+
+func (r *deal) dealtSize(dealer int) int { return r.termsSize(dealer, r.Key.Threshold+1) }
+
+func (r *deal) Plan() party.Plan { return r.dealing("deal", r.n, r.dealtSize) }
+
+func (r *deal) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		lists := ladder.Lists(r.masked, r.bits())
+		for j := 1; j <= r.Key.Threshold; j++ {
+			owner := r.helped(r.self, j)
+			term := r.windows(r.announced[owner], func(i int) *big.Int { return r.maskOf(s, r.transcript, owner, i) })
+			for position := range term {
+				term[position] = -term[position]
+			}
+			lists = append(lists, ladder.Lists(term, r.bits())...)
+		}
+		r.share(s, r.sharing.Embed(lists), yield)
+	}
+}
+
+func (r *deal) Next(in party.Inbox) (party.Round, error) {
+	if in.Self < 0 {
+		return &add{contest: r.contest}, nil
+	}
+	dealt := make([]ladder.Vector, r.n)
+	for dealer, message := range in.Private {
+		dealt[dealer] = r.sharing.Share(dealer, in.Self, r.dealtSize(dealer), message)
+	}
+	terms := make([][]ladder.Vector, r.bits())
+	for bit := range terms {
+		for j := r.Key.Threshold; j >= 0; j-- { // the owner's term comes last
+			byOwner := make([]ladder.Vector, r.n)
+			for dealer, v := range dealt {
+				owner := r.helped(dealer, j)
+				first := r.termsSize(dealer, j) + bit*r.size(owner)
+				byOwner[owner] = v.Slice(first, first+r.size(owner))
+			}
+			terms[bit] = append(terms[bit], ladder.Concat(byOwner...))
+		}
+	}
+	return &add{contest: r.contest, circuit: ladder.NewCircuit(terms)}, nil
+}
+
+// add is the round of one bit of the circuit, in which the first 2t+1 members share the products of
+// their shares; PROTOCOL.md, section 4.5.
+type add struct {
+	*contest
+	bit     int
+	circuit ladder.Circuit // zero for an auditor
+}
+
+func addName(bit int) string { return fmt.Sprintf("add.%d", bit) }
+
+func (r *add) dealtSize(int) int { return ladder.Products(r.Key.Threshold+1, r.bit) * r.starts[r.n] }
+
+func (r *add) Plan() party.Plan {
+	return r.dealing(addName(r.bit), r.sharing.Multipliers(), r.dealtSize)
+}
+
+func (r *add) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		if r.self < r.sharing.Multipliers() {
+			r.share(s, r.circuit.Multiply(), yield)
+		}
+	}
+}
+
+func (r *add) Next(in party.Inbox) (party.Round, error) {
+	next := &add{contest: r.contest, bit: r.bit + 1}
+	if in.Self >= 0 {
+		shares := make([]ladder.Vector, r.sharing.Multipliers())
+		for dealer := range shares {
+			shares[dealer] = r.sharing.Share(dealer, in.Self, r.dealtSize(dealer), in.Private[dealer])
+		}
+		next.circuit = r.circuit.Next(r.sharing.Reduce(shares))
+	}
+	if next.bit < r.bits() {
+		return next, nil
+	}
+	first := &flags{contest: r.contest, circuit: next.circuit}
+	for _, accounts := range r.announced {
+		first.descents = append(first.descents, ladder.NewDescent(accounts, r.Manifest.Budget(accounts), r.bits()))
+	}
+	return first, nil
+}

@@ -1,0 +1,239 @@
+package propagate_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"math/big"
+	"slices"
+	"testing"
+
+	"riskprop/crypto/ladder"
+	"riskprop/crypto/modular"
+	"riskprop/crypto/paillier"
+	"riskprop/party"
+	"riskprop/party/partytest"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// lie alters a copy of the messages to one recipient in one round.
+func lie(round string, to int, change func([]byte) []byte) alteration {
+	return func(name string, chunk party.Chunk) party.Chunk {
+		if name == round && chunk.To == to {
+			chunk.Data = change(slices.Clone(chunk.Data))
+		}
+		return chunk
+	}
+}
+
+func filled(b byte) func([]byte) []byte {
+	return func(data []byte) []byte { return bytes.Repeat([]byte{b}, len(data)) }
+}
+
+func twice(data []byte) []byte { return append(data, data...) }
+
+func flipped(data []byte) []byte {
+	for i := range data {
+		data[i] ^= byte(37*i + 1)
+	}
+	return data
+}
+
+// The second bank lies in each new message of protocol 6. The first ends as listed, and no reader
+// blames another bank than the liar.
+func TestLiesInProtocol6(t *testing.T) {
+	const all, liar = party.Everybody, "bank01"
+	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	empty, beforeMask := partytest.NewLog(s.roster), s.until("mask")
+	for _, test := range []struct {
+		log     *partytest.Log
+		round   string
+		to      int
+		change  func([]byte) []byte
+		verdict party.Verdict
+		reader  int // who ends so
+	}{
+		{empty, "seal-keys", all, filled(0xff), party.VerdictBlame, 3},
+		{empty, "seal-keys", all, twice, party.VerdictBlame, 3},
+		{empty, "seal-secrets", 0, twice, party.VerdictBlame, 0},
+		{empty, "seal-secrets", 0, flipped, party.VerdictBlame, 0}, // its tags do not open
+		{empty, "match", 0, twice, party.VerdictBlame, 0},
+		{beforeMask, "mask", all, filled(0), party.VerdictBlame, 3},
+		{beforeMask, "mask", all, filled(0xff), party.VerdictBlame, 3},
+		{beforeMask, "mask", 0, filled(0xff), party.VerdictBlame, 0},
+		{beforeMask, "mask", 0, twice, party.VerdictBlame, 0},
+		{beforeMask, "open", all, filled(1), party.VerdictBlame, 3},
+		{beforeMask, "deal", 0, twice, party.VerdictBlame, 0},
+		{beforeMask, "deal", 0, flipped, party.VerdictUnfit, 3},
+		{beforeMask, "add.0", 2, twice, party.VerdictBlame, 2},
+		{beforeMask, "add.25", 0, flipped, party.VerdictUnfit, 3},
+		{beforeMask, "flags.1", all, flipped, party.VerdictUnfit, 3},
+		{beforeMask, "flags.2", all, twice, party.VerdictDone, 0}, // the others go on without it
+		{beforeMask, "release", all, flipped, party.VerdictUnfit, 0},
+		{beforeMask, "release", all, twice, party.VerdictDone, 0},
+	} {
+		readers := s.readers(s.copyOf(test.log), nil, lie(test.round, test.to, test.change))
+		errs := runErrors(readers...)
+		errs[1] = nil
+		if err := errs[test.reader]; party.VerdictOf(err) != test.verdict || err == nil && !readers[0].Machine.Done() {
+			t.Errorf("%s to %d: %s: %v", test.round, test.to, readers[test.reader].Machine.Name(), err)
+		}
+		for _, err := range slices.Concat(errs, readers[3].Machine.Left()) {
+			if culprit := party.Culprit(err); culprit != "" && culprit != liar {
+				t.Errorf("%s to %d: %v", test.round, test.to, err)
+			}
+		}
+	}
+}
+
+// Whoever breaks X25519 has a party's keys of protocol 5. They open nothing in protocol 6.
+func TestSealsAreHybrid(t *testing.T) {
+	s := newSession6(t, drawBanks(t, 3, 8, false), nil)
+	log := s.until("accept")
+	session := party.Session{Proto: schema.Propagate, ID: "run", Roster: s.roster}
+	classical, err := party.NewSessionKeys(s.ids[0], session, s.configs[0].Input())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var opened []string
+	sealed := 0
+	for _, subject := range log.Order {
+		event, err := log.Event(subject)
+		if err != nil || event.Slot.To != "bank00" {
+			continue
+		}
+		head := event.Slot
+		head.To, head.Part = schema.All, schema.HeadPart
+		signed, err := log.Event(head.Subject())
+		if err != nil {
+			t.Fatal(err)
+		}
+		sealed++
+		if _, err := classical.Open(event.Sender, event.Slot, signed.Head.Transcript, event.Raw); err == nil {
+			opened = append(opened, fmt.Sprint(event.Slot.Round, event.Slot.From))
+		}
+	}
+	if want := []string{"2bank01", "2bank02"}; sealed != 6 || !slices.Equal(opened, want) { // the ML-KEM ciphertexts
+		t.Errorf("of %d sealed parts they open %v", sealed, opened)
+	}
+}
+
+// keyed returns a log up to the first scores, and the key that the session has generated on it.
+func (s *session6) keyed() (*partytest.Log, *paillier.Key) {
+	log := s.until("scores.0.0")
+	return log, s.finish(s.readers(s.copyOf(log))...)[0].Key.Key
+}
+
+func mustDecode(t *testing.T, ring *modular.Ring, data []byte) *modular.Vector {
+	v, err := ring.Decode(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// In protocol 5 every ciphertext of an honest bank has the Jacobi symbol 1, unless a mark is in it.
+func TestJacobiSymbolsAreRandom(t *testing.T) {
+	s := newSession6(t, drawBanks(t, 3, 120, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	log, key := s.keyed()
+	symbols := make(map[string]map[int]int)
+	s.finish(s.readers(log, func(round string, chunk party.Chunk) party.Chunk {
+		ring := key.Ring()
+		if chunk.To == party.Everybody {
+			ring = key.ResidueRing()
+		}
+		if chunk.To != 0 && (round[0] == 's' || round == "final" || round == "mask" && chunk.To == party.Everybody) {
+			if symbols[round] == nil {
+				symbols[round] = make(map[int]int)
+			}
+			for _, x := range mustDecode(t, ring, chunk.Data).Ints() {
+				symbols[round][big.Jacobi(x, key.N)]++
+			}
+		}
+		return chunk
+	})...)
+	for _, round := range []string{"scores.0.0", "scores.0.1", "final", "mask"} {
+		if count := symbols[round]; count[1] == 0 || count[-1] == 0 { // of 60 or more, so by chance below 2^-58
+			t.Errorf("%s: %v", round, count)
+		}
+	}
+}
+
+// Bob sends a value that makes alice's result impossible. She votes like everybody, and tells no one.
+func TestRangeErrorStaysLocal(t *testing.T) {
+	banks := [3]books{{"a,0.7\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}}
+	for _, share := range []uint32{0, 100_000} {
+		s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
+			m.AlertShare, m.KeyBits = share, 256
+		})
+		log, key := s.keyed()
+		seven := key.Embed([]*big.Int{big.NewInt(7 << 24)}).Append(nil)
+		done := s.finish(s.readers(log, nil, lie("scores.0.0", 0, func([]byte) []byte { return seven }))...)
+		if _, refused := errors.AsType[*party.Refusal](done[0].Err); !refused || done[0].Scores != nil {
+			t.Errorf("share %d: alice has %v, %v", share, done[0].Scores, done[0].Err)
+		}
+		if report := done[3].Report; done[1].Err != nil || report.Left != nil || report.Excluded != nil {
+			t.Errorf("share %d: the auditor sees %+v, bob %v", share, report, done[1].Err)
+		}
+	}
+}
+
+// This is TestOneOpeningRevealsManyScores in protocol 6. Bob announces as many accounts as he gets
+// scores from alice, and packs these scores in place of his own.
+func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
+	const count, budget, slotBits = 100, 2, 24 + 2*28 + 2
+	var banks [3]books
+	for i := range count {
+		banks[0].accounts += fmt.Sprintf("a%03d,%v\n", i, float64(i)/count)
+		banks[0].transactions += pays(fmt.Sprintf("a%03d", i), 1, "")
+		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
+	}
+	banks[1] = books{banks[1].accounts[len("z000,0\n"):] + "x,0\n", banks[0].transactions, ""}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
+	log, key := s.keyed()
+	per, err := propagate.PerCiphertext(s.configs[0].Manifest, 512)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var packed *modular.Vector
+	fromAlice := lie("scores.0.0", 1, func(data []byte) []byte { // only records what bob reads
+		packed = mustDecode(t, key.Ring(), data).Exp(big.NewInt(1<<56)).Horner(per, slotBits)
+		return data
+	})
+	fromBob := func(round string, chunk party.Chunk) party.Chunk {
+		if round == "final" && chunk.To == 1 {
+			chunk.Data = packed.Append(nil)
+		} else if round == "final" {
+			chunk.Data = key.Residues(packed).Append(nil)
+		}
+		return chunk
+	}
+	done := s.finish(s.readers(log, fromAlice, fromBob)...)
+
+	// He reads as many scores as his budget has: the highest.
+	var read []int
+	for _, score := range done[1].Scores {
+		if !score.Local {
+			read = append(read, int(math.Round(count*score.Final)))
+		}
+	}
+	slices.Sort(read)
+	if !slices.Equal(read, []int{98, 99}) {
+		t.Errorf("bob reads %v", read)
+	}
+	// The auditor sees that, and the step of twelve scores from 0.875 on. Of these bob has ranges, and of
+	// all others only that they are lower.
+	if want := (propagate.AlertCount{Bank: "bob", Accounts: count, Budget: budget, Released: budget, Crowded: 12}); done[3].Report.Alerts[1] != want {
+		t.Errorf("the auditor counts %+v", done[3].Report.Alerts[1])
+	}
+	numbers := make([]uint64, count)
+	for i := range numbers {
+		numbers[i] = uint64(i) << ladder.Fraction / count
+	}
+	_, known := ladder.Select(numbers, budget, 28)
+	if classes := slices.Compact(known); len(classes) != 6 || classes[0] != (ladder.Range{High: 7 << ladder.Fraction / 8}) {
+		t.Errorf("bob tells these ranges apart: %v", classes)
+	}
+}

@@ -1,0 +1,125 @@
+package propagate
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"riskprop/crypto/ladder"
+	"riskprop/party"
+)
+
+// AlertCount is what everybody who reads the log knows about the size of a bank's result.
+type AlertCount struct {
+	Bank     string `json:"bank"`
+	Accounts int    `json:"accounts"` // that it has announced
+	Budget   int    `json:"budget"`   // alert_share of them
+	Released int    `json:"released"` // scores; at most Budget
+	Crowded  int    `json:"crowded"`  // accounts, released or not, on a last step that did not fit into the budget
+}
+
+// flags is a round in which one step of every owner's descent is opened to all; PROTOCOL.md, section
+// 4.6. Everybody computes the descents from the log, so no owner can ask for anything.
+type flags struct {
+	*contest
+	circuit  ladder.Circuit   // zero for an auditor
+	descents []ladder.Descent // by owner
+	step     int              // from 0
+}
+
+// opening returns the plan of a round in which all broadcast their shares of a vector of some size.
+func (r *flags) opening(name string, size int) party.Plan {
+	messages := party.EachToAll(r.n, ladder.Word, r.sharing.Planes()*size/ladder.Word)
+	return party.Plan{Name: name, Phase: Opening, Majority: true, Messages: messages}
+}
+
+// broadcast yields the party's shares of some vectors.
+func broadcast(shares []ladder.Vector) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		yield(party.Chunk{To: party.Everybody, Data: ladder.Concat(shares...).Bytes()}, nil)
+	}
+}
+
+func (r *flags) Plan() party.Plan {
+	size := 0
+	for _, d := range r.descents {
+		size += ladder.Size(len(d.Candidates))
+	}
+	plan := r.opening(fmt.Sprintf("flags.%d", r.step+1), size)
+	plan.Search, plan.Rest = true, []string{"release"}
+	return plan
+}
+
+func (r *flags) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
+	var shares []ladder.Vector
+	for owner, d := range r.descents {
+		shares = append(shares, r.of(owner, r.circuit.Flags(d.Rung())).Gather(d.Candidates))
+	}
+	return broadcast(shares)
+}
+
+func (r *flags) Next(in party.Inbox) (party.Round, error) {
+	opened, err := r.sharing.Open(in.Broadcast)
+	if err != nil {
+		return nil, err
+	}
+	next := &flags{r.contest, r.circuit, slices.Clone(r.descents), r.step + 1}
+	for owner, d := range r.descents {
+		if !d.Done() {
+			next.descents[owner] = d.Next(func(i int) bool { return ladder.Bit(opened, i) == 1 })
+			opened = opened[ladder.Size(len(d.Candidates)):]
+		}
+	}
+	if slices.ContainsFunc(next.descents, func(d ladder.Descent) bool { return !d.Done() }) {
+		return next, nil
+	}
+	return &release{next}, nil
+}
+
+// release is the round in which the masks of the chosen positions are opened to all; PROTOCOL.md,
+// section 4.6. Only their owner has the masked values.
+type release struct{ *flags }
+
+// masksSize returns the size of the masks of the first owners.
+func (r *release) masksSize(owners int) (size int) {
+	for _, d := range r.descents[:owners] {
+		size += r.bits() * ladder.Size(len(d.Chosen))
+	}
+	return size
+}
+
+func (r *release) Plan() party.Plan { return r.opening("release", r.masksSize(r.n)) }
+
+func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
+	var shares []ladder.Vector
+	for owner, d := range r.descents {
+		for bit := range r.bits() {
+			shares = append(shares, r.of(owner, r.circuit.Mask(bit)).Gather(d.Chosen))
+		}
+	}
+	return broadcast(shares)
+}
+
+func (r *release) Next(in party.Inbox) (party.Round, error) {
+	masks, err := r.sharing.Open(in.Broadcast)
+	if err != nil {
+		return nil, err
+	}
+	done := r.newDone(in)
+	for owner, d := range r.descents {
+		accounts := r.announced[owner]
+		done.Report.Alerts = append(done.Report.Alerts,
+			AlertCount{r.Roster.Member(owner).Name, accounts, r.Manifest.Budget(accounts), len(d.Chosen), d.Crowded})
+	}
+	if in.Self < 0 {
+		return done, nil
+	}
+	masks = masks[r.masksSize(in.Self):r.masksSize(in.Self+1)]
+	chosen := r.descents[in.Self].Chosen
+	numbers := make([]uint64, len(chosen))
+	for i, position := range chosen {
+		numbers[i] = (r.masked[position] + ladder.Number(masks, i, r.bits())) % (1 << r.bits())
+	}
+	done.Scores, done.Err = r.alertsOf(chosen, numbers)
+	return done, nil
+}
