@@ -33,6 +33,7 @@ func errorsWithoutRow() map[string]string {
 		on      = "returned by a function that has rows"
 		own     = "see TestChangedInput"
 		stale   = "see TestStale"
+		lies    = "see TestLiesInProtocol6 in package propagate"
 	)
 	return map[string]string{
 		"keygen search.Verify 1":             on,
@@ -54,10 +55,17 @@ func errorsWithoutRow() map[string]string {
 		"keygen theta.Next 3":                "a key of units is valid",
 		"keygen prove.Next 1":                checked,
 		"propagate agree.Next 1":             checked,
-		"propagate agree.Next 2":             on,
-		"propagate agree.match 1":            own,
+		"propagate agree.Next 2":             own,
+		"propagate match.Verify 1":           on,
+		"propagate match.Next 1":             on,
+		"propagate match.Next 2":             on,
+		"propagate accept.Next 1":            "Config.Validate has checked the parameters of the key",
+		"propagate ownKey.Next 1":            on,
+		"propagate mask.Verify 1":            lies,
+		"propagate flags.Next 1":             lies,
+		"propagate release.Next 1":           lies,
 		"propagate agree.Verify 1":           on,
-		"propagate agree.match 2":            on,
+		"propagate setup.match 1":            on,
 		"propagate comparison.compare 1":     on,
 		"propagate agree.Next 3":             on,
 		"propagate agreed.refusal 2":         "see TestMaxUnmatched and TestLyingTags in package propagate",
