@@ -25,6 +25,9 @@ var ErrInput = errors.New("this party has already published different records, w
 // log has lost the part, or the member never wrote it.
 var ErrMissing = errors.New("the log does not hold what was signed")
 
+// ErrDeadline is wrapped when the session's deadline has passed. Its text begins that sentence.
+var ErrDeadline = errors.New("the deadline")
+
 // Blame names the member whose signed data break the protocol.
 type Blame struct {
 	Party   string
@@ -44,6 +47,7 @@ type Aborted struct {
 	By      string
 	Culprit string // the member that it blames, or empty
 	Reason  string
+	Code    string // see schema.AbortDeadline; may be empty
 }
 
 func (a *Aborted) Error() string {

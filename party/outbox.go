@@ -92,7 +92,9 @@ func (m *Machine) Position() (round int, transcript [32]byte) {
 //
 // The abort takes the slot of this party's head in the current round, or the next one if that is
 // taken. In a round that is decided by votes it has the last number, which no vote can have.
-func (m *Machine) Abort(culprit, reason string) (Effect, bool) {
+func (m *Machine) Abort(culprit, reason string) (Effect, bool) { return m.abort(culprit, reason, "") }
+
+func (m *Machine) abort(culprit, reason, code string) (Effect, bool) {
 	if m.self < 0 || m.Done() {
 		return Effect{}, false
 	}
@@ -102,7 +104,8 @@ func (m *Machine) Abort(culprit, reason string) (Effect, bool) {
 	} else if m.hasSent() {
 		slot.Round++
 	}
-	head := schema.Head{Transcript: m.heads.transcript, Abort: &schema.Abort{Culprit: culprit, Reason: schema.Printable(reason)}, Software: schema.Version(m.Software)}
+	abort := &schema.Abort{Culprit: culprit, Reason: schema.Printable(reason), Code: code}
+	head := schema.Head{Transcript: m.heads.transcript, Abort: abort, Software: schema.Version(m.Software)}
 	return Effect{Op: Append, Slot: slot, Data: m.signHead(slot, head), FirstWins: true}, true
 }
 
@@ -119,7 +122,11 @@ func (m *Machine) AbortFor(err error) (Effect, bool) {
 	if errors.As(err, &refusal) {
 		reason = refusal.Reason
 	}
-	return m.Abort(Culprit(err), reason)
+	code := string(VerdictOf(err))
+	if errors.Is(err, ErrDeadline) {
+		code = schema.AbortDeadline
+	}
+	return m.abort(Culprit(err), reason, code)
 }
 
 // ResolveConflict returns the error for an effect whose slot already holds another record. That is

@@ -148,5 +148,5 @@ func (m *Machine) setOf(names []string) Set {
 // newAborted returns the error for a member's abort.
 func newAborted(event schema.Event) *Aborted {
 	abort := event.Head.Abort
-	return &Aborted{By: event.Slot.From, Culprit: abort.Culprit, Reason: abort.Reason}
+	return &Aborted{By: event.Slot.From, Culprit: abort.Culprit, Reason: abort.Reason, Code: abort.Code}
 }

@@ -11,7 +11,7 @@ import (
 
 // Body is the set of types that are written to the log.
 type Body interface {
-	envelope | Head | vote | PartBody | KeygenManifest | PropagateManifest | Announcement
+	envelope | Head | head6 | vote | PartBody | KeygenManifest | PropagateManifest | Announcement
 }
 
 // Encode returns the canonical encoding of a body. Structs are arrays, and integers are as short as

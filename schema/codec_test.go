@@ -117,6 +117,7 @@ func TestDamagedEncodings(t *testing.T) {
 	testDamage(t, samplePage)
 	testDamage(t, sampleAbort)
 	testDamage(t, vote{Kind: Vote, Absent: sampleVote.Absent})
+	testDamage(t, head6{Base: Head{Kind: Noted}, Note: sampleNote.Note})
 	testDamage(t, samplePart)
 	testDamage(t, sampleEnvelope)
 	testDamage(t, sampleKeygen)
@@ -137,6 +138,7 @@ func TestWireFormat(t *testing.T) {
 		{"announcement", Encode(sampleAnnouncement)},
 		{"record", SignHead(headSlot(), sampleHead, signer("alice"))},
 		{"propagate-2", Encode(sampleManifest2())}, {"propagate-3", Encode(sampleManifest3())},
+		{"abort-6", encodeHead(sampleAbort6)}, {"note", encodeHead(sampleNote)},
 	} {
 		fmt.Fprintf(&text, "%s %s\n", line.name, hex.EncodeToString(line.raw))
 	}

@@ -39,6 +39,7 @@ const (
 	Regular Kind = iota // ends the sender's contribution to the round, or aborts the session
 	Vote                // says without which members the round can be completed
 	Page                // lists parts before the head does
+	Noted               // holds a [Note]; from protocol 6 on
 )
 
 // Head is the signed record with which a member ends its contribution to a round. It lists all
@@ -54,6 +55,14 @@ type Head struct {
 	Software   string   // the version of the sender's program, as it says itself; at most 64 bytes
 	Absent     []string `msgpack:"-"` // of a vote: the members that are absent for the sender, in the roster's order
 	Protocol   uint8    `msgpack:"-"` // 0 means [Protocol]. Of other heads that Open cannot read, it sets only this
+	Note       *Note    `msgpack:"-"` // of kind Noted; Open also finds it in an abort of an earlier protocol
+}
+
+// head6 is the encoding of all heads but votes in protocol 6.
+type head6 struct {
+	Base Head
+	Code string // of the abort
+	Note *Note
 }
 
 // vote is the encoding of a head of kind Vote.
@@ -74,6 +83,7 @@ type Ref struct {
 type Abort struct {
 	Culprit string // the member that broke the protocol, or empty
 	Reason  string // see Printable
+	Code    string `msgpack:"-"` // see AbortDeadline; may be empty, and before protocol 6 mostly is
 }
 
 // envelope is the record of a head. Payload is the encoded Head.
@@ -122,7 +132,7 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	if signed.Protocol == 0 {
 		return Event{}, fmt.Errorf("%w: protocol 0", ErrUntrusted)
 	}
-	head, err := decodeHead(signed.Payload)
+	head, err := decodeHead(signed)
 	if err == nil {
 		if err = head.validate(slot, sender, roster); err != nil {
 			err = fmt.Errorf("%w: head of %s: %v", ErrUntrusted, slot.From, err)
@@ -134,8 +144,8 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	case err != nil || !Speaks(int(signed.Protocol)):
 		// Not noise: in a protocol 4 session, parties that cannot read protocol 5 act on this head.
 		head = Head{Protocol: signed.Protocol}
-	case signed.Protocol != Protocol:
-		head.Protocol = signed.Protocol
+	case signed.Protocol < Protocol6 && head.Abort != nil:
+		head.readProse()
 	}
 	event.Head = &head
 	return event, nil
@@ -173,11 +183,7 @@ func DecodeHead(raw []byte) (Head, error) {
 	if err != nil {
 		return Head{}, err
 	}
-	head, err := decodeHead(signed.Payload)
-	if signed.Protocol != Protocol {
-		head.Protocol = signed.Protocol
-	}
-	return head, err
+	return decodeHead(signed)
 }
 
 // encodeHead returns the payload of a head's record.
@@ -185,17 +191,38 @@ func encodeHead(head Head) []byte {
 	if head.Kind == Vote {
 		return Encode(vote{head.Transcript, head.Kind, head.Absent})
 	}
-	return Encode(head)
+	if head.Protocol != Protocol6 {
+		return Encode(head)
+	}
+	wire := head6{Base: head, Note: head.Note}
+	if head.Abort != nil {
+		wire.Code = head.Abort.Code
+	}
+	return Encode(wire)
 }
 
-// decodeHead is the inverse of encodeHead.
-func decodeHead(payload []byte) (Head, error) {
-	if v, err := Decode[vote](payload, MaxHead); err == nil && v.Kind == Vote {
-		return Head{Transcript: v.Transcript, Kind: Vote, Absent: v.Absent}, nil
+// decodeHead returns the head in a record. With an error, only its protocol is of use.
+func decodeHead(signed envelope) (head Head, err error) {
+	v, err := Decode[vote](signed.Payload, MaxHead)
+	var wire head6
+	switch {
+	case err == nil && v.Kind == Vote:
+		wire.Base = Head{Transcript: v.Transcript, Kind: Vote, Absent: v.Absent}
+	case signed.Protocol == Protocol6:
+		wire, err = Decode[head6](signed.Payload, MaxHead)
+	default:
+		wire.Base, err = Decode[Head](signed.Payload, MaxHead)
 	}
-	head, err := Decode[Head](payload, MaxHead)
-	if err == nil && head.Kind != Regular && head.Kind != Page {
-		return Head{}, fmt.Errorf("%w: head of the unknown kind %d", ErrUntrusted, head.Kind)
+	head = wire.Base
+	head.Note = wire.Note
+	if head.Abort != nil {
+		head.Abort.Code = wire.Code
+	}
+	if signed.Protocol != Protocol {
+		head.Protocol = signed.Protocol
+	}
+	if err == nil && (head.Kind > Noted || !bytes.Equal(encodeHead(head), signed.Payload)) {
+		err = fmt.Errorf("%w: head of the unknown kind %d", ErrUntrusted, head.Kind)
 	}
 	return head, err
 }
@@ -241,8 +268,8 @@ func (h *Head) validate(slot Slot, sender int, roster *Roster) error {
 	if len(h.Software) > maxSoftware || h.Software != Printable(h.Software) {
 		return fmt.Errorf("the version of its program is too long, or not printable")
 	}
-	if h.Abort == nil {
-		return nil
+	if err := h.validateTyped(slot); err != nil || h.Abort == nil {
+		return err
 	}
 	if _, member := roster.Index(h.Abort.Culprit); !member && h.Abort.Culprit != "" {
 		return fmt.Errorf("abort blames %.40q, which is not a member", h.Abort.Culprit)

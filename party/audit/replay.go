@@ -35,6 +35,7 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *
 	}
 	s.status = t.Status(a.now())
 	s.State, s.Rounds = s.status.State, s.status.Rounds
+	s.Code = s.status.Code
 	s.opening = machine.Majority()
 	alone, err := finishAlone(ctx, log, machine)
 	return &end{machine, t.Failure(), alone}, err

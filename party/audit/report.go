@@ -54,6 +54,7 @@ type Session struct {
 	Outcome      string          `json:"outcome"`              // how it ended, in a sentence
 	Problem      string          `json:"problem,omitempty"`    // why it does not hold, and where
 	State        session.State   `json:"state"`
+	Code         string          `json:"code,omitempty"` // of the abort; see schema.AbortDeadline
 	Began        time.Time       `json:"began"`
 	Ended        time.Time       `json:"ended"` // the last head or vote
 	Parameters   []Parameter     `json:"parameters"`

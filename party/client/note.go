@@ -3,11 +3,8 @@ package client
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"errors"
 
-	"riskprop/party"
 	"riskprop/party/config"
-	"riskprop/party/keygen"
 	"riskprop/schema"
 )
 
@@ -18,30 +15,28 @@ func NoteSession() string {
 	return "note-" + hex.EncodeToString(random)
 }
 
-// Note returns a record with which a member signs a text: an abort, in the first round of a key
-// generation that nobody takes part in.
+// Note returns a record with which a member signs a text, in the form that every release reads: an
+// abort, in the first round of a key generation that nobody takes part in. See [schema.Note.Text].
 func Note(id *config.Identity, roster *schema.Roster, session, text string) (schema.Slot, []byte, error) {
+	return signNote(id, roster, session, schema.Head{Abort: &schema.Abort{Reason: schema.Printable(text)}})
+}
+
+// TypedNote returns the record of a note in protocol 6.
+func TypedNote(id *config.Identity, roster *schema.Roster, session string,
+	note schema.Note) (schema.Slot, []byte, error) {
+	return signNote(id, roster, session, schema.Head{Protocol: schema.Protocol6, Kind: schema.Noted, Note: &note})
+}
+
+func signNote(id *config.Identity, roster *schema.Roster, session string,
+	head schema.Head) (schema.Slot, []byte, error) {
 	slot := NoteSlot(session, id.Name)
 	identity, err := id.Party()
 	if err != nil {
 		return slot, nil, err
 	}
-	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: session, Roster: roster.Digest(),
-		KeyBits: 256, Threshold: 1, Kappa: config.DefaultKappa, Batch: 1, TrialTo: 1}
-	first, err := keygen.Start(manifest, roster)
-	if err != nil {
-		return slot, nil, err
-	}
-	machine, err := party.NewMachine(party.Session{Proto: schema.Keygen, ID: session, Roster: roster}, identity, [32]byte{}, first)
-	if err != nil {
-		return slot, nil, err
-	}
-	machine.Software = config.Build()
-	effect, ok := machine.Abort("", text)
-	if !ok || effect.Slot != slot {
-		return slot, nil, errors.New("the text cannot be signed")
-	}
-	return slot, effect.Data, nil
+	head.Software = schema.Version(config.Build())
+	data, err := identity.SignNote(roster, slot, head)
+	return slot, data, err
 }
 
 // NoteSlot returns where a member's note is.

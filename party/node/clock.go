@@ -235,18 +235,18 @@ func (n *node) hold(cause error) (held bool, err error) {
 // grace. Started again later, it finds the result.
 func (n *node) giveUp(now time.Time) error {
 	m := n.Machine
-	reason := fmt.Sprintf("the deadline %s has passed in round %d (%s), waiting for %s",
+	late := fmt.Errorf("%w %s has passed in round %d (%s), waiting for %s", party.ErrDeadline,
 		n.Deadline.UTC().Format(time.RFC3339), m.Number(), m.Name(), strings.Join(m.Waiting(), ", "))
 	if m.Observing() {
 		if n.clock.observing.IsZero() {
 			n.clock.observing = now
 		}
 		if now.Sub(n.clock.observing) >= n.Grace {
-			return &party.Aborted{By: m.Self(), Reason: reason}
+			return &party.Aborted{By: m.Self(), Reason: late.Error(), Code: schema.AbortDeadline}
 		}
 		return nil
 	}
-	effect, ok := m.Abort("", reason)
+	effect, ok := m.AbortFor(late)
 	if !ok || n.clock.aborted > m.Number() {
 		return nil
 	}

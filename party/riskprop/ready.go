@@ -51,9 +51,6 @@ func differences(manifest []schema.Field, other string) (names []string, ok bool
 	return names, true
 }
 
-// readyFor begins the text of a note about a session. The outline follows.
-func readyFor(session string) string { return "ready for " + session + ", which this does not begin: " }
-
 // rehearse says to the other members that this one is ready, and compares its file with theirs.
 func (r *run) rehearse(ctx context.Context, log bus.Log) error {
 	if deadline := r.session.Deadline; !deadline.IsZero() && r.hasPassed(ctx, deadline) {
@@ -67,7 +64,11 @@ func (r *run) rehearse(ctx context.Context, log bus.Log) error {
 	if err := r.checkWatermark(ctx, log); err != nil {
 		return err
 	}
-	slot, note, err := client.Note(r.Identity, r.roster(), client.NoteSession(), readyFor(r.session.ID)+outline(manifest))
+	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: outline(manifest)}
+	slot, note, err := client.TypedNote(r.Identity, r.roster(), client.NoteSession(), ready)
+	if r.session.Version < schema.ManifestVersion3 { // the other members may run an earlier release
+		slot, note, err = client.Note(r.Identity, r.roster(), slot.Session, ready.Text())
+	}
 	if err != nil {
 		return err
 	}
@@ -111,10 +112,8 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 		said := readiness{at: record.Time, software: event.Head.Software}
 		if event.Slot.Session == r.session.ID && event.Slot.Proto == r.session.Kind {
 			said.began = true
-		} else if event.Head.Abort == nil {
-			return nil
-		} else if text, ready := strings.CutPrefix(event.Head.Abort.Reason, readyFor(r.session.ID)); ready {
-			said.outline = text
+		} else if note := event.Head.Note; note != nil && note.Topic == schema.NoteReady && note.Name == r.session.ID {
+			said.outline = note.Digest
 		} else {
 			return nil
 		}

@@ -267,7 +267,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	}
 	var aborted *party.Aborted
 	if early := time.Until(r.session.Deadline); errors.As(err, &aborted) && !r.session.Deadline.IsZero() && early > client.MaxSkew &&
-		strings.Contains(aborted.Reason, "deadline") {
+		aborted.Code == schema.AbortDeadline {
 		r.Notify(Warning, "by the clock of this machine the deadline is still %v away: if %s ended the session because of the deadline, one of the two clocks is wrong", early.Round(time.Second), aborted.By)
 	}
 	if err != nil && ctx.Err() != nil && !party.VerdictOf(err).Ended() {

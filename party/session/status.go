@@ -31,6 +31,7 @@ type Status struct {
 	EndedBy  string     `json:"ended_by,omitempty"` // the member that aborted
 	Culprit  string     `json:"culprit,omitempty"`  // the member that is blamed
 	Reason   string     `json:"reason,omitempty"`   // why there is no result, or no key yet
+	Code     string     `json:"code,omitempty"`     // of the abort; see schema.AbortDeadline
 	Round    int        `json:"round"`              // number of the current round, from 0
 	Name     string     `json:"name"`               // of the current round
 	Awaited  []string   `json:"awaited"`            // members whose head or vote is missing in the current round
@@ -102,6 +103,7 @@ func (t *Tracker) Status(now time.Time) Status {
 		s.State = Ended
 	case errors.As(t.failure, &aborted):
 		s.State, s.EndedBy, s.Culprit, s.Reason = Aborted, aborted.By, aborted.Culprit, aborted.Reason
+		s.Code = aborted.Code
 	case t.failure != nil:
 		s.State, s.Culprit, s.Reason = Failed, party.Culprit(t.failure), t.failure.Error()
 	case len(s.Rounds) == 0:

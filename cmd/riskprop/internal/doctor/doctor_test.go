@@ -176,7 +176,8 @@ func TestRecord(t *testing.T) {
 			t.Fatal(err)
 		}
 		event, err := schema.Open(l.slot.Subject(), l.data, c.roster)
-		if err != nil || event.Head.Abort == nil || !strings.HasPrefix(event.Head.Abort.Reason, testReason) || len(event.Head.Parts) > 0 {
+		probe := schema.Note{Topic: schema.NoteProbe, Digest: consortium.Fingerprint()}
+		if err != nil || event.Head.Kind != schema.Noted || *event.Head.Note != probe {
 			t.Errorf("%+v %v", event.Head, err)
 		}
 		slot := l.slot

@@ -17,13 +17,6 @@ import (
 	"riskprop/schema"
 )
 
-// testReason is the reason of the abort that a member's run writes.
-const testReason = "a test by riskprop doctor: this is not a session"
-
-// reasonOf returns the reason with the fingerprint of the party's consortium, which others compare with
-// theirs.
-func reasonOf(fingerprint string) string { return testReason + ", " + fingerprint }
-
 // logCheck checks the log for a member or the auditor. A member writes its probes in a session of
 // its own.
 type logCheck struct {
@@ -31,7 +24,7 @@ type logCheck struct {
 	log    bus.Log
 	rights func(context.Context) (rights, error)
 	slot   schema.Slot // of the record
-	data   []byte      // the record, an abort; nil for an auditor, who signs nothing
+	data   []byte      // the record, a note; nil for an auditor, who signs nothing
 
 	before, after time.Time       // the local time before the record was written, and after it was read
 	own           bus.Record      // the record as the log delivers it
@@ -98,7 +91,8 @@ func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, erro
 		return l, nil
 	}
 	var err error
-	l.slot, l.data, err = client.Note(c.id, c.roster, session, reasonOf(c.consortium.Fingerprint()))
+	probe := schema.Note{Topic: schema.NoteProbe, Digest: c.consortium.Fingerprint()}
+	l.slot, l.data, err = client.TypedNote(c.id, c.roster, session, probe)
 	return l, err
 }
 
@@ -203,14 +197,10 @@ func (l *logCheck) keep(record bus.Record) {
 // differs says how the consortium of a member differs from this party's, if the head is that of its
 // doctor.
 func (l *logCheck) differs(head *schema.Head) string {
-	if head.Abort == nil {
+	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
 		return ""
 	}
-	fingerprint, tested := strings.CutPrefix(head.Abort.Reason, reasonOf(""))
-	if !tested || fingerprint == l.consortium.Fingerprint() {
-		return ""
-	}
-	return "has a file with the fingerprint " + human.Printable(fingerprint)
+	return "has a file with the fingerprint " + head.Note.Digest
 }
 
 // others returns the names of the other members.
@@ -247,7 +237,7 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 	err := l.log.Append(ctx, l.slot.Subject(), l.data)
 	if err == nil {
 		part := schema.Slot{Session: l.slot.Session, Proto: l.slot.Proto, To: "probe", From: l.slot.From}
-		err = l.log.Append(ctx, part.Subject(), []byte(testReason))
+		err = l.log.Append(ctx, part.Subject(), []byte(schema.NoteProbe))
 	}
 	if err != nil {
 		l.report("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full", err)

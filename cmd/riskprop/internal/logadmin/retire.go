@@ -42,10 +42,9 @@ func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	})
 }
 
-// consentTo returns the session and the text of the notes with which members consent to the
-// deletion of a log.
-func consentTo(log string) (session, text string) {
-	return "retire-" + log, "the log " + log + " may be deleted"
+// consentTo returns the session and the note with which members consent to the deletion of a log.
+func consentTo(log string) (session string, note schema.Note) {
+	return "retire-" + log, schema.Note{Topic: schema.NoteRetire, Name: log}
 }
 
 // consent writes a member's consent.
@@ -59,8 +58,8 @@ func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old
 	if id.Role != config.Member {
 		return fmt.Errorf("%s is no member: only members consent to the deletion of a log", p.Name)
 	}
-	session, text := consentTo(old)
-	slot, data, err := client.Note(id, s.consortium.Roster(), session, text)
+	session, note := consentTo(old)
+	slot, data, err := client.Note(id, s.consortium.Roster(), session, note.Text()) // for an operator of any release
 	if err != nil {
 		return err
 	}
@@ -85,7 +84,7 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 	if err := s.dial(ctx, u, logger, 0); err != nil {
 		return err
 	}
-	session, text := consentTo(old)
+	session, note := consentTo(old)
 	var missing, active []string
 	for _, name := range s.log.Members {
 		subject := client.NoteSlot(session, name).Subject()
@@ -94,7 +93,7 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 			return err
 		}
 		event, err := schema.Open(subject, data, s.consortium.Roster())
-		if err != nil || event.Head.Abort == nil || event.Head.Abort.Reason != text {
+		if err != nil || event.Head.Note == nil || *event.Head.Note != note {
 			missing = append(missing, name)
 			continue
 		}

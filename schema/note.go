@@ -1,0 +1,81 @@
+package schema
+
+import (
+	"errors"
+	"slices"
+	"strings"
+)
+
+// Note is what a member states outside any session. Its record is a head of kind Noted, in round 0
+// of a key generation that nobody joins. Releases before protocol 6 read and write only its
+// [Note.Text], as the reason of an abort in that slot.
+type Note struct {
+	Topic  string
+	Name   string
+	Digest string
+}
+
+// The topics of notes.
+const (
+	NoteReady  = "ready"  // for the session Name, with a manifest whose outline is Digest
+	NoteProbe  = "probe"  // a test of the log, by a member whose consortium has the fingerprint Digest
+	NoteRetire = "retire" // the log Name may be deleted
+)
+
+// AbortDeadline is the code of an abort after the deadline. The other codes are the verdicts of
+// package party that an aborting member can have.
+const AbortDeadline = "deadline"
+
+// noteWords returns the words before Name and before Digest in the text of a note. They are empty
+// for an unknown topic.
+func noteWords(topic string) (first, second string) {
+	switch topic {
+	case NoteReady:
+		return "ready for ", ", which this does not begin: "
+	case NoteProbe:
+		return "a test by riskprop doctor: this is not a session", ", "
+	case NoteRetire:
+		return "the log ", " may be deleted"
+	}
+	return "", ""
+}
+
+// Text returns the note as releases before protocol 6 write it.
+func (n Note) Text() string {
+	first, second := noteWords(n.Topic)
+	return first + n.Name + second + n.Digest
+}
+
+// readProse fills in the code and the note of an abort of protocol 4 or 5, which has only a text.
+func (h *Head) readProse() {
+	if strings.Contains(h.Abort.Reason, "the deadline ") {
+		h.Abort.Code = AbortDeadline
+	}
+	for _, topic := range []string{NoteReady, NoteProbe, NoteRetire} {
+		first, second := noteWords(topic)
+		rest, begins := strings.CutPrefix(h.Abort.Reason, first)
+		if name, digest, found := strings.Cut(rest, second); begins && found {
+			h.Note = &Note{topic, name, digest}
+		}
+	}
+}
+
+// validateTyped checks the note and the code of a head of protocol 6.
+func (h *Head) validateTyped(slot Slot) error {
+	codes := []string{"", AbortDeadline, "blame", "refused", "split", "disagree", "missing", "unfit", "failed"}
+	switch {
+	case h.Abort != nil && !slices.Contains(codes, h.Abort.Code):
+		return errors.New("abort with an unknown code")
+	case (h.Kind == Noted) != (h.Note != nil):
+		return errors.New("a note of the wrong kind")
+	case h.Note == nil:
+		return nil
+	}
+	known, _ := noteWords(h.Note.Topic)
+	text := h.Note.Text()
+	if known == "" || text != Printable(text) || slot.Proto != Keygen || slot.Round > 0 ||
+		h.Abort != nil || len(h.Parts) > 0 {
+		return errors.New("an invalid note")
+	}
+	return nil
+}
