@@ -26,7 +26,7 @@ func TestSentHasNoTraceOfTheWholeScore(t *testing.T) {
 }
 
 func TestBadPrivateScores(t *testing.T) {
-	for _, value := range []string{"0.4", "0", "1.5", "-1", "yes", "NaN"} {
+	for _, value := range []string{"0.4", "0", "1.5", "-1", "yes", "#N/A"} {
 		_, err := read(privateHeader+"a1,0.1,\na2,0.5,"+value+"\n", goodHeader)
 		if err == nil || !strings.HasPrefix(err.Error(), "A.csv:3: column private_score: ") {
 			t.Errorf("%s: %v", value, err)
@@ -37,7 +37,7 @@ func TestBadPrivateScores(t *testing.T) {
 func TestDigestCoversPrivateParts(t *testing.T) {
 	digest := func(cells string) [32]byte { return mustRead(t, privateHeader+"a,"+cells+"\n", goodHeader).Digest() }
 	released := mustRead(t, "id,risk_score\na,1\n", goodHeader).Digest()
-	if digest("1,") != released || digest("1,1") != released {
+	if digest("1,") != released || digest("1,1") != released || digest("1,NA") != released {
 		t.Error("the column changes the digest without a private part")
 	}
 	seen := map[[32]byte]bool{released: true}

@@ -202,7 +202,7 @@ func (r *reader) accounts(f Input, open opener) error {
 // initialScores returns the account of the current row, without its id.
 func (t *Table) initialScores() (Account, error) {
 	sent, err := t.score(accountScore)
-	if err != nil || t.Text(accountPrivate) == "" {
+	if err != nil || t.isMissing(accountPrivate) {
 		return Account{Score: sent}, err
 	}
 	whole, err := t.score(accountPrivate)
