@@ -19,8 +19,8 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 		if m.AlertShare == 0 {
 			remedy += ", or limit this by open_share with the method neighbourhood"
 		}
-		list = append(list, fmt.Sprintf("%s: the scores mark reported customers, so other banks can infer who is reported, "+
-			"also with noise or alert_share: %s; see docs/disclosure.md", l.Bank, remedy))
+		list = append(list, fmt.Sprintf("%s: the scores mark reported customers, so other banks can infer "+
+			"who is reported, also with noise or alert_share: %s; see docs/disclosure.md", l.Bank, remedy))
 	}
 	const cent = 100
 	if m.Neighbourhood && m.MinAmount <= cent {

@@ -32,7 +32,7 @@ func (o CompareOptions) Run(u *ui.UI) error {
 		u.Say("Noise is drawn anew in each session, and moves ranks by itself.")
 	}
 	if c.Limited {
-		u.Say("With alert_share most accounts rank by their scores alone, and one can move just because it was opened in one run.")
+		u.Say("With alert_share, most scores are those alone: a rank can move because only one run opened the account.")
 	}
 	correlation := "undefined, as their scores do not vary"
 	if c.Correlation != nil {

@@ -2,9 +2,11 @@ package folders
 
 import (
 	"math"
+	"slices"
 	"testing"
 
 	"riskprop/party/config"
+	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
 
@@ -19,5 +21,25 @@ func TestLargestError(t *testing.T) {
 	results[2].Scores[0].Final += 0.125
 	if got := in.LargestError(plain.Options{Delta: delta}, results); !(math.Abs(got-0.25) <= 1e-15) {
 		t.Errorf("%v, want 0.25", got)
+	}
+}
+
+// With alert_share, opening another account is as large an error as the two joint scores differ.
+func TestLargestErrorOfAnotherAlert(t *testing.T) {
+	in, err := Read("", config.Parameters{}.Rules())
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := plain.Options{Delta: []float64{0.5}, Periods: in.Periods(), AlertShare: 0.001}
+	for _, gap := range []float64{0, 0.125} {
+		results := plain.Join(in.Ledgers).Run(o)
+		scores := results[0].Scores
+		alert := slices.IndexFunc(scores, func(s ledger.Score) bool { return !s.Local })
+		other := (alert + 1) % len(scores)
+		scores[other] = ledger.Score{Final: scores[alert].Final - gap}
+		scores[alert] = ledger.Score{Local: true}
+		if got := in.LargestError(o, results); !(math.Abs(got-gap) <= 1e-15) {
+			t.Errorf("%v, want %v", got, gap)
+		}
 	}
 }

@@ -168,7 +168,7 @@ func (o Options) copy(u *ui.UI, input ledger.Files, l *ledger.Ledger, m *model) 
 	if o.HideReports {
 		sent = m.result.Sent
 	} else if l.HasPrivate() {
-		u.Warn("private_score is replaced, and the score 1 of reported accounts will be sent: --hide-reports prevents that")
+		u.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
 	}
 	accounts, err := l.RescoreSent(input.Accounts, m.result.Scores, sent)
 	if err != nil {
