@@ -143,11 +143,11 @@ func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.D
 		return a.scaledDifference(l, matching, then, bits)
 	}
 	for i, account := range l.Accounts {
-		if then[i].Cmp(fixed.Score(account.Score, bits)) == 0 {
+		if then[i].Cmp(fixed.Score(account.Sent(), bits)) == 0 {
 			continue
 		}
 		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
-		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Score, fixed.Float(then[i], bits)), err
+		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Sent(), fixed.Float(then[i], bits)), err
 	}
 	if s.Propagate.MinAmount > 0 {
 		return "an account's id or own funds, a score after its ninth digit, or a transaction that is left out, within the bank " +

@@ -57,7 +57,7 @@ func (a *audit) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*bi
 	}
 	for i, account := range l.Accounts {
 		root := fixed.RootOf(degrees[account.ID])
-		if then[i].Cmp(root.Divide(fixed.Score(account.Score, bits))) == 0 {
+		if then[i].Cmp(root.Divide(fixed.Score(account.Sent(), bits))) == 0 {
 			continue
 		}
 		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
@@ -66,7 +66,7 @@ func (a *audit) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*bi
 			return fmt.Sprintf("%s: the transactions of %.40q within the bank are not what they were then", where, account.ID), err
 		}
 		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then, unless its transactions within the bank have changed",
-			where, account.ID, account.Score, was), err
+			where, account.ID, account.Sent(), was), err
 	}
 	return "an account's id, a score's last digits, the score of an account without counterparties, or a transaction " +
 		"that is left out or within the bank is not what it was then; the log does not tell which", nil
