@@ -11,7 +11,7 @@
 // # Rounds
 //
 //	agree        the manifest; every two banks find out which of their common transactions both list
-//	accept       protocol 5 only: every bank accepts the result of that matching, or aborts
+//	accept       from protocol 5 on: every bank accepts the result of that matching, or aborts
 //	scores.z.i   re-randomized ciphertexts of the scores that others need, as they are before
 //	             iteration i of period z
 //	final        the final scores of every bank, several packed into one ciphertext c; only c mod N,
@@ -20,6 +20,14 @@
 //	stand-in.k   the same by other members, in place of those that have been excluded meanwhile
 //
 // From open on the session can go on without some members, as long as a majority is present.
+//
+// Protocol 6 (PROTOCOL.md, section 4) sends the tags in a round match, after [party.Hybrid], and runs
+// the rounds of package keygen after accept. With alert_share it opens only each bank's alerts:
+//
+//	mask, open   an owner decrypts its packed values under the masks of t helpers
+//	deal, add.e  all add the masked values and the masks, on shares of their bits
+//	flags.j      the comparisons with a public ladder of thresholds are opened, by majority
+//	release      the masks of the chosen positions are opened, by majority
 //
 // Between two rounds of scores every party updates all its accounts under encryption, with one
 // multi-exponentiation for each account: E(new) = E(old)^(w_0) · ∏ E(source j)^(w_j). The weights

@@ -2,10 +2,12 @@ package propagate_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"math/big"
+	"math/bits"
 	"slices"
 	"testing"
 
@@ -13,6 +15,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/crypto/paillier"
 	"riskprop/party"
+	"riskprop/party/ledger"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -235,5 +238,86 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	_, known := ladder.Select(numbers, budget, 28)
 	if classes := slices.Compact(known); len(classes) != 6 || classes[0] != (ladder.Range{High: 7 << ladder.Fraction / 8}) {
 		t.Errorf("bob tells these ranges apart: %v", classes)
+	}
+}
+
+// Bob, who is alice's helper, adds 0.5 to the first slot of each of his masks. Alice gets alerts that
+// she should not have, with wrong scores, and nobody notices.
+func TestFalseMaskSpoilsAlerts(t *testing.T) {
+	banks := [3]books{{accounts: "risky,0.4\n"}}
+	for i := range 19 {
+		banks[0].accounts += fmt.Sprintf("a%02d,0\n", i)
+	}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	log, key := s.keyed()
+	var residues *modular.Vector
+	record := lie("mask", party.Everybody, func(data []byte) []byte {
+		residues = mustDecode(t, key.ResidueRing(), data)
+		return data
+	})
+	s.finish(s.readers(s.copyOf(log), nil, record)...)
+	shift := lie("mask", 0, func(data []byte) []byte { // M·(1 + m·N) has the quotient ⌊M/N⌋ + m·(M mod N)
+		rests := mustDecode(t, key.ResidueRing(), data).Ints()
+		for i, residue := range residues.Ints() {
+			rests[i].Add(rests[i], residue.Lsh(residue, 24+2*28-1))
+		}
+		return key.ResidueRing().Vector(rests).Append(nil)
+	})
+	done := s.finish(s.readers(log, nil, shift)...)[0]
+	harmless := slices.ContainsFunc(done.Scores, func(s ledger.Score) bool { return s.Initial == 0 && s.Final > 0.49 })
+	if done.Err != nil || !harmless {
+		t.Errorf("alice has %+v, %v", done.Scores, done.Err)
+	}
+}
+
+// Bob sends the largest value in range for his payee at alice. Her descent then ends far above all
+// honest values, unless she has reported the payee, even privately.
+func TestMarkedScoreShowsAReport(t *testing.T) {
+	for whole, want := range map[string]bool{"0.1": true, "1": false} {
+		rows := "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n" + paid("a", "5000")
+		ledgers := readBooks(t, neighbourhood(0), [3]books{1: {"x,1\n", paid("a", "5000"), ""}})
+		var err error
+		ledgers[0], err = ledger.Read(neighbourhood(0), "alice", three(),
+			ledger.File{Data: []byte("id,risk_score,private_score\nb,0.5,\na,0.1," + whole + "\n")}, ledger.File{Data: []byte(rows)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := newSession6(t, ledgers, func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+		log, key := s.keyed()
+		mark := lie("scores.0.1", 0, func([]byte) []byte {
+			return key.Embed([]*big.Int{new(big.Int).Lsh(big.NewInt(1), 44+40)}).Append(nil)
+		})
+		candidates := make(map[string]int) // by the size of a broadcast, which everybody sees
+		s.finish(s.readers(log, nil, mark, func(round string, chunk party.Chunk) party.Chunk {
+			candidates[round] = len(chunk.Data)
+			return chunk
+		})...)
+		if ended := candidates["flags.22"] < candidates["flags.1"]; ended != want { // flags.22 is the rung 1
+			t.Errorf("private score %s: alice's descent has ended above 1: %t", whole, ended)
+		}
+	}
+}
+
+// Half of alice's accounts are risky. The public flags show how many, at other positions than theirs.
+func TestPositionsAreShuffled(t *testing.T) {
+	var banks [3]books
+	for i := range 64 {
+		banks[0].accounts += fmt.Sprintf("a%02d,%v\n", i, 0.9*float64(i/32))
+	}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	shares := make([][]byte, 3)
+	record := func(member int) alteration {
+		return lie("flags.3", party.Everybody, func(data []byte) []byte { // the rung 0.875
+			shares[member] = data
+			return data
+		})
+	}
+	s.finish(s.readers(partytest.NewLog(s.roster), record(0), record(1), record(2))...)
+	flags, err := ladder.Sharing{Parties: 3, Threshold: 1}.Open(shares)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if list := binary.LittleEndian.Uint64(flags); bits.OnesCount64(list) != 32 || list == math.MaxUint32<<32 {
+		t.Errorf("the flags are %064b", list)
 	}
 }
