@@ -20,10 +20,11 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/schema"
 )
 
-// Options are those of the command evaluate. The default limits are those of the template,
-// configs/neighbourhood.yaml.
+// Options are those of the command evaluate. The defaults of AlertShare and MinAmount are those of
+// the template, configs/neighbourhood.yaml.
 type Options struct {
 	Seeds        *int         `placeholder:"N" help:"Networks to generate for each scenario: 5, or 10 with --grid. More give narrower confidence intervals."`
 	Seed         uint64       `default:"1" help:"Seed of the first network; the others have the next ones."`
@@ -33,9 +34,11 @@ type Options struct {
 	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With 0, scores come from cash."`
 	WholeSchemes bool         `help:"Report each scheme whole or not at all."`
 	Data         param.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv."`
-	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with limits; the defaults are those of the template."`
+	AlertShare   float64      `default:"0.02" placeholder:"SHARE" help:"Share of the accounts that is released in the rows with alerts; 0 leaves them out."`
+	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with noise."`
 	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts that is opened in those rows."`
-	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in those rows."`
+	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in the rows with alerts or noise."`
+	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead."`
 	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs."`
 	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the method flow, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
 	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
@@ -49,6 +52,11 @@ const (
 
 // Run measures, and shows the tables.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	if o.Session != "" {
+		if err := o.readSession(); err != nil {
+			return err
+		}
+	}
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -70,6 +78,16 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(report)
 }
 
+func (o *Options) readSession() error {
+	s, err := config.LoadSession(o.Session)
+	if err != nil {
+		return err
+	}
+	m, err := s.Propagation()
+	o.AlertShare, o.MinAmount = float64(m.AlertShare)/schema.ShareUnit, fixed.Units(m.MinAmount)
+	return err
+}
+
 func (o Options) check() error {
 	switch {
 	case o.seeds() < minSeeds || o.seeds() > maxSeeds:
@@ -83,7 +101,8 @@ func (o Options) check() error {
 	}
 	p := config.Parameters{Method: neighbourhood, Noise: o.Noise, OpenShare: o.OpenShare, MinAmount: o.MinAmount}
 	_, err := p.Propagate(1)
-	return err
+	_, ofAlerts := config.Parameters{AlertShare: o.AlertShare}.Propagate(1)
+	return cmp.Or(err, ofAlerts)
 }
 
 // grid reports whether the grid is wanted. Scripts expect its cases in the JSON.

@@ -9,6 +9,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
@@ -156,7 +157,7 @@ func groupBoth(ctx context.Context, initial, reported *data, schemes map[string]
 
 // group runs a method with its defaults, and judges the cases of all banks. Model and schemes may
 // be nil.
-func (d *data) group(method string, model [][]float64, schemes map[string]int) (sum tallies, err error) {
+func (d *data) group(method string, model []*learn.Result, schemes map[string]int) (sum tallies, err error) {
 	p := config.Parameters{Method: method}
 	m, err := p.Propagate(1)
 	if err != nil {
@@ -168,7 +169,7 @@ func (d *data) group(method string, model [][]float64, schemes map[string]int) (
 	}
 	for bank, l := range ledgers {
 		if l = l.OnePeriod(); model != nil {
-			for i, score := range model[bank] {
+			for i, score := range model[bank].Scores {
 				l.Accounts[i].Score = score
 			}
 		}

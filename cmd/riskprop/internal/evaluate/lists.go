@@ -26,7 +26,7 @@ func simpleLists() []string {
 // list returns what a simple list or the local model ranks the accounts of a bank by.
 func (t *trial) list(name string, bank int) []float64 {
 	if name == localModel {
-		return t.model[bank]
+		return t.model[bank].Scores
 	}
 	l := t.ledgers[bank]
 	values := make([]float64, len(l.Accounts))

@@ -12,16 +12,18 @@ type Row struct {
 	Method string `json:"method"`           // flow, neighbourhood, localModel, or the name of a simple list
 	Scores string `json:"scores,omitempty"` // what a method starts with: initialScores or modelScores
 	Limits
-	Chains bool `json:"chains,omitempty"` // the curious bank adds chains of accounts
-	Runs   int  `json:"runs,omitempty"`   // it takes the mean of this many runs over the same data; 0: one
+	Chains bool `json:"chains,omitempty"`         // the curious bank adds chains of accounts
+	Runs   int  `json:"runs,omitempty"`           // it takes the mean of this many runs over the same data; 0: one
+	Hidden bool `json:"reports_hidden,omitempty"` // all banks send what learn --hide-reports does
 }
 
 // Limits are the settings of a session that limit what its results disclose. The zero value has
 // none.
 type Limits struct {
-	Noise     float64      `json:"noise,omitempty"`
-	OpenShare float64      `json:"open_share,omitempty"` // 0: all
-	MinAmount fixed.Amount `json:"min_amount,omitzero"`
+	Noise      float64      `json:"noise,omitempty"`
+	OpenShare  float64      `json:"open_share,omitempty"` // 0: all
+	MinAmount  fixed.Amount `json:"min_amount,omitzero"`
+	AlertShare float64      `json:"alert_share,omitempty"`
 }
 
 // The methods, and their scores.
@@ -56,7 +58,7 @@ func (o Options) rows(model bool) []Row {
 	if o.Sweep {
 		all = append(all, sweep(model)...)
 	}
-	for _, r := range all {
+	for _, r := range append(all, o.alerts(model)...) {
 		if !slices.Contains(rows, r) {
 			rows = append(rows, r)
 		}
@@ -73,7 +75,7 @@ func usual(model bool) []Row {
 	return rows
 }
 
-// summary returns the rows of the first table, after the best simple list.
+// summary returns the rows of the first table, between the best simple list and the alerts.
 func (o Options) summary(model bool) (rows []Row) {
 	scores := []string{initialScores}
 	if model {
@@ -90,10 +92,32 @@ func (o Options) summary(model bool) (rows []Row) {
 	return rows
 }
 
+// alerts returns the rows with alert_share. Only a model can hide reports.
+func (o Options) alerts(model bool) (rows []Row) {
+	if o.AlertShare == 0 {
+		return nil
+	}
+	for _, r := range usual(model) {
+		r.Limits = Limits{AlertShare: o.AlertShare, MinAmount: o.MinAmount}
+		if r.Scores == initialScores {
+			rows = append(rows, r)
+		}
+		if model {
+			r.Scores = modelScores
+			rows = append(rows, r)
+			r.Hidden = true
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
 // sweep returns the rows that vary each limit by itself.
 func sweep(model bool) (rows []Row) {
 	for _, r := range usual(model) {
-		add := func(l Limits, chains bool, runs int) { rows = append(rows, Row{r.Method, r.Scores, l, chains, runs}) }
+		add := func(l Limits, chains bool, runs int) {
+			rows = append(rows, Row{r.Method, r.Scores, l, chains, runs, false})
+		}
 		for _, sigma := range []float64{0, 0.02, 0.05, 0.1} {
 			add(Limits{Noise: sigma}, false, 0)
 			add(Limits{Noise: sigma}, true, 0)
@@ -111,6 +135,3 @@ func sweep(model bool) (rows []Row) {
 	}
 	return rows
 }
-
-// template returns the limits of configs/neighbourhood.yaml.
-func template() Limits { return Limits{Noise: 0.05, OpenShare: 0.25, MinAmount: amount(10)} }

@@ -1,12 +1,14 @@
 package evaluate
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"gonum.org/v1/gonum/stat"
 
 	"riskprop/cmd/riskprop/internal/infer"
+	"riskprop/crypto/ladder"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
@@ -67,7 +69,27 @@ func (s *session) opened(runs int) infer.Opened {
 			}
 		}
 	}
+	o.Bounds = s.bounds()
 	return o
+}
+
+// bounds returns what the flags of alert_share tell the curious bank about its joint values.
+func (s *session) bounds() (bounds []infer.Bound) {
+	l, r := s.ledgers[s.curious], s.results[s.curious]
+	private := plain.Private(l.Without(r.Dropped), s.options)
+	for i, known := range r.Ranges {
+		base, slope := l.Rules.AlertScale(l.Accounts[i])
+		if private != nil {
+			base += slope * private[i]
+		}
+		value := func(z uint64) float64 { return (math.Ldexp(float64(z), -ladder.Fraction) - base) / slope }
+		b := infer.Bound{High: math.Inf(1)} // the bank's own reports take no part
+		if slope > 0 {
+			b = infer.Bound{Low: value(known.Low), High: value(known.High)}
+		}
+		bounds = append(bounds, b)
+	}
+	return bounds
 }
 
 // disclose lets the curious bank infer what it can, and compares that with the truth.
@@ -79,21 +101,37 @@ func (s *session) disclose(o *outcome, runs int, known []labels) {
 		s.judgeScores(o, v, opened)
 	}
 	ids, reported := make([]string, len(v.Foreign)), make(map[string]string)
+	var launderers []int
 	for f, account := range v.Foreign {
-		if ids[f] = account.Bank + " " + account.ID; known[s.bank(account)][account.ID] == ledger.Reported {
-			reported[ids[f]] = ledger.Reported
+		ids[f] = account.Bank + " " + account.ID
+		label := known[s.bank(account)][account.ID]
+		if label == ledger.Reported {
+			reported[ids[f]] = label
+		} else if label != "" {
+			launderers = append(launderers, f)
 		}
 	}
-	if len(reported) > 0 {
-		byAccount, suspected := infer.Suspected(l), make([]float64, len(ids))
-		for f, account := range v.Foreign {
-			suspected[f] = byAccount[account]
+	if len(reported) == 0 {
+		return
+	}
+	byAccount, suspected := infer.Suspected(l), make([]float64, len(ids))
+	for f, account := range v.Foreign {
+		suspected[f] = byAccount[account]
+	}
+	o[reportsSuspected] = ledger.NewCurve(ranked(ids, suspected), reported).Average()
+	o[reportsFound], o[reportsAUC] = 0, 0
+	// The best with hindsight, so as not to understate.
+	for _, guess := range append(v.Reported(opened, suspected), suspected) {
+		o[reportsFound] = max(o[reportsFound], ledger.NewCurve(ranked(ids, guess), reported).Average())
+		wins := 0
+		for f, id := range ids {
+			if reported[id] != "" {
+				for _, other := range launderers {
+					wins += 1 + cmp.Compare(guess[f], guess[other])
+				}
+			}
 		}
-		o[reportsSuspected] = ledger.NewCurve(ranked(ids, suspected), reported).Average()
-		o[reportsFound] = o[reportsSuspected]
-		for _, guess := range v.Reported(opened) { // the best with hindsight, so as not to understate
-			o[reportsFound] = max(o[reportsFound], ledger.NewCurve(ranked(ids, guess), reported).Average())
-		}
+		o[reportsAUC] = max(o[reportsAUC], float64(wins)/float64(2*len(reported)*len(launderers)))
 	}
 }
 
@@ -116,6 +154,11 @@ func (s *session) judgeScores(o *outcome, v *infer.View, opened infer.Opened) {
 	_, o[guessed] = infer.BestGuess(sent)
 	_, o[initialGuessed] = infer.BestGuess(initial)
 	o[correlation] = stat.Correlation(ofDominant(foundSent.Expected), sent, nil)
+	if opened.Bounds != nil { // the better one with hindsight
+		bounded := v.Bounded(opened, foundSent)
+		o[recovered] = max(o[recovered], infer.Within(minus(ofDominant(bounded.Likeliest), sent)))
+		o[correlation] = max(o[correlation], stat.Correlation(ofDominant(bounded.Expected), sent, nil))
+	}
 }
 
 // truth returns the scores of the dominant sources in a run without noise. The neighbourhood method
@@ -129,7 +172,7 @@ func (s *session) truth(v *infer.View) (sent, initial, factors []float64) {
 			roots = append(roots, view(l, s.results[bank].Matching).Roots...)
 		}
 		for _, a := range l.Accounts {
-			before[0] = append(before[0], a.Score)
+			before[0] = append(before[0], a.Sent())
 		}
 	}
 	for values := range s.network.Steps(s.options.Delta, 1) {

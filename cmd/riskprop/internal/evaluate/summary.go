@@ -30,6 +30,7 @@ type line struct {
 	InitialGuessed   *Estimate `json:"initial_scores_guessed,omitempty"`
 	ReportsFound     *Estimate `json:"reports_inferred,omitempty"`
 	ReportsSuspected *Estimate `json:"reports_from_own_data,omitempty"`
+	ReportsAUC       *Estimate `json:"reports_auc_among_launderers,omitempty"`
 }
 
 // summarize sets the lines.
@@ -44,7 +45,7 @@ func (r *report) summarize(results []result) {
 		}
 		r.Rows = append(r.Rows, line{row, e[alone], e[joint], int(math.Round(meanOf(e[dominant]) / 100)),
 			e[recovered], e[guessed], e[correlation], e[initialRecovered], e[initialGuessed],
-			e[reportsFound], e[reportsSuspected]})
+			e[reportsFound], e[reportsSuspected], e[reportsAUC]})
 		if slices.Contains(simpleLists(), row.Method) && meanOf(e[alone]) > best {
 			best, r.BestList = meanOf(e[alone]), row.Method
 		}
@@ -90,12 +91,10 @@ func (r *report) showSummary(u *ui.UI) {
 	t := &human.Table{Left: []int{0, 1, 2}}
 	t.Add("ranking", "scores", "limits", "alone", "joint", "scores recovered", "correlation", "reports inferred")
 	t.Add("best list: "+r.BestList, "", "", interval(r.line(Row{Method: r.BestList}).Alone))
-	for _, row := range r.options.summary(r.noModel == nil) {
-		l, limits := r.line(row), ""
-		if row.Limits != (Limits{}) {
-			limits = r.options.limitsName()
-		}
-		t.Add(row.Method, row.Scores, limits, interval(l.Alone), interval(l.Joint),
+	model := r.noModel == nil
+	for _, row := range append(r.options.summary(model), r.options.alerts(model)...) {
+		l := r.line(row)
+		t.Add(row.Method, row.Scores, row.limitsName(), interval(l.Alone), interval(l.Joint),
 			l.recovery(), beside(l.Correlation, nil), beside(l.ReportsFound, l.ReportsSuspected))
 	}
 	u.Table(t)
@@ -111,7 +110,8 @@ func (r *report) showSummary(u *ui.UI) {
 	t.Add("", "of the foreign accounts that dominate one of its own")
 	t.Add("correlation", "of its estimates with those scores")
 	t.Add("reports inferred", "average precision of its guess which foreign accounts are reported (from own data alone)")
-	t.Add(r.options.limitsName(), fmt.Sprintf("noise %v, min_amount %v and, with neighbourhood, open_share %v",
+	t.Add("alerts", fmt.Sprintf("alert_share %v and min_amount %v", r.options.AlertShare, r.options.MinAmount))
+	t.Add("noise", fmt.Sprintf("noise %v, min_amount %v and, with neighbourhood, open_share %v",
 		r.options.Noise, r.options.MinAmount, r.options.OpenShare))
 	u.Table(t)
 	if r.noModel != nil {
@@ -122,12 +122,17 @@ func (r *report) showSummary(u *ui.UI) {
 	}
 }
 
-// limitsName says whose limits the flags have.
-func (o Options) limitsName() string {
-	if o.limits(neighbourhood) == template() {
-		return "template"
+// limitsName names the limits of a row in the first table.
+func (r Row) limitsName() string {
+	switch {
+	case r.Hidden:
+		return "alerts, reports hidden"
+	case r.AlertShare > 0:
+		return "alerts"
+	case r.Limits != Limits{}:
+		return "noise"
 	}
-	return "yours"
+	return ""
 }
 
 // showSweep shows what each limit costs and hides.

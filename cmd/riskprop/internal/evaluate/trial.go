@@ -26,6 +26,7 @@ const (
 	initialGuessed          // as guessed
 	reportsFound            // average precision of the guess who is reported
 	reportsSuspected        // the same from the bank's own data alone
+	reportsAUC              // chance that the guess ranks a reported account above another launderer
 	figures
 )
 
@@ -40,7 +41,7 @@ func noOutcome() (o outcome) {
 type trial struct {
 	ledgers []*ledger.Ledger // with the default rules, and one period
 	labels  []labels
-	model   [][]float64 // scores by account; nil if a bank has none
+	model   []*learn.Result // nil if a bank has none
 	seed    uint64
 }
 
@@ -52,8 +53,8 @@ func newTrial(d *data, seed uint64) *trial {
 	return t
 }
 
-// train returns the scores of each bank's model, which knows only the reported accounts.
-func (d *data) train(ctx context.Context, seed uint64) (scores [][]float64, err error) {
+// train returns each bank's model, which knows only the reported accounts.
+func (d *data) train(ctx context.Context, seed uint64) (models []*learn.Result, err error) {
 	for bank, name := range d.banks {
 		features, err := learn.Read(ctx, d.files[bank], name)
 		if err != nil {
@@ -63,9 +64,9 @@ func (d *data) train(ctx context.Context, seed uint64) (scores [][]float64, err 
 		if err != nil {
 			return nil, err
 		}
-		scores = append(scores, trained.Scores)
+		models = append(models, trained)
 	}
-	return scores, nil
+	return models, nil
 }
 
 // measure returns the figures of a row.
@@ -80,7 +81,8 @@ func (t *trial) measure(r Row) outcome {
 	if r.Limits == (Limits{}) && !r.Chains && r.Runs == 0 {
 		o[alone] = t.precision(func(bank int) []float64 { return finals(plain.Alone(ledgers[bank], nil).Run(options)[0]) })
 	}
-	options.Noise, options.OpenShare, options.Seed = r.Noise, r.OpenShare, t.seed
+	options.Noise, options.Seed = r.Noise, t.seed
+	options.OpenShare, options.AlertShare = r.OpenShare, r.AlertShare
 	s := newSession(ledgers, options, r.Chains)
 	if !r.Chains && r.Runs == 0 {
 		o[joint] = t.precision(func(bank int) []float64 { return finals(s.results[bank]) })
@@ -99,8 +101,12 @@ func (t *trial) prepared(r Row) []*ledger.Ledger {
 		l.Rules = config.Parameters{Method: r.Method, MinAmount: r.MinAmount}.Rules()
 		if r.Scores == modelScores {
 			l.Accounts = slices.Clone(l.Accounts)
-			for i, score := range t.model[bank] {
-				l.Accounts[i].Score = score
+			for i, score := range t.model[bank].Scores {
+				a := ledger.Account{ID: l.Accounts[i].ID, Score: score}
+				if r.Hidden {
+					a.Score = t.model[bank].Sent[i]
+				}
+				l.Accounts[i] = a.Raised(score)
 			}
 		}
 		ledgers[bank] = l

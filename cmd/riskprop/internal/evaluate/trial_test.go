@@ -11,11 +11,10 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"riskprop/crypto/fixed"
 	"riskprop/exampledata"
-	"riskprop/party/config"
+	"riskprop/party/learn"
 	"riskprop/party/ledger"
-	"riskprop/schema"
+	"riskprop/party/plain"
 )
 
 func generate(t *testing.T, accounts int, reported float64) *data {
@@ -31,24 +30,18 @@ func generate(t *testing.T, accounts int, reported float64) *data {
 	return d
 }
 
-// TestTemplate: the rows called template have the settings that are shipped.
+// TestTemplate: the defaults are the settings that are shipped.
 func TestTemplate(t *testing.T) {
-	s, err := config.LoadSession("../../../../configs/neighbourhood.yaml@2026-11")
-	if err != nil {
-		t.Fatal(err)
-	}
-	m, err := s.Propagation()
-	if err != nil {
-		t.Fatal(err)
-	}
-	shipped := Limits{float64(m.Noise) / schema.ShareUnit, float64(m.OpenShare) / schema.ShareUnit, fixed.Units(m.MinAmount)}
 	var o Options
 	if err := kong.ApplyDefaults(&o); err != nil {
 		t.Fatal(err)
 	}
-	if !m.Neighbourhood || m.MinSources > 0 || m.LeaveOut != nil ||
-		o.limits(neighbourhood) != shipped || o.limitsName() != "template" {
-		t.Errorf("the flags have %+v, and the template %+v", o.limits(neighbourhood), m)
+	shipped := Options{Session: "../../../../configs/neighbourhood.yaml@2026-11"}
+	if err := shipped.readSession(); err != nil {
+		t.Fatal(err)
+	}
+	if o.MinAmount != shipped.MinAmount || shipped.AlertShare > 0 && o.AlertShare != shipped.AlertShare {
+		t.Errorf("the flags have %+v, and the template %+v", o, shipped)
 	}
 }
 
@@ -71,7 +64,7 @@ func TestHeldBackLabels(t *testing.T) {
 		if tr.model, err = d.train(t.Context(), 1); err != nil {
 			t.Fatal(err)
 		}
-		for _, r := range new(Options).summary(true)[1:] {
+		for _, r := range append(new(Options).summary(true)[1:], Row{Scores: modelScores, Hidden: true}) {
 			all = append(all, tr.prepared(r)...)
 		}
 		return all
@@ -141,6 +134,49 @@ func TestScoresDisclosed(t *testing.T) {
 		if !(exact[recovered] > 0.85 && noisy[recovered] < exact[guessed]+0.1 && year[recovered] > noisy[recovered]+0.15) {
 			t.Errorf("%s: exact %.2f, with noise %.2f, in a year %.2f", method, exact, noisy, year)
 		}
+	}
+}
+
+// TestAlerts: the bounds hold the true values and the bank reads no closed one, also if reports are
+// hidden. Alerts disclose less than all results do, and hiding the reports still less.
+func TestAlerts(t *testing.T) {
+	tr := newTrial(generate(t, 2000, 0.7), 1)
+	random := rand.New(rand.NewPCG(1, 1))
+	for bank, l := range tr.ledgers { // a model that tells nothing
+		var m learn.Result
+		for _, a := range l.Accounts {
+			sent := random.Float64() / 100
+			m.Sent = append(m.Sent, sent)
+			m.Scores = append(m.Scores, max(sent, float64(count(tr.labels[bank][a.ID] == ledger.Reported))))
+		}
+		tr.model = append(tr.model, &m)
+	}
+	for _, r := range (Options{AlertShare: 0.02}).alerts(true) {
+		options := plain.Options{Delta: []float64{0.8, 0.8, 0.8}, Periods: 1}
+		truth := newSession(tr.prepared(r), options, false).opened(1).Values
+		options.AlertShare = r.AlertShare
+		o := newSession(tr.prepared(r), options, false).opened(1)
+		released, bounded := 0, 0
+		for i, b := range o.Bounds {
+			released += count(!o.Closed[i])
+			bounded += count(o.Closed[i] && b.High < 1)
+			if !(b.Low-1e-9 <= truth[i] && truth[i] < b.High) || o.Closed[i] && o.Values[i] != 0 {
+				t.Fatalf("%+v: the value is %v; the bank has %v and %v", r, truth[i], o.Values[i], b)
+			}
+		}
+		if released == 0 || released > (len(truth)+49)/50 || bounded < len(truth)/2 {
+			t.Errorf("%+v: of %d accounts, %d are released and %d bounded", r, len(truth), released, bounded)
+		}
+	}
+	r := Row{Method: neighbourhood, Scores: modelScores}
+	all := tr.measure(r)
+	r.AlertShare = 0.02
+	alerts := tr.measure(r)
+	r.Hidden = true
+	hidden := tr.measure(r)
+	if !(all[reportsFound] > alerts[reportsFound] && alerts[reportsFound] > hidden[reportsFound]+0.1 &&
+		all[reportsAUC] > hidden[reportsAUC]+0.1) {
+		t.Errorf("all %.2f, alerts %.2f, hidden %.2f", all, alerts, hidden)
 	}
 }
 

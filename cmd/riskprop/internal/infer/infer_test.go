@@ -96,13 +96,19 @@ func dense(rows ...[]float64) operator {
 func TestSolvers(t *testing.T) {
 	regular, wide := dense([]float64{2, 1}, []float64{1, 3}), dense([]float64{1, 1, 0}, []float64{0, 1, 1})
 	identity := func(x []float64) []float64 { return x }
+	nonNegative := func(a operator, prior []float64, bounds ...Bound) []float64 {
+		return nonNegativeLeastSquares(a, bounds, prior, 1e-9, 200)
+	}
+	tall := dense([]float64{1}, []float64{1})
+	diagonal := dense([]float64{1, 0, 0}, []float64{0, 1, 0}, []float64{0, 0, 1})
 	for name, c := range map[string]struct{ got, want []float64 }{
 		"regular":      {dampedLeastSquares(regular, identity, []float64{0, -5}, 0), []float64{1, -2}},
 		"shortest":     {dampedLeastSquares(wide, identity, []float64{3, 0}, 0), []float64{2, 1, -1}},
 		"damped":       {dampedLeastSquares(dense([]float64{1}), identity, []float64{6}, 2), []float64{2}},
 		"nothing":      {dampedLeastSquares(wide, identity, []float64{0, 0}, 0), []float64{0, 0, 0}},
-		"not negative": {nonNegativeLeastSquares(wide, []float64{3, 0}, 1e-9, 200), []float64{3, 0, 0}},
-		"at zero":      {nonNegativeLeastSquares(dense([]float64{1}, []float64{1}), []float64{1, -2}, 1e-9, 200), []float64{0}},
+		"not negative": {nonNegative(wide, filled(3, 0), Bound{3, 3}, Bound{0, 0}), []float64{3, 0, 0}},
+		"at zero":      {nonNegative(tall, filled(1, 0), Bound{1, 1}, Bound{-2, -2}), []float64{0}},
+		"bounds":       {nonNegative(diagonal, filled(3, 2), Bound{0, 1}, Bound{1, 3}, Bound{3, 4}), []float64{1, 2, 3}},
 	} {
 		if !near(c.got, c.want, 1e-3) {
 			t.Errorf("%s: %v, want %v", name, c.got, c.want)
@@ -166,8 +172,29 @@ func TestReported(t *testing.T) {
 	for _, method := range methods {
 		v, opened, _ := run(read(t, method, map[string]float64{"a1": 0, "a2": 0, "b1": 1, "b2": 0, "b3": 0},
 			"b1 a1 10", "b2 a1 20", "b2 a2 50", "b3 a2 50"))
-		if got := byID(v, v.Reported(opened)[0], "b1", "b2", "b3"); got[0] < 0.5 || max(got[1], got[2]) > got[0]/2 {
+		if got := byID(v, v.Reported(opened, nil)[0], "b1", "b2", "b3"); got[0] < 0.5 || max(got[1], got[2]) > got[0]/2 {
 			t.Errorf("%s: %v", method, got)
+		}
+	}
+}
+
+// TestBounds: only a1 is opened, which b1 and b2 pay alike. The upper bound of a2 clears b2, and the
+// lower bound of a3 shows b3.
+func TestBounds(t *testing.T) {
+	for _, method := range methods {
+		scores := map[string]float64{"a1": 0, "a2": 0, "a3": 0, "b1": 1, "b2": 0, "b3": 1}
+		v, opened, _ := run(read(t, method, scores, "b1 a1 10", "b2 a1 10", "b2 a2 10", "b3 a3 10"))
+		opened.Closed = []bool{false, true, true}
+		blind, _ := v.Scores(opened)
+		without := byID(v, v.Reported(opened, filled(3, 0))[0], "b1", "b2", "b3")
+		opened.Bounds = []Bound{{}, {0, opened.Values[1] + 0.01}, {0.9 * opened.Values[2], math.Inf(1)}}
+		for _, guess := range [][]float64{v.Reported(opened, filled(3, 0))[0], v.Bounded(opened, blind).Expected} {
+			if got := byID(v, guess, "b1", "b2", "b3"); !(min(got[0], got[2]) > 0.5 && got[1] < 0.25) {
+				t.Errorf("%s: %v", method, got)
+			}
+		}
+		if !(without[1] > 0.25 && without[2] == 0) {
+			t.Errorf("%s: without the bounds, %v", method, without)
 		}
 	}
 }
@@ -184,9 +211,11 @@ func TestClosedTellsNothing(t *testing.T) {
 	v, opened, _ := run(read(t, schema.Neighbourhood, map[string]float64{"a1": 0.3, "a2": 0, "b1": 1, "b2": 0.4},
 		"b1 a1 10", "a2 b2 20", "a1 a2 5"))
 	opened.Closed = []bool{false, true}
+	opened.Bounds = []Bound{{}, {0, 0.5}}
 	all := func() []float64 {
 		sent, _ := v.Scores(opened)
-		return slices.Concat(append(v.Reported(opened), sent.Expected)...)
+		guesses := v.Reported(opened, filled(2, 1))
+		return slices.Concat(append(guesses, sent.Expected, v.Bounded(opened, sent).Expected)...)
 	}
 	before := all()
 	if opened.Values[1] = 7; !slices.Equal(all(), before) {
@@ -197,7 +226,7 @@ func TestClosedTellsNothing(t *testing.T) {
 func TestNoForeignAccount(t *testing.T) {
 	for _, method := range methods {
 		v, opened, _ := run(read(t, method, map[string]float64{"a1": 0.3, "b1": 1}))
-		if sent, _ := v.Scores(opened); sent.Expected != nil || v.Reported(opened) != nil {
+		if sent, _ := v.Scores(opened); sent.Expected != nil || v.Reported(opened, nil) != nil {
 			t.Errorf("%s: something is inferred", method)
 		}
 	}

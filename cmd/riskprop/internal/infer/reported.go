@@ -1,6 +1,7 @@
 package infer
 
 import (
+	"cmp"
 	"slices"
 
 	"riskprop/party/ledger"
@@ -9,21 +10,33 @@ import (
 // Reported returns some guesses who is reported, each with a suspicion for each of [View.Foreign].
 // A reported account has a score of 1 where most have nearly 0, so non-negative least squares finds
 // it even among several sources. Which guess is best depends on the data and the noise.
-func (v *View) Reported(o Opened) (guesses [][]float64) {
+//
+// Where accounts are closed, further guesses use their bounds, and fall back on suspected: what the
+// bank thinks of each foreign account beforehand, on any scale.
+func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	if len(v.Foreign) == 0 {
 		return nil
 	}
-	solve := func(a operator, damping float64, iterations int) []float64 {
-		foreign, rows := v.equations(o, a.inverseNorms())
-		return nonNegativeLeastSquares(a.scaled(rows), product(foreign, rows), damping, iterations)
+	effect, steady := v.effect(), v.steady()
+	if slices.Contains(o.Closed, true) {
+		prior := func(weight float64) []float64 { // its mean is that of the bank's own scores, times weight
+			half := weight * mean(v.initial) / 2
+			x := filled(len(v.Foreign), half)
+			addScaled(x, half/cmp.Or(mean(suspected), 1), suspected)
+			return x
+		}
+		byIteration := v.fit(o, effect, slices.Repeat(prior(0.2), len(v.mix)), 0.03, 80)
+		guesses = [][]float64{v.fit(o, steady, prior(1), 0.03, 200), v.fit(o, steady, prior(0.2), 0.03, 80),
+			v.predict(filled(len(v.mix), 1), 0, byIteration)}
 	}
-	effect := v.effect()
-	steady := operator{len(v.Foreign), // as if an account sent the same in every iteration
-		func(x []float64) []float64 { return effect.times(slices.Repeat(x, len(v.mix))) },
-		func(y []float64) []float64 { return v.predict(filled(len(v.mix), 1), 0, effect.transposed(y)) }}
-	guesses = [][]float64{solve(steady, 0.03, 80), solve(steady, 0.3, 40)}
+	o.Bounds = nil // a rough model of the foreign values can do better without them
+	solve := func(a operator, damping float64, iterations int) []float64 {
+		return v.fit(o, a, make([]float64, a.columns), damping, iterations)
+	}
+	damped := solve(steady, 0.3, 40)
+	guesses = append(guesses, solve(steady, 0.03, 80), damped)
 	if v.again { // the guessed degrees may do more harm than good
-		undone := slices.Clone(guesses[1])
+		undone := slices.Clone(damped)
 		for f, root := range v.Guessed {
 			undone[f] /= root
 		}
@@ -39,6 +52,9 @@ func Suspected(l *ledger.Ledger) map[ledger.Endpoint]float64 {
 	both.Rules.Neighbourhood = true
 	v := NewView(&both, l.Unmatched(), 0, 0)
 	risks, byAccount := make([]float64, len(v.Foreign)), make(map[ledger.Endpoint]float64)
+	for i, a := range l.Accounts {
+		v.initial[i] = a.Score // with its private part
+	}
 	v.outer.addTransposedTo(risks, v.initial)
 	for f, account := range v.Foreign {
 		byAccount[account] = risks[f]

@@ -55,6 +55,12 @@ func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	return estimate(v.mix), estimate([]float64{1})
 }
 
+// Bounded returns the estimate of the scores as sent that is nearest to e among those that agree with
+// the bounds of the closed accounts.
+func (v *View) Bounded(o Opened, e Estimate) Estimate {
+	return Estimate{v.fit(o, v.steady(), e.Expected, 1e-3, 80), v.fit(o, v.steady(), e.Likeliest, 1e-3, 80)}
+}
+
 // rehearsal is a session that a bank simulates by itself.
 type rehearsal struct {
 	exact, sent []float64   // foreign values, without noise and with it

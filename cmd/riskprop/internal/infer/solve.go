@@ -105,16 +105,19 @@ func dampedLeastSquares(a operator, prior func([]float64) []float64, b []float64
 	return a.transposed(y)
 }
 
-// nonNegativeLeastSquares returns the x ≥ 0 that minimises |Ax - b|² + damping·|x|², by accelerated
-// projected gradients. A has no negative entry, so the row sums of AᵀA bound each step.
-func nonNegativeLeastSquares(a operator, b []float64, damping float64, iterations int) []float64 {
-	x, ahead := make([]float64, a.columns), make([]float64, a.columns)
+// nonNegativeLeastSquares returns the x ≥ 0 that minimises |Ax - b|² + damping·|x - prior|², where b
+// is the nearest point within the bounds, by accelerated projected gradients. A has no negative entry,
+// so the row sums of AᵀA bound each step.
+func nonNegativeLeastSquares(a operator, bounds []Bound, prior []float64, damping float64, iterations int) []float64 {
+	x, ahead := slices.Clone(prior), slices.Clone(prior)
 	bound := a.transposed(a.times(filled(a.columns, 1)))
 	for i := range iterations {
 		residual := a.times(ahead)
-		addScaled(residual, -1, b)
+		for row, b := range bounds {
+			residual[row] -= min(max(residual[row], b.Low), b.High)
+		}
 		for k, gradient := range a.transposed(residual) {
-			next := max(0, ahead[k]-(gradient+damping*ahead[k])/(bound[k]+damping))
+			next := max(0, ahead[k]-(gradient+damping*(ahead[k]-prior[k]))/(bound[k]+damping))
 			x[k], ahead[k] = next, next+float64(i)/float64(i+3)*(next-x[k])
 		}
 	}

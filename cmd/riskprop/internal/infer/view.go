@@ -1,9 +1,9 @@
 // Package infer computes what a bank that follows the protocol can learn from its own results.
 //
 // The values that a bank has opened are linear equations, with weights that it knows, in the values
-// that accounts at other banks have sent. [View.Scores] solves them for the scores of ordinary
-// customers, and [View.Reported] for the few that are high. Both take only what one bank has. They
-// are lower bounds: a better method may infer more.
+// that accounts at other banks have sent. The flags of alert_share add inequalities. [View.Scores]
+// solves them for the scores of ordinary customers, and [View.Reported] for the few that are high.
+// Both take only what one bank has. They are lower bounds: a better method may infer more.
 package infer
 
 import (
@@ -58,7 +58,7 @@ func (v *View) collect(l *ledger.Ledger, m ledger.Matching) []float64 {
 	totals, sends := make([]float64, len(l.Accounts)), make([]bool, len(l.Accounts))
 	numbers := make(map[ledger.Endpoint]int32)
 	for i, a := range l.Accounts {
-		numbers[ledger.Endpoint{Bank: l.Bank, ID: a.ID}], v.initial = int32(i), append(v.initial, a.Score)
+		numbers[ledger.Endpoint{Bank: l.Bank, ID: a.ID}], v.initial = int32(i), append(v.initial, a.Sent())
 	}
 	for a := range l.Arcs(m) {
 		if a.Destination.Bank != l.Bank {
@@ -212,23 +212,58 @@ func (v *View) effect() operator {
 	return operator{len(v.mix) * len(v.Foreign), times, transposed}
 }
 
+// steady is [View.effect] if each foreign account sends the same in every iteration.
+func (v *View) steady() operator {
+	effect := v.effect()
+	return operator{len(v.Foreign),
+		func(x []float64) []float64 { return effect.times(slices.Repeat(x, len(v.mix))) },
+		func(y []float64) []float64 { return v.predict(filled(len(v.mix), 1), 0, effect.transposed(y)) }}
+}
+
 // Opened is what a bank has from a session, apart from its ledger.
 type Opened struct {
 	Values []float64 // by account, as decrypted; or the mean of several runs over the same data
 	Closed []bool    // by account: its value is not known. Nil: all are opened
 	Noise  Noise     // in these values
+	Bounds []Bound   // by account: what the flags of alert_share say about a closed value. Nil: nothing
 }
+
+// Bound is an interval that holds a value.
+type Bound struct{ Low, High float64 }
 
 // Noise has the deviations of the draws that a sender adds: one for all iterations, and one for
 // each.
 type Noise struct{ Common, Fresh float64 }
 
+// own returns the part of the bank's values that no other bank contributes to.
+func (v *View) own() []float64 {
+	silent := make([]float64, len(v.Foreign))
+	return v.iterate(v.initial, func(int, []float64) []float64 { return silent })
+}
+
+// fit returns foreign values near a prior whose effect agrees with the opened values and the bounds.
+func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, iterations int) []float64 {
+	const loose = 3 // foreign values hardly reach this, and a useless bound slows the solver
+	rows, bounds := effect.inverseNorms(), make([]Bound, len(o.Values))
+	for a, own := range v.own() {
+		b := Bound{o.Values[a], o.Values[a]}
+		if o.Closed != nil && o.Closed[a] {
+			if o.Bounds == nil || o.Bounds[a].Low <= own && !((o.Bounds[a].High-own)*rows[a] < loose) {
+				rows[a] = 0
+				continue
+			}
+			b = o.Bounds[a]
+		}
+		bounds[a] = Bound{(b.Low - own) * rows[a], (b.High - own) * rows[a]}
+	}
+	return nonNegativeLeastSquares(effect.scaled(rows), bounds, prior, damping, iterations)
+}
+
 // equations returns the part of the opened values that came from other banks, and a factor for each
 // equation: 0 if the account is closed, and otherwise the one given.
 func (v *View) equations(o Opened, factors []float64) (foreign, rows []float64) {
-	silent := make([]float64, len(v.Foreign))
 	foreign, rows = slices.Clone(o.Values), slices.Clone(factors)
-	addScaled(foreign, -1, v.iterate(v.initial, func(int, []float64) []float64 { return silent }))
+	addScaled(foreign, -1, v.own())
 	for a, closed := range o.Closed {
 		if closed {
 			foreign[a], rows[a] = 0, 0
