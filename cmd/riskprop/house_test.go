@@ -52,6 +52,7 @@ func arrows() []row {
 		{"crypto/sample", pure, "crypto/*", x},
 		{"crypto/fixed", pure, "crypto/*", x},
 		{"crypto/seal", pure, "crypto/*", x},
+		{"crypto/ladder", pure, "crypto/sample", std},
 
 		// Rows and values from the bytes of users' tables.
 		{"party/ledger/tabular", pure, "", x},
@@ -66,10 +67,11 @@ func arrows() []row {
 		{"party", pure, "schema crypto/sample crypto/seal party/internal/parallel", std},
 		{"party/internal/job", pure, "crypto/*", std},
 		{"party/keygen", pure, "party schema crypto/*", std},
-		{"party/propagate", pure, "party schema crypto/* party/internal/job party/ledger party/plain party/internal/parallel", std},
+		{"party/propagate", pure, "party schema crypto/* party/internal/job party/keygen party/ledger party/plain " +
+			"party/internal/parallel", std},
 		{"party/ledger", pure, "crypto/fixed party/ledger/tabular party/internal/parallel", x},
 		{"party/cases", pure, "party/ledger party/internal/parallel", std},
-		{"party/plain", pure, "party/internal/parallel party/ledger schema crypto/fixed crypto/sample", std},
+		{"party/plain", pure, "party/internal/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample", std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
 		// Which tests run.

@@ -208,7 +208,8 @@ func TestSelectTakesTheLargest(t *testing.T) {
 				t.Fatalf("seed %d: %d is not in %v", seed, number, known[position])
 			}
 		}
-		if distinct := slices.Compact(slices.Sorted(slices.Values(chosen))); len(distinct) != min(budget, eligible) || len(chosen) != len(distinct) {
+		distinct := slices.Compact(slices.Sorted(slices.Values(chosen)))
+		if len(distinct) != min(budget, eligible) || len(chosen) != len(distinct) {
 			t.Fatalf("seed %d: %d chosen of %d, with a budget of %d", seed, len(chosen), eligible, budget)
 		}
 	}

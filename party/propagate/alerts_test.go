@@ -126,9 +126,10 @@ func drawBanks(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.
 			rows[to] += row
 		}
 	}
+	rules := ledger.Rules{Reconcile: true, Neighbourhood: neighbourhood, OwnFunds: !neighbourhood}
 	var ledgers []*ledger.Ledger
 	for i, name := range names {
-		l, err := ledger.Read(ledger.Rules{Reconcile: true, Neighbourhood: neighbourhood, OwnFunds: !neighbourhood}, name, names,
+		l, err := ledger.Read(rules, name, names,
 			ledger.File{Data: []byte("id,risk_score,private_score\n" + scores[i])},
 			ledger.File{Data: []byte("id_source,bank_source,id_destination,bank_destination,amount\n" + rows[i])})
 		if err != nil {
@@ -143,7 +144,8 @@ func drawBanks(t *testing.T, banks, accounts int, neighbourhood bool) []*ledger.
 func (s *session6) equalsPlain(done []*propagate.Done) {
 	s.t.Helper()
 	share := float64(s.configs[0].Manifest.AlertShare) / schema.ShareUnit
-	for i, want := range plain.Join(s.ledgers).Run(plain.Options{Delta: []float64{0.5, 0.5}, Periods: 1, AlertShare: share}) {
+	options := plain.Options{Delta: []float64{0.5, 0.5}, Periods: 1, AlertShare: share}
+	for i, want := range plain.Join(s.ledgers).Run(options) {
 		if len(done[i].Scores) != len(want.Scores) {
 			s.t.Fatalf("%s has %d scores: %v", want.Bank, len(done[i].Scores), done[i].Err)
 		}
@@ -196,7 +198,9 @@ func TestAlertOfTheLargestHub(t *testing.T) {
 		banks[1].transactions += fmt.Sprintf("x%d,bob,h,alice,0.01,0,\n", i)
 		banks[0].transactions += fmt.Sprintf("x%d,bob,h,alice,100000000000000,0,\n", i)
 	}
-	s := newSession6(t, readBooks(t, neighbourhood(0), banks), func(m *schema.PropagateManifest) { m.AlertShare = schema.ShareUnit })
+	s := newSession6(t, readBooks(t, neighbourhood(0), banks), func(m *schema.PropagateManifest) {
+		m.AlertShare = schema.ShareUnit
+	})
 	done := s.finish(s.readers(partytest.NewLog(s.roster))...)
 	s.equalsPlain(done)
 	if g := done[0].Scores[0].G; g < 1e4 {

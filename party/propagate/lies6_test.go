@@ -228,7 +228,8 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	}
 	// The auditor sees that, and the step of twelve scores from 0.875 on. Of these bob has ranges, and of
 	// all others only that they are lower.
-	if want := (propagate.AlertCount{Bank: "bob", Accounts: count, Budget: budget, Released: budget, Crowded: 12}); done[3].Report.Alerts[1] != want {
+	want := propagate.AlertCount{Bank: "bob", Accounts: count, Budget: budget, Released: budget, Crowded: 12}
+	if done[3].Report.Alerts[1] != want {
 		t.Errorf("the auditor counts %+v", done[3].Report.Alerts[1])
 	}
 	numbers := make([]uint64, count)
@@ -236,7 +237,8 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 		numbers[i] = uint64(i) << ladder.Fraction / count
 	}
 	_, known := ladder.Select(numbers, budget, 28)
-	if classes := slices.Compact(known); len(classes) != 6 || classes[0] != (ladder.Range{High: 7 << ladder.Fraction / 8}) {
+	classes := slices.Compact(known)
+	if len(classes) != 6 || classes[0] != (ladder.Range{High: 7 << ladder.Fraction / 8}) {
 		t.Errorf("bob tells these ranges apart: %v", classes)
 	}
 }
@@ -278,7 +280,8 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 		ledgers := readBooks(t, neighbourhood(0), [3]books{1: {"x,1\n", paid("a", "5000"), ""}})
 		var err error
 		ledgers[0], err = ledger.Read(neighbourhood(0), "alice", three(),
-			ledger.File{Data: []byte("id,risk_score,private_score\nb,0.5,\na,0.1," + whole + "\n")}, ledger.File{Data: []byte(rows)})
+			ledger.File{Data: []byte("id,risk_score,private_score\nb,0.5,\na,0.1," + whole + "\n")},
+			ledger.File{Data: []byte(rows)})
 		if err != nil {
 			t.Fatal(err)
 		}
