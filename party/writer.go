@@ -54,7 +54,8 @@ func (w *writer) lookup(fresh bool) bool {
 		to := recipient(m.session.Roster, message.To)
 		for part := range schema.Parts(message.Max, message.Width) {
 			before := len(m.restored[message.To])
-			if !w.yield(Effect{Op: Lookup, Slot: m.slot(m.self, to, schema.Part(part))}, nil) {
+			slot := m.slot(m.self, to, schema.Part(part))
+			if !w.yield(Effect{Op: Lookup, Slot: slot, FirstWins: message.Fresh}, nil) {
 				return false
 			}
 			if len(m.restored[message.To]) == before {

@@ -43,7 +43,9 @@ func (n *node) perform() (err error) {
 			err = n.append(effect)
 		case effect.Op == party.Fetch:
 			fetches, withheld[effect.Slot] = append(fetches, effect.Slot), effect.Withheld
-		case effect.Op == party.Lookup:
+		case effect.Op == party.Lookup && (n.sentRound < 0 || effect.FirstWins):
+			// A restart can have left parts only in the first round in which this run sends. But a
+			// replay cannot compute fresh randomness in any round.
 			err = n.lookup(effect.Slot)
 		case effect.Op == party.Finish:
 			err = errFinished

@@ -29,11 +29,8 @@ func (n *node) skip() bool {
 }
 
 // lookup restores what this party wrote before a restart: a part, and from a remote log the rest
-// of its message. There can only be any in the first round in which this run sends.
+// of its message.
 func (n *node) lookup(first schema.Slot) error {
-	if n.sentRound >= 0 {
-		return nil
-	}
 	ahead, _ := bus.Window(n.Log)
 	remote, whole := ahead > 0, true
 	slots := func(yield func(schema.Slot) bool) {
