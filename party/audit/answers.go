@@ -147,10 +147,10 @@ func (s *Session) attendance() []string {
 
 // opened says how much was opened for whom, and who could have decrypted.
 func (s *Session) opened() []string {
-	if s.Key == "" && !s.Holds {
+	if s.KeyBits == 0 && !s.Holds {
 		return []string{s.Session + ": the log does not lead to a key, so it does not tell."}
 	}
-	if s.Key == "" {
+	if s.KeyBits == 0 {
 		return []string{s.Session + ": there is no key, so nobody can decrypt anything."}
 	}
 	who := fmt.Sprintf("Any %d of %s together could have decrypted with the key, and no fewer.", s.Threshold+1, human.List(s.members))
@@ -165,6 +165,8 @@ func (s *Session) opened() []string {
 	}
 	text := "So many scores were opened at most, as announced in the first round: " + strings.Join(accounts, ", ") + "."
 	switch {
+	case s.Alerts != nil:
+		text = s.released()
 	case s.State == session.Ended && s.manifest.OpenShare > 0:
 		text = s.openedShare()
 	case s.State == session.Ended:
@@ -184,6 +186,17 @@ func (s *Session) opened() []string {
 		text += fmt.Sprintf(" What was opened for %s were the scores of its own accounts.", s.Bank.Party)
 	}
 	return []string{s.Session + ": " + text + " " + who}
+}
+
+// released says how many alerts each bank got. The replay has derived the numbers from the flags, and
+// has checked that the members released their masks for no other positions.
+func (s *Session) released() string {
+	var list []string
+	for _, a := range s.Alerts {
+		list = append(list, fmt.Sprintf("%s %d (budget %d of %d accounts, %d on a crowded last step)",
+			a.Bank, a.Released, a.Budget, a.Accounts, a.Crowded))
+	}
+	return "The cap of alert_share is verified. Scores released: " + strings.Join(list, ", ") + "."
 }
 
 // openedShare says what open_share allows, and how much of that the log shows.
@@ -252,7 +265,12 @@ func (s *Session) leftOut() []string {
 		list = append(list, fmt.Sprintf("Edges of %s below min_amount, also within the bank: %d.", s.Bank.Party, s.Bank.Small))
 	}
 	if s.Bank.NotOpened > 0 {
-		list = append(list, fmt.Sprintf("Accounts that open_share kept closed, and that have their scores alone: %d.", s.Bank.NotOpened))
+		limit := "open_share"
+		if s.Alerts != nil {
+			limit = "alert_share"
+		}
+		list = append(list, fmt.Sprintf("Accounts that %s kept closed, and that have their scores alone: %d.",
+			limit, s.Bank.NotOpened))
 	}
 	if s.Bank.Withheld > 0 {
 		list = append(list, fmt.Sprintf("Accounts whose scores stayed closed, since they depend on fewer foreign ones than min_sources: %d.", s.Bank.Withheld))
@@ -283,6 +301,9 @@ func (s *Session) privateDuties() (list []string) {
 	if s.manifest.OpenShare > 0 {
 		list = append(list, "had only the accounts opened that rank first alone")
 	}
+	if s.manifest.AlertShare > 0 {
+		list = append(list, "brought only its own accounts to the comparison, and sent correct masks and shares")
+	}
 	return list
 }
 
@@ -312,7 +333,7 @@ func (r *Report) limits(bank *Session) []string {
 		}
 	}
 	list = append(list, fmt.Sprintf("What %s computed in private: each needs a replay of its own.", human.List(others)))
-	if bank.Bank.Granted {
+	if bank.Bank.Granted && !bank.manifest.OwnKey() {
 		list = append(list, "The partial decryptions of "+bank.Bank.Party+" were not computed again, since a grant has no share of the key. Their proofs were verified.")
 	}
 	return list

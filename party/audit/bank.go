@@ -110,8 +110,11 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 		return err
 	}
 	done, ok := machine.Round().(*propagate.Done)
-	if ok {
+	if ok && done.Err == nil {
 		return a.describeScores(b, described, done)
+	}
+	if ok {
+		failure = done.Err
 	}
 	s.examineAccusation(failure)
 	if b.Difference = s.otherEnd(machine, failure); b.Difference == "" && a.Scores != "" && s.State == session.Ended && s.Protocol == schema.Propagate {
@@ -177,7 +180,8 @@ func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *sessi
 	if l != nil {
 		result.Unscored, result.Small, result.margin = l.Counts.Unscored, l.Counts.Small, l.Entries() > l.Len()
 	}
-	w := &witness{Log: src.log, machine: machine, keyless: a.bank.grant != nil, firstRound: firstRound}
+	w := &witness{Log: src.log, machine: machine, firstRound: firstRound}
+	w.keyless = a.bank.grant != nil && !s.Propagate.OwnKey()
 	_, failure = node.Run(ctx, node.Config{Log: w, Roster: s.Roster, Machine: machine, Logger: a.replays, PartTimeout: a.partTimeout})
 	result.Records, result.Bytes = w.records, w.bytes
 	switch {
@@ -221,11 +225,13 @@ func (a *audit) bankMachine(ctx context.Context, src *source, s *session.Descrip
 		m, err := a.bank.granted(s, first, err)
 		return m, c.Ledger, err
 	}
-	share, err := a.client.KeyShare(ctx, a.keyLog(src, s), s.Propagate.KeySession)
-	if err != nil {
-		return nil, nil, err
+	if !s.Propagate.OwnKey() {
+		share, err := a.client.KeyShare(ctx, a.keyLog(src, s), s.Propagate.KeySession)
+		if err != nil {
+			return nil, nil, err
+		}
+		c.Share = share.Share
 	}
-	c.Share = share.Share
 	m, err := propagate.NewMachine(c, a.bank.member)
 	return m, c.Ledger, err
 }

@@ -28,11 +28,11 @@ import (
 // its data and the tags of its edges in the first round, and its initial scores later on. own
 // is what it would have sent itself in the first round with its data of now.
 func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger, own []bus.Record) (string, error) {
-	keys, err := a.bank.sessionKeys(s)
+	keys, err := a.bank.sessionKeys(s, [32]byte{}) // the input has no part in sealing
 	if err != nil {
 		return "", err
 	}
-	then, err := a.bank.message(ctx, log, keys, s, a.bank.name, 0)
+	then, err := a.bank.message(ctx, log, keys, s, 0)
 	if err != nil {
 		return "", err
 	}
@@ -55,7 +55,11 @@ func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Desc
 	if change, edge := propagate.CompareEdges(l, now, then); change != propagate.Unchanged {
 		return a.describeEdge(change, edge, l.Rules)
 	}
-	scores, err := a.bank.message(ctx, log, keys, s, a.bank.name, propagate.EncryptionRound(s.Propagate))
+	round, err := s.EncryptionRound(ctx, log)
+	if err != nil {
+		return "", err
+	}
+	scores, err := a.bank.message(ctx, log, keys, s, round)
 	if errors.Is(err, bus.ErrNone) || err == nil && len(scores) == 0 {
 		return "the log has no scores of the bank, so it does not tell what differs", nil
 	}
@@ -65,18 +69,21 @@ func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Desc
 	return a.accountDifference(ctx, log, s, l, now, scores)
 }
 
-// sessionKeys returns keys that open what the member has sealed for itself.
-func (b *bank) sessionKeys(s *session.Description) (party.SessionKeys, error) {
+// sessionKeys returns the member's keys at the beginning of a session.
+func (b *bank) sessionKeys(s *session.Description, input [32]byte) (party.SessionKeys, error) {
 	if b.grant != nil {
 		return b.grant.Keys, nil
 	}
-	return party.NewSessionKeys(b.member, s.Session, [32]byte{}) // the input has no part in sealing
+	if s.Propagate.OwnKey() {
+		return party.NewHybridKeys(b.member, s.Session, input)
+	}
+	return party.NewSessionKeys(b.member, s.Session, input)
 }
 
-// message returns what a member has sent to this one in a round.
+// message returns what the member has sent to itself in a round.
 func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description,
-	from string, round int) ([]byte, error) {
-	head := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: from, Part: schema.HeadPart}
+	round int) ([]byte, error) {
+	head := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: b.name, Part: schema.HeadPart}
 	event, err := node.ReadHead(ctx, log, s.Roster, head)
 	if err != nil {
 		return nil, err
@@ -149,11 +156,12 @@ func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.D
 		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
 		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Sent(), fixed.Float(then[i], bits)), err
 	}
+	leftOut := ""
 	if s.Propagate.MinAmount > 0 {
-		return "an account's id or own funds, a score after its ninth digit, or a transaction that is left out, within the bank " +
-			"or from one that does not take part is not what it was then; the log does not tell which", nil
+		leftOut = "that is left out, "
 	}
-	return "an account's id or own funds, a score after its ninth digit, or a transaction within the bank or from one that does not take part is not what it was then; the log does not tell which", nil
+	return "an account's id or own funds, a score's last digits or private part, or a transaction " + leftOut +
+		"within the bank or from one that does not take part is not what it was then; the log does not tell which", nil
 }
 
 // initialScores decodes a member's message to itself in the first round of scores; PROTOCOL.md,

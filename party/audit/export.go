@@ -14,7 +14,6 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
 	"riskprop/party/session"
-	"riskprop/schema"
 )
 
 // Export writes the session o.Session from the log of o.Config to a new file, and with a
@@ -67,7 +66,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 		}
 	}
 	text := fmt.Sprintf("Wrote %s: check it with riskprop audit --file %s", file, file)
-	if first := found[0]; alone && first.Proto == schema.Propagate {
+	if first := found[0]; alone && first.KeySession().ID != "" {
 		text += fmt.Sprintf(" --file KEYS, where KEYS is a file that has the key generation %s", first.KeySession().ID)
 	}
 	a.Hooks.Notify(client.Info, "%s", text)
@@ -118,7 +117,7 @@ func incomplete(ctx context.Context, err error) error {
 func sessionsFor(found []*session.Description, alone bool) []party.Session {
 	var sessions []party.Session
 	for _, s := range found {
-		if key := s.KeySession(); s.Proto == schema.Propagate && !alone && (len(sessions) == 0 || sessions[0] != key) {
+		if key := s.KeySession(); key.ID != "" && !alone && (len(sessions) == 0 || sessions[0] != key) {
 			sessions = append(sessions, key)
 		}
 		sessions = append(sessions, s.Session)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/keygen"
@@ -16,7 +15,7 @@ import (
 
 // Grant returns the keys of the member of o.Config for the session o.Session, to be written with
 // [config.WriteGrant]. With the member's evidence and data, they let a supervisor replay its side.
-// A grant for a key generation includes the member's share of the key.
+// A grant for a key generation, or for a session of version 3, includes the member's share of the key.
 func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	p, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
@@ -37,9 +36,9 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 		return config.Grant{}, fmt.Errorf("there are %d sessions %s in %s", len(found), o.Session, log.name)
 	}
 	grant, err := a.grant(ctx, log, found[0])
-	if err == nil && grant.Session.Proto == schema.Keygen {
+	if s := found[0]; err == nil && s.KeySession().ID == "" { // it has generated a key
 		a.Hooks.Notify(client.Warning, "this includes the share of the key of %s: whoever gets grants for %s from %d members can decrypt all scores",
-			grant.Name, o.Session, found[0].Keygen.Threshold+1)
+			grant.Name, o.Session, max(s.Keygen.Threshold, s.Propagate.Threshold)+1)
 	}
 	return grant, err
 }
@@ -55,7 +54,7 @@ func (a *audit) grant(ctx context.Context, log *source, s *session.Description) 
 		}
 		input = propagate.Config{Manifest: s.Propagate, Ledger: l}.Input()
 	}
-	keys, err := party.NewSessionKeys(a.bank.member, s.Session, input)
+	keys, err := a.bank.sessionKeys(s, input)
 	if err != nil {
 		return config.Grant{}, err
 	}

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,8 +77,12 @@ func (a *audit) auditor(ctx context.Context, s *session.Description) (*party.Mac
 // key.
 var errNoKey error = unreplayable{errors.New("without its key, nothing of this session can be replayed")}
 
-// key returns the public key that a session has generated.
+// key returns the public key that a session has generated. It is zero for a propagation that has its
+// own key, and so names no session.
 func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, error) {
+	if named.ID == "" {
+		return &keygen.Done{}, nil
+	}
 	if key := a.keys[named.ID]; key != nil {
 		return key, nil
 	}
@@ -175,11 +180,11 @@ func (s *Session) judge(e *end, now time.Time) {
 }
 
 // beyondEnd returns the members that have taken part in a round to which nobody can have come if
-// the session ended where the replay did. In a key generation an honest member may be one round
-// ahead: it has read withheld parts before another one ended the session.
+// the session ended where the replay did. In a key generation and in protocol 6 an honest member may
+// be one round ahead: it has read withheld parts before another one ended the session.
 func (s *Session) beyondEnd() []string {
 	last := s.status.Round
-	if s.Protocol == schema.Keygen {
+	if s.Protocol == schema.Keygen || s.manifest.OwnKey() {
 		last++
 	}
 	return slices.DeleteFunc(slices.Clone(s.members), func(name string) bool { return s.signed.reached[name] <= last })
@@ -190,6 +195,9 @@ func (s *Session) result() string {
 	if s.Protocol == schema.Keygen {
 		return "a key was generated"
 	}
+	if s.manifest.AlertShare > 0 {
+		return "the alerts were opened"
+	}
 	return "the scores were opened"
 }
 
@@ -197,6 +205,9 @@ func (s *Session) result() string {
 func (s *Session) aborted(where string) string {
 	by, culprit := s.status.EndedBy, s.status.Culprit
 	text := fmt.Sprintf("%s ended the session in %s, with the words %q", by, where, s.status.Reason)
+	if s.manifest.OwnKey() && s.Code != "" {
+		text += " and the code " + s.Code
+	}
 	if culprit != "" {
 		text += fmt.Sprintf(". %s blames %s. %s", by, culprit, unexamined(by))
 	}
@@ -276,16 +287,19 @@ func (a *audit) describeResult(s *Session, described *session.Description, machi
 	} else if key, ok := machine.Round().(*keygen.Done); ok {
 		a.keys[id] = key
 	}
-	if key := a.keys[id]; key != nil {
-		s.Key, s.KeyBits, s.Threshold = fmt.Sprintf("%x", key.ID), key.Key.N.BitLen(), key.Key.Threshold
-	}
+	key := a.keys[id]
+	s.KeyBits, s.Threshold = int(s.manifest.KeyBits), int(s.manifest.Threshold) // of a session with its own key
 	if done, ok := machine.Round().(*propagate.Done); ok {
+		key, s.Alerts = cmp.Or(done.Key, key), done.Report.Alerts
 		if s.Without = done.Report.Excluded; len(s.Without) > 0 {
 			s.Outcome += " without " + human.List(s.Without)
 		}
 		for _, reason := range done.Report.Left {
 			s.Left = append(s.Left, reasonText(reason))
 		}
+	}
+	if key != nil {
+		s.Key, s.KeyBits, s.Threshold = fmt.Sprintf("%x", key.ID), key.Key.N.BitLen(), key.Key.Threshold
 	}
 }
 

@@ -3,6 +3,7 @@ package audit
 import (
 	"time"
 
+	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -73,6 +74,9 @@ type Session struct {
 	Rounds       []session.Round `json:"rounds"`
 	Bank         *Bank           `json:"bank,omitempty"` // with the bank
 
+	// Alerts has, with alert_share, the cap of each bank and how much was released for it.
+	Alerts []propagate.AlertCount `json:"alerts,omitempty"`
+
 	settings string // see session.Description.Settings
 	manifest schema.PropagateManifest
 
@@ -136,7 +140,7 @@ type Bank struct {
 	Unscored     int     `json:"unscored"`             // own accounts that pay others and have no score
 	SingleSource int     `json:"single_source"`        // accounts with a single foreign source
 	Withheld     int     `json:"withheld"`             // accounts whose scores min_sources has kept closed
-	NotOpened    int     `json:"not_opened,omitempty"` // accounts that open_share has kept closed
+	NotOpened    int     `json:"not_opened,omitempty"` // accounts that open_share or alert_share has kept closed
 	Small        int     `json:"edges_below_min_amount,omitempty"`
 	Peers        []Peer  `json:"peers,omitempty"`
 	Scores       *Scores `json:"scores,omitempty"`

@@ -19,30 +19,35 @@ import (
 // and own is its first message to itself with its data of now.
 func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description, key *keygen.Done, l *ledger.Ledger,
 	own []byte) (m ledger.Matching, err error) {
-	keys, err := b.sessionKeys(s)
+	keys, err := b.sessionKeys(s, [32]byte{})
+	if err != nil {
+		return m, err
+	}
+	first, err := propagate.Start(propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID, Ledger: l})
 	if err != nil {
 		return m, err
 	}
 	self, _ := s.Roster.Index(b.name)
-	in := party.Inbox{Self: self, Private: make([][]byte, s.Roster.Len())}
-	for i, name := range s.Roster.Names() {
-		if in.Private[i], err = b.message(ctx, log, keys, s, name, 0); err != nil {
-			return m, err
-		}
-	}
-	in.Private[self] = own
-	round, err := propagate.Start(propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID, Ledger: l})
-	if err == nil {
-		round, err = round.Next(in)
-	}
+	machine, err := party.NewReplay(s.Session, self, keys, asOfNow{first, own})
 	if err != nil {
 		return m, err
 	}
-	machine, err := party.NewReplay(s.Session, self, keys, round)
-	if err == nil {
-		m, _ = propagate.Unaccepted(machine) // the method needs protocol 5, which has that round
-	}
+	err = session.Reach(ctx, log, machine, func(party.Plan) (matched bool) {
+		m, matched = propagate.Unaccepted(machine) // the method needs protocol 5 or later, which have that round
+		return matched
+	})
 	return m, err
+}
+
+// asOfNow is the first round of a propagation, with another message of the member to itself.
+type asOfNow struct {
+	party.Round
+	own []byte
+}
+
+func (r asOfNow) Next(in party.Inbox) (party.Round, error) {
+	in.Private[in.Self] = r.own
+	return r.Round.Next(in)
 }
 
 // scaledDifference compares the accounts with what the neighbourhood method encrypts first: each

@@ -46,6 +46,9 @@ func (r *Report) notes() []string {
 		if s.settings != "" {
 			list = append(list, s.Session+": "+s.settings)
 		}
+		if s.Alerts != nil {
+			list = append(list, s.Session+": "+s.released())
+		}
 		list = append(list, s.findings()...)
 		if len(s.Without)+len(s.Left) > 0 {
 			list = append(list, s.attendance()...)

@@ -111,7 +111,7 @@ func (r *Report) warnings() []string {
 			list = append(list, fmt.Sprintf("Only %s has signed that %s ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).",
 				s.enders[0], s.Session))
 		}
-		if s.KeyBits > 0 && s.KeyBits < config.SecureKeyBits && (s.Protocol == schema.Keygen || len(r.Sessions) == 1) {
+		if s.KeyBits > 0 && s.KeyBits < config.SecureKeyBits && (s.manifest.KeySession == "" || len(r.Sessions) == 1) {
 			list = append(list, fmt.Sprintf("The key of %s has %d bits, which is for tests: whoever has the log may be able to read all scores.", s.Session, s.KeyBits))
 		}
 	}

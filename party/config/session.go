@@ -294,11 +294,10 @@ func (s *Session) validate() error {
 		k.Threshold = max(k.Threshold, 1)
 		return k.Validate(schema.MaxMembers)
 	}
-	packing := propagate.ScorePacking(s.propagate) // m.propagate has validated the manifest itself
-	if err := packing.Validate(); err != nil || !s.propagate.OwnKey() {
-		return err
+	err := propagate.ScorePacking(s.propagate).Validate() // m.propagate has validated the manifest itself
+	if err == nil && s.propagate.OwnKey() {
+		_, err = propagate.PerCiphertext(s.propagate, int(s.propagate.KeyBits))
 	}
-	_, err := packing.PerCiphertext(int(s.propagate.KeyBits))
 	return err
 }
 

@@ -14,7 +14,7 @@ import (
 // Estimate says how long a running session will still take.
 type Estimate struct {
 	Note       string     `json:"note"`                  // everything below, in sentences
-	RoundsLeft int        `json:"rounds_left,omitempty"` // with the current one; 0 if that is not known
+	RoundsLeft int        `json:"rounds_left,omitempty"` // with the current one, and one for all flags; 0 if not known
 	Mean       float64    `json:"mean_seconds,omitzero"` // of completed rounds of one kind, or of failed attempts
 	Seconds    float64    `json:"seconds,omitzero"`      // until the last round of that kind is complete
 	End        *time.Time `json:"end,omitempty"`         // when that will be
@@ -24,6 +24,8 @@ type Estimate struct {
 func newEstimate(s Status) *Estimate {
 	rest := append([]string{s.Name}, s.plan.Rest...)
 	switch {
+	case s.plan.Search && s.plan.Phase == propagate.Opening:
+		return &Estimate{Note: "How many rounds of flags it takes depends on the scores. Then comes release."}
 	case s.plan.Search:
 		return estimateSearch(s)
 	case s.Protocol == schema.Keygen:
@@ -48,11 +50,11 @@ func estimateScores(s Status, rest []string) *Estimate {
 		return r.plan.Phase == propagate.Encryption || r.plan.Phase == propagate.Scores
 	})
 	if !measured {
-		e.Note += fmt.Sprintf(" There is no estimate until one has ended. Then come %s.", human.List(rest[last:]))
+		e.Note += fmt.Sprintf(" There is no estimate until one has ended. Then come %s.", listRounds(rest[last:]))
 		return e
 	}
 	e.extrapolate(s, count)
-	e.Note += fmt.Sprintf(" Then come %s, for which there is no estimate.", human.List(rest[last:]))
+	e.Note += fmt.Sprintf(" Then come %s, for which there is no estimate.", listRounds(rest[last:]))
 	return e
 }
 
@@ -77,7 +79,7 @@ func estimateSearch(s Status) *Estimate {
 		}
 		e.Note += fmt.Sprintf(" Failed so far: %d, at %s each.", len(failed), human.Duration(e.Mean))
 	}
-	e.Note += fmt.Sprintf(" Once it is found, %s follow.", human.List(s.plan.Rest))
+	e.Note += fmt.Sprintf(" Once it is found, %s follow.", listRounds(s.plan.Rest))
 	return e
 }
 
@@ -125,11 +127,20 @@ func (s Status) failedAttempts() []float64 {
 			attempts[len(attempts)-1] += r.Took
 		}
 	}
-	if len(attempts) > 0 && (s.plan.Final || s.plan.Attempt == len(attempts)) {
+	if len(attempts) > 0 && (s.plan.Phase != schema.Keygen || s.plan.Attempt == len(attempts)) {
 		attempts = attempts[:len(attempts)-1] // it has succeeded, or has not ended
 	}
 	return attempts
 }
 
 // roundsLeft lists the rounds that are left.
-func roundsLeft(names []string) string { return fmt.Sprintf("Rounds left: %s.", human.List(names)) }
+func roundsLeft(names []string) string { return fmt.Sprintf("Rounds left: %s.", listRounds(names)) }
+
+// listRounds lists the names of rounds, or the first of many.
+func listRounds(names []string) string {
+	const most, first = 10, 3
+	if len(names) > most {
+		return fmt.Sprintf("%s and at least %d more", strings.Join(names[:first], ", "), len(names)-first)
+	}
+	return human.List(names)
+}

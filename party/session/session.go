@@ -117,10 +117,13 @@ func (s *Description) Protocol() int {
 }
 
 // Auditor returns a machine that replays the session without secrets. A propagation needs the
-// result of its key generation; a key generation takes nil.
+// result of its key generation, unless it has its own; a key generation takes nil.
 func (s *Description) Auditor(key *keygen.Done) (*party.Machine, error) {
 	if s.Proto == schema.Keygen {
 		return keygen.NewMachine(s.Keygen, s.Roster, nil, [32]byte{})
+	}
+	if s.Propagate.OwnKey() {
+		key = &keygen.Done{}
 	}
 	if key == nil {
 		return nil, fmt.Errorf("%s needs the key of %s", s.ID, s.Propagate.KeySession)
@@ -185,7 +188,7 @@ func (s *Description) Deadline() uint64 {
 	return s.Propagate.Deadline
 }
 
-// KeySession returns the key generation of a propagation.
+// KeySession returns the key generation of a propagation. Its ID is empty if there is no such session.
 func (s *Description) KeySession() party.Session {
 	return party.Session{Proto: schema.Keygen, ID: s.Propagate.KeySession, Roster: s.Roster}
 }

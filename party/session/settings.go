@@ -12,7 +12,7 @@ import (
 // empty for a key generation, and for the method flow without such limits.
 func (s *Description) Settings() string {
 	m := s.Propagate
-	if s.Proto != schema.Propagate || !m.Neighbourhood && m.MinAmount == 0 && m.Noise == 0 {
+	if s.Proto != schema.Propagate || !m.Neighbourhood && m.MinAmount == 0 && m.Noise == 0 && m.AlertShare == 0 {
 		return ""
 	}
 	value := make(map[string]string)
@@ -28,6 +28,9 @@ func (s *Description) Settings() string {
 	}
 	if m.OpenShare > 0 {
 		list = append(list, "each bank may have a share of "+value["open_share"]+" of its accounts opened")
+	}
+	if m.AlertShare > 0 {
+		list = append(list, "each bank gets scores for at most a share of "+value["alert_share"]+" of its accounts")
 	}
 	if m.MinSources > 1 {
 		list = append(list, "scores with fewer than "+value["min_sources"]+" foreign sources are to be withheld")

@@ -150,7 +150,7 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 		if event.Head.Abort == nil {
 			reached[at.Session] = max(reached[at.Session], at.Round)
 		}
-		published := at.Proto != schema.Keygen || at.Round < reached[at.Session]
+		published := at.Proto != schema.Keygen && event.Head.Protocol < schema.Protocol6 || at.Round < reached[at.Session]
 		subjects := []string{head.Subject}
 		for slot := range event.Listed() {
 			if slot.To == l.id.Name || slot.To == schema.All && published {

@@ -181,11 +181,12 @@ func (x *inspector) head(r bus.Record) {
 		x.unfit++
 		return
 	}
+	if at := event.Slot; event.Head.Abort == nil && (at.Proto == schema.Keygen || event.Head.Protocol == schema.Protocol6) {
+		session := schema.Prefix(at.Session, at.Proto)
+		x.reached[session] = max(x.reached[session], at.Round)
+	}
 	for slot, ref := range event.Listed() {
 		x.listed[slot.Subject()] = ref
-		if slot.Proto == schema.Keygen {
-			x.reached[slot.Session] = max(x.reached[slot.Session], slot.Round)
-		}
 		// Round 0 needs a head of everyone. A session that began during the backup proves nothing.
 		if ref.To != schema.All && slot.Round > 0 && (there || r.Time.Before(x.taken)) {
 			x.witnesses[ref.To] = r.Subject
@@ -226,12 +227,14 @@ func (x *inspector) part(r bus.Record) {
 	}
 }
 
-// lostParts reports the parts that are missing. Only the last broadcast in a key generation may
-// be: its sender can withhold it until it has all heads, and the session can end before that.
+// lostParts reports the parts that are missing. Only the last broadcast in a key generation or
+// in protocol 6 may be: its sender can withhold it until it has all heads, and the session can end
+// before that.
 func (x *inspector) lostParts(member string) {
 	for subject, ref := range x.listed {
 		slot, _ := schema.ParseSubject(subject) // it was made from a slot
-		if ref.To != schema.All || slot.Proto != schema.Keygen || slot.Round < x.reached[slot.Session] {
+		last, withholds := x.reached[schema.Prefix(slot.Session, slot.Proto)]
+		if ref.To != schema.All || !withholds || slot.Round < last {
 			x.lost++
 			x.problem("%s is missing, and %s has signed that it is there", subject, member)
 		}

@@ -43,6 +43,10 @@ func readKey(ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions)
 	if err != nil {
 		return config.KeyShare{}, nil, err
 	}
+	if file != nil && file.KeySession() == "" {
+		return config.KeyShare{}, nil, fmt.Errorf("%s has version 3: its key serves this run alone, and needs no backup",
+			o.Session)
+	}
 	if file != nil && file.Kind != schema.Keygen {
 		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: name the file of the key generation %s", o.Session, file.KeySession())
 	}

@@ -7,8 +7,8 @@
 // The time that is left is estimated from completed rounds of the same kind. Rounds of a kind that
 // has not been measured yet have no estimate.
 //
-// A propagation can only be read with its public key. That is read from the log first, from the key
-// generation that the session's file names.
+// Before version 3, a propagation can only be read with its public key. That is read from the log
+// first, from the key generation that the session's file names.
 package status
 
 import (
@@ -76,7 +76,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	sessions := []string{id}
-	if s.Proto == schema.Propagate {
+	if s.Propagate.KeySession != "" {
 		sessions = append(sessions, s.Propagate.KeySession)
 	}
 	lag := c.CheckLag(ctx, log, o.IgnoreLag, sessions...)
@@ -149,7 +149,7 @@ func (r *run) find(ctx context.Context, id string) (*session.Description, error)
 // showSession shows a session of either kind.
 func (r *run) showSession(ctx context.Context, s *session.Description) error {
 	var key *keygen.Done
-	if s.Proto == schema.Propagate {
+	if s.Propagate.KeySession != "" {
 		var reason string
 		var err error
 		if key, reason, err = r.readKey(ctx, s.KeySession()); err != nil {
