@@ -95,10 +95,13 @@ func (c *Consortium) GenerateKey(ctx context.Context, manifest *schema.KeygenMan
 }
 
 // Propagate runs a propagation with the result of GenerateKey, and sets the roster and the key in
-// the manifest. Ledgers and results are sorted by bank.
+// the manifest. Ledgers and results are sorted by bank. A manifest of version 3 takes no keys.
 func (c *Consortium) Propagate(
 	ctx context.Context, manifest *schema.PropagateManifest, keys []*keygen.Done, ledgers []*ledger.Ledger,
 ) ([]*propagate.Done, error) {
+	if manifest.OwnKey() {
+		keys = slices.Repeat([]*keygen.Done{{}}, len(c.members))
+	}
 	if len(keys) != len(c.members) || len(ledgers) != len(c.members) {
 		return nil, fmt.Errorf("%d shares and %d ledgers for %d banks", len(keys), len(ledgers), len(c.members))
 	}

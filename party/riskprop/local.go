@@ -168,16 +168,31 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	keys, err := c.GenerateKey(ctx, &r.keygen)
-	if err != nil {
-		return nil, err
+	endKeygen := func() {
+		endPhase("keygen", &r.outcome.Keygen, "%d bits, any %d of the %d banks can decrypt",
+			r.keygen.KeyBits, r.keygen.Threshold+1, len(r.banks))
 	}
-	endPhase("keygen", &r.outcome.Keygen, "%d bits, any %d of the %d banks can decrypt", r.keygen.KeyBits, r.keygen.Threshold+1, len(r.banks))
+	var keys []*keygen.Done
+	if r.propagate.OwnKey() {
+		r.propagate.Threshold = r.keygen.Threshold
+	} else {
+		if keys, err = c.GenerateKey(ctx, &r.keygen); err != nil {
+			return nil, err
+		}
+		endKeygen()
+	}
 
-	var opening atomic.Int32 // parties that have come to the opening
+	var encrypting, opening atomic.Int32 // parties that have come so far
 	c.Observe = func(e node.Event) {
-		if e.Kind == node.Began && e.Plan.Phase == propagate.Opening && int(opening.Add(1)) == len(r.banks) {
-			endPhase("propagate", &r.outcome.Propagate, "%s", r.methodText())
+		switch e.Plan.Phase { // only the beginning of a round has a plan
+		case propagate.Encryption:
+			if keys == nil && int(encrypting.Add(1)) == len(r.banks) {
+				endKeygen()
+			}
+		case propagate.Comparison, propagate.Opening:
+			if int(opening.Add(1)) == len(r.banks) {
+				endPhase("propagate", &r.outcome.Propagate, "%s", r.methodText())
+			}
 		}
 	}
 	done, err := c.Propagate(ctx, &r.propagate, keys, r.ledgers)
@@ -186,8 +201,16 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 	}
 	endPhase("open", &r.outcome.Open, "to every bank its own scores")
 
-	r.outcome.BytesWritten, r.outcome.Search, r.outcome.SingleSource = c.BytesWritten(), &keys[0].Stats, make(map[string]int)
+	key := done[0].Key
+	if key == nil {
+		key = keys[0]
+	}
+	r.outcome.Search = &key.Stats
+	r.outcome.BytesWritten, r.outcome.SingleSource = c.BytesWritten(), make(map[string]int)
 	for i, bank := range r.banks {
+		if done[i].Err != nil {
+			return nil, fmt.Errorf("%s: %w", bank, done[i].Err)
+		}
 		r.outcome.SingleSource[bank] = done[i].Report.SingleSource
 		results = append(results, plain.Result{Bank: bank, Scores: done[i].Scores, Matching: done[i].Report.Matching})
 	}

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
+	"riskprop/party/propagate"
 )
 
 // Party is one member's part in one session: a key generation or a propagation.
@@ -57,10 +58,10 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 // Run takes part in the session until it ends, waiting for servers and members as long as ctx and
 // the session's deadline allow. After a crash or a cancellation, another Run resumes from the log.
 //
-// Like the command, it refuses to go on with a key generation on a log that was rolled back, to go
-// on with any session on a log of another name, to exceed max_runs, and to use another month's
-// data. An incomplete result is an error. Once the identity is loaded, there is an outcome even if
-// there is an error.
+// Like the command, it refuses to go on with a key generation or a session of version 3 on a log
+// that was rolled back, to go on with any session on a log of another name, to exceed max_runs, and
+// to use another month's data. An incomplete result is an error. Once the identity is loaded, there
+// is an outcome even if there is an error.
 func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	r, err := p.open(ctx)
 	if err != nil {
@@ -113,8 +114,9 @@ type Outcome struct {
 	Excluded []string      `json:"excluded,omitempty"`      // members without which the scores were opened
 	Left     []Departure   `json:"left,omitempty"`          // why members have left; the session went on
 
-	Matching []analysis.Match `json:"matching,omitempty"`
-	Jobs     *Jobs            `json:"jobs,omitempty"` // of a party with workers
+	Alerts   *propagate.AlertCount `json:"alerts,omitempty"` // with alert_share
+	Matching []analysis.Match      `json:"matching,omitempty"`
+	Jobs     *Jobs                 `json:"jobs,omitempty"` // of a party with workers
 
 	// Result has the ranked scores of a propagation. It is nil if the data changed during the
 	// session; then Run returns an error, and writes only scores-unranked.csv.

@@ -24,7 +24,9 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	if err != nil {
 		return err
 	}
-	r.outcome.Key = fmt.Sprintf("%x", setup.KeyID)
+	if setup.Key != nil {
+		r.outcome.Key = fmt.Sprintf("%x", setup.KeyID)
+	}
 	if err := r.runNode(ctx, log, machine); err != nil {
 		if m, ok := propagate.Unaccepted(machine); ok && party.VerdictOf(err).Ended() {
 			r.reportMatching(setup.Manifest, m)
@@ -34,6 +36,12 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 	}
 	done := machine.Round().(*propagate.Done)
 	r.reportMatching(setup.Manifest, done.Report.Matching)
+	if done.Key != nil {
+		r.outcome.setKey(done.Key)
+	}
+	if done.Err != nil {
+		return fmt.Errorf("%w. The other members were not told: see docs/troubleshooting.md", done.Err)
+	}
 	return r.finish(ctx, setup.Manifest, digest, done)
 }
 

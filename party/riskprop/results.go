@@ -135,6 +135,12 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 		}
 		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.output.Path(files[0].Path))
 	}
+	for _, count := range done.Report.Alerts {
+		if count.Bank == r.Config.Name {
+			r.outcome.Alerts = &count
+			r.Notify(Info, "Alerts: %d, of at most %d. All other accounts have their scores alone.", count.Released, count.Budget)
+		}
+	}
 	r.reportPayments(m, done.Report.Peers)
 	r.reportMembers(done.Report)
 	r.outcome.Single = &done.Report.SingleSource

@@ -198,23 +198,34 @@ func (r *run) generateKey(ctx context.Context, log bus.Log) error {
 		return err
 	}
 	done := machine.Round().(*keygen.Done) // the session has ended with a result
-	r.outcome.Key, r.outcome.KeyBits = fmt.Sprintf("%x", done.ID), done.Key.N.BitLen()
-	r.outcome.Keygen = &done.Stats
+	r.outcome.setKey(done)
 	r.Notify(Info, "Key generation %s is complete: %d bits, id %s. Any %d of the %d members can decrypt.",
 		r.session.ID, r.outcome.KeyBits, r.outcome.Key, done.Key.Threshold+1, r.roster().Len())
 	r.Notify(Info, "Export the share of %s now (riskprop key export), and keep the file with the backup of its identity: if the log is lost, the key is lost with it.", r.Config.Name)
 	return nil
 }
 
+// setKey describes the key that the session has generated.
+func (o *Outcome) setKey(done *keygen.Done) {
+	o.Key, o.KeyBits = fmt.Sprintf("%x", done.ID), done.Key.N.BitLen()
+	o.Keygen = &done.Stats
+}
+
 // setup returns what this member brings to a propagation.
 func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) {
-	key, err := r.KeyShare(ctx, log, r.session.KeySession())
-	if err != nil {
-		return propagate.Config{}, err
+	var key config.KeyShare
+	if id := r.session.KeySession(); id != "" {
+		var err error
+		if key, err = r.KeyShare(ctx, log, id); err != nil {
+			return propagate.Config{}, err
+		}
 	}
 	manifest, err := r.session.PropagateManifest(r.Consortium, key.ID)
 	if err != nil {
 		return propagate.Config{}, err
+	}
+	if manifest.OwnKey() {
+		warnOfShortKey(r.Hooks, manifest.Keygen())
 	}
 	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share, Ledger: r.ledger}
 	setup.Workers = r.workers

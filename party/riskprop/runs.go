@@ -9,7 +9,6 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
-	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -87,9 +86,10 @@ func (r *run) checkRuns(ctx context.Context, log bus.Log, manifest schema.Propag
 // sentScores reports whether this member has sent scores in a session. Parts precede their head,
 // and their recipient can open them without it.
 func (r *run) sentScores(ctx context.Context, log bus.Log, m schema.PropagateManifest, p progress) (bool, error) {
-	first := propagate.EncryptionRound(m)
-	if p.round >= first {
-		return true, nil
+	s := session.Description{Session: party.Session{Proto: schema.Propagate, ID: m.Session, Roster: r.roster()}, Propagate: m}
+	first, err := s.EncryptionRound(ctx, log)
+	if err != nil || p.round >= first {
+		return true, err
 	}
 	for _, name := range r.roster().Names() {
 		part := schema.Slot{Session: m.Session, Proto: schema.Propagate, Round: first, To: name, From: r.Config.Name}

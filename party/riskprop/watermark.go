@@ -18,7 +18,7 @@ import (
 )
 
 // watermark is a log that refuses to write if the session was begun on another log, or if a key
-// generation has been set back.
+// generation has been set back. A propagation of version 3 counts as one, up to its first output.
 //
 // What a member signs in a session also counts on another log that has a session of the same name.
 // And if a party repeated rounds of a key generation with the same secrets, another member could
@@ -39,7 +39,7 @@ type watermark struct {
 	refused error    // why the party does not go on
 }
 
-// position is a round and the transcript before it. In a propagation both are zero.
+// position is a round and the transcript before it. In a propagation before version 3 both are zero.
 type position struct {
 	round      int // -1: none
 	transcript [32]byte
@@ -155,8 +155,12 @@ func (setBack) Is(target error) bool { return target == party.ErrSplit }
 // advance compares the machine's position with the file, and writes it there if it is a new one.
 func (w *watermark) advance() error {
 	var now position
-	if w.machine.Session().Proto == schema.Keygen {
-		now.round, now.transcript = w.machine.Position()
+	switch m := w.machine; {
+	case m.Session().Proto == schema.Propagate && w.member.session.Version < schema.ManifestVersion3:
+	case !m.Majority() || m.Name() == "open" || m.Name() == "flags.1":
+		now.round, now.transcript = m.Position()
+	case w.last.round >= 0: // votes decide, on what the first such round has fixed
+		return nil
 	}
 	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
 		return setBack(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: it was lost or rolled back, "+

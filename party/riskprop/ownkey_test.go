@@ -1,0 +1,122 @@
+package riskprop
+
+import (
+	"errors"
+	"math"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/node"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+const testAlerts = "version: 3\nkind: propagate\nsession: run\nkey_bits: 256\nperiods: 1\ndelta: [0.5]\n" +
+	"alert_share: 1\ncovers: Q4\nmax_runs: 1\ndeadline: 2099-01-01T00:00:00Z\n"
+
+// stopIn runs a session until each party is about to write its head in the round of a name. It
+// returns the number of the round.
+func (b *banks) stopIn(t *testing.T, file, name string) int {
+	t.Helper()
+	stop := errors.New("stop")
+	var reached sync.Map // numbers of the rounds with that name
+	b.hook = func(step mem.Step) error {
+		slot, _ := schema.ParseSubject(step.Subject)
+		if _, there := reached.Load(slot.Round); there && step.Op == mem.Append && slot.Part == schema.HeadPart {
+			return stop
+		}
+		return nil
+	}
+	observe := func(e node.Event) {
+		if e.Kind == node.Began && e.Name == name {
+			reached.Store(e.Round, true)
+		}
+	}
+	for member, a := range b.take(t, t.Context(), b.together(file), func(r *run) { r.trace.Observe = observe }) {
+		if !errors.Is(a.err, stop) {
+			t.Fatalf("%s in %s: %v", member, name, a.err)
+		}
+	}
+	b.hook = nil
+	for round := range reached.Range {
+		return round.(int)
+	}
+	return 0
+}
+
+// status returns where the session "run" stands for an auditor.
+func (b *banks) status(t *testing.T) session.Status {
+	t.Helper()
+	log := b.store.Open(nil)
+	found, err := session.Find(t.Context(), log, b.prepared(t, "run.yaml").roster(), "run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	machine, err := found[0].Auditor(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tracker := session.NewTracker(log, machine, 0, time.Second)
+	if err := tracker.Run(t.Context(), zerolog.Nop()); err != nil {
+		t.Fatal(err)
+	}
+	return tracker.Status(time.Now())
+}
+
+// TestOwnKeyResumesUnlessSetBack stops all parties in one round of each phase. They write nothing to a
+// log that is set back from there, and go on with the whole one.
+func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
+	b := newBanks(t)
+	b.write(t, "run.yaml", testAlerts)
+	for _, name := range []string{"seal-secrets", "prove", "scores.0.0", "mask", "add.3", "flags.1"} {
+		round := b.stopIn(t, "run.yaml", name)
+		s := b.status(t)
+		if s.Name != name || s.Round != round || len(s.Estimate.Note) > 300 {
+			t.Errorf("%s: the status is %d (%s): %s", name, s.Round, s.Name, s.Estimate.Note)
+		}
+		whole := b.store
+		b.setBack(t, round-1)
+		before := len(b.store.Records())
+		a := b.one(t.Context(), "alice", "run.yaml", func(r *run) { r.patience = 1 })
+		if !errors.Is(a.err, party.ErrSplit) || len(b.store.Records()) != before {
+			t.Errorf("%s: %d records were written to a log that was set back: %v", name, len(b.store.Records())-before, a.err)
+		}
+		b.store = whole
+	}
+	b.stopIn(t, "run.yaml", "flags.3")
+	outcome := b.succeed(t, "run.yaml")["bob"].run.outcome
+	want := (0.062590817263 + 0.875204619537) / 2
+	if got := outcome.Result.Accounts[0].Final; !(math.Abs(got-want) <= 1e-3) {
+		t.Errorf("bob's score is %v, want %v", got, want)
+	}
+	if outcome.Alerts.Released != 1 || outcome.KeyBits != 256 || len(outcome.Key) != 64 {
+		t.Errorf("%+v", outcome)
+	}
+	s := b.status(t)
+	if !strings.Contains(s.Table(false), "add.0 to add.27") {
+		t.Errorf("the rounds after the key are not grouped by kind:\n%s", s.Table(false))
+	}
+}
+
+// The first round of scores has no fixed number.
+func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
+	for name, sent := range map[string]bool{"prove": false, "scores.0.0": true} {
+		b := newBanks(t)
+		b.write(t, "run.yaml", testAlerts)
+		b.write(t, "second.yaml", strings.Replace(testAlerts, "session: run", "session: second", 1))
+		b.stopIn(t, "run.yaml", name)
+		b.one(t.Context(), "bob", "run.yaml", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
+		if s := b.status(t); s.EndedBy != "bob" || s.Code != schema.AbortDeadline {
+			t.Fatalf("%s: the session is %s, with the code %q", name, s.State, s.Code)
+		}
+		if b.admits(t, "second.yaml", nil) == sent {
+			t.Errorf("stopped in %s, another session is admitted: %t", name, sent)
+		}
+	}
+}
