@@ -68,6 +68,9 @@ func showRises(u *ui.UI, banks []string, results map[string]*analysis.Result) {
 	t.Add("bank", "largest rises", "before", "after", "rise")
 	for _, bank := range banks {
 		rises := largestRises(byID(results[bank]))
+		if results[bank].Run.AlertShare > 0 { // the rounding of a released score is no rise
+			rises = slices.DeleteFunc(rises, func(s ledger.Score) bool { return s.Final-s.Initial < 0.00005 })
+		}
 		for _, s := range rises {
 			t.Add(bank, human.Printable(s.ID), fmt.Sprintf("%.4f", s.Initial), fmt.Sprintf("%.4f", s.Final), fmt.Sprintf("%+.4f", s.Final-s.Initial))
 			bank = ""
@@ -125,7 +128,12 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 		source, show = "counterparty", showFinds
 	}
 	if outcome.SingleSource != nil {
-		u.Say("\nAccounts with a single %s at another bank, whose score theirs may reveal: %s\n", source, strings.Join(counts, ", "))
+		reveal := "may reveal"
+		if run.AlertShare > 0 {
+			reveal += " if opened"
+		}
+		u.Say("\nAccounts with a single %s at another bank, whose score theirs %s: %s\n", source, reveal,
+			strings.Join(counts, ", "))
 	}
 	if opened != nil {
 		u.Say("Accounts opened: %s. The others are ranked by their value alone.\n", strings.Join(opened, ", "))
