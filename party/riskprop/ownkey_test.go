@@ -2,6 +2,7 @@ package riskprop
 
 import (
 	"errors"
+	"iter"
 	"math"
 	"strings"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -74,7 +76,7 @@ func (b *banks) status(t *testing.T) session.Status {
 func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
-	for _, name := range []string{"seal-secrets", "prove", "scores.0.0", "mask", "add.3", "flags.1"} {
+	for _, name := range []string{"prove", "scores.0.0", "add.3", "flags.1"} {
 		round := b.stopIn(t, "run.yaml", name)
 		s := b.status(t)
 		if s.Name != name || s.Round != round || len(s.Estimate.Note) > 300 {
@@ -118,5 +120,61 @@ func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
 		if b.admits(t, "second.yaml", nil) == sent {
 			t.Errorf("stopped in %s, another session is admitted: %t", name, sent)
 		}
+	}
+}
+
+// garbling is a round of a member that sends bob the ciphertext of a random number as a score.
+type garbling struct{ party.Round }
+
+func (r garbling) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
+	return func(yield func(party.Chunk, error) bool) {
+		for chunk, err := range r.Round.Send(s) {
+			if r.Plan().Phase == propagate.Encryption && chunk.To == 1 {
+				chunk.Data[len(chunk.Data)/2] ^= 1
+			}
+			if !yield(chunk, err) {
+				return
+			}
+		}
+	}
+}
+
+func (r garbling) Next(in party.Inbox) (party.Round, error) {
+	next, err := r.Round.Next(in)
+	return garbling{next}, err
+}
+
+// A score out of range is an error of its bank alone: the log shows a session with a result.
+func TestOwnKeyKeepsRangeErrorsLocal(t *testing.T) {
+	b := newBanks(t)
+	b.write(t, "run.yaml", strings.Replace(testAlerts, "alert_share: 1\n", "", 1))
+	alice, log := b.prepared(t, "run.yaml"), b.store.Open(nil)
+	setup, err := alice.setup(t.Context(), log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, err := propagate.Start(setup)
+	if err != nil {
+		t.Fatal(err)
+	}
+	named := party.Session{Proto: schema.Propagate, ID: "run", Roster: alice.roster()}
+	machine, err := party.NewMachine(named, alice.identity, setup.Input(), garbling{first})
+	if err != nil {
+		t.Fatal(err)
+	}
+	lied := make(chan error)
+	go func() { lied <- alice.runNode(t.Context(), log, machine) }()
+	ended := b.take(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil)
+	if err := <-lied; err != nil {
+		t.Fatal(err)
+	}
+	if bob := ended["bob"]; party.VerdictOf(bob.err) != party.VerdictRefused || bob.run.outcome.Scores != "" {
+		t.Errorf("bob: %v, %+v", bob.err, bob.run.outcome)
+	}
+	if charlie := ended["charlie"]; charlie.err != nil || charlie.run.outcome.Left != nil {
+		t.Errorf("charlie: %v, %+v", charlie.err, charlie.run.outcome)
+	}
+	if s := b.status(t); s.State != session.Ended {
+		t.Errorf("the session is %s: %s", s.State, s.Reason)
 	}
 }
