@@ -66,6 +66,7 @@ func TestAbortCodes(t *testing.T) {
 
 func TestInvalidHeadsOfProtocol6(t *testing.T) {
 	note, noted := sampleNote.Note, Head{Kind: Noted}
+	long := Note{Topic: NoteProbe, Name: strings.Repeat("a", maxReason)}
 	inSession, later := noteSlot, noteSlot
 	inSession.Proto, later.Round = Propagate, 1
 	for name, c := range map[string]struct {
@@ -81,7 +82,7 @@ func TestInvalidHeadsOfProtocol6(t *testing.T) {
 		"regular note":       {noteSlot, 6, Encode(head6{Note: note})},
 		"unknown topic":      {noteSlot, 6, Encode(head6{Base: noted, Note: &Note{Topic: "hello"}})},
 		"escape":             {noteSlot, 6, Encode(head6{Base: noted, Note: &Note{NoteProbe, "", "\x1b"}})},
-		"long":               {noteSlot, 6, Encode(head6{Base: noted, Note: &Note{NoteProbe, strings.Repeat("a", 400), ""}})},
+		"long":               {noteSlot, 6, Encode(head6{Base: noted, Note: &long})},
 		"note with parts":    {noteSlot, 6, Encode(head6{Base: Head{Kind: Noted, Parts: sampleHead.Parts}, Note: note})},
 		"note with abort":    {noteSlot, 6, Encode(head6{Base: Head{Kind: Noted, Abort: &Abort{}}, Note: note})},
 		"note in a session":  {inSession, 6, encodeHead(sampleNote)},

@@ -23,7 +23,8 @@ func (b *bank) rematch(ctx context.Context, log bus.Log, s *session.Description,
 	if err != nil {
 		return m, err
 	}
-	first, err := propagate.Start(propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID, Ledger: l})
+	c := propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID, Ledger: l}
+	first, err := propagate.Start(c)
 	if err != nil {
 		return m, err
 	}

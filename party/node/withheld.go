@@ -66,7 +66,8 @@ func (n *node) reportWithheld() error {
 		return nil
 	}
 	if m := n.Machine; n.deadlinePassed(now) {
-		return n.settle(fmt.Errorf("%w: %w %s has passed in round %d (%s), waiting for what %s signed and did not publish",
+		return n.settle(fmt.Errorf("%w: %w %s has passed in round %d (%s), "+
+			"waiting for what %s signed and did not publish",
 			party.ErrMissing, party.ErrDeadline, n.Deadline.UTC().Format(time.RFC3339),
 			m.Number(), m.Name(), strings.Join(m.Waiting(), ", ")))
 	}

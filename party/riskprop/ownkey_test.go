@@ -87,7 +87,7 @@ func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 		before := len(b.store.Records())
 		a := b.one(t.Context(), "alice", "run.yaml", func(r *run) { r.patience = 1 })
 		if !errors.Is(a.err, party.ErrSplit) || len(b.store.Records()) != before {
-			t.Errorf("%s: %d records were written to a log that was set back: %v", name, len(b.store.Records())-before, a.err)
+			t.Errorf("%s: %d records were written after a rollback: %v", name, len(b.store.Records())-before, a.err)
 		}
 		b.store = whole
 	}

@@ -138,7 +138,8 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	for _, count := range done.Report.Alerts {
 		if count.Bank == r.Config.Name {
 			r.outcome.Alerts = &count
-			r.Notify(Info, "Alerts: %d, of at most %d. All other accounts have their scores alone.", count.Released, count.Budget)
+			r.Notify(Info, "Alerts: %d, of at most %d. All other accounts have their scores alone.",
+				count.Released, count.Budget)
 		}
 	}
 	r.reportPayments(m, done.Report.Peers)

@@ -86,7 +86,8 @@ func (r *run) checkRuns(ctx context.Context, log bus.Log, manifest schema.Propag
 // sentScores reports whether this member has sent scores in a session. Parts precede their head,
 // and their recipient can open them without it.
 func (r *run) sentScores(ctx context.Context, log bus.Log, m schema.PropagateManifest, p progress) (bool, error) {
-	s := session.Description{Session: party.Session{Proto: schema.Propagate, ID: m.Session, Roster: r.roster()}, Propagate: m}
+	named := party.Session{Proto: schema.Propagate, ID: m.Session, Roster: r.roster()}
+	s := session.Description{Session: named, Propagate: m}
 	first, err := s.EncryptionRound(ctx, log)
 	if err != nil || p.round >= first {
 		return true, err

@@ -132,7 +132,8 @@ func (c *checker) checkLine(ctx context.Context, l *line) {
 
 // checkLatest reads the latest heads from their senders' streams, and the parts that they list for
 // this party, until the timeout. A server reports a damaged record as absent. Broadcasts of a key
-// generation count only after it has moved on, since their senders may withhold them.
+// generation or of protocol 6 count only after it has moved on, since their senders may withhold
+// them.
 func (l *logCheck) checkLatest(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
@@ -150,7 +151,8 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 		if event.Head.Abort == nil {
 			reached[at.Session] = max(reached[at.Session], at.Round)
 		}
-		published := at.Proto != schema.Keygen && event.Head.Protocol < schema.Protocol6 || at.Round < reached[at.Session]
+		withholds := at.Proto == schema.Keygen || event.Head.Protocol == schema.Protocol6
+		published := !withholds || at.Round < reached[at.Session]
 		subjects := []string{head.Subject}
 		for slot := range event.Listed() {
 			if slot.To == l.id.Name || slot.To == schema.All && published {

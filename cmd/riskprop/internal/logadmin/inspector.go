@@ -181,7 +181,8 @@ func (x *inspector) head(r bus.Record) {
 		x.unfit++
 		return
 	}
-	if at := event.Slot; event.Head.Abort == nil && (at.Proto == schema.Keygen || event.Head.Protocol == schema.Protocol6) {
+	at := event.Slot
+	if event.Head.Abort == nil && (at.Proto == schema.Keygen || event.Head.Protocol == schema.Protocol6) {
 		session := schema.Prefix(at.Session, at.Proto)
 		x.reached[session] = max(x.reached[session], at.Round)
 	}

@@ -72,8 +72,8 @@ func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old
 		return err
 	}
 	if shares, _ := os.ReadDir(p.Keys); len(shares) == 0 {
-		u.Warn("%s has imported no key share: shares are deleted with the log %s unless riskprop key export has saved them"+
-			" (sessions of version 3 need none)", p.Name, old)
+		u.Warn("%s has imported no key share: shares are deleted with the log %s "+
+			"unless riskprop key export has saved them (sessions of version 3 need none)", p.Name, old)
 	}
 	u.Say("%s has consented: the operator can delete the log %s when all members have.", p.Name, old)
 	return nil
