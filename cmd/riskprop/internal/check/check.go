@@ -9,6 +9,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +46,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	banks, members, err := o.banks(terms)
+	banks, members, err := o.banks(&terms)
 	if err != nil {
 		return err
 	}
@@ -116,7 +117,11 @@ type terms struct {
 	schema.PropagateManifest
 	fromFile bool // otherwise the data say how many periods there are
 	warnings []string
+	banks    int // that take part
 }
+
+// keyBits returns the size of the key. Only a session of version 3 states it.
+func (t terms) keyBits() int { return cmp.Or(int(t.KeyBits), config.DefaultKeyBits) }
 
 // source is the word for an account that sends its score to another.
 func (t terms) source() string {
@@ -129,7 +134,7 @@ func (t terms) source() string {
 func termsOf(u *ui.UI, path string) (terms, error) {
 	if path == "" {
 		manifest, err := config.Parameters{}.Propagate(1)
-		return terms{manifest, false, nil}, err
+		return terms{PropagateManifest: manifest}, err
 	}
 	session, err := config.LoadSession(path)
 	if err != nil {
@@ -139,12 +144,12 @@ func termsOf(u *ui.UI, path string) (terms, error) {
 	if notice := session.Notice(); err == nil && notice != "" {
 		u.Say("%s", notice)
 	}
-	return terms{manifest, true, session.Warnings}, err
+	return terms{PropagateManifest: manifest, fromFile: true, warnings: session.Warnings}, err
 }
 
 // banks returns the banks to look at, and the names of all that take part; nil if the transactions
 // are to tell that.
-func (o Options) banks(t terms) (banks []bank, members []string, err error) {
+func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 	for _, name := range o.With {
 		members = append(members, string(name))
 	}
@@ -173,8 +178,9 @@ func (o Options) banks(t terms) (banks []bank, members []string, err error) {
 	return banks, members, nil
 }
 
-// configured returns the bank of a configuration, and the members of its consortium.
-func (o Options) configured(members []string, t terms) ([]bank, []string, error) {
+// configured returns the bank of a configuration, and the members of its consortium, whose threshold
+// becomes the default of the terms.
+func (o Options) configured(members []string, t *terms) ([]bank, []string, error) {
 	party, err := config.Load(o.Config, config.ParseParty)
 	if err != nil {
 		return nil, nil, err
@@ -185,6 +191,7 @@ func (o Options) configured(members []string, t terms) ([]bank, []string, error)
 	consortium, err := config.Load(party.Consortium, config.ParseConsortium)
 	if err == nil {
 		members = append(members, consortium.Roster().Names()...)
+		t.Threshold = cmp.Or(t.Threshold, uint32(consortium.Threshold))
 	} else if !errors.Is(err, os.ErrNotExist) { // there need not be a consortium yet
 		return nil, nil, err
 	}
@@ -213,6 +220,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	members = append(slices.Clone(members), b.name)
 	slices.Sort(members)
 	members = slices.Compact(members)
+	t.banks = len(members)
 	// All that can count is read, so that it can be said how much of it does.
 	all := propagate.Rules(t.PropagateManifest)
 	all.OwnFunds, all.Outside = true, true
@@ -230,7 +238,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 		f.Warnings = append(f.Warnings,
 			fmt.Sprintf("%v; until then, alone and plain refuse the folder, and a party writes no report", err))
 	}
-	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.warnings,
+	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.warnings, f.Cost.warnings(),
 		l.SessionWarnings(t.Covers), analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)
@@ -281,7 +289,7 @@ func (f *facts) refusals(t terms) (reasons []string) {
 		add("%d accounts have a single %s at other banks, and disclosure.max_single_source of the session is %d: "+
 			"agree on more, or on min_sources", f.Payers[1], t.source(), limit)
 	}
-	if _, err := propagate.ScorePacking(t.PropagateManifest).PerCiphertext(config.DefaultKeyBits); err != nil {
+	if _, err := propagate.PerCiphertext(t.PropagateManifest, t.keyBits()); err != nil {
 		add("%v", err)
 	}
 	return reasons

@@ -1,9 +1,13 @@
 package check
 
 import (
+	"cmp"
+	"fmt"
+
 	"riskprop/cmd/riskprop/internal/cost"
 
 	"riskprop/crypto/modular"
+	"riskprop/party/human"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -13,10 +17,15 @@ type runCost struct {
 	Written int64   `json:"bytes_written"` // to the log
 	Memory  int64   `json:"peak_bytes"`
 	CPU     float64 `json:"cpu_seconds"`
+
+	// Parts of Written, in protocol 6.
+	Key        int `json:"key_bytes,omitempty"`     // the mean
+	KeyHigh    int `json:"key_bytes_p99,omitempty"` // the 99th percentile
+	Comparison int `json:"comparison_bytes,omitempty"`
 }
 
-// cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, section 3, if the
-// others have as many accounts. The time is that for a key of 2048 bits.
+// cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, sections 2 to 4, if
+// the others have as many accounts. The time is that for a key of 2048 bits.
 func (f *facts) cost(t terms, keyBits int) runCost {
 	residue, ciphertext, tags := keyBits/8, keyBits/4, 64
 	steps := t.Iterations() * int(t.Periods)
@@ -24,22 +33,45 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	for _, p := range f.Peers {
 		shared += p.Edges
 	}
-	per, err := propagate.ScorePacking(t.PropagateManifest).PerCiphertext(keyBits)
+	per, err := propagate.PerCiphertext(t.PropagateManifest, keyBits)
 	if err != nil {
 		per = 1 // refused elsewhere
 	}
 	packed := (t.Opened(f.Accounts) + per - 1) / per
-	threshold := max(1, (min(len(f.Peers)+1, schema.MaxMembers)-1)/2)
+	banks := min(max(3, t.banks), schema.MaxMembers)
+	threshold := min(cmp.Or(int(t.Threshold), banks), (banks-1)/2)
+	t.Threshold = uint32(threshold)
 	own := steps * ciphertext // of an account, in the bank's messages to itself
 	if t.Protocol() >= schema.Protocol5 {
 		own += 8 - ciphertext
 	}
-	return runCost{
-		Written: int64(tags*shared + f.Accounts*own + t.Iterations()*f.sent*ciphertext +
-			packed*(ciphertext+residue+threshold*ciphertext)),
-		Memory: cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), keyBits),
-		CPU:    f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
+	opening := ciphertext + residue + threshold*ciphertext // of a packed ciphertext
+	if t.AlertShare > 0 {
+		opening += threshold * ciphertext // the masks
 	}
+	c := runCost{
+		Written: int64(tags*shared + f.Accounts*own + t.Iterations()*f.sent*ciphertext + packed*opening),
+		Memory:  cost.Party(f.Accounts, f.Edges, f.sent/max(1, f.Periods), keyBits),
+		CPU:     f.milliseconds(t, cost.SpeedOf(modular.Path())) / 1000,
+	}
+	if t.OwnKey() {
+		c.Key, c.KeyHigh = cost.Key(t.Keygen(), banks)
+		c.Comparison = cost.Comparison(t.PropagateManifest, banks, f.Accounts)
+		c.Written += int64(c.Key + c.Comparison)
+		c.CPU += float64(c.Key)*cost.KeySeconds + float64(c.Comparison)*cost.ComparisonSeconds
+	}
+	return c
+}
+
+// warnings reports a key and a comparison that can take more than the default quota, and more than
+// twice the rest of the run.
+func (c runCost) warnings() []string {
+	most := int64(c.KeyHigh + c.Comparison)
+	if most <= max(1e9, 2*(c.Written-int64(c.Key+c.Comparison))) {
+		return nil
+	}
+	return []string{fmt.Sprintf("the key and the comparison can take %s of this bank's quota, and as much of its line: "+
+		"with so many banks, agree on a lower threshold, which fewer colluding banks can break", human.Size(most))}
 }
 
 // milliseconds estimates the computing time.

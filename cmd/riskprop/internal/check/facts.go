@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
@@ -24,6 +23,7 @@ type facts struct {
 	Payers     [most + 1]int `json:"accounts_by_foreign_payers"` // the last: with most or more
 	Withheld   map[int]int   `json:"withheld_by_min_sources"`
 	Opened     int           `json:"opened,omitempty"` // with open_share: the accounts among which the two above count
+	Budget     int           `json:"alert_budget,omitempty"`
 	Small      int           `json:"edges_below_min_amount,omitempty"`
 	Cost       runCost       `json:"cost"`
 	Warnings   []string      `json:"warnings,omitempty"`
@@ -95,7 +95,8 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 	slices.SortFunc(f.Peers, func(a, b peer) int { return cmp.Or(cmp.Compare(b.Income, a.Income), cmp.Compare(a.Name, b.Name)) })
 	f.countArcs(l)
 	f.countPayers(l, t)
-	f.Cost = f.cost(t, config.DefaultKeyBits)
+	f.Budget = t.Budget(f.Accounts)
+	f.Cost = f.cost(t, t.keyBits())
 	return f
 }
 

@@ -58,7 +58,7 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		within("parts of a message", max(tagParts, scoreParts), schema.MaxPart+1)
 		within("pages of a head", max(2*tagParts, len(c.shares)*scoreParts)/schema.PerPage, schema.MaxPage)
 
-		written := float64(f.cost(terms{PropagateManifest: manifest}, config.DefaultKeyBits).Written)
+		written := float64(f.cost(terms{PropagateManifest: manifest, banks: len(c.shares)}, config.DefaultKeyBits).Written)
 		within("quota", int(written), int(0.8*c.quota))
 		page := schema.Head{Kind: schema.Page, Parts: make([]schema.Ref, schema.PerPage)}
 		for i := range page.Parts {

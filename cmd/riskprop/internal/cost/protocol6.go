@@ -1,0 +1,51 @@
+package cost
+
+import (
+	"riskprop/crypto/biprime"
+	"riskprop/crypto/ladder"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+const (
+	// AlertRounds is about the number of rounds that a key and the comparison add to a session, as
+	// status lists them. One that is completed by votes counts twice.
+	AlertRounds = 150
+	// flagRounds is a typical number of rounds of flags. The data decide it.
+	flagRounds = 20
+	// KeySeconds is the CPU time for a byte that a key generation writes, and ComparisonSeconds for
+	// one of the comparison, from bench --processes --alert-share 0.02 --banks 9.
+	KeySeconds, ComparisonSeconds = 5e-8, 2e-8
+)
+
+// Key returns the bytes that the first of n members writes in a key generation: the mean, and the
+// 99th percentile. No member writes more. The sizes are those of party/PROTOCOL.md, sections 2.2 to
+// 2.6; the later rounds add little.
+func Key(m schema.KeygenManifest, n int) (mean, high int) {
+	form, err := biprime.NewForm(int(m.KeyBits), n)
+	if err != nil {
+		return 0, 0 // no such session starts
+	}
+	sieve := 2 * n * int(m.Threshold) * len(form.M.Bytes())
+	candidate := sieve + (3*n+3)*form.FieldWidth()
+	// The last batch is half used, and one more is prepared in vain.
+	spare := 3 * int(m.Batch) / 2
+	// The search is memoryless, and ln 100 is 4.6.
+	return candidate * (form.Expected + spare), candidate * (form.Expected*46/10 + spare)
+}
+
+// Comparison returns the bytes that each of the first 2t+1 members writes from deal to release, if
+// all n have so many accounts; party/PROTOCOL.md, sections 4.5 and 4.6.
+func Comparison(m schema.PropagateManifest, n, accounts int) int {
+	if m.AlertShare == 0 {
+		return 0
+	}
+	t := int(m.Threshold)
+	bits := ladder.Fraction + propagate.Rules(m).AlertBits()
+	dealt := bits * (t + 1)
+	for bit := range bits {
+		dealt += n * ladder.Products(t+1, bit)
+	}
+	lists := (dealt*(n-t)+n*flagRounds)*ladder.Size(accounts) + n*bits*ladder.Size(m.Budget(accounts))
+	return lists * ladder.Sharing{Parties: n}.Planes()
+}
