@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"strings"
+	"regexp"
 
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
@@ -14,6 +14,10 @@ import (
 // check compares the keys of all parties, and after a propagation their scores with those that were
 // computed in the clear.
 func (s *soak) check(done *session) error {
+	limit := 1e-9
+	if done.AlertShare > 0 {
+		limit = 1e-5 // alerts have fewer bits
+	}
 	for _, bank := range banks() {
 		if key := done.keys[banks()[0]]; key == "" || done.keys[bank] != key {
 			return fmt.Errorf("the parties have the keys %v", done.keys)
@@ -29,20 +33,20 @@ func (s *soak) check(done *session) error {
 		if err != nil {
 			return err
 		}
-		if err := same(got, want); err != nil {
+		if err := same(got, want, limit); err != nil {
 			return fmt.Errorf("%s: %w", bank, err)
 		}
 	}
 	return nil
 }
 
-// same returns an error unless two lists have the same accounts and, up to 1e-9, the same scores.
-func same(got, want []ledger.Score) error {
+// same returns an error unless two lists have the same accounts and, up to a limit, the same scores.
+func same(got, want []ledger.Score, limit float64) error {
 	if len(got) != len(want) || len(want) == 0 {
 		return fmt.Errorf("%d scores, not %d", len(got), len(want))
 	}
 	for i := range got {
-		if got[i].ID != want[i].ID || !(math.Abs(got[i].Final-want[i].Final) <= 1e-9) {
+		if got[i].ID != want[i].ID || !(math.Abs(got[i].Final-want[i].Final) <= limit) {
 			return fmt.Errorf("account %d has the score %v, not %v", i, got[i].Final, want[i].Final)
 		}
 	}
@@ -68,6 +72,9 @@ func (s *soak) checkLog(ctx context.Context) error {
 	return allVerified([]byte(text), s.finished)
 }
 
+// lastRound matches the rounds in which a party gets its result.
+var lastRound = regexp.MustCompile(`^(open|release)`)
+
 // allVerified returns an error unless the output of audit sessions verifies all wanted sessions.
 // One may lack a common end if it has reached the opening: parties that hold their result leave.
 func allVerified(audit []byte, want []string) error {
@@ -81,7 +88,7 @@ func allVerified(audit []byte, want []string) error {
 	}
 	verified := make(map[string]bool)
 	for _, s := range sessions {
-		opening := len(s.Rounds) > 0 && strings.HasPrefix(s.Rounds[len(s.Rounds)-1].Name, "open")
+		opening := len(s.Rounds) > 0 && lastRound.MatchString(s.Rounds[len(s.Rounds)-1].Name)
 		verified[s.Session] = s.Holds || s.Unfinished && opening
 	}
 	for _, id := range want {

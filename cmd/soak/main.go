@@ -5,6 +5,8 @@
 //	go run ./cmd/soak --riskprop ./riskprop --minutes 30
 //
 // One session follows the other: a key generation, propagations with its key, then the next key.
+// With --alert-share every session is a propagation of version 3.
+//
 // Meanwhile parties and servers are ended with SIGKILL and started again after a pause: a party
 // loses its working directory, and half of the time its results as well; sometimes two servers or
 // all are killed at once, or one is frozen for some seconds. As an operator does, riskprop log create
@@ -41,6 +43,7 @@ type options struct {
 	KeyBits      int           `default:"512" help:"Bits of the keys."`
 	Accounts     int           `default:"600" help:"Accounts of all banks together."`
 	Propagations int           `default:"4" help:"Propagations with one key."`
+	AlertShare   float64       `help:"Run sessions of version 3 with this alert_share, each with its own key."`
 	Grace        time.Duration `default:"1s" help:"How long the opening waits for all members once a majority has sent."`
 	Pace         time.Duration `default:"1.5s" help:"Longest pause between two kills. Raise it with --accounts."`
 	Links        bool          `default:"true" negatable:"" help:"Slow down and cut network links."`
@@ -113,7 +116,7 @@ func (o options) useKey(ctx context.Context, chaos *chaos, number int, end time.
 	key := fmt.Sprintf("key-%d", number)
 	for i := 0; i <= o.Propagations; i++ {
 		id := key
-		if i > 0 {
+		if i > 0 || o.AlertShare > 0 {
 			id = fmt.Sprintf("run-%d-%d", number, i)
 			if time.Now().After(end) {
 				return i, nil

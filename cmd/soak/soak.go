@@ -79,10 +79,15 @@ func newSoak(ctx context.Context, o options) (*soak, error) {
 		return nil, err
 	}
 	s.Cluster = c
+	plain := []string{"plain", "--data", c.Path("data"), "--out", c.Path("plain"),
+		"--iterations", strconv.Itoa(iterations), "--delta", delta}
+	if o.AlertShare > 0 {
+		plain = append(plain, "--alert-share", fmt.Sprint(o.AlertShare))
+	}
 	for _, args := range [][]string{
 		{"gen", "--out", c.Path("data"), "--periods", strconv.Itoa(periods),
 			"--accounts", strconv.Itoa(o.Accounts), "--transactions", strconv.Itoa(3 * o.Accounts)},
-		{"plain", "--data", c.Path("data"), "--out", c.Path("plain"), "--iterations", strconv.Itoa(iterations), "--delta", delta},
+		plain,
 	} {
 		if _, err := c.Run(ctx, args...); err != nil {
 			c.Stop()
@@ -96,7 +101,7 @@ func newSoak(ctx context.Context, o options) (*soak, error) {
 // disturb meanwhile, which must return soon after its context is done, with all servers running.
 func (s *soak) runSession(ctx context.Context, id, key string, disturb func(context.Context)) error {
 	config := cluster.SessionConfig{ID: id, KeyBits: s.options.KeyBits, Data: "../data", Grace: s.options.Grace,
-		Line: s.read, Retry: s.retry}
+		AlertShare: s.options.AlertShare, Line: s.read, Retry: s.retry}
 	if id != key {
 		config.KeySession, config.Periods, config.Iterations, config.Delta = key, periods, iterations, delta
 	}

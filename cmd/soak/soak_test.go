@@ -27,11 +27,11 @@ func TestSameScores(t *testing.T) {
 		"other id": {[]ledger.Score{{ID: "a", Final: 0.25}, {ID: "c", Final: 1}}, false},
 		"none":     {[]ledger.Score{{ID: "a", Final: math.NaN()}, {ID: "b", Final: 1}}, false},
 	} {
-		if err := same(c.got, want); (err == nil) != c.ok {
+		if err := same(c.got, want, 1e-9); (err == nil) != c.ok {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if same(nil, nil) == nil {
+	if same(nil, nil, 1e-9) == nil {
 		t.Error("no scores pass for the right ones")
 	}
 }

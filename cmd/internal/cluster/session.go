@@ -16,9 +16,10 @@ type SessionConfig struct {
 
 	KeyBits int // of a key generation
 
-	KeySession          string // of a propagation; empty: the session generates a key
+	KeySession          string // of a propagation of version 2
 	Periods, Iterations int
 	Delta               string
+	AlertShare          float64 // above 0: a propagation of version 3, which takes KeyBits and ignores KeySession
 
 	// Line is called with every line that a party prints. Lines of different parties may come at
 	// the same time.
@@ -73,12 +74,15 @@ func (c *Cluster) NewSession(config SessionConfig) (*Session, error) {
 
 // terms returns the file on which the members agree.
 func (s *Session) terms() string {
-	text := fmt.Sprintf("version: 2\nsession: %s\n", s.ID)
-	if s.KeySession == "" {
-		return text + fmt.Sprintf("kind: keygen\nkey_bits: %d\n", s.KeyBits)
+	run := fmt.Sprintf("kind: propagate\nsession: %s\nperiods: %d\niterations: %d\ndelta: %s\ngrace: %v\n",
+		s.ID, s.Periods, s.Iterations, s.Delta, s.Grace)
+	switch {
+	case s.AlertShare > 0:
+		return fmt.Sprintf("version: 3\n%skey_bits: %d\nalert_share: %f\n", run, s.KeyBits, s.AlertShare)
+	case s.KeySession != "":
+		return fmt.Sprintf("version: 2\n%skey_session: %s\n", run, s.KeySession)
 	}
-	return text + fmt.Sprintf("kind: propagate\nkey_session: %s\nperiods: %d\niterations: %d\ndelta: %s\ngrace: %v\n",
-		s.KeySession, s.Periods, s.Iterations, s.Delta, s.Grace)
+	return fmt.Sprintf("version: 2\nkind: keygen\nsession: %s\nkey_bits: %d\n", s.ID, s.KeyBits)
 }
 
 // path returns a path below the folder of the session.
