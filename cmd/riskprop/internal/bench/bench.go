@@ -15,8 +15,9 @@ import (
 	"riskprop/party/plain"
 )
 
-// maxError is the largest error of a score that rounding explains.
-const maxError = 1e-8
+// maxError is the largest error of a score that rounding explains, and maxAlertError that of an
+// alert, which may stand in for one of nearly the same score.
+const maxError, maxAlertError = 1e-8, 1e-3
 
 // bench is a benchmark under way.
 type bench struct {
@@ -121,6 +122,9 @@ func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, erro
 
 // generateKeys generates all keys. The last one is used.
 func (b *bench) generateKeys(ctx context.Context, r runner) error {
+	if b.terms.Propagate.OwnKey() {
+		return nil
+	}
 	for i := range b.Repeat {
 		m, err := r.generateKey(ctx, fmt.Sprintf("key-%d", i+1))
 		if err != nil {
@@ -140,11 +144,16 @@ func (b *bench) propagate(ctx context.Context, r runner, session string, in *fol
 	if err != nil {
 		return err
 	}
-	largest := in.LargestError(plain.Options{Delta: b.terms.Delta}, m.results)
-	if !(largest <= maxError) {
+	largest := in.LargestError(plain.Options{Delta: b.terms.Delta, AlertShare: b.terms.AlertShare}, m.results)
+	limit := maxError
+	if b.terms.Propagate.OwnKey() {
+		limit = maxAlertError
+		b.report.addKey(m.takeKey())
+	}
+	if !(largest <= limit) {
 		return fmt.Errorf("the scores are wrong, by up to %v: the measurement is worthless", largest)
 	}
-	run := b.report.addRun(m, in, len(b.terms.Delta))
+	run := b.report.addRun(m, in, b.terms.Propagate)
 	run.MaxError = largest
 	b.ui.Say("  propagation of %d accounts: %.2f s", run.Accounts, run.Rounds.Seconds)
 	return nil

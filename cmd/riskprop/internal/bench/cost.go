@@ -10,20 +10,20 @@ import (
 
 // phase describes a phase of a propagation.
 type phase struct {
-	name  string // in the plans of its rounds
 	label string // for people
 	// accounts and edges are how many times the phase handles every account and every edge.
 	accounts, edges int
 }
 
-// phases returns the phases of a propagation that updates all scores a number of times.
-func phases(updates int) []phase {
-	return []phase{
-		{propagate.Setup, "tags and edges", 1, 1},
-		{propagate.Encryption, "first encryption", 1, 0},
-		{propagate.Scores, "scores", updates - 1, updates - 1},
-		{propagate.Packing, "last scores, packing", 1, 1},
-		{propagate.Opening, "opening", 1, 0},
+// phases describes the phases of a propagation that updates all scores a number of times, by name.
+func phases(updates int) map[string]phase {
+	return map[string]phase{
+		propagate.Setup:      {"tags and edges", 1, 1},
+		propagate.Encryption: {"first encryption", 1, 0},
+		propagate.Scores:     {"scores", updates - 1, updates - 1},
+		propagate.Packing:    {"last scores, packing", 1, 1},
+		propagate.Comparison: {"comparison", 1, 0},
+		propagate.Opening:    {"opening", 1, 0},
 	}
 }
 

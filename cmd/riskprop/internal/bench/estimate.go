@@ -41,8 +41,9 @@ type estimateReport struct {
 	Serial       float64 `json:"serial_seconds"`    // of these on one processor
 	Memory       int64   `json:"peak_bytes"`        // of a party
 	Server       int64   `json:"server_peak_bytes"`
-	Log          int64   `json:"log_bytes"`  // written by all parties together
-	Read         int64   `json:"read_bytes"` // by a party, at most
+	Log          int64   `json:"log_bytes"`           // written by all parties together
+	Read         int64   `json:"read_bytes"`          // by a party, at most
+	Key          int64   `json:"key_bytes,omitempty"` // that a party writes on average for a key of protocol 6
 
 	Growth     float64 `json:"row_cost_factor"` // CPU time for a row of data, against the larger sample
 	Workers    int     `json:"workers"`         // each with as many processors
@@ -65,6 +66,18 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	b, err := sample.run(ctx, u, logger)
 	if err != nil {
 		return err
+	}
+	if o.AlertShare > 0 {
+		b.report.meanKey, _ = memory.Key(b.terms.Keygen, o.Banks)
+		// A party that runs again would repeat its search for the key, which hides the work on its data.
+		sample.AlertShare = 0
+		shared, err := sample.run(ctx, u, logger)
+		if err != nil {
+			return err
+		}
+		for i, run := range shared.report.Runs {
+			b.report.Runs[i].restart = run.restart
+		}
 	}
 	u.Show("  measuring how the cost of a row grows …")
 	exponent, err := o.rowExponent(ctx)
@@ -102,14 +115,15 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		slope := max(0, cost(large)-cost(small)) / float64(large.Accounts-small.Accounts)
 		return math.Max(0, cost(large)+slope*float64(o.Accounts-large.Accounts))
 	}
-	stageOf := func(phase string) stage {
-		bytes := at(func(r runReport) float64 { return float64(r.phase(phase).Bytes) })
-		cpu := at(func(r runReport) float64 { return r.phase(phase).CPU })
+	w := make(work)
+	for _, p := range large.Phases {
+		bytes := at(func(r runReport) float64 { return float64(r.phase(p.Phase).Bytes) })
+		cpu := at(func(r runReport) float64 { return r.phase(p.Phase).CPU })
 		s := stage{cpu: cpu / parties, up: bytes / parties, down: bytes / parties}
-		if phase == propagate.Packing || phase == propagate.Opening { // only these have large messages for all
+		if p.Phase == propagate.Packing || p.Phase == propagate.Opening { // only these have large messages for all
 			s.down = bytes
 		}
-		return s
+		w[p.Phase] = s
 	}
 	e := &estimateReport{
 		Accounts: o.Accounts, Transactions: o.Transactions, Parties: measured.Parties, Iterations: measured.Iterations,
@@ -118,16 +132,25 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		Growth:  math.Pow(float64(o.Accounts)/float64(large.Accounts), rowExponent),
 		Workers: o.Workers, Line: cmp.Or(o.Line, defaultLine), RoundTrip: o.RoundTrip.Seconds(),
 	}
-	w := work{data: stageOf(propagate.Setup), encryption: stageOf(propagate.Encryption), scores: stageOf(propagate.Scores),
-		packing: stageOf(propagate.Packing), opening: stageOf(propagate.Opening)}
-	w.data.cpu = e.Growth * (w.data.cpu + at(func(r runReport) float64 { return r.Around.CPU })/parties)
-	if e.Serial = w.data.cpu; measured.Processors > 1 { // one processor cannot tell what runs in parallel
+	sampled := small.Rounds.plus(large.Rounds)
+	if k := measured.Keygen; k != nil { // the samples' keys were a matter of luck, but not their cost for a byte
+		both := k.Runs[0].plus(k.Runs[1].cost)
+		sampled = sampled.plus(both)
+		bytes := float64(measured.meanKey)
+		w[schema.Keygen] = stage{cpu: bytes * both.CPU / float64(both.Bytes), up: bytes, down: bytes}
+		e.Key = int64(bytes)
+	}
+	data := w[propagate.Setup]
+	data.cpu = e.Growth * (data.cpu + at(func(r runReport) float64 { return r.Around.CPU })/parties)
+	w[propagate.Setup] = data
+	e.Serial = data.cpu
+	if measured.Processors > 1 { // one processor cannot tell what runs in parallel
 		e.Serial = min(e.Serial, e.Growth*at(func(r runReport) float64 { return serial(r.restart, measured.Processors) }))
 	}
 	total := w.total()
 	e.CPU, e.Log, e.Read = total.cpu, int64(total.up*parties), int64(total.down)
 	e.Alone = e.Serial + (e.CPU-e.Serial)/float64(e.Processors)
-	server, here := measured.Server.CPU*float64(e.Log)/float64(small.Rounds.Bytes+large.Rounds.Bytes), float64(measured.Processors)
+	server, here := measured.Server.CPU*float64(e.Log)/float64(sampled.Bytes), float64(measured.Processors)
 	e.Seconds = e.Serial*max(1, parties/here) + (parties*(e.CPU-e.Serial)+server)/here
 	e.Transfer = (total.up + total.down) / e.rate()
 	e.Session, e.Overlapped = e.session(w, memory.ReadAhead), e.session(w, math.Inf(1))
@@ -184,6 +207,9 @@ func (e *estimateReport) show(u *ui.UI) {
 	t.Add("memory of a server", human.Size(e.Server))
 	t.Add("read from the log by a party, at most", human.Size(e.Read))
 	t.Add("written to the log by a party", human.Size(e.Log/int64(e.Parties)))
+	if e.Key > 0 {
+		t.Add("of that, for an average key, which all figures include", human.Size(e.Key))
+	}
 	t.Add("written to the log by all, for each server", human.Size(e.Log))
 	u.Table(t)
 	u.Say("The largest or slowest bank sets the pace. The servers and the workers' network must keep up with all banks.")

@@ -85,6 +85,24 @@ func TestEstimateOfASession(t *testing.T) {
 	near(t, "with the default memory", e.Session, e.Overlapped+(memory.Hidden-memory.ReadAhead/2500e6)*7400/125)
 }
 
+// An estimate has one average key, however long the searches in the samples took.
+func TestEstimateOfAKey(t *testing.T) {
+	o := &Options{Banks: 4, Accounts: 12_800, Processors: 10, Line: 8, RoundTrip: time.Millisecond}
+	without := o.extrapolate(measuredSamples(), 0)
+	for _, luck := range [][2]int64{{1, 30}, {30, 1}} {
+		measured := measuredSamples()
+		measured.meanKey, measured.Keygen = 20e6, new(keygenReport)
+		for _, attempts := range luck {
+			key := cost{CPU: float64(attempts), Bytes: attempts * 4e6}
+			measured.Keygen.Runs = append(measured.Keygen.Runs, keygenRun{cost: key})
+		}
+		e := o.extrapolate(measured, 0)
+		near(t, "CPU", e.CPU, without.CPU+5)
+		near(t, "log", float64(e.Log), float64(without.Log)+4*20e6)
+		near(t, "session", e.Overlapped, without.Overlapped+20+memory.AlertRounds*0.003)
+	}
+}
+
 // Short messages are not read ahead, so on a slow line upload and download add up.
 func TestShortMessagesDoNotOverlap(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 256, Processors: 10, Line: 0.008}

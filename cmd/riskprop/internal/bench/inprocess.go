@@ -12,6 +12,7 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/local"
 	"riskprop/party/plain"
+	"riskprop/party/propagate"
 )
 
 // inProcess runs all parties and the server in this process.
@@ -61,18 +62,21 @@ func (r *inProcess) generateKey(ctx context.Context, session string) (*measureme
 func (r *inProcess) propagate(ctx context.Context, session string, in *folders.Input) (*measurement, error) {
 	manifest := r.terms.Propagate
 	manifest.Session = session
-	var results []plain.Result
-	m, err := r.run(func() error {
-		finals, err := r.parties.Propagate(ctx, &manifest, r.keys, in.Ledgers)
-		for i, final := range finals {
-			results = append(results, plain.Result{Bank: in.Ledgers[i].Bank, Scores: final.Scores})
-		}
+	var finals []*propagate.Done
+	m, err := r.run(func() (err error) {
+		finals, err = r.parties.Propagate(ctx, &manifest, r.keys, in.Ledgers)
 		return err
 	})
-	if err == nil {
-		m.results = results
+	if err != nil {
+		return nil, err
 	}
-	return m, err
+	for i, final := range finals {
+		m.results = append(m.results, plain.Result{Bank: in.Ledgers[i].Bank, Scores: final.Scores})
+	}
+	if manifest.OwnKey() {
+		m.search = finals[0].Key.Stats
+	}
+	return m, nil
 }
 
 // run runs a session.

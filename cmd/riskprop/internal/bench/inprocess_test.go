@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/propagate"
 )
 
 // smallPlan returns the plan of a quick benchmark.
@@ -61,12 +62,12 @@ func TestPhases(t *testing.T) {
 	if !maps.Equal(got, want) || len(r.rounds.list) != 3*len(want) {
 		t.Errorf("%d lines of the rounds %v", len(r.rounds.list), got)
 	}
-	for _, phase := range phases(2) {
-		if c := m.phases[phase.name]; c.Seconds <= 0 || c.CPU < 0 || c.Bytes < 1000 {
-			t.Errorf("%s has cost %+v", phase.name, c)
+	for _, phase := range propagate.Phases(p.terms.Propagate) {
+		if c := m.phases[phase]; c.Seconds <= 0 || c.CPU < 0 || c.Bytes < 1000 {
+			t.Errorf("%s has cost %+v", phase, c)
 		}
 	}
-	if len(m.phases) != len(phases(2)) {
+	if len(m.phases) != len(propagate.Phases(p.terms.Propagate)) {
 		t.Errorf("%v", m.phases)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	memory "riskprop/cmd/riskprop/internal/cost"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -25,6 +26,7 @@ type Options struct {
 	Banks        int           `default:"3" help:"Banks, 3 to 31."`
 	Iterations   uint32        `default:"2" help:"Iterations, in one period."`
 	KeyBits      uint32        `default:"2048" help:"Bits of the shared key."`
+	AlertShare   float64       `placeholder:"SHARE" help:"Measure sessions of version 3 with this alert_share, such as 0.02. Each generates its own key."`
 	Seed         uint64        `default:"1" help:"Seed of the data."`
 	Processes    bool          `help:"Run the server and each party in a process of its own, with TLS between them. Otherwise all run in this process."`
 	Scale        Sizes         `placeholder:"N,N,…" help:"Propagate once for each number of accounts (1k, 10k, 1M), with transactions in proportion."`
@@ -100,6 +102,8 @@ func (o *Options) Validate() error {
 		return errors.New("--repeat is about the key generation: leave out --only propagate")
 	case o.Estimate && (o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""):
 		return errors.New("--estimate is about one propagation: leave out --only, --scale, --against, --repeat and --keep")
+	case o.AlertShare != 0 && (o.Only == onlyKeygen || o.Against != "" || o.Repeat != 1):
+		return errors.New("--alert-share measures whole sessions: leave out --only keygen, --against and --repeat")
 	case o.Processors != 0 && !o.Estimate:
 		return errors.New("--processors needs --estimate: measurements use the processors of this machine")
 	case o.Processors < 0:
@@ -167,33 +171,39 @@ func (o *Options) plan() (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	parameters.KeyBits = int(o.KeyBits)
+	parameters.KeyBits, parameters.AlertShare = int(o.KeyBits), o.AlertShare
 	p.banks = slices.Sorted(slices.Values(exampledata.BankNames(o.Banks)))
-	p.quota, p.terms = o.quota(p.datasets), &terms{Delta: parameters.Delta}
+	p.terms = &terms{Delta: parameters.Delta, AlertShare: o.AlertShare}
 	if p.terms.Keygen, err = parameters.Keygen(o.Banks); err != nil {
 		return nil, err
 	}
-	p.terms.Propagate, err = parameters.Propagate(1)
-	return p, err
+	if p.terms.Propagate, err = parameters.Propagate(1); err != nil {
+		return nil, err
+	}
+	if o.AlertShare > 0 {
+		p.terms.Propagate.Threshold = p.terms.Keygen.Threshold
+	}
+	p.quota = o.quota(p)
+	return p, nil
 }
 
 // terms are what the parties agree on.
 type terms struct {
-	Keygen    schema.KeygenManifest
-	Propagate schema.PropagateManifest
-	Delta     []float64
+	Keygen     schema.KeygenManifest
+	Propagate  schema.PropagateManifest
+	Delta      []float64
+	AlertShare float64
 }
 
 // quota returns more GB than a bank will write. A party that has used up its quota waits for an
 // operator, and there is none.
-func (o *Options) quota(datasets []dataset) int {
-	const (
-		key  = 20e6 // bytes for each recipient, twice the mean with 2048 bits
-		tags = 128  // bytes of a transaction, of both sides together
-	)
+func (o *Options) quota(p *plan) int {
+	const tags = 128 // bytes of a transaction, of both sides together
 	banks, ciphertext := float64(o.Banks), float64(o.KeyBits)/4
-	bytes := float64(o.Repeat) * key * banks * math.Pow(float64(o.KeyBits)/2048, 3)
-	for _, d := range datasets {
+	mean, high := memory.Key(p.terms.Keygen, o.Banks)
+	bytes := float64(high + 2*mean*max(o.Repeat, len(p.datasets)))
+	for _, d := range p.datasets {
+		bytes += float64(memory.Comparison(p.terms.Propagate, o.Banks, d.Accounts/o.Banks))
 		scores, opening := (d.Accounts+d.Transactions)*int(o.Iterations), d.Accounts*o.Banks
 		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
 	}

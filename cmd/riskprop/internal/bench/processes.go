@@ -39,15 +39,12 @@ func newProcesses(ctx context.Context, u *ui.UI, logger zerolog.Logger, binary, 
 
 func (r *processes) generateKey(ctx context.Context, session string) (*measurement, error) {
 	r.key = session
-	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeyBits: int(r.terms.Keygen.KeyBits)})
-	if err == nil {
-		m.search = *outcomes[0].Keygen
-	}
+	m, _, err := r.run(ctx, cluster.SessionConfig{ID: session})
 	return m, err
 }
 
 func (r *processes) propagate(ctx context.Context, session string, _ *folders.Input) (*measurement, error) {
-	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeySession: r.key,
+	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeySession: r.key, AlertShare: r.terms.AlertShare,
 		Periods: int(r.terms.Propagate.Periods), Iterations: len(r.terms.Delta), Delta: delta})
 	if err != nil {
 		return nil, err
@@ -74,6 +71,7 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	var rounds rounds
 	outcomes := make([]outcome, len(r.cluster.Banks))
 	config.Data, config.Grace = "data", 24*time.Hour // slow parties are waited for
+	config.KeyBits = int(r.terms.Keygen.KeyBits)
 	config.Line = func(bank, line string) {
 		if round, ok := cluster.ParseRound([]byte(line)); ok {
 			rounds.add(bank, round)
@@ -96,6 +94,9 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	for _, o := range outcomes {
 		m.cpu += o.CPU
 		m.peaks = append(m.peaks, o.Peak)
+		if o.Keygen != nil {
+			m.search = *o.Keygen
+		}
 	}
 	sum := m.rounds()
 	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}

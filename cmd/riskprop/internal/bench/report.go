@@ -8,6 +8,8 @@ import (
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/crypto/modular"
 	"riskprop/party/keygen"
+	"riskprop/party/propagate"
+	"riskprop/schema"
 )
 
 // Report is the JSON object of bench. Costs are those of all parties together: with the server if
@@ -26,6 +28,8 @@ type Report struct {
 	Server     *serverUsage  `json:"server,omitempty"` // if it is a process
 	Naive      *naiveReport  `json:"naive,omitempty"`  // against the last propagation
 	Seconds    float64       `json:"seconds"`          // of the whole benchmark
+
+	meanKey int // bytes that a party writes for an average key; only an estimate of protocol 6 sets it
 }
 
 // keygenReport is the cost of keys.
@@ -127,13 +131,14 @@ func (r *Report) around(m *measurement) *cost {
 	return &m.around
 }
 
-// addRun adds a propagation that updates all scores a number of times.
-func (r *Report) addRun(m *measurement, in *folders.Input, updates int) *runReport {
+// addRun adds a propagation.
+func (r *Report) addRun(m *measurement, in *folders.Input, manifest schema.PropagateManifest) *runReport {
 	run := runReport{Accounts: in.Accounts(), Edges: in.Edges(),
 		Rounds: m.rounds(), Around: r.around(m), CPUAll: m.cpu, Peaks: m.peaks, restart: m.restart}
-	for _, p := range phases(updates) {
-		if spent, ok := m.phases[p.name]; ok {
-			run.Phases = append(run.Phases, phaseReport{Phase: p.name, label: p.label, cost: spent,
+	for _, name := range propagate.Phases(manifest) {
+		if spent, ok := m.phases[name]; ok {
+			p := phases(manifest.Iterations())[name]
+			run.Phases = append(run.Phases, phaseReport{Phase: name, label: p.label, cost: spent,
 				Accounts: perSecond(p.accounts*run.Accounts, spent.Seconds),
 				Edges:    perSecond(p.edges*run.Edges, spent.Seconds)})
 		}

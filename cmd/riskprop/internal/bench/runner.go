@@ -8,6 +8,7 @@ import (
 	"riskprop/crypto/paillier"
 	"riskprop/party/keygen"
 	"riskprop/party/plain"
+	"riskprop/schema"
 )
 
 // runner runs the sessions of a benchmark: in this process, or with a process for each party.
@@ -42,6 +43,14 @@ func (m *measurement) rounds() cost {
 		sum = sum.plus(c)
 	}
 	return sum
+}
+
+// takeKey moves the key generation out of a session of protocol 6, into a measurement of its own.
+func (m *measurement) takeKey() *measurement {
+	key := m.phases[schema.Keygen]
+	delete(m.phases, schema.Keygen)
+	m.cpu -= key.CPU
+	return &measurement{phases: map[string]cost{schema.Keygen: key}, cpu: key.CPU, peaks: m.peaks, search: m.search}
 }
 
 // serverUsage is what a server has used, from start to end.

@@ -1,6 +1,10 @@
 package bench
 
-import memory "riskprop/cmd/riskprop/internal/cost"
+import (
+	memory "riskprop/cmd/riskprop/internal/cost"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
 
 // stage is work of one party during which it uploads what it computes.
 type stage struct {
@@ -13,16 +17,20 @@ func (s stage) plus(times float64, t stage) stage {
 	return stage{max(0, s.cpu+times*t.cpu), max(0, s.up+times*t.up), max(0, s.down+times*t.down)}
 }
 
-// work is what one party does in each phase. Data is the setup, and all before and after the rounds.
-type work struct{ data, encryption, scores, packing, opening stage }
+// work is what one party does in each phase. The setup includes all before and after the rounds.
+type work map[string]stage
 
-func (w work) total() stage {
-	return w.data.plus(1, w.encryption).plus(1, w.scores).plus(1, w.packing).plus(1, w.opening)
+func (w work) total() (sum stage) {
+	for _, s := range w {
+		sum = sum.plus(1, s)
+	}
+	return sum
 }
 
 // largestDownload returns the most bytes that a party can read ahead in a round.
 func (w work) largestDownload(iterations int) float64 {
-	return max(w.encryption.down, w.scores.down/float64(max(1, iterations-1)), w.packing.down, w.opening.down)
+	return max(w[propagate.Encryption].down, w[propagate.Scores].down/float64(max(1, iterations-1)),
+		w[propagate.Packing].down, w[propagate.Opening].down)
 }
 
 // rate returns the bytes per second in each direction: that of the line, or a window per round trip.
@@ -44,9 +52,14 @@ func (e *estimateReport) session(w work, ahead float64) float64 {
 	}
 	// A round of scores computes the weighted sums, and then does what the first round does.
 	later := float64(e.Iterations - 1)
-	sums := w.scores.plus(-later, w.encryption)
+	data, encryption := w[propagate.Setup], w[propagate.Encryption]
+	sums := w[propagate.Scores].plus(-later, encryption)
 	rounds := float64(e.Iterations + 4)
-	return e.Serial + (w.data.cpu-e.Serial)/processors + (w.data.up+w.data.down)/rate +
-		(1+later)*seconds(w.encryption, e.Workers) + seconds(sums, e.Workers) + seconds(w.packing, e.Workers) +
-		seconds(w.opening, 0) + rounds*memory.RoundTrips*e.RoundTrip
+	if e.Key > 0 {
+		rounds += memory.AlertRounds
+	}
+	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen]) // workers take no part
+	return e.Serial + (data.cpu-e.Serial)/processors + (data.up+data.down)/rate +
+		(1+later)*seconds(encryption, e.Workers) + seconds(sums, e.Workers) + seconds(w[propagate.Packing], e.Workers) +
+		seconds(rest, 0) + rounds*memory.RoundTrips*e.RoundTrip
 }
