@@ -186,9 +186,14 @@ func TestBounds(t *testing.T) {
 		v, opened, _ := run(read(t, method, scores, "b1 a1 10", "b2 a1 10", "b2 a2 10", "b3 a3 10"))
 		opened.Closed = []bool{false, true, true}
 		blind, _ := v.Scores(opened)
-		without := byID(v, v.Reported(opened, filled(3, 0))[0], "b1", "b2", "b3")
+		guesses := v.Reported(opened, filled(3, 0))
+		without := byID(v, guesses[0], "b1", "b2", "b3")
 		opened.Bounds = []Bound{{}, {0, opened.Values[1] + 0.01}, {0.9 * opened.Values[2], math.Inf(1)}}
-		for _, guess := range [][]float64{v.Reported(opened, filled(3, 0))[0], v.Bounded(opened, blind).Expected} {
+		with := v.Reported(opened, filled(3, 0))
+		if !slices.EqualFunc(with[len(with)-len(guesses):], guesses, slices.Equal) {
+			t.Errorf("%s: a guess is lost by the bounds", method)
+		}
+		for _, guess := range [][]float64{with[0], v.Bounded(opened, blind).Expected} {
 			if got := byID(v, guess, "b1", "b2", "b3"); !(min(got[0], got[2]) > 0.5 && got[1] < 0.25) {
 				t.Errorf("%s: %v", method, got)
 			}

@@ -17,19 +17,14 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	if len(v.Foreign) == 0 {
 		return nil
 	}
-	effect, steady := v.effect(), v.steady()
-	if slices.Contains(o.Closed, true) {
-		prior := func(weight float64) []float64 { // its mean is that of the bank's own scores, times weight
-			half := weight * mean(v.initial) / 2
-			x := filled(len(v.Foreign), half)
-			addScaled(x, half/cmp.Or(mean(suspected), 1), suspected)
-			return x
-		}
-		byIteration := v.fit(o, effect, slices.Repeat(prior(0.2), len(v.mix)), 0.03, 80)
-		guesses = [][]float64{v.fit(o, steady, prior(1), 0.03, 200), v.fit(o, steady, prior(0.2), 0.03, 80),
-			v.predict(filled(len(v.mix), 1), 0, byIteration)}
+	if o.Bounds != nil {
+		guesses = v.informed(o, suspected)
 	}
 	o.Bounds = nil // a rough model of the foreign values can do better without them
+	if slices.Contains(o.Closed, true) {
+		guesses = append(guesses, v.informed(o, suspected)...)
+	}
+	effect, steady := v.effect(), v.steady()
 	solve := func(a operator, damping float64, iterations int) []float64 {
 		return v.fit(o, a, make([]float64, a.columns), damping, iterations)
 	}
@@ -43,6 +38,22 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 		return append(guesses, undone)
 	}
 	return append(guesses, v.at(solve(effect, 1e-4, 200), 0)) // with flow, the 1 fades after the first iteration
+}
+
+// informed returns guesses that start from what the bank suspects.
+func (v *View) informed(o Opened, suspected []float64) [][]float64 {
+	prior := func(weight float64) []float64 { // its mean is that of the bank's own scores, times weight
+		half := weight * mean(v.initial) / 2
+		x := filled(len(v.Foreign), half)
+		addScaled(x, half/cmp.Or(mean(suspected), 1), suspected)
+		return x
+	}
+	byIteration := v.fit(o, v.effect(), slices.Repeat(prior(0.2), len(v.mix)), 0.03, 80)
+	return [][]float64{
+		v.fit(o, v.steady(), prior(1), 0.03, 200),
+		v.fit(o, v.steady(), prior(0.2), 0.03, 80),
+		v.predict(filled(len(v.mix), 1), 0, byIteration),
+	}
 }
 
 // Suspected is the bank's guess who is reported if it takes part in nothing: how close each foreign
