@@ -39,7 +39,7 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 	}
 	for _, key := range []string{"key_bits", "threshold", "alert_share"} {
 		if m.has(key) && !p.OwnKey() {
-			m.refuse(key, "in a propagation this needs version: 3 at the top of the file, and no key_session")
+			m.refuse(key, "in a propagation this needs version: 3 and no key_session: write that, or remove the line")
 		}
 	}
 	if m.choice("method", schema.Flow, schema.Neighbourhood) == schema.Neighbourhood {
