@@ -9,5 +9,5 @@ ca: nats/ca.pem
 monitor: [http://127.0.0.1:8222]     # for riskprop doctor, where it can be reached
 data: data/alice                    # accounts.csv and transactions.csv
 scores: scores/alice                # results go to scores/alice/<session>/scores.csv
-keys: keys/alice                    # imported backups of key shares, if there are any
+keys: keys/alice                    # only for sessions of version 2: imported backups of key shares
 # Behind a firewall (wss://, proxy) or on a provider's servers (creds), see docs/network.md.

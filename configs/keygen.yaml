@@ -1,4 +1,4 @@
-# A key generation. All members use this very file; what it says is signed by all in the first round.
+# A key generation, for sessions of version 2 such as version-2.yaml. Those of version 3 need none.
 version: 2
 kind: keygen
 session: keys-2026

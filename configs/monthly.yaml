@@ -1,16 +1,15 @@
-# A propagation for each month, with the key of keys-2026. All members keep this very file, and nothing is sent around:
+# A propagation for each month. All members keep this very file, and nothing is sent around:
 # riskprop party --session monthly.yaml@2026-11 takes part in that of November, and monthly.yaml@last in that of the month before this one.
 # With data: data/MONTH/alice in its party file, a bank keeps each month's data in a folder of its own.
 # run-2026-q4.yaml explains the other fields.
-version: 2
+version: 3
 kind: propagate
 session: run-MONTH
-key_session: keys-2026
 deadline: 20d after MONTH            # who waits on the 21st of the next month ends the session
+key_bits: 2048                       # of the key that the session generates for itself
 periods: 1                           # more of them find fewer launderers
 iterations: 3
 delta: 0.8
-noise: 0.05                          # blurs the scores that leave a bank; see docs/disclosure.md
-                                     # It drowns scores that are only 0 or 1: use neighbourhood.yaml for those
+alert_share: 0.02                    # each bank gets scores for at most 2 % of its accounts; see docs/disclosure.md
 covers: MONTH                        # data with dates of another month are refused: use riskprop prepare --days
 max_unmatched: 0.2                   # fail before any score is sent if two exports do not fit together

@@ -1,14 +1,14 @@
-# A propagation with the key of keys-2026. A key can serve many, but only one for each keeps them apart: see party/SECURITY.md.
+# A propagation. All members use this very file; what it says is signed by all in the first round.
 # A session's id is never used again.
-version: 2
+version: 3
 kind: propagate
 session: run-2026-q4
-key_session: keys-2026
 deadline: DEADLINE                   # such as 2026-12-31T18:00:00Z, or "10d after 2026-12": who waits then ends the session
+key_bits: 2048                       # of the key that the session generates for itself
 periods: 3                           # those of the example data; with your own take 1, since more find fewer launderers
 iterations: 3
 delta: 0.8
-noise: 0                             # exact scores, for the example data; with real ones take 0.05: see docs/disclosure.md
+alert_share: 0.02                    # each bank gets scores for at most 2 % of its accounts; without it, for all
 grace: 1m                            # how long the opening of the scores waits for silent banks
 rules: own_funds                     # or reference: cash does not count, and without income a score shrinks
 # leave_out: [wages]                 # kinds of transactions that do not count

@@ -20,11 +20,9 @@ sed -i.bak "s/DEADLINE/10d after $(date -u +%Y-%m)/" ./*.yaml
 trap 'kill $(jobs -p); wait' EXIT
 "$riskprop" log create --config operator.yaml
 "$riskprop" doctor --config alice.yaml
-for session in keygen run-2026-q4; do
-	parties=()
-	for bank in alice bob charlie; do "$riskprop" party --config "$bank.yaml" --session "$session.yaml" & parties+=($!); done
-	for party in "${parties[@]}"; do wait "$party"; done
-	"$riskprop" status --config auditor.yaml --session "$session.yaml"
-done
+parties=()
+for bank in alice bob charlie; do "$riskprop" party --config "$bank.yaml" --session run-2026-q4.yaml & parties+=($!); done
+for party in "${parties[@]}"; do wait "$party"; done
+"$riskprop" status --config auditor.yaml --session run-2026-q4.yaml
 "$riskprop" audit export --config auditor.yaml --session run-2026-q4 --file run-2026-q4.rplog
 "$riskprop" audit --file run-2026-q4.rplog --consortium consortium.yaml

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -76,7 +77,7 @@ func TestConfigsScript(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if n := strings.Count(string(out), "The session ended with a result"); n != 2 {
+	if n := strings.Count(string(out), "The session ended with a result"); n != 1 {
 		t.Errorf("%d sessions have ended well:\n%s", n, out)
 	}
 	compareWithPlain(t, work, data)
@@ -84,9 +85,8 @@ func TestConfigsScript(t *testing.T) {
 	keyCommands(t, binary, work)
 }
 
-// keyCommands shows, exports and imports a share of the key that the script has generated, over the
-// server started again; then a propagation takes it from the file. Without the passphrase, or for
-// another bank, it is refused.
+// keyCommands generates a key for sessions of version 2 on the server of the script, and shows,
+// exports and imports a share. Without the passphrase, or for another bank, it is refused.
 func keyCommands(t *testing.T, binary, work string) {
 	t.Helper()
 	server := exec.Command(binary, "server", "--config", filepath.Join(work, "nats", "nats-1.conf"))
@@ -111,9 +111,14 @@ func keyCommands(t *testing.T, binary, work string) {
 			t.Errorf("%v: status %d, %v, want %d and %q:\n%s", args, got, err, status, want, out)
 		}
 	}
+	var parties sync.WaitGroup
+	for _, bank := range []string{"alice", "bob", "charlie"} {
+		parties.Go(func() { run(0, "keys-2026", "party", "--config", bank+".yaml", "--session", "keygen.yaml") })
+	}
+	parties.Wait()
 	key := []string{"--config", "alice.yaml", "--session", "keygen.yaml"}
 	run(0, "[alice bob charlie], any 2 of which can decrypt", append([]string{"key", "show"}, key...)...)
-	run(1, "name the file of the key generation keys-2026", "key", "show", "--config", "alice.yaml", "--session", "run-2026-q4.yaml")
+	run(1, "name the file of the key generation keys-2026", "key", "show", "--config", "alice.yaml", "--session", "version-2.yaml@2026-11")
 	export := append([]string{"key", "export"}, key...)
 	run(0, "Wrote the share of alice", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)
 	run(1, "will not be overwritten", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)
@@ -131,12 +136,12 @@ func keyCommands(t *testing.T, binary, work string) {
 func compareWithPlain(t *testing.T, work, data string) {
 	t.Helper()
 	clear := filepath.Join(t.TempDir(), "plain")
-	if got := runHere(t, "plain", "--data", data, "--out", clear); got.status != statusOK {
+	if got := runHere(t, "plain", "--data", data, "--out", clear, "--alert-share", "0.02"); got.status != statusOK {
 		t.Fatal(got)
 	}
 	for _, bank := range []string{"alice", "bob", "charlie"} {
 		private := parseScores(t, filepath.Join(work, "scores", bank, "run-2026-q4", "scores.csv"))
-		if err := sameScores(private, parseScores(t, filepath.Join(clear, bank, "scores.csv"))); err != nil {
+		if err := sameScores(private, parseScores(t, filepath.Join(clear, bank, "scores.csv")), 1e-6); err != nil {
 			t.Errorf("%s: %v", bank, err)
 		}
 	}

@@ -166,16 +166,16 @@ func near(ts *testscript.TestScript, _ bool, args []string) {
 		scores[i], err = ledger.ParseScores(ledger.File{Name: args[i], Data: []byte(ts.ReadFile(args[i]))})
 		ts.Check(err)
 	}
-	ts.Check(sameScores(scores[0], scores[1]))
+	ts.Check(sameScores(scores[0], scores[1], 1e-9))
 }
 
-// sameScores compares scores, up to 1e-9. There must be some.
-func sameScores(a, b []ledger.Score) error {
+// sameScores compares scores, up to a limit. There must be some.
+func sameScores(a, b []ledger.Score, limit float64) error {
 	if len(a) != len(b) || len(a) == 0 {
 		return fmt.Errorf("%d scores and %d", len(a), len(b))
 	}
 	for i := range a {
-		if a[i].ID != b[i].ID || a[i].Initial != b[i].Initial || !(math.Abs(a[i].Final-b[i].Final) <= 1e-9) {
+		if a[i].ID != b[i].ID || a[i].Initial != b[i].Initial || !(math.Abs(a[i].Final-b[i].Final) <= limit) {
 			return fmt.Errorf("%v and %v", a[i], b[i])
 		}
 	}

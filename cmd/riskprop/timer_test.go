@@ -18,7 +18,7 @@ const (
 func TestTimerFiresUntilTheDeadline(t *testing.T) {
 	submatch(t, timerFile, `^OnBootSec=(.+)`)
 	last := submatch(t, timerFile, `^OnCalendar=\*-\*-05\.\.(\d+) 04:00$`)
-	for _, template := range []string{"monthly.yaml", "neighbourhood.yaml"} {
+	for _, template := range []string{"monthly.yaml", "neighbourhood.yaml", "version-2.yaml"} {
 		if days := submatch(t, filepath.Join(configsFolder, template), `^deadline: (\d+)d after MONTH`); days != last {
 			t.Errorf("%s waits for %s days, and the timer fires until day %s", template, days, last)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/ledger"
 )
 
 // TestWalkthrough runs the commands of docs/walkthrough.md, and compares the scores with the page.
@@ -34,7 +35,11 @@ func TestWalkthrough(t *testing.T) {
 		for _, s := range clean {
 			want[s.ID[len(s.ID)-4:]] = s.Final
 		}
-		for _, s := range got {
+		alerts := slices.DeleteFunc(got, func(s ledger.Score) bool { return s.Local })
+		if len(alerts) != 4 {
+			t.Errorf("%s has %d alerts", bank, len(alerts))
+		}
+		for _, s := range alerts {
 			const fees = 1e-4
 			if want := want[s.ID[len(s.ID)-4:]]; !(math.Abs(s.Final-want) <= fees) {
 				t.Errorf("%s has the score %v, and %v with clean data", s.ID, s.Final, want)

@@ -4,7 +4,6 @@
 #       --from-file=consortium.yaml --from-file=ca.pem --from-file=monthly.yaml
 #
 # party.yaml is that of the folder systemd, without metrics_folder: the alert on a killed party uses kube-state-metrics.
-# For the first key, make a Job from this one, with --session /etc/riskprop/keygen.yaml.
 #
 # The sizes suit a bank with 100,000 accounts. For a larger one, take the processors and the memory from riskprop bench
 # --estimate, and with a memory limit set GOMEMLIMIT to nine tenths of it. The volume holds the data and the results of

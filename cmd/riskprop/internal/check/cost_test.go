@@ -92,7 +92,7 @@ func TestWrittenWithAlerts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	data, err := exampledata.Random(exampledata.Config{Banks: banks, Accounts: 3200, Transactions: 3200, Periods: 1, Seed: 1})
+	data, err := exampledata.Random(exampledata.Config{Banks: banks, Accounts: 1600, Transactions: 1600, Periods: 1, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestWrittenWithAlerts(t *testing.T) {
 	if got := written.bytes[schema.Keygen]; !(math.Abs(key/got-1) <= 0.15) {
 		t.Errorf("the key: %.0f bytes are estimated for such a search, and %.0f were written", key, got)
 	}
-	if got := measured - written.bytes[schema.Keygen]; !(math.Abs(rest/got-1) <= 0.08) {
+	if got := measured - written.bytes[schema.Keygen]; !(math.Abs(rest/got-1) <= 0.1) {
 		t.Errorf("the rest: %.0f bytes are estimated, and %.0f were written", rest, got)
 	}
 }

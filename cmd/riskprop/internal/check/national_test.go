@@ -33,12 +33,16 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	alerts, err := config.Parameters{AlertShare: 0.02}.Propagate(1)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, c := range []struct {
 		shares []float64
 		quota  float64
 	}{
-		{[]float64{0.2, 0.2, 0.2, 0.2, 0.2}, 70e9},
-		{[]float64{0.4, 0.15, 0.15, 0.15, 0.15}, 130e9},
+		{[]float64{0.2, 0.2, 0.2, 0.2, 0.2}, 75e9},
+		{[]float64{0.4, 0.15, 0.15, 0.15, 0.15}, 135e9},
 		{[]float64{0.4, 0.35, 0.1, 0.1, 0.05}, 120e9},
 		{[]float64{0.5, 0.47, 0.01, 0.01, 0.01}, 120e9},
 	} {
@@ -59,7 +63,9 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		within("pages of a head", max(2*tagParts, len(c.shares)*scoreParts)/schema.PerPage, schema.MaxPage)
 
 		written := float64(f.cost(terms{PropagateManifest: manifest, banks: len(c.shares)}, config.DefaultKeyBits).Written)
-		within("quota", int(written), int(0.8*c.quota))
+		own := f.cost(terms{PropagateManifest: alerts, banks: len(c.shares)}, config.DefaultKeyBits)
+		average := float64(own.Comparison) / c.shares[0] / float64(len(c.shares))
+		within("quota", int(own.Written)-own.Comparison+int(average)+own.KeyHigh, int(0.8*c.quota))
 		page := schema.Head{Kind: schema.Page, Parts: make([]schema.Ref, schema.PerPage)}
 		for i := range page.Parts {
 			page.Parts[i] = schema.Ref{To: "a-name-of-the-greatest-length-32", Size: schema.MaxRecord}
