@@ -37,7 +37,7 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *
 	s.status = t.Status(a.now())
 	s.State, s.Rounds = s.status.State, s.status.Rounds
 	s.Code = s.status.Code
-	s.opening = machine.Majority()
+	s.opening = machine.Round().Plan().Phase == propagate.Opening
 	alone, err := finishAlone(ctx, log, machine)
 	return &end{machine, t.Failure(), alone}, err
 }

@@ -282,28 +282,22 @@ func TestKillsAndTwinsWithAlerts(t *testing.T) {
 	}
 }
 
-// Two of five banks stop. From the first flags on the others finish, and so do the two when they
-// read the log later. Before, the others wait, and nothing has been opened.
+// Two of five banks stop in the round that gives the first scores. The others finish, and so do the
+// two when they read the log later. Before that round the others wait, and nobody has a score.
 func TestMajorityOpensAlerts(t *testing.T) {
 	s := newSession6(t, drawBanks(t, 5, 12, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
-	before := s.until("add.27")
-	for _, stops := range [][2]string{{"flags.1", "flags.1"}, {"flags.3", "release"}} {
-		log := s.copyOf(before)
-		present := s.readers(log)[:5]
-		for _, round := range stops {
-			forward(t, round, present...)
-			present = present[1:]
-		}
-		done := s.finish(present...)
-		if want := []string{"bank00", "bank01"}; !slices.Equal(done[0].Report.Excluded, want) {
-			t.Errorf("%v: without %v", stops, done[0].Report.Excluded)
-		}
-		s.equalsPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
-	}
-	present := s.readers(before)[1:]
-	if err := errors.Join(runErrors(present...)...); err != nil || present[0].Machine.Name() != "add.27" {
+	log := s.until("flags.3")
+	present := s.readers(s.copyOf(log))[1:]
+	if err := errors.Join(runErrors(present...)...); err != nil || present[0].Machine.Name() != "flags.3" {
 		t.Errorf("without a bank the others have come to %s: %v", present[0].Machine.Name(), err)
 	}
+	all := s.readers(log)[:5]
+	forward(t, "release", all...)
+	done := s.finish(all[2:]...)
+	if want := []string{"bank00", "bank01"}; !slices.Equal(done[0].Report.Excluded, want) {
+		t.Errorf("without %v", done[0].Report.Excluded)
+	}
+	s.equalsPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
 }
 
 func TestWorkersKeepTheAlerts(t *testing.T) {

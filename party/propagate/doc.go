@@ -26,7 +26,7 @@
 //
 //	mask, open   an owner decrypts its packed values under the masks of t helpers
 //	deal, add.e  all add the masked values and the masks, on shares of their bits
-//	flags.j      the comparisons with a public ladder of thresholds are opened, by majority
+//	flags.j      the comparisons with a public ladder of thresholds are opened
 //	release      the masks of the chosen positions are opened, by majority
 //
 // Between two rounds of scores every party updates all its accounts under encryption, with one

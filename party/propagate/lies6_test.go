@@ -73,9 +73,9 @@ func TestLiesInProtocol6(t *testing.T) {
 		{beforeMask, "add.0", 2, twice, party.VerdictBlame, 2},
 		{beforeMask, "add.25", 0, flipped, party.VerdictUnfit, 3},
 		{beforeMask, "flags.1", all, flipped, party.VerdictUnfit, 3},
-		{beforeMask, "flags.2", all, twice, party.VerdictDone, 0}, // the others go on without it
+		{beforeMask, "flags.2", all, twice, party.VerdictBlame, 3},
 		{beforeMask, "release", all, flipped, party.VerdictUnfit, 0},
-		{beforeMask, "release", all, twice, party.VerdictDone, 0},
+		{beforeMask, "release", all, twice, party.VerdictDone, 0}, // the others go on without it
 	} {
 		readers := s.readers(s.copyOf(test.log), nil, lie(test.round, test.to, test.change))
 		errs := runErrors(readers...)
@@ -88,6 +88,25 @@ func TestLiesInProtocol6(t *testing.T) {
 				t.Errorf("%s to %d: %v", test.round, test.to, err)
 			}
 		}
+	}
+}
+
+// The second bank makes the third abort after its last products. If the first went on, nothing would
+// check the liar's shares of the flags, and the liar could have every bit of every slot opened.
+func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
+	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	log := s.until("add.27")
+	readers := s.readers(log, nil, lie("add.27", 2, twice))
+	forward(t, "add.27", readers...)
+	runErrors(readers[0], readers[2])
+	sendHead(t, log, readers[1], readers[1].Machine.Number())
+	abort, _ := readers[2].Machine.AbortFor(runErrors(readers[2])[0])
+	if err := log.Append(abort); err != nil {
+		t.Fatal(err)
+	}
+	errs := runErrors(readers[0], readers[1])
+	if party.Culprit(errs[0]) != "bank01" || readers[0].Machine.Name() != "flags.1" {
+		t.Errorf("the first bank has come to %s: %v", readers[0].Machine.Name(), errs[0])
 	}
 }
 
@@ -240,6 +259,70 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 	classes := slices.Compact(known)
 	if len(classes) != 6 || classes[0] != (ladder.Range{High: 7 << ladder.Fraction / 8}) {
 		t.Errorf("bob tells these ranges apart: %v", classes)
+	}
+}
+
+// Bob packs each score that he gets from alice into ten slots, each time shifted by one more bit. The
+// first flags then spell out five times as many scores as his budget has.
+func TestWhatIsLeftOfReadingFlags(t *testing.T) {
+	const count, bits, slotBits = 20, 10, 24 + 2*28 + 2
+	var banks [3]books
+	var want []int // in units of 2^-bits
+	for i := range count {
+		want = append(want, (i*389+17)%1000)
+		banks[0].accounts += fmt.Sprintf("a%03d,%v\n", i, math.Ldexp(float64(want[i]), -bits))
+		banks[0].transactions += pays(fmt.Sprintf("a%03d", i), 1, "")
+	}
+	banks[1] = books{"x,0\n", banks[0].transactions, ""}
+	for i := range count*bits - 1 {
+		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
+	}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
+	log, key := s.keyed()
+	per, err := propagate.PerCiphertext(s.configs[0].Manifest, 512)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var packed *modular.Vector
+	shares := make([][]byte, 3)
+	fromAlice := func(round string, chunk party.Chunk) party.Chunk { // only records what bob reads
+		if round == "flags.1" {
+			shares[0] = chunk.Data
+		}
+		if round == "scores.0.0" && chunk.To == 1 {
+			var slots []*big.Int
+			for bit := range uint(bits) {
+				shift := new(big.Int).Lsh(big.NewInt(1), slotBits-24+bit)
+				slots = append(slots, mustDecode(t, key.Ring(), chunk.Data).Exp(shift).Ints()...)
+			}
+			packed = key.Ring().Vector(slots).Horner(per, slotBits)
+		}
+		return chunk
+	}
+	fromBob := func(round string, chunk party.Chunk) party.Chunk {
+		switch {
+		case round == "flags.1":
+			shares[1] = chunk.Data
+		case round == "final" && chunk.To == 1:
+			chunk.Data = packed.Append(nil)
+		case round == "final":
+			chunk.Data = key.Residues(packed).Append(nil)
+		}
+		return chunk
+	}
+	done := s.finish(s.readers(log, fromAlice, fromBob)...)
+	flags, err := ladder.Sharing{Parties: 3, Threshold: 1}.Open(shares)
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := make([]int, count)
+	for slot := range count * bits {
+		read[slot%count] = read[slot%count]<<1 | int(ladder.Bit(flags[ladder.Size(count):], slot))
+	}
+	slices.Sort(read)
+	slices.Sort(want)
+	if seen := done[3].Report.Alerts[1]; !slices.Equal(read, want) || seen.Released != 4 || seen.Crowded != 93 {
+		t.Errorf("bob reads %v of %v, and the auditor counts %+v", read, want, seen)
 	}
 }
 

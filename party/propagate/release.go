@@ -20,6 +20,9 @@ type AlertCount struct {
 
 // flags is a round in which one step of every owner's descent is opened to all; PROTOCOL.md, section
 // 4.6. Everybody computes the descents from the log, so no owner can ask for anything.
+//
+// It needs all members. Only the shares of t+1 honest ones expose a false share, and with false
+// shares a member could keep all positions candidates until every bit is opened.
 type flags struct {
 	*contest
 	circuit  ladder.Circuit   // zero for an auditor
@@ -30,7 +33,7 @@ type flags struct {
 // opening returns the plan of a round in which all broadcast their shares of a vector of some size.
 func (r *flags) opening(name string, size int) party.Plan {
 	messages := party.EachToAll(r.n, ladder.Word, r.sharing.Planes()*size/ladder.Word)
-	return party.Plan{Name: name, Phase: Opening, Majority: true, Messages: messages}
+	return party.Plan{Name: name, Phase: Opening, Messages: messages}
 }
 
 // broadcast yields the party's shares of some vectors.
@@ -88,7 +91,11 @@ func (r *release) masksSize(owners int) (size int) {
 	return size
 }
 
-func (r *release) Plan() party.Plan { return r.opening("release", r.masksSize(r.n)) }
+func (r *release) Plan() party.Plan {
+	plan := r.opening("release", r.masksSize(r.n))
+	plan.Majority = true
+	return plan
+}
 
 func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	var shares []ladder.Vector

@@ -76,7 +76,7 @@ func (b *banks) status(t *testing.T) session.Status {
 func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 	b := newBanks(t)
 	b.write(t, "run.yaml", testAlerts)
-	for _, name := range []string{"prove", "scores.0.0", "add.3", "flags.1"} {
+	for _, name := range []string{"prove", "scores.0.0", "add.3", "flags.3", "release"} {
 		round := b.stopIn(t, "run.yaml", name)
 		s := b.status(t)
 		if s.Name != name || s.Round != round || len(s.Estimate.Note) > 300 {
@@ -91,7 +91,6 @@ func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 		}
 		b.store = whole
 	}
-	b.stopIn(t, "run.yaml", "flags.3")
 	outcome := b.succeed(t, "run.yaml")["bob"].run.outcome
 	want := (0.062590817263 + 0.875204619537) / 2
 	if got := outcome.Result.Accounts[0].Final; !(math.Abs(got-want) <= 1e-3) {

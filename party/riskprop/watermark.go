@@ -157,7 +157,7 @@ func (w *watermark) advance() error {
 	var now position
 	switch m := w.machine; {
 	case m.Session().Proto == schema.Propagate && w.member.session.Version < schema.ManifestVersion3:
-	case !m.Majority() || m.Name() == "open" || m.Name() == "flags.1":
+	case !m.Majority() || m.Name() == "open" || m.Name() == "release":
 		now.round, now.transcript = m.Position()
 	case w.last.round >= 0: // votes decide, on what the first such round has fixed
 		return nil
