@@ -37,11 +37,6 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 			m.refuse(key, "this needs version: 2 at the top of the file")
 		}
 	}
-	for _, key := range []string{"key_bits", "threshold", "alert_share"} {
-		if m.has(key) && !p.OwnKey() {
-			m.refuse(key, "in a propagation this needs version: 3 and no key_session: write that, or remove the line")
-		}
-	}
 	if m.choice("method", schema.Flow, schema.Neighbourhood) == schema.Neighbourhood {
 		useNeighbourhood(p)
 		if p.Periods = m.count32Or("periods", 1); p.Periods != 1 {

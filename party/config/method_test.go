@@ -94,6 +94,7 @@ func TestVersion3SessionErrors(t *testing.T) {
 	}
 	for _, line := range []string{"alert_share: 0.02", "key_bits: 2048", "threshold: 1"} {
 		checkRefused(t, neighbourhoodSession, line)
+		checkRefused(t, strings.Replace(alertSession, "version: 3", "version: 2", 1), line)
 	}
 	checkRefused(t, "version: 3\nsession: keys\n", "kind: keygen")
 	const long = "version: 3\nkind: propagate\nsession: run\nperiods: 1\niterations: 20\ndelta: 0.5\n"

@@ -147,6 +147,11 @@ func (m *mapping) keySize() (bits, threshold uint32) {
 
 // propagate reads the fields of a propagation.
 func (m *mapping) propagate(p *schema.PropagateManifest) {
+	for _, key := range []string{"alert_share", "key_bits", "threshold"} {
+		if m.has(key) && !p.OwnKey() {
+			m.refuse(key, "in a propagation this needs version: 3 and no key_session: write that, or remove the line")
+		}
+	}
 	switch {
 	case !p.OwnKey():
 		p.KeySession = m.session("key_session")
