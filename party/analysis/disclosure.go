@@ -11,13 +11,14 @@ import (
 // DisclosureWarnings say what other banks can learn about the bank's customers in a session.
 // They name no account. Labels may be nil.
 func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.PropagateManifest) (list []string) {
-	if m.OpenShare == 0 && marksReported(l.Accounts, labels) {
+	marked := marksReported(l.Accounts, labels, 1) || l.HasPrivate() && marksReported(l.Accounts, labels, -1)
+	if m.OpenShare == 0 && marked {
 		remedy := "keep reports in the bank with riskprop learn --hide-reports or the column private_score"
 		if l.HasPrivate() {
-			remedy = "risk_score, which is sent, sets them apart even without private_score, so lower it for them"
+			remedy = "risk_score, which is sent, is unusually high or low for them. It must not depend on their reports"
 		}
 		if m.AlertShare == 0 {
-			remedy += ", or limit this by open_share with the method neighbourhood"
+			remedy += "; open_share with the method neighbourhood limits this"
 		}
 		list = append(list, fmt.Sprintf("%s: the scores mark reported customers, so other banks can infer "+
 			"who is reported, also with noise or alert_share: %s; see docs/disclosure.md", l.Bank, remedy))
@@ -30,19 +31,19 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 	return list
 }
 
-// marksReported reports whether the sent scores tell who is reported. They do if at least half of
-// the accounts that reach the median score of the reported ones are reported. If no account is
-// labelled so, they do if some have exactly 1, and no more than as many come half way.
-func marksReported(accounts []ledger.Account, labels map[string]string) bool {
+// marksReported reports whether the sent scores, times sign, tell who is reported. They do if at
+// least half of the accounts that reach the median score of the reported ones are reported. If no
+// account is labelled so, they do if some have exactly 1, and no more than as many come half way.
+func marksReported(accounts []ledger.Account, labels map[string]string, sign float64) bool {
 	var marked []float64
 	for _, a := range accounts {
 		if labels[a.ID] == ledger.Reported {
-			marked = append(marked, a.Sent())
+			marked = append(marked, sign*a.Sent())
 		}
 	}
 	reach := func(score float64) (count int) {
 		for _, a := range accounts {
-			if a.Sent() >= score {
+			if sign*a.Sent() >= score {
 				count++
 			}
 		}

@@ -32,7 +32,7 @@ func TestMarksReported(t *testing.T) {
 				labels[accounts[i].ID] = ledger.Reported
 			}
 		}
-		if got := marksReported(accounts, labels); got != c.want {
+		if got := marksReported(accounts, labels, 1); got != c.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
@@ -50,9 +50,10 @@ func TestWarningOfMarkedReports(t *testing.T) {
 		{marked, schema.PropagateManifest{AlertShare: 20_000}, 1},
 		{hidden, schema.PropagateManifest{}, 0},
 		{hidden, schema.PropagateManifest{AlertShare: 20_000}, 0},
+		{ledger.Account{ID: "a"}.Raised(1), schema.PropagateManifest{AlertShare: 20_000}, 1}, // the lowest score
 		{barely, schema.PropagateManifest{AlertShare: 20_000}, 1},
 	} {
-		l := &ledger.Ledger{Accounts: []ledger.Account{c.account, {Score: 0.2}, {Score: 0.3}, {}}}
+		l := &ledger.Ledger{Accounts: []ledger.Account{c.account, {Score: 0.2}, {Score: 0.3}, {Score: 0.05}, {Score: 0.02}}}
 		if got := DisclosureWarnings(l, map[string]string{"a": ledger.Reported}, c.manifest); len(got) != c.warnings {
 			t.Errorf("%+v: %q", c, got)
 		}
