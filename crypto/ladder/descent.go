@@ -47,6 +47,7 @@ type Descent struct {
 	Chosen     []uint32 // at most the budget; the higher steps first
 	Candidates []uint32 // ascending; empty at the end
 	Crowded    int      // positions on the crowded step, chosen or not; 0 while there is none
+	Tied       int      // positions that are not chosen, though they have the flags of one that is
 
 	budget int
 	rung   Rung   // whose flags are opened next; after a crowded step, only a bit
@@ -110,8 +111,9 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 	if room > 0 && next.rung.Bit >= next.last {
 		return next
 	}
-	if next.floor > 0 {
+	if next.floor > 0 && room > 0 {
 		next.Chosen = slices.Concat(next.Chosen, next.Candidates[:room])
+		next.Tied = len(next.Candidates) - room
 	}
 	next.Candidates = nil
 	return next

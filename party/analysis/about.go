@@ -92,7 +92,7 @@ func (r *Result) settings() []row {
 	if !run.Rules.MinAmount.IsZero() {
 		list = append(list, row{"Minimum amount of an edge", run.Rules.MinAmount.String()})
 	}
-	if run.Withheld > 0 {
+	if run.Withheld > 0 || run.AlertShare > 0 && run.minSources() > 0 {
 		list = append(list, row{"Minimum of foreign sources", run.Parameters["min_sources"] + ", on edges whose amounts agree"})
 	}
 	if run.Noise > 0 {

@@ -67,7 +67,7 @@ func (r *Result) remarks(a Account) (list []string) {
 	}
 	switch {
 	case a.Local && a.limited:
-		why := "the session opens at most the " + r.Run.openShare() + " that rank first jointly"
+		why := "the session opens at most the " + r.Run.openShare() + " that rank first jointly, " + r.Run.exceptions()
 		if a.Initial == 1 {
 			why = "alert_share passes over accounts with an initial score of 1"
 		}

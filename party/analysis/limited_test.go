@@ -42,6 +42,20 @@ func TestClosedAccountsOweNothingToOthers(t *testing.T) {
 	}
 }
 
+// An account of any rank can be closed by min_sources, so the report and explain name it.
+func TestClosedAccountsNameMinSources(t *testing.T) {
+	r := example(t, config.Parameters{AlertShare: 0.1})
+	closed := r.Accounts[slices.IndexFunc(r.Accounts, func(a Account) bool { return a.Local && a.Initial < 1 })]
+	for minimum, want := range map[string]bool{"0": false, "3": true} {
+		r.Run.Parameters["min_sources"] = minimum
+		for _, text := range []string{r.Explain(closed), string(r.page())} {
+			if strings.Contains(text, "min_sources") != want {
+				t.Errorf("min_sources %s: %.500s", minimum, text)
+			}
+		}
+	}
+}
+
 // A released score has few bits. Its error is no part from other banks, and a reported account does
 // not keep it from being an alert.
 func TestReleasedScores(t *testing.T) {

@@ -169,6 +169,22 @@ func (r Run) NotOpened() int {
 // openShare returns OpenShare or AlertShare in words.
 func (r Run) openShare() string { return fmt.Sprintf("%.6g %%", 100*(r.OpenShare+r.AlertShare)) }
 
+// minSources returns the session's min_sources, or 0 if it has none.
+func (r Run) minSources() int {
+	k, _ := strconv.Atoi(r.Parameters["min_sources"])
+	return k
+}
+
+// exceptions says why alert_share can keep an account closed that ranks first jointly.
+func (r Run) exceptions() string {
+	text := "and chance decides between equal scores at the cut-off"
+	if k := r.minSources(); k > 0 {
+		text += fmt.Sprintf(". Under min_sources, a score of any rank stays closed if it depends on other banks, "+
+			"but on fewer than %d of their accounts", k)
+	}
+	return text
+}
+
 // hasBasis reports whether scores.csv has the column basis.
 func (r Run) hasBasis() bool { return r.Rules.Neighbourhood || r.AlertShare > 0 }
 

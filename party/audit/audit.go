@@ -326,6 +326,9 @@ func newSession(s *session.Description) *Session {
 	one := &Session{Session: s.ID, Protocol: s.Proto, members: s.Roster.Names(), Accounts: s.Accounts, Findings: []Finding{}}
 	one.settings, one.manifest = s.Settings(), s.Propagate
 	for _, field := range s.Fields() {
+		if field.Name == "open_share" && s.Propagate.AlertShare > 0 { // its value "all" would mislead
+			continue
+		}
 		if field.Name == "deadline" && s.Deadline() != 0 {
 			field.Value = time.Unix(int64(s.Deadline()), 0).UTC().Format(human.Time)
 		}

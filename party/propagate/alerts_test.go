@@ -300,6 +300,22 @@ func TestMajorityOpensAlerts(t *testing.T) {
 	s.equalsPlain(slices.Concat(s.finish(s.reader(log, 0, nil), s.reader(log, 1, nil)), done))
 }
 
+// Seven equal accounts compete for the two places that a higher one leaves.
+func TestTiedAlertsAreCounted(t *testing.T) {
+	banks := [3]books{{accounts: "top,0.9\nlow,0.1\nlower,0.05\n"}}
+	for i := range 7 {
+		banks[0].accounts += fmt.Sprintf("mule%d,0.3\n", i)
+	}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
+		m.KeyBits, m.AlertShare = 256, 300_000
+	})
+	got := s.finish(s.readers(partytest.NewLog(s.roster))...)[3].Report.Alerts[0]
+	want := propagate.AlertCount{Bank: "alice", Accounts: 10, Budget: 3, Released: 3, Crowded: 7, Tied: 5}
+	if got != want {
+		t.Errorf("the auditor counts %+v", got)
+	}
+}
+
 func TestWorkersKeepTheAlerts(t *testing.T) {
 	s := newSession6(t, drawBanks(t, 3, 12, true), nil)
 	alone := s.until("scores.0.0")

@@ -16,6 +16,7 @@ type AlertCount struct {
 	Budget   int    `json:"budget"`   // alert_share of them
 	Released int    `json:"released"` // scores; at most Budget
 	Crowded  int    `json:"crowded"`  // accounts, released or not, on a last step that did not fit into the budget
+	Tied     int    `json:"tied"`     // closed accounts with about the value of a released one
 }
 
 // flags is a round in which one step of every owner's descent is opened to all; PROTOCOL.md, section
@@ -115,8 +116,10 @@ func (r *release) Next(in party.Inbox) (party.Round, error) {
 	done := r.newDone(in)
 	for owner, d := range r.descents {
 		accounts := r.announced[owner]
-		done.Report.Alerts = append(done.Report.Alerts,
-			AlertCount{r.Roster.Member(owner).Name, accounts, r.Manifest.Budget(accounts), len(d.Chosen), d.Crowded})
+		done.Report.Alerts = append(done.Report.Alerts, AlertCount{
+			Bank: r.Roster.Member(owner).Name, Accounts: accounts, Budget: r.Manifest.Budget(accounts),
+			Released: len(d.Chosen), Crowded: d.Crowded, Tied: d.Tied,
+		})
 	}
 	if in.Self < 0 {
 		return done, nil

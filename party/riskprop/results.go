@@ -136,10 +136,15 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.output.Path(files[0].Path))
 	}
 	for _, count := range done.Report.Alerts {
-		if count.Bank == r.Config.Name {
-			r.outcome.Alerts = &count
-			r.Notify(Info, "Alerts: %d, of at most %d. All other accounts have their scores alone.",
-				count.Released, count.Budget)
+		if count.Bank != r.Config.Name {
+			continue
+		}
+		r.outcome.Alerts = &count
+		r.Notify(Info, "Joint scores: %d, of at most %d. All other accounts have their scores alone.",
+			count.Released, count.Budget)
+		if count.Tied > 0 {
+			r.Notify(Warning, "closed accounts that score as high as the last one opened: %d. "+
+				"Chance decided between them; a larger alert_share would open more", count.Tied)
 		}
 	}
 	r.reportPayments(m, done.Report.Peers)
@@ -149,7 +154,12 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	if m.Neighbourhood {
 		source = "counterparty"
 	}
-	r.Notify(Info, "Accounts with a single %s at another bank, whose score theirs may reveal: %d", source, done.Report.SingleSource)
+	caveat := ""
+	if m.AlertShare > 0 {
+		caveat = " if opened"
+	}
+	r.Notify(Info, "Accounts with a single %s at another bank, whose score theirs may reveal%s: %d",
+		source, caveat, done.Report.SingleSource)
 	if incomplete != nil {
 		return fmt.Errorf("%w, and start the party again: it finds the scores on the log", incomplete)
 	}

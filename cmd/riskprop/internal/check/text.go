@@ -115,7 +115,7 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 	table.Add("more", strconv.Itoa(f.Payers[most]), f.share(f.Payers[most]))
 	u.Table(&table)
 	u.Say("A run withholds more where the two banks' amounts differ, as with fees: such an account does not count towards the minimum.")
-	u.Say("Withheld scores are missing from the ranking: riskprop evaluate measures the loss in precision.")
+	u.Say("Accounts that are withheld get no joint score: riskprop evaluate measures the loss in precision.")
 	if k := int(t.MinSources); k > 0 {
 		u.Say("The session has min_sources: %d, which withholds %s of %s.", k, f.share(f.Withheld[k]), all)
 	}

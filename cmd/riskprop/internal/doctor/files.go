@@ -218,7 +218,7 @@ func (c *checker) checkState() {
 // checkKeys checks the folder for key shares, which is optional, and the shares in it.
 func (c *checker) checkKeys(ctx context.Context) {
 	if c.party.Keys == "" {
-		c.ok("keys", "no folder is configured: key shares come from the log")
+		c.ok("keys", "no folder is configured, and none is needed")
 		return
 	}
 	c.checkPrivate("keys", c.party.Keys)
