@@ -101,9 +101,24 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	sum := m.rounds()
 	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
 	if r.restart && config.KeySession != "" {
-		m.restart, err = runAgain(ctx, session.Parties[r.cluster.Banks[0]])
+		m.restart, err = fastestRestart(ctx, session.Parties[r.cluster.Banks[0]])
 	}
 	return m, outcomes, err
+}
+
+// fastestRestart returns the best of several calls of runAgain. An estimate multiplies the time by
+// thousands, so one delay of a second would add most of an hour.
+func fastestRestart(ctx context.Context, party *cluster.Process) (best cost, err error) {
+	for i := range 3 {
+		c, err := runAgain(ctx, party)
+		if err != nil {
+			return cost{}, err
+		}
+		if i == 0 || c.Seconds < best.Seconds {
+			best = c
+		}
+	}
+	return best, nil
 }
 
 // runAgain runs a party whose session has ended, and returns its cost.
