@@ -224,7 +224,8 @@ func testFields[M interface{ Fields() []Field }](t *testing.T, manifest M, lines
 			continue // TestEveryFieldCounts shows that it is refused
 		}
 		// WeightBits is also the unit of delta, and the next version may replace the lines of the key.
-		if len(differs) != 1 && (name != "WeightBits" || len(differs) != 2) && (name != "Version" || len(differs) != 3) {
+		if len(differs) != 1 && (name != "WeightBits" || len(differs) != 2) &&
+			(name != "Version" || len(differs) != 3) {
 			t.Errorf("a change of %s changes %d lines", name, len(differs))
 			continue
 		}

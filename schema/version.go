@@ -70,7 +70,8 @@ func (m PropagateManifest) EncodeMsgpack(enc *msgpack.Encoder) error {
 	if m.Protocol() < Protocol5 {
 		return enc.Encode(manifest4(m))
 	}
-	base := manifest5{manifest4(m), m.LimitUnmatched, m.MaxUnmatched, m.Neighbourhood, m.MinAmount, m.Noise, m.OpenShare}
+	base := manifest5{manifest4(m), m.LimitUnmatched, m.MaxUnmatched, m.Neighbourhood, m.MinAmount, m.Noise,
+		m.OpenShare}
 	if !m.OwnKey() {
 		return enc.Encode(base)
 	}

@@ -118,7 +118,8 @@ func keyCommands(t *testing.T, binary, work string) {
 	parties.Wait()
 	key := []string{"--config", "alice.yaml", "--session", "keygen.yaml"}
 	run(0, "[alice bob charlie], any 2 of which can decrypt", append([]string{"key", "show"}, key...)...)
-	run(1, "name the file of the key generation keys-2026", "key", "show", "--config", "alice.yaml", "--session", "version-2.yaml@2026-11")
+	run(1, "name the file of the key generation keys-2026", "key", "show", "--config", "alice.yaml", "--session",
+		"version-2.yaml@2026-11")
 	export := append([]string{"key", "export"}, key...)
 	run(0, "Wrote the share of alice", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)
 	run(1, "will not be overwritten", append(export, "--out", "alice.age", "--passphrase-file", "passphrase")...)

@@ -71,7 +71,8 @@ func arrows() []row {
 			"party/internal/parallel", std},
 		{"party/ledger", pure, "crypto/fixed party/ledger/tabular party/internal/parallel", x},
 		{"party/cases", pure, "party/ledger party/internal/parallel", std},
-		{"party/plain", pure, "party/internal/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample", std},
+		{"party/plain", pure, "party/internal/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample",
+			std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
 		// Which tests run.

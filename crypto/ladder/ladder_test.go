@@ -225,7 +225,8 @@ func TestAnyFlagsKeepTheCap(t *testing.T) {
 		histories := make([]string, positions)
 		d := ladder.NewDescent(positions, budget, 48)
 		for ; !d.Done(); steps++ {
-			density := cmp.Or(float64(seed%2)*float64(random.IntN(2))*0.9, math.Pow(random.Float64(), float64(seed%50*8)))
+			density := cmp.Or(float64(seed%2)*float64(random.IntN(2))*0.9,
+				math.Pow(random.Float64(), float64(seed%50*8)))
 			d = d.Next(func(i int) bool {
 				flag := random.Float64() < density
 				histories[d.Candidates[i]] += fmt.Sprint(flag)

@@ -53,7 +53,8 @@ func TestWarningOfMarkedReports(t *testing.T) {
 		{ledger.Account{ID: "a"}.Raised(1), schema.PropagateManifest{AlertShare: 20_000}, 1}, // the lowest score
 		{barely, schema.PropagateManifest{AlertShare: 20_000}, 1},
 	} {
-		l := &ledger.Ledger{Accounts: []ledger.Account{c.account, {Score: 0.2}, {Score: 0.3}, {Score: 0.05}, {Score: 0.02}}}
+		l := &ledger.Ledger{Accounts: []ledger.Account{c.account, {Score: 0.2}, {Score: 0.3}, {Score: 0.05},
+			{Score: 0.02}}}
 		if got := DisclosureWarnings(l, map[string]string{"a": ledger.Reported}, c.manifest); len(got) != c.warnings {
 			t.Errorf("%+v: %q", c, got)
 		}

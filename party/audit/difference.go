@@ -83,7 +83,8 @@ func (b *bank) sessionKeys(s *session.Description, input [32]byte) (party.Sessio
 // message returns what the member has sent to itself in a round.
 func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description,
 	round int) ([]byte, error) {
-	head := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: b.name, Part: schema.HeadPart}
+	head := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: b.name,
+		Part: schema.HeadPart}
 	event, err := node.ReadHead(ctx, log, s.Roster, head)
 	if err != nil {
 		return nil, err
@@ -154,7 +155,8 @@ func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.D
 			continue
 		}
 		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
-		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Sent(), fixed.Float(then[i], bits)), err
+		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Sent(),
+			fixed.Float(then[i], bits)), err
 	}
 	leftOut := ""
 	if s.Propagate.MinAmount > 0 {

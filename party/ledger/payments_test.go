@@ -150,7 +150,8 @@ func TestRescore(t *testing.T) {
 		t.Fatalf("%s%v", rescored, err)
 	}
 	after, err := files.Payments("a")
-	if err != nil || !slices.Equal(after.Ledger.Accounts, []Account{{ID: "NL91ABNA0417164300", Score: 1}, {ID: "z", Score: 0.0125}}) ||
+	if err != nil || !slices.Equal(after.Ledger.Accounts,
+		[]Account{{ID: "NL91ABNA0417164300", Score: 1}, {ID: "z", Score: 0.0125}}) ||
 		after.List[0].Amount != 1000.5 {
 		t.Errorf("%+v, %v", after, err)
 	}

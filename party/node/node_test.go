@@ -434,7 +434,8 @@ func TestOtherProtocol(t *testing.T) {
 	if err := w.store.Open(nil).Append(t.Context(), slot.Subject(), partytest.SignHead(slot, head)); err != nil {
 		t.Fatal(err)
 	}
-	want := fmt.Sprintf("charlie runs protocol %d, this party runs %d: upgrade the older program first", schema.Protocol6+1, schema.Protocol)
+	want := fmt.Sprintf("charlie runs protocol %d, this party runs %d: upgrade the older program first",
+		schema.Protocol6+1, schema.Protocol)
 	_, err := node.Run(t.Context(), w.config(t, 0, nil))
 	if !errors.Is(err, schema.ErrDisagree) || !strings.Contains(err.Error(), want) || party.Culprit(err) != "" {
 		t.Errorf("alice: %v", err)

@@ -25,7 +25,8 @@ func (r *agree) Plan() party.Plan {
 	for from := range r.n {
 		plan.Messages = append(plan.Messages,
 			party.Message{From: from, To: party.Everybody, Width: 1, Min: 1, Max: maxAnnouncement, Whole: true},
-			party.Message{From: from, To: from, Width: tagWidth, Min: 1, Max: 1 + r.n*int(r.Manifest.MaxEdges), Whole: true})
+			party.Message{From: from, To: from, Width: tagWidth, Min: 1, Max: 1 + r.n*int(r.Manifest.MaxEdges),
+				Whole: true})
 	}
 	if !r.Manifest.OwnKey() {
 		tags, collect := r.tagMessages()

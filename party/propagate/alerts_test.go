@@ -219,7 +219,8 @@ func TestWithheldAccountsAreNoAlerts(t *testing.T) {
 
 // A session repeated on an empty log, with the same identities and data, has another key.
 func TestEveryRunHasItsOwnKey(t *testing.T) {
-	s := newSession6(t, drawBanks(t, 3, 2, false), func(m *schema.PropagateManifest) { m.AlertShare, m.KeyBits = 0, 256 })
+	s := newSession6(t, drawBanks(t, 3, 2, false),
+		func(m *schema.PropagateManifest) { m.AlertShare, m.KeyBits = 0, 256 })
 	first, second := s.finish(s.readers(partytest.NewLog(s.roster))...), s.finish(s.readers(partytest.NewLog(s.roster))...)
 	if first[0].Key.Key.N.Cmp(second[0].Key.Key.N) == 0 {
 		t.Error("two runs have one modulus")

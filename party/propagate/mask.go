@@ -34,7 +34,8 @@ func (r *mask) Plan() party.Plan {
 		for j := 1; j <= r.Key.Threshold; j++ {
 			owner := r.helped(from, j)
 			count := r.length(owner)
-			plan.Messages = append(plan.Messages, party.Message{From: from, To: owner, Width: all.Width, Min: count, Max: count})
+			plan.Messages = append(plan.Messages, party.Message{From: from, To: owner, Width: all.Width, Min: count,
+				Max: count})
 			all.Min += count
 		}
 		all.Max = all.Min
@@ -52,7 +53,8 @@ func (r *mask) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		}
 		for p, data := range computed(parts, parallel.Ahead(), func(p part) []byte { return r.encrypt(s, p) }) {
 			residues, rests := data[:len(data)/2], data[len(data)/2:]
-			if !yield(party.Chunk{To: p.to, Data: rests}, nil) || !yield(party.Chunk{To: party.Everybody, Data: residues}, nil) {
+			if !yield(party.Chunk{To: p.to, Data: rests}, nil) ||
+				!yield(party.Chunk{To: party.Everybody, Data: residues}, nil) {
 				return
 			}
 		}

@@ -74,9 +74,10 @@ func (r Records) Read(rules ledger.Rules, bank string, banks []string) (*ledger.
 		return []string{p.FromBank, p.From, p.ToBank, p.To, decimal(p.Amount), strconv.Itoa(p.Period), p.Kind}
 	}
 	files := ledger.Files{
-		Accounts: table(bank+".Accounts", "id,risk_score,own_funds,private_score", r.Accounts, func(a Account) []string {
-			return []string{a.ID, decimal(a.Score), decimal(a.OwnFunds), decimal(cmp.Or(a.PrivateScore, a.Score))}
-		}),
+		Accounts: table(bank+".Accounts", "id,risk_score,own_funds,private_score", r.Accounts,
+			func(a Account) []string {
+				return []string{a.ID, decimal(a.Score), decimal(a.OwnFunds), decimal(cmp.Or(a.PrivateScore, a.Score))}
+			}),
 		Transactions: table(bank+".Payments", paymentColumns, r.Payments, payment),
 	}
 	if len(r.Margin) > 0 {

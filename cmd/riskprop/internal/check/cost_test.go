@@ -92,7 +92,8 @@ func TestWrittenWithAlerts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	data, err := exampledata.Random(exampledata.Config{Banks: banks, Accounts: 1600, Transactions: 1600, Periods: 1, Seed: 1})
+	data, err := exampledata.Random(
+		exampledata.Config{Banks: banks, Accounts: 1600, Transactions: 1600, Periods: 1, Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +138,8 @@ func TestImpracticalTraffic(t *testing.T) {
 	for _, c := range []struct {
 		banks, threshold, accounts, warnings int
 	}{
-		{5, 0, 6_000_000, 0}, {9, 0, 1_000_000, 0}, {15, 0, 1000, 0}, {15, 0, 100_000, 1}, {31, 0, 1000, 1}, {31, 2, 1000, 0},
+		{5, 0, 6_000_000, 0}, {9, 0, 1_000_000, 0}, {15, 0, 1000, 0}, {15, 0, 100_000, 1},
+		{31, 0, 1000, 1}, {31, 2, 1000, 0},
 	} {
 		manifest, err := config.Parameters{Threshold: c.threshold, AlertShare: 0.02}.Propagate(1)
 		if err != nil {

@@ -62,7 +62,8 @@ func TestNationalCaseFitsTheLimits(t *testing.T) {
 		within("parts of a message", max(tagParts, scoreParts), schema.MaxPart+1)
 		within("pages of a head", max(2*tagParts, len(c.shares)*scoreParts)/schema.PerPage, schema.MaxPage)
 
-		written := float64(f.cost(terms{PropagateManifest: manifest, banks: len(c.shares)}, config.DefaultKeyBits).Written)
+		written := float64(f.cost(terms{PropagateManifest: manifest, banks: len(c.shares)},
+			config.DefaultKeyBits).Written)
 		own := f.cost(terms{PropagateManifest: alerts, banks: len(c.shares)}, config.DefaultKeyBits)
 		average := float64(own.Comparison) / c.shares[0] / float64(len(c.shares))
 		within("quota", int(own.Written)-own.Comparison+int(average)+own.KeyHigh, int(0.8*c.quota))

@@ -108,7 +108,8 @@ func TestSolvers(t *testing.T) {
 		"nothing":      {dampedLeastSquares(wide, identity, []float64{0, 0}, 0), []float64{0, 0, 0}},
 		"not negative": {nonNegative(wide, filled(3, 0), Bound{3, 3}, Bound{0, 0}), []float64{3, 0, 0}},
 		"at zero":      {nonNegative(tall, filled(1, 0), Bound{1, 1}, Bound{-2, -2}), []float64{0}},
-		"bounds":       {nonNegative(diagonal, filled(3, 2), Bound{0, 1}, Bound{1, 3}, Bound{3, 4}), []float64{1, 2, 3}},
+		"bounds": {nonNegative(diagonal, filled(3, 2), Bound{0, 1}, Bound{1, 3}, Bound{3, 4}),
+			[]float64{1, 2, 3}},
 	} {
 		if !near(c.got, c.want, 1e-3) {
 			t.Errorf("%s: %v, want %v", name, c.got, c.want)
@@ -172,7 +173,8 @@ func TestReported(t *testing.T) {
 	for _, method := range methods {
 		v, opened, _ := run(read(t, method, map[string]float64{"a1": 0, "a2": 0, "b1": 1, "b2": 0, "b3": 0},
 			"b1 a1 10", "b2 a1 20", "b2 a2 50", "b3 a2 50"))
-		if got := byID(v, v.Reported(opened, nil)[0], "b1", "b2", "b3"); got[0] < 0.5 || max(got[1], got[2]) > got[0]/2 {
+		if got := byID(v, v.Reported(opened, nil)[0], "b1", "b2", "b3"); got[0] < 0.5 ||
+			max(got[1], got[2]) > got[0]/2 {
 			t.Errorf("%s: %v", method, got)
 		}
 	}
