@@ -235,7 +235,7 @@ func TestFiles(t *testing.T) {
 		"scores: open":                     {"scores warning mode 0755", peers},
 		"scores: private":                  {"scores ok only its owner can open private", peers},
 		"state: file":                      {"state FAILED file", peers},
-		"keys:":                            {"keys ok come from the log", peers},
+		"keys:":                            {"keys ok none is needed", peers},
 		"keys: file":                       {"keys FAILED not a folder", peers},
 		"keys: open":                       {"keys warning mode 0755", peers},
 		"keys: junk":                       {"keys ok (files: 1)", "keys FAILED not an encrypted file", peers},
