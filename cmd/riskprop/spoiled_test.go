@@ -19,8 +19,8 @@ func TestSpoiledMonth(t *testing.T) {
 	}
 	files := make(map[string]string)
 	for _, name := range []string{"monthly", "neighbourhood"} {
-		files[name+".yaml"] = strings.Replace(readPage(t, "configs/"+name+".yaml"), "key_bits: 2048", "key_bits: 256",
-			1)
+		template := readPage(t, "configs/"+name+".yaml")
+		files[name+".yaml"] = strings.Replace(template, "key_bits: 2048", "key_bits: 256", 1)
 		files["repair-"+name+".sh"] = strings.ReplaceAll(repair[0], "neighbourhood.yaml", name+".yaml")
 	}
 	runScripts(t, testscript.Params{Dir: "testdata/spoiled"}, func(env *testscript.Env) (err error) {

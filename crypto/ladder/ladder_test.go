@@ -38,7 +38,8 @@ func add(t *testing.T, s ladder.Sharing, numbers []uint64, bits int, random *ran
 		if j < s.Threshold {
 			term = make([]uint64, len(numbers))
 			for i := range term {
-				term[i] = []uint64{random.Uint64(), 0, math.MaxUint64}[i%3] // the last two give the shortest and longest carries
+				// The last two give the shortest and longest carries.
+				term[i] = []uint64{random.Uint64(), 0, math.MaxUint64}[i%3]
 				last[i] -= term[i]
 			}
 		}
@@ -108,7 +109,9 @@ func TestCircuitEqualsSelect(t *testing.T) {
 		for _, budget := range []int{1, 17, 100} {
 			d := ladder.NewDescent(len(numbers), budget, bits)
 			for !d.Done() {
-				flags := open(t, s, random, func(p int) ladder.Vector { return circuits[p].Flags(d.Rung()).Gather(d.Candidates) })
+				flags := open(t, s, random, func(p int) ladder.Vector {
+					return circuits[p].Flags(d.Rung()).Gather(d.Candidates)
+				})
 				d = d.Next(func(i int) bool { return ladder.Bit(flags, i) == 1 })
 			}
 			if want, _ := ladder.Select(numbers, budget, bits); !slices.Equal(d.Chosen, want) {

@@ -171,8 +171,8 @@ func (s *Session) opened() []string {
 		text = s.openedShare()
 	case s.State == session.Ended:
 	case s.opening && s.manifest.AlertShare > 0:
-		text = "The flags had begun, so members may know which accounts are alerts. Only the round release gives scores, " +
-			"within alert_share; announced were: " + strings.Join(accounts, ", ") + "."
+		text = "The flags had begun, so members may know which accounts are alerts. " +
+			"Only the round release gives scores, within alert_share; announced were: " + strings.Join(accounts, ", ") + "."
 	case s.opening:
 		text = "The opening had begun, so members may have got scores; announced were: " + strings.Join(accounts, ", ") + "."
 	case s.Holds && (s.State == session.Aborted || s.State == session.Failed):
@@ -196,7 +196,8 @@ func (s *Session) opened() []string {
 func (s *Session) released() string {
 	var list []string
 	for _, a := range s.Alerts {
-		list = append(list, fmt.Sprintf("%s %d (budget %d of %d accounts; %d near the cut-off, whose rough value it knows)",
+		list = append(list, fmt.Sprintf(
+			"%s %d (budget %d of %d accounts; %d near the cut-off, whose rough value it knows)",
 			a.Bank, a.Released, a.Budget, a.Accounts, a.Crowded))
 	}
 	return "The cap of alert_share is verified. Scores released: " + strings.Join(list, ", ") + "."
@@ -262,7 +263,8 @@ func (s *Session) leftOut() []string {
 		list = append(list, fmt.Sprintf("Transactions with %s: %d counted. Not counted: %d listed only by %s, %d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
 			p.Peer, p.Agreed, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.AmountsDiffer, p.LeftOut))
 	}
-	list = append(list, fmt.Sprintf("Accounts of %s that pay others and have no score: %d. Accounts with a single foreign source, whose score theirs may reveal if opened: %d.",
+	list = append(list, fmt.Sprintf("Accounts of %s that pay others and have no score: %d. "+
+		"Accounts with a single foreign source, whose score theirs may reveal if opened: %d.",
 		s.Bank.Party, s.Bank.Unscored, s.Bank.SingleSource))
 	if s.manifest.MinAmount > 0 {
 		list = append(list, fmt.Sprintf("Edges of %s below min_amount, also within the bank: %d.", s.Bank.Party, s.Bank.Small))

@@ -207,7 +207,8 @@ func (t *Table) initialScores() (Account, error) {
 	}
 	whole, err := t.score(accountPrivate)
 	if err == nil && whole < sent {
-		err = t.errorf(accountPrivate, "found %s, which is below risk_score: write the whole score here, or leave it empty",
+		err = t.errorf(accountPrivate,
+			"found %s, which is below risk_score: write the whole score here, or leave it empty",
 			Quote(t.Text(accountPrivate)))
 	}
 	return Account{Score: sent}.Raised(whole), err

@@ -46,9 +46,9 @@ func TestReadAddsUpAndSorts(t *testing.T) {
 		"a,bob,a,alice,10,0\n"+ // an account of another bank with the same id
 		"a,alice,a,alice,3,0\n"+ // to itself
 		"m,alice,q,charlie,7,0\n")
-	if want := []Account{{ID: "a", Score: 0.25}, {ID: "m", Score: 0.001},
-		{ID: "z", Score: 1}}; !slices.Equal(l.Accounts, want) {
-		t.Errorf("accounts %v, want %v", l.Accounts, want)
+	accounts := []Account{{ID: "a", Score: 0.25}, {ID: "m", Score: 0.001}, {ID: "z", Score: 1}}
+	if !slices.Equal(l.Accounts, accounts) {
+		t.Errorf("accounts %v, want %v", l.Accounts, accounts)
 	}
 	a := Endpoint{"alice", "a"}
 	want := []Edge{

@@ -221,7 +221,8 @@ func TestWithheldAccountsAreNoAlerts(t *testing.T) {
 func TestEveryRunHasItsOwnKey(t *testing.T) {
 	s := newSession6(t, drawBanks(t, 3, 2, false),
 		func(m *schema.PropagateManifest) { m.AlertShare, m.KeyBits = 0, 256 })
-	first, second := s.finish(s.readers(partytest.NewLog(s.roster))...), s.finish(s.readers(partytest.NewLog(s.roster))...)
+	first := s.finish(s.readers(partytest.NewLog(s.roster))...)
+	second := s.finish(s.readers(partytest.NewLog(s.roster))...)
 	if first[0].Key.Key.N.Cmp(second[0].Key.Key.N) == 0 {
 		t.Error("two runs have one modulus")
 	}

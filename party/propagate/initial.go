@@ -19,8 +19,8 @@ func (a *agreed) initialScores() []uint64 {
 	initial := make([]uint64, a.accounts())
 	parallel.Ranges(len(initial), 4096, func(from, to int) {
 		for account := from; account < to; account++ {
-			initial[account] = a.scaled(account, fixed.Score(a.Ledger.Accounts[account].Sent(),
-				int(a.Manifest.ScoreBits))).Uint64()
+			score := fixed.Score(a.Ledger.Accounts[account].Sent(), int(a.Manifest.ScoreBits))
+			initial[account] = a.scaled(account, score).Uint64()
 		}
 	})
 	return initial

@@ -34,8 +34,8 @@ func (r *mask) Plan() party.Plan {
 		for j := 1; j <= r.Key.Threshold; j++ {
 			owner := r.helped(from, j)
 			count := r.length(owner)
-			plan.Messages = append(plan.Messages, party.Message{From: from, To: owner, Width: all.Width, Min: count,
-				Max: count})
+			plan.Messages = append(plan.Messages,
+				party.Message{From: from, To: owner, Width: all.Width, Min: count, Max: count})
 			all.Min += count
 		}
 		all.Max = all.Min

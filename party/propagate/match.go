@@ -24,8 +24,8 @@ func (s *setup) tagMessages() ([]party.Message, func() party.Collector) {
 	for from := range s.n {
 		for to := range s.n {
 			if from != to {
-				messages = append(messages, party.Message{From: from, To: to, Width: tagWidth,
-					Max: int(s.Manifest.MaxEdges)})
+				messages = append(messages,
+					party.Message{From: from, To: to, Width: tagWidth, Max: int(s.Manifest.MaxEdges)})
 			}
 		}
 	}

@@ -239,8 +239,8 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 			fmt.Sprintf("%v; until then, alone and plain refuse the folder, and a party writes no report", err))
 	}
 	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.warnings,
-		f.Cost.warnings(),
-		l.SessionWarnings(t.Covers), analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
+		f.Cost.warnings(), l.SessionWarnings(t.Covers),
+		analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)
 	if !guessed {

@@ -70,7 +70,8 @@ func (c runCost) warnings() []string {
 	if most <= max(1e9, 2*(c.Written-int64(c.Key+c.Comparison))) {
 		return nil
 	}
-	return []string{fmt.Sprintf("the key and the comparison can take %s of this bank's quota, and as much of its line: "+
+	return []string{fmt.Sprintf("the key and the comparison can take %s of this bank's quota, "+
+		"and as much of its line: "+
 		"with so many banks, agree on a lower threshold, which fewer colluding banks can break", human.Size(most))}
 }
 

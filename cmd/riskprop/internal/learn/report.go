@@ -50,7 +50,8 @@ func (r *report) say(u *ui.UI) {
 		r.Model.say(u)
 		u.Say("Wrote %s: reported accounts have the score 1, the others that of the model (seed %d).", r.Out, r.Model.Seed)
 		if r.Model.Hidden {
-			u.Say("The 1 is in private_score, and stays in the bank. risk_score, which is sent, is the model's for all.")
+			u.Say("The 1 is in private_score, and stays in the bank. " +
+				"risk_score, which is sent, is the model's for all.")
 		}
 		if name, _ := folders.Name(r.Out); name != r.Bank {
 			u.Warn("commands with --data take the name of a folder for that of its bank: rename %s to %s for them", r.Out, r.Bank)

@@ -44,7 +44,8 @@ func readKey(ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions)
 		return config.KeyShare{}, nil, err
 	}
 	if file != nil && file.KeySession() == "" {
-		return config.KeyShare{}, nil, fmt.Errorf("%s has version 3: its key serves this run alone, and needs no backup",
+		return config.KeyShare{}, nil, fmt.Errorf(
+			"%s has version 3: its key serves this run alone, and needs no backup",
 			o.Session)
 	}
 	if file != nil && file.Kind != schema.Keygen {
