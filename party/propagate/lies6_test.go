@@ -202,6 +202,19 @@ func TestRangeErrorStaysLocal(t *testing.T) {
 	}
 }
 
+// beforePacking returns a session with an alert_share of 2 %, its log up to the first scores, its
+// key, and the number of slots in a ciphertext.
+func beforePacking(t *testing.T, banks [3]books) (*session6, *partytest.Log, *paillier.Key, int) {
+	t.Helper()
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
+	log, key := s.keyed()
+	per, err := propagate.PerCiphertext(s.configs[0].Manifest, 512)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, log, key, per
+}
+
 // This is TestOneOpeningRevealsManyScores in protocol 6. Bob announces as many accounts as he gets
 // scores from alice, and packs these scores in place of his own.
 func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
@@ -213,12 +226,7 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
 	}
 	banks[1] = books{banks[1].accounts[len("z000,0\n"):] + "x,0\n", banks[0].transactions, ""}
-	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
-	log, key := s.keyed()
-	per, err := propagate.PerCiphertext(s.configs[0].Manifest, 512)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s, log, key, per := beforePacking(t, banks)
 	var packed *modular.Vector
 	fromAlice := lie("scores.0.0", 1, func(data []byte) []byte { // only records what bob reads
 		packed = mustDecode(t, key.Ring(), data).Exp(big.NewInt(1<<56)).Horner(per, slotBits)
@@ -277,12 +285,7 @@ func TestWhatIsLeftOfReadingFlags(t *testing.T) {
 	for i := range count*bits - 1 {
 		banks[1].accounts += fmt.Sprintf("z%03d,0\n", i)
 	}
-	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.AlertShare = 20_000 })
-	log, key := s.keyed()
-	per, err := propagate.PerCiphertext(s.configs[0].Manifest, 512)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s, log, key, per := beforePacking(t, banks)
 	var packed *modular.Vector
 	shares := make([][]byte, 3)
 	fromAlice := func(round string, chunk party.Chunk) party.Chunk { // only records what bob reads
