@@ -128,7 +128,7 @@ func TestWrittenWithAlerts(t *testing.T) {
 	if got := written.bytes[schema.Keygen]; !(math.Abs(key/got-1) <= 0.15) {
 		t.Errorf("the key: %.0f bytes are estimated for such a search, and %.0f were written", key, got)
 	}
-	if got := measured - written.bytes[schema.Keygen]; !(math.Abs(rest/got-1) <= 0.1) {
+	if got := measured - written.bytes[schema.Keygen]; !(math.Abs(rest/got-1) <= 0.08) {
 		t.Errorf("the rest: %.0f bytes are estimated, and %.0f were written", rest, got)
 	}
 }
