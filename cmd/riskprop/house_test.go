@@ -92,7 +92,7 @@ func arrows() []row {
 			"party/human party/internal/scrypt", "filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/human party/internal/page " +
 			"party/internal/page/layered party/internal/parallel party/cases party/ledger party/ledger/tabular party/plain", std},
-		{"party/learn", shell, "party/ledger party/ledger/tabular", "gonum.org/v1/gonum " + x},
+		{"party/learn", shell, "schema party/internal/parallel party/ledger party/ledger/tabular", "gonum.org/v1/gonum " + x},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/node party/session", zerolog + " " + x},
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
 			"party/internal/parallel", "github.com/nats-io/nats.go"},
@@ -156,15 +156,16 @@ func impure() []string {
 // owners are the modules that one folder keeps from all others, "*" notwithstanding.
 func owners() map[string]string {
 	return map[string]string{
-		"github.com/nats-io/nats.go":         "bus/jet party/internal/workers",
-		"github.com/nats-io/nats-server/v2":  "bus/natsserver bus/jet",
-		"github.com/vmihailenco/msgpack/v5":  "schema",
-		"github.com/goccy/go-yaml":           "party/config",
-		"filippo.io/age":                     "party/config",
-		"github.com/klauspost/compress/s2":   "bus/jet",
-		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/tables",
-		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/tables",
-		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/tables",
+		"github.com/nats-io/nats.go":             "bus/jet party/internal/workers",
+		"github.com/nats-io/nats-server/v2":      "bus/natsserver bus/jet",
+		"github.com/vmihailenco/msgpack/v5":      "schema",
+		"github.com/goccy/go-yaml":               "party/config",
+		"github.com/google/differential-privacy": "cmd/riskprop/internal/learn cmd/riskprop/internal/evaluate",
+		"filippo.io/age":                         "party/config",
+		"github.com/klauspost/compress/s2":       "bus/jet",
+		"github.com/parquet-go/parquet-go":       "cmd/riskprop/internal/tables",
+		"github.com/klauspost/compress/zstd":     "cmd/riskprop/internal/tables",
+		"github.com/xuri/excelize/v2":            "cmd/riskprop/internal/tables",
 	}
 }
 

@@ -76,7 +76,7 @@ type commandLine struct {
 
 	Prepare prepare.Options        `cmd:"" group:"analyst" help:"Convert a bank's tables or a public data set to input files."`
 	Check   check.Options          `cmd:"" group:"analyst" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
-	Learn   learn.Options          `cmd:"" group:"analyst" help:"Compute initial scores from a model of a bank's own reports."`
+	Learn   learn.Options          `cmd:"" group:"analyst" help:"Compute initial scores from a model of past reports."`
 	Alone   answers.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
 	Report  answers.ReportOptions  `cmd:"" group:"analyst" help:"Rebuild a run's report and cases, with outcomes and last month."`
 	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`

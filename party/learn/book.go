@@ -2,7 +2,6 @@ package learn
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"riskprop/party/ledger"
@@ -107,38 +106,4 @@ func (b *book) account(i int) account {
 // payments would drown all others.
 func (b *book) isMass(other uint32) bool {
 	return other == b.nobody || b.reach[other] >= max(100, b.nobody/10)
-}
-
-// clock tells the time of a payment, in days or periods since the first.
-type clock struct {
-	column      string // "day", "period", or "" if neither varies: then the time is always 0
-	first, span float64
-	soon, quick float64 // the times within which money passes through
-}
-
-func newClock(list []ledger.Payment) clock {
-	var days, periods summary
-	for _, p := range list {
-		if !math.IsNaN(p.Day) {
-			days.add(p.Day)
-		}
-		periods.add(float64(p.Period))
-	}
-	if span := days.max - days.min; span > 0 {
-		return clock{"day", days.min, span, max(7, span/10), 2}
-	}
-	if span := periods.max - periods.min; span > 0 {
-		return clock{"period", periods.min, span, max(1, span/10), 0}
-	}
-	return clock{span: 1}
-}
-
-func (c clock) when(p ledger.Payment) float64 {
-	switch c.column {
-	case "day":
-		return p.Day - c.first
-	case "period":
-		return float64(p.Period) - c.first
-	}
-	return 0
 }

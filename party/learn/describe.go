@@ -13,6 +13,7 @@ type describer struct {
 	emit func(side, name string, value float64)
 
 	rows, edges [2][]flow // of the current account, without mass counterparties
+	times       []float64 // reused from one account to the next
 	matcher
 }
 
@@ -44,13 +45,17 @@ func (d *describer) describe(a account) {
 	}
 	funds := 0.0
 	for _, f := range a.flows[in] {
-		if f.other == a.number {
-			funds += f.amount
+		if f.other != a.number {
+			continue
+		}
+		funds += f.amount
+		if !math.IsNaN(f.time) {
+			d.rows[in] = append(d.rows[in], f) // cash passes through too
 		}
 	}
-	d.emit("", "own_funds", ln(funds))
+	d.emit("", "own_funds", d.rate(funds))
 	d.emit("", "imbalance", (sums[in]-sums[out])/(sums[in]+sums[out]+1))
-	d.emit("", "mutual", ln(float64(mutual(d.edges))))
+	d.emit("", "mutual", d.rate(float64(mutual(d.edges))))
 	if d.column != "" {
 		d.emit("", "lag", min(1, times[in].n*times[out].n)*(times[out].mean-times[in].mean))
 	}
@@ -76,15 +81,15 @@ func (d *describer) divide(side string, direction int, a account) {
 		}
 	}
 	d.rows[direction], d.edges[direction] = rows, edges
-	d.emit(side, "mass_sum", ln(mass))
-	d.emit(side, "mass_payments", ln(massCount))
+	d.emit(side, "mass_sum", d.rate(mass))
+	d.emit(side, "mass_payments", d.rate(massCount))
 }
 
 // describeEdges also returns the sum of the edges, and their times as shares of the span.
 func (d *describer) describeEdges(side string, edges []flow) (sum float64, times summary) {
 	var amounts, reach summary
 	var payments, oneOff, repeats, weightedReach float64
-	var parts [16]float64
+	d.times = d.times[:0]
 	for _, e := range edges {
 		count := float64(e.count)
 		sum, payments, repeats = sum+e.amount, payments+count, max(repeats, count)
@@ -95,13 +100,13 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 		reach.add(ln(float64(d.reach[e.other])))
 		weightedReach += e.amount * ln(float64(d.reach[e.other]))
 		times.add(e.time / d.span)
-		parts[min(15, int(16*e.time/d.span))]++
+		d.times = append(d.times, e.time)
 	}
-	d.emit(side, "counterparties", ln(amounts.n))
-	d.emit(side, "sum", ln(sum))
-	d.emit(side, "payments", ln(payments))
-	d.emit(side, "one_off", ln(oneOff))
-	d.emit(side, "most_repeats", ln(repeats))
+	d.emit(side, "counterparties", d.rate(amounts.n))
+	d.emit(side, "sum", d.rate(sum))
+	d.emit(side, "payments", d.rate(payments))
+	d.emit(side, "one_off", d.rate(oneOff))
+	d.emit(side, "most_repeats", d.rate(repeats))
 	d.emit(side, "amount_mean", amounts.mean)
 	d.emit(side, "amount_deviation", amounts.deviation())
 	d.emit(side, "amount_min", amounts.min)
@@ -112,7 +117,7 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 	if d.column != "" {
 		d.emit(side, "time_mean", times.mean)
 		d.emit(side, "time_deviation", times.deviation())
-		d.emit(side, "burst", ln(slices.Max(parts[:])))
+		d.emit(side, "burst", ln(float64(densest(d.times, d.quick))))
 	}
 	return sum, times
 }
@@ -123,12 +128,27 @@ func (d *describer) describePassage(paid float64) {
 		slices.SortFunc(flows, func(a, b flow) int { return cmp.Compare(a.time, b.time) })
 	}
 	edges, _ := d.passed(d.edges, d.soon)
-	d.emit("", "passed_edges", ln(edges))
+	d.emit("", "passed_edges", d.rate(edges))
 	if d.column != "" {
 		rows, sum := d.passed(d.rows, d.quick)
-		d.emit("", "quick_rows", ln(rows))
+		d.emit("", "quick_rows", d.rate(rows))
 		d.emit("", "quick_share", sum/(paid+1))
+		d.emit("", "quick_sum", d.rate(sum))
+		rows, sum = d.passed(d.rows, d.soon)
+		d.emit("", "passed_rows", d.rate(rows))
+		d.emit("", "passed_share", sum/(paid+1))
 	}
+}
+
+// densest returns the largest number of times within a window. It sorts them.
+func densest(times []float64, window float64) (most int) {
+	slices.Sort(times)
+	for last, time := range times {
+		if time-times[last-most] <= window {
+			most++
+		}
+	}
+	return most
 }
 
 // mutual counts the counterparties in both directions. Edges are sorted by them.

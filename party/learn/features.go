@@ -2,6 +2,7 @@ package learn
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"runtime"
 	"slices"
@@ -13,6 +14,9 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
+// batch is the number of accounts that one goroutine handles at a time.
+const batch = 4096
+
 // Features describe each account of a bank by numbers. They never change.
 type Features struct {
 	Ledger   *ledger.Ledger // the accounts, sorted by id, and warnings; it has no edges
@@ -20,7 +24,10 @@ type Features struct {
 	Payments int    // rows that were read, own funds included
 	Time     string // the column that gave the time: "day", "period" or, if neither varies, ""
 
-	values []float32 // by account and feature
+	source      string    // the name of the transactions, for errors
+	dates       extent    // in ordinals; zero without dates
+	values      []float32 // by account and feature
+	mean, scale []float64 // by feature, over all accounts; the scale is 1 / deviation, or 0
 }
 
 // Read computes the features from a bank's accounts and transactions, in O(n log n) time. They are
@@ -31,12 +38,13 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 		return nil, err
 	}
 	f := &Features{Ledger: payments.Ledger, Payments: len(payments.List)}
+	f.source, _ = files.Transactions.Open()
+	f.dates = extentOf(payments.List, func(p ledger.Payment) float64 { return ordinal(p.Date) })
 	b := newBook(payments)
 	f.Time = b.column
 	namer := describer{book: b, emit: func(side, name string, _ float64) { f.Names = append(f.Names, side+name) }}
 	namer.describe(account{})
 
-	const batch = 4096
 	accounts := len(f.Ledger.Accounts)
 	f.values = make([]float32, accounts*len(f.Names))
 	var group errgroup.Group
@@ -54,7 +62,41 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
+	f.standardise()
 	return f, nil
+}
+
+// standardise sets the means and scales.
+func (f *Features) standardise() {
+	columns := make([]summary, len(f.Names))
+	for i := range f.Ledger.Accounts {
+		for j, x := range f.Row(i) {
+			columns[j].add(float64(x))
+		}
+	}
+	f.scale = make([]float64, len(columns))
+	for j, column := range columns {
+		f.mean = append(f.mean, column.mean)
+		if column.deviation() > 1e-6 {
+			f.scale[j] = 1 / column.deviation()
+		}
+	}
+}
+
+func (f *Features) index(id string) (int, error) {
+	i, found := f.Ledger.Index(id)
+	if !found {
+		return 0, fmt.Errorf("%s has no account %s", f.Ledger.Bank, ledger.Quote(id))
+	}
+	return i, nil
+}
+
+func (f *Features) examples() []example {
+	list := make([]example, len(f.Ledger.Accounts))
+	for i := range list {
+		list[i] = example{f, i}
+	}
+	return list
 }
 
 // Row returns the features of the account with an index in Ledger.Accounts. Do not change them.

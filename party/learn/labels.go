@@ -25,9 +25,8 @@ func (f *Features) Select(labels map[string]string, more ...string) Selection {
 			continue
 		}
 		label := labels[id]
-		same := func(named string) bool { return strings.EqualFold(label, strings.TrimSpace(named)) }
-		if label == ledger.Reported || slices.ContainsFunc(more, same) {
-			s.Unused = slices.DeleteFunc(s.Unused, same)
+		if trains(label, more) {
+			s.Unused = slices.DeleteFunc(s.Unused, names(label))
 			s.Reported = append(s.Reported, id)
 			s.Trained[label]++
 		} else {
@@ -35,4 +34,13 @@ func (f *Features) Select(labels map[string]string, more ...string) Selection {
 		}
 	}
 	return s
+}
+
+func trains(label string, more []string) bool {
+	return label == ledger.Reported || slices.ContainsFunc(more, names(label))
+}
+
+// names returns a function that reports whether a user's word names a label.
+func names(label string) func(word string) bool {
+	return func(word string) bool { return strings.EqualFold(label, strings.TrimSpace(word)) }
 }

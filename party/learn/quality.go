@@ -3,6 +3,8 @@ package learn
 import (
 	"cmp"
 	"slices"
+
+	"gonum.org/v1/gonum/floats"
 )
 
 // Quality says how well models find reported accounts that they were not trained on. Launderers
@@ -12,6 +14,12 @@ type Quality struct {
 	BaseRate         float64 `json:"base_rate"` // share of reported accounts: the precision of a guess
 	AveragePrecision float64 `json:"average_precision"`
 	AUC              float64 `json:"auc"` // chance that a reported account ranks above another one
+}
+
+// judge measures a model on the reports.
+func (h *History) judge(m *Model) Quality {
+	reported := append(make([]bool, len(h.classes[0])), slices.Repeat([]bool{true}, len(h.classes[1]))...)
+	return judge(m.logOdds(slices.Concat(h.classes[:]...)), reported)
 }
 
 // judge measures a ranking. Accounts with equal values enter it together.
@@ -46,15 +54,16 @@ type Importance struct {
 	Higher  bool    `json:"higher"` // its mean is higher for reported accounts than for the others
 }
 
-func (f *Features) importance(gains []float64, classes [2][]int) []Importance {
-	total, lead := 0.0, make([]float64, len(gains))
-	for _, gain := range gains {
-		total += gain
+func (h *History) importance(byMember [][]float64) []Importance {
+	gains := make([]float64, len(byMember[0]))
+	for _, member := range byMember {
+		floats.Add(gains, member)
 	}
-	for class, accounts := range classes {
+	total, lead := floats.Sum(gains), make([]float64, len(gains))
+	for class, accounts := range h.classes {
 		weight := float64(2*class-1) / float64(len(accounts))
-		for _, i := range accounts {
-			for j, x := range f.Row(i) {
+		for _, e := range accounts {
+			for j, x := range e.Row(e.account) {
 				lead[j] += weight * float64(x)
 			}
 		}
@@ -62,7 +71,7 @@ func (f *Features) importance(gains []float64, classes [2][]int) []Importance {
 	list := []Importance{}
 	for j, gain := range gains {
 		if gain > 0 {
-			list = append(list, Importance{f.Names[j], gain / total, lead[j] > 0})
+			list = append(list, Importance{h.months[0].Names[j], gain / total, lead[j] > 0})
 		}
 	}
 	slices.SortStableFunc(list, func(a, b Importance) int { return cmp.Compare(b.Share, a.Share) })

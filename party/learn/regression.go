@@ -1,107 +1,84 @@
 package learn
 
 import (
-	"errors"
 	"math"
 
 	"gonum.org/v1/gonum/floats"
-	"gonum.org/v1/gonum/mat"
-	"gonum.org/v1/gonum/stat"
+	"gonum.org/v1/gonum/optimize"
 )
 
 const (
-	ridge = 40.0 // L2 penalty on the weights of standardised features
-	clip  = 6.0  // in standard deviations
+	clip = 6.0 // in standard deviations
+
+	linearRidge   = 40.0 // L2 penalties
+	profileRidge  = 10.0
+	profileLength = 4.0 // Euclidean, without the constant
+	profileBias   = 1.5 // the constant
 )
 
-// regression is a logistic regression.
-type regression struct {
-	mean, scale []float64
-	weights     []float64 // the last one is the intercept
+// standardised returns what the first regression sees of an account: its features in standard
+// deviations of its month, and a constant so large that the penalty hardly holds the intercept.
+func (e example) standardised() []float64 {
+	x := make([]float64, len(e.Names), 2*len(e.Names)+1)
+	for j, value := range e.Row(e.account) {
+		x[j] = max(-clip, min(clip, (float64(value)-e.mean[j])*e.scale[j]))
+	}
+	return append(x, 10)
 }
 
-func (r *regression) standard(j int, x float32) float64 {
-	return max(-clip, min(clip, (float64(x)-r.mean[j])*r.scale[j]))
+// profile returns what the second regression sees of an account: how far each feature is from the
+// mean, with and without its sign. All profiles have the same length, so that no account weighs
+// more than another.
+func (e example) profile() []float64 {
+	x := e.standardised()[:len(e.Names)]
+	for _, s := range x {
+		x = append(x, math.Abs(s)-0.75)
+	}
+	floats.Scale(profileLength/math.Sqrt(floats.Dot(x, x)), x)
+	return append(x, profileBias)
 }
 
-func (r *regression) logOdds(row []float32) float64 {
-	z := r.weights[len(row)]
-	for j, x := range row {
-		z += r.weights[j] * r.standard(j, x)
+// regress returns the weights w of a logistic regression with the log-odds offset + w·row, and an
+// L2 penalty. Of the labels, the loss needs only the sum of the reported rows.
+func regress(rows [][]float64, reported []float64, offset, ridge float64) []float64 {
+	gradient := make([]float64, len(reported))
+	problem := optimize.Problem{
+		Func: func(w []float64) float64 {
+			loss := ridge/2*floats.Dot(w, w) - floats.Dot(w, reported)
+			floats.ScaleTo(gradient, ridge, w)
+			floats.Sub(gradient, reported)
+			for _, row := range rows {
+				z := offset + floats.Dot(w, row)
+				loss += max(z, 0) + math.Log1p(math.Exp(-math.Abs(z)))
+				floats.AddScaled(gradient, sigmoid(z), row)
+			}
+			return loss
+		},
+		Grad: func(to, _ []float64) { copy(to, gradient) }, // the line search calls Func first
 	}
-	return z
+	settings := &optimize.Settings{GradientThreshold: 0.1, MajorIterations: 200}
+	// The loss is smooth and convex. A line search fails only at the limit of precision, and the result
+	// then has the best weights so far.
+	result, _ := optimize.Minimize(problem, make([]float64, len(reported)), settings,
+		&optimize.LBFGS{Linesearcher: &optimize.MoreThuente{}})
+	return result.X
 }
 
-// regress fits a regression by Newton's method, with steps that are halved until the loss falls.
-func regress(s sample) (*regression, error) {
-	r, x := standardise(s)
-	n, width := x.Dims()
-	w, z, residual := mat.NewVecDense(width, r.weights), mat.NewVecDense(n, nil), mat.NewVecDense(n, nil)
-	loss := func() float64 { // and sets z
-		z.MulVec(x, w)
-		sum := ridge / 2 * floats.Dot(r.weights[:width-1], r.weights[:width-1])
-		for i, y := range s.y {
-			z := z.AtVec(i)
-			sum += max(z, 0) + math.Log1p(math.Exp(-math.Abs(z))) - y*z
-		}
-		return sum
+func view(examples []example, row func(example) []float64) (rows [][]float64) {
+	for _, e := range examples {
+		rows = append(rows, row(e))
 	}
-	var (
-		gradient, step mat.VecDense
-		hessian        mat.SymDense
-		factors        mat.Cholesky
-	)
-	weighted, now := mat.NewDense(n, width, nil), loss()
-	for range 30 {
-		for i, y := range s.y {
-			p := sigmoid(z.AtVec(i))
-			residual.SetVec(i, p-y)
-			floats.ScaleTo(weighted.RawRowView(i), math.Sqrt(p*(1-p)), x.RawRowView(i))
-		}
-		gradient.MulVec(x.T(), residual)
-		hessian.SymOuterK(1, weighted.T())
-		for j := range width - 1 {
-			gradient.SetVec(j, gradient.AtVec(j)+ridge*r.weights[j])
-			hessian.SetSym(j, j, hessian.At(j, j)+ridge)
-		}
-		if !factors.Factorize(&hessian) || factors.SolveVecTo(&step, &gradient) != nil {
-			return nil, errors.New("the regression has no solution")
-		}
-		before := now
-		w.SubVec(w, &step)
-		now = loss()
-		for size := 0.5; now > before && size > 1e-6; size /= 2 {
-			w.AddScaledVec(w, size, &step)
-			now = loss()
-		}
-		if before-now < 0.05 {
-			break
-		}
-	}
-	return r, nil
+	return rows
 }
 
-// standardise returns a regression that knows only the prior, and the sample as it sees it, with a
-// column of ones.
-func standardise(s sample) (*regression, *mat.Dense) {
-	n, width := len(s.rows), len(s.rows[0])
-	r := &regression{make([]float64, width), make([]float64, width), append(make([]float64, width), s.prior)}
-	column := make([]float64, n)
-	for j := range width {
-		for i, row := range s.rows {
-			column[i] = float64(row[j])
-		}
-		var deviation float64
-		if r.mean[j], deviation = stat.MeanStdDev(column, nil); deviation > 1e-6 {
-			r.scale[j] = 1 / deviation
-		}
+// regress fits a regression to one view of the accounts of a sample.
+func (s sample) regress(row func(example) []float64, ridge float64) []float64 {
+	rows := view(s.examples, row)
+	reported := make([]float64, len(rows[0]))
+	for i, y := range s.y {
+		floats.AddScaled(reported, y, rows[i])
 	}
-	x := mat.NewDense(n, width+1, nil)
-	for i, row := range s.rows {
-		for j, value := range row {
-			x.Set(i, j, r.standard(j, value))
-		}
-		x.Set(i, width, 1)
-	}
-	return r, x
+	return regress(rows, reported, s.prior, ridge)
 }
+
+func sigmoid(z float64) float64 { return 1 / (1 + math.Exp(-z)) }

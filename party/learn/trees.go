@@ -1,6 +1,7 @@
 package learn
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 )
@@ -16,35 +17,47 @@ const (
 	bins        = 64
 )
 
-// node is a leaf with a value, or sends a row on: to left if its feature is at most the threshold,
+// node is a leaf with a value, or sends a row on: to Left if its feature is at most the threshold,
 // and else to the node after that.
 type node struct {
-	feature, left int32 // left is 0 in a leaf
-	threshold     float32
-	value         float64
+	Feature   uint8   `json:"feature,omitempty"`
+	Left      uint8   `json:"left,omitempty"` // 0 in a leaf
+	Threshold float32 `json:"threshold,omitempty"`
+	Value     float64 `json:"value,omitempty"`
 }
 
 // forest is a sum of trees, boosted on the logistic loss.
-type forest struct {
-	prior float64
-	trees [][]node
-	gains []float64 // by feature
-}
+type forest [][]node
 
-func (f *forest) logOdds(row []float32) float64 {
-	z := f.prior
-	for _, tree := range f.trees {
+// logOdds returns what the trees add to the prior.
+func (f forest) logOdds(row []float32) (z float64) {
+	for _, tree := range f {
 		n := &tree[0]
-		for n.left != 0 {
-			if row[n.feature] <= n.threshold {
-				n = &tree[n.left]
+		for n.Left != 0 {
+			if row[n.Feature] <= n.Threshold {
+				n = &tree[n.Left]
 			} else {
-				n = &tree[n.left+1]
+				n = &tree[n.Left+1]
 			}
 		}
-		z += n.value
+		z += n.Value
 	}
 	return z
+}
+
+// valid reports whether every path ends in a leaf, and uses only features of a row.
+func (f forest) valid(width int) bool {
+	for _, tree := range f {
+		if len(tree) == 0 || len(tree) > 2*leaves {
+			return false
+		}
+		for at, n := range tree {
+			if left := int(n.Left); left != 0 && (left <= at || left+1 >= len(tree) || int(n.Feature) >= width) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // moments are the sums of the loss's first and second derivatives over some rows.
@@ -85,10 +98,11 @@ type leaf struct {
 	feature, bin int
 }
 
-// boost grows a forest.
-func boost(s sample, random *rand.Rand) *forest {
-	width := len(s.rows[0])
-	f, g := &forest{prior: s.prior, gains: make([]float64, width)}, newGrower(s)
+// boost grows a forest, and returns the gain of its splits by feature.
+func boost(s sample, random *rand.Rand) (f forest, gains []float64) {
+	g := newGrower(s.examples)
+	width := len(g.cuts)
+	gains = make([]float64, width)
 	z, rows := slices.Repeat([]float64{s.prior}, len(s.y)), make([]int32, len(s.y))
 	for range treeCount {
 		for i, y := range s.y {
@@ -96,16 +110,16 @@ func boost(s sample, random *rand.Rand) *forest {
 			g.byRow[i], rows[i] = moments{p - y, p * (1 - p), 1}, int32(i)
 		}
 		g.columns = random.Perm(width)[:1+int(treeColumns*float64(width-1))]
-		tree, ends := g.grow(rows, f.gains)
+		tree, ends := g.grow(rows, gains)
 		for _, l := range ends {
-			tree[l.node].value = -rate * l.total.gradient / (l.total.hessian + leafRidge)
+			tree[l.node].Value = -rate * l.total.gradient / (l.total.hessian + leafRidge)
 			for _, i := range l.rows {
-				z[i] += tree[l.node].value
+				z[i] += tree[l.node].Value
 			}
 		}
-		f.trees = append(f.trees, tree)
+		f = append(f, tree)
 	}
-	return f
+	return f, gains
 }
 
 // grow splits the best leaf until there are enough, and adds to the gains of the features.
@@ -125,7 +139,7 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 		gains[l.feature] += l.gain
 		small, large := g.divide(l)
 		smallNode, largeNode := len(tree), len(tree)+1
-		tree[l.node] = node{feature: int32(l.feature), left: int32(len(tree)), threshold: g.cuts[l.feature][l.bin]}
+		tree[l.node] = node{Feature: uint8(l.feature), Left: uint8(len(tree)), Threshold: g.cuts[l.feature][l.bin]}
 		tree = append(tree, node{}, node{})
 		if len(small) > len(large) {
 			small, large, smallNode, largeNode = large, small, largeNode, smallNode
@@ -142,22 +156,26 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 	return tree, ends
 }
 
-// newGrower cuts each feature at its quantiles.
-func newGrower(s sample) *grower {
-	g, column := &grower{byRow: make([]moments, len(s.rows))}, make([]float32, len(s.rows))
-	for j := range s.rows[0] {
-		for i, row := range s.rows {
-			column[i] = row[j]
+// newGrower cuts each feature at its quantiles. A cut lies halfway to the next value, so that a
+// count stays on its side in a month of another length.
+func newGrower(examples []example) *grower {
+	g, column := &grower{byRow: make([]moments, len(examples))}, make([]float32, len(examples))
+	for j := range examples[0].Names {
+		for i, e := range examples {
+			column[i] = e.Row(e.account)[j]
 		}
 		slices.Sort(column)
 		var cuts []float32
 		for k := 1; k < bins; k++ {
-			cuts = append(cuts, column[k*len(column)/bins])
+			cut := column[k*len(column)/bins]
+			if next, _ := slices.BinarySearch(column, math.Nextafter32(cut, math.MaxFloat32)); next < len(column) {
+				cuts = append(cuts, (cut+column[next])/2)
+			}
 		}
 		cuts = slices.Compact(cuts)
-		binned := make([]uint8, len(s.rows))
-		for i, row := range s.rows {
-			bin, _ := slices.BinarySearch(cuts, row[j])
+		binned := make([]uint8, len(examples))
+		for i, e := range examples {
+			bin, _ := slices.BinarySearch(cuts, e.Row(e.account)[j])
 			binned[i] = uint8(bin)
 		}
 		g.cuts, g.binned = append(g.cuts, cuts), append(g.binned, binned)

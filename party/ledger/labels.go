@@ -95,6 +95,28 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	return labels, err
 }
 
+// ReadLabelDates returns the dates in the optional column date of a file of labels, by id. A month,
+// such as 2026-11, stands for its middle.
+func (l *Ledger) ReadLabelDates(f File) (map[string]Date, error) {
+	const idColumn, dateColumn = 0, 2
+	t, err := open(f, []string{"id", "label", "date"}, 2)
+	if err != nil {
+		return nil, err
+	}
+	t.reader.IsData = func(row []string) bool { return l.hasAccount(row[t.Field[idColumn]]) }
+	dates, spell := make(map[string]Date), l.speller()
+	return dates, t.each(func() error {
+		text := t.Text(dateColumn)
+		if date := cmp.Or(parseDate(text), parseDate(text+"-15")); date != 0 {
+			dates[spell(t.Text(idColumn))] = date
+		} else if text != "" {
+			return t.errorf(dateColumn, "write the day or month of the payments that the outcome concerns, "+
+				"as 2026-11-03 or 2026-11, found %s", Quote(text))
+		}
+		return nil
+	})
+}
+
 // speller returns a function that maps any spelling of an account's id to the ledger's.
 func (l *Ledger) speller() func(id string) string {
 	spelled := make(map[string]string) // a ledger of protocol 4 has ids as they were written

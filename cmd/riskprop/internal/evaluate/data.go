@@ -80,8 +80,8 @@ func export(n *exampledata.Network, layout exampledata.Layout) (*data, error) {
 	return d, err
 }
 
-// readData reads the banks' folders in dir, with their labels.
-func readData(u *ui.UI, dir string) (*data, error) {
+// readBanks reads the banks' folders in dir, with their labels.
+func readBanks(u *ui.UI, dir string) (*data, error) {
 	_, found, err := folders.Find(dir)
 	if err != nil {
 		return nil, err
@@ -105,6 +105,15 @@ func readData(u *ui.UI, dir string) (*data, error) {
 			return nil, err
 		}
 		d.labels = append(d.labels, own)
+	}
+	return d, nil
+}
+
+// readData is readBanks for a month that is to be measured.
+func readData(u *ui.UI, dir string) (*data, error) {
+	d, err := readBanks(u, dir)
+	if err != nil {
+		return nil, err
 	}
 	if !slices.ContainsFunc(d.labels, func(own labels) bool { return own.sought() > 0 }) {
 		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure",

@@ -34,6 +34,7 @@ type Options struct {
 	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With 0, scores come from cash."`
 	WholeSchemes bool         `help:"Report each scheme whole or not at all."`
 	Data         param.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv."`
+	History      param.Folder `placeholder:"DIR" help:"With --data: an earlier month of the same banks, whose reports train the models for the new month."`
 	AlertShare   float64      `default:"0.02" placeholder:"SHARE" help:"Share of the accounts that is released in the rows with alerts; 0 leaves them out."`
 	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with noise."`
 	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts that is opened in those rows."`
@@ -96,6 +97,8 @@ func (o Options) check() error {
 		return fmt.Errorf("the reported share is %v: choose 0 to below 1, so that launderers are left to find", o.Reported)
 	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
 		return errors.New("--cases has a table of its own: leave out --sweep and --grid")
+	case o.History != "" && (o.Data == "" || o.Cases):
+		return errors.New("--history needs --data, and does not go with --cases")
 	case o.OpenShare == 0:
 		return errors.New("nothing would be opened: choose an open share above 0, or 1 for all accounts")
 	}
@@ -167,15 +170,20 @@ func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result,
 	results := make([]result, o.seeds())
 	return results, each(ctx, o.seeds(), func(i int) error {
 		u.Show("%s network %d of %d", ui.Bar(i, o.seeds()), i+1, o.seeds())
-		n, err := world.Generate(o.size(i))
-		if err != nil {
-			return err
+		var months [2]*data // the one that is measured, and an earlier one
+		for k := range months {
+			size := o.size(i + k*maxSeeds)
+			n, err := world.Generate(size)
+			if err != nil {
+				return err
+			}
+			layout := exampledata.Layout{Periods: 1, Days: true, Reported: o.Reported, Whole: o.WholeSchemes, Seed: size.Seed}
+			if months[k], err = export(n, layout); err != nil {
+				return err
+			}
 		}
-		seed := o.size(i).Seed
-		d, err := export(n, exampledata.Layout{Periods: 1, Days: true, Reported: o.Reported, Whole: o.WholeSchemes, Seed: seed})
-		if err == nil {
-			results[i], err = o.try(ctx, d, seed, noModel)
-		}
+		var err error
+		results[i], err = o.try(ctx, months[0], months[1], o.size(i).Seed, noModel)
 		return err
 	})
 }
@@ -187,12 +195,21 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 	if err != nil {
 		return nil, err
 	}
-	measured, err := o.try(ctx, d, o.Seed, nil)
+	earlier := d
+	if o.History != "" {
+		if earlier, err = readBanks(u, string(o.History)); err != nil {
+			return nil, err
+		}
+		if !slices.Equal(earlier.banks, d.banks) {
+			return nil, fmt.Errorf("%s and %s have different banks: give both a folder for each", o.History, o.Data)
+		}
+	}
+	measured, err := o.try(ctx, d, earlier, o.Seed, nil)
 	if err != nil {
 		return nil, err
 	}
 	r := &report{Data: string(o.Data), Banks: len(d.Ledgers), Accounts: d.Accounts(), options: o, periods: d.Periods(),
-		noModel: measured.noModel, Matching: folders.Matches(d.Ledgers, ledger.Match(d.Ledgers))}
+		History: string(o.History), noModel: measured.noModel, Matching: folders.Matches(d.Ledgers, ledger.Match(d.Ledgers))}
 	r.summarize([]result{measured})
 	if o.grid() {
 		err = r.measureGrid(d)
@@ -200,14 +217,24 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 	return r, err
 }
 
-// try measures all rows on one network. It trains a model unless it is given a reason not to.
-func (o Options) try(ctx context.Context, d *data, seed uint64, noModel error) (result, error) {
+// try measures all rows on one network, and the same as a new month after an earlier one. The rows
+// have no model if there is a reason against it.
+func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
 	t := newTrial(d, seed)
-	if noModel == nil {
-		t.model, noModel = d.train(ctx, seed)
+	own, err := d.train(ctx, seed)
+	t.model = own.results
+	rows := o.rows(cmp.Or(noModel, err) == nil)
+	r := result{outcomes: make([]outcome, len(rows)), noModel: cmp.Or(noModel, err)}
+	past := own
+	if earlier != d {
+		past, err = earlier.train(ctx, seed)
 	}
-	rows := o.rows(noModel == nil)
-	r := result{make([]outcome, len(rows)), noModel}
+	if err == nil && len(own.features) == len(d.banks) { // the new month needs no reports
+		r.ahead, err = o.ahead(*t, own.features, past)
+	}
+	if err != nil && o.History != "" {
+		return r, fmt.Errorf("--history: %w", err)
+	}
 	return r, each(ctx, len(rows), func(i int) error {
 		r.outcomes[i] = t.measure(rows[i])
 		return nil

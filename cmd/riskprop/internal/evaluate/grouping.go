@@ -150,7 +150,7 @@ func groupBoth(ctx context.Context, initial, reported *data, schemes map[string]
 	}
 	both := make(map[string]tallies)
 	if both[flow], err = initial.group(flow, nil, schemes); err == nil {
-		both[neighbourhood], err = reported.group(neighbourhood, model, schemes)
+		both[neighbourhood], err = reported.group(neighbourhood, model.results, schemes)
 	}
 	return both, err
 }

@@ -17,6 +17,8 @@ type report struct {
 	Accounts int      `json:"accounts"`
 	Banks    int      `json:"banks"`
 	Cases    []figure `json:"cases,omitempty"` // of the grid
+	History  string   `json:"history,omitempty"`
+	NewMonth []step   `json:"new_month,omitempty"`
 	BestList string   `json:"best_list"`
 	Rows     []line   `json:"rows"`
 

@@ -14,7 +14,8 @@ import (
 // result has the outcomes of [Options.rows] on one network.
 type result struct {
 	outcomes []outcome
-	noModel  error // why there is no model
+	noModel  error     // why there is no model
+	ahead    []float64 // by step; nil without models
 }
 
 // line has the figures of a row over all networks, in percent. Those that do not apply are nil.
@@ -35,6 +36,7 @@ type line struct {
 
 // summarize sets the lines.
 func (r *report) summarize(results []result) {
+	r.summarizeAhead(results)
 	best := math.Inf(-1)
 	for i, row := range r.options.rows(r.noModel == nil) {
 		var e [figures]*Estimate
@@ -76,6 +78,9 @@ func (r *report) show(u *ui.UI) {
 	} else {
 		u.Say("%d accounts at %d banks, four weeks, %d networks of the scenario %s, %.0f %% of the launderers reported.",
 			r.Accounts, r.Banks, r.Seeds, r.options.Scenario, 100*r.options.Reported)
+	}
+	if r.NewMonth != nil {
+		r.showAhead(u)
 	}
 	r.showSummary(u)
 	if r.options.Sweep {

@@ -1,7 +1,6 @@
 package evaluate
 
 import (
-	"context"
 	"math"
 	"slices"
 
@@ -43,6 +42,8 @@ type trial struct {
 	labels  []labels
 	model   []*learn.Result // nil if a bank has none
 	seed    uint64
+
+	undisclosed bool // no bank is curious
 }
 
 func newTrial(d *data, seed uint64) *trial {
@@ -51,22 +52,6 @@ func newTrial(d *data, seed uint64) *trial {
 		t.ledgers = append(t.ledgers, l.OnePeriod())
 	}
 	return t
-}
-
-// train returns each bank's model, which knows only the reported accounts.
-func (d *data) train(ctx context.Context, seed uint64) (models []*learn.Result, err error) {
-	for bank, name := range d.banks {
-		features, err := learn.Read(ctx, d.files[bank], name)
-		if err != nil {
-			return nil, err
-		}
-		trained, err := features.Train(ctx, features.Select(d.labels[bank]).Reported, seed)
-		if err != nil {
-			return nil, err
-		}
-		models = append(models, trained)
-	}
-	return models, nil
 }
 
 // measure returns the figures of a row.
@@ -87,7 +72,8 @@ func (t *trial) measure(r Row) outcome {
 	if !r.Chains && r.Runs == 0 {
 		o[joint] = t.precision(func(bank int) []float64 { return finals(s.results[bank]) })
 	}
-	if r.MinAmount.IsZero() || r.Limits != (Limits{MinAmount: r.MinAmount}) { // by itself it only hinders probes
+	onlyMinAmount := !r.MinAmount.IsZero() && r.Limits == Limits{MinAmount: r.MinAmount} // that only hinders probes
+	if !t.undisclosed && !onlyMinAmount {
 		s.disclose(&o, max(1, r.Runs), t.labels)
 	}
 	return o

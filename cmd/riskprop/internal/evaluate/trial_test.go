@@ -60,10 +60,11 @@ func TestHeldBackLabels(t *testing.T) {
 	}
 	scores := func() (all []*ledger.Ledger) {
 		tr := newTrial(d, 1)
-		var err error
-		if tr.model, err = d.train(t.Context(), 1); err != nil {
+		own, err := d.train(t.Context(), 1)
+		if err != nil {
 			t.Fatal(err)
 		}
+		tr.model = own.results
 		for _, r := range append(new(Options).summary(true)[1:], Row{Scores: modelScores, Hidden: true}) {
 			all = append(all, tr.prepared(r)...)
 		}

@@ -1,4 +1,4 @@
-// Package learn has the command that gives a bank's folder the scores of a model of its own
+// Package learn has the command that gives a bank's folder the scores of a model of past
 // reports.
 package learn
 
@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -17,7 +18,6 @@ import (
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
@@ -25,7 +25,7 @@ import (
 
 // Options are those of the command learn.
 type Options struct {
-	Data     param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank, with accounts.csv, transactions.csv and labels.csv."`
+	Data     param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank, with accounts.csv, transactions.csv and, to train, labels.csv."`
 	Out      param.Folder `placeholder:"DIR" help:"New folder for the copy with the model's scores. Name it after the bank, as in learned/alice."`
 	Features string       `placeholder:"FILE" help:"New file for the table of features, for a model of your own. Without --out, no labels are needed."`
 	TrainOn  []string     `placeholder:"LABEL,…" help:"More labels that mark reported accounts, such as SAR or 1. Other labels are held back."`
@@ -33,19 +33,34 @@ type Options struct {
 	Seed     uint64       `default:"1" help:"Random seed; the same seed gives the same scores."`
 
 	HideReports bool `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
+
+	History        []param.Folder `placeholder:"DIR,…" help:"Folders of earlier months to train on, the oldest first."`
+	SaveModel      string         `placeholder:"FILE" help:"New file for the model. It discloses who is reported: keep it secret."`
+	Model          string         `placeholder:"FILE" help:"Score with this stored model instead of training. No labels are needed."`
+	SaveExperience string         `placeholder:"FILE" help:"New file for other banks, with what the reports teach. It is differentially private."`
+	Experience     []string       `placeholder:"FILE,…" help:"Also use these files of other banks. No labels are needed."`
 	ui.Format
 }
 
 // Validate is called by the parser of the command line.
 func (o Options) Validate() error {
 	switch {
-	case o.Data != "" && o.Out == "" && o.Features == "":
-		return errors.New("give --out for the scores, --features for the table of features, or both")
-	case o.Out == "" && (len(o.TrainOn) > 0 || o.HideReports):
-		return errors.New("--train-on and --hide-reports need --out")
+	case o.Data != "" && !o.learns() && o.Features == "":
+		return errors.New("give --out for the scores, or --save-model, --save-experience or --features")
+	case o.Out == "" && (o.Model != "" || o.HideReports):
+		return errors.New("--model and --hide-reports need --out")
+	case !o.learns() && len(o.TrainOn)+len(o.History) > 0:
+		return errors.New("--train-on and --history need --out, --save-model or --save-experience")
+	case o.Out == "" && o.SaveModel == "" && len(o.Experience) > 0:
+		return errors.New("--experience needs --out or --save-model")
+	case o.Model != "" && (len(o.History) > 0 || o.SaveModel != "" || o.SaveExperience != ""):
+		return errors.New("--model trains nothing: leave out --history, --save-model and --save-experience")
 	}
 	return nil
 }
+
+// learns reports whether more than the features is wanted.
+func (o Options) learns() bool { return o.Out != "" || o.SaveModel != "" || o.SaveExperience != "" }
 
 // From this size of the transactions on, garbage is collected earlier than by default.
 const largeFile = 50 << 20
@@ -62,35 +77,27 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	if err := o.check(out); err != nil {
 		return err
 	}
-	u.Show("  reading %s …", o.Data)
-	input, err := config.ReadBank(string(o.Data))
-	if err != nil {
+	j := &job{Options: o}
+	if err := j.readStored(u, bank); err != nil {
 		return err
 	}
-	if _, content := input.Transactions.Open(); content.Size() >= largeFile {
-		debug.SetGCPercent(20)
-	}
-	features, err := learn.Read(ctx, input, bank)
-	if err != nil {
+	if j.input, j.features, err = read(ctx, u, o.Data, bank); err != nil {
 		return err
 	}
-	l := features.Ledger
-	for _, w := range slices.Concat(config.IgnoredFiles(string(o.Data)), l.SessionWarnings(""), l.Warnings) {
-		u.Warn("%s", w)
-	}
-	r := &report{Bank: bank, Accounts: len(features.Ledger.Accounts), Payments: features.Payments, Time: features.Time,
-		Features: features.Names, FeaturesFile: o.Features, Out: string(o.Out)}
+	f := j.features
+	r := &report{Bank: bank, Accounts: len(f.Ledger.Accounts), Payments: f.Payments, Time: f.Time,
+		Features: f.Names, FeaturesFile: o.Features, Out: string(o.Out), ModelFile: o.SaveModel}
 	var files []disk.File
-	if o.Out != "" {
-		if r.Model, err = o.train(ctx, u, features); err != nil {
+	if o.learns() {
+		if err := j.readHistory(ctx, u); err != nil {
 			return err
 		}
-		if files, err = o.copy(u, input, features.Ledger, r.Model); err != nil {
-			return err
+		if files, err = j.run(ctx, u, r); err != nil {
+			return j.advise(err)
 		}
 	}
 	if o.Features != "" {
-		files = append(files, disk.File{Path: o.Features, Text: features.WriteCSV})
+		files = append(files, disk.File{Path: o.Features, Text: f.WriteCSV})
 	}
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -118,74 +125,98 @@ func (o Options) check(out disk.Output) error {
 		}
 		paths = append(paths, o.path(config.AccountsFile))
 	}
-	if o.Features != "" {
-		if slices.Contains(copied(), strings.ToLower(filepath.Base(o.Features))) {
-			return fmt.Errorf("%s has the name of a bank's input file: choose another, such as features.csv", o.Features)
+	for _, path := range []string{o.Features, o.SaveModel, o.SaveExperience} {
+		switch {
+		case path == "":
+		case slices.Contains(copied(), strings.ToLower(filepath.Base(path))):
+			return fmt.Errorf("%s has the name of a bank's input file: choose another", path)
+		case slices.Contains(paths, filepath.Clean(path)):
+			return fmt.Errorf("%s is named for two files: give each its own name", path)
+		default:
+			paths = append(paths, filepath.Clean(path))
 		}
-		paths = append(paths, o.Features)
 	}
 	return out.Check(paths...)
 }
 
-// train reads the labels and trains on those that were chosen.
-func (o Options) train(ctx context.Context, u *ui.UI, f *learn.Features) (*model, error) {
-	path := filepath.Join(string(o.Data), config.LabelsFile)
-	labels, err := analysis.ReadLabels(string(o.Data), f.Ledger)
+// read reads a month.
+func read(ctx context.Context, u *ui.UI, dir param.Folder, bank string) (ledger.Files, *learn.Features, error) {
+	u.Show("  reading %s …", dir)
+	input, err := config.ReadBank(string(dir))
 	if err != nil {
-		return nil, err
+		return input, nil, err
 	}
-	if labels.ByID == nil {
-		return nil, fmt.Errorf("%s is missing: list at least %d accounts in it, with the columns id and label and the label %s",
-			path, learn.MinReported, ledger.Reported)
+	if _, content := input.Transactions.Open(); content.Size() >= largeFile {
+		debug.SetGCPercent(20)
 	}
-	for _, w := range labels.Warnings {
+	features, err := learn.Read(ctx, input, bank)
+	if err != nil {
+		return input, nil, err
+	}
+	l := features.Ledger
+	for _, w := range slices.Concat(config.IgnoredFiles(string(dir)), l.SessionWarnings(""), l.Warnings) {
 		u.Warn("%s", w)
 	}
-	s := f.Select(labels.ByID, o.TrainOn...)
-	if len(s.Unused) > 0 {
-		return nil, fmt.Errorf("--train-on names %s, but no account has that as a label of suspicion; %s",
-			ledger.QuoteAll(s.Unused), labels.Summary)
+	return input, features, nil
+}
+
+// run returns the files that need a model or reports, and describes them in the report.
+func (j *job) run(ctx context.Context, u *ui.UI, r *report) (files []disk.File, err error) {
+	if j.Model == "" {
+		r.Unplaced = j.history.Unplaced
+		for k, dir := range j.folders() {
+			r.Months = append(r.Months, month{dir, j.history.ByMonth[k]})
+		}
 	}
-	u.Show("  training on %d reported accounts …", len(s.Reported))
-	result, err := f.Train(ctx, s.Reported, o.Seed)
-	switch {
-	case errors.Is(err, learn.ErrTooFew) && len(s.Reported) < learn.MinReported && len(s.HeldBack) > 0:
-		return nil, fmt.Errorf("%w; %s also has the labels %s: if they mark past cases, name them with --train-on",
-			err, path, list(s.HeldBack))
-	case errors.Is(err, learn.ErrTooFew) && len(s.Reported) < learn.MinReported:
-		return nil, fmt.Errorf("%w: give more of them the label %s in %s, or keep the scores that they have",
-			err, ledger.Reported, path)
-	case err != nil:
-		return nil, err
+	var m *learn.Model
+	if j.Out != "" || j.SaveModel != "" {
+		if m, err = j.model(ctx, u); err != nil {
+			return nil, err
+		}
+		r.Model = j.describe(m, r.Bank)
 	}
-	return &model{o.Seed, len(s.Reported), s.Trained, s.HeldBack, result.Quality, result.Importance, o.HideReports,
-		result}, nil
+	if j.Out != "" {
+		if files, err = j.copy(u, m); err != nil {
+			return nil, err
+		}
+	}
+	if j.SaveModel != "" {
+		files = slices.Insert(files, 0, disk.File{Path: j.SaveModel, Text: m.Encode})
+	}
+	if j.SaveExperience != "" { // last, so that no other error wastes the budget
+		var x *learn.Experience
+		r.Release, x, err = j.release(r.Bank)
+		files = slices.Insert(files, 0, disk.File{Path: j.SaveExperience, Text: x.Encode})
+	}
+	return files, err
 }
 
 // copy returns the files of the new folder.
-func (o Options) copy(u *ui.UI, input ledger.Files, l *ledger.Ledger, m *model) ([]disk.File, error) {
-	sent := m.result.Scores
-	if o.HideReports {
-		sent = m.result.Sent
-	} else if l.HasPrivate() {
+func (j *job) copy(u *ui.UI, m *learn.Model) ([]disk.File, error) {
+	result, err := m.Score(j.features, j.labels.Reported)
+	if err != nil {
+		return nil, err
+	}
+	sent := result.Scores
+	if j.HideReports {
+		sent = result.Sent
+	} else if j.features.Ledger.HasPrivate() {
 		u.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
 	}
-	accounts, err := l.RescoreSent(input.Accounts, m.result.Scores, sent)
+	accounts, err := j.features.Ledger.RescoreSent(j.input.Accounts, result.Scores, sent)
 	if err != nil {
 		return nil, err
 	}
-	labels, err := os.ReadFile(filepath.Join(string(o.Data), config.LabelsFile))
-	if err != nil {
+	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)}}
+	if labels, err := os.ReadFile(labelsIn(j.Data)); err == nil {
+		files = append(files, disk.File{Path: j.path(config.LabelsFile), Data: labels})
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	files := []disk.File{
-		{Path: o.path(config.TransactionsFile), Text: copyOf(input.Transactions)},
-		{Path: o.path(config.LabelsFile), Data: labels},
+	if j.input.Margin != nil {
+		files = append(files, disk.File{Path: j.path(config.MarginFile), Text: copyOf(j.input.Margin)})
 	}
-	if input.Margin != nil {
-		files = append(files, disk.File{Path: o.path(config.MarginFile), Text: copyOf(input.Margin)})
-	}
-	entries, err := os.ReadDir(string(o.Data))
+	entries, err := os.ReadDir(string(j.Data))
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +230,7 @@ func (o Options) copy(u *ui.UI, input ledger.Files, l *ledger.Ledger, m *model) 
 		u.Note("Not copied, since no run reads them: %s", ledger.QuoteAll(others))
 	}
 	// The accounts get their name last, so that a folder that a crash has left incomplete is refused.
-	return append(files, disk.File{Path: o.path(config.AccountsFile), Data: accounts}), nil
+	return append(files, disk.File{Path: j.path(config.AccountsFile), Data: accounts}), nil
 }
 
 // copyOf returns a function that writes the content of a file.

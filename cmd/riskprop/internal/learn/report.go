@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/folders"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -25,6 +26,16 @@ type report struct {
 	Model        *model   `json:"model,omitempty"`
 	Out          string   `json:"out,omitempty"`
 	FeaturesFile string   `json:"features_file,omitempty"`
+	ModelFile    string   `json:"model_file,omitempty"`
+	Months       []month  `json:"months,omitempty"`
+	Unplaced     int      `json:"reports_unplaced,omitempty"`
+	Release      *release `json:"release,omitempty"`
+}
+
+// month is a folder that was offered for training.
+type month struct {
+	Data     param.Folder `json:"data"`
+	Reported int          `json:"reported"`
 }
 
 type model struct {
@@ -35,8 +46,24 @@ type model struct {
 	Quality    learn.Quality      `json:"quality"`
 	Importance []learn.Importance `json:"importance"`
 	Hidden     bool               `json:"reports_hidden,omitempty"`
+	Stored     string             `json:"stored,omitempty"`
+	Used       []string           `json:"experience_used,omitempty"` // banks
+	LeftOut    []string           `json:"experience_left_out,omitempty"`
+	Checked    bool               `json:"experience_checked,omitempty"`
+}
 
-	result *learn.Result
+func (j *job) describe(m *learn.Model, bank string) *model {
+	d := &model{Seed: m.Seed, Reported: m.Reported, Trained: m.Trained, HeldBack: j.labels.HeldBack,
+		Quality: m.Quality, Importance: m.Importance, Hidden: j.HideReports, Stored: j.Model, Checked: m.Checked}
+	for _, x := range m.Experience {
+		d.Used = append(d.Used, x.Bank)
+	}
+	for _, x := range j.experience {
+		if !slices.Contains(d.Used, x.Bank) && x.Bank != bank {
+			d.LeftOut = append(d.LeftOut, x.Bank)
+		}
+	}
+	return d
 }
 
 func (r *report) say(u *ui.UI) {
@@ -46,8 +73,21 @@ func (r *report) say(u *ui.UI) {
 	}
 	u.Say("Features of %s: %d for each of %s, from %s, %s.",
 		r.Bank, len(r.Features), human.Count(r.Accounts, "account"), human.Count(r.Payments, "row"), when)
+	for k, m := range r.Months {
+		if m.Reported == 0 && k < len(r.Months)-1 {
+			u.Warn("no report concerns %s, so it does not train: give the reports a date in %s", m.Data, config.LabelsFile)
+		} else if len(r.Months) > 1 {
+			u.Say("Reports that concern %s: %d.", m.Data, m.Reported)
+		}
+	}
+	if r.Unplaced > 0 {
+		u.Say("Reports that do not train, since their date or account is not in these data: %d.", r.Unplaced)
+	}
 	if r.Model != nil {
 		r.Model.say(u)
+		r.Model.sayExperience(u)
+	}
+	if r.Out != "" {
 		u.Say("Wrote %s: reported accounts have the score 1, the others that of the model (seed %d).", r.Out, r.Model.Seed)
 		if r.Model.Hidden {
 			u.Say("The 1 is in private_score, and stays in the bank. " +
@@ -57,12 +97,38 @@ func (r *report) say(u *ui.UI) {
 			u.Warn("commands with --data take the name of a folder for that of its bank: rename %s to %s for them", r.Out, r.Bank)
 		}
 	}
+	if r.ModelFile != "" {
+		u.Say("Wrote %s, which is secret: it discloses who is reported, and must not leave the bank.", r.ModelFile)
+	}
+	if r.Release != nil {
+		r.Release.say(u)
+	}
 	if r.FeaturesFile != "" {
 		u.Say("Wrote %s", r.FeaturesFile)
 	}
 }
 
+func (m *model) sayExperience(u *ui.UI) {
+	if len(m.LeftOut) > 0 {
+		u.Warn("the experience of %s is left out: it ranks the bank's own reports lower", human.List(m.LeftOut))
+	}
+	switch {
+	case len(m.Used) > 0 && m.Checked:
+		u.Say("The experience of %s is used, after a check on the bank's own reports.", human.List(m.Used))
+	case len(m.Used) > 0:
+		u.Say("The experience of %s is used unchecked: a check needs %d reports about the data.",
+			human.List(m.Used), learn.MinReported)
+	}
+}
+
 func (m *model) say(u *ui.UI) {
+	if m.Reported == 0 {
+		u.Say("With fewer than %d reports, the scores come from the other banks' experience alone.", learn.MinReported)
+		return
+	}
+	if m.Stored != "" {
+		u.Say("The model is that of %s. These figures are from its training, not from this month.", m.Stored)
+	}
 	u.Say("Labels that trained: %s.", list(m.Trained))
 	u.Say("Labels held back, and treated like no label: %s.", list(m.HeldBack))
 	u.Say("Cross-validated, on reported accounts: average precision %s, base rate %s, AUC %.2f.",
@@ -76,7 +142,7 @@ func (m *model) say(u *ui.UI) {
 		if i.Higher {
 			mean = "higher"
 		}
-		t.Add(i.Feature, human.Percent(i.Share), mean)
+		t.Add(human.Printable(i.Feature), human.Percent(i.Share), mean)
 	}
 	u.Table(t)
 	if m.Reported < 15 {

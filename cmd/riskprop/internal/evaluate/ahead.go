@@ -1,0 +1,129 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+
+	"github.com/google/differential-privacy/go/v3/noise"
+
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/human"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// step is one of those by which a bank ranks a new month, of which nothing is reported yet.
+type step struct {
+	Name     string `json:"step"`
+	Estimate        // of the average precision
+}
+
+// stepNames are in the order of the figures of [Options.ahead]. Each step builds on the one before.
+func stepNames() []string {
+	return []string{"local model", "with experience", "neighbourhood alone", "neighbourhood joint", "alerts"}
+}
+
+// learned has what the banks learn from a network, by bank.
+type learned struct {
+	features  []*learn.Features
+	histories []*learn.History
+	models    []*learn.Model
+	results   []*learn.Result // of the network itself
+}
+
+// train trains each bank's model, which knows only the reported accounts.
+func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
+	for bank, name := range d.banks {
+		f, err := learn.Read(ctx, d.files[bank], name)
+		if err != nil {
+			return l, err
+		}
+		h, err := learn.NewHistory([]learn.Month{{Features: f, Labels: ledger.Labels{ByID: d.labels[bank]}}})
+		if err != nil {
+			return l, err
+		}
+		l.features, l.histories = append(l.features, f), append(l.histories, h)
+	}
+	for bank, h := range l.histories {
+		m, err := h.Train(ctx, seed)
+		if err != nil {
+			return l, err
+		}
+		f := l.features[bank]
+		result, err := m.Score(f, f.Select(d.labels[bank]).Reported)
+		if err != nil {
+			return l, err
+		}
+		l.models, l.results = append(l.models, m), append(l.results, result)
+	}
+	return l, nil
+}
+
+// ahead scores a month with the models of the past, and with no report of its own.
+func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float64, err error) {
+	random := rand.New(rand.NewPCG(t.seed, 0))
+	seeded := func(sum, sensitivity int64) (int64, error) {
+		sigma := noise.SigmaForGaussian(1, float64(sensitivity), learn.Epsilon, learn.Delta)
+		return sum + int64(sigma*random.NormFloat64()), nil
+	}
+	files := make([]*learn.Experience, len(now))
+	for bank, h := range past.histories {
+		if files[bank], err = h.Release(seeded); err != nil {
+			return nil, err
+		}
+	}
+	t.model = make([]*learn.Result, len(now))
+	for _, shared := range [][]*learn.Experience{nil, files} {
+		for bank, h := range past.histories {
+			m, err := h.Consult(past.models[bank], shared)
+			if err != nil {
+				return nil, err
+			}
+			if t.model[bank], err = m.Score(now[bank], nil); err != nil {
+				return nil, err
+			}
+		}
+		ap = append(ap, t.measure(Row{Method: localModel})[alone])
+	}
+	t.undisclosed = true
+	row := Row{Method: neighbourhood, Scores: modelScores}
+	exact := t.measure(row)
+	ap = append(ap, exact[alone], exact[joint])
+	if o.AlertShare > 0 {
+		row.Limits = Limits{AlertShare: o.AlertShare, MinAmount: o.MinAmount}
+		ap = append(ap, t.measure(row)[joint])
+	}
+	return ap, nil
+}
+
+// summarizeAhead sets the figures of a new month, from the networks that have them.
+func (r *report) summarizeAhead(results []result) {
+	for i, name := range stepNames() {
+		var samples []float64
+		for _, one := range results {
+			if i < len(one.ahead) {
+				samples = append(samples, one.ahead[i])
+			}
+		}
+		if samples != nil {
+			r.NewMonth = append(r.NewMonth, step{name, estimate(samples)})
+		}
+	}
+}
+
+func (r *report) showAhead(u *ui.UI) {
+	u.Say("A new month, of which nothing is reported yet:")
+	t := &human.Table{Left: []int{0}}
+	t.Add("step", "average precision", "change")
+	before := 0.0
+	for _, s := range r.NewMonth {
+		t.Add(s.Name, interval(&s.Estimate), fmt.Sprintf("%+.1f", s.Mean-before))
+		before = s.Mean
+	}
+	u.Table(t)
+	if r.Data != "" && r.History == "" {
+		u.Say("These models were trained on other accounts of the same month: give an earlier one with --history.")
+	}
+	u.Say("The same month, once its own reports are known:")
+}

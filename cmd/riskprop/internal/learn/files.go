@@ -1,0 +1,61 @@
+package learn
+
+import (
+	"fmt"
+	"io"
+	"os"
+
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// The largest files that are read.
+const (
+	maxModel      = 8 << 20
+	maxExperience = 64 << 10
+)
+
+// readStored reads the files of --model and --experience.
+func (j *job) readStored(u *ui.UI, bank string) (err error) {
+	for _, path := range j.Experience {
+		x, err := load(path, maxExperience, learn.ParseExperience)
+		if err != nil {
+			return err
+		}
+		j.experience = append(j.experience, x)
+	}
+	if j.Model == "" {
+		return nil
+	}
+	if j.stored, err = load(j.Model, maxModel, learn.ParseModel); err != nil {
+		return err
+	}
+	if config.CheckPrivate(j.Model) != nil {
+		u.Warn("other users have access to %s, which discloses who is reported: chmod 600 it", j.Model)
+	}
+	if j.stored.Bank != bank {
+		u.Warn("%s is a model of %s, not of %s", j.Model, ledger.Quote(j.stored.Bank), bank)
+	}
+	return nil
+}
+
+// load reads and parses a file of at most limit bytes.
+func load[T any](path string, limit int64, parse func(ledger.File) (*T, error)) (*T, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, limit+1))
+	if err != nil {
+		return nil, err
+	}
+	if int64(len(data)) > limit {
+		return nil, fmt.Errorf("%s has more than %s: --model takes a file from --save-model, "+
+			"and --experience one from --save-experience", path, human.Size(limit))
+	}
+	return parse(ledger.File{Name: path, Data: data})
+}

@@ -1,0 +1,124 @@
+package learn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// job has all that was read.
+type job struct {
+	Options
+	stored     *learn.Model
+	experience []*learn.Experience
+	history    *learn.History
+
+	// Of --data.
+	input    ledger.Files
+	features *learn.Features
+	labels   learn.Selection
+}
+
+// readHistory reads the earlier months, and the labels of all months.
+func (j *job) readHistory(ctx context.Context, u *ui.UI) (err error) {
+	months, unused := make([]learn.Month, len(j.History)+1), j.TrainOn
+	for k, dir := range j.folders() {
+		m := &months[k]
+		m.Features = j.features
+		if k < len(j.History) {
+			if _, m.Features, err = read(ctx, u, dir, m.Ledger.Bank); err != nil {
+				return err
+			}
+		}
+		if err := j.readLabels(u, dir, m); err != nil {
+			return err
+		}
+		j.labels = m.Select(m.Labels.ByID, j.TrainOn...)
+		unused = m.Select(m.Labels.ByID, unused...).Unused
+	}
+	if len(unused) > 0 && j.Model == "" {
+		return fmt.Errorf("--train-on names %s, but no account has that as a label of suspicion; %s",
+			ledger.QuoteAll(unused), cmp.Or(months[len(j.History)].Labels.Summary, labelsIn(j.Data)+" is missing"))
+	}
+	j.history, err = learn.NewHistory(months, j.TrainOn...)
+	return err
+}
+
+// folders returns those of all months, the oldest first.
+func (o Options) folders() []param.Folder { return append(slices.Clone(o.History), o.Data) }
+
+func labelsIn(dir param.Folder) string { return filepath.Join(string(dir), config.LabelsFile) }
+
+// readLabels adds the labels of a folder to its month, if it has any.
+func (o Options) readLabels(u *ui.UI, dir param.Folder, m *learn.Month) (err error) {
+	if m.Labels, err = analysis.ReadLabels(string(dir), m.Ledger); err != nil {
+		return err
+	}
+	for _, w := range m.Labels.Warnings {
+		u.Warn("%s", w)
+	}
+	if m.Labels.ByID == nil || o.Model != "" && len(o.Experience) == 0 { // no report meets a payment
+		return nil
+	}
+	file := ledger.File{Name: labelsIn(dir)}
+	if file.Data, err = os.ReadFile(file.Name); err != nil {
+		return err
+	}
+	dates, err := m.Ledger.ReadLabelDates(file)
+	if len(o.History)+len(o.Experience) > 0 || o.SaveModel != "" || o.SaveExperience != "" {
+		m.Dates = dates
+		return err
+	}
+	// With the flags of release 0.2.0, a column date is passed over as it was then.
+	if err != nil || slices.ContainsFunc(slices.Collect(maps.Values(dates)), func(d ledger.Date) bool { return !m.Covers(d) }) {
+		u.Warn("all reports train, though not all dates in %s are among those of the payments: "+
+			"give the earlier months with --history", file.Name)
+	}
+	return nil
+}
+
+// model trains a model unless one is stored, and adds the experience of other banks.
+func (j *job) model(ctx context.Context, u *ui.UI) (m *learn.Model, err error) {
+	m = j.stored
+	if m == nil {
+		u.Show("  training …")
+		m, err = j.history.Train(ctx, j.Seed)
+	}
+	if len(j.experience) > 0 && (err == nil || errors.Is(err, learn.ErrTooFew)) {
+		return j.history.Consult(m, j.experience)
+	}
+	return m, err
+}
+
+// advise adds the remedy to an error about too few reports.
+func (j *job) advise(err error) error {
+	path := labelsIn(j.Data)
+	_, missing := os.Stat(path)
+	switch {
+	case !errors.Is(err, learn.ErrTooFew) || slices.Max(j.history.ByMonth) >= learn.MinReported:
+		return err
+	case j.history.Unplaced > 0:
+		return fmt.Errorf("%w; %d more concern other months or accounts: give their folders with --history",
+			err, j.history.Unplaced)
+	case missing != nil:
+		return fmt.Errorf("%s is missing: list at least %d accounts in it, with the columns id and label and the "+
+			"label %s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
+	case len(j.labels.HeldBack) > 0:
+		return fmt.Errorf("%w; %s also has the labels %s: if they mark past cases, name them with --train-on",
+			err, path, list(j.labels.HeldBack))
+	}
+	return fmt.Errorf("%w: give more of them the label %s in %s, or score with --model or --experience",
+		err, ledger.Reported, path)
+}

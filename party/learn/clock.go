@@ -1,0 +1,78 @@
+package learn
+
+import (
+	"math"
+	"slices"
+
+	"riskprop/party/ledger"
+)
+
+// extent is the time that a month's payments cover.
+type extent struct{ first, last float64 }
+
+func (e extent) span() float64   { return e.last - e.first }
+func (e extent) middle() float64 { return (e.first + e.last) / 2 }
+
+// extentOf returns the extent of a column, in which NaN is no value. It leaves out strays: values
+// that lie outside the middle 98 % by more than a quarter of that range.
+func extentOf(list []ledger.Payment, column func(ledger.Payment) float64) extent {
+	var values []float64
+	for _, p := range list {
+		if x := column(p); !math.IsNaN(x) {
+			values = append(values, x)
+		}
+	}
+	if len(values) == 0 {
+		return extent{}
+	}
+	slices.Sort(values)
+	middle := extent{values[len(values)/100], values[len(values)-1-len(values)/100]}
+	values = slices.DeleteFunc(values, func(x float64) bool { return math.Abs(x-middle.middle()) > 0.75*middle.span() })
+	return extent{values[0], values[len(values)-1]}
+}
+
+// ordinal numbers the dates as if all months had 31 days. It is NaN for no date.
+func ordinal(d ledger.Date) float64 {
+	if d == 0 {
+		return math.NaN()
+	}
+	return float64(d/10000*372 + d/100%100*31 + d%100)
+}
+
+// Covers reports whether a date lies within those of the payments, give or take a long weekend.
+func (f *Features) Covers(date ledger.Date) bool {
+	const weekend = 3
+	return math.Abs(ordinal(date)-f.dates.middle()) <= f.dates.span()/2+weekend
+}
+
+// clock tells the time of a payment, in days or periods since the first.
+type clock struct {
+	column      string // "day", "period", or "" if neither varies: then the time is always 0
+	first, span float64
+	soon, quick float64 // the times within which money passes through
+	monthly     float64 // turns a total into one for 30 days; 1 without days
+}
+
+func newClock(list []ledger.Payment) clock {
+	if days := extentOf(list, func(p ledger.Payment) float64 { return p.Day }); days.span() > 0 {
+		return clock{"day", days.first, days.span(), 7, 2, 30 / (math.Floor(days.last) - math.Floor(days.first) + 1)}
+	}
+	if periods := extentOf(list, func(p ledger.Payment) float64 { return float64(p.Period) }); periods.span() > 0 {
+		return clock{"period", periods.first, periods.span(), 1, 0, 1}
+	}
+	return clock{span: 1, monthly: 1}
+}
+
+// when returns the time of a payment. That of a stray is the first or the last.
+func (c clock) when(p ledger.Payment) float64 {
+	switch c.column {
+	case "day":
+		return max(0, min(c.span, p.Day-c.first))
+	case "period":
+		return max(0, min(c.span, float64(p.Period)-c.first))
+	}
+	return 0
+}
+
+// rate is the scale of all totals over the month, of counts and of amounts.
+func (c clock) rate(total float64) float64 { return ln(total * c.monthly) }

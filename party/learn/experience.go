@@ -1,0 +1,146 @@
+package learn
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+)
+
+// One [Experience] is (Epsilon, Delta)-differentially private for the report of any one account.
+const (
+	Epsilon = 3
+	Delta   = 1e-5
+)
+
+const (
+	// Profiles are summed as integers, in units of 1/resolution. They are rounded towards 0, so no
+	// report changes the sum by more than sensitivity in the Euclidean norm.
+	resolution  = 1 << 16
+	sensitivity = 279_971 // above resolution · √(profileLength² + profileBias²)
+
+	experiencePrior = -3.9 // the log-odds of 2 %
+	experienceRidge = 16.0 // profileRidge and the deviation of the noise
+	mostAccounts    = 100_000
+
+	// Limits of what one file can do to the scores. Files of simulated banks have norms below 4.
+	mostNorm   = 10
+	mostWeight = 200
+)
+
+// Experience is what a bank's reports teach, in a form that may leave the bank: the second
+// regression, fitted to a noisy sum. docs/disclosure.md says what the guarantee covers.
+type Experience struct {
+	header
+	Reports int       `json:"reports"` // noisy, and at least 1
+	Weights []float64 `json:"weights"`
+}
+
+func (x *Experience) weight() float64 { return float64(min(x.Reports, mostWeight)) }
+
+// Release draws an experience. addNoise must be a Gaussian mechanism for [Epsilon] and [Delta] with
+// a secure sampler, as in the command learn. It is called for each coordinate of one vector, with
+// the Euclidean sensitivity of the whole. Each release spends privacy: keep the result under
+// [History.Digest], and give it out again for the same reports.
+func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) (*Experience, error) {
+	if err := h.enough(); err != nil {
+		return nil, err
+	}
+	head := h.header(experienceFormat)
+	sums := make([]int64, head.profileWidth())
+	for _, e := range h.classes[1] {
+		for j, x := range e.profile() {
+			sums[j] += int64(x * resolution)
+		}
+	}
+	var noisy []float64
+	for _, sum := range sums {
+		x, err := addNoise(sum, sensitivity)
+		if err != nil {
+			return nil, err
+		}
+		noisy = append(noisy, float64(x)/resolution)
+	}
+	return fitExperience(head, h.months, noisy), nil
+}
+
+// fitExperience must use no label: all that it knows of the reports is the noisy sum.
+func fitExperience(head header, months []Month, noisy []float64) *Experience {
+	x := &Experience{header: head, Reports: max(1, int(math.Round(noisy[len(noisy)-1]/profileBias)))}
+	var all []example
+	for _, m := range months {
+		all = append(all, m.examples()...)
+	}
+	rows := view(thinned(all, mostAccounts), example.profile)
+	floats.Scale(float64(len(rows))/float64(len(all)), noisy)
+	weights := regress(rows, noisy, experiencePrior, experienceRidge)
+	floats.Scale(min(1, mostNorm/floats.Norm(weights, 2)), weights)
+	for _, w := range weights {
+		x.Weights = append(x.Weights, math.Trunc(1e4*w)/1e4)
+	}
+	return x
+}
+
+// Digest names the reports that train, and the features. It is as confidential as the labels.
+func (h *History) Digest() string {
+	hash := sha256.New()
+	fmt.Fprintf(hash, "%d %q", formatVersion, h.months[0].Time)
+	for _, e := range h.classes[1] {
+		fmt.Fprintf(hash, "%q", e.id())
+	}
+	return fmt.Sprintf("%x", hash.Sum(nil))
+}
+
+// Consult returns a model that uses the experience of other banks in place of any that m uses. With
+// enough reports, it leaves out each file that ranks the reported accounts lower. The bank's own file
+// is passed over. m is nil if the bank has too few reports for a model.
+func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
+	if m == nil {
+		m = h.newModel()
+	}
+	if err := m.fits(h.months[0].Features); err != nil {
+		return nil, err
+	}
+	alone := *m
+	alone.Experience = nil
+	alone.Checked = m.Reported > 0 && h.enough() == nil
+	advised := alone
+	var banks []string
+	for _, x := range files {
+		if x.Bank == h.months[0].Ledger.Bank {
+			continue
+		}
+		if slices.Contains(banks, x.Bank) {
+			return nil, fmt.Errorf("%s: this is a second file of %s: give only the latest of each bank",
+				x.file, x.Bank)
+		}
+		banks = append(banks, x.Bank)
+		if err := x.fits(h.months[0].Features); err != nil {
+			return nil, err
+		}
+		trial := alone
+		trial.Experience = []*Experience{x}
+		// Chance can move a few reports. The allowance lets one of them fall from the top to 5 % below it.
+		const allowance = 1
+		if !alone.Checked || h.rankLoss(&trial) <= h.rankLoss(&alone)+allowance {
+			advised.Experience = append(advised.Experience, x)
+		}
+	}
+	if m.Reported == 0 && advised.Experience == nil {
+		return nil, fmt.Errorf("%w, and no file is of another bank", ErrTooFew)
+	}
+	return &advised, nil
+}
+
+// rankLoss adds up ln(0.03 + the share of other accounts that rank higher) over the reports.
+func (h *History) rankLoss(m *Model) (loss float64) {
+	others := m.logOdds(thinned(h.classes[0], 4*mostReported))
+	slices.Sort(others)
+	for _, z := range m.logOdds(thinned(h.classes[1], mostReported)) {
+		below, _ := slices.BinarySearch(others, z)
+		loss += math.Log(1.03 - float64(below)/float64(len(others)))
+	}
+	return loss
+}

@@ -1,0 +1,159 @@
+package learn
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+
+	"gonum.org/v1/gonum/floats"
+
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+// The files. Their version also stands for the meaning of the features, and for the way in which
+// they become a score: a change to either needs a new one.
+const (
+	modelFormat      = "riskprop model"
+	experienceFormat = "riskprop experience"
+	formatVersion    = 1
+
+	modelNotice = "SECRET: this file discloses which accounts are reported. It must not leave the bank."
+)
+
+// header begins a file.
+type header struct {
+	Format  string `json:"format"`
+	Version int    `json:"version"`
+	Notice  string `json:"notice,omitempty"`
+	Bank    string `json:"bank"`
+	layout
+}
+
+// layout says which features a file or a month has.
+type layout struct {
+	Time     string   `json:"time"`
+	Features []string `json:"features"`
+
+	file string // for errors
+}
+
+func (f *Features) layout() layout { return layout{f.Time, f.Names, f.source} }
+
+func (h *History) header(format string) header {
+	f := h.months[0]
+	return header{Format: format, Version: formatVersion, Bank: f.Ledger.Bank, layout: f.layout()}
+}
+
+func (l layout) profileWidth() int { return 2*len(l.Features) + 1 }
+
+// fits returns an error unless a month has the same features.
+func (l layout) fits(f *Features) error {
+	switch {
+	case l.Time != f.Time:
+		return fmt.Errorf("%s has its time from %s, and %s from %q: write all data with riskprop prepare --days",
+			l.file, ledger.Quote(cmp.Or(l.Time, "nowhere")), f.source, cmp.Or(f.Time, "nowhere"))
+	case !slices.Equal(l.Features, f.Names):
+		return fmt.Errorf("%s has other features than riskprop computes: get the file as it was written", l.file)
+	}
+	return nil
+}
+
+// modelFile is a model as it is stored.
+type modelFile struct {
+	Model
+	Repeats []repeat `json:"repeats"`
+	SHA256  string   `json:"sha256"` // of the compact JSON in which it is empty
+}
+
+// sealed returns the file with its checksum.
+func (f modelFile) sealed() modelFile {
+	f.SHA256 = ""
+	text, _ := json.Marshal(f) // a number that is not finite fails again when the file is written
+	f.SHA256 = fmt.Sprintf("%x", sha256.Sum256(text))
+	return f
+}
+
+// Encode writes a file for [ParseModel]. Store it as a secret.
+func (m *Model) Encode(to io.Writer) error {
+	return json.NewEncoder(to).Encode(modelFile{*m, m.repeats, ""}.sealed())
+}
+
+// Encode writes a file for [ParseExperience].
+func (x *Experience) Encode(to io.Writer) error { return json.NewEncoder(to).Encode(x) }
+
+// ParseModel parses and checks a stored model.
+func ParseModel(f ledger.File) (*Model, error) {
+	stored, err := decode[modelFile](f, modelFormat)
+	if err != nil {
+		return nil, err
+	}
+	m := &stored.Model
+	m.repeats, m.file = stored.Repeats, f.Name
+	if stored.sealed().SHA256 != stored.SHA256 || !m.valid() {
+		return nil, fmt.Errorf("%s: the model is damaged or was edited: restore it, or train again", f.Name)
+	}
+	return m, nil
+}
+
+func (m *Model) valid() bool {
+	for _, r := range m.repeats {
+		for _, member := range r.Members {
+			if len(member.Linear) != len(m.Features)+1 || len(member.Profile) != m.profileWidth() ||
+				!member.Trees.valid(len(m.Features)) {
+				return false
+			}
+		}
+	}
+	for _, x := range m.Experience {
+		if x == nil || !x.valid() || len(x.Features) != len(m.Features) {
+			return false
+		}
+	}
+	return m.Reported > 0 && len(m.repeats) == repeats || m.Reported == 0 && len(m.Experience) > 0
+}
+
+// ParseExperience parses and checks another bank's file. It cannot tell who wrote the file.
+func ParseExperience(f ledger.File) (*Experience, error) {
+	x, err := decode[Experience](f, experienceFormat)
+	if err != nil {
+		return nil, err
+	}
+	x.file = f.Name
+	if !x.valid() {
+		return nil, fmt.Errorf("%s: its bank, reports or weights are out of range: leave the file out, and tell its sender",
+			f.Name)
+	}
+	return x, nil
+}
+
+func (x *Experience) valid() bool {
+	return schema.ValidateName(x.Bank) == nil && x.Reports >= 1 &&
+		len(x.Weights) == x.profileWidth() && floats.Norm(x.Weights, 2) <= mostNorm
+}
+
+func decode[T modelFile | Experience](f ledger.File, format string) (*T, error) {
+	text := bytes.TrimPrefix(f.Data, []byte("\uFEFF"))
+	var head header
+	err := json.Unmarshal(text, &head)
+	switch {
+	case err == nil && head.Format == modelFormat && format != modelFormat:
+		return nil, fmt.Errorf("%s is a model, which is secret: use a file from learn --save-experience", f.Name)
+	case err != nil || head.Format != format:
+		return nil, fmt.Errorf("%s is not a whole %s file in UTF-8: get it as riskprop learn wrote it", f.Name, format)
+	case head.Version != formatVersion:
+		return nil, fmt.Errorf("%s has version %d, and this release reads version %d: upgrade riskprop",
+			f.Name, head.Version, formatVersion)
+	}
+	content := new(T)
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(content); err != nil {
+		return nil, fmt.Errorf("%s: %s: get the file as riskprop learn wrote it", f.Name, ledger.Quote(err.Error()))
+	}
+	return content, nil
+}

@@ -1,0 +1,130 @@
+package learn
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"riskprop/party/ledger"
+)
+
+// MinReported is the least number of reported accounts, and of other accounts, to train on.
+const MinReported = 5
+
+// ErrTooFew is wrapped by the error of training if there is too little to learn from.
+var ErrTooFew = errors.New("too few labels to learn from")
+
+// Month is one export of a bank, with the labels that lie beside it. It may have any length.
+type Month struct {
+	*Features
+	Labels ledger.Labels
+	Dates  map[string]ledger.Date // as from [ledger.Ledger.ReadLabelDates]
+}
+
+// History is a bank's months, with each report in the month that it concerns. It never changes.
+type History struct {
+	ByMonth  []int // the numbers of reports that train
+	Unplaced int   // reports whose date or account is not in the data
+
+	months  []Month
+	trained map[string]int // by label
+	// The other accounts, and the reported ones. A month without a report is in neither class, and a
+	// reported account is left out of the months that its report does not concern.
+	classes [2][]example
+}
+
+// example is an account in one month.
+type example struct {
+	*Features
+	account int
+}
+
+func (e example) id() string { return e.Ledger.Accounts[e.account].ID }
+
+// report is a label that trains.
+type report struct {
+	label string
+	month int // the first that lists it
+	date  ledger.Date
+}
+
+// NewHistory takes one or more months, the oldest first, and labels to train on as in
+// [Features.Select]. A report concerns the month that has payments of its date or, without a date,
+// the first month that lists it. A later month can give it a date, or clear the account.
+func NewHistory(months []Month, more ...string) (*History, error) {
+	reports := make(map[string]report)
+	for k, m := range months {
+		if err := months[0].layout().fits(m.Features); err != nil {
+			return nil, err
+		}
+		maps.DeleteFunc(reports, func(id string, _ report) bool { return m.Labels.Outcomes[id] == ledger.Cleared })
+		for id, label := range m.Labels.ByID {
+			if _, listed := reports[id]; trains(label, more) && (!listed || m.Dates[id] != 0) {
+				reports[id] = report{label, k, m.Dates[id]}
+			}
+		}
+	}
+	h := &History{trained: make(map[string]int), ByMonth: make([]int, len(months)), months: months}
+	for _, id := range slices.Sorted(maps.Keys(reports)) {
+		if err := h.place(id, reports[id]); err != nil {
+			return nil, err
+		}
+	}
+	for k, m := range months {
+		for _, e := range m.examples() {
+			if _, reported := reports[e.id()]; !reported && h.ByMonth[k] > 0 {
+				h.classes[0] = append(h.classes[0], e)
+			}
+		}
+	}
+	return h, nil
+}
+
+// place adds a report to its month. Of two months that cover its date, the nearer one gets it.
+func (h *History) place(id string, r report) error {
+	if r.date != 0 {
+		r.month = -1
+		nearest := math.Inf(1)
+		for k, m := range h.months {
+			if m.dates.last == 0 {
+				return fmt.Errorf("the report of %s has a date, but %s has no column date with dates such as "+
+					"2026-11-03: write it with riskprop prepare --days", ledger.Quote(id), m.source)
+			}
+			if distance := math.Abs(ordinal(r.date) - m.dates.middle()); m.Covers(r.date) && distance < nearest {
+				r.month, nearest = k, distance
+			}
+		}
+	}
+	if r.month >= 0 {
+		f := h.months[r.month].Features
+		if i, found := f.Ledger.Index(id); found {
+			h.classes[1] = append(h.classes[1], example{f, i})
+			h.trained[r.label]++
+			h.ByMonth[r.month]++
+			return nil
+		}
+	}
+	h.Unplaced++
+	return nil
+}
+
+// enough returns an error that wraps ErrTooFew if a class is too small.
+func (h *History) enough() error {
+	if min(len(h.classes[0]), len(h.classes[1])) >= MinReported {
+		return nil
+	}
+	l := h.months[len(h.months)-1].Ledger
+	return fmt.Errorf("%w: %d of the %d accounts of %s are reported; training needs %d that are, and %[5]d others",
+		ErrTooFew, len(h.classes[1]), len(l.Accounts), l.Bank, MinReported)
+}
+
+// thinned returns at most some examples, evenly spaced in the list.
+func thinned(list []example, most int) []example {
+	kept := make([]example, min(most, len(list)))
+	for i := range kept {
+		kept[i] = list[i*len(list)/len(kept)]
+	}
+	return kept
+}

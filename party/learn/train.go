@@ -1,0 +1,120 @@
+package learn
+
+import (
+	"context"
+	"hash/fnv"
+	"math"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	folds   = 5
+	repeats = 3 // of the whole cross-validation, with other folds and samples
+
+	// A member sees samples of at most these sizes, so that its cost is bounded.
+	mostReported = 2500
+	leastOthers  = 3600 // or 4 for each reported account
+)
+
+// fold returns the fold of the account. It depends on the id alone, so that the members that score
+// an account have seen it in no month.
+func (e example) fold(salt uint64) int {
+	hash := fnv.New64a()
+	hash.Write([]byte(e.id()))
+	return int(rand.NewPCG(hash.Sum64(), salt).Uint64() % folds)
+}
+
+// Train fits a model to the reports. It may be called concurrently.
+func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
+	if err := h.enough(); err != nil {
+		return nil, err
+	}
+	m := h.newModel()
+	m.Seed, m.Reported = seed, len(h.classes[1])
+	m.Trained = h.trained
+	m.repeats = make([]repeat, repeats)
+	gains := make([][]float64, repeats*folds)
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for r := range repeats {
+		dealer := rand.New(rand.NewPCG(seed, uint64(r)))
+		salt := h.evenSalt(dealer)
+		m.repeats[r].Salt = salt
+		for fold := range folds {
+			random := rand.New(rand.NewPCG(dealer.Uint64(), 0))
+			group.Go(func() error {
+				if err := context.Cause(ctx); err != nil {
+					return err
+				}
+				s := h.sample(func(e example) bool { return e.fold(salt) == fold }, random)
+				trees, gain := boost(s, random)
+				m.repeats[r].Members[fold] = member{s.prior + s.offset, trees,
+					s.regress(example.standardised, linearRidge), s.regress(example.profile, profileRidge)}
+				gains[r*folds+fold] = gain
+				return nil
+			})
+		}
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	m.Importance = h.importance(gains)
+	m.Quality = h.judge(m)
+	return m, nil
+}
+
+// newModel returns a model that knows nothing.
+func (h *History) newModel() *Model {
+	m := &Model{header: h.header(modelFormat), Trained: map[string]int{}, Importance: []Importance{}}
+	m.Notice = modelNotice
+	return m
+}
+
+// evenSalt returns a salt that deals small classes evenly to the folds.
+func (h *History) evenSalt(random *rand.Rand) (best uint64) {
+	const tries, counted = 200, 200
+	least := math.Inf(1)
+	for range tries {
+		salt, crowding := random.Uint64(), 0.0
+		for _, class := range h.classes {
+			class = class[:min(counted, len(class))]
+			var sizes [folds]float64
+			for _, e := range class {
+				sizes[e.fold(salt)]++
+			}
+			crowding += slices.Max(sizes[:]) / float64(len(class))
+		}
+		if crowding < least {
+			best, least = salt, crowding
+		}
+	}
+	return best
+}
+
+// sample is what one member is trained on.
+type sample struct {
+	examples []example
+	y        []float64 // 1 if reported, else 0
+	prior    float64   // log-odds of a report in the sample
+	offset   float64   // makes log-odds in the sample those among all accounts
+}
+
+// sample draws from the accounts that are not held out.
+func (h *History) sample(heldOut func(example) bool, random *rand.Rand) (s sample) {
+	reported := min(len(h.classes[1]), mostReported)
+	for class, most := range [2]int{max(leastOthers, 4*reported), reported} {
+		seen := slices.DeleteFunc(slices.Clone(h.classes[class]), heldOut)
+		random.Shuffle(len(seen), func(i, j int) { seen[i], seen[j] = seen[j], seen[i] })
+		taken := seen[:min(most, len(seen))]
+		s.examples = append(s.examples, taken...)
+		s.y = append(s.y, slices.Repeat([]float64{float64(class)}, len(taken))...)
+		sign, size := float64(2*class-1), float64(max(1, len(taken)))
+		s.prior += sign * math.Log(size)
+		s.offset += sign * math.Log(max(1, float64(len(seen))/size))
+	}
+	return s
+}
