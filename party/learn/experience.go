@@ -107,6 +107,7 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	alone.Experience = nil
 	alone.Checked = m.Reported > 0 && h.enough() == nil
 	advised := alone
+	allowance := 1 + 0.01*float64(min(len(h.classes[1]), mostReported)) // for what chance does to the loss
 	var banks []string
 	for _, x := range files {
 		if x.Bank == h.months[0].Ledger.Bank {
@@ -122,8 +123,6 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 		}
 		trial := alone
 		trial.Experience = []*Experience{x}
-		// Chance can move a few reports. The allowance lets one of them fall from the top to 5 % below it.
-		const allowance = 1
 		if !alone.Checked || h.rankLoss(&trial) <= h.rankLoss(&alone)+allowance {
 			advised.Experience = append(advised.Experience, x)
 		}

@@ -116,10 +116,12 @@ func (r *report) showAhead(u *ui.UI) {
 	u.Say("A new month, of which nothing is reported yet:")
 	t := &human.Table{Left: []int{0}}
 	t.Add("step", "average precision", "change")
-	before := 0.0
-	for _, s := range r.NewMonth {
-		t.Add(s.Name, interval(&s.Estimate), fmt.Sprintf("%+.1f", s.Mean-before))
-		before = s.Mean
+	for i, s := range r.NewMonth {
+		change := ""
+		if i > 0 {
+			change = fmt.Sprintf("%+.1f", s.Mean-r.NewMonth[i-1].Mean)
+		}
+		t.Add(s.Name, interval(&s.Estimate), change)
 	}
 	u.Table(t)
 	if r.Data != "" && r.History == "" {

@@ -77,7 +77,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	if err := o.check(out); err != nil {
 		return err
 	}
-	j := &job{Options: o}
+	j := &job{Options: o, heldBack: make(map[string]int)}
 	if err := j.readStored(u, bank); err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func (j *job) run(ctx context.Context, u *ui.UI, r *report) (files []disk.File, 
 
 // copy returns the files of the new folder.
 func (j *job) copy(u *ui.UI, m *learn.Model) ([]disk.File, error) {
-	result, err := m.Score(j.features, j.labels.Reported)
+	result, err := m.Score(j.features, j.reported)
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,7 @@ type model struct {
 }
 
 func (j *job) describe(m *learn.Model, bank string) *model {
-	d := &model{Seed: m.Seed, Reported: m.Reported, Trained: m.Trained, HeldBack: j.labels.HeldBack,
+	d := &model{Seed: m.Seed, Reported: m.Reported, Trained: m.Trained, HeldBack: j.heldBack,
 		Quality: m.Quality, Importance: m.Importance, Hidden: j.HideReports, Stored: j.Model, Checked: m.Checked}
 	for _, x := range m.Experience {
 		d.Used = append(d.Used, x.Bank)
@@ -110,7 +110,7 @@ func (r *report) say(u *ui.UI) {
 
 func (m *model) sayExperience(u *ui.UI) {
 	if len(m.LeftOut) > 0 {
-		u.Warn("the experience of %s is left out: it ranks the bank's own reports lower", human.List(m.LeftOut))
+		u.Say("The experience of %s is left out: with it, the bank's own reports rank lower.", human.List(m.LeftOut))
 	}
 	switch {
 	case len(m.Used) > 0 && m.Checked:

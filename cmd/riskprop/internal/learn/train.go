@@ -24,11 +24,12 @@ type job struct {
 	stored     *learn.Model
 	experience []*learn.Experience
 	history    *learn.History
+	heldBack   map[string]int // accounts by label, in the last month that has the label
 
 	// Of --data.
 	input    ledger.Files
 	features *learn.Features
-	labels   learn.Selection
+	reported []string
 }
 
 // readHistory reads the earlier months, and the labels of all months.
@@ -45,7 +46,9 @@ func (j *job) readHistory(ctx context.Context, u *ui.UI) (err error) {
 		if err := j.readLabels(u, dir, m); err != nil {
 			return err
 		}
-		j.labels = m.Select(m.Labels.ByID, j.TrainOn...)
+		s := m.Select(m.Labels.ByID, j.TrainOn...)
+		j.reported = s.Reported
+		maps.Copy(j.heldBack, s.HeldBack)
 		unused = m.Select(m.Labels.ByID, unused...).Unused
 	}
 	if len(unused) > 0 && j.Model == "" {
@@ -115,9 +118,9 @@ func (j *job) advise(err error) error {
 	case missing != nil:
 		return fmt.Errorf("%s is missing: list at least %d accounts in it, with the columns id and label and the "+
 			"label %s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
-	case len(j.labels.HeldBack) > 0:
+	case len(j.heldBack) > 0:
 		return fmt.Errorf("%w; %s also has the labels %s: if they mark past cases, name them with --train-on",
-			err, path, list(j.labels.HeldBack))
+			err, path, list(j.heldBack))
 	}
 	return fmt.Errorf("%w: give more of them the label %s in %s, or score with --model or --experience",
 		err, ledger.Reported, path)
