@@ -48,7 +48,7 @@ func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) 
 	if err := h.enough(); err != nil {
 		return nil, err
 	}
-	head := h.header(experienceFormat)
+	head := h.months[0].header(experienceFormat, "")
 	sums := make([]int64, head.profileWidth())
 	for _, e := range h.classes[1] {
 		for j, x := range e.profile() {

@@ -25,40 +25,32 @@ const (
 	modelNotice = "SECRET: this file discloses which accounts are reported. It must not leave the bank."
 )
 
-// header begins a file.
+// header begins a file, and says which features it is for.
 type header struct {
-	Format  string `json:"format"`
-	Version int    `json:"version"`
-	Notice  string `json:"notice,omitempty"`
-	Bank    string `json:"bank"`
-	layout
-}
-
-// layout says which features a file or a month has.
-type layout struct {
+	Format   string   `json:"format"`
+	Version  int      `json:"version"`
+	Notice   string   `json:"notice,omitempty"`
+	Bank     string   `json:"bank"`
 	Time     string   `json:"time"`
 	Features []string `json:"features"`
 
 	file string // for errors
 }
 
-func (f *Features) layout() layout { return layout{f.Time, f.Names, f.source} }
-
-func (h *History) header(format string) header {
-	f := h.months[0]
-	return header{Format: format, Version: formatVersion, Bank: f.Ledger.Bank, layout: f.layout()}
+func (f *Features) header(format, notice string) header {
+	return header{format, formatVersion, notice, f.Ledger.Bank, f.Time, f.Names, f.source}
 }
 
-func (l layout) profileWidth() int { return 2*len(l.Features) + 1 }
+func (h header) profileWidth() int { return 2*len(h.Features) + 1 }
 
 // fits returns an error unless a month has the same features.
-func (l layout) fits(f *Features) error {
+func (h header) fits(f *Features) error {
 	switch {
-	case l.Time != f.Time:
+	case h.Time != f.Time:
 		return fmt.Errorf("%s has its time from %s, and %s from %q: write all data with riskprop prepare --days",
-			l.file, ledger.Quote(cmp.Or(l.Time, "nowhere")), f.source, cmp.Or(f.Time, "nowhere"))
-	case !slices.Equal(l.Features, f.Names):
-		return fmt.Errorf("%s has other features than riskprop computes: get the file as it was written", l.file)
+			h.file, ledger.Quote(cmp.Or(h.Time, "nowhere")), f.source, cmp.Or(f.Time, "nowhere"))
+	case !slices.Equal(h.Features, f.Names):
+		return fmt.Errorf("%s has other features than riskprop computes: get the file as it was written", h.file)
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ type report struct {
 func NewHistory(months []Month, more ...string) (*History, error) {
 	reports := make(map[string]report)
 	for k, m := range months {
-		if err := months[0].layout().fits(m.Features); err != nil {
+		if err := months[0].header("", "").fits(m.Features); err != nil {
 			return nil, err
 		}
 		maps.DeleteFunc(reports, func(id string, _ report) bool { return m.Labels.Outcomes[id] == ledger.Cleared })

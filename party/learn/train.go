@@ -50,7 +50,7 @@ func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
 				if err := context.Cause(ctx); err != nil {
 					return err
 				}
-				s := h.sample(func(e example) bool { return e.fold(salt) == fold }, random)
+				s := h.sample(salt, fold, random)
 				trees, gain := boost(s, random)
 				m.repeats[r].Members[fold] = member{s.prior + s.offset, trees,
 					s.regress(example.standardised, linearRidge), s.regress(example.profile, profileRidge)}
@@ -69,9 +69,8 @@ func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
 
 // newModel returns a model that knows nothing.
 func (h *History) newModel() *Model {
-	m := &Model{header: h.header(modelFormat), Trained: map[string]int{}, Importance: []Importance{}}
-	m.Notice = modelNotice
-	return m
+	head := h.months[0].header(modelFormat, modelNotice)
+	return &Model{header: head, Trained: map[string]int{}, Importance: []Importance{}}
 }
 
 // evenSalt returns a salt that deals small classes evenly to the folds.
@@ -103,11 +102,11 @@ type sample struct {
 	offset   float64   // makes log-odds in the sample those among all accounts
 }
 
-// sample draws from the accounts that are not held out.
-func (h *History) sample(heldOut func(example) bool, random *rand.Rand) (s sample) {
+// sample draws from the accounts outside a fold.
+func (h *History) sample(salt uint64, fold int, random *rand.Rand) (s sample) {
 	reported := min(len(h.classes[1]), mostReported)
 	for class, most := range [2]int{max(leastOthers, 4*reported), reported} {
-		seen := slices.DeleteFunc(slices.Clone(h.classes[class]), heldOut)
+		seen := slices.DeleteFunc(slices.Clone(h.classes[class]), func(e example) bool { return e.fold(salt) == fold })
 		random.Shuffle(len(seen), func(i, j int) { seen[i], seen[j] = seen[j], seen[i] })
 		taken := seen[:min(most, len(seen))]
 		s.examples = append(s.examples, taken...)

@@ -54,7 +54,7 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	t.respell, t.ignored = l.speller(), nil
 	t.reader.IsData = func(row []string) bool { return l.hasAccount(row[t.Field[0]]) }
 	byID, lines, meanings := make(map[string]string), make(map[string]int), make(map[string]tabular.Label)
-	counted, ignored, unknown := make(tally), make(tally), make(tally)
+	counted, ignored, unknown := map[string]int{}, map[string]int{}, map[string]int{}
 	outcomes, outcomeOf := make(map[string]string), make(map[string]string)
 	err = t.each(func() error {
 		id, err := t.newID(0, lines)
@@ -86,11 +86,13 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 		}
 		return nil
 	})
-	summary := fmt.Sprintf("%s: counted as launderers: %s; not counted: %s", f.Name, counted, ignored)
+	summary := fmt.Sprintf("%s: counted as launderers: %s; not counted: %s",
+		f.Name, QuoteCounts(counted), QuoteCounts(ignored))
 	labels := Labels{byID, outcomes, summary, t.warnings()}
 	if len(unknown) > 0 {
 		labels.Warnings = append(labels.Warnings, fmt.Sprintf(
-			"%s: unknown labels count as launderers: %s; write 0 or cleared for accounts that are none", f.Name, unknown))
+			"%s: unknown labels count as launderers: %s; write 0 or cleared for accounts that are none",
+			f.Name, QuoteCounts(unknown)))
 	}
 	return labels, err
 }
@@ -137,17 +139,14 @@ func (l *Ledger) speller() func(id string) string {
 	}
 }
 
-// tally counts accounts by label.
-type tally map[string]int
-
-// String lists the most frequent labels.
-func (t tally) String() string {
+// QuoteCounts lists the most frequent labels for a message, with their numbers of accounts.
+func QuoteCounts(accounts map[string]int) string {
 	const limit = 20
-	labels := slices.Sorted(maps.Keys(t))
-	slices.SortStableFunc(labels, func(a, b string) int { return t[b] - t[a] })
+	labels := slices.Sorted(maps.Keys(accounts))
+	slices.SortStableFunc(labels, func(a, b string) int { return accounts[b] - accounts[a] })
 	var list []string
 	for _, label := range labels[:min(limit, len(labels))] {
-		list = append(list, fmt.Sprintf("%s (%d)", Quote(label), t[label]))
+		list = append(list, fmt.Sprintf("%s (%d)", Quote(label), accounts[label]))
 	}
 	if len(labels) > limit {
 		list = append(list, fmt.Sprintf("and %d more", len(labels)-limit))

@@ -20,9 +20,7 @@ type step struct {
 }
 
 // stepNames are in the order of the figures of [Options.ahead]. Each step builds on the one before.
-func stepNames() []string {
-	return []string{"local model", "with experience", "neighbourhood alone", "neighbourhood joint", "alerts"}
-}
+var stepNames = []string{"local model", "with experience", "neighbourhood alone", "neighbourhood joint", "alerts"}
 
 // learned has what the banks learn from a network, by bank.
 type learned struct {
@@ -99,7 +97,7 @@ func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float
 
 // summarizeAhead sets the figures of a new month, from the networks that have them.
 func (r *report) summarizeAhead(results []result) {
-	for i, name := range stepNames() {
+	for i, name := range stepNames {
 		var samples []float64
 		for _, one := range results {
 			if i < len(one.ahead) {
@@ -124,7 +122,7 @@ func (r *report) showAhead(u *ui.UI) {
 		t.Add(s.Name, interval(&s.Estimate), change)
 	}
 	u.Table(t)
-	if r.Data != "" && r.History == "" {
+	if r.Data != "" && r.options.History == "" {
 		u.Say("These models were trained on other accounts of the same month: give an earlier one with --history.")
 	}
 	u.Say("The same month, once its own reports are known:")

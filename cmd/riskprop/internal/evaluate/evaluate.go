@@ -163,29 +163,34 @@ func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
 
 // tryAll calls try for each generated network.
 func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result, error) {
-	world, err := o.world()
-	if err != nil {
-		return nil, err
-	}
 	results := make([]result, o.seeds())
 	return results, each(ctx, o.seeds(), func(i int) error {
 		u.Show("%s network %d of %d", ui.Bar(i, o.seeds()), i+1, o.seeds())
-		var months [2]*data // the one that is measured, and an earlier one
-		for k := range months {
-			size := o.size(i + k*maxSeeds)
-			n, err := world.Generate(size)
-			if err != nil {
-				return err
-			}
-			layout := exampledata.Layout{Periods: 1, Days: true, Reported: o.Reported, Whole: o.WholeSchemes, Seed: size.Seed}
-			if months[k], err = export(n, layout); err != nil {
-				return err
-			}
+		_, d, err := o.generate(o.size(i))
+		if err != nil {
+			return err
 		}
-		var err error
-		results[i], err = o.try(ctx, months[0], months[1], o.size(i).Seed, noModel)
+		_, earlier, err := o.generate(o.size(i + maxSeeds))
+		if err == nil {
+			results[i], err = o.try(ctx, d, earlier, o.size(i).Seed, noModel)
+		}
 		return err
 	})
+}
+
+// generate returns a network of the scenario, and its data with days and reports.
+func (o Options) generate(size exampledata.Size) (*exampledata.Network, *data, error) {
+	world, err := o.world()
+	if err != nil {
+		return nil, nil, err
+	}
+	n, err := world.Generate(size)
+	if err != nil {
+		return nil, nil, err
+	}
+	layout := exampledata.Layout{Periods: 1, Days: true, Reported: o.Reported, Whole: o.WholeSchemes, Seed: size.Seed}
+	d, err := export(n, layout)
+	return n, d, err
 }
 
 // given measures the data of the user.
@@ -209,7 +214,7 @@ func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
 		return nil, err
 	}
 	r := &report{Data: string(o.Data), Banks: len(d.Ledgers), Accounts: d.Accounts(), options: o, periods: d.Periods(),
-		History: string(o.History), noModel: measured.noModel, Matching: folders.Matches(d.Ledgers, ledger.Match(d.Ledgers))}
+		noModel: measured.noModel, Matching: folders.Matches(d.Ledgers, ledger.Match(d.Ledgers))}
 	r.summarize([]result{measured})
 	if o.grid() {
 		err = r.measureGrid(d)

@@ -122,20 +122,11 @@ func showGrouping(u *ui.UI, columns []grouping) {
 
 // groupGenerated measures one network: flow on its cash scores, and neighbourhood on its reports.
 func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map[string]tallies, error) {
-	world, err := o.world()
-	if err != nil {
-		return nil, err
-	}
-	n, err := world.Generate(size)
+	n, reported, err := o.generate(size)
 	if err != nil {
 		return nil, err
 	}
 	cash, err := export(n, exampledata.Layout{Periods: 1})
-	if err != nil {
-		return nil, err
-	}
-	layout := exampledata.Layout{Periods: 1, Days: true, Reported: o.Reported, Whole: o.WholeSchemes, Seed: size.Seed}
-	reported, err := export(n, layout)
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,6 @@ type report struct {
 	Accounts int      `json:"accounts"`
 	Banks    int      `json:"banks"`
 	Cases    []figure `json:"cases,omitempty"` // of the grid
-	History  string   `json:"history,omitempty"`
 	NewMonth []step   `json:"new_month,omitempty"`
 	BestList string   `json:"best_list"`
 	Rows     []line   `json:"rows"`

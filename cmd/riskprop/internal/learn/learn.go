@@ -34,10 +34,10 @@ type Options struct {
 
 	HideReports bool `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
 
-	History        []param.Folder `placeholder:"DIR,…" help:"Folders of earlier months to train on, the oldest first."`
-	SaveModel      string         `placeholder:"FILE" help:"New file for the model. It discloses who is reported: keep it secret."`
-	Model          string         `placeholder:"FILE" help:"Score with this stored model instead of training. No labels are needed."`
-	SaveExperience string         `placeholder:"FILE" help:"New file for other banks, with what the reports teach. It is differentially private."`
+	History        []param.Folder `xor:"history" placeholder:"DIR,…" help:"Folders of earlier months to train on, the oldest first."`
+	SaveModel      string         `xor:"save" placeholder:"FILE" help:"New file for the model. It discloses who is reported: keep it secret."`
+	Model          string         `xor:"history,save,release" placeholder:"FILE" help:"Score with this stored model instead of training. No labels are needed."`
+	SaveExperience string         `xor:"release" placeholder:"FILE" help:"New file for other banks, with what the reports teach. It is differentially private."`
 	Experience     []string       `placeholder:"FILE,…" help:"Also use these files of other banks. No labels are needed."`
 	ui.Format
 }
@@ -53,8 +53,6 @@ func (o Options) Validate() error {
 		return errors.New("--train-on and --history need --out, --save-model or --save-experience")
 	case o.Out == "" && o.SaveModel == "" && len(o.Experience) > 0:
 		return errors.New("--experience needs --out or --save-model")
-	case o.Model != "" && (len(o.History) > 0 || o.SaveModel != "" || o.SaveExperience != ""):
-		return errors.New("--model trains nothing: leave out --history, --save-model and --save-experience")
 	}
 	return nil
 }

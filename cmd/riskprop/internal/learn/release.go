@@ -28,11 +28,8 @@ func addNoise(sum, sensitivity int64) (int64, error) {
 func spent(files int) float64 {
 	sigma := func(epsilon float64) float64 { return noise.SigmaForGaussian(1, 1, epsilon, learn.Delta) }
 	joint := sigma(learn.Epsilon) / math.Sqrt(float64(files))
-	const most = 7000 // beyond it, exp(ε) overflows
+	const most = 7000 // beyond it exp(ε) overflows, and nothing is protected
 	tenths := 1 + sort.Search(most, func(i int) bool { return sigma(float64(i+1)/10) <= joint })
-	if tenths > most {
-		return float64(learn.Epsilon * files)
-	}
 	return float64(tenths) / 10
 }
 

@@ -1,11 +1,7 @@
 package learn
 
 import (
-	"cmp"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
@@ -129,8 +125,8 @@ func (m *model) say(u *ui.UI) {
 	if m.Stored != "" {
 		u.Say("The model is that of %s. These figures are from its training, not from this month.", m.Stored)
 	}
-	u.Say("Labels that trained: %s.", list(m.Trained))
-	u.Say("Labels held back, and treated like no label: %s.", list(m.HeldBack))
+	u.Say("Labels that trained: %s.", ledger.QuoteCounts(m.Trained))
+	u.Say("Labels held back, and treated like no label: %s.", ledger.QuoteCounts(m.HeldBack))
 	u.Say("Cross-validated, on reported accounts: average precision %s, base rate %s, AUC %.2f.",
 		human.Percent(m.Quality.AveragePrecision), human.Percent(m.Quality.BaseRate), m.Quality.AUC)
 	u.Say("Launderers that are not reported count as false alerts in these figures.")
@@ -155,19 +151,4 @@ func (m *model) say(u *ui.UI) {
 		u.Warn("accounts that trained have the score 1, and count as found when a ranking is judged: "+
 			"in %s, label them %s to leave them out", config.LabelsFile, ledger.Reported)
 	}
-}
-
-// list names the most frequent labels, with their numbers of accounts.
-func list(accounts map[string]int) string {
-	const most = 20
-	labels := slices.Sorted(maps.Keys(accounts))
-	slices.SortStableFunc(labels, func(a, b string) int { return accounts[b] - accounts[a] })
-	var parts []string
-	for _, label := range labels[:min(most, len(labels))] {
-		parts = append(parts, fmt.Sprintf("%s (%d)", ledger.Quote(label), accounts[label]))
-	}
-	if len(labels) > most {
-		parts = append(parts, fmt.Sprintf("and %d more", len(labels)-most))
-	}
-	return cmp.Or(strings.Join(parts, ", "), "none")
 }

@@ -120,7 +120,7 @@ func (j *job) advise(err error) error {
 			"label %s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
 	case len(j.heldBack) > 0:
 		return fmt.Errorf("%w; %s also has the labels %s: if they mark past cases, name them with --train-on",
-			err, path, list(j.heldBack))
+			err, path, ledger.QuoteCounts(j.heldBack))
 	}
 	return fmt.Errorf("%w: give more of them the label %s in %s, or score with --model or --experience",
 		err, ledger.Reported, path)
