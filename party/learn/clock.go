@@ -39,12 +39,6 @@ func ordinal(d ledger.Date) float64 {
 	return float64(d/10000*372 + d/100%100*31 + d%100)
 }
 
-// Covers reports whether a date lies within those of the payments, give or take a long weekend.
-func (f *Features) Covers(date ledger.Date) bool {
-	const weekend = 3
-	return math.Abs(ordinal(date)-f.dates.middle()) <= f.dates.span()/2+weekend
-}
-
 // clock tells the time of a payment, in days or periods since the first.
 type clock struct {
 	column      string // "day", "period", or "" if neither varies: then the time is always 0

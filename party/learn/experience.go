@@ -83,14 +83,9 @@ func fitExperience(head header, months []Month, noisy []float64) *Experience {
 	return x
 }
 
-// Digest names the reports that train, and the features. It is as confidential as the labels.
+// Digest names the reported accounts, and the features. It is as confidential as the labels.
 func (h *History) Digest() string {
-	hash := sha256.New()
-	fmt.Fprintf(hash, "%d %q", formatVersion, h.months[0].Time)
-	for _, e := range h.classes[1] {
-		fmt.Fprintf(hash, "%q", e.id())
-	}
-	return fmt.Sprintf("%x", hash.Sum(nil))
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%d %q %q", formatVersion, h.months[0].Time, h.reported)))
 }
 
 // Consult returns a model that uses the experience of other banks in place of any that m uses. With
@@ -121,6 +116,7 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 		if err := x.fits(h.months[0].Features); err != nil {
 			return nil, err
 		}
+		x = x.levelled(h.months[0].Features)
 		trial := alone
 		trial.Experience = []*Experience{x}
 		if !alone.Checked || h.rankLoss(&trial) <= h.rankLoss(&alone)+allowance {
@@ -131,6 +127,21 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 		return nil, fmt.Errorf("%w, and no file is of another bank", ErrTooFew)
 	}
 	return &advised, nil
+}
+
+// levelled returns a copy whose log-odds at the 98th percentile of a month are in the range of honest
+// files. A shift changes no rank, so no check sees it, but it could make all scores 0 or 1.
+func (x Experience) levelled(f *Features) *Experience {
+	const lowest, highest = -4.5, -1
+	only := Model{header: x.header, Experience: []*Experience{&x}}
+	z := only.logOdds(thinned(f.examples(), 4*mostReported))
+	slices.Sort(z)
+	x.Weights = slices.Clone(x.Weights)
+	if len(z) > 0 {
+		level := z[len(z)*98/100]
+		x.Weights[len(x.Weights)-1] += (max(lowest, min(highest, level)) - level) / profileBias
+	}
+	return &x
 }
 
 // rankLoss adds up ln(0.03 + the share of other accounts that rank higher) over the reports.

@@ -24,10 +24,10 @@ type Features struct {
 	Payments int    // rows that were read, own funds included
 	Time     string // the column that gave the time: "day", "period" or, if neither varies, ""
 
-	source      string    // the name of the transactions, for errors
-	dates       extent    // in ordinals; zero without dates
-	values      []float32 // by account and feature
-	mean, scale []float64 // by feature, over all accounts; the scale is 1 / deviation, or 0
+	source  string    // the name of the transactions, for errors
+	dates   extent    // in ordinals; zero without dates
+	values  []float32 // by account and feature
+	columns []summary // by feature, over all accounts
 }
 
 // Read computes the features from a bank's accounts and transactions, in O(n log n) time. They are
@@ -62,23 +62,16 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	f.standardise()
+	f.summarise()
 	return f, nil
 }
 
-// standardise sets the means and scales.
-func (f *Features) standardise() {
-	columns := make([]summary, len(f.Names))
+// summarise sets the columns.
+func (f *Features) summarise() {
+	f.columns = make([]summary, len(f.Names))
 	for i := range f.Ledger.Accounts {
 		for j, x := range f.Row(i) {
-			columns[j].add(float64(x))
-		}
-	}
-	f.scale = make([]float64, len(columns))
-	for j, column := range columns {
-		f.mean = append(f.mean, column.mean)
-		if column.deviation() > 1e-6 {
-			f.scale[j] = 1 / column.deviation()
+			f.columns[j].add(float64(x))
 		}
 	}
 }

@@ -116,7 +116,7 @@ func ParseExperience(f ledger.File) (*Experience, error) {
 		return nil, err
 	}
 	x.file = f.Name
-	if !x.valid() {
+	if !x.valid() || floats.Norm(x.Weights, 2) > mostNorm {
 		return nil, fmt.Errorf("%s: its bank, reports or weights are out of range: leave the file out, and tell its sender",
 			f.Name)
 	}
@@ -124,8 +124,7 @@ func ParseExperience(f ledger.File) (*Experience, error) {
 }
 
 func (x *Experience) valid() bool {
-	return schema.ValidateName(x.Bank) == nil && x.Reports >= 1 &&
-		len(x.Weights) == x.profileWidth() && floats.Norm(x.Weights, 2) <= mostNorm
+	return schema.ValidateName(x.Bank) == nil && x.Reports >= 1 && len(x.Weights) == x.profileWidth()
 }
 
 func decode[T modelFile | Experience](f ledger.File, format string) (*T, error) {
@@ -133,10 +132,9 @@ func decode[T modelFile | Experience](f ledger.File, format string) (*T, error) 
 	var head header
 	err := json.Unmarshal(text, &head)
 	switch {
-	case err == nil && head.Format == modelFormat && format != modelFormat:
-		return nil, fmt.Errorf("%s is a model, which is secret: use a file from learn --save-experience", f.Name)
 	case err != nil || head.Format != format:
-		return nil, fmt.Errorf("%s is not a whole %s file in UTF-8: get it as riskprop learn wrote it", f.Name, format)
+		return nil, fmt.Errorf("%s is not a whole %s file in UTF-8: a model comes from learn --save-model and is "+
+			"secret, and experience from learn --save-experience", f.Name, format)
 	case head.Version != formatVersion:
 		return nil, fmt.Errorf("%s has version %d, and this release reads version %d: upgrade riskprop",
 			f.Name, head.Version, formatVersion)
@@ -144,8 +142,8 @@ func decode[T modelFile | Experience](f ledger.File, format string) (*T, error) 
 	content := new(T)
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(content); err != nil {
-		return nil, fmt.Errorf("%s: %s: get the file as riskprop learn wrote it", f.Name, ledger.Quote(err.Error()))
+	if decoder.Decode(content) != nil { // the error would quote the file
+		return nil, fmt.Errorf("%s has an unknown key, or a value of the wrong type: get it as it was written", f.Name)
 	}
 	return content, nil
 }

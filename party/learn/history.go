@@ -28,8 +28,9 @@ type History struct {
 	ByMonth  []int // the numbers of reports that train
 	Unplaced int   // reports whose date or account is not in the data
 
-	months  []Month
-	trained map[string]int // by label
+	months   []Month
+	reported []string       // sorted ids, also of those that are unplaced
+	trained  map[string]int // by label
 	// The other accounts, and the reported ones. A month without a report is in neither class, and a
 	// reported account is left out of the months that its report does not concern.
 	classes [2][]example
@@ -59,6 +60,9 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 		if err := months[0].header("", "").fits(m.Features); err != nil {
 			return nil, err
 		}
+		if k > 0 && m.dates.last != 0 && m.dates.last < months[k-1].dates.last {
+			return nil, fmt.Errorf("%s is older than %s: give the oldest month first", m.source, months[k-1].source)
+		}
 		maps.DeleteFunc(reports, func(id string, _ report) bool { return m.Labels.Outcomes[id] == ledger.Cleared })
 		for id, label := range m.Labels.ByID {
 			if _, listed := reports[id]; trains(label, more) && (!listed || m.Dates[id] != 0) {
@@ -67,7 +71,8 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 		}
 	}
 	h := &History{trained: make(map[string]int), ByMonth: make([]int, len(months)), months: months}
-	for _, id := range slices.Sorted(maps.Keys(reports)) {
+	h.reported = slices.Sorted(maps.Keys(reports))
+	for _, id := range h.reported {
 		if err := h.place(id, reports[id]); err != nil {
 			return nil, err
 		}
@@ -92,7 +97,9 @@ func (h *History) place(id string, r report) error {
 				return fmt.Errorf("the report of %s has a date, but %s has no column date with dates such as "+
 					"2026-11-03: write it with riskprop prepare --days", ledger.Quote(id), m.source)
 			}
-			if distance := math.Abs(ordinal(r.date) - m.dates.middle()); m.Covers(r.date) && distance < nearest {
+			const weekend = 3 // days without payments at either end
+			distance := math.Abs(ordinal(r.date) - m.dates.middle())
+			if distance <= m.dates.span()/2+weekend && distance < nearest {
 				r.month, nearest = k, distance
 			}
 		}

@@ -59,14 +59,9 @@ func (h *History) importance(byMember [][]float64) []Importance {
 	for _, member := range byMember {
 		floats.Add(gains, member)
 	}
-	total, lead := floats.Sum(gains), make([]float64, len(gains))
-	for class, accounts := range h.classes {
-		weight := float64(2*class-1) / float64(len(accounts))
-		for _, e := range accounts {
-			for j, x := range e.Row(e.account) {
-				lead[j] += weight * float64(x)
-			}
-		}
+	total, lead := floats.Sum(gains), make([]float64, len(gains)+1)
+	for _, e := range h.classes[1] { // what lies above the mean of all accounts lies above that of the others
+		floats.Add(lead, e.standardised())
 	}
 	list := []Importance{}
 	for j, gain := range gains {

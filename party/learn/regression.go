@@ -21,7 +21,8 @@ const (
 func (e example) standardised() []float64 {
 	x := make([]float64, len(e.Names), 2*len(e.Names)+1)
 	for j, value := range e.Row(e.account) {
-		x[j] = max(-clip, min(clip, (float64(value)-e.mean[j])*e.scale[j]))
+		column := &e.columns[j]
+		x[j] = max(-clip, min(clip, (float64(value)-column.mean)/max(1e-6, column.deviation())))
 	}
 	return append(x, 10)
 }

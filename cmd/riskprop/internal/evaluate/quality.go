@@ -3,9 +3,11 @@ package evaluate
 import (
 	"iter"
 	"maps"
-	"math"
 	"slices"
 	"strings"
+
+	"gonum.org/v1/gonum/stat"
+	"gonum.org/v1/gonum/stat/distuv"
 
 	"riskprop/party/analysis"
 	"riskprop/party/ledger"
@@ -77,21 +79,7 @@ func estimate(samples []float64) Estimate {
 		return Estimate{Mean: 100 * samples[0]}
 	}
 	n := float64(len(samples))
-	mean, squares := 0.0, 0.0
-	for _, x := range samples {
-		mean += x / n
-	}
-	for _, x := range samples {
-		squares += (x - mean) * (x - mean)
-	}
-	return Estimate{100 * mean, 100 * student(len(samples)-1) * math.Sqrt(squares/(n-1)/n)}
-}
-
-// student returns the 97.5 % quantile of Student's t distribution.
-func student(freedom int) float64 {
-	small := []float64{12.71, 4.30, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26, 2.23}
-	if freedom <= len(small) {
-		return small[freedom-1]
-	}
-	return 1.96 + 2.5/float64(freedom) // within 0.01
+	mean, deviation := stat.MeanStdDev(samples, nil)
+	student := distuv.StudentsT{Sigma: 1, Nu: n - 1}.Quantile(0.975)
+	return Estimate{100 * mean, 100 * student * stat.StdErr(deviation, n)}
 }

@@ -3,6 +3,8 @@ package evaluate
 import (
 	"fmt"
 
+	"gonum.org/v1/gonum/floats"
+
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
@@ -88,13 +90,7 @@ func (r *report) alone(world string, s Setting, measure int) []float64 {
 }
 
 // minus returns the differences, seed by seed.
-func minus(a, b []float64) []float64 {
-	c := make([]float64, len(a))
-	for i := range a {
-		c[i] = a[i] - b[i]
-	}
-	return c
-}
+func minus(a, b []float64) []float64 { return floats.SubTo(make([]float64, len(a)), a, b) }
 
 // showGrid shows the tables of the cases.
 func (r *report) showGrid(u *ui.UI) {

@@ -3,7 +3,9 @@ package learn
 import (
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
@@ -33,6 +35,7 @@ func (j *job) readStored(u *ui.UI, bank string) (err error) {
 	if j.stored, err = load(j.Model, maxModel, learn.ParseModel); err != nil {
 		return err
 	}
+	j.TrainOn = slices.AppendSeq(j.TrainOn, maps.Keys(j.stored.Trained))
 	if config.CheckPrivate(j.Model) != nil {
 		u.Warn("other users have access to %s, which discloses who is reported: chmod 600 it", j.Model)
 	}

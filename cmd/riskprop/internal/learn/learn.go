@@ -49,10 +49,8 @@ func (o Options) Validate() error {
 		return errors.New("give --out for the scores, or --save-model, --save-experience or --features")
 	case o.Out == "" && (o.Model != "" || o.HideReports):
 		return errors.New("--model and --hide-reports need --out")
-	case !o.learns() && len(o.TrainOn)+len(o.History) > 0:
-		return errors.New("--train-on and --history need --out, --save-model or --save-experience")
-	case o.Out == "" && o.SaveModel == "" && len(o.Experience) > 0:
-		return errors.New("--experience needs --out or --save-model")
+	case !o.learns() && len(o.TrainOn)+len(o.History)+len(o.Experience) > 0:
+		return errors.New("--train-on, --history and --experience need --out, --save-model or --save-experience")
 	}
 	return nil
 }
@@ -166,13 +164,11 @@ func (j *job) run(ctx context.Context, u *ui.UI, r *report) (files []disk.File, 
 			r.Months = append(r.Months, month{dir, j.history.ByMonth[k]})
 		}
 	}
-	var m *learn.Model
-	if j.Out != "" || j.SaveModel != "" {
-		if m, err = j.model(ctx, u); err != nil {
-			return nil, err
-		}
-		r.Model = j.describe(m, r.Bank)
+	m, err := j.model(ctx, u) // also for --save-experience alone: its quality shows misplaced reports
+	if err != nil {
+		return nil, err
 	}
+	r.Model = j.describe(m, r.Bank)
 	if j.Out != "" {
 		if files, err = j.copy(u, m); err != nil {
 			return nil, err

@@ -65,16 +65,16 @@ func (j *job) release(bank string) (*release, *learn.Experience, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("the record of the privacy budget: %w", err)
 	}
-	kept, err := fs.Glob(os.DirFS(record.Dir), "[^.]*.json")
+	kept, err := fs.Glob(os.DirFS(record.Dir), "[^.]*") // under any name, but for temporary files
 	return &release{j.SaveExperience, reused, len(kept), spent(len(kept)), learn.Delta, record.Dir}, x, err
 }
 
 func (r *release) say(u *ui.UI) {
 	how := "with new noise"
 	if r.Reused {
-		how = "the same file as before, since the reports are the same"
+		how = "the same file as before, since the same accounts are reported (docs/learning.md says how to draw again)"
 	}
 	u.Say("Wrote %s, which may leave the bank: %s.", r.File, how)
-	u.Say("Privacy budget spent: ε = %v at δ = %v, for %s of ε = %d. The record is %s: keep it, and keep it secret.",
+	u.Answer("Privacy budget spent: ε = %v at δ = %v, for %s of ε = %d. The record is %s: keep it, and keep it secret.",
 		r.Epsilon, r.Delta, human.Count(r.Files, "file"), learn.Epsilon, r.Record)
 }

@@ -46,11 +46,14 @@ type model struct {
 	Used       []string           `json:"experience_used,omitempty"` // banks
 	LeftOut    []string           `json:"experience_left_out,omitempty"`
 	Checked    bool               `json:"experience_checked,omitempty"`
+
+	marked int // accounts with the score 1
 }
 
 func (j *job) describe(m *learn.Model, bank string) *model {
 	d := &model{Seed: m.Seed, Reported: m.Reported, Trained: m.Trained, HeldBack: j.heldBack,
-		Quality: m.Quality, Importance: m.Importance, Hidden: j.HideReports, Stored: j.Model, Checked: m.Checked}
+		Quality: m.Quality, Importance: m.Importance, Hidden: j.HideReports, Stored: j.Model, Checked: m.Checked,
+		marked: len(j.reported)}
 	for _, x := range m.Experience {
 		d.Used = append(d.Used, x.Bank)
 	}
@@ -71,20 +74,23 @@ func (r *report) say(u *ui.UI) {
 		r.Bank, len(r.Features), human.Count(r.Accounts, "account"), human.Count(r.Payments, "row"), when)
 	for k, m := range r.Months {
 		if m.Reported == 0 && k < len(r.Months)-1 {
-			u.Warn("no report concerns %s, so it does not train: give the reports a date in %s", m.Data, config.LabelsFile)
+			u.Warn("no report concerns %s, so it does not train: give the oldest month first, "+
+				"and date the reports in a column named date of labels.csv", m.Data)
 		} else if len(r.Months) > 1 {
 			u.Say("Reports that concern %s: %d.", m.Data, m.Reported)
 		}
 	}
 	if r.Unplaced > 0 {
-		u.Say("Reports that do not train, since their date or account is not in these data: %d.", r.Unplaced)
+		u.Warn("reports that do not train, since their date or account is not in these data: %d; "+
+			"--history adds earlier months", r.Unplaced)
 	}
 	if r.Model != nil {
 		r.Model.say(u)
 		r.Model.sayExperience(u)
 	}
 	if r.Out != "" {
-		u.Say("Wrote %s: reported accounts have the score 1, the others that of the model (seed %d).", r.Out, r.Model.Seed)
+		u.Say("Wrote %s: the %d accounts that its labels.csv marks as reported have the score 1, "+
+			"the others that of the model.", r.Out, r.Model.marked)
 		if r.Model.Hidden {
 			u.Say("The 1 is in private_score, and stays in the bank. " +
 				"risk_score, which is sent, is the model's for all.")

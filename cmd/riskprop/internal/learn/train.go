@@ -66,7 +66,13 @@ func labelsIn(dir param.Folder) string { return filepath.Join(string(dir), confi
 
 // readLabels adds the labels of a folder to its month, if it has any.
 func (o Options) readLabels(u *ui.UI, dir param.Folder, m *learn.Month) (err error) {
-	if m.Labels, err = analysis.ReadLabels(string(dir), m.Ledger); err != nil {
+	file := ledger.File{Name: labelsIn(dir)}
+	if file.Data, err = os.ReadFile(file.Name); err == nil && len(o.History) > 0 {
+		m.Labels, err = m.Ledger.ReadLabels(file) // an account that is missing may be in another month
+	} else {
+		m.Labels, err = analysis.ReadLabels(string(dir), m.Ledger)
+	}
+	if err != nil {
 		return err
 	}
 	for _, w := range m.Labels.Warnings {
@@ -75,18 +81,14 @@ func (o Options) readLabels(u *ui.UI, dir param.Folder, m *learn.Month) (err err
 	if m.Labels.ByID == nil || o.Model != "" && len(o.Experience) == 0 { // no report meets a payment
 		return nil
 	}
-	file := ledger.File{Name: labelsIn(dir)}
-	if file.Data, err = os.ReadFile(file.Name); err != nil {
-		return err
-	}
 	dates, err := m.Ledger.ReadLabelDates(file)
 	if len(o.History)+len(o.Experience) > 0 || o.SaveModel != "" || o.SaveExperience != "" {
 		m.Dates = dates
 		return err
 	}
 	// With the flags of release 0.2.0, a column date is passed over as it was then.
-	if err != nil || slices.ContainsFunc(slices.Collect(maps.Values(dates)), func(d ledger.Date) bool { return !m.Covers(d) }) {
-		u.Warn("all reports train, though not all dates in %s are among those of the payments: "+
+	if err != nil || len(dates) > 0 {
+		u.Warn("the dates in %s are not used, so reports about other months train too: "+
 			"give the earlier months with --history", file.Name)
 	}
 	return nil
@@ -115,7 +117,7 @@ func (j *job) advise(err error) error {
 	case j.history.Unplaced > 0:
 		return fmt.Errorf("%w; %d more concern other months or accounts: give their folders with --history",
 			err, j.history.Unplaced)
-	case missing != nil:
+	case missing != nil && len(j.History)+len(j.Experience) == 0:
 		return fmt.Errorf("%s is missing: list at least %d accounts in it, with the columns id and label and the "+
 			"label %s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
 	case len(j.heldBack) > 0:
