@@ -20,7 +20,7 @@ var (
 // banks. One hub is in two fifths of the rows.
 func BenchmarkLearn(b *testing.B) {
 	random, size := rand.New(rand.NewPCG(1, 1)), *benchRows/5
-	accounts, transactions, labels := []byte("id,risk_score\n"), []byte(header+",day\n"), []byte("id,label\n")
+	accounts, transactions, labels := []byte("id,risk_score\n"), []byte(columns+",day\n"), []byte("id,label\n")
 	var reported []string
 	for i := range size {
 		id := fmt.Sprintf("NL00ALIC%010d", i)
@@ -38,7 +38,8 @@ func BenchmarkLearn(b *testing.B) {
 		if random.IntN(2) == 0 {
 			from, to = to, from
 		}
-		transactions = fmt.Appendf(transactions, "%s,%s,%.2f,%.2f\n", from, to, 1+500*random.ExpFloat64(), 90*random.Float64())
+		transactions = fmt.Appendf(transactions, "%s,%s,%.2f,%.2f\n",
+			from, to, 1+500*random.ExpFloat64(), 90*random.Float64())
 	}
 	if *benchKeep != "" {
 		for name, data := range map[string][]byte{"accounts.csv": accounts,

@@ -1,6 +1,7 @@
 package learn_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log"
@@ -10,11 +11,12 @@ import (
 	"riskprop/party/ledger"
 )
 
-// A bank trains on the launderers that it has reported, and gets its accounts file with new scores.
+// A bank trains on the launderers that it has reported, stores the model, and gets its accounts
+// file with new scores.
 func Example() {
-	network, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 4500, Seed: 1})
+	network, err := exampledata.World{}.Generate(exampledata.Size{Banks: 3, Accounts: 3000, Seed: 1})
 	check(err)
-	banks, err := network.Export(exampledata.Layout{Periods: 1, Days: true, Reported: 0.7})
+	banks, err := network.Export(exampledata.Layout{Periods: 1, Days: true, Reported: 0.9})
 	check(err)
 	bank := banks[0]
 	files := ledger.Files{ // config.ReadBank reads them from a folder
@@ -27,7 +29,16 @@ func Example() {
 	labels, err := features.Ledger.ReadLabels(ledger.File{Name: "labels.csv", Data: bank.Labels})
 	check(err)
 	chosen := features.Select(labels.ByID)
-	result, err := features.Train(context.Background(), chosen.Reported, 1)
+	history, err := learn.NewHistory([]learn.Month{{Features: features, Labels: labels}})
+	check(err)
+	model, err := history.Train(context.Background(), 1)
+	check(err)
+
+	var secret bytes.Buffer // a model discloses who is reported
+	check(model.Encode(&secret))
+	stored, err := learn.ParseModel(ledger.File{Name: "model.json", Data: secret.Bytes()})
+	check(err)
+	result, err := stored.Score(features, chosen.Reported) // or the features of a later month, and nil
 	check(err)
 	rescored, err := features.Ledger.Rescore(files.Accounts, result.Scores)
 	check(err)
@@ -36,7 +47,7 @@ func Example() {
 	fmt.Println(len(result.Scores), "scores from", len(chosen.Reported), "reports")
 	fmt.Println("better than a guess:", result.Quality.AveragePrecision > 5*result.Quality.BaseRate)
 	// Output:
-	// 1500 scores from 9 reports
+	// 1000 scores from 10 reports
 	// better than a guess: true
 }
 

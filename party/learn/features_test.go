@@ -2,6 +2,7 @@ package learn
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -12,19 +13,22 @@ import (
 	"riskprop/party/ledger"
 )
 
-const header = "id_source,bank_source,id_destination,bank_destination,amount"
+const columns = "id_source,bank_source,id_destination,bank_destination,amount"
+
+// must returns the value of a call that cannot fail. Shared fixtures have no test to fail.
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
 
 // read returns the features of the bank a.
-func read(t testing.TB, accounts, transactions string) *Features {
-	t.Helper()
-	f, err := Read(t.Context(), ledger.Files{
+func read(accounts, transactions string) *Features {
+	return must(Read(context.Background(), ledger.Files{
 		Accounts:     ledger.File{Name: "accounts.csv", Data: []byte(accounts)},
 		Transactions: ledger.File{Name: "transactions.csv", Data: []byte(transactions)},
-	}, "a")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return f
+	}, "a"))
 }
 
 func wantFeatures(t *testing.T, f *Features, id string, want map[string]float64) {
@@ -41,7 +45,7 @@ func wantFeatures(t *testing.T, f *Features, id string, want map[string]float64)
 }
 
 func TestFeatures(t *testing.T) {
-	f := read(t, "id,risk_score,own_funds\nm,0,40\nidle,0,\n", header+`,day,count
+	f := read("id,risk_score,own_funds\nm,0,40\nidle,0,\n", columns+`,day,count
 1,b,m,a,1000,0,1
 1,b,m,a,600,30,3
 2,c,m,a,50,10,1
@@ -52,14 +56,17 @@ m,a,3,elsewhere,52,15,1
 m,a,4,b,6900,22,1
 m,a,5,b,210,40,1
 `)
+	rate := func(total float64) float64 { return ln(total * 30 / 41) }
 	wantFeatures(t, f, "m", map[string]float64{
-		"in_counterparties": ln(2), "in_sum": ln(1650), "in_payments": ln(5), "in_one_off": ln(1), "in_most_repeats": ln(4),
+		"in_counterparties": rate(2), "in_sum": rate(1650), "in_payments": rate(5), "in_one_off": rate(1),
+		"in_most_repeats": rate(4), "in_mass_sum": rate(5), "in_mass_payments": rate(2),
 		"in_amount_min": ln(50), "in_amount_max": ln(400), "in_amount_deviation": (ln(400) - ln(50)) / 2,
-		"in_mass_sum": ln(5), "in_mass_payments": ln(2), "in_time_mean": (22.5 + 10) / 2 / 40,
-		"out_counterparties": ln(4), "out_sum": ln(8112), "out_time_mean": 19.5 / 40, "out_burst": ln(1), "out_reach_mean": ln(1),
-		"own_funds": ln(7040), "mutual": ln(1), "imbalance": (1650.0 - 8112) / (1650 + 8112 + 1), "lag": (19.5 - 16.25) / 40,
-		// 950 leaves within 2 days, 52 within 7, and 210 too late.
-		"quick_rows": ln(1), "quick_share": 950.0 / 8113, "passed_edges": ln(1),
+		"in_time_mean": (22.5 + 10) / 2 / 40, "out_time_mean": 19.5 / 40, "lag": (19.5 - 16.25) / 40,
+		"out_counterparties": rate(4), "out_sum": rate(8112), "out_burst": ln(1), "out_reach_mean": ln(1),
+		"own_funds": rate(7040), "mutual": rate(1), "imbalance": (1650.0 - 8112) / (1650 + 8112 + 1),
+		// 950 and the cash leave within 2 days, 52 within 7, and 210 too late.
+		"quick_rows": rate(2), "quick_sum": rate(7850), "quick_share": 7850.0 / 8113,
+		"passed_rows": rate(3), "passed_share": 7902.0 / 8113, "passed_edges": rate(1),
 	})
 	if idle := f.Row(0); slices.Max(idle) != 0 || slices.Min(idle) != 0 {
 		t.Errorf("an account without payments has %v", idle)
@@ -68,19 +75,19 @@ m,a,5,b,210,40,1
 
 func TestTime(t *testing.T) {
 	for _, c := range []struct {
-		columns, first, second, time string
-		passed                       float64
+		more, first, second, time string
+		passed                    float64
 	}{
 		{"", "", "", "", 1},
 		{",day", ",3", ",3", "", 1},
-		{",day", ",45000", ",45007", "day", 1},
+		{",day", ",45000", ",45007", "day", 30.0 / 8},
 		{",day", ",4", ",3", "day", 0},
 		{",period", ",0", ",1", "period", 1},
 		{",period", ",0", ",2", "period", 0},
-		{",period,day", ",0,1", ",2,2", "day", 1},
+		{",period,day", ",0,1", ",2,2", "day", 30.0 / 2},
 	} {
-		f := read(t, "id,risk_score\nm,0\n",
-			fmt.Sprintf("%s%s\n1,b,m,a,100%s\nm,a,2,b,95%s\n", header, c.columns, c.first, c.second))
+		f := read("id,risk_score\nm,0\n",
+			fmt.Sprintf("%s%s\n1,b,m,a,100%s\nm,a,2,b,95%s\n", columns, c.more, c.first, c.second))
 		if f.Time != c.time || slices.Contains(f.Names, "lag") != (c.time != "") {
 			t.Errorf("%+v: time %q, features %v", c, f.Time, f.Names)
 		}
@@ -88,13 +95,86 @@ func TestTime(t *testing.T) {
 	}
 }
 
+// daily returns the payments of an account that does the same each day, with new counterparties.
+func daily(days int) string {
+	text := columns + ",day\n"
+	for day := range days {
+		text += fmt.Sprintf("p%d,b,m,a,100,%[1]d\nm,a,q%[1]d,b,98,%[1]d.5\n", day)
+		text += fmt.Sprintf(",,m,a,900,%d\nN/A,b,m,a,7,%[1]d\n", day)
+	}
+	return text
+}
+
+func TestTotalsArePer30Days(t *testing.T) {
+	for _, days := range []int{28, 31, 60} {
+		t.Run(fmt.Sprint(days), func(t *testing.T) {
+			wantFeatures(t, read("id,risk_score\nm,0\n", daily(days)), "m", map[string]float64{
+				"in_counterparties": ln(30), "in_sum": ln(3000), "in_payments": ln(30), "in_one_off": ln(30),
+				"out_counterparties": ln(30), "out_sum": ln(2940), "out_payments": ln(30), "out_one_off": ln(30),
+				"in_mass_sum": ln(210), "in_mass_payments": ln(30), "own_funds": ln(27000), "in_burst": ln(3),
+				"passed_edges": ln(30), "passed_rows": ln(30), "quick_rows": ln(30), "quick_sum": ln(2940),
+			})
+		})
+	}
+}
+
+// A mistyped date counts as the first or the last, and does not stretch the month.
+func TestStrayDay(t *testing.T) {
+	with := func(day string) []float32 {
+		return read("id,risk_score\nm,0\nn,0\n", daily(30)+"n,a,x,b,5,"+day+"\n").values
+	}
+	for stray, edge := range map[string]string{"-365": "0", "45000": "29.5"} {
+		if got, want := with(stray), with(edge); !slices.Equal(got, want) {
+			t.Errorf("day %s gives %v, want %v", stray, got, want)
+		}
+	}
+}
+
+func TestCashPassesThrough(t *testing.T) {
+	f := read("id,risk_score,own_funds\nquick,0,\nslow,0,\nbefore,0,\nother,0,\nundated,0,500\n", columns+`,day
+,,quick,a,500,0
+quick,a,1,b,490,2
+,,slow,a,500,0
+slow,a,1,b,490,7
+before,a,1,b,490,28
+,,before,a,500,29
+,,other,a,500,0
+other,a,1,b,300,1
+undated,a,1,b,490,0
+`)
+	for id, want := range map[string][2]float64{
+		"quick": {1, 1}, "slow": {0, 1}, "before": {}, "other": {}, "undated": {},
+	} {
+		wantFeatures(t, f, id, map[string]float64{"quick_rows": ln(want[0]), "passed_rows": ln(want[1]),
+			"own_funds": ln(500), "in_sum": 0, "passed_edges": 0})
+	}
+}
+
+func TestDensestAgainstAllWindows(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 500 {
+		times, window := make([]float64, random.IntN(20)), float64(random.IntN(4))
+		for i := range times {
+			times[i] = float64(random.IntN(30)) / 2
+		}
+		want := 0
+		for _, first := range times {
+			outside := func(time float64) bool { return time < first || time > first+window }
+			want = max(want, len(slices.DeleteFunc(slices.Clone(times), outside)))
+		}
+		if got := densest(times, window); got != want {
+			t.Fatalf("%d of %v are within %v, want %d", got, times, window, want)
+		}
+	}
+}
+
 func TestMassCounterparty(t *testing.T) {
-	accounts, transactions := "id,risk_score\n", header+"\n0,a,friend,b,9\n"
+	accounts, transactions := "id,risk_score\n", columns+"\n0,a,friend,b,9\n"
 	for i := range 100 {
 		accounts += fmt.Sprintf("%d,0\n", i)
 		transactions += fmt.Sprintf("%d,a,shop,b,20\n", i)
 	}
-	wantFeatures(t, read(t, accounts, transactions), "0", map[string]float64{"out_mass_sum": ln(20), "out_sum": ln(9)})
+	wantFeatures(t, read(accounts, transactions), "0", map[string]float64{"out_mass_sum": ln(20), "out_sum": ln(9)})
 }
 
 // The search by steps finds all that a search of all pairs finds within 9 %, and none beyond 13 %.
@@ -124,10 +204,11 @@ func TestPassedAgainstAllPairs(t *testing.T) {
 }
 
 func TestFeaturesIgnoreScoresAndOrder(t *testing.T) {
-	accounts, transactions, _ := bank(300, 20)
+	accounts, transactions, _ := bank(1, 300, 20)
 	rows := strings.Split(strings.TrimSpace(transactions), "\n")
 	slices.Reverse(rows[1:])
-	a, b := read(t, accounts, transactions), read(t, strings.ReplaceAll(accounts, ",0\n", ",0.7\n"), strings.Join(rows, "\n"))
+	a := read(accounts, transactions)
+	b := read(strings.ReplaceAll(accounts, ",0\n", ",0.7\n"), strings.Join(rows, "\n"))
 	if !slices.Equal(a.values, b.values) {
 		t.Error("the features differ")
 	}
@@ -135,7 +216,7 @@ func TestFeaturesIgnoreScoresAndOrder(t *testing.T) {
 
 func TestWriteCSV(t *testing.T) {
 	var text bytes.Buffer
-	f := read(t, "id,risk_score\n=1+1,0\n", header+"\n=1+1,a,2,b,3\n")
+	f := read("id,risk_score\n=1+1,0\n", columns+"\n=1+1,a,2,b,3\n")
 	if err := f.WriteCSV(&text); err != nil {
 		t.Fatal(err)
 	}

@@ -10,22 +10,28 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+
+	"gonum.org/v1/gonum/floats"
+
+	"riskprop/party/ledger"
 )
 
 // bank returns files in which the first accounts are mules: each passes one payment on within a
 // day.
-func bank(size, mules int) (accounts, transactions string, ids []string) {
-	random := rand.New(rand.NewPCG(1, 1))
+func bank(seed uint64, size, mules int) (accounts, transactions string, ids []string) {
+	random := rand.New(rand.NewPCG(seed, 1))
+	amount := func() float64 { return math.Exp(3 + 6*random.Float64()) }
+	day := func() int { return random.IntN(60) }
 	var a, t strings.Builder
 	a.WriteString("id,risk_score\n")
-	t.WriteString(header + ",day\n")
+	t.WriteString(columns + ",day\n")
 	for i := range size {
 		id := fmt.Sprintf("%05d", i)
 		ids = append(ids, id)
 		fmt.Fprintf(&a, "%s,0\n", id)
 		for k := range 3 {
-			amount, day := func() float64 { return math.Exp(3 + 6*random.Float64()) }, func() int { return random.IntN(60) }
 			gets, on, pays, later := amount(), day(), amount(), day()
 			if i < mules && k == 0 {
 				pays, later = 0.97*gets, on+1
@@ -46,17 +52,48 @@ func train(t testing.TB, f *Features, reported []string, seed uint64) *Result {
 	return r
 }
 
+// The usual bank has these numbers of accounts, and of mules.
+const size, mules = 300, 45
+
+// usual returns the features of a month of the usual bank.
+func usual(seed uint64, name string) *Features {
+	accounts, transactions, _ := bank(seed, size, mules)
+	f := read(accounts, transactions)
+	f.Ledger.Bank = name
+	return f
+}
+
+// reporting returns a month in which the accounts with some numbers are reported.
+func reporting(f *Features, from, to int) Month {
+	labels := make(map[string]string)
+	for _, a := range f.Ledger.Accounts[from:to] {
+		labels[a.ID] = ledger.Reported
+	}
+	return Month{Features: f, Labels: ledger.Labels{ByID: labels}}
+}
+
+func history(months ...Month) *History { return must(NewHistory(months)) }
+
+// Tests share these, and change none: the usual bank with 15 reports, its model, and a later month.
+var (
+	past      = sync.OnceValue(func() *History { return history(reporting(usual(1, "a"), 0, 15)) })
+	pastModel = sync.OnceValue(func() *Model { return must(past().Train(context.Background(), 1)) })
+	later     = sync.OnceValue(func() *Features { return usual(2, "a") })
+)
+
+// first marks the first n of some accounts.
+func first(n, of int) []bool { return append(slices.Repeat([]bool{true}, n), make([]bool, of-n)...) }
+
 func TestFindsTheUnreported(t *testing.T) {
-	accounts, transactions, ids := bank(600, 45)
-	r := train(t, read(t, accounts, transactions), ids[:15], 1)
+	month := past().months[0]
+	r := must(pastModel().Score(month.Features, month.Select(month.Labels.ByID).Reported))
 	if slices.Min(r.Scores[:15]) != 1 || slices.Max(r.Scores[15:]) >= 1 || slices.Min(r.Scores) < 0 {
 		t.Errorf("scores %v", r.Scores)
 	}
-	mules := append(slices.Repeat([]bool{true}, 30), make([]bool, 555)...)
-	if q := judge(r.Scores[15:], mules); q.AveragePrecision < 0.6 {
+	if q := judge(r.Scores[15:], first(mules-15, size-15)); q.AveragePrecision < 0.6 {
 		t.Errorf("on the unreported: %+v", q)
 	}
-	if q := r.Quality; q.BaseRate != 0.025 || q.AUC < 0.9 {
+	if q := r.Quality; q.BaseRate != 0.05 || q.AUC < 0.9 {
 		t.Errorf("on the reported: %+v", q)
 	}
 	if top := r.Importance[0]; !strings.HasPrefix(top.Feature, "quick_") || !top.Higher {
@@ -64,17 +101,23 @@ func TestFindsTheUnreported(t *testing.T) {
 	}
 }
 
-// A model that had seen the accounts that it scores would find random labels, too.
+// A model that had seen the accounts that it scores, in either month, would find random labels too.
 func TestRandomLabelsAreNotFound(t *testing.T) {
-	accounts, transactions, ids := bank(400, 0)
-	r := train(t, read(t, accounts, transactions), ids[:80], 1)
-	if q := r.Quality; q.AUC > 0.6 || q.AveragePrecision > 1.4*q.BaseRate {
+	const reports = 80
+	accounts, transactions, ids := bank(1, 200, 0)
+	months := []Month{reporting(read(accounts, transactions), 0, reports/2),
+		reporting(read(accounts, transactions), 0, reports)}
+	m := must(history(months...).Train(t.Context(), 1))
+	if q := m.Quality; q.AUC > 0.6 || q.AveragePrecision > 1.4*q.BaseRate {
 		t.Errorf("%+v", q)
 	}
 	// Nor do the scores that are sent tell them, by being higher, lower or of another form.
-	reported := append(slices.Repeat([]bool{true}, 80), make([]bool, 320)...)
-	if q := judge(r.Sent, reported); !(math.Abs(q.AUC-0.5) <= 0.1) || !slices.Equal(r.Sent[80:], r.Scores[80:]) {
+	r := must(m.Score(read(accounts, transactions), ids[:reports]))
+	if q := judge(r.Sent, first(reports, len(ids))); !(math.Abs(q.AUC-0.5) <= 0.1) {
 		t.Errorf("sent: %+v", q)
+	}
+	if !slices.Equal(r.Sent[reports:], r.Scores[reports:]) {
+		t.Error("accounts without a report send other scores than they have")
 	}
 	if slices.ContainsFunc(r.Sent, func(x float64) bool { return x >= 1 || x != math.Round(1e6*x)/1e6 }) {
 		t.Errorf("sent: %v", r.Sent)
@@ -83,22 +126,25 @@ func TestRandomLabelsAreNotFound(t *testing.T) {
 
 // Without anything to tell accounts apart, the odds are those of the bank, not those of the sample.
 func TestSamplingIsCorrected(t *testing.T) {
-	accounts, _, ids := bank(3*leastOthers, 0)
-	r := train(t, read(t, accounts, header+"\n"), ids[:20], 1)
-	got, want := r.Scores[20], score(math.Log(20/float64(len(ids)-20)))
+	accounts, _, ids := bank(1, 2*leastOthers, 0)
+	f := read(accounts, columns+"\n")
+	f.Names = f.Names[:1] // all are 0, and one trains faster
+	r := train(t, f, ids[:20], 1)
+	// The folds differ a little in size, and so do the scores of their accounts.
+	got, want := floats.Sum(r.Sent)/float64(len(ids)), score(math.Log(20/float64(len(ids)-20)))
 	if !(math.Abs(got/want-1) <= 0.01) || len(r.Importance) > 0 {
 		t.Errorf("the score is %v, want %v; importance %v", got, want, r.Importance)
 	}
 }
 
 func TestSameOnAnyNumberOfProcessors(t *testing.T) {
-	accounts, transactions, ids := bank(300, 30)
+	accounts, transactions, ids := bank(1, 100, 30)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	f := read(t, accounts, transactions)
+	f := read(accounts, transactions)
 	one := train(t, f, ids[:10], 1)
 	runtime.GOMAXPROCS(7)
 	reordered := append(slices.Clone(ids[5:10]), ids[:7]...)
-	if many := train(t, read(t, accounts, transactions), reordered, 1); !reflect.DeepEqual(one, many) {
+	if many := train(t, read(accounts, transactions), reordered, 1); !reflect.DeepEqual(one, many) {
 		t.Error("the results differ")
 	}
 	if slices.Equal(one.Scores, train(t, f, ids[:10], 2).Scores) {
@@ -107,8 +153,8 @@ func TestSameOnAnyNumberOfProcessors(t *testing.T) {
 }
 
 func TestTrainRefuses(t *testing.T) {
-	accounts, transactions, ids := bank(2*MinReported, 0)
-	f := read(t, accounts, transactions)
+	accounts, transactions, ids := bank(1, 2*MinReported, 0)
+	f := read(accounts, transactions)
 	train(t, f, ids[:MinReported], 1)
 	for _, n := range []int{0, MinReported - 1, MinReported + 1, len(ids)} {
 		if _, err := f.Train(t.Context(), ids[:n], 1); !errors.Is(err, ErrTooFew) {
@@ -126,7 +172,7 @@ func TestTrainRefuses(t *testing.T) {
 }
 
 func TestSelect(t *testing.T) {
-	f := read(t, "id,risk_score\n1,0\n2,0\n3,0\n4,1\n", header+"\n")
+	f := read("id,risk_score\n1,0\n2,0\n3,0\n4,1\n", columns+"\n")
 	labels := map[string]string{"1": "SAR", "2": "reported", "3": "launderer", "closed": "reported"}
 	if got := f.Select(labels).Reported; !slices.Equal(got, []string{"2"}) {
 		t.Errorf("by default: %v", got)
@@ -147,21 +193,20 @@ func TestJudge(t *testing.T) {
 
 // At the optimum the gradient of the penalised loss is 0, also if the classes can be separated.
 func TestRegressionConverges(t *testing.T) {
-	s := sample{prior: math.Log(0.01)}
+	prior, reported := math.Log(0.01), make([]float64, 3)
+	var rows [][]float64
 	for i := range 2020 {
 		y := i / 2000
-		s.rows, s.y = append(s.rows, []float32{float32(9*y + i%3), float32(i % 7), 5}), append(s.y, float64(y))
+		rows = append(rows, []float64{float64(9*y + i%3), float64(i % 7), 10})
+		floats.AddScaled(reported, float64(y), rows[i])
 	}
-	r, err := regress(s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for j := range 3 {
-		gradient := ridge * r.weights[j]
-		for i, row := range s.rows {
-			gradient += (sigmoid(r.logOdds(row)) - s.y[i]) * r.standard(j, row[j])
+	weights := regress(rows, reported, prior, linearRidge)
+	for j, w := range weights {
+		gradient := linearRidge * w
+		for i, row := range rows {
+			gradient += (sigmoid(prior+floats.Dot(weights, row)) - float64(i/2000)) * row[j]
 		}
-		if !(math.Abs(gradient) <= 0.05) {
+		if !(math.Abs(gradient) <= 0.1) {
 			t.Errorf("the gradient of weight %d is %v", j, gradient)
 		}
 	}

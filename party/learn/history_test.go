@@ -1,0 +1,123 @@
+package learn
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/party/ledger"
+)
+
+// dated returns the features of some accounts, of which x pays on each day between two dates.
+func dated(from, to string, ids ...string) *Features {
+	transactions := columns + ",day,date\n"
+	date, last := must(time.Parse(time.DateOnly, from)), must(time.Parse(time.DateOnly, to))
+	for day := 0; !date.After(last); day++ {
+		transactions += fmt.Sprintf("x,a,1,b,5,%d,%s\n", day, date.Format(time.DateOnly))
+		date = date.AddDate(0, 0, 1)
+	}
+	return read("id,risk_score\nx,0\n"+strings.Join(append(ids, ""), ",0\n"), transactions)
+}
+
+// labelled returns a month with rows of id, label and date, which spaces separate.
+func labelled(f *Features, rows string) Month {
+	file := ledger.File{Name: "labels.csv", Data: []byte("id,label,date\n" + strings.ReplaceAll(rows, " ", "\n"))}
+	return Month{f, must(f.Ledger.ReadLabels(file)), must(f.Ledger.ReadLabelDates(file))}
+}
+
+// class lists the examples of a class, each as its id and the number of its month.
+func class(h *History, class int) string {
+	var list []string
+	for _, e := range h.classes[class] {
+		month := slices.IndexFunc(h.months, func(m Month) bool { return m.Features == e.Features })
+		list = append(list, fmt.Sprint(e.id(), month))
+	}
+	return strings.Join(list, " ")
+}
+
+func TestNewHistory(t *testing.T) {
+	// The account c is closed after October, and n is new in November.
+	october, november := dated("2026-10-01", "2026-10-31", "c", "m"), dated("2026-11-01", "2026-11-30", "m", "n")
+	for name, c := range map[string]struct {
+		october, november string // labels
+		reported, others  string
+		unplaced          int
+	}{
+		"no report":              {"", "", "", "", 0},
+		"undated":                {"c,reported,", "n,reported,", "c0 n1", "m0 x0 m1 x1", 0},
+		"carried forward":        {"m,reported,", "m,reported, n,reported,", "m0 n1", "c0 x0 x1", 0},
+		"not carried forward":    {"m,reported,", "n,reported,", "m0 n1", "c0 x0 x1", 0},
+		"dated":                  {"", "m,reported,2026-10-20", "m0", "c0 x0", 0},
+		"dated by its month":     {"", "m,reported,2026-10 n,reported,2026-11", "m0 n1", "c0 x0 x1", 0},
+		"dated later":            {"m,reported,", "m,reported,2026-11-10", "m1", "n1 x1", 0},
+		"date not repeated":      {"m,reported,2026-11-10", "m,reported,", "m1", "n1 x1", 0},
+		"cleared later":          {"c,reported, m,reported,", "m,cleared,", "c0", "m0 x0", 0},
+		"reported after cleared": {"m,cleared,", "m,reported,", "m1", "n1 x1", 0},
+		"0 clears nobody":        {"m,reported,", "m,0,", "m0", "c0 x0", 0},
+		"closed, dated":          {"", "c,reported,2026-10-20", "c0", "m0 x0", 0},
+		"closed, undated":        {"", "c,reported,", "", "", 1},
+		"not yet opened":         {"", "n,reported,2026-10-20", "", "", 1},
+		"outside all months":     {"c,reported,", "m,reported,2026-08-20", "c0", "x0", 1},
+		"a weekend outside":      {"", "m,reported,2026-12-02", "m1", "n1 x1", 0},
+		"named and held back":    {"c,SAR, m,mule,", "", "c0", "m0 x0", 0},
+	} {
+		h := must(NewHistory([]Month{labelled(october, c.october), labelled(november, c.november)}, "sar"))
+		others, reported := class(h, 0), class(h, 1)
+		if reported != c.reported || others != c.others || h.Unplaced != c.unplaced {
+			t.Errorf("%s: reported %q, others %q, %d unplaced; want %+v", name, reported, others, h.Unplaced, c)
+		}
+		want := []int{strings.Count(c.reported, "0"), strings.Count(c.reported, "1")}
+		if !slices.Equal(h.ByMonth, want) {
+			t.Errorf("%s: %v by month, want %v", name, h.ByMonth, want)
+		}
+	}
+}
+
+// A date among the payments of a month belongs to it, also if a shorter month is near.
+func TestReportAtTheEdgeOfAMonth(t *testing.T) {
+	for _, c := range []struct{ from, to, nextFrom, nextTo, date, want string }{
+		{"2026-10-01", "2026-10-31", "2026-11-01", "2026-11-30", "2026-10-31", "x0"},
+		{"2026-10-01", "2026-10-31", "2026-11-01", "2026-11-30", "2026-11-01", "x1"},
+		{"2027-01-01", "2027-01-31", "2027-02-01", "2027-02-28", "2027-01-31", "x0"},
+		{"2026-07-01", "2026-09-30", "2026-10-01", "2026-10-31", "2026-09-30", "x0"},
+		{"2026-10-01", "2026-10-31", "2026-11-01", "2026-12-31", "2026-11-02", "x1"},
+	} {
+		h := history(labelled(dated(c.from, c.to), ""), labelled(dated(c.nextFrom, c.nextTo), "x,reported,"+c.date))
+		if got := class(h, 1); got != c.want {
+			t.Errorf("%+v: the report is %s", c, got)
+		}
+	}
+}
+
+func TestStrayDateCoversNothing(t *testing.T) {
+	f := read("id,risk_score\nx,0\n", columns+",date\nx,a,1,b,5,2016-11-01\n"+
+		strings.Repeat("x,a,1,b,5,2026-11-01\nx,a,1,b,5,2026-11-30\n", 60))
+	for date, want := range map[string]int{"2016-11-01": 1, "2026-10-15": 1, "2026-11-15": 0, "2026-12-15": 1} {
+		if got := history(labelled(f, "x,reported,"+date)).Unplaced; got != want {
+			t.Errorf("%s: %d reports are unplaced, want %d", date, got, want)
+		}
+	}
+}
+
+func TestNewHistoryRefuses(t *testing.T) {
+	month := func(column, labels string) Month {
+		return labelled(read("id,risk_score\nx,0\n", columns+","+column+"\nx,a,1,b,5,1\nx,a,1,b,5,2\n"), labels)
+	}
+	withDates := labelled(dated("2026-11-01", "2026-11-30"), "x,reported,2026-11-03")
+	history(month("day", "x,reported,"), month("day", "x,cleared,2026-11-03")) // no date trains
+	for name, months := range map[string][]Month{
+		"a date, and payments without":  {month("day", "x,reported,2026-11-03")},
+		"one month without dates":       {month("day", ""), withDates},
+		"days and periods":              {month("day", ""), month("period", "")},
+		"days and no time, in the last": {month("day", ""), month("day", ""), month("count", "")},
+	} {
+		if _, err := NewHistory(months); err == nil || !strings.Contains(err.Error(), "prepare --days") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	if _, err := NewHistory([]Month{withDates, {Features: dated("2026-10-01", "2026-10-31")}}); err == nil {
+		t.Error("the newest month may come first")
+	}
+}
