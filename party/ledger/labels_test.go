@@ -3,6 +3,7 @@ package ledger
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -37,5 +38,28 @@ func TestCurve(t *testing.T) {
 	}
 	if got := (Curve{1, 0.5}).Average(); got != 0.75 {
 		t.Errorf("average %v", got)
+	}
+}
+
+func TestReadLabelDates(t *testing.T) {
+	const iban = "NL91ABNA0417164300"
+	l := &Ledger{Accounts: []Account{{ID: iban}, {ID: "a"}}}
+	for file, want := range map[string]map[string]Date{
+		"id,label\na,reported\n":                               {},
+		"id,label,date\na,reported,\nb,cleared,2028-02-29\n":   {"b": 20280229},
+		"date,id,label\n2026-11,a,reported\n":                  {"a": 20261115},
+		"id;label;Date\r\na;reported;2026-11-03T10:00:00Z\r\n": {"a": 20261103},
+		"id,label,date\nnl91 abna 0417 1643 00,x,2026-11-03\n": {iban: 20261103},
+	} {
+		if got, err := l.ReadLabelDates(File{"L.csv", []byte(file)}); err != nil || !maps.Equal(got, want) {
+			t.Errorf("%q: %v, %v; want %v", file, got, err, want)
+		}
+	}
+	for _, date := range []string{"03.11.2026", "11/03/2026", "2026-02-29", "2026-13", "2026-00", "2026", "46000"} {
+		file := "id,label,date\na,reported,2026-11\nb,reported," + date + "\n"
+		_, err := l.ReadLabelDates(File{"L.csv", []byte(file)})
+		if err == nil || !strings.HasPrefix(err.Error(), "L.csv:3: column date: ") {
+			t.Errorf("%s: %v", date, err)
+		}
 	}
 }
