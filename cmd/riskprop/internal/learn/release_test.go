@@ -1,0 +1,45 @@
+package learn
+
+import (
+	"math"
+	"testing"
+
+	"github.com/google/differential-privacy/go/v3/noise"
+	"gonum.org/v1/gonum/stat"
+
+	"riskprop/party/learn"
+)
+
+// The sampler takes no seed, so each bound is more than eight standard errors wide.
+func TestAddNoise(t *testing.T) {
+	const sum, sensitivity = 5_000_000, 280_000
+	sigma := noise.SigmaForGaussian(1, sensitivity, learn.Epsilon, learn.Delta)
+	if !(math.Abs(sigma/sensitivity-1.39) <= 0.01) {
+		t.Errorf("the deviation should be %v times the sensitivity", sigma/sensitivity)
+	}
+	draws := make([]float64, 2000)
+	for i := range draws {
+		x, err := addNoise(sum, sensitivity)
+		if err != nil {
+			t.Fatal(err)
+		}
+		draws[i] = float64(x-sum) / sigma
+	}
+	if mean, deviation := stat.MeanStdDev(draws, nil); !(math.Abs(mean) <= 0.2 && math.Abs(deviation-1) <= 0.15) {
+		t.Errorf("in units of σ, the noise has the mean %v and the deviation %v", mean, deviation)
+	}
+}
+
+func TestSpent(t *testing.T) {
+	if one, year := spent(1), spent(12); one != learn.Epsilon || !(math.Abs(year-13) <= 0.5) {
+		t.Errorf("one file spends %v, and twelve %v", one, year)
+	}
+	before := 0.0
+	for _, files := range []int{1, 2, 3, 4, 11, 12, 13, 100, 1000, 2000} {
+		now := spent(files)
+		if !(now > before && now <= float64(learn.Epsilon*files)) {
+			t.Errorf("%d files spend %v, and fewer %v", files, now, before)
+		}
+		before = now
+	}
+}
