@@ -49,11 +49,13 @@ func TestQualityWithoutReported(t *testing.T) {
 
 func TestEstimate(t *testing.T) {
 	got := estimate([]float64{0.1, 0.2, 0.3})
-	if !(math.Abs(got.Mean-20) <= 1e-9) || !(math.Abs(got.Plus-4.30*10/math.Sqrt(3)) <= 1e-9) {
+	if !(math.Abs(got.Mean-20) <= 1e-9) || !(math.Abs(got.Plus-4.302653*10/math.Sqrt(3)) <= 1e-5) {
 		t.Errorf("%+v", got)
 	}
 	for freedom, want := range map[int]float64{1: 12.71, 10: 2.23, 11: 2.20, 29: 2.05, 99: 1.98} {
-		if got := student(freedom); !(math.Abs(got-want) <= 0.02) {
+		samples := make([]float64, freedom+1)
+		samples[0] = float64(len(samples)) / 100 // so that the standard error is 1 %
+		if got := estimate(samples).Plus; !(math.Abs(got-want) <= 0.02) {
 			t.Errorf("%d degrees of freedom: %v, want %v", freedom, got, want)
 		}
 	}

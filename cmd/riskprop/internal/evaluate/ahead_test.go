@@ -1,0 +1,77 @@
+package evaluate
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// After an earlier month, a report about the new month only takes its account out of the ranking.
+func TestNewMonthKnowsNoReport(t *testing.T) {
+	const reports = learn.MinReported
+	// reported returns a network in which some accounts of each bank are reported and have a score
+	// of 1, and the next ones are to be found.
+	reported := func(accounts, from int) *data {
+		d := generate(t, accounts, 0)
+		for bank, l := range d.Ledgers {
+			d.labels[bank] = make(labels)
+			for i, a := range l.Accounts[from:][:2*reports] {
+				d.labels[bank][a.ID] = []string{ledger.Reported, "mule"}[i/reports]
+			}
+		}
+		d.mark(d.Ledgers)
+		return d
+	}
+	o := Options{History: "earlier", AlertShare: 0.1, OpenShare: 1}
+	earlier, now := reported(120, 0), reported(150, 20)
+	got, err := o.try(t.Context(), now, earlier, 1, nil)
+	if err != nil || len(got.ahead) != len(stepNames) || got.noModel != nil {
+		t.Fatalf("%v, %v, %v", got.ahead, got.noModel, err)
+	}
+
+	// The same month without reports or scores, so its training fails. Only the ranking has labels.
+	blind := generate(t, 150, 0)
+	for bank, l := range blind.Ledgers {
+		blind.labels[bank] = nil
+		for i := range l.Accounts {
+			l.Accounts[i].Score = 0
+		}
+	}
+	own, _ := blind.train(t.Context(), 1)
+	past, err := earlier.train(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tr := newTrial(blind, 1)
+	tr.labels = now.labels
+	if want, err := o.ahead(*tr, own.features, past); err != nil || !slices.Equal(got.ahead, want) {
+		t.Errorf("%v with reports, and %v without; %v", got.ahead, want, err)
+	}
+	local := tr.precision(func(bank int) []float64 {
+		r, err := past.models[bank].Score(own.features[bank], nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r.Scores
+	})
+	if !(math.Abs(got.ahead[0]-local) <= 1e-12) {
+		t.Errorf("the first step has %v, and the earlier models %v", got.ahead[0], local)
+	}
+}
+
+// Networks without a model, and steps that were not measured, are left out.
+func TestSummarizeAhead(t *testing.T) {
+	var r report
+	r.summarizeAhead([]result{{ahead: []float64{0.1, 0.5}}, {}, {ahead: []float64{0.3, 0.7}}})
+	var got []string
+	for _, s := range r.NewMonth {
+		got = append(got, fmt.Sprintf("%s %.0f", s.Name, s.Mean))
+	}
+	if want := []string{"local model 20", "with experience 60"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
