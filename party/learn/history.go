@@ -87,7 +87,7 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 	return h, nil
 }
 
-// place adds a report to its month. Of two months that cover its date, the nearer one gets it.
+// place adds a report to its month. Of two months that cover its date, the one in which it lies deeper gets it.
 func (h *History) place(id string, r report) error {
 	if r.date != 0 {
 		r.month = -1
@@ -98,8 +98,8 @@ func (h *History) place(id string, r report) error {
 					"2026-11-03: write it with riskprop prepare --days", ledger.Quote(id), m.source)
 			}
 			const weekend = 3 // days without payments at either end
-			distance := math.Abs(ordinal(r.date) - m.dates.middle())
-			if distance <= m.dates.span()/2+weekend && distance < nearest {
+			distance := math.Abs(ordinal(r.date) - m.dates.middle()) - m.dates.span()/2 // negative inside
+			if distance <= weekend && distance < nearest {
 				r.month, nearest = k, distance
 			}
 		}
