@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"runtime"
 	"slices"
 	"strconv"
 
-	"golang.org/x/sync/errgroup"
-
+	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -47,33 +45,23 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 
 	accounts := len(f.Ledger.Accounts)
 	f.values = make([]float32, accounts*len(f.Names))
-	var group errgroup.Group
-	group.SetLimit(runtime.GOMAXPROCS(0))
-	for first := 0; first < accounts; first += batch {
-		group.Go(func() error {
-			at := first * len(f.Names)
-			d := describer{book: b, emit: func(_, _ string, x float64) { f.values[at], at = float32(x), at+1 }}
-			for i := first; i < min(first+batch, accounts) && ctx.Err() == nil; i++ {
-				d.describe(b.account(i))
-			}
-			return context.Cause(ctx)
-		})
-	}
-	if err := group.Wait(); err != nil {
+	parallel.Ranges(accounts, batch, func(from, to int) {
+		at := from * len(f.Names)
+		d := describer{book: b, emit: func(_, _ string, x float64) { f.values[at], at = float32(x), at+1 }}
+		for i := from; i < to && ctx.Err() == nil; i++ {
+			d.describe(b.account(i))
+		}
+	})
+	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	f.summarise()
-	return f, nil
-}
-
-// summarise sets the columns.
-func (f *Features) summarise() {
 	f.columns = make([]summary, len(f.Names))
 	for i := range f.Ledger.Accounts {
 		for j, x := range f.Row(i) {
 			f.columns[j].add(float64(x))
 		}
 	}
+	return f, nil
 }
 
 func (f *Features) index(id string) (int, error) {

@@ -97,8 +97,8 @@ func (h *History) place(id string, r report) error {
 				return fmt.Errorf("the report of %s has a date, but %s has no column date with dates such as "+
 					"2026-11-03: write it with riskprop prepare --days", ledger.Quote(id), m.source)
 			}
-			const weekend = 3 // days without payments at either end
-			distance := math.Abs(ordinal(r.date) - m.dates.middle()) - m.dates.span()/2 // negative inside
+			const weekend = 3                                                         // days without payments at either end
+			distance := math.Abs(ordinal(r.date)-m.dates.middle()) - m.dates.span()/2 // negative inside
 			if distance <= weekend && distance < nearest {
 				r.month, nearest = k, distance
 			}

@@ -25,10 +25,8 @@ func (h *History) judge(m *Model) Quality {
 // judge measures a ranking. Accounts with equal values enter it together.
 func judge(values []float64, reported []bool) (q Quality) {
 	order := make([]int, len(values))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(values[b], values[a]) })
+	floats.Argsort(slices.Clone(values), order)
+	slices.Reverse(order)
 	var hits, misses, tiedHits, tiedMisses float64
 	for at, i := range order {
 		if reported[i] {

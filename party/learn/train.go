@@ -5,10 +5,9 @@ import (
 	"hash/fnv"
 	"math"
 	"math/rand/v2"
-	"runtime"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
+	"riskprop/party/internal/parallel"
 )
 
 const (
@@ -38,28 +37,24 @@ func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
 	m.Trained = h.trained
 	m.repeats = make([]repeat, repeats)
 	gains := make([][]float64, repeats*folds)
-	var group errgroup.Group
-	group.SetLimit(runtime.GOMAXPROCS(0))
+	var seeds []uint64 // by member
 	for r := range repeats {
 		dealer := rand.New(rand.NewPCG(seed, uint64(r)))
-		salt := h.evenSalt(dealer)
-		m.repeats[r].Salt = salt
-		for fold := range folds {
-			random := rand.New(rand.NewPCG(dealer.Uint64(), 0))
-			group.Go(func() error {
-				if err := context.Cause(ctx); err != nil {
-					return err
-				}
-				s := h.sample(salt, fold, random)
-				trees, gain := boost(s, random)
-				m.repeats[r].Members[fold] = member{s.prior + s.offset, trees,
-					s.regress(example.standardised, linearRidge), s.regress(example.profile, profileRidge)}
-				gains[r*folds+fold] = gain
-				return nil
-			})
+		m.repeats[r].Salt = h.evenSalt(dealer)
+		for range folds {
+			seeds = append(seeds, dealer.Uint64())
 		}
 	}
-	if err := group.Wait(); err != nil {
+	parallel.For(len(seeds), func(i int) {
+		r, fold := &m.repeats[i/folds], i%folds
+		random := rand.New(rand.NewPCG(seeds[i], 0))
+		s := h.sample(r.Salt, fold, random)
+		trees, gain := boost(s, random)
+		gains[i] = gain
+		r.Members[fold] = member{s.prior + s.offset, trees,
+			s.regress(example.standardised, linearRidge), s.regress(example.profile, profileRidge)}
+	})
+	if err := context.Cause(ctx); err != nil { // members are bounded in size, so they are not interrupted
 		return nil, err
 	}
 	m.Importance = h.importance(gains)

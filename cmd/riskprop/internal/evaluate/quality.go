@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
 
@@ -60,9 +61,7 @@ func qualityOf(scores []ledger.Score, l labels) Quality {
 func mean(all []Quality) Quality {
 	var sum Quality
 	for _, q := range all {
-		for measure, x := range q {
-			sum[measure] += x / float64(len(all))
-		}
+		floats.AddScaled(sum[:], 1/float64(len(all)), q[:])
 	}
 	return sum
 }

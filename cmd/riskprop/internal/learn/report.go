@@ -114,12 +114,12 @@ func (m *model) sayExperience(u *ui.UI) {
 	if len(m.LeftOut) > 0 {
 		u.Say("The experience of %s is left out: with it, the bank's own reports rank lower.", human.List(m.LeftOut))
 	}
-	switch {
-	case len(m.Used) > 0 && m.Checked:
-		u.Say("The experience of %s is used, after a check on the bank's own reports.", human.List(m.Used))
-	case len(m.Used) > 0:
-		u.Say("The experience of %s is used unchecked: a check needs %d reports about the data.",
-			human.List(m.Used), learn.MinReported)
+	how := "unchecked, since too few reports concern the data"
+	if m.Checked {
+		how = "after a check on the bank's own reports"
+	}
+	if len(m.Used) > 0 {
+		u.Say("The experience of %s is used, %s.", human.List(m.Used), how)
 	}
 }
 
