@@ -89,8 +89,8 @@ func (h *History) Digest() string {
 }
 
 // Consult returns a model that uses the experience of other banks in place of any that m uses. With
-// enough reports, it leaves out each file that ranks the reported accounts lower. The bank's own file
-// is passed over. m is nil if the bank has too few reports for a model.
+// enough reports, it leaves out each file that ranks the reported accounts lower. The bank's own
+// file is passed over. m is nil if the bank has too few reports for a model.
 func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	if m == nil {
 		m = h.newModel()
@@ -129,8 +129,8 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	return &advised, nil
 }
 
-// levelled returns a copy whose log-odds at the 98th percentile of a month are in the range of honest
-// files. A shift changes no rank, so no check sees it, but it could make all scores 0 or 1.
+// levelled returns a copy whose log-odds at the 98th percentile of a month are in the range of
+// honest files. No check of ranks sees a shift, but it could make all scores 0 or 1.
 func (x Experience) levelled(f *Features) *Experience {
 	const lowest, highest = -4.5, -1
 	only := Model{header: x.header, Experience: []*Experience{&x}}

@@ -117,8 +117,7 @@ func ParseExperience(f ledger.File) (*Experience, error) {
 	}
 	x.file = f.Name
 	if !x.valid() || floats.Norm(x.Weights, 2) > mostNorm {
-		return nil, fmt.Errorf("%s: its bank, reports or weights are out of range: leave the file out, and tell its sender",
-			f.Name)
+		return nil, fmt.Errorf("%s: its bank, reports or weights are out of range: tell its sender", f.Name)
 	}
 	return x, nil
 }

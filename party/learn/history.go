@@ -87,9 +87,11 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 	return h, nil
 }
 
-// place adds a report to its month. Of two months that cover its date, the one in which it lies deeper gets it.
+// place adds a report to its month. Of two months that cover its date, the one in which it
+// lies deeper gets it.
 func (h *History) place(id string, r report) error {
 	if r.date != 0 {
+		const weekend = 3 // days without payments at either end of a month
 		r.month = -1
 		nearest := math.Inf(1)
 		for k, m := range h.months {
@@ -97,7 +99,6 @@ func (h *History) place(id string, r report) error {
 				return fmt.Errorf("the report of %s has a date, but %s has no column date with dates such as "+
 					"2026-11-03: write it with riskprop prepare --days", ledger.Quote(id), m.source)
 			}
-			const weekend = 3                                                         // days without payments at either end
 			distance := math.Abs(ordinal(r.date)-m.dates.middle()) - m.dates.span()/2 // negative inside
 			if distance <= weekend && distance < nearest {
 				r.month, nearest = k, distance

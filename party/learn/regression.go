@@ -58,8 +58,8 @@ func regress(rows [][]float64, reported []float64, offset, ridge float64) []floa
 		Grad: func(to, _ []float64) { copy(to, gradient) }, // the line search calls Func first
 	}
 	settings := &optimize.Settings{GradientThreshold: 0.1, MajorIterations: 200}
-	// The loss is smooth and convex. A line search fails only at the limit of precision, and the result
-	// then has the best weights so far.
+	// The loss is smooth and convex. A line search fails only at the limit of precision, and the
+	// result then has the best weights so far.
 	result, _ := optimize.Minimize(problem, make([]float64, len(reported)), settings,
 		&optimize.LBFGS{Linesearcher: &optimize.MoreThuente{}})
 	return result.X

@@ -43,9 +43,9 @@ type release struct {
 	Record  string  `json:"record"`
 }
 
-// release returns the experience of some reports. Every file that is drawn is first kept in a folder
-// of the user, by the digest of its reports: data folders are copied and made anew each month, and a
-// second draw would spend the budget again.
+// release returns the experience of some reports. Every file that is drawn is first kept in a
+// folder of the user, by the digest of its reports: data folders are copied and made anew each
+// month, and a second draw would spend the budget again.
 func (j *job) release(bank string) (*release, *learn.Experience, error) {
 	home, err := os.UserConfigDir()
 	if err != nil {
@@ -75,6 +75,6 @@ func (r *release) say(u *ui.UI) {
 		how = "the same file as before, since the same accounts are reported (docs/learning.md says how to draw again)"
 	}
 	u.Say("Wrote %s, which may leave the bank: %s.", r.File, how)
-	u.Answer("Privacy budget spent: ε = %v at δ = %v, for %s of ε = %d. The record is %s: keep it, and keep it secret.",
+	u.Answer("Privacy budget spent: ε = %v at δ = %v, for %s of ε = %d. Keep the record in %s, as a secret.",
 		r.Epsilon, r.Delta, human.Count(r.Files, "file"), learn.Epsilon, r.Record)
 }
