@@ -212,6 +212,9 @@ func TestConfigsAreRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		text = []byte(values.Replace(string(text)))
+		if filepath.Base(path) == "codes.yaml" { // TestHandbook gives it to invite
+			continue
+		}
 		if bytes.Contains(text, []byte("\nkind: ")) {
 			_, err = config.ParseSession(path, text)
 		} else {

@@ -68,6 +68,12 @@ type commandLine struct {
 	Verbose bool             `help:"Log every detail to standard error, as JSON lines. Secrets, account ids and scores are never logged."`
 	Version kong.VersionFlag `help:"Print the version."`
 
+	Init    setup.IdentityOptions `cmd:"" group:"path" help:"Create a party's identity, public file and configuration."`
+	Invite  setup.InviteOptions   `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
+	Join    setup.JoinOptions     `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
+	Monthly member.MonthlyOptions `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
+	Status  status.Options        `cmd:"" group:"path" answer:"" help:"Show a session's progress, and who it is waiting for."`
+
 	Demo     local.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
 	Plain    local.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`
 	Gen      gen.Options        `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
@@ -82,13 +88,11 @@ type commandLine struct {
 	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`
 	Compare answers.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
-	Init       setup.IdentityOptions   `cmd:"" group:"party" help:"Create a party's identity, public file and configuration."`
 	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Combine the parties' public files; print the fingerprint."`
 	Doctor     doctor.Options          `cmd:"" group:"party" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
 
-	Party  member.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
-	Status status.Options `cmd:"" group:"member" answer:"" help:"Show a session's progress, and who it is waiting for."`
-	Key    keyCommand     `cmd:"" group:"member" help:"Show, export and import a member's key share."`
+	Party member.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
+	Key   keyCommand     `cmd:"" group:"member" help:"Show, export and import a member's key share."`
 
 	WorkerConfig worker.ConfigOptions `cmd:"" group:"member" help:"Generate the server and the credentials for a bank's workers."`
 	Worker       worker.Options       `cmd:"" group:"member" help:"Compute for the bank's party on another machine."`
@@ -197,7 +201,8 @@ func newParser(line *commandLine, options ...kong.Option) (*kong.Kong, error) {
 		kong.Description("Propagate anti-money-laundering risk scores across banks, using secure multi-party computation."),
 		kong.Vars{"version": version()},
 		kong.Vars{"presets": strings.Join(prepare.Presets(), ", ")},
-		kong.Groups{"try": "Try it on one machine:", "analyst": "For a bank's analyst, offline:", "party": "For every party:",
+		kong.Groups{"path": "Set up a consortium, and run its months:",
+			"try": "Try it on one machine:", "analyst": "For a bank's analyst, offline:", "party": "For every party:",
 			"member": "For a member bank:", "operator": "For the operator:", "auditor": "For an auditor:", "other": "Other:"},
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
 		kong.Help(printHelp),

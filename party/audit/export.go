@@ -22,6 +22,7 @@ import (
 func Export(ctx context.Context, o Options, file string, alone bool) error {
 	a := newAudit(Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace})
 	defer a.close()
+	a.Session = o.Session
 	if err := a.open(ctx); err != nil {
 		return err
 	}
@@ -84,6 +85,7 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 
 	a.sources = []*source{file, a.sources[0]} // the log has the key of a session exported alone
 	a.partTimeout = time.Nanosecond
+	a.Session = "" // the key generation too
 	sessions, err := a.sessionsOf(ctx, file)
 	if err != nil {
 		return err

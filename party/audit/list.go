@@ -12,6 +12,7 @@ import (
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -60,7 +61,7 @@ func (l *Listing) Text(all bool) string {
 
 // list replays the sessions that [allSessions] returns.
 func (a *audit) list(ctx context.Context, log *source, since time.Time) (list []*Session, others []string, err error) {
-	sessions, others, err := allSessions(ctx, log.log, log.consortium.Roster(), since)
+	sessions, others, err := allSessions(ctx, log.log, log.consortium, since)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -77,29 +78,44 @@ func (a *audit) list(ctx context.Context, log *source, since time.Time) (list []
 }
 
 // allSessions returns the sessions of a log in which a member has signed something since a time, in the
-// order in which they began. others are the names of those that only another roster can read.
-func allSessions(ctx context.Context, log bus.Log, roster *schema.Roster, since time.Time) (sessions []party.Session, others []string, err error) {
+// order in which they began. others are the names of those that none of the rosters can read.
+func allSessions(
+	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
+) (sessions []party.Session, others []string, err error) {
 	known := make(map[party.Session]bool)
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		if r.Time.Before(since) {
 			return nil
 		}
-		event, err := schema.Open(r.Subject, r.Data, roster)
-		if err != nil {
-			others = appendOther(others, r)
+		for _, one := range c.All() {
+			event, err := schema.Open(r.Subject, r.Data, one.Roster())
+			if err != nil {
+				continue
+			}
+			session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session}
+			if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
+				known[session] = true
+				sessions = append(sessions, session)
+			}
 			return nil
 		}
-		session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session, Roster: roster}
-		if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
-			known[session] = true
-			sessions = append(sessions, session)
-		}
+		others = appendOther(others, r)
 		return nil
 	})
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, s := range sessions {
+		one, err := client.ConsortiumOf(ctx, log, c, s.ID)
+		if err != nil {
+			return nil, nil, err
+		}
+		sessions[i].Roster = one.Roster()
+	}
 	others = slices.DeleteFunc(others, func(id string) bool {
 		return slices.ContainsFunc(sessions, func(s party.Session) bool { return s.ID == id })
 	})
-	return sessions, others, err
+	return sessions, others, nil
 }
 
 // appendOther appends the session that a head has begun, whoever has signed it. Notes begin none.

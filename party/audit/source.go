@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -89,6 +90,10 @@ func (a *audit) open(ctx context.Context) error {
 		a.partTimeout = partTimeout
 		err = a.dial(ctx, p, known)
 	}
+	if err == nil && a.As != "" { // the session may have a former roster
+		a.client.Consortium = a.sources[0].consortium
+		_, err = a.client.Member()
+	}
 	if err != nil {
 		return err
 	}
@@ -107,7 +112,8 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 		a.sources = append(a.sources, s)
 		expected, whose := a.sources[0].consortium, a.sources[0].name
 		if known != nil {
-			expected, whose, s.compared = known, a.Consortium, true
+			expected = cmp.Or(known.WithRoster(expected.Roster()), known)
+			whose, s.compared = a.Consortium, true
 		}
 		if s.consortium.Roster().Digest() != expected.Roster().Digest() {
 			return fmt.Errorf("%w: %s is of the consortium %s, and %s has %s: if members or keys have changed since the session, name the consortium's file of that time under --consortium",
@@ -151,6 +157,11 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 	if !a.Follow || a.Trace.Follow == nil {
 		a.closers = append(a.closers, a.Hooks.ReportOutages(ctx, log.Outage))
 	}
+	known, err = client.ConsortiumOf(ctx, log, known, a.Session)
+	if err != nil {
+		return err
+	}
+	a.client.Consortium = known
 	a.sources = []*source{{name: "the log " + p.Log, reader: p.Name, consortium: known, compared: true,
 		live: log, log: log, outage: log.Outage}}
 	return nil

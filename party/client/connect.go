@@ -75,9 +75,10 @@ func errOtherIdentity(p *config.Party, id *config.Identity) error {
 }
 
 // maxRoots is the largest size of a file of root certificates, in bytes.
-const maxRoots = 1 << 20
+const maxRoots = 4 << 20
 
-// ReadRoots reads the certificates of the authority that has certified the servers.
+// ReadRoots reads the certificates of the authority that has certified the servers, from a PEM
+// file or an invitation.
 func ReadRoots(path string) ([]byte, error) {
 	pem, err := readPEM(path)
 	if err != nil {
@@ -96,6 +97,9 @@ func readPEM(path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", path, maxRoots)
 	}
 	data, err := os.ReadFile(path)
+	if err == nil {
+		data, err = config.Roots(path, data)
+	}
 	if err != nil {
 		return nil, err
 	}

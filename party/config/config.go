@@ -4,6 +4,7 @@
 //	                  and which can be encrypted with a passphrase
 //	alice.pub.yaml    the name and the public keys of a party, for all others
 //	consortium.yaml   all public files and the threshold: the same for all parties
+//	invitation.txt    consortium, servers, CA, session template and bank codes, with their history
 //	alice.yaml        where one party finds its identity, its data, the servers and the log
 //	run.yaml          the parameters of a session: the same for all parties
 //	export.yaml       how to read the tables of a bank: which columns they have
@@ -16,7 +17,7 @@
 // lines. The type of a value follows from its key, not from its form: in "session: 2026" the value
 // is the text 2026.
 //
-// A file has at most 64 KiB, a mapping 512 KiB.
+// A file has at most 64 KiB, a mapping 512 KiB, and an invitation 4 MiB.
 // The numbers of tokens and of nested brackets are checked before the
 // library's parser runs, since its time grows with the square of the depth, and its stack with the
 // depth.
@@ -84,11 +85,11 @@ func (h Hex32) String() string { return hex.EncodeToString(h[:]) }
 // fileVersion is the version of all files. A session file may also have version 2.
 const fileVersion = 1
 
-// Load reads a regular file of at most 64 KiB and parses it.
-func Load[T *Party | *Consortium | Public](
+// Load reads a regular file and parses it.
+func Load[T *Party | *Consortium | *Invitation | Public](
 	path string, parse func(file string, data []byte) (T, error),
 ) (T, error) {
-	data, err := readFile(path, nil)
+	data, err := ReadFile(path, maxInvitation) // each parser has its own limit
 	if err != nil {
 		var none T
 		return none, err

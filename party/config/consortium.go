@@ -20,6 +20,9 @@ type Consortium struct {
 	Operator  Public
 	Auditor   *Public // may be nil
 	roster    *schema.Roster
+
+	// Former has one consortium for each other roster of an invitation, the newest first.
+	Former []*Consortium
 }
 
 // NewConsortium makes a consortium of the public files of all parties, in any order: 3 to 31
@@ -115,8 +118,33 @@ func (c *Consortium) Find(name string) (Public, bool) {
 	return Public{}, false
 }
 
-// ParseConsortium parses a consortium file, and checks the digest of its members.
+// All returns the consortium, and then the former ones.
+func (c *Consortium) All() []*Consortium { return append([]*Consortium{c}, c.Former...) }
+
+// WithRoster returns the one of [Consortium.All] that has a roster, or nil.
+func (c *Consortium) WithRoster(roster *schema.Roster) *Consortium {
+	for _, one := range c.All() {
+		if one.roster.Digest() == roster.Digest() {
+			return one
+		}
+	}
+	return nil
+}
+
+// ParseConsortium parses a consortium file, and checks the digest of its members. It also takes an
+// invitation.
 func ParseConsortium(file string, data []byte) (*Consortium, error) {
+	if !isInvitation(data) {
+		return parseConsortium(file, data)
+	}
+	v, err := ParseInvitation(file, data)
+	if err != nil {
+		return nil, err
+	}
+	return v.Consortium(), nil
+}
+
+func parseConsortium(file string, data []byte) (*Consortium, error) {
 	m := parse(file, data, "threshold", "roster", "members", "operator", "auditor")
 	if m.has("stream") {
 		m.doc.err = nil // it only says that the key is unknown
@@ -174,7 +202,10 @@ func (c *Consortium) Fingerprint() string {
 	for _, p := range c.parties() {
 		parts = append(parts, []byte(p.Role), []byte(p.Name), p.Sign[:], p.Seal[:], []byte(p.NKey))
 	}
-	digest := schema.Digest("riskprop/v1 consortium", parts...)
+	return fingerprint(schema.Digest("riskprop/v1 consortium", parts...))
+}
+
+func fingerprint(digest [32]byte) string {
 	digits := hex.EncodeToString(digest[:16])
 	var groups []string
 	for group := range slices.Chunk([]byte(digits), 4) {

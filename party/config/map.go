@@ -12,7 +12,6 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/ledger/tabular"
-	"riskprop/schema"
 )
 
 // Map says how to read tables that are not in riskprop's own form: which columns they have, and what
@@ -92,7 +91,7 @@ const OneRate Rate = 1e8
 
 // LoadMap reads and parses a mapping file, which may be larger than other files.
 func LoadMap(path string) (*Map, error) {
-	data, err := readUpTo(path, mapLimits.bytes, nil)
+	data, err := ReadFile(path, mapLimits.bytes)
 	if err != nil {
 		return nil, err
 	}
@@ -143,13 +142,7 @@ func ParseMap(file string, data []byte) (*Map, error) {
 	m.mapBookings(described)
 	m.mapTime(described)
 	m.mapMoney(described)
-	if m.has("banks") {
-		described.Banks = make(map[string]string)
-		m.pairs("banks", func(key, value string) error {
-			described.Banks[key] = value
-			return schema.ValidateName(value)
-		})
-	}
+	described.Banks = m.banks()
 	if err := m.verdict(nil); err != nil {
 		return nil, err
 	}

@@ -22,16 +22,29 @@ const monthLayout = "2006-01"
 
 // LoadSession reads the file of a session. If the path ends in @2026-11, the word MONTH in the file
 // stands for 2026-11, and after @last for the month before this one. So the members of a consortium agree
-// on one file for all months.
+// on one file for all months. An invitation stands for its template.
 func LoadSession(path string) (*Session, error) {
 	file, month := cutMonth(path, time.Now())
-	data, err := readFile(file, nil)
+	data, err := ReadFile(file, maxInvitation)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w%s", err, meant(file))
 	}
 	if err != nil {
 		return nil, err
 	}
+	if !isInvitation(data) || month == "" {
+		return parseMonthly(file, data, month)
+	}
+	v, err := ParseInvitation(file, data)
+	if err != nil {
+		return nil, err
+	}
+	s, _, err := v.Month(month)
+	return s, err
+}
+
+// parseMonthly parses a template for a month, or another session file if month is empty.
+func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	switch repeated := regexp.MustCompile(`(?m)^session:.*` + monthly).Match(data); {
 	case repeated && month == "":
 		return nil, fmt.Errorf("%s is for every month: name one, as in %s@2026-11 or %s@last", file, file, file)

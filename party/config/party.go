@@ -20,7 +20,7 @@ type Party struct {
 	Name          string
 	Identity      string     // file
 	Passphrase    Passphrase // of the identity and of key shares, where these are encrypted
-	Consortium    string     // file
+	Consortium    string     // file, or that of Invitation
 	Servers       []string
 	Log           string   // its name
 	JWT           string   // file with the party's JWT, for servers that want one; empty: none
@@ -35,6 +35,9 @@ type Party struct {
 	Metrics       string   // host:port to serve metrics at; empty: none
 	MetricsFolder string   // folder for files that node_exporter reads; empty: none
 	Workers       *Workers // nil: the party computes everything itself
+
+	Invitation *Invitation // nil unless the party has joined with one
+	Monthly    *Monthly    // nil: the bank prepares its data itself
 
 	literalMonths int // how often MONTH is in the part of Data that is the file's own folder
 }
@@ -63,26 +66,35 @@ const (
 )
 
 // ParseParty parses the configuration of a party. Relative paths in the file start from its folder.
+// It reads the invitation that the configuration names.
 func ParseParty(file string, data []byte) (*Party, error) {
 	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers", "ca", "monitor",
 		"data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
-		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers")
+		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers", "invitation", "monthly")
 	p := &Party{
 		Name:     m.name("name"),
-		Identity: m.path("identity"), Passphrase: m.passphrase(), Consortium: m.path("consortium"),
-		Servers: m.texts("servers", maxServers, checkServer), Log: m.textOr("log", DefaultLog), JWT: m.pathOr("jwt"), CA: m.pathOr("ca"),
+		Identity: m.path("identity"), Passphrase: m.passphrase(), Log: DefaultLog, JWT: m.pathOr("jwt"), CA: m.pathOr("ca"),
 		Data: m.pathOr("data"), Scores: m.pathOr("scores"), Keys: m.pathOr("keys"),
 		Metrics: m.textOr("metrics", ""), MetricsFolder: m.pathOr("metrics_folder"),
 		Creds: m.pathOr("creds"), Proxy: m.proxy(),
+	}
+	if m.has("invitation") {
+		m.invited(p)
+	} else {
+		p.Consortium = m.path("consortium")
+	}
+	if p.Servers == nil || m.has("servers") {
+		p.Servers = m.servers()
+	}
+	p.Log = m.textOr("log", p.Log)
+	if m.has("monthly") {
+		p.Monthly = m.monthly()
 	}
 	if p.Data != "" && !filepath.IsAbs(m.text("data")) {
 		p.literalMonths = strings.Count(p.Data, monthly) - strings.Count(filepath.Clean(m.text("data")), monthly)
 	}
 	if p.Creds != "" && p.JWT != "" {
 		m.refuse("creds", "there is jwt as well: remove one")
-	}
-	if slices.ContainsFunc(p.Servers, func(s string) bool { return websocket(s) != websocket(p.Servers[0]) }) {
-		m.refuse("servers", "write wss:// for all servers or for none")
 	}
 	if m.has("monitor") {
 		p.Monitor = m.texts("monitor", maxServers, checkMonitor)
@@ -101,6 +113,15 @@ func ParseParty(file string, data []byte) (*Party, error) {
 		return nil, err
 	}
 	return p, nil
+}
+
+// servers is the field with the addresses of the servers.
+func (m *mapping) servers() []string {
+	servers := m.texts("servers", maxServers, checkServer)
+	if slices.ContainsFunc(servers, func(s string) bool { return websocket(s) != websocket(servers[0]) }) {
+		m.refuse("servers", "write wss:// for all servers or for none")
+	}
+	return servers
 }
 
 // passphrase is the fields that say where the passphrase comes from. Both may be missing.

@@ -14,6 +14,10 @@ func readFile(path string, check func(os.FileInfo) error) ([]byte, error) {
 	return readUpTo(path, maxFile, check)
 }
 
+// ReadFile reads a regular file or a pipe of at most limit bytes. It does not wait for a writer to
+// open a named pipe.
+func ReadFile(path string, limit int) ([]byte, error) { return readUpTo(path, limit, nil) }
+
 // readUpTo is readFile with another limit.
 func readUpTo(path string, limit int, check func(os.FileInfo) error) ([]byte, error) {
 	file, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe would block

@@ -53,6 +53,9 @@ func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error)
 	if isEncrypted(data) {
 		return nil, fmt.Errorf("%s: this is an encrypted file: an identity, a key share or a grant, and so a secret", file)
 	}
+	if isInvitation(data) {
+		return nil, fmt.Errorf("%s: this is an invitation, for riskprop join", file)
+	}
 	if !utf8.Valid(data) {
 		return nil, fmt.Errorf("%s: this is not UTF-8 text", file)
 	}

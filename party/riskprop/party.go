@@ -1,6 +1,7 @@
 package riskprop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,10 @@ type Party struct {
 
 	Hooks Hooks
 	Trace Trace
+
+	// Of a Month.
+	consortium *config.Consortium // in place of the configuration's latest; may be nil
+	begin      func() error       // if set, the party waits until all are ready, and then calls it
 }
 
 // Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
@@ -83,13 +88,14 @@ func (p *Party) open(ctx context.Context) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.Consortium = cmp.Or(p.consortium, c.Consortium)
 	identity, err := c.Member()
 	if err != nil {
 		c.Wipe()
 		return nil, err
 	}
 	return &run{Client: c, session: p.Session, identity: identity, data: p.Data, trace: p.Trace, dry: p.DryRun,
-		outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
+		begin: p.begin, outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
 }
 
 // Outcome is how a party's session ended. The command party prints it as JSON.

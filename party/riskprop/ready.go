@@ -57,22 +57,8 @@ func (r *run) rehearse(ctx context.Context, log bus.Log) error {
 		return fmt.Errorf("the deadline of %s has passed at %s: agree on a session with another name and a later one",
 			r.session.ID, deadline.Format(human.Time))
 	}
-	manifest, err := r.manifest(ctx, log)
+	manifest, err := r.announce(ctx, log)
 	if err != nil {
-		return err
-	}
-	if err := r.checkWatermark(ctx, log); err != nil {
-		return err
-	}
-	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: outline(manifest)}
-	slot, note, err := client.TypedNote(r.Identity, r.roster(), client.NoteSession(), ready)
-	if r.session.Version < schema.ManifestVersion3 { // the other members may run an earlier release
-		slot, note, err = client.Note(r.Identity, r.roster(), slot.Session, ready.Text())
-	}
-	if err != nil {
-		return err
-	}
-	if err := log.Append(ctx, slot.Subject(), note); err != nil {
 		return err
 	}
 	others, err := r.listen(ctx, log)
@@ -85,6 +71,67 @@ func (r *run) rehearse(ctx context.Context, log bus.Log) error {
 	}
 	r.Notify(Info, "%s can take part in %s %s%s.", r.Config.Name, r.session.Kind, r.session.ID, until)
 	return r.compare(manifest, others)
+}
+
+// awaitOthers says that this member is ready, and waits until the others are, with the same file.
+func (r *run) awaitOthers(ctx context.Context, log bus.Log) (err error) {
+	var manifest []schema.Field
+	var told []string
+	for begun := time.Now(); ; {
+		if deadline := r.session.Deadline; !deadline.IsZero() && r.hasPassed(ctx, deadline) {
+			return fmt.Errorf("%w: %s: to repeat the month, see docs/troubleshooting.md",
+				ErrLate, deadline.Format(human.Time))
+		}
+		if manifest == nil {
+			if manifest, err = r.announce(ctx, log); err != nil {
+				return err
+			}
+		}
+		others, err := r.listen(ctx, log)
+		if err != nil {
+			return err
+		}
+		var absent []string
+		for _, name := range r.others() {
+			if said, known := others[name]; !known {
+				absent = append(absent, name)
+			} else if said.outline != outline(manifest) {
+				return fmt.Errorf("%w: all must have joined with the latest invitation", r.compare(manifest, others))
+			}
+		}
+		if absent == nil {
+			return r.begin()
+		}
+		if !slices.Equal(absent, told) {
+			r.Notify(Info, "Waiting for %s to get ready for %s.", human.List(absent), r.session.ID)
+			told = absent
+		}
+		select {
+		case <-time.After(min(200*time.Millisecond+time.Since(begun)/10, 30*time.Second)):
+		case <-ctx.Done():
+			return &Paused{r.Config.Name, "the wait for " + human.List(absent), context.Cause(ctx)}
+		}
+	}
+}
+
+// announce writes the note that this member is ready, and returns its manifest.
+func (r *run) announce(ctx context.Context, log bus.Log) ([]schema.Field, error) {
+	manifest, err := r.manifest(ctx, log)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkWatermark(ctx, log); err != nil {
+		return nil, err
+	}
+	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: outline(manifest)}
+	slot, note, err := client.TypedNote(r.Identity, r.roster(), client.NoteSession(), ready)
+	if r.session.Version < schema.ManifestVersion3 { // the other members may run an earlier release
+		slot, note, err = client.Note(r.Identity, r.roster(), slot.Session, ready.Text())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return manifest, log.Append(ctx, slot.Subject(), note)
 }
 
 // manifest returns what this member would say first in the session, after all checks that it makes

@@ -35,7 +35,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	r.outcome.Result = result
 	result.Labels, err = r.readLabels(l)
 	if err == nil {
-		err = r.followPrevious(result)
+		err = followPrevious(result, r.Config.Scores, r.Hooks)
 	}
 	files := result.Files(r.session.ID)
 	if err != nil {
@@ -48,14 +48,14 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 }
 
 // followPrevious compares a result with the run of the month before, if there is one.
-func (r *run) followPrevious(result *analysis.Result) error {
-	previous := result.FindPrevious(r.Config.Scores)
+func followPrevious(result *analysis.Result, scores string, hooks Hooks) error {
+	previous := result.FindPrevious(scores)
 	if previous == "" {
 		return nil
 	}
 	switch err := result.Follow(previous); {
 	case errors.Is(err, analysis.ErrOtherAccounts):
-		r.Notify(Warning, "the report is not compared with %s, which has other accounts", previous)
+		hooks.Notify(Warning, "the report is not compared with %s, which has other accounts", previous)
 	case err != nil: // its text may name accounts
 		return fmt.Errorf("the previous run in %s cannot be read (riskprop report says why)", previous)
 	}

@@ -2,6 +2,7 @@
 // scores across banks by secure multi-party computation under a threshold Paillier key, with the
 // defaults and guards of the command, which is built on it.
 //
+//   - [Month] takes a bank from a month's export to its report.
 //   - [Party] runs one bank's party against a NATS cluster, from the same files as the command.
 //   - [Audit] replays a session, from an evidence file or from the log, and verifies it.
 //   - [Local] runs a whole consortium on an embedded server.

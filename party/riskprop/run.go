@@ -33,6 +33,7 @@ type run struct {
 	trace    Trace
 	patience time.Duration // see setBackPatience, which is the default
 	dry      bool
+	begin    func() error   // see Party.begin
 	ledger   *ledger.Ledger // for a propagation
 	covers   string         // what its data are to cover
 	output   disk.Output    // for its scores
@@ -105,6 +106,11 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	if r.dry {
 		return r.rehearse(ctx, log)
 	}
+	if r.begin != nil {
+		if err := r.awaitOthers(ctx, log); err != nil {
+			return err
+		}
+	}
 	return r.runSession(ctx, log)
 }
 
@@ -123,6 +129,9 @@ func (r *run) prepare() error {
 	}
 	if r.ledger, err = r.readLedger(propagate.Rules(manifest)); err != nil {
 		return err
+	}
+	if manifest.OwnKey() {
+		warnOfShortKey(r.Hooks, manifest.Keygen())
 	}
 	r.covers = manifest.Covers
 	warnings := append(r.ledger.SessionWarnings(r.covers), r.session.Warnings...)
@@ -223,9 +232,6 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 	manifest, err := r.session.PropagateManifest(r.Consortium, key.ID)
 	if err != nil {
 		return propagate.Config{}, err
-	}
-	if manifest.OwnKey() {
-		warnOfShortKey(r.Hooks, manifest.Keygen())
 	}
 	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share, Ledger: r.ledger}
 	setup.Workers = r.workers

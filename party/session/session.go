@@ -22,6 +22,7 @@ type Description struct {
 	Keygen    schema.KeygenManifest    // of a key generation
 	Propagate schema.PropagateManifest // of a propagation
 	Accounts  map[string]int           // of a propagation: how many accounts each member has announced
+	Signers   int                      // members whose manifests have this roster
 	members   int                      // that have sent a manifest
 }
 
@@ -80,6 +81,7 @@ func Describe(ctx context.Context, log bus.Log, session party.Session) (*Descrip
 			weight := same[text]
 			if one.CheckRoster() == nil {
 				weight += session.Roster.Len()
+				s.Signers++
 			}
 			if weight > most {
 				most, s.Keygen, s.Propagate = weight, one.Keygen, one.Propagate

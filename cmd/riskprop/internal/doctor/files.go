@@ -30,6 +30,9 @@ func (c *checker) checkConfiguration() bool {
 	}
 	c.Name = c.party.Name
 	c.ok("config", "%s is the configuration of %s", c.config, c.party.Name)
+	if v := c.party.Invitation; v != nil {
+		c.ok("invitation", "the fingerprint %s must be the same at all parties", v.Fingerprint())
+	}
 	return true
 }
 
@@ -108,6 +111,10 @@ func (c *checker) checkData() {
 		return
 	}
 	dir, covers, err := c.dataDir()
+	if _, missing := os.Stat(dir); missing != nil && c.party.Monthly != nil {
+		c.ok("data", "none are prepared yet: riskprop monthly --dry-run checks the export")
+		return
+	}
 	if err != nil {
 		c.fail("data", "make the month's folder, or correct data in the configuration or --session", "%v", err)
 		return

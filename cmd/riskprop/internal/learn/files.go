@@ -2,14 +2,11 @@ package learn
 
 import (
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
-	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
@@ -46,19 +43,11 @@ func (j *job) readStored(u *ui.UI, bank string) (err error) {
 }
 
 // load reads and parses a file of at most limit bytes.
-func load[T any](path string, limit int64, parse func(ledger.File) (*T, error)) (*T, error) {
-	file, err := os.Open(path)
+func load[T any](path string, limit int, parse func(ledger.File) (*T, error)) (*T, error) {
+	data, err := config.ReadFile(path, limit)
 	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, limit+1))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(data)) > limit {
-		return nil, fmt.Errorf("%s has more than %s: --model takes a file from --save-model, "+
-			"and --experience one from --save-experience", path, human.Size(limit))
+		return nil, fmt.Errorf("%w: --model takes a file from --save-model, "+
+			"and --experience one from --save-experience", err)
 	}
 	return parse(ledger.File{Name: path, Data: data})
 }

@@ -33,7 +33,7 @@ type Earlier struct {
 
 // inspector returns an inspector for a log that these consortiums have used.
 func (e Earlier) inspector(u *ui.UI, s *site) (*inspector, error) {
-	rosters := []*schema.Roster{s.consortium.Roster()}
+	rosters := s.rosters()
 	for _, file := range e.Files {
 		earlier, err := config.Load(file, config.ParseConsortium)
 		if err != nil {
@@ -74,11 +74,19 @@ func (o CheckOptions) check(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	return s.check(ctx, x)
 }
 
-// inspector returns a quiet inspector that knows only the present consortium.
+// inspector returns a quiet inspector that knows only the rosters of the configuration.
 func (s *site) inspector(u *ui.UI) *inspector {
-	x := newInspector(u, &s.report, []*schema.Roster{s.consortium.Roster()})
+	x := newInspector(u, &s.report, s.rosters())
 	x.quiet = true
 	return x
+}
+
+// rosters returns the present roster, and the former ones of an invitation.
+func (s *site) rosters() (rosters []*schema.Roster) {
+	for _, c := range s.consortium.All() {
+		rosters = append(rosters, c.Roster())
+	}
+	return rosters
 }
 
 // check verifies every replica, and then checks the streams as a backup would have them.

@@ -1,21 +1,14 @@
-// Package member has the commands that a member runs with its identity: party and key.
+// Package member has the commands that a member runs with its identity: monthly, party and key.
 package member
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"sync/atomic"
-	"time"
 
 	"github.com/rs/zerolog"
 
-	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/cmd/riskprop/internal/usage"
-	"riskprop/party"
-	"riskprop/party/ledger"
-	"riskprop/party/node"
 	"riskprop/party/riskprop"
 )
 
@@ -43,58 +36,18 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if err != nil {
 		return err
 	}
-	u.LogWith(logger.With().Str("party", p.Config.Name).Str("session", p.Session.ID).Logger(), o.LogOptions) // a node adds them to its own lines
-	p.DryRun, p.Hooks = o.DryRun, u.Hooks(logger)
-	address, folder := cmp.Or(o.Metrics, p.Config.Metrics), p.Config.MetricsFolder
-	if o.DryRun {
-		address, folder = "", ""
-	}
-	end := riskprop.Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}
-	warn := func(err error) { u.Warn("cannot write to the folder for metrics: %v", err) }
-	stopHeartbeat := startHeartbeat(folder, end, warn)
-	outcome, err := runMonitored(ctx, p, address)
-	end.Verdict = party.VerdictOf(err)
-	if err := writeEnd(folder, end, time.Now()); err != nil {
-		warn(err)
-	}
-	stopHeartbeat() // not deferred: a panic must leave the file behind
+	p.DryRun = o.DryRun
+	s := newSupervisor(p, u, logger, o.LogOptions, o.Metrics)
+	s.startHeartbeat()
+	var outcome *riskprop.Outcome
+	err = s.monitor(func() (err error) {
+		outcome, err = p.Run(ctx)
+		return err
+	})
+	s.end(err)
 	if outcome == nil {
-		end.Reason, outcome = err.Error(), &end
+		outcome = new(s.outcome(err))
+		outcome.Reason = err.Error()
 	}
 	return errors.Join(err, u.Report(report{outcome, usage.CPU(), usage.Peak()}))
-}
-
-// runMonitored runs a party, and serves /metrics, /livez and /readyz unless address is empty.
-func runMonitored(ctx context.Context, p *riskprop.Party, address string) (*riskprop.Outcome, error) {
-	var log atomic.Pointer[jet.Log]
-	m := newMetrics(p.Session.ID, p.Session.Kind, p.Config.Name)
-	m.preparing.Store(true)
-	m.deadline = p.Session.Deadline
-	m.connected = func() bool { return log.Load() != nil && log.Load().Connected() }
-	if address != "" {
-		stop, err := m.serve(address)
-		if err != nil {
-			return nil, err
-		}
-		defer stop()
-	}
-	defer limitGarbage()()
-	var cpu cpuHook
-	p.Hooks.Logger = p.Hooks.Logger.Hook(&cpu)
-	p.Trace = riskprop.Trace{
-		Loaded: func(*ledger.Ledger) { m.preparing.Store(false) },
-		Connected: func(connected *jet.Log) {
-			m.addLog(connected)
-			log.Store(connected)
-			m.started()
-		},
-		Jobs: m.addJobs,
-		Observe: func(e node.Event) {
-			cpu.start()
-			m.observe(e)
-		},
-	}
-	outcome, err := p.Run(ctx)
-	m.ended(err)
-	return outcome, err
 }

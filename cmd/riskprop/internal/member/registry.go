@@ -16,19 +16,23 @@ func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 	if folder == "" {
 		return nil
 	}
-	write := func(file, name, help string, labels prometheus.Labels, value float64) error {
+	write := func(file, name, help string, labels prometheus.Labels) error {
 		registry := prometheus.NewRegistry()
-		gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: "riskprop_last_" + name, Help: help, ConstLabels: labels})
-		gauge.Set(value)
-		registry.MustRegister(gauge)
+		register(registry, "last_"+name, help, labels, now)
 		return prometheus.WriteToTextfile(filepath.Join(folder, "riskprop-"+o.Party+"-"+o.Protocol+"-"+file+".prom"), registry)
 	}
-	at := float64(now.Unix())
 	err := write("end", "end_timestamp_seconds", "When the party last ended.",
-		prometheus.Labels{"party": o.Party, "protocol": o.Protocol, "session": o.Session, "verdict": string(o.Verdict)}, at)
+		prometheus.Labels{"party": o.Party, "protocol": o.Protocol, "session": o.Session, "verdict": string(o.Verdict)})
 	if err != nil || o.Verdict != party.VerdictDone {
 		return err
 	}
 	return write("success", "success_timestamp_seconds", "When a session last ended with a result.",
-		prometheus.Labels{"party": o.Party, "protocol": o.Protocol}, at)
+		prometheus.Labels{"party": o.Party, "protocol": o.Protocol})
+}
+
+// register adds a gauge with a Unix time, or with 0 for the zero time.
+func register(registry *prometheus.Registry, name, help string, labels prometheus.Labels, at time.Time) {
+	gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help, ConstLabels: labels})
+	gauge.Set(float64(max(0, at.Unix())))
+	registry.MustRegister(gauge)
 }

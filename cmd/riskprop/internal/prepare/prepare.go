@@ -57,6 +57,8 @@ type Options struct {
 	Bank        config.Name  `placeholder:"NAME" help:"The one bank whose files these are."`
 	Banks       int          `default:"3" help:"Without --bank: how many banks get a folder. It is the largest ones, or accounts are dealt out to so many if the data name no banks."`
 	Days        bool         `help:"Add up payments by day, not by period: write day and count for learn, and date for the report."`
+	Invitation  string       `and:"month" placeholder:"FILE" help:"Take the bank codes and the time zone from an invitation, as monthly does."`
+	Month       string       `and:"month" placeholder:"2026-11" help:"With --invitation: the month, in place of time.start and time.end."`
 	Previous    param.Folder `placeholder:"DIR" help:"Last month's --out: warn of large changes in rows, money, days, cash, members and accounts."`
 	ControlRows controlTotal `placeholder:"N" help:"Fail unless the tables of transactions have so many rows."`
 	ControlSum  controlTotal `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
@@ -76,6 +78,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	described, err := preset(o.From)
 	if o.Map != "" {
 		described, err = config.LoadMap(o.Map)
+	}
+	if err == nil && o.Invitation != "" {
+		err = o.complete(described)
 	}
 	if err != nil {
 		return err
@@ -120,6 +125,18 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		u.Warn("--days wrote only the column count: for the column day, map a date under transactions.time")
 	}
 	return n.report(u, string(o.Out), banks)
+}
+
+// complete gives a mapping what the invitation and the month say.
+func (o Options) complete(described *config.Map) error {
+	v, err := config.Load(o.Invitation, config.ParseInvitation)
+	if err != nil {
+		return err
+	}
+	if err := v.Complete(described, string(o.Bank), o.Month); err != nil {
+		return fmt.Errorf("%s: %w", o.Map, err)
+	}
+	return nil
 }
 
 // tell shows the first problems, and returns the error that ends the run.

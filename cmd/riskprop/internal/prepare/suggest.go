@@ -29,6 +29,9 @@ func suggest(u *ui.UI, paths []string, own string) error {
 		return errors.New("--suggest takes a table of transactions and, after it, at most one of accounts; " +
 			"the parts of a table have the same header")
 	}
+	if len(samples) == 2 && moneyRole.count(samples[0].header) < moneyRole.count(samples[1].header) {
+		slices.Reverse(samples) // a folder lists its tables by name
+	}
 	s := samples[0]
 	d := &draft{sample: s}
 	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.",

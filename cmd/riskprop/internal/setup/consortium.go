@@ -1,5 +1,5 @@
 // Package setup does what a consortium does once, before its first session: it makes identities,
-// the consortium's file and the servers' configuration.
+// invitations, the consortium's file and the servers' configuration.
 package setup
 
 import (
@@ -40,15 +40,11 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		u.Answer("%s", agreed.Fingerprint())
 		return reportConsortium(u, agreed)
 	}
-	publics, err := c.publics()
-	if err != nil {
-		return err
-	}
 	threshold := 0
 	if c.Threshold != nil {
 		threshold = *c.Threshold
 	}
-	agreed, err := config.NewConsortium(publics, threshold)
+	agreed, err := combine(c.Files, threshold)
 	if err != nil {
 		return err
 	}
@@ -62,11 +58,11 @@ func reportConsortium(u *ui.UI, c *config.Consortium) error {
 	return u.Report(map[string]any{"fingerprint": c.Fingerprint(), "threshold": c.Threshold, "members": c.Roster().Names(), "yaml": string(c.Marshal())})
 }
 
-// publics reads the public files, one for each party.
-func (c *ConsortiumOptions) publics() ([]config.Public, error) {
+// combine makes a consortium of the public files, one for each party.
+func combine(paths []string, threshold int) (*config.Consortium, error) {
 	var all []config.Public
 	files := map[string]string{}
-	for _, file := range c.Files {
+	for _, file := range paths {
 		public, err := config.Load(file, config.ParsePublic)
 		if err != nil {
 			return nil, err
@@ -77,5 +73,5 @@ func (c *ConsortiumOptions) publics() ([]config.Public, error) {
 		files[public.Name] = file
 		all = append(all, public)
 	}
-	return all, nil
+	return config.NewConsortium(all, threshold)
 }

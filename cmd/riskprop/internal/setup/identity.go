@@ -75,9 +75,9 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	u.Note("wrote %s, the secret of %s: nobody else may ever read it, and if it is lost without a backup, it cannot be restored", secret, name)
-	u.Note("wrote %s, which is public: send it to whoever puts the consortium together", report["public"])
+	u.Note("wrote %s, which is public: send it to the operator", report["public"])
 	if path, written := report["config"]; written {
-		u.Note("wrote %s: edit the lines marked EDIT, then run riskprop doctor --config %[1]s", path)
+		u.Note("wrote %s, which riskprop join completes, or riskprop invite at the operator", path)
 	}
 	u.Answer("%s", strings.TrimSuffix(string(text), "\n"))
 	return u.Report(report)

@@ -28,7 +28,8 @@ import (
 
 // ServerOptions are those of the command server-config.
 type ServerOptions struct {
-	Consortium  string       `required:"" placeholder:"FILE" help:"The consortium whose members the servers admit."`
+	Publics     []string     `arg:"" optional:"" name:"file" help:"Public files of all parties whom the servers admit."`
+	Consortium  string       `placeholder:"FILE" help:"In their place, an invitation or a consortium file."`
 	Out         param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
 	Servers     int          `default:"1" help:"Number of servers: 1, or 3, of which one may fail."`
 	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which a server is reached: one for each, or one for all, on ports that follow one another (default: ${default})."`
@@ -50,10 +51,25 @@ type ServerOptions struct {
 // accountsFile has the accounts of all members. It is the only file that changes with them.
 const accountsFile = "accounts.conf"
 
+// Validate is called by the parser of the command line.
+func (c ServerOptions) Validate() error {
+	if (c.Consortium == "") == (c.Publics == nil) {
+		return errors.New("expected either the public files or --consortium")
+	}
+	return nil
+}
+
+func (c ServerOptions) consortium() (*config.Consortium, error) {
+	if c.Consortium == "" {
+		return combine(c.Publics, 0)
+	}
+	return config.Load(c.Consortium, config.ParseConsortium)
+}
+
 // Run writes the servers' configuration files, with certificates if asked to, or
 // nothing.
 func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
-	consortium, err := config.Load(c.Consortium, config.ParseConsortium)
+	consortium, err := c.consortium()
 	if err != nil {
 		return err
 	}
@@ -99,7 +115,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
 	u.Say("Each server has %s beside its own file. When members or keys change, --accounts conf writes it anew: "+
 		"send SIGHUP to the servers then, twice to a stock nats-server.", accountsFile)
-	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. The parties' configurations say:")
+	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. For riskprop invite, or the parties' configurations:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
 	if store := filepath.Join(home, "store-1"); c.Servers > 1 {

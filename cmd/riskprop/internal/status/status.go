@@ -66,6 +66,10 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if !o.Watch || !u.Live() { // on a terminal the table reports outages
 		defer c.ReportOutages(ctx, log.Outage)()
 	}
+	c.Consortium, err = client.ConsortiumOf(ctx, log, c.Consortium, id)
+	if err != nil {
+		return err
+	}
 	var s *session.Description
 	if file != nil {
 		s, err = r.reconcile(ctx, file)

@@ -1,0 +1,91 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+)
+
+// InviteOptions are those of the command invite.
+type InviteOptions struct {
+	Files     []string `arg:"" optional:"" name:"file" help:"Public files of all parties, the operator's too."`
+	Config    string   `default:"config.yaml" placeholder:"FILE" help:"The operator's configuration (default: ${default})."`
+	Session   string   `placeholder:"FILE" help:"Template of the monthly session, such as neighbourhood.yaml."`
+	Codes     string   `placeholder:"FILE" help:"The members' bank codes and time zone, such as codes.yaml."`
+	Server    []string `placeholder:"URL" help:"Address of each server, such as tls://nats.example.com:4222."`
+	CA        string   `name:"ca" placeholder:"FILE" help:"The servers' CA; none, as at first, for a public one."`
+	Log       string   `placeholder:"NAME" help:"Name of the log; at first RISK."`
+	Threshold int      `placeholder:"T" help:"With the public files: as for riskprop consortium."`
+	Earlier   []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
+	From      string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
+	ui.Format
+}
+
+// Validate is called by the parser of the command line.
+func (o InviteOptions) Validate() error {
+	switch {
+	case o.From != "" && !config.IsMonth(o.From):
+		return errors.New("--from is a month, such as 2026-12")
+	case o.Threshold != 0 && o.Files == nil:
+		return errors.New("--threshold needs the public files")
+	}
+	return nil
+}
+
+// Run amends the operator's invitation, accepts it for the operator, and writes the copy to send.
+func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
+	p, err := loadParty(o.Config)
+	if err != nil {
+		return err
+	}
+	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes}
+	if o.Files != nil {
+		if a.Consortium, err = combine(o.Files, o.Threshold); err != nil {
+			return err
+		}
+	}
+	for _, file := range o.Earlier {
+		earlier, err := config.Load(file, config.ParseConsortium)
+		if err != nil {
+			return err
+		}
+		a.Earlier = append(a.Earlier, earlier)
+	}
+	v, err := cmp.Or(p.Invitation, new(config.Invitation)).Amend(a)
+	if err != nil {
+		return err
+	}
+	if operator := v.Consortium().Operator.Name; operator != p.Name {
+		return fmt.Errorf("%s is the configuration of %s: only the operator, %s, invites", o.Config, p.Name, operator)
+	}
+	j := joining{file: o.Config, party: p, invitation: v}
+	if err := j.review(ctx, u); err != nil {
+		return err
+	}
+	if err := j.accept(u); err != nil {
+		return err
+	}
+	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
+	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
+		return err
+	}
+	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the fingerprint another way, "+
+		"such as by telephone:", j.report.Invitation)
+	u.Answer("%s", v.Fingerprint())
+	if p.Invitation != nil && p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint() {
+		u.Say("The parties have changed: run riskprop server-config --accounts conf, send SIGHUP to the servers, " +
+			"and run riskprop log create.")
+	}
+	return u.Report(j.report)
+}
+
+// replace writes a file that has no secret.
+func replace(path string, data []byte) error {
+	return disk.Output{Dir: filepath.Dir(path)}.Write(disk.File{Path: filepath.Base(path), Data: data})
+}

@@ -1,0 +1,214 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+)
+
+// JoinOptions are those of the command join.
+type JoinOptions struct {
+	File        string `arg:"" help:"The invitation, as the operator has sent it."`
+	Fingerprint string `required:"" placeholder:"F" help:"Its fingerprint, which you have been told another way."`
+	Config      string `default:"config.yaml" placeholder:"FILE" help:"The party's configuration (default: ${default})."`
+	DryRun      bool   `help:"Show what would change, and write nothing."`
+	ui.Format
+}
+
+// Run checks an invitation, and makes it the party's.
+func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
+	v, err := config.Load(o.File, config.ParseInvitation)
+	if err != nil {
+		return err
+	}
+	digits := strings.NewReplacer("-", "", " ", "")
+	if !strings.EqualFold(digits.Replace(o.Fingerprint), digits.Replace(v.Fingerprint())) {
+		// The error does not show the right one, which would only be copied.
+		return fmt.Errorf("%s does not have this fingerprint: check its 32 digits with the operator, "+
+			"and if they are right, do not use the file", o.File)
+	}
+	p, err := loadParty(o.Config)
+	if err != nil {
+		return err
+	}
+	j := joining{file: o.Config, party: p, invitation: v}
+	if err := j.review(ctx, u); err != nil {
+		return fmt.Errorf("%s: %w", o.File, err)
+	}
+	if o.DryRun {
+		return u.Report(j.report)
+	}
+	if err := j.accept(u); err != nil {
+		return err
+	}
+	u.Say("%s has joined. Every party must have the fingerprint %s.", p.Name, v.Fingerprint())
+	if j.party.Monthly != nil {
+		if err := j.startFiles(ctx, u); err != nil {
+			return err
+		}
+	}
+	return u.Report(j.report)
+}
+
+func loadParty(file string) (*config.Party, error) {
+	p, err := config.Load(file, config.ParseParty)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: run riskprop init first, and work in its folder or name the file with --config", err)
+	}
+	return p, err
+}
+
+// joining is a party that is given an invitation.
+type joining struct {
+	file       string // its configuration
+	party      *config.Party
+	invitation *config.Invitation
+	role       config.Role
+	report     joinReport
+}
+
+// joinReport is the JSON object of invite and join.
+type joinReport struct {
+	Fingerprint string   `json:"fingerprint"`
+	Members     []string `json:"members"`
+	Changes     []string `json:"changes"`
+	Config      string   `json:"config"`
+	Invitation  string   `json:"invitation,omitempty"` // the file to send
+}
+
+// review checks that the invitation continues the party's and lists its keys, and shows the changes.
+func (j *joining) review(ctx context.Context, u *ui.UI) error {
+	changes, err := j.invitation.Changes(j.party.Invitation)
+	if err != nil {
+		return err
+	}
+	id, err := u.Hooks(zerolog.Nop()).ReadIdentity(ctx, j.party)
+	if err != nil {
+		return err
+	}
+	defer id.Wipe()
+	consortium := j.invitation.Consortium()
+	if listed, _ := consortium.Find(j.party.Name); listed != id.Public() {
+		return fmt.Errorf("the invitation does not list %s with the keys of %s: "+
+			"the operator must invite with the public file of that identity", j.party.Name, j.party.Identity)
+	}
+	j.role = id.Role
+	j.report = joinReport{Fingerprint: j.invitation.Fingerprint(), Members: consortium.Roster().Names(),
+		Changes: append([]string{}, changes...), Config: j.file}
+	if changes == nil {
+		changes = []string{"Nothing changes."}
+	}
+	u.Say("%s", strings.Join(changes, "\n"))
+	return nil
+}
+
+// acceptedFile is the party's copy. Its name differs from that of the file that is sent, so that
+// saving an attachment does not replace it unchecked.
+const acceptedFile = "accepted-invitation.txt"
+
+// accept stores the invitation, and completes a configuration that has none yet.
+func (j *joining) accept(u *ui.UI) error {
+	if j.party.Invitation != nil {
+		return replace(j.party.Consortium, j.invitation.Marshal())
+	}
+	old, err := os.ReadFile(j.file)
+	if err != nil {
+		return err
+	}
+	if err := replace(filepath.Join(filepath.Dir(j.file), acceptedFile), j.invitation.Marshal()); err != nil {
+		return err
+	}
+	text, removed := j.complete(old)
+	_, handWritten := os.Stat(j.party.Consortium)
+	if j.party, err = config.ParseParty(j.file, text); err != nil {
+		return fmt.Errorf("the configuration cannot be completed: write each key on a line of its own (%w)", err)
+	}
+	if handWritten == nil {
+		u.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
+	}
+	return replace(j.file, text)
+}
+
+//go:embed joined.yaml.tmpl
+var joinedTemplate string
+
+// replaced matches the entries of a configuration that an invitation replaces, with their further
+// lines, and the draft's request for edits.
+var replaced = regexp.MustCompile(`(?m)^(?:(?:consortium|servers|ca|log|data) *:.*\n(?:[-\] \t].*\n)*|#.*EDIT.*\n)`)
+
+// complete returns a configuration with the invitation, and the lines that it no longer has.
+func (j *joining) complete(old []byte) (text, removed []byte) {
+	keepsData := strings.Contains(j.party.Data, "MONTH")
+	text = replaced.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
+		if keepsData && bytes.HasPrefix(entry, []byte("data")) {
+			return entry
+		}
+		removed = append(removed, entry...)
+		return nil
+	})
+	session, _, _ := j.invitation.Month("9999-12") // the last edition has been checked
+	manifest, _ := session.Propagation()
+	added := bytes.NewBuffer(text)
+	_ = template.Must(template.New("").Parse(joinedTemplate)).Execute(added, struct { // a buffer never fails
+		*config.Party
+		Accepted                 string
+		Member, KeepsData, Learn bool
+	}{j.party, acceptedFile, j.role == config.Member, keepsData, manifest.Neighbourhood})
+	return added.Bytes(), removed
+}
+
+// startFiles makes what monthly needs and a member lacks. If an export is there, that includes a
+// draft of the mapping.
+func (j *joining) startFiles(ctx context.Context, u *ui.UI) error {
+	m := j.party.Monthly
+	if err := os.MkdirAll(m.Exports, 0o700); err != nil {
+		return err
+	}
+	if err := disk.Create(m.Labels, []byte("id,label,date\n"), disk.Secret); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if disk.CheckNew(m.Mapping) != nil {
+		return nil
+	}
+	entries, _ := os.ReadDir(m.Exports) // without a list there is no draft
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !config.IsMonth(e.Name()) })
+	if len(entries) == 0 {
+		u.Say("Put a month's export into a folder such as %s, and run this command again: it then drafts %s.",
+			filepath.Join(m.Exports, "2026-11"), m.Mapping)
+		return nil
+	}
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	export := filepath.Join(m.Exports, entries[len(entries)-1].Name())
+	// This process has held the identity, so it parses no export.
+	child := exec.CommandContext(ctx, program, "prepare", "--suggest", "--bank="+j.party.Name, "--", export)
+	child.Stderr = u.Logs()
+	draft, err := child.Output()
+	if err != nil {
+		u.Warn("%s was not drafted: write it by hand, as docs/data.md describes", m.Mapping)
+		return nil
+	}
+	u.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly --dry-run.", m.Mapping, export)
+	return disk.Create(m.Mapping, shared.ReplaceAll(draft, nil), disk.Secret)
+}
+
+// shared matches the lines of a drafted mapping that the invitation and the month make needless.
+var shared = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)

@@ -1,0 +1,192 @@
+package config
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/tools/txtar"
+)
+
+// Amendment is a change to an invitation. What is empty stays as it is.
+type Amendment struct {
+	From       string // the first month; empty: any in a first edition, and otherwise the current one
+	Consortium *Consortium
+	Earlier    []*Consortium // that used the log before there was an invitation
+	Servers    []string
+	Log        string
+
+	// Paths of files. The CA none stands for the system's roots.
+	CA, Session, Codes string
+}
+
+// Amend returns the invitation with one more edition, or itself if nothing changes.
+func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
+	text, last, from := []byte(invitationHead), &edition{log: DefaultLog}, anyMonth
+	if v.text != nil {
+		text, last = v.Marshal(), v.last()
+		from = max(time.Now().UTC().Format(monthLayout), last.from)
+	}
+	sections, err := a.sections(last)
+	if err != nil {
+		return nil, err
+	}
+	sections = slices.DeleteFunc(sections, func(s txtar.File) bool {
+		return bytes.Equal(s.Data, last.sections[s.Name]) || s.Name == earlierSection && bytes.Contains(text, s.Data)
+	})
+	if len(sections) == 0 && v.text != nil && cmp.Or(a.From, last.from) == last.from {
+		return v, nil
+	}
+	sections = slices.Insert(sections, 0, txtar.File{Name: fromPrefix + cmp.Or(a.From, from)})
+	text = txtar.Format(&txtar.Archive{Comment: text, Files: sections})
+	sources := map[string]string{
+		serversSection: "--server and --log", caSection: a.CA, sessionSection: a.Session, codesSection: a.Codes,
+	}
+	return parseInvitation("the invitation", text, sources)
+}
+
+// sections returns what an amendment says, unchecked.
+func (a Amendment) sections(last *edition) (sections []txtar.File, err error) {
+	add := func(name string, data []byte) { sections = append(sections, txtar.File{Name: name, Data: data}) }
+	for _, c := range a.Earlier {
+		add(earlierSection, c.Marshal())
+	}
+	if a.Consortium != nil {
+		add(consortiumSection, a.Consortium.Marshal())
+	}
+	if a.Servers == nil {
+		a.Servers = last.servers
+	}
+	if a.Servers != nil {
+		text := fmt.Appendf(nil, "version: %d\nlog: %q\nservers:\n", fileVersion, cmp.Or(a.Log, last.log))
+		for _, server := range a.Servers {
+			text = fmt.Appendf(text, "  - %s\n", strconv.Quote(server))
+		}
+		add(serversSection, text)
+	}
+	if a.CA == "none" {
+		add(caSection, nil)
+		a.CA = ""
+	}
+	for _, file := range [][2]string{{caSection, a.CA}, {sessionSection, a.Session}, {codesSection, a.Codes}} {
+		name, path := file[0], file[1]
+		if path == "" {
+			continue
+		}
+		data, err := ReadFile(path, mapLimits.bytes)
+		if err != nil {
+			return nil, err
+		}
+		data = plainText(data)
+		if name == caSection {
+			data = certificatesIn(data)
+		}
+		if len(bytes.TrimSpace(data)) == 0 || len(txtar.Parse(data).Files) > 0 {
+			return nil, fmt.Errorf("%s cannot serve as %s: name another file, saved as UTF-8 text", path, name)
+		}
+		add(name, data)
+	}
+	return sections, nil
+}
+
+// certificatesIn returns the certificates of a PEM file, without any private key beside them.
+func certificatesIn(data []byte) (certificates []byte) {
+	data = bytes.ReplaceAll(data, []byte("\ufeff"), []byte("\n"))
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			certificates = append(certificates, pem.EncodeToMemory(block)...)
+		}
+	}
+	return certificates
+}
+
+// Changes describes each edition that follows those of an earlier invitation, which may be nil: its
+// first month, and the lines that it removes and adds. It returns an error unless the invitation
+// continues the earlier one.
+func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
+	earlier = cmp.Or(earlier, &Invitation{text: []byte(invitationHead)})
+	rest, continues := bytes.CutPrefix(v.text, earlier.text)
+	switch {
+	case !continues && bytes.HasPrefix(earlier.text, v.text):
+		return nil, errors.New("this invitation is older than the accepted one: ask the operator for the latest")
+	case !continues || len(rest) > 0 && !bytes.HasPrefix(rest, []byte("-- "+fromPrefix)):
+		return nil, errors.New("this invitation does not continue the accepted one: the operator must join with " +
+			"a copy of the accepted one, and run riskprop invite again")
+	}
+	var before map[string][]string
+	for i, e := range v.editions {
+		if i >= len(earlier.editions) {
+			lines = append(lines, "For the months from "+cmp.Or(e.from, anyMonth)+":")
+			lines = append(lines, e.changes(before)...)
+		}
+		before = e.summary
+	}
+	return lines, nil
+}
+
+func (e *edition) changes(before map[string][]string) (lines []string) {
+	names := []string{consortiumSection, earlierSection, serversSection, caSection, sessionSection, codesSection}
+	for _, name := range names {
+		topic, _, _ := strings.Cut(name, ".")
+		list := func(sign string, own, other []string) {
+			other = slices.Sorted(slices.Values(other))
+			for _, line := range own {
+				if _, found := slices.BinarySearch(other, line); !found {
+					lines = append(lines, fmt.Sprintf("  %s %-10s  %s", sign, topic, line))
+				}
+			}
+		}
+		list("-", before[name], e.summary[name])
+		list("+", e.summary[name], before[name])
+	}
+	return lines
+}
+
+// summary has a line for each party, which changes with its keys.
+func (c *Consortium) summary() (lines []string) {
+	for _, p := range c.parties() {
+		line := fmt.Sprintf("%s %s, login %s", p.Role, p.Name, p.NKey)
+		if p.Role == Member {
+			line += fmt.Sprintf(", keys %.8x", sha256.Sum256(slices.Concat(p.Sign[:], p.Seal[:])))
+		}
+		lines = append(lines, line)
+	}
+	return append(lines, fmt.Sprintf("any %d members can decrypt together", c.Threshold+1))
+}
+
+// summarizeCA has a line for each certificate, and an error for anything else.
+func summarizeCA(file string, data []byte) (lines []string, err error) {
+	if !bytes.Equal(data, certificatesIn(data)) {
+		return nil, fmt.Errorf("%s has more than certificates: use the file as riskprop invite wrote it", file)
+	}
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		c, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w: name the CA's certificate as its owner gave it", file, err)
+		}
+		lines = append(lines,
+			fmt.Sprintf("%q, until %s, SHA-256 %.8x", c.Subject, c.NotAfter.Format(time.DateOnly), sha256.Sum256(c.Raw)))
+	}
+	return lines, nil
+}
+
+// settingsOf returns the lines of a YAML file that are no comments, without runs of spaces.
+func settingsOf(data []byte) (lines []string) {
+	for line := range strings.Lines(string(data)) {
+		if !strings.ContainsAny(strings.Split(line, "#")[0], `"'`) { // or the # may be part of a value
+			line, _, _ = strings.Cut(" "+line, " #")
+		}
+		if words := strings.Fields(line); len(words) > 0 {
+			lines = append(lines, strings.Join(words, " "))
+		}
+	}
+	return lines
+}

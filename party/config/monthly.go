@@ -1,0 +1,56 @@
+package config
+
+import "riskprop/schema"
+
+// Monthly says how a bank gets from its exports to the data of a month.
+type Monthly struct {
+	Exports string // folder with a folder for each month, such as 2026-11
+	Mapping string // file
+	Labels  string // the one file of outcomes
+
+	Learn       bool     // initial scores come from a model of past reports
+	HideReports bool     // a reported account sends the model's score, not 1
+	TrainOn     []string // more labels that mark reported accounts
+	Experience  string   // folder with other banks' experience files; empty: none
+}
+
+// monthly reads the field monthly of a party.
+func (m *mapping) monthly() *Monthly {
+	f := m.mapping("monthly", "exports", "mapping", "labels", "learn", "reports", "train_on", "experience")
+	settings := &Monthly{
+		Exports: f.path("exports"), Mapping: f.path("mapping"), Labels: f.path("labels"),
+		Learn:       f.choice("learn", "false", "true") == "true",
+		HideReports: f.choice("reports", "hidden", "visible") == "hidden",
+		Experience:  f.pathOr("experience"),
+	}
+	if settings.Learn && !f.has("reports") {
+		f.refuse("learn", "other banks can infer reports from the scores: add reports: hidden, or reports: visible")
+	}
+	if f.has("train_on") {
+		settings.TrainOn = f.texts("train_on", schema.MaxKinds, func(string) error { return nil })
+	}
+	return settings
+}
+
+// invited reads the field invitation of a party, which supplies the consortium, and the defaults
+// of servers, log and ca.
+func (m *mapping) invited(p *Party) {
+	if m.has("consortium") {
+		m.refuse("consortium", "the invitation has the consortium: remove the line")
+	}
+	p.Consortium = m.path("invitation")
+	if m.doc.err != nil {
+		return
+	}
+	v, err := Load(p.Consortium, ParseInvitation)
+	if err != nil {
+		m.refuse("invitation", err.Error()+"; copy the last invitation that this party accepted there")
+		return
+	}
+	last := v.last()
+	p.Invitation = v
+	p.Servers, p.Log = last.servers, last.log
+	if p.CA == "" && len(last.sections[caSection]) > 0 {
+		p.CA = p.Consortium
+	}
+}
