@@ -3,10 +3,12 @@ package riskprop
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"riskprop/bus/disk"
@@ -109,16 +111,24 @@ type monthWork struct {
 	month   string
 	record  monthRecord
 	outcome MonthOutcome
-	stage   string            // temporary folder; empty until it is needed
+	stage   string            // temporary folder beside the month's
 	staged  map[string]string // in a dry run: the folders in stage, by month
 }
 
 // run returns the state, or "" if the month has failed.
 func (w *monthWork) run(ctx context.Context) (string, error) {
-	if !w.isMember() {
+	if w.consortium == nil || !slices.Contains(w.consortium.Roster().Names(), w.Config.Name) {
 		w.Hooks.Notify(Info, "Nothing to do: by the invitation, %s is not a member in %s.", w.Config.Name, w.month)
 		return "idle", nil
 	}
+	// The name is new, since the child process of a killed call may still be writing.
+	stages := filepath.Join(filepath.Dir(w.dataDir(w.month)), "."+w.Config.Name+".preparing")
+	w.stage = filepath.Join(stages, rand.Text())
+	defer func() {
+		_ = os.RemoveAll(w.stage) // or the next call does
+		_ = os.Remove(stages)     // these two only if they are empty
+		_ = os.Remove(filepath.Dir(stages))
+	}()
 	if !w.DryRun {
 		lock, err := w.lock()
 		if errors.Is(err, errLocked) {
@@ -129,12 +139,11 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 			return "", err
 		}
 		defer lock.Close()
-		w.removeStages()
+		_ = os.RemoveAll(stages)
 		if err := w.refreshPrevious(); err != nil {
 			w.Hooks.Notify(Warning, "the previous report is not rebuilt: %v", err)
 		}
 	}
-	defer w.removeStage()
 	var err error
 	if w.record, err = readMonthRecord(w.dataDir(w.month)); err != nil {
 		return "", err
@@ -151,14 +160,6 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 			"to repeat the month, see docs/troubleshooting.md", w.Session.ID)
 	}
 	return w.finish(ctx)
-}
-
-func (w *monthWork) isMember() bool {
-	if w.consortium == nil {
-		return false
-	}
-	_, found := w.consortium.Roster().Index(w.Config.Name)
-	return found
 }
 
 var errLocked = errors.New("locked")
@@ -200,8 +201,12 @@ func (w *monthWork) makeData(ctx context.Context) (string, error) {
 	case err != nil:
 		return "", err
 	}
-	if w.DryRun || digest != w.record.Export || w.record.Session != "" {
-		if err := w.prepareMonth(ctx, digest); err != nil {
+	l, learned, err := w.readLessons()
+	if err != nil {
+		return "", err
+	}
+	if w.DryRun || digest != w.record.Export || learned != w.record.Lessons || w.record.Session != "" {
+		if err := w.build(ctx, monthRecord{Export: digest, Lessons: learned}, l); err != nil {
 			return "", err
 		}
 	}
@@ -212,7 +217,7 @@ func (w *monthWork) makeData(ctx context.Context) (string, error) {
 		return "alarm", fmt.Errorf("waiting for a person: %s has %s, and nothing was sent: correct the export, "+
 			"or run riskprop monthly --month %[1]s --accept", w.month, human.Count(len(w.record.Alarms), "alarm"))
 	}
-	return "", w.score(ctx)
+	return "", nil
 }
 
 // accept records that the alarms are accepted, unless they are not those of today's export.
@@ -255,7 +260,7 @@ func (w *monthWork) finish(ctx context.Context) (string, error) {
 // takePart runs the session on the month's data.
 func (w *monthWork) takePart(ctx context.Context) error {
 	labels, err := w.readLabels()
-	if err != nil {
+	if err := cmp.Or(err, w.linkLabels(w.folder(w.month))); err != nil {
 		return err
 	}
 	p := w.Party
@@ -301,7 +306,7 @@ func (w *monthWork) refresh(dir string, record *monthRecord) error {
 	if err != nil || record.Labels == digestOf(labels.Data) {
 		return err
 	}
-	if err := w.linkLabels(dir, dir); err != nil {
+	if err := w.linkLabels(dir); err != nil {
 		return err
 	}
 	run := disk.Output{Dir: filepath.Join(w.Config.Scores, record.Session), Private: true}

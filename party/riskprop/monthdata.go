@@ -21,24 +21,20 @@ import (
 	"riskprop/schema"
 )
 
-// The files that a month's folder has besides those of the command prepare.
-const (
-	monthRecordFile      = "monthly.json"
-	preparedAccountsFile = "accounts-prepared.csv" // accounts.csv before learning
-)
+const monthRecordFile = "monthly.json"
 
 // historyMonths is how far a month looks back.
 const historyMonths = 12
 
-// monthRecord says what has been done in a month's folder. Each step is written after its files,
-// except Session, which is written before anything is sent.
+// monthRecord says what has been done in a month's folder. The folder appears complete, with its
+// record. Session is added before anything is sent, and Labels after the results are written.
 type monthRecord struct {
 	Version  int      `json:"version"`
 	Export   string   `json:"export"`             // digest of what was prepared; empty: no record
 	Alarms   []string `json:"alarms,omitempty"`   // of that export
 	Accepted string   `json:"accepted,omitempty"` // when a person accepted them
 
-	Scored  string            `json:"scored,omitempty"`  // digest of what the initial scores are from
+	Lessons string            `json:"lessons,omitempty"` // digest of what the initial scores are from
 	Trained map[string]int    `json:"trained,omitempty"` // reports, by month
 	Undated map[string]string `json:"undated,omitempty"` // by account: the month of a report without a date
 
@@ -67,7 +63,7 @@ func (r monthRecord) write(dir string) error {
 	return disk.Output{Dir: dir, Private: true, Shared: true}.Write(disk.File{Path: monthRecordFile, Data: data})
 }
 
-func (w *monthWork) save() error { return w.record.write(w.folder(w.month)) }
+func (w *monthWork) save() error { return w.record.write(w.dataDir(w.month)) }
 
 func digestOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
@@ -139,45 +135,55 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 	if _, err := w.exportDigest(month); errors.Is(err, errNoExport) {
 		return "", nil
 	}
-	// No export has this digest, so a run of that month compares it with the one before.
-	_, err := w.prepare(ctx, month, "", monthRecord{Export: "history"})
+	record := monthRecord{Export: "history"} // no digest, so a run of that month prepares it again
+	dir, err := w.prepare(ctx, month, "", &record)
+	if err == nil {
+		err = w.install(month, dir, record, "")
+	}
 	return w.folder(month), err
 }
 
-// prepareMonth prepares the month's export, and compares it with the latest earlier month.
-func (w *monthWork) prepareMonth(ctx context.Context, digest string) (err error) {
-	if _, err := os.Stat(w.dataDir(w.month)); err == nil && w.record.Export == "" {
+// build makes the month's folder anew: it prepares the export, compares it with the latest earlier
+// month, and learns.
+func (w *monthWork) build(ctx context.Context, record monthRecord, l lessons) (err error) {
+	old := w.record
+	if _, err := os.Stat(w.dataDir(w.month)); err == nil && old.Export == "" {
 		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
 			w.dataDir(w.month))
 	}
+	if record.Export == old.Export {
+		record.Accepted = old.Accepted
+	}
+	w.record = record
 	var previous string
 	for _, month := range w.earlierMonths() {
-		if previous, err = w.earlierFolder(ctx, month); previous != "" || err != nil {
+		if previous, err = w.earlierFolder(ctx, month); err != nil {
+			return err
+		}
+		if previous != "" {
 			break
 		}
 	}
+	dir, err := w.prepare(ctx, w.month, previous, &w.record)
 	if err != nil {
 		return err
 	}
-	record := monthRecord{Export: digest}
-	if digest == w.record.Export {
-		record.Accepted = w.record.Accepted
+	if w.Config.Monthly.Learn {
+		if err := w.learn(ctx, dir, l); err != nil {
+			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), w.discreet(err, seeDetails)))
+		}
 	}
-	w.record, err = w.prepare(ctx, w.month, previous, record)
-	return err
+	return w.install(w.month, dir, w.record, old.Session)
 }
 
-// prepare runs the command prepare, completes the record, and replaces the month's folder at once.
-func (w *monthWork) prepare(ctx context.Context, month, previous string, record monthRecord) (monthRecord, error) {
-	if err := w.makeStage(); err != nil {
-		return record, err
-	}
+// prepare converts an export into a temporary folder, and adds its alarms to the record.
+func (w *monthWork) prepare(ctx context.Context, month, previous string, record *monthRecord) (string, error) {
 	w.Hooks.Notify(Activity, "preparing %s", w.exportDir(month))
 	out := filepath.Join(w.stage, month)
 	messages, err := w.runPrepare(ctx, month, out, previous)
 	if err != nil {
 		w.warn(w.exportDir(month), messages)
-		return record, cmp.Or(context.Cause(ctx), err)
+		return "", cmp.Or(context.Cause(ctx), err)
 	}
 	dir := filepath.Join(out, w.Config.Name)
 	var totals struct {
@@ -186,24 +192,20 @@ func (w *monthWork) prepare(ctx context.Context, month, previous string, record 
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "totals.json"))
 	if err := cmp.Or(err, json.Unmarshal(text, &totals)); err != nil {
-		return record, err
+		return "", err
 	}
 	for _, alarm := range totals.Alarms {
 		record.Alarms = append(record.Alarms, alarm.Message)
 		messages = slices.DeleteFunc(messages, func(m string) bool { return strings.Contains(m, alarm.Message) })
 	}
 	w.warn(w.exportDir(month), messages)
-	compared := "There is no earlier month to compare it with."
+	compared := "It is compared with no earlier month."
 	if previous != "" {
 		compared = fmt.Sprintf("Alarms against the month before: %d.", len(record.Alarms))
-	} else if month != w.month {
-		compared = "It serves as an earlier month."
 	}
-	w.Hooks.Notify(Info, "Prepared %s: %d of %d rows count. %s", month, totals.Rows["kept"], totals.Rows["read"], compared)
-	if err := record.write(dir); err != nil {
-		return record, err
-	}
-	return record, w.install(month, dir)
+	w.Hooks.Notify(Info, "Prepared %s: %d of %d rows count. %s",
+		month, totals.Rows["kept"], totals.Rows["read"], compared)
+	return dir, nil
 }
 
 // runPrepare converts an export in a child process, which gets neither the configuration nor the
@@ -232,52 +234,44 @@ func (w *monthWork) runPrepare(ctx context.Context, month, out, previous string)
 	return messages, err
 }
 
-// install makes a prepared folder that of its month. It keeps the data on which a session has begun.
-func (w *monthWork) install(month, prepared string) error {
-	dir := w.dataDir(month)
+// install makes a temporary folder that of its month, at once. If a session has begun on the folder
+// that it replaces, that is kept.
+func (w *monthWork) install(month, staged string, record monthRecord, session string) error {
 	if w.DryRun {
-		w.staged[month] = prepared
-		return w.linkLabels(prepared, prepared)
+		w.staged[month] = staged
+		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
+	dir, aside := w.dataDir(month), staged+".old"
+	if err := cmp.Or(record.write(staged), os.MkdirAll(filepath.Dir(dir), 0o700)); err != nil {
 		return err
 	}
-	if err := w.linkLabels(prepared, dir); err != nil {
-		return err
-	}
-	aside := prepared + ".old"
-	if month == w.month && w.record.Session != "" {
-		aside = dir + "." + w.record.Session
-		w.Hooks.Notify(Info, "The data of %s move to %s.", w.record.Session, aside)
+	if session != "" {
+		aside = dir + "." + session
+		w.Hooks.Notify(Info, "The data of %s move to %s.", session, aside)
 	}
 	if err := os.Rename(dir, aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := os.Rename(prepared, dir); err != nil {
-		return err
-	}
-	return disk.SyncFolder(filepath.Dir(dir))
+	return cmp.Or(os.Rename(staged, dir), disk.SyncFolder(filepath.Dir(dir)))
 }
 
-// linkLabels makes labels.csv in a folder a link to the one labels file, as seen from the path that
-// the folder is going to have.
-func (m *Month) linkLabels(dir, final string) error {
+// linkLabels makes labels.csv in a month's folder a relative link to the one labels file.
+func (m *Month) linkLabels(dir string) error {
 	resolve := func(path string) string {
-		parent, _ := filepath.Abs(filepath.Dir(path))
-		resolved, _ := filepath.EvalSymlinks(parent) // after an error the link dangles, which readers report
-		return filepath.Join(resolved, filepath.Base(path))
+		path, _ = filepath.Abs(path)
+		path, _ = filepath.EvalSymlinks(path) // after an error, Rel or the link's readers fail
+		return path
 	}
-	target, err := filepath.Rel(resolve(final), resolve(m.Config.Monthly.Labels))
+	labels, link := m.Config.Monthly.Labels, filepath.Join(dir, config.LabelsFile)
+	target, err := filepath.Rel(resolve(dir), resolve(filepath.Dir(labels)))
 	if err != nil {
 		return err
 	}
-	link := filepath.Join(dir, config.LabelsFile)
 	if info, err := os.Lstat(link); err == nil && info.Mode().IsRegular() {
-		return fmt.Errorf("%s has labels of its own: move them to %s, and remove the file or the mapping's label",
-			final, m.Config.Monthly.Labels)
+		return fmt.Errorf("%s has labels of its own: move them to %s, and remove the file", link, labels)
 	}
 	_ = os.Remove(link) // Symlink reports what is left
-	return os.Symlink(target, link)
+	return os.Symlink(filepath.Join(target, filepath.Base(labels)), link)
 }
 
 // readLabels reads the one labels file.
@@ -288,41 +282,4 @@ func (m *Month) readLabels() (ledger.File, error) {
 		err = fmt.Errorf("%w: restore the labels, or begin a file with the line id,label,date", err)
 	}
 	return ledger.File{Name: path, Data: data}, err
-}
-
-// stagePrefix returns the folder and the beginning of the names of the month's temporary folders.
-func (w *monthWork) stagePrefix() (parent, prefix string) {
-	return filepath.Dir(w.dataDir(w.month)), "." + w.Config.Name + ".preparing."
-}
-
-// makeStage makes a temporary folder beside the month's. Its name is new, since the child of a
-// killed call may still be writing.
-func (w *monthWork) makeStage() (err error) {
-	if w.stage != "" {
-		return nil
-	}
-	parent, prefix := w.stagePrefix()
-	if err := os.MkdirAll(parent, 0o700); err != nil {
-		return err
-	}
-	w.stage, err = os.MkdirTemp(parent, prefix)
-	return err
-}
-
-func (w *monthWork) removeStage() {
-	if w.stage != "" {
-		_ = os.RemoveAll(w.stage)            // or the next call removes it
-		_ = os.Remove(filepath.Dir(w.stage)) // if it is empty
-	}
-}
-
-// removeStages removes what killed calls have left.
-func (w *monthWork) removeStages() {
-	parent, prefix := w.stagePrefix()
-	entries, _ := os.ReadDir(parent) // there may be none yet
-	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), prefix) {
-			_ = os.RemoveAll(filepath.Join(parent, entry.Name())) // or the next call removes it
-		}
-	}
 }

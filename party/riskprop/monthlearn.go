@@ -20,81 +20,57 @@ import (
 	"riskprop/party/ledger"
 )
 
-// score gives the month's accounts their initial scores, unless it has done so from the same inputs.
-func (w *monthWork) score(ctx context.Context) error {
-	labels, err := w.readLabels()
-	if err != nil {
-		return err
-	}
-	files, err := w.readExperience()
-	if err != nil {
-		return err
-	}
-	settings := w.Config.Monthly
-	exports, _ := fs.Glob(os.DirFS(settings.Exports), "*") // the pattern is valid
-	digest := digestOf(fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn, exports,
-		digestOf(labels.Data), files))
-	if digest == w.record.Scored {
-		return nil
-	}
-	out := disk.Output{Dir: w.folder(w.month), Private: true, Shared: true}
-	if _, err := os.Stat(out.Path(preparedAccountsFile)); err != nil {
-		if err := os.Rename(out.Path(config.AccountsFile), out.Path(preparedAccountsFile)); err != nil {
-			return err
-		}
-	}
-	accounts, err := os.ReadFile(out.Path(preparedAccountsFile))
-	if err != nil {
-		return err
-	}
-	// Until the end, the folder has the prepared scores, and the record says so.
-	w.record.Scored, w.record.Trained = "", nil
-	if err := cmp.Or(w.save(), out.Write(disk.File{Path: config.AccountsFile, Data: accounts})); err != nil {
-		return err
-	}
-	if settings.Learn {
-		if err := w.learn(ctx, out, labels, files); err != nil {
-			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), w.discreet(err, seeDetails)))
-		}
-	}
-	w.record.Scored = digest
-	return w.save()
+// lessons are the files that a month's initial scores depend on, besides the exports.
+type lessons struct {
+	labels     ledger.File
+	experience []ledger.File
 }
 
-// readExperience returns the files in the folder for other banks' experience.
-func (m *Month) readExperience() (files []ledger.File, err error) {
-	dir := m.Config.Monthly.Experience
-	if dir == "" {
-		return nil, nil
+// readLessons also returns a digest, which changes with them, the settings and the list of exports.
+func (m *Month) readLessons() (l lessons, digest string, err error) {
+	settings := m.Config.Monthly
+	if !settings.Learn {
+		return l, "", nil
 	}
-	entries, err := os.ReadDir(dir)
+	if l.labels, err = m.readLabels(); err != nil {
+		return l, "", err
+	}
+	var entries []fs.DirEntry
+	if settings.Experience != "" {
+		entries, err = os.ReadDir(settings.Experience)
+	}
 	for _, entry := range entries {
-		file := ledger.File{Name: filepath.Join(dir, entry.Name())}
+		file := ledger.File{Name: filepath.Join(settings.Experience, entry.Name())}
 		if file.Data, err = config.ReadFile(file.Name, 64<<10); err != nil {
 			break
 		}
-		files = append(files, file)
+		l.experience = append(l.experience, file)
 	}
-	return files, err
+	exports, _ := fs.Glob(os.DirFS(settings.Exports), "*") // the pattern is valid
+	text := fmt.Appendln(nil, settings.HideReports, settings.TrainOn, exports)
+	for _, file := range append(l.experience, l.labels) {
+		text = append(text, digestOf(file.Data)...)
+	}
+	return l, digestOf(text), err
 }
 
-// learn replaces the prepared scores by those of a model, if there is enough to learn from.
-func (w *monthWork) learn(ctx context.Context, out disk.Output, labels ledger.File, files []ledger.File) error {
+// learn replaces the scores in a prepared folder by those of a model, if there is enough to learn
+// from.
+func (w *monthWork) learn(ctx context.Context, dir string, l lessons) error {
 	settings := w.Config.Monthly
-	input, current, err := w.readFeatures(ctx, out.Dir)
+	input, current, err := w.readFeatures(ctx, dir)
 	if err != nil {
 		return err
 	}
-	if err := w.addLabels(&current, labels); err != nil {
+	if err := w.addLabels(&current, l.labels); err != nil {
 		return err
 	}
 	history, err := w.readHistory(ctx, current)
 	if err != nil {
 		return err
 	}
-	model, err := w.train(ctx, history, files)
+	model, err := w.train(ctx, history, l.experience)
 	if errors.Is(err, learn.ErrTooFew) {
-		w.record.Trained = nil
 		w.Hooks.Notify(Info, "No model for %s: that takes %d reports about this month or earlier ones with an "+
 			"export. The initial scores are those of the mapping.", w.month, learn.MinReported)
 		return nil
@@ -115,7 +91,7 @@ func (w *monthWork) learn(ctx context.Context, out disk.Output, labels ledger.Fi
 		return err
 	}
 	w.Hooks.Notify(Info, "Scored %s with a model of %s. Reports are %s.", w.month, w.describe(model), reports)
-	return out.Write(disk.File{Path: config.AccountsFile, Data: accounts})
+	return disk.Output{Dir: dir, Private: true}.Write(disk.File{Path: config.AccountsFile, Data: accounts})
 }
 
 func (w *monthWork) readFeatures(ctx context.Context, dir string) (input ledger.Files, m learn.Month, err error) {
@@ -213,6 +189,9 @@ func (w *monthWork) train(ctx context.Context, history *learn.History, files []l
 	}
 	w.Hooks.Notify(Activity, "training")
 	model, err := history.Train(ctx, 1) // the default seed of the command learn
+	if err != nil {
+		w.record.Trained = nil
+	}
 	if experience != nil && (err == nil || errors.Is(err, learn.ErrTooFew)) {
 		return history.Consult(model, experience)
 	}
@@ -222,9 +201,6 @@ func (w *monthWork) train(ctx context.Context, history *learn.History, files []l
 // describe says what a model is made of.
 func (w *monthWork) describe(model *learn.Model) string {
 	var parts []string
-	if model.Reported == 0 {
-		w.record.Trained = nil
-	}
 	for _, month := range slices.Sorted(maps.Keys(w.record.Trained)) {
 		parts = append(parts, human.Count(w.record.Trained[month], "report")+" about "+month)
 	}

@@ -95,7 +95,8 @@ func (p *Party) open(ctx context.Context) (*run, error) {
 		return nil, err
 	}
 	return &run{Client: c, session: p.Session, identity: identity, data: p.Data, trace: p.Trace, dry: p.DryRun,
-		begin: p.begin, outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
+		begin: p.begin, monthly: p.consortium != nil,
+		outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
 }
 
 // Outcome is how a party's session ended. The command party prints it as JSON.

@@ -196,7 +196,7 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 		text := "is ready, with the same file"
 		switch {
 		case !known:
-			r.Notify(Info, "  %-12s has not said whether it is ready: riskprop party --dry-run does that", name)
+			r.Notify(Info, "  %-12s has not said whether it is ready: its --dry-run does that", name)
 			continue
 		case said.began && comparable && len(names) == 0:
 			text = "has begun the session"

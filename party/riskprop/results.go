@@ -76,7 +76,7 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
 			config.LabelsFile, dir)
-	case labels.ByID != nil:
+	case labels.ByID != nil && !r.monthly:
 		r.Notify(Remark, "%s", labels.Summary)
 	}
 	return labels, nil

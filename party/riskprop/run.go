@@ -33,6 +33,7 @@ type run struct {
 	trace    Trace
 	patience time.Duration // see setBackPatience, which is the default
 	dry      bool
+	monthly  bool           // its labels are outcomes
 	begin    func() error   // see Party.begin
 	ledger   *ledger.Ledger // for a propagation
 	covers   string         // what its data are to cover

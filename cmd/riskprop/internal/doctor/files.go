@@ -30,9 +30,6 @@ func (c *checker) checkConfiguration() bool {
 	}
 	c.Name = c.party.Name
 	c.ok("config", "%s is the configuration of %s", c.config, c.party.Name)
-	if v := c.party.Invitation; v != nil {
-		c.ok("invitation", "the fingerprint %s must be the same at all parties", v.Fingerprint())
-	}
 	return true
 }
 
@@ -44,8 +41,12 @@ func (c *checker) checkConsortium() {
 		return
 	}
 	c.consortium, c.roster = consortium, consortium.Roster()
+	fingerprint := consortium.Fingerprint()
+	if v := c.party.Invitation; v != nil {
+		fingerprint = v.Fingerprint()
+	}
 	c.ok("consortium", "%s: any %d of the members %s can open scores; the fingerprint %s must be the same at all parties",
-		c.party.Consortium, consortium.Threshold+1, human.List(c.roster.Names()), consortium.Fingerprint())
+		c.party.Consortium, consortium.Threshold+1, human.List(c.roster.Names()), fingerprint)
 }
 
 // checkIdentity reads the identity, and the passphrase file if there is one. It compares the keys
