@@ -1,6 +1,5 @@
-# A propagation for each month. All members keep this very file, and nothing is sent around:
-# riskprop party --session monthly.yaml@2026-11 takes part in that of November, and monthly.yaml@last in that of the month before this one.
-# With data: data/MONTH/alice in its party file, a bank keeps each month's data in a folder of its own.
+# A propagation for each month. It is a template for riskprop invite --session.
+# Without an invitation, riskprop party --session monthly.yaml@2026-11 takes part in that of November.
 # run-2026-q4.yaml explains the other fields.
 version: 3
 kind: propagate

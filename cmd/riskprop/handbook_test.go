@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,8 +21,52 @@ import (
 // TestHandbook runs the commands of the operator's pages in order, as a reader would.
 func TestHandbook(t *testing.T) {
 	long.Test(t)
-	root := runPages(t, "docs/deployment.md", "docs/audit.md", "docs/operations.md")
-	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "alice.grant", "nats/store-3"} {
+	root := runPages(t, "", "docs/deployment.md", "docs/audit.md", "docs/operations.md")
+	checkStory(t, root, "alice.grant", "nats/store-3")
+}
+
+// TestHandbookOnStockServer runs the main path alone, and counts its commands.
+func TestHandbookOnStockServer(t *testing.T) {
+	long.Test(t)
+	const page = "docs/deployment.md"
+	root := runPages(t, buildPackage(t, stockServer), page)
+	checkStory(t, root)
+	calls, err := os.ReadFile(filepath.Join(root, "calls.log"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	count := strings.Count(string(calls), "\n")
+	if stated := captures(`used (\d+) commands`, readPage(t, page)); count > 45 || stated[0] != strconv.Itoa(count) {
+		t.Errorf("the story has %d commands, and the page says %s:\n%s", count, stated, calls)
+	}
+}
+
+func TestEarlierHandbook(t *testing.T) {
+	long.Test(t)
+	root := runPages(t, "", "docs/earlier.md")
+	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "alice-keys.age", "accepted-invitation.txt"} {
+		if _, err := os.Stat(filepath.Join(root, "by-hand", file)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// checkStory checks what the trial of docs/deployment.md has left, and that there are more files.
+func checkStory(t *testing.T, root string, files ...string) {
+	t.Helper()
+	for file, want := range map[string]string{
+		"alice/scores/neighbourhood-2026-10/cases.csv": "reported", // rebuilt with the outcomes
+		"alice/data/2026-11/alice/monthly.json":        `"2026-10": 5`,
+		"alice/data/2026-11/alice/accounts.csv":        "private_score",
+		"bob/scores/neighbourhood-2026-12/run.json":    `"dave"`,
+		"dave/scores/neighbourhood-2026-12/scores.csv": "NL13DAVE0000000001",
+	} {
+		text, err := os.ReadFile(filepath.Join(root, "trial", file))
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %s: %v\n%s", file, want, err, text)
+		}
+	}
+	for _, file := range files {
 		if _, err := os.Stat(filepath.Join(root, "trial", file)); err != nil {
 			t.Error(err)
 		}
@@ -38,8 +83,13 @@ wait() {
 	for pid in "${@:?name the processes to wait for}"; do builtin wait "$pid" || return; done
 }
 kill() {
-	builtin kill "$@"
-	[ "$1" != -HUP ] || until grep -q 'Read .* again' "$SERVER_LOG"; do sleep 0.1; done
+	[ "$1" = -HUP ] || { builtin kill "$@"; return; }
+	echo kill "$@" >>"$CALLS_LOG"
+	for _ in $(seq "$SIGNALS"); do
+		: >"$SERVER_LOG"
+		builtin kill "$@"
+		until grep -Eq 'Read .* again|Reloaded server conf' "$SERVER_LOG"; do sleep 0.1; done
+	done
 }
 `
 
@@ -60,8 +110,9 @@ func TestShellPrelude(t *testing.T) {
 
 // runPages runs the code blocks marked "sh test" of some pages as one script, on free ports and
 // with a small key. Every command must succeed. It returns the directory in which the script
-// began, which stands in for a release archive.
-func runPages(t *testing.T, pages ...string) string {
+// began, which stands in for a release archive. stock is a nats-server that takes the place of
+// riskprop server, or empty.
+func runPages(t *testing.T, stock string, pages ...string) string {
 	t.Helper()
 	script := shellPrelude
 	for _, page := range pages {
@@ -71,19 +122,27 @@ func runPages(t *testing.T, pages ...string) string {
 		}
 		script += strings.Join(blocks, "")
 	}
-	port, err := linktest.FreePorts(9)
+	port, err := linktest.FreePorts(10)
 	if err != nil {
 		t.Fatal(err)
 	}
+	script = strings.NewReplacer(":4222", fmt.Sprint(":", port), "4333", strconv.Itoa(port+9),
+		"{4222,4223,4224}", fmt.Sprintf("{%d..%d}", port, port+2)).Replace(script)
+	binary := build(t)
+	server, signals := fmt.Sprintf("%q server", binary), "1"
+	if stock != "" {
+		server, signals = strconv.Quote(stock), "2"
+	}
 	wrapper := fmt.Sprintf(`#!/bin/bash
+echo "$*" >>"$CALLS_LOG"
 case "$*" in
 *--accounts*) ;;
 server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d ;;
 server-config*) set -- "$@" --port %[2]d --monitor-port %[3]d --route-port %[4]d ;;
-server*) exec %[1]q "$@" >"$SERVER_LOG" ;;
+server*) exec %[7]s "${@:2}" &>>"$SERVER_LOG" ;;
 esac
 exec %[1]q "$@"
-`, build(t), port, port+1, port+2, port+3, port+6)
+`, binary, port, port+1, port+2, port+3, port+6, server)
 	root := t.TempDir()
 	if err := errors.Join(
 		os.Rename(copyConfigs(t, port), filepath.Join(root, "configs")),
@@ -96,7 +155,8 @@ exec %[1]q "$@"
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Dir, cmd.WaitDelay = root, 20*time.Second
-	cmd.Env = append(os.Environ(), "PATH="+root+":"+os.Getenv("PATH"), "SERVER_LOG="+filepath.Join(root, "server.log"))
+	cmd.Env = append(os.Environ(), "PATH="+root+":"+os.Getenv("PATH"), "SERVER_LOG="+filepath.Join(root, "server.log"),
+		"CALLS_LOG="+filepath.Join(root, "calls.log"), "SIGNALS="+signals)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

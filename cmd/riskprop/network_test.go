@@ -23,10 +23,7 @@ func TestNetwork(t *testing.T) {
 	if _, err := exec.LookPath("tinyproxy"); err != nil {
 		t.Fatal("tinyproxy is not installed: apt-get install tinyproxy-bin")
 	}
-	server := filepath.Join(t.TempDir(), "nats-server")
-	if out, err := exec.Command("go", "build", "-o", server, "github.com/nats-io/nats-server/v2").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	server := buildPackage(t, stockServer)
 	runScripts(t, testscript.Params{Dir: "testdata/network"}, func(env *testscript.Env) error {
 		env.Setenv("NATS_SERVER", server)
 		for _, name := range []string{"TLS", "WSS", "PROXY", "DEAD"} {

@@ -17,7 +17,7 @@ import (
 // TestWalkthrough runs the commands of docs/walkthrough.md, and compares the scores with the page.
 func TestWalkthrough(t *testing.T) {
 	const page = "docs/walkthrough.md"
-	work := filepath.Join(runPages(t, page), "trial", "walk")
+	work := filepath.Join(runPages(t, "", page), "trial", "walk")
 	top, err := os.ReadFile(filepath.Join(work, "path.csv"))
 	ibans := func(text []byte) []string {
 		return slices.Sorted(slices.Values(regexp.MustCompile(`(NL|DE)\w{16,}`).FindAllString(string(text), -1)))

@@ -163,11 +163,16 @@ const sampleMonth = "2026-11"
 
 // checkTemplate returns an error unless a session file serves for every month.
 func checkTemplate(file string, data []byte) error {
-	s, err := parseMonthly(file, data, sampleMonth)
-	if err == nil && (!s.propagate.OwnKey() || s.propagate.Covers != sampleMonth) {
-		err = fmt.Errorf("%s: an invitation needs a template with version: 3 and covers: %s", file, monthly)
+	for _, month := range []string{sampleMonth, "2027-02"} { // a literal month fits at most one
+		s, err := parseMonthly(file, data, month)
+		if err != nil {
+			return err
+		}
+		if !s.propagate.OwnKey() || s.propagate.Covers != month || !strings.Contains(s.ID, month) {
+			return fmt.Errorf("%s: write version: 3, covers: MONTH, and a session such as run-MONTH", file)
+		}
 	}
-	return err
+	return nil
 }
 
 // check returns an error if an edition is incomplete, or its sections do not fit together.

@@ -158,7 +158,11 @@ func (m *mapping) missing(key string) {
 
 // refuse reports what is wrong with a field.
 func (m *mapping) refuse(key, why string) {
-	m.doc.fail(m.fields[key].GetToken(), m.prefix+key+": "+why)
+	if m.has(key) {
+		m.doc.fail(m.fields[key].GetToken(), m.prefix+key+": "+why)
+	} else { // its default or zero value was refused
+		m.missing(key)
+	}
 }
 
 // check refuses a field if err is not nil. The text of err may contain the value, so it is left out

@@ -14,20 +14,19 @@ type Monthly struct {
 	Experience  string   // folder with other banks' experience files; empty: none
 }
 
-// monthly reads the field monthly of a party.
+// monthly reads the fields below monthly of a party.
 func (m *mapping) monthly() *Monthly {
-	f := m.mapping("monthly", "exports", "mapping", "labels", "learn", "reports", "train_on", "experience")
 	settings := &Monthly{
-		Exports: f.path("exports"), Mapping: f.path("mapping"), Labels: f.path("labels"),
-		Learn:       f.choice("learn", "false", "true") == "true",
-		HideReports: f.choice("reports", "hidden", "visible") == "hidden",
-		Experience:  f.pathOr("experience"),
+		Exports: m.path("exports"), Mapping: m.path("mapping"), Labels: m.path("labels"),
+		Learn:       m.choice("learn", "false", "true") == "true",
+		HideReports: m.choice("reports", "hidden", "visible") == "hidden",
+		Experience:  m.pathOr("experience"),
 	}
-	if settings.Learn && !f.has("reports") {
-		f.refuse("learn", "other banks can infer reports from the scores: add reports: hidden, or reports: visible")
+	if settings.Learn && !m.has("reports") {
+		m.refuse("learn", "other banks can infer reports from the scores: add reports: hidden, or reports: visible")
 	}
-	if f.has("train_on") {
-		settings.TrainOn = f.texts("train_on", schema.MaxKinds, func(string) error { return nil })
+	if m.has("train_on") {
+		settings.TrainOn = m.texts("train_on", schema.MaxKinds, func(string) error { return nil })
 	}
 	return settings
 }

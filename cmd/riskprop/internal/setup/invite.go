@@ -24,6 +24,7 @@ type InviteOptions struct {
 	Threshold int      `placeholder:"T" help:"With the public files: as for riskprop consortium."`
 	Earlier   []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
 	From      string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
+	Accounts  string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
 	ui.Format
 }
 
@@ -75,12 +76,21 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
 		return err
 	}
+	if o.Accounts != "" {
+		accounts, err := usersOf(v.Consortium()).RenderAccounts()
+		if err != nil {
+			return err
+		}
+		if err := replace(filepath.Join(o.Accounts, accountsFile), []byte(accounts)); err != nil {
+			return err
+		}
+	}
 	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the fingerprint another way, "+
 		"such as by telephone:", j.report.Invitation)
 	u.Answer("%s", v.Fingerprint())
 	if p.Invitation != nil && p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint() {
-		u.Say("The parties have changed: run riskprop server-config --accounts conf, send SIGHUP to the servers, " +
-			"and run riskprop log create.")
+		u.Say("The parties have changed: give the servers the accounts.conf that --accounts writes, " +
+			"send them SIGHUP, and run riskprop log create.")
 	}
 	return u.Report(j.report)
 }
