@@ -240,7 +240,7 @@ func understood(args []string) error {
 		return err
 	}
 	_, err = parser.Parse(args)
-	if err != nil && regexp.MustCompile(`^(missing flags|expected|audit replay: name a file)`).MatchString(err.Error()) {
+	if err != nil && regexp.MustCompile(`^(missing flags|(server-config: )?expected|audit replay: name a file)`).MatchString(err.Error()) {
 		return nil
 	}
 	return err

@@ -240,6 +240,12 @@ func (v *Invitation) Consortium() *Consortium {
 	return &current
 }
 
+// Learns reports whether the last edition's method is meant for the scores of a model.
+func (v *Invitation) Learns() bool {
+	s, _ := v.last().session(sampleMonth) // check has parsed it
+	return s.propagate.Neighbourhood
+}
+
 // Marshal returns the text of the invitation.
 func (v *Invitation) Marshal() []byte { return bytes.Clone(v.text) }
 

@@ -266,7 +266,7 @@ func (w *monthWork) takePart(ctx context.Context) error {
 	p := w.Party
 	p.Data = Dir(w.folder(w.month))
 	if !w.hasBegun() {
-		p.begin = w.freeze
+		p.polled = w.poll
 	}
 	w.outcome.Run, err = p.Run(ctx)
 	if err != nil || w.DryRun {
@@ -277,10 +277,18 @@ func (w *monthWork) takePart(ctx context.Context) error {
 	return w.save()
 }
 
-// freeze records that the session begins. The other banks may have taken days to get ready.
-func (w *monthWork) freeze() error {
+// poll ends a wait for the other banks if it is outdated, and records when the session begins.
+func (w *monthWork) poll(allReady bool) error {
+	const remedy = "has changed during the wait, and no score was sent: run monthly again"
+	v, err := config.Load(w.Config.Consortium, config.ParseInvitation)
+	if err != nil || v.Fingerprint() != w.Config.Invitation.Fingerprint() {
+		return errors.New("the invitation " + remedy)
+	}
 	if digest, err := w.exportDigest(w.month); err != nil || digest != w.record.Export {
-		return errors.New("the export or its mapping has changed meanwhile, and no score was sent: run monthly again")
+		return errors.New("the export or its mapping " + remedy)
+	}
+	if !allReady {
+		return nil
 	}
 	w.record.Session = w.Session.ID
 	return w.save()

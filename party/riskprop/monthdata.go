@@ -34,7 +34,7 @@ type monthRecord struct {
 	Alarms   []string `json:"alarms,omitempty"`   // of that export
 	Accepted string   `json:"accepted,omitempty"` // when a person accepted them
 
-	Lessons string            `json:"lessons,omitempty"` // digest of what the initial scores are from
+	Lessons string            `json:"lessons,omitempty"` // digest of all else that the folder depends on
 	Trained map[string]int    `json:"trained,omitempty"` // reports, by month
 	Undated map[string]string `json:"undated,omitempty"` // by account: the month of a report without a date
 
@@ -122,25 +122,28 @@ func (m *Month) exportDigest(month string) (string, error) {
 	return digestOf(listing), nil
 }
 
-// earlierFolder returns the folder of an earlier month, which it prepares if there is only an
-// export. It returns "" if there is neither, or if nobody has accepted the month's alarms.
+// earlierFolder returns the folder of an earlier month. If no session has used that, it prepares
+// a new or changed export. It returns "" if there is nothing, or if alarms await a person.
 func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, error) {
-	if _, err := os.Stat(w.folder(month)); err == nil {
-		record, err := readMonthRecord(w.folder(month))
-		if err != nil || record.awaitsPerson() {
-			return "", err
-		}
-		return w.folder(month), nil
+	record, err := readMonthRecord(w.dataDir(month))
+	if err != nil || w.staged[month] != "" {
+		return w.folder(month), err
 	}
-	if _, err := w.exportDigest(month); errors.Is(err, errNoExport) {
+	_, missing := os.Stat(w.dataDir(month))
+	replaceable := missing != nil || record.Export != "" && record.Session == ""
+	digest, err := w.exportDigest(month)
+	if replaceable && digest != record.Export && !errors.Is(err, errNoExport) {
+		record = monthRecord{Export: digest} // without Lessons, so a run of that month builds it anew
+		dir, err := w.prepare(ctx, month, "", &record)
+		if err == nil {
+			err = w.install(month, dir, record, "")
+		}
+		return w.folder(month), err
+	}
+	if missing != nil || record.awaitsPerson() {
 		return "", nil
 	}
-	record := monthRecord{Export: "history"} // no digest, so a run of that month prepares it again
-	dir, err := w.prepare(ctx, month, "", &record)
-	if err == nil {
-		err = w.install(month, dir, record, "")
-	}
-	return w.folder(month), err
+	return w.folder(month), nil
 }
 
 // build makes the month's folder anew: it prepares the export, compares it with the latest earlier
@@ -150,9 +153,6 @@ func (w *monthWork) build(ctx context.Context, record monthRecord, l lessons) (e
 	if _, err := os.Stat(w.dataDir(w.month)); err == nil && old.Export == "" {
 		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
 			w.dataDir(w.month))
-	}
-	if record.Export == old.Export {
-		record.Accepted = old.Accepted
 	}
 	w.record = record
 	var previous string
@@ -167,6 +167,9 @@ func (w *monthWork) build(ctx context.Context, record monthRecord, l lessons) (e
 	dir, err := w.prepare(ctx, w.month, previous, &w.record)
 	if err != nil {
 		return err
+	}
+	if record.Export == old.Export && slices.Equal(w.record.Alarms, old.Alarms) {
+		w.record.Accepted = old.Accepted
 	}
 	if w.Config.Monthly.Learn {
 		if err := w.learn(ctx, dir, l); err != nil {

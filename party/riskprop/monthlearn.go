@@ -26,13 +26,18 @@ type lessons struct {
 	experience []ledger.File
 }
 
-// readLessons also returns a digest, which changes with them, the settings and the list of exports.
-func (m *Month) readLessons() (l lessons, digest string, err error) {
-	settings := m.Config.Monthly
-	if !settings.Learn {
-		return l, "", nil
+// readLessons also returns a digest, which changes with them, the settings and the earlier exports.
+func (w *monthWork) readLessons() (l lessons, digest string, err error) {
+	settings := w.Config.Monthly
+	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
+	for _, month := range w.earlierMonths() {
+		digest, _ := w.exportDigest(month) // an error shows when the month is needed
+		text = fmt.Appendln(text, digest)
 	}
-	if l.labels, err = m.readLabels(); err != nil {
+	if !settings.Learn {
+		return l, digestOf(text), nil
+	}
+	if l.labels, err = w.readLabels(); err != nil {
 		return l, "", err
 	}
 	var entries []fs.DirEntry
@@ -46,8 +51,6 @@ func (m *Month) readLessons() (l lessons, digest string, err error) {
 		}
 		l.experience = append(l.experience, file)
 	}
-	exports, _ := fs.Glob(os.DirFS(settings.Exports), "*") // the pattern is valid
-	text := fmt.Appendln(nil, settings.HideReports, settings.TrainOn, exports)
 	for _, file := range append(l.experience, l.labels) {
 		text = append(text, digestOf(file.Data)...)
 	}

@@ -36,7 +36,8 @@ type Party struct {
 
 	// Of a Month.
 	consortium *config.Consortium // in place of the configuration's latest; may be nil
-	begin      func() error       // if set, the party waits until all are ready, and then calls it
+	// If polled is set, the party waits until all are ready. An error of polled ends the wait.
+	polled func(allReady bool) error
 }
 
 // Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
@@ -95,7 +96,7 @@ func (p *Party) open(ctx context.Context) (*run, error) {
 		return nil, err
 	}
 	return &run{Client: c, session: p.Session, identity: identity, data: p.Data, trace: p.Trace, dry: p.DryRun,
-		begin: p.begin, monthly: p.consortium != nil,
+		polled: p.polled, monthly: p.consortium != nil,
 		outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
 }
 

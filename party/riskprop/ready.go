@@ -99,8 +99,8 @@ func (r *run) awaitOthers(ctx context.Context, log bus.Log) (err error) {
 				return fmt.Errorf("%w: all must have joined with the latest invitation", r.compare(manifest, others))
 			}
 		}
-		if absent == nil {
-			return r.begin()
+		if err := r.polled(absent == nil); err != nil || absent == nil {
+			return err
 		}
 		if !slices.Equal(absent, told) {
 			r.Notify(Info, "Waiting for %s to get ready for %s.", human.List(absent), r.session.ID)

@@ -33,11 +33,11 @@ type run struct {
 	trace    Trace
 	patience time.Duration // see setBackPatience, which is the default
 	dry      bool
-	monthly  bool           // its labels are outcomes
-	begin    func() error   // see Party.begin
-	ledger   *ledger.Ledger // for a propagation
-	covers   string         // what its data are to cover
-	output   disk.Output    // for its scores
+	monthly  bool                      // its labels are outcomes
+	polled   func(allReady bool) error // see Party.polled
+	ledger   *ledger.Ledger            // for a propagation
+	covers   string                    // what its data are to cover
+	output   disk.Output               // for its scores
 	start    time.Time
 	ticks    <-chan time.Time
 	log      *jet.Log   // nil before there is a connection, and in tests without one
@@ -107,7 +107,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	if r.dry {
 		return r.rehearse(ctx, log)
 	}
-	if r.begin != nil {
+	if r.polled != nil {
 		if err := r.awaitOthers(ctx, log); err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package member
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -41,11 +40,9 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	m.Accept = o.Accept
 	m.Detailed = !o.JSONLogs
 	s := newSupervisor(&m.Party, u, logger, o.LogOptions, o.Metrics)
-	if o.Accept {
-		s.address = ""
-	}
+	s.sharesAddress = true
 	m.Trace.Loaded = func(*ledger.Ledger) { s.startHeartbeat() } // a call that skips the session is no party
-	outcome := &riskprop.MonthOutcome{Party: m.Config.Name, Month: m.Name(), Session: m.Session.ID, State: "failed"}
+	var outcome *riskprop.MonthOutcome
 	s.writeState(m.Name(), "running")
 	err = s.monitor(func() (err error) {
 		outcome, err = m.Run(ctx)
@@ -55,9 +52,6 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 		s.end(err)
 	}
 	s.writeState(m.Name(), outcome.State)
-	if err != nil {
-		outcome.Reason = cmp.Or(outcome.Reason, err.Error())
-	}
 	return errors.Join(err, u.Report(outcome))
 }
 
@@ -67,9 +61,9 @@ func (s *supervisor) writeState(month, state string) {
 		return
 	}
 	name, registry := s.party.Config.Name, prometheus.NewRegistry()
-	register(registry, "monthly_state_timestamp_seconds", "When monthly last started or ended.",
+	register(registry, "riskprop_monthly_state_timestamp_seconds", "When monthly last started or ended.",
 		prometheus.Labels{"party": name, "month": month, "state": state}, time.Now())
-	register(registry, "monthly_deadline_timestamp_seconds", "The deadline of the month's session; 0: none.",
+	register(registry, "riskprop_monthly_deadline_timestamp_seconds", "The deadline of the month's session; 0: none.",
 		prometheus.Labels{"party": name, "month": month}, s.party.Session.Deadline)
 	if err := prometheus.WriteToTextfile(filepath.Join(s.folder, "riskprop-"+name+"-monthly.prom"), registry); err != nil {
 		s.warn(err)

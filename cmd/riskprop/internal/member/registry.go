@@ -18,7 +18,7 @@ func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 	}
 	write := func(file, name, help string, labels prometheus.Labels) error {
 		registry := prometheus.NewRegistry()
-		register(registry, "last_"+name, help, labels, now)
+		register(registry, "riskprop_last_"+name, help, labels, now)
 		return prometheus.WriteToTextfile(filepath.Join(folder, "riskprop-"+o.Party+"-"+o.Protocol+"-"+file+".prom"), registry)
 	}
 	err := write("end", "end_timestamp_seconds", "When the party last ended.",
@@ -32,7 +32,7 @@ func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 
 // register adds a gauge with a Unix time, or with 0 for the zero time.
 func register(registry *prometheus.Registry, name, help string, labels prometheus.Labels, at time.Time) {
-	gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help, ConstLabels: labels})
+	gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels})
 	gauge.Set(float64(max(0, at.Unix())))
 	registry.MustRegister(gauge)
 }

@@ -21,6 +21,7 @@ type supervisor struct {
 	ui            *ui.UI
 	address       string // for /metrics, /livez and /readyz; empty: none
 	folder        string // for node_exporter; empty: none
+	sharesAddress bool   // another call may have the address, which is then no error
 	stopHeartbeat func()
 }
 
@@ -67,11 +68,14 @@ func (s *supervisor) monitor(run func() error) error {
 	m.deadline = p.Session.Deadline
 	m.connected = func() bool { return log.Load() != nil && log.Load().Connected() }
 	if s.address != "" {
-		stop, err := m.serve(s.address)
-		if err != nil {
+		switch stop, err := m.serve(s.address); {
+		case err == nil:
+			defer stop()
+		case s.sharesAddress:
+			s.ui.Warn("%v, unless another call is at work", err)
+		default:
 			return err
 		}
-		defer stop()
 	}
 	defer limitGarbage()()
 	var cpu cpuHook

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"riskprop/bus/disk"
@@ -95,7 +96,15 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	return u.Report(j.report)
 }
 
-// replace writes a file that has no secret.
+// replace writes a file that has no secret. One that exists keeps its mode, and any link to it.
 func replace(path string, data []byte) error {
-	return disk.Output{Dir: filepath.Dir(path)}.Write(disk.File{Path: filepath.Base(path), Data: data})
+	info, missing := os.Stat(path)
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	out := disk.Output{Dir: filepath.Dir(path), Private: missing == nil}
+	if err := out.Write(disk.File{Path: filepath.Base(path), Data: data}); err != nil || missing != nil {
+		return err
+	}
+	return os.Chmod(path, info.Mode().Perm())
 }

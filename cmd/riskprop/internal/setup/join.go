@@ -150,7 +150,8 @@ var joinedTemplate string
 
 // replaced matches the entries of a configuration that an invitation replaces, with their further
 // lines, and the draft's request for edits.
-var replaced = regexp.MustCompile(`(?m)^(?:(?:consortium|servers|ca|log|data) *:.*\n(?:[-\] \t].*\n)*|#.*EDIT.*\n)`)
+var replaced = regexp.MustCompile(`(?m)^(?:consortium|servers|ca|log|data) *:.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*` +
+	`|^#.* marked EDIT\b.*\n`)
 
 // complete returns a configuration with the invitation, and the lines that it no longer has.
 func (j *joining) complete(old []byte) (text, removed []byte) {
@@ -162,14 +163,12 @@ func (j *joining) complete(old []byte) (text, removed []byte) {
 		removed = append(removed, entry...)
 		return nil
 	})
-	session, _, _ := j.invitation.Month("9999-12") // the last edition has been checked
-	manifest, _ := session.Propagation()
 	added := bytes.NewBuffer(text)
 	_ = template.Must(template.New("").Parse(joinedTemplate)).Execute(added, struct { // a buffer never fails
 		*config.Party
 		Accepted                 string
 		Member, KeepsData, Learn bool
-	}{j.party, acceptedFile, j.role == config.Member, keepsData, manifest.Neighbourhood})
+	}{j.party, acceptedFile, j.role == config.Member, keepsData, j.invitation.Learns()})
 	return added.Bytes(), removed
 }
 
