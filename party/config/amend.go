@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,22 +31,27 @@ type Amendment struct {
 
 // Amend returns the invitation with one more edition, or itself if nothing changes.
 func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
-	text, last, from := []byte(invitationHead), &edition{log: DefaultLog}, anyMonth
-	if v.text != nil {
-		text, last = v.Marshal(), v.last()
-		from = max(time.Now().UTC().Format(monthLayout), last.from)
+	if a.From != "" && !IsMonth(a.From) {
+		return nil, errors.New("--from is a month, such as 2026-12")
 	}
-	sections, err := a.sections(last)
+	text, from := []byte(invitationHead), a.From
+	if v.text != nil {
+		text = v.Marshal()
+		from = cmp.Or(from, max(time.Now().UTC().Format(monthLayout), slices.Max(v.months)))
+	}
+	sections, err := a.sections(v.terms(lastMonth)[serversSection])
 	if err != nil {
 		return nil, err
 	}
 	sections = slices.DeleteFunc(sections, func(s txtar.File) bool {
-		return bytes.Equal(s.Data, last.sections[s.Name]) || s.Name == earlierSection && bytes.Contains(text, s.Data)
+		differs := func(month string) bool { return !bytes.Equal(s.Data, v.terms(max(month, from))[s.Name].data) }
+		return v.text != nil && !slices.ContainsFunc(v.months, differs) ||
+			s.Name == earlierSection && bytes.Contains(text, s.Data)
 	})
-	if len(sections) == 0 && v.text != nil && cmp.Or(a.From, last.from) == last.from {
+	if len(sections) == 0 && v.text != nil {
 		return v, nil
 	}
-	sections = slices.Insert(sections, 0, txtar.File{Name: fromPrefix + cmp.Or(a.From, from)})
+	sections = slices.Insert(sections, 0, txtar.File{Name: fromPrefix + cmp.Or(from, anyMonth)})
 	text = txtar.Format(&txtar.Archive{Comment: text, Files: sections})
 	sources := map[string]string{
 		serversSection: "--server and --log", caSection: a.CA, sessionSection: a.Session, codesSection: a.Codes,
@@ -53,8 +59,8 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	return parseInvitation("the invitation", text, sources)
 }
 
-// sections returns what an amendment says, unchecked.
-func (a Amendment) sections(last *edition) (sections []txtar.File, err error) {
+// sections returns what an amendment says, unchecked. last is the present section of the servers.
+func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 	add := func(name string, data []byte) { sections = append(sections, txtar.File{Name: name, Data: data}) }
 	for _, c := range a.Earlier {
 		add(earlierSection, c.Marshal())
@@ -66,7 +72,7 @@ func (a Amendment) sections(last *edition) (sections []txtar.File, err error) {
 		a.Servers = last.servers
 	}
 	if a.Servers != nil {
-		text := fmt.Appendf(nil, "version: %d\nlog: %q\nservers:\n", fileVersion, cmp.Or(a.Log, last.log))
+		text := fmt.Appendf(nil, "version: %d\nlog: %q\nservers:\n", fileVersion, cmp.Or(a.Log, last.log, DefaultLog))
 		for _, server := range a.Servers {
 			text = fmt.Appendf(text, "  - %s\n", strconv.Quote(server))
 		}
@@ -108,8 +114,8 @@ func certificatesIn(data []byte) (certificates []byte) {
 	return certificates
 }
 
-// Changes describes each edition that follows those of an earlier invitation, which may be nil: its
-// first month, and the lines that it removes and adds. It returns an error unless the invitation
+// Changes says, month by month, which lines of an earlier invitation are removed and which are
+// added. Without an earlier one it tells the history. It returns an error unless the invitation
 // continues the earlier one.
 func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 	earlier = cmp.Or(earlier, &Invitation{text: []byte(invitationHead)})
@@ -121,20 +127,27 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 		return nil, errors.New("this invitation does not continue the accepted one: the operator must join with " +
 			"a copy of the accepted one, and run riskprop invite again")
 	}
-	var before map[string][]string
-	for i, e := range v.editions {
-		if i >= len(earlier.editions) {
-			lines = append(lines, "For the months from "+cmp.Or(e.from, anyMonth)+":")
-			lines = append(lines, e.changes(before)...)
+	var before terms
+	var told []string
+	for _, month := range slices.Compact(slices.Clone(v.months)) {
+		if earlier.months != nil {
+			before = earlier.terms(month)
 		}
-		before = e.summary
+		changes := v.terms(month).changes(before)
+		if !slices.Equal(changes, told) {
+			heading := "From %s on:"
+			if changes == nil {
+				heading = "From %s on: as before"
+			}
+			lines = slices.Concat(lines, []string{fmt.Sprintf(heading, cmp.Or(month, anyMonth))}, changes)
+		}
+		before, told = v.terms(month), changes
 	}
 	return lines, nil
 }
 
-func (e *edition) changes(before map[string][]string) (lines []string) {
-	names := []string{consortiumSection, earlierSection, serversSection, caSection, sessionSection, codesSection}
-	for _, name := range names {
+func (t terms) changes(before terms) (lines []string) {
+	for _, name := range slices.Sorted(maps.Keys(t)) {
 		topic, _, _ := strings.Cut(name, ".")
 		list := func(sign string, own, other []string) {
 			other = slices.Sorted(slices.Values(other))
@@ -144,8 +157,8 @@ func (e *edition) changes(before map[string][]string) (lines []string) {
 				}
 			}
 		}
-		list("-", before[name], e.summary[name])
-		list("+", e.summary[name], before[name])
+		list("-", before[name].summary, t[name].summary)
+		list("+", t[name].summary, before[name].summary)
 	}
 	return lines
 }

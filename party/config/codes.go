@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -33,16 +32,6 @@ func (m *mapping) banks() map[string]string {
 	return banks
 }
 
-func (c codes) summary() (lines []string) {
-	if c.zone != nil {
-		lines = append(lines, "zone: "+c.zone.String())
-	}
-	for _, code := range slices.Sorted(maps.Keys(c.banks)) {
-		lines = append(lines, code+": "+c.banks[code])
-	}
-	return lines
-}
-
 // Complete gives a bank's mapping the dates of a month, such as 2026-11, and the bank codes and the
 // time zone for that month. For a month before the bank joined, they are those of its first month.
 func (v *Invitation) Complete(m *Map, bank, month string) error {
@@ -52,12 +41,11 @@ func (v *Invitation) Complete(m *Map, bank, month string) error {
 			"and map a column of dates with transactions.time and time.layout", month)
 	}
 	m.Time.Start, m.Time.End = start, start.AddDate(0, 1, -1)
-	editions := v.editions[max(0, v.inForce(month)):]
-	i := slices.IndexFunc(editions, func(e *edition) bool { return e.has(bank) })
+	i := slices.IndexFunc(v.months, func(from string) bool { return v.terms(max(from, month)).has(bank) })
 	if i < 0 {
 		return fmt.Errorf("the invitation has no member %q in %s or later: name one with --bank", bank, month)
 	}
-	shared := editions[i].codes
+	shared := v.terms(max(v.months[i], month))[codesSection].codes
 	if own := m.Time.Zone; shared.zone != nil {
 		if own != nil && own.String() != shared.zone.String() {
 			return fmt.Errorf("time.zone is %s: write the invitation's, %s, and that of the export under "+

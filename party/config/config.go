@@ -89,7 +89,7 @@ const fileVersion = 1
 func Load[T *Party | *Consortium | *Invitation | Public](
 	path string, parse func(file string, data []byte) (T, error),
 ) (T, error) {
-	data, err := ReadFile(path, maxInvitation) // each parser has its own limit
+	data, err := readPublic(path)
 	if err != nil {
 		var none T
 		return none, err

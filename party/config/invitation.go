@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,13 +21,14 @@ import (
 const maxInvitation = 4 << 20
 
 // An invitation is a txtar archive. Each edition begins with an empty section "from MONTH", and has
-// the sections that differ from the edition before it.
+// the sections that it replaces from that month on.
 const (
 	invitationKind = "riskprop invitation"
 	invitationHead = invitationKind + ", version 1\n"
 
 	fromPrefix = "from "
 	anyMonth   = "the start"
+	lastMonth  = "9999-12"
 
 	consortiumSection = "consortium.yaml"
 	earlierSection    = "earlier.yaml" // a consortium from before the first invitation; may be repeated
@@ -37,23 +39,37 @@ const (
 )
 
 // Invitation has everything that the parties of a consortium share, and has shared. It only grows:
-// a change appends an edition, which applies from a month on. Servers, log and CA are always those
-// of the last edition. The zero value has no edition yet, and serves only for [Invitation.Amend].
+// a change appends an edition. The zero value has none yet, and serves for [Invitation.Amend].
 type Invitation struct {
 	text     []byte
-	editions []*edition
-	rosters  []*Consortium // of all editions and earlier sections, the oldest first
+	sections []section
+	months   []string // with which editions begin, sorted; the first is "" if it applies to any
 }
 
-// edition is the terms of a consortium after a change.
-type edition struct {
-	from       string              // the first month; empty: any
-	sections   map[string][]byte   // including those inherited
-	summary    map[string][]string // by section: what it says, for people
+// section is a part of an edition. Its name says which of the last four fields are set.
+type section struct {
+	name    string
+	from    string // "" for any month: servers, CA and earlier consortia have no first month
+	data    []byte
+	summary []string // what it says, for people
+
 	consortium *Consortium
 	servers    []string
 	log        string
 	codes      codes
+}
+
+// terms are the sections that apply to a month, by name.
+type terms map[string]section
+
+func (v *Invitation) terms(month string) terms {
+	t := make(terms)
+	for _, s := range v.sections {
+		if s.from <= month {
+			t[s.name] = s
+		}
+	}
+	return t
 }
 
 func isInvitation(data []byte) bool {
@@ -76,37 +92,33 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 	if len(v.text) > maxInvitation {
 		return nil, fmt.Errorf("%s would have more than %d bytes: list fewer bank codes", file, maxInvitation)
 	}
-	e := &edition{sections: map[string][]byte{}, summary: map[string][]string{}}
-	for i, section := range archive.Files {
-		from, begins := strings.CutPrefix(section.Name, fromPrefix)
-		source, known := sources[section.Name]
-		if !known {
-			source = fmt.Sprintf("%s, section %.40q", file, section.Name)
-		}
+	var from string
+	for i, part := range archive.Files {
+		month, begins := strings.CutPrefix(part.Name, fromPrefix)
+		source := cmp.Or(sources[part.Name], fmt.Sprintf("%s, section %.40q", file, part.Name))
 		switch {
-		case !utf8.Valid(section.Data) || bytes.ContainsFunc(section.Data, isInvisible):
+		case !utf8.Valid(part.Data) || bytes.ContainsFunc(part.Data, isInvisible):
 			return nil, fmt.Errorf("%s: this is not plain UTF-8 text: remove the invisible characters", source)
-		case begins && len(section.Data) == 0 && (IsMonth(from) || from == anyMonth):
-			next := *e
-			next.from = strings.TrimPrefix(from, anyMonth)
-			next.sections = maps.Clone(e.sections)
-			next.summary = maps.Clone(e.summary)
-			e = &next
-			v.editions = append(v.editions, e)
-		case i > 0:
-			if err := v.read(e, section, source); err != nil {
+		case begins && len(part.Data) == 0 && (IsMonth(month) || month == anyMonth):
+			from = strings.TrimPrefix(month, anyMonth)
+			v.months = append(v.months, from)
+		case i == 0:
+			return nil, fmt.Errorf("%s: no edition begins here: use the file as riskprop invite wrote it", source)
+		default:
+			s := section{name: part.Name, from: from, data: part.Data}
+			if err := s.parse(source); err != nil {
 				return nil, err
 			}
-		default:
-			return nil, fmt.Errorf("%s: no edition begins here: use the file as riskprop invite wrote it", source)
+			v.sections = append(v.sections, s)
 		}
 	}
-	if len(v.editions) == 0 {
+	if v.months == nil {
 		return nil, fmt.Errorf("%s is cut off: get the file again", file)
 	}
-	for _, e := range v.editions {
-		if err := e.check(); err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
+	slices.Sort(v.months)
+	for _, month := range v.months {
+		if err := v.terms(month).check(); err != nil {
+			return nil, fmt.Errorf("%s, from %s: %w", file, cmp.Or(month, anyMonth), err)
 		}
 	}
 	return v, nil
@@ -120,41 +132,35 @@ func plainText(data []byte) []byte {
 
 func isInvisible(r rune) bool { return !unicode.IsGraphic(r) && r != '\n' && r != '\t' }
 
-// read adds a section to an edition.
-func (v *Invitation) read(e *edition, section txtar.File, source string) (err error) {
-	var summary []string
-	switch section.Name {
+// parse checks the data of a section, and fills in the other fields.
+func (s *section) parse(source string) (err error) {
+	s.summary = settingsOf(s.data)
+	switch s.name {
 	case consortiumSection, earlierSection:
-		c, err := parseConsortium(source, section.Data)
-		if err != nil {
+		if s.consortium, err = parseConsortium(source, s.data); err != nil {
 			return err
 		}
-		v.rosters = append(v.rosters, c)
-		summary = c.summary()
-		if section.Name == consortiumSection {
-			e.consortium = c
-		} else {
-			line := fmt.Sprintf("%s of %s", c.Fingerprint(), strings.Join(c.roster.Names(), ", "))
-			summary = append(slices.Clone(e.summary[earlierSection]), line)
+		s.summary = s.consortium.summary()
+		if s.name == earlierSection { // none replaces another
+			s.name, s.from = s.name+s.consortium.Fingerprint(), ""
 		}
 	case serversSection:
-		m := parse(source, section.Data, "servers", "log")
-		e.servers = m.servers()
-		e.log = m.text("log")
-		m.check("log", checkLog(e.log))
-		summary, err = append([]string{"log " + e.log}, e.servers...), m.verdict(nil)
+		m := parse(source, s.data, "servers", "log")
+		s.from = ""
+		s.servers = m.servers()
+		s.log = m.text("log")
+		m.check("log", checkLog(s.log))
+		s.summary, err = append([]string{"log " + s.log}, s.servers...), m.verdict(nil)
 	case caSection:
-		summary, err = summarizeCA(source, section.Data)
+		s.from = ""
+		s.summary, err = summarizeCA(source, s.data)
 	case sessionSection:
-		summary, err = settingsOf(section.Data), checkTemplate(source, section.Data)
+		err = checkTemplate(source, s.data)
 	case codesSection:
-		e.codes, err = parseCodes(source, section.Data)
-		summary = e.codes.summary()
+		s.codes, err = parseCodes(source, s.data)
 	default:
 		err = fmt.Errorf("%s is unknown: use the file as riskprop invite wrote it", source)
 	}
-	e.sections[section.Name] = section.Data
-	e.summary[section.Name] = summary
 	return err
 }
 
@@ -175,43 +181,30 @@ func checkTemplate(file string, data []byte) error {
 	return nil
 }
 
-// check returns an error if an edition is incomplete, or its sections do not fit together.
-func (e *edition) check() error {
-	if e.consortium == nil || e.servers == nil || e.sections[sessionSection] == nil {
+// check returns an error if the terms are incomplete, or do not fit together.
+func (t terms) check() error {
+	if t.consortium() == nil || t[serversSection].servers == nil || t[sessionSection].data == nil {
 		return errors.New("an invitation needs the public files, --server and --session")
 	}
-	for _, code := range slices.Sorted(maps.Keys(e.codes.banks)) {
-		if name := e.codes.banks[code]; !e.has(name) {
-			return fmt.Errorf("the bank code %s is for %s, which is not a member: correct the file of --codes, "+
-				"or give its public file too", code, name)
+	for _, name := range slices.Sorted(maps.Values(t[codesSection].codes.banks)) {
+		if !t.has(name) {
+			return fmt.Errorf("a bank code is for %s, which is not a member: correct the file of --codes, "+
+				"or give its public file too", name)
 		}
 	}
-	s, err := e.session(sampleMonth)
+	s, err := t.session(sampleMonth)
 	if err == nil {
-		_, err = s.PropagateManifest(e.consortium, [32]byte{})
+		_, err = s.PropagateManifest(t.consortium(), [32]byte{})
 	}
 	return err
 }
 
-func (e *edition) has(member string) bool {
-	_, found := e.consortium.roster.Index(member)
-	return found
-}
+func (t terms) consortium() *Consortium { return t[consortiumSection].consortium }
 
-func (e *edition) session(month string) (*Session, error) {
-	return parseMonthly("the invitation's session", e.sections[sessionSection], month)
-}
+func (t terms) has(member string) bool { return slices.Contains(t.consortium().roster.Names(), member) }
 
-func (v *Invitation) last() *edition { return v.editions[len(v.editions)-1] }
-
-// inForce returns the index of the edition for a month, or -1.
-func (v *Invitation) inForce(month string) int {
-	for i, e := range slices.Backward(v.editions) {
-		if e.from <= month {
-			return i
-		}
-	}
-	return -1
+func (t terms) session(month string) (*Session, error) {
+	return parseMonthly("the invitation's session", t[sessionSection].data, month)
 }
 
 // Month returns the session of a month, such as 2026-11 or last, and its members. For a month before
@@ -221,28 +214,24 @@ func (v *Invitation) Month(month string) (*Session, *Consortium, error) {
 	if named == "" {
 		return nil, nil, fmt.Errorf("%.40q is no month: write it as in 2026-11", month)
 	}
-	i := v.inForce(named)
-	s, err := v.editions[max(0, i)].session(named)
-	if i < 0 {
-		return s, nil, err
-	}
-	return s, v.editions[i].consortium, err
+	s, err := v.terms(max(named, v.months[0])).session(named)
+	return s, v.terms(named).consortium(), err
 }
 
-// Consortium returns the parties of the last edition, with the former rosters.
+// Consortium returns the parties of the latest months, with the former rosters.
 func (v *Invitation) Consortium() *Consortium {
-	current := *v.last().consortium
-	for _, c := range slices.Backward(v.rosters) {
-		if current.WithRoster(c.roster) == nil {
-			current.Former = append(current.Former, c)
+	current := *v.terms(lastMonth).consortium()
+	for _, s := range slices.Backward(v.sections) {
+		if s.consortium != nil && current.WithRoster(s.consortium.roster) == nil {
+			current.Former = append(current.Former, s.consortium)
 		}
 	}
 	return &current
 }
 
-// Learns reports whether the last edition's method is meant for the scores of a model.
+// Learns reports whether the method of the latest months is meant for the scores of a model.
 func (v *Invitation) Learns() bool {
-	s, _ := v.last().session(sampleMonth) // check has parsed it
+	s, _ := v.terms(lastMonth).session(sampleMonth) // check has parsed it
 	return s.propagate.Neighbourhood
 }
 
@@ -254,7 +243,7 @@ func (v *Invitation) Fingerprint() string {
 	return fingerprint(schema.Digest("riskprop/v1 invitation", v.text))
 }
 
-// Roots returns the certificates that a file of CAs stands for: those of the last edition if it is
+// Roots returns the certificates that a file of CAs stands for: the latest ones if it is
 // an invitation, and otherwise its content.
 func Roots(file string, data []byte) ([]byte, error) {
 	if !isInvitation(data) {
@@ -264,5 +253,5 @@ func Roots(file string, data []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.last().sections[caSection], nil
+	return v.terms(lastMonth)[caSection].data, nil
 }

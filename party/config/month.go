@@ -25,7 +25,7 @@ const monthLayout = "2006-01"
 // on one file for all months. An invitation stands for its template.
 func LoadSession(path string) (*Session, error) {
 	file, month := cutMonth(path, time.Now())
-	data, err := ReadFile(file, maxInvitation)
+	data, err := readPublic(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w%s", err, meant(file))
 	}

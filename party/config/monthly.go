@@ -46,10 +46,10 @@ func (m *mapping) invited(p *Party) {
 		m.refuse("invitation", err.Error()+"; copy the last invitation that this party accepted there")
 		return
 	}
-	last := v.last()
+	t := v.terms(lastMonth)
 	p.Invitation = v
-	p.Servers, p.Log = last.servers, last.log
-	if p.CA == "" && len(last.sections[caSection]) > 0 {
+	p.Servers, p.Log = t[serversSection].servers, t[serversSection].log
+	if p.CA == "" && len(t[caSection].data) > 0 {
 		p.CA = p.Consortium
 	}
 }

@@ -14,6 +14,15 @@ func readFile(path string, check func(os.FileInfo) error) ([]byte, error) {
 	return readUpTo(path, maxFile, check)
 }
 
+// readPublic is readFile for a file without secrets, which may be larger if it is an invitation.
+func readPublic(path string) ([]byte, error) {
+	data, err := ReadFile(path, maxInvitation)
+	if len(data) > maxFile && !isInvitation(data) {
+		return readFile(path, nil) // for its error
+	}
+	return data, err
+}
+
 // ReadFile reads a regular file or a pipe of at most limit bytes. It does not wait for a writer to
 // open a named pipe.
 func ReadFile(path string, limit int) ([]byte, error) { return readUpTo(path, limit, nil) }

@@ -21,7 +21,7 @@ import (
 // It does not wait long for the log, since a refusal needs none.
 func (r *run) hasBegun(ctx context.Context) bool {
 	watermark, name := r.watermarkFile()
-	if _, err := os.Stat(watermark.Path(name)); err == nil {
+	if exists(watermark.Path(name)) {
 		return true
 	}
 	log, done, err := r.Connect(ctx, jet.Config{RetryFor: 3 * time.Second})

@@ -148,6 +148,14 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 	if w.record, err = readMonthRecord(w.dataDir(w.month)); err != nil {
 		return "", err
 	}
+	if kept := w.dataDir(w.month) + "." + w.Session.ID; exists(kept) && !w.DryRun { // a repetition was withdrawn
+		if err := w.replace(w.month, kept, w.record.Session); err != nil {
+			return "", err
+		}
+		if w.record, err = readMonthRecord(w.dataDir(w.month)); err != nil {
+			return "", err
+		}
+	}
 	if w.Accept {
 		return w.accept()
 	}
@@ -183,8 +191,8 @@ func (w *monthWork) lock() (*os.File, error) {
 // hasBegun reports whether the session has used the month's data, which must not change from then
 // on. The watermark shows a session that the command party has begun.
 func (w *monthWork) hasBegun() bool {
-	_, err := os.Stat(filepath.Join(w.Config.State, w.Config.Watermark(w.Session.Kind, w.Session.ID)))
-	return w.record.Session == w.Session.ID || err == nil && w.record.Export != ""
+	watermark := filepath.Join(w.Config.State, w.Config.Watermark(w.Session.Kind, w.Session.ID))
+	return w.record.Session == w.Session.ID || exists(watermark) && w.record.Export != ""
 }
 
 // makeData prepares and scores the month. It returns a state if the month cannot go on.
@@ -239,7 +247,7 @@ func (w *monthWork) accept() (string, error) {
 // finish takes part in the session unless its results are there, and brings the report up to date.
 func (w *monthWork) finish(ctx context.Context) (string, error) {
 	run := filepath.Join(w.Config.Scores, w.Session.ID)
-	if _, err := os.Stat(filepath.Join(run, config.ScoresFile)); err != nil || w.record.Labels == "" {
+	if !exists(filepath.Join(run, config.ScoresFile)) || w.record.Labels == "" {
 		if err := w.takePart(ctx); err != nil {
 			return "", err
 		}
@@ -311,13 +319,13 @@ func (w *monthWork) refreshPrevious() error {
 // refresh rebuilds the report and the cases of a finished month, if the labels have changed.
 func (w *monthWork) refresh(dir string, record *monthRecord) error {
 	labels, err := w.readLabels()
-	if err != nil || record.Labels == digestOf(labels.Data) {
+	run := disk.Output{Dir: filepath.Join(w.Config.Scores, record.Session), Private: true}
+	if err != nil || record.Labels == digestOf(labels.Data) && exists(run.Path(analysis.ReportFile)) {
 		return err
 	}
 	if err := w.linkLabels(dir); err != nil {
 		return err
 	}
-	run := disk.Output{Dir: filepath.Join(w.Config.Scores, record.Session), Private: true}
 	result, err := analysis.Read(dir, run.Dir)
 	if err == nil {
 		err = result.ReadLabels()
@@ -346,7 +354,7 @@ func (m *Month) discreet(err error, text string) error {
 }
 
 // seeDetails tells where to find what [Month.Detailed] would have shown.
-const seeDetails = "riskprop monthly --dry-run shows the details, which name accounts"
+const seeDetails = "the details name accounts: see riskprop monthly --dry-run, or riskprop report once it is done"
 
 // warn passes on warnings that may name accounts, or their number.
 func (m *Month) warn(about string, warnings []string) {

@@ -65,6 +65,11 @@ func (r monthRecord) write(dir string) error {
 
 func (w *monthWork) save() error { return w.record.write(w.dataDir(w.month)) }
 
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
 func digestOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
 func (m *Month) exportDir(month string) string { return filepath.Join(m.Config.Monthly.Exports, month) }
@@ -129,8 +134,8 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 	if err != nil || w.staged[month] != "" {
 		return w.folder(month), err
 	}
-	_, missing := os.Stat(w.dataDir(month))
-	replaceable := missing != nil || record.Export != "" && record.Session == ""
+	missing := !exists(w.dataDir(month))
+	replaceable := missing || record.Export != "" && record.Session == ""
 	digest, err := w.exportDigest(month)
 	if replaceable && digest != record.Export && !errors.Is(err, errNoExport) {
 		record = monthRecord{Export: digest} // without Lessons, so a run of that month builds it anew
@@ -140,7 +145,7 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 		}
 		return w.folder(month), err
 	}
-	if missing != nil || record.awaitsPerson() {
+	if missing || record.awaitsPerson() {
 		return "", nil
 	}
 	return w.folder(month), nil
@@ -150,7 +155,7 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 // month, and learns.
 func (w *monthWork) build(ctx context.Context, record monthRecord, l lessons) (err error) {
 	old := w.record
-	if _, err := os.Stat(w.dataDir(w.month)); err == nil && old.Export == "" {
+	if exists(w.dataDir(w.month)) && old.Export == "" {
 		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
 			w.dataDir(w.month))
 	}
@@ -237,15 +242,22 @@ func (w *monthWork) runPrepare(ctx context.Context, month, out, previous string)
 	return messages, err
 }
 
-// install makes a temporary folder that of its month, at once. If a session has begun on the folder
-// that it replaces, that is kept.
+// install makes a temporary folder that of its month.
 func (w *monthWork) install(month, staged string, record monthRecord, session string) error {
 	if w.DryRun {
 		w.staged[month] = staged
 		return nil
 	}
-	dir, aside := w.dataDir(month), staged+".old"
-	if err := cmp.Or(record.write(staged), os.MkdirAll(filepath.Dir(dir), 0o700)); err != nil {
+	if err := record.write(staged); err != nil {
+		return err
+	}
+	return w.replace(month, staged, session)
+}
+
+// replace moves a folder to the place of a month's. It keeps the present one if a session has begun on it.
+func (w *monthWork) replace(month, with, session string) error {
+	dir, aside := w.dataDir(month), filepath.Join(w.stage, month+".old")
+	if err := errors.Join(os.MkdirAll(w.stage, 0o700), os.MkdirAll(filepath.Dir(dir), 0o700)); err != nil {
 		return err
 	}
 	if session != "" {
@@ -255,7 +267,10 @@ func (w *monthWork) install(month, staged string, record monthRecord, session st
 	if err := os.Rename(dir, aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return cmp.Or(os.Rename(staged, dir), disk.SyncFolder(filepath.Dir(dir)))
+	if err := os.Rename(with, dir); err != nil {
+		return err
+	}
+	return disk.SyncFolder(filepath.Dir(dir))
 }
 
 // linkLabels makes labels.csv in a month's folder a relative link to the one labels file.

@@ -117,15 +117,15 @@ func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
 		return err
 	}
 	latest, seen := w.month, make(map[string]string)
-	for _, month := range slices.Backward(w.earlierMonths()) {
-		record, err := readMonthRecord(w.folder(month))
+	for _, month := range slices.Backward(slices.Insert(w.earlierMonths(), 0, w.month)) { // it may be repeated
+		record, err := readMonthRecord(w.dataDir(month))
 		if err != nil {
 			return err
 		}
 		if record.Labels != "" {
 			latest = month
-			maps.Copy(seen, record.Undated)
 		}
+		maps.Copy(seen, record.Undated)
 	}
 	w.record.Undated = make(map[string]string)
 	for id := range m.Labels.ByID {

@@ -3,7 +3,6 @@ package setup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,29 +14,17 @@ import (
 
 // InviteOptions are those of the command invite.
 type InviteOptions struct {
-	Files     []string `arg:"" optional:"" name:"file" help:"Public files of all parties, the operator's too."`
-	Config    string   `default:"config.yaml" placeholder:"FILE" help:"The operator's configuration (default: ${default})."`
-	Session   string   `placeholder:"FILE" help:"Template of the monthly session, such as neighbourhood.yaml."`
-	Codes     string   `placeholder:"FILE" help:"The members' bank codes and time zone, such as codes.yaml."`
-	Server    []string `placeholder:"URL" help:"Address of each server, such as tls://nats.example.com:4222."`
-	CA        string   `name:"ca" placeholder:"FILE" help:"The servers' CA; none, as at first, for a public one."`
-	Log       string   `placeholder:"NAME" help:"Name of the log; at first RISK."`
-	Threshold int      `placeholder:"T" help:"With the public files: as for riskprop consortium."`
-	Earlier   []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
-	From      string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
-	Accounts  string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
+	Files    []string `arg:"" optional:"" name:"file" help:"Public files of all parties, the operator's too."`
+	Config   string   `default:"config.yaml" placeholder:"FILE" help:"The operator's configuration (default: ${default})."`
+	Session  string   `placeholder:"FILE" help:"Template of the monthly session, such as neighbourhood.yaml."`
+	Codes    string   `placeholder:"FILE" help:"The members' bank codes and time zone, such as codes.yaml."`
+	Server   []string `placeholder:"URL" help:"Address of each server, such as tls://nats.example.com:4222."`
+	CA       string   `name:"ca" placeholder:"FILE" help:"The servers' CA; none, as at first, for a public one."`
+	Log      string   `placeholder:"NAME" help:"Name of the log; at first RISK."`
+	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
+	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
+	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
 	ui.Format
-}
-
-// Validate is called by the parser of the command line.
-func (o InviteOptions) Validate() error {
-	switch {
-	case o.From != "" && !config.IsMonth(o.From):
-		return errors.New("--from is a month, such as 2026-12")
-	case o.Threshold != 0 && o.Files == nil:
-		return errors.New("--threshold needs the public files")
-	}
-	return nil
 }
 
 // Run amends the operator's invitation, accepts it for the operator, and writes the copy to send.
@@ -48,7 +35,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes}
 	if o.Files != nil {
-		if a.Consortium, err = combine(o.Files, o.Threshold); err != nil {
+		if a.Consortium, err = combine(o.Files, 0); err != nil {
 			return err
 		}
 	}
