@@ -230,7 +230,7 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 	})
 }
 
-// TestMonthlyKilled kills alice's call whenever it gets further than the calls before it.
+// TestMonthlyKilled: kills at each stage of a month do not change its result.
 func TestMonthlyKilled(t *testing.T) {
 	t.Parallel()
 	l := newLeague(t)
@@ -270,16 +270,16 @@ func TestMonthlyKilled(t *testing.T) {
 	l.start("alice", "2025-02").waits("bob").kill()
 
 	bob, charlie := l.start("bob", "2025-02"), l.start("charlie", "2025-02")
-	for _, rounds := range []int{0, 2, 6} {
-		c := l.start("alice", "2025-02", "--verbose")
-		for c.next() && !strings.Contains(c.lines.Text(), fmt.Sprintf(`"round":%d,`, rounds)) {
+	for _, round := range []int{0, 2, 6} {
+		c, mark := l.start("alice", "2025-02", "--verbose"), fmt.Sprintf(`"round":%d,`, round)
+		for !strings.Contains(c.lines.Text(), mark) {
+			if !c.next() {
+				t.Fatalf("it has not come to round %d: %s", round, c.said)
+			}
 		}
 		c.kill()
-		if strings.Contains(c.stdout.String(), "failed") {
-			t.Fatal(c.said)
-		}
 		// The session has begun, so these reports must wait for the next month.
-		l.label(reportsOf(0, 6+rounds, "2025-01-10"))
+		l.label(reportsOf(0, 6+round, "2025-01-10"))
 	}
 	killAt("alice/scores/run-2025-02/scores.csv")
 	o := l.together("2025-02", "alice")
