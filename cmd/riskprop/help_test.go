@@ -86,6 +86,12 @@ func TestConfigVariable(t *testing.T) {
 	if got := runHere(t, "doctor"); got.status != statusUsage {
 		t.Errorf("an empty variable counts as set: %+v", got)
 	}
+	t.Chdir(t.TempDir())
+	mustRun(t, "init", "alice", "--dir", ".")
+	c, err := testParser(t, new(commandLine)).Parse([]string{"log", "create"})
+	if err != nil || c.Selected().Target.FieldByName("Config").String() != "config.yaml" {
+		t.Errorf("the configuration in the current folder is not used: %v", err)
+	}
 }
 
 func TestComplete(t *testing.T) {

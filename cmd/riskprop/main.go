@@ -214,6 +214,9 @@ func newParser(line *commandLine, options ...kong.Option) (*kong.Kong, error) {
 // configVariable stands in for --config, except for server, whose configuration is no party's.
 const configVariable = "RISKPROP_CONFIG"
 
+// defaultConfig, as init writes it, stands in for the variable if the current folder has it.
+const defaultConfig = "config.yaml"
+
 // describeConfig gives every --config its short form, and names the variable in its help.
 func describeConfig(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
@@ -232,6 +235,9 @@ func describeConfig(k *kong.Kong) error {
 // configFromEnvironment supplies --config, but only to a call that would fail without it.
 func configFromEnvironment(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
 	file := os.Getenv(configVariable)
+	if _, err := os.Stat(defaultConfig); file == "" && err == nil {
+		file = defaultConfig
+	}
 	if flag.Name != "config" || file == "" {
 		return nil, nil
 	}

@@ -268,3 +268,33 @@ func TestMonthlyAlarm(t *testing.T) {
 		t.Errorf("%d records on the log, before %d", got, records)
 	}
 }
+
+// A bank without reports gets a model from another bank's experience file.
+func TestMonthlyUsesExperience(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	l := newLeague(t)
+	const accounts = "alice/data/2025-03/alice/accounts.csv"
+	l.edit("alice/config.yaml", "learn: false", "learn: true\n  experience: others")
+	l.export("2025-03", 28, "alice", "bob")
+	if err := os.Mkdir(l.path("alice/others"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	l.untilSession("2025-03")
+	prepared := l.read(accounts)
+
+	mustRun(t, "prepare", "--days", "--bank=bob", "--month=2025-03", "--out", l.path("by-hand"),
+		"--map", l.path("bob/mapping.yaml"), "--invitation", l.path("operator/invitation.txt"),
+		l.path("bob/exports/2025-03"))
+	labels := "id,label\n"
+	for i := range 6 {
+		labels += accountOf("bob", i) + ",reported\n"
+	}
+	l.write("by-hand/bob/labels.csv", labels)
+	mustRun(t, "learn", "--data", l.path("by-hand/bob"), "--save-experience", l.path("alice/others/bob.json"))
+	mustRun(t, "learn", "--data", l.path("alice/data/2025-03/alice"), "--experience", l.path("alice/others/bob.json"),
+		"--hide-reports", "--out", l.path("by-hand/alice"))
+	l.wantTrained(l.untilSession("2025-03"), nil)
+	if got, want := l.read(accounts), l.read("by-hand/alice/accounts.csv"); got != want || got == prepared {
+		t.Errorf("monthly:\n%s\nlearn:\n%s", got, want)
+	}
+}

@@ -135,6 +135,9 @@ func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
 			w.record.Undated[id], m.Dates[id] = month, ledger.Date(date)
 		}
 	}
+	if n := len(w.record.Undated); n > 0 {
+		w.Hooks.Notify(Warning, "labels without a value in a column named date: %d; new ones count for %s", n, latest)
+	}
 	return nil
 }
 

@@ -96,7 +96,8 @@ func (r *run) awaitOthers(ctx context.Context, log bus.Log) (err error) {
 			if said, known := others[name]; !known {
 				absent = append(absent, name)
 			} else if said.outline != outline(manifest) {
-				return fmt.Errorf("%w: all must have joined with the latest invitation", r.compare(manifest, others))
+				return fmt.Errorf("%w: whoever lacks the latest invitation must join, and call monthly first",
+					r.compare(manifest, others))
 			}
 		}
 		if err := r.polled(absent == nil); err != nil || absent == nil {
@@ -204,7 +205,7 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 			text = "runs another version of riskprop, so that the files cannot be compared"
 			differ = append(differ, name)
 		case slices.Contains(names, "roster"):
-			text = "has another consortium file: compare the fingerprints (riskprop consortium --fingerprint FILE)"
+			text = "has other members or keys: compare the fingerprints that riskprop doctor prints"
 			differ = append(differ, name)
 		case len(names) > 0:
 			text = "has another file, which differs in " + strings.Join(names, ", ")

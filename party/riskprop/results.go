@@ -73,10 +73,11 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	switch {
 	case err != nil:
 		return ledger.Labels{}, fmt.Errorf("%s in %s cannot be read (riskprop check says why)", config.LabelsFile, dir)
+	case r.monthly: // it warns itself, of the one file for all months
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
 			config.LabelsFile, dir)
-	case labels.ByID != nil && !r.monthly:
+	case labels.ByID != nil:
 		r.Notify(Remark, "%s", labels.Summary)
 	}
 	return labels, nil

@@ -33,7 +33,7 @@ type run struct {
 	trace    Trace
 	patience time.Duration // see setBackPatience, which is the default
 	dry      bool
-	monthly  bool                      // its labels are outcomes
+	monthly  bool                      // a Month runs it
 	polled   func(allReady bool) error // see Party.polled
 	ledger   *ledger.Ledger            // for a propagation
 	covers   string                    // what its data are to cover

@@ -35,7 +35,7 @@ type JoinOptions struct {
 func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	v, err := config.Load(o.File, config.ParseInvitation)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w (if the file was changed on its way, get it again as an attachment)", err)
 	}
 	digits := strings.NewReplacer("-", "", " ", "")
 	if !strings.EqualFold(digits.Replace(o.Fingerprint), digits.Replace(v.Fingerprint())) {
