@@ -213,6 +213,8 @@ func TestMonthlyLearns(t *testing.T) {
 	// Before any run, reports without a date concern the month itself.
 	l.label(reportsOf(0, 4, "") + accountOf("alice", 5) + ",cleared,\n")
 	l.wantTrained(l.untilSession("2025-03"), map[string]int{"2025-03": 5})
+	l.label(strings.ReplaceAll(reportsOf(0, 5, ""), "reported", "SAR filed"))
+	l.wantTrained(l.untilSession("2025-03"), map[string]int{"2025-03": 6})
 	l.label(reportsOf(0, 3, ""))
 	l.wantTrained(l.untilSession("2025-03"), nil)
 	if l.read(accounts) != prepared {

@@ -219,3 +219,23 @@ func TestReadyNotesThatLie(t *testing.T) {
 	l.start("bob", month, "--dry-run").ends(statusOK, "ready")
 	l.together(month, founders()...)
 }
+
+// A bank that is leaving still takes new invitations, and its absence raises no alarm.
+func TestLeavingBank(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t)
+	mustRun(t, "init", "dora", "--dir", l.path("dora"))
+	all := append(founders(), "dora")
+	l.invite(append(l.roster(all...), "--from=2025-01")...)
+	l.join(l.invite(append(l.roster(founders()...), "--from=2025-03")...), all...)
+	if m := l.month("dora", "2025-02"); m.Session.ID != "run-2025-02" {
+		t.Errorf("dora's session is %s", m.Session.ID)
+	}
+	l.start("dora", "2025-02").ends(statusOK, "export")
+	l.start("dora", "2025-03").ends(statusOK, "idle")
+	l.export("2025-02", 28, "alice")
+	l.export("2025-03", 28, "alice")
+	if o := l.untilSession("2025-03"); o.Alarms != nil {
+		t.Errorf("alarms: %q", o.Alarms)
+	}
+}

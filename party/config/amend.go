@@ -37,7 +37,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	text, from := []byte(invitationHead), a.From
 	if v.text != nil {
 		text = v.Marshal()
-		from = cmp.Or(from, max(time.Now().UTC().Format(monthLayout), slices.Max(v.months)))
+		from = cmp.Or(from, max(time.Now().UTC().Format(monthLayout), v.months[0]))
 	}
 	sections, err := a.sections(v.terms(lastMonth)[serversSection])
 	if err != nil {
@@ -159,6 +159,12 @@ func (t terms) changes(before terms) (lines []string) {
 		}
 		list("-", before[name].summary, t[name].summary)
 		list("+", t[name].summary, before[name].summary)
+	}
+	coded := slices.Collect(maps.Values(t[codesSection].codes.banks))
+	for _, name := range t.consortium().roster.Names() {
+		if lines != nil && coded != nil && !slices.Contains(coded, name) {
+			lines = append(lines, "  ! "+name+" has no bank code, so payments with it may not be recognised")
+		}
 	}
 	return lines
 }

@@ -164,8 +164,8 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 			return state, err
 		}
 	} else if digest, err := w.exportDigest(w.month); err == nil && digest != w.record.Export {
-		w.Hooks.Notify(Warning, "the export or its mapping has changed since %s began, and is not read again: "+
-			"to repeat the month, see docs/troubleshooting.md", w.Session.ID)
+		w.Hooks.Notify(Warning, "the export or its mapping was written anew since %s began, and is not read again: "+
+			"if you need to repeat the month, see docs/troubleshooting.md", w.Session.ID)
 	}
 	return w.finish(ctx)
 }
@@ -223,7 +223,8 @@ func (w *monthWork) makeData(ctx context.Context) (string, error) {
 			w.Hooks.Notify(Warning, "%s", alarm)
 		}
 		return "alarm", fmt.Errorf("waiting for a person: %s has %s, and nothing was sent: correct the export, "+
-			"or run riskprop monthly --month %[1]s --accept", w.month, human.Count(len(w.record.Alarms), "alarm"))
+			"or, unless this is a dry run, call riskprop monthly --month %[1]s --accept",
+			w.month, human.Count(len(w.record.Alarms), "alarm"))
 	}
 	return "", nil
 }

@@ -74,8 +74,8 @@ func (w *monthWork) learn(ctx context.Context, dir string, l lessons) error {
 	}
 	model, err := w.train(ctx, history, l.experience)
 	if errors.Is(err, learn.ErrTooFew) {
-		w.Hooks.Notify(Info, "No model for %s: that takes %d reports about this month or earlier ones with an "+
-			"export. The initial scores are those of the mapping.", w.month, learn.MinReported)
+		w.Hooks.Notify(Info, "No model for %s: that takes %d accounts labelled reported, for this month or earlier "+
+			"ones with an export. The initial scores are those of the mapping.", w.month, learn.MinReported)
 		return nil
 	}
 	if err != nil {
@@ -129,6 +129,9 @@ func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
 	}
 	w.record.Undated = make(map[string]string)
 	for id := range m.Labels.ByID {
+		if m.Labels.Outcomes[id] == ledger.Reported { // also as SAR or STR
+			m.Labels.ByID[id] = ledger.Reported
+		}
 		if m.Dates[id] == 0 {
 			month := cmp.Or(seen[id], latest)
 			date, _ := strconv.Atoi(strings.Replace(month, "-", "", 1) + "15") // digits

@@ -108,7 +108,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		return tell(u, problems)
 	}
 	for _, bank := range banks {
-		n.records[n.banks[bank]], err = n.reconcile(bank, string(o.Previous))
+		n.records[n.banks[bank]], err = n.reconcile(bank, string(o.Previous), o.Invitation != "")
 		if err != nil {
 			return err
 		}

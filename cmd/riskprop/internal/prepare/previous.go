@@ -29,7 +29,8 @@ type alarm struct {
 }
 
 // reconcile returns the record of a bank, compared with that in previous if a folder is named.
-func (n *network) reconcile(bank uint32, previous string) (*record, error) {
+// With the codes of an invitation, a member that has no code any more has left.
+func (n *network) reconcile(bank uint32, previous string, invited bool) (*record, error) {
 	if previous == "" {
 		return n.measure(bank, newIndex()), nil
 	}
@@ -43,6 +44,10 @@ func (n *network) reconcile(bank uint32, previous string) (*record, error) {
 			"or prepare that month again; nothing was written", err)
 	}
 	r := n.measure(bank, known)
+	maps.DeleteFunc(before.Figures, func(name string, _ figure) bool {
+		member, isShare := strings.CutPrefix(name, bankShare)
+		return invited && isShare && !n.directory.isMember(member)
+	})
 	r.compare(before)
 	return r, nil
 }

@@ -78,7 +78,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Answer("%s", v.Fingerprint())
 	if p.Invitation != nil && p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint() {
 		u.Say("The parties have changed: give the servers the accounts.conf that --accounts writes, " +
-			"send them SIGHUP, and run riskprop log create.")
+			"send them SIGHUP, and run riskprop log create. If a bank leaves, wait until its last month is done.")
 	}
 	return u.Report(j.report)
 }

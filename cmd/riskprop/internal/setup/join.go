@@ -104,7 +104,14 @@ func (j *joining) review(ctx context.Context, u *ui.UI) error {
 	}
 	defer id.Wipe()
 	consortium := j.invitation.Consortium()
-	if listed, _ := consortium.Find(j.party.Name); listed != id.Public() {
+	var listed config.Public
+	for _, c := range consortium.All() { // a bank that is leaving is only in a former one
+		if p, found := c.Find(j.party.Name); found {
+			listed = p
+			break
+		}
+	}
+	if listed != id.Public() {
 		return fmt.Errorf("the invitation does not list %s with the keys of %s: "+
 			"the operator must invite with the public file of that identity", j.party.Name, j.party.Identity)
 	}
