@@ -5,8 +5,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"riskprop/party/config"
 )
 
 const (
@@ -69,4 +72,56 @@ func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 		}
 		unitCommand(t, dir, "ExecStopPost", step.instance, step.stop, step.exitStatus)
 	}
+}
+
+// The service and the CronJob of monthly name the files that init and join write, and keep them
+// read-only. The service gives up after the same statuses as the Job.
+func TestMonthlyServicesFitAJoinedFolder(t *testing.T) {
+	const home = "/var/lib/riskprop/"
+	service := readPage(t, "configs/systemd/riskprop-monthly.service")
+	job := readPage(t, "configs/kubernetes/monthly.yaml")
+	bank := joinedBank(t)
+	p, err := config.Load(bank, config.ParseParty)
+	if err != nil {
+		t.Fatal(err)
+	}
+	protected := strings.Join(captures(`(?m)^ReadOnlyPaths=(.*)`, service), " ")
+	mounted := captures(`mountPath: (\S+), readOnly: true`, job)
+	for _, path := range []string{bank, p.Identity, p.Consortium, p.Monthly.Mapping} {
+		path = home + filepath.Base(path)
+		if !slices.Contains(captures(`(/\S+)`, protected), path) || !slices.Contains(mounted, path) {
+			t.Errorf("%s is not read-only in both %q and %q", path, protected, mounted)
+		}
+	}
+	want := []string{fmt.Sprint(statusUsage, statusEnded)}
+	for pattern, text := range map[string]string{
+		`(?m)^RestartPreventExitStatus=(.*)`: service,
+		`operator: In values: \[(.*)\]`:      strings.ReplaceAll(job, ",", ""),
+	} {
+		if got := captures(pattern, text); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", pattern, got, want)
+		}
+	}
+}
+
+// joinedBank returns the configuration of a bank that has run init and join.
+func joinedBank(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	in := func(party, file string) string { return filepath.Join(dir, party, file) }
+	run := func(args ...string) string {
+		got := runHere(t, args...)
+		if got.status != statusOK {
+			t.Fatal(got)
+		}
+		return strings.TrimSpace(got.stdout)
+	}
+	invite := []string{"invite", "--quiet", "--config", in("op", "config.yaml"), "--server", "tls://127.0.0.1:4222",
+		"--session", configsFolder + "/neighbourhood.yaml"}
+	for party, role := range map[string]string{"op": "operator", "alice": "member", "bob": "member", "charlie": "member"} {
+		run("init", party, "--dir", in(party, ""), "--role", role)
+		invite = append(invite, in(party, party+".pub.yaml"))
+	}
+	run("join", in("op", "invitation.txt"), "--config", in("alice", "config.yaml"), "--fingerprint", run(invite...))
+	return in("alice", "config.yaml")
 }

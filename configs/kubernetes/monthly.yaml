@@ -1,0 +1,82 @@
+# A bank's month, from the export to the report: riskprop monthly, called every day. Use this file
+# or party.yaml, not both. Its files are one Secret, from the folder of riskprop init and join:
+#
+#     kubectl create secret generic riskprop-monthly --from-file=config.yaml \
+#       --from-file=identity.yaml --from-file=accepted-invitation.txt --from-file=mapping.yaml
+#
+# For an encrypted identity, add --from-file=passphrase, and this line to config.yaml:
+#
+#     passphrase_file: /etc/riskprop/passphrase
+#
+# A new invitation: join, replace the Secret, and delete the Job if one is running.
+# An alarm: read it in the log of the failed pod. If the export is right, accept it with this Job:
+#
+#     kubectl create job riskprop-accept --from=cronjob/riskprop-monthly --dry-run=client -o json |
+#       sed 's/"--json-logs"/"--accept"/' | kubectl create -f -
+#
+# There is no metrics_folder here, so the alerts use kube-state-metrics, and none tells of a missing
+# export. party.yaml says how to choose the sizes; this volume also holds the exports.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: riskprop-monthly
+spec:
+  schedule: "0 4 * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid # a call can wait for days
+  jobTemplate:
+    spec:
+      backoffLimit: 250 # about a day of attempts; then the next Job takes over
+      ttlSecondsAfterFinished: 86400 # a failed Job keeps its alert firing until it is deleted
+      # 3 is a month without a result, 2 a wrong command line. After 1, a crash or a reboot a new
+      # pod resumes.
+      podFailurePolicy:
+        rules:
+          - action: FailJob
+            onExitCodes: {operator: In, values: [2, 3]}
+      template:
+        metadata:
+          labels: {app: riskprop-monthly}
+        spec:
+          restartPolicy: Never
+          shareProcessNamespace: true # as process 1, a crash would exit with 2
+          automountServiceAccountToken: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65532
+            fsGroup: 65532
+            fsGroupChangePolicy: OnRootMismatch
+            seccompProfile: {type: RuntimeDefault}
+          containers:
+            - name: monthly
+              image: riskprop:0.2.0
+              args: [monthly, --config, /var/lib/riskprop/config.yaml, --json-logs, --metrics, "0.0.0.0:9101"]
+              env: [{name: GOTRACEBACK, value: crash}]
+              ports: [{name: metrics, containerPort: 9101}]
+              startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 10, failureThreshold: 60}
+              livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 10, failureThreshold: 12}
+              resources: {requests: {cpu: "1", memory: 1Gi}}
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+              volumeMounts:
+                - {name: state, mountPath: /var/lib/riskprop}
+                # The paths in config.yaml start from its folder, so these files lie on the volume.
+                - {name: files, subPath: config.yaml, mountPath: /var/lib/riskprop/config.yaml, readOnly: true}
+                - {name: files, subPath: identity.yaml, mountPath: /var/lib/riskprop/identity.yaml, readOnly: true}
+                - {name: files, subPath: accepted-invitation.txt, mountPath: /var/lib/riskprop/accepted-invitation.txt, readOnly: true}
+                - {name: files, subPath: mapping.yaml, mountPath: /var/lib/riskprop/mapping.yaml, readOnly: true}
+                - {name: files, mountPath: /etc/riskprop, readOnly: true} # for the passphrase
+          volumes:
+            - name: files
+              secret: {secretName: riskprop-monthly, defaultMode: 0440}
+            - name: state
+              persistentVolumeClaim: {claimName: riskprop-monthly}
+---
+# The bank's own jobs put labels.csv there, and each month's export into a folder such as
+# exports/2026-11.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: riskprop-monthly
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 10Gi}}
