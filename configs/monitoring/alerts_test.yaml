@@ -95,3 +95,75 @@ tests:
         exp_samples:
           - {labels: '{job_name="riskprop-party-3"}', value: 1}
           - {labels: '{job_name="riskprop-party-4"}', value: 1}
+  - name: monthly has an alarm, which is accepted at one bank
+    interval: 1m
+    input_series:
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="waits", month="m", state="alarm"}'
+        values: 0x4 stale 300x4
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="waits", month="m", state="running"}'
+        values: _x5 300 stale
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="accepts", month="m", state="alarm"}'
+        values: 0x4 stale
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="accepts", month="m", state="accepted"}'
+        values: _x5 300x5
+    promql_expr_test:
+      - expr: count by (alertname, party) (ALERTS{alertstate="firing", party!=""})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="RiskpropMonthlyAlarm", party="waits"}', value: 1}
+          - {labels: '{alertname="RiskpropMonthlyAlarm", party="accepts"}', value: 1}
+      - expr: count by (alertname, party) (ALERTS{alertstate="firing", party!=""})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="RiskpropMonthlyAlarm", party="waits"}', value: 1}
+  - name: monthly fails once, for good, again and again, and until it is repaired
+    interval: 1m
+    input_series:
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="once", month="m", state="failed"}'
+        values: 0x5 stale
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="once", month="m", state="running"}'
+        values: _x6 360x54
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="for good", month="m", state="failed"}'
+        values: 0x60
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="slow", month="m", state="running"}'
+        values: 0x8 stale _x4 840x8 stale _x4 1680x8 stale _x4 2520x8 stale _x4 3360x4
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="slow", month="m", state="failed"}'
+        values: _x9 540x4 stale _x8 1380x4 stale _x8 2220x4 stale _x8 3060x4 stale
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="crashes", month="m", state="running"}'
+        values: 0x9 600x9 1200x9 1800x9 2400x9 3000x10
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="repaired", month="m", state="failed"}'
+        values: 0+60x50 stale
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="repaired", month="m", state="done"}'
+        values: _x51 3060x9
+    promql_expr_test:
+      - expr: count by (alertname, party) (ALERTS{alertstate="firing", party!=""})
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{alertname="RiskpropMonthlyFailed", party="for good"}', value: 1}
+          - {labels: '{alertname="RiskpropMonthlyFailed", party="slow"}', value: 1}
+          - {labels: '{alertname="RiskpropMonthlyFailed", party="crashes"}', value: 1}
+  - name: monthly resumes after a reboot, and is called after the deadline of a month that is done
+    interval: 1m
+    input_series:
+      - series: 'riskprop_last_end_timestamp_seconds{party="resumed", session="s", verdict="failed"}'
+        values: 0x5
+      - series: 'riskprop_last_end_timestamp_seconds{party="stopped", session="s", verdict="failed"}'
+        values: 0x5
+      - series: 'riskprop_heartbeat_timestamp_seconds{party="resumed", session="s"}'
+        values: 0+60x5
+      - series: 'riskprop_monthly_state_timestamp_seconds{party="resumed", month="m", state="running"}'
+        values: 0x5
+      - series: 'riskprop_deadline_timestamp_seconds{party="done", session="s"}'
+        values: 1x5
+      - series: 'riskprop_connected{party="done", session="s"}'
+        values: NaN NaN NaN NaN NaN NaN
+      - series: 'riskprop_deadline_timestamp_seconds{party="late", session="s"}'
+        values: 1x5
+      - series: 'riskprop_connected{party="late", session="s"}'
+        values: 1x5
+    promql_expr_test:
+      - expr: count by (alertname, party) (ALERTS{alertstate="firing", party!=""})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="RiskpropNoResult", party="stopped"}', value: 1}
+          - {labels: '{alertname="RiskpropDeadlineNear", party="late"}', value: 1}

@@ -1,6 +1,7 @@
 # Alerts for a bank: Prometheus reads them as a rule file, see prometheus.yaml. The series are those of riskprop party, which ends
 # with its session, and some are in files that node_exporter reads (metrics_folder in the party's configuration).
 # Under Kubernetes, kube-state-metrics takes the place of those files.
+# riskprop monthly has the same series, and adds those of the second group.
 groups:
   - name: riskprop-bank
     rules:
@@ -10,7 +11,10 @@ groups:
           summary: '{{ $labels.session }} has been waiting for {{ $labels.peer }} for {{ $value | humanizeDuration }}'
           action: 'Call {{ $labels.peer }}: its party does not run, or cannot reach the log.'
       - alert: RiskpropDeadlineNear
-        expr: (riskprop_deadline_timestamp_seconds > 0) - time() < 60 * 60
+        # Not while riskprop_connected is NaN: monthly is also called when its month is done.
+        expr: |
+          (riskprop_deadline_timestamp_seconds > 0) - time() < 60 * 60
+          unless riskprop_connected != riskprop_connected
         annotations:
           summary: '{{ $labels.session }} is not done, and ends in {{ $value | humanizeDuration }}'
           action: See with riskprop status who is awaited.
@@ -21,12 +25,22 @@ groups:
           summary: 'the log does not answer {{ $labels.party }}'
           action: See with riskprop doctor what is broken.
       - alert: RiskpropNoResult
-        expr: riskprop_last_end_timestamp_seconds{verdict!="done"}
+        # Not if monthly has resumed the session, as after a reboot: it may then wait for days.
+        expr: |
+          riskprop_last_end_timestamp_seconds{verdict!="done"}
+          unless on (party, session) (
+            riskprop_heartbeat_timestamp_seconds
+            and on (party) riskprop_monthly_state_timestamp_seconds{state="running"}
+          )
         annotations:
           summary: '{{ $labels.session }} ended without a result: {{ $labels.verdict }}'
           action: What the party wrote last says why.
       - alert: RiskpropNoSuccess
-        expr: time() - riskprop_last_success_timestamp_seconds{protocol="propagate"} > 35 * 86400
+        # With monthly, a month can end on any day up to its deadline.
+        expr: |
+          time() - riskprop_last_success_timestamp_seconds{protocol="propagate"} > 35 * 86400
+          unless on (party) riskprop_monthly_deadline_timestamp_seconds > time()
+          unless on (party) riskprop_monthly_state_timestamp_seconds{state="idle"}
         annotations:
           summary: 'the last scores of {{ $labels.party }} are {{ $value | humanizeDuration }} old'
           action: See whether the timer for the monthly session runs.
@@ -48,3 +62,64 @@ groups:
         annotations:
           summary: 'a pod of {{ $labels.job_name }} failed or was killed'
           action: Check its log and its memory. The alert clears when the Job succeeds or is deleted.
+  - name: riskprop-monthly
+    rules:
+      - alert: RiskpropMonthlyAlarm
+        # The service restarts every five minutes, and is then running for a moment.
+        expr: |
+          last_over_time(riskprop_monthly_state_timestamp_seconds{state="alarm"}[5m])
+          unless on (party) riskprop_monthly_state_timestamp_seconds{state!~"alarm|running"}
+        annotations:
+          summary: 'the export of {{ $labels.month }} at {{ $labels.party }} has raised an alarm'
+          action: Read it in the journal. Correct the export, or run riskprop monthly --accept.
+      - alert: RiskpropMonthlyFailed
+        # A failure that stays, or restarts one after the other. A single restart is no cause.
+        expr: |
+          (
+            max by (party, month) (
+              last_over_time(riskprop_monthly_state_timestamp_seconds{state="failed"}[2m])
+            )
+            or sum by (party, month) (
+              changes(riskprop_monthly_state_timestamp_seconds{state=~"failed|running"}[1h])
+            ) > 2
+          )
+          unless on (party) riskprop_monthly_state_timestamp_seconds{state!~"failed|running"}
+        for: 15m
+        annotations:
+          summary: 'monthly keeps failing for {{ $labels.month }} at {{ $labels.party }}'
+          action: What it wrote last says why. After a crash, check its memory.
+      - alert: RiskpropExportMissing
+        expr: |
+          (riskprop_monthly_deadline_timestamp_seconds > 0) - time() < 5 * 86400
+          and on (party, month) riskprop_monthly_state_timestamp_seconds{state="export"}
+        annotations:
+          summary: >-
+            {{ $labels.party }} has no export of {{ $labels.month }},
+            and the deadline is in {{ $value | humanizeDuration }}
+          action: Put the export into its folder, and start the service.
+      - alert: RiskpropMonthlyWaiting
+        # RiskpropBankAwaited is silent until the session begins, which takes all banks.
+        expr: |
+          (riskprop_monthly_deadline_timestamp_seconds > 0) - time() < 2 * 86400
+          and on (party, month) riskprop_monthly_state_timestamp_seconds{state="running"}
+        for: 1h
+        annotations:
+          summary: >-
+            {{ $labels.month }} is not done at {{ $labels.party }},
+            and the deadline is in {{ $value | humanizeDuration }}
+          action: The journal names the banks that are not ready. Call them.
+      - alert: RiskpropMonthlyNotCalled
+        # A call that waits for days has a heartbeat, or an active Job.
+        expr: |
+          (
+            time() - riskprop_monthly_state_timestamp_seconds > 2 * 86400
+            unless on (party) time() - riskprop_heartbeat_timestamp_seconds < 5 * 60
+          ) or (
+            time() - kube_cronjob_status_last_schedule_time{cronjob="riskprop-monthly"} > 2 * 86400
+            unless on (namespace, cronjob) kube_cronjob_status_active > 0
+          )
+        annotations:
+          summary: >-
+            {{ or $labels.party $labels.namespace }} has not run monthly
+            for {{ $value | humanizeDuration }}
+          action: See whether the timer or the CronJob runs, and whether config.yaml can be read.
