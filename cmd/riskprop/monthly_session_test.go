@@ -201,6 +201,7 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 		l, flag := l.in(t), fmt.Sprint("--metrics=127.0.0.1:", freePortRange(t, 1))
 		l.start("alice", "2025-01", flag).waits("bob")
 		l.start("alice", "2025-01", flag).ends(statusOK, "running")
+		l.start("alice", "2025-01", "--accept").ends(statusFailed, "failed") // it has recorded nothing
 	})
 
 	t.Run("the export changes", func(t *testing.T) {

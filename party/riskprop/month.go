@@ -131,7 +131,7 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 	}()
 	if !w.DryRun {
 		lock, err := w.lock()
-		if errors.Is(err, errLocked) {
+		if errors.Is(err, errLocked) && !w.Accept {
 			w.Hooks.Notify(Info, "Waiting for another call of monthly, which works on %s.", w.month)
 			return "running", nil
 		}
@@ -170,7 +170,7 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 	return w.finish(ctx)
 }
 
-var errLocked = errors.New("locked")
+var errLocked = errors.New("another call of monthly is at work: try again in a moment")
 
 // lock keeps other calls away from the month until the file is closed.
 func (w *monthWork) lock() (*os.File, error) {

@@ -43,15 +43,22 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	s.sharesAddress = true
 	m.Trace.Loaded = func(*ledger.Ledger) { s.startHeartbeat() } // a call that skips the session is no party
 	var outcome *riskprop.MonthOutcome
-	s.writeState(m.Name(), "running")
+	if !o.Accept {
+		s.writeState(m.Name(), "running")
+	}
 	err = s.monitor(func() (err error) {
 		outcome, err = m.Run(ctx)
 		return err
 	})
 	if outcome.Run != nil {
 		s.end(err)
+	} else if outcome.State == "done" { // a call that was killed at its end has left a heartbeat
+		s.startHeartbeat()
+		s.stopHeartbeat()
 	}
-	s.writeState(m.Name(), outcome.State)
+	if !o.Accept || err == nil {
+		s.writeState(m.Name(), outcome.State)
+	}
 	return errors.Join(err, u.Report(outcome))
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/metricstest"
 	"riskprop/party"
+	"riskprop/party/config"
 	"riskprop/party/riskprop"
 )
 
@@ -24,8 +25,10 @@ func TestSeriesOfBanks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer startHeartbeat(folder, riskprop.Outcome{}, func(err error) { t.Error(err) })()
+	monthly := &riskprop.Party{Config: &config.Party{Name: "alice"}, Session: new(config.Session)}
+	(&supervisor{party: monthly, folder: folder}).writeState("2026-11", "done")
 	files, err := filepath.Glob(folder + "/*.prom")
-	if err != nil || len(files) != 3 {
+	if err != nil || len(files) != 4 {
 		t.Fatal(files, err)
 	}
 	var others []string
