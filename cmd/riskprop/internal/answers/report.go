@@ -8,7 +8,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -68,9 +67,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := r.ReadLabels(); err != nil {
 		return err
 	}
-	for _, w := range slices.Concat(config.IgnoredFiles(string(o.Data)), r.Labels.Warnings, r.Warnings()) {
-		u.Warn("%s", w)
-	}
+	u.WarnEach(config.IgnoredFiles(string(o.Data)), r.Labels.Warnings, r.Warnings())
 	run := analysis.Folder(string(o.Scores))
 	previous, err := o.follow(r, run)
 	if err != nil {

@@ -20,9 +20,7 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 	if f.Scored == 0 {
 		u.Say("All initial scores are 0, so this bank has no risk to pass on. Is that intended?")
 	}
-	for _, warning := range f.Warnings {
-		u.Warn("%s", warning)
-	}
+	u.WarnEach(f.Warnings)
 	f.sayIncome(u, t)
 	if t.MinAmount > 0 {
 		u.Say("Edges that min_amount leaves out: %d of %d.", f.Small, f.Edges)

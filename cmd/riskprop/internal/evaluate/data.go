@@ -97,9 +97,7 @@ func readBanks(u *ui.UI, dir string) (*data, error) {
 	}
 	d.Warn(u)
 	for _, l := range d.Ledgers {
-		for _, w := range config.IgnoredFiles(filepath.Join(dir, l.Bank)) {
-			u.Warn("%s", w)
-		}
+		u.WarnEach(config.IgnoredFiles(filepath.Join(dir, l.Bank)))
 		own, err := readLabels(u, l, filepath.Join(dir, l.Bank, config.LabelsFile))
 		if err != nil {
 			return nil, err

@@ -150,9 +150,7 @@ func read(ctx context.Context, u *ui.UI, dir param.Folder, bank string) (ledger.
 		return input, nil, err
 	}
 	l := features.Ledger
-	for _, w := range slices.Concat(config.IgnoredFiles(string(dir)), l.SessionWarnings(""), l.Warnings) {
-		u.Warn("%s", w)
-	}
+	u.WarnEach(config.IgnoredFiles(string(dir)), l.SessionWarnings(""), l.Warnings)
 	return input, features, nil
 }
 

@@ -75,9 +75,7 @@ func (o Options) readLabels(u *ui.UI, dir param.Folder, m *learn.Month) (err err
 	if err != nil {
 		return err
 	}
-	for _, w := range m.Labels.Warnings {
-		u.Warn("%s", w)
-	}
+	u.WarnEach(m.Labels.Warnings)
 	if m.Labels.ByID == nil || o.Model != "" && len(o.Experience) == 0 { // no report meets a payment
 		return nil
 	}

@@ -49,9 +49,7 @@ func read(ctx context.Context, u *ui.UI, n *network, path string, p *ledger.Prob
 		return t.Close()
 	}
 	err = t.each(ctx, u, add)
-	for _, note := range t.Notes() {
-		u.Warn("%s", note)
-	}
+	u.WarnEach(t.Notes())
 	if text, iso := t.dateForms[0], t.dateForms[1]; text.count > 0 && iso.count > 0 {
 		u.Warn("date cells or ISO dates, as in %s, stand beside text dates, as in %s: a spreadsheet may have swapped "+
 			"day and month up to the 12th, so export the file again without opening it in one", iso.first, text.first)

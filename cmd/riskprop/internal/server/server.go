@@ -82,9 +82,7 @@ func limitMemory(accounts int) {
 // secrets.
 func check(u *ui.UI, file string) error {
 	warnings, err := natsserver.CheckCertificates(file, time.Now())
-	for _, warning := range warnings {
-		u.Warn("%s", warning)
-	}
+	u.WarnEach(warnings)
 	if err != nil {
 		return err
 	}

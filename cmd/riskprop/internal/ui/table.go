@@ -56,9 +56,7 @@ func (u *UI) Labels(labels ledger.Labels) {
 		return
 	}
 	u.Note("%s", labels.Summary)
-	for _, w := range labels.Warnings {
-		u.Warn("%s", w)
-	}
+	u.WarnEach(labels.Warnings)
 }
 
 // Cases shows the first open cases of a result.

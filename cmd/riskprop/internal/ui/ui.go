@@ -19,6 +19,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -98,6 +99,13 @@ func (u *UI) Answer(format string, args ...any) {
 // Warn writes a warning.
 func (u *UI) Warn(format string, args ...any) {
 	u.say(zerolog.WarnLevel, "riskprop: warning: ", format, args...)
+}
+
+// WarnEach shows each warning of some lists.
+func (u *UI) WarnEach(lists ...[]string) {
+	for _, warning := range slices.Concat(lists...) {
+		u.Warn("%s", warning)
+	}
 }
 
 // Note writes a remark to standard error.
