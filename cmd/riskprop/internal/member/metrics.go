@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"riskprop/bus/jet"
@@ -23,7 +24,7 @@ import (
 // round, so that the number of series does not grow with the rounds.
 type metrics struct {
 	registry *prometheus.Registry
-	own      prometheus.Registerer // adds the labels of the session
+	own      promauto.Factory // adds the labels of the session
 
 	round                                 prometheus.Gauge
 	awaited                               *prometheus.GaugeVec
@@ -61,20 +62,15 @@ func newMetrics(session, protocol, party string) *metrics {
 		counted: make(map[string]time.Duration), heard: make(map[string]bool), state: health{Session: session},
 	}
 	labels := prometheus.Labels{"session": session, "protocol": protocol, "party": party}
-	own := prometheus.WrapRegistererWith(labels, m.registry)
-	m.own = own
+	m.own = promauto.With(prometheus.WrapRegistererWith(labels, m.registry))
 	counter := func(name, help string) prometheus.Counter {
-		c := prometheus.NewCounter(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help})
-		own.MustRegister(c)
-		return c
+		return m.own.NewCounter(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help})
 	}
 	counters := func(name, help string, labels ...string) *prometheus.CounterVec {
-		c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help}, labels)
-		own.MustRegister(c)
-		return c
+		return m.own.NewCounterVec(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help}, labels)
 	}
 	gauge := func(name, help string, value func() float64) {
-		own.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help}, value))
+		m.own.NewGaugeFunc(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help}, value)
 	}
 	gauge("connected", "Whether the log answers; NaN while the party reads its data.", func() float64 {
 		if m.preparing.Load() {
@@ -83,15 +79,13 @@ func newMetrics(session, protocol, party string) *metrics {
 		return number(m.isConnected())
 	})
 	gauge("deadline_timestamp_seconds", "When the session ends for those who still wait; 0: never.", func() float64 { return float64(max(0, m.deadline.Unix())) })
-	m.awaited = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+	m.awaited = m.own.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "riskprop_awaited_since_timestamp_seconds", Help: "Since when this party has been waiting for a peer, if it has for some time.",
 	}, []string{"peer"})
-	own.MustRegister(m.awaited)
-	m.round = prometheus.NewGauge(prometheus.GaugeOpts{Name: "riskprop_round", Help: "Number of the current round."})
-	m.roundSeconds = prometheus.NewHistogramVec(prometheus.HistogramOpts{
+	m.round = m.own.NewGauge(prometheus.GaugeOpts{Name: "riskprop_round", Help: "Number of the current round."})
+	m.roundSeconds = m.own.NewHistogramVec(prometheus.HistogramOpts{
 		Name: "riskprop_round_seconds", Help: "How long rounds took, by kind.", Buckets: prometheus.ExponentialBuckets(0.01, 4, 10),
 	}, []string{"round"})
-	own.MustRegister(m.round, m.roundSeconds)
 	m.rounds = counters("rounds_done_total", "Rounds that are complete, by kind.", "round")
 	m.waited = counters("waited_seconds_total", "Time spent waiting for a peer, by kind of round.", "peer", "round")
 	m.bytesWritten = counter("bytes_written_total", "Bytes that this party has appended.")
@@ -106,33 +100,31 @@ func newMetrics(session, protocol, party string) *metrics {
 
 // addLog adds the counters of the connection to the log.
 func (m *metrics) addLog(log *jet.Log) {
-	for _, c := range []struct {
-		name, help string
-		of         func(jet.Stats) uint64
-	}{
-		{"retries_total", "Calls that were made again because the log did not answer.", func(s jet.Stats) uint64 { return s.Retries }},
-		{"reads_rebuilt_total", "Times that reading had to begin again.", func(s jet.Stats) uint64 { return s.Rebuilt }},
-		{"foreign_messages_total", "Messages of the servers that are no records.", func(s jet.Stats) uint64 { return s.Noise }},
-	} {
-		m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "riskprop_log_" + c.name, Help: c.help},
-			func() float64 { return float64(c.of(log.Stats())) }))
+	counter := func(name, help string, value func() float64) {
+		options := prometheus.CounterOpts{Name: "riskprop_log_" + name, Help: help}
+		promauto.With(m.registry).NewCounterFunc(options, value)
 	}
+	counter("retries_total", "Calls that were made again because the log did not answer.",
+		func() float64 { return float64(log.Stats().Retries) })
+	counter("reads_rebuilt_total", "Times that reading had to begin again.",
+		func() float64 { return float64(log.Stats().Rebuilt) })
+	counter("foreign_messages_total", "Messages of the servers that are no records.",
+		func() float64 { return float64(log.Stats().Noise) })
 }
 
 // addJobs adds the counters of a party with workers.
 func (m *metrics) addJobs(count func() riskprop.Jobs) {
-	for _, c := range []struct {
-		name, help string
-		of         func(riskprop.Jobs) int64
-	}{
-		{"jobs_remote_total", "Jobs whose answer came from a worker.", func(j riskprop.Jobs) int64 { return j.Remote }},
-		{"jobs_repeated_total", "Attempts without a usable answer.", func(j riskprop.Jobs) int64 { return j.Repeated }},
-		{"jobs_local_total", "Jobs that the party has computed itself.", func(j riskprop.Jobs) int64 { return j.Local }},
-		{"wrong_workers_total", "Workers that have given a wrong answer.", func(j riskprop.Jobs) int64 { return int64(len(j.Wrong)) }},
-	} {
-		m.own.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "riskprop_" + c.name, Help: c.help},
-			func() float64 { return float64(c.of(count())) }))
+	counter := func(name, help string, value func() float64) {
+		m.own.NewCounterFunc(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help}, value)
 	}
+	counter("jobs_remote_total", "Jobs whose answer came from a worker.",
+		func() float64 { return float64(count().Remote) })
+	counter("jobs_repeated_total", "Attempts without a usable answer.",
+		func() float64 { return float64(count().Repeated) })
+	counter("jobs_local_total", "Jobs that the party has computed itself.",
+		func() float64 { return float64(count().Local) })
+	counter("wrong_workers_total", "Workers that have given a wrong answer.",
+		func() float64 { return float64(len(count().Wrong)) })
 }
 
 // roundKind returns the kind of a round: scores for scores.3.2.
