@@ -18,25 +18,28 @@ type survey struct {
 	stored, quota, behind, ends *prometheus.GaugeVec
 }
 
+// gauges returns a gauge with labels.
+func gauges(name, help string, labels ...string) *prometheus.GaugeVec {
+	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
+}
+
 func newSurvey() *survey {
-	gauge := func(name, help string, labels ...string) *prometheus.GaugeVec {
-		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help}, labels)
-	}
 	return &survey{
-		stored: gauge("stored_bytes", "Bytes that a stream has. Those of a member are its own.", "log", "stream", "member"),
-		quota:  gauge("quota_bytes", "Bytes that a member's stream may have.", "log", "stream", "member"),
-		behind: gauge("replicas_behind", "Replicas of a stream that lack something, or whose server is gone.", "log", "stream"),
-		ends:   gauge("certificate_end_timestamp_seconds", "When a server's certificate expires.", "server"),
+		stored: gauges("riskprop_stored_bytes", "Bytes that a stream has. Those of a member are its own.",
+			"log", "stream", "member"),
+		quota: gauges("riskprop_quota_bytes", "Bytes that a member's stream may have.", "log", "stream", "member"),
+		behind: gauges("riskprop_replicas_behind", "Replicas of a stream that lack something, or whose server is gone.",
+			"log", "stream"),
+		ends: gauges("riskprop_certificate_end_timestamp_seconds", "When a server's certificate expires.", "server"),
 	}
 }
 
 // repeat makes a survey every minute, until ctx ends.
 func (s *survey) repeat(ctx context.Context, of *site) {
-	ticker := time.NewTicker(surveyEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(surveyEvery)
 	for {
 		select {
-		case <-ticker.C:
+		case <-ticks:
 			s.take(ctx, of)
 		case <-ctx.Done():
 			return

@@ -35,14 +35,14 @@ type watcher struct {
 
 func newWatcher(u *ui.UI) *watcher {
 	return &watcher{ui: u, since: make(map[string]time.Time), reported: make(map[string]bool),
-		missing: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "riskprop_missing_heads",
-			Help: "Heads that a member has written and that the common stream does not have."}, []string{"log", "member"}),
+		missing: gauges("riskprop_missing_heads",
+			"Heads that a member has written and that the common stream does not have.", "log", "member"),
 		mended: prometheus.NewCounter(prometheus.CounterOpts{Name: "riskprop_log_mended_total",
 			Help: "Times that the common stream had to be made to take heads."}),
 		answers: prometheus.NewGauge(prometheus.GaugeOpts{Name: "riskprop_log_answers",
 			Help: "1 if the streams of all members answer, otherwise 0."}),
-		refuses: prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "riskprop_server_refuses_writes",
-			Help: "1 if a server's monitoring shows that it cannot store records, otherwise 0."}, []string{"monitor"}),
+		refuses: gauges("riskprop_server_refuses_writes",
+			"1 if a server's monitoring shows that it cannot store records, otherwise 0.", "monitor"),
 	}
 }
 
