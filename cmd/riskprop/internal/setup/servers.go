@@ -24,6 +24,7 @@ import (
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/human"
 )
 
 // ServerOptions are those of the command server-config.
@@ -97,7 +98,7 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	u.Say("Configuration of %s for the consortium %s:", inWords(c.Servers), consortium.Fingerprint())
+	u.Say("Configuration of %s for the consortium %s:", human.Count(c.Servers, "server"), consortium.Fingerprint())
 	var paths []string
 	for _, f := range list {
 		path := filepath.Join(string(c.Out), f.Path)
@@ -211,7 +212,9 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 	if err != nil {
 		return nil, nil, err
 	}
+	var hosts []string
 	for i, s := range servers.Servers {
+		hosts = append(hosts, s.Host)
 		text, err := servers.Render(i)
 		if err != nil {
 			return nil, nil, err
@@ -224,10 +227,6 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 		return nil, nil, err
 	}
 	list = append(list, disk.File{Path: accountsFile, Data: []byte(accounts), Mode: disk.Public})
-	hosts := make([]string, len(servers.Servers))
-	for i, s := range servers.Servers {
-		hosts[i] = s.Host
-	}
 	if len(hosts) > 1 {
 		routes, err := certificate.Routes(hosts, time.Now())
 		if err != nil {
@@ -285,7 +284,8 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	case !c.DevCA && !given:
 		return serverconf.Config{}, errors.New("the servers need certificates: give --tls-cert and --tls-key, or --dev-ca for development")
 	case len(c.Host) != 1 && len(c.Host) != c.Servers:
-		return serverconf.Config{}, fmt.Errorf("%d hosts for %s: give --host once for each, or once for all", len(c.Host), inWords(c.Servers))
+		return serverconf.Config{}, fmt.Errorf("%d hosts for %s: give --host once for each, or once for all",
+			len(c.Host), human.Count(c.Servers, "server"))
 	case c.Port == 0:
 		return serverconf.Config{}, errors.New("--port is 0: choose the port under which the parties find the server")
 	}
@@ -309,9 +309,11 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 
 // servers returns the configuration of each server.
 func (c *ServerOptions) servers(home string) (list []serverconf.Server) {
+	onHost := make(map[string]int)
 	for i := range c.Servers {
 		host := c.Host[i%len(c.Host)]
-		list = append(list, c.server(i, host, countHost(list, host), home))
+		list = append(list, c.server(i, host, onHost[host], home))
+		onHost[host]++
 	}
 	return list
 }
@@ -348,25 +350,6 @@ func (c *ServerOptions) server(i int, host string, earlier int, home string) ser
 // routeFile returns the name of the file with which a server knows the others.
 func routeFile(server int) string { return serverconf.ServerName(server) + "-routes.pem" }
 
-// countHost returns the number of servers on a host.
-func countHost(servers []serverconf.Server, host string) int {
-	n := 0
-	for _, server := range servers {
-		if server.Host == host {
-			n++
-		}
-	}
-	return n
-}
-
-// inWords returns a number of servers in words.
-func inWords(n int) string {
-	if n == 1 {
-		return "1 server"
-	}
-	return strconv.Itoa(n) + " servers"
-}
-
 // usersOf returns a servers' configuration that has only the users of a consortium.
 func usersOf(consortium *config.Consortium) serverconf.Config {
 	users := serverconf.Config{Operator: userOf(consortium.Operator)}
@@ -374,8 +357,7 @@ func usersOf(consortium *config.Consortium) serverconf.Config {
 		users.Members = append(users.Members, userOf(m))
 	}
 	if consortium.Auditor != nil {
-		auditor := userOf(*consortium.Auditor)
-		users.Auditor = &auditor
+		users.Auditor = new(userOf(*consortium.Auditor))
 	}
 	return users
 }
