@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/floats"
+
 	"riskprop/crypto/fixed"
 	"riskprop/exampledata"
 	"riskprop/party/config"
@@ -266,10 +268,10 @@ func TestChainsCancelCommonDraw(t *testing.T) {
 				v.at(draws, t)[f] = common + noise.Fresh*random.NormFloat64()
 			}
 		}
-		addScaled(opened.Values, 1, v.effect().times(draws))
+		floats.AddScaled(opened.Values, 1, v.effect().times(draws))
 		opened.Noise = noise
 		_, initial := v.Scores(opened)
-		addScaled(initial.Likeliest, -1, v.at(sent, 0))
+		floats.AddScaled(initial.Likeliest, -1, v.at(sent, 0))
 		share := Within(initial.Likeliest)
 		t.Logf("chains %v, noise %+v: %.0f %% of the initial scores are recovered", chains, noise, 100*share)
 		return share

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"gonum.org/v1/gonum/floats"
+
 	"riskprop/party/ledger"
 )
 
@@ -32,9 +34,7 @@ func (v *View) Reported(o Opened, suspected []float64) (guesses [][]float64) {
 	guesses = append(guesses, solve(steady, 0.03, 80), damped)
 	if v.again { // the guessed degrees may do more harm than good
 		undone := slices.Clone(damped)
-		for f, root := range v.Guessed {
-			undone[f] /= root
-		}
+		floats.Div(undone, v.Guessed)
 		return append(guesses, undone)
 	}
 	return append(guesses, v.at(solve(effect, 1e-4, 200), 0)) // with flow, the 1 fades after the first iteration
@@ -45,7 +45,7 @@ func (v *View) informed(o Opened, suspected []float64) [][]float64 {
 	prior := func(weight float64) []float64 { // its mean is that of the bank's own scores, times weight
 		half := weight * mean(v.initial) / 2
 		x := filled(len(v.Foreign), half)
-		addScaled(x, half/cmp.Or(mean(suspected), 1), suspected)
+		floats.AddScaled(x, half/cmp.Or(mean(suspected), 1), suspected)
 		return x
 	}
 	byIteration := v.fit(o, v.effect(), slices.Repeat(prior(0.2), len(v.mix)), 0.03, 80)

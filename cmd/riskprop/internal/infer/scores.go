@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+
+	"gonum.org/v1/gonum/floats"
 )
 
 // Tolerance is the largest error with which a score counts as recovered.
@@ -40,7 +42,7 @@ func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	expected := effect.times(r.expected)
 	solve := func(values []float64) []float64 {
 		foreign, rows := v.equations(Opened{Values: values, Closed: o.Closed}, rows)
-		addScaled(foreign, -1, expected)
+		floats.Sub(foreign, expected)
 		const damping = 1e-12 // the noise is in the prior; this only keeps the equations regular
 		return dampedLeastSquares(effect.scaled(rows), prior, product(foreign, rows), damping)
 	}
@@ -48,7 +50,7 @@ func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	estimate := func(mix []float64) Estimate {
 		truth, with := v.predict(mix, 0, r.exact), make([]float64, len(v.mix))
 		for t, share := range mix {
-			addScaled(with, share, v.covariances(r.exact, t, r.sent))
+			floats.AddScaled(with, share, v.covariances(r.exact, t, r.sent))
 		}
 		return v.corrected(v.predict(with, mean(truth), actual), v.predict(with, mean(truth), rehearsed), truth)
 	}
@@ -111,7 +113,7 @@ func (v *View) covariances(values []float64, iteration int, others []float64) []
 func (v *View) predict(weights []float64, offset float64, values []float64) []float64 {
 	x := filled(len(v.Foreign), offset)
 	for t, weight := range weights {
-		addScaled(x, weight, v.at(values, t))
+		floats.AddScaled(x, weight, v.at(values, t))
 	}
 	return x
 }
@@ -147,12 +149,7 @@ func (v *View) corrected(estimates, rehearsed, truth []float64) Estimate {
 
 // Within returns the share of some errors that are at most [Tolerance].
 func Within(errors []float64) float64 {
-	n := 0
-	for _, e := range errors {
-		if math.Abs(e) <= Tolerance {
-			n++
-		}
-	}
+	n := floats.Count(func(e float64) bool { return math.Abs(e) <= Tolerance }, errors)
 	return float64(n) / float64(len(errors))
 }
 

@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+
+	"gonum.org/v1/gonum/floats"
 )
 
 // sparse is a matrix, as the list of its entries. Entries at the same place add up.
@@ -92,15 +94,13 @@ func dampedLeastSquares(a operator, prior func([]float64) []float64, b []float64
 	norm := dot(b, b)
 	for i, enough := 0, norm*tolerance; i < iterations && norm > enough; i++ {
 		image := a.times(prior(a.transposed(direction)))
-		addScaled(image, damping, direction)
+		floats.AddScaled(image, damping, direction)
 		step := norm / dot(direction, image)
-		addScaled(y, step, direction)
-		addScaled(residual, -step, image)
+		floats.AddScaled(y, step, direction)
+		floats.AddScaled(residual, -step, image)
 		last := norm
 		norm = dot(residual, residual)
-		for k := range direction {
-			direction[k] = residual[k] + norm/last*direction[k]
-		}
+		floats.AddScaledTo(direction, residual, norm/last, direction)
 	}
 	return a.transposed(y)
 }
@@ -125,13 +125,7 @@ func nonNegativeLeastSquares(a operator, bounds []Bound, prior []float64, dampin
 }
 
 // product returns x times y, entry by entry.
-func product(x, y []float64) []float64 {
-	z := slices.Clone(x)
-	for i, factor := range y {
-		z[i] *= factor
-	}
-	return z
-}
+func product(x, y []float64) []float64 { return floats.MulTo(make([]float64, len(x)), x, y) }
 
 func dot(x, y []float64) (sum float64) {
 	for i := range x {
@@ -140,17 +134,4 @@ func dot(x, y []float64) (sum float64) {
 	return sum
 }
 
-// addScaled adds factor·x to y.
-func addScaled(y []float64, factor float64, x []float64) {
-	for i := range x {
-		y[i] += factor * x[i]
-	}
-}
-
-func filled(n int, value float64) []float64 {
-	x := make([]float64, n)
-	for i := range x {
-		x[i] = value
-	}
-	return x
-}
+func filled(n int, value float64) []float64 { return slices.Repeat([]float64{value}, n) }

@@ -11,6 +11,8 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/floats"
+
 	"riskprop/party/ledger"
 )
 
@@ -141,7 +143,7 @@ func (v *View) flow(totals []float64, delta float64, iterations int, ownFunds bo
 	for t := range iterations {
 		v.mix = append(v.mix, math.Pow(1-delta, float64(iterations-1-t)))
 	}
-	v.mix = product(v.mix, filled(iterations, 1/dot(v.mix, filled(iterations, 1))))
+	floats.Scale(1/dot(v.mix, filled(iterations, 1)), v.mix)
 }
 
 // neighbourhood turns the weights into those of the neighbourhood method. The score as sent is that
@@ -263,7 +265,7 @@ func (v *View) fit(o Opened, effect operator, prior []float64, damping float64, 
 // equation: 0 if the account is closed, and otherwise the one given.
 func (v *View) equations(o Opened, factors []float64) (foreign, rows []float64) {
 	foreign, rows = slices.Clone(o.Values), slices.Clone(factors)
-	addScaled(foreign, -1, v.own())
+	floats.Sub(foreign, v.own())
 	for a, closed := range o.Closed {
 		if closed {
 			foreign[a], rows[a] = 0, 0
