@@ -24,23 +24,23 @@ type grouping struct {
 
 // groupFigure is a quotient of two sums of a [tally].
 type groupFigure struct {
-	key, text string
-	percent   bool
-	of        func(tally) (int, int)
+	key, text   string
+	percent     bool
+	part, whole int
 }
 
-func groupFigures() []groupFigure {
+func groupFigures(t tally) []groupFigure {
 	return []groupFigure{
-		{"alerts", "alerts of a bank", false, func(t tally) (int, int) { return t.alerts, t.banks }},
-		{"launderers", "launderers among them, %", true, func(t tally) (int, int) { return t.launderers, t.alerts }},
-		{"alerts_per_case", "alerts per case", false, func(t tally) (int, int) { return t.alerts, t.cases }},
-		{"largest", "alerts in a bank's largest case", false, func(t tally) (int, int) { return t.largest, t.banks }},
-		{"launderers_in_largest", "launderers among them, %", true, func(t tally) (int, int) { return t.inLargest, t.largest }},
-		{"precision", "precision, all pairs, %", true, func(t tally) (int, int) { return t.right, t.joined }},
-		{"precision_of_launderers", "of launderers only, %", true, func(t tally) (int, int) { return t.right, t.joinedGuilty }},
-		{"recall", "recall, %", true, func(t tally) (int, int) { return t.right, t.related }},
-		{"linkable", "pairs that a bank can link, %", true, func(t tally) (int, int) { return t.linkable, t.related }},
-		{"asked_in_scheme", "asked about and in the scheme, %", true, func(t tally) (int, int) { return t.askedRight, t.asked }},
+		{"alerts", "alerts of a bank", false, t.alerts, t.banks},
+		{"launderers", "launderers among them, %", true, t.launderers, t.alerts},
+		{"alerts_per_case", "alerts per case", false, t.alerts, t.cases},
+		{"largest", "alerts in a bank's largest case", false, t.largest, t.banks},
+		{"launderers_in_largest", "launderers among them, %", true, t.inLargest, t.largest},
+		{"precision", "precision, all pairs, %", true, t.right, t.joined},
+		{"precision_of_launderers", "of launderers only, %", true, t.right, t.joinedGuilty},
+		{"recall", "recall, %", true, t.right, t.related},
+		{"linkable", "pairs that a bank can link, %", true, t.linkable, t.related},
+		{"asked_in_scheme", "asked about and in the scheme, %", true, t.askedRight, t.asked},
 	}
 }
 
@@ -69,11 +69,11 @@ func (o Options) runGrouping(ctx context.Context, u *ui.UI) error {
 	for _, method := range []string{flow, neighbourhood} {
 		for rule, name := range groupRules {
 			g := grouping{method, name, make(map[string]Estimate)}
-			for _, f := range groupFigures() {
+			for i, f := range groupFigures(tally{}) {
 				var samples []float64
 				for _, n := range networks {
-					if part, whole := f.of(n[method][rule]); whole > 0 {
-						samples = append(samples, float64(part)/float64(whole))
+					if ratio := groupFigures(n[method][rule])[i]; ratio.whole > 0 {
+						samples = append(samples, float64(ratio.part)/float64(ratio.whole))
 					}
 				}
 				if samples == nil {
@@ -102,7 +102,7 @@ func showGrouping(u *ui.UI, columns []grouping) {
 	t := &human.Table{Left: []int{0}}
 	t.Add(methods...)
 	t.Add(names...)
-	for _, f := range groupFigures() {
+	for _, f := range groupFigures(tally{}) {
 		cells, applies := []string{f.text}, false
 		for _, g := range columns {
 			cell := ""

@@ -29,12 +29,7 @@ const (
 	figures
 )
 
-func noOutcome() (o outcome) {
-	for i := range o {
-		o[i] = math.NaN()
-	}
-	return o
-}
+func noOutcome() outcome { return outcome(slices.Repeat([]float64{math.NaN()}, figures)) }
 
 // trial is one network on which rows are measured. All slices are by bank.
 type trial struct {
