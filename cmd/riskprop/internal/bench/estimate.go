@@ -111,14 +111,14 @@ func (o *Options) checkEstimate() error {
 // grows with a power of the number of rows.
 func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateReport {
 	small, large, parties := measured.Runs[0], measured.Runs[1], float64(measured.Parties)
-	at := func(cost func(r runReport) float64) float64 {
-		slope := max(0, cost(large)-cost(small)) / float64(large.Accounts-small.Accounts)
-		return math.Max(0, cost(large)+slope*float64(o.Accounts-large.Accounts))
+	at := func(ofSmall, ofLarge float64) float64 {
+		slope := max(0, ofLarge-ofSmall) / float64(large.Accounts-small.Accounts)
+		return math.Max(0, ofLarge+slope*float64(o.Accounts-large.Accounts))
 	}
 	w := make(work)
 	for _, p := range large.Phases {
-		bytes := at(func(r runReport) float64 { return float64(r.phase(p.Phase).Bytes) })
-		cpu := at(func(r runReport) float64 { return r.phase(p.Phase).CPU })
+		bytes := at(float64(small.phase(p.Phase).Bytes), float64(p.Bytes))
+		cpu := at(small.phase(p.Phase).CPU, p.CPU)
 		s := stage{cpu: cpu / parties, up: bytes / parties, down: bytes / parties}
 		if p.Phase == propagate.Packing || p.Phase == propagate.Opening { // only these have large messages for all
 			s.down = bytes
@@ -141,11 +141,11 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		e.Key = int64(bytes)
 	}
 	data := w[propagate.Setup]
-	data.cpu = e.Growth * (data.cpu + at(func(r runReport) float64 { return r.Around.CPU })/parties)
+	data.cpu = e.Growth * (data.cpu + at(small.Around.CPU, large.Around.CPU)/parties)
 	w[propagate.Setup] = data
 	e.Serial = data.cpu
-	if measured.Processors > 1 { // one processor cannot tell what runs in parallel
-		e.Serial = min(e.Serial, e.Growth*at(func(r runReport) float64 { return serial(r.restart, measured.Processors) }))
+	if n := measured.Processors; n > 1 { // one processor cannot tell what runs in parallel
+		e.Serial = min(e.Serial, e.Growth*at(serial(small.restart, n), serial(large.restart, n)))
 	}
 	total := w.total()
 	e.CPU, e.Log, e.Read = total.cpu, int64(total.up*parties), int64(total.down)

@@ -117,8 +117,7 @@ func (r *Report) addKey(m *measurement) *keygenRun {
 		for _, run := range k.Runs {
 			seconds = append(seconds, run.Seconds)
 		}
-		q := quartilesOf(seconds)
-		k.Seconds = &q
+		k.Seconds = new(quartilesOf(seconds))
 	}
 	return &k.Runs[len(k.Runs)-1]
 }

@@ -11,13 +11,11 @@ import (
 // show shows the report to people.
 func (b *bench) show() {
 	r := b.report
-	where, processors := "the server and all parties in this process", fmt.Sprintf("%d processors", r.Processors)
+	where := "the server and all parties in this process"
 	if r.Processes {
 		where = "the server and each party in a process of its own"
 	}
-	if r.Processors == 1 {
-		processors = "1 processor"
-	}
+	processors := human.Count(r.Processors, "processor")
 	b.ui.Say("\n%d banks, a key of %d bits, %s, seed %d; %s, on %s. Arithmetic: %s.",
 		r.Parties, r.KeyBits, human.Count(len(b.terms.Delta), "iteration"), r.Seed, where, processors, r.Arithmetic)
 	if b.Scale == nil {
