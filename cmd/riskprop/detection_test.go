@@ -208,17 +208,26 @@ time: {layout: YYYY-MM-DD, period: month, start: 2026-02-01, end: 2026-02-28}
 
 // precision returns the mean over the banks, in percent, with the default iterations.
 func precision(t *testing.T, dir string, rules ledger.Rules, labels map[string]string) (mean float64) {
-	in, err := folders.Read(dir, rules)
+	_, data, err := folders.Find(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, r := range plain.Propagate(in.Ledgers, []float64{0.8, 0.8, 0.8}, 1) {
+	var ledgers []*ledger.Ledger
+	banks := slices.Sorted(maps.Keys(data))
+	for _, bank := range banks {
+		l, err := data[bank].Read(rules, bank, banks)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ledgers = append(ledgers, l)
+	}
+	for _, r := range plain.Propagate(ledgers, []float64{0.8, 0.8, 0.8}, 1) {
 		slices.SortStableFunc(r.Scores, func(a, b ledger.Score) int { return cmp.Compare(b.Final, a.Final) })
 		var ranking []string
 		for _, s := range r.Scores {
 			ranking = append(ranking, s.ID)
 		}
-		mean += 100 * ledger.NewCurve(ranking, labels).AtFifth() / float64(len(in.Ledgers))
+		mean += 100 * ledger.NewCurve(ranking, labels).AtFifth() / float64(len(ledgers))
 	}
 	return mean
 }

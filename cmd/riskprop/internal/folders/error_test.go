@@ -5,13 +5,14 @@ import (
 	"slices"
 	"testing"
 
+	"riskprop/exampledata"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 )
 
 func TestLargestError(t *testing.T) {
-	in, err := Read("", config.Parameters{}.Rules())
+	in, err := New("example", "", exampledata.Folders(), config.Parameters{}.Rules())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +27,7 @@ func TestLargestError(t *testing.T) {
 
 // With alert_share, opening another account is as large an error as the two joint scores differ.
 func TestLargestErrorOfAnotherAlert(t *testing.T) {
-	in, err := Read("", config.Parameters{}.Rules())
+	in, err := New("example", "", exampledata.Folders(), config.Parameters{}.Rules())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -65,18 +65,18 @@ func Find(dir string) (string, Banks, error) {
 	return dir, banks, nil
 }
 
-// Read reads what [Find] returns.
-func Read(dir string, rules ledger.Rules) (*Input, error) {
-	name, banks, err := Find(dir)
-	if err != nil {
-		return nil, err
-	}
-	return banks.read(name, rules)
-}
-
 // New returns the input for some folders. Errors name files in root.
 func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*Input, error) {
-	return generated(root, folders).read(name, rules)
+	data := generated(root, folders)
+	in, banks := &Input{Name: name}, slices.Sorted(maps.Keys(data))
+	for _, bank := range banks {
+		l, err := data[bank].Read(rules, bank, banks)
+		if err != nil {
+			return nil, err
+		}
+		in.Ledgers = append(in.Ledgers, l)
+	}
+	return in, nil
 }
 
 func generated(root string, folders []exampledata.Folder) Banks {
@@ -88,18 +88,6 @@ func generated(root string, folders []exampledata.Folder) Banks {
 		}
 	}
 	return banks
-}
-
-func (b Banks) read(name string, rules ledger.Rules) (*Input, error) {
-	in, banks := &Input{Name: name}, slices.Sorted(maps.Keys(b))
-	for _, bank := range banks {
-		l, err := b[bank].Read(rules, bank, banks)
-		if err != nil {
-			return nil, err
-		}
-		in.Ledgers = append(in.Ledgers, l)
-	}
-	return in, nil
 }
 
 // Name returns the name of the bank that a folder belongs to.
