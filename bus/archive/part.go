@@ -12,8 +12,8 @@ import (
 // openPart opens the unfinished file for path, or creates it. It is locked until it is closed.
 func openPart(path string) (*os.File, error) {
 	for {
-		if _, err := os.Lstat(path); err == nil {
-			return nil, errExists(path)
+		if err := disk.CheckNew(path); err != nil {
+			return nil, err
 		}
 		file, err := os.OpenFile(path+".part", os.O_RDWR|os.O_CREATE|disk.NoFollow, 0o600)
 		if err != nil {
@@ -55,8 +55,4 @@ func claim(file *os.File) (bool, error) {
 		return false, os.Remove(file.Name())
 	}
 	return err == nil, err
-}
-
-func errExists(path string) error {
-	return fmt.Errorf("%s already exists and will not be overwritten: choose another name, or move it away: %w", path, fs.ErrExist)
 }

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -126,7 +127,7 @@ func (w *Writer) Finish() error {
 	}
 	err = disk.RenameNew(file.Name(), w.path)
 	if errors.Is(err, fs.ErrExist) {
-		return errExists(w.path)
+		return cmp.Or(disk.CheckNew(w.path), err)
 	}
 	if err != nil {
 		return err
