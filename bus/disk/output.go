@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Output is a folder for results. They replace what is there, unless New is set. No file is ever
@@ -171,8 +172,8 @@ func (s *staged) discard() error {
 	for _, r := range s.pending {
 		errs = append(errs, os.Remove(r.from))
 	}
-	for i := len(s.made) - 1; i >= 0; i-- {
-		err := os.Remove(s.made[i])
+	for _, path := range slices.Backward(s.made) {
+		err := os.Remove(path)
 		if s.Shared && (errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist)) {
 			continue // another copy writes into this folder, or has removed it
 		}
