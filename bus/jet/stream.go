@@ -95,16 +95,16 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 	if err := o.rewriteStreams(ctx); err != nil {
 		return err
 	}
+	var wanted []jetstream.StreamConfig
 	for _, member := range cfg.Members {
 		// The parts come first: if their quota is refused, the heads must not keep a share of it.
-		for _, want := range []jetstream.StreamConfig{o.parts(member), o.heads(member)} {
-			if err := o.each(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) }); err != nil {
-				return err
-			}
-		}
+		wanted = append(wanted, o.parts(member), o.heads(member))
 	}
-	if err := o.each(ctx, cfg.Name, func(ctx context.Context) error { return o.prepareStream(ctx, o.common()) }); err != nil {
-		return err
+	for _, want := range append(wanted, o.common()) {
+		err := o.each(ctx, want.Name, func(ctx context.Context) error { return o.prepareStream(ctx, want) })
+		if err != nil {
+			return err
+		}
 	}
 	for _, reader := range cfg.readers() {
 		err := o.eachConsumer(ctx, reader, func(ctx context.Context) error { return o.prepareConsumer(ctx, reader) })
@@ -237,10 +237,11 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 	if err != nil {
 		return nil, err
 	}
-	if nc.ConnectedClusterName() == "" {
-		return &operator{Log: l, want: cfg, replicas: 1}, nil
+	o := &operator{Log: l, want: cfg, replicas: 1}
+	if nc.ConnectedClusterName() != "" {
+		o.replicas = clusterReplicas
 	}
-	return &operator{Log: l, want: cfg, replicas: clusterReplicas}, nil
+	return o, nil
 }
 
 // each calls do for a stream, and again while its error is transient.

@@ -157,8 +157,7 @@ func Watch(ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[str
 	}
 	w := make(watcher)
 	var here stay
-	ticker := time.NewTicker(lookEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(lookEvery)
 	for {
 		all, err := o.look(ctx)
 		if len(all) > 0 {
@@ -173,7 +172,7 @@ func Watch(ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[str
 		}
 		report(all, mended, errors.Join(err, failed))
 		select {
-		case <-ticker.C:
+		case <-ticks:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
