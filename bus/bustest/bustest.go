@@ -7,7 +7,9 @@ package bustest
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -94,11 +96,7 @@ func payload(subject string) []byte { return []byte("data of " + subject) }
 // blob returns size bytes that depend on seed and do not compress.
 func blob(seed byte, size int) []byte {
 	out := make([]byte, size)
-	x := (uint32(seed) + 1) << 24
-	for i := range out {
-		x = x*1664525 + 1013904223
-		out[i] = byte(x >> 24)
-	}
+	rand.NewChaCha8([32]byte{seed}).Read(out) // never fails
 	return out
 }
 
@@ -118,24 +116,32 @@ func appendSlots(t *testing.T, log bus.Log, from string, first, last int) {
 	}
 }
 
-// follower runs a Tail in the background and collects the calls of its callbacks.
-type follower struct {
-	events chan event
-	done   chan error // Tail's result
-	cancel context.CancelFunc
+// appendAside appends from's first n slots. Unlike appendSlots, it can run in a goroutine.
+func appendAside(t *testing.T, log bus.Log, from string, n int) {
+	ctx := limited(t)
+	for i := range n {
+		subject := slot(from, i)
+		if err := log.Append(ctx, subject, payload(subject)); err != nil {
+			t.Errorf("Append(%s) = %v", subject, err)
+		}
+	}
 }
 
-// event is one call of record, or of caughtUp if record is nil.
-type event struct{ record *bus.Record }
+// follower runs a Tail in the background and collects the calls of its callbacks.
+type follower struct {
+	events chan *bus.Record // nil for a call of caughtUp
+	done   chan error       // Tail's result
+	cancel context.CancelFunc
+}
 
 // follow starts a Tail, which ends with the test. When the buffer of events is full, its callbacks
 // block.
 func follow(t *testing.T, log bus.Log, after uint64, filter string) *follower {
 	ctx, cancel := context.WithCancel(limited(t))
-	f := &follower{events: make(chan event, 4096), done: make(chan error, 1), cancel: cancel}
-	report := func(e event) error {
+	f := &follower{events: make(chan *bus.Record, 4096), done: make(chan error, 1), cancel: cancel}
+	report := func(r *bus.Record) error {
 		select {
-		case f.events <- e:
+		case f.events <- r:
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
@@ -145,8 +151,8 @@ func follow(t *testing.T, log bus.Log, after uint64, filter string) *follower {
 	go func() {
 		defer close(finished)
 		f.done <- log.Tail(ctx, after, filter,
-			func(r bus.Record) error { return report(event{&r}) },
-			func() error { return report(event{}) })
+			func(r bus.Record) error { return report(&r) },
+			func() error { return report(nil) })
 	}()
 	t.Cleanup(func() {
 		cancel()
@@ -156,22 +162,22 @@ func follow(t *testing.T, log bus.Log, after uint64, filter string) *follower {
 }
 
 // next returns the next event.
-func (f *follower) next(t *testing.T) event {
+func (f *follower) next(t *testing.T) *bus.Record {
 	t.Helper()
 	select {
-	case e := <-f.events:
-		return e
+	case r := <-f.events:
+		return r
 	case err := <-f.done:
 		t.Fatalf("Tail returned early: %v", err)
 	}
-	return event{}
+	return nil
 }
 
 // caughtUp waits for a call of caughtUp, and fails if a record comes first.
 func (f *follower) caughtUp(t *testing.T) {
 	t.Helper()
-	if e := f.next(t); e.record != nil {
-		t.Fatalf("got the record %d %s, want caughtUp", e.record.Seq, e.record.Subject)
+	if r := f.next(t); r != nil {
+		t.Fatalf("got the record %d %s, want caughtUp", r.Seq, r.Subject)
 	}
 }
 
@@ -180,10 +186,10 @@ func (f *follower) until(t *testing.T, n int) []bus.Record {
 	t.Helper()
 	var out []bus.Record
 	for {
-		e := f.next(t)
+		r := f.next(t)
 		switch {
-		case e.record != nil:
-			out = append(out, *e.record)
+		case r != nil:
+			out = append(out, *r)
 		case len(out) == n:
 			return out
 		}
@@ -193,10 +199,13 @@ func (f *follower) until(t *testing.T, n int) []bus.Record {
 	}
 }
 
-// stop ends the Tail and returns its result.
-func (f *follower) stop() error {
+// stop ends the Tail, which must return the context's error.
+func (f *follower) stop(t *testing.T) {
+	t.Helper()
 	f.cancel()
-	return <-f.done
+	if err := <-f.done; !errors.Is(err, context.Canceled) {
+		t.Fatalf("Tail = %v, want the context's error", err)
+	}
 }
 
 // checkSlots fails unless records are from's slots first to last, in order, with increasing

@@ -38,7 +38,7 @@ func tailFilter(t *testing.T, f Factory) {
 	log := f.Open(t)
 	for i := 1; i <= 5; i++ {
 		for _, from := range []string{"a", "b", "c"} {
-			mustAppend(t, log, slot(from, i), payload(slot(from, i)))
+			appendSlots(t, log, from, i, i)
 		}
 	}
 	for _, from := range []string{"a", "b", "c"} {
@@ -106,18 +106,10 @@ func tailWakes(t *testing.T, f Factory) {
 func tailDuringAppends(t *testing.T, f Factory) {
 	const each = 25
 	tails := []*follower{follow(t, f.Open(t), 0, bus.Heads), follow(t, f.Open(t), 0, bus.Heads)}
-	ctx := limited(t)
 	var wg sync.WaitGroup
 	for _, from := range Members {
 		log := f.Open(t)
-		wg.Go(func() {
-			for i := range each {
-				subject := slot(from, i)
-				if err := log.Append(ctx, subject, payload(subject)); err != nil {
-					t.Errorf("Append(%s) = %v", subject, err)
-				}
-			}
-		})
+		wg.Go(func() { appendAside(t, log, from, each) })
 	}
 	one, two := tails[0].until(t, len(Members)*each), tails[1].until(t, len(Members)*each)
 	wg.Wait()
@@ -153,9 +145,7 @@ func tailSameFilter(t *testing.T, f Factory) {
 	checkSlots(t, two.until(t, 3), "a", 1, 3)
 	appendSlots(t, log, "a", 4, 6)
 	checkSlots(t, one.until(t, 3), "a", 4, 6)
-	if err := one.stop(); !errors.Is(err, context.Canceled) {
-		t.Fatalf("Tail = %v, want the context's error", err)
-	}
+	one.stop(t)
 	appendSlots(t, log, "a", 7, 9)
 	checkSlots(t, two.until(t, 6), "a", 4, 9) // the end of one does not affect the other
 }
@@ -197,9 +187,7 @@ func tailEndedContext(t *testing.T, f Factory) {
 	log := f.Open(t)
 	tail := follow(t, log, 0, bus.Heads)
 	tail.caughtUp(t)
-	if err := tail.stop(); !errors.Is(err, context.Canceled) {
-		t.Fatalf("Tail = %v, want the context's error", err)
-	}
+	tail.stop(t)
 	ctx, cancel := context.WithCancel(limited(t))
 	appendSlots(t, log, "a", 1, 3)
 	var calls int
@@ -223,9 +211,7 @@ func tailAgain(t *testing.T, f Factory) {
 		got := tail.until(t, 1)
 		checkSlots(t, got, "a", i, i)
 		after = got[0].Seq
-		if err := tail.stop(); !errors.Is(err, context.Canceled) {
-			t.Fatalf("Tail = %v", err)
-		}
+		tail.stop(t)
 	}
 }
 
@@ -313,9 +299,7 @@ func restart(t *testing.T, f Factory) {
 	log := f.Open(t)
 	checkGet(t, log, slot("a", 7), payload(slot("a", 7)))
 	mustAppend(t, log, slot("a", 7), payload(slot("a", 7)))
-	if err := log.Append(limited(t), slot("a", 7), []byte("other")); !errors.Is(err, bus.ErrTaken) {
-		t.Fatalf("Append of other data after a restart = %v, want ErrTaken", err)
-	}
+	checkTaken(t, log, slot("a", 7), []byte("other"))
 	appendSlots(t, log, "a", 21, 25)
 	all := follow(t, log, 0, bus.Heads).until(t, 25)
 	checkSlots(t, all, "a", 1, 25)

@@ -16,10 +16,7 @@ func writeOnce(t *testing.T, f Factory) {
 	a, b := f.Open(t), f.Open(t)
 	mustAppend(t, a, slot("a", 1), []byte("first"))
 	for _, log := range []bus.Log{a, b} {
-		err := log.Append(limited(t), slot("a", 1), []byte("second"))
-		if !errors.Is(err, bus.ErrTaken) || !strings.Contains(err.Error(), slot("a", 1)) {
-			t.Fatalf("Append of other data = %v, want ErrTaken with the subject", err)
-		}
+		checkTaken(t, log, slot("a", 1), []byte("second"))
 		checkGet(t, log, slot("a", 1), []byte("first"))
 	}
 }
@@ -72,7 +69,7 @@ func race(t *testing.T, f Factory, n int, data func(i int) []byte) []error {
 }
 
 func oneWriterWins(t *testing.T, f Factory) {
-	data := func(i int) []byte { return []byte(fmt.Sprintf("writer %d", i)) }
+	data := func(i int) []byte { return fmt.Appendf(nil, "writer %d", i) }
 	winner := -1
 	for i, err := range race(t, f, 8, data) {
 		switch {
@@ -102,17 +99,9 @@ func identicalWritersWin(t *testing.T, f Factory) {
 func manyWriters(t *testing.T, f Factory) {
 	const each = 25
 	log := f.Open(t)
-	ctx := limited(t)
 	var wg sync.WaitGroup
 	for _, from := range Members {
-		wg.Go(func() {
-			for i := range each {
-				subject := slot(from, i)
-				if err := log.Append(ctx, subject, payload(subject)); err != nil {
-					t.Errorf("Append(%s) = %v", subject, err)
-				}
-			}
-		})
+		wg.Go(func() { appendAside(t, log, from, each) })
 	}
 	wg.Wait()
 	bySender := map[string][]bus.Record{}
@@ -134,21 +123,34 @@ func checkGet(t *testing.T, log bus.Log, subject string, want []byte) {
 	}
 }
 
+// checkNone fails unless subject holds nothing.
+func checkNone(t *testing.T, log bus.Log, subject string) {
+	t.Helper()
+	if data, err := log.Get(limited(t), subject); !errors.Is(err, bus.ErrNone) || data != nil {
+		t.Fatalf("Get(%s) = %d bytes, %v, want ErrNone", subject, len(data), err)
+	}
+}
+
+// checkTaken fails unless the log refuses data because subject holds something else.
+func checkTaken(t *testing.T, log bus.Log, subject string, data []byte) {
+	t.Helper()
+	err := log.Append(limited(t), subject, data)
+	if !errors.Is(err, bus.ErrTaken) || !strings.Contains(err.Error(), subject) {
+		t.Fatalf("Append of %d other bytes = %v, want ErrTaken with the subject", len(data), err)
+	}
+}
+
 func get(t *testing.T, f Factory) {
 	a, b := f.Open(t), f.Open(t)
 	for _, log := range []bus.Log{a, b} {
-		if data, err := log.Get(limited(t), slot("a", 1)); !errors.Is(err, bus.ErrNone) || data != nil {
-			t.Fatalf("Get of nothing = %d bytes, %v, want ErrNone", len(data), err)
-		}
+		checkNone(t, log, slot("a", 1))
 	}
 	appendSlots(t, a, "a", 1, 3)
 	for _, log := range []bus.Log{a, b} {
 		for i := 1; i <= 3; i++ {
 			checkGet(t, log, slot("a", i), payload(slot("a", i)))
 		}
-		if _, err := log.Get(limited(t), slot("b", 1)); !errors.Is(err, bus.ErrNone) {
-			t.Fatalf("Get of another party's slot = %v, want ErrNone", err)
-		}
+		checkNone(t, log, slot("b", 1))
 	}
 }
 
@@ -161,17 +163,13 @@ func sizes(t *testing.T, f Factory) {
 		mustAppend(t, log, subject, data)
 		mustAppend(t, log, subject, data)
 		checkGet(t, log, subject, data)
-		if err := log.Append(limited(t), subject, blob(2, size)); !errors.Is(err, bus.ErrTaken) {
-			t.Fatalf("Append of %d other bytes = %v, want ErrTaken", size, err)
-		}
+		checkTaken(t, log, subject, blob(2, size))
 	}
 	for subject, size := range map[string]int{slot("b", 1): 0, slot("b", 2): bus.MaxHead + 1, part("b", 1): 0, part("b", 2): bus.MaxRecord + 1} {
 		if err := log.Append(limited(t), subject, make([]byte, size)); !errors.Is(err, bus.ErrInvalid) {
 			t.Fatalf("Append of %d bytes = %v, want ErrInvalid", size, err)
 		}
-		if _, err := log.Get(limited(t), subject); !errors.Is(err, bus.ErrNone) {
-			t.Fatalf("a refused record was stored: %v", err)
-		}
+		checkNone(t, log, subject)
 	}
 }
 
@@ -220,16 +218,11 @@ func parts(t *testing.T, f Factory) {
 		subject := "risk.session.propagate.1." + to + ".a.0"
 		mustAppend(t, log, subject, payload(subject))
 		mustAppend(t, log, subject, payload(subject))
-		err := other.Append(limited(t), subject, []byte("other"))
-		if !errors.Is(err, bus.ErrTaken) || !strings.Contains(err.Error(), subject) {
-			t.Fatalf("Append of other data = %v, want ErrTaken with the subject", err)
-		}
+		checkTaken(t, other, subject, []byte("other"))
 		checkGet(t, other, subject, payload(subject))
 	}
 	for _, subject := range []string{"risk.session.propagate.1.b.a.1", "risk.session.propagate.1.all.b.0"} {
-		if data, err := log.Get(limited(t), subject); !errors.Is(err, bus.ErrNone) {
-			t.Fatalf("Get(%s) = %q, %v, want ErrNone", subject, data, err)
-		}
+		checkNone(t, log, subject)
 	}
 	appendSlots(t, log, "a", 1, 2)
 	checkSlots(t, follow(t, other, 0, bus.Heads).until(t, 2), "a", 1, 2)
