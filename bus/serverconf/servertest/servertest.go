@@ -36,7 +36,7 @@ type Site struct {
 	JWTs    map[string]string        // of the parties, for servers that know them by it
 
 	dir  string
-	keys map[string]nkeys.KeyPair
+	keys map[string]jet.Credentials
 }
 
 // New creates keys for the members, the auditor and the operator, and a configuration for the given
@@ -46,12 +46,12 @@ func New(t testing.TB, servers int, tls bool, members ...string) *Site {
 	t.Helper()
 	s := &Site{
 		dir:     t.TempDir(),
-		keys:    make(map[string]nkeys.KeyPair),
+		keys:    make(map[string]jet.Credentials),
 		Servers: make([]*natsserver.Server, servers),
 	}
-	auditor := s.member(t, Auditor)
+	auditor := s.member(Auditor)
 	s.Config = serverconf.Config{
-		Operator:    s.member(t, Operator),
+		Operator:    s.member(Operator),
 		Auditor:     &auditor,
 		RouteSecret: "0123456789abcdef0123456789abcdef",
 	}
@@ -60,9 +60,7 @@ func New(t testing.TB, servers int, tls bool, members ...string) *Site {
 	}
 	const host = "127.0.0.1"
 	port, err := linktest.FreePorts(2 * servers) // the servers of a cluster must know each other's ports
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	for i := range servers {
 		n := serverconf.Server{Host: host, StoreDir: s.path("store-" + strconv.Itoa(i))}
 		if servers > 1 {
@@ -85,13 +83,9 @@ func (s *Site) Certify(t testing.TB) {
 		hosts = append(hosts, server.Host)
 	}
 	ca, certificates, err := certificate.Development(hosts, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	routes, err := certificate.Routes(hosts, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	s.CA, s.Config.CA = ca, s.write(t, "ca.pem", ca)
 	for i, c := range certificates {
 		s.Config.Servers[i].Cert = s.write(t, fmt.Sprintf("cert-%d.pem", i), c.Cert)
@@ -105,9 +99,7 @@ func (s *Site) Certify(t testing.TB) {
 func (s *Site) Start(t testing.TB, server int) *natsserver.Server {
 	t.Helper()
 	started, err := natsserver.StartFile(s.Write(t, server), zerolog.Nop())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	t.Cleanup(started.Shutdown)
 	s.Servers[server] = started
 	return started
@@ -117,9 +109,7 @@ func (s *Site) Start(t testing.TB, server int) *natsserver.Server {
 func (s *Site) Write(t testing.TB, server int) string {
 	t.Helper()
 	text, err := s.Config.Render(server)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if s.Edit != nil {
 		edited := s.Edit(text)
 		if edited == text {
@@ -133,7 +123,7 @@ func (s *Site) Write(t testing.TB, server int) string {
 // Join adds a member to the configuration.
 func (s *Site) Join(t testing.TB, name string) {
 	t.Helper()
-	s.Config.Members = append(s.Config.Members, s.member(t, name))
+	s.Config.Members = append(s.Config.Members, s.member(name))
 }
 
 // StartAll starts all servers and creates the log.
@@ -142,14 +132,9 @@ func (s *Site) StartAll(t testing.TB) {
 	for i := range s.Servers {
 		s.Start(t, i)
 	}
-	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(Operator))
-	if err != nil {
-		t.Fatal(err)
-	}
+	nc := s.dial(t, Operator)
 	defer nc.Close()
-	if err := jet.Prepare(t.Context(), nc, s.Log()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, jet.Prepare(t.Context(), nc, s.Log()))
 }
 
 // Log describes the log that StartAll creates.
@@ -164,14 +149,9 @@ func (s *Site) Log() jet.LogConfig {
 // Settle waits until the common stream has all heads.
 func (s *Site) Settle(t testing.TB) {
 	t.Helper()
-	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(Operator))
-	if err != nil {
-		t.Fatal(err)
-	}
+	nc := s.dial(t, Operator)
 	defer nc.Close()
-	if err := jet.Settle(t.Context(), nc, s.Log()); err != nil {
-		t.Fatal(err)
-	}
+	must(t, jet.Settle(t.Context(), nc, s.Log()))
 }
 
 // URLs returns the client addresses of the servers that were started.
@@ -188,11 +168,10 @@ func (s *Site) URLs() []string {
 // Credentials returns the credentials of a member, the auditor or the operator. For any other name
 // it returns new credentials, which no server knows.
 func (s *Site) Credentials(name string) jet.Credentials {
-	key, ok := s.keys[name]
+	c, ok := s.keys[name]
 	if !ok {
-		key = newKey()
+		c = newKey(name)
 	}
-	c := jet.Credentials{Name: name, NKey: publicKey(key), Sign: key.Sign}
 	if s.CA != nil {
 		c.CA = func() ([]byte, error) { return os.ReadFile(s.Config.CA) }
 	}
@@ -206,41 +185,38 @@ func (s *Site) Credentials(name string) jet.Credentials {
 // closed with the test.
 func (s *Site) Open(t testing.TB, name string) *jet.Log {
 	t.Helper()
-	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	nc := s.dial(t, name)
 	t.Cleanup(nc.Close)
 	cfg := jet.Config{Stream: Stream, Party: name, Auditor: name == Auditor, APIPrefix: jet.MemberAPIPrefix}
 	log, err := jet.New(t.Context(), nc, cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return log
 }
 
-// member creates a key for name.
-func (s *Site) member(t testing.TB, name string) serverconf.User {
+// dial connects to the servers that were started.
+func (s *Site) dial(t testing.TB, name string) *jet.Conn {
 	t.Helper()
-	key := newKey()
-	s.keys[name] = key
-	return serverconf.User{Name: name, NKey: publicKey(key)}
+	nc, err := jet.Dial(t.Context(), s.URLs(), s.Credentials(name))
+	must(t, err)
+	return nc
 }
 
-func newKey() nkeys.KeyPair {
+// member creates a key for name.
+func (s *Site) member(name string) serverconf.User {
+	s.keys[name] = newKey(name)
+	return serverconf.User{Name: name, NKey: s.keys[name].NKey}
+}
+
+func newKey(name string) jet.Credentials {
 	key, err := nkeys.CreateUser()
 	if err != nil {
 		panic("servertest: create a key: " + err.Error())
 	}
-	return key
-}
-
-func publicKey(key nkeys.KeyPair) string {
 	public, err := key.PublicKey()
 	if err != nil {
 		panic("servertest: public key: " + err.Error())
 	}
-	return public
+	return jet.Credentials{Name: name, NKey: public, Sign: key.Sign}
 }
 
 func (s *Site) path(name string) string { return filepath.Join(s.dir, name) }
@@ -248,8 +224,14 @@ func (s *Site) path(name string) string { return filepath.Join(s.dir, name) }
 // write writes a file that only its owner can read.
 func (s *Site) write(t testing.TB, name string, data []byte) string {
 	t.Helper()
-	if err := os.WriteFile(s.path(name), data, 0o600); err != nil {
+	must(t, os.WriteFile(s.path(name), data, 0o600))
+	return s.path(name)
+}
+
+// must fails the test on an error.
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
-	return s.path(name)
 }
