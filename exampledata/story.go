@@ -55,7 +55,9 @@ func Story() []Folder {
 		b.pay(period, account{bank: noBank}, mule, storyCash, "")
 		for i, from := range accounts {
 			if targets := next[i]; targets != nil {
-				passOn(b, r, period, from, pick(accounts, targets))
+				for _, to := range targets { // round amounts below 5,000
+					b.pay(period, from, accounts[to], 100*(4500+10*r.IntN(50)), "")
+				}
 				continue
 			}
 			to := accounts[r.IntN(len(accounts))]
@@ -82,23 +84,6 @@ func successors() map[int][]int {
 		}
 	}
 	return next
-}
-
-// pick returns the accounts with the given indices.
-func pick(accounts []account, indices []int) []account {
-	picked := make([]account, len(indices))
-	for i, index := range indices {
-		picked[i] = accounts[index]
-	}
-	return picked
-}
-
-// passOn adds a payment from an account of the circle to each target. The amounts are round and
-// below 5,000.
-func passOn(b book, r *rand.Rand, period int, from account, targets []account) {
-	for _, to := range targets {
-		b.pay(period, from, to, 100*(4500+10*r.IntN(50)), "")
-	}
 }
 
 // ordinary returns the amount of an ordinary payment in cents, from 5.00 to 499.99.
