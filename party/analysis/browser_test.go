@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
@@ -113,7 +114,58 @@ const (
 // visitor works with the page of [fourCases], with the mouse or by keyboard alone.
 type visitor struct {
 	pagetest.Tab
+	t        *testing.T
 	keyboard bool
+}
+
+// Expect waits until [pagetest.Tab.Values] are those wanted.
+func (v visitor) Expect(selector, expression string, want ...string) {
+	v.t.Helper()
+	for start := time.Now(); ; {
+		got := v.Values(selector, expression)
+		if slices.Equal(got, want) {
+			return
+		}
+		if time.Since(start) > 10*time.Second {
+			v.t.Fatalf("%s: %s is %q, want %q", selector, expression, got, want)
+		}
+	}
+}
+
+// Type presses keys; package kb of chromedp names the special ones.
+func (v visitor) Type(keys string, options ...chromedp.KeyOption) {
+	v.t.Helper()
+	pagetest.Run(v.Tab, chromedp.KeyEvent(keys, options...))
+}
+
+// Click scrolls to an element, and clicks whatever is on top at its centre.
+func (v visitor) Click(selector string) {
+	v.t.Helper()
+	at := pagetest.Run(v.Tab, chromedp.Evaluate[[2]float64](fmt.Sprintf(`{
+		const e = document.querySelector(%q);
+		e.scrollIntoView({block: "center"});
+		const box = e.getBoundingClientRect();
+		[box.x + box.width / 2, box.y + box.height / 2] }`, selector)))
+	pagetest.Run(v.Tab, chromedp.MouseClickXY(at[0], at[1]))
+}
+
+// Reach presses Tab, or Shift and Tab, until an element has the focus.
+func (v visitor) Reach(selector string) {
+	v.t.Helper()
+	for range 100 {
+		switch pagetest.Run(v.Tab, chromedp.Evaluate[string](fmt.Sprintf(`{
+			const e = document.querySelector(%q), focus = document.activeElement;
+			const follows = focus.compareDocumentPosition(e) & Node.DOCUMENT_POSITION_FOLLOWING;
+			e === focus ? "here" : follows ? "after" : "before" }`, selector))) {
+		case "here":
+			return
+		case "after":
+			v.Type("\t")
+		default:
+			v.Type("\t", chromedp.KeyModifiers(chromedp.ModifierShift))
+		}
+	}
+	v.t.Fatalf("the keyboard does not reach %s", selector)
 }
 
 func (v visitor) focus(selector string) {
@@ -256,7 +308,7 @@ func TestBrowser(t *testing.T) {
 	browser, html := pagetest.NewBrowser(t), fourCases(t).page()
 	open := func(t *testing.T, medium, scheme string, scripts bool) visitor {
 		t.Helper()
-		v := visitor{Tab: browser.Open(t, html, emulate(medium, scheme, scripts))}
+		v := visitor{Tab: browser.Open(t, html, emulate(medium, scheme, scripts)), t: t}
 		v.seesAll(t)
 		return v
 	}

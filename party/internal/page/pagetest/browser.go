@@ -129,56 +129,6 @@ func (tab Tab) Values(selector, expression string) []string {
 	return Run(tab, chromedp.Evaluate[[]string](fmt.Sprintf(script, selector, expression)))
 }
 
-// Expect waits until [Tab.Values] are those wanted.
-func (tab Tab) Expect(selector, expression string, want ...string) {
-	tab.t.Helper()
-	for start := time.Now(); ; {
-		got := tab.Values(selector, expression)
-		if slices.Equal(got, want) {
-			return
-		}
-		if time.Since(start) > 10*time.Second {
-			tab.t.Fatalf("%s: %s is %q, want %q", selector, expression, got, want)
-		}
-	}
-}
-
-// Type presses keys; package kb of chromedp names the special ones.
-func (tab Tab) Type(keys string, options ...chromedp.KeyOption) {
-	tab.t.Helper()
-	Run(tab, chromedp.KeyEvent(keys, options...))
-}
-
-// Click scrolls to an element, and clicks whatever is on top at its centre.
-func (tab Tab) Click(selector string) {
-	tab.t.Helper()
-	at := Run(tab, chromedp.Evaluate[[2]float64](fmt.Sprintf(`{
-		const e = document.querySelector(%q);
-		e.scrollIntoView({block: "center"});
-		const box = e.getBoundingClientRect();
-		[box.x + box.width / 2, box.y + box.height / 2] }`, selector)))
-	Run(tab, chromedp.MouseClickXY(at[0], at[1]))
-}
-
-// Reach presses Tab, or Shift and Tab, until an element has the focus.
-func (tab Tab) Reach(selector string) {
-	tab.t.Helper()
-	for range 100 {
-		switch Run(tab, chromedp.Evaluate[string](fmt.Sprintf(`{
-			const e = document.querySelector(%q), focus = document.activeElement;
-			const follows = focus.compareDocumentPosition(e) & Node.DOCUMENT_POSITION_FOLLOWING;
-			e === focus ? "here" : follows ? "after" : "before" }`, selector))) {
-		case "here":
-			return
-		case "after":
-			tab.Type("\t")
-		default:
-			tab.Type("\t", chromedp.KeyModifiers(chromedp.ModifierShift))
-		}
-	}
-	tab.t.Fatalf("the keyboard does not reach %s", selector)
-}
-
 // Browse opens a page in a browser of its own; see [Browser.Open]. It returns the page as the
 // browser has understood it.
 func Browse(t *testing.T, html []byte) string {
