@@ -64,17 +64,17 @@ func (r *Result) idle() string {
 
 // revealed says how many scores may tell something about accounts of other banks.
 func (r *Result) revealed() []row {
-	counts, more := make([]int, 4), 0
+	var counts [5]int
 	for _, a := range r.Accounts {
-		switch {
-		case a.Local:
-		case a.ForeignSources < len(counts):
-			counts[a.ForeignSources]++
-		default:
-			more++
+		if !a.Local {
+			counts[min(a.ForeignSources, 4)]++
 		}
 	}
-	return []row{{"none", fmt.Sprint(counts[0])}, {"one", fmt.Sprint(counts[1])}, {"two", fmt.Sprint(counts[2])}, {"three", fmt.Sprint(counts[3])}, {"more", fmt.Sprint(more)}}
+	var list []row
+	for i, name := range []string{"none", "one", "two", "three", "more"} {
+		list = append(list, row{name, fmt.Sprint(counts[i])})
+	}
+	return list
 }
 
 // settings are the parameters, for the inventory of models.

@@ -74,7 +74,7 @@ func Compare(run1, run2 string) (*Comparison, error) {
 // that a spreadsheet has changed, which would count as different accounts.
 func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 	missing := func(run int, id string) bool {
-		_, found := slices.BinarySearchFunc(scores[run], id, func(s ledger.Score, id string) int { return strings.Compare(s.ID, id) })
+		_, found := slices.BinarySearchFunc(scores[run], id, compareID)
 		return !found
 	}
 	onlyFirst := make(map[string]string)
@@ -205,3 +205,6 @@ func correlation(list []Move) *float64 {
 	}
 	return new(product / math.Sqrt(squares0*squares1))
 }
+
+// compareID serves to search scores that are sorted by id.
+func compareID(s ledger.Score, id string) int { return strings.Compare(s.ID, id) }

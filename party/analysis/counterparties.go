@@ -64,10 +64,7 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 			c.Contribution = new(c.Weight * n.sends[at] / math.Sqrt(n.degree[self]*n.degree[at]))
 		}
 	}
-	shown := len(list)
-	if most < shown {
-		shown = listed(shown, most)
-	}
+	shown := listed(len(list), most)
 	if shown == len(list) {
 		return list
 	}

@@ -149,9 +149,7 @@ func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 		default:
 			return fmt.Errorf("%s:%d: %s is no role", path, line, ledger.Quote(cells[1]))
 		}
-		at, found := slices.BinarySearchFunc(scores, cells[0], func(s ledger.Score, id string) int {
-			return strings.Compare(s.ID, id)
-		})
+		at, found := slices.BinarySearchFunc(scores, cells[0], compareID)
 		if !found {
 			return fmt.Errorf("%s:%d: the scores beside it have no account %s", path, line, ledger.Quote(cells[0]))
 		}

@@ -107,13 +107,12 @@ func (a Account) Row() []string {
 // writeScores writes scores.csv.
 func writeScores(to io.Writer, run Run, accounts []Account) error {
 	header := Account{neighbourhood: run.Rules.Neighbourhood, limited: run.AlertShare > 0}.Header()
-	if _, err := to.Write(formatRows(1, func(int) []string { return header })); err != nil {
+	if err := csv.NewWriter(to).WriteAll([][]string{header}); err != nil {
 		return err
 	}
 	const piece = 256
 	for _, text := range parallel.Ordered((len(accounts)+piece-1)/piece, 32, func(i int) []byte {
-		some := accounts[i*piece : min(len(accounts), (i+1)*piece)]
-		return formatRows(len(some), func(i int) []string { return some[i].Row() })
+		return formatRows(accounts[i*piece : min(len(accounts), (i+1)*piece)])
 	}) {
 		if _, err := to.Write(text); err != nil {
 			return err
@@ -122,11 +121,11 @@ func writeScores(to io.Writer, run Run, accounts []Account) error {
 	return nil
 }
 
-func formatRows(n int, row func(i int) []string) []byte {
+func formatRows(accounts []Account) []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out) // writing to a bytes.Buffer never fails
-	for i := range n {
-		w.Write(row(i))
+	for _, a := range accounts {
+		w.Write(a.Row())
 	}
 	w.Flush()
 	return out.Bytes()

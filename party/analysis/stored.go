@@ -87,31 +87,37 @@ func Read(data, scoresFile string) (*Result, error) {
 // run. The digest covers neither the payments to non-members nor the file beside run.json.
 func (r *Result) checkColumns(path string) error {
 	// The tolerances are for a spreadsheet that has saved fewer decimals.
-	checks := []struct {
-		column    string
-		tolerance float64
-		due       func(*Account) float64
-	}{
-		{"part_self", 0.011, func(a *Account) float64 { return a.Self }},
-		{"foreign_payers", 0, func(a *Account) float64 { return float64(a.ForeignPayers) }},
-		{"main_payer_share", 0.011, func(a *Account) float64 { return a.MainShare }},
-		{"amount_in", 0.51, func(a *Account) float64 { return a.In.Float() }},
-		{"amount_out", 0.51, func(a *Account) float64 { return a.Out.Float() }},
+	type check struct {
+		column         string
+		tolerance, due float64
+	}
+	checks := func(a *Account) []check {
+		return []check{
+			{"part_self", 0.011, a.Self},
+			{"foreign_payers", 0, float64(a.ForeignPayers)},
+			{"main_payer_share", 0.011, a.MainShare},
+			{"amount_in", 0.51, a.In.Float()},
+			{"amount_out", 0.51, a.Out.Float()},
+		}
 	}
 	columns, accounts := []string{"id"}, make(map[string]*Account, len(r.Accounts))
-	for _, c := range checks {
+	for _, c := range checks(new(Account)) {
 		columns = append(columns, c.column)
 	}
 	for i := range r.Accounts {
 		accounts[r.Accounts[i].ID] = &r.Accounts[i]
 	}
 	return eachRow(path, columns, 1, func(line int, cells []string) error {
-		for i, c := range checks {
-			n, err := tabular.ParseNumber(cells[1+i], 0)
-			if a := accounts[cells[0]]; a != nil && err == nil { // no total, and no ambiguous number
-				if x, _ := strconv.ParseFloat(n.String(), 64); math.Abs(x-c.due(a)) > max(c.tolerance, 1e-5*x) {
+		a := accounts[cells[0]]
+		if a == nil { // a total
+			return nil
+		}
+		for i, c := range checks(a) {
+			if n, err := tabular.ParseNumber(cells[1+i], 0); err == nil { // no ambiguous number
+				if x, _ := strconv.ParseFloat(n.String(), 64); math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) {
 					return fmt.Errorf("%s:%d: %s of account %s is %s, and by %s and %s it is %s: use the files of one run",
-						path, line, c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]), r.data, RunFile, plainAmount(c.due(a)))
+						path, line, c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]),
+						r.data, RunFile, plainAmount(c.due))
 				}
 			}
 		}
