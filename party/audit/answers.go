@@ -46,7 +46,7 @@ func (s *Session) described() []string {
 		return []string{fmt.Sprintf("The %s: %s.", s.title(), s.Outcome)}
 	}
 	text := fmt.Sprintf("The %s of %s took place from %s to %s. Outcome: %s.", s.title(),
-		human.List(s.members), s.Began.UTC().Format(human.Time), s.Ended.UTC().Format(human.Time), s.Outcome)
+		human.List(s.members), stamp(s.Began), s.Ended.UTC().Format(human.Time), s.Outcome)
 	var programs, parameters []string
 	for _, p := range s.Software {
 		programs = append(programs, fmt.Sprintf("%s %q", p.Party, p.Version))
@@ -163,7 +163,8 @@ func (s *Session) opened() []string {
 			accounts = append(accounts, fmt.Sprintf("%s %d", name, count))
 		}
 	}
-	text := "So many scores were opened at most, as announced in the first round: " + strings.Join(accounts, ", ") + "."
+	counts := strings.Join(accounts, ", ") + "."
+	text := "So many scores were opened at most, as announced in the first round: " + counts
 	switch {
 	case s.Alerts != nil:
 		text = s.released()
@@ -172,13 +173,13 @@ func (s *Session) opened() []string {
 	case s.State == session.Ended:
 	case s.opening && s.manifest.AlertShare > 0:
 		text = "The flags had begun, so members may know which accounts are alerts. " +
-			"Only the round release gives scores, within alert_share; announced were: " + strings.Join(accounts, ", ") + "."
+			"Only the round release gives scores, within alert_share; announced were: " + counts
 	case s.opening:
-		text = "The opening had begun, so members may have got scores; announced were: " + strings.Join(accounts, ", ") + "."
+		text = "The opening had begun, so members may have got scores; announced were: " + counts
 	case s.Holds && (s.State == session.Aborted || s.State == session.Failed):
-		text = "No scores were opened; announced were: " + strings.Join(accounts, ", ") + "."
+		text = "No scores were opened; announced were: " + counts
 	default:
-		text = "The log does not show that scores were opened; announced were: " + strings.Join(accounts, ", ") + "."
+		text = "The log does not show that scores were opened; announced were: " + counts
 	}
 	switch {
 	case s.Bank == nil || !s.Bank.opened:

@@ -13,8 +13,7 @@ const beginEvery = time.Second
 
 // follow waits until a session has begun, and shows what happens until it has ended.
 func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, error) {
-	tick := time.NewTicker(beginEvery)
-	defer tick.Stop()
+	ticks := time.Tick(beginEvery)
 	for told := false; ; told = true {
 		sessions, err := session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
 		if err != nil {
@@ -42,7 +41,7 @@ func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, 
 			a.Hooks.Notify(client.Info, "Waiting for the session %s to begin.", a.Session)
 		}
 		select {
-		case <-tick.C:
+		case <-ticks:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}

@@ -183,7 +183,7 @@ func sessionTable(log string, members []string, list []*Session) string {
 		software := cmp.Or(strings.Join(versions, ", "), human.Unknown)
 		began, took := human.Unknown, human.Unknown
 		if !s.Began.IsZero() {
-			began, took = s.Began.UTC().Format(human.Time), human.Duration(s.Ended.Sub(s.Began).Seconds())
+			began, took = stamp(s.Began), human.Duration(s.Ended.Sub(s.Began).Seconds())
 		}
 		outcome := s.Outcome
 		if outcome == unknownOutcome {

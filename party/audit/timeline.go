@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -61,7 +62,7 @@ func joinAborts(rounds []session.Round, last int) []session.Round {
 
 // waits returns how long all others have waited in one of the rounds, and for whom.
 func (s *Session) waits(i int) []Wait {
-	next := int(^uint(0) >> 1)
+	next := math.MaxInt
 	if i+1 < len(s.Rounds) {
 		next = s.Rounds[i+1].Round
 	}

@@ -27,13 +27,16 @@ func (r *Report) broken() bool {
 
 // differs reports whether a member has sent something else than it must have, or its data or scores are
 // others.
-func (r *Report) differs() bool {
+func (r *Report) differs() bool { return r.finding() != "" }
+
+// finding returns the first finding of a replay of a member's side, or "".
+func (r *Report) finding() string {
 	for _, s := range r.Sessions {
 		if s.Bank != nil && s.Bank.finding() != "" {
-			return true
+			return s.Bank.finding()
 		}
 	}
-	return false
+	return ""
 }
 
 // finding says what a replay has found to be wrong, or "".
@@ -60,10 +63,8 @@ func (r *Report) verdict() string {
 			without = append(without, s.Session+" gave "+s.Outcome)
 		}
 	}
-	for _, s := range r.Sessions {
-		if s.Bank != nil && s.Bank.finding() != "" {
-			return "The log is verified, but " + s.Bank.finding()
-		}
+	if r.differs() {
+		return "The log is verified, but " + r.finding()
 	}
 	for _, s := range r.Sessions {
 		if s.Unfinished {

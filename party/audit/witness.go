@@ -117,15 +117,14 @@ func (w *witness) Append(ctx context.Context, subject string, data []byte) error
 	if err != nil && !errors.Is(err, bus.ErrNone) {
 		return err
 	}
-	if err != nil && w.lost(ctx, slot, data) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.missing = subject
-		return errLost
-	}
+	lost := err != nil && w.lost(ctx, slot, data)
 	same := bytes.Equal(there, data) || head && schema.SameHead(there, data)
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if lost {
+		w.missing = subject
+		return errLost
+	}
 	if slot.Round == 0 && slot.To == slot.From {
 		w.own = append(w.own, bus.Record{Subject: subject, Data: slices.Clone(data)})
 	}
