@@ -118,8 +118,7 @@ func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func
 	var outages jet.Outages // of servers that have not answered yet
 	stop := c.ReportOutages(ctx, outages.Present)
 	defer stop()
-	pause := time.NewTicker(dialPause)
-	defer pause.Stop()
+	pause := time.Tick(dialPause)
 	for begun := time.Now(); ; {
 		log, done, err := dial(ctx, c.Config, c.Identity, handle, c.Logger)
 		if err != nil && ctx.Err() != nil {
@@ -130,7 +129,7 @@ func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func
 		}
 		outages.Met(err)
 		select {
-		case <-pause.C:
+		case <-pause:
 		case <-ctx.Done():
 			return nil, nil, stopped(ctx, err)
 		}

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"riskprop/bus/jet"
@@ -52,22 +53,20 @@ func (r *outageReporter) report(now time.Time, outage jet.Outage) {
 func (h Hooks) ReportOutages(ctx context.Context, of func() (jet.Outage, bool)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &outageReporter{Hooks: h, outage: of}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		ticker := time.NewTicker(time.Second)
-		defer ticker.Stop()
+	var reporting sync.WaitGroup
+	reporting.Go(func() {
+		ticks := time.Tick(time.Second)
 		for {
 			select {
-			case now := <-ticker.C:
+			case now := <-ticks:
 				r.tick(now)
 			case <-ctx.Done():
 				return
 			}
 		}
-	}()
+	})
 	return func() {
 		cancel()
-		<-done
+		reporting.Wait()
 	}
 }
