@@ -130,14 +130,13 @@ func (w *worker) answer(ctx context.Context, r reply, data []byte) {
 		w.done.Add(1)
 		r.send(nats.Header{}, answer)
 	}()
-	ticker := time.NewTicker(heartbeat)
-	defer ticker.Stop()
+	ticks := time.Tick(heartbeat)
 	for {
 		r.send(nats.Header{}, nil)
 		select {
 		case <-finished:
 			return
-		case <-ticker.C:
+		case <-ticks:
 		}
 	}
 }
