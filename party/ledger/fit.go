@@ -65,7 +65,7 @@ func (l *Ledger) SessionWarnings(covers string) []string {
 func (l *Ledger) mostlySmall() bool {
 	excess := l.Counts.Small
 	for i := 0; i < l.Len() && excess > 0; i++ {
-		if e := l.Entry(i); !e.LeftOut && !e.FromOutside() && e.Source != e.Destination {
+		if e := l.Entry(i); !e.LeftOut && e.joinsAccounts() {
 			excess--
 		}
 	}
