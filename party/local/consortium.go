@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -195,9 +196,7 @@ func (f *failures) add(err error) {
 	var aborted *party.Aborted
 	switch {
 	case errors.As(err, &aborted):
-		if f.told == nil {
-			f.told = err
-		}
+		f.told = cmp.Or(f.told, err)
 	case f.first == nil:
 		f.first = err
 		f.cancel(err)
@@ -208,8 +207,5 @@ func (f *failures) add(err error) {
 func (f *failures) cause() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.first != nil {
-		return f.first
-	}
-	return f.told
+	return cmp.Or(f.first, f.told)
 }
