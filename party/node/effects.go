@@ -124,8 +124,7 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 	if untilDeadline {
 		ticks = n.Ticks // the clock's goroutine waits for this one
 	}
-	pause := time.NewTicker(min(timeout, 200*time.Millisecond))
-	defer pause.Stop()
+	pause := time.Tick(min(timeout, 200*time.Millisecond))
 	for {
 		asked := time.Now()
 		data, err := n.Log.Get(n.ctx, slot.Subject())
@@ -138,7 +137,7 @@ func (n *node) get(slot schema.Slot) ([]byte, error) {
 			return nil, err
 		}
 		select {
-		case <-pause.C:
+		case <-pause:
 		case now, ok := <-ticks:
 			if !ok {
 				ticks = nil

@@ -37,8 +37,7 @@ func (n *node) awaitWithheld() error {
 		return err
 	}
 	n.pause = min(max(2*n.pause, shortPause), longPause)
-	timer := time.NewTimer(n.pause)
-	defer timer.Stop()
+	paused := time.After(n.pause)
 	for {
 		select {
 		case now := <-n.Ticks:
@@ -50,7 +49,7 @@ func (n *node) awaitWithheld() error {
 				n.asked = now
 				return nil // to look once more before anybody is named
 			}
-		case <-timer.C:
+		case <-paused:
 			return nil
 		case <-n.ctx.Done():
 			return n.ctx.Err()
