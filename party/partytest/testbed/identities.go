@@ -25,15 +25,11 @@ func KnownIdentities(t testing.TB) ([]*config.Identity, *config.Consortium) {
 		role config.Role
 	}{{"alice", config.Member}, {"bob", config.Member}, {"charlie", config.Member}, {"oscar", config.Operator}, {"audrey", config.Auditor}} {
 		id, err := config.NewIdentity(c.name, c.role, random)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		ids, publics = append(ids, id), append(publics, id.Public())
 	}
 	consortium, err := config.NewConsortium(publics, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return ids, consortium
 }
 

@@ -37,9 +37,7 @@ func NewSessions(t *testing.T) *Sessions {
 	s := &Sessions{T: t, Consortium: consortium, Log: partytest.NewLog(consortium.Roster())}
 	for _, one := range all[:3] {
 		id, err := one.Party()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		s.ids = append(s.ids, id)
 	}
 	return s
@@ -50,9 +48,7 @@ func (s *Sessions) session(kind, id, rest string) *config.Session {
 	s.T.Helper()
 	text := fmt.Sprintf("version: 1\nkind: %s\nsession: %s\n%s", kind, id, rest)
 	parsed, err := config.ParseSession("session.yaml", []byte(text))
-	if err != nil {
-		s.T.Fatal(err)
-	}
+	must(s.T, err)
 	return parsed
 }
 
@@ -72,10 +68,8 @@ func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, 
 	s.readers = nil
 	for i, identity := range s.ids {
 		round, input, err := first(i)
-		if err != nil {
-			s.T.Fatal(err)
-		}
-		if alter := s.Alter[s.Consortium.Roster().Member(i).Name]; alter != nil {
+		must(s.T, err)
+		if alter := s.Alter[s.name(i)]; alter != nil {
 			round = partytest.Cheat(round, alter)
 		}
 		if s.other {
@@ -83,10 +77,8 @@ func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, 
 		}
 		session := party.Session{Proto: proto, ID: id, Roster: s.Consortium.Roster()}
 		m, err := party.NewMachine(session, identity, input, round)
-		if err != nil {
-			s.T.Fatal(err)
-		}
-		m.PerPage = cmp.Or(s.PerPage[s.Consortium.Roster().Member(i).Name], m.PerPage)
+		must(s.T, err)
+		m.PerPage = cmp.Or(s.PerPage[s.name(i)], m.PerPage)
 		s.readers = append(s.readers, partytest.NewReader(s.Log, m))
 	}
 }
@@ -95,9 +87,7 @@ func (s *Sessions) begin(proto, id string, first func(member int) (party.Round, 
 func (s *Sessions) BeginKeys() {
 	s.T.Helper()
 	manifest, err := s.Keys().KeygenManifest(s.Consortium)
-	if err != nil {
-		s.T.Fatal(err)
-	}
+	must(s.T, err)
 	s.begin(schema.Keygen, "keys-2026", func(int) (party.Round, [32]byte, error) {
 		first, err := keygen.Start(manifest, s.Consortium.Roster())
 		return first, keygen.Input(manifest), err
@@ -113,7 +103,7 @@ func (s *Sessions) BeginRun() {
 	}
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	s.begin(schema.Propagate, "run-2026", func(i int) (party.Round, [32]byte, error) {
-		name := s.Consortium.Roster().Member(i).Name
+		name := s.name(i)
 		transactions := header
 		if name != "charlie" {
 			transactions += "x,alice,x,bob,10\n"
@@ -140,12 +130,10 @@ func (s *Sessions) Play(limits map[string]int) {
 	for moved := true; moved; {
 		moved = false
 		for i, r := range s.readers {
-			limit, limited := limits[s.Consortium.Roster().Member(i).Name]
+			limit, limited := limits[s.name(i)]
 			for !limited || r.Machine.Number() < limit {
 				stepped, err := r.Step()
-				if err != nil {
-					s.T.Fatal(err)
-				}
+				must(s.T, err)
 				if !stepped {
 					break
 				}
@@ -226,9 +214,7 @@ func (s *Sessions) Abort(name, culprit, reason string) {
 
 func (s *Sessions) put(subject string, data []byte) {
 	s.T.Helper()
-	if err := s.Log.Put(subject, data); err != nil {
-		s.T.Fatal(err)
-	}
+	must(s.T, s.Log.Put(subject, data))
 }
 
 // Split writes a member's head of the current round with another transcript.
@@ -250,9 +236,10 @@ func (s *Sessions) Store() *mem.Store {
 	store := mem.NewStore()
 	log := store.Open(nil)
 	for _, subject := range s.Log.Order {
-		if err := log.Append(s.T.Context(), subject, s.Log.Records[subject]); err != nil {
-			s.T.Fatal(err)
-		}
+		must(s.T, log.Append(s.T.Context(), subject, s.Log.Records[subject]))
 	}
 	return store
 }
+
+// name returns the name of a member.
+func (s *Sessions) name(member int) string { return s.Consortium.Roster().Member(member).Name }

@@ -3,6 +3,7 @@ package testbed
 import (
 	"bytes"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,9 +55,7 @@ func NewSite(t *testing.T) *Site {
 			c.Hub.Operator = key
 		}
 		c.Mkdir(id.Name)
-		if err := WriteIdentity(id.Name+"/identity.yaml", id, nil); err != nil {
-			t.Fatal(err)
-		}
+		must(t, WriteIdentity(id.Name+"/identity.yaml", id, nil))
 	}
 	c.Write("consortium.yaml", string(consortium.Marshal()))
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
@@ -70,16 +69,12 @@ func NewSite(t *testing.T) *Site {
 
 func (c *Site) Mkdir(path string) {
 	c.T.Helper()
-	if err := os.MkdirAll(path, 0o700); err != nil {
-		c.T.Fatal(err)
-	}
+	must(c.T, os.MkdirAll(path, 0o700))
 }
 
 func (c *Site) Write(path, text string) {
 	c.T.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		c.T.Fatal(err)
-	}
+	must(c.T, os.WriteFile(path, []byte(text), 0o600))
 }
 
 // Configure writes a party's configuration: the usual fields, some of them replaced by those given.
@@ -92,13 +87,8 @@ func (c *Site) Configure(name string, fields ...string) {
 	}
 	for _, field := range fields {
 		key, value, _ := strings.Cut(field, ":")
-		var rest []string
-		for _, line := range lines {
-			if !strings.HasPrefix(line, key+":") {
-				rest = append(rest, line)
-			}
-		}
-		if lines = rest; value != "" {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, key+":") })
+		if value != "" {
 			lines = append(lines, field)
 		}
 	}
@@ -109,9 +99,7 @@ func (c *Site) Configure(name string, fields ...string) {
 func (c *Site) Start(log bool) *Site {
 	c.T.Helper()
 	ca, certificates, err := certificate.Development([]string{c.Host}, c.Born)
-	if err != nil {
-		c.T.Fatal(err)
-	}
+	must(c.T, err)
 	c.Write("ca.pem", string(ca))
 	c.Write("cert.pem", string(certificates[0].Cert))
 	c.Write("key.pem", string(certificates[0].Key))
@@ -119,9 +107,7 @@ func (c *Site) Start(log bool) *Site {
 		c.Hub.Servers[0].Cert, c.Hub.Servers[0].Key = "cert.pem", "key.pem"
 	}
 	text, err := c.Hub.Render(0)
-	if err != nil {
-		c.T.Fatal(err)
-	}
+	must(c.T, err)
 	if c.Edit != nil {
 		edited := c.Edit(text)
 		if edited == text {
@@ -130,9 +116,8 @@ func (c *Site) Start(log bool) *Site {
 		text = edited
 	}
 	c.Write("nats-1.conf", text)
-	if c.Server, err = natsserver.StartFile("nats-1.conf", zerolog.New(zerolog.SyncWriter(&c.Log))); err != nil {
-		c.T.Fatal(err)
-	}
+	c.Server, err = natsserver.StartFile("nats-1.conf", zerolog.New(zerolog.SyncWriter(&c.Log)))
+	must(c.T, err)
 	c.T.Cleanup(c.Server.Shutdown)
 	c.URL = c.Server.URL()
 	if log {
@@ -165,20 +150,14 @@ func (c *Site) Publish(sessions *Sessions) {
 	for _, name := range c.Consortium.Roster().Names() {
 		p := &config.Party{Name: name, Servers: []string{c.URL}, Log: config.DefaultLog, CA: "ca.pem"}
 		log, done, err := client.Dial(c.T.Context(), p, c.IDs[name], zerolog.Nop())
-		if err != nil {
-			c.T.Fatal(err)
-		}
+		must(c.T, err)
 		defer done()
 		logs[name] = log
 	}
 	for _, subject := range sessions.Log.Order {
 		slot, err := schema.ParseSubject(subject)
-		if err != nil {
-			c.T.Fatal(err)
-		}
-		if err := logs[slot.From].Append(c.T.Context(), subject, sessions.Log.Records[subject]); err != nil {
-			c.T.Fatal(err)
-		}
+		must(c.T, err)
+		must(c.T, logs[slot.From].Append(c.T.Context(), subject, sessions.Log.Records[subject]))
 		if slot.Part == schema.HeadPart {
 			c.Settle()
 		}
@@ -196,15 +175,9 @@ func (c *Site) AsOperator(do func(*jet.Conn, jet.LogConfig) error) {
 	c.T.Helper()
 	p := &config.Party{Name: "oscar", Servers: []string{c.URL}, Log: config.DefaultLog, CA: "ca.pem"}
 	credentials, err := client.Credentials(p, c.IDs["oscar"])
-	if err != nil {
-		c.T.Fatal(err)
-	}
+	must(c.T, err)
 	nc, err := jet.Dial(c.T.Context(), p.Servers, credentials)
-	if err != nil {
-		c.T.Fatal(err)
-	}
+	must(c.T, err)
 	defer nc.Close()
-	if err := do(nc, jet.LogConfig{Name: p.Log, Members: c.Consortium.Roster().Names(), Auditors: []string{"audrey"}}); err != nil {
-		c.T.Fatal(err)
-	}
+	must(c.T, do(nc, jet.LogConfig{Name: p.Log, Members: c.Consortium.Roster().Names(), Auditors: []string{"audrey"}}))
 }

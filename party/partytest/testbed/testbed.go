@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"strings"
+	"testing"
 )
 
 // Trigger is an output that calls Do as soon as it holds Text.
@@ -26,3 +27,11 @@ func (w *Trigger) Write(p []byte) (int, error) {
 
 // ErrBroken is an error for the hooks of a log.
 var ErrBroken = errors.New("the disk is broken")
+
+// must fails the test on an error.
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
