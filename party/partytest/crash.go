@@ -97,32 +97,15 @@ func failAt(at int) func(Step) error {
 // returns the number of starts.
 func (ref *Reference) crash(member int, others Others, faults func(start int) func(Step) error) (int, error) {
 	log, starts := NewLog(ref.session.Roster), 0
-	restart := func() (*Reader, error) {
+	err := ref.survive(log, member, others, func() (*Reader, error) {
 		r, err := ref.session.reader(log, member)
 		if err == nil {
 			r.Fault = faults(starts)
 			starts++
 		}
 		return r, err
-	}
-	r, err := restart()
-	if err != nil {
-		return 0, err
-	}
-	step := func() (bool, error) {
-		stepped, err := r.Step()
-		if errors.Is(err, errCrash) {
-			r.Close()
-			r, err = restart()
-		}
-		return stepped, err
-	}
-	err = ref.among(log, member, others, step)
-	r.Close()
-	if err != nil {
-		return starts, err
-	}
-	return starts, errors.Join(ref.same(log, true), ref.sameResult(member, r.Machine))
+	})
+	return starts, err
 }
 
 func (ref *Reference) retry(member int, fault func(Step) error) error {
@@ -132,15 +115,24 @@ func (ref *Reference) retry(member int, fault func(Step) error) error {
 		return err
 	}
 	r.Fault = fault
-	step := func() (bool, error) {
+	return ref.survive(log, member, Live, func() (*Reader, error) { return r, nil })
+}
+
+// survive runs the session in turn, and compares it with the undisturbed one. The member gets its
+// reader from start, at first and after each crash.
+func (ref *Reference) survive(log *Log, member int, others Others, start func() (*Reader, error)) error {
+	r, err := start()
+	if err != nil {
+		return err
+	}
+	err = ref.among(log, member, others, func() (bool, error) {
 		stepped, err := r.Step()
 		if errors.Is(err, errCrash) {
 			r.Close()
-			return true, nil
+			r, err = start()
 		}
 		return stepped, err
-	}
-	err = ref.among(log, member, Live, step)
+	})
 	r.Close()
 	if err != nil {
 		return err

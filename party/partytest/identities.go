@@ -2,6 +2,7 @@ package partytest
 
 import (
 	"crypto/ed25519"
+	"slices"
 
 	"riskprop/crypto/seal"
 	"riskprop/party"
@@ -12,22 +13,18 @@ import (
 // The keys follow from the names, so they are for tests only.
 func Identities(names ...string) (*schema.Roster, []*party.Identity, error) {
 	var members []schema.Member
-	byName := make(map[string]*party.Identity)
-	for _, name := range names {
+	var identities []*party.Identity
+	for _, name := range slices.Sorted(slices.Values(names)) {
 		id, err := party.NewIdentity(name, seed(name))
 		if err != nil {
 			return nil, nil, err
 		}
-		byName[name] = id
+		identities = append(identities, id)
 		members = append(members, id.Public())
 	}
 	roster, err := schema.NewRoster(members)
 	if err != nil {
 		return nil, nil, err
-	}
-	identities := make([]*party.Identity, roster.Len())
-	for i, name := range roster.Names() {
-		identities[i] = byName[name]
 	}
 	return roster, identities, nil
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
+	"maps"
 
 	"riskprop/party"
 	"riskprop/schema"
@@ -52,13 +52,7 @@ func (l *Log) Event(subject string) (schema.Event, error) {
 
 // Equal reports whether two logs hold the same records under the same subjects, in any order.
 func (l *Log) Equal(other *Log) bool {
-	if len(l.Records) != len(other.Records) {
-		return false
-	}
-	return !slices.ContainsFunc(l.Order, func(subject string) bool {
-		theirs, found := other.Records[subject]
-		return !found || !bytes.Equal(l.Records[subject], theirs)
-	})
+	return maps.EqualFunc(l.Records, other.Records, bytes.Equal)
 }
 
 // withoutVotes returns a copy of the log without votes.

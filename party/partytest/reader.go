@@ -189,18 +189,16 @@ func (r *Reader) Settle() (bool, error) {
 
 // around calls Fault before and after an effect.
 func (r *Reader) around(op Op, subject string, effect func() error) error {
-	if r.Fault != nil {
-		if err := r.Fault(Step{op, subject, false}); err != nil {
-			return err
-		}
+	if r.Fault == nil {
+		return effect()
+	}
+	if err := r.Fault(Step{op, subject, false}); err != nil {
+		return err
 	}
 	if err := effect(); err != nil {
 		return err
 	}
-	if r.Fault != nil {
-		return r.Fault(Step{op, subject, true})
-	}
-	return nil
+	return r.Fault(Step{op, subject, true})
 }
 
 func (r *Reader) perform(effect party.Effect) error {

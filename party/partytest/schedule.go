@@ -33,7 +33,7 @@ func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
 		r.Fault = fault
 	}
 	err = shuffle(random, readers, func(i int) (*Reader, error) {
-		r, err := ref.session.reader(log, ref.member(i, copies))
+		r, err := ref.session.reader(log, ref.session.member(i, copies))
 		if err == nil {
 			r.Fault, r.visible = fault, 0
 		}
@@ -44,7 +44,7 @@ func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
 	}
 	errs := []error{ref.same(log, false)}
 	for i, r := range readers {
-		errs = append(errs, ref.sameResult(ref.member(i, copies), r.Machine))
+		errs = append(errs, ref.sameResult(ref.session.member(i, copies), r.Machine))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("seed %d: %w", seed, err)
@@ -53,11 +53,11 @@ func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
 }
 
 // member returns the member that reader i runs, given the number of copies, or -1 for the auditor.
-func (ref *Reference) member(i, copies int) int {
-	if i == copies*ref.session.Roster.Len() {
+func (s Session) member(i, copies int) int {
+	if i == copies*s.Roster.Len() {
 		return -1
 	}
-	return i % ref.session.Roster.Len()
+	return i % s.Roster.Len()
 }
 
 // Try runs a rule with the seeds that a file of cases has for it, and then with fresh ones. Its

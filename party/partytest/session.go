@@ -52,11 +52,7 @@ func (s Session) Run() (*Reference, error) {
 func (s Session) readers(log *Log, copies int) ([]*Reader, error) {
 	var readers []*Reader
 	for i := range copies*s.Roster.Len() + 1 {
-		member := i % s.Roster.Len()
-		if i == copies*s.Roster.Len() {
-			member = -1
-		}
-		r, err := s.reader(log, member)
+		r, err := s.reader(log, s.member(i, copies))
 		if err != nil {
 			return nil, err
 		}

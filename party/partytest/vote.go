@@ -3,6 +3,7 @@ package partytest
 import (
 	"cmp"
 	"iter"
+	"slices"
 
 	"riskprop/party"
 )
@@ -47,6 +48,6 @@ func (r *Vote) Verify(party.Message, []byte) error { return nil }
 // Next keeps the inbox.
 func (r *Vote) Next(in party.Inbox) (party.Round, error) {
 	next := *r
-	next.step, next.Inboxes = r.step+1, append(append([]party.Inbox{}, r.Inboxes...), in)
+	next.step, next.Inboxes = r.step+1, append(slices.Clone(r.Inboxes), in)
 	return &next, nil
 }
