@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -101,9 +102,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 		r.trace.Connected(log)
 	}
 	defer r.ReportOutages(ctx, log.Outage)()
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
-	r.start, r.ticks = time.Now(), ticker.C
+	r.start, r.ticks = time.Now(), time.Tick(time.Second)
 	if r.dry {
 		return r.rehearse(ctx, log)
 	}
@@ -296,13 +295,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 
 // others returns the names of the other members.
 func (r *run) others() []string {
-	var names []string
-	for _, name := range r.roster().Names() {
-		if name != r.Config.Name {
-			names = append(names, name)
-		}
-	}
-	return names
+	return slices.DeleteFunc(r.roster().Names(), func(name string) bool { return name == r.Config.Name })
 }
 
 // show shows an event: the current round in place, a line for every wait.
