@@ -207,8 +207,8 @@ func (t terms) session(month string) (*Session, error) {
 	return parseMonthly("the invitation's session", t[sessionSection].data, month)
 }
 
-// Month returns the session of a month, such as 2026-11 or last, and its members. For a month before
-// the first edition, the consortium is nil.
+// Month returns the session of a month, such as 2026-11 or last, and its members. Before the
+// first edition, the consortium is nil.
 func (v *Invitation) Month(month string) (*Session, *Consortium, error) {
 	_, named := cutMonth("@"+month, time.Now())
 	if named == "" {

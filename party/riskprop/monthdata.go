@@ -94,8 +94,8 @@ func (w *monthWork) earlierMonths() (months []string) {
 
 var errNoExport = errors.New("no export")
 
-// exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the files
-// of a month's export. It opens none of these files.
+// exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the
+// files of a month's export. It opens none of these files.
 func (m *Month) exportDigest(month string) (string, error) {
 	dir := m.exportDir(month)
 	if entries, err := os.ReadDir(dir); len(entries) == 0 && (err == nil || errors.Is(err, fs.ErrNotExist)) {
@@ -254,7 +254,8 @@ func (w *monthWork) install(month, staged string, record monthRecord, session st
 	return w.replace(month, staged, session)
 }
 
-// replace moves a folder to the place of a month's. It keeps the present one if a session has begun on it.
+// replace moves a folder to the place of a month's. It keeps the present one if a session has
+// begun on it.
 func (w *monthWork) replace(month, with, session string) error {
 	dir, aside := w.dataDir(month), filepath.Join(w.stage, month+".old")
 	if err := errors.Join(os.MkdirAll(w.stage, 0o700), os.MkdirAll(filepath.Dir(dir), 0o700)); err != nil {

@@ -72,7 +72,8 @@ func (s *supervisor) writeState(month, state string) {
 		prometheus.Labels{"party": name, "month": month, "state": state}, time.Now())
 	register(registry, "riskprop_monthly_deadline_timestamp_seconds", "The deadline of the month's session; 0: none.",
 		prometheus.Labels{"party": name, "month": month}, s.party.Session.Deadline)
-	if err := prometheus.WriteToTextfile(filepath.Join(s.folder, "riskprop-"+name+"-monthly.prom"), registry); err != nil {
+	path := filepath.Join(s.folder, "riskprop-"+name+"-monthly.prom")
+	if err := prometheus.WriteToTextfile(path, registry); err != nil {
 		s.warn(err)
 	}
 }

@@ -92,7 +92,7 @@ type joinReport struct {
 	Invitation  string   `json:"invitation,omitempty"` // the file to send
 }
 
-// review checks that the invitation continues the party's and lists its keys, and shows the changes.
+// review shows the changes, if the invitation continues the party's and lists its keys.
 func (j *joining) review(ctx context.Context, u *ui.UI) error {
 	changes, err := j.invitation.Changes(j.party.Invitation)
 	if err != nil {
