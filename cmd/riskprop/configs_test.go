@@ -68,6 +68,7 @@ func copyConfigs(t *testing.T, port int) string {
 // the clear, and nothing that was printed or logged tells a secret.
 func TestConfigsScript(t *testing.T) {
 	long.Test(t)
+	t.Parallel()
 	port, err := linktest.FreePorts(3)
 	if err != nil {
 		t.Fatal(err)

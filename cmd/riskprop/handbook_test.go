@@ -21,6 +21,7 @@ import (
 // TestHandbook runs the commands of the operator's pages in order, as a reader would.
 func TestHandbook(t *testing.T) {
 	long.Test(t)
+	t.Parallel()
 	root := runPages(t, "", "docs/deployment.md", "docs/audit.md", "docs/operations.md")
 	checkStory(t, root, "alice.grant", "nats/store-3")
 }
@@ -28,6 +29,7 @@ func TestHandbook(t *testing.T) {
 // TestHandbookOnStockServer runs the main path alone, and counts its commands.
 func TestHandbookOnStockServer(t *testing.T) {
 	long.Test(t)
+	t.Parallel()
 	const page = "docs/deployment.md"
 	root := runPages(t, buildPackage(t, stockServer), page)
 	checkStory(t, root)
@@ -43,6 +45,7 @@ func TestHandbookOnStockServer(t *testing.T) {
 
 func TestEarlierHandbook(t *testing.T) {
 	long.Test(t)
+	t.Parallel()
 	root := runPages(t, "", "docs/earlier.md")
 	for _, file := range []string{"scores/alice/run-2026-q4/scores.csv", "alice-keys.age", "accepted-invitation.txt"} {
 		if _, err := os.Stat(filepath.Join(root, "by-hand", file)); err != nil {
