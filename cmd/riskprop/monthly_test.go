@@ -300,3 +300,21 @@ func TestMonthlyUsesExperience(t *testing.T) {
 		t.Errorf("monthly:\n%s\nlearn:\n%s", got, want)
 	}
 }
+
+// Otherwise the month would go on without the comparison.
+func TestMonthlyUnreadableEarlierExport(t *testing.T) {
+	t.Parallel()
+	l := newLeague(t)
+	l.export("2025-02", 28, "alice")
+	l.export("2025-03", 28, "alice")
+	if err := os.Symlink("gone.csv", l.path("alice/exports/2025-02/more.csv")); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	m := l.month("alice", "2025-03")
+	m.Trace.Loaded = func(*ledger.Ledger) { cancel() }
+	if o, err := m.Run(ctx); !errors.Is(err, os.ErrNotExist) || o.State != "failed" || o.Run != nil {
+		t.Errorf("%v: %+v", err, o)
+	}
+}

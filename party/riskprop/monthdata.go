@@ -137,7 +137,10 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 	missing := !exists(w.dataDir(month))
 	replaceable := missing || record.Export != "" && record.Session == ""
 	digest, err := w.exportDigest(month)
-	if replaceable && digest != record.Export && !errors.Is(err, errNoExport) {
+	if replaceable && err != nil && !errors.Is(err, errNoExport) {
+		return "", err
+	}
+	if replaceable && err == nil && digest != record.Export {
 		record = monthRecord{Export: digest} // without Lessons, so a run of that month builds it anew
 		dir, err := w.prepare(ctx, month, "", &record)
 		if err == nil {
@@ -287,7 +290,8 @@ func (m *Month) linkLabels(dir string) error {
 		return err
 	}
 	if info, err := os.Lstat(link); err == nil && info.Mode().IsRegular() {
-		return fmt.Errorf("%s has labels of its own: move them to %s, and remove the file", link, labels)
+		return fmt.Errorf("%s is no link: move its labels to %s, and remove it and any label in the mapping",
+			link, labels)
 	}
 	_ = os.Remove(link) // Symlink reports what is left
 	return os.Symlink(filepath.Join(target, filepath.Base(labels)), link)
