@@ -19,7 +19,8 @@ const (
 	TransactionsFile = "transactions.csv"
 	MarginFile       = "margin.csv" // optional: payments booked just outside the period
 	ScoresFile       = "scores.csv"
-	LabelsFile       = "labels.csv" // not needed: the known launderers, and who is reported already
+	LabelsFile       = "labels.csv"  // not needed: the known launderers, and who is reported already
+	ReasonsFile      = "reasons.csv" // optional: why a model gave the initial scores
 )
 
 // maxBankFile is the largest size of a file that is read, in bytes: some 800 million payments.

@@ -94,7 +94,8 @@ func (w *monthWork) learn(ctx context.Context, dir string, l lessons) error {
 		return err
 	}
 	w.Hooks.Notify(Info, "Scored %s with a model of %s. Reports are %s.", w.month, w.describe(model), reports)
-	return disk.Output{Dir: dir, Private: true}.Write(disk.File{Path: config.AccountsFile, Data: accounts})
+	return disk.Output{Dir: dir, Private: true}.Write(disk.File{Path: config.AccountsFile, Data: accounts},
+		disk.File{Path: config.ReasonsFile, Data: model.Reasons(current.Features, result.Sent)})
 }
 
 func (w *monthWork) readFeatures(ctx context.Context, dir string) (input ledger.Files, m learn.Month, err error) {

@@ -107,7 +107,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 
 // copied are the files of a bank's folder.
 func copied() []string {
-	return []string{config.AccountsFile, config.TransactionsFile, config.MarginFile, config.LabelsFile}
+	return []string{config.AccountsFile, config.TransactionsFile, config.MarginFile, config.LabelsFile,
+		config.ReasonsFile}
 }
 
 func (o Options) path(name string) string { return filepath.Join(string(o.Out), name) }
@@ -199,7 +200,8 @@ func (j *job) copy(u *ui.UI, m *learn.Model) ([]disk.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)}}
+	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)},
+		{Path: j.path(config.ReasonsFile), Data: m.Reasons(j.features, result.Sent)}}
 	if labels, err := os.ReadFile(labelsIn(j.Data)); err == nil {
 		files = append(files, disk.File{Path: j.path(config.LabelsFile), Data: labels})
 	} else if !errors.Is(err, fs.ErrNotExist) {
