@@ -86,6 +86,7 @@ type commandLine struct {
 	Alone   answers.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
 	Report  answers.ReportOptions  `cmd:"" group:"analyst" help:"Rebuild a run's report and cases, with outcomes and last month."`
 	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`
+	Request requestCommand         `cmd:"" group:"analyst" help:"Write requests to other banks about cases, or read one."`
 	Compare answers.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
 	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Combine the parties' public files; print the fingerprint."`
@@ -106,6 +107,12 @@ type commandLine struct {
 	Help       helpCommand       `cmd:"" group:"other" help:"Show the help of a command."`
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
 	Print      versionPrint      `cmd:"" group:"other" name:"version" help:"Print the version."`
+}
+
+// requestCommand is the subcommand request.
+type requestCommand struct {
+	Write answers.RequestOptions `cmd:"" default:"withargs" help:"Write a request to each bank. The word write is optional."`
+	Read  answers.AskedOptions   `cmd:"" answer:"" help:"Show the accounts that another bank asks about, with their cases."`
 }
 
 // logCommand is the subcommand log.

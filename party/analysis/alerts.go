@@ -20,6 +20,9 @@ type Limits struct {
 	MinTurnover *float64
 	// Top is the number of accounts in the report's table; by default DefaultTop.
 	Top int
+	// Ask is the number of accounts to ask other banks about. The default is at most 50, as far as
+	// they have a fifth of the first one's value.
+	Ask int
 }
 
 // DefaultTop is the default of [Limits.Top].
@@ -47,6 +50,10 @@ type Entry struct {
 	PreviousRank int    // 0: it had no rank or no risk, or there is no previous run
 	Case         int    // 0: it is no alert
 }
+
+// linked reports whether the account is an alert or reported, so that a case shows any payments
+// with it. E may be nil.
+func (e *Entry) linked() bool { return e != nil && (e.Case > 0 || e.Status == StatusReported) }
 
 // Turnover is the larger of the amounts in and out.
 func (a Account) Turnover() float64 { return max(a.In.Float(), a.Out.Float()) }

@@ -63,7 +63,7 @@ func (a arrow) clearance(p layered.Point) float64 {
 
 // placeLabels puts each label where its arrow is farthest from the others. It drops those that
 // would cover another one, or could be taken for that of another arrow.
-func placeLabels(arrows []arrow) {
+func placeLabels(arrows []arrow, down bool) {
 	const enough, least, characterWidth, lineHeight = 16, 7, 7.2, 13
 	for i := range arrows {
 		a, best := &arrows[i], 0.0
@@ -75,8 +75,11 @@ func placeLabels(arrows []arrow) {
 				}
 			}
 			covers := slices.ContainsFunc(arrows[:i], func(o arrow) bool {
-				return o.Label != "" && math.Abs(o.At.Y-p.Y) < lineHeight &&
-					math.Abs(o.At.X-p.X) < characterWidth*float64(len(a.Label)+len(o.Label))/2
+				x, y := math.Abs(o.At.X-p.X), math.Abs(o.At.Y-p.Y)
+				if down {
+					x, y = y, x
+				}
+				return o.Label != "" && y < lineHeight && x < characterWidth*float64(len(a.Label)+len(o.Label))/2
 			})
 			if !covers && room > best {
 				a.At, best = p, room

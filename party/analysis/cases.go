@@ -14,9 +14,9 @@ import (
 type Case struct {
 	Number         int            // from 1, within this result
 	Alerts         []Entry        // the open ones first, then by rank
-	Counterparties []Contact      // those that matter: the payers, then the other payees, the largest first
+	Counterparties []Contact      // the payers that matter, the other payees that do, then links and accounts to ask about
 	Money          cases.Case     // its field Alerts does not refer to the one above
-	Reason         string         // why the alerts are together, and where the score of the first comes from
+	Reason         string         // why the alerts are together, and what has raised the score of the first
 	Ask            []Inquiry      // by bank
 	Statuses       map[Status]int // of the alerts
 
@@ -29,7 +29,8 @@ type Contact struct {
 	Payer, Payee cases.Party
 	Own          *Entry // nil for an account at another bank, or without a score
 	Unconfirmed  bool   // its bank does not list some of the payments
-	Ask          bool   // it is at another bank, and not routine
+	Ask          bool   // it is on the bank's list of accounts to ask about, and the case is open
+	AskRank      int    // its place on that list, from 1
 }
 
 // Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
@@ -37,8 +38,7 @@ func (c Contact) Common() bool {
 	return (c.Payer.Common || c.Payer.Alerts == 0) && (c.Payee.Common || c.Payee.Alerts == 0)
 }
 
-// routine reports whether the contact has like sums with other customers, so that it is no use to
-// ask about it.
+// routine reports whether the contact has like sums with other customers.
 func (c Contact) routine() bool {
 	return (c.Payer.Routine || c.Payer.Alerts == 0) && (c.Payee.Routine || c.Payee.Alerts == 0)
 }
@@ -64,7 +64,7 @@ type Inquiry struct {
 func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] }
 
 // Cases returns the cases: those with an open alert first, by its rank. The first call computes
-// them, so set Labels and Limits, and call [Result.Follow], before it.
+// them, so set Labels, Limits and Folder, and call [Result.Follow], before it.
 func (r *Result) Cases() []Case { return r.work().cases }
 
 // OpenCases returns those of [Result.Cases] that have an open alert.
@@ -93,12 +93,18 @@ func (r *Result) Summary() string {
 }
 
 // Warnings name the lines of the data that the cases show only in part.
-func (r *Result) Warnings() []string { return r.ledger.Payments.Warnings }
+func (r *Result) Warnings() []string {
+	if _, err := r.causes(); err != nil {
+		return append(slices.Clip(r.ledger.Payments.Warnings), err.Error())
+	}
+	return r.ledger.Payments.Warnings
+}
 
 // casework is what the report and the exports show of a result.
 type casework struct {
 	selection
 	cases   []Case
+	leads   []*lead
 	entries map[string]Entry // the alerts, by id
 }
 
@@ -120,6 +126,7 @@ func newCasework(r *Result) *casework {
 		}
 		w.cases = append(w.cases, c)
 	}
+	w.leads = r.leads(w.entries)
 	w.describe(r)
 	return w
 }
@@ -134,16 +141,9 @@ func (w *casework) entry(r *Result, a Account) Entry {
 
 // describe fills in the counterparties of the cases, and what follows from them.
 func (w *casework) describe(r *Result) {
-	own := make(map[string]*Entry)
-	for _, c := range w.cases {
-		for _, p := range slices.Concat(c.Money.Payers, c.Money.Payees) {
-			own[p.ID] = nil
-		}
-	}
-	for _, a := range r.Accounts {
-		if _, wanted := own[a.ID]; wanted {
-			own[a.ID] = new(w.entry(r, a))
-		}
+	places := make(map[ledger.Endpoint]int) // of the leads, from 1
+	for i, l := range w.leads {
+		places[l.Endpoint] = i + 1
 	}
 	unconfirmed := make(map[[2]ledger.Endpoint]bool)
 	for _, at := range r.Run.Unconfirmed {
@@ -157,38 +157,58 @@ func (w *casework) describe(r *Result) {
 				doubted[f.From], doubted[f.To] = true, true
 			}
 		}
-		c.Counterparties = contacts(&c.Money)
-		for j := range c.Counterparties {
-			if p := &c.Counterparties[j]; p.Bank == r.Run.Bank {
-				p.Own = own[p.ID]
-			} else {
-				p.Unconfirmed, p.Ask = doubted[p.Endpoint], !p.routine()
+		all, matter := contacts(&c.Money)
+		for j, p := range all {
+			p.Own = w.own(r, p.Endpoint)
+			p.Unconfirmed = p.Own == nil && doubted[p.Endpoint]
+			if place := places[p.Endpoint]; place > 0 && c.Open() > 0 {
+				p.Ask, p.AskRank = true, place
+				w.leads[place-1].Cases = append(w.leads[place-1].Cases, c.Number)
+			}
+			if j < matter || p.Own.linked() || p.Ask {
+				c.Counterparties = append(c.Counterparties, p)
 			}
 		}
 		c.Reason, c.Ask = r.caseReason(c), r.inquiries(c.Counterparties)
 	}
 }
 
-// contacts merges the payers and payees of a case.
-func contacts(c *cases.Case) (list []Contact) {
-	places := make(map[ledger.Endpoint]int)
-	for i, p := range c.Payers {
-		list, places[p.Endpoint] = append(list, Contact{Endpoint: p.Endpoint, Payer: p}), i
+// own returns the entry of an account of the bank, and nil for any other.
+func (w *casework) own(r *Result, e ledger.Endpoint) *Entry {
+	at, found := r.ledger.Index(e.ID)
+	if !found || e.Bank != r.Run.Bank {
+		return nil
 	}
-	for _, p := range c.Payees {
-		if at, found := places[p.Endpoint]; found {
-			list[at].Payee = p
-		} else {
-			list = append(list, Contact{Endpoint: p.Endpoint, Payee: p})
+	return new(w.entry(r, *r.book().accounts[at]))
+}
+
+// contacts merges the payers and payees of a case. The first ones matter in one of their roles.
+func contacts(c *cases.Case) (list []Contact, matter int) {
+	places := make(map[ledger.Endpoint]int)
+	for i, parties := range [][]cases.Party{c.Payers, c.Payees, c.MinorPayers, c.MinorPayees} {
+		for _, p := range parties {
+			if _, found := places[p.Endpoint]; !found {
+				places[p.Endpoint] = len(list)
+				list = append(list, Contact{Endpoint: p.Endpoint})
+			}
+			if contact := &list[places[p.Endpoint]]; i%2 == 0 {
+				contact.Payer = p
+			} else {
+				contact.Payee = p
+			}
+		}
+		if i == 1 {
+			matter = len(list)
 		}
 	}
-	return list
+	return list, matter
 }
 
 // inquiries returns the counterparties to ask about, by bank.
 func (r *Result) inquiries(contacts []Contact) []Inquiry {
 	byBank := make(map[string][]string)
-	for _, c := range contacts {
+	byRank := func(a, b Contact) int { return a.AskRank - b.AskRank }
+	for _, c := range slices.SortedFunc(slices.Values(contacts), byRank) {
 		if c.Ask {
 			byBank[c.Bank] = append(byBank[c.Bank], c.ID)
 		}

@@ -161,11 +161,11 @@ func TestRoute(t *testing.T) {
 	fan += "a,here,y,far,20000,0,\na,here,z,there,15000,0,\na,here,s,yonder,5,0,"
 	for payments, want := range map[string][2]string{
 		"":  {"", ""},
-		fan: {"40 accounts at there", "2 accounts at far and there"},
+		fan: {"40 accounts at there", "2 accounts at far and there (> 99 %) and 1 other"},
 
 		",,a,here,100,0,\na,here,,,100,0,withdrawal":       {"own funds", "cash"},
-		",,a,here,50,0,\nx,there,a,here,50,0,":             {"own funds and x at there", ""},
-		"a,here,N/A,far,100,0,\na,here,,,100,0,withdrawal": {"", "cash and unnamed accounts"},
+		",,a,here,50,0,\nx,there,a,here,50,0,":             {"own funds (50 %) and x at there", ""},
+		"a,here,N/A,far,100,0,\na,here,,,100,0,withdrawal": {"", "cash (50 %) and unnamed accounts"},
 	} {
 		r := Alone(read(t, ledger.DefaultRules().Itemized(), "a,1,\n", payments), banks, []float64{0.5})
 		if from, through, to := r.Cases()[0].Route(); [2]string{from, to} != want || through != "a" {

@@ -20,9 +20,12 @@ func (r *Result) Find(id string) (Account, bool) {
 	return Account{}, false
 }
 
-// Explain says in words where a score comes from.
+// Explain says in words what has raised a score, and what the score consists of.
 func (r *Result) Explain(a Account) string {
-	text := r.explainScore(a)
+	text := r.explainScore(a) + "\n"
+	for _, reason := range r.Reasons(a) {
+		text += "- " + reason + "\n"
+	}
 	for _, remark := range r.remarks(a) {
 		text += "\n" + remark + "\n"
 	}

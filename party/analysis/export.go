@@ -47,6 +47,7 @@ type Member struct {
 	Last         string  `json:"last,omitempty"`
 	Ask          bool    `json:"ask"` // its bank; see [Inquiry]
 	Reason       string  `json:"reason,omitempty"`
+	AskRank      int     `json:"ask_rank,omitempty"`
 }
 
 // Members returns the accounts of a case: its alerts, and then its counterparties.
@@ -63,9 +64,9 @@ func (r *Result) Members(c *Case) []Member {
 		}
 	}
 	var list []Member
-	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask bool, reason string) {
+	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask int, reason string) {
 		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out, First: when.First(), Last: when.Last(),
-			Ask: ask, Reason: reason}
+			Ask: ask > 0, AskRank: ask, Reason: reason}
 		if e != nil {
 			m.Status, m.Rank, m.PreviousRank, m.Score = e.Status, e.Rank, e.PreviousRank, e.Final
 		}
@@ -73,10 +74,10 @@ func (r *Result) Members(c *Case) []Member {
 	}
 	for _, a := range c.Alerts {
 		at := ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}
-		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all[at].When, false, r.reason(a.Account))
+		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all[at].When, 0, r.reason(a.Account))
 	}
 	for _, p := range c.Counterparties {
-		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When, p.Ask, p.Note())
+		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When, p.AskRank, p.Note())
 	}
 	return list
 }
@@ -120,7 +121,7 @@ func (m Member) fields() []field {
 		{"previous_rank", "int", unlessZero(m.PreviousRank)},
 		{"risk_score", "double", score}, {"amount_in", "double", plainAmount(m.In)}, {"amount_out", "double", plainAmount(m.Out)},
 		{"first", "string", m.First}, {"last", "string", m.Last}, {"ask", "boolean", strconv.FormatBool(m.Ask)},
-		{"reason", "string", m.Reason},
+		{"reason", "string", m.Reason}, {"ask_rank", "int", unlessZero(m.AskRank)},
 	}
 }
 

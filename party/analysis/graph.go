@@ -19,11 +19,13 @@ const (
 	drawnAlerts   = 20
 	drawnContacts = 12 // and fewer in a case with many alerts
 	drawnArrows   = 40
+	frameWidth    = 1310 // five layers, which the page shows at nine tenths of their size
 )
 
 // graph is the money flow of a case, ready for SVG.
 type graph struct {
 	Width, Height float64
+	Down          bool // it flows from top to bottom: X and Y are swapped in all points
 	Nodes         []*graphNode
 	Arrows        []arrow
 }
@@ -41,7 +43,6 @@ type graphNode struct {
 type link struct {
 	from, to *graphNode
 	cases.Flow
-	flows int
 }
 
 // graph draws a case.
@@ -58,13 +59,11 @@ func (r *Result) graph(c caseView) graph {
 	var edges []layered.Edge
 	for _, l := range links {
 		least := 0.05 * links[0].Amount
+		known := slices.Contains(g.Nodes, l.from) && slices.Contains(g.Nodes, l.to)
 		switch {
-		case l.from.sum && !l.OwnFunds():
-			least = min(0.4*links[0].Amount, c.Money.In.Amount/2)
-		case l.to.sum && !l.Withdrawal():
-			least = min(0.4*links[0].Amount, c.Money.Out.Amount/2)
 		case l.from.sum, l.to.sum:
-		case l.from.alert && l.to.alert, !slices.Contains(g.Nodes, l.from), !slices.Contains(g.Nodes, l.to):
+			least = min(4*least, c.Turnover()/10)
+		case l.from.alert && l.to.alert, !known:
 			least = 0 // it is why an account is here
 		}
 		if l.Amount >= least && len(drawn) < drawnArrows {
@@ -73,6 +72,10 @@ func (r *Result) graph(c caseView) graph {
 	}
 	layout := layered.New(len(g.Nodes), edges)
 	g.Width, g.Height = layout.Width+4, math.Ceil(layout.Height)+4 // for the outlines
+	if down := layered.Down(len(g.Nodes), edges); layout.Width > max(frameWidth, down.Height) {
+		layout, g.Down = down, true
+		g.Width, g.Height = math.Ceil(down.Height)+4, down.Width+4
+	}
 	for i, p := range layout.Nodes {
 		g.Nodes[i].Point = layered.Point{X: p.X, Y: math.Round(p.Y)}
 	}
@@ -82,7 +85,7 @@ func (r *Result) graph(c caseView) graph {
 		a.Label = roughly(l.Amount)
 		g.Arrows = append(g.Arrows, a)
 	}
-	placeLabels(g.Arrows)
+	placeLabels(g.Arrows, g.Down)
 	return g
 }
 
@@ -105,15 +108,20 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		if p.Own != nil {
 			class, detail = "own "+string(p.Own.Status), p.Own.standing()
 		}
-		if p.routine() && p.Payer.Flow.Amount <= c.Money.In.Amount/2 && p.Payee.Flow.Amount <= c.Money.Out.Amount/2 {
+		routine := p.routine() && !p.Own.linked() && !p.Ask
+		if routine && p.Payer.Flow.Amount <= c.Money.In.Amount/2 && p.Payee.Flow.Amount <= c.Money.Out.Amount/2 {
 			continue // wages and rents would hide the scheme
 		}
-		if p.routine() {
+		if routine {
 			class, detail = class+" common", p.Bank+" · common"
 		} else if p.Payer.Alerts+p.Payee.Alerts > 1 && p.role() != roleBoth && p.Own == nil {
 			detail = roughly(p.Flow().Amount) + " · " + detail
 		}
-		nodes[p.Endpoint] = newNode(class, c.Anchor("contact", i), p.ID, detail)
+		anchor := c.Anchor("contact", i)
+		if p.Own.linked() {
+			anchor = c.Anchor("links", 0)
+		}
+		nodes[p.Endpoint] = newNode(class, anchor, p.ID, detail)
 	}
 	type key struct {
 		from, to *graphNode // nil for a sum
@@ -127,9 +135,8 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		}
 		if at, found := places[k]; found {
 			links[at].Add(f)
-			links[at].flows++
 		} else if k.from != k.to {
-			places[k], links = len(links), append(links, link{k.from, k.to, f, 1})
+			places[k], links = len(links), append(links, link{k.from, k.to, f})
 		}
 	}
 	for i := range links {
@@ -152,9 +159,9 @@ func (l *link) addSums(anchor string) {
 	case l.Withdrawal():
 		l.to = sum("cash", "withdrawn")
 	case l.from == nil:
-		l.from = sum(counted(l.flows, "other payer"), "")
+		l.from = sum("other payers", counted(l.Count, "payment"))
 	case l.to == nil:
-		l.to = sum(counted(l.flows, "other payee"), "")
+		l.to = sum("other payees", counted(l.Count, "payment"))
 	}
 }
 

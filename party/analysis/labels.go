@@ -101,6 +101,6 @@ func (r *Result) quality() (list []judged) {
 
 // ReadLabels sets the labels of a result from [Read] to those beside its data.
 func (r *Result) ReadLabels() (err error) {
-	r.Labels, err = ReadLabels(r.data, r.ledger)
+	r.Labels, err = ReadLabels(r.Folder, r.ledger)
 	return err
 }

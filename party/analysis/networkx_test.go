@@ -89,7 +89,7 @@ func caseNodes(t *testing.T, r *Result) (nodes []attributes) {
 			case cell == "":
 			case name == "id":
 				node["label"] = "str " + tabular.Unescape(cell)
-			case name == "case" || name == "rank" || name == "previous_rank":
+			case name == "case" || name == "rank" || name == "previous_rank" || name == "ask_rank":
 				node[name] = "int " + cell
 			case name == "ask":
 				node[name] = map[string]string{"true": "bool True", "false": "bool False"}[cell]

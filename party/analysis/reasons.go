@@ -3,83 +3,23 @@ package analysis
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
-	"riskprop/party/cases"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 )
 
-// Route says in a few words where the money of a case comes from, where it passes and where it
-// goes. A side without payments is empty. The words hold ids as they are.
-func (c *Case) Route() (from, through, to string) {
-	m := &c.Money
-	if through = c.Alerts[0].ID; len(c.Alerts) > 1 {
-		through += fmt.Sprintf(" and %d more", len(c.Alerts)-1)
-	}
-	payers, payees, inside := make(endpoints), make(endpoints), make(endpoints)
-	for _, a := range c.Alerts {
-		inside[ledger.Endpoint{Bank: c.bank, ID: a.ID}] = true
-	}
-	for _, f := range m.Flows {
-		if !inside[f.From] {
-			payers[f.From] = true
-		} else if !inside[f.To] && !f.Withdrawal() {
-			payees[f.To] = true
-		}
-	}
-	from, to = side(m.Payers, payers, m.In.Amount-m.OwnFunds.Amount), side(m.Payees, payees, m.Out.Amount-m.Withdrawn())
-	return withCash(from, "own funds", m.OwnFunds.Amount/m.In.Amount), through, withCash(to, "cash", m.Withdrawn()/m.Out.Amount)
-}
+const (
+	mostFacts   = 3
+	significant = 0.05 // the share of a score, or of a case's money, from which a part is named
+)
 
-// withCash adds the name of a side's cash to its words, if that has a share to speak of.
-func withCash(words, name string, share float64) string {
-	switch {
-	case share > 0.9:
-		return name
-	case share > 0.1:
-		return name + " and " + words
-	}
-	return words
-}
-
-type endpoints map[ledger.Endpoint]bool
-
-// side names the payers or the payees of a case, given those that matter, all, and their amount.
-func side(parties []cases.Party, all endpoints, amount float64) string {
-	main, named := make(endpoints), 0.0
-	for _, p := range parties {
-		if named += p.Flow.Amount; !p.Routine {
-			main[p.Endpoint] = true
-		}
-	}
-	if len(main) == 0 || named < amount/2 || len(main) >= 10 && named < 0.9*amount { // these are only the first of many
-		main = all
-	}
-	var banks []string
-	for e := range main {
-		if len(main) == 1 && e.ID != "" {
-			return e.ID + " at " + e.Bank
-		}
-		banks = append(banks, cmp.Or(e.Bank, "unnamed banks"))
-	}
-	slices.Sort(banks)
-	switch banks = slices.Compact(banks); {
-	case len(main) == 0:
-		return ""
-	case len(main) == 1:
-		return "unnamed accounts"
-	case len(banks) <= 2:
-		return counted(len(main), "account") + " at " + human.List(banks)
-	}
-	return counted(len(main), "account") + " at " + counted(len(banks), "bank")
-}
-
-// caseReason says what holds a case together, and why its first account is an alert.
-func (r *Result) caseReason(c *Case) string {
+// grouping says what holds the alerts of a case together. It is empty for a single alert.
+func (c *Case) grouping() string {
 	if len(c.Alerts) == 1 {
-		return r.reason(c.Alerts[0].Account)
+		return ""
 	}
 	var links []string
 	if c.Money.Within.Count > 0 {
@@ -96,43 +36,174 @@ func (r *Result) caseReason(c *Case) string {
 			links = append(links, human.Count(roles[noun[0]], "shared "+noun[1]))
 		}
 	}
-	return fmt.Sprintf("These %d accounts are linked by %s. %s's%s", len(c.Alerts), human.List(links), c.Alerts[0].ID,
-		strings.TrimPrefix(r.reason(c.Alerts[0].Account), "Its"))
+	return fmt.Sprintf("These %d accounts are linked by %s.", len(c.Alerts), human.List(links))
 }
 
-// reason says where the score of an account comes from. It begins with "Its".
-func (r *Result) reason(a Account) string {
-	if a.Withheld {
-		return fmt.Sprintf("Its joint score is withheld, since it could reveal that of an account at another bank. "+
-			"Alone it has %.4f, and ranks %s.", a.Alone(), ordinal(a.RankAlone, len(r.Accounts)))
+// shortfall says if much more left the case than came in, or is empty.
+func (c *Case) shortfall() string {
+	in, out := c.Money.In.Amount, c.Money.Out.Amount
+	if out <= differs*in {
+		return ""
 	}
-	text := fmt.Sprintf("Its score went from %.4f to %.4f, and ", a.Initial, a.Final)
-	if a.neighbourhood {
-		text = fmt.Sprintf("Its score of %.4f follows from its initial score, %.4f, and the risk of its payers and payees, %.2f; ",
-			a.Final, a.Initial, a.G)
+	return roughly(out-in) + " more left than came in: it is from an earlier balance or credit, " +
+		"or from payments that the data lack."
+}
+
+// caseReason says what holds a case together, and why its first account is an alert.
+func (r *Result) caseReason(c *Case) string {
+	text := r.reason(c.Alerts[0].Account)
+	if len(c.Alerts) > 1 {
+		text = c.grouping() + " " + c.Alerts[0].ID + ": " + text
 	}
-	part := func(x float64) string { return nearly(x/cmp.Or(a.Final, 1)) + " of it " }
-	switch {
-	case !a.Local && a.OtherBanks >= max(a.Self, a.OwnBank):
-		text += part(a.OtherBanks) + "came from other banks"
-		if a.MainBank == r.Run.Bank && a.MainShare >= 0.5 && !a.neighbourhood {
-			text += ", through accounts of " + r.Run.Bank
+	return strings.TrimSpace(text + " " + c.shortfall())
+}
+
+func (r *Result) reason(a Account) string { return strings.Join(r.Reasons(a), " ") }
+
+// Reasons says in sentences what has raised the score of an account: the behaviours that the model
+// has weighed most, the strongest neighbour in the bank, and the other banks. Unusual behaviour
+// fills the places that are left, and is marked as such.
+func (r *Result) Reasons(a Account) (list []string) {
+	account := r.book().number(a.ID)
+	facts, neighbour := r.facts(account), r.neighbourReason(a, account)
+	state := func(start string, wanted func(fact) bool) bool {
+		at := slices.IndexFunc(facts, wanted)
+		if at < 0 || len(list)+len(neighbour) == mostFacts {
+			return false
 		}
-	case a.OwnBank > a.Self:
-		text += part(a.OwnBank) + "came from accounts of " + r.Run.Bank
-	default:
-		text += part(a.Self) + "is from the initial score"
+		stated := facts[at]
+		list = append(list, start+stated.text)
+		facts = slices.DeleteFunc(facts, func(f fact) bool { return f.topic == stated.topic })
+		return true
 	}
-	text += "."
+	causes, _ := r.causes() // Warnings has the error
+	for _, c := range causes[a.ID] {
+		state("It ", func(f fact) bool { return f.shows(c) })
+	}
+	list, neighbour = append(list, neighbour...), nil
+	for state("Unusual: it ", func(f fact) bool { return f.unusual }) {
+	}
+	if r.Labels.Outcomes[a.ID] == ledger.Reported {
+		list = slices.Insert(list, 0, "It is reported.")
+	} else if causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4 {
+		list = append(list, fmt.Sprintf("The bank's data gave it an initial score of %.2f, without a reason.", a.Initial))
+	}
+	return append(list, r.foreignReason(a, account)...)
+}
+
+// source is an entry of the ledger along which risk has reached an account.
+type source struct {
+	entry    int
+	strength float64 // 0: there is none
+}
+
+// sources are the strongest ones of an account. The strength is what an own account adds to g or,
+// with the method flow, about what it adds to the score. Scores at other banks are unknown, so
+// there it is the amount.
+type sources struct{ own, foreign source }
+
+// findSources returns the sources by own account. It passes over an own account with less than a
+// quarter of the score, which would explain nothing to a reader.
+func (r *Result) findSources() []sources {
+	l, accounts := r.ledger.Without(r.Run.Unconfirmed), r.book().accounts
+	all := make([]sources, len(accounts))
+	for arc := range l.Arcs(l.Unmatched()) {
+		if arc.To >= len(all) || arc.From == arc.To || arc.FromOutside() {
+			continue
+		}
+		best, strength := &all[arc.To].own, arc.Amount.Float()
+		switch {
+		case arc.From >= len(all):
+			best = &all[arc.To].foreign
+		case l.Rules.Neighbourhood:
+			n := r.neighbours()
+			strength = n.sends[arc.From] * math.Sqrt(strength/n.degree[arc.From]/n.degree[arc.To])
+		default:
+			strength *= accounts[arc.From].working() / accounts[arc.To].Income
+		}
+		if strength > best.strength && (arc.From >= len(all) || accounts[arc.From].working() >= accounts[arc.To].working()/4) {
+			*best = source{arc.Entry, strength}
+		}
+	}
+	return all
+}
+
+// dealings returns the counterparty of a source, and words for its payments with the account.
+func (r *Result) dealings(account uint32, s source) (ledger.Endpoint, string) {
+	e := r.ledger.Entry(s.entry)
+	other := e.Source
+	if other == r.book().Endpoints[account] {
+		other = e.Destination
+	}
+	received, paid := r.book().between(account, endpoints{other: true})
+	var words []string
+	if received > 0 {
+		words = append(words, "received "+roughly(received)+" from")
+	}
+	if paid > 0 {
+		words = append(words, "paid "+roughly(paid)+" to")
+	}
+	return other, human.List(words) + " " + human.Printable(other.ID)
+}
+
+// neighbourReason returns a sentence on the own account that has added most to a score, or none.
+func (r *Result) neighbourReason(a Account, account uint32) []string {
+	s := r.sources()[account].own
+	if s.strength <= significant*cmp.Or(a.G, a.working()) {
+		return nil
+	}
+	other, words := r.dealings(account, s)
+	who := "a reported customer"
+	if r.Labels.Outcomes[other.ID] != ledger.Reported {
+		who = fmt.Sprintf("a customer with a score of %.2f", r.book().accounts[r.book().number(other.ID)].working())
+	}
+	return []string{"It " + words + ", " + who + "."}
+}
+
+// foreignReason says what the other banks have added to a score. It is empty without a session.
+func (r *Result) foreignReason(a Account, account uint32) []string {
+	switch {
+	case r.Run.Session == "":
+		return nil
+	case a.Withheld:
+		return []string{"Its joint score is withheld, since it could reveal that of an account at another bank."}
+	case a.Local:
+		return []string{"Its joint score was not opened, so other banks added nothing."}
+	}
+	if a.Final-a.Alone() <= alertExactness*a.Final {
+		return []string{"The other banks added nothing."}
+	}
+	text := "The other banks"
+	if r.Run.Noise > 0 {
+		text += ", or their noise,"
+	}
+	if r.placeAlone(a) > a.Rank {
+		text += fmt.Sprintf(" raised it from %s to %s in the ranking.",
+			ordinal(r.placeAlone(a), r.ranked()), ordinal(a.Rank, r.ranked()))
+	} else {
+		text += " raised its score, but not its rank."
+	}
+	if s := r.sources()[account].foreign; s.strength > significant*a.Turnover() {
+		other, words := r.dealings(account, s)
+		text += " It " + words + " at " + other.Bank + "."
+	}
+	return []string{text}
+}
+
+// arithmetic says what the score of an account consists of.
+func (r *Result) arithmetic(a Account) string {
+	if a.Withheld {
+		return fmt.Sprintf("Alone it has %.4f, and ranks %s.", a.Alone(), ordinal(a.RankAlone, len(r.Accounts)))
+	}
+	text := fmt.Sprintf("Its score went from %.4f to %.4f", a.Initial, a.Final)
+	if a.neighbourhood {
+		text += fmt.Sprintf(", with a risk of %.2f among its payers and payees", a.G)
+	}
+	parts := apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
+	text += fmt.Sprintf(": %s is from the initial score, %s from accounts of %s, and %s from or through other banks.",
+		parts[0], parts[1], r.Run.Bank, parts[2])
 	if a.Unconfirmed > 0 && !a.neighbourhood {
 		text += " " + a.unconfirmedText()
-	}
-	if a.Local && r.Run.Session != "" {
-		text += " It was not opened, so this is its score alone, from the data of " + r.Run.Bank + " only."
-	}
-	if r.Run.Session != "" && a.OtherBanks > 0 && r.placeAlone(a) > a.Rank {
-		text += fmt.Sprintf(" Without the other banks it would rank %s, not %s.",
-			ordinal(r.placeAlone(a), r.ranked()), ordinal(a.Rank, r.ranked()))
 	}
 	return text
 }

@@ -28,8 +28,9 @@ var (
 // What the page lists of a case, so that its size does not depend on the data.
 const (
 	listedContacts = 20
-	listedFlows    = 15
-	listedAccounts = 6 // of a bank to ask
+	listedPayments = 30
+	listedLinks    = 80 // only on a page that is shortened
+	listedAccounts = 6  // of a bank to ask
 
 	// maxPage is the size at which these lists are shortened, as long ids can make necessary.
 	maxPage = 4_900_000
@@ -42,6 +43,7 @@ type report struct {
 	Previous  *previous
 	Payments  *ledger.Payments
 	Cases     []caseView
+	Leads     []*lead
 	Table     []Entry
 	Open      int     // cases with an open alert
 	In, Out   float64 // of the open cases
@@ -50,10 +52,19 @@ type report struct {
 // caseView is a case, cut to what the page has room for.
 type caseView struct {
 	*Case
-	Contacts          []Contact // those that link alerts first
-	Flows             []cases.Flow
-	Rest              cases.Flow // the sum of the other flows
-	From, Through, To string     // see [Case.Route]
+	Contacts          []Contact    // the most telling first; see [caseView.order]
+	Links             []linkView   // the largest first
+	Payments          []cases.Flow // single ones, in the order of time
+	MoreLinks, Rows   int          // links that are not listed; all rows of the case
+	From, Through, To string       // see [Case.Route]
+	Grouping          string
+	Shortfall         string
+}
+
+// linkView is the money between an alert and a reported customer or another alert.
+type linkView struct {
+	cases.Flow
+	Payer, Payee *Entry
 }
 
 // Anchor is the name of a place in the case. Ids of accounts cannot be names.
@@ -70,27 +81,54 @@ func (c caseView) Turnover() float64 {
 	return most
 }
 
-// newCaseView returns a case with its lists shortened by a factor.
-func newCaseView(c *Case, shorten int) caseView {
-	v := caseView{Case: c, Contacts: slices.Clone(c.Counterparties)}
-	v.Flows = c.Money.Flows[:listed(len(c.Money.Flows), listedFlows/shorten)]
+// view returns a case with its lists shortened by a factor.
+func (r *Result) view(c *Case, shorten int) caseView {
+	v := caseView{Case: c, Contacts: slices.Clone(c.Counterparties), Grouping: c.grouping(), Shortfall: c.shortfall()}
 	v.From, v.Through, v.To = c.Route()
-	for _, f := range c.Money.Flows[len(v.Flows):] {
-		v.Rest.Add(f)
-	}
-	last := func(c Contact) int { return map[bool]int{false: 1}[c.Joins()] }
 	slices.SortStableFunc(v.Contacts, func(a, b Contact) int {
-		return cmp.Or(last(a)-last(b), cmp.Compare(b.Flow().Amount, a.Flow().Amount))
+		return cmp.Or(v.order(a)-v.order(b), cmp.Compare(b.Flow().Amount, a.Flow().Amount))
 	})
 	v.Contacts = v.Contacts[:listed(len(v.Contacts), listedContacts/shorten)]
+
+	for _, f := range c.Money.Flows {
+		l := linkView{f, r.work().own(r, f.From), r.work().own(r, f.To)}
+		if l.Payer.linked() && l.Payee.linked() && !f.OwnFunds() {
+			v.Links = append(v.Links, l)
+		}
+	}
+	if shorten > 1 {
+		v.MoreLinks = max(0, len(v.Links)-listedLinks/shorten)
+		v.Links = v.Links[:len(v.Links)-v.MoreLinks]
+	}
+
+	var alerts []uint32
+	for _, a := range c.Alerts {
+		alerts = append(alerts, r.book().number(a.ID))
+	}
+	rows := r.book().of(alerts...)
+	v.Rows = len(rows)
+	slices.SortStableFunc(rows, func(a, b ledger.Payment) int { return cmp.Compare(b.Amount, a.Amount) })
+	rows = rows[:min(len(rows), listedPayments/shorten)]
+	slices.SortStableFunc(rows, byTime)
+	for _, row := range rows {
+		v.Payments = append(v.Payments, r.book().flow(row))
+	}
 	return v
+}
+
+// order ranks contacts: reported customers, those that join the alerts, large ones, other alerts,
+// accounts to ask about, and the rest.
+func (c caseView) order(p Contact) int {
+	reported := p.Own != nil && p.Own.Status == StatusReported
+	large := p.Payer.Flow.Amount > c.Money.In.Amount/10 || p.Payee.Flow.Amount > c.Money.Out.Amount/10
+	return slices.Index([]bool{reported, p.Joins(), large, p.Own.linked(), p.Ask, true}, true)
 }
 
 func (r *Result) report() report {
 	w := r.work()
-	p := report{Result: r, Selection: w.selection, Previous: r.previous, Payments: r.ledger.Payments}
+	p := report{Result: r, Selection: w.selection, Previous: r.previous, Payments: r.ledger.Payments, Leads: w.leads}
 	for i := range w.cases {
-		p.Cases = append(p.Cases, newCaseView(&w.cases[i], 1))
+		p.Cases = append(p.Cases, r.view(&w.cases[i], 1))
 	}
 	for _, c := range r.OpenCases() {
 		p.Open, p.In, p.Out = p.Open+1, p.In+c.Money.In.Amount, p.Out+c.Money.Out.Amount
@@ -110,7 +148,7 @@ func (r *Result) page() []byte {
 	text := r.render(p)
 	for shorten := 2; shorten <= 8 && len(text) > maxPage && r.Limits.Alerts == 0 && len(p.Table) <= DefaultTop; shorten *= 2 {
 		for i, c := range p.Cases {
-			p.Cases[i] = newCaseView(c.Case, shorten)
+			p.Cases[i] = r.view(c.Case, shorten)
 		}
 		text = r.render(p)
 	}
@@ -131,7 +169,9 @@ func (r *Result) render(p report) []byte {
 		"less":     func(a, b int) int { return a - b },
 		"first":    func(ids []string) []string { return ids[:listed(len(ids), listedAccounts)] },
 
-		"graph": r.graph, "reason": r.reason, "unseen": r.unseen, "alone": r.placeAlone, "quality": r.quality,
+		"graph": r.graph, "reasons": r.Reasons, "arithmetic": r.arithmetic,
+		"linked": (*Entry).linked, "member": func(bank string) bool { return slices.Contains(r.Run.Banks, bank) },
+		"unseen": r.unseen, "alone": r.placeAlone, "quality": r.quality,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions,
 		"money":      money, "roughly": roughly, "percent": percent, "share": human.Percent,

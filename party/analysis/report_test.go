@@ -3,6 +3,7 @@ package analysis
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -73,8 +74,8 @@ func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").page()).Text
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
-		"x at there → b", "Ask there about x", "x there 45.00", "89 % of it came from other banks",
-		"c new 10.00 0.00 Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
+		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from or through other banks",
+		"c new 10.00 0.00 It received 10 from a, a customer with a score of 0.80.", "Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
 		"withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3",
 		"Payments from outside count with a score of 0",
 	} {
@@ -110,24 +111,17 @@ func TestShort(t *testing.T) {
 // own.
 func TestReasonThroughOwnBank(t *testing.T) {
 	r := sample(t, "")
-	a := Account{Score: ledger.Score{ID: "c", Final: 0.5}, OtherBanks: 0.5, Income: 10, MainBank: "here", MainShare: 1, List: New}
-	if got := r.reason(a); !strings.Contains(got, "came from other banks, through accounts of here.") {
+	a := Account{Score: ledger.Score{ID: "c", Final: 0.5}, Rank: 1, OtherBanks: 0.5, Income: 10, List: New}
+	if got := r.reason(a); !strings.Contains(got, "received 10 from a,") || !strings.Contains(got, "other banks raised") {
 		t.Error(got)
 	}
 }
 
-// TestReasonNamesTheLargestPart: none need be more than half of the score.
-func TestReasonNamesTheLargestPart(t *testing.T) {
-	r := sample(t, "")
-	for want, a := range map[string]Account{
-		"45 % of it came from other banks.":      {Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45},
-		"45 % of it came from accounts of here.": {Self: 0.2, OwnBank: 0.45, OtherBanks: 0.35},
-		"45 % of it is from the initial score.":  {Self: 0.45, OwnBank: 0.2, OtherBanks: 0.35},
-	} {
-		a.Final, a.List = 1, New
-		if got := r.reason(a); !strings.HasSuffix(got, want) {
-			t.Errorf("%s, want %s", got, want)
-		}
+func TestArithmeticHasAllParts(t *testing.T) {
+	a := Account{Score: ledger.Score{Initial: 0.3, Final: 1}, Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45}
+	got := regexp.MustCompile(`\d\.\d+`).FindAllString(sample(t, "").arithmetic(a), -1)
+	if want := []string{"0.3000", "1.0000", "0.2000", "0.3500", "0.4500"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
 	}
 }
 

@@ -202,16 +202,22 @@ type Result struct {
 	Accounts []Account     // sorted by rank, then id; withheld scores come last
 	Labels   ledger.Labels // see ReadLabels
 	Limits   Limits
+	Folder   string // of the bank's data, for any reasons.csv; Read sets it
 
 	ledger    *ledger.Ledger                // compact; its Payments are never nil
-	data      string                        // the folder, if the result is from Read
 	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint
 
-	neighbours    func() neighbours // computes them once
-	inbound       func() inbound    // computes it once
-	work          func() *casework  // computes it once
-	withheldRanks []int             // the ranks alone of the accounts whose scores are withheld, ascending
+	withheldRanks []int // the ranks alone of the accounts whose scores are withheld, ascending
+
+	// Each of these computes its value once.
+	neighbours    func() neighbours
+	inbound       func() inbound
+	book          func() *book
+	distributions func() map[string][]float64
+	sources       func() []sources
+	causes        func() (map[string][]cause, error)
+	work          func() *casework
 }
 
 // newResult works out what the scores of a bank mean. It completes the description of the run.
@@ -244,6 +250,10 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l,
 		inbound:    sync.OnceValue(func() inbound { return inboundOf(l, run.Periods) }),
 		neighbours: sync.OnceValue(func() neighbours { return neighboursOf(l) })}
+	r.book = sync.OnceValue(func() *book { return newBook(r) })
+	r.distributions = sync.OnceValue(func() map[string][]float64 { return r.book().distributions() })
+	r.sources = sync.OnceValue(r.findSources)
+	r.causes = sync.OnceValues(r.readCauses)
 	r.work = sync.OnceValue(func() *casework { return newCasework(r) })
 	for _, a := range r.Accounts[r.ranked():] {
 		r.withheldRanks = append(r.withheldRanks, a.RankAlone)

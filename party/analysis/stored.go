@@ -76,7 +76,7 @@ func Read(data, scoresFile string) (*Result, error) {
 			scoresFile, RunFile)
 	}
 	r := newResult(run, l, scores)
-	r.Run.Software, r.data = run.Software, data
+	r.Run.Software, r.Folder = run.Software, data
 	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (r *Result) checkColumns(path string) error {
 				if x, _ := strconv.ParseFloat(n.String(), 64); math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) {
 					return fmt.Errorf("%s:%d: %s of account %s is %s, and by %s and %s it is %s: use the files of one run",
 						path, line, c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]),
-						r.data, RunFile, plainAmount(c.due))
+						r.Folder, RunFile, plainAmount(c.due))
 				}
 			}
 		}
@@ -203,6 +203,11 @@ func eachRow(path string, columns []string, required int, do func(line int, cell
 	if err != nil {
 		return err
 	}
+	return eachRowOf(path, text, columns, required, do)
+}
+
+// eachRowOf is [eachRow] for a file that has been read.
+func eachRowOf(path string, text []byte, columns []string, required int, do func(int, []string) error) error {
 	rows, err := tabular.NewReader(path, bytes.NewReader(text), tabular.Options{IsHeader: tabular.HasColumns(columns[:required]...)})
 	if err != nil {
 		return err

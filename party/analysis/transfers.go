@@ -8,7 +8,7 @@ import (
 	"riskprop/party/ledger"
 )
 
-// Transfer is the sum of an account's payments from or to one counterparty.
+// Transfer is the sum of an account's payments from or to one counterparty, or a single row.
 type Transfer struct {
 	Kind   string   `json:"kind"` // "account", "own_funds", "withdrawal" or "unnamed"
 	Name   string   `json:"name"` // the id of an account, or words
@@ -18,6 +18,8 @@ type Transfer struct {
 	First  string   `json:"first,omitempty"` // see [cases.Span.First]
 	Last   string   `json:"last,omitempty"`
 	Kinds  []string `json:"kinds,omitempty"`
+
+	Direction string `json:"direction"` // "from" or "to"
 
 	when cases.Span
 }
@@ -31,21 +33,42 @@ func (r *Result) Transfers(id string) (in, out []Transfer) {
 		return in, out
 	}
 	for _, f := range cases.Flows(r.ledger.Payments, at) {
-		list, other := &out, f.To
-		if f.To == (ledger.Endpoint{Bank: r.Run.Bank, ID: id}) {
-			list, other = &in, f.From
+		if t := r.transfer(id, f); t.Direction == "from" {
+			in = append(in, t)
+		} else {
+			out = append(out, t)
 		}
-		t := Transfer{"account", other.ID, other.Bank, f.Amount, f.Count, f.When.First(), f.When.Last(), f.Kinds, f.When}
-		if f.OwnFunds() {
-			t.Kind, t.Name = "own_funds", "own funds"
-		} else if f.Withdrawal() {
-			t.Kind, t.Name = ledger.Withdrawal, "cash"
-		} else if other.ID == "" {
-			t.Kind, t.Name = "unnamed", "unnamed"
-		}
-		*list = append(*list, t)
 	}
 	return in, out
+}
+
+// SinglePayments returns all rows of an account, in the order of time.
+func (r *Result) SinglePayments(id string) []Transfer {
+	list := []Transfer{}
+	if at, found := r.ledger.Index(id); found {
+		for _, row := range r.book().of(uint32(at)) {
+			list = append(list, r.transfer(id, r.book().flow(row)))
+		}
+	}
+	return list
+}
+
+// transfer returns a flow as an account sees it.
+func (r *Result) transfer(id string, f cases.Flow) Transfer {
+	direction, other := "to", f.To
+	if f.To == (ledger.Endpoint{Bank: r.Run.Bank, ID: id}) {
+		direction, other = "from", f.From
+	}
+	t := Transfer{"account", other.ID, other.Bank, f.Amount, f.Count, f.When.First(), f.When.Last(), f.Kinds,
+		direction, f.When}
+	if f.OwnFunds() {
+		t.Kind, t.Name = "own_funds", "own funds"
+	} else if f.Withdrawal() {
+		t.Kind, t.Name = ledger.Withdrawal, "cash"
+	} else if other.ID == "" {
+		t.Kind, t.Name = "unnamed", "unnamed"
+	}
+	return t
 }
 
 // explainPayments lists the largest payers and payees of an account.
@@ -58,10 +81,10 @@ func (r *Result) explainPayments(a Account) string {
 	}
 	t := &human.Table{Left: []int{0, 1, 2, 5}}
 	t.Add("", "counterparty", "bank", "amount", "payments", "when")
-	for i, list := range [][]Transfer{in, out} {
-		direction, shown := []string{"from", "to"}[i], listed(len(list), 5)
+	for _, list := range [][]Transfer{in, out} {
+		shown := listed(len(list), 5)
 		for _, p := range list[:shown] {
-			t.Add(direction, human.Printable(p.Name), human.Printable(p.Bank),
+			t.Add(p.Direction, human.Printable(p.Name), human.Printable(p.Bank),
 				number(p.Amount, 2), fmt.Sprint(p.Count), p.when.String())
 		}
 		var rest cases.Flow
@@ -69,7 +92,7 @@ func (r *Result) explainPayments(a Account) string {
 			rest.Add(cases.Flow{Amount: p.Amount, Count: p.Count, When: p.when})
 		}
 		if shown < len(list) {
-			t.Add(direction, fmt.Sprintf("%d more", len(list)-shown), "various",
+			t.Add(list[0].Direction, fmt.Sprintf("%d more", len(list)-shown), "various",
 				number(rest.Amount, 2), fmt.Sprint(rest.Count), rest.When.String())
 		}
 	}

@@ -38,6 +38,8 @@ type Case struct {
 
 	// The counterparties that matter, the largest first. An account can be in both lists.
 	Payers, Payees []Party
+	// All other named counterparties, likewise.
+	MinorPayers, MinorPayees []Party
 }
 
 // Withdrawn returns the part of Out that was paid out in cash.
@@ -124,7 +126,9 @@ func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
 	}
 	for i := range list {
 		inside := func(account uint32) bool { return n.alert(account) >= 0 && numbers[n.alert(account)] == i }
-		list[i].Payers, list[i].Payees = n.parties(&list[i], pays, inside), n.parties(&list[i], isPaid, inside)
+		c := &list[i]
+		c.Payers, c.MinorPayers = n.parties(c, pays, inside)
+		c.Payees, c.MinorPayees = n.parties(c, isPaid, inside)
 	}
 	return list
 }
@@ -137,8 +141,8 @@ func (c *Case) add(f Flow, sums ...*Flow) {
 	}
 }
 
-// parties returns the counterparties of a case that have a role and matter.
-func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
+// parties returns the counterparties of a case that have a role: those that matter, and the others.
+func (n *network) parties(c *Case, r role, inside func(uint32) bool) (named, minor []Party) {
 	var all []Party
 	places, matters := make(map[uint32]int), make(map[ledger.Endpoint]bool)
 	for _, f := range c.Flows {
@@ -171,7 +175,6 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		}
 	}
 	hub := largest < rest/2
-	var named []Party
 	for _, p := range all {
 		needed := !hub && len(named) < mostNamed && rest > unnamed*turnover
 		if !matters[p.Endpoint] && needed {
@@ -179,7 +182,9 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) []Party {
 		}
 		if matters[p.Endpoint] || needed {
 			named = append(named, p)
+		} else {
+			minor = append(minor, p)
 		}
 	}
-	return named
+	return named, minor
 }

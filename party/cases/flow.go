@@ -109,6 +109,17 @@ func spanOf(row ledger.Payment, periods bool) Span {
 	return Span{}
 }
 
+// Single returns a row of the payments as a flow. Periods says whether the data have several, so
+// that a period tells the time.
+func Single(p *ledger.Payments, row ledger.Payment, periods bool) Flow {
+	f := Flow{From: p.Endpoints[row.From], To: p.Endpoints[row.To], Amount: row.Amount, Count: int(row.Count),
+		When: spanOf(row, periods)}
+	if row.Kind != 0 {
+		f.Kinds = p.Kinds[row.Kind : row.Kind+1]
+	}
+	return f
+}
+
 // Flows returns what an account of the bank received and paid, the largest flow first. The account
 // is an index in the ledger's accounts.
 func Flows(p *ledger.Payments, account int) []Flow {
@@ -134,11 +145,7 @@ func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
 			at, places[k] = len(list), len(list)
 			list = append(list, Flow{From: p.Endpoints[row.From], To: p.Endpoints[row.To], from: row.From, to: row.To})
 		}
-		one := Flow{Amount: row.Amount, Count: int(row.Count), When: spanOf(row, periods)}
-		if row.Kind != 0 {
-			one.Kinds = p.Kinds[row.Kind : row.Kind+1]
-		}
-		list[at].Add(one)
+		list[at].Add(Single(p, row, periods))
 	}
 	slices.SortFunc(list, func(a, b Flow) int {
 		return cmp.Or(cmp.Compare(b.Amount, a.Amount), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to),

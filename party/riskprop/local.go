@@ -86,6 +86,8 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 		l.Hooks.Notify(Activity, "ranking the accounts of %s", bank)
 		result := analysis.Joint(r.propagate, r.banks, r.ledgers[i], results[i].Matching, results[i].Scores)
 		result.Labels, r.outcome.Results[bank] = r.labels[bank], result
+		dir, _ := r.Banks[bank].(Dir)
+		result.Folder = string(dir)
 		for _, peer := range result.Run.Matching {
 			if peer.Poor() {
 				l.Hooks.Notify(Warning, "%s", peer.Warning(bank))

@@ -32,6 +32,8 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	}
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
 	result.Run.Consortium = r.Consortium.Fingerprint()
+	dir, _ := r.data.(Dir)
+	result.Folder = string(dir)
 	r.outcome.Result = result
 	result.Labels, err = r.readLabels(l)
 	if err == nil {

@@ -1,4 +1,5 @@
-// Package answers has the commands that need only a bank's own data: alone, explain and compare.
+// Package answers has the commands that need only a bank's own data: alone, report, explain,
+// request and compare.
 package answers
 
 import (
@@ -147,7 +148,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	}
 	u.Labels(labels)
 	result := analysis.Alone(l, banks, p.Delta)
-	result.Labels = labels
+	result.Labels, result.Folder = labels, string(o.Data)
 	return result, nil
 }
 

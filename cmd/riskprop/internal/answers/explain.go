@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"strings"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -16,6 +17,7 @@ type ExplainOptions struct {
 	Data   param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank's data, as they were in the run."`
 	Scores string       `required:"" placeholder:"FILE" help:"The bank's scores.csv, with run.json beside it, or their folder."`
 	ID     string       `arg:"" help:"Id of the account."`
+	All    bool         `help:"Also list every payment of the account, in the order of time."`
 	ui.Format
 }
 
@@ -26,20 +28,41 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 	if err != nil {
 		return err
 	}
+	if err := r.ReadLabels(); err != nil {
+		u.Warn("%v; until then, no customer is shown as reported", err)
+	}
+	u.WarnEach(r.Warnings())
 	account, ok := r.Find(o.ID)
 	if !ok {
-		return fmt.Errorf("%s has no account %s: write its id as it is there", o.Scores, human.Printable(o.ID))
+		return fmt.Errorf("%s has no account %s: write its id as it is there; for an account at another bank, "+
+			"search report.html", o.Scores, human.Printable(o.ID))
 	}
 	u.Text(r.Explain(account))
 	report := map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)}
+	report["reasons"] = r.Reasons(account)
 	report["incoming"], report["outgoing"] = r.Transfers(account.ID)
 	if r.Run.Rules.Neighbourhood {
 		report["counterparties"] = append([]analysis.Counterparty{}, r.Counterparties(account.ID, math.MaxInt)...)
+	}
+	if o.All {
+		payments := r.SinglePayments(account.ID)
+		report["payments"] = payments
+		u.Table(paymentTable(payments))
 	}
 	if r.Run.Noise > 0 {
 		report["noise"] = r.Run.Noise
 	}
 	return u.Report(report)
+}
+
+func paymentTable(payments []analysis.Transfer) *human.Table {
+	t := &human.Table{Left: []int{0, 1, 2, 3, 6}}
+	t.Add("when", "", "counterparty", "bank", "amount", "payments", "kind")
+	for _, p := range payments {
+		t.Add(p.First, p.Direction, human.Printable(p.Name), human.Printable(p.Bank), fmt.Sprintf("%.2f", p.Amount),
+			fmt.Sprint(p.Count), human.Printable(strings.Join(p.Kinds, "")))
+	}
+	return t
 }
 
 // fields returns an account for JSON: its row of scores.csv, without the empty cells.

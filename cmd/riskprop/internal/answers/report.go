@@ -6,24 +6,21 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
-	"riskprop/party/config"
 )
 
 // ReportOptions are those of the command report.
 type ReportOptions struct {
-	Data        param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far."`
-	Scores      param.Folder `required:"" placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
+	storedRun
 	Previous    param.Folder `placeholder:"RUN" help:"The run before it (default: that of the latest earlier month in a folder beside it, if any)."`
 	Out         param.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: that of the run, replacing them)."`
 	Top         int          `default:"1000" help:"Accounts in the table."`
 	Alerts      *int         `placeholder:"N" help:"Open alerts (default: a tenth of the accounts, from 10 to 100, as far as their scores stand out)."`
 	MinTurnover *float64     `placeholder:"AMOUNT" help:"The least that an alert has received or paid (default: a tenth of the median)."`
+	Ask         *int         `placeholder:"N" help:"Accounts to ask other banks about (default: at most 50, as far as they stand out)."`
 	ui.Format
 }
 
@@ -40,6 +37,8 @@ func (o ReportOptions) Validate() error {
 		return fmt.Errorf("--top is %d: choose 1 to %d; scores.csv has all accounts", o.Top, maxTop)
 	case o.Alerts != nil && (*o.Alerts < 1 || *o.Alerts > maxAlerts):
 		return fmt.Errorf("--alerts is %d: choose 1 to %d", *o.Alerts, maxAlerts)
+	case o.Ask != nil && (*o.Ask < 1 || *o.Ask > maxAlerts):
+		return fmt.Errorf("--ask is %d: choose 1 to %d", *o.Ask, maxAlerts)
 	case o.MinTurnover != nil && !(*o.MinTurnover >= 0 && *o.MinTurnover <= math.MaxInt64):
 		return errors.New("--min-turnover is an amount of 0 or more, such as 1000")
 	}
@@ -59,22 +58,17 @@ type caseReport struct {
 
 // Run writes the report and the cases of a stored run again, with today's outcomes.
 func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
-	u.Show("  reading %s …", o.Data)
-	r, err := analysis.Read(string(o.Data), string(o.Scores))
+	r, err := o.read(u)
 	if err != nil {
 		return err
 	}
-	if err := r.ReadLabels(); err != nil {
-		return err
-	}
-	u.WarnEach(config.IgnoredFiles(string(o.Data)), r.Labels.Warnings, r.Warnings())
-	run := analysis.Folder(string(o.Scores))
-	previous, err := o.follow(r, run)
+	previous, err := o.follow(r, o.Previous)
 	if err != nil {
 		return err
 	}
-	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover}
-	out, files := o.Out.Results(run), r.ReportFiles("")
+	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover,
+		Ask: *cmp.Or(o.Ask, new(0))}
+	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
@@ -95,21 +89,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		u.Say("Compared with %s", previous)
 	}
 	u.Say("%s", r.Summary())
-	u.Cases(r, 10)
+	u.Cases(r.OpenCases(), 10)
 	u.Say("Wrote %s and %s", out.Path(analysis.CasesFile), out.Path(analysis.GraphFile))
 	u.Say("Wrote %s: open it in a browser", result.Report)
 	return u.Report(result)
-}
-
-// follow gives the result its previous run, if there is one, and returns the folder of that.
-func (o ReportOptions) follow(r *analysis.Result, run string) (string, error) {
-	previous := cmp.Or(string(o.Previous), r.FindPrevious(filepath.Join(run, "..")))
-	if previous == "" {
-		return "", nil
-	}
-	this, _ := os.Stat(run)
-	if other, _ := os.Stat(analysis.Folder(previous)); os.SameFile(this, other) {
-		return "", errors.New("--previous and --scores are the same run: name the one before it")
-	}
-	return analysis.Folder(previous), r.Follow(previous)
 }

@@ -148,7 +148,7 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	}
 	for _, bank := range banks {
 		u.Say("%s", outcome.Results[bank].Summary())
-		u.Cases(outcome.Results[bank], casesShown)
+		u.Cases(outcome.Results[bank].OpenCases(), casesShown)
 	}
 }
 

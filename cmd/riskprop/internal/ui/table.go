@@ -6,10 +6,12 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"riskprop/party/analysis"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
 )
 
 // Table adds a table to the story, between empty lines.
@@ -59,17 +61,11 @@ func (u *UI) Labels(labels ledger.Labels) {
 	u.WarnEach(labels.Warnings)
 }
 
-// Cases shows the first open cases of a result.
-func (u *UI) Cases(r *analysis.Result, most int) {
-	t := &human.Table{Left: []int{1, 2, 3}}
-	t.Add("case", "from", "through", "to", "in", "out")
-	open := r.OpenCases()
-	for _, c := range open[:min(most, len(open))] {
+// Cases shows the headings of the first of some cases.
+func (u *UI) Cases(list []analysis.Case, most int) {
+	for _, c := range list[:min(most, len(list))] {
 		from, through, to := c.Route()
-		t.Add(fmt.Sprint(c.Number), human.Printable(from), human.Printable(through), human.Printable(to),
-			fmt.Sprintf("%.2f", c.Money.In.Amount), fmt.Sprintf("%.2f", c.Money.Out.Amount))
-	}
-	if len(open) > 0 {
-		u.Table(t)
+		route := strings.Join(slices.DeleteFunc([]string{from, through, to}, func(s string) bool { return s == "" }), " → ")
+		u.Say("  case %d: %s; %.2f in, %.2f out", c.Number, tabular.Escape(route), c.Money.In.Amount, c.Money.Out.Amount)
 	}
 }

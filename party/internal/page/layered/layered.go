@@ -13,9 +13,8 @@ const (
 	NodeWidth  = 164
 	NodeHeight = 44
 
-	layerGap = 120
-	nodeGap  = 14
-	sweeps   = 6
+	nodeGap = 14
+	sweeps  = 6
 )
 
 // Edge joins two different nodes, which are numbered from 0.
@@ -38,24 +37,31 @@ type Layout struct {
 type vertex struct {
 	layer      int
 	y, height  float64      // y is that of the centre
+	x, width   float64      // x is that of the left side
 	neighbours [2][]*vertex // to the left and to the right, once for each edge
 }
 
 // New lays out a graph. Where edges form a cycle, the last one of them points to the left.
-func New(nodes int, edges []Edge) Layout {
+func New(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeWidth, NodeHeight, 120) }
+
+// Down lays out a graph from top to bottom. The caller swaps x and y, and width and height.
+func Down(nodes int, edges []Edge) Layout { return lay(nodes, edges, NodeHeight, NodeWidth, 64) }
+
+func lay(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layout {
 	forward := acyclic(nodes, edges)
 	var layers [][]*vertex
 	add := func(layer int, height float64) *vertex {
 		for len(layers) <= layer {
 			layers = append(layers, nil)
 		}
-		v := &vertex{layer: layer, y: float64(len(layers[layer])), height: height}
+		v := &vertex{layer: layer, y: float64(len(layers[layer])), height: height,
+			x: float64(layer) * (nodeWidth + layerGap), width: nodeWidth}
 		layers[layer] = append(layers[layer], v)
 		return v
 	}
 	var vertices []*vertex
 	for _, layer := range assignLayers(nodes, forward) {
-		vertices = append(vertices, add(layer, NodeHeight))
+		vertices = append(vertices, add(layer, nodeHeight))
 	}
 	chains := make([][]*vertex, len(edges))
 	for i, e := range forward {
@@ -69,9 +75,9 @@ func New(nodes int, edges []Edge) Layout {
 			left.neighbours[1], right.neighbours[0] = append(left.neighbours[1], right), append(right.neighbours[0], left)
 		}
 	}
-	l := Layout{Width: float64(len(layers))*(NodeWidth+layerGap) - layerGap, Height: arrange(layers), Routes: route(chains)}
+	l := Layout{Width: float64(len(layers))*(nodeWidth+layerGap) - layerGap, Height: arrange(layers), Routes: route(chains)}
 	for _, v := range vertices {
-		l.Nodes = append(l.Nodes, Point{v.left(), v.y - NodeHeight/2})
+		l.Nodes = append(l.Nodes, Point{v.x, v.y - nodeHeight/2})
 	}
 	for i := range edges {
 		if edges[i] != forward[i] {
@@ -80,8 +86,6 @@ func New(nodes int, edges []Edge) Layout {
 	}
 	return l
 }
-
-func (v *vertex) left() float64 { return float64(v.layer) * (NodeWidth + layerGap) }
 
 // acyclic returns the edges, with those reversed that would close a cycle of earlier ones.
 func acyclic(nodes int, edges []Edge) []Edge {
@@ -210,8 +214,8 @@ func route(chains [][]*vertex) [][]Point {
 				above++
 			}
 		}
-		step := min(16, s.height/float64(len(all)+1))
-		return Point{s.left() + float64(s.right)*NodeWidth, s.y + step*(float64(above)-float64(len(all)-1)/2)}
+		step := min(s.height*0.36, s.height/float64(len(all)+1))
+		return Point{s.x + float64(s.right)*s.width, s.y + step*(float64(above)-float64(len(all)-1)/2)}
 	}
 	routes := make([][]Point, len(chains))
 	for i, chain := range chains {

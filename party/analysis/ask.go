@@ -1,0 +1,99 @@
+package analysis
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"riskprop/party/ledger"
+)
+
+const (
+	defaultAsk = 50  // of [Limits.Ask]
+	crowd      = 10  // own accounts from which a lead may be a business
+	weakLead   = 0.2 // the share of the first lead's value at which the list ends
+)
+
+// lead is an account at another bank that deals with an open alert.
+type lead struct {
+	ledger.Endpoint
+	Cases []int // the open ones that deal with it
+
+	weight, risk float64 // over all own accounts that deal with it: Σ weight, and Σ weight · score
+	tied         bool    // it has an edge with an alert
+	founded      bool    // it has a second one, or one with a significant share of the alert's turnover
+}
+
+// value grows with the risk of a lead's counterparties, and with the evidence for that risk.
+func (l *lead) value() float64 { return coarse(l.risk / math.Sqrt(l.weight)) }
+
+// leads returns the accounts to ask other banks about, the most promising first.
+func (r *Result) leads(alerts map[string]Entry) []*lead {
+	b := r.book()
+	candidates := make(map[uint32]*lead)
+	for _, a := range alerts {
+		account := b.number(a.ID)
+		for _, i := range b.rows[account] {
+			other := otherSide(b.List[i], account)
+			if a.Status.Open() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
+				candidates[other] = &lead{Endpoint: b.Endpoints[other]}
+			}
+		}
+	}
+	mean := r.weigh(candidates, alerts)
+	maps.DeleteFunc(candidates, func(number uint32, l *lead) bool {
+		business := b.reach[number] >= crowd && l.risk <= differs*mean*l.weight // its value is from its size
+		return business || !l.founded
+	})
+	list := slices.SortedFunc(maps.Values(candidates), func(a, b *lead) int {
+		return cmp.Or(cmp.Compare(b.value(), a.value()), a.Compare(b.Endpoint))
+	})
+	if r.Limits.Ask == 0 {
+		if weak := slices.IndexFunc(list, func(l *lead) bool { return l.value() < weakLead*list[0].value() }); weak > 0 {
+			list = list[:weak]
+		}
+	}
+	return list[:min(len(list), cmp.Or(r.Limits.Ask, defaultAsk))]
+}
+
+// weigh fills in the weight and the risk of the leads, and returns the mean score of the accounts
+// with payments. An edge weighs the cube root of its mean payment, so that neither one large sum
+// nor a standing order outweighs several risky customers. A cleared account has no risk.
+func (r *Result) weigh(leads map[uint32]*lead, alerts map[string]Entry) (mean float64) {
+	type edge struct {
+		*lead
+		paid bool
+	}
+	type sum struct{ amount, count float64 }
+	b := r.book()
+	edges, active := make(map[edge]sum), 0.0
+	for account, a := range b.accounts {
+		if a == nil || b.rows[account] == nil {
+			continue
+		}
+		score := a.working()
+		if r.Labels.Outcomes[a.ID] == ledger.Cleared {
+			score = 0
+		}
+		mean += score
+		active++
+		for _, i := range b.rows[account] {
+			row := b.List[i]
+			if e := (edge{leads[otherSide(row, uint32(account))], row.From == uint32(account)}); e.lead != nil {
+				edges[e] = sum{edges[e].amount + row.Amount, edges[e].count + float64(row.Count)}
+			}
+		}
+		for e, s := range edges {
+			weight := math.Cbrt(s.amount / s.count)
+			e.weight += weight
+			e.risk += weight * score
+			if _, isAlert := alerts[a.ID]; isAlert {
+				e.founded = e.tied || s.amount >= significant*a.Turnover() || e.founded
+				e.tied = true
+			}
+		}
+		clear(edges)
+	}
+	return mean / active
+}

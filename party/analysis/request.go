@@ -1,0 +1,119 @@
+package analysis
+
+import (
+	_ "embed"
+	"errors"
+	"fmt"
+	"html/template"
+	"io"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/party/cases"
+	"riskprop/party/internal/page"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+//go:embed request.html
+var requestText string
+
+// requestColumns are those of a request's CSV file. A reader needs the first five.
+var requestColumns = []string{
+	"id_source", "bank_source", "id_destination", "bank_destination", "amount", "currency", "count", "when",
+}
+
+// request is all that leaves the bank. Its page and its CSV file are made of nothing else.
+type request struct {
+	From, To, Currency string
+	Payments           map[string][]cases.Flow // by the id of the asked account, in the order of time
+}
+
+type endpoints map[ledger.Endpoint]bool
+
+// Requests returns a page and a CSV file for each bank that some cases ask. They list the payments
+// between the alerts of a case that are not cleared, and its accounts with ask or, with all, each
+// of its counterparties at another bank. The numbers are those in a cases.csv of this result, since
+// numbers change with the labels.
+func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.File, error) {
+	asked, err := r.readAsked(casesFile, numbers, all)
+	if err != nil {
+		return nil, err
+	}
+	b, requests := r.book(), make(map[string]request)
+	for _, row := range b.of(slices.Collect(maps.Keys(asked))...) {
+		alert := min(row.From, row.To) // own accounts have the lower numbers
+		other := b.Endpoints[otherSide(row, alert)]
+		if !asked[alert][other] {
+			continue
+		}
+		if _, found := requests[other.Bank]; !found {
+			requests[other.Bank] = request{r.Run.Bank, other.Bank, b.Currency, make(map[string][]cases.Flow)}
+		}
+		payments := requests[other.Bank].Payments
+		payments[other.ID] = append(payments[other.ID], b.flow(row))
+	}
+	if len(requests) == 0 {
+		return nil, errors.New("the alerts that deal with the accounts to ask about are cleared: choose other cases")
+	}
+	var files []disk.File
+	for _, bank := range slices.Sorted(maps.Keys(requests)) {
+		q, name := requests[bank], r.Run.Bank+"-to-"+url.QueryEscape(bank) // a non-member can have any name
+		html := page.Render(requestText, template.FuncMap{"money": money}, q)
+		files = append(files, disk.File{Path: name + ".html", Data: html}, disk.File{Path: name + ".csv", Text: q.write})
+	}
+	return files, nil
+}
+
+// readAsked returns the accounts to ask about, by alert of some cases in a cases.csv.
+func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]endpoints, error) {
+	byCase, byAlert := make(map[int]endpoints), make(map[uint32]endpoints)
+	for _, number := range numbers {
+		byCase[number] = make(endpoints)
+	}
+	err := eachRow(path, []string{"id", "bank", "case", "role", "ask"}, 5, func(line int, cells []string) error {
+		id, bank := cells[0], cells[1]
+		number, err := strconv.Atoi(cells[2])
+		at, known := r.ledger.Index(id)
+		switch ask := tabular.ClassifyLabel(cells[4]); {
+		case err != nil || ask == tabular.Unknown:
+			return fmt.Errorf("%s:%d: case is no number, or ask is not true or false", path, line)
+		case byCase[number] == nil:
+		case !strings.EqualFold(cells[3], roleAlert):
+			if bank != r.Run.Bank && (all || ask == tabular.Positive) {
+				byCase[number][ledger.Endpoint{Bank: bank, ID: id}] = true
+			}
+		case !known || bank != r.Run.Bank:
+			return fmt.Errorf("%s:%d: the run has no account %s", path, line, ledger.Quote(id))
+		case r.Labels.Outcomes[id] != ledger.Cleared:
+			byAlert[uint32(at)] = byCase[number]
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%w: riskprop report writes the cases", err)
+	}
+	for _, number := range numbers {
+		if len(byCase[number]) == 0 {
+			return nil, fmt.Errorf("%s has no case %d with an account to ask about: check the number, "+
+				"or give --all for the case's other counterparties", path, number)
+		}
+	}
+	return byAlert, nil
+}
+
+func (q request) write(to io.Writer) error {
+	w := tabular.NewWriter(to)
+	w.Write(requestColumns...)
+	for _, id := range slices.Sorted(maps.Keys(q.Payments)) {
+		for _, f := range q.Payments[id] {
+			w.Write(f.From.ID, f.From.Bank, f.To.ID, f.To.Bank, number(f.Amount, 4), q.Currency,
+				strconv.Itoa(f.Count), f.When.First())
+		}
+	}
+	return w.Flush()
+}
