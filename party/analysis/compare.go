@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"gonum.org/v1/gonum/stat"
+
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/schema"
@@ -194,16 +196,11 @@ func correlation(list []Move) *float64 {
 			ranks[run] = append(ranks[run], float64(from+to-1)/2)
 		}
 	}
-	mean := float64(len(list)-1) / 2
-	var product, squares0, squares1 float64
-	for i := range list {
-		a, b := ranks[0][i]-mean, ranks[1][i]-mean
-		product, squares0, squares1 = product+a*b, squares0+a*a, squares1+b*b
-	}
-	if squares0 == 0 || squares1 == 0 {
+	rho := stat.Correlation(ranks[0], ranks[1], nil)
+	if math.IsNaN(rho) {
 		return nil
 	}
-	return new(product / math.Sqrt(squares0*squares1))
+	return &rho
 }
 
 // compareID serves to search scores that are sorted by id.
