@@ -3,6 +3,7 @@ package evaluate
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
@@ -41,6 +42,8 @@ func groupFigures(t tally) []groupFigure {
 		{"recall", "recall, %", true, t.right, t.related},
 		{"linkable", "pairs that a bank can link, %", true, t.linkable, t.related},
 		{"asked_in_scheme", "asked about and in the scheme, %", true, t.askedRight, t.asked},
+		{"listed", "accounts on a bank's list to ask", false, t.listed, t.lists},
+		{"launderers_listed", "launderers among them, %", true, t.listedRight, t.listed},
 	}
 }
 
@@ -178,6 +181,24 @@ func (d *data) group(method string, model []*learn.Result, schemes map[string]in
 			}
 		}
 		sum.add(ledgers[bank].Payments, r.Cases(), truth{d.labels[bank], schemes})
+		d.judgeList(&sum[0], r.Cases())
 	}
 	return sum, nil
+}
+
+// judgeList counts the accounts that the cases of one bank ask about. Those at non-members have no
+// labels, and count as honest.
+func (d *data) judgeList(t *tally, cases []analysis.Case) {
+	listed := make(map[int]bool) // by place
+	for _, c := range cases {
+		for _, p := range c.Counterparties {
+			if p.Ask && !listed[p.AskRank] {
+				listed[p.AskRank] = true
+				bank := slices.Index(d.banks, p.Bank)
+				t.listedRight += count(bank >= 0 && d.labels[bank][p.ID] != "")
+			}
+		}
+	}
+	t.lists++
+	t.listed += len(listed)
 }

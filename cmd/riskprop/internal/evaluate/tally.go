@@ -22,6 +22,8 @@ type tally struct {
 	right                int // in one case and in one scheme
 
 	asked, askedRight int // accounts that cases with a launderer ask about; those of its scheme
+
+	lists, listed, listedRight int // lists of whom to ask, their accounts, and the launderers among them
 }
 
 // truth is what is known about accounts, by their IDs.
