@@ -73,15 +73,14 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 
 // lookUp fills in what the bank knows of an asked account.
 func (r *Result) lookUp(a *Asked) {
-	w, bank := r.work(), r.Run.Bank
-	e := cmp.Or(w.own(r, ledger.Endpoint{Bank: bank, ID: a.ID}),
-		w.own(r, ledger.Endpoint{Bank: bank, ID: ledger.NormalizeID(a.ID)}))
-	if e == nil {
+	account, found := r.Find(a.ID)
+	if !found {
 		return
 	}
+	e := r.work().entry(r, account)
 	a.Known = true
 	a.Status, a.Rank = e.Status, e.Rank
-	a.Reasons = r.Reasons(e.Account)
+	a.Reasons = r.Reasons(account)
 	for _, c := range r.Cases() {
 		named := slices.ContainsFunc(c.Counterparties, func(p Contact) bool { return p.Own != nil && p.ID == e.ID })
 		if c.Number == e.Case || e.Case == 0 && named {

@@ -14,7 +14,7 @@ import (
 type Case struct {
 	Number         int            // from 1, within this result
 	Alerts         []Entry        // the open ones first, then by rank
-	Counterparties []Contact      // the payers that matter, the other payees that do, then links and accounts to ask about
+	Counterparties []Contact      // payers and payees that matter, then links and accounts to ask about
 	Money          cases.Case     // its field Alerts does not refer to the one above
 	Reason         string         // why the alerts are together, and what has raised the score of the first
 	Ask            []Inquiry      // by bank

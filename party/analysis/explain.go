@@ -3,7 +3,6 @@ package analysis
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"riskprop/party/human"
 	"riskprop/party/ledger"
@@ -13,8 +12,8 @@ import (
 // and any id as scores.csv escapes it.
 func (r *Result) Find(id string) (Account, bool) {
 	for _, id := range []string{id, ledger.NormalizeID(id), ledger.Unescape(id)} {
-		if at := slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == id }); at >= 0 {
-			return r.Accounts[at], true
+		if at, found := r.ledger.Index(id); found {
+			return *r.book().accounts[at], true
 		}
 	}
 	return Account{}, false

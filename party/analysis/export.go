@@ -52,17 +52,6 @@ type Member struct {
 
 // Members returns the accounts of a case: its alerts, and then its counterparties.
 func (r *Result) Members(c *Case) []Member {
-	all := make(map[ledger.Endpoint]*cases.Flow) // by alert, for its times
-	for _, a := range c.Alerts {
-		all[ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}] = new(cases.Flow)
-	}
-	for _, f := range c.Money.Flows {
-		for _, sum := range []*cases.Flow{all[f.From], all[f.To]} {
-			if sum != nil {
-				sum.Add(f)
-			}
-		}
-	}
 	var list []Member
 	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask int, reason string) {
 		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out, First: when.First(), Last: when.Last(),
@@ -72,9 +61,14 @@ func (r *Result) Members(c *Case) []Member {
 		}
 		list = append(list, m)
 	}
+	b := r.book()
 	for _, a := range c.Alerts {
+		var all cases.Flow
+		for _, row := range b.of(b.number(a.ID)) {
+			all.Add(b.flow(row))
+		}
 		at := ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}
-		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all[at].When, 0, r.reason(a.Account))
+		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all.When, 0, r.reason(a.Account))
 	}
 	for _, p := range c.Counterparties {
 		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When, p.AskRank, p.Note())

@@ -84,7 +84,8 @@ func (r *Result) facts(account uint32) (list []fact) {
 			continue
 		}
 		typical := all[(len(all)-1)/2]
-		level, beyond := low, upperBound(all, value)
+		level := low
+		beyond, _ := slices.BinarySearch(all, math.Nextafter(value, math.Inf(1))) // accounts that go as far
 		if value > typical {
 			below, _ := slices.BinarySearch(all, value)
 			level, beyond = high, len(all)-below
@@ -92,6 +93,10 @@ func (r *Result) facts(account uint32) (list []fact) {
 		figure, _ := k.format(value)
 		same, usual := k.format(typical)
 		if level != cmp.Or(k.level, level) || figure == same || max(value, typical) < differs*min(value, typical) {
+			continue
+		}
+		least := map[string]float64{"%": 0.25, "": significant * max(f["in_sum"], f["out_sum"])}[k.unit]
+		if level == high && value < least { // it would be true, and beside the point
 			continue
 		}
 		scarce := level == low && k.level == either
@@ -103,12 +108,6 @@ func (r *Result) facts(account uint32) (list []fact) {
 		list = append(list, fact{k, level, !scarce && float64(beyond) <= rare*float64(len(all))})
 	}
 	return list
-}
-
-// upperBound returns how many of some ascending values are at most x.
-func upperBound(values []float64, x float64) int {
-	at, _ := slices.BinarySearch(values, math.Nextafter(x, math.Inf(1)))
-	return at
 }
 
 // format returns a figure with and without its noun.

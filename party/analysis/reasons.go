@@ -86,7 +86,8 @@ func (r *Result) Reasons(a Account) (list []string) {
 	if r.Labels.Outcomes[a.ID] == ledger.Reported {
 		list = slices.Insert(list, 0, "It is reported.")
 	} else if causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4 {
-		list = append(list, fmt.Sprintf("The bank's data gave it an initial score of %.2f, without a reason.", a.Initial))
+		list = append(list,
+			fmt.Sprintf("The bank's data gave it an initial score of %.2f, without a reason.", a.Initial))
 	}
 	return append(list, r.foreignReason(a, account)...)
 }
@@ -115,13 +116,15 @@ func (r *Result) findSources() []sources {
 		switch {
 		case arc.From >= len(all):
 			best = &all[arc.To].foreign
+		case accounts[arc.From].working() < accounts[arc.To].working()/4:
+			continue
 		case l.Rules.Neighbourhood:
 			n := r.neighbours()
 			strength = n.sends[arc.From] * math.Sqrt(strength/n.degree[arc.From]/n.degree[arc.To])
 		default:
 			strength *= accounts[arc.From].working() / accounts[arc.To].Income
 		}
-		if strength > best.strength && (arc.From >= len(all) || accounts[arc.From].working() >= accounts[arc.To].working()/4) {
+		if strength > best.strength {
 			*best = source{arc.Entry, strength}
 		}
 	}
@@ -188,22 +191,4 @@ func (r *Result) foreignReason(a Account, account uint32) []string {
 		text += " It " + words + " at " + other.Bank + "."
 	}
 	return []string{text}
-}
-
-// arithmetic says what the score of an account consists of.
-func (r *Result) arithmetic(a Account) string {
-	if a.Withheld {
-		return fmt.Sprintf("Alone it has %.4f, and ranks %s.", a.Alone(), ordinal(a.RankAlone, len(r.Accounts)))
-	}
-	text := fmt.Sprintf("Its score went from %.4f to %.4f", a.Initial, a.Final)
-	if a.neighbourhood {
-		text += fmt.Sprintf(", with a risk of %.2f among its payers and payees", a.G)
-	}
-	parts := apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
-	text += fmt.Sprintf(": %s is from the initial score, %s from accounts of %s, and %s from or through other banks.",
-		parts[0], parts[1], r.Run.Bank, parts[2])
-	if a.Unconfirmed > 0 && !a.neighbourhood {
-		text += " " + a.unconfirmedText()
-	}
-	return text
 }

@@ -169,7 +169,7 @@ func (r *Result) render(p report) []byte {
 		"less":     func(a, b int) int { return a - b },
 		"first":    func(ids []string) []string { return ids[:listed(len(ids), listedAccounts)] },
 
-		"graph": r.graph, "reasons": r.Reasons, "arithmetic": r.arithmetic,
+		"graph": r.graph, "reasons": r.Reasons, "arithmetic": r.explainScore,
 		"linked": (*Entry).linked, "member": func(bank string) bool { return slices.Contains(r.Run.Banks, bank) },
 		"unseen": r.unseen, "alone": r.placeAlone, "quality": r.quality,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,

@@ -74,7 +74,7 @@ func TestReport(t *testing.T) {
 	text := pagetest.Read(t, sample(t, "").page()).Text
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
-		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from or through other banks",
+		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from other banks",
 		"c new 10.00 0.00 It received 10 from a, a customer with a score of 0.80.", "Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
 		"withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3",
 		"Payments from outside count with a score of 0",
@@ -119,8 +119,8 @@ func TestReasonThroughOwnBank(t *testing.T) {
 
 func TestArithmeticHasAllParts(t *testing.T) {
 	a := Account{Score: ledger.Score{Initial: 0.3, Final: 1}, Self: 0.2, OwnBank: 0.35, OtherBanks: 0.45}
-	got := regexp.MustCompile(`\d\.\d+`).FindAllString(sample(t, "").arithmetic(a), -1)
-	if want := []string{"0.3000", "1.0000", "0.2000", "0.3500", "0.4500"}; !slices.Equal(got, want) {
+	got := regexp.MustCompile(`\d\.\d+`).FindAllString(sample(t, "").explainScore(a), -1)
+	if want := []string{"0.3000", "1.0000", "0.2000", "0.3500", "0.4500", "1.0000"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

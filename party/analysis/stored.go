@@ -62,13 +62,12 @@ func Read(data, scoresFile string) (*Result, error) {
 	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= l.Len() }) {
 		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
 	}
-	if err := checkAccounts(l, scores); err != nil {
-		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
+	err = checkAccounts(l, scores)
+	if err == nil && run.hasBasis() {
+		err = checkBasis(run, scores)
 	}
-	if run.hasBasis() {
-		if err := checkBasis(run, scores); err != nil {
-			return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
-		}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: use the file as riskprop wrote it", scoresFile, err)
 	}
 	foreign := func(s ledger.Score) bool { return s.G != 0 || s.Local && run.AlertShare == 0 }
 	if !run.Rules.Neighbourhood && slices.ContainsFunc(scores, foreign) {

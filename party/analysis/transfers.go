@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"fmt"
+	"strings"
 
 	"riskprop/party/cases"
 	"riskprop/party/human"
@@ -79,22 +80,30 @@ func (r *Result) explainPayments(a Account) string {
 	if len(in)+len(out) == 0 {
 		return text
 	}
-	t := &human.Table{Left: []int{0, 1, 2, 5}}
-	t.Add("", "counterparty", "bank", "amount", "payments", "when")
-	for _, list := range [][]Transfer{in, out} {
-		shown := listed(len(list), 5)
-		for _, p := range list[:shown] {
-			t.Add(p.Direction, human.Printable(p.Name), human.Printable(p.Bank),
-				number(p.Amount, 2), fmt.Sprint(p.Count), p.when.String())
-		}
-		var rest cases.Flow
-		for _, p := range list[shown:] {
-			rest.Add(cases.Flow{Amount: p.Amount, Count: p.Count, When: p.when})
-		}
-		if shown < len(list) {
-			t.Add(list[0].Direction, fmt.Sprintf("%d more", len(list)-shown), "various",
-				number(rest.Amount, 2), fmt.Sprint(rest.Count), rest.When.String())
-		}
+	return text + "\n" + TransferTable(append(largest(in), largest(out)...))
+}
+
+// largest returns the first transfers of one direction, and the sum of the others.
+func largest(list []Transfer) []Transfer {
+	shown := listed(len(list), 5)
+	if shown == len(list) {
+		return list
 	}
-	return text + "\n" + t.String()
+	var rest cases.Flow
+	for _, p := range list[shown:] {
+		rest.Add(cases.Flow{Amount: p.Amount, Count: p.Count, When: p.when})
+	}
+	return append(list[:shown], Transfer{Name: fmt.Sprint(len(list)-shown, " more"), Bank: "various",
+		Amount: rest.Amount, Count: rest.Count, Direction: list[0].Direction, when: rest.When})
+}
+
+// TransferTable returns transfers as text for a terminal.
+func TransferTable(list []Transfer) string {
+	t := &human.Table{Left: []int{0, 1, 2, 5, 6}}
+	t.Add("", "counterparty", "bank", "amount", "payments", "when", "kind")
+	for _, p := range list {
+		t.Add(p.Direction, human.Printable(p.Name), human.Printable(p.Bank), number(p.Amount, 2), fmt.Sprint(p.Count),
+			p.when.String(), human.Printable(strings.Join(p.Kinds, ", ")))
+	}
+	return t.String()
 }

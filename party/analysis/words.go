@@ -15,14 +15,6 @@ func percent(share float64) string {
 	return fmt.Sprintf("%.0f %%", 100*share)
 }
 
-// nearly says which part of something it is, in a sentence.
-func nearly(share float64) string {
-	if share > 0.995 {
-		return "nearly all"
-	}
-	return percent(share)
-}
-
 // money formats an amount with two decimals, and commas between the thousands.
 func money(x float64) string { return grouped(number(x, 2)) }
 

@@ -44,8 +44,8 @@ type contribution struct {
 	logOdds   float64
 }
 
-// Reasons returns the content of reasons.csv: the behaviours that have raised each of the highest scores, the
-// strongest first. The scores are [Result.Sent]. docs/learning.md has the format.
+// Reasons returns the content of reasons.csv: the behaviours that have raised each of the highest
+// scores, the strongest first. The scores are [Result.Sent]. docs/learning.md has the format.
 func (m *Model) Reasons(f *Features, scores []float64) []byte {
 	mean := stat.Mean(scores, nil)
 	raised := slices.DeleteFunc(f.examples(), func(e example) bool { return scores[e.account] <= mean })

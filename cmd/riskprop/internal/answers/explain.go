@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"strings"
 
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -47,22 +46,12 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 	if o.All {
 		payments := r.SinglePayments(account.ID)
 		report["payments"] = payments
-		u.Table(paymentTable(payments))
+		u.Text("\nAll payments:\n\n" + analysis.TransferTable(payments))
 	}
 	if r.Run.Noise > 0 {
 		report["noise"] = r.Run.Noise
 	}
 	return u.Report(report)
-}
-
-func paymentTable(payments []analysis.Transfer) *human.Table {
-	t := &human.Table{Left: []int{0, 1, 2, 3, 6}}
-	t.Add("when", "", "counterparty", "bank", "amount", "payments", "kind")
-	for _, p := range payments {
-		t.Add(p.First, p.Direction, human.Printable(p.Name), human.Printable(p.Bank), fmt.Sprintf("%.2f", p.Amount),
-			fmt.Sprint(p.Count), human.Printable(strings.Join(p.Kinds, "")))
-	}
-	return t
 }
 
 // fields returns an account for JSON: its row of scores.csv, without the empty cells.

@@ -65,7 +65,8 @@ func (u *UI) Labels(labels ledger.Labels) {
 func (u *UI) Cases(list []analysis.Case, most int) {
 	for _, c := range list[:min(most, len(list))] {
 		from, through, to := c.Route()
-		route := strings.Join(slices.DeleteFunc([]string{from, through, to}, func(s string) bool { return s == "" }), " → ")
-		u.Say("  case %d: %s; %.2f in, %.2f out", c.Number, tabular.Escape(route), c.Money.In.Amount, c.Money.Out.Amount)
+		parts := slices.DeleteFunc([]string{from, through, to}, func(s string) bool { return s == "" })
+		u.Say("  case %d: %s; %.2f in, %.2f out", c.Number, tabular.Escape(strings.Join(parts, " → ")),
+			c.Money.In.Amount, c.Money.Out.Amount)
 	}
 }

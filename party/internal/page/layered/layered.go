@@ -75,7 +75,8 @@ func lay(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layou
 			left.neighbours[1], right.neighbours[0] = append(left.neighbours[1], right), append(right.neighbours[0], left)
 		}
 	}
-	l := Layout{Width: float64(len(layers))*(nodeWidth+layerGap) - layerGap, Height: arrange(layers), Routes: route(chains)}
+	l := Layout{Width: float64(len(layers))*(nodeWidth+layerGap) - layerGap, Height: arrange(layers),
+		Routes: route(chains)}
 	for _, v := range vertices {
 		l.Nodes = append(l.Nodes, Point{v.x, v.y - nodeHeight/2})
 	}
