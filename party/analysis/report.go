@@ -164,7 +164,7 @@ func (r *Result) render(p report) []byte {
 		"hash":     func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
 		"statuses": func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
 		"score":    func(x float64) string { return number(x, 4) },
-		"whole":    func(n int) string { return grouped(fmt.Sprint(n)) },
+		"whole":    english.Sprint,
 		"sum":      func(a, b int) int { return a + b },
 		"less":     func(a, b int) int { return a - b },
 		"first":    func(ids []string) []string { return ids[:listed(len(ids), listedAccounts)] },

@@ -5,6 +5,9 @@ import (
 	"math"
 	"strings"
 
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
+
 	"riskprop/party/human"
 )
 
@@ -15,27 +18,22 @@ func percent(share float64) string {
 	return fmt.Sprintf("%.0f %%", 100*share)
 }
 
-// money formats an amount with two decimals, and commas between the thousands.
-func money(x float64) string { return grouped(number(x, 2)) }
+// english formats numbers with commas between the thousands.
+var english = message.NewPrinter(language.English)
+
+// money formats an amount with two decimals.
+func money(x float64) string { return english.Sprintf("%.2f", x) }
 
 // roughly formats an amount for a glance: without decimals, unless it is small.
 func roughly(x float64) string {
 	if x < 100 && x != math.Trunc(x) {
 		return money(x)
 	}
-	return grouped(number(x, 0))
-}
-
-func grouped(text string) string {
-	whole, _, _ := strings.Cut(text, ".")
-	for at := len(whole) - 3; at > 0; at -= 3 {
-		text = text[:at] + "," + text[at:]
-	}
-	return text
+	return english.Sprintf("%.0f", x)
 }
 
 // counted is [human.Count] with commas between the thousands.
 func counted(n int, noun string) string {
-	number, noun, _ := strings.Cut(human.Count(n, noun), " ")
-	return grouped(number) + " " + noun
+	_, noun, _ = strings.Cut(human.Count(n, noun), " ")
+	return english.Sprintf("%d %s", n, noun)
 }

@@ -113,13 +113,7 @@ func (r *report) showGrid(u *ui.UI) {
 }
 
 // cell shows samples with their interval.
-func cell(samples []float64) string {
-	e := estimate(samples)
-	if len(samples) == 1 {
-		return fmt.Sprintf("%.1f", e.Mean)
-	}
-	return fmt.Sprintf("%.1f ±%4.1f", e.Mean, e.Plus)
-}
+func cell(samples []float64) string { return interval(new(estimate(samples))) }
 
 // columns returns the names of the measures that are shown, which are the first ones.
 func (r *report) columns() []string {
