@@ -176,6 +176,10 @@ func TestMonthlyLearns(t *testing.T) {
 		if got, want := l.read(accounts), fileText(t, out+"/accounts.csv"); got != want || got == prepared {
 			t.Errorf("monthly:\n%s\nlearn %v:\n%s", got, flags, want)
 		}
+		reasons := l.read("alice/data/2025-03/alice/reasons.csv")
+		if want := fileText(t, out+"/reasons.csv"); reasons != want || strings.Count(reasons, "\n") < 2 {
+			t.Errorf("reasons of monthly:\n%s\nof learn %v:\n%s", reasons, flags, want)
+		}
 	}
 	likeLearn("--hide-reports")
 	sent, private := l.column(accounts, "risk_score"), l.column(accounts, "private_score")

@@ -58,7 +58,7 @@ func TestReleases(t *testing.T) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			scripts := []string{releases + "/read.txtar"}
 			if filepath.Base(folder) != "v0.1.0" { // the only release without protocol 5
-				scripts = append(scripts, releases+"/read5.txtar")
+				scripts = append(scripts, releases+"/read5.txtar", "testdata/compat/requests.txtar")
 			}
 			runScripts(t, testscript.Params{Files: scripts}, func(env *testscript.Env) error {
 				port, err := linktest.FreePorts(1)
