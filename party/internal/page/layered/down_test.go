@@ -1,0 +1,51 @@
+package layered
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+)
+
+// With x and y swapped, nodes of the usual size are apart and inside the drawing. Each edge leads
+// from its source to its target without touching another node, and downwards if there is no cycle.
+func TestDown(t *testing.T) {
+	t.Parallel()
+	random := rand.New(rand.NewPCG(41, 1))
+	const slack = 1e-6
+	for round := range 200 {
+		nodes, cycles := 2+random.IntN(20), round%2 == 0
+		var edges []Edge
+		for range random.IntN(30) {
+			from, to := random.IntN(nodes), random.IntN(nodes)
+			if from < to || from > to && cycles {
+				edges = append(edges, Edge{from, to})
+			}
+		}
+		l := Down(nodes, edges)
+		width, height := l.Height, l.Width
+		for i, n := range l.Nodes {
+			left, top := n.Y, n.X
+			if left < -slack || top < 0 || left+NodeWidth > width+slack || top+NodeHeight > height {
+				t.Fatalf("%v: node %d is outside", edges, i)
+			}
+			for _, o := range l.Nodes[:i] {
+				if math.Abs(left-o.Y) <= NodeWidth && math.Abs(top-o.X) <= NodeHeight {
+					t.Fatalf("%v: node %d touches another", edges, i)
+				}
+			}
+		}
+		for i, e := range edges {
+			if !cycles && l.Nodes[e.From].X >= l.Nodes[e.To].X {
+				t.Fatalf("%v: edge %d does not lead down", edges, i)
+			}
+			for j, p := range l.Routes[i] {
+				for node, n := range l.Nodes {
+					touches := p.Y >= n.Y && p.Y <= n.Y+NodeWidth && p.X >= n.X && p.X <= n.X+NodeHeight
+					if touches != (j == 0 && node == e.From || j == len(l.Routes[i])-1 && node == e.To) {
+						t.Fatalf("%v: point %d of edge %d and node %d", edges, j, i, node)
+					}
+				}
+			}
+		}
+	}
+}
