@@ -93,6 +93,12 @@ const (
 		const box = (e.cells?.[0] ?? e).getBoundingClientRect();
 		return [box.top + 3, box.bottom - 3].every(y => e.contains(document.elementFromPoint(box.x + box.width / 2, y)));
 	})()`
+	// framed: a box is inside its graph, and has nearly its full size.
+	framed = `(() => {
+		const box = e.getBoundingClientRect(), frame = e.closest(".graph").getBoundingClientRect();
+		return box.left >= frame.left && box.right <= frame.right && box.top >= frame.top &&
+			box.bottom <= frame.bottom && box.width >= 0.9 * e.width.baseVal.value;
+	})()`
 	// contrast is WCAG 2's ratio of a text to its background. A canvas mixes the colours.
 	contrast = `(() => {
 		const canvas = new OffscreenCanvas(1, 1).getContext("2d", {willReadFrequently: true});
@@ -372,6 +378,18 @@ func TestBrowser(t *testing.T) {
 			}
 		})
 	}
+	t.Run("a long chain fits its frame", func(t *testing.T) {
+		const length = 10
+		accounts, payments := "a0,1,\n", ""
+		for i := 1; i < length; i++ {
+			accounts += fmt.Sprintf("a%d,1,\n", i)
+			payments += fmt.Sprintf("a%d,here,a%d,here,9000,0,\n", i-1, i)
+		}
+		r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5})
+		v := visitor{Tab: browser.Open(t, r.page(), emulate("screen", "light", true)), t: t}
+		v.Expect(".graph", "e.parentElement.scrollWidth <= e.parentElement.clientWidth", "true")
+		v.Expect(".graph rect", framed, slices.Repeat([]string{"true"}, length)...)
+	})
 	t.Run("print", func(t *testing.T) {
 		v := open(t, "print", "dark", true)
 		v.Expect(".case:not([open]) :is(.graph, [id$='-alert-1'])", `e.closest(".case").id`,

@@ -1,0 +1,126 @@
+package analysis_test
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"riskprop/party/analysis"
+	"riskprop/party/ledger"
+)
+
+// checkLeads returns the page's list of whom to ask. It checks that these are accounts at other
+// banks that deal with open alerts, and that cases.csv follows the list.
+func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint) {
+	t.Helper()
+	caseOf, open := make(map[ledger.Endpoint]int), make(map[int]bool)
+	for _, row := range out.rows {
+		if row["role"] == "alert" {
+			number, _ := strconv.Atoi(row["case"])
+			caseOf[customer(row["id"])] = number
+			open[number] = open[number] || b.outcomes[row["id"]] == ""
+		}
+	}
+	for i, row := range out.page.cells("#leads") {
+		bank, outside := strings.CutSuffix(row[2], " not a member")
+		lead := ledger.Endpoint{Bank: bank, ID: row[1]}
+		if row[0] != strconv.Itoa(i+1) || bank == home || !isNamed(lead) || slices.Contains(leads, lead) ||
+			outside == slices.Contains(consortium, bank) {
+			t.Errorf("place %d of the list is %q", i+1, row)
+		}
+		leads = append(leads, lead)
+		var numbers []int
+		suspicious := false
+		for e := range slices.Concat(b.rows.to(lead), b.rows.from(lead).reversed()).byPayer() {
+			if open[caseOf[e]] {
+				numbers = append(numbers, caseOf[e])
+				suspicious = suspicious || b.outcomes[e.ID] == ""
+			}
+		}
+		slices.Sort(numbers)
+		numbers = slices.Compact(numbers)
+		if !suspicious || fmt.Sprint(strings.Split(row[3], ", ")) != fmt.Sprint(numbers) {
+			t.Errorf("%q deals with the open cases %v; with an open alert: %v", row, numbers, suspicious)
+		}
+		for _, number := range numbers {
+			if out.members(number)[lead] == nil {
+				t.Errorf("case %d lacks %v in cases.csv", number, lead)
+			}
+		}
+	}
+	for _, row := range out.rows {
+		number, _ := strconv.Atoi(row["case"])
+		ask, rank := "false", ""
+		if at := slices.Index(leads, ledger.Endpoint{Bank: row["bank"], ID: row["id"]}); at >= 0 && open[number] {
+			ask, rank = "true", strconv.Itoa(at+1)
+		}
+		if row["ask"] != ask || row["ask_rank"] != rank {
+			t.Errorf("%v: want ask %s and ask_rank %q", row, ask, rank)
+		}
+	}
+	return leads
+}
+
+func elsewhere(id string) ledger.Endpoint { return ledger.Endpoint{Bank: "there", ID: id} }
+
+// A shorter list is the start of a longer one.
+func TestLengthOfTheListToAsk(t *testing.T) {
+	t.Parallel()
+	b := newBooks()
+	for i := range 70 {
+		mule := customer(fmt.Sprint("mule", i/10))
+		b.scores[mule.ID] = 1
+		b.pay(mule, elsewhere(fmt.Sprint("x", i)), float64(1000-i))
+	}
+	for limit, length := range map[int]int{0: 50, 3: 3, 60: 60, 99: 70} {
+		r := b.alone(t)
+		r.Limits.Ask = limit
+		leads := checkLeads(t, b, publish(t, r))
+		if len(leads) != length {
+			t.Errorf("the limit %d gives %d accounts, want %d", limit, len(leads), length)
+		}
+		for i, lead := range leads {
+			if lead != elsewhere(fmt.Sprint("x", i)) {
+				t.Errorf("the limit %d puts %v in place %d", limit, lead, i+1)
+			}
+		}
+	}
+}
+
+func TestWhomToAsk(t *testing.T) {
+	t.Parallel()
+	b := newBooks()
+	for i := range 40 {
+		c := customer(fmt.Sprint("c", i))
+		b.scores[c.ID] = 0.1
+		b.pay(c, elsewhere("shop"), 500)
+	}
+	for _, id := range []string{"m1", "m2", "m3"} {
+		b.scores[id] = 1
+		b.pay(customer(id), elsewhere("herder"), 500)
+	}
+	b.pay(customer("m1"), elsewhere("shop"), 500)
+	b.pay(customer("m2"), elsewhere("dealer"), 5000) // more than the herder gets from all
+	b.pay(customer("m3"), elsewhere("kiosk"), 20)    // less than a twentieth
+	b.pay(customer("m3"), nameless, 100)
+	b.pay(customer("m3"), customer("c0"), 100)
+	b.scores["mild"] = 0.3
+	b.pay(customer("mild"), elsewhere("weak"), 60) // less than a fifth of the herder's value
+	for _, outcome := range []string{ledger.Reported, ledger.Cleared} {
+		b.scores[outcome] = 1
+		b.outcomes[outcome] = outcome
+		b.pay(customer(outcome), elsewhere("friend"), 9000)
+	}
+	for limit, want := range map[int][]ledger.Endpoint{
+		0:  {elsewhere("herder"), elsewhere("dealer")},
+		50: {elsewhere("herder"), elsewhere("dealer"), elsewhere("weak")},
+	} {
+		r := b.alone(t)
+		r.Limits = analysis.Limits{Ask: limit, Alerts: 5, MinTurnover: new(0.0)}
+		if got := checkLeads(t, b, publish(t, r)); !slices.Equal(got, want) {
+			t.Errorf("limit %d: %v, want %v", limit, got, want)
+		}
+	}
+}
