@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -212,6 +213,22 @@ func TestMoney(t *testing.T) {
 	} {
 		if got := money(x) + " " + roughly(x) + " " + plainAmount(x); got != want {
 			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
+
+// An outcome for a mistyped id would leave the alert open without a word.
+func TestUnknownAccountWithAnOutcome(t *testing.T) {
+	l := read(t, ledger.Rules{}, "007001,0.5,\n", "")
+	for _, label := range []string{ledger.Reported, ledger.Cleared} {
+		dir := t.TempDir()
+		err := os.WriteFile(filepath.Join(dir, config.LabelsFile), []byte("id,label\n7001,"+label+"\n"), 0o600)
+		if err != nil {
+			t.Fatal(err)
+		}
+		labels, err := ReadLabels(dir, l)
+		if err != nil || len(labels.Warnings) != 1 || !strings.Contains(labels.Warnings[0], "7001") {
+			t.Errorf("%s: %q, %v", label, labels.Warnings, err)
 		}
 	}
 }

@@ -28,7 +28,9 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, err
 	}
 	labels, err := l.ReadLabels(ledger.File{Name: path, Data: text})
-	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(labels.ByID)), func(id string) bool {
+	ids := slices.AppendSeq(slices.Collect(maps.Keys(labels.ByID)), maps.Keys(labels.Outcomes))
+	slices.Sort(ids)
+	unknown := slices.DeleteFunc(slices.Compact(ids), func(id string) bool {
 		_, known := l.Index(id)
 		return known
 	})
