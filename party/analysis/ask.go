@@ -10,17 +10,19 @@ import (
 )
 
 const (
-	defaultAsk = 50  // of [Limits.Ask]
-	crowd      = 10  // own accounts from which a lead may be a business
-	weakLead   = 0.2 // the share of the first lead's value at which the list ends
+	defaultAsk = 50   // of [Limits.Ask]
+	crowd      = 10   // own accounts from which a lead may be a business
+	minorCase  = 0.25 // the share of a lead's largest edge from which a case asks about it
+	weakLead   = 0.2  // the share of the first lead's value at which the list ends
 )
 
 // lead is an account at another bank that deals with an open alert.
 type lead struct {
 	ledger.Endpoint
-	Cases []int // the open ones that deal with it
+	Cases []int // those that ask about it
 
 	weight, risk float64 // over all own accounts that deal with it: Σ weight, and Σ weight · score
+	most         float64 // the largest amount of an edge with an open alert
 	tied         bool    // it has an edge with an alert
 	founded      bool    // it has a second one, or one with a significant share of the alert's turnover
 }
@@ -88,7 +90,10 @@ func (r *Result) weigh(leads map[uint32]*lead, alerts map[string]Entry) (mean fl
 			weight := math.Cbrt(s.amount / s.count)
 			e.weight += weight
 			e.risk += weight * score
-			if _, isAlert := alerts[a.ID]; isAlert {
+			if alerts[a.ID].Status.Open() {
+				e.most = max(e.most, s.amount)
+			}
+			if alerts[a.ID].Case > 0 {
 				e.founded = e.tied || s.amount >= significant*a.Turnover() || e.founded
 				e.tied = true
 			}

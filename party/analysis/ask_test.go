@@ -2,6 +2,7 @@ package analysis_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,6 +24,7 @@ func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint)
 			open[number] = open[number] || b.outcomes[row["id"]] == ""
 		}
 	}
+	asking := make(map[ledger.Endpoint][]int)
 	for i, row := range out.page.cells("#leads") {
 		bank, outside := strings.CutSuffix(row[2], " not a member")
 		lead := ledger.Endpoint{Bank: bank, ID: row[1]}
@@ -31,18 +33,22 @@ func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint)
 			t.Errorf("place %d of the list is %q", i+1, row)
 		}
 		leads = append(leads, lead)
-		var numbers []int
-		suspicious := false
-		for e := range slices.Concat(b.rows.to(lead), b.rows.from(lead).reversed()).byPayer() {
-			if open[caseOf[e]] {
-				numbers = append(numbers, caseOf[e])
-				suspicious = suspicious || b.outcomes[e.ID] == ""
+		sums, most := make(map[int]float64), 0.0 // by open case; of an edge with an open alert
+		for _, side := range []bookings{b.rows.to(lead), b.rows.from(lead).reversed()} {
+			for e, list := range side.byPayer() {
+				if open[caseOf[e]] {
+					sums[caseOf[e]] += list.sum()
+				}
+				if open[caseOf[e]] && b.outcomes[e.ID] == "" {
+					most = max(most, list.sum())
+				}
 			}
 		}
-		slices.Sort(numbers)
-		numbers = slices.Compact(numbers)
-		if !suspicious || fmt.Sprint(strings.Split(row[3], ", ")) != fmt.Sprint(numbers) {
-			t.Errorf("%q deals with the open cases %v; with an open alert: %v", row, numbers, suspicious)
+		maps.DeleteFunc(sums, func(_ int, sum float64) bool { return sum < most/4 })
+		numbers := slices.Sorted(maps.Keys(sums))
+		asking[lead] = numbers
+		if most == 0 || fmt.Sprint(strings.Split(row[3], ", ")) != fmt.Sprint(numbers) {
+			t.Errorf("%q has major sums with the open cases %v, and %v with an open alert", row, numbers, most)
 		}
 		for _, number := range numbers {
 			if out.members(number)[lead] == nil {
@@ -53,8 +59,8 @@ func checkLeads(t *testing.T, b *books, out published) (leads []ledger.Endpoint)
 	for _, row := range out.rows {
 		number, _ := strconv.Atoi(row["case"])
 		ask, rank := "false", ""
-		if at := slices.Index(leads, ledger.Endpoint{Bank: row["bank"], ID: row["id"]}); at >= 0 && open[number] {
-			ask, rank = "true", strconv.Itoa(at+1)
+		if e := (ledger.Endpoint{Bank: row["bank"], ID: row["id"]}); slices.Contains(asking[e], number) {
+			ask, rank = "true", strconv.Itoa(slices.Index(leads, e)+1)
 		}
 		if row["ask"] != ask || row["ask_rank"] != rank {
 			t.Errorf("%v: want ask %s and ask_rank %q", row, ask, rank)
@@ -122,5 +128,22 @@ func TestWhomToAsk(t *testing.T) {
 		if got := checkLeads(t, b, publish(t, r)); !slices.Equal(got, want) {
 			t.Errorf("limit %d: %v, want %v", limit, got, want)
 		}
+	}
+}
+
+// A request about a landlord must not name a tenant who is on the list for another case.
+func TestMinorSumIsNotAskedAbout(t *testing.T) {
+	t.Parallel()
+	b := newBooks()
+	b.scores = map[string]float64{"mule": 1, "landlord": 0.9}
+	b.pay(customer("mule"), elsewhere("tenant"), 9000)
+	b.pay(elsewhere("tenant"), customer("landlord"), 800)
+	b.pay(nameless, customer("landlord"), 50_000)
+	asks := make(map[string]int)
+	for _, c := range b.alone(t).Cases() {
+		asks[c.Alerts[0].ID] = len(c.Ask)
+	}
+	if want := map[string]int{"mule": 1, "landlord": 0}; !maps.Equal(asks, want) {
+		t.Errorf("%v, want %v", asks, want)
 	}
 }

@@ -29,7 +29,7 @@ type Contact struct {
 	Payer, Payee cases.Party
 	Own          *Entry // nil for an account at another bank, or without a score
 	Unconfirmed  bool   // its bank does not list some of the payments
-	Ask          bool   // it is on the bank's list of accounts to ask about, and the case is open
+	Ask          bool   // the case is open, and has a major part in putting it on the bank's list
 	AskRank      int    // its place on that list, from 1
 }
 
@@ -161,7 +161,8 @@ func (w *casework) describe(r *Result) {
 		for j, p := range all {
 			p.Own = w.own(r, p.Endpoint)
 			p.Unconfirmed = p.Own == nil && doubted[p.Endpoint]
-			if place := places[p.Endpoint]; place > 0 && c.Open() > 0 {
+			place := places[p.Endpoint]
+			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].most {
 				p.Ask, p.AskRank = true, place
 				w.leads[place-1].Cases = append(w.leads[place-1].Cases, c.Number)
 			}
