@@ -26,6 +26,10 @@ type Asked struct {
 	Listed  float64  `json:"listed"` // the sum of its payments in the request
 	Booked  float64  `json:"booked"` // of those with the same accounts in the data of the run
 
+	// The time of the first of those payments, or empty; see [Transfer].
+	ListedFrom string `json:"listed_from,omitempty"`
+	BookedFrom string `json:"booked_from,omitempty"`
+
 	with endpoints
 }
 
@@ -37,12 +41,18 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 		return nil, err
 	}
 	accounts := make(map[string]*Asked)
-	err = eachRowOf(path, text, requestColumns[:5], 5, func(line int, cells []string) error {
+	err = eachRowOf(path, text, requestColumns, 5, func(line int, cells []string) error {
 		id, other := cells[2], ledger.Endpoint{Bank: cells[1], ID: cells[0]}
 		if other.Bank == r.Run.Bank {
 			id, other = cells[0], ledger.Endpoint{Bank: cells[3], ID: cells[2]}
 		}
-		if (cells[1] == r.Run.Bank) == (cells[3] == r.Run.Bank) || slices.Contains(cells, "") {
+		if asked := cmp.Or(cells[8], r.Run.Bank); asked != r.Run.Bank {
+			return fmt.Errorf("%s:%d: this is a request to %s", path, line, ledger.Quote(asked))
+		}
+		if ledger.IsRounded(id) || ledger.IsRounded(other.ID) {
+			return fmt.Errorf("%s:%d: a spreadsheet has rounded an id", path, line)
+		}
+		if (cells[1] == r.Run.Bank) == (cells[3] == r.Run.Bank) || slices.Contains(cells[:5], "") {
 			return fmt.Errorf("%s:%d: this is no payment between an account of %s and one of another bank",
 				path, line, r.Run.Bank)
 		}
@@ -51,11 +61,11 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 		if err != nil || !(amount >= 0 && amount < 1e18) {
 			return fmt.Errorf("%s:%d: %s is no amount such as 1234.50", path, line, ledger.Quote(cells[4]))
 		}
-		if accounts[id] == nil {
-			accounts[id] = &Asked{ID: id, with: make(endpoints)}
-		}
-		accounts[id].Listed += amount
-		accounts[id].with[other] = true
+		a := cmp.Or(accounts[id], &Asked{ID: id, ListedFrom: cells[7], with: make(endpoints)})
+		accounts[id] = a
+		a.Listed += amount
+		a.with[other] = true
+		a.with[ledger.Endpoint{Bank: other.Bank, ID: ledger.NormalizeID(other.ID)}] = true
 		return nil
 	})
 	if err == nil && len(accounts) == 0 {
@@ -88,5 +98,6 @@ func (r *Result) lookUp(a *Asked) {
 		}
 	}
 	received, paid := r.book().between(r.book().number(e.ID), a.with)
-	a.Booked = received + paid
+	received.Add(paid)
+	a.Booked, a.BookedFrom = received.Amount, received.When.First()
 }

@@ -37,7 +37,7 @@ func (b *book) figures(account uint32) figures {
 		all["imbalance"] = all["out_sum"] / income
 		all["quick"] = passedOn(account, rows, b.day, 2) / income
 		all["passed"] = passedOn(account, rows, b.day, 7) / income
-		if b.periods && math.IsNaN(b.day(rows[len(rows)-1])) {
+		if b.periods && !b.timed {
 			period := func(row ledger.Payment) float64 { return float64(row.Period) }
 			all["quick_period"] = passedOn(account, rows, period, 0) / income
 		}

@@ -17,6 +17,7 @@ type book struct {
 	rows     [][]uint32 // by own account: indices in List
 	reach    []int32    // by account: how many own accounts deal with it
 	dated    bool       // some rows have a date, so the column day does not give the time
+	timed    bool       // some rows have a date or a day
 	periods  bool       // there are several
 }
 
@@ -35,6 +36,7 @@ func newBook(r *Result) *book {
 			b.rows[row.To] = append(b.rows[row.To], uint32(i))
 		}
 		b.dated = b.dated || row.Date != 0
+		b.timed = b.timed || !math.IsNaN(b.day(row))
 		b.periods = b.periods || row.Period > 0
 	}
 	counted := make([]uint32, len(p.Endpoints)) // by account: the last own account in its reach, plus 1
@@ -97,12 +99,12 @@ func (b *book) day(row ledger.Payment) float64 {
 func (b *book) flow(row ledger.Payment) cases.Flow { return cases.Single(b.Payments, row, b.periods) }
 
 // between returns what an own account received from some other accounts, and what it paid to them.
-func (b *book) between(account uint32, others endpoints) (received, paid float64) {
+func (b *book) between(account uint32, others endpoints) (received, paid cases.Flow) {
 	for _, i := range b.rows[account] {
 		if row := b.List[i]; others[b.Endpoints[row.From]] {
-			received += row.Amount
+			received.Add(b.flow(row))
 		} else if others[b.Endpoints[row.To]] {
-			paid += row.Amount
+			paid.Add(b.flow(row))
 		}
 	}
 	return received, paid

@@ -43,8 +43,8 @@ var factKinds = []factKind{
 	{"out_counterparties", "payees", either, "account", "paid FIGURE"},
 	{"in_sum", "amounts", either, "", "received FIGURE in all"},
 	{"out_sum", "amounts", either, "", "paid FIGURE in all"},
-	{"in_amount_max", "amounts", high, "", "received a single payment of FIGURE"},
-	{"out_amount_max", "amounts", high, "", "made a single payment of FIGURE"},
+	{"in_amount_max", "amounts", high, "", "received a payment as large as FIGURE"},
+	{"out_amount_max", "amounts", high, "", "made a payment as large as FIGURE"},
 	{"in_most_repeats", "payers", high, "payment", "received FIGURE from one payer"},
 	{"out_most_repeats", "payees", high, "payment", "made FIGURE to one payee"},
 	{"in_payments", "payers", either, "payment", "received FIGURE"},
@@ -124,9 +124,11 @@ func (k factKind) format(x float64) (long, short string) {
 // cause is a behaviour at a level, for which a model has raised a score.
 type cause struct{ behaviour, level string }
 
-// shows reports whether the fact is what the model has reacted to.
+// shows reports whether the fact is what the model has reacted to. For three topics the figure does
+// not rise with the model's feature, so the levels cannot be compared.
 func (f fact) shows(c cause) bool {
-	return strings.TrimSuffix(f.behaviour, "_period") == c.behaviour && (f.level != either || f.found == c.level)
+	agrees := f.found == c.level || slices.Contains([]string{"balance", "reach", "time"}, f.topic)
+	return agrees && strings.TrimSuffix(f.behaviour, "_period") == c.behaviour
 }
 
 // readCauses returns the causes of the initial scores by id, the strongest first, as far as

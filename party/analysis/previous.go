@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -142,12 +141,8 @@ func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 	const remedy = "use the file as it was written, or remove it"
 	alerts := make(map[int]bool)
 	err := eachRow(path, []string{"id", "role"}, 2, func(line int, cells []string) error {
-		switch strings.ToLower(cells[1]) {
-		case rolePayer, rolePayee, roleBoth:
-			return nil
-		case roleAlert:
-		default:
-			return fmt.Errorf("%s:%d: %s is no role", path, line, ledger.Quote(cells[1]))
+		if alert, err := isAlert(path, line, cells[1]); !alert {
+			return err
 		}
 		at, found := slices.BinarySearchFunc(scores, cells[0], compareID)
 		if !found {

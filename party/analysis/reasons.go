@@ -140,11 +140,11 @@ func (r *Result) dealings(account uint32, s source) (ledger.Endpoint, string) {
 	}
 	received, paid := r.book().between(account, endpoints{other: true})
 	var words []string
-	if received > 0 {
-		words = append(words, "received "+roughly(received)+" from")
+	if received.Amount > 0 {
+		words = append(words, "received "+roughly(received.Amount)+" from")
 	}
-	if paid > 0 {
-		words = append(words, "paid "+roughly(paid)+" to")
+	if paid.Amount > 0 {
+		words = append(words, "paid "+roughly(paid.Amount)+" to")
 	}
 	return other, human.List(words) + " " + human.Printable(other.ID)
 }
@@ -152,7 +152,7 @@ func (r *Result) dealings(account uint32, s source) (ledger.Endpoint, string) {
 // neighbourReason returns a sentence on the own account that has added most to a score, or none.
 func (r *Result) neighbourReason(a Account, account uint32) []string {
 	s := r.sources()[account].own
-	if s.strength <= significant*cmp.Or(a.G, a.working()) {
+	if s.strength <= significant*max(0, cmp.Or(a.G, a.working())) {
 		return nil
 	}
 	other, words := r.dealings(account, s)
@@ -174,7 +174,7 @@ func (r *Result) foreignReason(a Account, account uint32) []string {
 		return []string{"Its joint score was not opened, so other banks added nothing."}
 	}
 	if a.Final-a.Alone() <= alertExactness*a.Final {
-		return []string{"The other banks added nothing."}
+		return []string{"The other banks did not raise its score."}
 	}
 	text := "The other banks"
 	if r.Run.Noise > 0 {

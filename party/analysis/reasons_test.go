@@ -42,8 +42,8 @@ var factSentences = []factSentence{
 	newFactSentence("out_counterparties", "", "paid (?:only )?# accounts?"),
 	newFactSentence("in_sum", "", "received (?:only )?# in all"),
 	newFactSentence("out_sum", "", "paid (?:only )?# in all"),
-	newFactSentence("in_amount_max", "high", "received a single payment of #"),
-	newFactSentence("out_amount_max", "high", "made a single payment of #"),
+	newFactSentence("in_amount_max", "high", "received a payment as large as #"),
+	newFactSentence("out_amount_max", "high", "made a payment as large as #"),
 	newFactSentence("in_most_repeats", "high", "received # payments? from one payer"),
 	newFactSentence("out_most_repeats", "high", "made # payments? to one payee"),
 	newFactSentence("in_payments", "", "received (?:only )?# payments?"),
@@ -75,6 +75,7 @@ func (x trial) measure() map[string]measures {
 		reaches[e] = x.reach(e)
 	}
 	periods := slices.ContainsFunc(x.rows, func(p booking) bool { return p.period > 0 })
+	timed := slices.ContainsFunc(x.rows, func(p booking) bool { return !math.IsNaN(p.day) })
 	all := make(map[string]measures)
 	for id := range x.scores {
 		rows := x.payments.with(customer(id))
@@ -96,7 +97,7 @@ func (x trial) measure() map[string]measures {
 			m["imbalance"] = out.sum() / in.sum()
 			m["quick"] = sharePassedOn(in, out, day, 2)
 			m["passed"] = sharePassedOn(in, out, day, 7)
-			if periods {
+			if periods && !timed {
 				m["quick_period"] = sharePassedOn(in, out, func(p booking) float64 { return float64(p.period) }, 0)
 			}
 		}
@@ -351,11 +352,25 @@ func (e explained) checkOrder(t *testing.T, where string, facts []reasonLine) {
 			return
 		}
 		value, measured := e.figures[line.behaviour]
+		if line.level == "high" && value <= e.trivial(line.behaviour) {
+			continue
+		}
 		if measured && e.level(line.behaviour) == line.level && math.Abs(value-e.typical(line.behaviour)) > 0.02 {
 			t.Fatalf("%s: %v is passed over with %v, where %v is typical",
 				where, line, value, e.typical(line.behaviour))
 		}
 	}
+}
+
+// trivial returns the figure up to which a high share or amount gets no sentence.
+func (e explained) trivial(behaviour string) float64 {
+	switch {
+	case regexp.MustCompile(`quick|passed|imbalance`).MatchString(behaviour):
+		return 0.2501
+	case regexp.MustCompile(`own_funds|cash|sum|amount|reach`).MatchString(behaviour):
+		return 0.0501 * max(e.figures["in_sum"], e.figures["out_sum"])
+	}
+	return 0
 }
 
 // checkDealings checks the sums that the account received from another one, and paid to it.
@@ -413,7 +428,7 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 		thing, holds = "withheld", a.Withheld
 	case strings.HasPrefix(text, "Its joint score was not opened"):
 		thing, holds = "not opened", a.Local && math.Abs(rise) < 1e-8
-	case text == "The other banks added nothing.":
+	case text == "The other banks did not raise its score.":
 		thing, holds = "added nothing", !a.Withheld && !a.Local && rise < 1e-4
 	case m == nil:
 		t.Fatalf("%s: %q is of no known kind", where, text)
@@ -480,7 +495,7 @@ func standingOut() *books {
 	m := customer("m")
 	b.scores[m.ID] = 0.8
 	b.pay(cashDesk, m, 700)
-	b.pay(m, cashDesk, 300)
+	b.pay(m, cashDesk, 1300)
 	b.pay(elsewhere("x"), m, 4000)
 	b.pay(m, elsewhere("x"), 50)
 	return b
@@ -521,6 +536,7 @@ func TestFactsFollowTheModel(t *testing.T) {
 		{"another score", "0.7,mutual,high 0.8,cash,high 0.800002,in_sum,high", "cash"},
 		{"typical figure", "0.8,in_payments,high 0.8,cash,high", "cash"},
 		{"other level", "0.8,in_sum,low 0.8,cash,high", "cash"},
+		{"other level of a fixed kind", "0.8,own_funds,low 0.8,cash,high", "cash"},
 		{"no sentence", "0.8,lag,high 0.8,cash,high", "cash"},
 		{"one topic", "0.8,in_sum,high 0.8,in_amount_max,high 0.8,cash,high", "in_sum cash"},
 	} {
@@ -549,6 +565,17 @@ func TestStrongestNeighbourIsNamed(t *testing.T) {
 	r := withReasons(t, b, reasonsHeader+"m,0.8,mutual,high,3\nm,0.8,cash,high,2\nm,0.8,own_funds,high,1\n")
 	if got, want := statedBehaviours(r, "m"), "mutual cash neighbour:strong"; got != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+// A sum that is nothing beside the account's turnover is no reason, however rare it is.
+func TestTrivialFactIsPassedOver(t *testing.T) {
+	t.Parallel()
+	b := standingOut()
+	b.pay(elsewhere("x"), customer("m"), 1_000_000)
+	r := withReasons(t, b, reasonsHeader+"m,0.8,cash,high,2\nm,0.8,in_sum,high,1\n")
+	if got := statedBehaviours(r, "m"); got != "in_sum" {
+		t.Errorf("%q, want in_sum", got)
 	}
 }
 

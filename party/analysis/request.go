@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 
 	"riskprop/bus/disk"
 	"riskprop/party/cases"
@@ -24,7 +23,8 @@ var requestText string
 
 // requestColumns are those of a request's CSV file. A reader needs the first five.
 var requestColumns = []string{
-	"id_source", "bank_source", "id_destination", "bank_destination", "amount", "currency", "count", "when",
+	"id_source", "bank_source", "id_destination", "bank_destination", "amount",
+	"currency", "count", "when", "asked_bank",
 }
 
 // request is all that leaves the bank. Its page and its CSV file are made of nothing else.
@@ -71,25 +71,32 @@ func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.Fil
 
 // readAsked returns the accounts to ask about, by alert of some cases in a cases.csv.
 func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]endpoints, error) {
+	b := r.book()
 	byCase, byAlert := make(map[int]endpoints), make(map[uint32]endpoints)
 	for _, number := range numbers {
 		byCase[number] = make(endpoints)
 	}
-	err := eachRow(path, []string{"id", "bank", "case", "role", "ask"}, 5, func(line int, cells []string) error {
-		id, bank := cells[0], cells[1]
+	columns := []string{"id", "bank", "case", "role", "ask", "rank"}
+	err := eachRow(path, columns, 5, func(line int, cells []string) error {
+		named, ask := ledger.Endpoint{Bank: cells[1], ID: cells[0]}, tabular.ClassifyLabel(cells[4])
 		number, err := strconv.Atoi(cells[2])
-		at, known := r.ledger.Index(id)
-		switch ask := tabular.ClassifyLabel(cells[4]); {
-		case err != nil || ask == tabular.Unknown:
+		if err != nil || ask == tabular.Unknown {
 			return fmt.Errorf("%s:%d: case is no number, or ask is not true or false", path, line)
-		case byCase[number] == nil:
-		case !strings.EqualFold(cells[3], roleAlert):
-			if bank != r.Run.Bank && (all || ask == tabular.Positive) {
-				byCase[number][ledger.Endpoint{Bank: bank, ID: id}] = true
-			}
-		case !known || bank != r.Run.Bank:
-			return fmt.Errorf("%s:%d: the run has no account %s", path, line, ledger.Quote(id))
-		case r.Labels.Outcomes[id] != ledger.Cleared:
+		}
+		alert, err := isAlert(path, line, cells[3])
+		wanted := alert || named.Bank != r.Run.Bank && (all || ask == tabular.Positive)
+		if err != nil || byCase[number] == nil || !wanted {
+			return err
+		}
+		at := slices.Index(b.Endpoints, named)
+		switch {
+		case at < 0 || alert && at >= len(b.accounts):
+			return fmt.Errorf("%s:%d: the run has no account %s", path, line, ledger.Quote(named.ID))
+		case !alert:
+			byCase[number][named] = true
+		case cells[5] != "" && cells[5] != strconv.Itoa(b.accounts[at].Rank):
+			return fmt.Errorf("%s:%d: the rank is that of another run", path, line)
+		case r.Labels.Outcomes[named.ID] != ledger.Cleared:
 			byAlert[uint32(at)] = byCase[number]
 		}
 		return nil
@@ -99,8 +106,8 @@ func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]end
 	}
 	for _, number := range numbers {
 		if len(byCase[number]) == 0 {
-			return nil, fmt.Errorf("%s has no case %d with an account to ask about: check the number, "+
-				"or give --all for the case's other counterparties", path, number)
+			return nil, fmt.Errorf("%s has no case %d, or the case has no account to ask about: "+
+				"check the number; --all takes any counterparty at another bank", path, number)
 		}
 	}
 	return byAlert, nil
@@ -112,7 +119,7 @@ func (q request) write(to io.Writer) error {
 	for _, id := range slices.Sorted(maps.Keys(q.Payments)) {
 		for _, f := range q.Payments[id] {
 			w.Write(f.From.ID, f.From.Bank, f.To.ID, f.To.Bank, number(f.Amount, 4), q.Currency,
-				strconv.Itoa(f.Count), f.When.First())
+				strconv.Itoa(f.Count), f.When.First(), q.To)
 		}
 	}
 	return w.Flush()

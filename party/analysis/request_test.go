@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	requestHeader = "id_source,bank_source,id_destination,bank_destination,amount,currency,count,when\n"
+	requestHeader = "id_source,bank_source,id_destination,bank_destination,amount,currency,count,when,asked_bank\n"
 	requestCases  = "case,role,id,bank,ask\n"
 
 	// H1 and H2 are one case, H3 is another, and H4 is a customer who deals with the same accounts.
@@ -50,14 +50,14 @@ H1,here,N/A,yonder,111,2026-11-14
 72,payer,T3,there,true
 72,payee,T1,there,false
 `
-	requestT1 = `T1,there,H1,here,9000.5000,,1,2026-11-02
-T1,there,H2,here,7000.0000,,1,2026-11-03
-T1,there,H1,here,1100.0000,,1,2026-11-05
-H1,here,T1,there,20.2500,,1,2026-11-09
+	requestT1 = `T1,there,H1,here,9000.5000,,1,2026-11-02,there
+T1,there,H2,here,7000.0000,,1,2026-11-03,there
+T1,there,H1,here,1100.0000,,1,2026-11-05,there
+H1,here,T1,there,20.2500,,1,2026-11-09,there
 `
-	requestT2 = "H2,here,T2,there,310.0000,,1,2026-11-04\n"
-	requestT3 = "T3,there,H3,here,6000.0000,,1,2026-11-11\n"
-	requestY1 = "H1,here,Y1,yonder,8800.0000,,1,2026-11-06\n"
+	requestT2 = "H2,here,T2,there,310.0000,,1,2026-11-04,there\n"
+	requestT3 = "T3,there,H3,here,6000.0000,,1,2026-11-11,there\n"
+	requestY1 = "H1,here,Y1,yonder,8800.0000,,1,2026-11-06,yonder\n"
 )
 
 // requestResult returns the result of a bank, given the lines of its files.
@@ -142,7 +142,7 @@ func TestRequestHasTheChosenPayments(t *testing.T) {
 		"all": {numbers: []int{71}, all: true,
 			want: map[string]string{"there": requestT1 + requestT2, "yonder": requestY1}},
 		"cleared": {numbers: []int{71}, outcomes: map[string]string{"H1": ledger.Cleared},
-			want: map[string]string{"there": "T1,there,H2,here,7000.0000,,1,2026-11-03\n"}},
+			want: map[string]string{"there": "T1,there,H2,here,7000.0000,,1,2026-11-03,there\n"}},
 		"reported": {numbers: []int{71}, outcomes: map[string]string{"H1": ledger.Reported}, want: both},
 		"ask is edited": {numbers: []int{71},
 			edit: []string{"T2,there,false", "T2,there,TRUE", "yonder,true", "yonder,no"},
@@ -269,6 +269,8 @@ func TestRequestRefusesTheChoice(t *testing.T) {
 		"unknown alert":        {edited("H2", "H9"), []int{71}, "cases.csv:3: "},
 		"alert at other bank":  {edited("H1,here", "H1,there"), []int{71}, "cases.csv:2: "},
 		"cut within a row":     {requestCases + "71,alert,H1,here,false\n71,payer,T1", []int{71}, "cases.csv"},
+		"unknown role":         {edited("71,alert,H2", "71,alert.,H2"), []int{71}, "cases.csv:3: "},
+		"another run":          {"case,role,id,bank,ask,rank\n71,alert,H1,here,false,4\n", []int{71}, "cases.csv:2: "},
 		"unknown counterparty": {edited("71,payer,T1", "71,payer,T01"), []int{71}, "cases.csv:4: "},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -401,8 +403,8 @@ func TestAskedSpellsIBANs(t *testing.T) {
 	r := requestResult(t, config.Parameters{}, "here", "NL91ABNA0417164300,1\n",
 		"DE89370400440532013000,there,NL91ABNA0417164300,here,50,2026-11-02\n")
 	for _, row := range []string{
-		"DE89370400440532013000,there,nl91 abna 0417 1643 00,here,50,,1,\n",
-		"DE89 3704 0044 0532 0130 00,there,NL91ABNA0417164300,here,50,,1,\n",
+		"DE89370400440532013000,there,nl91 abna 0417 1643 00,here,50,,1,,here\n",
+		"DE89 3704 0044 0532 0130 00,there,NL91ABNA0417164300,here,50,,1,,here\n",
 	} {
 		if a := askedAbout(t, r, requestHeader+row)[0]; !a.Known || a.Booked != 50 {
 			t.Errorf("%s%+v", row, a)
@@ -412,15 +414,18 @@ func TestAskedSpellsIBANs(t *testing.T) {
 
 func TestAskedRefusesTheFile(t *testing.T) {
 	t.Parallel()
-	const good, third = requestHeader + requestT3, "request.csv:3: "
-	amount := func(text string) string { return good + "T1,there,H1,here," + text + ",,1,\n" }
+	const row = "T3,there,H3,here,6000,,1,2026-11-11,here\n"
+	const good, third = requestHeader + row, "request.csv:3: "
+	amount := func(text string) string { return good + "T1,there,H1,here," + text + ",,1,,here\n" }
 	r := requestSample(t)
 	for name, c := range map[string]struct{ text, want string }{
-		"for another bank": {good + "T1,there,Y1,yonder,5,,1,\n", third},
-		"both sides own":   {good + "H1,here,H2,here,5,,1,\n", third},
-		"no own id":        {good + "T1,there,,here,5,,1,\n", third},
-		"no other id":      {good + "H1,here,,there,5,,1,\n", third},
-		"no other bank":    {good + "T1,,H1,here,5,,1,\n", third},
+		"for another bank": {good + "T1,there,Y1,yonder,5,,1,,here\n", third},
+		"our own request":  {good + requestT3, third},
+		"rounded id":       {good + "9.87654E+19,there,H1,here,5,,1,,here\n", third},
+		"both sides own":   {good + "H1,here,H2,here,5,,1,,here\n", third},
+		"no own id":        {good + "T1,there,,here,5,,1,,here\n", third},
+		"no other id":      {good + "H1,here,,there,5,,1,,here\n", third},
+		"no other bank":    {good + "T1,,H1,here,5,,1,,here\n", third},
 		"cut within a row": {good + "T1,there,H1", third},
 		"no amount":        {amount(""), third},
 		"negative":         {amount("-5"), third},
@@ -434,12 +439,21 @@ func TestAskedRefusesTheFile(t *testing.T) {
 		"header only":      {requestHeader, "request.csv"},
 		"missing column":   {strings.Replace(good, "bank_source", "other", 1), "bank_source"},
 		"the page":         {requestsOf(t, r, requestChoice, false, 71)["here-to-there.html"], "request.csv"},
-		"over 8 MiB":       {good + strings.Repeat(requestT3, 8<<20/len(requestT3)), "request.csv"},
+		"over 8 MiB":       {good + strings.Repeat(row, 8<<20/len(row)), "request.csv"},
 	} {
 		list, err := r.ReadRequest(requestFile(t, "request.csv", c.text))
 		refused := err != nil && list == nil
 		if !refused || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "\x1b") {
 			t.Errorf("%s: %d accounts and %q, want an error with %q", name, len(list), err, c.want)
 		}
+	}
+}
+
+// Sums of two months can be alike, so the times are compared too.
+func TestAskedAboutAnotherMonth(t *testing.T) {
+	t.Parallel()
+	a := askedAbout(t, requestSample(t), requestHeader+"T3,there,H3,here,6000,,1,2026-12-11,here\n")[0]
+	if a.ListedFrom != "2026-12-11" || a.BookedFrom != "2026-11-11" {
+		t.Errorf("%+v", a)
 	}
 }

@@ -57,7 +57,8 @@ func Read(data, scoresFile string) (*Result, error) {
 		return nil, fmt.Errorf("%s does not hold the data that %s used in the run: %w", data, human.Printable(run.Bank), err)
 	}
 	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
-		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then", data, filepath.Dir(scoresFile))
+		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then; "+
+			"after learn, those that it wrote", data, filepath.Dir(scoresFile))
 	}
 	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= l.Len() }) {
 		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)

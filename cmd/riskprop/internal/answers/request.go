@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 
 	"riskprop/cmd/riskprop/internal/param"
@@ -85,7 +86,12 @@ func sayAsked(u *ui.UI, r *analysis.Result, a *analysis.Asked) {
 	for _, reason := range a.Reasons {
 		u.Say("- %s", reason)
 	}
-	u.Say("The request lists payments of %.2f. Our books have %.2f with the same accounts.", a.Listed, a.Booked)
+	u.Say("The request lists payments of %.2f, and our books have %.2f with the same accounts.", a.Listed, a.Booked)
+	if math.Abs(a.Listed-a.Booked) > 0.005 || a.ListedFrom != a.BookedFrom {
+		u.Say("The sums or the times differ. First payment: %s in the request, %s here. Check the month, the "+
+			"currency, and that no spreadsheet has changed the ids.",
+			human.Printable(cmp.Or(a.ListedFrom, "?")), cmp.Or(a.BookedFrom, "?"))
+	}
 	var list []analysis.Case
 	for _, number := range a.Cases {
 		list = append(list, r.Cases()[number-1])

@@ -66,7 +66,7 @@ func (u *UI) Cases(list []analysis.Case, most int) {
 	for _, c := range list[:min(most, len(list))] {
 		from, through, to := c.Route()
 		parts := slices.DeleteFunc([]string{from, through, to}, func(s string) bool { return s == "" })
-		u.Say("  case %d: %s; %.2f in, %.2f out", c.Number, tabular.Escape(strings.Join(parts, " → ")),
-			c.Money.In.Amount, c.Money.Out.Amount)
+		line := fmt.Sprintf("case %d: %s", c.Number, strings.Join(parts, " → "))
+		u.Say("  %s; %.2f in, %.2f out", tabular.Escape(line), c.Money.In.Amount, c.Money.Out.Amount)
 	}
 }
