@@ -57,11 +57,11 @@ const backupPatience = 30 * time.Second
 
 // Run saves the log to a new folder, which is complete or not there.
 func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, o.Config, func(s *site) error { return o.backup(ctx, u, logger, s) })
+	return onSite(u, logger, o.Config, func(s *site) error { return o.backup(ctx, s) })
 }
 
-func (o BackupOptions) backup(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site) error {
-	if err := s.dial(ctx, u, logger, backupPatience); err != nil {
+func (o BackupOptions) backup(ctx context.Context, s *site) error {
+	if err := s.dial(ctx, backupPatience); err != nil {
 		return err
 	}
 	if err := jet.CheckSnapshots(s.connection); err != nil {
@@ -72,8 +72,8 @@ func (o BackupOptions) backup(ctx context.Context, u *ui.UI, logger zerolog.Logg
 		return err
 	}
 	defer release()
-	x := s.inspector(u)
-	m, err := s.save(ctx, u, x, partial, o.WithoutCommon)
+	x := s.inspector()
+	m, err := s.save(ctx, x, partial, o.WithoutCommon)
 	if err != nil {
 		return err
 	}
@@ -82,18 +82,18 @@ func (o BackupOptions) backup(ctx context.Context, u *ui.UI, logger zerolog.Logg
 		return fmt.Errorf("finish the backup: %w", err)
 	}
 	s.report.Result, s.report.Backup = "saved", folder
-	u.Say("Saved the log %s to %s (%s).", s.log.Name, folder, human.Size(m.size()))
+	s.Say("Saved the log %s to %s (%s).", s.log.Name, folder, human.Size(m.size()))
 	switch err := x.finish("the log " + s.log.Name); {
 	case err == nil:
 	case errors.Is(err, ErrDamaged) && x.lost == 0 && (o.Keep == 0 || x.problems == x.harmless):
-		u.Warn("%v: run riskprop log check", err) // every record was saved
+		s.Warn("%v: run riskprop log check", err) // every record was saved
 	default:
 		return fmt.Errorf("the backup does not pass riskprop log check, so keep the earlier ones (none was deleted): %w", err)
 	}
 	if o.Keep > 0 {
-		err = prune(ctx, u, s.log.Name, folder, partial, o.Keep)
+		err = s.prune(ctx, folder, partial, o.Keep)
 	}
-	err = cmp.Or(checkLatest(ctx, u, s.log.Name, folder), err)
+	err = cmp.Or(s.checkLatest(ctx, folder), err)
 	if errors.Is(err, context.Canceled) { // not wrapped: it would be reported as if nothing had been written
 		return errors.New("the backup was saved, but comparing it with the earlier ones was interrupted: run this command again")
 	}
@@ -128,7 +128,7 @@ func beginBackup(out, log string) (partial string, release func(), err error) {
 }
 
 // save writes all files of a backup, and passes their records to x.
-func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string, withoutCommon bool) (*manifest, error) {
+func (s *site) save(ctx context.Context, x *inspector, folder string, withoutCommon bool) (*manifest, error) {
 	m := &manifest{Version: manifestVersion, Log: s.log.Name, Time: time.Now().UTC().Truncate(time.Millisecond)}
 	list := jet.SavedStreams
 	if withoutCommon {
@@ -148,7 +148,7 @@ func (s *site) save(ctx context.Context, u *ui.UI, x *inspector, folder string, 
 			return nil, err
 		}
 		digest := sha256.New()
-		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) { u.Show("  saving %s: %s …", name, human.Size(n)) }}
+		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) { s.Show("  saving %s: %s …", name, human.Size(n)) }}
 		err = x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
 			if withoutCommon && name == s.log.Name {
 				saved.Quota, x.lagging = -1, true
@@ -193,21 +193,21 @@ func (m *meter) Write(p []byte) (int, error) {
 // Run makes the log again from a backup, on servers that have none of that name. It writes nothing
 // before the whole backup was checked as by log check.
 func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, o.Config, func(s *site) error { return o.restore(ctx, u, logger, s) })
+	return onSite(u, logger, o.Config, func(s *site) error { return o.restore(ctx, s) })
 }
 
-func (o RestoreOptions) restore(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site) error {
-	b, err := openBackup(ctx, u, string(o.From), s.log.Name)
+func (o RestoreOptions) restore(ctx context.Context, s *site) error {
+	b, err := s.openBackup(ctx, string(o.From))
 	if err != nil {
 		return err
 	}
 	defer b.close()
 	s.report.Result, s.report.Backup = "restored", b.folder.Name()
-	x, err := o.inspector(u, s)
+	x, err := o.inspector(s)
 	if err != nil {
 		return err
 	}
-	if err := s.dial(ctx, u, logger, backupPatience); err != nil {
+	if err := s.dial(ctx, backupPatience); err != nil {
 		return err
 	}
 	if err := jet.CheckSnapshots(s.connection); err != nil {
@@ -224,23 +224,23 @@ func (o RestoreOptions) restore(ctx context.Context, u *ui.UI, logger zerolog.Lo
 	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
 		return fmt.Errorf("nothing was restored: %w: take an earlier backup, or restore this one as it is with --damaged", err)
 	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // the restore repairs the harmless ones
-		u.Warn("restoring it as it is: %v", err)
+		s.Warn("restoring it as it is: %v", err)
 	}
-	saved, err := b.restorable(ctx, u, x.rosters)
+	saved, err := b.restorable(ctx, x.rosters)
 	if err != nil {
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
 	states, _ := jet.Check(ctx, s.connection, s.log) // of an empty log, if there is one
 	s.log.NewQuota = quotaOf(s.log, append(states, b.states()...))
-	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) { u.Show("  restoring %s: %s …", name, human.Size(n)) })
+	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) { s.Show("  restoring %s: %s …", name, human.Size(n)) })
 	if errors.Is(err, jet.ErrInUse) {
 		return unchanged(err)
 	}
 	if err != nil { // not wrapped: an interrupt would be reported as if nothing had been written
 		return fmt.Errorf("the log %s was not restored to the end: run this command again: %v", s.log.Name, err)
 	}
-	u.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
-	return s.prepare(ctx, u, false)
+	s.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
+	return s.prepare(ctx, false)
 }
 
 // unchanged adds what to do to an error before anything was written.

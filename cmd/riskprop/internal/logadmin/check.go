@@ -32,7 +32,7 @@ type Earlier struct {
 }
 
 // inspector returns an inspector for a log that these consortiums have used.
-func (e Earlier) inspector(u *ui.UI, s *site) (*inspector, error) {
+func (e Earlier) inspector(s *site) (*inspector, error) {
 	rosters := s.rosters()
 	for _, file := range e.Files {
 		earlier, err := config.Load(file, config.ParseConsortium)
@@ -41,23 +41,23 @@ func (e Earlier) inspector(u *ui.UI, s *site) (*inspector, error) {
 		}
 		rosters = append(rosters, earlier.Roster())
 	}
-	return newInspector(u, &s.report, rosters), nil
+	return newInspector(s.UI, &s.report, rosters), nil
 }
 
 // Run reads a whole log or backup, and checks it as an [inspector] does. The error wraps
 // [ErrDamaged] if something is wrong.
 func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, o.Config, func(s *site) error { return o.check(ctx, u, logger, s) })
+	return onSite(u, logger, o.Config, func(s *site) error { return o.check(ctx, s) })
 }
 
-func (o CheckOptions) check(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site) error {
+func (o CheckOptions) check(ctx context.Context, s *site) error {
 	s.report.Result = "verified"
-	x, err := o.inspector(u, s)
+	x, err := o.inspector(s)
 	if err != nil {
 		return err
 	}
 	if o.From != "" {
-		b, err := openBackup(ctx, u, string(o.From), s.log.Name)
+		b, err := s.openBackup(ctx, string(o.From))
 		if err != nil {
 			return err
 		}
@@ -68,15 +68,15 @@ func (o CheckOptions) check(ctx context.Context, u *ui.UI, logger zerolog.Logger
 		}
 		return x.conclude("the backup " + b.folder.Name())
 	}
-	if err := s.dial(ctx, u, logger, backupPatience); err != nil {
+	if err := s.dial(ctx, backupPatience); err != nil {
 		return err
 	}
 	return s.check(ctx, x)
 }
 
 // inspector returns a quiet inspector that knows only the rosters of the configuration.
-func (s *site) inspector(u *ui.UI) *inspector {
-	x := newInspector(u, &s.report, s.rosters())
+func (s *site) inspector() *inspector {
+	x := newInspector(s.UI, &s.report, s.rosters())
 	x.quiet = true
 	return x
 }
@@ -101,13 +101,13 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 	if err != nil {
 		return err
 	}
-	x.ui.Show("  verifying the replicas …")
-	scope, unverified := coverage(x.ui, jet.Verify(ctx, s.connection, s.log, names...), s.connection.ConnectedClusterName() != "")
+	s.Show("  verifying the replicas …")
+	scope, unverified := coverage(s.UI, jet.Verify(ctx, s.connection, s.log, names...), s.connection.ConnectedClusterName() != "")
 	if errors.Is(unverified, ErrDamaged) {
 		return unverified
 	}
 	for _, name := range names {
-		out := &meter{w: io.Discard, progress: func(n int64) { x.ui.Show("  reading %s: %s …", name, human.Size(n)) }}
+		out := &meter{w: io.Discard, progress: func(n int64) { s.Show("  reading %s: %s …", name, human.Size(n)) }}
 		err := x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
 			contents, _, err := jet.Save(ctx, s.connection, s.log, name, out, each)
 			if errors.Is(err, jet.ErrSnapshot) {

@@ -58,31 +58,34 @@ type WatchOptions struct {
 // Run creates what is missing of the log, and corrects what differs from the operator's
 // configuration and the consortium.
 func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, c.Config, func(s *site) error { return c.prepare(ctx, u, logger, s, true) })
+	return onSite(u, logger, c.Config, func(s *site) error { return c.prepare(ctx, s, true) })
 }
 
 // Run does what log create does, and then watches the log until ctx ends.
 func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	logger = u.LogWith(logger, c.LogOptions)
-	return onSite(u, c.Config, func(s *site) error {
-		if err := c.prepare(ctx, u, logger, s, false); err != nil {
+	return onSite(u, u.LogWith(logger, c.LogOptions), c.Config, func(s *site) error {
+		if err := c.prepare(ctx, s, false); err != nil {
 			return err
 		}
-		return s.watch(ctx, u)
+		return s.watch(ctx)
 	})
 }
 
 // prepare connects to the servers, and prepares the log with these settings.
-func (c *Settings) prepare(ctx context.Context, u *ui.UI, logger zerolog.Logger, s *site, repair bool) error {
+func (c *Settings) prepare(ctx context.Context, s *site, repair bool) error {
 	s.log.Quota, s.log.RetryFor = int64(c.Quota)*1e9, c.Patience
-	if err := s.dial(ctx, u, logger, c.Patience); err != nil {
+	if err := s.dial(ctx, c.Patience); err != nil {
 		return err
 	}
-	return s.prepare(ctx, u, repair)
+	return s.prepare(ctx, repair)
 }
 
-// site is the configuration of a party, with the consortium and the log that it names.
+// site is the configuration of a party, with the consortium and the log that it names, and
+// where a command reports about them.
 type site struct {
+	*ui.UI
+	logger zerolog.Logger
+
 	file       string // the configuration
 	party      *config.Party
 	consortium *config.Consortium
@@ -112,7 +115,7 @@ type streamSize struct {
 }
 
 // onSite reads a party's configuration and its consortium, runs a command, and reports the result.
-func onSite(u *ui.UI, file string, command func(*site) error) error {
+func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) error) error {
 	p, err := config.Load(file, config.ParseParty)
 	if err != nil {
 		return err
@@ -121,7 +124,8 @@ func onSite(u *ui.UI, file string, command func(*site) error) error {
 	if err != nil {
 		return err
 	}
-	s := &site{file: file, party: p, consortium: consortium, log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}
+	s := &site{UI: u, logger: logger, file: file, party: p, consortium: consortium,
+		log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}
 	defer func() { s.done() }()
 	if err = command(s); errors.Is(err, ErrDamaged) {
 		s.report.Result, s.report.Error = "damaged", err.Error()
@@ -136,18 +140,18 @@ const dialPause = 200 * time.Millisecond
 
 // dial connects with a configuration that must be the operator's, until done is called. It waits
 // for servers that cannot be reached.
-func (s *site) dial(ctx context.Context, u *ui.UI, logger zerolog.Logger, patience time.Duration) error {
+func (s *site) dial(ctx context.Context, patience time.Duration) error {
 	p := s.party
 	if p.Name != s.consortium.Operator.Name {
 		return fmt.Errorf("%s is the configuration of %s: only the operator %s can do this", s.file, p.Name, s.consortium.Operator.Name)
 	}
-	id, err := u.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
+	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
 	if err != nil {
 		return err
 	}
 	s.credentials, err = client.Credentials(p, id)
 	for begun := time.Now(); err == nil; {
-		s.connection, err = jet.Dial(ctx, p.Servers, s.credentials, func(err error) { logger.Debug().Err(err).Msg("nats") })
+		s.connection, err = jet.Dial(ctx, p.Servers, s.credentials, func(err error) { s.logger.Debug().Err(err).Msg("nats") })
 		if !errors.Is(err, jet.ErrUnreachable) || time.Since(begun) >= patience {
 			break
 		}
@@ -171,7 +175,7 @@ func (s *site) dial(ctx context.Context, u *ui.UI, logger zerolog.Logger, patien
 // prepare prepares the log and says what it has done. Lost streams are an error unless repair is
 // set. A recreated stream may or may not have found its records on disk, so then the whole log is
 // checked, also by later repairs.
-func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
+func (s *site) prepare(ctx context.Context, repair bool) error {
 	log := s.log
 	states, err := jet.Check(ctx, s.connection, log)
 	var differs *jet.ConfigError
@@ -187,7 +191,7 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		return err
 	}
 	for _, problem := range jet.CheckServer(s.connection, schema.MaxRecord) {
-		u.Warn("%v", problem)
+		s.Warn("%v", problem)
 	}
 	lost := false
 	if errors.Is(err, bus.ErrNone) {
@@ -210,7 +214,7 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		}
 	}
 	states, err = jet.Check(ctx, s.connection, log)
-	describe(u, log, states)
+	describe(s.UI, log, states)
 	if err != nil {
 		return err
 	}
@@ -218,7 +222,7 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		refill, cancel := context.WithTimeout(ctx, backupPatience)
 		defer cancel()
 		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
-		x := s.inspector(u)
+		x := s.inspector()
 		err := s.check(ctx, x)
 		if _, hasRemedy := errors.AsType[*jet.Problem](err); errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
 			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
@@ -233,9 +237,9 @@ func (s *site) prepare(ctx context.Context, u *ui.UI, repair bool) error {
 		}
 	}
 	if did == "Created" && !repair {
-		u.Warn("the servers had no log %s, so an empty one was created: if a store was lost, run riskprop log restore before any session", log.Name)
+		s.Warn("the servers had no log %s, so an empty one was created: if a store was lost, run riskprop log restore before any session", log.Name)
 	}
-	u.Say("%s the log %s; its settings are right.", did, log.Name)
+	s.Say("%s the log %s; its settings are right.", did, log.Name)
 	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), nil
 	for _, state := range states {
 		s.report.Streams = append(s.report.Streams, streamSize{state.Name, state.Messages, int64(state.Bytes)})

@@ -80,34 +80,35 @@ func backups(folder, log string) ([]string, error) {
 type backup struct {
 	manifest
 	folder *os.Root
+	ui     *ui.UI
 }
 
 // openBackup opens a backup of a log, or the latest one in a folder if it continues the others.
-func openBackup(ctx context.Context, u *ui.UI, path, log string) (*backup, error) {
+func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
 	if _, err := os.Lstat(filepath.Join(path, manifestFile)); errors.Is(err, fs.ErrNotExist) {
-		all, err := backups(path, log)
+		all, err := backups(path, s.log.Name)
 		if err != nil {
 			return nil, err
 		}
 		if len(all) == 0 {
-			return nil, fmt.Errorf("%s is no backup of the log %s, and has none", path, log)
+			return nil, fmt.Errorf("%s is no backup of the log %s, and has none", path, s.log.Name)
 		}
 		path = all[len(all)-1]
-		if err := checkLatest(ctx, u, log, path); err != nil {
+		if err := s.checkLatest(ctx, path); err != nil {
 			return nil, err
 		}
 	}
-	return readBackup(path, log)
+	return s.readBackup(path)
 }
 
 // readBackup opens the backup at path.
-func readBackup(path, log string) (*backup, error) {
+func (s *site) readBackup(path string) (*backup, error) {
 	folder, err := os.OpenRoot(path)
 	if err != nil {
 		return nil, err
 	}
-	b := &backup{folder: folder}
-	if err := b.readManifest(log); err != nil {
+	b := &backup{folder: folder, ui: s.UI}
+	if err := b.readManifest(s.log.Name); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", filepath.Join(path, manifestFile), err), folder.Close())
 	}
 	return b, nil
@@ -173,7 +174,7 @@ func (b *backup) inspect(ctx context.Context, x *inspector) error {
 	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.", b.folder.Name(), human.Size(b.size()))
 	x.files, _ = fs.Glob(b.folder.FS(), "*") // the pattern is valid
 	for _, s := range b.Streams {
-		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) { return b.read(ctx, x.ui, s, each) })
+		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) { return b.read(ctx, s, each) })
 		if err != nil {
 			return err
 		}
@@ -183,7 +184,7 @@ func (b *backup) inspect(ctx context.Context, x *inspector) error {
 
 // read reads a file of the backup, and calls each for every record in it. It checks that the file is
 // what the manifest says.
-func (b *backup) read(ctx context.Context, u *ui.UI, s savedStream, each func(bus.Record) error) (jet.Contents, error) {
+func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) error) (jet.Contents, error) {
 	file, err := b.open(s.file())
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -193,7 +194,9 @@ func (b *backup) read(ctx context.Context, u *ui.UI, s savedStream, each func(bu
 	}
 	defer file.Close() // it is only read
 	digest := sha256.New()
-	in := &meter{w: digest, progress: func(n int64) { u.Show("  checking %s: %s of %s …", s.Name, human.Size(n), human.Size(s.Bytes)) }}
+	in := &meter{w: digest, progress: func(n int64) {
+		b.ui.Show("  checking %s: %s of %s …", s.Name, human.Size(n), human.Size(s.Bytes))
+	}}
 	contents, err := jet.ReadSnapshot(io.TeeReader(file, in), b.Log, s.Name, func(r bus.Record) error {
 		if ctx.Err() != nil {
 			return ctx.Err()

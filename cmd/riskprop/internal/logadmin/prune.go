@@ -12,7 +12,6 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/ui"
 )
 
 // errDiverged means that one backup has a record that a later one lacks.
@@ -22,8 +21,7 @@ var errDiverged = errors.New("the log was lost or rolled back")
 // of the earlier ones, at the same position. Counts cannot show that: a new log can outgrow a lost
 // one.
 type history struct {
-	ui        *ui.UI
-	log       string
+	*site
 	headsOnly bool // skip the parts, which are nearly all of the data
 }
 
@@ -32,16 +30,16 @@ type recordID [sha256.Size]byte
 
 // walk calls each for the records of a backup.
 func (h history) walk(ctx context.Context, folder string, each func(recordID) error) error {
-	b, err := readBackup(folder, h.log)
+	b, err := h.readBackup(folder)
 	if err != nil {
 		return err
 	}
 	defer b.close()
 	for _, s := range b.Streams {
-		if h.headsOnly && strings.HasPrefix(s.Name, jet.PartsStream(h.log, "")) {
+		if h.headsOnly && strings.HasPrefix(s.Name, jet.PartsStream(b.Log, "")) {
 			continue
 		}
-		_, err := b.read(ctx, h.ui, s, func(r bus.Record) error {
+		_, err := b.read(ctx, s, func(r bus.Record) error {
 			return each(sha256.Sum256(fmt.Appendf(nil, "%s %d %s %x", s.Name, r.Seq, r.Subject, sha256.Sum256(r.Data))))
 		})
 		if err != nil {
@@ -74,18 +72,18 @@ func (h history) compare(ctx context.Context, latest string, earlier []string) (
 }
 
 // siblings returns the other backups next to one, the oldest first.
-func siblings(folder, log string) ([]string, error) {
-	all, err := backups(filepath.Dir(folder), log)
+func (s *site) siblings(folder string) ([]string, error) {
+	all, err := backups(filepath.Dir(folder), s.log.Name)
 	return slices.DeleteFunc(all, func(other string) bool { return other == folder }), err
 }
 
 // checkLatest fails if a backup next to latest has a head that latest lacks.
-func checkLatest(ctx context.Context, u *ui.UI, log, latest string) error {
-	earlier, err := siblings(latest, log)
+func (s *site) checkLatest(ctx context.Context, latest string) error {
+	earlier, err := s.siblings(latest)
 	if err != nil {
 		return err
 	}
-	results, err := history{ui: u, log: log, headsOnly: true}.compare(ctx, latest, earlier)
+	results, err := history{site: s, headsOnly: true}.compare(ctx, latest, earlier)
 	if err != nil {
 		return err
 	}
@@ -95,7 +93,7 @@ func checkLatest(ctx context.Context, u *ui.UI, log, latest string) error {
 				"and move those of the abandoned log to another folder", ErrDamaged, err, earlier[i], latest)
 		}
 		if err != nil {
-			u.Warn("cannot compare with %s: %v", earlier[i], err)
+			s.Warn("cannot compare with %s: %v", earlier[i], err)
 		}
 	}
 	return nil
@@ -103,42 +101,42 @@ func checkLatest(ctx context.Context, u *ui.UI, log, latest string) error {
 
 // prune deletes all but the last keep backups, provided that latest contains them. Each is first
 // renamed to trash, so that an interruption leaves no partial backup.
-func prune(ctx context.Context, u *ui.UI, log, latest, trash string, keep int) error {
-	expired, err := siblings(latest, log)
+func (s *site) prune(ctx context.Context, latest, trash string, keep int) error {
+	expired, err := s.siblings(latest)
 	if err != nil {
 		return err
 	}
 	expired = expired[:max(0, len(expired)-(keep-1))]
-	results, err := history{ui: u, log: log}.compare(ctx, latest, expired)
+	results, err := history{site: s}.compare(ctx, latest, expired)
 	if err != nil {
 		return err
 	}
 	var kept error
 	for i, folder := range expired {
 		if results[i] != nil {
-			u.Warn("kept %s: %v", folder, results[i])
+			s.Warn("kept %s: %v", folder, results[i])
 			kept = fmt.Errorf("%w: expired backups may hold the only copy of some records: move them to another "+
 				"folder, or go back to one: %s", ErrDamaged, jet.RestoreAdvice())
 			continue
 		}
-		if err := remove(u, log, folder, trash); err != nil {
+		if err := s.remove(folder, trash); err != nil {
 			return err
 		}
-		u.Say("Deleted %s.", folder)
+		s.Say("Deleted %s.", folder)
 	}
 	return kept
 }
 
 // remove deletes a backup. Anything else in its folder remains, under a name that is no backup's.
-func remove(u *ui.UI, log, folder, trash string) error {
-	b, err := readBackup(folder, log)
+func (s *site) remove(folder, trash string) error {
+	b, err := s.readBackup(folder)
 	if err != nil {
 		return err
 	}
 	b.close()
 	own := []string{manifestFile}
-	for _, s := range b.Streams {
-		own = append(own, s.file())
+	for _, stream := range b.Streams {
+		own = append(own, stream.file())
 	}
 	entries, err := os.ReadDir(folder)
 	if err != nil {
@@ -151,7 +149,7 @@ func remove(u *ui.UI, log, folder, trash string) error {
 	if err := os.Rename(folder, rest); err != nil {
 		return err
 	}
-	u.Warn("%s had files that are not part of the backup: they remain in %s", folder, rest)
+	s.Warn("%s had files that are not part of the backup: they remain in %s", folder, rest)
 	for _, name := range own {
 		err = errors.Join(err, os.Remove(filepath.Join(rest, name)))
 	}

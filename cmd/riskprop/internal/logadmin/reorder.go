@@ -9,7 +9,6 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/causal"
-	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/schema"
 )
 
@@ -19,7 +18,7 @@ const reorderAdvice = "nothing is lost: stop the parties and run riskprop log ba
 
 // restorable returns the streams from which to restore a log. It rebuilds the common stream if that
 // is out of order or lacks heads, which the servers would take member by member.
-func (b *backup) restorable(ctx context.Context, u *ui.UI, rosters []*schema.Roster) ([]jet.Saved, error) {
+func (b *backup) restorable(ctx context.Context, rosters []*schema.Roster) ([]jet.Saved, error) {
 	var saved []jet.Saved
 	var heads [][]bus.Record // the common stream first
 	for _, s := range b.Streams {
@@ -28,7 +27,7 @@ func (b *backup) restorable(ctx context.Context, u *ui.UI, rosters []*schema.Ros
 			continue
 		}
 		var records []bus.Record
-		_, err := b.read(ctx, u, s, func(r bus.Record) error {
+		_, err := b.read(ctx, s, func(r bus.Record) error {
 			r.Data = bytes.Clone(r.Data)
 			records = append(records, r)
 			return nil
@@ -42,7 +41,7 @@ func (b *backup) restorable(ctx context.Context, u *ui.UI, rosters []*schema.Ros
 	if rebuilt == nil {
 		return saved, nil
 	}
-	u.Say("Rebuilding the order of the heads from the members' streams.")
+	b.ui.Say("Rebuilding the order of the heads from the members' streams.")
 	var snapshot bytes.Buffer
 	saved[0].Open = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(snapshot.Bytes())), nil }
 	return saved, jet.WriteCommon(&snapshot, b.Log, rebuilt)

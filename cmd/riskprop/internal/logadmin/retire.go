@@ -29,16 +29,16 @@ type RetireOptions struct {
 // Run writes a member's consent to the deletion of an old log on the present one, or deletes the
 // old log for the operator if all members have consented.
 func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, c.Config, func(s *site) error {
+	return onSite(u, logger, c.Config, func(s *site) error {
 		if c.Log == s.log.Name {
 			return fmt.Errorf("%s names %s as the present log: begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
 		}
 		if s.party.Name == s.consortium.Operator.Name {
 			s.report = report{Log: c.Log, Result: "deleted"}
-			return s.deleteLog(ctx, u, logger, c.Log, c.Force)
+			return s.deleteLog(ctx, c.Log, c.Force)
 		}
 		s.report = report{Log: c.Log, Result: "consented"}
-		return s.consent(ctx, u, logger, c.Log)
+		return s.consent(ctx, c.Log)
 	})
 }
 
@@ -48,9 +48,9 @@ func consentTo(log string) (session string, note schema.Note) {
 }
 
 // consent writes a member's consent.
-func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old string) error {
+func (s *site) consent(ctx context.Context, old string) error {
 	p := s.party
-	id, err := u.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
+	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old
 	if err != nil {
 		return err
 	}
-	log, done, err := client.Dial(ctx, p, id, logger)
+	log, done, err := client.Dial(ctx, p, id, s.logger)
 	if err != nil {
 		return err
 	}
@@ -72,16 +72,16 @@ func (s *site) consent(ctx context.Context, u *ui.UI, logger zerolog.Logger, old
 		return err
 	}
 	if shares, _ := os.ReadDir(p.Keys); len(shares) == 0 {
-		u.Warn("%s has imported no key share: shares are deleted with the log %s "+
+		s.Warn("%s has imported no key share: shares are deleted with the log %s "+
 			"unless riskprop key export has saved them (sessions of version 3 need none)", p.Name, old)
 	}
-	u.Say("%s has consented: the operator can delete the log %s when all members have.", p.Name, old)
+	s.Say("%s has consented: the operator can delete the log %s when all members have.", p.Name, old)
 	return nil
 }
 
 // deleteLog deletes a log for the operator.
-func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, old string, force bool) error {
-	if err := s.dial(ctx, u, logger, 0); err != nil {
+func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
+	if err := s.dial(ctx, 0); err != nil {
 		return err
 	}
 	session, note := consentTo(old)
@@ -123,6 +123,6 @@ func (s *site) deleteLog(ctx context.Context, u *ui.UI, logger zerolog.Logger, o
 	if err != nil {
 		return err
 	}
-	u.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.", old, human.Size(size), s.log.Name)
+	s.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.", old, human.Size(size), s.log.Name)
 	return nil
 }

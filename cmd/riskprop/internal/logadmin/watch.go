@@ -48,8 +48,8 @@ func newWatcher(u *ui.UI) *watcher {
 
 // watch watches a log until ctx ends, which is not an error. If the configuration has an address for
 // metrics, it serves them.
-func (s *site) watch(ctx context.Context, u *ui.UI) error {
-	w := newWatcher(u)
+func (s *site) watch(ctx context.Context) error {
+	w := newWatcher(s.UI)
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -67,13 +67,13 @@ func (s *site) watch(ctx context.Context, u *ui.UI) error {
 		running.Go(func() { surveys.repeat(ctx, s) })
 	}
 	if len(s.party.Monitor) == 0 {
-		u.Warn("%s has no monitor, so a server that refuses writes goes unnoticed", s.file)
+		s.Warn("%s has no monitor, so a server that refuses writes goes unnoticed", s.file)
 	}
-	u.Say("Watching the log. Interrupt this to stop.")
+	s.Say("Watching the log. Interrupt this to stop.")
 	for _, address := range s.party.Monitor {
 		running.Go(func() { w.watchWrites(ctx, address) })
 	}
-	running.Go(func() { s.patrol(ctx, u) })
+	running.Go(func() { s.patrol(ctx) })
 	err := jet.Watch(ctx, s.connection, s.log, func(all map[string]jet.Progress, mended bool, err error) {
 		w.report(time.Now(), s.log.Name, all, mended, err)
 	})
@@ -88,13 +88,13 @@ const patrolEvery = 5 * time.Minute
 
 // patrol warns of what stops all members: a full account, or a damaged replica of the common
 // stream. Outages are left to the watcher.
-func (s *site) patrol(ctx context.Context, u *ui.UI) {
+func (s *site) patrol(ctx context.Context) {
 	for {
 		if err := jet.CheckAccount(ctx, s.connection, s.log); errors.Is(err, jet.ErrLimit) {
-			u.Warn("%s", human.OneLine(err))
+			s.Warn("%s", human.OneLine(err))
 		}
 		if err := jet.Verify(ctx, s.connection, s.log, s.log.Name); errors.Is(err, jet.ErrDamaged) {
-			u.Warn("%v (first run riskprop log check, which covers all streams)", err)
+			s.Warn("%v (first run riskprop log check, which covers all streams)", err)
 		}
 		select {
 		case <-time.After(patrolEvery):
