@@ -55,14 +55,12 @@ func ReadGrant(path string, passphrase []byte, roster *schema.Roster) (Grant, er
 func parseGrant(file string, data []byte, roster *schema.Roster) (Grant, error) {
 	m := parseSecret(file, data, "name", "kind", "session", "roster", "keys")
 	g := Grant{Name: m.name("name")}
-	if !m.has("kind") {
-		m.missing("kind")
-	}
+	m.require("kind")
 	g.Session = party.Session{Proto: m.choice("kind", schema.Keygen, schema.Propagate), ID: m.session("session"), Roster: roster}
-	if digest := m.hex32("roster"); m.doc.err == nil && digest != Hex32(roster.Digest()) {
+	if m.hex32("roster") != Hex32(roster.Digest()) {
 		m.refuse("roster", "the grant is from another consortium")
 	}
-	if _, member := roster.Index(g.Name); m.doc.err == nil && !member {
+	if _, member := roster.Index(g.Name); !member {
 		m.refuse("name", "this is not a member of the consortium")
 	}
 	keys, err := hex.DecodeString(m.text("keys"))
@@ -70,7 +68,7 @@ func parseGrant(file string, data []byte, roster *schema.Roster) (Grant, error) 
 	if err == nil {
 		g.Keys, err = party.ParseSessionKeys(keys, roster)
 	}
-	if m.doc.err == nil && err != nil {
+	if err != nil {
 		m.refuse("keys", "these are not the keys of a session of this consortium")
 	}
 	return g, m.verdict(nil)

@@ -176,7 +176,7 @@ func parseIdentity(file string, data []byte) (*Identity, error) {
 		id.Access = m.access("access")
 	}
 	*id.seed = m.hex32("seed")
-	if m.doc.err == nil && id.checkSeed() != nil {
+	if id.checkSeed() != nil {
 		m.refuse("seed", "these are only zeros: a seed must be secret")
 	}
 	if err := m.verdict(nil); err != nil {

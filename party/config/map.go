@@ -133,10 +133,10 @@ func ParseMap(file string, data []byte) (*Map, error) {
 		}
 	}
 	named := described.Transactions.SourceBank != ""
-	if named != (described.Transactions.DestinationBank != "") && m.doc.err == nil {
+	if named != (described.Transactions.DestinationBank != "") {
 		m.refuse("transactions", "name the columns of both banks, source_bank and destination_bank, or of none")
 	}
-	if !named && described.Accounts.Bank != "" && m.doc.err == nil {
+	if !named && described.Accounts.Bank != "" {
 		m.refuse("accounts", "remove the column bank, since the transactions name no banks")
 	}
 	m.mapBookings(described)
@@ -252,7 +252,7 @@ func (m *mapping) mapMoney(described *Map) {
 		})
 	}
 	for _, rate := range described.Rates {
-		if rate != OneRate && described.Transactions.Currency == "" && m.doc.err == nil {
+		if rate != OneRate && described.Transactions.Currency == "" {
 			m.refuse("rates", "name the column with the currencies, too: transactions.currency")
 		}
 	}

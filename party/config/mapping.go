@@ -145,23 +145,24 @@ func (d *document) fail(at *token.Token, why string) {
 // has reports whether there is a field.
 func (m *mapping) has(key string) bool { return m.fields[key] != nil }
 
-// missing reports that a field is missing.
-func (m *mapping) missing(key string) {
+// require reports whether a field is there. If it is not, that is an error.
+func (m *mapping) require(key string) bool {
 	switch {
+	case m.has(key):
+		return true
 	case m.doc.err != nil:
 	case m.prefix == "":
 		m.doc.err = fmt.Errorf("%s: %s is missing", m.doc.file, key)
 	default:
 		m.doc.fail(m.token, m.prefix+key+" is missing")
 	}
+	return false
 }
 
 // refuse reports what is wrong with a field.
 func (m *mapping) refuse(key, why string) {
-	if m.has(key) {
+	if m.require(key) { // otherwise its default or zero value was refused
 		m.doc.fail(m.fields[key].GetToken(), m.prefix+key+": "+why)
-	} else { // its default or zero value was refused
-		m.missing(key)
 	}
 }
 
@@ -169,7 +170,7 @@ func (m *mapping) refuse(key, why string) {
 // if the file is secret.
 func (m *mapping) check(key string, err error) {
 	switch {
-	case err == nil || m.doc.err != nil:
+	case err == nil:
 	case m.doc.secret:
 		m.refuse(key, "this value is not valid")
 	default:
@@ -179,8 +180,7 @@ func (m *mapping) check(key string, err error) {
 
 // text is a required field with a text of one line.
 func (m *mapping) text(key string) string {
-	if !m.has(key) {
-		m.missing(key)
+	if !m.require(key) {
 		return ""
 	}
 	return m.scalar(key, m.fields[key])
@@ -219,7 +219,7 @@ func (m *mapping) textOr(key, otherwise string) string {
 // choice is a field with one of the given values. If it is missing, it has the first one.
 func (m *mapping) choice(key string, values ...string) string {
 	text := m.textOr(key, values[0])
-	if m.doc.err == nil && !slices.Contains(values, text) {
+	if !slices.Contains(values, text) {
 		m.refuse(key, "choose one of "+strings.Join(values, ", "))
 	}
 	return text
@@ -243,7 +243,7 @@ func (m *mapping) session(key string) string {
 func (m *mapping) count(key string, limit uint64) uint64 {
 	text := m.text(key)
 	number, err := strconv.ParseUint(text, 10, 64)
-	if m.doc.err == nil && (err != nil || number > limit || strconv.FormatUint(number, 10) != text) {
+	if err != nil || number > limit || strconv.FormatUint(number, 10) != text {
 		m.refuse(key, fmt.Sprintf("this must be a whole number from 0 to %d, written in digits only", limit))
 	}
 	return number
@@ -252,9 +252,6 @@ func (m *mapping) count(key string, limit uint64) uint64 {
 // hex32 is a field with 64 hexadecimal digits.
 func (m *mapping) hex32(key string) (value Hex32) {
 	text := m.text(key)
-	if m.doc.err != nil {
-		return value
-	}
 	n, err := hex.Decode(value[:], []byte(text[:min(len(text), 2*len(value))]))
 	if err != nil || n != len(value) || value.String() != text {
 		m.refuse(key, "this must be 64 lower-case hexadecimal digits")
@@ -266,7 +263,7 @@ func (m *mapping) hex32(key string) (value Hex32) {
 // number is a field with an integer of any size, in hexadecimal digits.
 func (m *mapping) number(key string) *big.Int {
 	number, err := parseNumber(m.text(key))
-	if m.doc.err == nil && err != nil {
+	if err != nil {
 		m.refuse(key, err.Error())
 	}
 	return number
@@ -299,7 +296,7 @@ func (m *mapping) instant(key string) time.Time {
 	if err != nil {
 		at, err = time.Parse("2006-01-02T15:04Z07:00", text)
 	}
-	if m.doc.err == nil && (err != nil || at.Nanosecond() != 0 || at.Unix() < 1 || at.Unix() > schema.MaxDeadline) {
+	if err != nil || at.Nanosecond() != 0 || at.Unix() < 1 || at.Unix() > schema.MaxDeadline {
 		m.refuse(key, "this must be a time with a zone and no fraction of a second, "+
 			"such as 2026-12-31T18:00:00Z or 2026-12-31T19:00:00+01:00")
 	}
@@ -310,7 +307,7 @@ func (m *mapping) instant(key string) time.Time {
 func (m *mapping) duration(key string, limit time.Duration) time.Duration {
 	text := m.text(key)
 	d, err := time.ParseDuration(text)
-	if m.doc.err == nil && (err != nil || d < 0 || d > limit) {
+	if err != nil || d < 0 || d > limit {
 		m.refuse(key, fmt.Sprintf("this must be a duration such as 90s or 1m, at most %v", limit))
 	}
 	return d
@@ -318,8 +315,7 @@ func (m *mapping) duration(key string, limit time.Duration) time.Duration {
 
 // nodes returns the elements of a field with a list of 1 to limit elements.
 func (m *mapping) nodes(key string, limit int) []ast.Node {
-	if !m.has(key) {
-		m.missing(key)
+	if !m.require(key) {
 		return nil
 	}
 	list, ok := m.fields[key].(*ast.SequenceNode)
@@ -353,8 +349,7 @@ func (m *mapping) texts(key string, limit int, valid func(string) error) []strin
 
 // mapping is a field with a mapping that has the given keys.
 func (m *mapping) mapping(key string, keys ...string) *mapping {
-	if !m.has(key) {
-		m.missing(key)
+	if !m.require(key) {
 		return &mapping{doc: m.doc}
 	}
 	return m.doc.mapping(m.prefix+key, m.fields[key], keys)

@@ -46,7 +46,7 @@ func (m *mapping) mapTime(described *Map) {
 		t.InFileName = m.mapping("time", "in_file_name").text("in_file_name")
 		return
 	}
-	if described.Transactions.Time == "" && m.doc.err == nil {
+	if described.Transactions.Time == "" {
 		m.refuse("time", "name the column with the times, too: transactions.time")
 	}
 	layout := f.text("layout")

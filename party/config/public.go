@@ -50,9 +50,7 @@ func (m *mapping) public(p *Public) {
 
 // role is a field with a role.
 func (m *mapping) role(key string) Role {
-	if !m.has(key) {
-		m.missing(key)
-	}
+	m.require(key)
 	return Role(m.choice(key, string(Member), string(Auditor), string(Operator)))
 }
 

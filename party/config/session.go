@@ -69,9 +69,7 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		"method", "min_amount", "noise", "open_share", "alert_share"}
 	m := open(&document{file: file, newest: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
 	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
-	if !m.has("kind") {
-		m.missing("kind")
-	}
+	m.require("kind")
 	s.Kind = m.choice("kind", schema.Keygen, schema.Propagate)
 	s.ID = m.session("session")
 	deadline := uint64(0)
@@ -207,8 +205,7 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 // deltas reads iterations and delta. The latter is a number, a list of numbers, or a mapping with a
 // and b, which stands for a/(i+1)^b in iteration i.
 func (m *mapping) deltas() []float64 {
-	if !m.has("delta") {
-		m.missing("delta")
+	if !m.require("delta") {
 		return nil
 	}
 	text, listed := "", 0
@@ -244,7 +241,6 @@ func (m *mapping) iterations(listed int) int {
 	}
 	n := int(m.count("iterations", schema.MaxIterations))
 	switch {
-	case m.doc.err != nil:
 	case n == 0:
 		m.refuse("iterations", fmt.Sprintf("choose 1 to %d", schema.MaxIterations))
 	case listed > 0 && n != listed:
@@ -257,9 +253,7 @@ func (m *mapping) iterations(listed int) int {
 // decimal is a field with a decimal fraction, as text.
 func (m *mapping) decimal(key string) string {
 	text := m.text(key)
-	if m.doc.err == nil {
-		m.check(key, checkDecimal(text))
-	}
+	m.check(key, checkDecimal(text))
 	return text
 }
 
@@ -270,7 +264,7 @@ func (m *mapping) share(key string) uint32 {
 	if percent {
 		x /= 100
 	}
-	if m.doc.err == nil && (err != nil || x < 0 || x > 1) {
+	if err != nil || x < 0 || x > 1 {
 		m.refuse(key, "write a share from 0 to 1, such as 0.2 or 20%")
 		return 0
 	}
