@@ -17,6 +17,11 @@ const (
 	withBank = "with the bank"
 )
 
+// texts collects sentences, or the items of one.
+type texts []string
+
+func (t *texts) addf(format string, args ...any) { *t = append(*t, fmt.Sprintf(format, args...)) }
+
 // answers answers the questions of an auditor.
 func (r *Report) answers() []Answer {
 	bank := r.replayed()
@@ -47,9 +52,9 @@ func (s *Session) described() []string {
 	}
 	text := fmt.Sprintf("The %s of %s took place from %s to %s. Outcome: %s.", s.title(),
 		human.List(s.members), stamp(s.Began), s.Ended.UTC().Format(human.Time), s.Outcome)
-	var programs, parameters []string
+	var programs, parameters texts
 	for _, p := range s.Software {
-		programs = append(programs, fmt.Sprintf("%s %q", p.Party, p.Version))
+		programs.addf("%s %q", p.Party, p.Version)
 	}
 	for _, p := range s.Parameters {
 		if !slices.Contains([]string{"version", "session", "roster", "key"}, p.Name) {
@@ -60,13 +65,13 @@ func (s *Session) described() []string {
 	if s.status.Round == 0 { // they had yet to agree
 		signers = "at least one member"
 	}
-	list := []string{text, fmt.Sprintf("Parameters, signed by %s: %s.", signers, strings.Join(parameters, ", ")),
+	list := texts{text, fmt.Sprintf("Parameters, signed by %s: %s.", signers, strings.Join(parameters, ", ")),
 		"Software versions, self-reported: " + strings.Join(programs, ", ") + "."}
 	if s.settings != "" {
 		list = slices.Insert(list, 1, s.settings)
 	}
 	if s.Key != "" {
-		list = append(list, fmt.Sprintf("Key: %d bits, id %s.", s.KeyBits, s.Key))
+		list.addf("Key: %d bits, id %s.", s.KeyBits, s.Key)
 	}
 	return list
 }
@@ -91,12 +96,12 @@ func (s *Session) intact() []string {
 // findings lists the records that are not as they should be.
 func (s *Session) findings() []string {
 	const most = 10
-	var list []string
+	var list texts
 	for i, f := range s.Findings {
 		if i == most {
 			return append(list, fmt.Sprintf("There are %d more such records.", len(s.Findings)-most+s.MoreFindings))
 		}
-		list = append(list, fmt.Sprintf("%s %s.", human.Capitalize(f.where()), f.Text))
+		list.addf("%s %s.", human.Capitalize(f.where()), f.Text)
 	}
 	return list
 }
@@ -130,10 +135,10 @@ func (s *Session) attendance() []string {
 			text += fmt.Sprintf(" In %s, %s stood in.", r.Name, human.List(names))
 		}
 	}
-	var waits []string
+	var waits texts
 	for _, w := range s.Waits {
 		if w.Seconds >= 1 {
-			waits = append(waits, fmt.Sprintf("%s %s (longest in %s: %s)", w.Party, human.Duration(w.Seconds), w.Round, human.Duration(w.Longest)))
+			waits.addf("%s %s (longest in %s: %s)", w.Party, human.Duration(w.Seconds), w.Round, human.Duration(w.Longest))
 		}
 	}
 	if len(waits) > 0 {
@@ -157,10 +162,10 @@ func (s *Session) opened() []string {
 	if s.Protocol == schema.Keygen {
 		return []string{s.Session + ": " + who}
 	}
-	var accounts []string
+	var accounts texts
 	for _, name := range s.members {
 		if count, announced := s.Accounts[name]; announced {
-			accounts = append(accounts, fmt.Sprintf("%s %d", name, count))
+			accounts.addf("%s %d", name, count)
 		}
 	}
 	counts := strings.Join(accounts, ", ") + "."
@@ -195,20 +200,20 @@ func (s *Session) opened() []string {
 // released says how many alerts each bank got. The replay has derived the numbers from the flags, and
 // has checked that the members released their masks for no other positions.
 func (s *Session) released() string {
-	var list []string
+	var list texts
 	for _, a := range s.Alerts {
-		list = append(list, fmt.Sprintf(
+		list.addf(
 			"%s %d (budget %d of %d accounts; %d near the cut-off, whose rough value it knows)",
-			a.Bank, a.Released, a.Budget, a.Accounts, a.Crowded))
+			a.Bank, a.Released, a.Budget, a.Accounts, a.Crowded)
 	}
 	return "The cap of alert_share is verified. Scores released: " + strings.Join(list, ", ") + "."
 }
 
 // openedShare says what open_share allows, and how much of that the log shows.
 func (s *Session) openedShare() string {
-	var allowed []string
+	var allowed texts
 	for _, name := range s.members {
-		allowed = append(allowed, fmt.Sprintf("%s %d of %d", name, s.manifest.Opened(s.Accounts[name]), s.Accounts[name]))
+		allowed.addf("%s %d of %d", name, s.manifest.Opened(s.Accounts[name]), s.Accounts[name])
 	}
 	return "Of the accounts announced in the first round, open_share allows to open: " + strings.Join(allowed, ", ") + ". " +
 		"The number of ciphertexts that were opened fits that. Only a replay of a bank checks their contents."
@@ -248,38 +253,38 @@ func (s *Session) leftOut() []string {
 	if s == nil || !s.Bank.opened {
 		return []string{"Only the bank can tell, for a session that gave scores."}
 	}
-	var list []string
+	var list texts
 	excluded := "Of kinds that the session leaves out"
 	if s.manifest.MinAmount > 0 {
 		excluded = "Left out by either bank, for their kind or amount"
 	}
 	for _, p := range s.Bank.Peers {
 		if s.Bank.reconciled {
-			list = append(list, fmt.Sprintf("Edges with %s: %d matched, of which %d with different amounts and %d through the margin. "+
+			list.addf("Edges with %s: %d matched, of which %d with different amounts and %d through the margin. "+
 				"Unmatched: %d listed only by %s, %d listed only by %s. %s: %d.", p.Peer,
 				p.Agreed+p.AmountsDiffer+p.InMargin, p.AmountsDiffer, p.InMargin, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer,
-				excluded, p.LeftOut))
+				excluded, p.LeftOut)
 			continue
 		}
-		list = append(list, fmt.Sprintf("Transactions with %s: %d counted. Not counted: %d listed only by %s, %d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
-			p.Peer, p.Agreed, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.AmountsDiffer, p.LeftOut))
+		list.addf("Transactions with %s: %d counted. Not counted: %d listed only by %s, %d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
+			p.Peer, p.Agreed, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.AmountsDiffer, p.LeftOut)
 	}
-	list = append(list, fmt.Sprintf("Accounts of %s that pay others and have no score: %d. "+
+	list.addf("Accounts of %s that pay others and have no score: %d. "+
 		"Accounts with a single foreign source, whose score theirs may reveal if opened: %d.",
-		s.Bank.Party, s.Bank.Unscored, s.Bank.SingleSource))
+		s.Bank.Party, s.Bank.Unscored, s.Bank.SingleSource)
 	if s.manifest.MinAmount > 0 {
-		list = append(list, fmt.Sprintf("Edges of %s below min_amount, also within the bank: %d.", s.Bank.Party, s.Bank.Small))
+		list.addf("Edges of %s below min_amount, also within the bank: %d.", s.Bank.Party, s.Bank.Small)
 	}
 	if s.Bank.NotOpened > 0 {
 		limit := "open_share"
 		if s.Alerts != nil {
 			limit = "alert_share"
 		}
-		list = append(list, fmt.Sprintf("Accounts that %s kept closed, and that have their scores alone: %d.",
-			limit, s.Bank.NotOpened))
+		list.addf("Accounts that %s kept closed, and that have their scores alone: %d.",
+			limit, s.Bank.NotOpened)
 	}
 	if s.Bank.Withheld > 0 {
-		list = append(list, fmt.Sprintf("Accounts whose scores stayed closed, since they depend on fewer foreign ones than min_sources: %d.", s.Bank.Withheld))
+		list.addf("Accounts whose scores stayed closed, since they depend on fewer foreign ones than min_sources: %d.", s.Bank.Withheld)
 	}
 	return append(list, "Limits that the members had agreed on: "+s.agreedLimits()+".")
 }
@@ -315,18 +320,18 @@ func (s *Session) privateDuties() (list []string) {
 
 // limits says what was not checked.
 func (r *Report) limits(bank *Session) []string {
-	list := []string{"Whether a bank's data were true.", "Times, and the order within a round, are those of the servers. Nobody has signed them, so whoever had a file could have changed them in it."}
+	list := texts{"Whether a bank's data were true.", "Times, and the order within a round, are those of the servers. Nobody has signed them, so whoever had a file could have changed them in it."}
 	for _, s := range r.Sessions {
 		switch {
 		case s.State != session.Ended:
-			list = append(list, fmt.Sprintf("Whether records of the last round of %s are missing: only the next round would have shown that.", s.Session))
+			list.addf("Whether records of the last round of %s are missing: only the next round would have shown that.", s.Session)
 		case s.Protocol == schema.Propagate:
-			list = append(list, fmt.Sprintf("Whether a member has complained while the scores of %s were opened, and its words are missing here: no later signature covers them. Another copy of the log may have them.", s.Session))
+			list.addf("Whether a member has complained while the scores of %s were opened, and its words are missing here: no later signature covers them. Another copy of the log may have them.", s.Session)
 		}
 	}
 	for _, s := range r.Sessions {
 		if duties := s.privateDuties(); duties != nil {
-			list = append(list, fmt.Sprintf("Without its replay, whether a bank in %s %s.", s.Session, human.List(duties)))
+			list.addf("Without its replay, whether a bank in %s %s.", s.Session, human.List(duties))
 		}
 	}
 	if bank == nil {
@@ -338,7 +343,7 @@ func (r *Report) limits(bank *Session) []string {
 			others = append(others, name)
 		}
 	}
-	list = append(list, fmt.Sprintf("What %s computed in private: each needs a replay of its own.", human.List(others)))
+	list.addf("What %s computed in private: each needs a replay of its own.", human.List(others))
 	if bank.Bank.Granted && !bank.manifest.OwnKey() {
 		list = append(list, "The partial decryptions of "+bank.Bank.Party+" were not computed again, since a grant has no share of the key. Their proofs were verified.")
 	}

@@ -163,7 +163,7 @@ func difference(ctx context.Context, a, b *source, session party.Session, inA, i
 	case inA.sequence < inB.sequence:
 		return fmt.Sprintf("%s: %s lacks head %d (%s), which %s has.", session.ID, b.name, inA.sequence, inA.subject, a.name)
 	case inA.sequence > inB.sequence:
-		return fmt.Sprintf("%s: %s lacks head %d (%s), which %s has.", session.ID, a.name, inB.sequence, inB.subject, b.name)
+		return difference(ctx, b, a, session, inB, inA)
 	}
 	text := fmt.Sprintf("%s: the two copies show different histories. The first difference is head %d: %s in %s, and %s in %s.",
 		session.ID, inA.sequence, inA.subject, a.name, inB.subject, b.name)

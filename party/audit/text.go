@@ -41,7 +41,7 @@ func (r *Report) Text(all bool) string {
 
 // notes are what a person should look at next.
 func (r *Report) notes() []string {
-	var list []string
+	var list texts
 	for _, s := range r.Sessions {
 		if s.settings != "" {
 			list = append(list, s.Session+": "+s.settings)
@@ -62,7 +62,7 @@ func (r *Report) notes() []string {
 	}
 	for _, s := range r.Sessions {
 		if s.History != "" {
-			list = append(list, fmt.Sprintf("History of %s: %s", s.Session, s.History))
+			list.addf("History of %s: %s", s.Session, s.History)
 		}
 	}
 	return append(list, "Consortium: "+r.Consortium.Fingerprint, "With --all, this answers all questions of an auditor.")

@@ -102,18 +102,18 @@ func (s *Session) awaited() string {
 
 // warnings are what people should know before they rely on the verdict.
 func (r *Report) warnings() []string {
-	list := []string{}
+	list := texts{}
 	if !r.Consortium.Compared {
-		list = append(list, fmt.Sprintf("The keys with which the signatures were verified come from the evidence itself. Compare the fingerprint %s with a member before you rely on this.",
-			r.Consortium.Fingerprint))
+		list.addf("The keys with which the signatures were verified come from the evidence itself. Compare the fingerprint %s with a member before you rely on this.",
+			r.Consortium.Fingerprint)
 	}
 	for _, s := range r.Sessions {
 		if s.Holds && len(s.enders) == 1 && !r.live {
-			list = append(list, fmt.Sprintf("Only %s has signed that %s ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).",
-				s.enders[0], s.Session))
+			list.addf("Only %s has signed that %s ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).",
+				s.enders[0], s.Session)
 		}
 		if s.KeyBits > 0 && s.KeyBits < config.SecureKeyBits && (s.manifest.KeySession == "" || len(r.Sessions) == 1) {
-			list = append(list, fmt.Sprintf("The key of %s has %d bits, which is for tests: whoever has the log may be able to read all scores.", s.Session, s.KeyBits))
+			list.addf("The key of %s has %d bits, which is for tests: whoever has the log may be able to read all scores.", s.Session, s.KeyBits)
 		}
 	}
 	return list
