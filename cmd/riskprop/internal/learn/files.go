@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
@@ -18,7 +17,7 @@ const (
 )
 
 // readStored reads the files of --model and --experience.
-func (j *job) readStored(u *ui.UI, bank string) (err error) {
+func (j *job) readStored(bank string) (err error) {
 	for _, path := range j.Experience {
 		x, err := load(path, maxExperience, learn.ParseExperience)
 		if err != nil {
@@ -34,10 +33,10 @@ func (j *job) readStored(u *ui.UI, bank string) (err error) {
 	}
 	j.TrainOn = slices.AppendSeq(j.TrainOn, maps.Keys(j.stored.Trained))
 	if config.CheckPrivate(j.Model) != nil {
-		u.Warn("other users have access to %s, which discloses who is reported: chmod 600 it", j.Model)
+		j.Warn("other users have access to %s, which discloses who is reported: chmod 600 it", j.Model)
 	}
 	if j.stored.Bank != bank {
-		u.Warn("%s is a model of %s, not of %s", j.Model, ledger.Quote(j.stored.Bank), bank)
+		j.Warn("%s is a model of %s, not of %s", j.Model, ledger.Quote(j.stored.Bank), bank)
 	}
 	return nil
 }

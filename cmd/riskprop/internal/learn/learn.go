@@ -73,8 +73,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 	if err := o.check(out); err != nil {
 		return err
 	}
-	j := &job{Options: o, heldBack: make(map[string]int)}
-	if err := j.readStored(u, bank); err != nil {
+	j := &job{Options: o, UI: u, heldBack: make(map[string]int)}
+	if err := j.readStored(bank); err != nil {
 		return err
 	}
 	if j.input, j.features, err = read(ctx, u, o.Data, bank); err != nil {
@@ -85,10 +85,10 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 		Features: f.Names, FeaturesFile: o.Features, Out: string(o.Out), ModelFile: o.SaveModel}
 	var files []disk.File
 	if o.learns() {
-		if err := j.readHistory(ctx, u); err != nil {
+		if err := j.readHistory(ctx); err != nil {
 			return err
 		}
-		if files, err = j.run(ctx, u, r); err != nil {
+		if files, err = j.run(ctx, r); err != nil {
 			return j.advise(err)
 		}
 	}
@@ -156,20 +156,20 @@ func read(ctx context.Context, u *ui.UI, dir param.Folder, bank string) (ledger.
 }
 
 // run returns the files that need a model or reports, and describes them in the report.
-func (j *job) run(ctx context.Context, u *ui.UI, r *report) (files []disk.File, err error) {
+func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error) {
 	if j.Model == "" {
 		r.Unplaced = j.history.Unplaced
 		for k, dir := range j.folders() {
 			r.Months = append(r.Months, month{dir, j.history.ByMonth[k]})
 		}
 	}
-	m, err := j.model(ctx, u) // also for --save-experience alone: its quality shows misplaced reports
+	m, err := j.model(ctx) // also for --save-experience alone: its quality shows misplaced reports
 	if err != nil {
 		return nil, err
 	}
 	r.Model = j.describe(m, r.Bank)
 	if j.Out != "" {
-		if files, err = j.copy(u, m); err != nil {
+		if files, err = j.copy(m); err != nil {
 			return nil, err
 		}
 	}
@@ -185,7 +185,7 @@ func (j *job) run(ctx context.Context, u *ui.UI, r *report) (files []disk.File, 
 }
 
 // copy returns the files of the new folder.
-func (j *job) copy(u *ui.UI, m *learn.Model) ([]disk.File, error) {
+func (j *job) copy(m *learn.Model) ([]disk.File, error) {
 	result, err := m.Score(j.features, j.reported)
 	if err != nil {
 		return nil, err
@@ -194,7 +194,7 @@ func (j *job) copy(u *ui.UI, m *learn.Model) ([]disk.File, error) {
 	if j.HideReports {
 		sent = result.Sent
 	} else if j.features.Ledger.HasPrivate() {
-		u.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
+		j.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
 	}
 	accounts, err := j.features.Ledger.RescoreSent(j.input.Accounts, result.Scores, sent)
 	if err != nil {
@@ -221,7 +221,7 @@ func (j *job) copy(u *ui.UI, m *learn.Model) ([]disk.File, error) {
 		}
 	}
 	if len(others) > 0 {
-		u.Note("Not copied, since no run reads them: %s", ledger.QuoteAll(others))
+		j.Note("Not copied, since no run reads them: %s", ledger.QuoteAll(others))
 	}
 	// The accounts get their name last, so that a folder that a crash has left incomplete is refused.
 	return append(files, disk.File{Path: j.path(config.AccountsFile), Data: accounts}), nil

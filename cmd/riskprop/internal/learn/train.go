@@ -18,9 +18,10 @@ import (
 	"riskprop/party/ledger"
 )
 
-// job has all that was read.
+// job has all that was read, and where to report on it.
 type job struct {
 	Options
+	*ui.UI
 	stored     *learn.Model
 	experience []*learn.Experience
 	history    *learn.History
@@ -33,17 +34,17 @@ type job struct {
 }
 
 // readHistory reads the earlier months, and the labels of all months.
-func (j *job) readHistory(ctx context.Context, u *ui.UI) (err error) {
+func (j *job) readHistory(ctx context.Context) (err error) {
 	months, unused := make([]learn.Month, len(j.History)+1), j.TrainOn
 	for k, dir := range j.folders() {
 		m := &months[k]
 		m.Features = j.features
 		if k < len(j.History) {
-			if _, m.Features, err = read(ctx, u, dir, m.Ledger.Bank); err != nil {
+			if _, m.Features, err = read(ctx, j.UI, dir, m.Ledger.Bank); err != nil {
 				return err
 			}
 		}
-		if err := j.readLabels(u, dir, m); err != nil {
+		if err := j.readLabels(dir, m); err != nil {
 			return err
 		}
 		s := m.Select(m.Labels.ByID, j.TrainOn...)
@@ -65,9 +66,9 @@ func (o Options) folders() []param.Folder { return append(slices.Clone(o.History
 func labelsIn(dir param.Folder) string { return filepath.Join(string(dir), config.LabelsFile) }
 
 // readLabels adds the labels of a folder to its month, if it has any.
-func (o Options) readLabels(u *ui.UI, dir param.Folder, m *learn.Month) (err error) {
+func (j *job) readLabels(dir param.Folder, m *learn.Month) (err error) {
 	file := ledger.File{Name: labelsIn(dir)}
-	if file.Data, err = os.ReadFile(file.Name); err == nil && len(o.History) > 0 {
+	if file.Data, err = os.ReadFile(file.Name); err == nil && len(j.History) > 0 {
 		m.Labels, err = m.Ledger.ReadLabels(file) // an account that is missing may be in another month
 	} else {
 		m.Labels, err = analysis.ReadLabels(string(dir), m.Ledger)
@@ -75,28 +76,28 @@ func (o Options) readLabels(u *ui.UI, dir param.Folder, m *learn.Month) (err err
 	if err != nil {
 		return err
 	}
-	u.WarnEach(m.Labels.Warnings)
-	if m.Labels.ByID == nil || o.Model != "" && len(o.Experience) == 0 { // no report meets a payment
+	j.WarnEach(m.Labels.Warnings)
+	if m.Labels.ByID == nil || j.Model != "" && len(j.Experience) == 0 { // no report meets a payment
 		return nil
 	}
 	dates, err := m.Ledger.ReadLabelDates(file)
-	if len(o.History)+len(o.Experience) > 0 || o.SaveModel != "" || o.SaveExperience != "" {
+	if len(j.History)+len(j.Experience) > 0 || j.SaveModel != "" || j.SaveExperience != "" {
 		m.Dates = dates
 		return err
 	}
 	// With the flags of release 0.2.0, a column date is passed over as it was then.
 	if err != nil || len(dates) > 0 {
-		u.Warn("the dates in %s are not used, so reports about other months train too: "+
+		j.Warn("the dates in %s are not used, so reports about other months train too: "+
 			"give the earlier months with --history", file.Name)
 	}
 	return nil
 }
 
 // model trains a model unless one is stored, and adds the experience of other banks.
-func (j *job) model(ctx context.Context, u *ui.UI) (m *learn.Model, err error) {
+func (j *job) model(ctx context.Context) (m *learn.Model, err error) {
 	m = j.stored
 	if m == nil {
-		u.Show("  training …")
+		j.Show("  training …")
 		m, err = j.history.Train(ctx, j.Seed)
 	}
 	if len(j.experience) > 0 && (err == nil || errors.Is(err, learn.ErrTooFew)) {
