@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/plain"
@@ -108,7 +109,7 @@ func (b *bench) measure(ctx context.Context, logger zerolog.Logger) error {
 	return err
 }
 
-// runner returns what runs the sessions.
+// runner starts a server, and returns what runs the sessions.
 func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, error) {
 	if !b.Processes {
 		return newInProcess(ctx, b.ui, logger, b.plan)
@@ -117,7 +118,12 @@ func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, erro
 	if err != nil {
 		return nil, fmt.Errorf("where is this program: %w", err)
 	}
-	return newProcesses(ctx, b.ui, logger, binary, b.dir, b.plan)
+	c, err := cluster.New(ctx, cluster.Config{
+		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: b.plan.quota})
+	if err != nil {
+		return nil, err
+	}
+	return &processes{bench: b, logger: logger, cluster: c}, nil
 }
 
 // generateKeys generates all keys. The last one is used.

@@ -10,7 +10,6 @@ import (
 
 	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/folders"
-	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/cmd/riskprop/internal/usage"
 	"riskprop/party/analysis"
 	"riskprop/party/client"
@@ -20,21 +19,10 @@ import (
 
 // processes runs a server and every party as processes of the riskprop binary.
 type processes struct {
-	ui      *ui.UI
+	*bench
 	logger  zerolog.Logger
-	terms   *terms
 	cluster *cluster.Cluster
-	restart bool   // see measurement
 	key     string // session of the last key
-}
-
-// newProcesses starts the server.
-func newProcesses(ctx context.Context, u *ui.UI, logger zerolog.Logger, binary, dir string, p *plan) (*processes, error) {
-	c, err := cluster.New(ctx, cluster.Config{Binary: binary, Dir: dir, Banks: p.banks, ServerCount: 1, Quota: p.quota})
-	if err != nil {
-		return nil, err
-	}
-	return &processes{ui: u, logger: logger, terms: p.terms, cluster: c, restart: p.restart}, nil
 }
 
 func (r *processes) generateKey(ctx context.Context, session string) (*measurement, error) {
@@ -100,7 +88,7 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	}
 	sum := m.rounds()
 	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
-	if r.restart && config.KeySession != "" {
+	if r.plan.restart && config.KeySession != "" {
 		m.restart, err = fastestRestart(ctx, session.Parties[r.cluster.Banks[0]])
 	}
 	return m, outcomes, err
