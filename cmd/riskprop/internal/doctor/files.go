@@ -25,7 +25,7 @@ import (
 func (c *checker) checkConfiguration() bool {
 	var err error
 	if c.party, err = config.Load(c.config, config.ParseParty); err != nil {
-		c.fail("config", "correct the file, or name another one with --config", "%v", err)
+		c.report("config", "correct the file, or name another one with --config", err)
 		return false
 	}
 	c.Name = c.party.Name
@@ -37,7 +37,7 @@ func (c *checker) checkConfiguration() bool {
 func (c *checker) checkConsortium() {
 	consortium, err := config.Load(c.party.Consortium, config.ParseConsortium)
 	if err != nil {
-		c.fail("consortium", "get the file from another party: it is the same for all", "%v", err)
+		c.report("consortium", "get the file from another party: it is the same for all", err)
 		return
 	}
 	c.consortium, c.roster = consortium, consortium.Roster()
@@ -56,15 +56,15 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		passphrase, err := c.party.Passphrase.Read(ctx)
 		clear(passphrase)
 		if err != nil {
-			c.fail("passphrase", "the passphrase must be in the first line of a file with mode 600, or of what a command prints", "%v", err)
+			c.report("passphrase", "the passphrase must be in the first line of a file with mode 600, or of what a command prints", err)
 			return
 		}
 		c.ok("passphrase", "it comes from %s", c.party.Passphrase)
 	}
 	id, err := c.ui.Hooks(zerolog.Nop()).ReadIdentity(ctx, c.party)
 	if err != nil {
-		c.fail("identity", "name the right file in the configuration, and where its passphrase is (passphrase_file) if it has one; the file must belong to this user (chown), and to nobody else (chmod 600); if the identity is lost, "+
-			"make a new one and a new consortium file", "%v", err)
+		c.report("identity", "name the right file in the configuration, and where its passphrase is (passphrase_file) if it has one; the file must belong to this user (chown), and to nobody else (chmod 600); if the identity is lost, "+
+			"make a new one and a new consortium file", err)
 		return
 	}
 	c.Role = id.Role
@@ -117,12 +117,12 @@ func (c *checker) checkData() {
 		return
 	}
 	if err != nil {
-		c.fail("data", "make the month's folder, or correct data in the configuration or --session", "%v", err)
+		c.report("data", "make the month's folder, or correct data in the configuration or --session", err)
 		return
 	}
 	input, err := config.ReadBank(dir)
 	if err != nil {
-		c.fail("data", remedy, "%v", err)
+		c.report("data", remedy, err)
 		return
 	}
 	if c.roster == nil {
@@ -144,7 +144,7 @@ func (c *checker) checkData() {
 		if c.session != "" {
 			flags += " --session " + c.session
 		}
-		c.fail("data", "correct the file: riskprop check "+flags+" lists its problems", "%v", err)
+		c.report("data", "correct the file: riskprop check "+flags+" lists its problems", err)
 		return
 	}
 	c.results = analysis.Size(len(l.Accounts))
@@ -200,7 +200,7 @@ func (c *checker) checkScores() {
 	}
 	folder := disk.Output{Dir: filepath.Dir(c.party.Scores), Private: true, Shared: true}
 	if err := folder.Check(filepath.Join(filepath.Base(c.party.Scores), "doctor")); err != nil {
-		c.fail("scores", "make the folder writable for this user, or name another one", "%v", err)
+		c.report("scores", "make the folder writable for this user, or name another one", err)
 		return
 	}
 	c.checkPrivate("scores", c.party.Scores)
@@ -219,7 +219,7 @@ func (c *checker) checkScores() {
 // checkState checks that the party can write down which log it has written to.
 func (c *checker) checkState() {
 	if err := (disk.Output{Dir: c.party.State, Private: true, Shared: true}).Check(c.party.Name + "-doctor.watermark"); err != nil {
-		c.fail("state", "name a folder that this user can write to in the configuration, under state", "%v", err)
+		c.report("state", "name a folder that this user can write to in the configuration, under state", err)
 	}
 }
 
@@ -243,7 +243,7 @@ func (c *checker) checkKeys(ctx context.Context) {
 func (c *checker) checkShare(ctx context.Context, path string) {
 	const remedy = "move the file away: the share then comes from the log, or import a backup again (riskprop key import)"
 	if err := config.CheckEncryptedShare(path); err != nil {
-		c.fail("keys", remedy, "%v", err)
+		c.report("keys", remedy, err)
 		return
 	}
 	if c.party.Passphrase.Asked() {
@@ -259,7 +259,7 @@ func (c *checker) checkShare(ctx context.Context, path string) {
 	share, err := config.ReadKeyShare(path, passphrase, c.roster)
 	switch session := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)); {
 	case err != nil:
-		c.fail("keys", remedy, "%v", err)
+		c.report("keys", remedy, err)
 	case share.Name != c.party.Name || share.Session != session:
 		c.fail("keys", remedy, "%s is %v, not the key share of %s from session %s", path, share, c.party.Name, session)
 	default:
@@ -289,7 +289,7 @@ func (c *checker) checkPrivate(check, folder string) {
 		c.ok(check, "%s does not exist yet: it will be made for its owner only", folder)
 		return
 	case err != nil:
-		c.fail(check, "make it readable for this user", "%v", err)
+		c.report(check, "make it readable for this user", err)
 		return
 	case !info.IsDir():
 		c.fail(check, "name a folder in the configuration", "%s is not a folder", folder)
@@ -301,7 +301,7 @@ func (c *checker) checkPrivate(check, folder string) {
 	}
 	entries, err := os.ReadDir(folder)
 	if err != nil {
-		c.fail(check, "make it readable for this user", "%v", err)
+		c.report(check, "make it readable for this user", err)
 		return
 	}
 	c.ok(check, "only its owner can open %s (files: %d)", folder, len(entries))
