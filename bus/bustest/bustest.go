@@ -129,6 +129,7 @@ func appendAside(t *testing.T, log bus.Log, from string, n int) {
 
 // follower runs a Tail in the background and collects the calls of its callbacks.
 type follower struct {
+	t      *testing.T
 	events chan *bus.Record // nil for a call of caughtUp
 	done   chan error       // Tail's result
 	cancel context.CancelFunc
@@ -138,7 +139,7 @@ type follower struct {
 // block.
 func follow(t *testing.T, log bus.Log, after uint64, filter string) *follower {
 	ctx, cancel := context.WithCancel(limited(t))
-	f := &follower{events: make(chan *bus.Record, 4096), done: make(chan error, 1), cancel: cancel}
+	f := &follower{t: t, events: make(chan *bus.Record, 4096), done: make(chan error, 1), cancel: cancel}
 	report := func(r *bus.Record) error {
 		select {
 		case f.events <- r:
@@ -161,32 +162,35 @@ func follow(t *testing.T, log bus.Log, after uint64, filter string) *follower {
 	return f
 }
 
+// followAll follows all heads from the beginning.
+func followAll(t *testing.T, log bus.Log) *follower { return follow(t, log, 0, bus.Heads) }
+
 // next returns the next event.
-func (f *follower) next(t *testing.T) *bus.Record {
-	t.Helper()
+func (f *follower) next() *bus.Record {
+	f.t.Helper()
 	select {
 	case r := <-f.events:
 		return r
 	case err := <-f.done:
-		t.Fatalf("Tail returned early: %v", err)
+		f.t.Fatalf("Tail returned early: %v", err)
 	}
 	return nil
 }
 
 // caughtUp waits for a call of caughtUp, and fails if a record comes first.
-func (f *follower) caughtUp(t *testing.T) {
-	t.Helper()
-	if r := f.next(t); r != nil {
-		t.Fatalf("got the record %d %s, want caughtUp", r.Seq, r.Subject)
+func (f *follower) caughtUp() {
+	f.t.Helper()
+	if r := f.next(); r != nil {
+		f.t.Fatalf("got the record %d %s, want caughtUp", r.Seq, r.Subject)
 	}
 }
 
 // until returns the next n records, once Tail has caught up. It fails if there are more than n.
-func (f *follower) until(t *testing.T, n int) []bus.Record {
-	t.Helper()
+func (f *follower) until(n int) []bus.Record {
+	f.t.Helper()
 	var out []bus.Record
 	for {
-		r := f.next(t)
+		r := f.next()
 		switch {
 		case r != nil:
 			out = append(out, *r)
@@ -194,17 +198,17 @@ func (f *follower) until(t *testing.T, n int) []bus.Record {
 			return out
 		}
 		if len(out) > n {
-			t.Fatalf("got the record %s after %d records, want no more", out[n].Subject, n)
+			f.t.Fatalf("got the record %s after %d records, want no more", out[n].Subject, n)
 		}
 	}
 }
 
 // stop ends the Tail, which must return the context's error.
-func (f *follower) stop(t *testing.T) {
-	t.Helper()
+func (f *follower) stop() {
+	f.t.Helper()
 	f.cancel()
 	if err := <-f.done; !errors.Is(err, context.Canceled) {
-		t.Fatalf("Tail = %v, want the context's error", err)
+		f.t.Fatalf("Tail = %v, want the context's error", err)
 	}
 }
 

@@ -43,7 +43,7 @@ func model(t *testing.T, f Factory) {
 		}
 	})
 	var got []string // the heads of different members can be in any order
-	for _, r := range follow(t, logs[0], 0, bus.Heads).until(t, len(ref.subjects)) {
+	for _, r := range followAll(t, logs[0]).until(len(ref.subjects)) {
 		if !bytes.Equal(r.Data, ref.data[r.Subject]) {
 			t.Fatalf("%s is %x, want %x", r.Subject, r.Data, ref.data[r.Subject])
 		}

@@ -15,17 +15,17 @@ import (
 
 func tailEmpty(t *testing.T, f Factory) {
 	log := f.Open(t)
-	follow(t, log, 0, bus.Heads).caughtUp(t)
+	followAll(t, log).caughtUp()
 	appendSlots(t, log, "a", 1, 2)
-	follow(t, f.Open(t), 0, "risk.session.propagate.*.all.b.head").caughtUp(t)
+	follow(t, f.Open(t), 0, "risk.session.propagate.*.all.b.head").caughtUp()
 }
 
 func tailOrder(t *testing.T, f Factory) {
 	log := f.Open(t)
 	appendSlots(t, log, "a", 1, 50)
-	records := follow(t, log, 0, bus.Heads).until(t, 50)
+	records := followAll(t, log).until(50)
 	checkSlots(t, records, "a", 1, 50)
-	again := follow(t, f.Open(t), 0, bus.Heads).until(t, 50)
+	again := followAll(t, f.Open(t)).until(50)
 	for i, r := range again {
 		if r.Seq != records[i].Seq {
 			t.Fatalf("record %s has sequence number %d for one reader and %d for another",
@@ -42,11 +42,11 @@ func tailFilter(t *testing.T, f Factory) {
 		}
 	}
 	for _, from := range []string{"a", "b", "c"} {
-		got := follow(t, log, 0, "risk.session.propagate.*.all."+from+".head").until(t, 5)
+		got := follow(t, log, 0, "risk.session.propagate.*.all."+from+".head").until(5)
 		checkSlots(t, got, from, 1, 5)
 	}
-	checkSlots(t, follow(t, log, 0, slot("b", 3)).until(t, 1), "b", 3, 3)
-	for _, r := range follow(t, log, 0, "risk.*.*.2.all.*.head").until(t, 3) {
+	checkSlots(t, follow(t, log, 0, slot("b", 3)).until(1), "b", 3, 3)
+	for _, r := range follow(t, log, 0, "risk.*.*.2.all.*.head").until(3) {
 		if !strings.Contains(r.Subject, ".2.all.") {
 			t.Fatalf("%s is not of round 2", r.Subject)
 		}
@@ -59,10 +59,10 @@ func tailAfter(t *testing.T, f Factory) {
 		appendSlots(t, log, "a", i, i)
 		appendSlots(t, log, "b", i, i)
 	}
-	all := follow(t, log, 0, bus.Heads).until(t, 20)
+	all := followAll(t, log).until(20)
 	for _, i := range []int{0, 7, 18, 19} {
 		tail := follow(t, f.Open(t), all[i].Seq, bus.Heads)
-		for k, r := range tail.until(t, 19-i) {
+		for k, r := range tail.until(19 - i) {
 			if want := all[i+1+k]; r.Seq != want.Seq || r.Subject != want.Subject {
 				t.Fatalf("after %d: got %d %s, want %d %s", all[i].Seq, r.Seq, r.Subject, want.Seq, want.Subject)
 			}
@@ -76,14 +76,14 @@ func tailAfter(t *testing.T, f Factory) {
 			before++
 		}
 	}
-	got := follow(t, f.Open(t), all[first].Seq, "risk.session.propagate.*.all.a.head").until(t, 10-before)
+	got := follow(t, f.Open(t), all[first].Seq, "risk.session.propagate.*.all.a.head").until(10 - before)
 	checkSlots(t, got, "a", before+1, 10)
 }
 
 func tailAfterEnd(t *testing.T, f Factory) {
 	log := f.Open(t)
 	appendSlots(t, log, "a", 1, 3)
-	last := follow(t, log, 0, bus.Heads).until(t, 3)[2].Seq
+	last := followAll(t, log).until(3)[2].Seq
 	after := last + 100 // a log can hold some records twice, which nobody sees
 	called := errors.New("called")
 	err := f.Open(t).Tail(limited(t), after, bus.Heads,
@@ -95,23 +95,23 @@ func tailAfterEnd(t *testing.T, f Factory) {
 
 func tailWakes(t *testing.T, f Factory) {
 	writer, reader := f.Open(t), f.Open(t)
-	tail := follow(t, reader, 0, bus.Heads)
-	tail.caughtUp(t)
+	tail := followAll(t, reader)
+	tail.caughtUp()
 	for i := 1; i <= 5; i++ {
 		appendSlots(t, writer, "a", i, i)
-		checkSlots(t, tail.until(t, 1), "a", i, i)
+		checkSlots(t, tail.until(1), "a", i, i)
 	}
 }
 
 func tailDuringAppends(t *testing.T, f Factory) {
 	const each = 25
-	tails := []*follower{follow(t, f.Open(t), 0, bus.Heads), follow(t, f.Open(t), 0, bus.Heads)}
+	tails := []*follower{followAll(t, f.Open(t)), followAll(t, f.Open(t))}
 	var wg sync.WaitGroup
 	for _, from := range Members {
 		log := f.Open(t)
 		wg.Go(func() { appendAside(t, log, from, each) })
 	}
-	one, two := tails[0].until(t, len(Members)*each), tails[1].until(t, len(Members)*each)
+	one, two := tails[0].until(len(Members)*each), tails[1].until(len(Members)*each)
 	wg.Wait()
 	seen := map[string]bool{}
 	for i, r := range one {
@@ -133,21 +133,21 @@ func tailTwoFilters(t *testing.T, f Factory) {
 		appendSlots(t, log, "a", i, i)
 		appendSlots(t, log, "b", i, i)
 	}
-	checkSlots(t, a.until(t, 10), "a", 1, 10)
-	checkSlots(t, b.until(t, 10), "b", 1, 10)
+	checkSlots(t, a.until(10), "a", 1, 10)
+	checkSlots(t, b.until(10), "b", 1, 10)
 }
 
 func tailSameFilter(t *testing.T, f Factory) {
 	log := f.Open(t)
 	appendSlots(t, log, "a", 1, 3)
-	one, two := follow(t, log, 0, bus.Heads), follow(t, log, 0, bus.Heads)
-	checkSlots(t, one.until(t, 3), "a", 1, 3)
-	checkSlots(t, two.until(t, 3), "a", 1, 3)
+	one, two := followAll(t, log), followAll(t, log)
+	checkSlots(t, one.until(3), "a", 1, 3)
+	checkSlots(t, two.until(3), "a", 1, 3)
 	appendSlots(t, log, "a", 4, 6)
-	checkSlots(t, one.until(t, 3), "a", 4, 6)
-	one.stop(t)
+	checkSlots(t, one.until(3), "a", 4, 6)
+	one.stop()
 	appendSlots(t, log, "a", 7, 9)
-	checkSlots(t, two.until(t, 6), "a", 4, 9) // the end of one does not affect the other
+	checkSlots(t, two.until(6), "a", 4, 9) // the end of one does not affect the other
 }
 
 func tailRecordError(t *testing.T, f Factory) {
@@ -185,9 +185,9 @@ func tailCaughtUpError(t *testing.T, f Factory) {
 
 func tailEndedContext(t *testing.T, f Factory) {
 	log := f.Open(t)
-	tail := follow(t, log, 0, bus.Heads)
-	tail.caughtUp(t)
-	tail.stop(t)
+	tail := followAll(t, log)
+	tail.caughtUp()
+	tail.stop()
 	ctx, cancel := context.WithCancel(limited(t))
 	appendSlots(t, log, "a", 1, 3)
 	var calls int
@@ -208,10 +208,10 @@ func tailAgain(t *testing.T, f Factory) {
 	for i := 1; i <= 5; i++ {
 		appendSlots(t, log, "a", i, i)
 		tail := follow(t, log, after, bus.Heads)
-		got := tail.until(t, 1)
+		got := tail.until(1)
 		checkSlots(t, got, "a", i, i)
 		after = got[0].Seq
-		tail.stop(t)
+		tail.stop()
 	}
 }
 
@@ -282,7 +282,7 @@ func tailLarge(t *testing.T, f Factory) {
 	for i := range records {
 		mustAppend(t, log, slot("a", i), blob(byte(i), bus.MaxHead))
 	}
-	for i, r := range follow(t, f.Open(t), 0, bus.Heads).until(t, records) {
+	for i, r := range followAll(t, f.Open(t)).until(records) {
 		if !bytes.Equal(r.Data, blob(byte(i), bus.MaxHead)) {
 			t.Fatalf("record %d %s has other bytes", i, r.Subject)
 		}
@@ -294,17 +294,17 @@ func restart(t *testing.T, f Factory) {
 		return
 	}
 	appendSlots(t, f.Open(t), "a", 1, 20)
-	before := follow(t, f.Open(t), 0, bus.Heads).until(t, 20)
+	before := followAll(t, f.Open(t)).until(20)
 	f.Restart(t)
 	log := f.Open(t)
 	checkGet(t, log, slot("a", 7), payload(slot("a", 7)))
 	mustAppend(t, log, slot("a", 7), payload(slot("a", 7)))
 	checkTaken(t, log, slot("a", 7), []byte("other"))
 	appendSlots(t, log, "a", 21, 25)
-	all := follow(t, log, 0, bus.Heads).until(t, 25)
+	all := followAll(t, log).until(25)
 	checkSlots(t, all, "a", 1, 25)
 	if all[19].Seq != before[19].Seq {
 		t.Fatalf("record 20 had sequence number %d, now %d", before[19].Seq, all[19].Seq)
 	}
-	checkSlots(t, follow(t, f.Open(t), before[9].Seq, bus.Heads).until(t, 15), "a", 11, 25)
+	checkSlots(t, follow(t, f.Open(t), before[9].Seq, bus.Heads).until(15), "a", 11, 25)
 }

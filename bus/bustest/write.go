@@ -27,7 +27,7 @@ func identicalRepeat(t *testing.T, f Factory) {
 		mustAppend(t, a, slot("a", 1), []byte("same"))
 		mustAppend(t, b, slot("a", 1), []byte("same"))
 	}
-	if got := follow(t, a, 0, bus.Heads).until(t, 1); string(got[0].Data) != "same" {
+	if got := followAll(t, a).until(1); string(got[0].Data) != "same" {
 		t.Fatalf("stored %q", got[0].Data)
 	}
 }
@@ -42,7 +42,7 @@ func dataIsCopied(t *testing.T, f Factory) {
 		t.Fatal(err)
 	}
 	got[1] = 'X'
-	record := follow(t, log, 0, bus.Heads).until(t, 1)[0]
+	record := followAll(t, log).until(1)[0]
 	record.Data[2] = 'X'
 	checkGet(t, log, slot("a", 1), []byte("original"))
 }
@@ -93,7 +93,7 @@ func identicalWritersWin(t *testing.T, f Factory) {
 			t.Fatalf("writer %d: %v", i, err)
 		}
 	}
-	follow(t, f.Open(t), 0, bus.Heads).until(t, 1)
+	followAll(t, f.Open(t)).until(1)
 }
 
 func manyWriters(t *testing.T, f Factory) {
@@ -105,7 +105,7 @@ func manyWriters(t *testing.T, f Factory) {
 	}
 	wg.Wait()
 	bySender := map[string][]bus.Record{}
-	for _, r := range follow(t, log, 0, bus.Heads).until(t, len(Members)*each) {
+	for _, r := range followAll(t, log).until(len(Members) * each) {
 		from := strings.Split(r.Subject, ".")[5]
 		bySender[from] = append(bySender[from], r)
 	}
@@ -225,5 +225,5 @@ func parts(t *testing.T, f Factory) {
 		checkNone(t, log, subject)
 	}
 	appendSlots(t, log, "a", 1, 2)
-	checkSlots(t, follow(t, other, 0, bus.Heads).until(t, 2), "a", 1, 2)
+	checkSlots(t, followAll(t, other).until(2), "a", 1, 2)
 }
