@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,25 +42,24 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 		return nil, err
 	}
 	accounts := make(map[string]*Asked)
-	err = eachRowOf(path, text, requestColumns, 5, func(line int, cells []string) error {
+	err = eachRowOf(path, text, requestColumns, 5, func(cells []string) error {
 		id, other := cells[2], ledger.Endpoint{Bank: cells[1], ID: cells[0]}
 		if other.Bank == r.Run.Bank {
 			id, other = cells[0], ledger.Endpoint{Bank: cells[3], ID: cells[2]}
 		}
 		if asked := cmp.Or(cells[8], r.Run.Bank); asked != r.Run.Bank {
-			return fmt.Errorf("%s:%d: this is a request to %s", path, line, ledger.Quote(asked))
+			return fmt.Errorf("this is a request to %s", ledger.Quote(asked))
 		}
 		if ledger.IsRounded(id) || ledger.IsRounded(other.ID) {
-			return fmt.Errorf("%s:%d: a spreadsheet has rounded an id", path, line)
+			return errors.New("a spreadsheet has rounded an id")
 		}
 		if (cells[1] == r.Run.Bank) == (cells[3] == r.Run.Bank) || slices.Contains(cells[:5], "") {
-			return fmt.Errorf("%s:%d: this is no payment between an account of %s and one of another bank",
-				path, line, r.Run.Bank)
+			return fmt.Errorf("this is no payment between an account of %s and one of another bank", r.Run.Bank)
 		}
 		n, err := tabular.ParseNumber(cells[4], 0)
 		amount, _ := strconv.ParseFloat(n.String(), 64)
 		if err != nil || !(amount >= 0 && amount < 1e18) {
-			return fmt.Errorf("%s:%d: %s is no amount such as 1234.50", path, line, ledger.Quote(cells[4]))
+			return fmt.Errorf("%s is no amount such as 1234.50", ledger.Quote(cells[4]))
 		}
 		a := cmp.Or(accounts[id], &Asked{ID: id, ListedFrom: cells[7], with: make(endpoints)})
 		accounts[id] = a

@@ -21,10 +21,10 @@ const (
 	roleBoth  = "both"
 )
 
-// isAlert reads a role in a line of cases.csv.
-func isAlert(path string, line int, role string) (bool, error) {
+// isAlert reads a role in cases.csv.
+func isAlert(role string) (bool, error) {
 	if !slices.Contains([]string{roleAlert, rolePayer, rolePayee, roleBoth}, strings.ToLower(role)) {
-		return false, fmt.Errorf("%s:%d: %s is no role", path, line, ledger.Quote(role))
+		return false, fmt.Errorf("%s is no role", ledger.Quote(role))
 	}
 	return strings.EqualFold(role, roleAlert), nil
 }

@@ -138,10 +138,10 @@ func (r *Result) readCauses() (map[string][]cause, error) {
 		return nil, nil
 	}
 	path, causes := filepath.Join(r.Folder, config.ReasonsFile), make(map[string][]cause)
-	err := eachRow(path, []string{"id", "score", "behaviour", "level"}, 4, func(line int, cells []string) error {
+	err := eachRow(path, []string{"id", "score", "behaviour", "level"}, 4, func(cells []string) error {
 		score, err := tabular.ParseScore(cells[1])
 		if err != nil {
-			return fmt.Errorf("%s:%d: %w", path, line, err)
+			return err
 		}
 		if at, found := r.ledger.Index(cells[0]); found && math.Abs(r.ledger.Accounts[at].Score-score) < 1e-6 {
 			causes[cells[0]] = append(causes[cells[0]], cause{cells[2], cells[3]})

@@ -153,15 +153,12 @@ func (r *Result) payers(edges []uint32, most int) []Payer {
 		}
 		list = append(list, Payer{Kind: "account", Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed})
 	}
-	if rest > 0 {
-		list = append(list, Payer{Kind: "others", Name: fmt.Sprintf("%d more", len(in.payers)-shown), Bank: "various", Amount: rest})
+	sums := []Payer{
+		{Kind: "others", Name: fmt.Sprintf("%d more", len(in.payers)-shown), Bank: "various", Amount: rest},
+		{Kind: "own_funds", Name: "own funds", Bank: r.Run.Bank, Amount: in.own},
+		{Kind: "outside", Name: "all payers", Bank: "outside", Amount: in.outside},
 	}
-	if in.own > 0 {
-		list = append(list, Payer{Kind: "own_funds", Name: "own funds", Bank: r.Run.Bank, Amount: in.own})
-	}
-	if in.outside > 0 {
-		list = append(list, Payer{Kind: "outside", Name: "all payers", Bank: "outside", Amount: in.outside})
-	}
+	list = append(list, slices.DeleteFunc(sums, func(p Payer) bool { return p.Amount <= 0 })...)
 	for i := range list {
 		list[i].Share = list[i].Amount / in.total
 	}

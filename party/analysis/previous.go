@@ -140,13 +140,13 @@ func firstRanks(run Run, scores []ledger.Score) map[int]bool {
 func readAlerts(path string, scores []ledger.Score) (map[int]bool, error) {
 	const remedy = "use the file as it was written, or remove it"
 	alerts := make(map[int]bool)
-	err := eachRow(path, []string{"id", "role"}, 2, func(line int, cells []string) error {
-		if alert, err := isAlert(path, line, cells[1]); !alert {
+	err := eachRow(path, []string{"id", "role"}, 2, func(cells []string) error {
+		if alert, err := isAlert(cells[1]); !alert {
 			return err
 		}
 		at, found := slices.BinarySearchFunc(scores, cells[0], compareID)
 		if !found {
-			return fmt.Errorf("%s:%d: the scores beside it have no account %s", path, line, ledger.Quote(cells[0]))
+			return fmt.Errorf("the scores beside it have no account %s", ledger.Quote(cells[0]))
 		}
 		alerts[at] = true
 		return nil

@@ -158,7 +158,8 @@ func (r *Result) neighbourReason(a Account, account uint32) []string {
 	other, words := r.dealings(account, s)
 	who := "a reported customer"
 	if r.Labels.Outcomes[other.ID] != ledger.Reported {
-		who = fmt.Sprintf("a customer with a score of %.2f", r.book().accounts[r.book().number(other.ID)].working())
+		neighbour, _ := r.Find(other.ID)
+		who = fmt.Sprintf("a customer with a score of %.2f", neighbour.working())
 	}
 	return []string{"It " + words + ", " + who + "."}
 }

@@ -77,13 +77,13 @@ func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]end
 		byCase[number] = make(endpoints)
 	}
 	columns := []string{"id", "bank", "case", "role", "ask", "rank"}
-	err := eachRow(path, columns, 5, func(line int, cells []string) error {
+	err := eachRow(path, columns, 5, func(cells []string) error {
 		named, ask := ledger.Endpoint{Bank: cells[1], ID: cells[0]}, tabular.ClassifyLabel(cells[4])
 		number, err := strconv.Atoi(cells[2])
 		if err != nil || ask == tabular.Unknown {
-			return fmt.Errorf("%s:%d: case is no number, or ask is not true or false", path, line)
+			return errors.New("case is no number, or ask is not true or false")
 		}
-		alert, err := isAlert(path, line, cells[3])
+		alert, err := isAlert(cells[3])
 		wanted := alert || named.Bank != r.Run.Bank && (all || ask == tabular.Positive)
 		if err != nil || byCase[number] == nil || !wanted {
 			return err
@@ -91,11 +91,11 @@ func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]end
 		at := slices.Index(b.Endpoints, named)
 		switch {
 		case at < 0 || alert && at >= len(b.accounts):
-			return fmt.Errorf("%s:%d: the run has no account %s", path, line, ledger.Quote(named.ID))
+			return fmt.Errorf("the run has no account %s", ledger.Quote(named.ID))
 		case !alert:
 			byCase[number][named] = true
 		case cells[5] != "" && cells[5] != strconv.Itoa(b.accounts[at].Rank):
-			return fmt.Errorf("%s:%d: the rank is that of another run", path, line)
+			return errors.New("the rank is that of another run")
 		case r.Labels.Outcomes[named.ID] != ledger.Cleared:
 			byAlert[uint32(at)] = byCase[number]
 		}

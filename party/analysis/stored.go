@@ -107,7 +107,7 @@ func (r *Result) checkColumns(path string) error {
 	for i := range r.Accounts {
 		accounts[r.Accounts[i].ID] = &r.Accounts[i]
 	}
-	return eachRow(path, columns, 1, func(line int, cells []string) error {
+	return eachRow(path, columns, 1, func(cells []string) error {
 		a := accounts[cells[0]]
 		if a == nil { // a total
 			return nil
@@ -115,8 +115,8 @@ func (r *Result) checkColumns(path string) error {
 		for i, c := range checks(a) {
 			if n, err := tabular.ParseNumber(cells[1+i], 0); err == nil { // no ambiguous number
 				if x, _ := strconv.ParseFloat(n.String(), 64); math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) {
-					return fmt.Errorf("%s:%d: %s of account %s is %s, and by %s and %s it is %s: use the files of one run",
-						path, line, c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]),
+					return fmt.Errorf("%s of account %s is %s, and by %s and %s it is %s: use the files of one run",
+						c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]),
 						r.Folder, RunFile, plainAmount(c.due))
 				}
 			}
@@ -197,8 +197,9 @@ func readRun(dir string) (Run, error) {
 }
 
 // eachRow calls do with the cells of some columns, for each row of a result's file. The first
-// column has the ids. Those after the required ones may be missing, and are empty then.
-func eachRow(path string, columns []string, required int, do func(line int, cells []string) error) error {
+// column has the ids. Those after the required ones may be missing, and are empty then. An error
+// of do gets the file and the line.
+func eachRow(path string, columns []string, required int, do func(cells []string) error) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -207,7 +208,7 @@ func eachRow(path string, columns []string, required int, do func(line int, cell
 }
 
 // eachRowOf is [eachRow] for a file that has been read.
-func eachRowOf(path string, text []byte, columns []string, required int, do func(int, []string) error) error {
+func eachRowOf(path string, text []byte, columns []string, required int, do func([]string) error) error {
 	rows, err := tabular.NewReader(path, bytes.NewReader(text), tabular.Options{IsHeader: tabular.HasColumns(columns[:required]...)})
 	if err != nil {
 		return err
@@ -226,8 +227,8 @@ func eachRowOf(path string, text []byte, columns []string, required int, do func
 				cells[i] = rows.Row[field]
 			}
 		}
-		if err := do(rows.Line, cells); err != nil {
-			return err
+		if err := do(cells); err != nil {
+			return fmt.Errorf("%s:%d: %w", path, rows.Line, err)
 		}
 	}
 	if err == io.EOF {
