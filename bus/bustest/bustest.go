@@ -37,7 +37,7 @@ type Factory struct {
 func Run(t *testing.T, start func(t *testing.T) Factory) {
 	for _, c := range []struct {
 		name string
-		run  func(*testing.T, Factory)
+		run  func(trial)
 	}{
 		{"write once", writeOnce},
 		{"an identical repeat succeeds and stores nothing", identicalRepeat},
@@ -69,12 +69,21 @@ func Run(t *testing.T, start func(t *testing.T) Factory) {
 		{"restart", restart},
 		{"model", model},
 	} {
-		t.Run(c.name, func(t *testing.T) { c.run(t, start(t)) })
+		t.Run(c.name, func(t *testing.T) { c.run(trial{t, start(t)}) })
 	}
 }
 
+// trial is one test, with the log that was started for it.
+type trial struct {
+	*testing.T
+	factory Factory
+}
+
+// open returns a new handle of the log.
+func (t trial) open() bus.Log { return t.factory.Open(t.T) }
+
 // limited returns a context that ends after the time limit.
-func limited(t *testing.T) context.Context {
+func limited(t trial) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), hang)
 	t.Cleanup(cancel)
 	return ctx
@@ -101,7 +110,7 @@ func blob(seed byte, size int) []byte {
 }
 
 // mustAppend appends data, and fails the test on an error.
-func mustAppend(t *testing.T, log bus.Log, subject string, data []byte) {
+func mustAppend(t trial, log bus.Log, subject string, data []byte) {
 	t.Helper()
 	if err := log.Append(limited(t), subject, data); err != nil {
 		t.Fatalf("Append(%s) = %v", subject, err)
@@ -109,7 +118,7 @@ func mustAppend(t *testing.T, log bus.Log, subject string, data []byte) {
 }
 
 // appendSlots appends from's slots first to last.
-func appendSlots(t *testing.T, log bus.Log, from string, first, last int) {
+func appendSlots(t trial, log bus.Log, from string, first, last int) {
 	t.Helper()
 	for i := first; i <= last; i++ {
 		mustAppend(t, log, slot(from, i), payload(slot(from, i)))
@@ -117,7 +126,7 @@ func appendSlots(t *testing.T, log bus.Log, from string, first, last int) {
 }
 
 // appendAside appends from's first n slots. Unlike appendSlots, it can run in a goroutine.
-func appendAside(t *testing.T, log bus.Log, from string, n int) {
+func appendAside(t trial, log bus.Log, from string, n int) {
 	ctx := limited(t)
 	for i := range n {
 		subject := slot(from, i)
@@ -129,7 +138,7 @@ func appendAside(t *testing.T, log bus.Log, from string, n int) {
 
 // follower runs a Tail in the background and collects the calls of its callbacks.
 type follower struct {
-	t      *testing.T
+	t      trial
 	events chan *bus.Record // nil for a call of caughtUp
 	done   chan error       // Tail's result
 	cancel context.CancelFunc
@@ -137,7 +146,7 @@ type follower struct {
 
 // follow starts a Tail, which ends with the test. When the buffer of events is full, its callbacks
 // block.
-func follow(t *testing.T, log bus.Log, after uint64, filter string) *follower {
+func follow(t trial, log bus.Log, after uint64, filter string) *follower {
 	ctx, cancel := context.WithCancel(limited(t))
 	f := &follower{t: t, events: make(chan *bus.Record, 4096), done: make(chan error, 1), cancel: cancel}
 	report := func(r *bus.Record) error {
@@ -163,7 +172,7 @@ func follow(t *testing.T, log bus.Log, after uint64, filter string) *follower {
 }
 
 // followAll follows all heads from the beginning.
-func followAll(t *testing.T, log bus.Log) *follower { return follow(t, log, 0, bus.Heads) }
+func followAll(t trial, log bus.Log) *follower { return follow(t, log, 0, bus.Heads) }
 
 // next returns the next event.
 func (f *follower) next() *bus.Record {
@@ -214,7 +223,7 @@ func (f *follower) stop() {
 
 // checkSlots fails unless records are from's slots first to last, in order, with increasing
 // sequence numbers.
-func checkSlots(t *testing.T, records []bus.Record, from string, first, last int) {
+func checkSlots(t trial, records []bus.Record, from string, first, last int) {
 	t.Helper()
 	if len(records) != last-first+1 {
 		t.Fatalf("got %d records, want %d", len(records), last-first+1)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"testing"
 
 	"pgregory.net/rapid"
 
@@ -21,8 +20,8 @@ type reference struct {
 
 // model makes random calls on two handles of one log and compares each result with the reference.
 // All runs of the property share the log, so later runs test a log that is not empty.
-func model(t *testing.T, f Factory) {
-	logs := []bus.Log{f.Open(t), f.Open(t)}
+func model(t trial) {
+	logs := []bus.Log{t.open(), t.open()}
 	ref := &reference{data: map[string][]byte{}}
 	rapid.Check(t, func(rt *rapid.T) {
 		for range rapid.IntRange(1, 6).Draw(rt, "calls") {

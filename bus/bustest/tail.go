@@ -8,24 +8,23 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"testing"
 
 	"riskprop/bus"
 )
 
-func tailEmpty(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailEmpty(t trial) {
+	log := t.open()
 	followAll(t, log).caughtUp()
 	appendSlots(t, log, "a", 1, 2)
-	follow(t, f.Open(t), 0, "risk.session.propagate.*.all.b.head").caughtUp()
+	follow(t, t.open(), 0, "risk.session.propagate.*.all.b.head").caughtUp()
 }
 
-func tailOrder(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailOrder(t trial) {
+	log := t.open()
 	appendSlots(t, log, "a", 1, 50)
 	records := followAll(t, log).until(50)
 	checkSlots(t, records, "a", 1, 50)
-	again := followAll(t, f.Open(t)).until(50)
+	again := followAll(t, t.open()).until(50)
 	for i, r := range again {
 		if r.Seq != records[i].Seq {
 			t.Fatalf("record %s has sequence number %d for one reader and %d for another",
@@ -34,8 +33,8 @@ func tailOrder(t *testing.T, f Factory) {
 	}
 }
 
-func tailFilter(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailFilter(t trial) {
+	log := t.open()
 	for i := 1; i <= 5; i++ {
 		for _, from := range []string{"a", "b", "c"} {
 			appendSlots(t, log, from, i, i)
@@ -53,15 +52,15 @@ func tailFilter(t *testing.T, f Factory) {
 	}
 }
 
-func tailAfter(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailAfter(t trial) {
+	log := t.open()
 	for i := 1; i <= 10; i++ {
 		appendSlots(t, log, "a", i, i)
 		appendSlots(t, log, "b", i, i)
 	}
 	all := followAll(t, log).until(20)
 	for _, i := range []int{0, 7, 18, 19} {
-		tail := follow(t, f.Open(t), all[i].Seq, bus.Heads)
+		tail := follow(t, t.open(), all[i].Seq, bus.Heads)
 		for k, r := range tail.until(19 - i) {
 			if want := all[i+1+k]; r.Seq != want.Seq || r.Subject != want.Subject {
 				t.Fatalf("after %d: got %d %s, want %d %s", all[i].Seq, r.Seq, r.Subject, want.Seq, want.Subject)
@@ -76,25 +75,25 @@ func tailAfter(t *testing.T, f Factory) {
 			before++
 		}
 	}
-	got := follow(t, f.Open(t), all[first].Seq, "risk.session.propagate.*.all.a.head").until(10 - before)
+	got := follow(t, t.open(), all[first].Seq, "risk.session.propagate.*.all.a.head").until(10 - before)
 	checkSlots(t, got, "a", before+1, 10)
 }
 
-func tailAfterEnd(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailAfterEnd(t trial) {
+	log := t.open()
 	appendSlots(t, log, "a", 1, 3)
 	last := followAll(t, log).until(3)[2].Seq
 	after := last + 100 // a log can hold some records twice, which nobody sees
 	called := errors.New("called")
-	err := f.Open(t).Tail(limited(t), after, bus.Heads,
+	err := t.open().Tail(limited(t), after, bus.Heads,
 		func(bus.Record) error { return called }, func() error { return called })
 	if !errors.Is(err, bus.ErrRollback) {
 		t.Fatalf("Tail after %d of a log that ends at %d = %v, want ErrRollback", after, last, err)
 	}
 }
 
-func tailWakes(t *testing.T, f Factory) {
-	writer, reader := f.Open(t), f.Open(t)
+func tailWakes(t trial) {
+	writer, reader := t.open(), t.open()
 	tail := followAll(t, reader)
 	tail.caughtUp()
 	for i := 1; i <= 5; i++ {
@@ -103,12 +102,12 @@ func tailWakes(t *testing.T, f Factory) {
 	}
 }
 
-func tailDuringAppends(t *testing.T, f Factory) {
+func tailDuringAppends(t trial) {
 	const each = 25
-	tails := []*follower{followAll(t, f.Open(t)), followAll(t, f.Open(t))}
+	tails := []*follower{followAll(t, t.open()), followAll(t, t.open())}
 	var wg sync.WaitGroup
 	for _, from := range Members {
-		log := f.Open(t)
+		log := t.open()
 		wg.Go(func() { appendAside(t, log, from, each) })
 	}
 	one, two := tails[0].until(len(Members)*each), tails[1].until(len(Members)*each)
@@ -125,8 +124,8 @@ func tailDuringAppends(t *testing.T, f Factory) {
 	}
 }
 
-func tailTwoFilters(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailTwoFilters(t trial) {
+	log := t.open()
 	a := follow(t, log, 0, "risk.session.propagate.*.all.a.head")
 	b := follow(t, log, 0, "risk.session.propagate.*.all.b.head")
 	for i := 1; i <= 10; i++ {
@@ -137,8 +136,8 @@ func tailTwoFilters(t *testing.T, f Factory) {
 	checkSlots(t, b.until(10), "b", 1, 10)
 }
 
-func tailSameFilter(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailSameFilter(t trial) {
+	log := t.open()
 	appendSlots(t, log, "a", 1, 3)
 	one, two := followAll(t, log), followAll(t, log)
 	checkSlots(t, one.until(3), "a", 1, 3)
@@ -150,8 +149,8 @@ func tailSameFilter(t *testing.T, f Factory) {
 	checkSlots(t, two.until(6), "a", 4, 9) // the end of one does not affect the other
 }
 
-func tailRecordError(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailRecordError(t trial) {
+	log := t.open()
 	appendSlots(t, log, "a", 1, 5)
 	stop := errors.New("stop")
 	var calls int
@@ -166,8 +165,8 @@ func tailRecordError(t *testing.T, f Factory) {
 	}
 }
 
-func tailCaughtUpError(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailCaughtUpError(t trial) {
+	log := t.open()
 	appendSlots(t, log, "a", 1, 2)
 	stop := errors.New("stop")
 	var calls int
@@ -183,8 +182,8 @@ func tailCaughtUpError(t *testing.T, f Factory) {
 	}
 }
 
-func tailEndedContext(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailEndedContext(t trial) {
+	log := t.open()
 	tail := followAll(t, log)
 	tail.caughtUp()
 	tail.stop()
@@ -202,8 +201,8 @@ func tailEndedContext(t *testing.T, f Factory) {
 	}
 }
 
-func tailAgain(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailAgain(t trial) {
+	log := t.open()
 	var after uint64
 	for i := 1; i <= 5; i++ {
 		appendSlots(t, log, "a", i, i)
@@ -217,9 +216,9 @@ func tailAgain(t *testing.T, f Factory) {
 
 // tailSlowReader blocks the first call of record until more records have been written than any
 // buffer holds.
-func tailSlowReader(t *testing.T, f Factory) {
+func tailSlowReader(t trial) {
 	const records = 600
-	writer, reader := f.Open(t), f.Open(t)
+	writer, reader := t.open(), t.open()
 	appendSlots(t, writer, "a", 1, 1)
 	entered, release := make(chan struct{}), make(chan struct{})
 	caughtUp := errors.New("caught up")
@@ -250,8 +249,8 @@ func tailSlowReader(t *testing.T, f Factory) {
 	checkSlots(t, got, "a", 1, records)
 }
 
-func tailReentrant(t *testing.T, f Factory) {
-	log := f.Open(t)
+func tailReentrant(t trial) {
+	log := t.open()
 	appendSlots(t, log, "a", 1, 1)
 	ctx := limited(t)
 	const last = 10
@@ -276,27 +275,27 @@ func tailReentrant(t *testing.T, f Factory) {
 	}
 }
 
-func tailLarge(t *testing.T, f Factory) {
+func tailLarge(t trial) {
 	const records = 400 // more than 20 MiB in total
-	log := f.Open(t)
+	log := t.open()
 	for i := range records {
 		mustAppend(t, log, slot("a", i), blob(byte(i), bus.MaxHead))
 	}
-	for i, r := range followAll(t, f.Open(t)).until(records) {
+	for i, r := range followAll(t, t.open()).until(records) {
 		if !bytes.Equal(r.Data, blob(byte(i), bus.MaxHead)) {
 			t.Fatalf("record %d %s has other bytes", i, r.Subject)
 		}
 	}
 }
 
-func restart(t *testing.T, f Factory) {
-	if f.Restart == nil {
+func restart(t trial) {
+	if t.factory.Restart == nil {
 		return
 	}
-	appendSlots(t, f.Open(t), "a", 1, 20)
-	before := followAll(t, f.Open(t)).until(20)
-	f.Restart(t)
-	log := f.Open(t)
+	appendSlots(t, t.open(), "a", 1, 20)
+	before := followAll(t, t.open()).until(20)
+	t.factory.Restart(t.T)
+	log := t.open()
 	checkGet(t, log, slot("a", 7), payload(slot("a", 7)))
 	mustAppend(t, log, slot("a", 7), payload(slot("a", 7)))
 	checkTaken(t, log, slot("a", 7), []byte("other"))
@@ -306,5 +305,5 @@ func restart(t *testing.T, f Factory) {
 	if all[19].Seq != before[19].Seq {
 		t.Fatalf("record 20 had sequence number %d, now %d", before[19].Seq, all[19].Seq)
 	}
-	checkSlots(t, follow(t, f.Open(t), before[9].Seq, bus.Heads).until(15), "a", 11, 25)
+	checkSlots(t, follow(t, t.open(), before[9].Seq, bus.Heads).until(15), "a", 11, 25)
 }

@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"testing"
 
 	"riskprop/bus"
 )
 
-func writeOnce(t *testing.T, f Factory) {
-	a, b := f.Open(t), f.Open(t)
+func writeOnce(t trial) {
+	a, b := t.open(), t.open()
 	mustAppend(t, a, slot("a", 1), []byte("first"))
 	for _, log := range []bus.Log{a, b} {
 		checkTaken(t, log, slot("a", 1), []byte("second"))
@@ -21,8 +20,8 @@ func writeOnce(t *testing.T, f Factory) {
 	}
 }
 
-func identicalRepeat(t *testing.T, f Factory) {
-	a, b := f.Open(t), f.Open(t)
+func identicalRepeat(t trial) {
+	a, b := t.open(), t.open()
 	for range 3 {
 		mustAppend(t, a, slot("a", 1), []byte("same"))
 		mustAppend(t, b, slot("a", 1), []byte("same"))
@@ -32,8 +31,8 @@ func identicalRepeat(t *testing.T, f Factory) {
 	}
 }
 
-func dataIsCopied(t *testing.T, f Factory) {
-	log := f.Open(t)
+func dataIsCopied(t trial) {
+	log := t.open()
 	data := []byte("original")
 	mustAppend(t, log, slot("a", 1), data)
 	data[0] = 'X'
@@ -48,10 +47,10 @@ func dataIsCopied(t *testing.T, f Factory) {
 }
 
 // race calls Append from n handles at once and returns the errors.
-func race(t *testing.T, f Factory, n int, data func(i int) []byte) []error {
+func race(t trial, n int, data func(i int) []byte) []error {
 	logs := make([]bus.Log, n)
 	for i := range logs {
-		logs[i] = f.Open(t)
+		logs[i] = t.open()
 	}
 	ctx := limited(t)
 	errs := make([]error, n)
@@ -68,10 +67,10 @@ func race(t *testing.T, f Factory, n int, data func(i int) []byte) []error {
 	return errs
 }
 
-func oneWriterWins(t *testing.T, f Factory) {
+func oneWriterWins(t trial) {
 	data := func(i int) []byte { return fmt.Appendf(nil, "writer %d", i) }
 	winner := -1
-	for i, err := range race(t, f, 8, data) {
+	for i, err := range race(t, 8, data) {
 		switch {
 		case err == nil && winner < 0:
 			winner = i
@@ -84,21 +83,21 @@ func oneWriterWins(t *testing.T, f Factory) {
 	if winner < 0 {
 		t.Fatal("nobody won")
 	}
-	checkGet(t, f.Open(t), slot("a", 1), data(winner))
+	checkGet(t, t.open(), slot("a", 1), data(winner))
 }
 
-func identicalWritersWin(t *testing.T, f Factory) {
-	for i, err := range race(t, f, 8, func(int) []byte { return []byte("same") }) {
+func identicalWritersWin(t trial) {
+	for i, err := range race(t, 8, func(int) []byte { return []byte("same") }) {
 		if err != nil {
 			t.Fatalf("writer %d: %v", i, err)
 		}
 	}
-	followAll(t, f.Open(t)).until(1)
+	followAll(t, t.open()).until(1)
 }
 
-func manyWriters(t *testing.T, f Factory) {
+func manyWriters(t trial) {
 	const each = 25
-	log := f.Open(t)
+	log := t.open()
 	var wg sync.WaitGroup
 	for _, from := range Members {
 		wg.Go(func() { appendAside(t, log, from, each) })
@@ -115,7 +114,7 @@ func manyWriters(t *testing.T, f Factory) {
 }
 
 // checkGet fails unless subject holds want.
-func checkGet(t *testing.T, log bus.Log, subject string, want []byte) {
+func checkGet(t trial, log bus.Log, subject string, want []byte) {
 	t.Helper()
 	got, err := log.Get(limited(t), subject)
 	if err != nil || !bytes.Equal(got, want) {
@@ -124,7 +123,7 @@ func checkGet(t *testing.T, log bus.Log, subject string, want []byte) {
 }
 
 // checkNone fails unless subject holds nothing.
-func checkNone(t *testing.T, log bus.Log, subject string) {
+func checkNone(t trial, log bus.Log, subject string) {
 	t.Helper()
 	if data, err := log.Get(limited(t), subject); !errors.Is(err, bus.ErrNone) || data != nil {
 		t.Fatalf("Get(%s) = %d bytes, %v, want ErrNone", subject, len(data), err)
@@ -132,7 +131,7 @@ func checkNone(t *testing.T, log bus.Log, subject string) {
 }
 
 // checkTaken fails unless the log refuses data because subject holds something else.
-func checkTaken(t *testing.T, log bus.Log, subject string, data []byte) {
+func checkTaken(t trial, log bus.Log, subject string, data []byte) {
 	t.Helper()
 	err := log.Append(limited(t), subject, data)
 	if !errors.Is(err, bus.ErrTaken) || !strings.Contains(err.Error(), subject) {
@@ -140,8 +139,8 @@ func checkTaken(t *testing.T, log bus.Log, subject string, data []byte) {
 	}
 }
 
-func get(t *testing.T, f Factory) {
-	a, b := f.Open(t), f.Open(t)
+func get(t trial) {
+	a, b := t.open(), t.open()
 	for _, log := range []bus.Log{a, b} {
 		checkNone(t, log, slot("a", 1))
 	}
@@ -154,8 +153,8 @@ func get(t *testing.T, f Factory) {
 	}
 }
 
-func sizes(t *testing.T, f Factory) {
-	log := f.Open(t)
+func sizes(t trial) {
+	log := t.open()
 	for subject, size := range map[string]int{
 		slot("a", 1): 1, slot("a", 2): bus.MaxHead, part("a", 1): 1, part("a", 2): 512 << 10, part("a", 3): bus.MaxRecord,
 	} {
@@ -173,8 +172,8 @@ func sizes(t *testing.T, f Factory) {
 	}
 }
 
-func invalidArguments(t *testing.T, f Factory) {
-	log := f.Open(t)
+func invalidArguments(t trial) {
+	log := t.open()
 	called := errors.New("called")
 	record, caughtUp := func(bus.Record) error { return called }, func() error { return called }
 	for _, subject := range []string{
@@ -197,8 +196,8 @@ func invalidArguments(t *testing.T, f Factory) {
 	}
 }
 
-func endedContext(t *testing.T, f Factory) {
-	log := f.Open(t)
+func endedContext(t trial) {
+	log := t.open()
 	ctx, cancel := context.WithCancel(limited(t))
 	cancel()
 	if err := log.Append(ctx, slot("a", 1), []byte("x")); !errors.Is(err, context.Canceled) {
@@ -212,8 +211,8 @@ func endedContext(t *testing.T, f Factory) {
 
 // parts checks that a part is as durable as a head, whether it is for all or for one party, and
 // that Tail does not deliver it.
-func parts(t *testing.T, f Factory) {
-	log, other := f.Open(t), f.Open(t)
+func parts(t trial) {
+	log, other := t.open(), t.open()
 	for _, to := range []string{"all", "b", "a"} {
 		subject := "risk.session.propagate.1." + to + ".a.0"
 		mustAppend(t, log, subject, payload(subject))
