@@ -93,6 +93,7 @@ func (m *Month) Name() string {
 // error; an alarm is one. The outcome is never nil.
 func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 	w := &monthWork{Month: m, month: m.Name(), staged: make(map[string]string)}
+	w.dir = m.dataDir(w.month)
 	w.outcome = MonthOutcome{Party: m.Config.Name, Month: w.month, Session: m.Session.ID}
 	state, err := w.run(ctx)
 	err = withCause(ctx, err)
@@ -109,6 +110,7 @@ func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 type monthWork struct {
 	*Month
 	month   string
+	dir     string // for its data
 	record  monthRecord
 	outcome MonthOutcome
 	stage   string            // temporary folder beside the month's
@@ -122,7 +124,7 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 		return "idle", nil
 	}
 	// The name is new, since the child process of a killed call may still be writing.
-	stages := filepath.Join(filepath.Dir(w.dataDir(w.month)), "."+w.Config.Name+".preparing")
+	stages := filepath.Join(filepath.Dir(w.dir), "."+w.Config.Name+".preparing")
 	w.stage = filepath.Join(stages, rand.Text())
 	defer func() {
 		_ = os.RemoveAll(w.stage) // or the next call does
@@ -145,14 +147,14 @@ func (w *monthWork) run(ctx context.Context) (string, error) {
 		}
 	}
 	var err error
-	if w.record, err = readMonthRecord(w.dataDir(w.month)); err != nil {
+	if w.record, err = readMonthRecord(w.dir); err != nil {
 		return "", err
 	}
-	if kept := w.dataDir(w.month) + "." + w.Session.ID; exists(kept) && !w.DryRun { // a repetition was withdrawn
+	if kept := w.dir + "." + w.Session.ID; exists(kept) && !w.DryRun { // a repetition was withdrawn
 		if err := w.replace(w.month, kept, w.record.Session); err != nil {
 			return "", err
 		}
-		if w.record, err = readMonthRecord(w.dataDir(w.month)); err != nil {
+		if w.record, err = readMonthRecord(w.dir); err != nil {
 			return "", err
 		}
 	}
@@ -257,7 +259,7 @@ func (w *monthWork) finish(ctx context.Context) (string, error) {
 		}
 	}
 	if !w.DryRun {
-		if err := w.refresh(w.dataDir(w.month), &w.record); err != nil {
+		if err := w.refresh(w.dir, &w.record); err != nil {
 			return "", err
 		}
 	}

@@ -63,7 +63,7 @@ func (r monthRecord) write(dir string) error {
 	return disk.Output{Dir: dir, Private: true, Shared: true}.Write(disk.File{Path: monthRecordFile, Data: data})
 }
 
-func (w *monthWork) save() error { return w.record.write(w.dataDir(w.month)) }
+func (w *monthWork) save() error { return w.record.write(w.dir) }
 
 func exists(path string) bool {
 	_, err := os.Stat(path)
@@ -158,9 +158,8 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 // month, and learns.
 func (w *monthWork) build(ctx context.Context, record monthRecord, l lessons) (err error) {
 	old := w.record
-	if exists(w.dataDir(w.month)) && old.Export == "" {
-		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
-			w.dataDir(w.month))
+	if exists(w.dir) && old.Export == "" {
+		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party", w.dir)
 	}
 	w.record = record
 	var previous string
