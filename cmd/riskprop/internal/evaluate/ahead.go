@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/differential-privacy/go/v3/noise"
 
-	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/human"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
@@ -110,8 +109,8 @@ func (r *report) summarizeAhead(results []result) {
 	}
 }
 
-func (r *report) showAhead(u *ui.UI) {
-	u.Say("A new month, of which nothing is reported yet:")
+func (r display) showAhead() {
+	r.Say("A new month, of which nothing is reported yet:")
 	t := &human.Table{Left: []int{0}}
 	t.Add("step", "average precision", "change")
 	for i, s := range r.NewMonth {
@@ -121,9 +120,9 @@ func (r *report) showAhead(u *ui.UI) {
 		}
 		t.Add(s.Name, interval(&s.Estimate), change)
 	}
-	u.Table(t)
+	r.Table(t)
 	if r.Data != "" && r.options.History == "" {
-		u.Say("These models were trained on other accounts of the same month: give an earlier one with --history.")
+		r.Say("These models were trained on other accounts of the same month: give an earlier one with --history.")
 	}
-	u.Say("The same month, once its own reports are known:")
+	r.Say("The same month, once its own reports are known:")
 }

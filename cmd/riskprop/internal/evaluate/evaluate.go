@@ -75,7 +75,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if report.Matching != nil {
 		u.Matching(report.Matching, true)
 	}
-	report.show(u)
+	display{report, u}.show()
 	return u.Report(report)
 }
 

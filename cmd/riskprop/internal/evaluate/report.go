@@ -5,7 +5,6 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
 	"riskprop/party/human"
@@ -93,8 +92,8 @@ func (r *report) alone(world string, s Setting, measure int) []float64 {
 func minus(a, b []float64) []float64 { return floats.SubTo(make([]float64, len(a)), a, b) }
 
 // showGrid shows the tables of the cases.
-func (r *report) showGrid(u *ui.UI) {
-	u.Say("The method flow on the initial scores, without limits. Each figure is the plain mean over the banks:")
+func (r display) showGrid() {
+	r.Say("The method flow on the initial scores, without limits. Each figure is the plain mean over the banks:")
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("precision", "precision at 20 % recall")
 	t.Add("average", "average precision, over the whole ranking")
@@ -103,12 +102,12 @@ func (r *report) showGrid(u *ui.UI) {
 		t.Add("layers", "the same for layering accounts, where no bank has seen cash")
 	}
 	t.Add("gain", "joint minus alone, the local baseline")
-	u.Table(t)
-	r.showRules(u)
-	r.showSettings(u)
-	r.showMinSources(u)
+	r.Table(t)
+	r.showRules()
+	r.showSettings()
+	r.showMinSources()
 	if r.Data == "" {
-		r.showWorlds(u)
+		r.showWorlds()
 	}
 }
 
@@ -124,8 +123,8 @@ func (r *report) columns() []string {
 }
 
 // showRules compares what counts as income.
-func (r *report) showRules(u *ui.UI) {
-	u.Say("Rules:")
+func (r display) showRules() {
+	r.Say("Rules:")
 	t := &human.Table{Left: []int{0, 3}}
 	t.Add(append([]string{"rules", "delta", "iterations", "who"}, r.columns()...)...)
 	add := func(cells []string, samples func(measure int) []float64) {
@@ -142,12 +141,12 @@ func (r *report) showRules(u *ui.UI) {
 		add([]string{"", "", "", "joint"}, joint)
 		add([]string{"", "", "", "gain"}, func(m int) []float64 { return minus(joint(m), alone(m)) })
 	}
-	u.Table(t)
+	r.Table(t)
 }
 
 // showSettings compares delta, iterations and periods.
-func (r *report) showSettings(u *ui.UI) {
-	u.Say("Settings, joint: precision / average, by the number of iterations in each period:")
+func (r display) showSettings() {
+	r.Say("Settings, joint: precision / average, by the number of iterations in each period:")
 	t := &human.Table{Left: []int{0}}
 	header := []string{"rules", "periods", "delta"}
 	for _, iterations := range grid.iterations {
@@ -169,12 +168,12 @@ func (r *report) showSettings(u *ui.UI) {
 			}
 		}
 	}
-	u.Table(t)
+	r.Table(t)
 }
 
 // showMinSources shows what it costs to withhold scores that could reveal another bank's.
-func (r *report) showMinSources(u *ui.UI) {
-	u.Say("min_sources, with own funds, delta %v, %d iterations. Accounts with withheld scores are ranked by the local baseline.",
+func (r display) showMinSources() {
+	r.Say("min_sources, with own funds, delta %v, %d iterations. Accounts with withheld scores are ranked by the local baseline.",
 		suggested.Delta, suggested.Iterations)
 	t := new(human.Table)
 	t.Add(append([]string{"min_sources", "withheld"}, r.columns()...)...)
@@ -187,12 +186,12 @@ func (r *report) showMinSources(u *ui.UI) {
 		}
 		t.Add(row...)
 	}
-	u.Table(t)
+	r.Table(t)
 }
 
 // showWorlds shows where a propagation helps, and where it does not.
-func (r *report) showWorlds(u *ui.UI) {
-	u.Say("Scenarios: precision. Reference: delta %v, %d iteration. The others: delta %v, %d iterations.",
+func (r display) showWorlds() {
+	r.Say("Scenarios: precision. Reference: delta %v, %d iteration. The others: delta %v, %d iterations.",
 		classic.Delta, classic.Iterations, suggested.Delta, suggested.Iterations)
 	t := &human.Table{Left: []int{0}}
 	t.Add("scenario", "initial score", "reference", "own funds: alone", "joint", "gain", "no wages: joint")
@@ -201,5 +200,5 @@ func (r *report) showWorlds(u *ui.UI) {
 		t.Add(w.Text, cell(values(r.samples[initial(w.Name)], Precision)), cell(r.joint(w.Name, classic, Precision)),
 			cell(alone), cell(joint), cell(minus(joint, alone)), cell(r.joint(w.Name, wageless, Precision)))
 	}
-	u.Table(t)
+	r.Table(t)
 }

@@ -71,28 +71,34 @@ func (r *report) line(row Row) line {
 	return r.Rows[slices.IndexFunc(r.Rows, func(l line) bool { return l.Row == row })]
 }
 
+// display writes a report for people.
+type display struct {
+	*report
+	*ui.UI
+}
+
 // show shows the tables to people.
-func (r *report) show(u *ui.UI) {
+func (r display) show() {
 	if r.Data != "" {
-		u.Say("%s: %d accounts at %d banks.", r.Data, r.Accounts, r.Banks)
+		r.Say("%s: %d accounts at %d banks.", r.Data, r.Accounts, r.Banks)
 	} else {
-		u.Say("%d accounts at %d banks, four weeks, %d networks of the scenario %s, %.0f %% of the launderers reported.",
+		r.Say("%d accounts at %d banks, four weeks, %d networks of the scenario %s, %.0f %% of the launderers reported.",
 			r.Accounts, r.Banks, r.Seeds, r.options.Scenario, 100*r.options.Reported)
 	}
 	if r.NewMonth != nil {
-		r.showAhead(u)
+		r.showAhead()
 	}
-	r.showSummary(u)
+	r.showSummary()
 	if r.options.Sweep {
-		r.showSweep(u)
+		r.showSweep()
 	}
 	if r.samples != nil {
-		r.showGrid(u)
+		r.showGrid()
 	}
 }
 
 // showSummary shows the one table that is always shown.
-func (r *report) showSummary(u *ui.UI) {
+func (r display) showSummary() {
 	t := &human.Table{Left: []int{0, 1, 2}}
 	t.Add("ranking", "scores", "limits", "alone", "joint", "scores recovered", "correlation", "reports inferred")
 	t.Add("best list: "+r.BestList, "", "", interval(r.line(Row{Method: r.BestList}).Alone))
@@ -102,11 +108,11 @@ func (r *report) showSummary(u *ui.UI) {
 		t.Add(row.Method, row.Scores, row.limitsName(), interval(l.Alone), interval(l.Joint),
 			l.recovery(), beside(l.Correlation, nil), beside(l.ReportsFound, l.ReportsSuspected))
 	}
-	u.Table(t)
+	r.Table(t)
 	if r.Data != "" {
-		u.Say("All figures are in percent.")
+		r.Say("All figures are in percent.")
 	} else {
-		u.Say("All figures are in percent; ± is a 95 %% confidence interval.")
+		r.Say("All figures are in percent; ± is a 95 %% confidence interval.")
 	}
 	t = &human.Table{Left: []int{0, 1}}
 	t.Add("alone, joint", "average precision, if each bank ranks its unreported accounts")
@@ -118,12 +124,12 @@ func (r *report) showSummary(u *ui.UI) {
 	t.Add("alerts", fmt.Sprintf("alert_share %v and min_amount %v", r.options.AlertShare, r.options.MinAmount))
 	t.Add("noise", fmt.Sprintf("noise %v, min_amount %v and, with neighbourhood, open_share %v",
 		r.options.Noise, r.options.MinAmount, r.options.OpenShare))
-	u.Table(t)
+	r.Table(t)
 	if r.noModel != nil {
-		u.Note("the rows of the local model are left out: %v", r.noModel)
+		r.Note("the rows of the local model are left out: %v", r.noModel)
 	}
 	if r.periods > 1 {
-		u.Note("the %d periods are added up to one", r.periods)
+		r.Note("the %d periods are added up to one", r.periods)
 	}
 }
 
@@ -141,8 +147,8 @@ func (r Row) limitsName() string {
 }
 
 // showSweep shows what each limit costs and hides.
-func (r *report) showSweep(u *ui.UI) {
-	u.Say("Each limit by itself. The largest bank may add chains of accounts, or take the mean of runs over the same data:")
+func (r display) showSweep() {
+	r.Say("Each limit by itself. The largest bank may add chains of accounts, or take the mean of runs over the same data:")
 	t := &human.Table{Left: []int{0, 1, 2, 3}}
 	t.Add("method", "scores", "limit", "with", "joint", "scores recovered", "correlation", "initial scores", "reports inferred")
 	for _, row := range sweep(r.noModel == nil) {
@@ -163,7 +169,7 @@ func (r *report) showSweep(u *ui.UI) {
 		t.Add(row.Method, row.Scores, limit, with, interval(l.Joint), l.recovery(), beside(l.Correlation, nil),
 			beside(l.InitialRecovered, l.InitialGuessed), beside(l.ReportsFound, l.ReportsSuspected))
 	}
-	u.Table(t)
+	r.Table(t)
 }
 
 // recovery shows how many of the dominant sources are recovered.
