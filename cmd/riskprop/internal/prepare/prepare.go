@@ -124,7 +124,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if o.Days && !n.clock.hasDays() {
 		u.Warn("--days wrote only the column count: for the column day, map a date under transactions.time")
 	}
-	return n.report(u, string(o.Out), banks)
+	return reporter{n, u}.report(string(o.Out), banks)
 }
 
 // complete gives a mapping what the invitation and the month say.

@@ -61,8 +61,14 @@ func (n *network) when(d day) string {
 	return "period " + strconv.Itoa(int(d))
 }
 
+// reporter tells people about a network.
+type reporter struct {
+	*network
+	*ui.UI
+}
+
 // report says what was read, what was left out, and what was written.
-func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
+func (n reporter) report(dir string, banks []uint32) error {
 	accounts, used := 0, make(map[uint32]bool)
 	for _, bank := range banks {
 		used[bank] = true
@@ -71,7 +77,7 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 		accounts, used[a.bank] = accounts+1, true
 	}
 	rows := n.totals.fates[fateRead].rows
-	u.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
+	n.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
 		rows, n.when(n.counted.first), n.when(n.counted.last), accounts, len(used))
 	leftOut, written := map[string]int{}, map[string]any{}
 	for _, left := range []struct {
@@ -88,36 +94,36 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 		{n.left.others, "other_banks", "between other banks"},
 	} {
 		if leftOut[left.key] = left.count; left.count > 0 {
-			u.Say("Rows left out: %d, %s.", left.count, left.why)
+			n.Say("Rows left out: %d, %s.", left.count, left.why)
 		}
 	}
 	if n.left.reversals > 0 {
-		u.Say("Reversals, netted against their payments: %d.", n.left.reversals)
+		n.Say("Reversals, netted against their payments: %d.", n.left.reversals)
 	}
 	if n.left.mirrored > 0 {
-		u.Say("Money that is in the statements of both payer and payee, and counts once: %.2f.", n.left.mirrored)
+		n.Say("Money that is in the statements of both payer and payee, and counts once: %.2f.", n.left.mirrored)
 	}
-	n.reportPayerless(u)
-	n.reportMargin(u)
+	n.reportPayerless()
+	n.reportMargin()
 	if t := n.described.Time; n.own != "" && t.Layout != "" && t.Start.IsZero() {
-		u.Warn("period 0 begins on %s, the first day in these tables: other banks must begin on the same day, so write it under time.start",
+		n.Warn("period 0 begins on %s, the first day in these tables: other banks must begin on the same day, so write it under time.start",
 			n.when(n.counted.first))
 	}
 	if n.left.others > 0 {
-		u.Warn("the tables of %s have payments between other banks: if one of the names %s means %s, say so under banks", n.own, n.otherBanks(), n.own)
+		n.Warn("the tables of %s have payments between other banks: if one of the names %s means %s, say so under banks", n.own, n.otherBanks(), n.own)
 	}
 	if count, first := n.unlisted(banks); count > 0 {
-		u.Warn("accounts that have payments and are in no table of accounts: %d, the first %s at %s; "+
+		n.Warn("accounts that have payments and are in no table of accounts: %d, the first %s at %s; "+
 			"check that both tables write them in the same way: spreadsheets remove zeros at the beginning",
 			count, ledger.Quote(n.accounts[first].id), human.Printable(n.banks[n.accounts[first].bank]))
 	}
-	n.warnOfPeriods(u)
-	n.warnOfRows(u)
-	n.warnOfCodes(u)
-	n.warnOfOddIDs(u)
-	n.warnOfBanks(u)
-	u.Table(n.totals.table())
-	u.Say("Control sum, of the amounts as they are written: %s.", n.totals.control.amount().FloatString(2))
+	n.warnOfPeriods()
+	n.warnOfRows()
+	n.warnOfCodes()
+	n.warnOfOddIDs()
+	n.warnOfBanks()
+	n.Table(n.totals.table())
+	n.Say("Control sum, of the amounts as they are written: %s.", n.totals.control.amount().FloatString(2))
 	table := human.Table{}
 	table.Add("bank", "accounts", "transactions, added up")
 	for _, bank := range banks {
@@ -126,35 +132,35 @@ func (n *network) report(u *ui.UI, dir string, banks []uint32) error {
 		written[n.banks[bank]] = map[string]int{"accounts": accounts, "transactions": payments}
 		r := n.records[n.banks[bank]]
 		for _, a := range r.Alarms {
-			u.Warn("a large change at %s: %s", human.Printable(n.banks[bank]), a.Message)
+			n.Warn("a large change at %s: %s", human.Printable(n.banks[bank]), a.Message)
 		}
 		if r.Alarms != nil && len(r.Alarms) == 0 {
-			u.Say("No large change from last month at %s.", human.Printable(n.banks[bank]))
+			n.Say("No large change from last month at %s.", human.Printable(n.banks[bank]))
 		}
 	}
-	u.Table(&table)
-	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
-	return u.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written,
+	n.Table(&table)
+	n.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
+	return n.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written,
 		"totals": n.records})
 }
 
 // warnOfPeriods warns of dates that leave out most rows, or leave all periods empty, or more than a
 // year in a row.
-func (n *network) warnOfPeriods(u *ui.UI) {
+func (n reporter) warnOfPeriods() {
 	c := n.calendar()
 	if rows := n.totals.fates[fateRead].rows - n.totals.fates[fateFiltered].rows; 2*n.left.far > rows {
-		u.Warn("time.start and time.end leave out %d of %d rows, besides the margin: "+
+		n.Warn("time.start and time.end leave out %d of %d rows, besides the margin: "+
 			"check that the mapping is for the period of this export", n.left.far, rows)
 	}
 	if n.idle {
-		u.Warn("no payment is from time.start to time.end: all are in the margin")
+		n.Warn("no payment is from time.start to time.end: all are in the margin")
 	}
 	for i := 1; i < len(n.payments) && c.Layout != ""; i++ {
 		if n.payments[i-1].day == n.payments[i].day {
 			continue
 		}
 		if a, b := n.periodOf(n.payments[i-1]), n.periodOf(n.payments[i]); c.lastDay(b-1)-c.lastDay(a) > 366 {
-			u.Warn("no payment is from %s to %s, and the last is in %s: correct wrong dates, or set time.start and time.end",
+			n.Warn("no payment is from %s to %s, and the last is in %s: correct wrong dates, or set time.start and time.end",
 				n.when(c.lastDay(a)+1), n.when(c.lastDay(b-1)), n.latest)
 			return
 		}
@@ -162,7 +168,7 @@ func (n *network) warnOfPeriods(u *ui.UI) {
 }
 
 // warnOfRows names the rows that may have been meant otherwise.
-func (n *network) warnOfRows(u *ui.UI) {
+func (n reporter) warnOfRows() {
 	twice := "rows that are the same as an earlier one in every column"
 	if n.repeats.partial {
 		twice += " that is mapped"
@@ -201,21 +207,21 @@ func (n *network) warnOfRows(u *ui.UI) {
 		{n.left.unreadZone, "times that end in an unknown zone", "they count as written; export an offset such as +01:00"},
 	} {
 		if w.count > 0 {
-			u.Warn("%s: %d, the first in %s; %s", w.what, w.count, w.first, w.remedy)
+			n.Warn("%s: %d, the first in %s; %s", w.what, w.count, w.first, w.remedy)
 		}
 	}
 	if slices.Min(n.sides[:]) == 0 && slices.Max(n.sides[:]) > 1 {
-		u.Warn("all rows have the same direction: if a column tells debits from credits, name it under " +
+		n.Warn("all rows have the same direction: if a column tells debits from credits, name it under " +
 			"transactions.direction, and list its values under direction.debit and direction.credit")
 	}
 	if n.clock.atMidnight() {
-		u.Warn("all times are at the same hour, as local midnight is in UTC, so dates may be a day early: " +
+		n.Warn("all times are at the same hour, as local midnight is in UTC, so dates may be a day early: " +
 			"set time.zone, and time.export_zone: UTC if the times have no offset")
 	}
 }
 
 // reportPayerless says what became of money without a payer.
-func (n *network) reportPayerless(u *ui.UI) {
+func (n reporter) reportPayerless() {
 	var income, cash, unlisted []string
 	rows := 0
 	for _, k := range n.kinds {
@@ -230,21 +236,21 @@ func (n *network) reportPayerless(u *ui.UI) {
 		}
 	}
 	if rows > 0 {
-		u.Say("Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
+		n.Say("Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
 			rows, ledger.QuoteAll(income))
 	}
 	if unlisted != nil {
-		u.Warn("the kinds %s look like cash and raise no score: list deposits under cash.in", ledger.QuoteAll(unlisted))
+		n.Warn("the kinds %s look like cash and raise no score: list deposits under cash.in", ledger.QuoteAll(unlisted))
 	}
 	if cash != nil {
-		u.Warn("money without a payer counts as cash, also of the kinds %s: list the kinds that are cash under cash.in",
+		n.Warn("money without a payer counts as cash, also of the kinds %s: list the kinds that are cash under cash.in",
 			ledger.QuoteAll(cash))
 	}
 }
 
 // reportMargin says if a bank's export does not cover the margin. A weekend without bookings may
 // shorten it, so only a side that is missing altogether deserves a warning.
-func (n *network) reportMargin(u *ui.UI) {
+func (n reporter) reportMargin() {
 	c := n.calendar()
 	if c.Margin == 0 || n.own == "" || c.Layout == "" {
 		return
@@ -260,18 +266,18 @@ func (n *network) reportMargin(u *ui.UI) {
 	switch {
 	case n.exported.first <= from && n.exported.last >= to:
 	case c.End.IsZero() || c.Start.IsZero():
-		u.Say("%s, and set time.start and time.end.", human.Capitalize(text))
+		n.Say("%s, and set time.start and time.end.", human.Capitalize(text))
 	case n.exported.first >= c.first || n.exported.last <= last:
-		u.Warn("%s", text)
+		n.Warn("%s", text)
 	default:
-		u.Say("%s.", human.Capitalize(text))
+		n.Say("%s.", human.Capitalize(text))
 	}
 }
 
 // warnOfCodes names the bank codes that neither the mapping nor the rows assign to a bank.
-func (n *network) warnOfCodes(u *ui.UI) {
+func (n reporter) warnOfCodes() {
 	if n.inferred != nil {
-		u.Warn("IBANs with the bank codes %s count as accounts of %s, since their payments have no other customer: "+
+		n.Warn("IBANs with the bank codes %s count as accounts of %s, since their payments have no other customer: "+
 			"list the codes of %[2]s under banks", ledger.QuoteAll(n.inferred), n.own)
 	}
 	unknown := make(map[string]bool)
@@ -287,18 +293,18 @@ func (n *network) warnOfCodes(u *ui.UI) {
 		}
 	}
 	if len(unknown) > 0 {
-		u.Warn("IBANs with the bank codes %s count as outside the consortium: list those of members under banks",
+		n.Warn("IBANs with the bank codes %s count as outside the consortium: list those of members under banks",
 			ledger.QuoteAll(slices.Sorted(maps.Keys(unknown))))
 	}
 	if count > 0 {
-		u.Warn("accounts with neither a bank nor an IBAN: %d, the first %s; they count as outside the consortium "+
+		n.Warn("accounts with neither a bank nor an IBAN: %d, the first %s; they count as outside the consortium "+
 			"unless a table of accounts lists them", count, ledger.Quote(first))
 	}
 }
 
 // warnOfOddIDs names customers without an IBAN at a bank whose others have one. They may be foreign
 // accounts whose bank was left empty. It also names such accounts at peers, who will not match them.
-func (n *network) warnOfOddIDs(u *ui.UI) {
+func (n reporter) warnOfOddIDs() {
 	ibans, odd, atPeers := 0, tally{}, tally{}
 	for _, a := range n.all {
 		switch {
@@ -313,18 +319,18 @@ func (n *network) warnOfOddIDs(u *ui.UI) {
 		}
 	}
 	if atPeers.count > 0 && ibans > 0 {
-		u.Warn("accounts of other members that have no IBAN: %d, the first %s; they match only if their bank writes "+
+		n.Warn("accounts of other members that have no IBAN: %d, the first %s; they match only if their bank writes "+
 			"the same, so export IBANs, or list placeholders under missing", atPeers.count, ledger.Quote(atPeers.first))
 	}
 	if odd.count > 0 && ibans > 0 && len(n.listed) == 0 {
-		u.Warn("accounts of %s that have no IBAN, unlike its others: %d, the first %s; if they are no customers, "+
+		n.Warn("accounts of %s that have no IBAN, unlike its others: %d, the first %s; if they are no customers, "+
 			"fill in their bank, or list placeholders under missing", n.own, odd.count, ledger.Quote(odd.first))
 	}
 }
 
 // warnOfBanks names the banks that differ from one in the description only in leading zeros or in the
 // branch: the last three of the eleven characters of a SWIFT code.
-func (n *network) warnOfBanks(u *ui.UI) {
+func (n reporter) warnOfBanks() {
 	office := func(code string) string {
 		if len(code) == 11 && !isDigit(code[0]) {
 			code = code[:8]
@@ -337,7 +343,7 @@ func (n *network) warnOfBanks(u *ui.UI) {
 	}
 	near := slices.DeleteFunc(slices.Clone(n.banks), func(name string) bool { return members[name] || !offices[office(name)] })
 	if len(near) > 0 {
-		u.Warn("these banks look like some under banks, but for the branch or leading zeros, and count as others: %s; "+
+		n.Warn("these banks look like some under banks, but for the branch or leading zeros, and count as others: %s; "+
 			"add them there if they are the same", ledger.QuoteAll(near))
 	}
 }
