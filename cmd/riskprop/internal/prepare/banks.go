@@ -162,26 +162,26 @@ func (n *network) name(bank string) uint32 {
 }
 
 // bankInColumn returns the bank that a column of the current row names.
-func (n *network) bankInColumn(t *table, column int) uint32 {
-	if bank, there := n.bankOf[t.text(column)]; there {
+func (t *table) bankInColumn(column int) uint32 {
+	if bank, there := t.bankOf[t.text(column)]; there {
 		return bank
 	}
 	text := strings.Clone(t.clean(column))
-	if len(n.bankOf) >= maxBanks {
+	if len(t.bankOf) >= maxBanks {
 		t.fail(column, fmt.Sprintf("there are more than %d banks: is this the right column?", maxBanks))
 	}
 	if t.failed {
 		return 0
 	}
 	name := text
-	if n.described.StripZeros {
+	if t.described.StripZeros {
 		name = strings.TrimLeft(text[:len(text)-1], "0") + text[len(text)-1:]
 	}
-	if member := n.directory.byText(name); member != "" {
+	if member := t.directory.byText(name); member != "" {
 		name = member
 	}
-	n.bankOf[text] = n.name(name)
-	return n.bankOf[text]
+	t.bankOf[text] = t.name(name)
+	return t.bankOf[text]
 }
 
 // bankWithCode returns the member with a bank code, or else a stand-in that placeAccounts resolves.
@@ -283,10 +283,10 @@ func (n *network) learnCodes() map[bankCode][]uint32 {
 }
 
 // checkBank notes an account whose IBAN belongs to another member than its row says.
-func (n *network) checkBank(t *table, k key) {
+func (t *table) checkBank(k key) {
 	if c := bankCodeOf(k.id); c != (bankCode{}) {
-		if member := n.directory.byIBAN(c); member != "" && member != n.banks[k.bank] && n.left.conflicts.add(t) {
-			n.left.conflicts.first += fmt.Sprintf(" (%s, not %s)", ledger.Quote(n.banks[k.bank]), member)
+		if member := t.directory.byIBAN(c); member != "" && member != t.banks[k.bank] && t.left.conflicts.add(t) {
+			t.left.conflicts.first += fmt.Sprintf(" (%s, not %s)", ledger.Quote(t.banks[k.bank]), member)
 		}
 	}
 }

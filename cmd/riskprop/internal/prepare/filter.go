@@ -14,7 +14,7 @@ import (
 func conditions(m *config.Map) []config.Condition { return slices.Concat(m.Only, m.Skip, m.Reversals) }
 
 // classify applies the conditions of the mapping to the current row.
-func (n *network) classify(t *table) (counts, reversal bool) {
+func (t *table) classify() (counts, reversal bool) {
 	column := firstCondition
 	met := func(list []config.Condition) (count int) {
 		for _, c := range list {
@@ -27,14 +27,14 @@ func (n *network) classify(t *table) (counts, reversal bool) {
 		}
 		return count
 	}
-	m := n.described
+	m := t.described
 	if met(m.Only) < len(m.Only) || met(m.Skip) > 0 {
 		return false, false
 	}
 	reversal = met(m.Reversals) > 0
 	for _, field := range t.status {
 		if !reversal && isUnbooked(t.Row[field]) {
-			n.left.unbooked.addValue(t, t.Row[field])
+			t.left.unbooked.addValue(t, t.Row[field])
 			break
 		}
 	}

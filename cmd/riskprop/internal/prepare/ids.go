@@ -35,17 +35,17 @@ func lists(set map[string]bool, text string) bool {
 }
 
 // checkID notes a new id that may stand for no account, or may be a number that was mangled.
-func (n *network) checkID(t *table, id string) {
+func (t *table) checkID(id string) {
 	_, fraction := cutFraction(id)
 	switch repeated := strings.Trim(id, id[:1]) == ""; {
 	case repeated && len(id) >= 6 && strings.Contains("9Xx", id[:1]), repeated && id[0] == '0', id == "-1":
-		if n.preset == "" { // simulators number their accounts from 0
-			n.left.dummies.addValue(t, id)
+		if t.preset == "" { // simulators number their accounts from 0
+			t.left.dummies.addValue(t, id)
 		}
 	case asWhole(id) != id:
-		n.left.floats.addValue(t, id)
+		t.left.floats.addValue(t, id)
 	case fraction != "":
-		n.subaccounts = true
+		t.subaccounts = true
 	}
 }
 

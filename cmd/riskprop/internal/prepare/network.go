@@ -118,40 +118,40 @@ func (n *network) startFile(name string) error {
 }
 
 // account returns the index of the account in two columns of the current row.
-func (n *network) account(t *table, idColumn, bankColumn int) uint32 {
+func (t *table) account(idColumn, bankColumn int) uint32 {
 	k := key{id: t.id(idColumn)}
 	if !t.blank(bankColumn) {
-		k.bank = n.bankInColumn(t, bankColumn)
-		return n.accountAt(t, k)
+		k.bank = t.bankInColumn(bankColumn)
+		return t.accountAt(k)
 	}
 	switch code := bankCodeOf(k.id); {
-	case n.own != "" && t.customers:
-		k.bank = n.name(n.own)
-	case code != bankCode{} && (n.dealt == 0 || n.described.Banks != nil), t.text(bankColumn) != "", idColumn == counterparty:
-		k.bank = n.bankWithCode(code)
-	case n.own != "":
-		k.bank = n.name(n.own)
-	case n.dealt > 0:
+	case t.own != "" && t.customers:
+		k.bank = t.name(t.own)
+	case code != bankCode{} && (t.dealt == 0 || t.described.Banks != nil), t.text(bankColumn) != "", idColumn == counterparty:
+		k.bank = t.bankWithCode(code)
+	case t.own != "":
+		k.bank = t.name(t.own)
+	case t.dealt > 0:
 		hash := fnv.New32a()
 		_, _ = hash.Write([]byte(k.id)) // never fails
-		k.bank = hash.Sum32() % uint32(n.dealt)
+		k.bank = hash.Sum32() % uint32(t.dealt)
 	default:
 		t.fail(bankColumn, "the bank is missing")
 	}
-	return n.accountAt(t, k)
+	return t.accountAt(k)
 }
 
 // accountAt returns the index of an account, and adds it if it is new.
-func (n *network) accountAt(t *table, k key) uint32 {
-	if i := n.known.get(k); i != 0 || t.failed {
+func (t *table) accountAt(k key) uint32 {
+	if i := t.known.get(k); i != 0 || t.failed {
 		return i
 	}
-	n.checkBank(t, k)
-	n.checkID(t, k.id)
-	i := uint32(len(n.accounts))
+	t.checkBank(k)
+	t.checkID(k.id)
+	i := uint32(len(t.accounts))
 	k.id = strings.Clone(k.id) // or else it would keep the whole row
-	n.accounts = append(n.accounts, account{id: k.id, bank: k.bank})
-	n.known.add(k, i)
+	t.accounts = append(t.accounts, account{id: k.id, bank: k.bank})
+	t.known.add(k, i)
 	return i
 }
 
@@ -178,16 +178,16 @@ func (n *network) all(yield func(uint32, account) bool) {
 }
 
 // addAccount adds a row of a table of accounts.
-func (n *network) addAccount(t *table) {
-	i := n.account(t, accountID, accountBank)
+func (t *table) addAccount() {
+	i := t.account(accountID, accountBank)
 	if t.failed {
 		return
 	}
-	if _, twice := n.listed[i]; twice {
+	if _, twice := t.listed[i]; twice {
 		t.fail(accountID, "this account is there twice: remove one")
 		return
 	}
-	a, l := &n.accounts[i], listed{score: strings.Clone(t.text(accountScore))}
+	a, l := &t.accounts[i], listed{score: strings.Clone(t.text(accountScore))}
 	if t.has(accountScore) {
 		x, err := tabular.ParseScore(l.score)
 		if err != nil || x < 0 || x > 1 {
@@ -199,7 +199,7 @@ func (n *network) addAccount(t *table) {
 		}
 	}
 	if !t.blank(accountFunds) {
-		funds, negative := n.amount(t, accountFunds)
+		funds, negative := t.amount(accountFunds)
 		if negative {
 			t.fail(accountFunds, "own funds are not negative: write 0 for an overdraft")
 		}
@@ -207,14 +207,14 @@ func (n *network) addAccount(t *table) {
 		l.funds = string(funds.append(nil))
 	}
 	business := t.clean(accountBusiness)
-	if _, there := n.business[business]; !there {
-		n.business[strings.Clone(business)] = int32(len(n.business))
+	if _, there := t.business[business]; !there {
+		t.business[strings.Clone(business)] = int32(len(t.business))
 	}
-	l.business = n.business[business]
+	l.business = t.business[business]
 	if t.flag(accountLabel) {
-		n.labelled[i] = true
+		t.labelled[i] = true
 	}
-	n.listed[i] = l
+	t.listed[i] = l
 }
 
 // settle turns the rows that were read into net payments between accounts at known banks.

@@ -12,75 +12,75 @@ import (
 )
 
 // addPayment adds a row of a table of transactions.
-func (n *network) addPayment(t *table) {
-	counts, marked := n.classify(t)
+func (t *table) addPayment() {
+	counts, marked := t.classify()
 	if !counts {
-		n.totals.addRow(fateFiltered, n.filteredAmount(t))
+		t.totals.addRow(fateFiltered, t.filteredAmount())
 		return
 	}
-	if n.repeats.add(t.Row) {
-		n.left.twice.add(t)
+	if t.repeats.add(t.Row) {
+		t.left.twice.add(t)
 	}
-	p := payment{booking: booking{kind: n.kind(t)}, count: t.count(), rows: 1}
-	p.amount, p.flags = n.entry(t, marked)
-	p.day = n.day(t)
+	p := payment{booking: booking{kind: t.kind()}, count: t.count(), rows: 1}
+	p.amount, p.flags = t.entry(marked)
+	p.day = t.day()
 	paidOut := false
 	if t.has(holder) {
-		paidOut = n.statementSides(t, &p)
+		paidOut = t.statementSides(&p)
 	} else {
-		paidOut = n.paymentSides(t, &p)
+		paidOut = t.paymentSides(&p)
 	}
 	if t.failed {
 		return
 	}
 	if t.flag(label) {
-		n.labelled[p.source], n.labelled[p.destination] = true, true
+		t.labelled[p.source], t.labelled[p.destination] = true, true
 	}
-	n.exported.add(p.day)
-	n.countRow(t, p, paidOut)
+	t.exported.add(p.day)
+	t.countRow(p, paidOut)
 	if p.amount == 0 || p.source == p.destination {
-		n.totals.addRow(fateUnused, p.amount)
+		t.totals.addRow(fateUnused, p.amount)
 		return
 	}
-	n.totals.addRow(fateKept, p.amount)
-	if p.flags&reverses != 0 && n.reversalAt[p.booking] == "" {
-		n.reversalAt[p.booking] = t.place()
+	t.totals.addRow(fateKept, p.amount)
+	if p.flags&reverses != 0 && t.reversalAt[p.booking] == "" {
+		t.reversalAt[p.booking] = t.place()
 	}
-	n.payments = collect(n.payments, p) // also if it does not count: a reversal may belong to it
+	t.payments = collect(t.payments, p) // also if it does not count: a reversal may belong to it
 }
 
 // countRow records for the report what becomes of a row.
-func (n *network) countRow(t *table, p payment, paidOut bool) {
-	if c := &n.clock; c.before(p.day+day(c.Margin)) || !c.End.IsZero() && p.day > dayOf(c.End)+day(c.Margin) {
-		n.left.far++
+func (t *table) countRow(p payment, paidOut bool) {
+	if c := &t.clock; c.before(p.day+day(c.Margin)) || !c.End.IsZero() && p.day > dayOf(c.End)+day(c.Margin) {
+		t.left.far++
 	}
 	switch {
 	case p.flags&reverses != 0:
-		n.left.reversals++
-	case n.clock.before(p.day):
-		n.left.early++
-	case !n.clock.covers(p.day):
-		n.left.late++
+		t.left.reversals++
+	case t.clock.before(p.day):
+		t.left.early++
+	case !t.clock.covers(p.day):
+		t.left.late++
 	case p.amount == 0:
-		n.left.nothing++
+		t.left.nothing++
 	case paidOut:
-		n.left.paidOut++
+		t.left.paidOut++
 	case p.destination == 0:
-		n.left.nowhere++
+		t.left.nowhere++
 	case p.source == p.destination:
-		n.left.toItself++
+		t.left.toItself++
 	default:
-		if !n.counted.set || p.day > n.counted.last {
-			n.latest = t.place()
+		if !t.counted.set || p.day > t.counted.last {
+			t.latest = t.place()
 		}
-		n.counted.add(p.day)
-		if n.kinds[p.kind].suspect {
-			n.left.unmarked.add(t)
+		t.counted.add(p.day)
+		if t.kinds[p.kind].suspect {
+			t.left.unmarked.add(t)
 		}
-		if a := &n.accounts[p.destination]; n.described.Accounts.Score != "" && a.line == 0 {
+		if a := &t.accounts[p.destination]; t.described.Accounts.Score != "" && a.line == 0 {
 			a.line = uint32(t.Line)
 		}
-		if k := &n.kinds[p.kind]; p.flags&notCash != 0 {
+		if k := &t.kinds[p.kind]; p.flags&notCash != 0 {
 			k.withoutPayer++
 		} else if p.source == 0 && !k.cashIn && !strings.EqualFold(k.name, "cash") {
 			k.takenAsCash++
@@ -90,15 +90,15 @@ func (n *network) countRow(t *table, p payment, paidOut bool) {
 
 // statementSides sets the accounts of a row of a statement. Cash has one account, whatever the row
 // says of the other side, and the row's direction tells whether it is paid in or out.
-func (n *network) statementSides(t *table, p *payment) (paidOut bool) {
-	k := n.kinds[p.kind]
+func (t *table) statementSides(p *payment) (paidOut bool) {
+	k := t.kinds[p.kind]
 	debit := p.flags&debited != 0
 	if p.flags&reverses == 0 {
-		n.sides[p.flags&debited]++
+		t.sides[p.flags&debited]++
 	}
-	p.destination = n.accountAt(t, key{n.name(n.own), t.id(holder)})
+	p.destination = t.accountAt(key{t.name(t.own), t.id(holder)})
 	if !k.cashIn && !k.cashOut && !t.blank(counterparty) {
-		p.source = n.account(t, counterparty, counterpartyBank)
+		p.source = t.account(counterparty, counterpartyBank)
 	}
 	if debit {
 		p.source, p.destination = p.destination, p.source
@@ -109,31 +109,31 @@ func (n *network) statementSides(t *table, p *payment) (paidOut bool) {
 }
 
 // paymentSides sets the accounts of a row that names payer and payee.
-func (n *network) paymentSides(t *table, p *payment) (paidOut bool) {
-	k := n.kinds[p.kind]
+func (t *table) paymentSides(p *payment) (paidOut bool) {
+	k := t.kinds[p.kind]
 	paidOut = k.cashOut && !(k.cashIn && t.blank(source)) // a kind may be listed for both
-	if !t.blank(source) || k.cashIn && n.described.CashFromSource && t.text(sourceBank) != "" {
-		p.source = n.account(t, source, sourceBank)
+	if !t.blank(source) || k.cashIn && t.described.CashFromSource && t.text(sourceBank) != "" {
+		p.source = t.account(source, sourceBank)
 	}
 	if !t.blank(destination) {
-		p.destination = n.account(t, destination, destinationBank)
+		p.destination = t.account(destination, destinationBank)
 	}
 	switch {
 	case t.failed:
 	case paidOut:
 		p.destination = 0
-	case k.cashIn && n.described.CashFromSource:
+	case k.cashIn && t.described.CashFromSource:
 		p.source, p.destination = 0, p.source
 	case k.cashIn:
 		p.source = 0
 	case p.source != 0:
-	case t.text(source) == "" && !t.blank(sourceBank) && n.isForeign(p.destination):
+	case t.text(source) == "" && !t.blank(sourceBank) && t.isForeign(p.destination):
 		t.fail(source, "an account id is missing")
-	case len(n.described.CashIn) > 0, t.text(source)+t.text(sourceBank) != "" && !strings.EqualFold(k.name, "cash"):
+	case len(t.described.CashIn) > 0, t.text(source)+t.text(sourceBank) != "" && !strings.EqualFold(k.name, "cash"):
 		p.flags |= notCash
 	}
 	if (k.cashIn || k.cashOut) && p.source == 0 && p.destination == 0 {
-		n.left.cashless.add(t)
+		t.left.cashless.add(t)
 	}
 	return paidOut
 }
@@ -146,24 +146,24 @@ func (n *network) isForeign(account uint32) bool {
 
 // entry returns the amount of the current row and how it is booked. The flags of a reversal give
 // the side of the original payment. marked says that the row meets a condition under reversals.
-func (n *network) entry(t *table, marked bool) (m money, f flags) {
-	meaning := n.described.Negative
+func (t *table) entry(marked bool) (m money, f flags) {
+	meaning := t.described.Negative
 	var negative, reversed bool
 	switch {
 	case t.has(debitColumn):
-		m, f, negative = n.debitOrCredit(t)
-		reversed = m > 0 && n.againstSign(t, f, negative)
+		m, f, negative = t.debitOrCredit()
+		reversed = m > 0 && t.againstSign(f, negative)
 	case t.has(directionColumn):
-		if m, negative = n.amount(t, amountColumn); m > 0 {
-			f = n.direction(t)
-			reversed = f&reverses != 0 || n.againstSign(t, f, negative)
+		if m, negative = t.amount(amountColumn); m > 0 {
+			f = t.direction()
+			reversed = f&reverses != 0 || t.againstSign(f, negative)
 		}
 	case t.has(holder), meaning == config.NegativeDebit, meaning == config.NegativeCredit:
-		if m, negative = n.amount(t, amountColumn); negative != (meaning == config.NegativeCredit) {
+		if m, negative = t.amount(amountColumn); negative != (meaning == config.NegativeCredit) {
 			f = debited
 		}
 	default:
-		m, reversed = n.amount(t, amountColumn)
+		m, reversed = t.amount(amountColumn)
 	}
 	switch {
 	case reversed && marked && !t.has(holder):
@@ -179,12 +179,12 @@ func (n *network) entry(t *table, marked bool) (m money, f flags) {
 }
 
 // debitOrCredit reads a row that has its amount in one of two columns.
-func (n *network) debitOrCredit(t *table) (m money, f flags, negative bool) {
+func (t *table) debitOrCredit() (m money, f flags, negative bool) {
 	if !t.blank(debitColumn) || t.blank(creditColumn) {
-		m, negative = n.amount(t, debitColumn)
+		m, negative = t.amount(debitColumn)
 	}
 	if !t.blank(creditColumn) {
-		credit, minus := n.amount(t, creditColumn)
+		credit, minus := t.amount(creditColumn)
 		if m == 0 {
 			return credit, 0, minus
 		}
@@ -197,9 +197,9 @@ func (n *network) debitOrCredit(t *table) (m money, f flags, negative bool) {
 
 // againstSign reports whether the sign of a debit or credit makes it a reversal. Some banks write
 // all debits as negative, so a file with both signs on one side is ambiguous.
-func (n *network) againstSign(t *table, f flags, negative bool) bool {
+func (t *table) againstSign(f flags, negative bool) bool {
 	side := f & debited
-	if meaning := n.described.Negative; meaning != "" {
+	if meaning := t.described.Negative; meaning != "" {
 		return negative != (meaning == config.NegativeDebit && side != 0 || meaning == config.NegativeCredit && side == 0)
 	}
 	signs := &t.signs[side]
@@ -224,18 +224,18 @@ var directions = map[string]flags{
 	"RD": debited | reverses, "RC": reverses,
 }
 
-func (n *network) direction(t *table) flags {
+func (t *table) direction() flags {
 	text := config.FoldValue(t.text(directionColumn))
 	f, usual := directions[text]
 	switch {
-	case lists(n.described.Debits, text):
+	case lists(t.described.Debits, text):
 		return debited
-	case lists(n.described.Credits, text):
+	case lists(t.described.Credits, text):
 		return 0
 	case !usual:
 		t.fail(directionColumn, "this is neither debit nor credit: list it under direction.debit or direction.credit")
-	case text == "D" && len(n.described.Debits) > 0:
-		n.left.deposits.add(t)
+	case text == "D" && len(t.described.Debits) > 0:
+		t.left.deposits.add(t)
 	}
 	return f
 }
@@ -251,30 +251,30 @@ type kind struct {
 	withoutPayer, takenAsCash int // rows without a payer that count as income, and as cash for want of cash.in
 }
 
-func (n *network) kind(t *table) uint16 {
+func (t *table) kind() uint16 {
 	text := t.text(kindColumn)
-	if kind, there := n.kindOf[text]; there {
+	if kind, there := t.kindOf[text]; there {
 		return kind
 	}
-	if text = strings.Clone(t.clean(kindColumn)); len(n.kinds) > maxKinds {
+	if text = strings.Clone(t.clean(kindColumn)); len(t.kinds) > maxKinds {
 		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?", maxKinds))
 	}
-	if all := dataSets[n.preset].kinds; all != nil && !slices.Contains(all, config.FoldValue(text)) {
-		t.fail(kindColumn, "--from "+n.preset+" has no such kind: "+notOfPreset)
+	if all := dataSets[t.preset].kinds; all != nil && !slices.Contains(all, config.FoldValue(text)) {
+		t.fail(kindColumn, "--from "+t.preset+" has no such kind: "+notOfPreset)
 	}
 	if t.failed {
 		return 0
 	}
-	n.kindOf[text] = uint16(len(n.kinds))
-	n.kinds = append(n.kinds, kind{
-		name: text, suspect: n.described.Reversals == nil && isReversal(text),
-		cashIn: lists(n.described.CashIn, text), cashOut: lists(n.described.CashOut, text),
+	t.kindOf[text] = uint16(len(t.kinds))
+	t.kinds = append(t.kinds, kind{
+		name: text, suspect: t.described.Reversals == nil && isReversal(text),
+		cashIn: lists(t.described.CashIn, text), cashOut: lists(t.described.CashOut, text),
 	})
-	return n.kindOf[text]
+	return t.kindOf[text]
 }
 
 // rate returns what the currency of an amount in the current row is worth, or 0 after a problem.
-func (n *network) rate(t *table, column int, number tabular.Number) config.Rate {
+func (t *table) rate(column int, number tabular.Number) config.Rate {
 	text := number.Currency
 	switch {
 	// A currency column counts for more than the format of a typed number.
@@ -286,19 +286,19 @@ func (n *network) rate(t *table, column int, number tabular.Number) config.Rate 
 	case text == "":
 		return config.OneRate
 	}
-	if n.described.Rates == nil || !t.has(currency) {
-		if n.currency == nil {
-			n.currency = new(strings.Clone(text))
+	if t.described.Rates == nil || !t.has(currency) {
+		if t.currency == nil {
+			t.currency = new(strings.Clone(text))
 		}
-		if text == *n.currency || config.FoldValue(text) == config.FoldValue(*n.currency) ||
-			column != currency && (number.In(*n.currency) || tabular.Number{Currency: *n.currency}.In(text)) {
+		if text == *t.currency || config.FoldValue(text) == config.FoldValue(*t.currency) ||
+			column != currency && (number.In(*t.currency) || tabular.Number{Currency: *t.currency}.In(text)) {
 			return config.OneRate
 		}
 		t.fail(column, fmt.Sprintf("this payment is in %s and the first in %s: map a column of currencies, "+
-			"and write under rates what each is worth", ledger.Quote(text), ledger.Quote(*n.currency)))
+			"and write under rates what each is worth", ledger.Quote(text), ledger.Quote(*t.currency)))
 		return 0
 	}
-	rate := n.listedRate(text)
+	rate := t.listedRate(text)
 	if rate == 0 {
 		t.fail(currency, "there is no rate for this currency: add it under rates")
 	}
@@ -315,13 +315,13 @@ func (n *network) listedRate(text string) config.Rate {
 }
 
 // amount returns the size and the sign of the amount in a column.
-func (n *network) amount(t *table, column int) (m money, negative bool) {
+func (t *table) amount(column int) (m money, negative bool) {
 	number, err := t.Number(t.field[column])
 	if err == nil {
 		rate := config.OneRate
 		if !t.customers {
-			rate = n.rate(t, column, number)
-			n.totals.addWritten(number)
+			rate = t.rate(column, number)
+			t.totals.addWritten(number)
 		}
 		m, err = convert(number, rate)
 	}
@@ -331,33 +331,33 @@ func (n *network) amount(t *table, column int) (m money, negative bool) {
 	return m, number.Negative && m > 0
 }
 
-func (n *network) day(t *table) day {
+func (t *table) day() day {
 	if !t.has(timeColumn) {
-		return n.clock.day
+		return t.clock.day
 	}
 	kind := t.Kind(t.field[timeColumn])
-	n.clock.dates.typed = kind >= tabular.Date
+	t.clock.dates.typed = kind >= tabular.Date
 	column := timeColumn
 	text := t.text(column)
-	if n.clock.swappable {
+	if t.clock.swappable {
 		form := 0
 		if len(text) >= len(time.DateOnly) && text[4] == '-' && text[7] == '-' {
 			form = 1
 		}
 		t.dateForms[form].add(t)
 	}
-	d, err := n.clock.read(text)
+	d, err := t.clock.read(text)
 	if err == nil && !t.blank(timeOfDayColumn) {
 		column = timeOfDayColumn
-		d, err = n.clock.readAt(text, t.text(column))
+		d, err = t.clock.readAt(text, t.text(column))
 	}
 	switch {
 	case err != nil:
 		t.fail(column, err.Error())
-	case n.clock.unread:
-		n.left.unreadZone.add(t)
-	case n.clock.moved, kind == tabular.Instant && n.clock.Zone == nil && !strings.HasSuffix(text, "T00:00:00Z"):
-		n.left.movedToUTC.add(t)
+	case t.clock.unread:
+		t.left.unreadZone.add(t)
+	case t.clock.moved, kind == tabular.Instant && t.clock.Zone == nil && !strings.HasSuffix(text, "T00:00:00Z"):
+		t.left.movedToUTC.add(t)
 	}
 	return d
 }

@@ -18,15 +18,15 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// table reads the rows of a file. Columns without a name are not wanted.
+// table reads the rows of a file into a network. Columns without a name are not wanted.
 type table struct {
 	*tables.Table
+	*network
 	columns  []string // as the mapping names them
 	field    []int    // of each column; -1: not wanted
 	problems *ledger.Problems
 	failed   bool // something is wrong with the row
 
-	missing   map[string]bool                      // see config.Map
 	blanks    map[string]bool                      // a cache for blank
 	customers bool                                 // this is a table of accounts
 	status    []int                                // the fields that may have the status of a payment
@@ -42,8 +42,8 @@ func read(ctx context.Context, u *ui.UI, n *network, path string, p *ledger.Prob
 		p.Add(withRemedy(err))
 		return nil
 	}
-	t := &table{Table: file, problems: p, missing: n.described.Missing, blanks: make(map[string]bool)}
-	add, err := t.open(u, n)
+	t := &table{Table: file, network: n, problems: p, blanks: make(map[string]bool)}
+	add, err := t.open(u)
 	if err != nil {
 		p.Add(err)
 		return t.Close()
@@ -71,31 +71,31 @@ func withRemedy(err error) error {
 }
 
 // open tells from the header what the table has. It returns what adds a row to the network.
-func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
-	if err := t.find(n.described); err != nil {
+func (t *table) open(u *ui.UI) (add func(), err error) {
+	if err := t.find(t.described); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.place(), err)
 	}
 	// accountBank is the same column as sourceBank.
-	if !t.has(sourceBank) && n.own == "" && (n.dealt == 0 || n.described.Transactions.Account != "") {
+	if !t.has(sourceBank) && t.own == "" && (t.dealt == 0 || t.described.Transactions.Account != "") {
 		return nil, fmt.Errorf("%s: the table does not say whose accounts these are: name the bank with --bank", t.Name)
 	}
-	if len(namesIn(t.columns)) == 0 && n.described.Header == nil && t.Header[0] != "column 1" && t.Format != tables.Parquet {
+	if len(namesIn(t.columns)) == 0 && t.described.Header == nil && t.Header[0] != "column 1" && t.Format != tables.Parquet {
 		u.Say("%s is taken for a header. If it is data, write header: false in the mapping.", t.place())
 	}
 	if t.customers {
 		t.used = t.field
 		t.Use(t.field...)
 		t.Keys(t.field[accountID])
-		return n.addAccount, nil
+		return t.addAccount, nil
 	}
-	if n.preset != "" {
-		unknown, err := checkHeader(n.preset, t.Header, t.columns, t.field)
+	if t.preset != "" {
+		unknown, err := checkHeader(t.preset, t.Header, t.columns, t.field)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.place(), err)
 		}
 		if unknown != nil {
 			u.Warn("%s: --from %s ignores the columns %s, which its data set does not have: perhaps %s",
-				t.Name, n.preset, ledger.QuoteAll(unknown), notOfPreset)
+				t.Name, t.preset, ledger.QuoteAll(unknown), notOfPreset)
 		}
 	}
 	for field, name := range t.Header {
@@ -107,17 +107,17 @@ func (t *table) open(u *ui.UI, n *network) (add func(*table), err error) {
 	t.used = slices.Concat(t.field, t.status)
 	if t.Format == tables.Parquet { // unused columns would be empty
 		t.Use(t.used...)
-		n.repeats.partial = true
+		t.repeats.partial = true
 	}
 	t.Keys(t.field[source], t.field[destination], t.field[holder], t.field[counterparty])
-	return n.addPayment, n.startFile(filepath.Base(t.Name))
+	return t.addPayment, t.startFile(filepath.Base(t.Name))
 }
 
 // maxProblems ends the reading, so that a wrong mapping of a large table is refused quickly.
 const maxProblems = 10_000
 
 // each calls add for every row below the header.
-func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
+func (t *table) each(ctx context.Context, u *ui.UI, add func()) error {
 	const often = 1 << 17
 	for count := 1; ; count++ {
 		if t.problems.Count >= maxProblems {
@@ -138,7 +138,7 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(*table)) error {
 					t.Row[i] = ""
 				}
 			}
-			add(t)
+			add()
 		case io.EOF:
 			return nil
 		default:
@@ -171,7 +171,7 @@ func (t *table) text(column int) string {
 // spreadsheet is not blank: there is a value, and it was lost.
 func (t *table) blank(column int) bool {
 	text := t.text(column)
-	if lists(t.missing, text) {
+	if lists(t.described.Missing, text) {
 		return true
 	}
 	if text == "" || isDigit(text[len(text)-1]) {

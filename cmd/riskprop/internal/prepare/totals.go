@@ -85,15 +85,15 @@ func (n *network) drop(fate int, condition func(payment) bool) {
 
 // filteredAmount returns the money of a row that does not count. Such a row may have an unreadable
 // amount, which is taken for 0, or a currency without a rate, which is not converted.
-func (n *network) filteredAmount(t *table) (sum money) {
+func (t *table) filteredAmount() (sum money) {
 	for _, column := range []int{amountColumn, debitColumn, creditColumn} {
 		number, err := tabular.ParseNumber(t.text(column), 0)
 		if err == tabular.ErrAmbiguous { // only then may the row affect how the column is read
 			number, err = t.Number(t.field[column])
 		}
 		if err == nil {
-			n.totals.addWritten(number)
-			m, _ := convert(number, cmp.Or(n.listedRate(t.text(currency)), config.OneRate))
+			t.totals.addWritten(number)
+			m, _ := convert(number, cmp.Or(t.listedRate(t.text(currency)), config.OneRate))
 			sum = max(sum, m)
 		}
 	}
