@@ -163,24 +163,26 @@ func readFile(path string) (*server.Options, error) {
 	opts.NoSigs = true
 	opts.DisableJetStreamBanner = true
 	opts.ReconnectErrorReports = reconnectReports
+	var problem string
 	switch {
 	case !forWorkers(opts) && !opts.JetStream:
-		return nil, fmt.Errorf("%w: %s: no jetstream block; a server for workers needs none if its server_name begins "+
-			"with riskprop-workers", ErrConfig, path)
+		problem = "no jetstream block; a server for workers needs none if its server_name begins " +
+			"with riskprop-workers"
 	case opts.JetStream && opts.StoreDir == "":
-		return nil, fmt.Errorf("%w: %s: set store_dir in the jetstream block: the default is a temporary directory",
-			ErrConfig, path)
+		problem = "set store_dir in the jetstream block: the default is a temporary directory"
 	case opts.JetStream && !opts.SyncAlways:
-		return nil, fmt.Errorf("%w: %s: set sync_interval to always in the jetstream block: "+
-			"otherwise acknowledged records can be lost", ErrConfig, path)
+		problem = "set sync_interval to always in the jetstream block: " +
+			"otherwise acknowledged records can be lost"
 	case admitsAnybody(opts):
-		return nil, fmt.Errorf("%w: %s: it admits clients without a key: is the file with the accounts complete?", ErrConfig, path)
+		problem = "it admits clients without a key: is the file with the accounts complete?"
 	case (opts.TLSConfig == nil || opts.AllowNonTLS) && !loopback(opts.Host):
-		return nil, fmt.Errorf("%w: %s: clients of other machines need TLS: set tls, and not allow_non_tls", ErrConfig, path)
+		problem = "clients of other machines need TLS: set tls, and not allow_non_tls"
 	case opts.Websocket.Port != 0 && opts.Websocket.TLSConfig == nil && !loopback(opts.Websocket.Host):
-		return nil, fmt.Errorf("%w: %s: clients of other machines need TLS: set tls in the websocket block", ErrConfig, path)
+		problem = "clients of other machines need TLS: set tls in the websocket block"
+	default:
+		return opts, nil
 	}
-	return opts, nil
+	return nil, fmt.Errorf("%w: %s: %s", ErrConfig, path, problem)
 }
 
 // forWorkers reports whether a server passes jobs between a bank's party and its workers.
