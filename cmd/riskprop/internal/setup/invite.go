@@ -53,11 +53,11 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if operator := v.Consortium().Operator.Name; operator != p.Name {
 		return fmt.Errorf("%s is the configuration of %s: only the operator, %s, invites", o.Config, p.Name, operator)
 	}
-	j := joining{file: o.Config, party: p, invitation: v}
-	if err := j.review(ctx, u); err != nil {
+	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	if err := j.review(ctx); err != nil {
 		return err
 	}
-	if err := j.accept(u); err != nil {
+	if err := j.accept(); err != nil {
 		return err
 	}
 	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")

@@ -47,19 +47,19 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	j := joining{file: o.Config, party: p, invitation: v}
-	if err := j.review(ctx, u); err != nil {
+	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	if err := j.review(ctx); err != nil {
 		return fmt.Errorf("%s: %w", o.File, err)
 	}
 	if o.DryRun {
 		return u.Report(j.report)
 	}
-	if err := j.accept(u); err != nil {
+	if err := j.accept(); err != nil {
 		return err
 	}
 	u.Say("%s has joined. Every party must have the fingerprint %s.", p.Name, v.Fingerprint())
 	if j.party.Monthly != nil {
-		if err := j.startFiles(ctx, u); err != nil {
+		if err := j.startFiles(ctx); err != nil {
 			return err
 		}
 	}
@@ -76,6 +76,7 @@ func loadParty(file string) (*config.Party, error) {
 
 // joining is a party that is given an invitation.
 type joining struct {
+	*ui.UI
 	file       string // its configuration
 	party      *config.Party
 	invitation *config.Invitation
@@ -93,12 +94,12 @@ type joinReport struct {
 }
 
 // review shows the changes, if the invitation continues the party's and lists its keys.
-func (j *joining) review(ctx context.Context, u *ui.UI) error {
+func (j *joining) review(ctx context.Context) error {
 	changes, err := j.invitation.Changes(j.party.Invitation)
 	if err != nil {
 		return err
 	}
-	id, err := u.Hooks(zerolog.Nop()).ReadIdentity(ctx, j.party)
+	id, err := j.Hooks(zerolog.Nop()).ReadIdentity(ctx, j.party)
 	if err != nil {
 		return err
 	}
@@ -121,7 +122,7 @@ func (j *joining) review(ctx context.Context, u *ui.UI) error {
 	if changes == nil {
 		changes = []string{"Nothing changes."}
 	}
-	u.Say("%s", strings.Join(changes, "\n"))
+	j.Say("%s", strings.Join(changes, "\n"))
 	return nil
 }
 
@@ -130,7 +131,7 @@ func (j *joining) review(ctx context.Context, u *ui.UI) error {
 const acceptedFile = "accepted-invitation.txt"
 
 // accept stores the invitation, and completes a configuration that has none yet.
-func (j *joining) accept(u *ui.UI) error {
+func (j *joining) accept() error {
 	if j.party.Invitation != nil {
 		return replace(j.party.Consortium, j.invitation.Marshal())
 	}
@@ -147,7 +148,7 @@ func (j *joining) accept(u *ui.UI) error {
 		return fmt.Errorf("the configuration cannot be completed: write each key on a line of its own (%w)", err)
 	}
 	if handWritten == nil {
-		u.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
+		j.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
 	}
 	return replace(j.file, text)
 }
@@ -181,7 +182,7 @@ func (j *joining) complete(old []byte) (text, removed []byte) {
 
 // startFiles makes what monthly needs and a member lacks. If an export is there, that includes a
 // draft of the mapping.
-func (j *joining) startFiles(ctx context.Context, u *ui.UI) error {
+func (j *joining) startFiles(ctx context.Context) error {
 	m := j.party.Monthly
 	if err := os.MkdirAll(m.Exports, 0o700); err != nil {
 		return err
@@ -195,7 +196,7 @@ func (j *joining) startFiles(ctx context.Context, u *ui.UI) error {
 	entries, _ := os.ReadDir(m.Exports) // without a list there is no draft
 	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !config.IsMonth(e.Name()) })
 	if len(entries) == 0 {
-		u.Say("Put a month's export into a folder such as %s, and run this command again: it then drafts %s.",
+		j.Say("Put a month's export into a folder such as %s, and run this command again: it then drafts %s.",
 			filepath.Join(m.Exports, "2026-11"), m.Mapping)
 		return nil
 	}
@@ -206,13 +207,13 @@ func (j *joining) startFiles(ctx context.Context, u *ui.UI) error {
 	export := filepath.Join(m.Exports, entries[len(entries)-1].Name())
 	// This process has held the identity, so it parses no export.
 	child := exec.CommandContext(ctx, program, "prepare", "--suggest", "--bank="+j.party.Name, "--", export)
-	child.Stderr = u.Logs()
+	child.Stderr = j.Logs()
 	draft, err := child.Output()
 	if err != nil {
-		u.Warn("%s was not drafted: write it by hand, as docs/data.md describes", m.Mapping)
+		j.Warn("%s was not drafted: write it by hand, as docs/data.md describes", m.Mapping)
 		return nil
 	}
-	u.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly --dry-run.", m.Mapping, export)
+	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly --dry-run.", m.Mapping, export)
 	return disk.Create(m.Mapping, shared.ReplaceAll(draft, nil), disk.Secret)
 }
 
