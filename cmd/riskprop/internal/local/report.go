@@ -62,8 +62,8 @@ func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
 	u.Text(t.String() + "\n")
 }
 
-// showRises shows the accounts of every bank whose scores have risen most.
-func showRises(u *ui.UI, banks []string, results map[string]*analysis.Result) {
+// risesTable lists the accounts of every bank whose scores have risen most.
+func risesTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "largest rises", "before", "after", "rise")
 	for _, bank := range banks {
@@ -79,12 +79,12 @@ func showRises(u *ui.UI, banks []string, results map[string]*analysis.Result) {
 			t.Add(bank, "none")
 		}
 	}
-	u.Text(t.String() + "\n")
+	return t
 }
 
-// showFinds shows the first unreported accounts of every bank, for the neighbourhood method. Its
+// findsTable lists the first unreported accounts of every bank, for the neighbourhood method. Its
 // rises say little, since the initial score is a factor of the priority.
-func showFinds(u *ui.UI, banks []string, results map[string]*analysis.Result) {
+func findsTable(banks []string, results map[string]*analysis.Result) *human.Table {
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("bank", "first unreported", "rank", "alone", "initial", "g", "priority")
 	for _, bank := range banks {
@@ -100,7 +100,7 @@ func showFinds(u *ui.UI, banks []string, results map[string]*analysis.Result) {
 			t.Add(bank, "none")
 		}
 	}
-	u.Text(t.String() + "\n")
+	return t
 }
 
 // largestRises returns up to risesShown accounts whose scores have risen, the largest rise first.
@@ -123,9 +123,9 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 			stories = append(stories, story)
 		}
 	}
-	run, source, show := outcome.Results[banks[0]].Run, "payer", showRises
+	run, source, table := outcome.Results[banks[0]].Run, "payer", risesTable
 	if run.Rules.Neighbourhood {
-		source, show = "counterparty", showFinds
+		source, table = "counterparty", findsTable
 	}
 	if outcome.SingleSource != nil {
 		reveal := "may reveal"
@@ -142,7 +142,7 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 		u.Say("Scores that left a bank were blurred with noise of σ = %v, which differs in every run.\n", run.Noise)
 	}
 	u.Matching(report.Matching, false)
-	show(u, banks, outcome.Results)
+	u.Text(table(banks, outcome.Results).String() + "\n")
 	if len(stories) > 0 {
 		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
 	}
