@@ -20,7 +20,7 @@ import (
 // propagation its key generation unless alone is set. An interrupted export resumes. If the file
 // lacks a part that the session needed, the error wraps [ErrRefuted].
 func Export(ctx context.Context, o Options, file string, alone bool) error {
-	a := newAudit(Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace})
+	a := newAudit(o.forLog())
 	defer a.close()
 	a.Session = o.Session
 	if err := a.open(ctx); err != nil {

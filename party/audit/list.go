@@ -27,9 +27,14 @@ type Listing struct {
 	members []string
 }
 
+// forLog returns only the options that say how the log is read.
+func (o Options) forLog() Options {
+	return Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace}
+}
+
 // List replays the sessions on the log of o.Config that began at or after since.
 func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
-	a := newAudit(Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace})
+	a := newAudit(o.forLog())
 	defer a.close()
 	if err := a.open(ctx); err != nil {
 		return nil, err
