@@ -125,6 +125,16 @@ func appendSlots(t trial, log bus.Log, from string, first, last int) {
 	}
 }
 
+// appendInTurns appends the slots 1 to last of several members, round by round.
+func appendInTurns(t trial, log bus.Log, last int, members ...string) {
+	t.Helper()
+	for i := 1; i <= last; i++ {
+		for _, from := range members {
+			appendSlots(t, log, from, i, i)
+		}
+	}
+}
+
 // appendAside appends from's first n slots. Unlike appendSlots, it can run in a goroutine.
 func appendAside(t trial, log bus.Log, from string, n int) {
 	ctx := limited(t)

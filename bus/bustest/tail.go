@@ -35,11 +35,7 @@ func tailOrder(t trial) {
 
 func tailFilter(t trial) {
 	log := t.open()
-	for i := 1; i <= 5; i++ {
-		for _, from := range []string{"a", "b", "c"} {
-			appendSlots(t, log, from, i, i)
-		}
-	}
+	appendInTurns(t, log, 5, "a", "b", "c")
 	for _, from := range []string{"a", "b", "c"} {
 		got := follow(t, log, 0, "risk.session.propagate.*.all."+from+".head").until(5)
 		checkSlots(t, got, from, 1, 5)
@@ -54,10 +50,7 @@ func tailFilter(t trial) {
 
 func tailAfter(t trial) {
 	log := t.open()
-	for i := 1; i <= 10; i++ {
-		appendSlots(t, log, "a", i, i)
-		appendSlots(t, log, "b", i, i)
-	}
+	appendInTurns(t, log, 10, "a", "b")
 	all := followAll(t, log).until(20)
 	for _, i := range []int{0, 7, 18, 19} {
 		tail := follow(t, t.open(), all[i].Seq, bus.Heads)
@@ -128,10 +121,7 @@ func tailTwoFilters(t trial) {
 	log := t.open()
 	a := follow(t, log, 0, "risk.session.propagate.*.all.a.head")
 	b := follow(t, log, 0, "risk.session.propagate.*.all.b.head")
-	for i := 1; i <= 10; i++ {
-		appendSlots(t, log, "a", i, i)
-		appendSlots(t, log, "b", i, i)
-	}
+	appendInTurns(t, log, 10, "a", "b")
 	checkSlots(t, a.until(10), "a", 1, 10)
 	checkSlots(t, b.until(10), "b", 1, 10)
 }
