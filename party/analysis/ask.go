@@ -52,9 +52,7 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 		return cmp.Or(cmp.Compare(b.value(), a.value()), a.Compare(b.Endpoint))
 	})
 	if r.Limits.Ask == 0 {
-		if weak := slices.IndexFunc(list, func(l *lead) bool { return l.value() < weakLead*list[0].value() }); weak > 0 {
-			list = list[:weak]
-		}
+		list = slices.DeleteFunc(list, func(l *lead) bool { return l.value() < weakLead*list[0].value() })
 	}
 	return list[:min(len(list), cmp.Or(r.Limits.Ask, defaultAsk))]
 }

@@ -34,13 +34,14 @@ type Contact struct {
 }
 
 // Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
-func (c Contact) Common() bool {
-	return (c.Payer.Common || c.Payer.Alerts == 0) && (c.Payee.Common || c.Payee.Alerts == 0)
-}
+func (c Contact) Common() bool { return c.inEachRole(c.Payer.Common, c.Payee.Common) }
 
 // routine reports whether the contact has like sums with other customers.
-func (c Contact) routine() bool {
-	return (c.Payer.Routine || c.Payer.Alerts == 0) && (c.Payee.Routine || c.Payee.Alerts == 0)
+func (c Contact) routine() bool { return c.inEachRole(c.Payer.Routine, c.Payee.Routine) }
+
+// inEachRole reports whether a property holds in each role that the contact has.
+func (c Contact) inEachRole(asPayer, asPayee bool) bool {
+	return (asPayer || c.Payer.Alerts == 0) && (asPayee || c.Payee.Alerts == 0)
 }
 
 // Joins reports whether the contact is one for which alerts are in the same case.

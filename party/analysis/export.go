@@ -92,7 +92,7 @@ func (c Contact) Note() string {
 	}
 	if others := counted(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
 		notes = append(notes, "common: deals with "+others)
-	} else if (c.Payer.Alike || c.Payer.Alerts == 0) && (c.Payee.Alike || c.Payee.Alerts == 0) {
+	} else if c.inEachRole(c.Payer.Alike, c.Payee.Alike) {
 		notes = append(notes, "deals with "+others+" in like sums, but has half of the case's turnover")
 	} else if c.Common() {
 		notes = append(notes, "deals with "+others+", but in smaller sums")

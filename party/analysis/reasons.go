@@ -173,8 +173,7 @@ func (r *Result) foreignReason(a Account, account uint32) []string {
 		return []string{"Its joint score is withheld, since it could reveal that of an account at another bank."}
 	case a.Local:
 		return []string{"Its joint score was not opened, so other banks added nothing."}
-	}
-	if a.Final-a.Alone() <= alertExactness*a.Final {
+	case a.Final-a.Alone() <= alertExactness*a.Final:
 		return []string{"The other banks did not raise its score."}
 	}
 	text := "The other banks"

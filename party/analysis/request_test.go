@@ -170,7 +170,7 @@ func TestRequestHasTheChosenPayments(t *testing.T) {
 	}
 }
 
-// All ids and figures have a digit. Outside the style sheet, the page has only those of its payments.
+// All ids and figures have a digit. Outside its style, the page has only those of its payments.
 func TestRequestPageHasNothingElse(t *testing.T) {
 	t.Parallel()
 	r := requestSample(t)
@@ -192,7 +192,7 @@ func TestRequestPageHasNothingElse(t *testing.T) {
 	if word := regexp.MustCompile(`(?i)yonder|score|rank|alert|\bcase|reported|cleared`).FindString(page); word != "" {
 		t.Errorf("the page has %q", word)
 	}
-	// The first column of amounts is for what the asked account paid, and the second for what it got.
+	// The first column of amounts is what the asked account paid, and the second what it got.
 	cells := regexp.MustCompile(`</td>`).ReplaceAllString(page, "|")
 	cells = regexp.MustCompile(`<[^>]*>`).ReplaceAllString(cells, "")
 	for _, row := range []string{"2026-11-02|H1|9,000.50||1|", "2026-11-09|H1||20.25|1|"} {
