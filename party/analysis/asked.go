@@ -83,14 +83,15 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 
 // lookUp fills in what the bank knows of an asked account.
 func (r *Result) lookUp(a *Asked) {
-	account, found := r.Find(a.ID)
-	if !found {
+	w := r.work()
+	e := cmp.Or(w.own(r, ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}),
+		w.own(r, ledger.Endpoint{Bank: r.Run.Bank, ID: ledger.NormalizeID(a.ID)}))
+	if e == nil {
 		return
 	}
-	e := r.work().entry(r, account)
 	a.Known = true
 	a.Status, a.Rank = e.Status, e.Rank
-	a.Reasons = r.Reasons(account)
+	a.Reasons = r.Reasons(e.Account)
 	for _, c := range r.Cases() {
 		named := slices.ContainsFunc(c.Counterparties, func(p Contact) bool { return p.Own != nil && p.ID == e.ID })
 		if c.Number == e.Case || e.Case == 0 && named {

@@ -3,6 +3,7 @@ package analysis
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"riskprop/party/human"
 	"riskprop/party/ledger"
@@ -12,8 +13,8 @@ import (
 // and any id as scores.csv escapes it.
 func (r *Result) Find(id string) (Account, bool) {
 	for _, id := range []string{id, ledger.NormalizeID(id), ledger.Unescape(id)} {
-		if at, found := r.ledger.Index(id); found {
-			return *r.book().accounts[at], true
+		if at := slices.IndexFunc(r.Accounts, func(a Account) bool { return a.ID == id }); at >= 0 {
+			return r.Accounts[at], true
 		}
 	}
 	return Account{}, false

@@ -158,7 +158,7 @@ func (r *Result) neighbourReason(a Account, account uint32) []string {
 	other, words := r.dealings(account, s)
 	who := "a reported customer"
 	if r.Labels.Outcomes[other.ID] != ledger.Reported {
-		neighbour, _ := r.Find(other.ID)
+		neighbour := r.book().accounts[r.book().number(other.ID)]
 		who = fmt.Sprintf("a customer with a score of %.2f", neighbour.working())
 	}
 	return []string{"It " + words + ", " + who + "."}

@@ -229,3 +229,20 @@ func content(t *testing.T, file disk.File) []byte {
 	}
 	return text.Bytes()
 }
+
+// A program may reorder or shorten Accounts, which is an exported field.
+func TestFindSearchesTheAccounts(t *testing.T) {
+	r := sample(t, "")
+	r.Cases()
+	slices.Reverse(r.Accounts)
+	removed := r.Accounts[0].ID
+	r.Accounts = r.Accounts[1:]
+	for _, want := range r.Accounts {
+		if got, _ := r.Find(want.ID); got.ID != want.ID {
+			t.Errorf("found %q for %q", got.ID, want.ID)
+		}
+	}
+	if _, found := r.Find(removed); found {
+		t.Errorf("found %q, which was removed", removed)
+	}
+}

@@ -284,7 +284,7 @@ func TestRequestRefusesTheChoice(t *testing.T) {
 	}
 }
 
-// A bank that is no member can have any name.
+// The name of a non-member bank is not validated.
 func TestRequestStaysInItsFolder(t *testing.T) {
 	t.Parallel()
 	names := []string{"../x", "/../../x", `..\x`, "..%2fx", "c:x"}
