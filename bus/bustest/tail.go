@@ -145,7 +145,8 @@ func tailRecordError(t trial) {
 	stop := errors.New("stop")
 	var calls int
 	record := func(bus.Record) error {
-		if calls++; calls == 3 {
+		calls++
+		if calls == 3 {
 			return stop
 		}
 		return nil

@@ -56,7 +56,8 @@ func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err err
 func (u Use) checkLeaf(leaf *x509.Certificate, now time.Time) error {
 	var wrongName error
 	for _, host := range u.Hosts {
-		if wrongName = leaf.VerifyHostname(host); wrongName == nil {
+		wrongName = leaf.VerifyHostname(host)
+		if wrongName == nil {
 			break
 		}
 	}

@@ -103,7 +103,8 @@ func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, erro
 			if slices.Contains(names, name) {
 				continue
 			}
-			if names = append(names, name); !slices.Contains(all, name) {
+			names = append(names, name)
+			if !slices.Contains(all, name) {
 				return nil, lostError{name}
 			}
 		}

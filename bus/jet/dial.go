@@ -264,7 +264,8 @@ func (d *dialer) Dial(_, address string) (net.Conn, error) {
 		return nil, err
 	}
 	l := target{d.scheme, address, d.credentials.Proxy, d.tlsConfig(roots)}.reach(ctx)
-	if d.last = l; l.err != nil {
+	d.last = l
+	if l.err != nil {
 		return nil, l.err
 	}
 	d.mu.Lock()

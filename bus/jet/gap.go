@@ -34,7 +34,8 @@ type damage struct {
 // they would disagree on the order of the log. missed returns an error after Config.RetryFor.
 func (r *reader) missed(skipped bool) error {
 	r.synced = false
-	if r.gap.misses++; r.gap.misses == 1 {
+	r.gap.misses++
+	if r.gap.misses == 1 {
 		r.gap.since = time.Now()
 	}
 	if !skipped && (r.gap.misses < maxMisses || time.Since(r.gap.since) < maxMissing) {

@@ -56,7 +56,8 @@ func (c *greetedConn) readGreeting() error {
 	if err != nil {
 		return err
 	}
-	if c.started = true; first[0] == recordAlert || first[0] == recordHandshake {
+	c.started = true
+	if first[0] == recordAlert || first[0] == recordHandshake {
 		return nil
 	}
 	line, err := c.r.ReadSlice('\n')

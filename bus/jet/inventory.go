@@ -40,7 +40,8 @@ func (o *operator) streams(ctx context.Context) (all []*jetstream.StreamInfo, er
 					all = append(all, s)
 				}
 			}
-			if offset += max(page.Limit, 1); offset >= page.Total {
+			offset += max(page.Limit, 1)
+			if offset >= page.Total {
 				return nil
 			}
 		}

@@ -210,7 +210,8 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 	for open, window, last := 0, narrowWindow, false; ; {
 		for open < window && !last {
 			n, err := io.ReadFull(r, chunk)
-			if last = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF); err != nil && !last {
+			last = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+			if err != nil && !last {
 				return err
 			}
 			if n == 0 {

@@ -110,9 +110,11 @@ func (t target) open(ctx context.Context, proxy *url.URL) (l link) {
 		l.proxy = proxyName(proxy)
 		l.raw, l.err = t.proxy.tunnel(ctx, proxy, t.address)
 	}
-	if l.conn = l.raw; l.err == nil && t.scheme == "tls" {
+	l.conn = l.raw
+	if l.err == nil && t.scheme == "tls" {
 		stop := context.AfterFunc(ctx, l.close)
-		if l.err = l.handshake(t.config); !stop() {
+		l.err = l.handshake(t.config)
+		if !stop() {
 			l.err = ctx.Err()
 		}
 	}

@@ -178,7 +178,8 @@ func (r *reader) next(ctx context.Context) (*nats.Msg, error) {
 	m, err := r.sub.NextMsgWithContext(wait)
 	r.log.idleOn.Store(0)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		if r.log.barrier(ctx); r.pending() {
+		r.log.barrier(ctx)
+		if r.pending() {
 			r.moved = time.Now()
 			return r.sub.NextMsgWithContext(ctx)
 		}

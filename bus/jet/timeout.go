@@ -121,7 +121,8 @@ func (c *idleConn) Write(p []byte) (written int, err error) {
 	const full = 16 << 10 // a TLS record
 	for chunk := range slices.Chunk(p, 4*full) {
 		n, err := c.Conn.Write(chunk)
-		if written += n; err != nil {
+		written += n
+		if err != nil {
 			return written, err
 		}
 		if n >= full {

@@ -126,7 +126,8 @@ func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 			if err != nil {
 				return err
 			}
-			if info = *stream.CachedInfo(); v.leader(info.Cluster) == "" {
+			info = *stream.CachedInfo()
+			if v.leader(info.Cluster) == "" {
 				return fmt.Errorf("%w: no server leads it", errAgain)
 			}
 			return nil
@@ -267,7 +268,8 @@ func (v *verifier) remedy() string {
 	case len(v.damage)+len(v.behind) == 1:
 		return "stop that server, move its damaged store away and start it again: it copies the log from the others"
 	}
-	if slices.Sort(intact); len(slices.Compact(intact)) > 1 { // more than three servers, with different streams
+	slices.Sort(intact)
+	if len(slices.Compact(intact)) > 1 { // more than three servers, with different streams
 		return "keep all stores, and ask the servers' administrator to replace those replicas from the intact ones"
 	}
 	// Two empty servers can form a new cluster without the log.

@@ -44,7 +44,8 @@ func (n *network) Via(from, to, address string) (string, error) {
 func (n *network) set(name string, shape linktest.Shape, reset bool) {
 	for ends, link := range n.links {
 		if slices.Contains(ends[:], name) {
-			if link.Set(shape); reset {
+			link.Set(shape)
+			if reset {
 				link.Reset()
 			}
 		}

@@ -190,7 +190,8 @@ func (f *Form) Units(r io.Reader, count int) []*big.Int {
 		drawn := make([]*big.Int, 4*(count-len(units)))
 		for i := range drawn {
 			// Coprime needs positive numbers. M stands in for 0, because it is not a unit either.
-			if drawn[i] = sample.Below(r, f.M); drawn[i].Sign() == 0 {
+			drawn[i] = sample.Below(r, f.M)
+			if drawn[i].Sign() == 0 {
 				drawn[i].Set(f.M)
 			}
 		}

@@ -153,7 +153,8 @@ func (s *sample) choose(in *folders.Input, t *terms, count int) {
 		for a, account := range l.Accounts {
 			own := ledger.Endpoint{Bank: l.Bank, ID: account.ID}
 			s.scores[own] = account.Score
-			if seen++; len(s.rows) < count && seen > len(s.rows)*all/count {
+			seen++
+			if len(s.rows) < count && seen > len(s.rows)*all/count {
 				chosen[account.ID] = len(s.rows)
 				s.rows = append(s.rows, row{sources: []ledger.Endpoint{own}, want: results[i].Scores[a].Final})
 			}

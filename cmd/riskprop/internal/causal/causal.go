@@ -134,14 +134,16 @@ func (o *Order) needs() [][]int {
 		for _, v := range r.votes {
 			needs[v.head], _ = o.without(id, slices.Concat(v.absent, r.left))
 			list := strings.Join(v.absent, ",")
-			if agreeing[list] = append(agreeing[list], v.head); len(agreeing[list]) == len(o.members[id.session])/2+1 {
+			agreeing[list] = append(agreeing[list], v.head)
+			if len(agreeing[list]) == len(o.members[id.session])/2+1 {
 				heads, next := o.without(id, v.absent)
 				before[next] = append(heads, agreeing[list]...)
 			}
 		}
 	}
 	for i, h := range o.heads {
-		if needs[i] = append(needs[i], before[h.id]...); h.previous >= 0 {
+		needs[i] = append(needs[i], before[h.id]...)
+		if h.previous >= 0 {
 			needs[i] = append(needs[i], h.previous)
 		}
 		slices.Sort(needs[i])

@@ -166,7 +166,8 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 			if !absent(subject) {
 				continue
 			}
-			if time.Sleep(500 * time.Millisecond); absent(subject) { // a replica may lag behind
+			time.Sleep(500 * time.Millisecond)
+			if absent(subject) { // a replica may lag behind
 				l.fail("store", findDamage,
 					"the server cannot read %s, which its sender has signed: a store may be damaged", subject)
 				return

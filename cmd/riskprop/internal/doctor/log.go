@@ -73,7 +73,8 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 		return
 	}
 	failed := c.Failed
-	if l.checkAll(ctx); c.Failed == failed {
+	l.checkAll(ctx)
+	if c.Failed == failed {
 		c.checkLine(ctx, log)
 		l.checkLatest(ctx)
 	}
@@ -119,7 +120,8 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 	for _, name := range l.roster.Names() {
 		head := client.NoteSlot(l.slot.Session, name)
 		part := head
-		if part.Part = 0; l.id.Role == config.Member {
+		part.Part = 0
+		if l.id.Role == config.Member {
 			part.To = l.id.Name
 		}
 		streams := []string{jet.HeadsStream(l.party.Log, name), jet.PartsStream(l.party.Log, name)}

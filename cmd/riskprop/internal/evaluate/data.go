@@ -117,8 +117,10 @@ func readData(u *ui.UI, dir string) (*data, error) {
 		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure",
 			config.LabelsFile, dir)
 	}
-	if d.marked = !d.scored(); d.marked {
-		if d.mark(d.Ledgers); !d.scored() {
+	d.marked = !d.scored()
+	if d.marked {
+		d.mark(d.Ledgers)
+		if !d.scored() {
 			return nil, fmt.Errorf("all initial scores in %s are 0, so there is nothing to propagate: put scores into %s",
 				dir, config.AccountsFile)
 		}

@@ -126,7 +126,8 @@ func (o Options) seeds() int {
 func (o Options) world() (exampledata.World, error) {
 	var names []string
 	for _, w := range exampledata.Worlds() {
-		if names = append(names, w.Name); w.Name == o.Scenario {
+		names = append(names, w.Name)
+		if w.Name == o.Scenario {
 			return w, nil
 		}
 	}

@@ -162,7 +162,8 @@ func (d *data) group(method string, model []*learn.Result, schemes map[string]in
 		return sum, err
 	}
 	for bank, l := range ledgers {
-		if l = l.OnePeriod(); model != nil {
+		l = l.OnePeriod()
+		if model != nil {
 			for i, score := range model[bank].Scores {
 				l.Accounts[i].Score = score
 			}

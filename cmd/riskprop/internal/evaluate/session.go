@@ -97,7 +97,8 @@ func (s *session) disclose(o *outcome, runs int, known []labels) {
 	l, m := s.ledgers[s.curious], s.results[s.curious].Matching
 	v, opened := view(l, m), s.opened(runs)
 	const fewest = 20 // a share of fewer would be chance
-	if o[dominant] = float64(len(v.Dominant)); len(v.Dominant) >= fewest {
+	o[dominant] = float64(len(v.Dominant))
+	if len(v.Dominant) >= fewest {
 		s.judgeScores(o, v, opened)
 	}
 	ids, reported := make([]string, len(v.Foreign)), make(map[string]string)

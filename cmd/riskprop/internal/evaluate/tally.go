@@ -44,7 +44,8 @@ func (all *tallies) add(p *ledger.Payments, cases []analysis.Case, known truth) 
 			found.unite(uint32(i), alerts[first])
 			schemes[known.schemes[a.ID]] = true
 		}
-		if delete(schemes, 0); len(schemes) == 0 {
+		delete(schemes, 0)
+		if len(schemes) == 0 {
 			continue
 		}
 		for _, inquiry := range c.Ask {
@@ -124,7 +125,8 @@ func (s partition) find(a uint32) uint32 {
 }
 
 func (s partition) unite(a, b uint32) {
-	if a, b = s.find(a), s.find(b); a != b {
+	a, b = s.find(a), s.find(b)
+	if a != b {
 		s[a] = b
 	}
 }

@@ -142,7 +142,8 @@ func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, e
 		job.Parameters.AlertShare = *cmp.Or(o.AlertShare, new(0.0))
 		key, err = job.Parameters.Keygen(len(job.Banks))
 	}
-	if key.KeyBits = o.KeyBits; o.Threshold != nil {
+	key.KeyBits = o.KeyBits
+	if o.Threshold != nil {
 		key.Threshold = *o.Threshold
 	}
 	job.Parameters.KeyBits, job.Parameters.Threshold = int(key.KeyBits), int(key.Threshold)

@@ -60,7 +60,8 @@ func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
 
 // problem reports something that is wrong.
 func (x *inspector) problem(format string, args ...any) {
-	if x.problems++; x.problems <= maxProblems {
+	x.problems++
+	if x.problems <= maxProblems {
 		x.ui.Warn(format, args...)
 		x.report.Problems = append(x.report.Problems, fmt.Sprintf(format, args...))
 	}

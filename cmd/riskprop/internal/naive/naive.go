@@ -31,7 +31,8 @@ type Key struct {
 // number of parties.
 func NewKey(n *big.Int, parties int) (*Key, error) {
 	k := &Key{n: n, square: new(big.Int).Mul(n, n), factorial: new(big.Int).MulRange(1, int64(parties))}
-	if k.unit = new(big.Int).ModInverse(k.factorial, n); k.unit == nil {
+	k.unit = new(big.Int).ModInverse(k.factorial, n)
+	if k.unit == nil {
 		return nil, errors.New("naive: the modulus has a prime factor up to the number of parties")
 	}
 	return k, nil

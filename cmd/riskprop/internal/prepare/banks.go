@@ -222,7 +222,8 @@ func (n *network) placeAccounts() {
 	moved := make([]uint32, len(n.accounts))
 	for i := 1; i < len(n.accounts); i++ {
 		a := &n.accounts[i]
-		if moved[i] = uint32(i); !n.standIn[a.bank] {
+		moved[i] = uint32(i)
+		if !n.standIn[a.bank] {
 			continue
 		}
 		banks := learned[bankCodeOf(a.id)]

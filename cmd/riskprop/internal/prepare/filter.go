@@ -95,10 +95,12 @@ func (r *repeats) add(row []string) (repeated bool) {
 	if sum&r.mask != 0 {
 		return false
 	}
-	if _, repeated = r.seen[sum]; repeated {
+	_, repeated = r.seen[sum]
+	if repeated {
 		return true
 	}
-	if r.seen[sum] = struct{}{}; len(r.seen) > maxHashes {
+	r.seen[sum] = struct{}{}
+	if len(r.seen) > maxHashes {
 		r.mask = r.mask<<1 | 1
 		maps.DeleteFunc(r.seen, func(sum uint64, _ struct{}) bool { return sum&r.mask != 0 })
 	}

@@ -123,7 +123,8 @@ func (t *table) find(described *config.Map) (err error) {
 	bothSides := tabular.HasColumns(transactions[source], transactions[destination], transactions[holder],
 		transactions[counterparty])
 	if accounts != nil && (len(namesIn(transactions)) == 0 || !bothSides(t.Header)) {
-		if t.columns, t.field, t.customers = accounts, accountFields, true; other == nil {
+		t.columns, t.field, t.customers = accounts, accountFields, true
+		if other == nil {
 			return nil
 		}
 		err = fmt.Errorf("for a table of transactions %w; for one of accounts %w", err, other)
@@ -148,7 +149,8 @@ func locate(header, columns []string) ([]int, error) {
 	field := make([]int, len(columns))
 	var missing []string
 	for i, column := range columns {
-		if field[i] = -1; column == "" {
+		field[i] = -1
+		if column == "" {
 			continue
 		}
 		found := tabular.Columns(header, column)

@@ -26,7 +26,8 @@ func (x *index) get(k key) uint32 { return x.find(x.entry(k, 0)).account }
 
 // add adds a key that is not there yet.
 func (x *index) add(k key, account uint32) {
-	if x.used++; x.used > len(x.slots)/4*3 {
+	x.used++
+	if x.used > len(x.slots)/4*3 {
 		old := x.slots
 		x.slots = make([]slot, 2*len(old))
 		for _, s := range old {

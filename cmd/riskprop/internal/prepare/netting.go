@@ -192,7 +192,8 @@ func fit(r, p *payment) int {
 	}
 	rating := 1
 	for _, holds := range []bool{p.amount >= r.amount, p.kind == r.kind, p.amount == r.amount} {
-		if rating *= 2; holds {
+		rating *= 2
+		if holds {
 			rating++
 		}
 	}

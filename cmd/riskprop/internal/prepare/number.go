@@ -28,7 +28,8 @@ func convert(n tabular.Number, rate config.Rate) (money, error) {
 	divisor := uint64(math.Pow10(len(fraction) + 4)) // 8 digits of the rate, and 4 that stay
 	high, low := bits.Mul64(digits, uint64(rate))
 	low, carry := bits.Add64(low, divisor/2, 0)
-	if high += carry; high >= divisor {
+	high += carry
+	if high >= divisor {
 		return 0, errTooLarge
 	}
 	units, _ := bits.Div64(high, low, divisor)

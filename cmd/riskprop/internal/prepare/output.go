@@ -71,7 +71,8 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		return !chosen[n.accounts[p.destination].bank] && (p.source == 0 || !chosen[n.accounts[p.source].bank])
 	})
 	if n.own != "" {
-		if n.left.others = before - len(n.payments); before > 0 && len(n.payments) == 0 {
+		n.left.others = before - len(n.payments)
+		if before > 0 && len(n.payments) == 0 {
 			p.Addf("no payment is from or to bank %s: the tables name the banks %s; say under banks which of them it is", n.own, n.otherBanks())
 		}
 	}
@@ -160,7 +161,8 @@ func (n *network) writeAccounts(to io.Writer, bank uint32) error {
 			}
 			row[1] = strconv.FormatFloat(score, 'f', 6, 64)
 		}
-		if row[0] = a.id; funds {
+		row[0] = a.id
+		if funds {
 			row[2] = l.funds
 		}
 		w.Write(row...)

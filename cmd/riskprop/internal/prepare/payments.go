@@ -154,12 +154,14 @@ func (t *table) entry(marked bool) (m money, f flags) {
 		m, f, negative = t.debitOrCredit()
 		reversed = m > 0 && t.againstSign(f, negative)
 	case t.has(directionColumn):
-		if m, negative = t.amount(amountColumn); m > 0 {
+		m, negative = t.amount(amountColumn)
+		if m > 0 {
 			f = t.direction()
 			reversed = f&reverses != 0 || t.againstSign(f, negative)
 		}
 	case t.has(holder), meaning == config.NegativeDebit, meaning == config.NegativeCredit:
-		if m, negative = t.amount(amountColumn); negative != (meaning == config.NegativeCredit) {
+		m, negative = t.amount(amountColumn)
+		if negative != (meaning == config.NegativeCredit) {
 			f = debited
 		}
 	default:
@@ -256,7 +258,8 @@ func (t *table) kind() uint16 {
 	if kind, there := t.kindOf[text]; there {
 		return kind
 	}
-	if text = strings.Clone(t.clean(kindColumn)); len(t.kinds) > maxKinds {
+	text = strings.Clone(t.clean(kindColumn))
+	if len(t.kinds) > maxKinds {
 		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?", maxKinds))
 	}
 	if all := dataSets[t.preset].kinds; all != nil && !slices.Contains(all, config.FoldValue(text)) {

@@ -121,7 +121,8 @@ func (c *profile) mostly(test func(string) bool) bool {
 	failed := 0
 	for text, count := range c.values {
 		if !test(text) {
-			if failed += count; 5*failed > c.filled {
+			failed += count
+			if 5*failed > c.filled {
 				return false
 			}
 		}

@@ -35,7 +35,8 @@ type tally struct {
 
 // add counts the current row, and reports whether it is the first.
 func (c *tally) add(t *table) bool {
-	if c.count++; c.count == 1 {
+	c.count++
+	if c.count == 1 {
 		c.first = t.place()
 	}
 	return c.count == 1
@@ -93,7 +94,8 @@ func (n reporter) report(dir string, banks []uint32) error {
 		{n.left.late, "late", "from after time.end"},
 		{n.left.others, "other_banks", "between other banks"},
 	} {
-		if leftOut[left.key] = left.count; left.count > 0 {
+		leftOut[left.key] = left.count
+		if left.count > 0 {
 			n.Say("Rows left out: %d, %s.", left.count, left.why)
 		}
 	}
@@ -355,7 +357,8 @@ func (n *network) unlisted(banks []uint32) (count int, first uint32) {
 		if _, there := n.listed[i]; there || len(n.listed) == 0 || !slices.Contains(banks, a.bank) {
 			continue
 		}
-		if count++; count == 1 {
+		count++
+		if count == 1 {
 			first = i
 		}
 	}

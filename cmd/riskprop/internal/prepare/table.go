@@ -179,7 +179,8 @@ func (t *table) blank(column int) bool {
 	}
 	blank, cached := t.blanks[text]
 	if !cached {
-		if blank = tabular.IsPlaceholder(text) && !isFailedLookup(text); len(t.blanks) < 1000 && len(text) <= ledger.MaxID {
+		blank = tabular.IsPlaceholder(text) && !isFailedLookup(text)
+		if len(t.blanks) < 1000 && len(text) <= ledger.MaxID {
 			t.blanks[strings.Clone(text)] = blank
 		}
 	}

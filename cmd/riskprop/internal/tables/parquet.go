@@ -111,7 +111,8 @@ func (p *parquetFile) addColumns(group *parquet.Column) {
 
 func (p *parquetFile) next() (tabular.Record, error) {
 	var err error
-	if p.record.Line++; p.record.Line > 1 {
+	p.record.Line++
+	if p.record.Line > 1 {
 		err = p.readRow()
 	}
 	return p.record, err
@@ -136,14 +137,16 @@ func (p *parquetFile) readRow() (err error) {
 			if value.Kind() >= parquet.ByteArray && len(value.ByteArray()) > tabular.MaxRow {
 				return tabular.ErrLong
 			}
-			if fault = nil; !value.IsNull() {
+			fault = nil
+			if !value.IsNull() {
 				text = c.format(value)
 			}
 			if !utf8.ValidString(text) {
 				fault = errors.New("binary data that is not UTF-8: export it as text")
 			}
 		}
-		if p.record.Cells[field] = text; fault != nil {
+		p.record.Cells[field] = text
+		if fault != nil {
 			p.record.Faults = append(p.record.Faults, tabular.Fault{Field: field, Err: fault})
 		}
 	}

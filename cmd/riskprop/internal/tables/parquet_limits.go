@@ -99,7 +99,8 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 		if leaf.Type().Kind() == parquet.FixedLenByteArray {
 			size = max(size, values*int64(leaf.Type().Length()))
 		}
-		if total += int64(h.UncompressedPageSize); size > p.budget || total > 4*maxPages+100*meta.TotalCompressedSize {
+		total += int64(h.UncompressedPageSize)
+		if size > p.budget || total > 4*maxPages+100*meta.TotalCompressedSize {
 			return errPages
 		}
 		p.packed = slices.Grow(p.packed[:0], int(h.CompressedPageSize))[:h.CompressedPageSize]
@@ -120,7 +121,8 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 			largest, rows = max(largest, size+prefixes), rows-values
 		}
 	}
-	if p.budget -= largest; p.budget < 0 {
+	p.budget -= largest
+	if p.budget < 0 {
 		return errPages
 	}
 	if rows < 0 {

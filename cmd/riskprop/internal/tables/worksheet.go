@@ -81,7 +81,8 @@ func (p *part) content(inline bool) (text string, formula bool, err error) {
 	if value == nil || inline && runs != nil {
 		value = runs
 	}
-	if text = string(value); strings.Contains(text, "_x") {
+	text = string(value)
+	if strings.Contains(text, "_x") {
 		text = escaped.ReplaceAllStringFunc(text, func(code string) string {
 			c, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern admits nothing else
 			return string(rune(c))
@@ -178,7 +179,8 @@ func (w *worksheet) readRow() error {
 		for len(r.Cells) < column-1 {
 			r.Cells, r.Kinds = append(r.Cells, ""), append(r.Kinds, tabular.Text)
 		}
-		if r.Cells, r.Kinds = append(r.Cells, text), append(r.Kinds, kind); fault != nil {
+		r.Cells, r.Kinds = append(r.Cells, text), append(r.Kinds, kind)
+		if fault != nil {
 			r.Faults = append(r.Faults, tabular.Fault{Field: column - 1, Err: fault})
 		}
 	}
@@ -225,7 +227,8 @@ func (b *workbook) number(x float64, format numberFormat) (string, tabular.Kind,
 		// Excelize rounds to seconds, which would move 23:59:59.9 into the next day.
 		days, fraction := math.Modf(x)
 		when, err := excelize.ExcelDateToTime(days, b.date1904)
-		if when = when.Add(time.Duration(fraction * float64(24*time.Hour))).Round(time.Millisecond); days == 0 || err != nil {
+		when = when.Add(time.Duration(fraction * float64(24*time.Hour))).Round(time.Millisecond)
+		if days == 0 || err != nil {
 			return when.Format(time.TimeOnly), tabular.Text, err
 		}
 		return dateCell(when)

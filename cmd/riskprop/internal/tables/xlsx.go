@@ -85,7 +85,8 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 			return err
 		}
 		w.reader.AtEnd = w.checkMerged
-		if filled = append(filled, s.name); fits {
+		filled = append(filled, s.name)
+		if fits {
 			fitting = append(fitting, s.name)
 		}
 		if fits || t.Reader == nil {
@@ -286,7 +287,8 @@ func (b *workbook) openPart(name string, limit uint64) (*part, error) {
 		return nil, damaged(errors.New("no part " + name))
 	}
 	size := f.UncompressedSize64
-	if b.unpacked += size; size > limit {
+	b.unpacked += size
+	if size > limit {
 		return nil, fmt.Errorf("%.60q in the workbook unpacks to more than %d MB: export the table as CSV", name, limit>>20)
 	}
 	if size > maxMetadata+maxRatio*f.CompressedSize64 || b.unpacked > maxMetadata+maxRatio*b.packed {

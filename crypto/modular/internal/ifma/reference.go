@@ -134,7 +134,8 @@ func scaleReference(z []uint64, y *[Lanes]uint64, m []uint64, k0 *[Lanes]uint64)
 	for i := range n + 1 {
 		for l := range Lanes {
 			sum := at(columns, i)[l] + carry[l]
-			if carry[l] = sum >> DigitBits; i > 0 {
+			carry[l] = sum >> DigitBits
+			if i > 0 {
 				at(z, i-1)[l] = sum & digitMask
 			}
 		}
