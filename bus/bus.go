@@ -35,6 +35,9 @@
 //   - bus/serverconf/servertest: runs such servers in tests
 //   - bus/bustest: the conformance tests that every Log must pass
 //   - bus/linktest: a slow or broken network link, for tests
+//
+// A program needs only [Log], [Record] and the errors, if it handles a log itself. The rest is for
+// riskprop's own commands. Programs should use [riskprop/party/riskprop].
 package bus
 
 import (

@@ -8,6 +8,9 @@
 //
 // Accounts and transactions are generated from a seed with integer arithmetic only, so the same
 // seed gives the same bytes on every machine. The data do not describe real persons.
+//
+// A program needs only [Folders] and [Folder], for example data. The rest is for riskprop's own
+// commands. Programs should use [riskprop/party/riskprop].
 package exampledata
 
 import (

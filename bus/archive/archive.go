@@ -30,6 +30,9 @@
 // more member holds the end of a tar archive, 1024 zero bytes. Nothing follows it, and a file
 // without it is incomplete. Entries of 16 KiB or more are stored as they are, because encrypted
 // records do not get smaller. A reader must still expect any gzip.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package archive
 
 import (

@@ -3,6 +3,8 @@
 // An implementation's own test calls [Run] with a function that starts an empty log. The tests
 // never sleep. They wait for records and calls, and reach their time limit only if the log loses
 // one.
+//
+// This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package bustest
 
 import (

@@ -1,5 +1,8 @@
 // Package certificate checks the certificates of servers, and makes those that no authority has to
 // issue: for the connections between the servers of a consortium, and for development.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package certificate
 
 import (

@@ -56,6 +56,9 @@
 //
 // Package bus/serverconf lists what the members, the auditor and the operator must be permitted to
 // do, and generates a server configuration with it.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package jet
 
 import (

@@ -1,6 +1,8 @@
 // Package linktest simulates a slow or broken network link with a TCP proxy on the loopback
 // interface. It models bandwidth and latency, but neither packet loss nor TCP slow start. It also
 // finds ports for servers on that interface.
+//
+// This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package linktest
 
 import (

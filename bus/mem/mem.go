@@ -9,6 +9,9 @@
 // Nothing here depends on time. The next head wakes a waiting Tail, and heads are in the order in
 // which Append took the store's lock. Their sequence numbers count parts as well, so that there are
 // gaps, as there may be in every log.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package mem
 
 import (

@@ -16,6 +16,9 @@
 // stream's files.
 //
 // It is the only package that runs nats-server.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package natsserver
 
 import (

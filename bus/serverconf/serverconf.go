@@ -71,6 +71,9 @@
 // of a CA that has certified these servers and nobody else. Both sides verify it, and need a shared
 // secret as well. The servers sync every write to disk before they acknowledge it. Monitoring
 // listens only on the loopback interface.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package serverconf
 
 import (

@@ -18,6 +18,9 @@
 // All functions are deterministic and treat all candidates of a batch alike, so every party finds
 // the same survivors. Pieces and exponents are secret. Everything else is public, including the
 // number of each party.
+//
+// This package is exported for riskprop's own protocol. Programs should use
+// [riskprop/party/riskprop].
 package biprime
 
 import (

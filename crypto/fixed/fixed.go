@@ -20,6 +20,9 @@
 // Invalid input from users and invalid decrypted values give errors. Arguments that only a
 // programming error can produce cause a panic. Errors do not repeat the rejected text, which can be
 // long or hostile; the caller knows where it came from and can quote it.
+//
+// A program needs only [Amount] and the functions that make one. The rest is for riskprop's own
+// commands. Programs should use [riskprop/party/riskprop].
 package fixed
 
 import (

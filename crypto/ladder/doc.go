@@ -12,4 +12,7 @@
 //
 // The scheme is secure against t semi-honest parties of n ≥ 2t+1. It detects some wrong shares, and
 // names no culprit. Operations on shares are AND and XOR, and take constant time.
+//
+// This package is exported for riskprop's own protocol. Programs should use
+// [riskprop/party/riskprop].
 package ladder

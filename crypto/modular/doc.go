@@ -65,4 +65,7 @@
 // [Vector.MultiExp] takes a time that depends on its weights, which must be public or known only to
 // the caller. [Vector.Inverse], [Vector.NonUnit], [JacobiBatch] and [Divisors.Coprime] take
 // variable time.
+//
+// This package is exported for riskprop's own protocol. Programs should use
+// [riskprop/party/riskprop].
 package modular

@@ -41,6 +41,9 @@
 // [Key.RerandomizeFull] needs none of these additional assumptions but is slower.
 //
 // [Derivation] holds the integer arithmetic that turns the pieces of p and q into key shares.
+//
+// This package is exported for riskprop's own protocol. Programs should use
+// [riskprop/party/riskprop].
 package paillier
 
 import (

@@ -13,6 +13,9 @@
 //
 // Rejection sampling makes the running time depend on the rejected draws. They are independent of
 // the value that is returned, so the time reveals nothing about it.
+//
+// This package is exported for riskprop's own protocol. Programs should use
+// [riskprop/party/riskprop].
 package sample
 
 import (

@@ -19,6 +19,9 @@
 // There is deliberately no forward secrecy, because a party must be able to recover its key share
 // from the log with nothing but its identity. Whoever obtains a private key can therefore open
 // every box sent by or to its owner, including old ones.
+//
+// This package is exported for riskprop's own protocol. Programs should use
+// [riskprop/party/riskprop].
 package seal
 
 import (

@@ -17,6 +17,9 @@
 //
 // The number of parties and the points are public. Invalid ones are programming errors and panic
 // ("shamir: ...").
+//
+// This package is exported for riskprop's own protocol. Programs should use
+// [riskprop/party/riskprop].
 package shamir
 
 import (

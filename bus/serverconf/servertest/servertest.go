@@ -1,5 +1,7 @@
 // Package servertest runs the servers of a consortium in a test. It uses the configuration files of
 // package serverconf, new keys and certificates, and ports of the loopback interface.
+//
+// This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package servertest
 
 import (

@@ -1,5 +1,7 @@
 // Package pailliertest makes Paillier keys for tests, as a dealer does whom everybody trusts. They
 // have the form of those that parties generate together, and take no time.
+//
+// This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package pailliertest
 
 import (
