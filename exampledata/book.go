@@ -29,7 +29,9 @@ func newBook(banks []string, labelled bool, more ...string) book {
 	for i, bank := range banks {
 		funds, kind := "", ""
 		if labelled {
-			b[i].Labels, funds, kind = []byte("id,label\n"), ",own_funds", strings.Join(append([]string{",kind"}, more...), ",")
+			b[i].Labels = []byte("id,label\n")
+			funds = ",own_funds"
+			kind = strings.Join(append([]string{",kind"}, more...), ",")
 		}
 		b[i].Bank, b[i].Accounts = bank, fmt.Appendf(nil, "id,risk_score%s\n", funds)
 		b[i].Transactions = fmt.Appendf(nil, "id_source,bank_source,id_destination,bank_destination,amount,period%s\n", kind)

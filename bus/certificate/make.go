@@ -45,7 +45,9 @@ func Routes(hosts []string, now time.Time) (files [][]byte, err error) {
 // CA is discarded, so that nobody can issue more certificates: to renew them, create a new CA.
 func issue(name string, hosts []string, now time.Time, years int, uses ...x509.ExtKeyUsage) (ca []byte, pairs []Pair, err error) {
 	root := template(name, now, years)
-	root.IsCA, root.BasicConstraintsValid, root.MaxPathLenZero = true, true, true
+	root.IsCA = true
+	root.BasicConstraintsValid = true
+	root.MaxPathLenZero = true
 	root.KeyUsage = x509.KeyUsageCertSign
 	rootKey, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -72,7 +72,9 @@ func (r *reader) replayCached(stored bus.Record) error {
 // for this reader, which has not delivered anything.
 func (r *reader) discardCached() {
 	r.log.cache.clear()
-	r.cached, r.last, r.synced = nil, 0, false
+	r.cached = nil
+	r.last = 0
+	r.synced = false
 }
 
 // cacheInTransit keeps the heads that are on their way to a reader that has stopped early. Flow

@@ -52,7 +52,10 @@ func (o *operator) heads(member string) jetstream.StreamConfig {
 	}
 	c := stream(HeadsStream(o.want.Name, member), o.replicas, quota)
 	c.Subjects = []string{HeadsPrefix + o.want.Name + ".risk.*.*.*.all." + member + ".head"}
-	c.MaxMsgSize, c.DiscardNewPerSubject, c.MaxMsgsPerSubject, c.AllowDirect = MaxHeadMessage, true, 1, true
+	c.MaxMsgSize = MaxHeadMessage
+	c.DiscardNewPerSubject = true
+	c.MaxMsgsPerSubject = 1
+	c.AllowDirect = true
 	return c
 }
 
@@ -60,7 +63,10 @@ func (o *operator) heads(member string) jetstream.StreamConfig {
 func (o *operator) parts(member string) jetstream.StreamConfig {
 	c := stream(PartsStream(o.want.Name, member), o.replicas, cmp.Or(o.want.Quota, o.want.NewQuota))
 	c.Subjects = []string{PartsPrefix + o.want.Name + ".risk.*.*.*.*." + member + ".*"}
-	c.MaxMsgSize, c.DiscardNewPerSubject, c.MaxMsgsPerSubject, c.AllowDirect = MaxPartMessage, true, 1, true
+	c.MaxMsgSize = MaxPartMessage
+	c.DiscardNewPerSubject = true
+	c.MaxMsgsPerSubject = 1
+	c.AllowDirect = true
 	return c
 }
 
@@ -150,7 +156,10 @@ func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamIn
 	if size := o.commonSize(len(sources), int64(info.State.Bytes)); size > 0 && want.Name == o.want.Name {
 		want.MaxBytes = max(size, have.MaxBytes)
 	}
-	want.Description, want.Placement, want.Metadata, want.Compression = have.Description, have.Placement, have.Metadata, have.Compression
+	want.Description = have.Description
+	want.Placement = have.Placement
+	want.Metadata = have.Metadata
+	want.Compression = have.Compression
 	return want
 }
 

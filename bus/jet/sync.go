@@ -76,7 +76,11 @@ func (r *reader) reset(ctx context.Context) error {
 		return fmt.Errorf("%w: record %d is missing, perhaps because a replica lags behind", errLost, need)
 	}
 	// Call caughtUp again, because what it found at the end of the log may have been stale.
-	r.synced, r.verified, r.due, r.doubtful, r.connection = true, r.last == 0, true, time.Time{}, connection
+	r.synced = true
+	r.verified = r.last == 0
+	r.due = true
+	r.doubtful = time.Time{}
+	r.connection = connection
 	r.moved = time.Now()
 	return nil
 }

@@ -286,7 +286,10 @@ func (r *reader) recordOf(m *nats.Msg, meta *nats.MsgMetadata) (bus.Record, bool
 
 // advance notes that a record was handled.
 func (r *reader) advance(to bus.Record) {
-	r.last, r.digest, r.moved, r.trouble = to.Seq, digest(to.Data), time.Now(), backoff{}
+	r.last = to.Seq
+	r.digest = digest(to.Data)
+	r.moved = time.Now()
+	r.trouble = backoff{}
 }
 
 // deliver passes a record to the callback if it is the first one under a subject that matches the

@@ -139,7 +139,9 @@ func (v *verifier) plan(ctx context.Context, s *scan, ready time.Time) error {
 		if slices.ContainsFunc(followers, unready) && time.Now().Before(ready) && pauses.pause(ctx) {
 			continue
 		}
-		s.replicas, s.servers, s.last = info.Config.Replicas, []string{v.leader(info.Cluster)}, cmp.Or(s.last, info.State.LastSeq)
+		s.replicas = info.Config.Replicas
+		s.servers = []string{v.leader(info.Cluster)}
+		s.last = cmp.Or(s.last, info.State.LastSeq)
 		for _, r := range followers {
 			if !offline(r) {
 				s.servers = append(s.servers, r.Name)
@@ -218,7 +220,9 @@ func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last
 		var delivered, passed uint64 // before m
 		meta, err := m.Metadata()
 		if err == nil {
-			delivered, passed, idle = meta.Sequence.Consumer-1, meta.Sequence.Stream-1, 0
+			delivered = meta.Sequence.Consumer - 1
+			passed = meta.Sequence.Stream - 1
+			idle = 0
 		} else { // a heartbeat
 			delivered, _ = strconv.ParseUint(m.Header.Get("Nats-Last-Consumer"), 10, 64)
 			passed, _ = strconv.ParseUint(m.Header.Get(lastHeader), 10, 64)

@@ -103,7 +103,10 @@ func (s *soak) runSession(ctx context.Context, id, key string, disturb func(cont
 	config := cluster.SessionConfig{ID: id, KeyBits: s.options.KeyBits, Data: "../data", Grace: s.options.Grace,
 		AlertShare: s.options.AlertShare, Line: s.read, Retry: s.retry}
 	if id != key {
-		config.KeySession, config.Periods, config.Iterations, config.Delta = key, periods, iterations, delta
+		config.KeySession = key
+		config.Periods = periods
+		config.Iterations = iterations
+		config.Delta = delta
 	}
 	c, err := s.NewSession(config)
 	if err != nil {

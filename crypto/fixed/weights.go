@@ -39,7 +39,9 @@ func Weights(delta uint64, amounts []Amount, bits int) []uint64 {
 	if sum.IsZero() {
 		panic("fixed: income of no money")
 	}
-	total, share, remainder := sum.Big(), new(big.Int), new(big.Int)
+	total := sum.Big()
+	share := new(big.Int)
+	remainder := new(big.Int)
 	damping, amount := new(big.Int).SetUint64(delta), new(big.Int)
 	remainders := make([]Amount, len(amounts))
 	left := delta

@@ -76,7 +76,10 @@ func (c *Codec) Decode(blob []byte) (*Vector, error) {
 		return nil, fmt.Errorf("modular: decode %d bytes with residues of %d: %w", len(blob), c.Width(), ErrLength)
 	}
 	v, context := c.ring.empty(len(blob)/c.Width()), c.ring.context
-	room, bits, mask, size := new(room), uint(context.e.digitBits), context.mask(), context.digits/2
+	room := new(room)
+	bits := uint(context.e.digitBits)
+	mask := context.mask()
+	size := context.digits / 2
 	for i := range 2 * v.n {
 		encoded, number := blob[i*len(c.limit):][:len(c.limit)], v.words[i*size:][:size]
 		if bytes.Compare(encoded, c.limit) >= 0 {

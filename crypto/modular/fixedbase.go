@@ -45,9 +45,13 @@ type comb struct {
 // squarings. Larger digits need fewer multiplications but make lookups more expensive.
 func newComb(e *engine, bits, digits int) comb {
 	bits = max(1, bits)
-	least, most, lookup := 1, maxCombRows, e.selection
+	least := 1
+	most := maxCombRows
+	lookup := e.selection
 	if e.lookupRows > 0 { // then all lookups cost the same, and little
-		least, most, lookup = e.lookupRows, e.lookupRows, func(int, int) float64 { return 0 }
+		least = e.lookupRows
+		most = e.lookupRows
+		lookup = func(int, int) float64 { return 0 }
 	}
 	best, lowest := comb{rows: least, columns: ceilDiv(bits, least), depth: ceilDiv(bits, least), blocks: 1}, 0.0
 	for rows := least; rows <= most; rows++ {
@@ -151,7 +155,9 @@ func (f *FixedBase) Exp(exps []*big.Int) *Vector {
 // exponentiate sets out to the powers for up to maxCombPacks packs of exponents. All of them use a
 // block while it is in the cache. Neither branches nor addresses depend on the exponents.
 func (f *FixedBase) exponentiate(w *worker, out []uint64, exps []*big.Int) {
-	c, lanes, factor := f.shape, w.e.lanes, w.take(1)
+	c := f.shape
+	lanes := w.e.lanes
+	factor := w.take(1)
 	packs, secret := ceilDiv(len(exps), lanes), w.secrets(f.bits)
 	var zs, totals [maxCombPacks][]uint64
 	for p := range packs {

@@ -73,7 +73,9 @@ func (w *worker) invert(out, in []uint64, m *big.Int) bool {
 	count := ceilDiv(len(in), w.size)
 	run := func(residues []uint64, k int) []uint64 { return residues[k*w.size : min(len(residues), (k+1)*w.size)] }
 	// Pack k of prefix is the product of the packs 0..k.
-	prefix, x, inverse := w.take(count), w.take(1), w.take(1)
+	prefix := w.take(count)
+	x := w.take(1)
+	inverse := w.take(1)
 	w.load(w.pack(prefix, 0), run(in, 0))
 	for k := 1; k < count; k++ {
 		w.load(x, run(in, k))
@@ -97,7 +99,9 @@ func (w *worker) invert(out, in []uint64, m *big.Int) bool {
 // them has no inverse. In the loop, lane l of others becomes the product of all lanes except l, and
 // every lane of total becomes the product of all lanes.
 func (w *worker) invertLanes(z, x []uint64, m *big.Int) bool {
-	others, total, mate := w.take(1), w.take(1), w.take(1)
+	others := w.take(1)
+	total := w.take(1)
+	mate := w.take(1)
 	copy(total, x)
 	copy(others, w.one)
 	for distance := 1; distance < w.e.lanes; distance *= 2 {

@@ -73,7 +73,9 @@ func (k *Key) Decrypt(v *modular.Vector, points []int, partials []*modular.Vecto
 	}
 	root = root.Mul(k.Residues(v).Exp(k.correction))
 	plaintexts := v.Mul(k.ring.Vector(root.Ints()).Exp(k.N)).Ints()
-	one, last, rest := big.NewInt(1), new(big.Int).Sub(k.N, big.NewInt(1)), new(big.Int)
+	one := big.NewInt(1)
+	last := new(big.Int).Sub(k.N, big.NewInt(1))
+	rest := new(big.Int)
 	for i, m := range plaintexts {
 		m.QuoRem(m, k.N, rest)
 		switch {

@@ -127,7 +127,9 @@ func NewKey(p Params) (*Key, error) {
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
-	p.N, p.HS, p.Y = new(big.Int).Set(p.N), new(big.Int).Set(p.HS), new(big.Int).Set(p.Y)
+	p.N = new(big.Int).Set(p.N)
+	p.HS = new(big.Int).Set(p.HS)
+	p.Y = new(big.Int).Set(p.Y)
 	p.Verification = slices.Clone(p.Verification)
 	for j, v := range p.Verification {
 		p.Verification[j] = new(big.Int).Set(v)

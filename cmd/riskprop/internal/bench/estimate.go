@@ -62,7 +62,9 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	sample := *o // one key serves both samples: the time to read a key varies much
 	sample.Accounts, sample.Transactions = samples[1], int(float64(o.Transactions)*float64(samples[1])/float64(o.Accounts))
-	sample.Scale, sample.Processes, sample.Only = samples[:], true, onlyPropagate
+	sample.Scale = samples[:]
+	sample.Processes = true
+	sample.Only = onlyPropagate
 	b, err := sample.run(ctx, u, logger)
 	if err != nil {
 		return err
@@ -110,7 +112,9 @@ func (o *Options) checkEstimate() error {
 // extrapolate draws a line through two measurements for every cost. The cost of a row of data also
 // grows with a power of the number of rows.
 func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateReport {
-	small, large, parties := measured.Runs[0], measured.Runs[1], float64(measured.Parties)
+	small := measured.Runs[0]
+	large := measured.Runs[1]
+	parties := float64(measured.Parties)
 	at := func(ofSmall, ofLarge float64) float64 {
 		slope := max(0, ofLarge-ofSmall) / float64(large.Accounts-small.Accounts)
 		return math.Max(0, ofLarge+slope*float64(o.Accounts-large.Accounts))
@@ -148,7 +152,9 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		e.Serial = min(e.Serial, e.Growth*at(serial(small.restart, n), serial(large.restart, n)))
 	}
 	total := w.total()
-	e.CPU, e.Log, e.Read = total.cpu, int64(total.up*parties), int64(total.down)
+	e.CPU = total.cpu
+	e.Log = int64(total.up * parties)
+	e.Read = int64(total.down)
 	e.Alone = e.Serial + (e.CPU-e.Serial)/float64(e.Processors)
 	server, here := measured.Server.CPU*float64(e.Log)/float64(sampled.Bytes), float64(measured.Processors)
 	e.Seconds = e.Serial*max(1, parties/here) + (parties*(e.CPU-e.Serial)+server)/here

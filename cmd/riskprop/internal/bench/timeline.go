@@ -38,7 +38,9 @@ func (e *estimateReport) rate() float64 { return min(e.Line*1e6/8, memory.Window
 
 // session returns the seconds of a whole run, if a party reads so many bytes of a round ahead.
 func (e *estimateReport) session(w work, ahead float64) float64 {
-	processors, rate, largest := float64(e.Processors), e.rate(), w.largestDownload(e.Iterations)
+	processors := float64(e.Processors)
+	rate := e.rate()
+	largest := w.largestDownload(e.Iterations)
 	early := min(memory.Hidden, ahead/largest) // the share of a download that overlaps
 	if largest < float64(e.Parties)*memory.LeastAhead {
 		early = 0

@@ -27,7 +27,9 @@ type runCost struct {
 // cost estimates the cost of a run. The bytes follow from party/PROTOCOL.md, sections 2 to 4, if
 // the others have as many accounts. The time is that for a key of 2048 bits.
 func (f *facts) cost(t terms, keyBits int) runCost {
-	residue, ciphertext, tags := keyBits/8, keyBits/4, 64
+	residue := keyBits / 8
+	ciphertext := keyBits / 4
+	tags := 64
 	steps := t.Iterations() * int(t.Periods)
 	shared := 0
 	for _, p := range f.Peers {

@@ -191,7 +191,9 @@ func (s *session) truth(v *infer.View) (sent, initial, factors []float64) {
 		if roots != nil {
 			factor = roots[i] / v.Guessed[f]
 		}
-		sent, initial, factors = append(sent, v.Sent(values)), append(initial, values[0]), append(factors, factor)
+		sent = append(sent, v.Sent(values))
+		initial = append(initial, values[0])
+		factors = append(factors, factor)
 	}
 	return sent, initial, factors
 }

@@ -152,7 +152,9 @@ func (r display) showSweep() {
 	t := &human.Table{Left: []int{0, 1, 2, 3}}
 	t.Add("method", "scores", "limit", "with", "joint", "scores recovered", "correlation", "initial scores", "reports inferred")
 	for _, row := range sweep(r.noModel == nil) {
-		l, limit, with := r.line(row), "none", ""
+		l := r.line(row)
+		limit := "none"
+		with := ""
 		switch {
 		case row.Noise > 0:
 			limit = fmt.Sprint("noise ", row.Noise)

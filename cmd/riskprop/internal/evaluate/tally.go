@@ -55,7 +55,9 @@ func (all *tallies) add(p *ledger.Payments, cases []analysis.Case, known truth) 
 			}
 		}
 	}
-	direct, shared, visible := make(partition), make(partition), make(partition)
+	direct := make(partition)
+	shared := make(partition)
+	visible := make(partition)
 	for _, row := range p.List {
 		if isAlert[row.From] && isAlert[row.To] {
 			direct.unite(row.From, row.To)
@@ -87,7 +89,9 @@ func (t *tally) addSizes(p *ledger.Payments, alerts []uint32, groups partition, 
 			largest = group
 		}
 	}
-	t.banks, t.alerts, t.cases = t.banks+1, t.alerts+len(alerts), t.cases+len(sizes)
+	t.banks = t.banks + 1
+	t.alerts = t.alerts + len(alerts)
+	t.cases = t.cases + len(sizes)
 	t.largest, t.inLargest = t.largest+sizes[largest], t.inLargest+launderers[largest]
 }
 

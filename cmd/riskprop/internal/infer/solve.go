@@ -90,7 +90,9 @@ func (a operator) inverseNorms() []float64 {
 // be singular, and returns Aᵀy.
 func dampedLeastSquares(a operator, prior func([]float64) []float64, b []float64, damping float64) []float64 {
 	const iterations, tolerance = 150, 1e-12
-	y, residual, direction := make([]float64, len(b)), slices.Clone(b), slices.Clone(b)
+	y := make([]float64, len(b))
+	residual := slices.Clone(b)
+	direction := slices.Clone(b)
 	norm := dot(b, b)
 	for i, enough := 0, norm*tolerance; i < iterations && norm > enough; i++ {
 		image := a.times(prior(a.transposed(direction)))

@@ -123,7 +123,9 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 			stories = append(stories, story)
 		}
 	}
-	run, source, table := outcome.Results[banks[0]].Run, "payer", risesTable
+	run := outcome.Results[banks[0]].Run
+	source := "payer"
+	table := risesTable
 	if run.Rules.Neighbourhood {
 		source, table = "counterparty", findsTable
 	}

@@ -130,7 +130,9 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	member, heads := strings.CutPrefix(stream, jet.HeadsStream(x.log, ""))
 	if heads {
 		x.members = append(x.members, member)
-		x.listed, x.reached, x.unfit = make(map[string]schema.Ref), make(map[string]int), 0
+		x.listed = make(map[string]schema.Ref)
+		x.reached = make(map[string]int)
+		x.unfit = 0
 		check, complete = x.head, x.completeHeads
 	} else if stream != x.log {
 		member = strings.TrimPrefix(stream, jet.PartsStream(x.log, ""))

@@ -57,7 +57,9 @@ func (k *Key) Rerandomize(random io.Reader, c *big.Int) *big.Int {
 // WeightedSum returns ∏ c_j^w_j mod N², a ciphertext of Σ w_j·m_j. There must be as many weights as
 // ciphertexts.
 func (k *Key) WeightedSum(ciphertexts []*big.Int, weights []uint64) *big.Int {
-	sum, power, weight := big.NewInt(1), new(big.Int), new(big.Int)
+	sum := big.NewInt(1)
+	power := new(big.Int)
+	weight := new(big.Int)
 	for j, c := range ciphertexts {
 		power.Exp(c, weight.SetUint64(weights[j]), k.square)
 		sum.Mod(sum.Mul(sum, power), k.square)

@@ -82,7 +82,9 @@ func (d *dates) parse(text string) (stamp, bool) {
 			continue
 		}
 		field := func(name byte) string { return found[2+strings.IndexByte(form.order, name)] }
-		year, month, day := digits(field('Y')), monthOf(field('M')), digits(field('D'))
+		year := digits(field('Y'))
+		month := monthOf(field('M'))
+		day := digits(field('D'))
 		if len(field('Y')) == 2 {
 			year = 1969 + (year+31)%100 // as in POSIX: 1969 to 2068
 		}

@@ -50,7 +50,8 @@ func matches(pattern, text string) bool {
 	}
 	rest, ok := strings.CutPrefix(text, part)
 	for ok && text != "" {
-		if part, pattern, wild = strings.Cut(pattern, "*"); !wild {
+		part, pattern, wild = strings.Cut(pattern, "*")
+		if !wild {
 			return strings.HasSuffix(rest, part)
 		}
 		_, rest, ok = strings.Cut(rest, part)

@@ -123,7 +123,9 @@ func (t *table) find(described *config.Map) (err error) {
 	bothSides := tabular.HasColumns(transactions[source], transactions[destination], transactions[holder],
 		transactions[counterparty])
 	if accounts != nil && (len(namesIn(transactions)) == 0 || !bothSides(t.Header)) {
-		t.columns, t.field, t.customers = accounts, accountFields, true
+		t.columns = accounts
+		t.field = accountFields
+		t.customers = true
 		if other == nil {
 			return nil
 		}
@@ -131,7 +133,9 @@ func (t *table) find(described *config.Map) (err error) {
 	}
 	hint := "; riskprop prepare --suggest FILE prints a mapping for it"
 	bankless := slices.Clone(transactions)
-	bankless[sourceBank], bankless[destinationBank], bankless[counterpartyBank] = "", "", ""
+	bankless[sourceBank] = ""
+	bankless[destinationBank] = ""
+	bankless[counterpartyBank] = ""
 	if name := fittingPreset(t.Header); name != "" {
 		hint = ", which fits --from " + name
 	} else if _, err := locate(t.Header, bankless); err == nil {

@@ -209,7 +209,9 @@ func (n *network) reverse(r *payment, earlier []payment) {
 		for i := range slices.Backward(earlier) {
 			p := &earlier[i]
 			if f := fit(r, p); f > rating {
-				best, rating, bothWays = p, f, false
+				best = p
+				rating = f
+				bothWays = false
 			} else if f > 0 && f == rating && p.source != best.source {
 				bothWays = true
 			}
@@ -228,7 +230,9 @@ func (n *network) reverse(r *payment, earlier []payment) {
 		if bothWays {
 			n.left.bothWays.addAt(where)
 		}
-		r.source, r.destination, r.flags = best.source, best.destination, r.flags&^(eitherWay|orSwapped)
+		r.source = best.source
+		r.destination = best.destination
+		r.flags = r.flags &^ (eitherWay | orSwapped)
 		m, count := min(r.amount, best.amount), min(r.count, best.count)
 		n.takeOff(r, m, count)
 		n.takeOff(best, m, count)

@@ -158,7 +158,9 @@ func (t *table) accountAt(k key) uint32 {
 // merge moves what is known of an account to its other entry, and leaves the first without an id.
 func (n *network) merge(from, to uint32) {
 	a, b := &n.accounts[from], &n.accounts[to]
-	a.id, b.cash, b.line = "", a.cash+b.cash, cmp.Or(b.line, a.line)
+	a.id = ""
+	b.cash = a.cash + b.cash
+	b.line = cmp.Or(b.line, a.line)
 	if n.labelled[from] {
 		n.labelled[to] = true
 	}

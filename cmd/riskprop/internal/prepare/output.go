@@ -232,10 +232,14 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, d
 			row[0], row[1] = noPayer, config.OutsideBank
 		}
 		number = p.amount.append(number[:0])
-		row[2], row[3], row[4] = into.id, n.banks[into.bank], string(number)
+		row[2] = into.id
+		row[3] = n.banks[into.bank]
+		row[4] = string(number)
 		row[5], row[6] = strconv.Itoa(int(p.day)), n.kinds[p.kind].name
 		if p.destination == 0 {
-			row[2], row[3], row[6] = "", "", ledger.Withdrawal
+			row[2] = ""
+			row[3] = ""
+			row[6] = ledger.Withdrawal
 		}
 		if daily {
 			row[5], row = strconv.Itoa(c.period(p.day)), row[:7]

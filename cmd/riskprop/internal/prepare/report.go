@@ -307,7 +307,9 @@ func (n reporter) warnOfCodes() {
 // warnOfOddIDs names customers without an IBAN at a bank whose others have one. They may be foreign
 // accounts whose bank was left empty. It also names such accounts at peers, who will not match them.
 func (n reporter) warnOfOddIDs() {
-	ibans, odd, atPeers := 0, tally{}, tally{}
+	ibans := 0
+	odd := tally{}
+	atPeers := tally{}
 	for _, a := range n.all {
 		switch {
 		case n.banks[a.bank] != n.own:

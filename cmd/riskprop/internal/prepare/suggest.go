@@ -119,12 +119,19 @@ func isNegative(text string) bool {
 func (d *draft) transactions(own string) {
 	when := cmp.Or(d.byName(timeRole), d.byName(stepRole), d.byValues(isDate)).take()
 	direction := d.find(directionRole).take()
-	amount, debit, credit := d.byName(amountRole), d.byName(debitRole), d.byName(creditRole)
+	amount := d.byName(amountRole)
+	debit := d.byName(debitRole)
+	credit := d.byName(creditRole)
 	if debit.profile != nil && credit.profile != nil && debit != credit && (amount.profile == nil || amount.filled < d.rows) {
-		amount, direction, debit, credit = choice{}, choice{}, debit.take(), credit.take()
+		amount = choice{}
+		direction = choice{}
+		debit = debit.take()
+		credit = credit.take()
 	} else {
 		decimals := func(text string) bool { return isNumber(text) && strings.ContainsAny(text, ".,") }
-		amount, debit, credit = cmp.Or(amount, d.byValues(decimals), d.byValues(isNumber)).take(), choice{}, choice{}
+		amount = cmp.Or(amount, d.byValues(decimals), d.byValues(isNumber)).take()
+		debit = choice{}
+		credit = choice{}
 	}
 	for _, c := range []*choice{&amount, &debit, &credit} {
 		if c.profile != nil && isMinorUnit(c.folded) {
@@ -288,7 +295,9 @@ func layoutsOf(c *profile) (layouts []string, days span) {
 		"YYYY-MM-DD", "DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY", "MM.DD.YYYY",
 		"DD-MMM-YY", "DD MMM YY", "DDMMMYY", "YY-MM-DD", "YY/MM/DD", "YY.MM.DD",
 	} {
-		clock, read, result := newClock(config.Time{Layout: layout}), 0, span{}
+		clock := newClock(config.Time{Layout: layout})
+		read := 0
+		result := span{}
 		for text := range c.values {
 			if d, err := clock.read(text); err == nil {
 				result.add(d)
@@ -296,7 +305,9 @@ func layoutsOf(c *profile) (layouts []string, days span) {
 			}
 		}
 		if read > most {
-			most, layouts, results = read, nil, nil
+			most = read
+			layouts = nil
+			results = nil
 		}
 		if read == most && !slices.Contains(results, result) {
 			layouts, results = append(layouts, layout), append(results, result)

@@ -189,9 +189,13 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	if c.WSSPort != 0 || c.MaxStore != 0 {
 		return errors.New("--accounts writes only accounts: leave out --websocket-port and --max-store")
 	}
-	name, guide, render := accountsFile, serverconf.AccountsInstructions(), usersOf(consortium).RenderAccounts
+	name := accountsFile
+	guide := serverconf.AccountsInstructions()
+	render := usersOf(consortium).RenderAccounts
 	if c.Accounts == "nsc" {
-		name, guide, render = "accounts.sh", serverconf.ScriptInstructions(), usersOf(consortium).RenderScript
+		name = "accounts.sh"
+		guide = serverconf.ScriptInstructions()
+		render = usersOf(consortium).RenderScript
 	}
 	text, err := render()
 	if err != nil {

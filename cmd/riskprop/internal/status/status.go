@@ -234,7 +234,9 @@ func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason
 		return err
 	}
 	s := session.NewStatus(d.Session, d.Deadline(), r.screen.Now())
-	s.State, s.Name, s.Reason = session.Silent, "agree", reason
+	s.State = session.Silent
+	s.Name = "agree"
+	s.Reason = reason
 	return r.write(s)
 }
 

@@ -128,7 +128,9 @@ func (p *parquetFile) readRow() (err error) {
 	p.left--
 	p.record.Faults = nil
 	for _, field := range p.fields {
-		c, text, fault := &p.columns[field], "", errType
+		c := &p.columns[field]
+		text := ""
+		fault := errType
 		if c.format != nil {
 			value, err := c.next()
 			if err != nil {
@@ -266,9 +268,13 @@ func timeFormatter(unit format.TimeUnit, layout string) func(parquet.Value) stri
 
 // formatReal treats NaN as null, as data frames do.
 func formatReal(v parquet.Value) string {
-	x, exact, bits := v.Double(), float64(1<<53), 64
+	x := v.Double()
+	exact := float64(1 << 53)
+	bits := 64
 	if v.Kind() == parquet.Float {
-		x, exact, bits = float64(v.Float()), 1<<24, 32
+		x = float64(v.Float())
+		exact = 1 << 24
+		bits = 32
 	}
 	if math.IsNaN(x) {
 		return ""

@@ -147,7 +147,9 @@ func (p *pageCheck) unpad(h format.PageHeader, offset int64, codec format.Compre
 // page checks that the encodings of a page hold no more values than its header says. It returns by
 // how many bytes shared prefixes expand it. Reading past the end panics, as in the library.
 func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, levelBits, values uint64) (int64, error) {
-	c, encoding, size := cursor{rest: p.packed}, h.DataPageHeader.V.Encoding, int(h.UncompressedPageSize)
+	c := cursor{rest: p.packed}
+	encoding := h.DataPageHeader.V.Encoding
+	size := int(h.UncompressedPageSize)
 	var levels []byte
 	if v2 := h.DataPageHeaderV2.V; h.Type == format.DataPageV2 {
 		c.take(uint64(v2.RepetitionLevelsByteLength))
@@ -166,7 +168,9 @@ func (p *pageCheck) page(h *format.PageHeader, codec format.CompressionCodec, le
 	if h.Type == format.DataPage && levelBits > 0 {
 		levels = c.take(uint64(binary.LittleEndian.Uint32(c.take(4))))
 	}
-	ok, expanded, body := levelBits == 0 || runsFit(levels, levelBits, values), int64(0), c.rest
+	ok := levelBits == 0 || runsFit(levels, levelBits, values)
+	expanded := int64(0)
+	body := c.rest
 	switch {
 	case !ok || len(body) == 0:
 	case encoding == format.RLEDictionary, encoding == parquet.PlainDictionary.Encoding():
@@ -319,7 +323,9 @@ func (c *cursor) skipThrift(kind byte, depth int) bool {
 		c.take(c.uvarint())
 	case thriftList:
 		header := c.take(1)[0]
-		n, element, cost := uint64(header>>4), max(header&15, thriftByte), 16
+		n := uint64(header >> 4)
+		element := max(header&15, thriftByte)
+		cost := 16
 		if n == 15 {
 			n = c.uvarint()
 		}

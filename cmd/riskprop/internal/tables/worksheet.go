@@ -111,7 +111,9 @@ type worksheet struct {
 
 func (w *worksheet) next() (tabular.Record, error) {
 	r := &w.record
-	r.Cells, r.Kinds, r.Faults = r.Cells[:0], r.Kinds[:0], nil
+	r.Cells = r.Cells[:0]
+	r.Kinds = r.Kinds[:0]
+	r.Faults = nil
 	for {
 		element, err := w.nextElement()
 		switch {

@@ -90,7 +90,9 @@ func (t *Table) openXLSX(name string, data *io.SectionReader, o Options) error {
 			fitting = append(fitting, s.name)
 		}
 		if fits || t.Reader == nil {
-			t.Reader, t.Sheet, t.progress = w.reader, s.name, p.progress
+			t.Reader = w.reader
+			t.Sheet = s.name
+			t.progress = p.progress
 		}
 	}
 	switch {

@@ -144,7 +144,9 @@ func scaleReference(z []uint64, y *[Lanes]uint64, m []uint64, k0 *[Lanes]uint64)
 
 // remaindersReference implements Remainders.
 func remaindersReference(z, x, table []uint64) {
-	weight, m, k0 := at(table, Run), at(table, Run+1), at(table, Run+2)
+	weight := at(table, Run)
+	m := at(table, Run+1)
+	k0 := at(table, Run+2)
 	for i := range len(z) / Lanes {
 		var low, high vector
 		addProduct(&low, &high, weight, at(z, i))

@@ -61,7 +61,9 @@ func (k Kernel) Aliases(t testing.TB, what string, x, y, product, square []uint6
 		{"all the same", square, func(x, _, t []uint64) []uint64 { k.Mul(x, x, x, t); return x }},
 		{"square in place", square, func(x, _, t []uint64) []uint64 { k.Sqr(x, x, t); return x }},
 	} {
-		a, b, working := Guard(x), Guard(y), Dirty(k.Scratch)
+		a := Guard(x)
+		b := Guard(y)
+		working := Dirty(k.Scratch)
 		got := c.call(a.Words, b.Words, working.Words)
 		if !slices.Equal(got, c.want) || !a.Intact() || !b.Intact() || !working.Intact() {
 			t.Errorf("%s, %s: got %x, want %x", what, c.name, got, c.want)
