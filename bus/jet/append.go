@@ -77,7 +77,7 @@ func (l *Log) publish(ctx context.Context, at place, data []byte) error {
 func (l *Log) compare(ctx context.Context, at place, data []byte, refusal error) error {
 	stored, err := l.read(ctx, at)
 	switch {
-	case errors.Is(err, errNoise):
+	case errors.Is(err, errIgnored):
 		return fmt.Errorf("%w: %w", bus.ErrTaken, err)
 	case errors.Is(err, bus.ErrNone) && strings.Contains(refusal.Error(), quotaExceeded):
 		return ErrFull

@@ -16,8 +16,8 @@ const (
 	statusNotFound = "404"
 )
 
-// errNoise means that the subject holds a message that this module cannot have written.
-var errNoise = errors.New("a message of an impossible size")
+// errIgnored means that the subject holds a message that this module cannot have written.
+var errIgnored = errors.New("a message of an impossible size")
 
 // Get implements bus.Log. It also returns bus.ErrNone for noise, see the package comment.
 func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) {
@@ -37,7 +37,7 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 		return len(data), err
 	}
 	err = l.transfer(ctx, w, try, l.directGet(at))
-	if errors.Is(err, bus.ErrNone) && !errors.Is(err, errNoise) && l.doubtsAbsence(subject) {
+	if errors.Is(err, bus.ErrNone) && !errors.Is(err, errIgnored) && l.needsQuorum(subject) {
 		if err = l.awaitQuorum(ctx); err == nil {
 			err = l.transfer(ctx, w, try, l.directGet(at))
 		}
@@ -49,7 +49,7 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 }
 
 // read makes one attempt to get the data at a place. If there is no record, the error wraps
-// bus.ErrNone, and if there is noise, also errNoise.
+// bus.ErrNone, and if there is noise, also errIgnored.
 //
 // The server sends the headers that were stored with a message along. So the writer of a message
 // can make it look like an answer without one, and hide it. It could as well not have written it.
@@ -59,7 +59,7 @@ func (l *Log) read(ctx context.Context, at place) ([]byte, error) {
 		return nil, err
 	}
 	if !bus.ReadableSize(at.record, len(m.Data)) {
-		return nil, fmt.Errorf("%w: %w", bus.ErrNone, errNoise)
+		return nil, fmt.Errorf("%w: %w", bus.ErrNone, errIgnored)
 	}
 	return m.Data, nil
 }

@@ -22,26 +22,26 @@ func (o *operator) streams(ctx context.Context) (all []*jetstream.StreamInfo, er
 	err = o.persist(ctx, func(ctx context.Context) error {
 		all = nil
 		for offset := 0; ; {
-			var page struct {
+			var list struct {
 				Total, Limit int
 				Streams      []*jetstream.StreamInfo
 				Missing      []string // includes offline streams
 			}
-			if err := o.call(ctx, "STREAM.LIST", map[string]int{"offset": offset}, &page); err != nil {
+			if err := o.call(ctx, "STREAM.LIST", map[string]int{"offset": offset}, &list); err != nil {
 				return err
 			}
-			for _, name := range page.Missing {
+			for _, name := range list.Missing {
 				if belongs(name, o.want.Name) {
 					return o.advise(name, fmt.Errorf("%w: the stream %s is unavailable: start all servers, and check their output", errAgain, name))
 				}
 			}
-			for _, s := range page.Streams {
+			for _, s := range list.Streams {
 				if s != nil && belongs(s.Config.Name, o.want.Name) && find(all, s.Config.Name) == nil {
 					all = append(all, s)
 				}
 			}
-			offset += max(page.Limit, 1)
-			if offset >= page.Total {
+			offset += max(list.Limit, 1)
+			if offset >= list.Total {
 				return nil
 			}
 		}

@@ -153,7 +153,7 @@ type Log struct {
 	cache    headCache
 	damage   atomic.Pointer[damage] // nil unless Tail is stuck at a gap
 	idleOn   atomic.Uint64          // 1 + the connection on which Tail waits at the end, or 0
-	noise    atomic.Uint64
+	ignored  atomic.Uint64
 	rebuilt  atomic.Uint64
 	retries  atomic.Uint64
 	outages  Outages
@@ -206,7 +206,7 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 
 // Stats returns the counters.
 func (l *Log) Stats() Stats {
-	return Stats{Noise: l.noise.Load(), Rebuilt: l.rebuilt.Load(), Retries: l.retries.Load()}
+	return Stats{Noise: l.ignored.Load(), Rebuilt: l.rebuilt.Load(), Retries: l.retries.Load()}
 }
 
 // Unreplicated reports whether a single server of a cluster has the log, as Tail has found it last.

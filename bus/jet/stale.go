@@ -29,9 +29,9 @@ func (a *absences) lasting(subject string) bool {
 	return lasting
 }
 
-// doubtsAbsence reports whether an empty subject needs the confirmation of a quorum. A server that
+// needsQuorum reports whether an empty subject needs the confirmation of a quorum. A server that
 // is cut off from its cluster keeps answering direct gets from its stale replica.
-func (l *Log) doubtsAbsence(subject string) bool {
+func (l *Log) needsQuorum(subject string) bool {
 	hasConsumer := l.heard.Load() != nil
 	return hasConsumer && l.nc.ConnectedClusterName() != "" && l.absences.lasting(subject)
 }

@@ -67,10 +67,10 @@ func (r *reader) reset(ctx context.Context) error {
 		return r.reset(ctx)
 	}
 	if need := max(r.last, r.after); r.end < need {
-		if r.doubtful.IsZero() {
-			r.doubtful = time.Now()
+		if r.tooShort.IsZero() {
+			r.tooShort = time.Now()
 		}
-		if time.Since(r.doubtful) >= l.cfg.ReplicaLag {
+		if time.Since(r.tooShort) >= l.cfg.ReplicaLag {
 			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, need)
 		}
 		return fmt.Errorf("%w: record %d is missing, perhaps because a replica lags behind", errLost, need)
@@ -79,7 +79,7 @@ func (r *reader) reset(ctx context.Context) error {
 	r.synced = true
 	r.verified = r.last == 0
 	r.due = true
-	r.doubtful = time.Time{}
+	r.tooShort = time.Time{}
 	r.connection = connection
 	r.moved = time.Now()
 	return nil

@@ -95,7 +95,7 @@ type reader struct {
 	begun    time.Time
 	trouble  backoff   // before the next reset; it begins anew when a message was handled
 	answered bool      // the log has answered at least once
-	doubtful time.Time // when the log was first found to be too short; zero if it is not
+	tooShort time.Time // when the log was first found to be too short; zero if it is not
 
 	gap        gap
 	previous   nats.SequencePair // of the last message received since the last reset
@@ -297,7 +297,7 @@ func (r *reader) advance(to bus.Record) {
 func (r *reader) deliver(next bus.Record) error {
 	switch {
 	case bus.CheckRecord(next.Subject, next.Data) != nil:
-		r.log.noise.Add(1)
+		r.log.ignored.Add(1)
 		return nil
 	case !bus.Match(r.filter, next.Subject) || r.seen[next.Subject]:
 		return nil

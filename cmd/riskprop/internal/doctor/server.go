@@ -198,19 +198,19 @@ func (c *checker) checkMonitors(ctx context.Context) {
 	}
 	for _, address := range c.party.Monitor {
 		limited, cancel := context.WithTimeout(ctx, c.timeout)
-		page, err := monitor.Read(limited, address)
+		storage, err := monitor.Read(limited, address)
 		cancel()
 		if err != nil {
 			c.warn("sync", "correct monitor in the configuration, or remove it: often only the server's own machine "+
 				"can reach it", "%v", err)
 			continue
 		}
-		if page.Refusal != "" {
-			c.fail("writes", monitor.Remedy, "%s: the server refuses writes: %s", address, page.Refusal)
+		if storage.Refusal != "" {
+			c.fail("writes", monitor.Remedy, "%s: the server refuses writes: %s", address, storage.Refusal)
 			continue
 		}
-		c.checkRoom(address, page)
-		if !page.Config.SyncAlways {
+		c.checkRoom(address, storage)
+		if !storage.Config.SyncAlways {
 			c.fail("sync", "set sync_interval: always in the server's configuration: otherwise a power failure loses records "+
 				"that it has acknowledged", "%s: the server does not sync every write", address)
 			continue

@@ -268,7 +268,7 @@ var isUnix = regexp.MustCompile(`^1\d{9}(\.0)?$`).MatchString
 // choice is the column for a role, or none.
 type choice struct {
 	*profile
-	doubt string
+	warning string
 }
 
 // byName returns the free column whose name and values fit a role best.
@@ -290,10 +290,10 @@ func (s *sample) byName(r role) (best choice) {
 		if points > rating {
 			best, rating = choice{profile: c}, points
 			if !r.whole.MatchString(c.folded) {
-				best.doubt = "chosen by a part of its name"
+				best.warning = "chosen by a part of its name"
 			}
 		} else if points == rating {
-			best.doubt = "or " + ledger.Quote(c.name)
+			best.warning = "or " + ledger.Quote(c.name)
 		}
 	}
 	return best

@@ -67,10 +67,10 @@ type draft struct {
 
 func (d *draft) addf(format string, args ...any) { fmt.Fprintf(&d.text, format+"\n", args...) }
 
-// add adds a line, and marks it if there is a doubt.
-func (d *draft) add(line, doubt string) {
-	if doubt != "" {
-		line = fmt.Sprintf("%-38s # UNSURE: %s", line, doubt)
+// add adds a line, and marks it if there is a warning.
+func (d *draft) add(line, warning string) {
+	if warning != "" {
+		line = fmt.Sprintf("%-38s # UNSURE: %s", line, warning)
 	}
 	d.addf("%s", line)
 }
@@ -78,7 +78,7 @@ func (d *draft) add(line, doubt string) {
 // column adds the key for a column, if there is one.
 func (d *draft) column(key string, c choice) *profile {
 	if c.take().profile != nil {
-		d.add("  "+key+": "+scalar(c.name), c.doubt)
+		d.add("  "+key+": "+scalar(c.name), c.warning)
 	}
 	return c.profile
 }
@@ -135,7 +135,7 @@ func (d *draft) transactions(own string) {
 	}
 	for _, c := range []*choice{&amount, &debit, &credit} {
 		if c.profile != nil && isMinorUnit(c.folded) {
-			c.doubt = "if these are cents, map a currency column and give it a rate of 0.01"
+			c.warning = "if these are cents, map a currency column and give it a rate of 0.01"
 		}
 	}
 	signed := len(amount.some(isNegative)) > 0
@@ -182,7 +182,7 @@ func (d *draft) currency(amount choice) choice {
 	c := cmp.Or(d.byName(byName), d.byValues(isCurrency))
 	if c.profile != nil && len(c.values) > 1 &&
 		(d.byName(moneyRole).profile != nil || amount.profile != nil && namesCurrency(amount.name)) {
-		c.doubt = "remove this if the amounts are converted already"
+		c.warning = "remove this if the amounts are converted already"
 	}
 	return c
 }
@@ -198,7 +198,7 @@ func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
 			other = cmp.Or(d.byValues(isIBAN), d.byName(counterpartyRole), d.anotherAccount())
 		}
 		if own.profile != nil && other.profile == nil {
-			own.doubt = "this may be the counterparty; every row needs both accounts"
+			own.warning = "this may be the counterparty; every row needs both accounts"
 		}
 		return []*profile{d.required("account", own), d.party("counterparty", other),
 			d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
@@ -217,9 +217,9 @@ func (d *draft) party(key string, c choice) *profile {
 	switch {
 	case c.profile == nil:
 	case !c.mostly(func(text string) bool { return strings.ContainsAny(text, "0123456789") }):
-		c.doubt = "the values look like names, not account numbers"
+		c.warning = "the values look like names, not account numbers"
 	case len(c.values) == 1 && c.filled > 2 && !c.mostly(isIBAN):
-		c.doubt = "it has only one value"
+		c.warning = "it has only one value"
 	}
 	return d.required(key, c)
 }
@@ -227,7 +227,7 @@ func (d *draft) party(key string, c choice) *profile {
 func (d *draft) anotherAccount() choice {
 	c := d.byName(holderRole)
 	if c.profile != nil {
-		c.doubt = "its name does not say whose account this is"
+		c.warning = "its name does not say whose account this is"
 	}
 	return c
 }
@@ -265,25 +265,25 @@ var (
 )
 
 func (d *draft) filters(kinds *profile) {
-	condition := func(key string, c *profile, test func(string) bool, doubt string) bool {
+	condition := func(key string, c *profile, test func(string) bool, warning string) bool {
 		values := c.some(test)
 		if len(values) > 0 {
 			c.taken = true
-			d.add(fmt.Sprintf("%s: {%s: %s}", key, scalar(c.name), sequence(values)), doubt)
+			d.add(fmt.Sprintf("%s: {%s: %s}", key, scalar(c.name), sequence(values)), warning)
 		}
 		return len(values) > 0
 	}
 	if at := slices.IndexFunc(d.header, isStatus); at >= 0 {
 		c := d.columns[at]
-		if doubt := "skip what was not booked, of " +
-			ledger.QuoteAll(c.some(anyText)); !condition("skip", c, isUnbooked, doubt) {
-			d.add(fmt.Sprintf("# skip: {%s: []}", scalar(c.name)), doubt)
+		if warning := "skip what was not booked, of " +
+			ledger.QuoteAll(c.some(anyText)); !condition("skip", c, isUnbooked, warning) {
+			d.add(fmt.Sprintf("# skip: {%s: []}", scalar(c.name)), warning)
 		}
 	}
-	const doubt = "do these rows take back a payment?"
+	const warning = "do these rows take back a payment?"
 	yes := func(text string) bool { return tabular.ClassifyLabel(text) == tabular.Positive }
-	if !condition("reversals", d.byName(reversalRole).profile, yes, doubt) {
-		condition("reversals", kinds, isReversal, doubt)
+	if !condition("reversals", d.byName(reversalRole).profile, yes, warning) {
+		condition("reversals", kinds, isReversal, warning)
 	}
 }
 
@@ -400,13 +400,13 @@ func (d *draft) banks(sides []*profile, own string) {
 		counts[code] += count
 	}
 	codes := mostFrequent(counts, anyText)
-	const doubt = "give each member's codes its name in the consortium; other banks need no line"
+	const warning = "give each member's codes its name in the consortium; other banks need no line"
 	switch {
 	case len(codes) == 0:
 	case own == "" || counts[foldCode(own)] > 0 || counts[codes[0]] < d.rows:
-		d.add("# banks:", doubt)
+		d.add("# banks:", warning)
 	default:
-		d.add("banks:", doubt)
+		d.add("banks:", warning)
 		d.add("  "+scalar(codes[0])+": "+scalar(own), "the most frequent code")
 		codes = codes[1:]
 	}
