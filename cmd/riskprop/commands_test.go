@@ -9,6 +9,7 @@ import (
 
 // TestScriptCommands: the commands of the scripts fail when they should.
 func TestScriptCommands(t *testing.T) {
+	t.Parallel()
 	scripts := testscript.Params{Dir: "testdata/commands", ContinueOnError: true, Cmds: scriptCommands()}
 	scripts.Cmds["fails"] = fails
 	runScripts(t, scripts, func(*testscript.Env) error { return nil })

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"riskprop/bus/linktest"
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest/long"
@@ -150,12 +152,12 @@ func keyCommands(t *testing.T, binary, work string) {
 func compareWithPlain(t *testing.T, work, data string) {
 	t.Helper()
 	clear := filepath.Join(t.TempDir(), "plain")
-	if got := runHere(t, "plain", "--data", data, "--out", clear, "--alert-share", "0.02"); got.status != statusOK {
+	if got := clitest.Run(t, "plain", "--data", data, "--out", clear, "--alert-share", "0.02"); got.Status != cli.StatusOK {
 		t.Fatal(got)
 	}
 	for _, bank := range []string{"alice", "bob", "charlie"} {
 		private := parseScores(t, filepath.Join(work, "scores", bank, "run-2026-q4", "scores.csv"))
-		if err := sameScores(private, parseScores(t, filepath.Join(clear, bank, "scores.csv")), 1e-6); err != nil {
+		if err := clitest.SameScores(private, parseScores(t, filepath.Join(clear, bank, "scores.csv")), 1e-6); err != nil {
 			t.Errorf("%s: %v", bank, err)
 		}
 	}

@@ -62,6 +62,7 @@ func compareNames(t *testing.T, code, manual []string) {
 
 // TestDocumentedKeys compares the configuration reference with the keys that the parsers accept.
 func TestDocumentedKeys(t *testing.T) {
+	t.Parallel()
 	// The error for an unknown key lists the known ones.
 	unknown := []byte("version: 1\nunknown: 1\n")
 	errs := make(map[string]error)
@@ -96,6 +97,7 @@ func TestDocumentedKeys(t *testing.T) {
 
 // TestDocumentedDefaults checks that writing a documented default into a session changes nothing.
 func TestDocumentedDefaults(t *testing.T) {
+	t.Parallel()
 	for heading, minimal := range map[string]string{
 		"### Key generation": "kind: keygen\n",
 		"### Propagation":    "kind: propagate\nkey_session: k\nperiods: 1\niterations: 3\ndelta: 0.8\n",
@@ -122,6 +124,7 @@ func TestDocumentedDefaults(t *testing.T) {
 
 // TestDocumentedMetrics compares the manual with the series and the alert rules.
 func TestDocumentedMetrics(t *testing.T) {
+	t.Parallel()
 	root := moduleRoot(t)
 	var names []string
 	for folder := range imports(t, root) {
@@ -163,6 +166,7 @@ func metricNames(t *testing.T, path string) []string {
 
 // TestDocumentedColumns compares the manual with the header of scores.csv.
 func TestDocumentedColumns(t *testing.T) {
+	t.Parallel()
 	documented := tableNames(pageSection(t, "docs/outputs.md", "## scores.csv"))
 	if want := analysis.Columns(); !slices.Equal(documented, want) {
 		t.Errorf("the manual has the columns\n%q, and scores.csv\n%q", documented, want)
@@ -170,6 +174,7 @@ func TestDocumentedColumns(t *testing.T) {
 }
 
 func TestDocumentedCaseColumns(t *testing.T) {
+	t.Parallel()
 	documented := tableNames(pageSection(t, "docs/outputs.md", "## cases.csv"))
 	if want := analysis.CaseColumns(); !slices.Equal(documented, want) {
 		t.Errorf("the manual has the columns\n%q, and cases.csv\n%q", documented, want)
@@ -178,6 +183,7 @@ func TestDocumentedCaseColumns(t *testing.T) {
 
 // TestDocumentedJSON checks that the manual names every key of the reports, and lists no others.
 func TestDocumentedJSON(t *testing.T) {
+	t.Parallel()
 	page := captures("`(\\w+)`", readPage(t, "docs/outputs.md")) // reports share nested objects
 	for heading, report := range map[string]reflect.Type{
 		"## run.json": reflect.TypeFor[analysis.Run](),
@@ -226,6 +232,7 @@ func jsonKeys(of reflect.Type) []string {
 
 // TestReadmeExample checks that the README's program is the library's Example, which go test runs.
 func TestReadmeExample(t *testing.T) {
+	t.Parallel()
 	example := captures(`(?ms)^func Example\(\) \{$(.*?)^\}$`, readPage(t, "party/riskprop/example_test.go"))
 	blocks := strings.Join(codeBlocks(readPage(t, "README.md"), "go"), "")
 	program := captures(`(?ms)^func main\(\) \{$(.*?)^\}$`, blocks)
@@ -236,6 +243,7 @@ func TestReadmeExample(t *testing.T) {
 
 // TestLinksLeadSomewhere checks the file and the anchor of every relative link in the documents.
 func TestLinksLeadSomewhere(t *testing.T) {
+	t.Parallel()
 	root, count := moduleRoot(t), 0
 	for page := range documents(t, root) {
 		for _, link := range captures(`\]\(([^):]+)\)`, prose(t, page)) {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"riskprop/bus/linktest"
+	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/partytest/long"
 )
 
@@ -97,6 +98,7 @@ kill() {
 `
 
 func TestShellPrelude(t *testing.T) {
+	t.Parallel()
 	for script, passes := range map[string]bool{
 		`true & a=$!; true & wait $a $!`:  true,
 		`false & a=$!; true & wait $a $!`: false,
@@ -189,6 +191,7 @@ func codeBlocks(page, info string) []string {
 // TestDocumentedCommands checks that the program understands every command that a document has
 // within its text, or in a code block that no test runs.
 func TestDocumentedCommands(t *testing.T) {
+	t.Parallel()
 	count := 0
 	for file := range documents(t, moduleRoot(t)) {
 		commands := captures("`riskprop ([^`]+)`", readPage(t, file))
@@ -215,6 +218,7 @@ func TestDocumentedCommands(t *testing.T) {
 // TestDeployedCommands does the same for the systemd units and the Kubernetes manifests, whose own
 // tools do not know the program's flags.
 func TestDeployedCommands(t *testing.T) {
+	t.Parallel()
 	flat := strings.NewReplacer("\\\n", " ", ",", "", `"`, "")
 	for files, pattern := range map[string]string{
 		"systemd/*.service": `(?m)^Exec\w+=\S*/riskprop (.*)`,
@@ -238,11 +242,7 @@ func TestDeployedCommands(t *testing.T) {
 // understood returns an error for a command with a word or a flag that does not exist. Flags that
 // are required may be missing, since a text names only those that it is about.
 func understood(args []string) error {
-	parser, err := newParser(new(commandLine))
-	if err != nil {
-		return err
-	}
-	_, err = parser.Parse(args)
+	err := cli.Parse(args)
 	if err != nil && regexp.MustCompile(`^(missing flags|(server-config: )?expected|audit replay: name a file)`).MatchString(err.Error()) {
 		return nil
 	}

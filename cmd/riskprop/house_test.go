@@ -119,7 +119,9 @@ func arrows() []row {
 		{"bus/bustest", shell, "bus", "pgregory.net/rapid"},
 
 		// The command. What its subcommands may import is in commandRows.
-		{"cmd/riskprop", shell, command + "/* party party/* crypto/modular", "*"},
+		{"cmd/riskprop", shell, command + "/cli", std},
+		{command + "/cli", shell, command + "/* party party/* crypto/modular", "*"},
+		{command + "/clitest", shell, command + "/cli bus/linktest party/ledger party/partytest/*", "*"},
 
 		// Data.
 		{"exampledata", shell, "", std},
@@ -293,6 +295,7 @@ func skipFolder(root, path string) error {
 }
 
 func TestImportsFollowTheArrows(t *testing.T) {
+	t.Parallel()
 	found := imports(t, moduleRoot(t))
 	rows := map[string]row{}
 	for _, r := range arrows() {
@@ -336,7 +339,8 @@ func TestArrowsRefuse(t *testing.T) {
 		"party/node -> riskprop/bus/jet", "party/node -> github.com/nats-io/nats.go", "party/node -> riskprop/crypto/seal",
 		"bus -> riskprop/schema", "bus/mem -> riskprop/bus/jet", "bus/jet -> riskprop/schema",
 		"bus/natsserver -> github.com/nats-io/nats.go", "bus/jet -> github.com/nats-io/nats-server/v2/server",
-		"cmd/riskprop -> github.com/nats-io/nats.go/jetstream", "cmd/riskprop -> github.com/vmihailenco/msgpack/v5",
+		"cmd/riskprop/internal/cli -> github.com/nats-io/nats.go/jetstream",
+		"cmd/riskprop/internal/cli -> github.com/vmihailenco/msgpack/v5",
 		"exampledata -> riskprop/party/ledger", "cmd/riskprop/internal/audit -> riskprop/cmd/riskprop/internal/status",
 		"cmd/riskprop/internal/ui -> riskprop/cmd/riskprop/internal/member", "party/analysis -> riskprop/party/client",
 	} {
@@ -348,7 +352,8 @@ func TestArrowsRefuse(t *testing.T) {
 	for _, arrow := range []string{
 		"crypto/seal -> crypto/ecdh", "crypto/modular -> golang.org/x/sys/cpu", "crypto/paillier -> riskprop/crypto/shamir",
 		"schema -> github.com/vmihailenco/msgpack/v5", "party/node -> time", "bus/jet -> github.com/nats-io/nats.go/jetstream",
-		"cmd/riskprop/internal/member -> riskprop/party/node", "cmd/riskprop -> github.com/alecthomas/kong", "exampledata -> math/rand/v2",
+		"cmd/riskprop/internal/member -> riskprop/party/node", "cmd/riskprop/internal/cli -> github.com/alecthomas/kong",
+		"exampledata -> math/rand/v2",
 	} {
 		folder, path, _ := strings.Cut(arrow, " -> ")
 		if err := rows[folder].check(path); err != nil {

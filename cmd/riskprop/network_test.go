@@ -18,6 +18,7 @@ import (
 
 // TestNetwork runs a consortium on a stock nats-server, behind tinyproxy.
 func TestNetwork(t *testing.T) {
+	t.Parallel()
 	long.Test(t)
 	if _, err := exec.LookPath("tinyproxy"); err != nil {
 		t.Fatal("tinyproxy is not installed: apt-get install tinyproxy-bin")

@@ -71,6 +71,7 @@ func comments(t *testing.T, root string, check func(place, folder, text string))
 
 // TestReferencesLeadSomewhere: a document that a comment names exists, with the section that it names.
 func TestReferencesLeadSomewhere(t *testing.T) {
+	t.Parallel()
 	root := moduleRoot(t)
 	known, count := documents(t, root), 0
 	reference := regexp.MustCompile(`([A-Za-z0-9_./-]+\.md)(?:, sections? ([0-9]+(?:\.[0-9]+)*)(?:(?: to |, | and )([0-9]+(?:\.[0-9]+)*))?)?`)
@@ -120,6 +121,7 @@ func hasSection(headings []string, section string) bool {
 // TestDocLinksLeadSomewhere: a link in brackets in a package's comments names something of
 // that package.
 func TestDocLinksLeadSomewhere(t *testing.T) {
+	t.Parallel()
 	root := moduleRoot(t)
 	names := make(map[string]map[string]bool) // by folder
 	for folder := range imports(t, root) {

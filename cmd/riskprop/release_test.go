@@ -30,6 +30,7 @@ const maxReleaseSize = 800_000
 //
 // immediately before it, and stay as they are from then on.
 func TestReleases(t *testing.T) {
+	t.Parallel()
 	const releases = "testdata/releases"
 	if *release != "" {
 		if version := strings.TrimPrefix(*release, "v"); config.Build() != version {
@@ -56,6 +57,7 @@ func TestReleases(t *testing.T) {
 	}
 	for _, folder := range folders {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
+			t.Parallel()
 			scripts := []string{releases + "/read.txtar"}
 			if filepath.Base(folder) != "v0.1.0" { // the only release without protocol 5
 				scripts = append(scripts, releases+"/read5.txtar", "testdata/compat/requests.txtar")

@@ -21,6 +21,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"riskprop/bus/linktest"
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/ledger"
 )
 
@@ -162,7 +164,7 @@ func serve(ts *testscript.TestScript, neg bool, args []string) {
 		e.stop, e.reload = nil, nil
 		cancel()
 		err := <-ended
-		if cmd.ProcessState.ExitCode() != statusOK || !strings.HasSuffix(stdout.all.String(), "Stopped.\n") {
+		if cmd.ProcessState.ExitCode() != cli.StatusOK || !strings.HasSuffix(stdout.all.String(), "Stopped.\n") {
 			return fmt.Errorf("the server: %w: %s%s", err, stdout.all.String(), stderr.String())
 		}
 		return nil
@@ -232,7 +234,7 @@ func take(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Logf("%s: %s%s", p.name, p.stdout.String(), lastLine(p.stderr.String()))
 	}
 	for _, p := range parts {
-		if err := exited(p.err, p.stderr.String(), want); err != nil {
+		if err := clitest.Exited(p.err, p.stderr.String(), want); err != nil {
 			ts.Fatalf("%s: %v: %s", p.name, err, p.stderr.String())
 		}
 	}
@@ -251,28 +253,6 @@ func due(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	line := "deadline: " + time.Now().Add(time.Duration(seconds)*time.Second+2*ensembleOf(ts).pace).UTC().Format(time.RFC3339) + "\n"
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(ts.ReadFile(args[1])+line), 0o600))
-}
-
-// replace: replace FILE OLD 'NEW' changes a text in a file, wherever it is; NEW has the escapes of
-// a Go string.
-func replace(ts *testscript.TestScript, _ bool, args []string) {
-	text := ts.ReadFile(args[0])
-	changed := strings.ReplaceAll(text, args[1], unquoted(ts, args[2]))
-	if args[1] == "" || changed == text {
-		ts.Fatalf("%s has no %q to change", args[0], args[1])
-	}
-	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(changed), 0o600))
-}
-
-// cut: cut N FILE NEW makes a file of the first N bytes of another one, which has more.
-func cut(ts *testscript.TestScript, _ bool, args []string) {
-	n, err := strconv.Atoi(args[0])
-	ts.Check(err)
-	text := ts.ReadFile(args[1])
-	if len(text) <= n {
-		ts.Fatalf("%s has %d bytes", args[1], len(text))
-	}
-	ts.Check(os.WriteFile(ts.MkAbs(args[2]), []byte(text[:n]), 0o600))
 }
 
 // quicken: quicken FILE makes a share's file one that is opened without the work that keeps off
@@ -297,19 +277,6 @@ func quicken(ts *testscript.TestScript, _ bool, args []string) {
 	_, err = quick.Write(text)
 	ts.Check(errors.Join(err, quick.Close(), armored.Close()))
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), file.Bytes(), 0o600))
-}
-
-// mode: mode MODE PATH... checks who may do what with files and folders.
-func mode(ts *testscript.TestScript, _ bool, args []string) {
-	want, err := strconv.ParseUint(args[0], 8, 32)
-	ts.Check(err)
-	for _, path := range args[1:] {
-		info, err := os.Stat(ts.MkAbs(path))
-		ts.Check(err)
-		if got := info.Mode().Perm(); got != os.FileMode(want) {
-			ts.Fatalf("%s has mode %#o, want %#o", path, got, want)
-		}
-	}
 }
 
 // discreet: discreet N checks that of N secrets of the banks or more none is in what the script's

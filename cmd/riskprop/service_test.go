@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"riskprop/bus/linktest"
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -80,7 +82,7 @@ func TestServicesRestartAfterACrash(t *testing.T) {
 	}
 	submatch(t, job, `^ +shareProcessNamespace: (true)`) // as process 1 it would ignore SIGABRT
 	args := lonelyParty(t)
-	crash, usage := signalParty(t, args, syscall.SIGABRT), runHere(t, append(args, "--typo")...).status
+	crash, usage := signalParty(t, args, syscall.SIGABRT), clitest.Run(t, append(args, "--typo")...).Status
 	for file, statuses := range final {
 		if slices.Contains(statuses, strconv.Itoa(crash)) || !slices.Contains(statuses, strconv.Itoa(usage)) {
 			t.Errorf("%s gives up after %v: a crash has status %d, a wrong command line %d", file, statuses, crash, usage)
@@ -101,7 +103,7 @@ func TestKilledPartyLeavesItsHeartbeat(t *testing.T) {
 		}
 	}
 	status := signalParty(t, args, syscall.SIGTERM)
-	if left, _ := filepath.Glob("metrics/*"); status != statusFailed || len(left) != 1 || left[0] == heartbeatFile {
+	if left, _ := filepath.Glob("metrics/*"); status != cli.StatusFailed || len(left) != 1 || left[0] == heartbeatFile {
 		t.Errorf("after a clean stop: status %d, files %v", status, left)
 	}
 }
@@ -109,8 +111,8 @@ func TestKilledPartyLeavesItsHeartbeat(t *testing.T) {
 // A party that cannot even load its identity reports an end without a result.
 func TestFailedStartIsReported(t *testing.T) {
 	args := lonelyParty(t)
-	writeTestFile(t, "charlie/identity.yaml", "")
-	if got := runHere(t, args...); got.status != statusFailed {
+	clitest.Check(t, os.WriteFile("charlie/identity.yaml", []byte(""), 0o600))
+	if got := clitest.Run(t, args...); got.Status != cli.StatusFailed {
 		t.Fatal(got)
 	}
 	if verdict := submatch(t, "metrics/riskprop-charlie-propagate-end.prom", `verdict="(\w+)"`); verdict == "done" {
@@ -135,7 +137,7 @@ func TestProbesWhileReadingData(t *testing.T) {
 	address := fmt.Sprint("127.0.0.1:", port)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	run(ctx, append(lonelyParty(t), "--metrics="+address), io.Discard, onWrite(func(line string) {
+	cli.Run(ctx, append(lonelyParty(t), "--metrics="+address), io.Discard, onWrite(func(line string) {
 		if !strings.Contains(line, readingData) {
 			return
 		}

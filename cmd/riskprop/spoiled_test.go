@@ -13,6 +13,7 @@ import (
 
 // TestSpoiledMonth repeats a month by the command of the manual, with the shipped templates.
 func TestSpoiledMonth(t *testing.T) {
+	t.Parallel()
 	repair := codeBlocks(readPage(t, "docs/troubleshooting.md"), "sh")
 	if len(repair) == 0 {
 		t.Fatal("the page has no command")

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/config"
 )
 
@@ -19,6 +21,7 @@ const (
 
 // The timer fires at boot, and on every day until the template's deadline.
 func TestTimerFiresUntilTheDeadline(t *testing.T) {
+	t.Parallel()
 	submatch(t, timerFile, `^OnBootSec=(.+)`)
 	last := submatch(t, timerFile, `^OnCalendar=\*-\*-05\.\.(\d+) 04:00$`)
 	for _, template := range []string{"monthly.yaml", "neighbourhood.yaml", "version-2.yaml"} {
@@ -45,6 +48,7 @@ func unitCommand(t *testing.T, dir, setting, instance, now, exitStatus string) b
 
 // The timer's instance starts until its session has ended, and then not before the next 5th.
 func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
+	t.Parallel()
 	monthly, dir := submatch(t, timerFile, `^Unit=riskprop-party@(.+)\.service$`), t.TempDir()
 	for _, step := range []struct {
 		instance, start, stop, exitStatus string // stop is empty if the start is to be skipped
@@ -77,6 +81,7 @@ func TestServiceStartsUntilTheSessionHasEnded(t *testing.T) {
 // The service and the CronJob of monthly name the files that init and join write, and keep them
 // read-only. The service gives up after the same statuses as the Job.
 func TestMonthlyServicesFitAJoinedFolder(t *testing.T) {
+	t.Parallel()
 	const home = "/var/lib/riskprop/"
 	service := readPage(t, "configs/systemd/riskprop-monthly.service")
 	job := readPage(t, "configs/kubernetes/monthly.yaml")
@@ -93,7 +98,7 @@ func TestMonthlyServicesFitAJoinedFolder(t *testing.T) {
 			t.Errorf("%s is not read-only in both %q and %q", path, protected, mounted)
 		}
 	}
-	want := []string{fmt.Sprint(statusUsage, statusEnded)}
+	want := []string{fmt.Sprint(cli.StatusUsage, cli.StatusEnded)}
 	for pattern, text := range map[string]string{
 		`(?m)^RestartPreventExitStatus=(.*)`: service,
 		`operator: In values: \[(.*)\]`:      strings.ReplaceAll(job, ",", ""),
@@ -110,11 +115,11 @@ func joinedBank(t *testing.T) string {
 	dir := t.TempDir()
 	in := func(party, file string) string { return filepath.Join(dir, party, file) }
 	run := func(args ...string) string {
-		got := runHere(t, args...)
-		if got.status != statusOK {
+		got := clitest.Run(t, args...)
+		if got.Status != cli.StatusOK {
 			t.Fatal(got)
 		}
-		return strings.TrimSpace(got.stdout)
+		return strings.TrimSpace(got.Stdout)
 	}
 	invite := []string{"invite", "--quiet", "--config", in("op", "config.yaml"), "--server", "tls://127.0.0.1:4222",
 		"--session", configsFolder + "/neighbourhood.yaml"}

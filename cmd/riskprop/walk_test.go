@@ -16,6 +16,7 @@ import (
 
 // TestWalkthrough runs the commands of docs/walkthrough.md, and compares the scores with the page.
 func TestWalkthrough(t *testing.T) {
+	t.Parallel()
 	const page = "docs/walkthrough.md"
 	work := filepath.Join(runPages(t, "", page), "trial", "walk")
 	top, err := os.ReadFile(filepath.Join(work, "path.csv"))

@@ -196,6 +196,7 @@ func BenchmarkWorkers(b *testing.B) {
 // TestWorkersFail freezes one of alice's workers before the first jobs, then kills the other, and
 // then their server.
 func TestWorkersFail(t *testing.T) {
+	t.Parallel()
 	long.Test(t)
 	s := newSite(t, 512, 9000)
 	alone := s.propagate(nil, func(string) {})

@@ -1,5 +1,7 @@
 // Package testbed has consortiums for tests: one with files and a server, and one whose sessions
 // run in lock step without either.
+//
+// This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package testbed
 
 import (
@@ -23,7 +25,10 @@ func KnownIdentities(t testing.TB) ([]*config.Identity, *config.Consortium) {
 	for _, c := range []struct {
 		name string
 		role config.Role
-	}{{"alice", config.Member}, {"bob", config.Member}, {"charlie", config.Member}, {"oscar", config.Operator}, {"audrey", config.Auditor}} {
+	}{
+		{"alice", config.Member}, {"bob", config.Member}, {"charlie", config.Member},
+		{"oscar", config.Operator}, {"audrey", config.Auditor},
+	} {
 		id, err := config.NewIdentity(c.name, c.role, random)
 		must(t, err)
 		ids, publics = append(ids, id), append(publics, id.Public())

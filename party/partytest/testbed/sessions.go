@@ -59,7 +59,8 @@ func (s *Sessions) Keys() *config.Session {
 
 // Run returns a propagation over two periods, with two iterations each.
 func (s *Sessions) Run() *config.Session {
-	return s.session("propagate", "run-2026", "key_session: keys-2026\nperiods: 2\niterations: 2\ndelta: 0.5\ndeadline: 2026-12-31T18:00:00Z\nrules: reference\n")
+	return s.session("propagate", "run-2026", "key_session: keys-2026\nperiods: 2\niterations: 2\n"+
+		"delta: 0.5\ndeadline: 2026-12-31T18:00:00Z\nrules: reference\n")
 }
 
 // begin starts every member's party.
@@ -112,12 +113,14 @@ func (s *Sessions) BeginRun() {
 		if err != nil {
 			return nil, [32]byte{}, err
 		}
-		l, err := ledger.Read(propagate.Rules(manifest), name, s.Consortium.Roster().Names(), ledger.File{Name: "accounts", Data: []byte("id,risk_score\nx,0.5\n")},
+		l, err := ledger.Read(propagate.Rules(manifest), name, s.Consortium.Roster().Names(),
+			ledger.File{Name: "accounts", Data: []byte("id,risk_score\nx,0.5\n")},
 			ledger.File{Name: "transactions", Data: []byte(transactions)})
 		if err != nil {
 			return nil, [32]byte{}, err
 		}
-		c := propagate.Config{Manifest: manifest, Roster: s.Consortium.Roster(), Key: keys[i].Key, KeyID: keys[i].ID, Share: keys[i].Share, Ledger: l}
+		c := propagate.Config{Manifest: manifest, Roster: s.Consortium.Roster(), Key: keys[i].Key, KeyID: keys[i].ID,
+			Share: keys[i].Share, Ledger: l}
 		first, err := propagate.Start(c)
 		return first, c.Input(), err
 	})
@@ -156,7 +159,8 @@ func (s *Sessions) PlayToTheEnd() {
 				if effect, due := r.Machine.AbortFor(err); due {
 					s.put(effect.Slot.Subject(), effect.Data)
 				}
-				if stopped[i] = err != nil; stopped[i] || !stepped {
+				stopped[i] = err != nil
+				if stopped[i] || !stepped {
 					break
 				}
 				moved = true
@@ -226,7 +230,8 @@ func (s *Sessions) Split(name string) {
 	number := s.Reader(name).Machine.Number()
 	other.Play(Everybody(number))
 	other.Play(Everybody(number + 1))
-	slot := schema.Slot{Session: "keys-2026", Proto: schema.Keygen, Round: number, To: schema.All, From: name, Part: schema.HeadPart}
+	slot := schema.Slot{Session: "keys-2026", Proto: schema.Keygen, Round: number, To: schema.All,
+		From: name, Part: schema.HeadPart}
 	s.put(slot.Subject(), other.Log.Records[slot.Subject()])
 }
 

@@ -3,6 +3,7 @@ package testbed
 import (
 	"bytes"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,8 +21,7 @@ import (
 	"riskprop/schema"
 )
 
-// Site is a consortium with its files in a temporary folder, which becomes the current one, and a
-// server.
+// Site is a consortium with its files in a folder, and a server.
 type Site struct {
 	T          *testing.T
 	IDs        map[string]*config.Identity
@@ -34,15 +34,26 @@ type Site struct {
 	Server     *natsserver.Server
 	URL        string
 	Log        bytes.Buffer // what the server logs; to be read when it has stopped
+
+	dir string // of the files; empty for the current folder
 }
 
-// NewSite writes the files. The server is not running yet.
+// NewSite writes the files into a temporary folder, which becomes the current one. The server is
+// not running yet.
 func NewSite(t *testing.T) *Site {
 	t.Helper()
 	t.Chdir(t.TempDir())
+	return NewSiteIn(t, "")
+}
+
+// NewSiteIn writes the files into dir and keeps the current folder, so that the test can run in
+// parallel.
+func NewSiteIn(t *testing.T, dir string) *Site {
+	t.Helper()
 	ids, consortium := KnownIdentities(t)
-	c := &Site{T: t, IDs: make(map[string]*config.Identity), Consortium: consortium, Host: "127.0.0.1", Born: time.Now()}
-	c.Hub = serverconf.Config{Servers: []serverconf.Server{{Host: "127.0.0.1", StoreDir: "store"}}}
+	c := &Site{T: t, IDs: make(map[string]*config.Identity), Consortium: consortium, Host: "127.0.0.1",
+		Born: time.Now(), dir: dir}
+	c.Hub = serverconf.Config{Servers: []serverconf.Server{{Host: "127.0.0.1", StoreDir: c.Path("store")}}}
 	for _, id := range ids {
 		c.IDs[id.Name] = id
 		key := serverconf.User{Name: id.Name, NKey: id.Public().NKey}
@@ -55,11 +66,15 @@ func NewSite(t *testing.T) *Site {
 			c.Hub.Operator = key
 		}
 		c.Mkdir(id.Name)
-		must(t, WriteIdentity(id.Name+"/identity.yaml", id, nil))
+		must(t, WriteIdentity(c.Path(id.Name+"/identity.yaml"), id, nil))
 	}
 	c.Write("consortium.yaml", string(consortium.Marshal()))
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
-	for name, data := range map[string][2]string{"alice": {"a,0.9\n", "a,alice,b,bob,10\n"}, "bob": {"b,0.1\n", "a,alice,b,bob,10\n"}, "charlie": {"", ""}} {
+	for name, data := range map[string][2]string{
+		"alice":   {"a,0.9\n", "a,alice,b,bob,10\n"},
+		"bob":     {"b,0.1\n", "a,alice,b,bob,10\n"},
+		"charlie": {"", ""},
+	} {
 		c.Mkdir(name + "/data")
 		c.Write(name+"/data/accounts.csv", "id,risk_score\n"+data[0])
 		c.Write(name+"/data/transactions.csv", header+data[1])
@@ -67,21 +82,25 @@ func NewSite(t *testing.T) *Site {
 	return c
 }
 
+// Path returns the path of a file of the site.
+func (c *Site) Path(name string) string { return filepath.Join(c.dir, name) }
+
 func (c *Site) Mkdir(path string) {
 	c.T.Helper()
-	must(c.T, os.MkdirAll(path, 0o700))
+	must(c.T, os.MkdirAll(c.Path(path), 0o700))
 }
 
 func (c *Site) Write(path, text string) {
 	c.T.Helper()
-	must(c.T, os.WriteFile(path, []byte(text), 0o600))
+	must(c.T, os.WriteFile(c.Path(path), []byte(text), 0o600))
 }
 
 // Configure writes a party's configuration: the usual fields, some of them replaced by those given.
 // A field without a value is left out.
 func (c *Site) Configure(name string, fields ...string) {
 	c.T.Helper()
-	lines := []string{"version: 1", "name: " + name, "identity: " + name + "/identity.yaml", "consortium: consortium.yaml", "servers: [" + c.URL + "]", "ca: ca.pem"}
+	lines := []string{"version: 1", "name: " + name, "identity: " + name + "/identity.yaml",
+		"consortium: consortium.yaml", "servers: [" + c.URL + "]", "ca: ca.pem"}
 	if c.IDs[name].Role == config.Member {
 		lines = append(lines, "data: "+name+"/data", "scores: scores/"+name, "keys: keys/"+name)
 	}
@@ -104,7 +123,7 @@ func (c *Site) Start(log bool) *Site {
 	c.Write("cert.pem", string(certificates[0].Cert))
 	c.Write("key.pem", string(certificates[0].Key))
 	if !c.Plain {
-		c.Hub.Servers[0].Cert, c.Hub.Servers[0].Key = "cert.pem", "key.pem"
+		c.Hub.Servers[0].Cert, c.Hub.Servers[0].Key = c.Path("cert.pem"), c.Path("key.pem")
 	}
 	text, err := c.Hub.Render(0)
 	must(c.T, err)
@@ -116,7 +135,7 @@ func (c *Site) Start(log bool) *Site {
 		text = edited
 	}
 	c.Write("nats-1.conf", text)
-	c.Server, err = natsserver.StartFile("nats-1.conf", zerolog.New(zerolog.SyncWriter(&c.Log)))
+	c.Server, err = natsserver.StartFile(c.Path("nats-1.conf"), zerolog.New(zerolog.SyncWriter(&c.Log)))
 	must(c.T, err)
 	c.T.Cleanup(c.Server.Shutdown)
 	c.URL = c.Server.URL()
@@ -148,7 +167,7 @@ func (c *Site) Publish(sessions *Sessions) {
 	c.T.Helper()
 	logs := make(map[string]bus.Log)
 	for _, name := range c.Consortium.Roster().Names() {
-		p := &config.Party{Name: name, Servers: []string{c.URL}, Log: config.DefaultLog, CA: "ca.pem"}
+		p := &config.Party{Name: name, Servers: []string{c.URL}, Log: config.DefaultLog, CA: c.Path("ca.pem")}
 		log, done, err := client.Dial(c.T.Context(), p, c.IDs[name], zerolog.Nop())
 		must(c.T, err)
 		defer done()
@@ -173,11 +192,12 @@ func (c *Site) Settle() {
 // AsOperator calls do with the operator's connection and the description of the log.
 func (c *Site) AsOperator(do func(*jet.Conn, jet.LogConfig) error) {
 	c.T.Helper()
-	p := &config.Party{Name: "oscar", Servers: []string{c.URL}, Log: config.DefaultLog, CA: "ca.pem"}
+	p := &config.Party{Name: "oscar", Servers: []string{c.URL}, Log: config.DefaultLog, CA: c.Path("ca.pem")}
 	credentials, err := client.Credentials(p, c.IDs["oscar"])
 	must(c.T, err)
 	nc, err := jet.Dial(c.T.Context(), p.Servers, credentials)
 	must(c.T, err)
 	defer nc.Close()
-	must(c.T, do(nc, jet.LogConfig{Name: p.Log, Members: c.Consortium.Roster().Names(), Auditors: []string{"audrey"}}))
+	log := jet.LogConfig{Name: p.Log, Members: c.Consortium.Roster().Names(), Auditors: []string{"audrey"}}
+	must(c.T, do(nc, log))
 }

@@ -1,4 +1,0 @@
-package main
-
-// harden does nothing: Windows writes no core dump unless it is told to.
-func harden() {}

@@ -1,0 +1,159 @@
+// Package cli is the command line of riskprop: it parses the arguments, runs the command, and turns
+// its error into an exit status.
+//
+// Every command is a struct in a sibling package: its fields are the flags, and its method Run does
+// the work. Examples and exit statuses are in help.txt.
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"regexp"
+	"runtime/debug"
+	"strings"
+	"syscall"
+
+	"github.com/alecthomas/kong"
+
+	"riskprop/cmd/riskprop/internal/logadmin"
+	"riskprop/cmd/riskprop/internal/prepare"
+	"riskprop/cmd/riskprop/internal/status"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/crypto/modular"
+	"riskprop/party"
+	"riskprop/party/riskprop"
+)
+
+// Exit statuses.
+const (
+	StatusOK = iota
+	StatusFailed
+	StatusUsage
+	StatusEnded
+)
+
+// statusOf returns the exit status of a run that ended with an error.
+func statusOf(err error) int {
+	if party.VerdictOf(err).Ended() || errors.Is(err, riskprop.ErrLate) || errors.Is(err, riskprop.ErrRefuted) ||
+		errors.Is(err, logadmin.ErrDamaged) || errors.Is(err, status.ErrNoResult) {
+		return StatusEnded
+	}
+	return StatusFailed
+}
+
+// Main runs the command line of the process, and exits with its status.
+func Main() {
+	harden()                       // before anything secret is read
+	debug.SetTraceback("crash")    // die of SIGABRT: by default a crash exits with StatusUsage
+	signal.Ignore(syscall.SIGPIPE) // so that a write to a closed pipe returns an error, and the run cleans up
+	signal.Ignore(syscall.SIGHUP)  // only a server listens for it
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop) // a second signal has its default effect
+	os.Exit(Run(ctx, os.Args[1:], os.Stdout, os.Stderr))
+}
+
+// thousands matches a flag with an amount such as 1.500, which may be meant as 1500.
+var thousands = regexp.MustCompile(`--min-(amount|turnover)[ =][1-9]\d{0,2}\.\d{3}\b`)
+
+// Run runs a command line until it is done or ctx ends, and returns the exit status.
+func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	u := ui.New(stdout, stderr, cancel)
+
+	var line commandLine
+	printed := false // help or the version, and there is nothing else to do
+	parser := newParser(&line, kong.Bind(u), kong.Writers(stdout, stderr), kong.Exit(func(int) { printed = true }))
+	if len(args) == 0 {
+		parser.Stdout = stderr
+		_, _ = parser.Parse([]string{"--help"}) // fails for lack of a command, after the help
+		return StatusUsage
+	}
+	command, err := parser.Parse(args)
+	if printed {
+		return StatusOK
+	}
+	if err != nil {
+		u.Error(fmt.Errorf("%w (see %s --help)", err, misused(err)))
+		return StatusUsage
+	}
+	if err := modular.CheckPath(); err != nil {
+		u.Error(err)
+		return StatusFailed
+	}
+	if line.Quiet {
+		u.Quiet(command.Selected().Tag.Has("answer"))
+	}
+	for _, flag := range thousands.FindAllString(strings.Join(args, " "), -1) {
+		u.Warn("%s has a decimal point: write thousands without a separator", flag)
+	}
+	command.BindTo(ctx, (*context.Context)(nil))
+	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
+		u.Error(stopped(ctx, err))
+		return statusOf(err)
+	}
+	if err := context.Cause(ctx); err != nil && u.Broken() {
+		u.Error(err)
+		return StatusFailed
+	}
+	return StatusOK
+}
+
+// Parse checks a command line without running it, for the tests of the manual.
+func Parse(args []string) error {
+	_, err := newParser(new(commandLine)).Parse(args)
+	return err
+}
+
+// newParser returns the parser of command lines. It panics if a tag of commandLine is wrong.
+func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
+	return kong.Must(line, append([]kong.Option{
+		kong.Bind(ui.New(io.Discard, io.Discard, nil)), // unless the options bind another one
+		kong.Name("riskprop"),
+		kong.Description(
+			"Propagate anti-money-laundering risk scores across banks, using secure multi-party computation."),
+		kong.Vars{"version": version()},
+		kong.Vars{"presets": strings.Join(prepare.Presets(), ", ")},
+		kong.Groups{
+			"path":     "Set up a consortium, and run its months:",
+			"try":      "Try it on one machine:",
+			"analyst":  "For a bank's analyst, offline:",
+			"party":    "For every party:",
+			"member":   "For a member bank:",
+			"operator": "For the operator:",
+			"auditor":  "For an auditor:",
+			"other":    "Other:",
+		},
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
+		kong.Help(printHelp),
+		kong.PostBuild(describeConfig),
+		kong.Resolvers(kong.ResolverFunc(configFromEnvironment)),
+	}, options...)...)
+}
+
+// misused returns the command whose help tells how a wrong command line is to be written.
+func misused(err error) string {
+	parse, ok := errors.AsType[*kong.ParseError](err)
+	if ok && parse.Context != nil && parse.Context.Selected() != nil {
+		return parse.Context.Selected().FullPath()
+	}
+	return "riskprop"
+}
+
+// stopped returns the error of a run as a user should read it if the run was interrupted.
+func stopped(ctx context.Context, err error) error {
+	cause := context.Cause(ctx)
+	switch {
+	case cause == nil, errors.As(err, new(*riskprop.Paused)), statusOf(err) == StatusEnded:
+		return err
+	case errors.Is(err, cause):
+		return fmt.Errorf("stopped, nothing was written: %w", err)
+	case errors.Is(err, context.Canceled): // from a call that does not return the cause
+		return fmt.Errorf("stopped, nothing was written: %w", cause)
+	}
+	return err
+}

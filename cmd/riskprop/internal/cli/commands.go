@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"fmt"
+	"runtime"
+
+	"github.com/alecthomas/kong"
+
+	"riskprop/cmd/riskprop/internal/answers"
+	"riskprop/cmd/riskprop/internal/audit"
+	"riskprop/cmd/riskprop/internal/bench"
+	"riskprop/cmd/riskprop/internal/check"
+	"riskprop/cmd/riskprop/internal/doctor"
+	"riskprop/cmd/riskprop/internal/evaluate"
+	"riskprop/cmd/riskprop/internal/gen"
+	"riskprop/cmd/riskprop/internal/learn"
+	"riskprop/cmd/riskprop/internal/local"
+	"riskprop/cmd/riskprop/internal/logadmin"
+	"riskprop/cmd/riskprop/internal/member"
+	"riskprop/cmd/riskprop/internal/prepare"
+	"riskprop/cmd/riskprop/internal/server"
+	"riskprop/cmd/riskprop/internal/setup"
+	"riskprop/cmd/riskprop/internal/status"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/cmd/riskprop/internal/worker"
+	"riskprop/party/config"
+)
+
+// commandLine has the flags that all commands share, and the commands. The tag answer marks those
+// whose whole text is their answer, which --quiet keeps.
+type commandLine struct {
+	Quiet   bool             `short:"q" help:"Print only answers, warnings and errors."`
+	Verbose bool             `help:"Log every detail to standard error, as JSON lines. Secrets, account ids and scores are never logged."`
+	Version kong.VersionFlag `help:"Print the version."`
+
+	Init    setup.IdentityOptions `cmd:"" group:"path" help:"Create a party's identity, public file and configuration."`
+	Invite  setup.InviteOptions   `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
+	Join    setup.JoinOptions     `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
+	Monthly member.MonthlyOptions `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
+	Status  status.Options        `cmd:"" group:"path" answer:"" help:"Show a session's progress, and who it is waiting for."`
+
+	Demo     local.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
+	Plain    local.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`
+	Gen      gen.Options        `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
+	Bench    bench.Options      `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of the protocols."`
+	Evaluate evaluate.Options   `cmd:"" group:"try" answer:"" help:"Measure detection and disclosure on labelled data."`
+
+	Prepare prepare.Options        `cmd:"" group:"analyst" help:"Convert a bank's tables or a public data set to input files."`
+	Check   check.Options          `cmd:"" group:"analyst" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
+	Learn   learn.Options          `cmd:"" group:"analyst" help:"Compute initial scores from a model of past reports."`
+	Alone   answers.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
+	Report  answers.ReportOptions  `cmd:"" group:"analyst" help:"Rebuild a run's report and cases, with outcomes and last month."`
+	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`
+	Request requestCommand         `cmd:"" group:"analyst" help:"Write requests to other banks about cases, or read one."`
+	Compare answers.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
+
+	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Combine the parties' public files; print the fingerprint."`
+	Doctor     doctor.Options          `cmd:"" group:"party" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
+
+	Party member.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
+	Key   keyCommand     `cmd:"" group:"member" help:"Show, export and import a member's key share."`
+
+	WorkerConfig worker.ConfigOptions `cmd:"" group:"member" help:"Generate the server and the credentials for a bank's workers."`
+	Worker       worker.Options       `cmd:"" group:"member" help:"Compute for the bank's party on another machine."`
+
+	ServerConfig setup.ServerOptions `cmd:"" group:"operator" help:"Generate the configuration of the NATS servers."`
+	Server       server.Options      `cmd:"" group:"operator" help:"Run a NATS server until it is interrupted."`
+	Log          logCommand          `cmd:"" group:"operator" help:"Create, monitor, back up, restore and delete the log."`
+
+	Audit auditCommand `cmd:"" group:"auditor" help:"Verify and export sessions."`
+
+	Help       helpCommand       `cmd:"" group:"other" help:"Show the help of a command."`
+	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
+	Print      versionPrint      `cmd:"" group:"other" name:"version" help:"Print the version."`
+}
+
+// requestCommand is the subcommand request.
+type requestCommand struct {
+	Write answers.RequestOptions `cmd:"" default:"withargs" help:"Write a request to each bank. The word write is optional."`
+	Read  answers.AskedOptions   `cmd:"" answer:"" help:"Show the accounts that another bank asks about, with their cases."`
+}
+
+// logCommand is the subcommand log.
+type logCommand struct {
+	Create  logadmin.CreateOptions  `cmd:"" help:"Create the log, or update its members, quotas and replicas."`
+	Watch   logadmin.WatchOptions   `cmd:"" help:"Create the log, monitor it, and fix it after server failures."`
+	Backup  logadmin.BackupOptions  `cmd:"" help:"Back up the log, also while sessions run."`
+	Restore logadmin.RestoreOptions `cmd:"" help:"Restore the log from a backup."`
+	Check   logadmin.CheckOptions   `cmd:"" help:"Verify that the log or a backup is complete and unchanged."`
+	Retire  logadmin.RetireOptions  `cmd:"" help:"Delete an old log, or consent to that as a member."`
+}
+
+// keyCommand is the subcommand key.
+type keyCommand struct {
+	Show   member.KeyOptions    `cmd:"" answer:"" help:"Show a key's id, size and threshold."`
+	Export member.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
+	Import member.ImportOptions `cmd:"" help:"Import a key share from such a file."`
+}
+
+// auditCommand is the subcommand audit.
+type auditCommand struct {
+	Replay   audit.Options       `cmd:"" default:"withargs" answer:"" help:"Replay and verify sessions. The word replay is optional."`
+	Sessions audit.ListOptions   `cmd:"" answer:"" help:"List the sessions on a log, with their outcomes."`
+	Export   audit.ExportOptions `cmd:"" help:"Export a session to an evidence file, for an offline audit."`
+	Grant    audit.GrantOptions  `cmd:"" help:"Let a supervisor replay a member's side of one session."`
+}
+
+// versionPrint is the subcommand version.
+type versionPrint struct{}
+
+// Run prints the version.
+func (versionPrint) Run(u *ui.UI) error {
+	u.Answer("%s", version())
+	return nil
+}
+
+// version returns this build in one line.
+func version() string {
+	return fmt.Sprintf("riskprop %s, %s %s/%s", config.Build(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+}

@@ -1,0 +1,112 @@
+package cli_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/partytest/testbed"
+)
+
+// TestStopped: a run that is stopped, in any phase, leaves no file and says why. So does one whose
+// standard output fails.
+func TestStopped(t *testing.T) {
+	cause := errors.New("the operator has had enough")
+	for name, at := range map[string]string{"at the start": "bank", "while the key is made": "charlie", "while scores travel": "keygen", "while scores are opened": "propagate"} {
+		t.Run(name, func(t *testing.T) {
+			clitest.ChdirTemp(t)
+			ctx, cancel := context.WithCancelCause(t.Context())
+			var stderr bytes.Buffer
+			stdout := &testbed.Trigger{Text: "  " + at, Do: func() error { cancel(cause); return nil }}
+			if status := cli.Run(ctx, []string{"demo", "--key-bits=256", "--iterations=1"}, stdout, &stderr); status != cli.StatusFailed {
+				t.Errorf("status %d", status)
+			}
+			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped, nothing was written: "+cause.Error()+"\n") {
+				t.Error(stderr.String())
+			}
+			clitest.NothingLeft(t)
+		})
+		t.Run("standard output fails "+name, func(t *testing.T) {
+			clitest.ChdirTemp(t)
+			var stderr bytes.Buffer
+			stdout := &testbed.Trigger{Text: "  " + at, Do: func() error { return cause }}
+			if status := cli.Run(t.Context(), []string{"demo", "--key-bits=256", "--iterations=1"}, stdout, &stderr); status != cli.StatusFailed {
+				t.Errorf("status %d", status)
+			}
+			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped, nothing was written: write to standard output: "+cause.Error()+"\n") {
+				t.Error(stderr.String())
+			}
+			clitest.NothingLeft(t)
+		})
+	}
+}
+
+// TestStoppedBeforeItBegins: the other subcommands look at the context before they write.
+func TestStoppedBeforeItBegins(t *testing.T) {
+	clitest.ChdirTemp(t)
+	if got := clitest.Run(t, "gen", "--out=data"); got.Status != cli.StatusOK {
+		t.Fatal(got)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, args := range [][]string{{"gen", "--out=new"}, {"plain", "--data=data", "--out=new"}} {
+		var stdout, stderr bytes.Buffer
+		if status := cli.Run(ctx, args, &stdout, &stderr); status != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped, nothing was written") {
+			t.Errorf("%v: status %d: %s", args, status, stderr.String())
+		}
+	}
+	if err := os.RemoveAll("data"); err != nil {
+		t.Fatal(err)
+	}
+	clitest.NothingLeft(t)
+}
+
+// TestOutputFailsAtTheEnd: the files are there, but the run was not told to the end.
+func TestOutputFailsAtTheEnd(t *testing.T) {
+	clitest.ChdirTemp(t)
+	var stderr bytes.Buffer
+	stdout := &testbed.Trigger{Text: "riskprop", Do: func() error { return io.ErrShortWrite }}
+	if status := cli.Run(t.Context(), []string{"version"}, stdout, &stderr); status != cli.StatusFailed || !strings.Contains(stderr.String(), "write to standard output: short write") {
+		t.Errorf("status %d: %s", status, stderr.String())
+	}
+}
+
+// TestSignal: SIGINT in the middle of the search for a key, to the real process. SIGHUP before that
+// does nothing.
+func TestSignal(t *testing.T) {
+	clitest.ChdirTemp(t)
+	program, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var stderr bytes.Buffer
+	c := exec.CommandContext(t.Context(), program, "demo")
+	c.Args[0] = "riskprop" // what makes the test binary the program, see TestMain
+	c.Stderr = &stderr
+	pipe, err := c.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Start(); err != nil {
+		t.Fatal(err)
+	}
+	stdout := &testbed.Trigger{Text: "charlie", Do: func() error {
+		return errors.Join(c.Process.Signal(syscall.SIGHUP), c.Process.Signal(os.Interrupt))
+	}}
+	if _, err := io.Copy(stdout, pipe); err != nil {
+		t.Fatal(err)
+	}
+	exit, ok := errors.AsType[*exec.ExitError](c.Wait())
+	if !ok || exit.ExitCode() != cli.StatusFailed || !strings.Contains(stderr.String(), "error: stopped, nothing was written: interrupt signal") {
+		t.Errorf("%v: %s", exit, stderr.String())
+	}
+	clitest.NothingLeft(t)
+}

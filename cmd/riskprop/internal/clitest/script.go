@@ -1,0 +1,196 @@
+package clitest
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
+)
+
+// Scripts runs scripts, by default with [Commands], each after setup in its folder. In a script,
+// $EXAMPLE is the folder exampledata, and [long] holds if the slow tests run.
+func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env) error) {
+	t.Helper()
+	dir, err := os.Getwd()
+	Check(t, err)
+	root := dir[:strings.LastIndex(dir, filepath.Join("cmd", "riskprop"))]
+	scripts.RequireExplicitExec = true
+	if scripts.Condition == nil {
+		scripts.Condition = Condition("long", long.Enabled())
+	}
+	if scripts.Cmds == nil {
+		scripts.Cmds = Commands()
+	}
+	scripts.Setup = func(env *testscript.Env) error {
+		env.Setenv("TMPDIR", env.WorkDir+"/tmp")
+		env.Setenv("EXAMPLE", root+"exampledata")
+		if err := os.Mkdir(env.WorkDir+"/tmp", 0o700); err != nil || setup == nil {
+			return err
+		}
+		return setup(env)
+	}
+	testscript.Run(t, scripts)
+}
+
+// Condition lets scripts ask for one condition.
+func Condition(known string, holds bool) func(string) (bool, error) {
+	return func(name string) (bool, error) {
+		if name != known {
+			return false, fmt.Errorf("unknown condition %q", name)
+		}
+		return holds, nil
+	}
+}
+
+// Command is a command of a script. neg is set if the line begins with "!".
+type Command = func(ts *testscript.TestScript, neg bool, args []string)
+
+// Commands returns the commands that every script has.
+func Commands() map[string]Command {
+	return map[string]Command{
+		"status":  Strict(statusIs, 1, math.MaxInt),
+		"write":   Strict(writeText, 2, 2),
+		"near":    Strict(near, 2, 2),
+		"empty":   Strict(empty, 1, math.MaxInt),
+		"mode":    Strict(mode, 2, math.MaxInt),
+		"replace": Strict(replace, 3, 3),
+		"cut":     Strict(cut, 3, 3),
+	}
+}
+
+// Strict makes a command refuse what it would ignore: a negation, or a wrong number of arguments.
+func Strict(command Command, least, most int) Command {
+	return func(ts *testscript.TestScript, neg bool, args []string) {
+		if neg {
+			ts.Fatalf("this command cannot be negated")
+		}
+		if len(args) < least || len(args) > most {
+			ts.Fatalf("wrong number of arguments: %q", args)
+		}
+		command(ts, false, args)
+	}
+}
+
+// statusIs: status N ARGS... runs riskprop with ARGS, which must exit with status N.
+func statusIs(ts *testscript.TestScript, _ bool, args []string) {
+	want, err := strconv.Atoi(args[0])
+	ts.Check(err)
+	err = ts.Exec("riskprop", args[1:]...)
+	ts.Check(Exited(err, ts.ReadFile("stderr"), want))
+}
+
+// stackTrace matches what the Go runtime prints when a program crashes.
+var stackTrace = regexp.MustCompile(`(?m)^goroutine \d+ .*\]:$`)
+
+// Exited checks that a process, whose run returned err, has exited with the wanted status. It must
+// not have crashed: the status of a panic is that of a usage error.
+func Exited(err error, stderr string, want int) error {
+	got := 0
+	if err != nil {
+		exit, ok := errors.AsType[*exec.ExitError](err)
+		if !ok || !exit.Exited() {
+			return fmt.Errorf("no exit status, want %d: %w", want, err)
+		}
+		got = exit.ExitCode()
+	}
+	if stackTrace.MatchString(stderr) {
+		return fmt.Errorf("a crash, want status %d", want)
+	}
+	if got != want {
+		return fmt.Errorf("status %d, want %d", got, want)
+	}
+	return nil
+}
+
+// writeText: write FILE 'TEXT' writes a text with the escapes of a Go string.
+func writeText(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(unquoted(ts, args[1])), 0o666))
+}
+
+// unquoted is a text with the escapes of a Go string.
+func unquoted(ts *testscript.TestScript, text string) string {
+	text, err := strconv.Unquote(`"` + strings.ReplaceAll(text, `"`, `\"`) + `"`)
+	ts.Check(err)
+	return text
+}
+
+// near: near FILE FILE compares two files of scores, up to 1e-9.
+func near(ts *testscript.TestScript, _ bool, args []string) {
+	var scores [2][]ledger.Score
+	for i := range scores {
+		var err error
+		scores[i], err = ledger.ParseScores(ledger.File{Name: args[i], Data: []byte(ts.ReadFile(args[i]))})
+		ts.Check(err)
+	}
+	ts.Check(SameScores(scores[0], scores[1], 1e-9))
+}
+
+// SameScores compares scores, up to a limit. There must be some.
+func SameScores(a, b []ledger.Score, limit float64) error {
+	if len(a) != len(b) || len(a) == 0 {
+		return fmt.Errorf("%d scores and %d", len(a), len(b))
+	}
+	for i := range a {
+		if a[i].ID != b[i].ID || a[i].Initial != b[i].Initial || !(math.Abs(a[i].Final-b[i].Final) <= limit) {
+			return fmt.Errorf("%v and %v", a[i], b[i])
+		}
+	}
+	return nil
+}
+
+// empty: empty FOLDER... checks that there is nothing in the folders.
+func empty(ts *testscript.TestScript, _ bool, args []string) {
+	for _, folder := range args {
+		entries, err := os.ReadDir(ts.MkAbs(folder))
+		ts.Check(err)
+		if len(entries) > 0 {
+			ts.Fatalf("%s holds %v", folder, entries)
+		}
+	}
+}
+
+// replace: replace FILE OLD 'NEW' changes a text in a file, wherever it is; NEW has the escapes of
+// a Go string.
+func replace(ts *testscript.TestScript, _ bool, args []string) {
+	text := ts.ReadFile(args[0])
+	changed := strings.ReplaceAll(text, args[1], unquoted(ts, args[2]))
+	if args[1] == "" || changed == text {
+		ts.Fatalf("%s has no %q to change", args[0], args[1])
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(changed), 0o600))
+}
+
+// cut: cut N FILE NEW makes a file of the first N bytes of another one, which has more.
+func cut(ts *testscript.TestScript, _ bool, args []string) {
+	n, err := strconv.Atoi(args[0])
+	ts.Check(err)
+	text := ts.ReadFile(args[1])
+	if len(text) <= n {
+		ts.Fatalf("%s has %d bytes", args[1], len(text))
+	}
+	ts.Check(os.WriteFile(ts.MkAbs(args[2]), []byte(text[:n]), 0o600))
+}
+
+// mode: mode MODE PATH... checks who may do what with files and folders.
+func mode(ts *testscript.TestScript, _ bool, args []string) {
+	want, err := strconv.ParseUint(args[0], 8, 32)
+	ts.Check(err)
+	for _, path := range args[1:] {
+		info, err := os.Stat(ts.MkAbs(path))
+		ts.Check(err)
+		if got := info.Mode().Perm(); got != os.FileMode(want) {
+			ts.Fatalf("%s has mode %#o, want %#o", path, got, want)
+		}
+	}
+}

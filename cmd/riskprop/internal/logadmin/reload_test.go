@@ -1,0 +1,78 @@
+package logadmin_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"riskprop/bus/certificate"
+	"riskprop/cmd/riskprop/internal/cli"
+)
+
+// certify gives the server and the parties new certificates, which begin at a time.
+func (s folder) certify(begin time.Time) {
+	t := s.t
+	t.Helper()
+	ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, begin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, data := range map[string][]byte{"ca": ca, "nats-1": pairs[0].Cert, "nats-1-key": pairs[0].Key} {
+		if err := os.WriteFile(s.path("servers/"+name+".pem"), data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestRenewal: at SIGHUP a server takes its new certificate, and parties stay connected. One that
+// will not do is refused, at SIGHUP as at the start, and the server goes on. It runs alone, since
+// it signals its own process.
+func TestRenewal(t *testing.T) {
+	s := newConsortium(t, 1)
+	expired := time.Now().AddDate(-2, 0, 0)
+	s.certify(expired)
+	if got := s.run("server", "--config=servers/nats-1.conf"); got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "this certificate will not do: it expired at ") {
+		t.Errorf("a server with an expired certificate: %+v", got)
+	}
+	s.certify(time.Now().AddDate(-1, 0, 10))
+	server := s.speak("server", "--config=servers/nats-1.conf")
+	server.until("warning: the certificate for clients: it expires at ")
+	server.until("Ready on ")
+	s.mustRun("log", "create", "--config=operator.yaml")
+	alice := s.openAs("alice")
+	self, err := os.FindProcess(os.Getpid())
+	if err != nil {
+		t.Fatal(err)
+	}
+	hangup := func() {
+		if err := self.Signal(syscall.SIGHUP); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write := func(round int) {
+		if err := alice.Append(t.Context(), fmt.Sprintf("risk.s.keygen.%d.all.alice.head", round), []byte("x")); err != nil {
+			t.Error(err)
+		}
+	}
+
+	s.certify(time.Now())
+	hangup()
+	server.until("Read " + s.path("servers/nats-1.conf") + " and the certificates again.")
+	write(0)
+	s.openAs("alice") // does not trust the old one any more
+	authority, err := os.ReadFile(s.path("servers/ca.pem"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s.certify(expired)
+	hangup()
+	server.until("the server goes on as before: " + s.path("servers/nats-1.conf") +
+		": the certificate for clients: this certificate will not do: it expired at ")
+	s.write("servers/ca.pem", string(authority))
+	write(1)
+	s.openAs("alice")
+}
