@@ -295,7 +295,8 @@ func (h *Head) Follows(pages *Head) error {
 	}
 	to, last := h.Parts[0].To, len(pages.Parts)-1
 	if int(h.First) != len(pages.For(to)) || last >= 0 && pages.Parts[last].To > to {
-		return fmt.Errorf("its list begins with part %d for %s, and does not continue that of the pages before", h.First, to)
+		return fmt.Errorf("its list begins with part %d for %s, and does not continue that of the pages before",
+			h.First, to)
 	}
 	return nil
 }
@@ -305,9 +306,11 @@ func (h *Head) Follows(pages *Head) error {
 func (e Event) Listed() iter.Seq2[Slot, Ref] {
 	return func(yield func(Slot, Ref) bool) {
 		slot := e.Slot
-		slot.Page, slot.To, slot.Part = 0, "", Part(e.Head.First)-1
+		slot.Page = 0
+		slot.Part = Part(e.Head.First) - 1
 		for i, ref := range e.Head.Parts {
-			if slot.Part++; i > 0 && ref.To != slot.To {
+			slot.Part++
+			if i > 0 && ref.To != slot.To {
 				slot.Part = 0
 			}
 			slot.To = ref.To
@@ -347,7 +350,8 @@ func Printable(text string) string {
 		if r == utf8.RuneError || !unicode.IsPrint(r) {
 			r = '.'
 		}
-		if size += utf8.RuneLen(r); size > maxReason {
+		size += utf8.RuneLen(r)
+		if size > maxReason {
 			break
 		}
 		clean = append(clean, r)

@@ -294,7 +294,8 @@ func ValidateKind(kind string) error {
 // ValidateThreshold returns an error unless t >= 1 and members >= 2t+1.
 func ValidateThreshold(t, members int) error {
 	if t < 1 || t > (members-1)/2 { // 2t+1 may overflow
-		return fmt.Errorf("threshold %d with %d members: it must be at least 1 and at most %d (members >= 2·threshold+1)",
+		return fmt.Errorf("threshold %d with %d members: it must be at least 1 and at most %d "+
+			"(members >= 2·threshold+1)",
 			t, members, (members-1)/2)
 	}
 	return nil
@@ -321,7 +322,8 @@ func Compare(own []Field, theirs []Field, member string) error {
 	for i := range min(len(own), len(theirs)) { // lists of different lengths differ in the version
 		if own[i] != theirs[i] {
 			value := fmt.Sprintf("%.80s", Printable(theirs[i].Value))
-			if free := []string{"session", "key_session", "covers"}; slices.Contains(free, own[i].Name) && ValidateSession(value) != nil {
+			free := slices.Contains([]string{"session", "key_session", "covers"}, own[i].Name)
+			if free && ValidateSession(value) != nil {
 				value = strconv.Quote(value) // or it could read as our own words
 			}
 			texts = append(texts, fmt.Sprintf("%s is %s here and %s at %s", own[i].Name, own[i].Value, value, member))

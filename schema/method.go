@@ -97,9 +97,11 @@ func (m PropagateManifest) validateMethod() error {
 	case len(m.Delta) > 0 || m.OwnFunds || m.Outside:
 		return errors.New("the method neighbourhood has no delta, and counts neither own funds nor money from outside")
 	case m.ScoreBits < minNeighbourhoodScoreBits:
-		return fmt.Errorf("score_bits is %d: the method neighbourhood needs at least %d", m.ScoreBits, minNeighbourhoodScoreBits)
+		return fmt.Errorf("score_bits is %d: the method neighbourhood needs at least %d",
+			m.ScoreBits, minNeighbourhoodScoreBits)
 	case m.WeightBits < minNeighbourhoodWeightBits:
-		return fmt.Errorf("weight_bits is %d: the method neighbourhood needs at least %d", m.WeightBits, minNeighbourhoodWeightBits)
+		return fmt.Errorf("weight_bits is %d: the method neighbourhood needs at least %d",
+			m.WeightBits, minNeighbourhoodWeightBits)
 	}
 	return nil
 }

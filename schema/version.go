@@ -95,7 +95,11 @@ func (m *PropagateManifest) DecodeMsgpack(dec *msgpack.Decoder) error {
 	m.KeyBits = newest.KeyBits
 	m.Threshold = newest.Threshold
 	m.AlertShare = newest.AlertShare
-	m.LimitUnmatched, m.MaxUnmatched = wire.LimitUnmatched, wire.MaxUnmatched
-	m.Neighbourhood, m.MinAmount, m.Noise, m.OpenShare = wire.Neighbourhood, wire.MinAmount, wire.Noise, wire.OpenShare
+	m.LimitUnmatched = wire.LimitUnmatched
+	m.MaxUnmatched = wire.MaxUnmatched
+	m.Neighbourhood = wire.Neighbourhood
+	m.MinAmount = wire.MinAmount
+	m.Noise = wire.Noise
+	m.OpenShare = wire.OpenShare
 	return err
 }
