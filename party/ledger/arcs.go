@@ -55,10 +55,12 @@ func (l *Ledger) ArcsOf(m Matching, from, to int) iter.Seq[Arc] {
 				a.From, a.To = l.Numbers(i)
 			}
 			for range l.Rules.directions(a.Edge) {
-				if a.Effect = l.effect(m, i, a.LeftOut, a.Destination.Bank == l.Bank); a.Effect != Ignored && !yield(a) {
+				a.Effect = l.effect(m, i, a.LeftOut, a.Destination.Bank == l.Bank)
+				if a.Effect != Ignored && !yield(a) {
 					return
 				}
-				a.Source, a.Destination, a.From, a.To = a.Destination, a.Source, a.To, a.From
+				a.Source, a.Destination = a.Destination, a.Source
+				a.From, a.To = a.To, a.From
 			}
 		}
 	}

@@ -70,7 +70,8 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 	if known, seen := r.banks[b.name]; seen {
 		return known
 	}
-	b.name, b.accounts = strings.Clone(b.name), make(map[string]uint32)
+	b.name = strings.Clone(b.name)
+	b.accounts = make(map[string]uint32)
 	r.banks[b.name] = b
 	folded, others := tabular.Fold(b.name), r.names
 	if b.member { // the members may have been taken from this file by Banks, with its typing errors

@@ -41,11 +41,14 @@ func isLowerASCII(r rune) bool { return 'a' <= r && r <= 'z' }
 // mergeTwin makes a new id an alias of its twin, if the reader knows that. A foreign account with
 // both spellings gets the canonical one, whatever the order of the rows.
 func (r *reader) mergeTwin(bank *bank, id string) (number uint32, found bool) {
-	if number, found = bank.accounts[twin(id)]; found {
-		id = strings.Clone(id)
-		if bank.accounts[id] = number; bank.name != r.ledger.Bank && !r.inMargin {
-			r.endpoints[number].ID = canonical(id)
-		}
+	number, found = bank.accounts[twin(id)]
+	if !found {
+		return 0, false
 	}
-	return number, found
+	id = strings.Clone(id)
+	bank.accounts[id] = number
+	if bank.name != r.ledger.Bank && !r.inMargin {
+		r.endpoints[number].ID = canonical(id)
+	}
+	return number, true
 }

@@ -53,10 +53,12 @@ func newGraph(edges, margin []link, others directory) graph {
 
 func (g *graph) set(i int, k link) {
 	amount := k.amount.Bytes()
-	g.pairs[i], g.amounts[i] = [2]uint32{k.source, k.destination}, binary.BigEndian.Uint64(amount[8:])
+	g.pairs[i] = [2]uint32{k.source, k.destination}
+	g.amounts[i] = binary.BigEndian.Uint64(amount[8:])
 	g.periods[i], g.leftOut[i] = k.period, k.leftOut
 	if k.amount.Compare(fixed.Units(isLarge)) >= 0 {
-		g.amounts[i], g.large = isLarge+uint64(len(g.large)), append(g.large, k.amount)
+		g.amounts[i] = isLarge + uint64(len(g.large))
+		g.large = append(g.large, k.amount)
 	}
 }
 
@@ -88,8 +90,10 @@ type directory struct {
 func newDirectory(endpoints []Endpoint) directory {
 	d := directory{offsets: make([]int, len(endpoints)+1)}
 	for i, e := range endpoints {
-		if d.offsets[i+1] = d.offsets[i] + len(e.ID); i == 0 || e.Bank != endpoints[i-1].Bank {
-			d.banks, d.ends = append(d.banks, e.Bank), append(d.ends, 0)
+		d.offsets[i+1] = d.offsets[i] + len(e.ID)
+		if i == 0 || e.Bank != endpoints[i-1].Bank {
+			d.banks = append(d.banks, e.Bank)
+			d.ends = append(d.ends, 0)
 		}
 		d.ends[len(d.ends)-1] = i + 1
 	}
@@ -173,7 +177,8 @@ func (l *Ledger) Compact() *Ledger {
 	number := func(e Endpoint) uint32 {
 		n, found := numbers[e]
 		if !found {
-			n, endpoints = uint32(len(endpoints)), append(endpoints, e)
+			n = uint32(len(endpoints))
+			endpoints = append(endpoints, e)
 			numbers[e] = n
 		}
 		return n
@@ -201,7 +206,10 @@ func (l *Ledger) Compact() *Ledger {
 func (l *Ledger) with(g graph) *Ledger {
 	copied := *l
 	g.digest = &cachedDigest{owner: &copied}
-	copied.Edges, copied.Margin, copied.graph, copied.Rules.Compact = nil, nil, &g, true
+	copied.Edges = nil
+	copied.Margin = nil
+	copied.graph = &g
+	copied.Rules.Compact = true
 	return &copied
 }
 
@@ -217,7 +225,9 @@ func (l *Ledger) inForm(compact bool) *Ledger {
 		}
 	})
 	copied := *l
-	copied.Edges, copied.graph, copied.Rules.Compact = slices.Clip(entries[:l.Len()]), nil, false
+	copied.Edges = slices.Clip(entries[:l.Len()])
+	copied.graph = nil
+	copied.Rules.Compact = false
 	if len(entries) > l.Len() {
 		copied.Margin = entries[l.Len():]
 	}

@@ -35,7 +35,8 @@ func (l *Ledger) AtLeast(amount fixed.Amount) *Ledger {
 	edges, margin := c.graph.links()
 	small := Rules{MinAmount: amount}.leaveOutSmall(edges, uint32(len(c.Accounts)))
 	c = c.with(newGraph(edges, margin, c.graph.others))
-	c.Rules.MinAmount, c.Counts.Small = amount, c.Counts.Small+small
+	c.Rules.MinAmount = amount
+	c.Counts.Small += small
 	return c.inForm(l.graph != nil)
 }
 

@@ -72,7 +72,8 @@ func appendEdge(b []byte, e Edge) []byte {
 	b = appendText(appendText(b, e.Source.Bank), e.Source.ID)
 	b = appendText(appendText(b, e.Destination.Bank), e.Destination.ID)
 	amount := e.Amount.Bytes()
-	if b = append(b, amount[:]...); e.LeftOut {
+	b = append(b, amount[:]...)
+	if e.LeftOut {
 		return append(b, 1)
 	}
 	return append(b, 0)

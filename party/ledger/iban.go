@@ -9,10 +9,11 @@ import (
 )
 
 // ibanLengths has the countries of the IBAN registry, each followed by the length of its IBANs.
-const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 DJ27 DK18 DO28 " +
-	"EE20 EG29 ES24 FI18 FK18 FO18 FR27 GB22 GE22 GI23 GL18 GR27 GT28 HN28 HR21 HU28 IE22 IL23 IQ23 IS26 IT27 JO30 KW30 " +
-	"KZ20 LB28 LC32 LI21 LT20 LU20 LV21 LY25 MC27 MD24 ME22 MK19 MN20 MR27 MT31 MU30 NI28 NL18 NO15 OM23 PK24 PL28 PS29 " +
-	"PT25 QA29 RO24 RS22 RU33 SA24 SC31 SD18 SE24 SI19 SK24 SM27 SO23 ST25 SV28 TL23 TN24 TR26 UA29 VA22 VG24 XK20 YE30"
+const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28 CH21 CR22 CY28 CZ24 DE22 " +
+	"DJ27 DK18 DO28 EE20 EG29 ES24 FI18 FK18 FO18 FR27 GB22 GE22 GI23 GL18 GR27 GT28 HN28 HR21 HU28 IE22 IL23 IQ23 " +
+	"IS26 IT27 JO30 KW30 KZ20 LB28 LC32 LI21 LT20 LU20 LV21 LY25 MC27 MD24 ME22 MK19 MN20 MR27 MT31 MU30 NI28 NL18 " +
+	"NO15 OM23 PK24 PL28 PS29 PT25 QA29 RO24 RS22 RU33 SA24 SC31 SD18 SE24 SI19 SK24 SM27 SO23 ST25 SV28 TL23 TN24 " +
+	"TR26 UA29 VA22 VG24 XK20 YE30"
 
 // NormalizeID returns an IBAN in its electronic form: upper case, without separators or an "IBAN"
 // prefix. Any other id, such as NL-ALICE-0017 or a case-sensitive hash, is returned unchanged.
@@ -21,7 +22,8 @@ const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28
 // checksum, and a typical look (spaces, the prefix, or only digits after the bank code). So test data
 // with made-up check digits is normalised too.
 func NormalizeID(id string) string {
-	if len(id) < 15 || !strings.ContainsFunc(id, func(c rune) bool { return !isUpper(c) && !isDigit(c) }) && id[:4] != "IBAN" {
+	if len(id) < 15 ||
+		!strings.ContainsFunc(id, func(c rune) bool { return !isUpper(c) && !isDigit(c) }) && id[:4] != "IBAN" {
 		return id
 	}
 	compact := make([]byte, 0, 40)
@@ -39,7 +41,8 @@ func NormalizeID(id string) string {
 		}
 	}
 	iban, prefixed := strings.CutPrefix(string(compact), "IBAN")
-	if len(iban) < 15 || len(iban) > 34 || strings.ContainsFunc(iban[:2], isDigit) || strings.ContainsFunc(iban[2:4], isUpper) {
+	if len(iban) < 15 || len(iban) > 34 ||
+		strings.ContainsFunc(iban[:2], isDigit) || strings.ContainsFunc(iban[2:4], isUpper) {
 		return id
 	}
 	registered := strings.Contains(ibanLengths, iban[:2]+strconv.Itoa(len(iban)))

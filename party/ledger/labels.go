@@ -51,11 +51,17 @@ func (l *Ledger) ReadLabels(f File) (Labels, error) {
 	if err != nil {
 		return Labels{}, err
 	}
-	t.respell, t.ignored = l.speller(), nil
+	t.respell = l.speller()
+	t.ignored = nil
 	t.reader.IsData = func(row []string) bool { return l.hasAccount(row[t.Field[0]]) }
-	byID, lines, meanings := make(map[string]string), make(map[string]int), make(map[string]tabular.Label)
-	counted, ignored, unknown := map[string]int{}, map[string]int{}, map[string]int{}
-	outcomes, outcomeOf := make(map[string]string), make(map[string]string)
+	byID := make(map[string]string)
+	lines := make(map[string]int)
+	meanings := make(map[string]tabular.Label)
+	counted := map[string]int{}
+	ignored := map[string]int{}
+	unknown := map[string]int{}
+	outcomes := make(map[string]string)
+	outcomeOf := make(map[string]string)
 	err = t.each(func() error {
 		id, err := t.newID(0, lines)
 		if err != nil {

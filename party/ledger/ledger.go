@@ -114,7 +114,7 @@ type Edge struct {
 	Period              int
 	Source, Destination Endpoint
 	Amount              fixed.Amount
-	LeftOut             bool // the rules leave out one of its transactions or, with Reconcile, all of them, or it is too small
+	LeftOut             bool // the rules leave out one of its transactions (with Reconcile, all), or it is too small
 }
 
 // FromOutside reports whether the money came from banks that do not take part.

@@ -148,7 +148,8 @@ func (p *list) add(t *Table, w *row) {
 func (p *list) kind(name string) uint16 {
 	if _, found := p.kinds[name]; !found && len(p.kinds) < maxKinds {
 		name = strings.Clone(name)
-		p.kinds[name], p.Kinds = uint16(len(p.Kinds)), append(p.Kinds, name)
+		p.kinds[name] = uint16(len(p.Kinds))
+		p.Kinds = append(p.Kinds, name)
 	}
 	return p.kinds[name]
 }
@@ -167,7 +168,9 @@ func (p *list) finish(final []uint32) *Payments {
 		}
 	})
 	p.grow()
-	p.In, p.Out = pick(p.In, final[:p.Nobody()]), pick(p.Out, final[:p.Nobody()])
-	p.Endpoints, p.Currency = p.endpoints, p.currency
+	p.In = pick(p.In, final[:p.Nobody()])
+	p.Out = pick(p.Out, final[:p.Nobody()])
+	p.Endpoints = p.endpoints
+	p.Currency = p.currency
 	return p.Payments
 }

@@ -100,9 +100,14 @@ func (l *Ledger) Summarize(status []Status, peers []PeerMatch, periods int) Matc
 
 // join adds what add has counted in another summary.
 func (p *PeerMatch) join(o PeerMatch) {
-	p.Agreed, p.AmountsDiffer, p.InMargin = p.Agreed+o.Agreed, p.AmountsDiffer+o.AmountsDiffer, p.InMargin+o.InMargin
-	p.OnlyHere, p.LeftOut, p.Money = p.OnlyHere+o.OnlyHere, p.LeftOut+o.LeftOut, p.Money.Add(o.Money)
-	p.MoneyDiffers, p.MoneyOnlyHere = p.MoneyDiffers.Add(o.MoneyDiffers), p.MoneyOnlyHere.Add(o.MoneyOnlyHere)
+	p.Agreed += o.Agreed
+	p.AmountsDiffer += o.AmountsDiffer
+	p.InMargin += o.InMargin
+	p.OnlyHere += o.OnlyHere
+	p.LeftOut += o.LeftOut
+	p.Money = p.Money.Add(o.Money)
+	p.MoneyDiffers = p.MoneyDiffers.Add(o.MoneyDiffers)
+	p.MoneyOnlyHere = p.MoneyOnlyHere.Add(o.MoneyOnlyHere)
 }
 
 func (p *PeerMatch) add(e Edge, status Status, margin bool) {

@@ -69,7 +69,8 @@ func (l *Ledger) Itemized() *Payments {
 		return l.Payments
 	}
 	l = l.Compact()
-	p := &Payments{Ledger: &Ledger{Bank: l.Bank, Accounts: l.Accounts}, Kinds: []string{""}, List: make([]Payment, 0, l.Len())}
+	p := &Payments{Ledger: &Ledger{Bank: l.Bank, Accounts: l.Accounts}, Kinds: []string{""},
+		List: make([]Payment, 0, l.Len())}
 	for number := range uint32(l.Endpoints()) {
 		p.Endpoints = append(p.Endpoints, l.endpoint(number))
 	}
@@ -85,7 +86,8 @@ func (l *Ledger) Itemized() *Payments {
 // grow makes room in In and Out for the accounts read so far, which a reader numbers from 1.
 func (p *Payments) grow() {
 	missing := len(p.Ledger.Accounts) + 1 - len(p.In)
-	p.In, p.Out = append(p.In, make([]fixed.Amount, missing)...), append(p.Out, make([]fixed.Amount, missing)...)
+	p.In = append(p.In, make([]fixed.Amount, missing)...)
+	p.Out = append(p.Out, make([]fixed.Amount, missing)...)
 }
 
 func (p *Payments) append(row Payment, amount fixed.Amount) {

@@ -141,8 +141,11 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 		if r.inMargin {
 			id = canonical(id)
 		}
-		id, number = strings.Clone(id), uint32(len(r.endpoints)) // or the whole row would stay in memory
-		bank.accounts[id], r.endpoints = number, append(r.endpoints, Endpoint{bank.name, id})
+		// or the whole row would stay in memory
+		id = strings.Clone(id)
+		number = uint32(len(r.endpoints))
+		bank.accounts[id] = number
+		r.endpoints = append(r.endpoints, Endpoint{bank.name, id})
 		if bank.member {
 			r.doubtID(t, id)
 		}
@@ -177,7 +180,8 @@ func (r *reader) accounts(f Input, open opener) error {
 		}
 		number := r.number(t, r.banks[l.Bank], id)
 		if other := r.endpoints[number].ID; other != id {
-			return t.errorf(accountID, "%s and %s in line %d match as one account: remove one, or agree on distinct ids",
+			return t.errorf(accountID, "%s and %s in line %d match as one account: "+
+				"remove one, or agree on distinct ids",
 				Quote(id), Quote(other), lines[other])
 		}
 		scores.ID = r.endpoints[number].ID
@@ -225,7 +229,8 @@ func (r *reader) transactions(f Input, open opener) error {
 		return err
 	}
 	l := r.ledger
-	l.months, l.datedFile = make(map[month]int), t.Name
+	l.months = make(map[month]int)
+	l.datedFile = t.Name
 	err = r.each(t, parse, func(w *row) error {
 		if err := cmp.Or(r.checkCurrency(t, w), w.err); err != nil {
 			return err

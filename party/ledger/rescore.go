@@ -48,7 +48,8 @@ func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, er
 			}
 			w.Write(row...)
 		case !tabular.IsPlaceholder(t.Text(accountID)):
-			return t.errorf(accountID, "the ledger has no account %s: it was read from another file", Quote(t.Text(accountID)))
+			return t.errorf(accountID, "the ledger has no account %s: it was read from another file",
+				Quote(t.Text(accountID)))
 		}
 		return nil
 	})

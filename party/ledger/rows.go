@@ -47,7 +47,9 @@ func newRows(text io.Reader, comma rune) *Rows {
 		}
 	}
 	r := csv.NewReader(buffered)
-	r.Comma, r.ReuseRecord, r.TrimLeadingSpace = comma, true, comma != '\t'
+	r.Comma = comma
+	r.ReuseRecord = true
+	r.TrimLeadingSpace = comma != '\t'
 	return &Rows{Reader: r}
 }
 
@@ -96,11 +98,13 @@ func (r *Rows) Read() ([]string, error) {
 func (r *Rows) explain(parse *csv.ParseError, fields int) (line int, plain error) {
 	switch parse.Err {
 	case csv.ErrFieldCount:
-		return parse.Line, fmt.Errorf("the line has %d fields, the header has %d: put a field with the delimiter in quotes", fields, r.FieldsPerRecord)
+		return parse.Line, fmt.Errorf("the line has %d fields, the header has %d: "+
+			"put a field with the delimiter in quotes", fields, r.FieldsPerRecord)
 	case csv.ErrBareQuote:
 		return parse.Line, errors.New("a quote within a field: put the field in quotes and double the quotes inside")
 	}
-	return parse.StartLine, errors.New("a quoted field that does not end as one: close it with a quote, before the delimiter or the end of the line")
+	return parse.StartLine, errors.New("a quoted field that does not end as one: " +
+		"close it with a quote, before the delimiter or the end of the line")
 }
 
 // lines is a text in which every line ends in LF. It asks for the next line only when it needs it.

@@ -51,7 +51,8 @@ const (
 )
 
 func scoreColumns() []string {
-	return []string{scoreID: "id", scoreInitial: "initial_score", scoreFinal: "risk_score", scoreG: "g", scoreBasis: "basis"}
+	return []string{scoreID: "id", scoreInitial: "initial_score", scoreFinal: "risk_score",
+		scoreG: "g", scoreBasis: "basis"}
 }
 
 // FormatScores returns a CSV file with the columns id, initial_score and risk_score, sorted by id,
@@ -136,7 +137,8 @@ func EachScore(f File, do func(line int, s Score) error) error {
 		if s.Initial, err = t.score(scoreInitial); err != nil {
 			return err
 		}
-		if s.Withheld = t.Text(scoreFinal) == ""; !s.Withheld {
+		s.Withheld = t.Text(scoreFinal) == ""
+		if !s.Withheld {
 			s.Final, err = t.score(scoreFinal)
 		}
 		s.Local = !s.Withheld && strings.EqualFold(t.Text(scoreBasis), string(BasisAlone))

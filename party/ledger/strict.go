@@ -87,7 +87,8 @@ func (s *strictText) Unread() (*tabular.Lines, int) { return s.lines, s.count + 
 
 func (s *strictText) Skip(lines, size int) {
 	s.lines.Discard(size)
-	s.count, s.skipped = s.count+lines, s.skipped+lines
+	s.count += lines
+	s.skipped += lines
 }
 
 // record keeps huge records from encoding/csv, which needs 100 bytes for each field. It drops those
@@ -95,7 +96,8 @@ func (s *strictText) Skip(lines, size int) {
 func (s *strictText) record() ([]byte, error) {
 	record, err := s.join()
 	if len(record) > tabular.MaxRow && !s.hasFields(record) {
-		if record = bytes.Trim(record, " \t\""+string(rune(s.comma))); len(record) > 0 {
+		record = bytes.Trim(record, " \t\""+string(rune(s.comma)))
+		if len(record) > 0 {
 			return nil, errNotStrict
 		}
 	}
@@ -113,10 +115,12 @@ func (s *strictText) join() (record []byte, err error) {
 			return nil, err
 		}
 		s.count++
-		if quotes += bytes.Count(line, []byte{'"'}); quotes%2 == 0 && record == nil {
+		quotes += bytes.Count(line, []byte{'"'})
+		if quotes%2 == 0 && record == nil {
 			return line, nil
 		}
-		if record = append(record, line...); quotes%2 == 0 {
+		record = append(record, line...)
+		if quotes%2 == 0 {
 			return record, nil
 		}
 		if s.endsInStrayQuote(line) {
@@ -137,7 +141,10 @@ func (s *strictText) endsInStrayQuote(line []byte) bool {
 func (s *strictText) hasFields(record []byte) bool {
 	commas, quoted := 0, false
 	for _, c := range record {
-		if quoted = quoted != (c == '"'); c == s.comma && !quoted {
+		switch {
+		case c == '"':
+			quoted = !quoted
+		case c == s.comma && !quoted:
 			commas++
 		}
 	}

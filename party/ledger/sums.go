@@ -34,7 +34,8 @@ func (r Rules) addUp(rows []link) (sums []link, repeated int) {
 	sums = rows[:0]
 	for _, row := range rows {
 		if len(sums) == 0 || previous.compare(row) != 0 {
-			sums, previous = append(sums, row), row
+			sums = append(sums, row)
+			previous = row
 			continue
 		}
 		if row == previous && row.source != 0 { // payers from outside are all alike

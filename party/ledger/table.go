@@ -49,7 +49,8 @@ func (t *Table) Next() error {
 		return err
 	}
 	parse, ok := errors.AsType[*csv.ParseError](err)
-	if t.ended = !ok; t.ended {
+	if !ok {
+		t.ended = true
 		return fmt.Errorf("%s:%d: %w; the rest of the file was not read", t.Name, t.last+1, err)
 	}
 	t.last, err = t.explain(parse, len(t.Row))
@@ -95,14 +96,16 @@ func (p *Problems) Add(err error) {
 	if err == nil {
 		return
 	}
-	if p.Count++; p.Count <= maxKept {
+	p.Count++
+	if p.Count <= maxKept {
 		p.First = append(p.First, err)
 	}
 }
 
 // Addf adds an error with this text, which is only made if it is kept.
 func (p *Problems) Addf(format string, args ...any) {
-	if p.Count++; p.Count <= maxKept {
+	p.Count++
+	if p.Count <= maxKept {
 		p.First = append(p.First, fmt.Errorf(format, args...))
 	}
 }

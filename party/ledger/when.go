@@ -21,7 +21,9 @@ func parseDate(text string) Date {
 		return 0
 	}
 	n, err := strconv.ParseUint(text[:4]+text[5:7]+text[8:10], 10, 32)
-	year, month, day := n/10000, n/100%100, n%100
+	year := n / 10000
+	month := n / 100 % 100
+	day := n % 100
 	days := [...]uint64{0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}
 	if year%4 == 0 && (year%100 != 0 || year%400 == 0) {
 		days[2]++
@@ -49,7 +51,8 @@ func (t *Table) day() (float64, error) {
 func (t *Table) count() (uint32, error) {
 	x, err := t.float(count)
 	if err != nil || x < 1 || x > maxCount || x != math.Trunc(x) {
-		return 1, t.errorf(count, "a count is the number of payments in the row, from 1 to %d and without separators, found %s",
+		return 1, t.errorf(count, "a count is the number of payments in the row, "+
+			"from 1 to %d and without separators, found %s",
 			maxCount, Quote(t.Text(count)))
 	}
 	return uint32(x), nil

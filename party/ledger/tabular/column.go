@@ -40,15 +40,20 @@ func (r *Reader) Number(field int) (Number, error) {
 				return Number{}, err
 			}
 			if !c.assumed {
-				c.mark, c.line, c.assumed = '.', r.Line, true
+				c.mark = '.'
+				c.line = r.Line
+				c.assumed = true
 			}
 		}
 		n, err = ParseNumber(text, c.mark)
 	case err != nil || n.Mark == 0:
 	case c.mark != 0 && c.mark != n.Mark:
-		err = fmt.Errorf("the decimal mark is %q here and %q in line %d: use the same in all rows", n.Mark, c.mark, c.line)
+		err = fmt.Errorf("the decimal mark is %q here and %q in line %d: use the same in all rows",
+			n.Mark, c.mark, c.line)
 	case c.mark == 0 || c.assumed:
-		c.mark, c.line, c.assumed = n.Mark, r.Line, false
+		c.mark = n.Mark
+		c.line = r.Line
+		c.assumed = false
 	}
 	if err != nil || n.Currency == "" || r.options.MixedCurrencies {
 		return n, err

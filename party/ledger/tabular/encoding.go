@@ -75,7 +75,8 @@ func decode(text io.Reader, name string) (io.Reader, error) {
 func isWestern(text string) bool {
 	run := 0
 	for _, c := range text {
-		if run++; c < utf8.RuneSelf {
+		run++
+		if c < utf8.RuneSelf {
 			run = 0
 		}
 		if run > 3 {

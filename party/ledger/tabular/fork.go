@@ -34,7 +34,11 @@ type Fork struct {
 // Fork returns a fork of a reader of text.
 func (r *Reader) Fork() *Fork {
 	f := &Fork{*r, r}
-	f.Row, f.ahead, f.notes, f.ended, f.columns = nil, nil, nil, true, slices.Clone(r.columns)
+	f.Row = nil
+	f.ahead = nil
+	f.notes = nil
+	f.ended = true
+	f.columns = slices.Clone(r.columns)
 	f.text = &scanner{delimiter: r.text.delimiter, width: r.text.width, sawUTF8: r.text.sawUTF8, notes: &f.notes}
 	f.text.ahead, f.text.err = []string{""}, io.EOF
 	return f
@@ -44,7 +48,9 @@ func (r *Reader) Fork() *Fork {
 // error and no note.
 func (f *Fork) Parse(line string) bool {
 	copy(f.columns, f.parent.columns)
-	f.notes, f.text.sawUTF8, f.text.wasted = nil, f.parent.text.sawUTF8, 0
+	f.notes = nil
+	f.text.sawUTF8 = f.parent.text.sawUTF8
+	f.text.wasted = 0
 	if f.width == 0 || len(line) > MaxRow || strings.TrimLeft(line, f.text.delimiter) == "" {
 		return false
 	}

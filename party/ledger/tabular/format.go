@@ -54,7 +54,8 @@ func CheckFormat(start []byte) error {
 			return fmt.Errorf("this is %s: %s", f.name, f.remedy)
 		}
 	}
-	text := strings.TrimLeft(strings.ReplaceAll(strings.ToValidUTF8(raw, ""), "\x00", ""), "\ufeff \t\r\n") // also UTF-16
+	// also UTF-16
+	text := strings.TrimLeft(strings.ReplaceAll(strings.ToValidUTF8(raw, ""), "\x00", ""), "\ufeff \t\r\n")
 	var name string
 	switch isMarkup, lower := markup.MatchString(text), strings.ToLower(text); {
 	case isMarkup && iso20022.MatchString(text):

@@ -101,7 +101,9 @@ func (r *Reader) readHeader(sample []Record) error {
 	if first.err != nil {
 		return fmt.Errorf("%s:%d: %w", r.Name, first.Line, first.err)
 	}
-	r.Header, r.HeaderLine, r.Line = slices.Clone(first.Cells), first.Line, first.Line
+	r.Header = slices.Clone(first.Cells)
+	r.HeaderLine = first.Line
+	r.Line = first.Line
 	if r.options.NoHeader || r.options.Headerless != nil && r.options.Headerless(first.Cells) {
 		r.ahead = append([]Record{first.clone()}, r.ahead...)
 		r.Header = nil
@@ -112,7 +114,9 @@ func (r *Reader) readHeader(sample []Record) error {
 		}
 	}
 	r.named = lastFilled(r.Header) + 1
-	r.unused, r.columns, r.keys = make([]bool, len(r.Header)), make([]numberColumn, len(r.Header)), []int{0}
+	r.unused = make([]bool, len(r.Header))
+	r.columns = make([]numberColumn, len(r.Header))
+	r.keys = []int{0}
 	return nil
 }
 
@@ -135,7 +139,8 @@ func dataAbove(sample []Record, header int) int {
 			})
 		}
 		full := 2*filled(above.Cells) > len(sample[header].Cells)
-		if full && LooksLikeData(above.Cells) && (len(below) == 0 || slices.ContainsFunc(below[:min(5, len(below))], alike)) {
+		if full && LooksLikeData(above.Cells) &&
+			(len(below) == 0 || slices.ContainsFunc(below[:min(5, len(below))], alike)) {
 			return above.Line
 		}
 	}
@@ -162,7 +167,8 @@ func commonWidth(sample []Record) (width, records int) {
 	counts := make(map[int]int)
 	for _, r := range sample {
 		n := len(r.Cells)
-		if counts[n]++; n > 1 && n*counts[n] > width*records {
+		counts[n]++
+		if n > 1 && n*counts[n] > width*records {
 			width, records = n, counts[n]
 		}
 	}

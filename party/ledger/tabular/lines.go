@@ -7,7 +7,8 @@ import (
 )
 
 // ErrLong is the error for a row of more than MaxRow bytes.
-var ErrLong = fmt.Errorf("the row has more than %d bytes: is this the right file, and does it have line breaks?", MaxRow)
+var ErrLong = fmt.Errorf("the row has more than %d bytes: is this the right file, and does it have line breaks?",
+	MaxRow)
 
 // Lines splits text at LF, CRLF or CR.
 type Lines struct {
@@ -44,7 +45,8 @@ func (l *lines) peek(i int) (string, bool) {
 // drop consumes lines that were peeked at.
 func (l *lines) drop(n int) {
 	l.consumed += n
-	if l.head += n; 2*l.head >= len(l.ahead) {
+	l.head += n
+	if 2*l.head >= len(l.ahead) {
 		l.ahead, l.head = append(l.ahead[:0], l.ahead[l.head:]...), 0
 	}
 }
@@ -109,7 +111,8 @@ func (l *Lines) fill(size int) {
 		}
 		var line []byte
 		line, fresh, l.cr = bytes.Cut(fresh, []byte{'\r'})
-		if l.rest = append(l.rest, line...); l.cr {
+		l.rest = append(l.rest, line...)
+		if l.cr {
 			l.rest = append(l.rest, '\n')
 		}
 	}

@@ -18,7 +18,8 @@ const digits = "0123456789"
 // Errors about numbers. None quotes the text.
 var (
 	errMissing   = errors.New("a number is missing")
-	ErrAmbiguous = errors.New("the separator may mark decimals or thousands: write the number with two or four decimals")
+	ErrAmbiguous = errors.New("the separator may mark decimals or thousands: " +
+		"write the number with two or four decimals")
 
 	errSyntax = errors.New("not a number: write digits with at most one decimal mark, such as 1234.50")
 	errRange  = errors.New("number out of range")
@@ -159,7 +160,9 @@ func (n *Number) cutAffixes(text string) (string, error) {
 			from--
 		}
 	}
-	before, body, after := text[:from], text[from:to], text[to:]
+	before := text[:from]
+	body := text[from:to]
+	after := text[to:]
 	if after != "" && isMark(after[0]) { // 12. and 12,- are whole amounts
 		body, after = text[from:to+1], strings.TrimLeft(after[1:], "-")
 	}
@@ -175,7 +178,8 @@ func (n *Number) cutAffixes(text string) (string, error) {
 		}
 		switch debit := strings.EqualFold(word, "DR"); {
 		case debit || strings.EqualFold(word, "CR"):
-			signs, n.Negative = signs+1, debit
+			signs++
+			n.Negative = debit
 		case n.Currency == "" && isCurrency(word):
 			n.Currency = word
 		default:
@@ -205,12 +209,14 @@ func isCurrency(word string) bool {
 // setDigits parses digits with thousands separators and a decimal mark.
 func (n *Number) setDigits(text string, mark rune, scientific bool) error {
 	last := max(strings.LastIndexByte(text, '.'), strings.LastIndexByte(text, ','))
-	if n.Whole = text; last >= 0 {
+	n.Whole = text
+	if last >= 0 {
 		c := rune(text[last])
 		thousands := strings.IndexByte(text, text[last]) < last
 		if !scientific && len(text)-last == 4 && last >= 1 && last <= 3 && text[0] != '0' &&
 			allDigits(text[:last]) && allDigits(text[last+1:]) {
-			if n.Mark = c; mark == 0 {
+			n.Mark = c
+			if mark == 0 {
 				n.Fraction = text[last+1:]
 				return ErrAmbiguous
 			}
@@ -219,7 +225,9 @@ func (n *Number) setDigits(text string, mark rune, scientific bool) error {
 		if thousands {
 			n.Mark = '.' + ',' - c // the other one
 		} else {
-			n.Whole, n.Fraction, n.Mark = text[:last], text[last+1:], c
+			n.Whole = text[:last]
+			n.Fraction = text[last+1:]
+			n.Mark = c
 		}
 	}
 	if !allDigits(n.Whole) {

@@ -245,8 +245,10 @@ func (r *Reader) Next() error {
 		if record.err == nil {
 			return nil
 		}
-		if r.malformed++; r.malformed == maxMalformed {
-			r.ahead, record.err = nil, r.stop(record.err)
+		r.malformed++
+		if r.malformed == maxMalformed {
+			r.ahead = nil
+			record.err = r.stop(record.err)
 		}
 		return fmt.Errorf("%s:%d: %w", r.Name, r.Line, record.err)
 	}
@@ -328,7 +330,8 @@ func (r *Reader) accept(record Record) error {
 		cells = append(cells, "")
 	}
 	// A copy: reading ahead overwrites the cells while callers still hold Row.
-	r.Row, r.kinds = append(r.Row[:0], cells[:len(r.Header)]...), record.Kinds
+	r.Row = append(r.Row[:0], cells[:len(r.Header)]...)
+	r.kinds = record.Kinds
 	return nil
 }
 
@@ -342,7 +345,8 @@ func (r *Reader) checkWidth(record Record) error {
 	n, header := len(record.Cells), len(r.Header)
 	fits := n >= r.named && isEmpty(record.Cells[min(n, header):])
 	if fits && r.width == 0 {
-		r.width, r.widthLine = n, record.Line
+		r.width = n
+		r.widthLine = record.Line
 		r.widthText = record.text
 		if n > header {
 			r.notes.add(noteTrailing, record.Line)

@@ -13,7 +13,8 @@ import (
 
 var errBlank = errors.New("over 8 MB of rows in succession are empty: remove them")
 
-var errWide = fmt.Errorf("the row has more than %d fields: is this the right file, and does it have line breaks?", MaxColumns)
+var errWide = fmt.Errorf("the row has more than %d fields: is this the right file, and does it have line breaks?",
+	MaxColumns)
 
 // scanner splits delimited text into records. Unlike encoding/csv, it bounds the size of a record,
 // and goes back when a quote turns out not to open a field.
@@ -71,7 +72,11 @@ func (s *scanner) detect(o Options) rune {
 
 // sample returns the first records without consuming them.
 func (s *scanner) sample() []Record {
-	defer func(n *notes) { s.notes, s.sawUTF8, s.wasted = n, false, 0 }(s.notes)
+	defer func(n *notes) {
+		s.notes = n
+		s.sawUTF8 = false
+		s.wasted = 0
+	}(s.notes)
 	s.notes = new(notes)
 	var sample []Record
 	for at, size := 0, 0; len(sample) < maxTitles && size < maxAhead; {
@@ -96,7 +101,8 @@ func (s *scanner) next() (Record, error) {
 		if !ok {
 			return Record{Line: s.consumed + 1}, s.err
 		}
-		if size += len(line) + 1; strings.TrimLeft(line, s.delimiter) == "" {
+		size += len(line) + 1
+		if strings.TrimLeft(line, s.delimiter) == "" {
 			s.drop(1)
 			continue
 		}
@@ -105,7 +111,8 @@ func (s *scanner) next() (Record, error) {
 		if record.err == errWide {
 			return record, errWide
 		}
-		if s.wasted = max(0, s.wasted-8*len(line)); s.wasted > maxBlank {
+		s.wasted = max(0, s.wasted-8*len(line))
+		if s.wasted > maxBlank {
 			return record, errOpenQuote
 		}
 		if record.err != nil || !isEmpty(record.Cells) {
@@ -120,10 +127,12 @@ func (s *scanner) next() (Record, error) {
 func (s *scanner) record(at int) (Record, int) {
 	line, _ := s.peek(at)
 	r, n := Record{Line: s.consumed + at + 1}, 1
-	if r.Cells, r.stray = split(s.cells[:0], line, s.delimiter, false); r.stray != nil {
+	r.Cells, r.stray = split(s.cells[:0], line, s.delimiter, false)
+	if r.stray != nil {
 		n = s.repair(&r, at)
 	}
-	if s.cells = r.Cells; len(r.Cells) > MaxColumns {
+	s.cells = r.Cells
+	if len(r.Cells) > MaxColumns {
 		return Record{Line: r.Line, err: errWide}, n
 	}
 	if n == 1 {
@@ -186,7 +195,8 @@ func (s *scanner) continued(at int) []string {
 	open, size := false, 0
 	for n := 0; size <= MaxRow; n++ {
 		line, ok := s.peek(at + n)
-		if size += len(line) + 8; ok {
+		size += len(line) + 8
+		if ok {
 			open, ok = endsOpen(line, s.delimiter, open)
 		}
 		if !ok {
@@ -212,7 +222,8 @@ func endsOpen(line, delimiter string, open bool) (stillOpen, ok bool) {
 			if end < 0 {
 				return true, true
 			}
-			if line = line[end+1:]; !atBoundary(line, delimiter) {
+			line = line[end+1:]
+			if !atBoundary(line, delimiter) {
 				return false, false
 			}
 		}
@@ -242,13 +253,18 @@ func split(cells []string, text, delimiter string, lazy bool) (_ []string, stray
 			if lazy {
 				if end := strings.Index(inner, `"`+delimiter); end >= 0 {
 					from = len(text) - len(inner) + end
-				} else if lazy = false; strings.HasSuffix(inner, `"`) {
-					from = len(text)
+				} else {
+					lazy = false // the rest of the line has no quote before a delimiter
+					if strings.HasSuffix(inner, `"`) {
+						from = len(text)
+					}
 				}
 			}
 		}
 		tail, rest, found := strings.Cut(text[from:], delimiter)
-		if cell, text, more = text[:from+len(tail)], rest, found; strings.Contains(cell, `"`) {
+		cell = text[:from+len(tail)]
+		text, more = rest, found
+		if strings.Contains(cell, `"`) {
 			stray = append(stray, len(cells))
 		}
 		cells = append(cells, cell)
@@ -259,7 +275,8 @@ func split(cells []string, text, delimiter string, lazy bool) (_ []string, stray
 // cutQuote removes the opening quote of a field, also that of ="0012", with which exports keep
 // leading zeros from spreadsheets.
 func cutQuote(text, delimiter string) (inner string, quoted bool) {
-	if inner, quoted = strings.CutPrefix(strings.TrimPrefix(skipSpace(text, delimiter), "="), `"`); quoted {
+	inner, quoted = strings.CutPrefix(strings.TrimPrefix(skipSpace(text, delimiter), "="), `"`)
+	if quoted {
 		return inner, true
 	}
 	return text, false
@@ -272,7 +289,8 @@ func closingQuote(text string) int {
 		if i < 0 {
 			return -1
 		}
-		if at += i; !strings.HasPrefix(text[at:], `""`) {
+		at += i
+		if !strings.HasPrefix(text[at:], `""`) {
 			return at
 		}
 	}
@@ -314,7 +332,8 @@ func spansRows(lines []string, delimiter string, width int) (wide, alike bool) {
 				same++
 			}
 		}
-		if wide = true; different == 0 || same > different {
+		wide = true
+		if different == 0 || same > different {
 			return true, true
 		}
 	}

@@ -33,10 +33,13 @@ type notes []note
 func (ns *notes) add(text string, line int) {
 	at := slices.IndexFunc(*ns, func(n note) bool { return n.text == text })
 	if at < 0 {
-		at, *ns = len(*ns), append(*ns, note{text: text})
+		at = len(*ns)
+		*ns = append(*ns, note{text: text})
 	}
 	if n := &(*ns)[at]; n.last != line {
-		if n.count, n.last = n.count+1, line; n.count <= 5 {
+		n.count++
+		n.last = line
+		if n.count <= 5 {
 			n.first = append(n.first, strconv.Itoa(line))
 		}
 	}
@@ -105,7 +108,8 @@ func (r *Reader) isTotal(cells []string, short bool) bool {
 	inKey := false
 	for _, key := range r.keys {
 		if !short && key < len(cells) && cells[key] != "" {
-			if inKey = true; !IsCaption(cells[key]) {
+			inKey = true
+			if !IsCaption(cells[key]) {
 				return false
 			}
 		}

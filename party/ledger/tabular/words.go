@@ -16,7 +16,8 @@ func IsPlaceholder(cell string) bool {
 	}
 	switch Fold(cell) {
 	case "na", "nan", "null", "nil", "none", "notprovided", "notavailable", "notapplicable", "notspecified", "notknown",
-		"notgiven", "notset", "notavail", "unavailable", "unspecified", "undefined", "unknown", "missing", "empty", "blank",
+		"notgiven", "notset", "notavail", "unavailable", "unspecified", "undefined", "unknown",
+		"missing", "empty", "blank",
 		"nonref", "noref", "noiban", "noaccount", "unbekannt", "keineangabe", "nichtangegeben", "nichtvorhanden",
 		"onbekend", "nvt", "inconnu", "nonrenseigne", "nonfourni", "desconocido", "sconosciuto", "desconhecido":
 		return true
@@ -40,30 +41,32 @@ const (
 // Labels as folded words, with hyphens between the words of a phrase.
 var (
 	// These count only as the whole label.
-	negatives = phrases(`f n ok good normal regular genuine fp tn neg off nein nee nej nei ne nem ei nie nao hayır нет ложь
-		onwaar fałsz falskt usann epatosi nepravda hamis yanlıs 否 いいえ low-risk sauber schoon clean clear`)
-	positives = phrases(`t y j x true yes ja oui si sim tak ano igen kylla evet да wahr waar vrai vero verdadero verdadeiro
-		prawda pravda sant sann sand tosi igaz dogru истина 是 はい positive true-positive tp confirmed launderer laundering
-		money-laundering money-launderer mule money-mule fraud illicit suspicious sar str reported
-		sar-filed str-filed`)
+	negatives = phrases(`f n ok good normal regular genuine fp tn neg off nein nee nej nei ne nem ei nie nao hayır
+		нет ложь onwaar fałsz falskt usann epatosi nepravda hamis yanlıs 否 いいえ low-risk sauber schoon clean clear`)
+	positives = phrases(`t y j x true yes ja oui si sim tak ano igen kylla evet да wahr waar vrai vero verdadero
+		verdadeiro prawda pravda sant sann sand tosi igaz dogru истина 是 はい positive true-positive tp confirmed
+		launderer laundering money-laundering money-launderer mule money-mule fraud illicit suspicious sar str
+		reported sar-filed str-filed`)
 	undecided = phrases(`open new closed review tbd todo maybe offen geschlossen gesloten`)
 	// A negation counts alone, or before a word of suspicion.
 	negations = phrases(`no not non never nothing kein keine nicht geen niet pas aucun sans sin nao
 		false falsch faux falso falsk vals`)
-	suspicion = phrases(`launderer laundering ml aml mule fraud fraudulent suspicious suspicion suspect suspected sar str illicit
-		confirmed hit match action issue issues finding findings concern concerns risk case evidence found relevant guilty flagged
-		alert alarm positive positives positiv positif positivo positief verdacht verdachtig geldwasche geldwascher treffer befund
-		auffallig bestatigt witwassen witwasser fraude blanchiment soupcon sospechoso sospetto suspeito blanqueo riciclaggio`)
+	suspicion = phrases(`launderer laundering ml aml mule fraud fraudulent suspicious suspicion suspect suspected
+		sar str illicit confirmed hit match action issue issues finding findings concern concerns risk case evidence
+		found relevant guilty flagged alert alarm positive positives positiv positif positivo positief verdacht
+		verdachtig geldwasche geldwascher treffer befund auffallig bestatigt witwassen witwasser fraude blanchiment
+		soupcon sospechoso sospetto suspeito blanqueo riciclaggio`)
 	// These count anywhere in a label, unless it is negated.
-	clearing = phrases(`cleared falsepositive legit legitimate licit innocent benign dismissed exonerated unfounded unsuspicious
-		whitelisted negative negativ negatief negatif negativo nfa fehlalarm unauffallig unverdachtig entlastet unbedenklich
-		onverdacht vrijgegeven legitim legitiem legitime legitimo descartado sans-suite`)
+	clearing = phrases(`cleared falsepositive legit legitimate licit innocent benign dismissed exonerated unfounded
+		unsuspicious whitelisted negative negativ negatief negatif negativo nfa fehlalarm unauffallig unverdachtig
+		entlastet unbedenklich onverdacht vrijgegeven legitim legitiem legitime legitimo descartado sans-suite`)
 	// Negative labels with one of these say that somebody has looked.
-	verdicts = phrases(`cleared falsepositive false-positive fp dismissed exonerated unfounded nfa no-further-action no-action
-		no-finding no-findings no-issue false-alarm false-alert not-suspicious fehlalarm entlastet falsch-positiv vrijgegeven
-		vals-positief faux-positif sans-suite descartado falso-positivo`)
-	waiting = phrases(`pending undecided unclear unconfirmed inconclusive unlabelled unlabeled under-review in-review in-progress
-		under-investigation investigating not-reviewed not-checked not-sure unklar in-prufung in-onderzoek en-cours pendiente`)
+	verdicts = phrases(`cleared falsepositive false-positive fp dismissed exonerated unfounded nfa no-further-action
+		no-action no-finding no-findings no-issue false-alarm false-alert not-suspicious fehlalarm entlastet
+		falsch-positiv vrijgegeven vals-positief faux-positif sans-suite descartado falso-positivo`)
+	waiting = phrases(`pending undecided unclear unconfirmed inconclusive unlabelled unlabeled under-review in-review
+		in-progress under-investigation investigating not-reviewed not-checked not-sure unklar in-prufung
+		in-onderzoek en-cours pendiente`)
 )
 
 func phrases(list string) []string {
@@ -99,7 +102,8 @@ func ClassifyLabel(cell string) Label {
 	switch {
 	case slices.Contains(undecided, text), slices.ContainsFunc(waiting, has):
 		return Undecided
-	case negation >= 0 && negates(list[negation+1:]), slices.ContainsFunc(clearing, has) && (negation < 0 || has("sans suite")):
+	case negation >= 0 && negates(list[negation+1:]),
+		slices.ContainsFunc(clearing, has) && (negation < 0 || has("sans suite")):
 		return Negative
 	case strings.HasSuffix(text, " layer"), strings.HasSuffix(text, " placement"):
 		return Positive

@@ -53,7 +53,8 @@ func Escape(text string) string {
 		return ""
 	}
 	needed := strings.IndexByte(formula, text[0]) >= 0
-	if !needed && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c == '"' || c == ';' || c > '~' }) {
+	special := func(c rune) bool { return c <= ' ' || c == '"' || c == ';' || c > '~' }
+	if !needed && !strings.ContainsFunc(text, special) {
 		return text
 	}
 	out, cellStart := []byte{'\''}, text[0] == '"'
@@ -61,7 +62,8 @@ func Escape(text string) string {
 		outer := i == 0 || i+len(string(c)) == len(text)
 		unsafe := unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) || c == '\u00a0' ||
 			outer && isPadding(c) || cellStart && strings.ContainsRune("=+-@", c)
-		if needed = needed || unsafe; unsafe || strings.HasPrefix(text[i:], `\u{`) {
+		needed = needed || unsafe
+		if unsafe || strings.HasPrefix(text[i:], `\u{`) {
 			out = fmt.Appendf(out, `\u{%X}`, c)
 		} else {
 			out = append(out, string(c)...)
