@@ -64,7 +64,8 @@ func (c *Client) Member() (*party.Identity, error) {
 	case c.Identity.Name != c.Config.Name:
 		return nil, errOtherIdentity(c.Config, c.Identity)
 	case !ok:
-		return nil, fmt.Errorf("%s is not a member of the consortium in %s (%v)", c.Identity.Name, c.Config.Consortium, c.roster().Names())
+		return nil, fmt.Errorf("%s is not a member of the consortium in %s (%v)",
+			c.Identity.Name, c.Config.Consortium, c.roster().Names())
 	case c.roster().Member(known) != id.Public():
 		return nil, fmt.Errorf("%s lists other keys for %s than %s has: one of the two files is out of date",
 			c.Config.Consortium, c.Identity.Name, c.Config.Identity)

@@ -19,14 +19,16 @@ import (
 // closes the connection. Events of the connection go to the logger.
 func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zerolog.Logger) (*jet.Log, func(), error) {
 	if id.Role == config.Operator {
-		return nil, nil, fmt.Errorf("%s is the operator, which cannot read sessions: use the configuration of a member or of the auditor", id.Name)
+		return nil, nil, fmt.Errorf("%s is the operator, which cannot read sessions: "+
+			"use the configuration of a member or of the auditor", id.Name)
 	}
 	return dial(ctx, p, id, jet.Config{Auditor: true}, logger) // a reader must not wait for its own heads
 }
 
 // dial is Dial with a configuration for the log, of which it sets the name, the party and the
 // API.
-func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.Config, logger zerolog.Logger) (*jet.Log, func(), error) {
+func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.Config,
+	logger zerolog.Logger) (*jet.Log, func(), error) {
 	credentials, err := Credentials(p, id)
 	if err != nil {
 		return nil, nil, err
@@ -35,7 +37,9 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	if err != nil {
 		return nil, nil, err
 	}
-	handle.Stream, handle.Party, handle.APIPrefix = p.Log, id.Name, jet.MemberAPIPrefix
+	handle.Stream = p.Log
+	handle.Party = id.Name
+	handle.APIPrefix = jet.MemberAPIPrefix
 	handle.Auditor = handle.Auditor || id.Role == config.Auditor
 	log, err := jet.New(ctx, connection, handle)
 	if err != nil {
@@ -71,7 +75,8 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 
 // errOtherIdentity is the error for an identity of another party than the configuration names.
 func errOtherIdentity(p *config.Party, id *config.Identity) error {
-	return fmt.Errorf("the configuration is for %s, but %s holds the identity of %s: name the right file", p.Name, p.Identity, id.Name)
+	return fmt.Errorf("the configuration is for %s, but %s holds the identity of %s: name the right file",
+		p.Name, p.Identity, id.Name)
 }
 
 // maxRoots is the largest size of a file of root certificates, in bytes.
@@ -106,7 +111,8 @@ func readPEM(path string) ([]byte, error) {
 	// Package pem skips a certificate behind a byte order mark, of which a bundle can have several.
 	data = bytes.ReplaceAll(data, []byte("\ufeff"), []byte("\n"))
 	if !x509.NewCertPool().AppendCertsFromPEM(data) {
-		return nil, fmt.Errorf("%s contains no PEM certificate: save it as UTF-8, or convert DER with openssl x509 -inform der", path)
+		return nil, fmt.Errorf("%s contains no PEM certificate: "+
+			"save it as UTF-8, or convert DER with openssl x509 -inform der", path)
 	}
 	return data, nil
 }
@@ -124,7 +130,8 @@ func (c *Client) Connect(ctx context.Context, handle jet.Config) (*jet.Log, func
 		if err != nil && ctx.Err() != nil {
 			return nil, nil, stopped(ctx, err)
 		}
-		if !errors.Is(err, jet.ErrUnreachable) && !errors.Is(err, jet.ErrCrowded) || time.Since(begun) >= handle.RetryFor {
+		away := errors.Is(err, jet.ErrUnreachable) || errors.Is(err, jet.ErrCrowded)
+		if !away || time.Since(begun) >= handle.RetryFor {
 			return log, done, err
 		}
 		outages.Met(err)

@@ -60,7 +60,8 @@ func (h Hooks) passphrase(ctx context.Context, p *config.Party, file string) ([]
 	case !p.Passphrase.Asked():
 		return p.Passphrase.Read(ctx)
 	case h.Passphrase == nil:
-		return nil, errors.New("no passphrase: set passphrase_file or passphrase_command in the configuration, or Hooks.Passphrase")
+		return nil, errors.New("no passphrase: " +
+			"set passphrase_file or passphrase_command in the configuration, or Hooks.Passphrase")
 	}
 	return h.Passphrase(ctx, file)
 }

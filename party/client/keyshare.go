@@ -74,12 +74,15 @@ func (c *Client) Backup(ctx context.Context, session string) (config.KeyShare, e
 // replay recovers the share from the log: with its identity, the member can repeat what it did in
 // the key generation.
 func (c *Client) replay(ctx context.Context, log bus.Log, session string) (config.KeyShare, error) {
-	unfinished := fmt.Errorf("%s has completed no key generation %s on the log %s: check its name, let it end first (riskprop party --session ...), or import a backup (riskprop key import)",
+	unfinished := fmt.Errorf("%s has completed no key generation %s on the log %s: "+
+		"check its name, let it end first (riskprop party --session ...), or import a backup (riskprop key import)",
 		c.Config.Name, session, c.Config.Log)
 	manifest, err := c.manifestOfKey(ctx, log, session)
 	if errors.Is(err, bus.ErrNone) {
 		if _, err := os.Stat(filepath.Join(c.Config.State, c.Config.Watermark(schema.Keygen, session))); err == nil {
-			return config.KeyShare{}, fmt.Errorf("%s has taken part in the key generation %s, and the log %s does not have it: import a backup of the share (riskprop key import), or if the log was lost, ask the operator to restore it",
+			return config.KeyShare{}, fmt.Errorf("%s has taken part in the key generation %s, "+
+				"and the log %s does not have it: import a backup of the share (riskprop key import), "+
+				"or if the log was lost, ask the operator to restore it",
 				c.Config.Name, session, c.Config.Log)
 		}
 		return config.KeyShare{}, unfinished
@@ -96,18 +99,21 @@ func (c *Client) replay(ctx context.Context, log bus.Log, session string) (confi
 		return config.KeyShare{}, err
 	}
 	c.Notify(Activity, "reading the key generation %s", session)
-	_, err = node.Run(ctx, node.Config{Log: log, Roster: c.roster(), Machine: machine, Logger: c.Logger, ReadOnly: true, PartTimeout: c.PartTimeout})
+	_, err = node.Run(ctx, node.Config{Log: log, Roster: c.roster(), Machine: machine, Logger: c.Logger,
+		ReadOnly: true, PartTimeout: c.PartTimeout})
 	if errors.Is(err, node.ErrIncomplete) {
 		return config.KeyShare{}, unfinished
 	}
 	if errors.Is(err, party.ErrMissing) { // this says nothing about the session that needs the key
-		return config.KeyShare{}, fmt.Errorf("the key cannot be read from the log again: %s: ask the operator whether the servers have lost data, or import a backup (riskprop key import)", err)
+		return config.KeyShare{}, fmt.Errorf("the key cannot be read from the log again: %s: "+
+			"ask the operator whether the servers have lost data, or import a backup (riskprop key import)", err)
 	}
 	if err != nil {
 		return config.KeyShare{}, fmt.Errorf("reading the key generation %s: %w", session, err)
 	}
 	done := machine.Round().(*keygen.Done) // the session has ended with a result
-	return config.KeyShare{Name: c.Config.Name, Session: session, Manifest: manifest, Key: done.Key, ID: done.ID, Share: done.Share}, nil
+	return config.KeyShare{Name: c.Config.Name, Session: session, Manifest: manifest,
+		Key: done.Key, ID: done.ID, Share: done.Share}, nil
 }
 
 // errOtherRoster is wrapped by the error for a key generation of another consortium.
@@ -136,7 +142,8 @@ func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string)
 	case err != nil:
 		return own, err
 	case manifest.Roster != c.roster().Digest():
-		return own, fmt.Errorf("%s is %w than %s lists: use the file that the others have, or if the consortium is new, generate a new key in a session with another name",
+		return own, fmt.Errorf("%s is %w than %s lists: use the file that the others have, "+
+			"or if the consortium is new, generate a new key in a session with another name",
 			session, errOtherRoster, c.Config.Consortium)
 	case own.Session == "":
 		return own, bus.ErrNone
@@ -149,7 +156,8 @@ func (c *Client) manifestOfKey(ctx context.Context, log bus.Log, session string)
 func (c *Client) manifestOf(ctx context.Context, log bus.Log, member, id string) (schema.KeygenManifest, error) {
 	signed, err := session.SignedBy(ctx, log, party.Session{Proto: schema.Keygen, ID: id, Roster: c.roster()}, member)
 	if err != nil {
-		return schema.KeygenManifest{}, fmt.Errorf("the manifest of the key generation %s that %s has signed: %w", id, member, err)
+		return schema.KeygenManifest{}, fmt.Errorf("the manifest of the key generation %s that %s has signed: %w",
+			id, member, err)
 	}
 	return signed.Keygen, nil
 }

@@ -47,7 +47,8 @@ func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, se
 		}
 	}
 	if len(lagging) > 0 {
-		return fmt.Errorf("%w: ask the operator to run riskprop log watch and log check, or accept it with --ignore-lag %s",
+		return fmt.Errorf("%w: ask the operator to run riskprop log watch and log check, "+
+			"or accept it with --ignore-lag %s",
 			ErrLagging, strings.Join(lagging, ","))
 	}
 	return nil
@@ -62,7 +63,8 @@ type view struct {
 
 func (v *view) update(ctx context.Context) error {
 	return bus.ReadAll(ctx, v.log, 0, "risk."+v.session+".*.*.all.*.head", func(r bus.Record) error {
-		v.heads[r.Subject], v.senders[strings.Split(r.Subject, ".")[5]] = true, true
+		v.heads[r.Subject] = true
+		v.senders[strings.Split(r.Subject, ".")[5]] = true
 		return nil
 	})
 }

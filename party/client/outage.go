@@ -41,7 +41,8 @@ func (r *outageReporter) tick(now time.Time) {
 
 func (r *outageReporter) report(now time.Time, outage jet.Outage) {
 	waited := now.Sub(r.since).Round(time.Second)
-	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) || errors.Is(outage.Err, jet.ErrDamaged) {
+	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) ||
+		errors.Is(outage.Err, jet.ErrDamaged) {
 		// The log does answer.
 		r.Notify(Outage, "  waiting for %v: %s", waited, human.OneLine(outage.Err))
 		return

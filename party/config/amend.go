@@ -141,7 +141,8 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 			}
 			lines = slices.Concat(lines, []string{fmt.Sprintf(heading, cmp.Or(month, anyMonth))}, changes)
 		}
-		before, told = v.terms(month), changes
+		before = v.terms(month)
+		told = changes
 	}
 	return lines, nil
 }
@@ -191,8 +192,8 @@ func summarizeCA(file string, data []byte) (lines []string, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w: name the CA's certificate as its owner gave it", file, err)
 		}
-		lines = append(lines,
-			fmt.Sprintf("%q, until %s, SHA-256 %.8x", c.Subject, c.NotAfter.Format(time.DateOnly), sha256.Sum256(c.Raw)))
+		lines = append(lines, fmt.Sprintf("%q, until %s, SHA-256 %.8x",
+			c.Subject, c.NotAfter.Format(time.DateOnly), sha256.Sum256(c.Raw)))
 	}
 	return lines, nil
 }

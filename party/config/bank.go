@@ -63,7 +63,8 @@ func readBankFile(path string) (ledger.Input, error) {
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%s is missing: the folder of a bank holds %s and %s", path, AccountsFile, TransactionsFile)
+		return nil, fmt.Errorf("%s is missing: the folder of a bank holds %s and %s",
+			path, AccountsFile, TransactionsFile)
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular():

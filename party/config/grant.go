@@ -56,7 +56,8 @@ func parseGrant(file string, data []byte, roster *schema.Roster) (Grant, error) 
 	m := parseSecret(file, data, "name", "kind", "session", "roster", "keys")
 	g := Grant{Name: m.name("name")}
 	m.require("kind")
-	g.Session = party.Session{Proto: m.choice("kind", schema.Keygen, schema.Propagate), ID: m.session("session"), Roster: roster}
+	g.Session = party.Session{Proto: m.choice("kind", schema.Keygen, schema.Propagate), ID: m.session("session"),
+		Roster: roster}
 	if m.hex32("roster") != Hex32(roster.Digest()) {
 		m.refuse("roster", "the grant is from another consortium")
 	}

@@ -142,7 +142,8 @@ func (s *section) parse(source string) (err error) {
 		}
 		s.summary = s.consortium.summary()
 		if s.name == earlierSection { // none replaces another
-			s.name, s.from = s.name+s.consortium.Fingerprint(), ""
+			s.name += s.consortium.Fingerprint()
+			s.from = ""
 		}
 	case serversSection:
 		m := parse(source, s.data, "servers", "log")
@@ -150,7 +151,8 @@ func (s *section) parse(source string) (err error) {
 		s.servers = m.servers()
 		s.log = m.text("log")
 		m.check("log", checkLog(s.log))
-		s.summary, err = append([]string{"log " + s.log}, s.servers...), m.verdict(nil)
+		s.summary = append([]string{"log " + s.log}, s.servers...)
+		err = m.verdict(nil)
 	case caSection:
 		s.from = ""
 		s.summary, err = summarizeCA(source, s.data)

@@ -117,8 +117,9 @@ func parseKeyShare(file string, data []byte) (KeyShare, error) {
 	}
 	share.ID = m.hex32("key")
 	share.Key = &paillier.Key{Params: paillier.Params{
-		N: m.number("n"), HS: m.number("h_s"), Y: m.number("y"), Verification: m.numbers("verification", schema.MaxMembers),
-		Threshold: int(manifest.Threshold), Kappa: int(manifest.Kappa),
+		N: m.number("n"), HS: m.number("h_s"), Y: m.number("y"),
+		Verification: m.numbers("verification", schema.MaxMembers),
+		Threshold:    int(manifest.Threshold), Kappa: int(manifest.Kappa),
 	}}
 	share.Share = m.number("share")
 	if err := m.verdict(nil); err != nil {
@@ -130,7 +131,8 @@ func parseKeyShare(file string, data []byte) (KeyShare, error) {
 // complete checks a share that was parsed, and makes its key usable.
 func (k *KeyShare) complete(roster *schema.Roster) error {
 	if digest := roster.Digest(); digest != k.Manifest.Roster {
-		return errors.New("roster: the share is from another consortium: name the file of that one in the configuration (consortium)")
+		return errors.New("roster: the share is from another consortium: " +
+			"name the file of that one in the configuration (consortium)")
 	}
 	if _, member := roster.Index(k.Name); !member {
 		return fmt.Errorf("name: the share belongs to %s, which is not a member of the consortium", k.Name)

@@ -101,8 +101,8 @@ func LoadMap(path string) (*Map, error) {
 // ParseMap parses a file that describes tables.
 func ParseMap(file string, data []byte) (*Map, error) {
 	m := open(&document{file: file, limits: mapLimits}, data, []string{
-		"delimiter", "decimal", "encoding", "sheet", "header", "missing", "transactions", "accounts", "negative", "direction",
-		"reversals", "only", "skip", "time", "rates", "banks", "bank_zeros", "cash", "score",
+		"delimiter", "decimal", "encoding", "sheet", "header", "missing", "transactions", "accounts", "negative",
+		"direction", "reversals", "only", "skip", "time", "rates", "banks", "bank_zeros", "cash", "score",
 	})
 	described := &Map{
 		Transactions: m.mapTransactions(),
@@ -162,17 +162,17 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		}
 	}
 	c := TransactionColumns{
-		Currency: t.textOr("currency", ""), Time: t.textOr("time", ""), Kind: t.textOr("kind", ""), Label: t.textOr("label", ""),
-		Count: t.textOr("count", ""),
+		Currency: t.textOr("currency", ""), Time: t.textOr("time", ""), Kind: t.textOr("kind", ""),
+		Label: t.textOr("label", ""), Count: t.textOr("count", ""), TimeOfDay: t.textOr("time_of_day", ""),
 	}
-	if c.TimeOfDay = t.textOr("time_of_day", ""); c.Time == "" {
+	if c.Time == "" {
 		exclude("name the column with the date, too: transactions.time", "time_of_day")
 	}
 	if t.has("account") || t.has("counterparty") || t.has("counterparty_bank") {
 		exclude("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
-		c.Account, c.Counterparty, c.CounterpartyBank = t.text("account"), t.text("counterparty"),
-			t.textOr("counterparty_bank", "")
+		c.Account = t.text("account")
+		c.Counterparty, c.CounterpartyBank = t.text("counterparty"), t.textOr("counterparty_bank", "")
 	} else {
 		c.Source, c.SourceBank = t.text("source"), t.textOr("source_bank", "")
 		c.Destination, c.DestinationBank = t.text("destination"), t.textOr("destination_bank", "")
@@ -195,7 +195,8 @@ func (m *mapping) mapBookings(described *Map) {
 	if m.has("negative") {
 		described.Negative = Negative(m.choice("negative", "reversal", "debit", "credit"))
 		if described.Negative == NegativeReversal && c.Account != "" && c.Debit == "" && c.Direction == "" {
-			m.refuse("negative", "the sign is all that tells a debit from a credit here: mark reversals under reversals")
+			m.refuse("negative", "the sign is all that tells a debit from a credit here: "+
+				"mark reversals under reversals")
 		}
 	}
 	if m.has("direction") {
@@ -210,7 +211,9 @@ func (m *mapping) mapBookings(described *Map) {
 			m.refuse("direction", "name the column with these values, too: transactions.direction")
 		}
 	}
-	described.Only, described.Skip, described.Reversals = m.conditions("only"), m.conditions("skip"), m.conditions("reversals")
+	described.Only = m.conditions("only")
+	described.Skip = m.conditions("skip")
+	described.Reversals = m.conditions("reversals")
 }
 
 // conditions is an optional field that maps columns to a value or a list of values.

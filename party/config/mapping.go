@@ -70,7 +70,8 @@ func open(doc *document, data []byte, keys []string) *mapping {
 	case doc.newest == 0:
 		m.refuse("version", fmt.Sprintf("%d is unknown: this program reads version %d", version, fileVersion))
 	case version < fileVersion || version > int(doc.newest):
-		m.refuse("version", fmt.Sprintf("%d is unknown: this program reads version %d to %d", version, fileVersion, doc.newest))
+		m.refuse("version", fmt.Sprintf("%d is unknown: this program reads version %d to %d",
+			version, fileVersion, doc.newest))
 	}
 	if other != nil && (doc.err == nil || !m.has("version")) {
 		doc.err = other

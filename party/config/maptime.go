@@ -112,12 +112,14 @@ func (m *mapping) mapZone(key string, t *Time) *time.Location {
 	}
 	zone, err := time.LoadLocation(name)
 	if err != nil || name == "Local" || t.Unit > 0 {
-		m.refuse(key, "this must be a time zone such as Europe/Amsterdam, UTC or +01:00, and is only for times that are dates")
+		m.refuse(key, "this must be a time zone such as Europe/Amsterdam, UTC or +01:00, "+
+			"and is only for times that are dates")
 	}
 	return zone
 }
 
-var layoutForm = regexp.MustCompile(`^[hms:./ TZ-]*((?:(?:YYYY|YY|M{1,4}|DD?)[-/.,: ]*){3})(?:[HhmsSfAa:.,/ TZz+-]|MM|MI)*$`)
+var layoutForm = regexp.MustCompile(
+	`^[hms:./ TZ-]*((?:(?:YYYY|YY|M{1,4}|DD?)[-/.,: ]*){3})(?:[HhmsSfAa:.,/ TZz+-]|MM|MI)*$`)
 
 // dateLayout returns the date part of a layout such as YYYY-MM-DD hh:mm. A time of day needs no
 // layout.
@@ -126,10 +128,10 @@ func dateLayout(layout string) (string, error) {
 		layout = strings.ToUpper(layout)
 	}
 	found := layoutForm.FindStringSubmatch(strings.Replace(layout, "MON", "MMM", 1))
-	if found == nil || !strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
-		return "", errors.New("this must be days, hours, periods, unix, or the form of a date made of YYYY or YY, MM " +
-			"or MMM, and DD, " +
-			"such as YYYY-MM-DD or DD-MMM-YY")
+	if found == nil ||
+		!strings.Contains(found[1], "Y") || !strings.Contains(found[1], "M") || !strings.Contains(found[1], "D") {
+		return "", errors.New("this must be days, hours, periods, unix, or the form of a date made of YYYY or YY, " +
+			"MM or MMM, and DD, such as YYYY-MM-DD or DD-MMM-YY")
 	}
 	return strings.TrimRight(found[1], "-/.,: "), nil
 }

@@ -17,7 +17,9 @@ const (
 
 // useNeighbourhood selects that method, with its defaults.
 func useNeighbourhood(p *schema.PropagateManifest) {
-	p.Neighbourhood, p.ScoreBits, p.WeightBits = true, neighbourhoodScoreBits, neighbourhoodWeightBits
+	p.Neighbourhood = true
+	p.ScoreBits = neighbourhoodScoreBits
+	p.WeightBits = neighbourhoodWeightBits
 }
 
 // useAlerts sets alert_share, after the method. An alert has 26 fractional bits, so by default scores
@@ -39,7 +41,8 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 	}
 	if m.choice("method", schema.Flow, schema.Neighbourhood) == schema.Neighbourhood {
 		useNeighbourhood(p)
-		if p.Periods = m.count32Or("periods", 1); p.Periods != 1 {
+		p.Periods = m.count32Or("periods", 1)
+		if p.Periods != 1 {
 			m.refuse("periods", "the method neighbourhood takes one period: remove the line")
 		}
 		for _, key := range []string{"iterations", "delta", "rules", "outside"} {
@@ -72,7 +75,8 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 	}
 	if m.has("open_share") {
 		share := m.share("open_share")
-		if p.OpenShare = share % schema.ShareUnit; share == 0 {
+		p.OpenShare = share % schema.ShareUnit
+		if share == 0 {
 			m.refuse("open_share", "nothing would be opened: write a share above 0, such as 0.25")
 		} else if p.OpenShare > 0 && !p.Neighbourhood {
 			m.refuse("open_share", "this needs method: neighbourhood; remove the line, or use min_sources")

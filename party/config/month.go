@@ -49,7 +49,8 @@ func parseMonthly(file string, data []byte, month string) (*Session, error) {
 	case repeated && month == "":
 		return nil, fmt.Errorf("%s is for every month: name one, as in %s@2026-11 or %s@last", file, file, file)
 	case !repeated && month != "":
-		return nil, fmt.Errorf("%s: the name of a session that is repeated every month must contain the word %s", file, monthly)
+		return nil, fmt.Errorf("%s: the name of a session that is repeated every month must contain the word %s",
+			file, monthly)
 	}
 	return ParseSession(file, bytes.ReplaceAll(data, []byte(monthly), []byte(month)))
 }

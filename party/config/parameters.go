@@ -45,8 +45,9 @@ func defaultKeygen() schema.KeygenManifest {
 }
 
 func defaultPropagate() schema.PropagateManifest {
-	return schema.PropagateManifest{Version: schema.ManifestVersion2, Session: schema.Propagate, KeySession: schema.Keygen,
-		ScoreBits: DefaultScoreBits, WeightBits: DefaultWeightBits, MaxEdges: schema.MaxEdges2, Grace: uint32(defaultGrace / time.Second)}
+	return schema.PropagateManifest{Version: schema.ManifestVersion2, Session: schema.Propagate,
+		KeySession: schema.Keygen, ScoreBits: DefaultScoreBits, WeightBits: DefaultWeightBits,
+		MaxEdges: schema.MaxEdges2, Grace: uint32(defaultGrace / time.Second)}
 }
 
 // Deltas returns Delta, or its default.
@@ -61,18 +62,20 @@ func (p Parameters) Deltas() []float64 {
 func (p Parameters) Rules() ledger.Rules {
 	kinds := slices.Compact(slices.Sorted(slices.Values(p.LeaveOut)))
 	flow := p.Method != schema.Neighbourhood
-	return ledger.Rules{OwnFunds: flow && !p.ReferenceRules, LeaveOut: kinds, Outside: flow && !p.IgnoreOutside, Reconcile: true,
-		Neighbourhood: !flow, MinAmount: p.MinAmount}
+	return ledger.Rules{OwnFunds: flow && !p.ReferenceRules, LeaveOut: kinds, Outside: flow && !p.IgnoreOutside,
+		Reconcile: true, Neighbourhood: !flow, MinAmount: p.MinAmount}
 }
 
 // Keygen returns the manifest of a key generation among a number of banks, without the roster.
 func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 	m := defaultKeygen()
 	if banks < schema.MinMembers || banks > schema.MaxMembers {
-		return m, fmt.Errorf("there are %d banks, but a consortium has %d to %d", banks, schema.MinMembers, schema.MaxMembers)
+		return m, fmt.Errorf("there are %d banks, but a consortium has %d to %d",
+			banks, schema.MinMembers, schema.MaxMembers)
 	}
 	bits, threshold := cmp.Or(p.KeyBits, DefaultKeyBits), cmp.Or(p.Threshold, (banks-1)/2)
-	if m.KeyBits, m.Threshold = uint32(bits), uint32(threshold); int(m.KeyBits) != bits || int(m.Threshold) != threshold {
+	m.KeyBits, m.Threshold = uint32(bits), uint32(threshold)
+	if int(m.KeyBits) != bits || int(m.Threshold) != threshold {
 		return m, fmt.Errorf("key bits %d or threshold %d: this is out of range", bits, threshold)
 	}
 	return m, m.Validate(banks)
@@ -82,7 +85,10 @@ func (p Parameters) Keygen(banks int) (schema.KeygenManifest, error) {
 // the key, and in protocol 6 without the default of the threshold. An error says which parameter to change.
 func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	m, rules := defaultPropagate(), p.Rules()
-	m.Periods, m.OwnFunds, m.LeaveOut, m.Outside = uint32(periods), rules.OwnFunds, rules.LeaveOut, rules.Outside
+	m.Periods = uint32(periods)
+	m.OwnFunds = rules.OwnFunds
+	m.LeaveOut = rules.LeaveOut
+	m.Outside = rules.Outside
 	if err := p.setMethod(&m); err != nil {
 		return m, err
 	}
@@ -101,7 +107,8 @@ func (p Parameters) Propagate(periods int) (schema.PropagateManifest, error) {
 	}
 	if _, err := packing.PerCiphertext(bits); err != nil {
 		// PerCiphertext advises to change the bits of a weight, which is no parameter here.
-		return m, fmt.Errorf("%s make scores of %d bits, too long for a key of %d: use a longer key, or fewer iterations or periods",
+		return m, fmt.Errorf("%s make scores of %d bits, too long for a key of %d: "+
+			"use a longer key, or fewer iterations or periods",
 			human.Iterations(m.Iterations(), periods), packing.SlotBits(), bits)
 	}
 	return m, nil

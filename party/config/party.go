@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -31,7 +32,7 @@ type Party struct {
 	Data          string   // folder with accounts.csv and transactions.csv, see DataDir; members only
 	Scores        string   // folder for the results; members only
 	Keys          string   // folder for imported key shares; empty: none
-	State         string   // folder where the party notes which log it has written to; that of the identity, unless it is given
+	State         string   // folder for the party's watermarks; by default that of the identity
 	Metrics       string   // host:port to serve metrics at; empty: none
 	MetricsFolder string   // folder for files that node_exporter reads; empty: none
 	Workers       *Workers // nil: the party computes everything itself
@@ -68,12 +69,12 @@ const (
 // ParseParty parses the configuration of a party. Relative paths in the file start from its folder.
 // It reads the invitation that the configuration names.
 func ParseParty(file string, data []byte) (*Party, error) {
-	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers", "ca", "monitor",
-		"data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
+	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers",
+		"ca", "monitor", "data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
 		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers", "invitation", "monthly")
 	p := &Party{
-		Name:     m.name("name"),
-		Identity: m.path("identity"), Passphrase: m.passphrase(), Log: DefaultLog, JWT: m.pathOr("jwt"), CA: m.pathOr("ca"),
+		Name: m.name("name"), Identity: m.path("identity"), Passphrase: m.passphrase(),
+		Log: DefaultLog, JWT: m.pathOr("jwt"), CA: m.pathOr("ca"),
 		Data: m.pathOr("data"), Scores: m.pathOr("scores"), Keys: m.pathOr("keys"),
 		Metrics: m.textOr("metrics", ""), MetricsFolder: m.pathOr("metrics_folder"),
 		Creds: m.pathOr("creds"), Proxy: m.proxy(),
@@ -103,9 +104,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	if m.has("workers") {
 		p.Workers = m.mapping("workers", "servers", "ca", "credentials", "jobs").workers(p.Servers)
 	}
-	if p.State = m.pathOr("state"); p.State == "" {
-		p.State = filepath.Dir(p.Identity)
-	}
+	p.State = cmp.Or(m.pathOr("state"), filepath.Dir(p.Identity))
 	m.check("log", checkLog(p.Log))
 	if m.has("metrics") {
 		m.check("metrics", checkAddress(p.Metrics))
@@ -163,7 +162,8 @@ func checkLog(name string) error {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_'
 	}
 	if name == "" || len(name) > schema.MaxName || strings.ContainsFunc(name, func(r rune) bool { return !proper(r) }) {
-		return fmt.Errorf("the name of a log must have 1 to %d letters, digits, \"-\" or \"_\", such as %s", schema.MaxName, DefaultLog)
+		return fmt.Errorf("the name of a log must have 1 to %d letters, digits, \"-\" or \"_\", such as %s",
+			schema.MaxName, DefaultLog)
 	}
 	return nil
 }

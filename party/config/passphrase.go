@@ -65,7 +65,8 @@ func (p Passphrase) ReadNew(ctx context.Context) ([]byte, error) {
 // CheckNewPassphrase returns an error if a passphrase is too short for a new file.
 func CheckNewPassphrase(passphrase []byte) error {
 	if len(passphrase) < minPassphrase {
-		return fmt.Errorf("the passphrase is too short: choose one of at least %d characters, such as four random words", minPassphrase)
+		return fmt.Errorf("the passphrase is too short: choose one of at least %d characters, "+
+			"such as four random words", minPassphrase)
 	}
 	return nil
 }

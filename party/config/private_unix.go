@@ -23,5 +23,6 @@ func checkMode(mode fs.FileMode, handed bool) error {
 		return nil
 	}
 	return fmt.Errorf("mode %04o gives other users access to this secret: chmod 600 the file "+
-		"(for a secret of Kubernetes, set defaultMode: 0400), and replace the secret if somebody may have read it", mode)
+		"(for a secret of Kubernetes, set defaultMode: 0400), "+
+		"and replace the secret if somebody may have read it", mode)
 }

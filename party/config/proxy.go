@@ -20,7 +20,8 @@ type Proxy struct {
 
 // proxy is the fields about the proxy. All may be missing.
 func (m *mapping) proxy() Proxy {
-	p := Proxy{User: m.textOr("proxy_user", ""), PasswordFile: m.pathOr("proxy_password_file"), CA: m.pathOr("proxy_ca")}
+	p := Proxy{User: m.textOr("proxy_user", ""), PasswordFile: m.pathOr("proxy_password_file"),
+		CA: m.pathOr("proxy_ca")}
 	switch text := m.textOr("proxy", ""); {
 	case strings.EqualFold(text, "none"):
 		p.None = true
@@ -72,8 +73,8 @@ func (p Proxy) Login() (*url.URL, error) {
 	}
 	data, err := readFile(p.PasswordFile, checkPrivate)
 	if errors.Is(err, fs.ErrNotExist) { // the path may be the password itself
-		return nil, errors.New("proxy_password_file names no existing file: write the path of a file with the password, " +
-			"absolute or relative to the configuration")
+		return nil, errors.New("proxy_password_file names no existing file: " +
+			"write the path of a file with the password, absolute or relative to the configuration")
 	}
 	if err != nil {
 		return nil, err
@@ -84,7 +85,8 @@ func (p Proxy) Login() (*url.URL, error) {
 		line = line[:end]
 	}
 	if len(line) == 0 || bytes.ContainsFunc(line, isControl) {
-		return nil, fmt.Errorf("%s:1: write the proxy's password in the first line, and save the file as UTF-8", p.PasswordFile)
+		return nil, fmt.Errorf("%s:1: write the proxy's password in the first line, and save the file as UTF-8",
+			p.PasswordFile)
 	}
 	u := *p.URL
 	u.User = url.UserPassword(p.User, string(line))

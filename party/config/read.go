@@ -105,7 +105,8 @@ func readJWT(path string) (string, error) {
 	defer clear(data) // it may be a .creds file
 	jwt := jwtPattern.Find(data)
 	if jwt == nil {
-		return "", fmt.Errorf("%s: there is no JWT in this file, or it is not UTF-8 text: get it from those who operate the servers", path)
+		return "", fmt.Errorf("%s: there is no JWT in this file, or it is not UTF-8 text: "+
+			"get it from those who operate the servers", path)
 	}
 	return string(jwt), nil
 }

@@ -64,8 +64,9 @@ type Session struct {
 func ParseSession(file string, data []byte) (*Session, error) {
 	common := []string{"kind", "session", "deadline", "key_bits", "threshold"}
 	keygen := []string{"kappa", "batch", "trial_to"}
-	propagate := []string{"key_session", "periods", "iterations", "delta", "score_bits", "weight_bits", "rules", "leave_out", "outside", "min_sources", "covers", "max_runs",
-		"mismatch", "max_unmatched", "randomizer", "disclosure", "max_accounts", "max_edges", "grace",
+	propagate := []string{"key_session", "periods", "iterations", "delta", "score_bits", "weight_bits", "rules",
+		"leave_out", "outside", "min_sources", "covers", "max_runs", "mismatch", "max_unmatched", "randomizer",
+		"disclosure", "max_accounts", "max_edges", "grace",
 		"method", "min_amount", "noise", "open_share", "alert_share"}
 	m := open(&document{file: file, newest: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
 	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
@@ -84,11 +85,15 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		}
 		m.refuseFields(s.Kind, propagate)
 		s.keygen = m.keygen()
-		s.keygen.Version, s.keygen.Session, s.keygen.Deadline = s.Version, s.ID, deadline
+		s.keygen.Version = s.Version
+		s.keygen.Session = s.ID
+		s.keygen.Deadline = deadline
 	} else {
 		m.refuseFields(s.Kind, keygen)
 		s.propagate = defaultPropagate()
-		s.propagate.Version, s.propagate.Session, s.propagate.Deadline = s.Version, s.ID, deadline
+		s.propagate.Version = s.Version
+		s.propagate.Session = s.ID
+		s.propagate.Deadline = deadline
 		m.propagate(&s.propagate)
 		s.Grace = time.Duration(s.propagate.Grace) * time.Second
 	}
@@ -130,13 +135,16 @@ func (m *mapping) count32Or(key string, otherwise uint32) uint32 {
 func (m *mapping) keygen() schema.KeygenManifest {
 	k := defaultKeygen()
 	k.KeyBits, k.Threshold = m.keySize()
-	k.Kappa, k.Batch, k.TrialTo = m.count32Or("kappa", k.Kappa), m.count32Or("batch", k.Batch), m.count32Or("trial_to", k.TrialTo)
+	k.Kappa = m.count32Or("kappa", k.Kappa)
+	k.Batch = m.count32Or("batch", k.Batch)
+	k.TrialTo = m.count32Or("trial_to", k.TrialTo)
 	return k
 }
 
 // keySize reads key_bits and threshold. A threshold of 0 stands for the consortium's.
 func (m *mapping) keySize() (bits, threshold uint32) {
-	bits, threshold = m.count32Or("key_bits", DefaultKeyBits), m.count32Or("threshold", 0)
+	bits = m.count32Or("key_bits", DefaultKeyBits)
+	threshold = m.count32Or("threshold", 0)
 	if m.has("threshold") {
 		m.check("threshold", schema.ValidateThreshold(int(threshold), schema.MaxMembers))
 	}
@@ -181,7 +189,8 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 		p.LeaveOut = slices.Sorted(slices.Values(m.texts("leave_out", schema.MaxKinds, schema.ValidateKind)))
 	}
 	p.FailOnMismatch = m.choice("mismatch", "ignore", "fail") == "fail"
-	if p.LimitUnmatched = m.has("max_unmatched"); p.LimitUnmatched {
+	p.LimitUnmatched = m.has("max_unmatched")
+	if p.LimitUnmatched {
 		p.MaxUnmatched = m.share("max_unmatched")
 	}
 	p.FullRandomizer = m.choice("randomizer", "short", "full") == "full"
@@ -194,7 +203,8 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 		deltas = m.deltas()
 		p.Delta = make([]uint64, len(deltas))
 	}
-	if m.doc.err = m.verdict(p.Validate()); m.doc.err != nil {
+	m.doc.err = m.verdict(p.Validate())
+	if m.doc.err != nil {
 		return
 	}
 	for i, delta := range deltas {
@@ -312,7 +322,8 @@ func (s *Session) KeySession() string {
 // Propagation returns the parameters of a propagation, without the key.
 func (s *Session) Propagation() (schema.PropagateManifest, error) {
 	if s.Kind != schema.Propagate {
-		return schema.PropagateManifest{}, fmt.Errorf("%s: this session makes a key: name the file of a propagation", s.file)
+		return schema.PropagateManifest{}, fmt.Errorf("%s: this session makes a key: name the file of a propagation",
+			s.file)
 	}
 	return s.propagate, nil
 }

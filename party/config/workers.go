@@ -35,7 +35,8 @@ func (w Workers) Validate() error {
 
 func checkWorkersServer(text string) error {
 	if address, err := bareURL(text); err != nil || address.Scheme != "tls" || address.Path != "" {
-		return errors.New("this must be an address with TLS, a host and a port, and no login, such as tls://workers.bank.example:4333")
+		return errors.New("this must be an address with TLS, a host and a port, and no login, " +
+			"such as tls://workers.bank.example:4333")
 	}
 	return nil
 }
@@ -45,7 +46,8 @@ func (m *mapping) workers(log []string) *Workers {
 	w := &Workers{CA: m.pathOr("ca"), Credentials: m.path("credentials")}
 	w.Servers = m.texts("servers", maxServers, func(server string) error {
 		if slices.ContainsFunc(log, func(s string) bool { return strings.EqualFold(s, server) }) {
-			return errors.New("this is a server of the consortium, and jobs reveal the bank's data: see riskprop worker-config")
+			return errors.New("this is a server of the consortium, and jobs reveal the bank's data: " +
+				"see riskprop worker-config")
 		}
 		return checkWorkersServer(server)
 	})

@@ -51,7 +51,8 @@ func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error)
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	if isEncrypted(data) {
-		return nil, fmt.Errorf("%s: this is an encrypted file: an identity, a key share or a grant, and so a secret", file)
+		return nil, fmt.Errorf("%s: this is an encrypted file: "+
+			"an identity, a key share or a grant, and so a secret", file)
 	}
 	if isInvitation(data) {
 		return nil, fmt.Errorf("%s: this is an invitation, for riskprop join", file)
@@ -79,7 +80,8 @@ func parseYAML(file string, data []byte, limit limits) (*ast.MappingNode, error)
 	}
 	top, ok := tree.Docs[0].Body.(*ast.MappingNode)
 	if len(tree.Docs) > 1 || !ok {
-		return nil, errorAt(file, tree.Docs[0].Body.GetToken(), "this must be a mapping: lines of the form \"key: value\"")
+		return nil, errorAt(file, tree.Docs[0].Body.GetToken(),
+			"this must be a mapping: lines of the form \"key: value\"")
 	}
 	return top, nil
 }
@@ -109,12 +111,13 @@ func isControl(r rune) bool { return r < ' ' && r != '\n' && r != '\r' && r != '
 
 // checkTokens returns an error for what the parser must not see.
 func checkTokens(file string, tokens token.Tokens, limit limits) error {
-	nested, entryLine, count := 0, 0, 0
+	var nested, entryLine, count int
 	for _, t := range tokens {
 		if t.Type == token.CommentType {
 			continue
 		}
-		if count++; count > limit.tokens {
+		count++
+		if count > limit.tokens {
 			return errorAt(file, t, "there is too much text"+limit.hint)
 		}
 		if why := unsupported(t.Type); why != "" {
@@ -128,7 +131,8 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 				return errorAt(file, t, "a second document begins here: a file may hold only one")
 			}
 		case token.SequenceStartType, token.MappingStartType:
-			if nested++; nested > maxNested {
+			nested++
+			if nested > maxNested {
 				return errorAt(file, t, "there are too many nested brackets")
 			}
 		case token.SequenceEndType, token.MappingEndType:
@@ -137,8 +141,8 @@ func checkTokens(file string, tokens token.Tokens, limit limits) error {
 			key := t.Prev
 			if limit == mapLimits && key != nil &&
 				(len(key.Value) > maxKey || nested <= 0 && key.Position.Column > maxIndent+1) {
-				return errorAt(file, key, fmt.Sprintf("a key has at most %d bytes and is indented by at most %d spaces", maxKey,
-					maxIndent))
+				return errorAt(file, key,
+					fmt.Sprintf("a key has at most %d bytes and is indented by at most %d spaces", maxKey, maxIndent))
 			}
 		case token.SequenceEntryType:
 			if t.Position.Line == entryLine {
