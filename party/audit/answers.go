@@ -78,13 +78,15 @@ func (s *Session) described() []string {
 
 // intact says what was verified, and what was found.
 func (s *Session) intact() []string {
-	text := fmt.Sprintf("%s: yes. %d records (%s) were read. Every signature, address, size, digest and link of the history that counts for the result was verified.",
+	text := fmt.Sprintf("%s: yes. %d records (%s) were read. "+
+		"Every signature, address, size, digest and link of the history that counts for the result was verified.",
 		s.Session, s.Contents.Records, human.Size(s.Contents.Bytes))
 	if !s.Holds {
 		text = fmt.Sprintf("%s: no. %s.", s.Session, human.Capitalize(s.Problem))
 	}
 	if s.Contents.Sealed > 0 {
-		text += fmt.Sprintf(" Of %d sealed parts (%s), which only their recipients can read, the signed digests are known.", s.Contents.Sealed, human.Size(s.Contents.SealedBytes))
+		text += fmt.Sprintf(" Of %d sealed parts (%s), which only their recipients can read, "+
+			"the signed digests are known.", s.Contents.Sealed, human.Size(s.Contents.SealedBytes))
 	}
 	list := append([]string{text}, s.findings()...)
 	if s.History != "" {
@@ -138,7 +140,8 @@ func (s *Session) attendance() []string {
 	var waits texts
 	for _, w := range s.Waits {
 		if w.Seconds >= 1 {
-			waits.addf("%s %s (longest in %s: %s)", w.Party, human.Duration(w.Seconds), w.Round, human.Duration(w.Longest))
+			waits.addf("%s %s (longest in %s: %s)",
+				w.Party, human.Duration(w.Seconds), w.Round, human.Duration(w.Longest))
 		}
 	}
 	if len(waits) > 0 {
@@ -158,7 +161,8 @@ func (s *Session) opened() []string {
 	if s.KeyBits == 0 {
 		return []string{s.Session + ": there is no key, so nobody can decrypt anything."}
 	}
-	who := fmt.Sprintf("Any %d of %s together could have decrypted with the key, and no fewer.", s.Threshold+1, human.List(s.members))
+	who := fmt.Sprintf("Any %d of %s together could have decrypted with the key, and no fewer.",
+		s.Threshold+1, human.List(s.members))
 	if s.Protocol == schema.Keygen {
 		return []string{s.Session + ": " + who}
 	}
@@ -189,7 +193,8 @@ func (s *Session) opened() []string {
 	switch {
 	case s.Bank == nil || !s.Bank.opened:
 	case s.manifest.OpenShare > 0:
-		text += fmt.Sprintf(" The replay shows that those of %s held scores of no other accounts than the %d that rank first alone.",
+		text += fmt.Sprintf(" The replay shows that those of %s held scores of no other accounts "+
+			"than the %d that rank first alone.",
 			s.Bank.Party, s.Bank.Scores.Accounts-s.Bank.NotOpened)
 	default:
 		text += fmt.Sprintf(" What was opened for %s were the scores of its own accounts.", s.Bank.Party)
@@ -215,7 +220,8 @@ func (s *Session) openedShare() string {
 	for _, name := range s.members {
 		allowed.addf("%s %d of %d", name, s.manifest.Opened(s.Accounts[name]), s.Accounts[name])
 	}
-	return "Of the accounts announced in the first round, open_share allows to open: " + strings.Join(allowed, ", ") + ". " +
+	return "Of the accounts announced in the first round, open_share allows to open: " +
+		strings.Join(allowed, ", ") + ". " +
 		"The number of ciphertexts that were opened fits that. Only a replay of a bank checks their contents."
 }
 
@@ -229,19 +235,23 @@ func (s *Session) scoresAnswer() []string {
 	case s.Bank.Scores == nil:
 		return []string{s.replayed() + " It gave no scores."}
 	case s.Bank.Scores.File == "":
-		return []string{s.replayed() + fmt.Sprintf(" It gave scores for %d accounts; no file was compared with them.", s.Bank.Scores.Accounts)}
+		return []string{s.replayed() + fmt.Sprintf(" It gave scores for %d accounts; no file was compared with them.",
+			s.Bank.Scores.Accounts)}
 	}
 	others := "The other columns of that file follow from these scores and from the data, up to rounding."
 	if names := s.Bank.Scores.NotChecked; names != nil {
-		others = strings.TrimSuffix(others, ".") + ", but for those that riskprop does not write: " + shorten(names) + "."
+		others = strings.TrimSuffix(others, ".") + ", but for those that riskprop does not write: " +
+			shorten(names) + "."
 	}
-	return []string{fmt.Sprintf("Yes. %s has the scores that %s gave for all %d accounts, digit by digit.", s.Bank.Scores.File, s.Session, s.Bank.Scores.Accounts),
+	return []string{fmt.Sprintf("Yes. %s has the scores that %s gave for all %d accounts, digit by digit.",
+		s.Bank.Scores.File, s.Session, s.Bank.Scores.Accounts),
 		others, s.replayed()}
 }
 
 // replayed says what a replay of a member's side has come to.
 func (s *Session) replayed() string {
-	text := fmt.Sprintf("the replay of %s in %s gave the same %d records (%s) that it has sent.", s.Bank.Party, s.Session, s.Bank.Records, human.Size(s.Bank.Bytes))
+	text := fmt.Sprintf("the replay of %s in %s gave the same %d records (%s) that it has sent.",
+		s.Bank.Party, s.Session, s.Bank.Records, human.Size(s.Bank.Bytes))
 	if s.Bank.Data != "" {
 		text = fmt.Sprintf("With accounts.csv and transactions.csv from %s, %s", s.Bank.Data, text)
 	}
@@ -262,11 +272,13 @@ func (s *Session) leftOut() []string {
 		if s.Bank.reconciled {
 			list.addf("Edges with %s: %d matched, of which %d with different amounts and %d through the margin. "+
 				"Unmatched: %d listed only by %s, %d listed only by %s. %s: %d.", p.Peer,
-				p.Agreed+p.AmountsDiffer+p.InMargin, p.AmountsDiffer, p.InMargin, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer,
+				p.Agreed+p.AmountsDiffer+p.InMargin, p.AmountsDiffer, p.InMargin,
+				p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer,
 				excluded, p.LeftOut)
 			continue
 		}
-		list.addf("Transactions with %s: %d counted. Not counted: %d listed only by %s, %d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
+		list.addf("Transactions with %s: %d counted. Not counted: %d listed only by %s, "+
+			"%d listed only by %s, %d listed with different amounts, %d of kinds that the session leaves out.",
 			p.Peer, p.Agreed, p.OnlyHere, s.Bank.Party, p.OnlyThere, p.Peer, p.AmountsDiffer, p.LeftOut)
 	}
 	list.addf("Accounts of %s that pay others and have no score: %d. "+
@@ -284,7 +296,8 @@ func (s *Session) leftOut() []string {
 			limit, s.Bank.NotOpened)
 	}
 	if s.Bank.Withheld > 0 {
-		list.addf("Accounts whose scores stayed closed, since they depend on fewer foreign ones than min_sources: %d.", s.Bank.Withheld)
+		list.addf("Accounts whose scores stayed closed, since they depend on fewer foreign ones "+
+			"than min_sources: %d.", s.Bank.Withheld)
 	}
 	return append(list, "Limits that the members had agreed on: "+s.agreedLimits()+".")
 }
@@ -298,7 +311,8 @@ func (s *Session) agreedLimits() string {
 		}
 		return "at most " + s.Parameters[at].Value + " " + noun
 	}
-	return limit("max_accounts", "0", "accounts of a bank") + ", " + limit("disclosure.max_single_source", "none", "accounts with a single foreign source")
+	return limit("max_accounts", "0", "accounts of a bank") + ", " +
+		limit("disclosure.max_single_source", "none", "accounts with a single foreign source")
 }
 
 // privateDuties are the limits on disclosure that each bank applies under encryption.
@@ -320,13 +334,18 @@ func (s *Session) privateDuties() (list []string) {
 
 // limits says what was not checked.
 func (r *Report) limits(bank *Session) []string {
-	list := texts{"Whether a bank's data were true.", "Times, and the order within a round, are those of the servers. Nobody has signed them, so whoever had a file could have changed them in it."}
+	list := texts{"Whether a bank's data were true.",
+		"Times, and the order within a round, are those of the servers. Nobody has signed them, " +
+			"so whoever had a file could have changed them in it."}
 	for _, s := range r.Sessions {
 		switch {
 		case s.State != session.Ended:
-			list.addf("Whether records of the last round of %s are missing: only the next round would have shown that.", s.Session)
+			list.addf("Whether records of the last round of %s are missing: "+
+				"only the next round would have shown that.", s.Session)
 		case s.Protocol == schema.Propagate:
-			list.addf("Whether a member has complained while the scores of %s were opened, and its words are missing here: no later signature covers them. Another copy of the log may have them.", s.Session)
+			list.addf("Whether a member has complained while the scores of %s were opened, "+
+				"and its words are missing here: no later signature covers them. "+
+				"Another copy of the log may have them.", s.Session)
 		}
 	}
 	for _, s := range r.Sessions {
@@ -335,7 +354,8 @@ func (r *Report) limits(bank *Session) []string {
 		}
 	}
 	if bank == nil {
-		return append(list, "What a bank computed in private. A replay on its premises shows that, or one with a grant for this session.")
+		return append(list, "What a bank computed in private. "+
+			"A replay on its premises shows that, or one with a grant for this session.")
 	}
 	var others []string
 	for _, name := range r.Consortium.Members {
@@ -345,7 +365,8 @@ func (r *Report) limits(bank *Session) []string {
 	}
 	list.addf("What %s computed in private: each needs a replay of its own.", human.List(others))
 	if bank.Bank.Granted && !bank.manifest.OwnKey() {
-		list = append(list, "The partial decryptions of "+bank.Bank.Party+" were not computed again, since a grant has no share of the key. Their proofs were verified.")
+		list = append(list, "The partial decryptions of "+bank.Bank.Party+" were not computed again, "+
+			"since a grant has no share of the key. Their proofs were verified.")
 	}
 	return list
 }

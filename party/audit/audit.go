@@ -99,7 +99,8 @@ func (o Options) Validate() error {
 	case o.Grant != "" && o.Data == "":
 		return errors.New("--grant needs the member's data under --data")
 	case !bank && (o.Data != "" || o.Scores != ""):
-		return errors.New("--data and --scores need --as or --grant: without the bank's keys nothing is known of its data")
+		return errors.New("--data and --scores need --as or --grant: " +
+			"without the bank's keys nothing is known of its data")
 	}
 	return nil
 }
@@ -156,8 +157,10 @@ type audit struct {
 }
 
 func newAudit(o Options) *audit {
-	a := &audit{Options: o, replays: zerolog.Nop(), now: time.Now, keys: make(map[string]*keygen.Done), failed: make(map[string]error)}
-	if a.Hooks.Logger = o.Hooks.Logger.Level(zerolog.WarnLevel); o.Hooks.Logger.GetLevel() < zerolog.WarnLevel {
+	a := &audit{Options: o, replays: zerolog.Nop(), now: time.Now,
+		keys: make(map[string]*keygen.Done), failed: make(map[string]error)}
+	a.Hooks.Logger = o.Hooks.Logger.Level(zerolog.WarnLevel)
+	if o.Hooks.Logger.GetLevel() < zerolog.WarnLevel {
 		a.replays = a.Hooks.Logger
 	}
 	return a
@@ -183,8 +186,12 @@ func (a *audit) run(ctx context.Context) (*Report, error) {
 // report audits all sessions.
 func (a *audit) report(ctx context.Context) (*Report, error) {
 	first := a.sources[0]
-	r := &Report{live: len(a.Files) == 0, Version: reportVersion, Reader: first.reader, Software: config.Build(), Protocol: schema.Protocol, Now: a.now().UTC(),
-		Consortium: Consortium{first.consortium.Fingerprint(), first.compared, first.consortium.Roster().Names(), first.consortium.Threshold}}
+	r := &Report{
+		Version: reportVersion, Reader: first.reader, Software: config.Build(), Protocol: schema.Protocol,
+		Now: a.now().UTC(), live: len(a.Files) == 0,
+		Consortium: Consortium{first.consortium.Fingerprint(), first.compared,
+			first.consortium.Roster().Names(), first.consortium.Threshold},
+	}
 	for _, s := range a.sources {
 		r.Source = strings.TrimPrefix(r.Source+", "+s.name, ", ")
 		sessions, err := a.sessionsOf(ctx, s)
@@ -195,7 +202,8 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 			if err := a.checkAgreed(s, session); err != nil {
 				return nil, err
 			}
-			if i := slices.IndexFunc(r.Sessions, func(one *Session) bool { return one.Session == session.ID && one.Protocol == session.Proto }); i >= 0 {
+			same := func(one *Session) bool { return one.Session == session.ID && one.Protocol == session.Proto }
+			if i := slices.IndexFunc(r.Sessions, same); i >= 0 {
 				if err := a.checkCopy(ctx, r.Sessions[i], s, session.Session); err != nil {
 					return nil, err
 				}
@@ -205,7 +213,8 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 			if err != nil {
 				return nil, err
 			}
-			r.Sessions, r.Protocol = append(r.Sessions, one), max(r.Protocol, session.Protocol())
+			r.Sessions = append(r.Sessions, one)
+			r.Protocol = max(r.Protocol, session.Protocol())
 		}
 	}
 	if len(r.Sessions) == 0 {
@@ -235,14 +244,17 @@ func (a *audit) checkAgreed(s *source, signed *session.Description) error {
 }
 
 func errNoSession(id, source string) error {
-	return fmt.Errorf("there is no session %s of this consortium in %s: riskprop audit sessions lists those of a log, and --consortium names the file of an earlier consortium", id, source)
+	return fmt.Errorf("there is no session %s of this consortium in %s: "+
+		"riskprop audit sessions lists those of a log, "+
+		"and --consortium names the file of an earlier consortium", id, source)
 }
 
 // checkUse returns an error if the member's side of no session was replayed, or of several
 // propagations with the same data, or if there were no scores to compare with a file: then the
 // report would not be about what was asked.
 func (a *audit) checkUse(r *Report) error {
-	replayed, scored, runs := false, false, 0
+	var replayed, scored bool
+	runs := 0
 	for _, s := range r.Sessions {
 		if s.Bank != nil && s.Protocol == schema.Propagate {
 			runs++
@@ -251,13 +263,16 @@ func (a *audit) checkUse(r *Report) error {
 		scored = scored || s.Bank != nil && s.Bank.Scores != nil
 	}
 	if runs > 1 {
-		return errors.New("there are several propagations, and the bank's data are those of one: name it under --session")
+		return errors.New("there are several propagations, and the bank's data are those of one: " +
+			"name it under --session")
 	}
 	switch intact := !slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds }); {
 	case a.Grant != "" && !replayed && intact:
-		return fmt.Errorf("%s is for the session %s, which is not among those that were audited", a.Grant, a.bank.grant.Session.ID)
+		return fmt.Errorf("%s is for the session %s, which is not among those that were audited",
+			a.Grant, a.bank.grant.Session.ID)
 	case a.Scores != "" && !scored && intact && !r.differs():
-		return fmt.Errorf("there are no scores with which %s could be compared: name a session that has opened some", a.Scores)
+		return fmt.Errorf("there are no scores with which %s could be compared: "+
+			"name a session that has opened some", a.Scores)
 	}
 	return nil
 }
@@ -277,7 +292,8 @@ func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Descripti
 		}
 		described, err := session.Describe(ctx, s.log, named)
 		if errors.Is(err, bus.ErrNone) {
-			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it", ErrRefuted, s.name, named.ID)
+			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it",
+				ErrRefuted, s.name, named.ID)
 		}
 		if err != nil {
 			return nil, err
@@ -291,7 +307,8 @@ func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Descripti
 func (a *audit) session(ctx context.Context, s *source, described *session.Description) (*Session, error) {
 	a.Hooks.Notify(client.Activity, "replaying %s", described.ID)
 	one := newSession(described)
-	log, x, reader := s.log, s.index, s.reader
+	log, reader := s.log, s.reader
+	x := s.index
 	if x == nil {
 		x, reader = newIndex(), "" // what is sealed is not read
 		log = indexed{log, x}
@@ -323,8 +340,10 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 
 // newSession returns what a manifest says of a session.
 func newSession(s *session.Description) *Session {
-	one := &Session{Session: s.ID, Protocol: s.Proto, members: s.Roster.Names(), Accounts: s.Accounts, Findings: []Finding{}}
-	one.settings, one.manifest = s.Settings(), s.Propagate
+	one := &Session{Session: s.ID, Protocol: s.Proto, members: s.Roster.Names(),
+		Accounts: s.Accounts, Findings: []Finding{}}
+	one.settings = s.Settings()
+	one.manifest = s.Propagate
 	for _, field := range s.Fields() {
 		if field.Name == "open_share" && s.Propagate.AlertShare > 0 { // its value "all" would mislead
 			continue

@@ -79,7 +79,8 @@ func (a *audit) loadGrant(ctx context.Context) error {
 func (a *audit) checkReaders() error {
 	for _, s := range a.sources {
 		if a.bank != nil && s.reader != a.bank.name {
-			return fmt.Errorf("%s was exported by %s, and lacks what is sealed for %s: use a file that %s has exported", s.name, s.reader, a.bank.name, a.bank.name)
+			return fmt.Errorf("%s was exported by %s, and lacks what is sealed for %s: "+
+				"use a file that %s has exported", s.name, s.reader, a.bank.name, a.bank.name)
 		}
 	}
 	return nil
@@ -95,10 +96,11 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 	}
 	switch {
 	case errors.Is(failure, party.ErrMissing) && s.wentOn(b.Party, machine.Number()):
-		s.Holds, s.Unfinished, s.Problem = false, false, failure.Error() // which is no fault of the member
+		s.refute(failure.Error()) // which is no fault of the member
 		return nil
 	case errors.Is(failure, propagate.ErrNoShare):
-		return fmt.Errorf("the scores of %s cannot be opened with a grant: %w: use --as, at the bank", b.Party, propagate.ErrNoShare)
+		return fmt.Errorf("the scores of %s cannot be opened with a grant: %w: use --as, at the bank",
+			b.Party, propagate.ErrNoShare)
 	case err != nil:
 		return err
 	}
@@ -117,8 +119,10 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 		failure = done.Err
 	}
 	s.examineAccusation(failure)
-	if b.Difference = s.otherEnd(machine, failure); b.Difference == "" && a.Scores != "" && s.State == session.Ended && s.Protocol == schema.Propagate {
-		b.Scores = &Scores{File: a.Scores, Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, b.Party, failure)}
+	b.Difference = s.otherEnd(machine, failure)
+	if b.Difference == "" && a.Scores != "" && s.State == session.Ended && s.Protocol == schema.Propagate {
+		b.Scores = &Scores{File: a.Scores,
+			Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, b.Party, failure)}
 	}
 	return nil
 }
@@ -129,7 +133,8 @@ func (s *Session) examineAccusation(failure error) {
 	switch {
 	case !accuser || party.VerdictOf(failure) != party.VerdictBlame:
 	case s.Bank.Granted:
-		s.Outcome = accusation + "A grant cannot confirm that, since a wrong key in it leads to an error as well: use --as, at the bank"
+		s.Outcome = accusation + "A grant cannot confirm that, since a wrong key in it leads to an error as well: " +
+			"use --as, at the bank"
 	default:
 		s.Outcome = fmt.Sprintf("%sThe replay of the side of %s finds: %v", accusation, s.Bank.Party, failure)
 	}
@@ -154,7 +159,9 @@ func (s *Session) otherEnd(machine *party.Machine, failure error) string {
 // wentOn reports whether a member has signed a head after a round.
 func (s *Session) wentOn(name string, round int) bool {
 	return slices.ContainsFunc(s.Rounds, func(r session.Round) bool {
-		return r.Round > round && slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Member == name && !head.Abort })
+		return r.Round > round && slices.ContainsFunc(r.Heads, func(head session.Head) bool {
+			return head.Member == name && !head.Abort
+		})
 	})
 }
 
@@ -172,17 +179,21 @@ func (b *Bank) problem() string {
 
 // runBank runs the member's party again, up to the first record that differs, or up to the end of
 // the first round only. Failure is why its run ended.
-func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *session.Description, firstRound bool) (m *party.Machine, failure, err error) {
+func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *session.Description,
+	firstRound bool) (m *party.Machine, failure, err error) {
 	machine, l, err := a.bankMachine(ctx, src, s)
 	if err != nil {
 		return nil, nil, err
 	}
 	if l != nil {
-		result.Unscored, result.Small, result.margin = l.Counts.Unscored, l.Counts.Small, l.Entries() > l.Len()
+		result.Unscored = l.Counts.Unscored
+		result.Small = l.Counts.Small
+		result.margin = l.Entries() > l.Len()
 	}
 	w := &witness{Log: src.log, machine: machine, firstRound: firstRound}
 	w.keyless = a.bank.grant != nil && !s.Propagate.OwnKey()
-	_, failure = node.Run(ctx, node.Config{Log: w, Roster: s.Roster, Machine: machine, Logger: a.replays, PartTimeout: a.partTimeout})
+	_, failure = node.Run(ctx, node.Config{Log: w, Roster: s.Roster, Machine: machine,
+		Logger: a.replays, PartTimeout: a.partTimeout})
 	result.Records, result.Bytes = w.records, w.bytes
 	switch {
 	case w.missing != "":
@@ -202,7 +213,8 @@ func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *sessi
 }
 
 // bankMachine returns the machine of the member's party in a session, and its data for a propagation.
-func (a *audit) bankMachine(ctx context.Context, src *source, s *session.Description) (*party.Machine, *ledger.Ledger, error) {
+func (a *audit) bankMachine(ctx context.Context, src *source,
+	s *session.Description) (*party.Machine, *ledger.Ledger, error) {
 	if s.Proto == schema.Keygen {
 		if a.bank.member == nil {
 			first, err := keygen.Start(s.Keygen, s.Roster)
@@ -263,7 +275,8 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 	if b.config != nil {
 		var err error
 		if b.folder, err = b.config.DataDir(s.Propagate); err != nil {
-			return nil, fmt.Errorf("the session %s has no month for %s: name its folder under --data", s.ID, b.config.Data)
+			return nil, fmt.Errorf("the session %s has no month for %s: name its folder under --data",
+				s.ID, b.config.Data)
 		}
 	}
 	input, err := config.ReadBank(b.folder)

@@ -91,10 +91,12 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 			return different, difference(ctx, a, b, session, inA[i], inB[i])
 		}
 	}
-	shorter, longer, common, more := a, b, inA, len(inB)-len(inA)
-	if more < 0 {
-		shorter, longer, common, more = b, a, inB, -more
+	shorter, longer := a, b
+	if len(inB) < len(inA) {
+		shorter, longer = b, a
 	}
+	common := inA[:min(len(inA), len(inB))]
+	more := max(len(inA), len(inB)) - len(common)
 	same, text := compareParts(shorter, longer, session, common, more > 0)
 	if text == "" {
 		text = otherTime(a, b, session, common)
@@ -103,17 +105,21 @@ func compareSession(ctx context.Context, a, b *source, session party.Session) (c
 	case text != "":
 		return different, text
 	case more == 0:
-		return identical, fmt.Sprintf("%s: the two copies are identical, with %d records for all to read.", session.ID, len(common)+same)
+		return identical, fmt.Sprintf("%s: the two copies are identical, with %d records for all to read.",
+			session.ID, len(common)+same)
 	}
-	return beginning, fmt.Sprintf("%s: %s is the beginning of %s, and lacks the last heads: %d.", session.ID, shorter.name, longer.name, more)
+	return beginning, fmt.Sprintf("%s: %s is the beginning of %s, and lacks the last heads: %d.",
+		session.ID, shorter.name, longer.name, more)
 }
 
 // otherTime names the first head that has another time in a second copy, or returns "".
 func otherTime(a, b *source, session party.Session, common []line) string {
 	for _, head := range common {
 		if one, other := a.index.records[head.subject].stored, b.index.records[head.subject].stored; !one.Equal(other) {
-			return fmt.Sprintf("%s: the signed records are the same, but head %d (%s) has another time in %s than in %s: %s and %s.",
-				session.ID, head.sequence, head.subject, a.name, b.name, one.Format(time.RFC3339Nano), other.Format(time.RFC3339Nano))
+			return fmt.Sprintf("%s: the signed records are the same, but head %d (%s) "+
+				"has another time in %s than in %s: %s and %s.",
+				session.ID, head.sequence, head.subject, a.name, b.name,
+				one.Format(time.RFC3339Nano), other.Format(time.RFC3339Nano))
 		}
 	}
 	return ""
@@ -144,7 +150,8 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 		one, other := shorter.index.records[subject], longer.index.records[subject]
 		switch {
 		case one != other && one != record{} && other != record{}:
-			return same, fmt.Sprintf("%s: %s is not the same in %s and %s.", session.ID, subject, shorter.name, longer.name)
+			return same, fmt.Sprintf("%s: %s is not the same in %s and %s.",
+				session.ID, subject, shorter.name, longer.name)
 		case slot.To != schema.All: // not every copy has it
 		case one == other:
 			same++
@@ -161,17 +168,20 @@ func compareParts(shorter, longer *source, session party.Session, common []line,
 func difference(ctx context.Context, a, b *source, session party.Session, inA, inB line) string {
 	switch {
 	case inA.sequence < inB.sequence:
-		return fmt.Sprintf("%s: %s lacks head %d (%s), which %s has.", session.ID, b.name, inA.sequence, inA.subject, a.name)
+		return fmt.Sprintf("%s: %s lacks head %d (%s), which %s has.",
+			session.ID, b.name, inA.sequence, inA.subject, a.name)
 	case inA.sequence > inB.sequence:
 		return difference(ctx, b, a, session, inB, inA)
 	}
-	text := fmt.Sprintf("%s: the two copies show different histories. The first difference is head %d: %s in %s, and %s in %s.",
+	text := fmt.Sprintf("%s: the two copies show different histories. "+
+		"The first difference is head %d: %s in %s, and %s in %s.",
 		session.ID, inA.sequence, inA.subject, a.name, inB.subject, b.name)
 	if inA.subject != inB.subject || !a.signedHead(ctx, inA.subject) || !b.signedHead(ctx, inB.subject) {
 		return text
 	}
 	slot, _ := schema.ParseSubject(inA.subject)
-	return text + fmt.Sprintf(" %s has signed both: either it has told different things, or the log was rolled back and it began anew.", slot.From)
+	return text + fmt.Sprintf(" %s has signed both: either it has told different things, "+
+		"or the log was rolled back and it began anew.", slot.From)
 }
 
 // heads returns the heads of a session, in the log's order.

@@ -27,7 +27,8 @@ import (
 // taken part, or returns "". These are on the log, sealed by the member for itself: the digest of
 // its data and the tags of its edges in the first round, and its initial scores later on. own
 // is what it would have sent itself in the first round with its data of now.
-func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger, own []bus.Record) (string, error) {
+func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
+	own []bus.Record) (string, error) {
 	keys, err := a.bank.sessionKeys(s, [32]byte{}) // the input has no part in sealing
 	if err != nil {
 		return "", err
@@ -110,7 +111,8 @@ func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys,
 // describeEdge says which transactions have changed.
 func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
 	if change == propagate.Removed && rules.Reconcile {
-		return config.TransactionsFile + " or " + config.MarginFile + ": payments with other banks are missing that were there then", nil
+		return config.TransactionsFile + " or " + config.MarginFile +
+			": payments with other banks are missing that were there then", nil
 	}
 	if change == propagate.Removed {
 		return config.TransactionsFile + ": transactions with other banks are missing that were there then", nil
@@ -120,10 +122,12 @@ func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge, rules le
 			config.MarginFile, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank), nil
 	}
 	where, err := a.lineOf(config.TransactionsFile, map[string]string{
-		"id_source": edge.Source.ID, "bank_source": edge.Source.Bank, "id_destination": edge.Destination.ID, "bank_destination": edge.Destination.Bank,
+		"id_source": edge.Source.ID, "bank_source": edge.Source.Bank,
+		"id_destination": edge.Destination.ID, "bank_destination": edge.Destination.Bank,
 		"period": strconv.Itoa(edge.Period),
 	})
-	text := fmt.Sprintf("%s: what %.40q at %s paid to %.40q at %s in period %d ", where, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank, edge.Period)
+	text := fmt.Sprintf("%s: what %.40q at %s paid to %.40q at %s in period %d ", where,
+		edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank, edge.Period)
 	if change == propagate.Altered {
 		return text + "added up to another amount then", err
 	}

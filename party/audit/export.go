@@ -45,7 +45,8 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 		}
 	}
 	if _, err := session.Describe(ctx, log.log, sessions[0]); errors.Is(err, bus.ErrNone) {
-		return fmt.Errorf("the key generation %s is not in %s: export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
+		return fmt.Errorf("the key generation %s is not in %s: "+
+			"export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
 	}
 	var missing []string
 	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.partTimeout,

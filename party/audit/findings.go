@@ -62,15 +62,18 @@ func (s *signed) isLatePage(slot schema.Slot) bool {
 // to them.
 func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Session, x *index, reader string) error {
 	listed := make(map[string]bool)
-	s.signed = signed{transcripts: make(map[int][][32]byte), heads: make(map[schema.Slot]bool), reached: make(map[string]int)}
+	s.signed = signed{transcripts: make(map[int][][32]byte), heads: make(map[schema.Slot]bool),
+		reached: make(map[string]int)}
 	err := bus.ReadAll(ctx, log, 0, schema.HeadFilter(session.ID, session.Proto), func(r bus.Record) error {
 		event, err := schema.Open(r.Subject, r.Data, session.Roster)
 		if err != nil {
-			s.find(Finding{Sequence: r.Seq, Subject: r.Subject, Text: fmt.Sprintf("counts for nothing: %v", err), unsigned: true})
+			s.find(Finding{Sequence: r.Seq, Subject: r.Subject,
+				Text: fmt.Sprintf("counts for nothing: %v", err), unsigned: true})
 			return nil
 		}
 		if s.signed.isLatePage(event.Slot) {
-			s.find(Finding{Sequence: r.Seq, Subject: r.Subject, Text: "counts for nothing: it lists parts after its sender had ended that list"})
+			s.find(Finding{Sequence: r.Seq, Subject: r.Subject,
+				Text: "counts for nothing: it lists parts after its sender had ended that list"})
 			return nil
 		}
 		s.signed.add(event, r.Time)
@@ -103,7 +106,8 @@ func (s *Session) inspectParts(event schema.Event, x *index, reader string, list
 			s.Contents.Sealed++
 			s.Contents.SealedBytes += int64(ref.Size)
 		case !there:
-			s.find(Finding{Subject: slot.Subject(), Text: "is missing, and its sender has signed it", Serious: s.counts(slot)})
+			s.find(Finding{Subject: slot.Subject(), Text: "is missing, and its sender has signed it",
+				Serious: s.counts(slot)})
 		case record.ref.Digest != ref.Digest || record.ref.Size != ref.Size:
 			s.find(Finding{Subject: slot.Subject(), Text: "is not what its sender has signed", Serious: s.counts(slot)})
 		}
@@ -140,7 +144,8 @@ func (s *Session) excuse() {
 	for i := range s.Findings {
 		slot, err := schema.ParseSubject(s.Findings[i].Subject)
 		ended := func(abort schema.Event) bool { return abort.Slot.From == slot.To }
-		if err == nil && s.State == session.Aborted && slot.Round == s.status.Round-1 && slices.ContainsFunc(s.signed.aborts, ended) {
+		if err == nil && s.State == session.Aborted && slot.Round == s.status.Round-1 &&
+			slices.ContainsFunc(s.signed.aborts, ended) {
 			s.Findings[i].Serious = false
 		}
 	}

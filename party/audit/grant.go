@@ -37,7 +37,8 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	}
 	grant, err := a.grant(ctx, log, found[0])
 	if s := found[0]; err == nil && s.KeySession().ID == "" { // it has generated a key
-		a.Hooks.Notify(client.Warning, "this includes the share of the key of %s: whoever gets grants for %s from %d members can decrypt all scores",
+		a.Hooks.Notify(client.Warning, "this includes the share of the key of %s: "+
+			"whoever gets grants for %s from %d members can decrypt all scores",
 			grant.Name, o.Session, max(s.Keygen.Threshold, s.Propagate.Threshold)+1)
 	}
 	return grant, err

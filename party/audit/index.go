@@ -78,13 +78,14 @@ func (x *index) Has(subject string) bool {
 // Add implements evidence.Store. It does not keep the record's data.
 func (x *index) Add(r bus.Record) error {
 	data := append((<-x.buffers)[:0], r.Data...)
-	sequence, stored, subject := r.Seq, r.Time, strings.Clone(r.Subject)
+	subject := strings.Clone(r.Subject)
+	entry := record{sequence: r.Seq, stored: r.Time}
 	x.hashing.Go(func() {
-		ref := schema.NewRef("", data)
+		entry.ref = schema.NewRef("", data)
 		x.buffers <- data
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		x.records[subject] = record{sequence, stored, ref}
+		x.records[subject] = entry
 	})
 	return nil
 }

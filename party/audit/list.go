@@ -54,7 +54,8 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 func (l *Listing) Text(all bool) string {
 	text := sessionTable(l.log, l.members, l.Sessions)
 	if len(l.Others) > 0 {
-		text += "\nSessions of an earlier consortium, which --consortium lists with its file: " + shorten(l.Others) + "\n"
+		text += "\nSessions of an earlier consortium, which --consortium lists with its file: " +
+			shorten(l.Others) + "\n"
 	}
 	for _, s := range l.Sessions {
 		if all {

@@ -20,9 +20,9 @@ var pageText string
 // HTML returns the report as an HTML page.
 func (r *Report) HTML() []byte {
 	return page.Render(pageText, template.FuncMap{
-		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons, "brief": r.brief,
-		"lanes": (*Session).lanes, "turns": turns,
-		"title": (*Session).title, "capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
+		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons,
+		"brief": r.brief, "lanes": (*Session).lanes, "turns": turns, "title": (*Session).title,
+		"capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
 	}, r)
 }
 
@@ -79,7 +79,8 @@ func (r *Report) comparisons() []digest {
 	}
 	list := []digest{{"Fingerprint of the consortium", r.Consortium.Fingerprint, with}}
 	for _, f := range r.Files {
-		list = append(list, digest{"SHA-256 of " + f.Name + ", " + human.Size(f.Bytes), f.SHA256, "Any program for SHA-256 gives the same for the same file."})
+		list = append(list, digest{"SHA-256 of " + f.Name + ", " + human.Size(f.Bytes), f.SHA256,
+			"Any program for SHA-256 gives the same for the same file."})
 	}
 	for _, s := range r.Sessions {
 		key := digest{"Key", s.Key, "Every session that uses this key names it."}

@@ -60,7 +60,8 @@ func (a *audit) auditor(ctx context.Context, s *session.Description) (*party.Mac
 			return nil, err
 		}
 		if key.ID != s.Propagate.Key {
-			return nil, fmt.Errorf("%w: the key generation %s has led to another key here than the members of %s name", errNoKey, s.Propagate.KeySession, s.ID)
+			return nil, fmt.Errorf("%w: the key generation %s has led to another key here "+
+				"than the members of %s name", errNoKey, s.Propagate.KeySession, s.ID)
 		}
 		if a.Trace.Replaying != nil {
 			a.Trace.Replaying(s)
@@ -125,7 +126,8 @@ func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine) (bool
 	if machine.Done() || !machine.Majority() {
 		return false, nil
 	}
-	err := bus.GetEach(ctx, log, slices.Values(machine.Prefetch()), func(slot schema.Slot, data []byte, err error) error {
+	slots := slices.Values(machine.Prefetch())
+	err := bus.GetEach(ctx, log, slots, func(slot schema.Slot, data []byte, err error) error {
 		if errors.Is(err, bus.ErrNone) {
 			return nil
 		}
@@ -155,9 +157,11 @@ func (s *Session) judge(e *end, now time.Time) {
 	case s.State == session.Aborted:
 		s.Outcome = "no result: " + s.aborted(where)
 		s.enders = s.endedHere(history)
-		if s.Holds = slices.Contains(s.enders, s.status.EndedBy); !s.Holds {
+		s.Holds = slices.Contains(s.enders, s.status.EndedBy)
+		if !s.Holds {
 			s.Outcome = unknownOutcome
-			s.Problem = fmt.Sprintf("records are missing: the log leads to %s, and when %s ended the session, it had signed another history", where, s.status.EndedBy) + s.gap()
+			s.Problem = fmt.Sprintf("records are missing: the log leads to %s, and when %s ended the session, "+
+				"it had signed another history", where, s.status.EndedBy) + s.gap()
 		}
 	case s.State == session.Failed:
 		s.fail(where, e.failure, history)
@@ -170,13 +174,20 @@ func (s *Session) judge(e *end, now time.Time) {
 	}
 	if later := s.beyondEnd(); s.Holds && 2*len(later) > len(s.members) {
 		s.Holds, s.Outcome = false, unknownOutcome
-		s.Problem = fmt.Sprintf("the log has an end in %s, and yet %s have signed later rounds", where, human.List(later))
+		s.Problem = fmt.Sprintf("the log has an end in %s, and yet %s have signed later rounds",
+			where, human.List(later))
 	}
 	for _, f := range s.Findings {
 		if f.Serious && (s.Holds || s.Unfinished) {
-			s.Holds, s.Unfinished, s.Problem = false, false, f.where()+" "+f.Text
+			s.refute(f.where() + " " + f.Text)
 		}
 	}
+}
+
+// refute records why the session does not hold, whatever may follow on the log.
+func (s *Session) refute(problem string) {
+	s.Holds, s.Unfinished = false, false
+	s.Problem = problem
 }
 
 // beyondEnd returns the members that have taken part in a round to which nobody can have come if
@@ -223,7 +234,8 @@ func unexamined(accuser string) string {
 // transcript before their round, which is the last one on the log or the one before. Before the
 // first round there is nothing to sign.
 func (s *Session) endedHere(history [32]byte) (members []string) {
-	known := slices.Concat([][32]byte{history}, s.signed.transcripts[s.status.Round], s.signed.transcripts[s.status.Round-1])
+	known := slices.Concat([][32]byte{history},
+		s.signed.transcripts[s.status.Round], s.signed.transcripts[s.status.Round-1])
 	for _, event := range s.signed.aborts {
 		if event.Slot.Round == 0 || slices.Contains(known, event.Head.Transcript) {
 			members = append(members, event.Slot.From)
@@ -235,11 +247,13 @@ func (s *Session) endedHere(history [32]byte) (members []string) {
 // fail judges an error that the replay has found. If a member has ended the session there as well, the
 // members came to the same, and the session holds.
 func (s *Session) fail(where string, failure error, history [32]byte) {
-	s.Outcome, s.enders = fmt.Sprintf("no result: %v", failure), s.endedHere(history)
+	s.Outcome = fmt.Sprintf("no result: %v", failure)
+	s.enders = s.endedHere(history)
 	switch verdict := party.VerdictOf(failure); {
 	case verdict == party.VerdictSplit:
 		s.Outcome = unknownOutcome
-		s.Problem = fmt.Sprintf("in %s records are missing, or the members have seen different logs, or one has signed what it had not read", where)
+		s.Problem = fmt.Sprintf("in %s records are missing, or the members have seen different logs, "+
+			"or one has signed what it had not read", where)
 		if gap := s.gap(); gap != "" {
 			s.Problem += gap
 		} else {
@@ -267,7 +281,8 @@ func (s *Session) gap() string {
 	}
 	for _, r := range s.Rounds {
 		for _, name := range r.Absent {
-			head := schema.Slot{Session: s.Session, Proto: s.Protocol, Round: r.Round, To: schema.All, From: name, Part: schema.HeadPart}
+			head := schema.Slot{Session: s.Session, Proto: s.Protocol, Round: r.Round,
+				To: schema.All, From: name, Part: schema.HeadPart}
 			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] {
 				missing = append(missing, head.Subject())
 			}
@@ -290,8 +305,10 @@ func (a *audit) describeResult(s *Session, described *session.Description, machi
 	key := a.keys[id]
 	s.KeyBits, s.Threshold = int(s.manifest.KeyBits), int(s.manifest.Threshold) // of a session with its own key
 	if done, ok := machine.Round().(*propagate.Done); ok {
-		key, s.Alerts = cmp.Or(done.Key, key), done.Report.Alerts
-		if s.Without = done.Report.Excluded; len(s.Without) > 0 {
+		key = cmp.Or(done.Key, key)
+		s.Alerts = done.Report.Alerts
+		s.Without = done.Report.Excluded
+		if len(s.Without) > 0 {
 			s.Outcome += " without " + human.List(s.Without)
 		}
 		for _, reason := range done.Report.Left {
@@ -299,7 +316,9 @@ func (a *audit) describeResult(s *Session, described *session.Description, machi
 		}
 	}
 	if key != nil {
-		s.Key, s.KeyBits, s.Threshold = fmt.Sprintf("%x", key.ID), key.Key.N.BitLen(), key.Key.Threshold
+		s.Key = fmt.Sprintf("%x", key.ID)
+		s.KeyBits = key.Key.N.BitLen()
+		s.Threshold = key.Key.Threshold
 	}
 }
 

@@ -15,7 +15,7 @@ const reportVersion = 1
 // log, which nobody has signed.
 type Report struct {
 	Version    int        `json:"version"`
-	Holds      bool       `json:"holds"`           // the log of every session, and with the bank also its data and scores
+	Holds      bool       `json:"holds"`           // the log of every session; with the bank, its data and scores too
 	Verdict    string     `json:"verdict"`         // the same in a sentence
 	Warnings   []string   `json:"warnings"`        // what people should know before they rely on it
 	Source     string     `json:"source"`          // the files, or the log, that were audited
@@ -63,13 +63,13 @@ type Session struct {
 	Key          string          `json:"key,omitempty"`
 	KeyBits      int             `json:"key_bits,omitempty"`
 	Threshold    int             `json:"threshold,omitempty"` // of the key
-	Accounts     map[string]int  `json:"accounts,omitempty"`  // announced by each member: no more scores were opened for it
+	Accounts     map[string]int  `json:"accounts,omitempty"`  // announced by each member: no more scores were opened
 	Software     []Program       `json:"software"`
 	Waits        []Wait          `json:"waits"`
 	Without      []string        `json:"without,omitempty"` // members without which the scores were opened
 	Left         []string        `json:"left,omitempty"`    // why some of them have left
 	Contents     Contents        `json:"contents"`
-	Findings     []Finding       `json:"findings"`                // records that count for nothing, and records that are missing
+	Findings     []Finding       `json:"findings"`                // records that count for nothing, or are missing
 	MoreFindings int             `json:"more_findings,omitempty"` // that are not listed
 	Rounds       []session.Round `json:"rounds"`
 	Bank         *Bank           `json:"bank,omitempty"` // with the bank
@@ -135,7 +135,7 @@ type Bank struct {
 	Data         string  `json:"data,omitempty"` // folder with the accounts and transactions that were used
 	Records      int     `json:"records"`        // computed again, and equal
 	Bytes        int64   `json:"bytes"`
-	Difference   string  `json:"difference,omitempty"` // the first record that differs, or the first difference in the data
+	Difference   string  `json:"difference,omitempty"` // the first one, in a record or in the data
 	OtherData    bool    `json:"other_data,omitempty"` // the data are not those with which the bank has taken part
 	Unscored     int     `json:"unscored"`             // own accounts that pay others and have no score
 	SingleSource int     `json:"single_source"`        // accounts with a single foreign source

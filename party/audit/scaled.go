@@ -69,9 +69,11 @@ func (a *audit) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*bi
 		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
 		was := fixed.Float(root.Multiply(then[i]), bits)
 		if degrees[account.ID].IsZero() || was > 1+1e-9 {
-			return fmt.Sprintf("%s: the transactions of %.40q within the bank are not what they were then", where, account.ID), err
+			return fmt.Sprintf("%s: the transactions of %.40q within the bank are not what they were then",
+				where, account.ID), err
 		}
-		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then, unless its transactions within the bank have changed",
+		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then, "+
+			"unless its transactions within the bank have changed",
 			where, account.ID, account.Sent(), was), err
 	}
 	return "an account's id, a score's last digits, the score of an account without counterparties, or a transaction " +

@@ -21,10 +21,13 @@ import (
 // describeScores fills in what the replay of a member's side has come to, and compares its scores with the
 // file that was given.
 func (a *audit) describeScores(b *Bank, described *session.Description, done *propagate.Done) error {
-	b.opened, b.SingleSource, b.Withheld = true, done.Report.SingleSource, done.Report.Withheld
+	b.opened = true
+	b.SingleSource = done.Report.SingleSource
+	b.Withheld = done.Report.Withheld
 	b.reconciled = propagate.Rules(described.Propagate).Reconcile
 	for _, p := range done.Report.Matching.Peers {
-		b.Peers = append(b.Peers, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut, p.InMargin})
+		b.Peers = append(b.Peers,
+			Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut, p.InMargin})
 	}
 	for _, s := range done.Scores {
 		if s.Local {
@@ -41,7 +44,8 @@ func (a *audit) describeScores(b *Bank, described *session.Description, done *pr
 	}
 	file := ledger.File{Name: a.Scores, Data: text}
 	a.warnSkipped(file)
-	if b.Scores.Difference = scoresDifference(file, done.Scores); b.Scores.Difference == "" {
+	b.Scores.Difference = scoresDifference(file, done.Scores)
+	if b.Scores.Difference == "" {
 		l, err := a.bank.read(described, propagate.Rules(described.Propagate).Itemized())
 		if err != nil {
 			return err
@@ -50,7 +54,8 @@ func (a *audit) describeScores(b *Bank, described *session.Description, done *pr
 		b.Scores.Difference, b.Scores.NotChecked = reasonsDifference(file, result.Accounts)
 	}
 	if b.Scores.Difference != "" && resaved(file) {
-		b.Scores.Difference += ". Another program has saved this file, and spreadsheets change numbers and ids: take the file as riskprop has written it"
+		b.Scores.Difference += ". Another program has saved this file, " +
+			"and spreadsheets change numbers and ids: take the file as riskprop has written it"
 	}
 	return nil
 }
@@ -121,7 +126,8 @@ func scoresDifference(f ledger.File, gave []ledger.Score) string {
 		case here != want:
 			return fmt.Errorf("%s:%d: this is %.100q, and the session gave %.100q", f.Name, line, here, want)
 		case !isShort(s.Initial) || !isShort(s.Final):
-			return fmt.Errorf("%s:%d: a score has more than 12 decimals, and the session gave %.100q", f.Name, line, want)
+			return fmt.Errorf("%s:%d: a score has more than 12 decimals, and the session gave %.100q",
+				f.Name, line, want)
 		}
 		return nil
 	})
@@ -130,7 +136,8 @@ func scoresDifference(f ledger.File, gave []ledger.Score) string {
 	}
 	for _, s := range gave {
 		if want, missing := due[s.ID]; missing {
-			return fmt.Sprintf("%s lacks %d of %d accounts. For the first, the session gave %.100q", f.Name, len(due), len(gave), want)
+			return fmt.Sprintf("%s lacks %d of %d accounts. For the first, the session gave %.100q",
+				f.Name, len(due), len(gave), want)
 		}
 	}
 	return ""
@@ -161,7 +168,8 @@ func reasonsDifference(f ledger.File, accounts []analysis.Account) (difference s
 	}
 	columns := make([]int, len(header)) // by field, as in names
 	for at, name := range header {
-		if columns[at] = tabular.Column(names, name); columns[at] < 0 {
+		columns[at] = tabular.Column(names, name)
+		if columns[at] < 0 {
 			others = append(others, human.Printable(name))
 		}
 	}

@@ -113,10 +113,13 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 		expected, whose := a.sources[0].consortium, a.sources[0].name
 		if known != nil {
 			expected = cmp.Or(known.WithRoster(expected.Roster()), known)
-			whose, s.compared = a.Consortium, true
+			whose = a.Consortium
+			s.compared = true
 		}
 		if s.consortium.Roster().Digest() != expected.Roster().Digest() {
-			return fmt.Errorf("%w: %s is of the consortium %s, and %s has %s: if members or keys have changed since the session, name the consortium's file of that time under --consortium",
+			return fmt.Errorf("%w: %s is of the consortium %s, and %s has %s: "+
+				"if members or keys have changed since the session, "+
+				"name the consortium's file of that time under --consortium",
 				ErrRefuted, path, s.consortium.Fingerprint(), whose, expected.Fingerprint())
 		}
 		s.consortium = expected // whose operator, auditor and access to the servers may be others
@@ -139,10 +142,12 @@ func openFile(ctx context.Context, path string) (*source, error) {
 	}
 	s := &source{name: path, reader: f.Reader, consortium: f.Consortium, log: f.Log, index: x}
 	for _, name := range f.Sessions {
-		s.sessions = append(s.sessions, party.Session{Proto: name.Protocol, ID: name.Session, Roster: f.Consortium.Roster()})
+		s.sessions = append(s.sessions,
+			party.Session{Proto: name.Protocol, ID: name.Session, Roster: f.Consortium.Roster()})
 	}
 	if subject := x.foreign(s.sessions); subject != "" {
-		return nil, errors.Join(fmt.Errorf("%w: %s has %s, which does not belong to its sessions", ErrRefuted, path, subject), f.Log.Close())
+		err := fmt.Errorf("%w: %s has %s, which does not belong to its sessions", ErrRefuted, path, subject)
+		return nil, errors.Join(err, f.Log.Close())
 	}
 	return s, nil
 }
@@ -170,8 +175,8 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 // checkLag verifies that a log on servers delivers all heads of a session.
 func (a *audit) checkLag(ctx context.Context, session string) error {
 	s := a.sources[0]
-	if s.live == nil || session != client.AnySession && schema.ValidateSession(session) != nil { // the search reports that
-		return nil
+	if s.live == nil || session != client.AnySession && schema.ValidateSession(session) != nil {
+		return nil // the search reports an invalid id
 	}
 	return a.client.CheckLag(ctx, s.live, a.IgnoreLag, session)
 }
@@ -218,7 +223,8 @@ func (a *audit) checkCopy(ctx context.Context, s *Session, other *source, sessio
 		return err
 	}
 	result, text := compareSession(ctx, first, other, session)
-	if i := slices.IndexFunc(copied.Findings, func(f Finding) bool { return f.Serious }); result == identical && i >= 0 {
+	i := slices.IndexFunc(copied.Findings, func(f Finding) bool { return f.Serious })
+	if result == identical && i >= 0 {
 		result, text = different, copied.Findings[i].where()+" in "+other.name+" "+copied.Findings[i].Text
 	}
 	if result != identical && s.Holds {
@@ -235,7 +241,8 @@ func (a *audit) identifyFiles(r *Report) ([]File, error) {
 	}
 	paths := slices.Clone(a.Files)
 	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.Data != "" }) {
-		paths = append(paths, filepath.Join(a.bank.folder, config.AccountsFile), filepath.Join(a.bank.folder, config.TransactionsFile))
+		paths = append(paths, filepath.Join(a.bank.folder, config.AccountsFile),
+			filepath.Join(a.bank.folder, config.TransactionsFile))
 	}
 	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.margin }) {
 		paths = append(paths, filepath.Join(a.bank.folder, config.MarginFile))

@@ -65,5 +65,6 @@ func (r *Report) notes() []string {
 			list.addf("History of %s: %s", s.Session, s.History)
 		}
 	}
-	return append(list, "Consortium: "+r.Consortium.Fingerprint, "With --all, this answers all questions of an auditor.")
+	return append(list, "Consortium: "+r.Consortium.Fingerprint,
+		"With --all, this answers all questions of an auditor.")
 }

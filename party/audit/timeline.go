@@ -30,7 +30,8 @@ func (s *Session) timeline() {
 				waits[w.Party] = &Wait{Party: w.Party}
 			}
 			sum := waits[w.Party]
-			if sum.Seconds += w.Seconds; w.Seconds > sum.Longest {
+			sum.Seconds += w.Seconds
+			if w.Seconds > sum.Longest {
 				sum.Longest, sum.Round = w.Seconds, r.Name
 			}
 		}
@@ -50,12 +51,15 @@ func (s *Session) timeline() {
 func joinAborts(rounds []session.Round, last int) []session.Round {
 	list := []session.Round{}
 	for _, r := range rounds {
-		if len(list) == 0 || r.Round <= last || !slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Abort }) {
+		aborted := slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Abort })
+		if len(list) == 0 || r.Round <= last || !aborted {
 			list = append(list, r)
 			continue
 		}
 		ended := &list[len(list)-1]
-		ended.Heads, ended.Last, ended.Took = slices.Concat(ended.Heads, r.Heads), r.Last, ended.Took+r.Took
+		ended.Heads = slices.Concat(ended.Heads, r.Heads)
+		ended.Last = r.Last
+		ended.Took += r.Took
 	}
 	return list
 }
@@ -69,7 +73,9 @@ func (s *Session) waits(i int) []Wait {
 	r := s.Rounds[i]
 	missing := slices.Concat(r.Absent, r.Awaited)
 	if i > 0 { // nobody waits for those without which the session went on
-		missing = slices.DeleteFunc(missing, func(name string) bool { return slices.Contains(s.Rounds[i-1].Absent, name) })
+		missing = slices.DeleteFunc(missing, func(name string) bool {
+			return slices.Contains(s.Rounds[i-1].Absent, name)
+		})
 	}
 	return waitsOf(r, missing, s.signed.decided(r.Round, next))
 }
@@ -116,7 +122,8 @@ func lastOf(r session.Round) (member string, seconds float64) {
 		switch {
 		case head.Abort:
 		case head.Time.After(last):
-			before, last, member = last, head.Time, head.Member
+			before, last = last, head.Time
+			member = head.Member
 		case head.Time.After(before):
 			before = head.Time
 		}

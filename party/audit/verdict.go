@@ -17,7 +17,9 @@ func (r *Report) conclude() {
 	for _, s := range r.Sessions {
 		r.Holds = r.Holds && s.Holds
 	}
-	r.Verdict, r.Warnings, r.Answers = r.verdict(), r.warnings(), r.answers()
+	r.Verdict = r.verdict()
+	r.Warnings = r.warnings()
+	r.Answers = r.answers()
 }
 
 // broken reports whether the log of a session does not hold, whatever may follow.
@@ -77,7 +79,8 @@ func (r *Report) verdict() string {
 	}
 	text := fmt.Sprintf("It holds: %s %s complete and unchanged", human.List(names), verb)
 	if s := r.replayed(); s != nil && s.Bank.compared() {
-		text += fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s", s.Bank.Scores.File, s.Bank.Party, s.Bank.Data)
+		text += fmt.Sprintf(". %s has exactly the scores that the session gave %s, from the data in %s",
+			s.Bank.Scores.File, s.Bank.Party, s.Bank.Data)
 	} else if s != nil {
 		text += fmt.Sprintf(". A replay of the side of %s matches what it sent", s.Bank.Party)
 	}
@@ -104,16 +107,19 @@ func (s *Session) awaited() string {
 func (r *Report) warnings() []string {
 	list := texts{}
 	if !r.Consortium.Compared {
-		list.addf("The keys with which the signatures were verified come from the evidence itself. Compare the fingerprint %s with a member before you rely on this.",
+		list.addf("The keys with which the signatures were verified come from the evidence itself. "+
+			"Compare the fingerprint %s with a member before you rely on this.",
 			r.Consortium.Fingerprint)
 	}
 	for _, s := range r.Sessions {
 		if s.Holds && len(s.enders) == 1 && !r.live {
-			list.addf("Only %s has signed that %s ended without a result. What followed may be missing in the file: compare it with that of another member (--compare).",
+			list.addf("Only %s has signed that %s ended without a result. "+
+				"What followed may be missing in the file: compare it with that of another member (--compare).",
 				s.enders[0], s.Session)
 		}
 		if s.KeyBits > 0 && s.KeyBits < config.SecureKeyBits && (s.manifest.KeySession == "" || len(r.Sessions) == 1) {
-			list.addf("The key of %s has %d bits, which is for tests: whoever has the log may be able to read all scores.", s.Session, s.KeyBits)
+			list.addf("The key of %s has %d bits, which is for tests: "+
+				"whoever has the log may be able to read all scores.", s.Session, s.KeyBits)
 		}
 	}
 	return list

@@ -46,7 +46,8 @@ var errDiffers = errors.New("the replay differs")
 
 // Tail delivers the heads as the party has read them: before a head of its own the party has to
 // write the same.
-func (w *witness) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
+func (w *witness) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error) error {
 	return w.Log.Tail(ctx, after, filter, func(r bus.Record) error {
 		if w.firstRound && w.machine.Number() > 0 {
 			return errReplayed
@@ -64,8 +65,9 @@ func (w *witness) Tail(ctx context.Context, after uint64, filter string, record 
 // majorities decide are those in which it needs its share of the key.
 func (w *witness) precedes(r bus.Record) bool {
 	event, err := schema.Open(r.Subject, r.Data, w.machine.Session().Roster)
-	return err == nil && event.Slot.From == w.machine.Self() && event.Slot.Round == w.machine.Number() && w.machine.MustSend() &&
-		event.Head.Kind != schema.Vote && event.Head.Abort == nil && !(w.keyless && w.machine.Majority())
+	return err == nil && event.Slot.From == w.machine.Self() && event.Slot.Round == w.machine.Number() &&
+		w.machine.MustSend() && event.Head.Kind != schema.Vote && event.Head.Abort == nil &&
+		!(w.keyless && w.machine.Majority())
 }
 
 // Get reads a record. If a withheld part is not there, it will not come. The party has ended the
@@ -73,11 +75,13 @@ func (w *witness) precedes(r bus.Record) bool {
 // Nor does it find its later heads, so the replay skips no round.
 func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	slot, invalid := schema.ParseSubject(subject)
-	if invalid == nil && slot.Part == schema.HeadPart && slot.From == w.machine.Self() && slot.Round > w.machine.Number() {
+	if invalid == nil && slot.Part == schema.HeadPart &&
+		slot.From == w.machine.Self() && slot.Round > w.machine.Number() {
 		return nil, bus.ErrNone
 	}
 	data, err := w.Log.Get(ctx, subject)
-	if errors.Is(err, bus.ErrNone) && invalid == nil && slot.Part != schema.HeadPart && w.machine.HeadsComplete() && slices.Contains(w.machine.Waiting(), slot.From) {
+	if errors.Is(err, bus.ErrNone) && invalid == nil && slot.Part != schema.HeadPart &&
+		w.machine.HeadsComplete() && slices.Contains(w.machine.Waiting(), slot.From) {
 		return nil, errReplayed
 	}
 	return data, err

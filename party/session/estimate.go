@@ -88,7 +88,8 @@ func (e *Estimate) measure(s Status, isKind func(Round) bool) bool {
 	sum, count := 0.0, 0
 	for _, r := range s.Rounds {
 		if r.Round < s.Round && isKind(r) {
-			sum, count = sum+r.Took, count+1
+			sum += r.Took
+			count++
 		}
 	}
 	if count == 0 {
@@ -103,7 +104,8 @@ func (e *Estimate) measure(s Status, isKind func(Round) bool) bool {
 func (e *Estimate) extrapolate(s Status, rounds int) {
 	e.Seconds = e.Mean*float64(rounds) - min(e.Mean, s.Waited)
 	if s.Waited > e.Mean {
-		e.Note += fmt.Sprintf(" The current round takes longer than those before, which took %s each.", human.Duration(e.Mean))
+		e.Note += fmt.Sprintf(" The current round takes longer than those before, which took %s each.",
+			human.Duration(e.Mean))
 		if rounds > 1 {
 			e.Note += fmt.Sprintf(" After it, the others will take about %s.", human.Duration(e.Seconds))
 		}

@@ -52,7 +52,8 @@ func Find(ctx context.Context, log bus.Log, roster *schema.Roster, id string) ([
 		if s.members > most {
 			found = nil
 		}
-		found, most = append(found, s), s.members
+		found = append(found, s)
+		most = s.members
 	}
 	for _, s := range found {
 		if err := s.CheckRoster(); err != nil {
@@ -84,7 +85,8 @@ func Describe(ctx context.Context, log bus.Log, session party.Session) (*Descrip
 				s.Signers++
 			}
 			if weight > most {
-				most, s.Keygen, s.Propagate = weight, one.Keygen, one.Propagate
+				most = weight
+				s.Keygen, s.Propagate = one.Keygen, one.Propagate
 			}
 		case !errors.Is(err, bus.ErrNone) && !errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrMissing):
 			return nil, err
@@ -130,7 +132,8 @@ func (s *Description) Auditor(key *keygen.Done) (*party.Machine, error) {
 	if key == nil {
 		return nil, fmt.Errorf("%s needs the key of %s", s.ID, s.Propagate.KeySession)
 	}
-	return propagate.NewMachine(propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID}, nil)
+	c := propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID}
+	return propagate.NewMachine(c, nil)
 }
 
 // read reads what a member has sent to all in the first round.
@@ -150,7 +153,8 @@ func (s *Description) read(name string, data []byte) (err error) {
 		err = s.check(announcement.Manifest.Session, announcement.Manifest.Validate())
 	}
 	if err == nil {
-		s.Propagate, s.Accounts[name] = announcement.Manifest, int(announcement.Accounts)
+		s.Propagate = announcement.Manifest
+		s.Accounts[name] = int(announcement.Accounts)
 	}
 	return err
 }

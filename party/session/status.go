@@ -96,20 +96,30 @@ func (t *Tracker) Status(now time.Time) Status {
 	defer t.mu.Unlock()
 	s := NewStatus(t.session, t.deadline, now)
 	s.Settings = t.Settings
-	s.Round, s.Name, s.plan, s.Rounds = t.number, t.plan.Name, t.plan, t.roundReports()
+	s.Round = t.number
+	s.Name = t.plan.Name
+	s.plan = t.plan
+	s.Rounds = t.roundReports()
 	var aborted *party.Aborted
 	switch {
 	case t.plan.Final:
 		s.State = Ended
 	case errors.As(t.failure, &aborted):
-		s.State, s.EndedBy, s.Culprit, s.Reason = Aborted, aborted.By, aborted.Culprit, aborted.Reason
+		s.State = Aborted
+		s.EndedBy = aborted.By
+		s.Culprit = aborted.Culprit
+		s.Reason = aborted.Reason
 		s.Code = aborted.Code
 	case t.failure != nil:
-		s.State, s.Culprit, s.Reason = Failed, party.Culprit(t.failure), t.failure.Error()
+		s.State = Failed
+		s.Culprit = party.Culprit(t.failure)
+		s.Reason = t.failure.Error()
 	case len(s.Rounds) == 0:
 		s.State = Silent
 	default:
-		s.State, s.Awaited, s.Enough = Running, t.awaited, t.enough
+		s.State = Running
+		s.Awaited = t.awaited
+		s.Enough = t.enough
 		began := s.began()
 		s.Since = &began
 		s.Waited = max(0, s.Now.Sub(began).Seconds())

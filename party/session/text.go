@@ -77,11 +77,16 @@ func (s Status) groups(all bool) []group {
 func (g group) cells() []string {
 	first, last := g.rounds[0], g.rounds[len(g.rounds)-1]
 	number, name := fmt.Sprint(first.Round), first.Name
-	bytes, took, spread, attempt, attempts := int64(0), 0.0, 0.0, 0, 0
+	var bytes int64
+	var took, spread float64
+	var attempt, attempts int
 	for _, r := range g.rounds {
-		bytes, took, spread = bytes+r.Bytes, took+r.Took, max(spread, r.Spread)
+		bytes += r.Bytes
+		took += r.Took
+		spread = max(spread, r.Spread)
 		if r.plan.Attempt > attempt {
-			attempt, attempts = r.plan.Attempt, attempts+1
+			attempt = r.plan.Attempt
+			attempts++
 		}
 	}
 	if len(g.rounds) > 1 {

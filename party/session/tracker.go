@@ -43,7 +43,8 @@ type Tracker struct {
 // seconds, or 0. partTimeout is how long to wait for a part that a head lists and the log does not
 // hold.
 func NewTracker(log bus.Log, machine *party.Machine, deadline uint64, partTimeout time.Duration) *Tracker {
-	return &Tracker{log: log, session: machine.Session(), machine: machine, deadline: deadline, partTimeout: partTimeout}
+	return &Tracker{log: log, session: machine.Session(), machine: machine, deadline: deadline,
+		partTimeout: partTimeout}
 }
 
 // Failure returns the error that ended the session, or nil.
@@ -80,7 +81,9 @@ func (t *Tracker) Run(ctx context.Context, logger zerolog.Logger) error {
 // everything on the log, and from the first time on calls onHead with a line of text for each head.
 // Either may be nil; onHead must not call the tracker.
 func (t *Tracker) Follow(ctx context.Context, logger zerolog.Logger, onHead func(string), onChange func()) error {
-	t.watch, t.onHead, t.onChange = true, onHead, onChange
+	t.watch = true
+	t.onHead = onHead
+	t.onChange = onChange
 	return t.Run(ctx, logger)
 }
 
@@ -95,7 +98,8 @@ func (t *Tracker) observe(e node.Event) {
 	case node.Received:
 		t.announce()
 		r := t.round(e.Round)
-		r.name, r.heads = e.Name, append(r.heads, e)
+		r.name = e.Name
+		r.heads = append(r.heads, e)
 		t.pending = &e
 	case node.Voted:
 		t.announce()
@@ -109,7 +113,9 @@ func (t *Tracker) observe(e node.Event) {
 		t.announce()
 		t.caughtUp = true
 	}
-	t.awaited, t.enough, t.excluded = t.machine.Waiting(), t.machine.Enough(), t.machine.Excluded()
+	t.awaited = t.machine.Waiting()
+	t.enough = t.machine.Enough()
+	t.excluded = t.machine.Excluded()
 	t.mu.Unlock()
 	if e.Kind == node.CaughtUp && t.onChange != nil {
 		t.onChange()

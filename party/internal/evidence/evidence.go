@@ -105,14 +105,15 @@ func checkKind(path string) error {
 func (f *File) readDocuments() error {
 	text := f.Log.Document(contentsFile)
 	if text == nil || f.Log.Document(consortiumFile) == nil {
-		return fmt.Errorf("%w: it has no %s or no %s: use one from riskprop audit export", ErrOther, contentsFile, consortiumFile)
+		return fmt.Errorf("%w: it has no %s or no %s: use one from riskprop audit export",
+			ErrOther, contentsFile, consortiumFile)
 	}
 	if err := json.Unmarshal(text, &f.Contents); err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
 	}
 	if f.Version != version || !schema.Speaks(f.Protocol) {
-		return fmt.Errorf("%w: it has version %d and protocol %d, and this program reads version %d and protocols %d to %d: "+
-			"use riskprop %s, which has written it",
+		return fmt.Errorf("%w: it has version %d and protocol %d, "+
+			"and this program reads version %d and protocols %d to %d: use riskprop %s, which has written it",
 			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol5, schema.Version(f.Software))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -124,7 +125,8 @@ func (f *File) readDocuments() error {
 		return fmt.Errorf("%w: %s: reader: %w", ErrOther, contentsFile, err)
 	}
 	if len(f.Sessions) > maxSessions {
-		return fmt.Errorf("%w: %s: it has %d sessions, and %d are possible", ErrOther, contentsFile, len(f.Sessions), maxSessions)
+		return fmt.Errorf("%w: %s: it has %d sessions, and %d are possible",
+			ErrOther, contentsFile, len(f.Sessions), maxSessions)
 	}
 	for i, name := range f.Sessions {
 		if slices.Contains(f.Sessions[:i], name) {

@@ -87,7 +87,8 @@ func (r *Reader) readParts(ctx context.Context, head schema.Event, out Store) er
 			data, err = r.await(ctx, subject)
 		}
 		if errors.Is(err, bus.ErrNone) {
-			if missing[slot.To]++; r.Missing != nil {
+			missing[slot.To]++
+			if r.Missing != nil {
 				r.Missing(subject)
 			}
 			return nil

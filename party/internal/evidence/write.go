@@ -17,7 +17,8 @@ import (
 // before the propagation that uses its key. If an earlier call was interrupted, Write goes on where
 // that has stopped. It reads all heads again, since a member may have published withheld parts
 // meanwhile. It calls progress with the number of bytes so far, now and then.
-func Write(ctx context.Context, path string, c *config.Consortium, reader Reader, sessions []party.Session, progress func(bytes int64)) error {
+func Write(ctx context.Context, path string, c *config.Consortium, reader Reader, sessions []party.Session,
+	progress func(bytes int64)) error {
 	contents := Contents{Version: version, Protocol: schema.Protocol, Software: config.Build(), Reader: reader.Name}
 	for _, s := range sessions {
 		contents.Sessions = append(contents.Sessions, Name{s.Proto, s.ID})
@@ -31,7 +32,9 @@ func Write(ctx context.Context, path string, c *config.Consortium, reader Reader
 	if err != nil {
 		return err
 	}
-	w, err := archive.Create(path, []archive.Document{{Name: consortiumFile, Data: c.Marshal()}, {Name: contentsFile, Data: append(text, '\n')}})
+	w, err := archive.Create(path, []archive.Document{
+		{Name: consortiumFile, Data: c.Marshal()}, {Name: contentsFile, Data: append(text, '\n')},
+	})
 	if err != nil {
 		return err
 	}
