@@ -16,27 +16,33 @@ func (r *Result) rows() []row {
 		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
 		{"left out: payments of a kind that the rules leave out", fmt.Sprint(left.Kinds)},
 		{"left out: payments to banks that do not take part", fmt.Sprint(left.ToOutside)},
-		{"payments from banks that do not take part, which " + r.Run.Rules.outside(), fmt.Sprint(r.ledger.Counts.FromOutside)},
+		{"payments from banks that do not take part, which " + r.Run.Rules.outside(),
+			fmt.Sprint(r.ledger.Counts.FromOutside)},
 		{"accounts without a score that have paid others; these payments do not count", fmt.Sprint(left.Unscored)},
 	}
 	bank, dropped := "the payer's bank", "left out: payments of a kind that %s leaves out"
 	if r.Run.Rules.Neighbourhood {
-		bank, list[0].Name = "the other bank", "payments, aggregated by payer and payee"
+		bank = "the other bank"
+		list[0].Name = "payments, aggregated by payer and payee"
 	}
 	if least := r.Run.Rules.MinAmount; !least.IsZero() {
-		list = append(list, row{"left out: edges below the minimum amount of " + least.String(), fmt.Sprint(left.Small)})
+		list = append(list,
+			row{"left out: edges below the minimum amount of " + least.String(), fmt.Sprint(left.Small)})
 		dropped = "left out: payments that only %s leaves out, for their kind or amount"
 	}
 	if r.Run.Rules.Reconcile && r.Run.Session != "" {
 		return append(list, row{fmt.Sprintf(dropped, bank), fmt.Sprint(len(left.Dropped))},
-			row{"payments that " + bank + " does not confirm, which count with a score of 0", fmt.Sprint(len(r.Run.Unconfirmed))})
+			row{"payments that " + bank + " does not confirm, which count with a score of 0",
+				fmt.Sprint(len(r.Run.Unconfirmed))})
 	}
 	if count := len(left.Dropped); count > 0 {
-		list = append(list, row{"left out: payments from other banks that are missing, different, or of a kind that the rules leave out there", fmt.Sprint(count)})
+		list = append(list, row{"left out: payments from other banks that are missing, different, " +
+			"or of a kind that the rules leave out there", fmt.Sprint(count)})
 	}
 	for _, p := range left.Peers {
 		list = append(list, row{"left out: payments with " + p.Bank + " that the two banks list differently",
-			fmt.Sprintf("%d only here, %d only there, %d with other amounts", p.OnlyHere, p.OnlyThere, p.AmountsDiffer)})
+			fmt.Sprintf("%d only here, %d only there, %d with other amounts",
+				p.OnlyHere, p.OnlyThere, p.AmountsDiffer)})
 	}
 	return list
 }
@@ -44,14 +50,16 @@ func (r *Result) rows() []row {
 // idle says how many accounts get no score from others in a period.
 func (r *Result) idle() string {
 	l, paid := r.ledger, make([]bool, len(r.ledger.Accounts))
-	least, most, all := len(r.Accounts), 0, l.Unmatched()
+	least, most := len(r.Accounts), 0
+	all := l.Unmatched()
 	for period := range r.Run.Periods {
 		clear(paid)
 		idle := len(r.Accounts)
 		first, end := l.Period(period)
 		for arc := range l.ArcsOf(all, first, end) {
 			if arc.To < len(paid) && !paid[arc.To] {
-				paid[arc.To], idle = true, idle-1
+				paid[arc.To] = true
+				idle--
 			}
 		}
 		least, most = min(least, idle), max(most, idle)
@@ -80,20 +88,26 @@ func (r *Result) revealed() []row {
 // settings are the parameters, for the inventory of models.
 func (r *Result) settings() []row {
 	run := r.Run
-	rules := map[bool]string{false: "reference", true: "own funds are income, and an account without income keeps its score"}[run.Rules.OwnFunds]
+	rules := "reference"
+	if run.Rules.OwnFunds {
+		rules = "own funds are income, and an account without income keeps its score"
+	}
 	list := []row{
 		{"Banks", human.List(run.Banks)}, {"Periods", fmt.Sprint(run.Periods)},
 		{"δ of each iteration", run.deltas()},
-		{"Rules", rules}, {"Payments from outside", run.Rules.outside()}, {"Kinds left out", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
+		{"Rules", rules}, {"Payments from outside", run.Rules.outside()},
+		{"Kinds left out", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},
 	}
 	if run.Rules.Neighbourhood { // which has no δ, and counts neither own funds nor money from outside
-		list[2], list[3] = row{"Method", run.Method}, row{"Rules", "risk spreads to payers and payees; own funds do not count"}
+		list[2] = row{"Method", run.Method}
+		list[3] = row{"Rules", "risk spreads to payers and payees; own funds do not count"}
 	}
 	if !run.Rules.MinAmount.IsZero() {
 		list = append(list, row{"Minimum amount of an edge", run.Rules.MinAmount.String()})
 	}
 	if run.Withheld > 0 || run.AlertShare > 0 && run.minSources() > 0 {
-		list = append(list, row{"Minimum of foreign sources", run.Parameters["min_sources"] + ", on edges whose amounts agree"})
+		list = append(list, row{"Minimum of foreign sources",
+			run.Parameters["min_sources"] + ", on edges whose amounts agree"})
 	}
 	if run.Noise > 0 {
 		list = append(list, row{"Noise", fmt.Sprintf("σ = %v", run.Noise)})

@@ -133,10 +133,13 @@ func (r *Result) alerts() selection {
 		case a.Turnover() < s.MinTurnover:
 			s.Small++
 		case e.Status == "":
-			if e.Status = StatusNew; r.previous.of(a.ID).alert {
+			e.Status = StatusNew
+			if r.previous.of(a.ID).alert {
 				e.Status = StatusRepeated
 			}
-			if s.Alerts, open = append(s.Alerts, e), open+1; open == s.Most { // suspects follow
+			s.Alerts = append(s.Alerts, e)
+			open++
+			if open == s.Most { // suspects follow
 				least = max(least, 0.75*a.working(), highest/4, 2*median)
 			}
 		case len(s.Alerts)-open < s.Most:

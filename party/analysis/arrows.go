@@ -43,7 +43,10 @@ func newArrow(route []layered.Point, width float64) arrow {
 // at returns the point of a piece of the arrow at the parameter t of its Bézier curve.
 func (a arrow) at(piece int, t float64) layered.Point {
 	from, to := a.route[piece], a.route[piece+1]
-	return layered.Point{X: math.Round(from.X + (to.X-from.X)*(1.5*t*(1-t)+t*t*t)), Y: math.Round(from.Y + (to.Y-from.Y)*t*t*(3-2*t))}
+	return layered.Point{
+		X: math.Round(from.X + (to.X-from.X)*(1.5*t*(1-t)+t*t*t)),
+		Y: math.Round(from.Y + (to.Y-from.Y)*t*t*(3-2*t)),
+	}
 }
 
 // clearance returns about how far a point is from the arrow.

@@ -122,7 +122,8 @@ func newCasework(r *Result) *casework {
 		for _, at := range found.Alerts {
 			a := alerts[at]
 			a.Case = c.Number
-			c.Alerts, w.entries[a.ID] = append(c.Alerts, a), a
+			c.Alerts = append(c.Alerts, a)
+			w.entries[a.ID] = a
 			c.Statuses[a.Status]++
 		}
 		w.cases = append(w.cases, c)
@@ -171,7 +172,8 @@ func (w *casework) describe(r *Result) {
 				c.Counterparties = append(c.Counterparties, p)
 			}
 		}
-		c.Reason, c.Ask = r.caseReason(c), r.inquiries(c.Counterparties)
+		c.Reason = r.caseReason(c)
+		c.Ask = r.inquiries(c.Counterparties)
 	}
 }
 

@@ -67,7 +67,8 @@ func Compare(run1, run2 string) (*Comparison, error) {
 	c := compareRanks(runs, scores)
 	c.Noisy = runs[0].Noise+runs[1].Noise > 0
 	c.Limited = runs[0].AlertShare+runs[1].AlertShare > 0
-	c.Parameters, c.Data = differences(runs[0].settings(), runs[1].settings()), differences(runs[0].contents(), runs[1].contents())
+	c.Parameters = differences(runs[0].settings(), runs[1].settings())
+	c.Data = differences(runs[0].contents(), runs[1].contents())
 	c.Recounted = runs[0].Data != runs[1].Data && runs[0].counting() != runs[1].counting()
 	return c, nil
 }
@@ -91,10 +92,12 @@ func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 		case similar && ledger.NormalizeID(first) == ledger.NormalizeID(s.ID):
 			scores[1][i].ID = first
 		case similar:
-			return fmt.Errorf("%s has account %s where %s has %s: leading zeros were lost; use the files as they were written",
+			return fmt.Errorf("%s has account %s where %s has %s: "+
+				"leading zeros were lost; use the files as they were written",
 				paths[0], human.Printable(first), paths[1], human.Printable(s.ID))
 		case sameData:
-			return fmt.Errorf("%s has account %s and %s does not, though the data were the same: use the files as they were written",
+			return fmt.Errorf("%s has account %s and %s does not, though the data were the same: "+
+				"use the files as they were written",
 				paths[1], human.Printable(s.ID), paths[0])
 		}
 	}
@@ -155,11 +158,14 @@ func compareRanks(runs [2]Run, scores [2][]ledger.Score) *Comparison {
 	most := head(len(both))
 	inHead := func(rank int) bool { return rank > 0 && rank <= most }
 	onlyIn := func(run int) []Move {
-		moved := slices.DeleteFunc(append([]Move{}, all...), func(m Move) bool { return !inHead(m.Ranks[run]) || inHead(m.Ranks[1-run]) })
+		moved := slices.DeleteFunc(append([]Move{}, all...), func(m Move) bool {
+			return !inHead(m.Ranks[run]) || inHead(m.Ranks[1-run])
+		})
 		slices.SortStableFunc(moved, func(a, b Move) int { return a.Ranks[run] - b.Ranks[run] })
 		return moved
 	}
-	return &Comparison{Accounts: len(both), Correlation: correlation(both), Top: most, Left: onlyIn(0), Entered: onlyIn(1)}
+	return &Comparison{Accounts: len(both), Correlation: correlation(both), Top: most,
+		Left: onlyIn(0), Entered: onlyIn(1)}
 }
 
 // moves returns the accounts of two runs that have a rank in one of them, sorted by id.

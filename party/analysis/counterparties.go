@@ -78,14 +78,17 @@ func (r *Result) counterparties(account ledger.Endpoint) []Counterparty {
 		if e.LeftOut || e.Source != account && e.Destination != account || !r.ledger.Feeds(e) {
 			continue
 		}
-		other, received, paid := e.Source, e.Amount.Float(), 0.0
+		other := e.Source
+		received, paid := e.Amount.Float(), 0.0
 		if other == account {
-			other, received, paid = e.Destination, paid, received
+			other = e.Destination
+			received, paid = paid, received
 		}
 		_, unconfirmed := slices.BinarySearch(r.Run.Unconfirmed, i)
 		c := all[other]
-		all[other] = Counterparty{Kind: "account", Name: other.ID, Bank: other.Bank, Received: c.Received + received,
-			Paid: c.Paid + paid, Weight: c.Weight + math.Sqrt(e.Amount.Float()), Unconfirmed: c.Unconfirmed || unconfirmed}
+		all[other] = Counterparty{Kind: "account", Name: other.ID, Bank: other.Bank,
+			Received: c.Received + received, Paid: c.Paid + paid, Weight: c.Weight + math.Sqrt(e.Amount.Float()),
+			Unconfirmed: c.Unconfirmed || unconfirmed}
 	}
 	return slices.SortedFunc(maps.Values(all), func(a, b Counterparty) int {
 		return cmp.Or(cmp.Compare(b.Weight, a.Weight), strings.Compare(a.Bank, b.Bank), strings.Compare(a.Name, b.Name))
@@ -96,8 +99,10 @@ func (r *Result) counterparties(account ledger.Endpoint) []Counterparty {
 func others(list []Counterparty) Counterparty {
 	sum := Counterparty{Kind: "others", Name: fmt.Sprintf("%d more", len(list)), Bank: "various"}
 	for _, c := range list {
-		sum.Received, sum.Paid = sum.Received+c.Received, sum.Paid+c.Paid
-		sum.Weight, sum.Share = sum.Weight+c.Weight, sum.Share+c.Share
+		sum.Received += c.Received
+		sum.Paid += c.Paid
+		sum.Weight += c.Weight
+		sum.Share += c.Share
 		if c.Contribution != nil {
 			sum.Contribution = new(*c.Contribution + *cmp.Or(sum.Contribution, new(0.0)))
 		}
@@ -134,7 +139,8 @@ func (r *Result) explainNeighbourhood(a Account) string {
 			percent(c.Share), contribution(c))
 	}
 	inside := *cmp.Or(others(list).Contribution, new(0.0))
-	text := t.String() + fmt.Sprintf("\nWeights follow the roots of the amounts. Scores that never left %s add %.4f to g.",
+	text := t.String() + fmt.Sprintf("\nWeights follow the roots of the amounts. "+
+		"Scores that never left %s add %.4f to g.",
 		r.Run.Bank, inside)
 	rest := "comes from other banks"
 	switch {

@@ -25,8 +25,8 @@ func DisclosureWarnings(l *ledger.Ledger, labels map[string]string, m schema.Pro
 	}
 	const cent = 100
 	if m.Neighbourhood && m.MinAmount <= cent {
-		list = append(list, fmt.Sprintf("%s: without a minimum amount, a member can probe any account's score by paying it a cent: "+
-			"set min_amount in the session", l.Bank))
+		list = append(list, fmt.Sprintf("%s: without a minimum amount, a member can probe any account's score "+
+			"by paying it a cent: set min_amount in the session", l.Bank))
 	}
 	return list
 }

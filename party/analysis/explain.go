@@ -39,14 +39,15 @@ func (r *Result) Explain(a Account) string {
 func (r *Result) explainScore(a Account) string {
 	text := fmt.Sprintf("%s: %.4f before", human.Printable(a.ID), a.Initial)
 	if a.Withheld {
-		return text + fmt.Sprintf(". The final score is withheld, since it could reveal that of an account at another bank. "+
+		return text + fmt.Sprintf(". The final score is withheld, "+
+			"since it could reveal that of an account at another bank. "+
 			"Alone, it ranks %s of %d with %.4f.\n", ordinal(a.RankAlone, len(r.Accounts)), len(r.Accounts), a.Alone())
 	}
 	text += fmt.Sprintf(", %.4f after. It %s.\n", a.Final, r.ranks(a))
 	self, own := "retained from its initial score", "from other accounts of "
 	if a.neighbourhood {
-		text += fmt.Sprintf("Its initial score q = %.4f and the risk of its neighbourhood g = %.4f give the priority %s, "+
-			"which score and rank follow.\n", a.Initial, a.G, priority(a))
+		text += fmt.Sprintf("Its initial score q = %.4f and the risk of its neighbourhood g = %.4f "+
+			"give the priority %s, which score and rank follow.\n", a.Initial, a.G, priority(a))
 		self, own = "from its initial score, at g = 0", "from accounts of "
 	}
 	t, parts := &human.Table{Left: []int{1, 2}}, apportion(a.Final, a.Self, a.OwnBank, a.OtherBanks)
@@ -77,12 +78,13 @@ func (r *Result) remarks(a Account) (list []string) {
 		list = append(list, fmt.Sprintf("It was not opened: %s. Its values are those of %s alone, "+
 			"with all scores at other banks at 0.", why, r.Run.Bank))
 	case a.Local && r.Run.Session != "":
-		list = append(list, fmt.Sprintf("It was not opened: the session opens the %s of the accounts that rank first alone, "+
-			"and it ranks %s. Its values are those of %s alone.",
+		list = append(list, fmt.Sprintf("It was not opened: the session opens the %s of the accounts "+
+			"that rank first alone, and it ranks %s. Its values are those of %s alone.",
 			r.Run.openShare(), ordinal(a.RankAlone, len(r.Accounts)), r.Run.Bank))
 	case a.Local:
 	case a.ForeignSources == 1 && a.neighbourhood:
-		list = append(list, "Only one of its payers and payees is at another bank, and this score may reveal that one's.")
+		list = append(list,
+			"Only one of its payers and payees is at another bank, and this score may reveal that one's.")
 	case a.ForeignSources == 1:
 		list = append(list, "Only one account at another bank has paid it, whose score this one may reveal.")
 	}
@@ -91,8 +93,8 @@ func (r *Result) remarks(a Account) (list []string) {
 			a.Alone(), r.Run.Bank))
 	}
 	if r.Run.Noise > 0 && a.Basis() == ledger.BasisJoint {
-		list = append(list, fmt.Sprintf("Noise (σ = %v) blurs whatever comes from other banks, and can raise or lower the score. "+
-			"Alone it is %.4f.", r.Run.Noise, a.Alone()))
+		list = append(list, fmt.Sprintf("Noise (σ = %v) blurs whatever comes from other banks, "+
+			"and can raise or lower the score. Alone it is %.4f.", r.Run.Noise, a.Alone()))
 	}
 	return list
 }

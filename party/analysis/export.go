@@ -62,10 +62,13 @@ type Member struct {
 func (r *Result) Members(c *Case) []Member {
 	var list []Member
 	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask int, reason string) {
-		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out, First: when.First(), Last: when.Last(),
-			Ask: ask > 0, AskRank: ask, Reason: reason}
+		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out,
+			First: when.First(), Last: when.Last(), Ask: ask > 0, AskRank: ask, Reason: reason}
 		if e != nil {
-			m.Status, m.Rank, m.PreviousRank, m.Score = e.Status, e.Rank, e.PreviousRank, e.Final
+			m.Status = e.Status
+			m.Rank = e.Rank
+			m.PreviousRank = e.PreviousRank
+			m.Score = e.Final
 		}
 		list = append(list, m)
 	}
@@ -118,10 +121,11 @@ func (m Member) fields() []field {
 		score = number(m.Score, decimals)
 	}
 	return []field{
-		{"case", "int", strconv.Itoa(m.Case)}, {"role", "string", m.Role}, {"id", "string", m.ID}, {"bank", "string", m.Bank},
+		{"case", "int", strconv.Itoa(m.Case)}, {"role", "string", m.Role},
+		{"id", "string", m.ID}, {"bank", "string", m.Bank},
 		{"status", "string", string(m.Status)}, {"rank", "int", unlessZero(m.Rank)},
-		{"previous_rank", "int", unlessZero(m.PreviousRank)},
-		{"risk_score", "double", score}, {"amount_in", "double", plainAmount(m.In)}, {"amount_out", "double", plainAmount(m.Out)},
+		{"previous_rank", "int", unlessZero(m.PreviousRank)}, {"risk_score", "double", score},
+		{"amount_in", "double", plainAmount(m.In)}, {"amount_out", "double", plainAmount(m.Out)},
 		{"first", "string", m.First}, {"last", "string", m.Last}, {"ask", "boolean", strconv.FormatBool(m.Ask)},
 		{"reason", "string", m.Reason}, {"ask_rank", "int", unlessZero(m.AskRank)},
 	}
@@ -129,8 +133,10 @@ func (m Member) fields() []field {
 
 func flowFields(number int, f cases.Flow) []field {
 	return []field{
-		{"case", "int", strconv.Itoa(number)}, {"amount", "double", plainAmount(f.Amount)}, {"count", "long", strconv.Itoa(f.Count)},
-		{"first", "string", f.When.First()}, {"last", "string", f.When.Last()}, {"kinds", "string", strings.Join(f.Kinds, ", ")},
+		{"case", "int", strconv.Itoa(number)}, {"amount", "double", plainAmount(f.Amount)},
+		{"count", "long", strconv.Itoa(f.Count)},
+		{"first", "string", f.When.First()}, {"last", "string", f.When.Last()},
+		{"kinds", "string", strings.Join(f.Kinds, ", ")},
 	}
 }
 

@@ -67,13 +67,15 @@ func (r *Result) graph(c caseView) graph {
 			least = 0 // it is why an account is here
 		}
 		if l.Amount >= least && len(drawn) < drawnArrows {
-			drawn, edges = append(drawn, l), append(edges, layered.Edge{From: number(l.from), To: number(l.to)})
+			drawn = append(drawn, l)
+			edges = append(edges, layered.Edge{From: number(l.from), To: number(l.to)})
 		}
 	}
 	layout := layered.New(len(g.Nodes), edges)
 	g.Width, g.Height = layout.Width+4, math.Ceil(layout.Height)+4 // for the outlines
 	if down := layered.Down(len(g.Nodes), edges); layout.Width > max(frameWidth, down.Height) {
-		layout, g.Down = down, true
+		layout = down
+		g.Down = true
 		g.Width, g.Height = math.Ceil(down.Height)+4, down.Width+4
 	}
 	for i, p := range layout.Nodes {
@@ -81,7 +83,8 @@ func (r *Result) graph(c caseView) graph {
 	}
 	for i, l := range drawn {
 		a := newArrow(layout.Routes[i], 1+5*l.Amount/links[0].Amount)
-		a.Title = strings.TrimSuffix(fmt.Sprintf("%s in %s, %s", money(l.Amount), human.Count(l.Count, "payment"), l.When), ", ")
+		title := fmt.Sprintf("%s in %s, %s", money(l.Amount), human.Count(l.Count, "payment"), l.When)
+		a.Title = strings.TrimSuffix(title, ", ")
 		a.Label = roughly(l.Amount)
 		g.Arrows = append(g.Arrows, a)
 	}
@@ -98,10 +101,12 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		if i < shown {
 			alerts = append(alerts, newNode("alert "+string(a.Status), c.Anchor("alert", i), a.ID, a.standing()))
 		} else if i == shown {
-			alerts = append(alerts, newNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))
+			alerts = append(alerts,
+				newNode("alert", c.Anchor("alert", i), human.Count(len(c.Alerts)-i, "more alert"), ""))
 		}
 		n := alerts[len(alerts)-1]
-		n.alert, nodes[ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}] = true, n
+		n.alert = true
+		nodes[ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}] = n
 	}
 	for i, p := range c.Contacts[:listed(len(c.Contacts), drawnContacts-shown/3)] {
 		class, detail := "foreign", p.Bank
@@ -136,7 +141,8 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		if at, found := places[k]; found {
 			links[at].Add(f)
 		} else if k.from != k.to {
-			places[k], links = len(links), append(links, link{k.from, k.to, f})
+			places[k] = len(links)
+			links = append(links, link{k.from, k.to, f})
 		}
 	}
 	for i := range links {

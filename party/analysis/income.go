@@ -151,7 +151,8 @@ func (r *Result) payers(edges []uint32, most int) []Payer {
 			rest += p.amount
 			continue
 		}
-		list = append(list, Payer{Kind: "account", Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed})
+		list = append(list,
+			Payer{Kind: "account", Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed})
 	}
 	sums := []Payer{
 		{Kind: "others", Name: fmt.Sprintf("%d more", len(in.payers)-shown), Bank: "various", Amount: rest},

@@ -40,7 +40,8 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 			config.AccountsFile, human.Printable(id), config.LabelsFile))
 	}
 	if len(unknown) > most {
-		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s has %d more unknown accounts", path, len(unknown)-most))
+		labels.Warnings = append(labels.Warnings,
+			fmt.Sprintf("%s has %d more unknown accounts", path, len(unknown)-most))
 	}
 	return labels, err
 }

@@ -35,11 +35,13 @@ func Matches(rules ledger.Rules, m ledger.Matching) []Match {
 	for _, p := range m.Peers {
 		lost := p
 		if !rules.Reconcile {
-			lost.OnlyHere, lost.AmountsDiffer = p.OnlyHere+p.AmountsDiffer, 0
+			lost.OnlyHere = p.OnlyHere + p.AmountsDiffer
+			lost.AmountsDiffer = 0
 			lost.MoneyOnlyHere = p.MoneyOnlyHere.Add(p.MoneyDiffers)
 		}
 		edges, money := lost.Unmatched()
-		list = append(list, Match{p.Peer, p.Edges(), p.Agreed, p.AmountsDiffer, p.InMargin, p.OnlyHere, p.OnlyThere, p.LeftOut, edges, money})
+		list = append(list, Match{p.Peer, p.Edges(), p.Agreed, p.AmountsDiffer, p.InMargin,
+			p.OnlyHere, p.OnlyThere, p.LeftOut, edges, money})
 	}
 	return list
 }
@@ -52,7 +54,8 @@ func (p Match) Poor() bool { return max(p.UnmatchedEdges, p.UnmatchedMoney) > po
 
 // Shares returns the unmatched shares in words.
 func (p Match) Shares() string {
-	return fmt.Sprintf("%s of the edges and %s of the money", human.Percent(p.UnmatchedEdges), human.Percent(p.UnmatchedMoney))
+	return fmt.Sprintf("%s of the edges and %s of the money",
+		human.Percent(p.UnmatchedEdges), human.Percent(p.UnmatchedMoney))
 }
 
 // UnmatchedFile is that of the list of edges to reconcile. It names accounts of other banks.
@@ -62,10 +65,12 @@ const UnmatchedFile = "unmatched.csv"
 // lists with another amount. Edges that only the peer lists are in the peer's file.
 func Unmatched(folder string, l *ledger.Ledger, m ledger.Matching) disk.File {
 	reasons := map[ledger.Status]string{ledger.Unlisted: "only_here", ledger.AmountDiffers: "amounts_differ"}
-	effects := map[ledger.Effect]string{ledger.Ignored: "ignored", ledger.Counted: "counted", ledger.Unconfirmed: "unconfirmed"}
+	effects := map[ledger.Effect]string{ledger.Ignored: "ignored", ledger.Counted: "counted",
+		ledger.Unconfirmed: "unconfirmed"}
 	return disk.File{Path: filepath.Join(folder, UnmatchedFile), Text: func(to io.Writer) error {
 		w := tabular.NewWriter(to)
-		w.Write("id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "reason", "effect")
+		w.Write("id_source", "bank_source", "id_destination", "bank_destination",
+			"amount", "period", "reason", "effect")
 		for i, e := range l.All() {
 			if reason, listed := reasons[m.Status[i]]; listed && !e.LeftOut {
 				w.Write(e.Source.ID, e.Source.Bank, e.Destination.ID, e.Destination.Bank,
@@ -81,7 +86,8 @@ func (p Match) Warning(bank string) string {
 	if !p.Poor() {
 		return ""
 	}
-	return fmt.Sprintf("%s: %s with %s are unmatched and carry no risk: check that both exports cover the same days and spell accounts alike",
+	return fmt.Sprintf("%s: %s with %s are unmatched and carry no risk: "+
+		"check that both exports cover the same days and spell accounts alike",
 		bank, p.Shares(), p.Bank)
 }
 
@@ -93,7 +99,8 @@ func CheckMembers(l *ledger.Ledger, members []string) error {
 		active[l.Peer(e)] = true
 	}
 	if idle := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return active[name] }); len(idle) > 0 {
-		return fmt.Errorf("%s has no payment with %s: check how the data name each member (banks in the mapping of prepare)", l.Bank, human.List(idle))
+		return fmt.Errorf("%s has no payment with %s: check how the data name each member "+
+			"(banks in the mapping of prepare)", l.Bank, human.List(idle))
 	}
 	return nil
 }

@@ -59,7 +59,8 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 		if run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
 			continue
 		}
-		if run.month() > best.month() || run.month() == best.month() && (run.Method == r.Run.Method || best.Method != r.Run.Method) {
+		if run.month() > best.month() ||
+			run.month() == best.month() && (run.Method == r.Run.Method || best.Method != r.Run.Method) {
 			best, folder = run, filepath.Join(dir, entry.Name())
 		}
 	}
@@ -79,7 +80,8 @@ func (r *Result) Follow(path string) error {
 	case err != nil:
 		return err
 	case run.Bank != r.Run.Bank:
-		return fmt.Errorf("%s is a run of %s: name an earlier run of %s", dir, human.Printable(run.Bank), human.Printable(r.Run.Bank))
+		return fmt.Errorf("%s is a run of %s: name an earlier run of %s",
+			dir, human.Printable(run.Bank), human.Printable(r.Run.Bank))
 	case r.Run.month() != "" && run.month() > r.Run.month():
 		return fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
 	}
@@ -93,7 +95,8 @@ func (r *Result) Follow(path string) error {
 	for i, a := range r.ledger.Accounts {
 		current[i].ID = a.ID
 	}
-	if err := alignIDs([2]string{"this run", path}, [2][]ledger.Score{current, scores}, run.Data == r.Run.Data); err != nil {
+	both := [2][]ledger.Score{current, scores}
+	if err := alignIDs([2]string{"this run", path}, both, run.Data == r.Run.Data); err != nil {
 		return err
 	}
 	ranks, shared := openRanking(scores), 0
@@ -108,7 +111,8 @@ func (r *Result) Follow(path string) error {
 		if !s.Withheld && run.hasRisk(s.Final) { // the rank that all others share can be high
 			then.rank, _ = ranks.of(s.Final)
 		}
-		p.accounts[s.ID], shared = then, shared+1
+		p.accounts[s.ID] = then
+		shared++
 	}
 	if shared == 0 && len(scores) > 0 && len(current) > 0 {
 		return fmt.Errorf("%s has %w: name a run with the same ids", path, ErrOtherAccounts)

@@ -131,7 +131,9 @@ func (r *Result) report() report {
 		p.Cases = append(p.Cases, r.view(&w.cases[i], 1))
 	}
 	for _, c := range r.OpenCases() {
-		p.Open, p.In, p.Out = p.Open+1, p.In+c.Money.In.Amount, p.Out+c.Money.Out.Amount
+		p.Open++
+		p.In += c.Money.In.Amount
+		p.Out += c.Money.Out.Amount
 	}
 	for a := range r.ordered() {
 		if len(p.Table) == cmp.Or(r.Limits.Top, DefaultTop) {
@@ -146,7 +148,8 @@ func (r *Result) report() report {
 func (r *Result) page() []byte {
 	p := r.report()
 	text := r.render(p)
-	for shorten := 2; shorten <= 8 && len(text) > maxPage && r.Limits.Alerts == 0 && len(p.Table) <= DefaultTop; shorten *= 2 {
+	byDefault := r.Limits.Alerts == 0 && len(p.Table) <= DefaultTop
+	for shorten := 2; byDefault && shorten <= 8 && len(text) > maxPage; shorten *= 2 {
 		for i, c := range p.Cases {
 			p.Cases[i] = r.view(c.Case, shorten)
 		}
@@ -160,7 +163,8 @@ func (r *Result) render(p report) []byte {
 	script := "/*<![CDATA[*/\n" + strings.ReplaceAll(reportScript, "\r", "") + "/*]]>*/"
 	hash := sha256.Sum256([]byte(script))
 	return page.Render(reportText, template.FuncMap{
-		"css": func() template.CSS { return template.CSS(reportStyle) }, "script": func() template.JS { return template.JS(script) },
+		"css":      func() template.CSS { return template.CSS(reportStyle) },
+		"script":   func() template.JS { return template.JS(script) },
 		"hash":     func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
 		"statuses": func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
 		"score":    func(x float64) string { return number(x, 4) },

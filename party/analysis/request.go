@@ -64,7 +64,8 @@ func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.Fil
 	for _, bank := range slices.Sorted(maps.Keys(requests)) {
 		q, name := requests[bank], r.Run.Bank+"-to-"+url.QueryEscape(bank) // a non-member can have any name
 		html := page.Render(requestText, template.FuncMap{"money": money}, q)
-		files = append(files, disk.File{Path: name + ".html", Data: html}, disk.File{Path: name + ".csv", Text: q.write})
+		files = append(files,
+			disk.File{Path: name + ".html", Data: html}, disk.File{Path: name + ".csv", Text: q.write})
 	}
 	return files, nil
 }

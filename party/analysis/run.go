@@ -120,7 +120,8 @@ type Peer struct {
 func newRun(m schema.PropagateManifest, banks []string) Run {
 	run := Run{Session: m.Session, Banks: banks, Periods: int(m.Periods), Parameters: make(map[string]string)}
 	run.Protocol = int(m.Protocol())
-	run.Noise, run.OpenShare = float64(m.Noise)/schema.ShareUnit, float64(m.OpenShare)/schema.ShareUnit
+	run.Noise = float64(m.Noise) / schema.ShareUnit
+	run.OpenShare = float64(m.OpenShare) / schema.ShareUnit
 	run.AlertShare = float64(m.AlertShare) / schema.ShareUnit
 	for _, d := range m.Delta {
 		run.Delta = append(run.Delta, math.Ldexp(float64(d), -int(m.WeightBits)))
@@ -137,7 +138,8 @@ func newRun(m schema.PropagateManifest, banks []string) Run {
 // setMatching records how the bank's ledger matched those of the other banks.
 func (r *Run) setMatching(l *ledger.Ledger, m ledger.Matching) {
 	r.Matching = Matches(l.Rules, m)
-	r.LeftOut.Dropped, r.Unconfirmed = l.Income(m, ledger.Ignored), l.Income(m, ledger.Unconfirmed)
+	r.LeftOut.Dropped = l.Income(m, ledger.Ignored)
+	r.Unconfirmed = l.Income(m, ledger.Unconfirmed)
 	for _, p := range m.Peers {
 		if p.OnlyHere+p.OnlyThere+p.AmountsDiffer > 0 {
 			r.LeftOut.Peers = append(r.LeftOut.Peers, Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer})
@@ -222,15 +224,19 @@ type Result struct {
 
 // newResult works out what the scores of a bank mean. It completes the description of the run.
 func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
-	run.Software, run.Bank, run.Rules = config.Build(), l.Bank, Rules(l.Rules)
+	run.Software = config.Build()
+	run.Bank = l.Bank
+	run.Rules = Rules(l.Rules)
 	run.Data = Data{Digest: fmt.Sprintf("%x", l.Digest()), Accounts: len(l.Accounts), Payments: l.Len()}
 	for _, a := range l.Accounts {
 		if a.Private > 0 {
 			run.Data.Private++
 		}
 	}
-	run.LeftOut.Unscored, run.LeftOut.Kinds = l.Counts.Unscored, l.Counts.LeftOut
-	run.LeftOut.FromOutside, run.LeftOut.ToOutside = l.Counts.FromOutside, l.Counts.ToOutside
+	run.LeftOut.Unscored = l.Counts.Unscored
+	run.LeftOut.Kinds = l.Counts.LeftOut
+	run.LeftOut.FromOutside = l.Counts.FromOutside
+	run.LeftOut.ToOutside = l.Counts.ToOutside
 	if l.Rules.Outside {
 		run.LeftOut.FromOutside = 0
 	}
@@ -238,14 +244,16 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	for _, s := range scores {
 		bases[s.Basis()]++
 	}
-	run.Withheld, run.LeftOut.Small = bases[ledger.BasisWithheld], l.Counts.Small
+	run.Withheld = bases[ledger.BasisWithheld]
+	run.LeftOut.Small = l.Counts.Small
 	if l.Rules.Neighbourhood {
 		run.Method, run.Delta = schema.Neighbourhood, []float64{}
 	}
 	if run.hasBasis() {
 		run.Opened = bases[ledger.BasisJoint]
 	}
-	run.Rules.Itemize, run.Rules.Compact, l = false, false, new(*l.Compact().Without(run.LeftOut.Dropped))
+	run.Rules.Itemize, run.Rules.Compact = false, false
+	l = new(*l.Compact().Without(run.LeftOut.Dropped))
 	l.Payments = l.Itemized()
 	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l,
 		inbound:    sync.OnceValue(func() inbound { return inboundOf(l, run.Periods) }),
@@ -264,7 +272,8 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 
 // Joint returns the result of a session for a bank, given the scores of all accounts of its ledger.
 // For complete amounts and cases, read the ledger with [ledger.Rules.Itemize].
-func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matching ledger.Matching, scores []ledger.Score) *Result {
+func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matching ledger.Matching,
+	scores []ledger.Score) *Result {
 	run := newRun(m, banks)
 	run.setMatching(l, matching)
 	r := newResult(run, l, scores)
@@ -286,12 +295,14 @@ func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
 
 // Paths returns the paths of the files of a result in a folder.
 func Paths(folder string) []string {
-	return append([]string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile)}, ReportPaths(folder)...)
+	return append([]string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile)},
+		ReportPaths(folder)...)
 }
 
 // ReportPaths returns those of them that follow from the others and from the bank's data.
 func ReportPaths(folder string) []string {
-	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile), filepath.Join(folder, GraphFile)}
+	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile),
+		filepath.Join(folder, GraphFile)}
 }
 
 // JointPaths is like Paths for a run with other banks, which also writes unmatched.csv.
@@ -329,5 +340,6 @@ func (r *Result) Files(folder string) []disk.File {
 // ReportFiles returns the files of [ReportPaths].
 func (r *Result) ReportFiles(folder string) []disk.File {
 	paths := ReportPaths(folder)
-	return []disk.File{{Path: paths[0], Data: r.page()}, {Path: paths[1], Text: r.writeCases}, {Path: paths[2], Text: r.writeGraph}}
+	return []disk.File{{Path: paths[0], Data: r.page()},
+		{Path: paths[1], Text: r.writeCases}, {Path: paths[2], Text: r.writeGraph}}
 }

@@ -43,7 +43,8 @@ func Read(data, scoresFile string) (*Result, error) {
 	}
 	folder := config.Party{Data: data}
 	if data, err = folder.DataDir(run.period()); err != nil {
-		return nil, fmt.Errorf("the run in %s has no month for %s: name the folder in full", filepath.Dir(scoresFile), folder.Data)
+		return nil, fmt.Errorf("the run in %s has no month for %s: name the folder in full",
+			filepath.Dir(scoresFile), folder.Data)
 	}
 	input, err := config.ReadBank(data)
 	if err != nil {
@@ -54,14 +55,17 @@ func Read(data, scoresFile string) (*Result, error) {
 		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s does not hold the data that %s used in the run: %w", data, human.Printable(run.Bank), err)
+		return nil, fmt.Errorf("%s does not hold the data that %s used in the run: %w",
+			data, human.Printable(run.Bank), err)
 	}
 	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
 		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then; "+
 			"after learn, those that it wrote", data, filepath.Dir(scoresFile))
 	}
-	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), func(at int) bool { return at < 0 || at >= l.Len() }) {
-		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written", RunFile)
+	outside := func(at int) bool { return at < 0 || at >= l.Len() }
+	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), outside) {
+		return nil, fmt.Errorf("%s leaves out payments that are not in the data: use the file as it was written",
+			RunFile)
 	}
 	err = checkAccounts(l, scores)
 	if err == nil && run.hasBasis() {
@@ -76,7 +80,8 @@ func Read(data, scoresFile string) (*Result, error) {
 			scoresFile, RunFile)
 	}
 	r := newResult(run, l, scores)
-	r.Run.Software, r.Folder = run.Software, data
+	r.Run.Software = run.Software
+	r.Folder = data
 	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err
 	}
@@ -133,7 +138,8 @@ func readStored(path string) (Run, []ledger.Score, error) {
 	}
 	scores, err := ReadScores(path)
 	if err == nil && len(scores) != run.Data.Accounts {
-		err = fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; use the file as it was written",
+		err = fmt.Errorf("%s has %d accounts, and its run had %d: rows were deleted or added; "+
+			"use the file as it was written",
 			path, len(scores), run.Data.Accounts)
 	}
 	return run, scores, err
@@ -146,7 +152,8 @@ func checkBasis(run Run, scores []ledger.Score) error {
 	for _, s := range scores {
 		due := ledger.Rules(run.Rules).Score(ledger.Account{Score: s.Initial}, s.G)
 		if run.Rules.Neighbourhood && !s.Withheld && math.Abs(due.Final-s.Final) > tolerance {
-			return fmt.Errorf("the score of %s does not follow from its g, or the column g or basis is missing", ledger.Quote(s.ID))
+			return fmt.Errorf("the score of %s does not follow from its g, or the column g or basis is missing",
+				ledger.Quote(s.ID))
 		}
 		if s.Basis() == ledger.BasisJoint {
 			joint++
@@ -163,7 +170,8 @@ func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 	for _, s := range scores {
 		at, known := l.Index(s.ID)
 		if !known {
-			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros", ledger.Quote(s.ID))
+			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros",
+				ledger.Quote(s.ID))
 		}
 		if math.Abs(s.Initial-l.Accounts[at].Score) > 0.0051 { // a spreadsheet may have saved two decimals
 			return fmt.Errorf("account %s has the initial score %v, and in the run it had %v",
@@ -171,7 +179,8 @@ func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
 		}
 	}
 	if len(scores) != len(l.Accounts) {
-		return fmt.Errorf("it has %d of the run's %d accounts, so rows were deleted or filtered", len(scores), len(l.Accounts))
+		return fmt.Errorf("it has %d of the run's %d accounts, so rows were deleted or filtered",
+			len(scores), len(l.Accounts))
 	}
 	return nil
 }
@@ -209,13 +218,15 @@ func eachRow(path string, columns []string, required int, do func(cells []string
 
 // eachRowOf is [eachRow] for a file that has been read.
 func eachRowOf(path string, text []byte, columns []string, required int, do func([]string) error) error {
-	rows, err := tabular.NewReader(path, bytes.NewReader(text), tabular.Options{IsHeader: tabular.HasColumns(columns[:required]...)})
+	rows, err := tabular.NewReader(path, bytes.NewReader(text),
+		tabular.Options{IsHeader: tabular.HasColumns(columns[:required]...)})
 	if err != nil {
 		return err
 	}
 	fields, cells := make([]int, len(columns)), make([]string, len(columns))
 	for i, name := range columns {
-		if fields[i] = tabular.Column(rows.Header, name); fields[i] < 0 && i < required {
+		fields[i] = tabular.Column(rows.Header, name)
+		if fields[i] < 0 && i < required {
 			return fmt.Errorf("%s: the column %s is missing", path, name)
 		}
 	}

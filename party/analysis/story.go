@@ -48,7 +48,9 @@ func (r *Result) Story() string {
 			first = append(first, a.Account)
 		}
 	}
-	slices.SortStableFunc(first, func(a, b Account) int { return cmp.Compare(r.placeAlone(b)-b.Rank, r.placeAlone(a)-a.Rank) })
+	slices.SortStableFunc(first, func(a, b Account) int {
+		return cmp.Compare(r.placeAlone(b)-b.Rank, r.placeAlone(a)-a.Rank)
+	})
 	if len(first) == 0 || r.placeAlone(first[0]) <= first[0].Rank {
 		return ""
 	}

@@ -75,9 +75,13 @@ func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
 	each(len(scores), func(i int) {
 		s := scores[i]
 		at, _ := l.Index(s.ID)
-		s.Initial, s.Final, s.G = round(s.Initial), round(s.Final), round(s.G)
+		s.Initial = round(s.Initial)
+		s.Final = round(s.Final)
+		s.G = round(s.G)
 		a := &list[i]
-		a.Score, a.neighbourhood, aloneScores[i] = s, l.Rules.Neighbourhood, alone[at].Final
+		a.Score = s
+		a.neighbourhood = l.Rules.Neighbourhood
+		aloneScores[i] = alone[at].Final
 		a.limited = run.AlertShare > 0
 		a.In, a.Out = payments.In[at], payments.Out[at]
 		a.split(round(self[at].Final), round(inside[at].Final))
@@ -142,7 +146,8 @@ func rank(list []Account, scores []ledger.Score, alone []float64) {
 		if a.neighbourhood { // which lifts even a score of 0 a little
 			before = max(before, a.Self)
 		}
-		if a.List = Known; a.Rise() > 0 && a.Final >= 2*before {
+		a.List = Known
+		if a.Rise() > 0 && a.Final >= 2*before {
 			a.List = New
 		}
 	})
@@ -152,7 +157,8 @@ func rank(list []Account, scores []ledger.Score, alone []float64) {
 // alone can explain. Encryption rounds, so that a rest of less than exactness is none.
 // With alert_share it rounds more.
 func (a *Account) split(self, alone float64) {
-	a.Self, a.OwnBank = self, round(alone-self)
+	a.Self = self
+	a.OwnBank = round(alone - self)
 	if a.Withheld {
 		return
 	}
@@ -173,7 +179,8 @@ func (a *Account) confine(self, inside float64) {
 	if a.Withheld || !a.Local && a.Final >= inside+exactness {
 		return
 	}
-	a.Self, a.OtherBanks = min(self, a.Final), 0
+	a.Self = min(self, a.Final)
+	a.OtherBanks = 0
 	if inside == self && !a.Local {
 		a.Self = a.Final
 	}
@@ -182,7 +189,9 @@ func (a *Account) confine(self, inside float64) {
 
 // paid fills in who has paid the account.
 func (a *Account) paid(bank string, in *income) {
-	a.Income, a.OwnFunds, a.Unconfirmed = in.total, in.own/in.total, in.unconfirmed
+	a.Income = in.total
+	a.OwnFunds = in.own / in.total
+	a.Unconfirmed = in.unconfirmed
 	for _, p := range in.payers {
 		if p.Bank != bank && !p.unconfirmed {
 			a.ForeignPayers++

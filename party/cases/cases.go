@@ -98,7 +98,8 @@ func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
 	numbers := make([]int, len(alerts)) // of the cases, by alert
 	for i := range alerts {
 		if root := roots.find(i); root == i {
-			numbers[i], list = len(list), append(list, Case{})
+			numbers[i] = len(list)
+			list = append(list, Case{})
 		} else {
 			numbers[i] = numbers[root]
 		}
@@ -160,11 +161,14 @@ func (n *network) parties(c *Case, r role, inside func(uint32) bool) (named, min
 		p.Flow.Add(f)
 		p.Alerts++
 		if n.matters(f, alert) {
-			matters[p.Endpoint], p.Joins = true, !p.Common && n.circles[other].joins
+			matters[p.Endpoint] = true
+			p.Joins = !p.Common && n.circles[other].joins
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Party) int { return cmp.Compare(b.Flow.Amount, a.Flow.Amount) })
-	turnover, rest, largest := max(c.In.Amount, c.Out.Amount), 0.0, 0.0
+	turnover := max(c.In.Amount, c.Out.Amount)
+	rest := 0.0
+	largest := 0.0
 	for i, p := range all {
 		all[i].Routine = p.Routine && (p.Others >= crowd || p.Flow.Amount < turnover/2)
 		if !matters[p.Endpoint] {

@@ -33,7 +33,9 @@ func (f Flow) Withdrawal() bool {
 
 // Add adds the payments of another flow.
 func (f *Flow) Add(o Flow) {
-	f.Amount, f.Count, f.When = exact(f.Amount+o.Amount), f.Count+o.Count, f.When.join(o.When)
+	f.Amount = exact(f.Amount + o.Amount)
+	f.Count += o.Count
+	f.When = f.When.join(o.When)
 	for _, kind := range o.Kinds {
 		if at, found := slices.BinarySearch(f.Kinds, kind); !found {
 			f.Kinds = slices.Insert(slices.Clip(f.Kinds), at, kind)

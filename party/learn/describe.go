@@ -70,10 +70,12 @@ func (d *describer) divide(side string, direction int, a account) {
 		switch last := len(edges) - 1; {
 		case f.other == a.number:
 		case d.isMass(f.other):
-			mass, massCount = mass+f.amount, massCount+float64(f.count)
+			mass += f.amount
+			massCount += float64(f.count)
 		case last >= 0 && edges[last].other == f.other:
 			e := &edges[last]
-			e.amount, e.count = e.amount+f.amount, e.count+f.count
+			e.amount += f.amount
+			e.count += f.count
 			e.time += (f.time - e.time) * float64(f.count/e.count)
 			rows = append(rows, f)
 		default:
@@ -92,7 +94,9 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 	d.times = d.times[:0]
 	for _, e := range edges {
 		count := float64(e.count)
-		sum, payments, repeats = sum+e.amount, payments+count, max(repeats, count)
+		sum += e.amount
+		payments += count
+		repeats = max(repeats, count)
 		if count == 1 {
 			oneOff++
 		}
@@ -160,7 +164,8 @@ func mutual(edges [2][]flow) (n int) {
 		case 1:
 			b = b[1:]
 		default:
-			a, b, n = a[1:], b[1:], n+1
+			a, b = a[1:], b[1:]
+			n++
 		}
 	}
 	return n
@@ -192,7 +197,8 @@ func (m *matcher) passed(flows [2][]flow, window float64) (n, sum float64) {
 		}
 		for _, latest := range m.latest[step(f)-near:][:2*near+1] {
 			if latest.search == m.search && f.time-latest.time <= window {
-				n, sum = n+1, sum+f.amount
+				n++
+				sum += f.amount
 				break
 			}
 		}

@@ -85,7 +85,8 @@ func ParseModel(f ledger.File) (*Model, error) {
 		return nil, err
 	}
 	m := &stored.Model
-	m.repeats, m.file = stored.Repeats, f.Name
+	m.repeats = stored.Repeats
+	m.file = f.Name
 	if stored.sealed().SHA256 != stored.SHA256 || !m.valid() {
 		return nil, fmt.Errorf("%s: the model is damaged or was edited: restore it, or train again", f.Name)
 	}

@@ -38,11 +38,13 @@ func judge(values []float64, reported []bool) (q Quality) {
 			continue
 		}
 		q.AUC += tiedMisses * (hits + tiedHits/2)
-		hits, misses = hits+tiedHits, misses+tiedMisses
+		hits += tiedHits
+		misses += tiedMisses
 		q.AveragePrecision += tiedHits * hits / (hits + misses)
 		tiedHits, tiedMisses = 0, 0
 	}
-	return Quality{BaseRate: hits / (hits + misses), AveragePrecision: q.AveragePrecision / hits, AUC: q.AUC / (hits * misses)}
+	return Quality{BaseRate: hits / (hits + misses), AveragePrecision: q.AveragePrecision / hits,
+		AUC: q.AUC / (hits * misses)}
 }
 
 // Importance says how much a feature matters.

@@ -33,7 +33,8 @@ func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
 		return nil, err
 	}
 	m := h.newModel()
-	m.Seed, m.Reported = seed, len(h.classes[1])
+	m.Seed = seed
+	m.Reported = len(h.classes[1])
 	m.Trained = h.trained
 	m.repeats = make([]repeat, repeats)
 	gains := make([][]float64, repeats*folds)

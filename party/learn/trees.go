@@ -142,7 +142,8 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 		tree[l.node] = node{Feature: uint8(l.feature), Left: uint8(len(tree)), Threshold: g.cuts[l.feature][l.bin]}
 		tree = append(tree, node{}, node{})
 		if len(small) > len(large) {
-			small, large, smallNode, largeNode = large, small, largeNode, smallNode
+			small, large = large, small
+			smallNode, largeNode = largeNode, smallNode
 		}
 		h := g.histogram(small)
 		for k := range h { // the larger side has the rest
@@ -178,7 +179,8 @@ func newGrower(examples []example) *grower {
 			bin, _ := slices.BinarySearch(cuts, e.Row(e.account)[j])
 			binned[i] = uint8(bin)
 		}
-		g.cuts, g.binned = append(g.cuts, cuts), append(g.binned, binned)
+		g.cuts = append(g.cuts, cuts)
+		g.binned = append(g.binned, binned)
 	}
 	return g
 }
@@ -207,7 +209,9 @@ func (g *grower) leaf(node int, rows []int32, h histogram) leaf {
 			left = left.plus(h[k][bin])
 			right := l.total.minus(left)
 			if gain := left.worth() + right.worth() - whole; gain > l.gain && min(left.rows, right.rows) >= leafRows {
-				l.gain, l.feature, l.bin = gain, j, bin
+				l.gain = gain
+				l.feature = j
+				l.bin = bin
 			}
 		}
 	}

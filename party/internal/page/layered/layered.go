@@ -72,7 +72,8 @@ func lay(nodes int, edges []Edge, nodeWidth, nodeHeight, layerGap float64) Layou
 		chains[i] = append(chain, vertices[e.To])
 		for j, left := range chain {
 			right := chains[i][j+1]
-			left.neighbours[1], right.neighbours[0] = append(left.neighbours[1], right), append(right.neighbours[0], left)
+			left.neighbours[1] = append(left.neighbours[1], right)
+			right.neighbours[0] = append(right.neighbours[0], left)
 		}
 	}
 	l := Layout{Width: float64(len(layers))*(nodeWidth+layerGap) - layerGap, Height: arrange(layers),

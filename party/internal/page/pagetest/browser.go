@@ -72,7 +72,9 @@ type Tab struct {
 // policy does. It replaces the page that was open, whose test must have ended.
 func (b Browser) Open(t *testing.T, html []byte, prepare ...chromedp.Action[chromedp.Void]) Tab {
 	t.Helper()
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(html) }))
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write(html)
+	}))
 	t.Cleanup(server.Close)
 	ctx, stop := context.WithTimeout(b.ctx, 2*time.Minute)
 	var mu sync.Mutex

@@ -14,7 +14,8 @@ import (
 
 // Hostile is text that would change the page if it were not escaped, or would turn the text around
 // it.
-const Hostile = `</style></td><script>alert("x")</script><img src=x onerror=alert(1)>" onclick="alert(2)` + "\u202e\x1b\x00"
+const Hostile = `</style></td><script>alert("x")</script><img src=x onerror=alert(1)>" onclick="alert(2)` +
+	"\u202e\x1b\x00"
 
 // Document is what a test looks at in a page.
 type Document struct {
@@ -99,7 +100,8 @@ func Check(t *testing.T, page []byte) {
 			t.Errorf("%s is not on the page", reference)
 		}
 	}
-	if slices.Sort(ids); len(slices.Compact(slices.Clone(ids))) != len(ids) {
+	slices.Sort(ids)
+	if len(slices.Compact(slices.Clone(ids))) != len(ids) {
 		t.Errorf("an id is there twice: %q", ids)
 	}
 }
