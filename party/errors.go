@@ -151,7 +151,8 @@ func (m *Machine) errOtherProtocol(event schema.Event) error {
 		cause, remedy = "session file", "use session files with the same version"
 	}
 	if event.Sender == m.self {
-		return fmt.Errorf("%w: it began this session with protocol %d, and runs %d now: go on with the %s that it began with",
+		return fmt.Errorf("%w: it began this session with protocol %d, and runs %d now: "+
+			"go on with the %s that it began with",
 			ErrInput, event.Head.Protocol, m.protocol, cause)
 	}
 	return fmt.Errorf("%w: %s runs protocol %d, this party runs %d: %s",
@@ -161,7 +162,8 @@ func (m *Machine) errOtherProtocol(event schema.Event) error {
 // errOtherTranscript returns the error for a head that signs another transcript than ours. In round
 // 0 the reason can only be another roster.
 func (m *Machine) errOtherTranscript(event schema.Event) error {
-	ours, theirs, where := m.heads.transcript, event.Head.Transcript, fmt.Sprintf("round %d (%s)", m.number, m.plan.Name)
+	ours, theirs := m.heads.transcript, event.Head.Transcript
+	where := fmt.Sprintf("round %d (%s)", m.number, m.plan.Name)
 	switch {
 	case event.Sender == m.self:
 		return fmt.Errorf("%w: in %s it signed the transcript %x, now it is %x", ErrInput, where, theirs[:6], ours[:6])
@@ -179,7 +181,8 @@ func (m *Machine) errOtherTranscript(event schema.Event) error {
 // sender does not wait, or the log hides a record from this party. That cannot be told apart, so
 // nobody is blamed.
 func (m *Machine) errOutOfOrder(event schema.Event, what string) error {
-	err := fmt.Errorf("in round %d a head of %s is there, while here %s: it is too early, or the log hides a record from this party",
+	err := fmt.Errorf("in round %d a head of %s is there, while here %s: "+
+		"it is too early, or the log hides a record from this party",
 		event.Slot.Round, event.Slot.From, what)
 	if event.Sender == m.self {
 		return fmt.Errorf("%w: %w", ErrInput, err)

@@ -50,7 +50,8 @@ func (s *signedHead) add(event schema.Event) {
 // followedBy returns the next page or the head, with the whole list up to its end.
 func (p *pages) followedBy(head *schema.Head) schema.Head {
 	joined := *head
-	joined.First, joined.Parts = 0, append(p.joined.Parts, head.Parts...)
+	joined.First = 0
+	joined.Parts = append(p.joined.Parts, head.Parts...)
 	return joined
 }
 
@@ -118,7 +119,8 @@ func (m *Machine) applyHead(event schema.Event) error {
 	}
 	if event.Head.Kind == schema.Vote {
 		vote := &m.heads.votes[event.Sender]
-		vote.count, vote.absent = vote.count+1, m.setOf(event.Head.Absent)
+		vote.count++
+		vote.absent = m.setOf(event.Head.Absent)
 		return m.proceed()
 	}
 	m.heads.byMember[event.Sender].add(event)
@@ -198,7 +200,8 @@ func (m *Machine) checkRefs(sender int, head schema.Head) (private bool, err err
 		parts := len(head.For(to))
 		low, high := schema.Parts(message.Min, message.Width), schema.Parts(message.Max, message.Width)
 		if parts < low && head.Kind != schema.Page || parts > high {
-			return message.To != Everybody && message.To == m.self, fmt.Errorf("%d parts for %s, %d to %d are due", parts, to, low, high)
+			private = message.To != Everybody && message.To == m.self
+			return private, fmt.Errorf("%d parts for %s, %d to %d are due", parts, to, low, high)
 		}
 		planned += parts
 	}

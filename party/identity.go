@@ -53,7 +53,9 @@ type SessionKeys struct {
 // NewSessionKeys derives the keys of a member of the session's roster. Input is that of [NewMachine].
 func NewSessionKeys(id *Identity, session Session, input [32]byte) (SessionKeys, error) {
 	proto, name := []byte(session.Proto), []byte(session.ID)
-	keys := SessionKeys{root: seal.Derive(id.seed[:], "riskprop/v1 session root", []byte(id.name), proto, name, input[:])}
+	keys := SessionKeys{
+		root: seal.Derive(id.seed[:], "riskprop/v1 session root", []byte(id.name), proto, name, input[:]),
+	}
 	for i := range session.Roster.Len() {
 		member := session.Roster.Member(i)
 		pair, err := seal.NewPair(id.seal, member.Seal)
@@ -89,7 +91,8 @@ func (k SessionKeys) Bytes() []byte {
 // ParseSessionKeys reads the keys of a member of a roster.
 func ParseSessionKeys(data []byte, roster *schema.Roster) (SessionKeys, error) {
 	if len(data) != 32*(1+roster.Len()) {
-		return SessionKeys{}, fmt.Errorf("%d bytes are not the keys of a session with %d members", len(data), roster.Len())
+		return SessionKeys{}, fmt.Errorf("%d bytes are not the keys of a session with %d members",
+			len(data), roster.Len())
 	}
 	keys := SessionKeys{root: [32]byte(data)}
 	for secret := range slices.Chunk(data[32:], 32) {

@@ -52,7 +52,8 @@ func (m *Machine) Prefetch() []schema.Slot {
 func (m *Machine) unfetchedSlots() []schema.Slot {
 	var slots []schema.Slot
 	for _, p := range m.parts {
-		if p.body == nil && p.err == nil && !m.absent.Has(m.plan.Messages[p.message].From) && (m.closed || !m.plan.Messages[p.message].Withheld) {
+		message := &m.plan.Messages[p.message]
+		if p.body == nil && p.err == nil && !m.absent.Has(message.From) && (m.closed || !message.Withheld) {
 			slots = append(slots, p.slot)
 		}
 	}
@@ -90,7 +91,9 @@ func (m *Machine) applyPart(event schema.Event) error {
 	}
 	trial := m.clone()
 	if err := trial.nextRound(); err != nil {
-		p.body, p.count, p.err = nil, 0, nil
+		p.body = nil
+		p.count = 0
+		p.err = nil
 		m.unfetched[event.Slot] = at
 		m.heads.byMember[event.Sender].unread++
 		return err
@@ -200,7 +203,8 @@ func (m *Machine) collects() bool {
 // reason.
 func (m *Machine) newInbox(next *following) (Inbox, error) {
 	members := m.session.Roster.Len()
-	inbox := Inbox{Self: m.self, Transcript: m.heads.transcript, Broadcast: make([][]byte, members), Private: make([][]byte, members)}
+	inbox := Inbox{Self: m.self, Transcript: m.heads.transcript,
+		Broadcast: make([][]byte, members), Private: make([][]byte, members)}
 	if m.collects() {
 		inbox.Collected = m.collector
 	}
@@ -236,7 +240,8 @@ func (m *Machine) newInbox(next *following) (Inbox, error) {
 			inbox.Broadcast[i], inbox.Private[i] = nil, nil
 		}
 	}
-	inbox.Absent, inbox.Left = next.absent, next.reasons
+	inbox.Absent = next.absent
+	inbox.Left = next.reasons
 	return inbox, nil
 }
 

@@ -230,7 +230,8 @@ func (m *Machine) Apply(event schema.Event) error {
 // clone copies what folding a head may change.
 func (m *Machine) clone() *Machine {
 	copied := *m
-	copied.heads, copied.unfetched = m.heads.clone(), maps.Clone(m.unfetched)
+	copied.heads = m.heads.clone()
+	copied.unfetched = maps.Clone(m.unfetched)
 	return &copied
 }
 
@@ -286,14 +287,16 @@ func (m *Machine) follow(absent Set) *following {
 		return next
 	}
 	next := &following{given: absent, known: len(m.reasons), absent: absent, reasons: slices.Clip(m.reasons)}
-	var inbox Inbox
-	if inbox, next.err = m.newInbox(next); next.err == nil {
-		next.keys = m.nextKeys(inbox)
-		if next.round, next.err = m.round.Next(inbox); next.err != nil {
-			next.err = m.roundError(next.err)
-		}
-	}
 	m.next = next
+	inbox, err := m.newInbox(next)
+	if err != nil {
+		next.err = err
+		return next
+	}
+	next.keys = m.nextKeys(inbox)
+	if next.round, err = m.round.Next(inbox); err != nil {
+		next.err = m.roundError(err)
+	}
 	return next
 }
 
@@ -302,7 +305,8 @@ func (m *Machine) advance(next *following) {
 	transcript := m.heads.transcriptAfter(m.number, next.absent)
 	m.excluded = next.absent
 	m.left |= next.absent.Without(next.given)
-	m.reasons, m.keys = next.reasons, next.keys
+	m.reasons = next.reasons
+	m.keys = next.keys
 	m.number += m.numbers()
 	m.enter(next.round, transcript)
 }
@@ -312,8 +316,15 @@ func (m *Machine) enter(round Round, transcript [32]byte) {
 	members := m.session.Roster.Len()
 	m.round, m.plan = round, round.Plan()
 	m.heads = roundHeads{transcript: transcript, byMember: make([]signedHead, members), votes: make([]vote, members)}
-	m.closed, m.absent, m.next, m.skipped = false, 0, nil, false
-	m.parts, m.unfetched, m.unsealed, m.collector, m.restored = nil, make(map[schema.Slot]int), nil, nil, nil
+	m.closed = false
+	m.absent = 0
+	m.next = nil
+	m.skipped = false
+	m.parts = nil
+	m.unfetched = make(map[schema.Slot]int)
+	m.unsealed = nil
+	m.collector = nil
+	m.restored = nil
 }
 
 // canRead reports whether a message is addressed to this party or to all.

@@ -175,7 +175,8 @@ func (m *Machine) VerifyOwn(lookup func(schema.Slot) error) error {
 		return err
 	}
 	if !slices.Equal(w.refs, m.heads.byMember[m.self].head.Parts) {
-		return fmt.Errorf("%w: what it has published in round %d (%s) does not follow from what it brings now: use the files that it began with, or begin a new session",
+		return fmt.Errorf("%w: what it has published in round %d (%s) does not follow from what it brings now: "+
+			"use the files that it began with, or begin a new session",
 			ErrInput, m.number, m.plan.Name)
 	}
 	return nil

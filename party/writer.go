@@ -94,11 +94,15 @@ func (w *writer) sign() {
 	slot := m.slot(m.self, schema.All, schema.HeadPart)
 	head := schema.Head{Transcript: m.heads.transcript, Kind: schema.Page}
 	for at := 0; ; at += m.PerPage {
-		if slot.Page++; len(w.refs)-at <= m.PerPage {
-			slot.Page, head.Kind, head.Software = 0, schema.Regular, schema.Version(m.Software)
+		slot.Page++
+		if len(w.refs)-at <= m.PerPage {
+			slot.Page = 0
+			head.Kind = schema.Regular
+			head.Software = schema.Version(m.Software)
 		}
 		before := schema.Head{Parts: w.refs[:at]}
-		if head.Parts = w.refs[at:min(at+m.PerPage, len(w.refs))]; at > 0 {
+		head.Parts = w.refs[at:min(at+m.PerPage, len(w.refs))]
+		if at > 0 {
 			head.First = uint32(len(before.For(head.Parts[0].To)))
 		}
 		record := m.signHead(slot, head)
@@ -137,7 +141,8 @@ func (w *writer) add(message Message, data []byte) bool {
 		if taken < full {
 			part = append(pending.data, part...)
 		}
-		if data, pending.data = data[taken:], nil; !w.writePart(message, part) {
+		data, pending.data = data[taken:], nil
+		if !w.writePart(message, part) {
 			return false
 		}
 	}
@@ -149,7 +154,8 @@ func (w *writer) add(message Message, data []byte) bool {
 func (w *writer) end(message Message) bool {
 	pending := w.pendingTo(message.To)
 	rest := pending.data
-	if pending.data = nil; len(rest) > 0 && !w.writePart(message, rest) {
+	pending.data = nil
+	if len(rest) > 0 && !w.writePart(message, rest) {
 		return false
 	}
 	if !w.flush() {
@@ -166,9 +172,10 @@ func (w *writer) end(message Message) bool {
 // number of parts, so that they delay the upload of a round by a sixteenth at most.
 func (w *writer) writePart(message Message, data []byte) bool {
 	pending := w.pendingTo(message.To)
+	to := recipient(w.machine.session.Roster, message.To)
 	w.batch = append(w.batch, outgoingPart{
 		message: message,
-		slot:    w.machine.slot(w.machine.self, recipient(w.machine.session.Roster, message.To), schema.Part(pending.parts)),
+		slot:    w.machine.slot(w.machine.self, to, schema.Part(pending.parts)),
 		body:    schema.PartBody{First: uint32(pending.elements), Width: uint32(message.Width), Data: data},
 	})
 	pending.elements += len(data) / message.Width
@@ -185,7 +192,8 @@ func (w *writer) flush() bool {
 		records[i] = m.sealPart(batch[i])
 		refs[i] = schema.NewRef(batch[i].slot.To, records[i])
 	})
-	w.batch, w.refs = nil, append(w.refs, refs...)
+	w.batch = nil
+	w.refs = append(w.refs, refs...)
 	for i, p := range batch {
 		effect := Effect{Op: Append, Slot: p.slot, Data: records[i], FirstWins: p.message.Fresh}
 		if (!p.message.Withheld || m.closed) && !w.yield(effect, nil) {
@@ -234,7 +242,8 @@ func (m *Machine) sendWithheld(yield func(Effect, error) bool) bool {
 		if !w.add(message, chunk.Data) {
 			return false
 		}
-		if pending := w.pendingTo(chunk.To); pending.elements*message.Width+len(pending.data) == message.Max*message.Width {
+		pending := w.pendingTo(chunk.To)
+		if pending.elements*message.Width+len(pending.data) == message.Max*message.Width {
 			return w.end(message) // the other messages need not be computed
 		}
 	}

@@ -116,16 +116,16 @@ func (r *biprimality) Next(in party.Inbox) (party.Round, error) {
 // checkUnits checks that every value is a unit, as a power of a unit is. That is so if the product
 // of the values for a modulus is a unit, which takes a single gcd.
 func (r *biprimality) checkUnits(values [][]*big.Int) error {
-	product, quotient, gcd := new(big.Int), new(big.Int), new(big.Int)
+	var product, quotient, gcd big.Int
 	for k := range values[0] {
 		c := k % len(r.survivors)
 		n := r.survivors[c].n
 		isUnit := func(v *big.Int) bool { return gcd.GCD(nil, nil, v, n).BitLen() == 1 }
 		product.Set(values[0][k])
 		for _, list := range values[1:] {
-			quotient.QuoRem(product.Mul(product, list[k]), n, product)
+			quotient.QuoRem(product.Mul(&product, list[k]), n, &product)
 		}
-		if isUnit(product) {
+		if isUnit(&product) {
 			continue
 		}
 		for member, list := range values {

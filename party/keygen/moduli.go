@@ -98,10 +98,12 @@ func (r *moduli) open(values [][]*big.Int) ([]*big.Int, error) {
 	ns := combine(values[:r.multipliers()], shamir.Lagrange(shamir.Points(r.multipliers()), r.form.Field), r.form.Field)
 	for c, n := range ns {
 		if r.n > r.multipliers() && !shamir.Consistent(shamir.Points(r.n), column(values, c), 2*r.t, r.form.Field) {
-			return nil, fmt.Errorf("the shares of modulus %d are inconsistent: a party has computed wrongly, and public data do not tell which", c)
+			return nil, fmt.Errorf("the shares of modulus %d are inconsistent: "+
+				"a party has computed wrongly, and public data do not tell which", c)
 		}
 		if err := r.form.CheckModulus(n); err != nil {
-			return nil, fmt.Errorf("modulus %d: %w: a party has computed wrongly, and public data do not tell which", c, err)
+			return nil, fmt.Errorf("modulus %d: %w: "+
+				"a party has computed wrongly, and public data do not tell which", c, err)
 		}
 	}
 	return ns, nil

@@ -108,10 +108,12 @@ func (r *search) Next(in party.Inbox) (party.Round, error) {
 	}
 	if prepared, ready := next.prepare.(*moduli); ready && next.test == nil {
 		if next.stats.Candidates >= patience*r.form.Expected {
-			return nil, fmt.Errorf("none of %d candidates is the product of two primes, but one in %d should be: a party sabotages the search, and public data do not tell which",
+			return nil, fmt.Errorf("none of %d candidates is the product of two primes, but one in %d should be: "+
+				"a party sabotages the search, and public data do not tell which",
 				next.stats.Candidates, r.form.Expected)
 		}
-		next.test, next.prepare = prepared.counted(next.stats), &sieve{r.setup}
+		next.test = prepared.counted(next.stats)
+		next.prepare = &sieve{r.setup}
 	}
 	return next, nil
 }

@@ -34,7 +34,8 @@ func newShare(s *setup, stats Stats, chosen modulus) *share {
 // plan returns the plan of a round after the search.
 func (d *derivation) plan(name string, messages []party.Message) party.Plan {
 	plan := d.setup.plan(name, d.stats, messages)
-	plan.Search, plan.Rest = false, plan.Rest[slices.Index(plan.Rest, name)+1:]
+	plan.Search = false
+	plan.Rest = plan.Rest[slices.Index(plan.Rest, name)+1:]
 	return plan
 }
 
@@ -53,7 +54,9 @@ func (r *share) Plan() party.Plan {
 
 func (r *share) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
-		beta, coefficients, out := sample.Below(s.Stream("beta"), r.math.N), s.Stream("coefficients"), newShareLists(r.n, 3*r.shareWidth())
+		beta := sample.Below(s.Stream("beta"), r.math.N)
+		coefficients := s.Stream("coefficients")
+		out := newShareLists(r.n, 3*r.shareWidth())
 		out.addInts(r.math.Share(coefficients, r.math.Phi(s.Self()+1, r.pieces[0], r.pieces[1])), r.shareWidth())
 		out.addInts(r.math.Share(coefficients, beta), r.shareWidth())
 		out.messages[s.Self()] = schema.AppendInt(out.messages[s.Self()], beta, r.shareWidth())
@@ -79,7 +82,9 @@ func (r *share) Next(in party.Inbox) (party.Round, error) {
 	if err != nil {
 		return nil, err
 	}
-	next.phi, next.beta, next.piece = sums[0], sums[1], own[2]
+	next.phi = sums[0]
+	next.beta = sums[1]
+	next.piece = own[2]
 	return next, nil
 }
 

@@ -77,7 +77,9 @@ func newConsortium(banks []string, open func(bank string) (bus.Log, error), hook
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", bank, err)
 		}
-		c.members, c.publics, public = append(c.members, m), append(c.publics, secret.Public()), append(public, m.identity.Public())
+		c.members = append(c.members, m)
+		c.publics = append(c.publics, secret.Public())
+		public = append(public, m.identity.Public())
 	}
 	var err error
 	c.roster, err = schema.NewRoster(public)
@@ -109,13 +111,15 @@ func (c *Consortium) Propagate(
 	manifest.Roster, manifest.Key = c.roster.Digest(), keys[0].ID
 	return runSession[*propagate.Done](ctx, c, func(i int) (*party.Machine, error) {
 		return propagate.NewMachine(propagate.Config{
-			Manifest: *manifest, Roster: c.roster, Key: keys[i].Key, KeyID: keys[i].ID, Share: keys[i].Share, Ledger: ledgers[i],
+			Manifest: *manifest, Roster: c.roster, Key: keys[i].Key, KeyID: keys[i].ID,
+			Share: keys[i].Share, Ledger: ledgers[i],
 		}, c.members[i].identity)
 	})
 }
 
 // runSession runs a session of all members, and returns the final round of each.
-func runSession[R party.Round](ctx context.Context, c *Consortium, begin func(member int) (*party.Machine, error)) ([]R, error) {
+func runSession[R party.Round](ctx context.Context, c *Consortium,
+	begin func(member int) (*party.Machine, error)) ([]R, error) {
 	machines := make([]*party.Machine, len(c.members))
 	for i, m := range c.members {
 		var err error
@@ -150,7 +154,8 @@ func (c *Consortium) runNodes(ctx context.Context, machines []*party.Machine) er
 				Observe: func(e node.Event) {
 					if e.Kind == node.Began && i == 0 && c.hooks.Progress != nil {
 						text := fmt.Sprintf("%-9s  round %d: %s", machines[0].Session().Proto, e.Round+1, e.Name)
-						c.hooks.Progress(client.Event{Kind: client.Activity, Text: text, Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
+						c.hooks.Progress(client.Event{Kind: client.Activity, Text: text,
+							Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
 					}
 					if c.Observe != nil {
 						c.Observe(e)

@@ -25,5 +25,6 @@ func (c *Consortium) WriteEvidence(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	return evidence.Write(ctx, path, consortium, evidence.Reader{Log: log, Name: auditorName}, c.sessions, func(int64) {})
+	reader := evidence.Reader{Log: log, Name: auditorName}
+	return evidence.Write(ctx, path, consortium, reader, c.sessions, func(int64) {})
 }

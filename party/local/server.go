@@ -38,7 +38,8 @@ func startServer(ctx context.Context, banks []string, logger zerolog.Logger) (*l
 			e.Discard() // a stream that closes while it copies heads warns, but the store is removed anyway
 		}
 	}))
-	if s.server, err = natsserver.Start(natsserver.Config{StoreDir: dir, Name: "riskprop", Logger: s.logger}); err != nil {
+	s.server, err = natsserver.Start(natsserver.Config{StoreDir: dir, Name: "riskprop", Logger: s.logger})
+	if err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}
 	if err := s.createLog(ctx, banks); err != nil {
@@ -54,7 +55,8 @@ func (s *logServer) createLog(ctx context.Context, banks []string) error {
 		return err
 	}
 	defer connection.Close()
-	return jet.Prepare(ctx, connection, jet.LogConfig{Name: config.DefaultLog, Members: banks, Auditors: []string{auditorName}})
+	return jet.Prepare(ctx, connection,
+		jet.LogConfig{Name: config.DefaultLog, Members: banks, Auditors: []string{auditorName}})
 }
 
 // Open connects a bank to the log.

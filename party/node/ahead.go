@@ -91,7 +91,8 @@ func (a *readingAhead) follow(ctx context.Context, slots []schema.Slot, read map
 			due := func(yield func(schema.Slot) bool) {
 				for ; most > 0 && len(slots) > 0 && absent == nil && !a.hasEnded(); most-- {
 					slot := slots[0]
-					if slots = slots[1:]; !yield(slot) {
+					slots = slots[1:]
+					if !yield(slot) {
 						return
 					}
 				}
@@ -129,7 +130,8 @@ func (a *readingAhead) hasEnded() bool {
 func (a *readingAhead) end(written bool) {
 	defer a.running.Wait()
 	defer a.cancel()
-	if close(a.ended); !written {
+	close(a.ended)
+	if !written {
 		return
 	}
 	a.running.Wait()

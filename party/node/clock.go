@@ -116,12 +116,14 @@ func (n *node) deadlinePassed(now time.Time) bool {
 	if n.Now == nil {
 		return true
 	}
-	if asked := n.clock.asked; !asked.IsZero() && now.Sub(asked).Abs() < clockInterval { // Abs: the clock may have been set back
+	// Abs: the clock may have been set back
+	if asked := n.clock.asked; !asked.IsZero() && now.Sub(asked).Abs() < clockInterval {
 		return false
 	}
 	told, err := n.Now(n.ctx)
 	if err != nil {
-		n.Logger.Warn().Err(err).Msg("the deadline has passed by the clock of this machine; the log does not tell its time")
+		n.Logger.Warn().Err(err).
+			Msg("the deadline has passed by the clock of this machine; the log does not tell its time")
 		return true
 	}
 	if !told.Before(n.Deadline) {
@@ -129,7 +131,8 @@ func (n *node) deadlinePassed(now time.Time) bool {
 	}
 	if n.clock.asked.IsZero() {
 		n.Logger.Warn().Float64("ahead_seconds", now.Sub(told).Seconds()).Time("deadline", n.Deadline).
-			Msg("the clock of this machine is ahead of the log's, by which the deadline has not passed: going on; set it, best with NTP")
+			Msg("the clock of this machine is ahead of the log's, by which the deadline has not passed: " +
+				"going on; set it, best with NTP")
 	}
 	n.clock.asked = now
 	return false
@@ -151,7 +154,8 @@ func (n *node) waitForVotes(now time.Time) (bool, error) {
 		n.othersAtWork() // what is there by now does not extend the grace
 	}
 	// While this party is still downloading, it is not the others who are late.
-	if w.spare = max(w.spare-1, 0); n.backlog {
+	w.spare = max(w.spare-1, 0)
+	if n.backlog {
 		w.spare = spareTicks
 	}
 	expired := func() bool { return w.over.IsZero() && now.Sub(w.enough) >= n.Grace && w.spare == 0 }
@@ -195,7 +199,8 @@ func (n *node) othersAtWork() (working bool) {
 			}
 			return err != nil
 		})
-		w.written[message], working = known+more, working || more > 0
+		w.written[message] = known + more
+		working = working || more > 0
 	}
 	return working
 }
@@ -250,7 +255,8 @@ func (n *node) giveUp(now time.Time) error {
 	if !ok || n.clock.aborted > m.Number() {
 		return nil
 	}
-	n.Logger.Warn().Int("round", m.Number()).Strs("awaited", m.Waiting()).Msg("the deadline has passed: ending the session")
+	n.Logger.Warn().Int("round", m.Number()).Strs("awaited", m.Waiting()).
+		Msg("the deadline has passed: ending the session")
 	n.clock.aborted = m.Number() + 1
 	return n.append(effect)
 }

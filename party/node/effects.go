@@ -42,7 +42,8 @@ func (n *node) perform() (err error) {
 		case effect.Op == party.Append:
 			err = n.append(effect)
 		case effect.Op == party.Fetch:
-			fetches, withheld[effect.Slot] = append(fetches, effect.Slot), effect.Withheld
+			fetches = append(fetches, effect.Slot)
+			withheld[effect.Slot] = effect.Withheld
 		case effect.Op == party.Lookup && (n.sentRound < 0 || effect.FirstWins):
 			// A restart can have left parts only in the first round in which this run sends. But a
 			// replay cannot compute fresh randomness in any round.
@@ -93,7 +94,8 @@ func (n *node) conflict(effect party.Effect, err error) error {
 	case judged == nil || errors.As(judged, &aborted):
 		return judged
 	case errors.Is(judged, schema.ErrUntrusted):
-		return fmt.Errorf("writing %s: somebody else has written there (%w): look at who may write to the log; this session cannot go on: %w",
+		return fmt.Errorf("writing %s: somebody else has written there (%w): "+
+			"look at who may write to the log; this session cannot go on: %w",
 			slot.Subject(), judged, err)
 	}
 	return fmt.Errorf("writing %s: %w: %w", slot.Subject(), judged, err)

@@ -30,16 +30,18 @@ const (
 // Event is something that happens in a session. A field is zero unless a kind is named for it.
 type Event struct {
 	Kind     Kind
-	Round    int           // all kinds: number of the round
-	Name     string        // all kinds: name of the round; empty if the party has not come to it, and it is not the next one
-	Plan     party.Plan    // Began
-	Party    string        // Received, Late, Voted: the sender
-	Abort    bool          // Received, Late: the head is an abort
-	Awaited  []string      // Waiting: for whom; Voted: the members without which the round is to be completed
-	Software string        // Received, Late: the version of the sender's program
-	Parts    int           // Received, Late: parts that the head and the pages before it list
-	Records  int           // Sent, Completed: records that this party wrote
-	Bytes    int64         // Received, Late, Sent, Completed: their size, with that of the head and its pages; Ignored, Voted: of the record
+	Round    int        // all kinds: number of the round
+	Name     string     // all kinds: of the round; empty if that lies beyond the next one
+	Plan     party.Plan // Began
+	Party    string     // Received, Late, Voted: the sender
+	Abort    bool       // Received, Late: the head is an abort
+	Awaited  []string   // Waiting: for whom; Voted: the members without which the round is to be completed
+	Software string     // Received, Late: the version of the sender's program
+	Parts    int        // Received, Late: parts that the head and the pages before it list
+	Records  int        // Sent, Completed: records that this party wrote
+	// Bytes is, for Received, Late, Sent and Completed, the size of the parts with the head and its
+	// pages; for Ignored and Voted, that of the record.
+	Bytes    int64
 	At       time.Time     // Received, Late, Voted: when the log stored the head, by its clock
 	Duration time.Duration // Sent, Completed: how long it took; Waiting: how long so far
 }
@@ -93,7 +95,8 @@ func (n *node) reportHead(kind Kind, event schema.Event, record bus.Record) {
 	if e.Round > n.shown && n.majority {
 		e.Round = n.shown // votes and aborts have numbers of their own
 	}
-	if e.Name = n.Machine.NameOf(e.Round); e.Round == n.shown {
+	e.Name = n.Machine.NameOf(e.Round)
+	if e.Round == n.shown {
 		e.Name = n.round.name
 	}
 	n.emit(e)
@@ -115,7 +118,8 @@ func (n *node) reportRounds() error {
 			n.reportEnd()
 		}
 		plan := n.Machine.Round().Plan()
-		n.shown, n.clock.waiting = number, waiting{}
+		n.shown = number
+		n.clock.waiting = waiting{}
 		clear(n.pages)
 		clear(n.found)
 		clear(n.failures)
@@ -148,7 +152,8 @@ func (n *node) reportExcluded() {
 	n.excluded = len(excluded)
 	n.Logger.Warn().Int("round", n.shown).Strs("without", excluded).Msg("going on without members")
 	if slices.Contains(excluded, n.Machine.Self()) {
-		n.Logger.Warn().Int("round", n.shown).Msg("the others have gone on without this party: it reads what they send it, and sends nothing itself")
+		n.Logger.Warn().Int("round", n.shown).
+			Msg("the others have gone on without this party: it reads what they send it, and sends nothing itself")
 	}
 }
 
@@ -163,6 +168,8 @@ func (n *node) reportEnd() {
 		level = zerolog.DebugLevel
 	}
 	n.Logger.WithLevel(level).Int("round", n.shown).Str("name", n.round.name).Str("phase", n.round.phase).
-		Int("records", n.round.records).Int64("bytes", n.round.bytes).Float64("seconds", took.Seconds()).Msg(RoundComplete)
-	n.emit(Event{Kind: Completed, Round: n.shown, Name: n.round.name, Records: n.round.records, Bytes: n.round.bytes, Duration: took})
+		Int("records", n.round.records).Int64("bytes", n.round.bytes).Float64("seconds", took.Seconds()).
+		Msg(RoundComplete)
+	n.emit(Event{Kind: Completed, Round: n.shown, Name: n.round.name,
+		Records: n.round.records, Bytes: n.round.bytes, Duration: took})
 }

@@ -29,7 +29,8 @@ func ReadHead(ctx context.Context, log bus.Log, roster *schema.Roster, slot sche
 		if err != nil {
 			return schema.Event{}, err
 		}
-		list, last = append(list, page.Head.Parts...), sha256.Sum256(page.Raw)
+		list = append(list, page.Head.Parts...)
+		last = sha256.Sum256(page.Raw)
 	}
 	head.Head.First, head.Head.Parts = 0, append(list, head.Head.Parts...)
 	return head, nil

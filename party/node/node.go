@@ -60,7 +60,7 @@ type Config struct {
 	Log     bus.Log
 	Roster  *schema.Roster
 	Machine *party.Machine
-	Logger  zerolog.Logger // gets a line for each round: session, protocol, round, phase, party, records, bytes, seconds
+	Logger  zerolog.Logger // gets a line for each round, with its phase, records, bytes and seconds
 	Observe func(Event)    // called for every event, one at a time; it may use the machine. May be nil
 
 	// ReadOnly makes Run write nothing, skip no round, and return ErrIncomplete if the log ends
@@ -113,10 +113,14 @@ type Stats struct {
 func Run(ctx context.Context, config Config) (Stats, error) {
 	inner, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	n := &node{Config: config, ctx: inner, sentRound: -1, shown: -1, warned: make(map[string]int), pages: make(map[string]listed)}
-	n.found, n.failures = make(map[schema.Slot]foundPart), make(map[schema.Slot]failedPart)
+	n := &node{
+		Config: config, ctx: inner, sentRound: -1, shown: -1,
+		warned: make(map[string]int), pages: make(map[string]listed),
+		found: make(map[schema.Slot]foundPart), failures: make(map[schema.Slot]failedPart),
+	}
 	session := config.Machine.Session()
-	n.Logger = config.Logger.With().Str("session", session.ID).Str("protocol", session.Proto).Str("party", config.Machine.Self()).Logger()
+	n.Logger = config.Logger.With().Str("session", session.ID).Str("protocol", session.Proto).
+		Str("party", config.Machine.Self()).Logger()
 	if err := n.reportRounds(); err != nil {
 		return n.stats, nil // it had ended before
 	}
@@ -285,7 +289,8 @@ func (n *node) caughtUp() error {
 func (n *node) send() error {
 	number := n.Machine.Number()
 	if n.late() {
-		return fmt.Errorf("%w: %s: make a session with another name and a later deadline, or set the clock", ErrLate, n.Deadline.UTC().Format(time.RFC3339))
+		return fmt.Errorf("%w: %s: make a session with another name and a later deadline, or set the clock",
+			ErrLate, n.Deadline.UTC().Format(time.RFC3339))
 	}
 	if number == 0 {
 		if err := n.Machine.VerifyOwn(n.recall); err != nil {
@@ -322,7 +327,8 @@ func (n *node) settle(err error) error {
 		return err
 	}
 	// A log that refuses the abort because the session once went further has lost that very part.
-	if failure := n.append(effect); failure != nil && !(errors.Is(err, party.ErrMissing) && errors.Is(failure, party.ErrSplit)) {
+	failure := n.append(effect)
+	if failure != nil && !(errors.Is(err, party.ErrMissing) && errors.Is(failure, party.ErrSplit)) {
 		return errors.Join(err, fmt.Errorf("telling the others: %w", failure))
 	}
 	return err

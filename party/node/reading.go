@@ -82,7 +82,8 @@ func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byt
 			return each(slot, nil, err)
 		}
 		read++
-		if batch = append(batch, schema.Event{Slot: slot, Raw: data}); len(batch) < min(read/16, 8) {
+		batch = append(batch, schema.Event{Slot: slot, Raw: data})
+		if len(batch) < min(read/16, 8) {
 			return nil
 		}
 		return flush()
@@ -158,15 +159,16 @@ type failedPart struct {
 // which is how NATS reports damaged ones.
 func (n *node) noteFailure(slot schema.Slot, err error) {
 	part := n.failures[slot]
-	if part.attempts++; part.attempts == 1 {
+	part.attempts++
+	if part.attempts == 1 {
 		part.since = time.Now()
 	}
 	n.failures[slot] = part
 	lasting := part.attempts >= lagAttempts && time.Since(part.since) >= replicaLag
 	if errors.Is(err, bus.ErrNone) && lasting && n.warnedAbsent <= slot.Round {
 		n.warnedAbsent = slot.Round + 1
-		n.Logger.Warn().Str("subject", slot.Subject()).Msg("the log does not return a signed part: a store is damaged, " +
-			"or the sender has not written it: ask the operator to run riskprop log check")
+		n.Logger.Warn().Str("subject", slot.Subject()).Msg("the log does not return a signed part: " +
+			"a store is damaged, or the sender has not written it: ask the operator to run riskprop log check")
 	}
 }
 
@@ -216,7 +218,8 @@ func (n *node) prefetch() error {
 		}
 		if err := n.applyPart(slot, data); err != nil {
 			n.noteFailure(slot, err)
-			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).Msg("to be fetched again when the round is complete")
+			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).
+				Msg("to be fetched again when the round is complete")
 			return nil
 		}
 		progress = true

@@ -61,7 +61,8 @@ func (n *node) awaitWithheld() error {
 // before the parts were last looked for.
 func (n *node) reportWithheld() error {
 	now, w := n.asked, &n.clock.waiting
-	if n.asked = (time.Time{}); now.IsZero() {
+	n.asked = (time.Time{})
+	if now.IsZero() {
 		return nil
 	}
 	if m := n.Machine; n.deadlinePassed(now) {

@@ -86,7 +86,8 @@ func (ref *Reference) AllCrashes(member int) (runs, starts int, err error) {
 // failAt returns a fault at one moment.
 func failAt(at int) func(Step) error {
 	return func(Step) error {
-		if at--; at == -1 {
+		at--
+		if at == -1 {
 			return errCrash
 		}
 		return nil
@@ -207,7 +208,8 @@ func (ref *Reference) takeOver(member int, end Step) error {
 			return second.Step()
 		}
 		moved, err := first.Step()
-		if stopped = errors.Is(err, errCrash); !stopped && err != nil {
+		stopped = errors.Is(err, errCrash)
+		if !stopped && err != nil {
 			return false, err
 		}
 		stepped, err := second.Step() // never ahead of the first

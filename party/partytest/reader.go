@@ -45,7 +45,7 @@ type Reader struct {
 	next        func() (party.Effect, error, bool)
 	stop        func()
 	sending     bool                // the current effects write this party's messages and its head
-	prefetching bool                // the current effects fetch parts of a round that is not complete: errors have no consequence
+	prefetching bool                // the current effects fetch parts of an incomplete round, and may fail
 	refused     map[schema.Slot]int // parts that could not be prefetched, with the number of records at that time
 	sent        int                 // one more than the last round in which this reader has sent its head
 	voted       int                 // number of the last vote
@@ -62,7 +62,10 @@ func (r *Reader) Noise() int { return r.noise }
 func (r *Reader) Close() {
 	if r.stop != nil {
 		r.stop()
-		r.next, r.stop, r.prefetching, r.withheld = nil, nil, false, nil
+		r.next = nil
+		r.stop = nil
+		r.prefetching = false
+		r.withheld = nil
 	}
 }
 

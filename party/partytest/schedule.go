@@ -69,7 +69,8 @@ func Try(cases []byte, rule string, fresh []uint64, run func(seed uint64) error)
 	}
 	for _, seed := range append(kept, fresh...) {
 		if err := run(seed); err != nil {
-			return fmt.Errorf("%w\nto keep this case add the line \"%s,%d,<what was wrong>\" to party/partytest/seeds.csv", err, rule, seed)
+			return fmt.Errorf("%w\nto keep this case add the line \"%s,%d,<what was wrong>\" to party/partytest/seeds.csv",
+				err, rule, seed)
 		}
 	}
 	return nil

@@ -36,7 +36,8 @@ func shuffle(random *random, readers []*Reader, restart func(int) (*Reader, erro
 		if err != nil {
 			return fmt.Errorf("seed %d: machine %d: %w", seed, i, err)
 		}
-		if idle++; stepped {
+		idle++
+		if stepped {
 			idle = 0
 		}
 	}

@@ -48,6 +48,7 @@ func (r *Vote) Verify(party.Message, []byte) error { return nil }
 // Next keeps the inbox.
 func (r *Vote) Next(in party.Inbox) (party.Round, error) {
 	next := *r
-	next.step, next.Inboxes = r.step+1, append(slices.Clone(r.Inboxes), in)
+	next.step = r.step + 1
+	next.Inboxes = append(slices.Clone(r.Inboxes), in)
 	return &next, nil
 }

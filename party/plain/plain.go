@@ -95,7 +95,8 @@ func (n *Network) Run(o Options) []Result {
 		if o.AlertShare > 0 {
 			r.keepAlerts(l, values, o)
 		}
-		results[i], values = r, values[len(l.Accounts):]
+		results[i] = r
+		values = values[len(l.Accounts):]
 	}
 	return results
 }

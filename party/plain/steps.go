@@ -27,7 +27,8 @@ func (n *Network) Values(o Options) iter.Seq[[]float64] {
 		}
 		for period := range o.Periods {
 			for _, delta := range o.Delta {
-				if s.step(n.arcs(period), 1-delta, delta); !yield(s.values) {
+				s.step(n.arcs(period), 1-delta, delta)
+				if !yield(s.values) {
 					return
 				}
 			}
@@ -91,7 +92,8 @@ func (s *state) neighbourhood(yield func([]float64) bool) {
 	for _, keep := range []float64{1, 0} {
 		s.step(s.arcs(0), keep, 1)
 		for a, root := range s.roots {
-			if x[a] = s.values[a] * root; root == 0 {
+			x[a] = s.values[a] * root
+			if root == 0 {
 				x[a] = keep * s.initial[a]
 			}
 		}
@@ -138,7 +140,8 @@ func (s *state) step(arcs []arc, keep, take float64) {
 	}
 	for _, e := range arcs {
 		if a := e.destination; s.sums[a].total > 0 {
-			s.values[a], s.sums[a] = float64(keep*s.values[a])+take*s.sums[a].risk/s.sums[a].total, sum{}
+			s.values[a] = float64(keep*s.values[a]) + take*s.sums[a].risk/s.sums[a].total
+			s.sums[a] = sum{}
 		}
 	}
 }

@@ -53,9 +53,10 @@ func (a *agreed) refusal() error {
 				Err: fmt.Errorf("the transactions with %s do not match: %s", p.Peer, a.report.Peers[i])}
 		}
 		if ExceedsUnmatched(m, p) {
-			return &party.Refusal{Reason: "more of its payments with another bank are unmatched than max_unmatched allows",
-				Err: fmt.Errorf("more is unmatched with %s than max_unmatched allows: "+
-					"check that both exports cover the same days and spell accounts alike, then begin a new session", p.Peer)}
+			return &party.Refusal{
+				Reason: "more of its payments with another bank are unmatched than max_unmatched allows",
+				Err: fmt.Errorf("more is unmatched with %s than max_unmatched allows: check that both exports "+
+					"cover the same days and spell accounts alike, then begin a new session", p.Peer)}
 		}
 	}
 	if limit := int(m.MaxSingleSource); m.LimitDisclosure && a.report.SingleSource > limit {

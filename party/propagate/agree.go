@@ -30,7 +30,8 @@ func (r *agree) Plan() party.Plan {
 	}
 	if !r.Manifest.OwnKey() {
 		tags, collect := r.tagMessages()
-		plan.Messages, plan.Collect = append(plan.Messages, tags...), collect
+		plan.Messages = append(plan.Messages, tags...)
+		plan.Collect = collect
 		slices.SortFunc(plan.Messages, func(a, b party.Message) int { return cmp.Or(a.From-b.From, a.To-b.To) })
 	}
 	return plan

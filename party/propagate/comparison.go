@@ -74,8 +74,10 @@ func (c *comparison) compare(s *setup, own tags) error {
 		}
 		group := own.sortedFor(peer, all)
 		rest := s.intersect(own, c.parts[peer], group, c.status)
-		rest.Peer, c.parts[peer] = s.Roster.Member(peer).Name, nil
-		c.rests, c.orders[peer] = append(c.rests, rest), make([]uint32, len(group))
+		rest.Peer = s.Roster.Member(peer).Name
+		c.parts[peer] = nil
+		c.rests = append(c.rests, rest)
+		c.orders[peer] = make([]uint32, len(group))
 		for i, one := range group {
 			c.orders[peer][i] = one.entry
 		}
@@ -92,7 +94,8 @@ func (s *setup) checkTags(parts []tagPart) error {
 			if last != nil && bytes.Compare(last, both[:16]) >= 0 {
 				return errors.New("its tags are not in ascending order")
 			}
-			if last = both[:16]; len(s.Manifest.LeaveOut) == 0 && s.Manifest.MinAmount == 0 && leftOut([16]byte(both[16:])) {
+			last = both[:16]
+			if len(s.Manifest.LeaveOut) == 0 && s.Manifest.MinAmount == 0 && leftOut([16]byte(both[16:])) {
 				return errors.New("it leaves out a transaction, and no rule of the session does")
 			}
 		}
@@ -110,7 +113,8 @@ func (s *setup) intersect(own tags, theirs []tagPart, group []listed, status []l
 		first, _ := slices.BinarySearchFunc(group, theirs[i].at(0)[:16], own.comparePair)
 		return s.merge(own, theirs[i].tags, group[first:], status)
 	}) {
-		rest.LeftOut, rest.OnlyThere = rest.LeftOut+part.LeftOut, rest.OnlyThere+part.OnlyThere
+		rest.LeftOut += part.LeftOut
+		rest.OnlyThere += part.OnlyThere
 	}
 	return rest
 }

@@ -88,7 +88,8 @@ func (o *decryption) count(owner int, blocks []int) int {
 // blocks that are assigned to them.
 func (o *decryption) after(absent party.Set) *decryption {
 	next := *o
-	next.absent, next.decryptedBy = absent, make([][]party.Set, o.n)
+	next.absent = absent
+	next.decryptedBy = make([][]party.Set, o.n)
 	for owner, made := range o.decryptedBy {
 		next.decryptedBy[owner] = slices.Clone(made)
 		for b := range made {

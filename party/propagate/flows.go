@@ -58,7 +58,8 @@ func (s *setup) sortFlows(m ledger.Matching, orders [][]uint32) []flows {
 				if int(source) < s.accounts() {
 					f.send[peer] = append(f.send[peer], int(source))
 				} else {
-					numbers[source], next = next, next+1
+					numbers[source] = next
+					next++
 					f.receive[peer]++
 				}
 			}
@@ -103,7 +104,8 @@ func (s *setup) sourcesOf(entries []uint32, m ledger.Matching) [][]uint32 {
 		byPeriod[z] = nil
 		for _, source := range sources {
 			if after[source] != uint16(z+1) {
-				after[source], byPeriod[z] = uint16(z+1), append(byPeriod[z], source)
+				after[source] = uint16(z + 1)
+				byPeriod[z] = append(byPeriod[z], source)
 			}
 		}
 	}

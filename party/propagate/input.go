@@ -15,7 +15,8 @@ func (c Config) checkSizes() error {
 		shared := c.shared()
 		for member, bank := range c.Roster.Names() {
 			if shared[member] > int(c.Manifest.MaxEdges) {
-				return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more", l.Bank, c.Manifest.MaxEdges, bank)
+				return fmt.Errorf("%s has more than %d edges with %s: max_edges allows no more",
+					l.Bank, c.Manifest.MaxEdges, bank)
 			}
 		}
 	}

@@ -90,7 +90,8 @@ func (s *setup) match(next *agreed, c *comparison, own tags) error {
 		return err
 	}
 	m := s.Ledger.Summarize(c.status, slices.Clone(c.rests), int(s.Manifest.Periods))
-	next.report.Matching, next.report.Dropped = m, s.Ledger.Income(m, ledger.Ignored)
+	next.report.Matching = m
+	next.report.Dropped = s.Ledger.Income(m, ledger.Ignored)
 	for _, p := range m.Peers {
 		peer, _ := s.Roster.Index(p.Peer)
 		next.report.Peers = append(next.report.Peers,

@@ -104,11 +104,13 @@ func (a *agreed) addSum(sums *modular.Sums, step, account int) {
 	}
 	weights := fixed.Weights(take, amounts, fixed.MaxWeightBits)[1:]
 	if keep > 0 {
-		sums.Index, sums.Weights = append(sums.Index, uint32(account)), append(sums.Weights, keep)
+		sums.Index = append(sums.Index, uint32(account))
+		sums.Weights = append(sums.Weights, keep)
 	}
 	for i, one := range incomes {
 		if one.source != outside {
-			sums.Index, sums.Weights = append(sums.Index, one.source), append(sums.Weights, weights[i])
+			sums.Index = append(sums.Index, one.source)
+			sums.Weights = append(sums.Weights, weights[i])
 		}
 	}
 }

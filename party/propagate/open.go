@@ -18,7 +18,8 @@ import (
 )
 
 // ErrNoShare is wrapped if a replay without the share of the key cannot open the party's scores.
-var ErrNoShare = errors.New("the bank was excluded before it had decrypted its own scores, so this takes its share of the key")
+var ErrNoShare = errors.New("the bank was excluded before it had decrypted its own scores, " +
+	"so this takes its share of the key")
 
 // open is the round in which every party decrypts partially the blocks of the others' packed scores
 // that are assigned to it, and broadcasts the results with one proof for all of them; PROTOCOL.md,
@@ -89,7 +90,8 @@ func (r *open) proofElements() int {
 
 // statement returns what a member's proof is about.
 func (r *open) statement(member int, partials []byte) paillier.Statement {
-	return paillier.Statement{Context: r.transcript[:], Party: member + 1, Residues: r.assignedTo(member), Partials: partials}
+	return paillier.Statement{Context: r.transcript[:], Party: member + 1,
+		Residues: r.assignedTo(member), Partials: partials}
 }
 
 func (r *open) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
@@ -239,7 +241,8 @@ func (r *open) decrypt() ([]*big.Int, error) {
 		points, partials := []int{r.self + 1}, []*modular.Vector{own.Slice(from, to)}
 		for member, v := range r.received[b] {
 			if v != nil && len(points) <= r.Key.Threshold {
-				points, partials = append(points, member+1), append(partials, v)
+				points = append(points, member+1)
+				partials = append(partials, v)
 			}
 		}
 		opened, err := r.Key.Decrypt(r.ciphertexts.Slice(from, to), points, partials)

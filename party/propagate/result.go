@@ -42,7 +42,7 @@ func (a *agreed) score(account int, joint float64) ledger.Score {
 type Report struct {
 	Peers        []PeerCounts // one for each other bank
 	Dropped      []int        // income that the matching removes: indexes of the ledger's edges, ascending
-	SingleSource int          // own accounts whose foreign income comes from a single account, whose score they can reveal
+	SingleSource int          // own accounts with a single foreign source, whose score they can reveal
 	Withheld     int          // own accounts whose scores stay closed, since they could reveal foreign ones
 	Excluded     []string     // other members without which the scores were opened
 	Left         []error      // why some of these have left; see party.Inbox
@@ -66,7 +66,8 @@ func (a *agreed) scoresOf(plaintexts []*big.Int) ([]ledger.Score, error) {
 		for k, slot := range slots {
 			at := a.selection.account(first + k)
 			account := a.Ledger.Accounts[at]
-			if out[at] = (ledger.Score{ID: account.ID, Initial: account.Score, Withheld: true}); !a.withheld[at] {
+			out[at] = (ledger.Score{ID: account.ID, Initial: account.Score, Withheld: true})
+			if !a.withheld[at] {
 				out[at] = a.score(at, fixed.Float(a.unscaled(at, slot.Sub(slot, offset)), a.packing.ScaleBits()))
 			}
 		}

@@ -65,8 +65,13 @@ func (r *scores) Plan() party.Plan {
 			plan.Messages = append(plan.Messages, message)
 		}
 	}
-	common, step, period := r.agreed, r.step, r.period() // so that the plan does not keep r.previous alive
-	plan.Collect = func() party.Collector { return newSourceCollector(common.setup, step, common.flows[period].receive) }
+	// so that the plan does not keep r.previous alive
+	common := r.agreed
+	step := r.step
+	period := r.period()
+	plan.Collect = func() party.Collector {
+		return newSourceCollector(common.setup, step, common.flows[period].receive)
+	}
 	return plan
 }
 

@@ -98,7 +98,8 @@ func (c Config) maxAccounts() uint32 {
 
 // ScorePacking returns how the final scores of a session are packed into plaintexts.
 func ScorePacking(m schema.PropagateManifest) fixed.Packing {
-	return fixed.Packing{ScoreBits: int(m.ScoreBits), WeightBits: int(m.WeightBits), Steps: m.Iterations() * int(m.Periods)}
+	return fixed.Packing{ScoreBits: int(m.ScoreBits), WeightBits: int(m.WeightBits),
+		Steps: m.Iterations() * int(m.Periods)}
 }
 
 // slotBits returns the width of a final value in a packed plaintext.

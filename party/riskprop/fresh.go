@@ -57,7 +57,8 @@ func (r *run) checkFresh() error {
 		if err != nil || json.Unmarshal(text, &run) != nil {
 			continue
 		}
-		l, about := r.ledger, run.Parameters["covers"]
+		l := r.ledger
+		about := run.Parameters["covers"]
 		if !config.IsMonth(about) || about == r.covers {
 			continue
 		}

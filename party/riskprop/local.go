@@ -72,9 +72,10 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 	var err error
 	if l.Plaintext {
 		l.Hooks.Notify(Activity, "computing in the clear")
-		results = plain.Join(r.ledgers).Run(plain.Options{Delta: l.Parameters.Deltas(), Periods: int(r.propagate.Periods),
-			Noise: l.Parameters.Noise, Seed: rand.Uint64(), OpenShare: l.Parameters.OpenShare,
-			AlertShare: l.Parameters.AlertShare})
+		results = plain.Join(r.ledgers).Run(plain.Options{
+			Delta: l.Parameters.Deltas(), Periods: int(r.propagate.Periods), Noise: l.Parameters.Noise,
+			Seed: rand.Uint64(), OpenShare: l.Parameters.OpenShare, AlertShare: l.Parameters.AlertShare,
+		})
 	} else if results, err = r.encrypted(ctx); err != nil {
 		return nil, withCause(ctx, err)
 	}
@@ -85,7 +86,8 @@ func (l Local) Run(ctx context.Context) (*LocalOutcome, error) {
 		}
 		l.Hooks.Notify(Activity, "ranking the accounts of %s", bank)
 		result := analysis.Joint(r.propagate, r.banks, r.ledgers[i], results[i].Matching, results[i].Scores)
-		result.Labels, r.outcome.Results[bank] = r.labels[bank], result
+		result.Labels = r.labels[bank]
+		r.outcome.Results[bank] = result
 		dir, _ := r.Banks[bank].(Dir)
 		result.Folder = string(dir)
 		for _, peer := range result.Run.Matching {
@@ -114,7 +116,8 @@ func (r *localRun) prepare() (err error) {
 		if err != nil {
 			return err
 		}
-		r.ledgers, periods = append(r.ledgers, l), max(periods, l.Periods())
+		r.ledgers = append(r.ledgers, l)
+		periods = max(periods, l.Periods())
 	}
 	if r.propagate, err = r.Parameters.Propagate(periods); err != nil || r.Loaded == nil {
 		return err
@@ -208,7 +211,8 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 		key = keys[0]
 	}
 	r.outcome.Search = &key.Stats
-	r.outcome.BytesWritten, r.outcome.SingleSource = c.BytesWritten(), make(map[string]int)
+	r.outcome.BytesWritten = c.BytesWritten()
+	r.outcome.SingleSource = make(map[string]int)
 	for i, bank := range r.banks {
 		if done[i].Err != nil {
 			return nil, fmt.Errorf("%s: %w", bank, done[i].Err)
@@ -237,6 +241,7 @@ func (r *localRun) methodText() string {
 
 func warnOfShortKey(hooks Hooks, m schema.KeygenManifest) {
 	if m.KeyBits < config.SecureKeyBits {
-		hooks.Notify(Warning, "a key of %d bits is not secure: use %d or more for anything but a test", m.KeyBits, config.SecureKeyBits)
+		hooks.Notify(Warning, "a key of %d bits is not secure: use %d or more for anything but a test",
+			m.KeyBits, config.SecureKeyBits)
 	}
 }

@@ -259,7 +259,8 @@ func (w *monthWork) install(month, staged string, record monthRecord, session st
 // replace moves a folder to the place of a month's. It keeps the present one if a session has
 // begun on it.
 func (w *monthWork) replace(month, with, session string) error {
-	dir, aside := w.dataDir(month), filepath.Join(w.stage, month+".old")
+	dir := w.dataDir(month)
+	aside := filepath.Join(w.stage, month+".old")
 	if err := errors.Join(os.MkdirAll(w.stage, 0o700), os.MkdirAll(filepath.Dir(dir), 0o700)); err != nil {
 		return err
 	}
@@ -283,7 +284,8 @@ func (m *Month) linkLabels(dir string) error {
 		path, _ = filepath.EvalSymlinks(path) // after an error, Rel or the link's readers fail
 		return path
 	}
-	labels, link := m.Config.Monthly.Labels, filepath.Join(dir, config.LabelsFile)
+	labels := m.Config.Monthly.Labels
+	link := filepath.Join(dir, config.LabelsFile)
 	target, err := filepath.Rel(resolve(dir), resolve(filepath.Dir(labels)))
 	if err != nil {
 		return err

@@ -117,7 +117,8 @@ func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
 	if m.Dates, err = m.Ledger.ReadLabelDates(file); err != nil {
 		return err
 	}
-	latest, seen := w.month, make(map[string]string)
+	latest := w.month
+	seen := make(map[string]string)
 	for _, month := range slices.Backward(slices.Insert(w.earlierMonths(), 0, w.month)) { // it may be repeated
 		record, err := readMonthRecord(w.dataDir(month))
 		if err != nil {
@@ -136,7 +137,8 @@ func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
 		if m.Dates[id] == 0 {
 			month := cmp.Or(seen[id], latest)
 			date, _ := strconv.Atoi(strings.Replace(month, "-", "", 1) + "15") // digits
-			w.record.Undated[id], m.Dates[id] = month, ledger.Date(date)
+			w.record.Undated[id] = month
+			m.Dates[id] = ledger.Date(date)
 		}
 	}
 	if n := len(w.record.Undated); n > 0 {
@@ -168,7 +170,8 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month) (*lear
 		if err != nil {
 			return nil, err
 		}
-		names, months = append(names, name), append(months, month)
+		names = append(names, name)
+		months = append(months, month)
 	}
 	history, err := learn.NewHistory(append(months, current), w.Config.Monthly.TrainOn...)
 	if err != nil {

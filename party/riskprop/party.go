@@ -118,7 +118,7 @@ type Outcome struct {
 	Keygen   *keygen.Stats `json:"keygen,omitempty"`
 	Scores   string        `json:"scores,omitempty"` // path of the file
 	Accounts int           `json:"accounts,omitempty"`
-	Single   *int          `json:"single_source,omitempty"` // accounts with a single foreign source, whose score theirs may reveal
+	Single   *int          `json:"single_source,omitempty"` // accounts with one foreign source, which they may reveal
 	Excluded []string      `json:"excluded,omitempty"`      // members without which the scores were opened
 	Left     []Departure   `json:"left,omitempty"`          // why members have left; the session went on
 

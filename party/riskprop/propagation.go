@@ -49,7 +49,9 @@ func (r *run) propagate(ctx context.Context, log bus.Log) error {
 func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	l, err := r.loadLedger(rules)
 	if err == nil && len(l.Warnings) > 0 { // they name accounts
-		r.Notify(Warning, "%d warnings about the data in %s: run riskprop check with --config and --session to see them (they name accounts)", len(l.Warnings), r.dataName())
+		r.Notify(Warning, "%d warnings about the data in %s: "+
+			"run riskprop check with --config and --session to see them (they name accounts)",
+			len(l.Warnings), r.dataName())
 	}
 	if err == nil && l.Len() == 0 {
 		r.Notify(Warning, "there is no transaction in %s that counts: is the file complete?", r.dataName())
@@ -61,7 +63,8 @@ func (r *run) readLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 	if r.data == nil {
 		if r.Config.Data == "" || r.Config.Scores == "" {
-			return nil, fmt.Errorf("the configuration of %s lacks data or scores: a member that propagates needs both", r.Config.Name)
+			return nil, fmt.Errorf("the configuration of %s lacks data or scores: a member that propagates needs both",
+				r.Config.Name)
 		}
 		manifest, err := r.session.Propagation()
 		if err != nil {
@@ -74,8 +77,10 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 		r.data = Dir(dir)
 	}
 	l, err := r.data.Read(rules.Compacted(), r.Config.Name, r.roster().Names())
-	if value, ok := errors.AsType[*ledger.ValueError](err); ok { // its text names accounts and scores, and may go to a log
-		return nil, fmt.Errorf("%s: this value cannot be used: run riskprop doctor to see it, with the same --config and --session",
+	// its text names accounts and scores, and may go to a log
+	if value, ok := errors.AsType[*ledger.ValueError](err); ok {
+		return nil, fmt.Errorf("%s: this value cannot be used: "+
+			"run riskprop doctor to see it, with the same --config and --session",
 			value.Where)
 	}
 	return l, err

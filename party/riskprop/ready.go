@@ -177,10 +177,12 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 		if !said.began {
 			continue
 		}
-		signed, err := session.SignedBy(ctx, log, party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}, name)
+		signed, err := session.SignedBy(ctx, log,
+			party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}, name)
 		if err != nil {
 			return nil, fmt.Errorf("%s has written in %s, but no manifest of it can be read (%v): "+
-				"if riskprop status shows that the session has ended, agree on one with another name", name, r.session.ID, err)
+				"if riskprop status shows that the session has ended, agree on one with another name",
+				name, r.session.ID, err)
 		}
 		said.outline = outline(signed.Fields())
 		others[name] = said
@@ -211,11 +213,13 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 			text = "has another file, which differs in " + strings.Join(names, ", ")
 			differ = append(differ, name)
 		}
-		r.Notify(Info, "  %-12s %s (riskprop %s, %s ago)", name, text, said.software, human.Duration(max(0, time.Since(said.at).Seconds())))
+		r.Notify(Info, "  %-12s %s (riskprop %s, %s ago)", name, text, said.software,
+			human.Duration(max(0, time.Since(said.at).Seconds())))
 	}
 	if len(differ) > 0 {
 		slices.Sort(differ)
-		return fmt.Errorf("the session has not begun, and would fail: compare %s with %s", r.session.ID, strings.Join(differ, ", "))
+		return fmt.Errorf("the session has not begun, and would fail: compare %s with %s",
+			r.session.ID, strings.Join(differ, ", "))
 	}
 	return nil
 }

@@ -77,7 +77,8 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, fmt.Errorf("%s in %s cannot be read (riskprop check says why)", config.LabelsFile, dir)
 	case r.monthly: // it warns itself, of the one file for all months
 	case labels.Warnings != nil:
-		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: riskprop alone names them",
+		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: "+
+			"riskprop alone names them",
 			config.LabelsFile, dir)
 	case labels.ByID != nil:
 		r.Notify(Remark, "%s", labels.Summary)
@@ -108,7 +109,8 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 		r.Notify(Warning, "cannot write %s: %v", analysis.UnmatchedFile, err)
 		return
 	}
-	r.Notify(Info, "No score was sent. Wrote the unmatched payments to %s", r.output.Path(r.session.ID, analysis.UnmatchedFile))
+	r.Notify(Info, "No score was sent. Wrote the unmatched payments to %s",
+		r.output.Path(r.session.ID, analysis.UnmatchedFile))
 }
 
 // reportMatching says how the bank's payments match those of each peer.
@@ -182,14 +184,18 @@ func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerC
 	}
 	for _, a := range peers {
 		if r.session.Version == schema.ManifestVersion && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
-			r.Notify(Warning, "transactions with %s left out: %d that only %s lists, %d that only %s lists, %d with different amounts",
+			r.Notify(Warning, "transactions with %s left out: %d that only %s lists, "+
+				"%d that only %s lists, %d with different amounts",
 				a.Peer, a.OnlyHere, r.Config.Name, a.OnlyThere, a.Peer, a.AmountsDiffer)
 			if a.Agreed == 0 {
-				r.Notify(Warning, "no transaction with %s was the same in the data of both banks, so the scores lack what they paid each other: are both files for the same months, with accounts and amounts written in the same way?", a.Peer)
+				r.Notify(Warning, "no transaction with %s was the same in the data of both banks, "+
+					"so the scores lack what they paid each other: are both files for the same months, "+
+					"with accounts and amounts written in the same way?", a.Peer)
 			}
 		}
 		if a.LeftOut > 0 { // the other bank alone may have said so
-			r.Notify(Info, "Transactions with %s left out because one of the two banks lists them %s: %d", a.Peer, why, a.LeftOut)
+			r.Notify(Info, "Transactions with %s left out because one of the two banks lists them %s: %d",
+				a.Peer, why, a.LeftOut)
 		}
 	}
 }
@@ -205,7 +211,8 @@ func (r *run) reportMembers(report propagate.Report) {
 		}
 		r.outcome.Left = append(r.outcome.Left, left)
 	}
-	if r.outcome.Excluded = report.Excluded; report.Excluded != nil {
+	r.outcome.Excluded = report.Excluded
+	if report.Excluded != nil {
 		r.Notify(Warning, "the session went on without %s", strings.Join(report.Excluded, ", "))
 	}
 }

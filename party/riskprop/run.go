@@ -50,12 +50,15 @@ type run struct {
 
 // conclude completes the outcome.
 func (r *run) conclude(begun time.Time, err error) {
-	r.outcome.Seconds, r.outcome.Verdict, r.outcome.Culprit = time.Since(begun).Seconds(), party.VerdictOf(err), party.Culprit(err)
+	r.outcome.Seconds = time.Since(begun).Seconds()
+	r.outcome.Verdict = party.VerdictOf(err)
+	r.outcome.Culprit = party.Culprit(err)
 	if err != nil {
 		r.outcome.Reason = err.Error()
 	}
 	if errors.Is(err, schema.ErrDisagree) {
-		r.Notify(Info, "This session has ended for all parties. Agree on what differs, and begin a session with another name.")
+		r.Notify(Info, "This session has ended for all parties. "+
+			"Agree on what differs, and begin a session with another name.")
 	}
 }
 
@@ -102,7 +105,8 @@ func (r *run) connectAndRun(ctx context.Context) error {
 		r.trace.Connected(log)
 	}
 	defer r.ReportOutages(ctx, log.Outage)()
-	r.start, r.ticks = time.Now(), time.Tick(time.Second)
+	r.start = time.Now()
+	r.ticks = time.Tick(time.Second)
 	if r.dry {
 		return r.rehearse(ctx, log)
 	}
@@ -210,7 +214,9 @@ func (r *run) generateKey(ctx context.Context, log bus.Log) error {
 	r.outcome.setKey(done)
 	r.Notify(Info, "Key generation %s is complete: %d bits, id %s. Any %d of the %d members can decrypt.",
 		r.session.ID, r.outcome.KeyBits, r.outcome.Key, done.Key.Threshold+1, r.roster().Len())
-	r.Notify(Info, "Export the share of %s now (riskprop key export), and keep the file with the backup of its identity: if the log is lost, the key is lost with it.", r.Config.Name)
+	r.Notify(Info, "Export the share of %s now (riskprop key export), "+
+		"and keep the file with the backup of its identity: if the log is lost, the key is lost with it.",
+		r.Config.Name)
 	return nil
 }
 
@@ -233,8 +239,8 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 	if err != nil {
 		return propagate.Config{}, err
 	}
-	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share, Ledger: r.ledger}
-	setup.Workers = r.workers
+	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share,
+		Ledger: r.ledger, Workers: r.workers}
 	return setup, r.checkRuns(ctx, log, manifest)
 }
 
@@ -267,7 +273,8 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	}
 	machine.Software = config.Build()
 	r.Logger.Info().Str("version", machine.Software).Str("consortium", r.Consortium.Fingerprint()).Msg("start")
-	r.Notify(Info, "%s takes part in %s %s with %s.", r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
+	r.Notify(Info, "%s takes part in %s %s with %s.",
+		r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
 	if guarded.before.round >= 0 {
 		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}
@@ -277,18 +284,24 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 		Connected: r.connected, Current: r.current, Now: r.logTime,
 		Observe: r.show,
 	})
-	r.outcome.Records, r.outcome.Bytes, r.outcome.Noise = stats.Records, stats.Bytes, stats.Noise
+	r.outcome.Records = stats.Records
+	r.outcome.Bytes = stats.Bytes
+	r.outcome.Noise = stats.Noise
 	if guarded.refused != nil {
 		// The node wraps this error with "started again, the party goes on", which is wrong here.
 		return guarded.refused
 	}
 	var aborted *party.Aborted
-	if early := time.Until(r.session.Deadline); errors.As(err, &aborted) && !r.session.Deadline.IsZero() && early > client.MaxSkew &&
-		aborted.Code == schema.AbortDeadline {
-		r.Notify(Warning, "by the clock of this machine the deadline is still %v away: if %s ended the session because of the deadline, one of the two clocks is wrong", early.Round(time.Second), aborted.By)
+	early := time.Until(r.session.Deadline)
+	if errors.As(err, &aborted) && aborted.Code == schema.AbortDeadline &&
+		!r.session.Deadline.IsZero() && early > client.MaxSkew {
+		r.Notify(Warning, "by the clock of this machine the deadline is still %v away: "+
+			"if %s ended the session because of the deadline, one of the two clocks is wrong",
+			early.Round(time.Second), aborted.By)
 	}
 	if err != nil && ctx.Err() != nil && !party.VerdictOf(err).Ended() {
-		return &Paused{r.Config.Name, fmt.Sprintf("round %d (%s) of %s", machine.Number(), machine.Name(), r.session.ID), context.Cause(ctx)}
+		where := fmt.Sprintf("round %d (%s) of %s", machine.Number(), machine.Name(), r.session.ID)
+		return &Paused{r.Config.Name, where, context.Cause(ctx)}
 	}
 	return err
 }
@@ -306,14 +319,17 @@ func (r *run) show(e node.Event) {
 	switch e.Kind {
 	case node.Began:
 		if !e.Plan.Final && r.Progress != nil {
-			r.Progress(Event{Kind: client.Activity, Text: fmt.Sprintf("round %d: %s", e.Round, e.Name), Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
+			r.Progress(Event{Kind: client.Activity, Text: fmt.Sprintf("round %d: %s", e.Round, e.Name),
+				Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
 		}
 	case node.Voted:
 		if len(e.Awaited) > 0 {
-			r.Notify(Info, "  %s votes to go on without %s in round %d (%s)", e.Party, strings.Join(e.Awaited, ", "), e.Round, e.Name)
+			r.Notify(Info, "  %s votes to go on without %s in round %d (%s)",
+				e.Party, strings.Join(e.Awaited, ", "), e.Round, e.Name)
 		}
 	case node.Waiting:
-		r.Notify(Info, "  waiting for %s in round %d (%s) for %v", strings.Join(e.Awaited, ", "), e.Round, e.Name, e.Duration.Round(time.Second))
+		r.Notify(Info, "  waiting for %s in round %d (%s) for %v",
+			strings.Join(e.Awaited, ", "), e.Round, e.Name, e.Duration.Round(time.Second))
 	}
 }
 

@@ -57,7 +57,8 @@ func (r *run) newWatermark(log bus.Log, machine *party.Machine) (*watermark, err
 
 // watermarkFile returns where the file of the member's session is.
 func (r *run) watermarkFile() (disk.Output, string) {
-	return disk.Output{Dir: r.Config.State, Private: true, Shared: true}, r.Config.Watermark(r.session.Kind, r.session.ID)
+	return disk.Output{Dir: r.Config.State, Private: true, Shared: true},
+		r.Config.Watermark(r.session.Kind, r.session.ID)
 }
 
 // Window implements bus.Remote.
@@ -90,17 +91,20 @@ const (
 var errEarlier = errors.New("the log ends too early")
 
 // Tail reads on while the log does not have all heads of the round before the one in the file.
-func (w *watermark) Tail(ctx context.Context, after uint64, filter string, record func(bus.Record) error, caughtUp func() error) error {
+func (w *watermark) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error) error {
 	there := make(map[string]bool) // who has sent a head in that round
 	for begun, warned := time.Now(), false; ; warned = true {
 		err := w.Log.Tail(ctx, after, filter, func(r bus.Record) error {
 			after = r.Seq
-			if slot, err := schema.ParseSubject(r.Subject); err == nil && slot.Round == w.before.round-1 && slot.Page == 0 {
+			slot, err := schema.ParseSubject(r.Subject)
+			if err == nil && slot.Round == w.before.round-1 && slot.Page == 0 {
 				there[slot.From] = true
 			}
 			return record(r)
 		}, func() error {
-			if w.before.round > 0 && len(there) < len(w.member.roster().Names()) && time.Since(begun) < cmp.Or(w.member.patience, setBackPatience) {
+			if w.before.round > 0 && len(there) < len(w.member.roster().Names()) &&
+				time.Since(begun) < cmp.Or(w.member.patience, setBackPatience) {
 				return errEarlier
 			}
 			return caughtUp()
@@ -121,7 +125,8 @@ func (w *watermark) Tail(ctx context.Context, after uint64, filter string, recor
 
 // lacking says that the log lacks what the file remembers.
 func (w *watermark) lacking() string {
-	return fmt.Sprintf("the log ends before round %d, in which this party has written (%s), so it may have been rolled back",
+	return fmt.Sprintf("the log ends before round %d, in which this party has written (%s), "+
+		"so it may have been rolled back",
 		w.before.round, w.output.Path(w.name))
 }
 
@@ -133,7 +138,8 @@ func (r *run) checkWatermark(ctx context.Context, log bus.Log) error {
 		return err
 	}
 	for _, name := range r.roster().Names() {
-		head := schema.Slot{Session: r.session.ID, Proto: r.session.Kind, Round: w.before.round - 1, To: schema.All, From: name, Part: schema.HeadPart}
+		head := schema.Slot{Session: r.session.ID, Proto: r.session.Kind, Round: w.before.round - 1,
+			To: schema.All, From: name, Part: schema.HeadPart}
 		if _, err := node.ReadHead(ctx, log, r.roster(), head); errors.Is(err, bus.ErrNone) {
 			return fmt.Errorf("%s: have the log restored, or begin a session with another name", w.lacking())
 		} else if err != nil {
@@ -163,7 +169,8 @@ func (w *watermark) advance() error {
 		return nil
 	}
 	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
-		return setBack(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: it was lost or rolled back, "+
+		return setBack(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: "+
+			"it was lost or rolled back, "+
 			"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
 			w.machine.Self(), w.before.round, now.round, w.output.Path(w.name)))
 	}
@@ -198,11 +205,14 @@ func (w *watermark) read() (position, error) {
 	var found position
 	var log string
 	var transcript []byte
-	if _, err := fmt.Sscanf(string(text), "%s %d %x\n", &log, &found.round, &transcript); err != nil || len(transcript) != 32 || found.round < 0 {
-		return position{}, fmt.Errorf("%s does not say how far this session was: it is damaged, begin a new session", path)
+	_, err = fmt.Sscanf(string(text), "%s %d %x\n", &log, &found.round, &transcript)
+	if err != nil || len(transcript) != 32 || found.round < 0 {
+		return position{}, fmt.Errorf("%s does not say how far this session was: it is damaged, begin a new session",
+			path)
 	}
 	if p := w.member.Config; log != p.Log {
-		return position{}, fmt.Errorf("%s has begun %s on the log %s, and its configuration names the log %s: go on there, or begin a new session, with another name (%s remembers this one)",
+		return position{}, fmt.Errorf("%s has begun %s on the log %s, and its configuration names the log %s: "+
+			"go on there, or begin a new session, with another name (%s remembers this one)",
 			p.Name, w.member.session.ID, log, p.Log, path)
 	}
 	found.transcript = [32]byte(transcript)

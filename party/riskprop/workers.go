@@ -31,7 +31,8 @@ type Jobs struct {
 // startWorkers connects to the workers' server. The result disconnects, and reports the jobs.
 func (r *run) startWorkers(ctx context.Context) (stop func()) {
 	pool := workers.Start(ctx, *r.Config.Workers, r.Config.Name, r.Hooks)
-	if r.workers = pool; r.trace.Jobs != nil {
+	r.workers = pool
+	if r.trace.Jobs != nil {
 		r.trace.Jobs(func() Jobs { return Jobs(pool.Stats()) })
 	}
 	return func() {
@@ -39,7 +40,8 @@ func (r *run) startWorkers(ctx context.Context) (stop func()) {
 		jobs := Jobs(pool.Stats())
 		r.outcome.Jobs = &jobs
 		if jobs.Remote+jobs.Local > 0 {
-			r.Notify(Info, "Jobs: %d done by workers, %d repeated, %d done locally.", jobs.Remote, jobs.Repeated, jobs.Local)
+			r.Notify(Info, "Jobs: %d done by workers, %d repeated, %d done locally.",
+				jobs.Remote, jobs.Repeated, jobs.Local)
 		}
 	}
 }

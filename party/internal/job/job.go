@@ -92,7 +92,9 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 	if len(data) < 3 || kind(data[0]) < powers || kind(data[0]) > packs {
 		return parsed{}, fmt.Errorf("%w: unknown kind", ErrMalformed)
 	}
-	j, size, data := parsed{kind: kind(data[0])}, int(binary.BigEndian.Uint16(data[1:])), data[3:]
+	j := parsed{kind: kind(data[0])}
+	size := int(binary.BigEndian.Uint16(data[1:]))
+	data = data[3:]
 	if size == 0 || size > min(len(data), modular.MaxBits/16) || data[0] == 0 {
 		return parsed{}, fmt.Errorf("%w: a modulus of %d bytes", ErrMalformed, size)
 	}
@@ -104,7 +106,8 @@ func (c *Computer) parse(data []byte) (parsed, error) {
 	j.key = c.key(n, data[:end], size)
 	data, ok := j.parameters(data[end:])
 	if !ok {
-		return parsed{}, fmt.Errorf("%w: its header is incomplete, or a pack does not fit into a plaintext", ErrMalformed)
+		return parsed{}, fmt.Errorf("%w: its header is incomplete, or a pack does not fit into a plaintext",
+			ErrMalformed)
 	}
 	for len(data) > 0 {
 		length := size
@@ -135,7 +138,9 @@ func (j *parsed) parameters(data []byte) (items []byte, ok bool) {
 	case len(data) < 3:
 		return nil, false
 	case j.kind == packs:
-		j.group, j.shift, j.operands = int(data[0]), int(binary.BigEndian.Uint16(data[1:])), data[3:]
+		j.group = int(data[0])
+		j.shift = int(binary.BigEndian.Uint16(data[1:]))
+		j.operands = data[3:]
 		return j.operands, j.group*j.shift <= j.n.BitLen()
 	}
 	end := 2 + int(binary.BigEndian.Uint16(data))*j.codec.Width()

@@ -42,7 +42,9 @@ func Randomizers(r Runner, key *paillier.Key, full bool, stream func(i int) io.R
 	if full {
 		return raise(r, key, units, n, func(i int) *big.Int { return sample.Unit(stream(i), key.N) })
 	}
-	return raise(r, key, powers, n, func(i int) *big.Int { return sample.Bits(stream(i), paillier.RandomizerBits(key.N)) })
+	return raise(r, key, powers, n, func(i int) *big.Int {
+		return sample.Bits(stream(i), paillier.RandomizerBits(key.N))
+	})
 }
 
 // raise runs jobs of the kind powers or units for n numbers.
@@ -106,16 +108,19 @@ func cut(s modular.Sums, width, room int) (jobs []*sumsJob, join modular.Sums) {
 				jobs = append(jobs, j)
 				clear(operands)
 			}
-			j.items, j.count = append(j.items, byte(terms)), j.count+1
+			j.items = append(j.items, byte(terms))
+			j.count++
 			for i := from; i < from+terms; i++ {
 				operand, known := operands[s.Index[i]]
 				if !known {
-					operand, j.sources = uint16(len(j.sources)), append(j.sources, int(s.Index[i]))
+					operand = uint16(len(j.sources))
+					j.sources = append(j.sources, int(s.Index[i]))
 					operands[s.Index[i]] = operand
 				}
 				j.items = binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint64(j.items, s.Weights[i]), operand)
 			}
-			join.Index, join.Weights = append(join.Index, uint32(len(join.Index))), append(join.Weights, 1)
+			join.Index = append(join.Index, uint32(len(join.Index)))
+			join.Weights = append(join.Weights, 1)
 		}
 		join.Offsets = append(join.Offsets, len(join.Index))
 	}

@@ -35,10 +35,12 @@ func Ordered[T any](n, ahead int, compute func(i int) T) iter.Seq2[int, T] {
 		fill()
 		for i := range n {
 			r := <-running[0]
-			if running = running[1:]; r.failure != nil {
+			running = running[1:]
+			if r.failure != nil {
 				panic(r.failure)
 			}
-			if fill(); !yield(i, r.value) {
+			fill()
+			if !yield(i, r.value) {
 				return
 			}
 		}

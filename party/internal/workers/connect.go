@@ -39,8 +39,8 @@ const (
 )
 
 // ErrRefused is wrapped if a server is not one for workers.
-var ErrRefused = errors.New("jobs reveal the bank's data, so they go only through a server that the bank runs for its workers, " +
-	"never through the consortium's: see riskprop worker-config")
+var ErrRefused = errors.New("jobs reveal the bank's data, so they go only through a server that the bank runs " +
+	"for its workers, never through the consortium's: see riskprop worker-config")
 
 var (
 	errLost     = errors.New("the connection to the workers' server is lost")
@@ -70,7 +70,8 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 	}
 	login, err := nats.NkeyOptionFromSeed(w.Credentials)
 	if err != nil {
-		return nil, fmt.Errorf("%s has no seed of a NATS user (SU…): name a file from riskprop worker-config", w.Credentials)
+		return nil, fmt.Errorf("%s has no seed of a NATS user (SU…): name a file from riskprop worker-config",
+			w.Credentials)
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS13}
 	if w.CA != "" {
@@ -85,7 +86,8 @@ func dial(w config.Workers, name string, hooks client.Hooks) (*conn, error) {
 	for _, server := range w.Servers {
 		c := &conn{closed: make(chan struct{})}
 		c.Conn, err = nats.Connect(server, login, nats.Secure(secure.Clone()), nats.Name(name), nats.NoReconnect(),
-			nats.IgnoreDiscoveredServers(), nats.Timeout(silence), nats.FlusherTimeout(silence), nats.PingInterval(silence),
+			nats.IgnoreDiscoveredServers(), nats.Timeout(silence), nats.FlusherTimeout(silence),
+			nats.PingInterval(silence),
 			nats.SyncQueueLen(256), nats.ClosedHandler(func(*nats.Conn) { close(c.closed) }),
 			nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
 				hooks.Logger.Debug().Err(err).Msg("nats")
@@ -142,8 +144,8 @@ func explain(err error) error {
 	case unverified:
 		return fmt.Errorf("%w: %w", err, errUnverified)
 	case errors.Is(err, nats.ErrAuthorization):
-		return fmt.Errorf("it does not admit these credentials: use files from the same run of worker-config as its own. "+
-			"If it is another server: %w", ErrRefused)
+		return fmt.Errorf("it does not admit these credentials: use files from the same run of worker-config "+
+			"as its own. If it is another server: %w", ErrRefused)
 	case errors.Is(err, nats.ErrNoServers):
 		return errNoAnswer
 	}

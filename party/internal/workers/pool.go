@@ -131,7 +131,10 @@ func (p *Pool) Close() {
 
 // Stats returns the counts so far.
 func (p *Pool) Stats() (s Stats) {
-	p.locked(func() { s, s.Wrong = p.stats, slices.Sorted(maps.Keys(p.wrong)) })
+	p.locked(func() {
+		s = p.stats
+		s.Wrong = slices.Sorted(maps.Keys(p.wrong))
+	})
 	return s
 }
 
@@ -141,7 +144,8 @@ func (p *Pool) Capacity() int { return cap(p.buffers) }
 // Limit implements [job.Runner].
 func (p *Pool) Limit() int {
 	var nc *conn
-	if p.locked(func() { nc = p.nc }); nc == nil {
+	p.locked(func() { nc = p.nc })
+	if nc == nil {
 		return job.MinLimit // fits whichever server comes
 	}
 	return max(job.MinLimit, nc.limit())
@@ -211,11 +215,13 @@ func (p *Pool) failed(err error, failures int) {
 	warn := false
 	p.locked(func() {
 		if !errors.Is(err, nats.ErrNoResponders) {
-			if p.stats.Repeated++; failures < 2 || time.Since(p.heard) < p.silence {
+			p.stats.Repeated++
+			if failures < 2 || time.Since(p.heard) < p.silence {
 				return
 			}
 		}
-		p.alone, warn = true, !p.alone
+		warn = !p.alone
+		p.alone = true
 	})
 	if warn {
 		p.Notify(client.Warning, "no worker takes jobs (%v); meanwhile the party computes everything itself", err)
@@ -273,7 +279,9 @@ func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
 		case time.Now().Before(p.slow[name]):
 			err = fmt.Errorf("worker %s has taken more than %v for a job", name, p.longest)
 		default:
-			p.heard, p.alone, back = time.Now(), false, p.alone
+			back = p.alone
+			p.alone = false
+			p.heard = time.Now()
 		}
 	})
 	if back {
@@ -284,9 +292,11 @@ func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
 
 // distrust names a worker whose answer is wrong.
 func (p *Pool) distrust(name string, err error) {
-	var known bool
-	var used int
-	if p.locked(func() { known, used, p.wrong[name] = p.wrong[name], p.used[name], true }); !known {
+	p.mu.Lock()
+	known, used := p.wrong[name], p.used[name]
+	p.wrong[name] = true
+	p.mu.Unlock()
+	if !known {
 		p.Notify(client.Warning, "worker %s has given a wrong answer: %v. Stop it and examine its machine. "+
 			"The party takes no more answers from it; %d earlier ones passed the checks and were used", name, err, used)
 	}

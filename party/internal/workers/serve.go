@@ -40,7 +40,8 @@ func Serve(ctx context.Context, c config.Workers, hooks client.Hooks) error {
 }
 
 func newWorker(name string, hooks client.Hooks) *worker {
-	return &worker{Hooks: hooks, name: name, compute: new(job.Computer).Answer, cores: make(chan struct{}, parallel.Ahead())}
+	return &worker{Hooks: hooks, name: name, compute: new(job.Computer).Answer,
+		cores: make(chan struct{}, parallel.Ahead())}
 }
 
 func (w *worker) run(ctx context.Context, c config.Workers) error {
@@ -95,7 +96,8 @@ func (w *worker) serve(ctx context.Context, nc *conn) error {
 	if err := errors.Join(nc.FlushTimeout(silence), nc.LastError()); err != nil {
 		return fmt.Errorf("cannot take jobs: %w: use the credentials of a worker", err)
 	}
-	w.Notify(client.Info, "Worker %s takes jobs from %s. Arithmetic: %s.", w.name, nc.ConnectedUrlRedacted(), modular.Path())
+	w.Notify(client.Info, "Worker %s takes jobs from %s. Arithmetic: %s.",
+		w.name, nc.ConnectedUrlRedacted(), modular.Path())
 	select {
 	case <-ctx.Done():
 	case <-nc.closed:
