@@ -72,7 +72,7 @@ func NewMachine(session Session, identity *Identity, input [32]byte, first Round
 		return nil, fmt.Errorf("the roster lists other keys for %s than its identity has", identity.name)
 	}
 	newKeys := NewSessionKeys
-	if first.Plan().Protocol >= schema.Protocol6 {
+	if schema.ProtocolFeatures(first.Plan().Protocol).Hybrid {
 		newKeys = NewHybridKeys
 	}
 	keys, err := newKeys(identity, session, input)

@@ -14,7 +14,7 @@ import (
 func TestEveryFieldCounts(t *testing.T) {
 	versions := 0
 	for version := range uint8(math.MaxUint8) {
-		if protocolOf(version) == 0 {
+		if VersionFeatures(version).Protocol == 0 {
 			continue
 		}
 		versions++

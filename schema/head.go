@@ -144,7 +144,7 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	case err != nil || !Speaks(int(signed.Protocol)):
 		// Not noise: in a protocol 4 session, parties that cannot read protocol 5 act on this head.
 		head = Head{Protocol: signed.Protocol}
-	case signed.Protocol < Protocol6 && head.Abort != nil:
+	case !ProtocolFeatures(signed.Protocol).TypedHeads && head.Abort != nil:
 		head.readProse()
 	}
 	event.Head = &head
@@ -191,7 +191,7 @@ func encodeHead(head Head) []byte {
 	if head.Kind == Vote {
 		return Encode(vote{head.Transcript, head.Kind, head.Absent})
 	}
-	if head.Protocol != Protocol6 {
+	if !ProtocolFeatures(head.Protocol).TypedHeads {
 		return Encode(head)
 	}
 	wire := head6{Base: head, Note: head.Note}
@@ -208,7 +208,7 @@ func decodeHead(signed envelope) (head Head, err error) {
 	switch {
 	case err == nil && v.Kind == Vote:
 		wire.Base = Head{Transcript: v.Transcript, Kind: Vote, Absent: v.Absent}
-	case signed.Protocol == Protocol6:
+	case ProtocolFeatures(signed.Protocol).TypedHeads:
 		wire, err = Decode[head6](signed.Payload, MaxHead)
 	default:
 		wire.Base, err = Decode[Head](signed.Payload, MaxHead)

@@ -139,7 +139,7 @@ func (m PropagateManifest) Fields() []Field {
 		{"max_accounts", decimal(m.MaxAccounts)}, {"max_edges", decimal(m.MaxEdges)},
 		{"grace", decimal(m.Grace) + "s"}, {"deadline", deadlineText(m.Deadline)},
 	}
-	if m.Protocol() < Protocol5 {
+	if !m.extended() {
 		return fields
 	}
 	if m.OwnKey() { // in the places of key and key_session, since Compare goes by position
@@ -231,7 +231,7 @@ func (m PropagateManifest) Validate() error {
 		return fmt.Errorf("grace is %d s: at most %d s are allowed", m.Grace, maxGrace)
 	case m.MaxEdges < 1 || m.MaxEdges > MaxEdges2:
 		return fmt.Errorf("max_edges %d is not between 1 and 2^28", m.MaxEdges)
-	case m.MaxEdges > MaxEdges && m.Version == ManifestVersion:
+	case m.MaxEdges > MaxEdges && !m.extended():
 		return fmt.Errorf("max_edges %d is above 2^27, which needs version: 2", m.MaxEdges)
 	case m.WeightBits < 8 || m.WeightBits > 62:
 		return fmt.Errorf("weight_bits %d is not between 8 and 62", m.WeightBits)
@@ -239,7 +239,7 @@ func (m PropagateManifest) Validate() error {
 		return fmt.Errorf("deadline %d is after the year 9999", m.Deadline)
 	case !m.LimitDisclosure && m.MaxSingleSource != 0:
 		return fmt.Errorf("disclosure.max_single_source is %d, but must be 0 if there is no limit", m.MaxSingleSource)
-	case m.LimitUnmatched && m.Version == ManifestVersion:
+	case m.LimitUnmatched && !m.extended():
 		return errors.New("max_unmatched needs version: 2")
 	case m.MaxUnmatched > ShareUnit || !m.LimitUnmatched && m.MaxUnmatched != 0:
 		return errors.New("max_unmatched is a share from 0 to 1, and must be 0 if there is no limit")

@@ -74,7 +74,7 @@ func (m PropagateManifest) methodFields() []Field {
 // validateMethod checks these fields.
 func (m PropagateManifest) validateMethod() error {
 	switch {
-	case m.Version == ManifestVersion && (m.Neighbourhood || m.MinAmount > 0 || m.Noise > 0 || m.OpenShare > 0):
+	case !m.extended() && (m.Neighbourhood || m.MinAmount > 0 || m.Noise > 0 || m.OpenShare > 0):
 		return errors.New("method, min_amount, noise and open_share need version: 2")
 	case m.AlertShare > 0 && !m.OwnKey():
 		return errors.New("alert_share needs version: 3")

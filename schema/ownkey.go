@@ -13,7 +13,7 @@ const (
 )
 
 // OwnKey reports whether the propagation generates its own key, as it does from protocol 6 on.
-func (m PropagateManifest) OwnKey() bool { return m.Protocol() >= Protocol6 }
+func (m PropagateManifest) OwnKey() bool { return VersionFeatures(m.Version).OwnKey }
 
 // Keygen returns the parameters with which a propagation generates its own key.
 func (m PropagateManifest) Keygen() KeygenManifest {

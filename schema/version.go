@@ -14,17 +14,37 @@ const (
 	Protocol6        = 6
 )
 
-// protocolOf returns the protocol that a manifest version selects, or 0 if it is unknown.
-func protocolOf(version uint8) uint8 {
+// Features is what sets a protocol apart from the others. Code that depends on the protocol asks for
+// a feature, and not for a number. It is exported for riskprop's own commands.
+type Features struct {
+	Protocol     uint8
+	Keygen       bool // a key generation can have this version too
+	Extended     bool // a manifest has the fields of version 2, and up to MaxEdges2 edges
+	Reconciles   bool // banks match pairs of accounts, and not amounts, and accept that in a round
+	PlainInitial bool // a party sends itself its initial scores as integers, and not as ciphertexts
+	OwnKey       bool // a propagation generates its key, and has the fields of version 3
+	Hybrid       bool // the keys that seal parts also depend on ML-KEM
+	TypedHeads   bool // an abort has a code, and a note has fields, in place of prose
+}
+
+// VersionFeatures is the table of all that differs between the versions of a manifest. The result
+// is zero for an unknown version. It is exported for riskprop's own commands.
+func VersionFeatures(version uint8) Features {
 	switch version {
 	case ManifestVersion:
-		return Protocol
+		return Features{Protocol: Protocol, Keygen: true}
 	case ManifestVersion2:
-		return Protocol5
+		return Features{Protocol: Protocol5, Keygen: true, Extended: true, Reconciles: true, PlainInitial: true}
 	case ManifestVersion3:
-		return Protocol6
+		return Features{Protocol: Protocol6, Extended: true, Reconciles: true, PlainInitial: true,
+			OwnKey: true, Hybrid: true, TypedHeads: true}
 	}
-	return 0
+	return Features{}
+}
+
+// ProtocolFeatures is [VersionFeatures] by protocol. It is exported for riskprop's own commands.
+func ProtocolFeatures(protocol uint8) Features {
+	return VersionFeatures(protocol - Protocol + ManifestVersion) // both are numbered without gaps
 }
 
 // Speaks reports whether this program implements a protocol.
@@ -32,14 +52,16 @@ func Speaks(protocol int) bool { return Protocol <= protocol && protocol <= Prot
 
 // Protocol returns the protocol of the session, or 0 if the version is unknown.
 func (m KeygenManifest) Protocol() uint8 {
-	if m.Version > ManifestVersion2 {
-		return 0
+	if f := VersionFeatures(m.Version); f.Keygen {
+		return f.Protocol
 	}
-	return protocolOf(m.Version)
+	return 0
 }
 
 // Protocol returns the protocol of the session, or 0 if the version is unknown.
-func (m PropagateManifest) Protocol() uint8 { return protocolOf(m.Version) }
+func (m PropagateManifest) Protocol() uint8 { return VersionFeatures(m.Version).Protocol }
+
+func (m PropagateManifest) extended() bool { return VersionFeatures(m.Version).Extended }
 
 // manifest4 is the encoding of a version 1 manifest: the fields of PropagateManifest that are not
 // tagged "-". It is released, and testdata/wire.txt pins its bytes.
@@ -67,7 +89,7 @@ type manifest6 struct {
 
 // EncodeMsgpack encodes the manifest in the layout of its version. Use [Encode].
 func (m PropagateManifest) EncodeMsgpack(enc *msgpack.Encoder) error {
-	if m.Protocol() < Protocol5 {
+	if !m.extended() {
 		return enc.Encode(manifest4(m))
 	}
 	base := manifest5{manifest4(m), m.LimitUnmatched, m.MaxUnmatched, m.Neighbourhood, m.MinAmount, m.Noise,

@@ -173,7 +173,7 @@ func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.D
 // initialScores decodes a member's message to itself in the first round of scores; PROTOCOL.md,
 // section 3.2.
 func initialScores(m schema.PropagateManifest, key *keygen.Done, own []byte) (scores []*big.Int) {
-	if m.Protocol() < schema.Protocol5 {
+	if !schema.VersionFeatures(m.Version).PlainInitial {
 		return propagate.InitialScores(key.Key, own)
 	}
 	for score := range slices.Chunk(own, 8) {

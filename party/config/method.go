@@ -35,7 +35,7 @@ func useAlerts(p *schema.PropagateManifest, share uint32) {
 // method reads the method, its periods, and the limits on disclosure.
 func (m *mapping) method(p *schema.PropagateManifest) {
 	for _, key := range []string{"max_unmatched", "method", "min_amount", "noise", "open_share"} {
-		if m.has(key) && p.Version == schema.ManifestVersion {
+		if m.has(key) && !schema.VersionFeatures(p.Version).Extended {
 			m.refuse(key, "this needs version: 2 at the top of the file")
 		}
 	}

@@ -79,7 +79,7 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		deadline = uint64(s.Deadline.Unix())
 	}
 	if s.Kind == schema.Keygen {
-		if s.Version == schema.ManifestVersion3 {
+		if !schema.VersionFeatures(s.Version).Keygen {
 			m.refuse("kind", "version 3 needs no key generation, since each propagation generates its own key: "+
 				"write kind: propagate, or version: 2")
 		}
@@ -171,7 +171,7 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 	p.ScoreBits = m.count32Or("score_bits", p.ScoreBits)
 	p.WeightBits = m.count32Or("weight_bits", p.WeightBits)
 	p.MaxAccounts = m.count32Or("max_accounts", 0)
-	if p.Version == schema.ManifestVersion {
+	if !schema.VersionFeatures(p.Version).Extended {
 		p.MaxEdges = DefaultMaxEdges
 	}
 	p.MaxEdges = m.count32Or("max_edges", p.MaxEdges)

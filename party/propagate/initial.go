@@ -28,7 +28,7 @@ func (a *agreed) initialScores() []uint64 {
 
 // encodeInitial returns initial scores as a party sends them to itself; PROTOCOL.md, section 3.2.
 func (s *setup) encodeInitial(initial []uint64) []byte {
-	if s.Manifest.Protocol() < schema.Protocol5 {
+	if !schema.VersionFeatures(s.Manifest.Version).PlainInitial {
 		return s.embed(len(initial), func(i int) uint64 { return initial[i] }).Append(nil)
 	}
 	data := make([]byte, 0, initialWidth*len(initial))

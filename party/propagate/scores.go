@@ -77,7 +77,7 @@ func (r *scores) Plan() party.Plan {
 
 // ownWidth returns the size of a score in a party's message to itself.
 func (r *scores) ownWidth() int {
-	if r.step == 0 && r.Manifest.Protocol() >= schema.Protocol5 {
+	if r.step == 0 && schema.VersionFeatures(r.Manifest.Version).PlainInitial {
 		return initialWidth
 	}
 	return r.width()

@@ -36,7 +36,7 @@ func Rules(m schema.PropagateManifest) ledger.Rules {
 
 // reconciles reports whether a session has the matching rules and the round accept of protocol 5.
 func reconciles(m schema.PropagateManifest) bool {
-	return m.Protocol() >= schema.Protocol5
+	return schema.VersionFeatures(m.Version).Reconciles
 }
 
 // Validate checks everything that a party can check without the others. The error says which

@@ -126,7 +126,7 @@ func (r *run) announce(ctx context.Context, log bus.Log) ([]schema.Field, error)
 	}
 	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: outline(manifest)}
 	slot, note, err := client.TypedNote(r.Identity, r.roster(), client.NoteSession(), ready)
-	if r.session.Version < schema.ManifestVersion3 { // the other members may run an earlier release
+	if !schema.VersionFeatures(r.session.Version).TypedHeads { // the other members may run an earlier release
 		slot, note, err = client.Note(r.Identity, r.roster(), slot.Session, ready.Text())
 	}
 	if err != nil {

@@ -183,7 +183,7 @@ func (r *run) reportPayments(m schema.PropagateManifest, peers []propagate.PeerC
 		why = "below min_amount, or " + why
 	}
 	for _, a := range peers {
-		if r.session.Version == schema.ManifestVersion && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
+		if !schema.VersionFeatures(m.Version).Reconciles && a.OnlyHere+a.OnlyThere+a.AmountsDiffer > 0 {
 			r.Notify(Warning, "transactions with %s left out: %d that only %s lists, "+
 				"%d that only %s lists, %d with different amounts",
 				a.Peer, a.OnlyHere, r.Config.Name, a.OnlyThere, a.Peer, a.AmountsDiffer)

@@ -162,7 +162,7 @@ func (setBack) Is(target error) bool { return target == party.ErrSplit }
 func (w *watermark) advance() error {
 	var now position
 	switch m := w.machine; {
-	case m.Session().Proto == schema.Propagate && w.member.session.Version < schema.ManifestVersion3:
+	case m.Session().Proto == schema.Propagate && !schema.VersionFeatures(w.member.session.Version).OwnKey:
 	case !m.Majority() || m.Name() == "open" || m.Name() == "release":
 		now.round, now.transcript = m.Position()
 	case w.last.round >= 0: // votes decide, on what the first such round has fixed

@@ -1,0 +1,26 @@
+package schema
+
+import "testing"
+
+// TestFeatures pins the table of the versions. A released row never changes.
+func TestFeatures(t *testing.T) {
+	table := map[int]Features{
+		1: {Protocol: 4, Keygen: true},
+		2: {Protocol: 5, Keygen: true, Extended: true, Reconciles: true, PlainInitial: true},
+		3: {Protocol: 6, Extended: true, Reconciles: true, PlainInitial: true, OwnKey: true, Hybrid: true,
+			TypedHeads: true},
+	}
+	byProtocol := make(map[int]Features)
+	for _, row := range table {
+		byProtocol[int(row.Protocol)] = row
+	}
+	for n := range 256 {
+		if got := VersionFeatures(uint8(n)); got != table[n] {
+			t.Errorf("version %d has %+v, want %+v", n, got, table[n])
+		}
+		want, spoken := byProtocol[n]
+		if got := ProtocolFeatures(uint8(n)); got != want || Speaks(n) != spoken {
+			t.Errorf("protocol %d has %+v, want %+v; spoken: %t", n, got, want, Speaks(n))
+		}
+	}
+}
