@@ -18,6 +18,12 @@ type Session struct {
 	Roster *schema.Roster
 }
 
+// HeadSlot returns the slot of a member's head in a round. It is exported for riskprop's own
+// commands.
+func (s Session) HeadSlot(round int, member string) schema.Slot {
+	return schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: member, Part: schema.HeadPart}
+}
+
 // Machine folds the log of one session. It is not safe for concurrent use.
 type Machine struct {
 	// Software is the version of this party's program. It stands in its heads, and has no other
@@ -33,17 +39,21 @@ type Machine struct {
 	sign     ed25519.PrivateKey // nil for an auditor, and in a replay
 	keys     SessionKeys        // zero for an auditor
 
-	round  Round
-	plan   Plan // of round
-	number int  // of round
-	heads  roundHeads
-
-	skipped bool // the round before was skipped, so this party must not send in this one; see Skip
+	number int // of the current round
+	current
 
 	// Nobody waits for excluded members, nor for those that have left.
 	excluded Set     // the last round was completed without them, but they can take part again
 	left     Set     // they aborted or broke the protocol, and the session could go on without them
 	reasons  []error // why these have left, in the order of the log
+}
+
+// current is the state that begins anew with each round.
+type current struct {
+	round   Round
+	plan    Plan // of round
+	heads   roundHeads
+	skipped bool // the round before was skipped, so this party must not send in this one; see Skip
 
 	// closed: no more heads or votes are awaited. Before the next head, all listed parts must be
 	// read, except those of absent members. Until closed is set, parts are only prefetched.
@@ -97,8 +107,7 @@ func NewReplay(session Session, member int, keys SessionKeys, first Round) (*Mac
 }
 
 func newMachine(session Session, self int, keys SessionKeys, first Round) (*Machine, error) {
-	slot := schema.Slot{Session: session.ID, Proto: session.Proto, To: schema.All, From: session.Roster.Member(0).Name}
-	if err := slot.Validate(); err != nil {
+	if err := session.HeadSlot(0, session.Roster.Member(0).Name).Validate(); err != nil {
 		return nil, err
 	}
 	m := &Machine{PerPage: schema.PerPage, session: session, self: self, keys: keys}
@@ -314,17 +323,8 @@ func (m *Machine) advance(next *following) {
 // enter begins a round.
 func (m *Machine) enter(round Round, transcript [32]byte) {
 	members := m.session.Roster.Len()
-	m.round, m.plan = round, round.Plan()
+	m.current = current{round: round, plan: round.Plan(), unfetched: make(map[schema.Slot]int)}
 	m.heads = roundHeads{transcript: transcript, byMember: make([]signedHead, members), votes: make([]vote, members)}
-	m.closed = false
-	m.absent = 0
-	m.next = nil
-	m.skipped = false
-	m.parts = nil
-	m.unfetched = make(map[schema.Slot]int)
-	m.unsealed = nil
-	m.collector = nil
-	m.restored = nil
 }
 
 // canRead reports whether a message is addressed to this party or to all.

@@ -3,7 +3,6 @@ package schema
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/vmihailenco/msgpack/v5"
@@ -57,7 +56,7 @@ func (e *expected) WriteByte(b byte) error {
 func Decode[B Body](raw []byte, limit int) (B, error) {
 	var body, none B
 	if len(raw) > limit {
-		return none, fmt.Errorf("%w: %d bytes, at most %d allowed", ErrUntrusted, len(raw), limit)
+		return none, untrusted("%d bytes, at most %d allowed", len(raw), limit)
 	}
 	if err := checkShape(raw); err != nil {
 		return none, err
@@ -65,10 +64,10 @@ func Decode[B Body](raw []byte, limit int) (B, error) {
 	dec := msgpack.NewDecoder(bytes.NewReader(raw))
 	dec.DisallowUnknownFields(true)
 	if err := dec.Decode(&body); err != nil {
-		return none, fmt.Errorf("%w: %T: %v", ErrUntrusted, body, err)
+		return none, untrusted("%T: %v", body, err)
 	}
 	if rest := expected(raw); encode(&rest, &body) != nil || len(rest) > 0 {
-		return none, fmt.Errorf("%w: %T is not in canonical form", ErrUntrusted, body)
+		return none, untrusted("%T is not in canonical form", body)
 	}
 	return body, nil
 }

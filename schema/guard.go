@@ -20,14 +20,14 @@ const (
 // before it reads the data, and it recurses without a limit.
 func checkShape(raw []byte) error {
 	if len(raw) == 0 || !isArray(raw[0]) {
-		return fmt.Errorf("%w: not a msgpack array", ErrUntrusted)
+		return untrusted("not a msgpack array")
 	}
 	w := walker{raw: raw}
 	if err := w.value(0); err != nil {
-		return fmt.Errorf("%w: msgpack at byte %d: %v", ErrUntrusted, w.at, err)
+		return untrusted("msgpack at byte %d: %v", w.at, err)
 	}
 	if w.at != len(raw) {
-		return fmt.Errorf("%w: %d bytes after the end of the document", ErrUntrusted, len(raw)-w.at)
+		return untrusted("%d bytes after the end of the document", len(raw)-w.at)
 	}
 	return nil
 }

@@ -113,12 +113,12 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	}
 	sender, ok := roster.Index(slot.From)
 	if !ok {
-		return Event{}, fmt.Errorf("%w: %q is not a member", ErrUntrusted, slot.From)
+		return Event{}, untrusted("%q is not a member", slot.From)
 	}
 	event := Event{Slot: slot, Raw: raw, Sender: sender}
 	if slot.Part != HeadPart {
 		if len(raw) == 0 || len(raw) > MaxRecord {
-			return Event{}, fmt.Errorf("%w: part of %d bytes", ErrUntrusted, len(raw))
+			return Event{}, untrusted("part of %d bytes", len(raw))
 		}
 		return event, nil
 	}
@@ -126,16 +126,17 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	if err != nil {
 		return Event{}, err
 	}
-	if !roster.verify(sender, signedText(signed.Protocol, subject, signed.Payload), signed.Signature[:]) {
-		return Event{}, fmt.Errorf("%w: no valid signature of %s", ErrUntrusted, slot.From)
+	text := signedText(signed.Protocol, subject, signed.Payload)
+	if !ed25519.Verify(roster.members[sender].Sign[:], text, signed.Signature[:]) {
+		return Event{}, untrusted("no valid signature of %s", slot.From)
 	}
 	if signed.Protocol == 0 {
-		return Event{}, fmt.Errorf("%w: protocol 0", ErrUntrusted)
+		return Event{}, untrusted("protocol 0")
 	}
 	head, err := decodeHead(signed)
 	if err == nil {
 		if err = head.validate(slot, sender, roster); err != nil {
-			err = fmt.Errorf("%w: head of %s: %v", ErrUntrusted, slot.From, err)
+			err = untrusted("head of %s: %v", slot.From, err)
 		}
 	}
 	switch {
@@ -222,7 +223,7 @@ func decodeHead(signed envelope) (head Head, err error) {
 		head.Protocol = signed.Protocol
 	}
 	if err == nil && (head.Kind > Noted || !bytes.Equal(encodeHead(head), signed.Payload)) {
-		err = fmt.Errorf("%w: head of the unknown kind %d", ErrUntrusted, head.Kind)
+		err = untrusted("head of the unknown kind %d", head.Kind)
 	}
 	return head, err
 }
@@ -330,7 +331,7 @@ func NewRef(to string, raw []byte) Ref {
 // [ErrUntrusted].
 func (r Ref) Verify(raw []byte) error {
 	if NewRef(r.To, raw) != r {
-		return fmt.Errorf("%w: part differs from the digest that its sender signed", ErrUntrusted)
+		return untrusted("part differs from the digest that its sender signed")
 	}
 	return nil
 }

@@ -128,12 +128,12 @@ func (m PropagateManifest) Fields() []Field {
 		{"key", hexText(m.Key)}, {"key_session", m.KeySession},
 		{"periods", decimal(m.Periods)}, {"delta", strings.Join(delta, " ")},
 		{"score_bits", decimal(m.ScoreBits)}, {"weight_bits", decimal(m.WeightBits)},
-		{"rules", map[bool]string{false: rules, true: "own_funds"}[m.OwnFunds]},
+		{"rules", either(m.OwnFunds, "own_funds", rules)},
 		{"leave_out", fmt.Sprintf("%q", m.LeaveOut)},
-		{"outside", map[bool]string{false: outside, true: "income"}[m.Outside]},
+		{"outside", either(m.Outside, "income", outside)},
 		{"min_sources", decimal(m.MinSources)},
-		{"mismatch", map[bool]string{false: "ignore", true: "fail"}[m.FailOnMismatch]},
-		{"randomizer", map[bool]string{false: "short", true: "full"}[m.FullRandomizer]},
+		{"mismatch", either(m.FailOnMismatch, "fail", "ignore")},
+		{"randomizer", either(m.FullRandomizer, "full", "short")},
 		{"disclosure.max_single_source", limitText(m.LimitDisclosure, decimal(m.MaxSingleSource))},
 		{"covers", m.Covers}, {"max_runs", decimal(m.MaxRuns)},
 		{"max_accounts", decimal(m.MaxAccounts)}, {"max_edges", decimal(m.MaxEdges)},
@@ -147,6 +147,14 @@ func (m PropagateManifest) Fields() []Field {
 	}
 	fields = append(fields, Field{"max_unmatched", limitText(m.LimitUnmatched, shareText(m.MaxUnmatched))})
 	return append(fields, m.methodFields()...)
+}
+
+// either returns the text of a field that has two values.
+func either(set bool, yes, no string) string {
+	if set {
+		return yes
+	}
+	return no
 }
 
 // limitText returns an optional limit as text.
@@ -166,7 +174,7 @@ func fraction(d uint64, bits uint32) string {
 	if bits > 64 {
 		return fmt.Sprintf("%d/2^%d", d, bits)
 	}
-	number, unit := new(big.Int).SetUint64(d), new(big.Int).Lsh(big.NewInt(1), uint(bits))
+	number, unit := new(big.Int).SetUint64(d), powerOfTwo(int(bits))
 	for digits, power := 0, big.NewInt(1); ; digits, power = digits+1, power.Mul(power, big.NewInt(10)) {
 		value := nearest(new(big.Int).Mul(number, power), unit)
 		if nearest(new(big.Int).Mul(value, unit), power).Cmp(number) != 0 {
@@ -337,10 +345,7 @@ func Compare(own []Field, theirs []Field, member string) error {
 
 // deadlineText returns a deadline as text, such that different deadlines have different texts.
 func deadlineText(deadline uint64) string {
-	if deadline == 0 {
-		return "none"
-	}
-	return strconv.FormatUint(deadline, 10) + " (Unix time)"
+	return either(deadline == 0, "none", fmt.Sprint(deadline, " (Unix time)"))
 }
 
 func decimal(x uint32) string        { return strconv.FormatUint(uint64(x), 10) }

@@ -25,10 +25,7 @@ const minAlertBits = 24
 
 // Method returns [Flow] or [Neighbourhood].
 func (m PropagateManifest) Method() string {
-	if m.Neighbourhood {
-		return Neighbourhood
-	}
-	return Flow
+	return either(m.Neighbourhood, Neighbourhood, Flow)
 }
 
 // Iterations returns the number of iterations in a period.
@@ -57,13 +54,9 @@ func shareOf(accounts int, share uint32) int {
 
 // methodFields returns the fields that select the method and limit disclosure.
 func (m PropagateManifest) methodFields() []Field {
-	opened := "all"
-	if m.OpenShare > 0 {
-		opened = shareText(m.OpenShare)
-	}
 	fields := []Field{
 		{"method", m.Method()}, {"min_amount", scaledText(m.MinAmount, 10_000)},
-		{"noise", shareText(m.Noise)}, {"open_share", opened},
+		{"noise", shareText(m.Noise)}, {"open_share", either(m.OpenShare > 0, shareText(m.OpenShare), "all")},
 	}
 	if m.OwnKey() {
 		fields = append(fields, Field{"alert_share", limitText(m.AlertShare > 0, shareText(m.AlertShare))})

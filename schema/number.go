@@ -82,23 +82,22 @@ func AppendInt(dst []byte, x *big.Int, width int) []byte {
 	if x.BitLen() >= 8*width {
 		panic("schema: integer does not fit its width")
 	}
-	return AppendUint(dst, new(big.Int).Add(x, bias(width)), width)
+	return AppendUint(dst, new(big.Int).Add(x, powerOfTwo(8*width-1)), width)
 }
 
 // Ints splits data into signed integers of width bytes. Each must satisfy |x| <= bound. width must
 // be at least IntWidth(bound).
 func Ints(data []byte, width int, bound *big.Int) ([]*big.Int, error) {
-	out, err := Uints(data, width, new(big.Int).Lsh(big.NewInt(1), uint(8*width)))
+	out, err := Uints(data, width, powerOfTwo(8*width))
 	if err != nil {
 		return nil, err
 	}
 	for i, x := range out {
-		if x.Sub(x, bias(width)).CmpAbs(bound) > 0 {
+		if x.Sub(x, powerOfTwo(8*width-1)).CmpAbs(bound) > 0 {
 			return nil, fmt.Errorf("integer %d is out of range", i)
 		}
 	}
 	return out, nil
 }
 
-// bias returns 2^(8·width-1).
-func bias(width int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(8*width-1)) }
+func powerOfTwo(n int) *big.Int { return new(big.Int).Lsh(big.NewInt(1), uint(n)) }

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"crypto/ecdh"
-	"crypto/ed25519"
 	"fmt"
 	"math/big"
 	"slices"
@@ -94,8 +93,7 @@ func lowOrder(key [32]byte) bool {
 // (RFC 7748, section 4.1). It maps the neutral element, y = 1, to 0.
 func montgomery(key [32]byte) [32]byte {
 	one := big.NewInt(1)
-	p := new(big.Int).Lsh(one, 255)
-	p.Sub(p, big.NewInt(19))
+	p := new(big.Int).Sub(powerOfTwo(255), big.NewInt(19))
 	key[31] &= 0x7f // clear the sign of x
 	slices.Reverse(key[:])
 	y := new(big.Int).SetBytes(key[:])
@@ -137,9 +135,4 @@ func (r *Roster) Digest() [32]byte { return r.digest }
 func (r Roster) WithFormer() *Roster {
 	r.former = true
 	return &r
-}
-
-// verify reports whether signature is a valid signature of member i.
-func (r *Roster) verify(i int, message, signature []byte) bool {
-	return ed25519.Verify(r.members[i].Sign[:], message, signature)
 }

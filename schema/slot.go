@@ -29,6 +29,11 @@ const (
 // is noise. Count it and ignore it.
 var ErrUntrusted = errors.New("untrusted record")
 
+// untrusted returns an error that wraps [ErrUntrusted].
+func untrusted(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrUntrusted, fmt.Sprintf(format, args...))
+}
+
 // Part is the number of a part of a message, from 0, or [HeadPart].
 type Part int
 
@@ -71,31 +76,30 @@ const FirstHeads = "risk.*.*.0." + All + ".*.head"
 // not return. The errors wrap [ErrUntrusted].
 func ParseSubject(subject string) (Slot, error) {
 	if len(subject) > 256 {
-		return Slot{}, fmt.Errorf("%w: subject of %d characters", ErrUntrusted, len(subject))
+		return Slot{}, untrusted("subject of %d characters", len(subject))
 	}
 	tokens := strings.Split(subject, ".")
 	if len(tokens) != 7 || tokens[0] != "risk" {
-		return Slot{}, fmt.Errorf("%w: subject %q is not risk.<session>.<protocol>.<round>.<to>.<from>.<part>",
-			ErrUntrusted, subject)
+		return Slot{}, untrusted("subject %q is not risk.<session>.<protocol>.<round>.<to>.<from>.<part>", subject)
 	}
 	slot := Slot{Session: tokens[1], Proto: tokens[2], To: tokens[4], From: tokens[5], Part: HeadPart}
 	round, page, paged := strings.Cut(tokens[3], "-")
 	var ok bool
 	if slot.Round, ok = parseNumber(round, MaxRound); !ok {
-		return Slot{}, fmt.Errorf("%w: subject %q: bad round", ErrUntrusted, subject)
+		return Slot{}, untrusted("subject %q: bad round", subject)
 	}
 	if slot.Page, ok = parseNumber(page, MaxPage); paged && (!ok || slot.Page == 0) {
-		return Slot{}, fmt.Errorf("%w: subject %q: bad page", ErrUntrusted, subject)
+		return Slot{}, untrusted("subject %q: bad page", subject)
 	}
 	if tokens[6] != "head" {
 		part, ok := parseNumber(tokens[6], MaxPart)
 		if !ok {
-			return Slot{}, fmt.Errorf("%w: subject %q: bad part", ErrUntrusted, subject)
+			return Slot{}, untrusted("subject %q: bad part", subject)
 		}
 		slot.Part = Part(part)
 	}
 	if err := slot.Validate(); err != nil {
-		return Slot{}, fmt.Errorf("%w: subject %q: %v", ErrUntrusted, subject, err)
+		return Slot{}, untrusted("subject %q: %v", subject, err)
 	}
 	return slot, nil
 }
@@ -142,26 +146,15 @@ func validateToken(kind, token string, limit int) error {
 	if token == "" || len(token) > limit {
 		return fmt.Errorf("%s %.40q must have 1 to %d characters", kind, token, limit)
 	}
-	for _, c := range []byte(token) {
-		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
-		if !letter && (c < '0' || c > '9') && c != '-' && c != '_' {
-			return fmt.Errorf("%s %.40q may hold only letters, digits, - and _", kind, token)
-		}
+	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+	if strings.TrimLeft(token, alphabet) != "" {
+		return fmt.Errorf("%s %.40q may hold only letters, digits, - and _", kind, token)
 	}
 	return nil
 }
 
 // parseNumber parses a decimal number of at most max, without a sign or leading zeros.
 func parseNumber(token string, max int) (int, bool) {
-	if len(token) == 0 || len(token) > 7 || token[0] == '0' && len(token) > 1 {
-		return 0, false
-	}
-	n := 0
-	for _, c := range []byte(token) {
-		if c < '0' || c > '9' {
-			return 0, false
-		}
-		n = 10*n + int(c-'0')
-	}
-	return n, n <= max
+	n, err := strconv.Atoi(token)
+	return n, err == nil && 0 <= n && n <= max && strconv.Itoa(n) == token
 }

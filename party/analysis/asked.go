@@ -84,8 +84,7 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 // lookUp fills in what the bank knows of an asked account.
 func (r *Result) lookUp(a *Asked) {
 	w := r.work()
-	e := cmp.Or(w.own(r, ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}),
-		w.own(r, ledger.Endpoint{Bank: r.Run.Bank, ID: ledger.NormalizeID(a.ID)}))
+	e := cmp.Or(w.own(r, r.endpoint(a.ID)), w.own(r, r.endpoint(ledger.NormalizeID(a.ID))))
 	if e == nil {
 		return
 	}

@@ -56,7 +56,7 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 	if !known || !r.ledger.Rules.Neighbourhood {
 		return nil
 	}
-	n, list := r.neighbours(), r.counterparties(ledger.Endpoint{Bank: r.Run.Bank, ID: id})
+	n, list := r.neighbours(), r.counterparties(r.endpoint(id))
 	for i := range list {
 		c := &list[i]
 		c.Share = c.Weight / n.degree[self]
@@ -120,7 +120,7 @@ func contribution(c Counterparty) string {
 	if c.Contribution == nil {
 		return human.Unknown
 	}
-	return fmt.Sprintf("%.4f", *c.Contribution)
+	return number(*c.Contribution, 4)
 }
 
 // explainNeighbourhood says who is around an account, and how much of g the bank can explain.
@@ -135,7 +135,7 @@ func (r *Result) explainNeighbourhood(a Account) string {
 		if c.Unconfirmed {
 			c.Bank += " (unconfirmed)"
 		}
-		t.Add(human.Printable(c.Name), c.Bank, fmt.Sprintf("%.2f", c.Received), fmt.Sprintf("%.2f", c.Paid),
+		t.Add(human.Printable(c.Name), c.Bank, number(c.Received, 2), number(c.Paid, 2),
 			percent(c.Share), contribution(c))
 	}
 	inside := *cmp.Or(others(list).Contribution, new(0.0))

@@ -56,7 +56,7 @@ func (r *Result) explainScore(a Account) string {
 	if !a.Local {
 		t.Add(parts[2], "from other banks, directly or through accounts of "+r.Run.Bank)
 	}
-	t.Add(fmt.Sprintf("%.4f", a.Final), "total")
+	t.Add(number(a.Final, 4), "total")
 	return text + "\n" + t.String()
 }
 
@@ -111,7 +111,7 @@ func (r *Result) explainIncome(a Account) string {
 			if p.Unconfirmed {
 				p.Bank += " (unconfirmed)"
 			}
-			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, fmt.Sprintf("%.2f", p.Amount), percent(p.Share))
+			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, number(p.Amount, 2), percent(p.Share))
 		}
 	}
 	return t.String()
@@ -156,7 +156,7 @@ func apportion(sum float64, parts ...float64) []string {
 	}
 	text := make([]string, len(parts))
 	for i, n := range units {
-		text[i] = fmt.Sprintf("%.4f", n*unit)
+		text[i] = number(n*unit, 4)
 	}
 	return text
 }

@@ -78,7 +78,7 @@ func (r *Result) Members(c *Case) []Member {
 		for _, row := range b.of(b.number(a.ID)) {
 			all.Add(b.flow(row))
 		}
-		at := ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}
+		at := r.endpoint(a.ID)
 		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all.When, 0, r.reason(a.Account))
 	}
 	for _, p := range c.Counterparties {

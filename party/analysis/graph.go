@@ -106,7 +106,7 @@ func (r *Result) links(c caseView) (alerts []*graphNode, links []link) {
 		}
 		n := alerts[len(alerts)-1]
 		n.alert = true
-		nodes[ledger.Endpoint{Bank: r.Run.Bank, ID: a.ID}] = n
+		nodes[r.endpoint(a.ID)] = n
 	}
 	for i, p := range c.Contacts[:listed(len(c.Contacts), drawnContacts-shown/3)] {
 		class, detail := "foreign", p.Bank

@@ -9,11 +9,6 @@ import (
 	"riskprop/party/ledger"
 )
 
-// isIncome reports whether an edge counts as income of an account of the bank.
-func isIncome(l *ledger.Ledger, e ledger.Edge) bool {
-	return e.Destination.Bank == l.Bank && !e.LeftOut
-}
-
 // income is what an account has received.
 type income struct {
 	total   float64
@@ -66,7 +61,7 @@ func inboundOf(l *ledger.Ledger, periods int) inbound {
 	end, _ := l.Period(periods)
 	counted := parallel.Collect(end, stride, func(from, to int, add func(uint32)) {
 		for i := from; i < to; i++ {
-			if isIncome(l, l.Entry(i)) {
+			if e := l.Entry(i); e.Destination.Bank == l.Bank && !e.LeftOut {
 				add(uint32(i))
 			}
 		}

@@ -222,6 +222,11 @@ type Result struct {
 	work          func() *casework
 }
 
+// endpoint returns an account of the bank.
+func (r *Result) endpoint(id string) ledger.Endpoint {
+	return ledger.Endpoint{Bank: r.Run.Bank, ID: id}
+}
+
 // newResult works out what the scores of a bank mean. It completes the description of the run.
 func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	run.Software = config.Build()

@@ -72,7 +72,7 @@ func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
 	in, payees := inboundOf(l, run.Periods), foreignPayees(l, run.Unconfirmed)
 	payments := l.Itemized()
 	list, aloneScores := make([]Account, len(scores)), make([]float64, len(scores))
-	each(len(scores), func(i int) {
+	parallel.Each(len(scores), stride, func(i int) {
 		s := scores[i]
 		at, _ := l.Index(s.ID)
 		s.Initial = round(s.Initial)
@@ -107,15 +107,6 @@ func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
 // stride is the number of accounts or edges that a processor takes at a time.
 const stride = 1 << 10
 
-// each calls do for the numbers below n, on all processors.
-func each(n int, do func(i int)) {
-	parallel.Ranges(n, stride, func(from, to int) {
-		for i := from; i < to; i++ {
-			do(i)
-		}
-	})
-}
-
 // baselines returns three scores for each of the ledger's accounts: without any other account,
 // from the scores that never leave the bank, and alone. What leaves the bank and comes back is in
 // the last only, and only with the neighbourhood method.
@@ -133,7 +124,7 @@ func (r Run) baselines(l *ledger.Ledger) (self, inside, alone []ledger.Score) {
 // rank fills in the ranks, and what follows from them.
 func rank(list []Account, scores []ledger.Score, alone []float64) {
 	joint, single := openRanking(scores), newRanking(alone)
-	each(len(list), func(i int) {
+	parallel.Each(len(list), stride, func(i int) {
 		a := &list[i]
 		a.RankAlone, _ = single.of(alone[i])
 		if a.Withheld {
@@ -229,7 +220,7 @@ func openRanking(scores []ledger.Score) ranking {
 			open = append(open, s.Final)
 		}
 	}
-	each(len(open), func(i int) { open[i] = round(open[i]) })
+	parallel.Each(len(open), stride, func(i int) { open[i] = round(open[i]) })
 	return newRanking(open)
 }
 

@@ -304,15 +304,14 @@ func (s *Session) leftOut() []string {
 
 // agreedLimits lists the limits in the manifest of a propagation.
 func (s *Session) agreedLimits() string {
-	limit := func(name, none, noun string) string {
-		at := slices.IndexFunc(s.Parameters, func(p Parameter) bool { return p.Name == name })
-		if at < 0 || s.Parameters[at].Value == none {
-			return "no limit on " + noun
-		}
-		return "at most " + s.Parameters[at].Value + " " + noun
+	accounts, single := "no limit on", "no limit on"
+	if s.manifest.MaxAccounts > 0 {
+		accounts = fmt.Sprint("at most ", s.manifest.MaxAccounts)
 	}
-	return limit("max_accounts", "0", "accounts of a bank") + ", " +
-		limit("disclosure.max_single_source", "none", "accounts with a single foreign source")
+	if s.manifest.LimitDisclosure {
+		single = fmt.Sprint("at most ", s.manifest.MaxSingleSource)
+	}
+	return accounts + " accounts of a bank, " + single + " accounts with a single foreign source"
 }
 
 // privateDuties are the limits on disclosure that each bank applies under encryption.

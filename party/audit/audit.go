@@ -253,26 +253,25 @@ func errNoSession(id, source string) error {
 // propagations with the same data, or if there were no scores to compare with a file: then the
 // report would not be about what was asked.
 func (a *audit) checkUse(r *Report) error {
-	var replayed, scored bool
 	runs := 0
 	for _, s := range r.Sessions {
 		if s.Bank != nil && s.Protocol == schema.Propagate {
 			runs++
 		}
-		replayed = replayed || s.Bank != nil
-		scored = scored || s.Bank != nil && s.Bank.Scores != nil
 	}
-	if runs > 1 {
+	replayed := r.replayed()
+	scored := replayed != nil && replayed.Bank.Scores != nil
+	switch {
+	case runs > 1:
 		return errors.New("there are several propagations, and the bank's data are those of one: " +
 			"name it under --session")
-	}
-	switch intact := !slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds }); {
-	case a.Grant != "" && !replayed && intact:
+	case !r.logsHold():
+	case a.Grant != "" && replayed == nil:
 		return fmt.Errorf("%s is for the session %s, which is not among those that were audited",
 			a.Grant, a.bank.grant.Session.ID)
-	case a.Scores != "" && !scored && intact && !r.differs():
-		return fmt.Errorf("there are no scores with which %s could be compared: "+
-			"name a session that has opened some", a.Scores)
+	case a.Scores != "" && !scored && !r.differs():
+		return fmt.Errorf("there are no scores with which %s could be compared: name a session that has opened some",
+			a.Scores)
 	}
 	return nil
 }
@@ -329,9 +328,7 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 	if err := one.inspect(ctx, s.log, described.Session, x, reader); err != nil {
 		return nil, err
 	}
-	one.timeline()
-	one.judge(end, a.now())
-	a.describeResult(one, described, end.machine)
+	a.assess(one, end)
 	if a.bank == nil || !a.bank.covers(described.Session) || !one.Holds && !one.Unfinished {
 		return one, nil // a replay on a log that lacks something would accuse the wrong party
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -158,11 +157,12 @@ func (s *Session) otherEnd(machine *party.Machine, failure error) string {
 
 // wentOn reports whether a member has signed a head after a round.
 func (s *Session) wentOn(name string, round int) bool {
-	return slices.ContainsFunc(s.Rounds, func(r session.Round) bool {
-		return r.Round > round && slices.ContainsFunc(r.Heads, func(head session.Head) bool {
-			return head.Member == name && !head.Abort
-		})
-	})
+	return slices.ContainsFunc(s.Rounds, func(r session.Round) bool { return r.Round > round && sentIn(r, name) })
+}
+
+// sentIn reports whether a member has a head in a round that is no abort.
+func sentIn(r session.Round, name string) bool {
+	return slices.ContainsFunc(r.Heads, func(head session.Head) bool { return head.Member == name && !head.Abort })
 }
 
 // problem says what the difference means.
@@ -181,14 +181,17 @@ func (b *Bank) problem() string {
 // the first round only. Failure is why its run ended.
 func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *session.Description,
 	firstRound bool) (m *party.Machine, failure, err error) {
-	machine, l, err := a.bankMachine(ctx, src, s)
+	var l *ledger.Ledger
+	if s.Proto == schema.Propagate {
+		if l, err = a.bank.readLedger(s); err != nil {
+			return nil, nil, err
+		}
+		result.Unscored, result.Small = l.Counts.Unscored, l.Counts.Small
+		result.margin = l.Entries() > l.Len()
+	}
+	machine, err := a.bankMachine(ctx, src, s, l)
 	if err != nil {
 		return nil, nil, err
-	}
-	if l != nil {
-		result.Unscored = l.Counts.Unscored
-		result.Small = l.Counts.Small
-		result.margin = l.Entries() > l.Len()
 	}
 	w := &witness{Log: src.log, machine: machine, firstRound: firstRound}
 	w.keyless = a.bank.grant != nil && !s.Propagate.OwnKey()
@@ -212,40 +215,37 @@ func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *sessi
 	return machine, failure, err
 }
 
-// bankMachine returns the machine of the member's party in a session, and its data for a propagation.
-func (a *audit) bankMachine(ctx context.Context, src *source,
-	s *session.Description) (*party.Machine, *ledger.Ledger, error) {
+// bankMachine returns the machine of the member's party in a session. A key generation has no ledger.
+func (a *audit) bankMachine(ctx context.Context, src *source, s *session.Description,
+	l *ledger.Ledger) (*party.Machine, error) {
 	if s.Proto == schema.Keygen {
 		if a.bank.member == nil {
 			first, err := keygen.Start(s.Keygen, s.Roster)
-			m, err := a.bank.granted(s, first, err)
-			return m, nil, err
+			return a.bank.granted(s, first, err)
 		}
-		m, err := keygen.NewMachine(s.Keygen, s.Roster, a.bank.member, [32]byte{})
-		return m, nil, err
+		return keygen.NewMachine(s.Keygen, s.Roster, a.bank.member, [32]byte{})
 	}
 	key, err := a.key(ctx, s.KeySession())
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	c := propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID}
-	if c.Ledger, err = a.bank.readLedger(s); err != nil {
-		return nil, nil, err
-	}
+	c := propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID, Ledger: l}
 	if a.bank.member == nil {
 		first, err := propagate.Start(c)
-		m, err := a.bank.granted(s, first, err)
-		return m, c.Ledger, err
+		return a.bank.granted(s, first, err)
 	}
 	if !s.Propagate.OwnKey() {
-		share, err := a.client.KeyShare(ctx, a.keyLog(src, s), s.Propagate.KeySession)
+		log := src.log // if no source has the key generation, the member may have a backup of its share
+		if found, err := a.source(s.KeySession()); err == nil {
+			log = found.log
+		}
+		share, err := a.client.KeyShare(ctx, log, s.Propagate.KeySession)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		c.Share = share.Share
 	}
-	m, err := propagate.NewMachine(c, a.bank.member)
-	return m, c.Ledger, err
+	return propagate.NewMachine(c, a.bank.member)
 }
 
 // granted returns the machine of a member that has granted the keys of a session.
@@ -255,15 +255,6 @@ func (b *bank) granted(s *session.Description, first party.Round, err error) (*p
 	}
 	self, _ := s.Roster.Index(b.name) // ReadGrant has checked it
 	return party.NewReplay(s.Session, self, b.grant.Keys, first)
-}
-
-// keyLog returns the log that has the key generation of a propagation, or that of the propagation
-// if none is known to have it: the member may have a backup of its share.
-func (a *audit) keyLog(src *source, s *session.Description) bus.Log {
-	if found, err := a.source(s.KeySession()); err == nil {
-		return found.log
-	}
-	return src.log
 }
 
 // readLedger sets the folder to that of a session, and reads the member's data with its rules.

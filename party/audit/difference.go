@@ -84,9 +84,7 @@ func (b *bank) sessionKeys(s *session.Description, input [32]byte) (party.Sessio
 // message returns what the member has sent to itself in a round.
 func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys, s *session.Description,
 	round int) ([]byte, error) {
-	head := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: schema.All, From: b.name,
-		Part: schema.HeadPart}
-	event, err := node.ReadHead(ctx, log, s.Roster, head)
+	event, err := node.ReadHead(ctx, log, s.Roster, s.HeadSlot(round, b.name))
 	if err != nil {
 		return nil, err
 	}

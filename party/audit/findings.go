@@ -131,8 +131,7 @@ func (s *Session) find(f Finding) {
 // head came too late, or after it had left, may have written anything.
 func (s *Session) counts(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
-	sent := func(head session.Head) bool { return head.Member == slot.From && !head.Abort }
-	if slot.To == schema.All || at < 0 || !slices.ContainsFunc(s.Rounds[at].Heads, sent) {
+	if slot.To == schema.All || at < 0 || !sentIn(s.Rounds[at], slot.From) {
 		return false
 	}
 	return slot.Round < s.status.Round || s.State == session.Ended

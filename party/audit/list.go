@@ -105,7 +105,11 @@ func allSessions(
 			}
 			return nil
 		}
-		others = appendOther(others, r)
+		slot, err := schema.ParseSubject(r.Subject)
+		head, wrong := schema.DecodeHead(r.Data) // whoever has signed it
+		if err == nil && wrong == nil && len(head.Parts) > 0 && !slices.Contains(others, slot.Session) {
+			others = append(others, slot.Session)
+		}
 		return nil
 	})
 	if err != nil {
@@ -122,16 +126,6 @@ func allSessions(
 		return slices.ContainsFunc(sessions, func(s party.Session) bool { return s.ID == id })
 	})
 	return sessions, others, nil
-}
-
-// appendOther appends the session that a head has begun, whoever has signed it. Notes begin none.
-func appendOther(names []string, r bus.Record) []string {
-	slot, err := schema.ParseSubject(r.Subject)
-	head, wrong := schema.DecodeHead(r.Data)
-	if err != nil || wrong != nil || len(head.Parts) == 0 || slices.Contains(names, slot.Session) {
-		return names
-	}
-	return append(names, slot.Session)
 }
 
 // shorten lists the first of some names.
@@ -166,9 +160,7 @@ func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (
 	if err != nil {
 		return nil, fmt.Errorf("replaying %s: %w", named.ID, err)
 	}
-	one.timeline()
-	one.judge(end, a.now())
-	a.describeResult(one, described, end.machine)
+	a.assess(one, end)
 	return one, nil
 }
 
@@ -195,17 +187,8 @@ func sessionTable(log string, members []string, list []*Session) string {
 		if outcome == unknownOutcome {
 			outcome = "failed verification: " + s.Problem
 		}
-		table.Add(s.Session, kind(s.Protocol), began, took, s.keySession(), software, outcome)
+		key := cmp.Or(s.manifest.KeySession, human.Unknown)
+		table.Add(s.Session, kind(s.Protocol), began, took, key, software, outcome)
 	}
 	return fmt.Sprintf("Sessions of %s on %s:\n\n%s", human.List(members), log, table.String())
-}
-
-// keySession returns the key generation of a propagation, or "-".
-func (s *Session) keySession() string {
-	for _, p := range s.Parameters {
-		if p.Name == "key_session" {
-			return p.Value
-		}
-	}
-	return human.Unknown
 }

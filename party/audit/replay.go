@@ -281,8 +281,7 @@ func (s *Session) gap() string {
 	}
 	for _, r := range s.Rounds {
 		for _, name := range r.Absent {
-			head := schema.Slot{Session: s.Session, Proto: s.Protocol, Round: r.Round,
-				To: schema.All, From: name, Part: schema.HeadPart}
+			head := party.Session{Proto: s.Protocol, ID: s.Session}.HeadSlot(r.Round, name)
 			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] {
 				missing = append(missing, head.Subject())
 			}
@@ -294,17 +293,18 @@ func (s *Session) gap() string {
 	return ". Nothing valid is there under " + human.List(missing)
 }
 
-// describeResult fills in what is known of the session's key, and of how the scores were opened.
-func (a *audit) describeResult(s *Session, described *session.Description, machine *party.Machine) {
-	id := described.ID
-	if s.Protocol == schema.Propagate {
-		id = described.Propagate.KeySession
-	} else if key, ok := machine.Round().(*keygen.Done); ok {
-		a.keys[id] = key
-	}
-	key := a.keys[id]
+// assess completes a session that was replayed and inspected: its timeline, whether it holds, its
+// key, and how the scores were opened.
+func (a *audit) assess(s *Session, e *end) {
+	s.timeline()
+	s.judge(e, a.now())
+	key := a.keys[s.manifest.KeySession]
 	s.KeyBits, s.Threshold = int(s.manifest.KeyBits), int(s.manifest.Threshold) // of a session with its own key
-	if done, ok := machine.Round().(*propagate.Done); ok {
+	switch done := e.machine.Round().(type) {
+	case *keygen.Done:
+		key = done
+		a.keys[s.Session] = done
+	case *propagate.Done:
 		key = cmp.Or(done.Key, key)
 		s.Alerts = done.Report.Alerts
 		s.Without = done.Report.Excluded

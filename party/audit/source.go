@@ -240,11 +240,12 @@ func (a *audit) identifyFiles(r *Report) ([]File, error) {
 		return nil, nil
 	}
 	paths := slices.Clone(a.Files)
-	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.Data != "" }) {
+	s := r.replayed()
+	if s != nil && s.Bank.Data != "" {
 		paths = append(paths, filepath.Join(a.bank.folder, config.AccountsFile),
 			filepath.Join(a.bank.folder, config.TransactionsFile))
 	}
-	if slices.ContainsFunc(r.Sessions, func(s *Session) bool { return s.Bank != nil && s.Bank.margin }) {
+	if s != nil && s.Bank.margin {
 		paths = append(paths, filepath.Join(a.bank.folder, config.MarginFile))
 	}
 	if a.Scores != "" {

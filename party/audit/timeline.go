@@ -12,7 +12,7 @@ import (
 // timeline fills in when the session took place, which programs took part, and who was waited for.
 func (s *Session) timeline() {
 	s.Rounds = joinAborts(s.Rounds, s.status.Round)
-	versions, waits := make(map[string][]string), make(map[string]*Wait)
+	versions, waits := make(map[string][]string), make(map[string]Wait)
 	for i, r := range s.Rounds {
 		if s.Began.IsZero() || r.First.Before(s.Began) {
 			s.Began = r.First
@@ -21,27 +21,24 @@ func (s *Session) timeline() {
 			s.Ended = r.Last
 		}
 		for _, head := range r.Heads {
-			if known := versions[head.Member]; len(known) == 0 || known[len(known)-1] != head.Software {
-				versions[head.Member] = append(known, head.Software)
-			}
+			versions[head.Member] = append(versions[head.Member], head.Software)
 		}
 		for _, w := range s.waits(i) {
-			if waits[w.Party] == nil {
-				waits[w.Party] = &Wait{Party: w.Party}
-			}
 			sum := waits[w.Party]
+			sum.Party = w.Party
 			sum.Seconds += w.Seconds
 			if w.Seconds > sum.Longest {
 				sum.Longest, sum.Round = w.Seconds, r.Name
 			}
+			waits[w.Party] = sum
 		}
 	}
 	for _, name := range s.members {
 		if versions[name] != nil {
-			s.Software = append(s.Software, Program{name, strings.Join(versions[name], ", then ")})
+			s.Software = append(s.Software, Program{name, strings.Join(slices.Compact(versions[name]), ", then ")})
 		}
-		if w := waits[name]; w != nil {
-			s.Waits = append(s.Waits, *w)
+		if w, waited := waits[name]; waited {
+			s.Waits = append(s.Waits, w)
 		}
 	}
 }
@@ -96,16 +93,21 @@ func (s *signed) decided(round, next int) time.Time {
 // decided is when the members have voted, if they have.
 func waitsOf(r session.Round, missing []string, decided time.Time) []Wait {
 	var waits []Wait
-	last, end := time.Time{}, decided
+	var before, last time.Time // of the last two heads
+	latest, end := "", decided
 	for _, head := range r.Heads {
-		if head.Abort {
+		switch {
+		case head.Abort:
 			end = head.Time
-		} else if head.Time.After(last) {
-			last = head.Time
+		case head.Time.After(last):
+			before, last = last, head.Time
+			latest = head.Member
+		case head.Time.After(before):
+			before = head.Time
 		}
 	}
-	if member, seconds := lastOf(r); member != "" && len(missing) == 0 {
-		waits = append(waits, Wait{Party: member, Seconds: seconds, Round: r.Name, until: last})
+	if !before.IsZero() && len(missing) == 0 {
+		waits = append(waits, Wait{Party: latest, Seconds: last.Sub(before).Seconds(), Round: r.Name, until: last})
 	}
 	for _, absent := range missing {
 		if !last.IsZero() && end.After(last) {
@@ -113,23 +115,4 @@ func waitsOf(r session.Round, missing []string, decided time.Time) []Wait {
 		}
 	}
 	return waits
-}
-
-// lastOf returns the member whose head was the last of a round, and how long after the one before.
-func lastOf(r session.Round) (member string, seconds float64) {
-	var before, last time.Time
-	for _, head := range r.Heads {
-		switch {
-		case head.Abort:
-		case head.Time.After(last):
-			before, last = last, head.Time
-			member = head.Member
-		case head.Time.After(before):
-			before = head.Time
-		}
-	}
-	if before.IsZero() {
-		return "", 0
-	}
-	return member, last.Sub(before).Seconds()
 }

@@ -13,13 +13,15 @@ import (
 
 // conclude fills in what follows from the sessions.
 func (r *Report) conclude() {
-	r.Holds = !r.differs()
-	for _, s := range r.Sessions {
-		r.Holds = r.Holds && s.Holds
-	}
+	r.Holds = r.logsHold() && !r.differs()
 	r.Verdict = r.verdict()
 	r.Warnings = r.warnings()
 	r.Answers = r.answers()
+}
+
+// logsHold reports whether the log of every session holds.
+func (r *Report) logsHold() bool {
+	return !slices.ContainsFunc(r.Sessions, func(s *Session) bool { return !s.Holds })
 }
 
 // broken reports whether the log of a session does not hold, whatever may follow.
@@ -70,7 +72,11 @@ func (r *Report) verdict() string {
 	}
 	for _, s := range r.Sessions {
 		if s.Unfinished {
-			return fmt.Sprintf("The %s has not ended%s: it waits for %s", s.title(), r.orCut(), s.awaited())
+			cut := ", or the file lacks what followed"
+			if r.live {
+				cut = ""
+			}
+			return fmt.Sprintf("The %s has not ended%s: it waits for %s", s.title(), cut, s.awaited())
 		}
 	}
 	verb := "is"
@@ -88,14 +94,6 @@ func (r *Report) verdict() string {
 		text += ". " + strings.Join(without, ". ")
 	}
 	return text
-}
-
-// orCut says that a file may have been cut.
-func (r *Report) orCut() string {
-	if r.live {
-		return ""
-	}
-	return ", or the file lacks what followed"
 }
 
 // awaited says for whom a session waits, and where.

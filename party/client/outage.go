@@ -40,14 +40,12 @@ func (r *outageReporter) tick(now time.Time) {
 }
 
 func (r *outageReporter) report(now time.Time, outage jet.Outage) {
-	waited := now.Sub(r.since).Round(time.Second)
+	format := "  no answer from the log for %v: %s"
 	if errors.Is(outage.Err, jet.ErrFull) || errors.Is(outage.Err, jet.ErrBehind) ||
 		errors.Is(outage.Err, jet.ErrDamaged) {
-		// The log does answer.
-		r.Notify(Outage, "  waiting for %v: %s", waited, human.OneLine(outage.Err))
-		return
+		format = "  waiting for %v: %s" // the log does answer
 	}
-	r.Notify(Outage, "  no answer from the log for %v: %s", waited, human.OneLine(outage.Err))
+	r.Notify(Outage, format, now.Sub(r.since).Round(time.Second), human.OneLine(outage.Err))
 }
 
 // ReportOutages reports a log's outages until stop is called.

@@ -153,7 +153,8 @@ func parseConsortium(file string, data []byte) (*Consortium, error) {
 	}
 	c := &Consortium{Threshold: int(m.count("threshold", schema.MaxMembers))}
 	digest := m.hex32("roster")
-	for _, entry := range m.mappings("members", schema.MaxMembers, "name", "sign", "seal", "nkey") {
+	for i, node := range m.nodes("members", schema.MaxMembers) {
+		entry := m.doc.mapping(fmt.Sprintf("members[%d]", i), node, []string{"name", "sign", "seal", "nkey"})
 		p := Public{Version: fileVersion, Role: Member}
 		entry.public(&p)
 		c.Members = append(c.Members, p)
@@ -206,10 +207,9 @@ func (c *Consortium) Fingerprint() string {
 }
 
 func fingerprint(digest [32]byte) string {
-	digits := hex.EncodeToString(digest[:16])
 	var groups []string
-	for group := range slices.Chunk([]byte(digits), 4) {
-		groups = append(groups, string(group))
+	for group := range slices.Chunk(digest[:16], 2) {
+		groups = append(groups, hex.EncodeToString(group))
 	}
 	return strings.Join(groups, "-")
 }

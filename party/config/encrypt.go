@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
@@ -77,15 +78,15 @@ func decrypt(file string, data, passphrase []byte) ([]byte, error) {
 	identity.SetMaxWorkFactor(maxWorkFactor)
 	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(data)), identity)
 	if mismatch, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
-		if len(mismatch.StanzaTypes) == 1 && mismatch.StanzaTypes[0] == "scrypt" {
+		if slices.Equal(mismatch.StanzaTypes, []string{"scrypt"}) {
 			return nil, fmt.Errorf("%s: wrong passphrase", file)
 		}
 		return nil, fmt.Errorf("%s: the file is encrypted, but not with a passphrase", file)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: the encrypted file is damaged: %w", file, err)
+	var plaintext []byte
+	if err == nil {
+		plaintext, err = readAll(r, len(data)) // it is shorter than the file
 	}
-	plaintext, err := readAll(r, len(data)) // it is shorter than the file
 	if err != nil {
 		clear(plaintext)
 		return nil, fmt.Errorf("%s: the encrypted file is damaged: %w", file, err)

@@ -122,10 +122,7 @@ func parseKeyShare(file string, data []byte) (KeyShare, error) {
 		Threshold:    int(manifest.Threshold), Kappa: int(manifest.Kappa),
 	}}
 	share.Share = m.number("share")
-	if err := m.verdict(nil); err != nil {
-		return KeyShare{}, err
-	}
-	return share, nil
+	return share, m.verdict(nil)
 }
 
 // complete checks a share that was parsed, and makes its key usable.
@@ -134,7 +131,8 @@ func (k *KeyShare) complete(roster *schema.Roster) error {
 		return errors.New("roster: the share is from another consortium: " +
 			"name the file of that one in the configuration (consortium)")
 	}
-	if _, member := roster.Index(k.Name); !member {
+	member, found := roster.Index(k.Name)
+	if !found {
 		return fmt.Errorf("name: the share belongs to %s, which is not a member of the consortium", k.Name)
 	}
 	if err := k.Manifest.Validate(roster.Len()); err != nil {
@@ -153,7 +151,7 @@ func (k *KeyShare) complete(roster *schema.Roster) error {
 	if keygen.KeyID(key, roster) != k.ID {
 		return errors.New("key: this is not the id of the key: the file was changed")
 	}
-	if member, _ := roster.Index(k.Name); !key.HasShare(member+1, k.Share) {
+	if !key.HasShare(member+1, k.Share) {
 		return fmt.Errorf("share: this is not the share of %s", k.Name)
 	}
 	return nil

@@ -154,22 +154,15 @@ func (m *mapping) mapTransactions() TransactionColumns {
 	t := m.mapping("transactions", "source", "source_bank", "destination", "destination_bank",
 		"account", "counterparty", "counterparty_bank", "amount", "debit", "credit", "direction", "currency", "time",
 		"time_of_day", "kind", "label", "count")
-	exclude := func(why string, keys ...string) {
-		for _, key := range keys {
-			if t.has(key) {
-				t.refuse(key, why)
-			}
-		}
-	}
 	c := TransactionColumns{
 		Currency: t.textOr("currency", ""), Time: t.textOr("time", ""), Kind: t.textOr("kind", ""),
 		Label: t.textOr("label", ""), Count: t.textOr("count", ""), TimeOfDay: t.textOr("time_of_day", ""),
 	}
 	if c.Time == "" {
-		exclude("name the column with the date, too: transactions.time", "time_of_day")
+		t.exclude("name the column with the date, too: transactions.time", "time_of_day")
 	}
 	if t.has("account") || t.has("counterparty") || t.has("counterparty_bank") {
-		exclude("name either source and destination, or account and counterparty",
+		t.exclude("name either source and destination, or account and counterparty",
 			"source", "source_bank", "destination", "destination_bank")
 		c.Account = t.text("account")
 		c.Counterparty, c.CounterpartyBank = t.text("counterparty"), t.textOr("counterparty_bank", "")
@@ -178,10 +171,10 @@ func (m *mapping) mapTransactions() TransactionColumns {
 		c.Destination, c.DestinationBank = t.text("destination"), t.textOr("destination_bank", "")
 	}
 	if c.Source+c.Account == c.Destination+c.Counterparty {
-		exclude("the two sides of a payment need two columns", "destination", "counterparty")
+		t.exclude("the two sides of a payment need two columns", "destination", "counterparty")
 	}
 	if t.has("debit") || t.has("credit") {
-		exclude("remove this, since debit and credit give the amount and its direction", "amount", "direction")
+		t.exclude("remove this, since debit and credit give the amount and its direction", "amount", "direction")
 		c.Debit, c.Credit = t.text("debit"), t.text("credit")
 	} else {
 		c.Amount, c.Direction = t.text("amount"), t.textOr("direction", "")

@@ -100,17 +100,9 @@ func (d *document) mapping(name string, node ast.Node, keys []string) *mapping {
 		m.fields[key] = entry.Value
 	}
 	if len(m.fields) == 0 {
-		d.fail(m.token, fmt.Sprintf("%s must be a mapping with the keys %s", orFile(name), strings.Join(keys, ", ")))
+		d.fail(m.token, cmp.Or(name, "the file")+" must be a mapping with the keys "+strings.Join(keys, ", "))
 	}
 	return m
-}
-
-// orFile returns the name of a mapping, or "the file" for the one at the top.
-func orFile(name string) string {
-	if name == "" {
-		return "the file"
-	}
-	return name
 }
 
 // entries returns the pairs of a mapping. Other nodes have none.
@@ -164,6 +156,15 @@ func (m *mapping) require(key string) bool {
 func (m *mapping) refuse(key, why string) {
 	if m.require(key) { // otherwise its default or zero value was refused
 		m.doc.fail(m.fields[key].GetToken(), m.prefix+key+": "+why)
+	}
+}
+
+// exclude refuses each of some fields that is there.
+func (m *mapping) exclude(why string, keys ...string) {
+	for _, key := range keys {
+		if m.has(key) {
+			m.refuse(key, why)
+		}
 	}
 }
 
@@ -354,15 +355,6 @@ func (m *mapping) mapping(key string, keys ...string) *mapping {
 		return &mapping{doc: m.doc}
 	}
 	return m.doc.mapping(m.prefix+key, m.fields[key], keys)
-}
-
-// mappings is a field with a list of mappings that have the given keys.
-func (m *mapping) mappings(key string, limit int, keys ...string) []*mapping {
-	var all []*mapping
-	for i, node := range m.nodes(key, limit) {
-		all = append(all, m.doc.mapping(fmt.Sprintf("%s%s[%d]", m.prefix, key, i), node, keys))
-	}
-	return all
 }
 
 // verdict returns the first error of the document, or else err with the name of the file. For a

@@ -34,10 +34,9 @@ func useAlerts(p *schema.PropagateManifest, share uint32) {
 
 // method reads the method, its periods, and the limits on disclosure.
 func (m *mapping) method(p *schema.PropagateManifest) {
-	for _, key := range []string{"max_unmatched", "method", "min_amount", "noise", "open_share"} {
-		if m.has(key) && !schema.VersionFeatures(p.Version).Extended {
-			m.refuse(key, "this needs version: 2 at the top of the file")
-		}
+	if !schema.VersionFeatures(p.Version).Extended {
+		m.exclude("this needs version: 2 at the top of the file",
+			"max_unmatched", "method", "min_amount", "noise", "open_share")
 	}
 	if m.choice("method", schema.Flow, schema.Neighbourhood) == schema.Neighbourhood {
 		useNeighbourhood(p)
@@ -45,11 +44,8 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		if p.Periods != 1 {
 			m.refuse("periods", "the method neighbourhood takes one period: remove the line")
 		}
-		for _, key := range []string{"iterations", "delta", "rules", "outside"} {
-			if m.has(key) {
-				m.refuse(key, "the method neighbourhood has no such parameter: remove the line")
-			}
-		}
+		m.exclude("the method neighbourhood has no such parameter: remove the line",
+			"iterations", "delta", "rules", "outside")
 	} else {
 		p.Periods = m.count32("periods")
 	}
@@ -58,11 +54,7 @@ func (m *mapping) method(p *schema.PropagateManifest) {
 		if p.AlertShare == 0 {
 			m.refuse("alert_share", "there would be no alerts: write a share above 0, such as 0.02")
 		}
-		for _, key := range []string{"noise", "open_share"} {
-			if m.has(key) {
-				m.refuse(key, "alert_share takes its place: remove the line")
-			}
-		}
+		m.exclude("alert_share takes its place: remove the line", "noise", "open_share")
 	}
 	if m.has("min_amount") {
 		var amount fixed.Amount

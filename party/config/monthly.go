@@ -34,9 +34,7 @@ func (m *mapping) monthly() *Monthly {
 // invited reads the field invitation of a party, which supplies the consortium, and the defaults
 // of servers, log and ca.
 func (m *mapping) invited(p *Party) {
-	if m.has("consortium") {
-		m.refuse("consortium", "the invitation has the consortium: remove the line")
-	}
+	m.exclude("the invitation has the consortium: remove the line", "consortium")
 	p.Consortium = m.path("invitation")
 	if m.doc.err != nil {
 		return

@@ -158,10 +158,7 @@ func (m *mapping) pathOr(key string) string {
 
 // checkLog returns an error for a name that a log cannot have.
 func checkLog(name string) error {
-	proper := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_'
-	}
-	if name == "" || len(name) > schema.MaxName || strings.ContainsFunc(name, func(r rune) bool { return !proper(r) }) {
+	if len(name) > schema.MaxName || schema.ValidateSession(name) != nil {
 		return fmt.Errorf("the name of a log must have 1 to %d letters, digits, \"-\" or \"_\", such as %s",
 			schema.MaxName, DefaultLog)
 	}
@@ -178,9 +175,7 @@ func checkServer(text string) error {
 		return nil
 	case err != nil || address.Path != "":
 		return errors.New(form)
-	case address.Scheme == "tls":
-		return nil
-	case address.Scheme == "nats" && loopback(address.Hostname()):
+	case address.Scheme == "tls", address.Scheme == "nats" && loopback(address.Hostname()):
 		return nil
 	case address.Scheme == "nats":
 		return errors.New("a connection to another machine needs TLS: write tls:// instead of nats://")

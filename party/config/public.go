@@ -34,15 +34,10 @@ func ParsePublic(file string, data []byte) (Public, error) {
 // public reads the fields of a party's entry. Only members may have the keys sign and seal.
 func (m *mapping) public(p *Public) {
 	p.Name = m.name("name")
-	for _, key := range []struct {
-		name  string
-		value *Hex32
-	}{{"sign", &p.Sign}, {"seal", &p.Seal}} {
-		if p.Role == Member {
-			*key.value = m.hex32(key.name)
-		} else if m.has(key.name) {
-			m.refuse(key.name, fmt.Sprintf("only members have this key, and the role is %s: remove the line", p.Role))
-		}
+	if p.Role == Member {
+		p.Sign, p.Seal = m.hex32("sign"), m.hex32("seal")
+	} else {
+		m.exclude(fmt.Sprintf("only members have this key, and the role is %s: remove the line", p.Role), "sign", "seal")
 	}
 	p.NKey = m.text("nkey")
 	m.check("nkey", checkNKey(p.NKey))

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -78,18 +79,19 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		s.Deadline = m.deadline("deadline")
 		deadline = uint64(s.Deadline.Unix())
 	}
+	misplaced := "a session of kind " + s.Kind + " has no such field: remove the line"
 	if s.Kind == schema.Keygen {
 		if !schema.VersionFeatures(s.Version).Keygen {
 			m.refuse("kind", "version 3 needs no key generation, since each propagation generates its own key: "+
 				"write kind: propagate, or version: 2")
 		}
-		m.refuseFields(s.Kind, propagate)
+		m.exclude(misplaced, propagate...)
 		s.keygen = m.keygen()
 		s.keygen.Version = s.Version
 		s.keygen.Session = s.ID
 		s.keygen.Deadline = deadline
 	} else {
-		m.refuseFields(s.Kind, keygen)
+		m.exclude(misplaced, keygen...)
 		s.propagate = defaultPropagate()
 		s.propagate.Version = s.Version
 		s.propagate.Session = s.ID
@@ -109,15 +111,6 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		return nil, err
 	}
 	return s, nil
-}
-
-// refuseFields refuses fields that belong to the other kind of session.
-func (m *mapping) refuseFields(kind string, keys []string) {
-	for _, key := range keys {
-		if m.has(key) {
-			m.refuse(key, fmt.Sprintf("a session of kind %s has no such field: remove the line", kind))
-		}
-	}
 }
 
 // count32 is a field with a number whose range is checked later, by Validate of the manifest.
@@ -153,19 +146,14 @@ func (m *mapping) keySize() (bits, threshold uint32) {
 
 // propagate reads the fields of a propagation.
 func (m *mapping) propagate(p *schema.PropagateManifest) {
-	for _, key := range []string{"alert_share", "key_bits", "threshold"} {
-		if m.has(key) && !p.OwnKey() {
-			m.refuse(key, "in a propagation this needs version: 3 and no key_session: write that, or remove the line")
-		}
-	}
-	switch {
-	case !p.OwnKey():
-		p.KeySession = m.session("key_session")
-	case m.has("key_session"):
-		m.refuse("key_session", "a session of version 3 generates its own key: remove the line")
-	default:
+	if p.OwnKey() {
+		m.exclude("a session of version 3 generates its own key: remove the line", "key_session")
 		p.KeySession = ""
 		p.KeyBits, p.Threshold = m.keySize()
+	} else {
+		m.exclude("in a propagation this needs version: 3 and no key_session: write that, or remove the line",
+			"alert_share", "key_bits", "threshold")
+		p.KeySession = m.session("key_session")
 	}
 	m.method(p)
 	p.ScoreBits = m.count32Or("score_bits", p.ScoreBits)
@@ -182,9 +170,7 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 	p.Outside = m.choice("outside", "income", "ignore") == "income" && !p.Neighbourhood
 	p.MinSources = m.count32Or("min_sources", 0)
 	p.MaxRuns = m.count32Or("max_runs", 0)
-	if m.has("covers") {
-		p.Covers = m.text("covers")
-	}
+	p.Covers = m.textOr("covers", "")
 	if m.has("leave_out") {
 		p.LeaveOut = slices.Sorted(slices.Values(m.texts("leave_out", schema.MaxKinds, schema.ValidateKind)))
 	}
@@ -359,9 +345,7 @@ func (s *Session) KeygenManifest(c *Consortium) (schema.KeygenManifest, error) {
 	}
 	manifest := s.keygen
 	manifest.Roster = c.Roster().Digest()
-	if manifest.Threshold == 0 {
-		manifest.Threshold = uint32(c.Threshold)
-	}
+	manifest.Threshold = cmp.Or(manifest.Threshold, uint32(c.Threshold))
 	if err := manifest.Validate(c.Roster().Len()); err != nil {
 		return schema.KeygenManifest{}, fmt.Errorf("%s: %w", s.file, err)
 	}

@@ -43,14 +43,11 @@ func (r *agree) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 			fresh = restored
 		}
 		if yield(party.Chunk{To: s.Self(), Data: fresh}, nil) {
-			digest := freshDigest(fresh)
+			digest := schema.Digest("riskprop/v1 fresh randomness", fresh)
 			yield(party.Chunk{To: party.Everybody, Data: append(digest[:], schema.Encode(r.manifest)...)}, nil)
 		}
 	}
 }
-
-// freshDigest returns the digest of a party's random bytes.
-func freshDigest(fresh []byte) [32]byte { return schema.Digest("riskprop/v1 fresh randomness", fresh) }
 
 // ReadManifest returns the manifest in what a member has broadcast in agree.
 func ReadManifest(data []byte) (schema.KeygenManifest, error) {

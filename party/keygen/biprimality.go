@@ -43,24 +43,22 @@ func (r *biprimality) Plan() party.Plan {
 }
 
 func (r *biprimality) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		transcript := s.Transcript()
-		ns := make([]*big.Int, len(r.survivors))
-		exponents := make([]*big.Int, len(r.survivors))
-		for c, m := range r.survivors {
-			ns[c] = m.n
-			exponents[c] = biprime.Exponent(s.Self()+1, m.n, m.pieces[0], m.pieces[1])
-		}
-		bases := slices.Repeat([]*big.Int{biprime.ScreenBase()}, len(ns))
-		if r.confirm {
-			bases = nil
-			for index := range r.bases() {
-				bases = append(bases, biprime.Bases(transcript[:], ns, index)...)
-			}
-		}
-		powers := modular.ExpBatch(bases, slices.Repeat(exponents, r.bases()), slices.Repeat(ns, r.bases()))
-		broadcast(powers, r.width(), yield)
+	transcript := s.Transcript()
+	ns := make([]*big.Int, len(r.survivors))
+	exponents := make([]*big.Int, len(r.survivors))
+	for c, m := range r.survivors {
+		ns[c] = m.n
+		exponents[c] = biprime.Exponent(s.Self()+1, m.n, m.pieces[0], m.pieces[1])
 	}
+	bases := slices.Repeat([]*big.Int{biprime.ScreenBase()}, len(ns))
+	if r.confirm {
+		bases = nil
+		for index := range r.bases() {
+			bases = append(bases, biprime.Bases(transcript[:], ns, index)...)
+		}
+	}
+	powers := modular.ExpBatch(bases, slices.Repeat(exponents, r.bases()), slices.Repeat(ns, r.bases()))
+	return broadcast(powers, r.width())
 }
 
 // Verify checks that every value is below its modulus. Next checks the rest.
@@ -72,11 +70,10 @@ func (r *biprimality) Verify(_ party.Message, data []byte) error {
 // values decodes a message: the values of all candidates for the first base, then for the second,
 // and so on.
 func (r *biprimality) values(data []byte) ([]*big.Int, error) {
-	size := len(r.survivors) * r.width()
 	var values []*big.Int
-	for index := range r.bases() {
+	for range r.bases() {
 		for c, m := range r.survivors {
-			at := index*size + c*r.width()
+			at := len(values) * r.width()
 			v := new(big.Int).SetBytes(data[at : at+r.width()])
 			if v.Cmp(m.n) >= 0 {
 				return nil, fmt.Errorf("value for candidate %d is not below its modulus", c)

@@ -32,7 +32,7 @@ const (
 )
 
 func (r *candidates) Plan() party.Plan {
-	messages := party.EachToEach(r.n, r.n, r.form.FieldWidth(), columns*r.batch)
+	messages := party.EachToEach(r.n, r.n, r.fieldWidth, columns*r.batch)
 	for i := range messages {
 		if messages[i].From == messages[i].To {
 			messages[i].Min, messages[i].Max = ownColumns*r.batch, ownColumns*r.batch
@@ -42,25 +42,23 @@ func (r *candidates) Plan() party.Plan {
 }
 
 func (r *candidates) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		residues := r.residues(s.Self())
-		pieces, out := s.Stream("pieces"), newShareLists(r.n, ownColumns*r.batch*r.form.FieldWidth())
-		coefficients, zeros := s.Stream("coefficients"), s.Stream("zeros")
-		for c := range r.batch {
-			p := r.form.Piece(s.Self()+1, residues[2*c], pieces)
-			q := r.form.Piece(s.Self()+1, residues[2*c+1], pieces)
-			r.share(out, coefficients, p, r.t)
-			r.share(out, coefficients, q, r.t)
-			r.share(out, zeros, new(big.Int), 2*r.t)
-			own := schema.AppendUint(out.messages[s.Self()], p, r.form.FieldWidth())
-			out.messages[s.Self()] = schema.AppendUint(own, q, r.form.FieldWidth())
-		}
-		out.send(yield)
+	residues := r.residues(s.Self())
+	pieces, out := s.Stream("pieces"), newShareLists(r.n, ownColumns*r.batch*r.fieldWidth)
+	coefficients, zeros := s.Stream("coefficients"), s.Stream("zeros")
+	for c := range r.batch {
+		p := r.form.Piece(s.Self()+1, residues[2*c], pieces)
+		q := r.form.Piece(s.Self()+1, residues[2*c+1], pieces)
+		r.share(out, coefficients, p, r.t)
+		r.share(out, coefficients, q, r.t)
+		r.share(out, zeros, new(big.Int), 2*r.t)
+		own := schema.AppendUint(out[s.Self()], p, r.fieldWidth)
+		out[s.Self()] = schema.AppendUint(own, q, r.fieldWidth)
 	}
+	return out.send
 }
 
-func (r *candidates) share(out *shareLists, stream io.Reader, secret *big.Int, degree int) {
-	out.add(shamir.Share(stream, secret, degree, r.n, r.form.Field), r.form.FieldWidth())
+func (r *candidates) share(out shareLists, stream io.Reader, secret *big.Int, degree int) {
+	out.add(shamir.Share(stream, secret, degree, r.n, r.form.Field), r.fieldWidth)
 }
 
 // residues returns the party's pieces b_i of all residues modulo M. They are 0 for parties above
@@ -78,7 +76,7 @@ func (r *candidates) residues(self int) []*big.Int {
 }
 
 func (r *candidates) Verify(_ party.Message, data []byte) error {
-	return schema.CheckUints(data, r.form.FieldWidth(), r.form.Field)
+	return schema.CheckUints(data, r.fieldWidth, r.form.Field)
 }
 
 func (r *candidates) Next(in party.Inbox) (party.Round, error) {
@@ -86,7 +84,7 @@ func (r *candidates) Next(in party.Inbox) (party.Round, error) {
 	if in.Self < 0 {
 		return next, nil
 	}
-	lists, err := uints(in.Private, r.form.FieldWidth(), r.form.Field)
+	lists, err := uints(in.Private, r.fieldWidth, r.form.Field)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func (r *moduli) counted(stats Stats) *moduli {
 }
 
 func (r *moduli) Plan() party.Plan {
-	messages := party.EachToAll(r.n, r.form.FieldWidth(), r.batch)
+	messages := party.EachToAll(r.n, r.fieldWidth, r.batch)
 	for i := range messages {
 		messages[i].Withheld = true
 	}
@@ -48,24 +48,22 @@ func (r *moduli) Plan() party.Plan {
 }
 
 func (r *moduli) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		values := make([]*big.Int, r.batch)
-		for c := range values {
-			row := r.sums[c*columns : (c+1)*columns]
-			value := new(big.Int).Mul(row[shareP], row[shareQ])
-			value.Add(value, row[shareZero])
-			values[c] = value.Mod(value, r.form.Field)
-		}
-		broadcast(values, r.form.FieldWidth(), yield)
+	values := make([]*big.Int, r.batch)
+	for c := range values {
+		row := r.sums[c*columns : (c+1)*columns]
+		value := new(big.Int).Mul(row[shareP], row[shareQ])
+		value.Add(value, row[shareZero])
+		values[c] = value.Mod(value, r.form.Field)
 	}
+	return broadcast(values, r.fieldWidth)
 }
 
 func (r *moduli) Verify(_ party.Message, data []byte) error {
-	return schema.CheckUints(data, r.form.FieldWidth(), r.form.Field)
+	return schema.CheckUints(data, r.fieldWidth, r.form.Field)
 }
 
 func (r *moduli) Next(in party.Inbox) (party.Round, error) {
-	values, err := uints(in.Broadcast, r.form.FieldWidth(), r.form.Field)
+	values, err := uints(in.Broadcast, r.fieldWidth, r.form.Field)
 	if err != nil {
 		return nil, err
 	}
@@ -98,12 +96,10 @@ func (r *moduli) open(values [][]*big.Int) ([]*big.Int, error) {
 	ns := combine(values[:r.multipliers()], shamir.Lagrange(shamir.Points(r.multipliers()), r.form.Field), r.form.Field)
 	for c, n := range ns {
 		if r.n > r.multipliers() && !shamir.Consistent(shamir.Points(r.n), column(values, c), 2*r.t, r.form.Field) {
-			return nil, fmt.Errorf("the shares of modulus %d are inconsistent: "+
-				"a party has computed wrongly, and public data do not tell which", c)
+			return nil, inconsistent(fmt.Errorf("the shares of modulus %d are inconsistent", c))
 		}
 		if err := r.form.CheckModulus(n); err != nil {
-			return nil, fmt.Errorf("modulus %d: %w: "+
-				"a party has computed wrongly, and public data do not tell which", c, err)
+			return nil, inconsistent(fmt.Errorf("modulus %d: %w", c, err))
 		}
 	}
 	return ns, nil

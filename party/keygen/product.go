@@ -35,14 +35,12 @@ func (r *product) Plan() party.Plan {
 }
 
 func (r *product) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		if s.Self() >= r.multipliers() {
-			return
-		}
-		out := newShareLists(r.n, r.reshareWidth())
-		out.addInts(r.math.Reshare(s.Stream("coefficients"), s.Self()+1, r.phi, r.beta), r.reshareWidth())
-		out.send(yield)
+	if s.Self() >= r.multipliers() {
+		return shareLists{}.send
 	}
+	out := newShareLists(r.n, r.reshareWidth())
+	out.addInts(r.math.Reshare(s.Stream("coefficients"), s.Self()+1, r.phi, r.beta), r.reshareWidth())
+	return out.send
 }
 
 func (r *product) Verify(_ party.Message, data []byte) error {

@@ -39,9 +39,7 @@ func newProve(d *derivation, published []*big.Int, sum *big.Int, in party.Inbox)
 func (r *prove) Plan() party.Plan { return r.plan("prove", party.EachToAll(r.n, r.width(), 1)) }
 
 func (r *prove) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		broadcast([]*big.Int{r.math.VerificationKey(r.params.Y, r.share)}, r.width(), yield)
-	}
+	return broadcast([]*big.Int{r.math.VerificationKey(r.params.Y, r.share)}, r.width())
 }
 
 func (r *prove) Verify(_ party.Message, data []byte) error {

@@ -38,18 +38,16 @@ func (r *reduce) Plan() party.Plan {
 }
 
 func (r *reduce) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		if s.Self() >= r.multipliers() {
-			return
-		}
-		coefficients, out := s.Stream("coefficients"), newShareLists(r.n, r.pairs()*2*r.batch*r.unitWidth)
-		for pair := range r.pairs() {
-			for _, product := range mulMod(r.units[2*pair], r.units[2*pair+1], r.form.M) {
-				out.add(shamir.Share(coefficients, product, r.t, r.n, r.form.M), r.unitWidth)
-			}
-		}
-		out.send(yield)
+	if s.Self() >= r.multipliers() {
+		return shareLists{}.send
 	}
+	coefficients, out := s.Stream("coefficients"), newShareLists(r.n, r.pairs()*2*r.batch*r.unitWidth)
+	for pair := range r.pairs() {
+		for _, product := range mulMod(r.units[2*pair], r.units[2*pair+1], r.form.M) {
+			out.add(shamir.Share(coefficients, product, r.t, r.n, r.form.M), r.unitWidth)
+		}
+	}
+	return out.send
 }
 
 func (r *reduce) Verify(_ party.Message, data []byte) error {

@@ -22,11 +22,9 @@ func (r *rescale) Plan() party.Plan {
 }
 
 func (r *rescale) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		out := newShareLists(r.n, r.shareWidth())
-		out.addInts(r.math.Share(s.Stream("coefficients"), r.math.Rescale(r.piece, r.theta)), r.shareWidth())
-		out.send(yield)
-	}
+	out := newShareLists(r.n, r.shareWidth())
+	out.addInts(r.math.Share(s.Stream("coefficients"), r.math.Rescale(r.piece, r.theta)), r.shareWidth())
+	return out.send
 }
 
 func (r *rescale) Verify(_ party.Message, data []byte) error {

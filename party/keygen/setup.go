@@ -2,6 +2,7 @@ package keygen
 
 import (
 	"fmt"
+	"iter"
 	"math/big"
 
 	"riskprop/crypto/biprime"
@@ -11,13 +12,14 @@ import (
 
 // setup holds the parameters and constants of a session. All rounds share it, and none changes it.
 type setup struct {
-	manifest  schema.KeygenManifest
-	roster    *schema.Roster
-	n, t      int
-	batch     int // candidates in an attempt
-	form      *biprime.Form
-	trial     *biprime.Trial
-	unitWidth int // bytes of a residue modulo form.M
+	manifest   schema.KeygenManifest
+	roster     *schema.Roster
+	n, t       int
+	batch      int // candidates in an attempt
+	form       *biprime.Form
+	trial      *biprime.Trial
+	unitWidth  int // bytes of a residue modulo form.M
+	fieldWidth int // bytes of an element of form.Field
 }
 
 // Stats counts the work of a session.
@@ -48,6 +50,7 @@ func start(manifest schema.KeygenManifest, roster *schema.Roster, fresh [freshSi
 	return &agree{fresh: fresh, setup: &setup{
 		manifest: manifest, roster: roster, n: roster.Len(), t: int(manifest.Threshold), batch: int(manifest.Batch),
 		form: form, trial: biprime.NewTrial(form.B1, int(manifest.TrialTo)), unitWidth: (form.M.BitLen() + 7) / 8,
+		fieldWidth: form.FieldWidth(),
 	}}, nil
 }
 
@@ -86,47 +89,47 @@ func Input(manifest schema.KeygenManifest) [32]byte {
 func (s *setup) multipliers() int { return 2*s.t + 1 }
 
 // shareLists collects the private messages of a party: a list of shares for each member.
-type shareLists struct{ messages [][]byte }
+type shareLists [][]byte
 
 // newShareLists returns empty lists with room for the given number of bytes each.
-func newShareLists(members, size int) *shareLists {
-	lists := &shareLists{make([][]byte, members)}
-	for j := range lists.messages {
-		lists.messages[j] = make([]byte, 0, size)
+func newShareLists(members, size int) shareLists {
+	lists := make(shareLists, members)
+	for j := range lists {
+		lists[j] = make([]byte, 0, size)
 	}
 	return lists
 }
 
 // add appends one share to the message to each member.
-func (l *shareLists) add(shares []*big.Int, width int) {
+func (l shareLists) add(shares []*big.Int, width int) {
 	for j, share := range shares {
-		l.messages[j] = schema.AppendUint(l.messages[j], share, width)
+		l[j] = schema.AppendUint(l[j], share, width)
 	}
 }
 
 // addInts appends one signed share to the message to each member.
-func (l *shareLists) addInts(shares []*big.Int, width int) {
+func (l shareLists) addInts(shares []*big.Int, width int) {
 	for j, share := range shares {
-		l.messages[j] = schema.AppendInt(l.messages[j], share, width)
+		l[j] = schema.AppendInt(l[j], share, width)
 	}
 }
 
 // send yields the messages.
-func (l *shareLists) send(yield func(party.Chunk, error) bool) {
-	for to, data := range l.messages {
+func (l shareLists) send(yield func(party.Chunk, error) bool) {
+	for to, data := range l {
 		if len(data) > 0 && !yield(party.Chunk{To: to, Data: data}, nil) {
 			return
 		}
 	}
 }
 
-// broadcast yields a list of integers as a broadcast, and reports whether the caller wants more.
-func broadcast(values []*big.Int, width int, yield func(party.Chunk, error) bool) bool {
+// broadcast returns a list of integers as a message to all.
+func broadcast(values []*big.Int, width int) iter.Seq2[party.Chunk, error] {
 	data := make([]byte, 0, len(values)*width)
 	for _, value := range values {
 		data = schema.AppendUint(data, value, width)
 	}
-	return yield(party.Chunk{To: party.Everybody, Data: data}, nil)
+	return func(yield func(party.Chunk, error) bool) { yield(party.Chunk{To: party.Everybody, Data: data}, nil) }
 }
 
 // uints decodes the verified messages of several senders into one list of integers each.

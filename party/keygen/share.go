@@ -53,15 +53,13 @@ func (r *share) Plan() party.Plan {
 }
 
 func (r *share) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		beta := sample.Below(s.Stream("beta"), r.math.N)
-		coefficients := s.Stream("coefficients")
-		out := newShareLists(r.n, 3*r.shareWidth())
-		out.addInts(r.math.Share(coefficients, r.math.Phi(s.Self()+1, r.pieces[0], r.pieces[1])), r.shareWidth())
-		out.addInts(r.math.Share(coefficients, beta), r.shareWidth())
-		out.messages[s.Self()] = schema.AppendInt(out.messages[s.Self()], beta, r.shareWidth())
-		out.send(yield)
-	}
+	beta := sample.Below(s.Stream("beta"), r.math.N)
+	coefficients := s.Stream("coefficients")
+	out := newShareLists(r.n, 3*r.shareWidth())
+	out.addInts(r.math.Share(coefficients, r.math.Phi(s.Self()+1, r.pieces[0], r.pieces[1])), r.shareWidth())
+	out.addInts(r.math.Share(coefficients, beta), r.shareWidth())
+	out[s.Self()] = schema.AppendInt(out[s.Self()], beta, r.shareWidth())
+	return out.send
 }
 
 func (r *share) Verify(_ party.Message, data []byte) error {

@@ -19,16 +19,14 @@ func (r *sieve) Plan() party.Plan {
 }
 
 func (r *sieve) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		if s.Self() > r.t {
-			return
-		}
-		coefficients, out := s.Stream("coefficients"), newShareLists(r.n, 2*r.batch*r.unitWidth)
-		for _, unit := range r.form.Units(s.Stream("units"), 2*r.batch) {
-			out.add(shamir.Share(coefficients, unit, r.t, r.n, r.form.M), r.unitWidth)
-		}
-		out.send(yield)
+	if s.Self() > r.t {
+		return shareLists{}.send
 	}
+	coefficients, out := s.Stream("coefficients"), newShareLists(r.n, 2*r.batch*r.unitWidth)
+	for _, unit := range r.form.Units(s.Stream("units"), 2*r.batch) {
+		out.add(shamir.Share(coefficients, unit, r.t, r.n, r.form.M), r.unitWidth)
+	}
+	return out.send
 }
 
 func (r *sieve) Verify(_ party.Message, data []byte) error {

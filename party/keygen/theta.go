@@ -30,9 +30,7 @@ func (r *theta) Plan() party.Plan {
 }
 
 func (r *theta) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
-	return func(yield func(party.Chunk, error) bool) {
-		broadcast([]*big.Int{new(big.Int).Mod(r.sum, r.math.N)}, r.width(), yield)
-	}
+	return broadcast([]*big.Int{new(big.Int).Mod(r.sum, r.math.N)}, r.width())
 }
 
 func (r *theta) Verify(_ party.Message, data []byte) error {

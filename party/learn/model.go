@@ -74,13 +74,11 @@ func (m *Model) logOdds(examples []example) []float64 {
 		detailedShare = (1 + own) / 4
 	}
 	z := make([]float64, len(examples))
-	parallel.Ranges(len(z), batch, func(from, to int) {
-		for i := from; i < to; i++ {
-			profile := examples[i].profile()
-			detailed, second := m.ownLogOdds(examples[i], profile)
-			second = own*second + (1-own)*experiencePrior + floats.Dot(pooled, profile)/total
-			z[i] = detailedShare*detailed + (1-detailedShare)*second
-		}
+	parallel.Each(len(z), batch, func(i int) {
+		profile := examples[i].profile()
+		detailed, second := m.ownLogOdds(examples[i], profile)
+		second = own*second + (1-own)*experiencePrior + floats.Dot(pooled, profile)/total
+		z[i] = detailedShare*detailed + (1-detailedShare)*second
 	})
 	return z
 }

@@ -219,11 +219,7 @@ func (l *Ledger) inForm(compact bool) *Ledger {
 		return l
 	}
 	entries := make([]Edge, l.Entries())
-	parallel.Ranges(len(entries), stride, func(from, to int) {
-		for i := from; i < to; i++ {
-			entries[i] = l.Entry(i)
-		}
-	})
+	parallel.Each(len(entries), stride, func(i int) { entries[i] = l.Entry(i) })
 	copied := *l
 	copied.Edges = slices.Clip(entries[:l.Len()])
 	copied.graph = nil

@@ -26,11 +26,6 @@ type Input interface {
 // Files are the input files of a bank. Margin may be nil, and is read only with [Rules.Reconcile].
 type Files struct{ Accounts, Transactions, Margin Input }
 
-func nameOf(f Input) string {
-	name, _ := f.Open()
-	return name
-}
-
 // startOf returns the first bytes of a file. An error is ignored: it comes again when that is read.
 func startOf(f Input, size int64) []byte {
 	_, content := f.Open()

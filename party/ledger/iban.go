@@ -30,7 +30,7 @@ func NormalizeID(id string) string {
 	spaced, punctuated := false, false
 	for _, c := range width.Fold.String(id) {
 		switch {
-		case isUpper(c), isDigit(c), c >= 'a' && c <= 'z':
+		case isUpper(c), isDigit(c), isLowerASCII(c):
 			compact = append(compact, byte(unicode.ToUpper(c)))
 		case c == '-', c == '.':
 			punctuated = true

@@ -118,8 +118,8 @@ func (l *Ledger) ReadLabelDates(f File) (map[string]Date, error) {
 		if date := cmp.Or(parseDate(text), parseDate(text+"-15")); date != 0 {
 			dates[spell(t.Text(idColumn))] = date
 		} else if text != "" {
-			return t.errorf(dateColumn, "write the day or month of the payments that the outcome concerns, "+
-				"as 2026-11-03 or 2026-11, found %s", Quote(text))
+			return t.refuse(dateColumn,
+				"write the day or month of the payments that the outcome concerns, as 2026-11-03 or 2026-11")
 		}
 		return nil
 	})

@@ -155,14 +155,13 @@ func EachScore(f File, do func(line int, s Score) error) error {
 // readNeighbourhood reads g of the current row, and checks its basis.
 func (s *Score) readNeighbourhood(t *Table) (err error) {
 	if !strings.EqualFold(t.Text(scoreBasis), string(s.Basis())) {
-		return t.errorf(scoreBasis, "write withheld if risk_score is empty, and otherwise joint or alone, found %s",
-			Quote(t.Text(scoreBasis)))
+		return t.refuse(scoreBasis, "write withheld if risk_score is empty, and otherwise joint or alone")
 	}
 	if s.Withheld {
 		return nil
 	}
 	if s.G, err = tabular.ParseScore(t.Text(scoreG)); err != nil {
-		return t.errorf(scoreG, "%w, found %s", err, Quote(t.Text(scoreG)))
+		return t.refuse(scoreG, "%w", err)
 	}
 	return nil
 }

@@ -21,7 +21,8 @@ var errNotStrict = errors.New("not strict CSV")
 func openStrict(f Input, columns []string, required int) (*Table, error) {
 	comma, source := NewRows(io.LimitReader(textOf(f), 1<<14), 0).Comma, textOf(f)
 	text := &strictText{lines: tabular.NewLines(source), comma: byte(comma)}
-	t := &Table{Rows: newRows(&lines{next: text.record}, comma), Name: nameOf(f), Columns: columns, text: text,
+	name, _ := f.Open()
+	t := &Table{Rows: newRows(&lines{next: text.record}, comma), Name: name, Columns: columns, text: text,
 		size: source.Size()}
 	t.apostropheOnly = true
 	if err := t.Next(); err != nil {

@@ -141,6 +141,11 @@ func (t *Table) errorf(column int, format string, args ...any) error {
 	}
 }
 
+// refuse is errorf for an error that ends by quoting the value.
+func (t *Table) refuse(column int, format string, args ...any) error {
+	return t.errorf(column, format+", found %s", append(args, Quote(t.Text(column)))...)
+}
+
 // id checks the value of a column as an account id and returns it.
 func (t *Table) id(column int) (string, error) {
 	id := t.Text(column)
@@ -148,11 +153,11 @@ func (t *Table) id(column int) (string, error) {
 	case id == "":
 		return "", t.errorf(column, "an account id is missing")
 	case utf8.RuneCountInString(id) > MaxID:
-		return "", t.errorf(column, "an account id has at most %d characters, found %s", MaxID, Quote(id))
+		return "", t.refuse(column, "an account id has at most %d characters", MaxID)
 	case strings.ContainsFunc(id, unicode.IsControl):
-		return "", t.errorf(column, "an account id has no control characters, found %s", Quote(id))
+		return "", t.refuse(column, "an account id has no control characters")
 	case isRefused(id):
-		return "", t.errorf(column, "%s, found %s", Rounded, Quote(id))
+		return "", t.refuse(column, Rounded)
 	}
 	return id, nil
 }

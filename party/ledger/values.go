@@ -23,10 +23,10 @@ func (t *Table) score(column int) (float64, error) {
 		}
 	}
 	if err != nil {
-		return 0, t.errorf(column, "%w, found %s", err, Quote(t.Text(column)))
+		return 0, t.refuse(column, "%w", err)
 	}
 	if x < 0 || x > 1 {
-		return 0, t.errorf(column, "a score is from 0 to 1, found %s", Quote(t.Text(column)))
+		return 0, t.refuse(column, "a score is from 0 to 1")
 	}
 	return x, nil
 }
@@ -42,7 +42,7 @@ func (t *Table) money(column int, currency string, aside bool) (money fixed.Amou
 		money, err = fixed.ParseAmount(text)
 	}
 	if err != nil {
-		return money, t.errorf(column, "%w, found %s", err, Quote(t.Text(column)))
+		return money, t.refuse(column, "%w", err)
 	}
 	return money, nil
 }
@@ -95,8 +95,7 @@ func periodOf(t *Table) (uint16, error) {
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || n > MaxPeriod || strconv.Itoa(n) != text {
-		return 0, t.errorf(period, "a period is a whole number from 0 to %d, without leading zeros, found %s",
-			MaxPeriod, Quote(t.Text(period)))
+		return 0, t.refuse(period, "a period is a whole number from 0 to %d, without leading zeros", MaxPeriod)
 	}
 	return uint16(n), nil
 }

@@ -38,11 +38,11 @@ func parseDate(text string) Date {
 func (t *Table) day() (float64, error) {
 	x, err := t.float(day)
 	if errors.Is(err, tabular.ErrAmbiguous) {
-		return math.NaN(), t.errorf(day, "%w, found %s", err, Quote(t.Text(day)))
+		return math.NaN(), t.refuse(day, "%w", err)
 	}
 	if err != nil || !(math.Abs(x) <= maxDay) {
-		return math.NaN(), t.errorf(day, "a day is the number of days since any start, such as 12.5 "+
-			"(riskprop prepare --days converts dates), found %s", Quote(t.Text(day)))
+		return math.NaN(), t.refuse(day, "a day is the number of days since any start, such as 12.5 "+
+			"(riskprop prepare --days converts dates)")
 	}
 	return x, nil
 }
@@ -51,9 +51,8 @@ func (t *Table) day() (float64, error) {
 func (t *Table) count() (uint32, error) {
 	x, err := t.float(count)
 	if err != nil || x < 1 || x > maxCount || x != math.Trunc(x) {
-		return 1, t.errorf(count, "a count is the number of payments in the row, "+
-			"from 1 to %d and without separators, found %s",
-			maxCount, Quote(t.Text(count)))
+		return 1, t.refuse(count, "a count is the number of payments in the row, from 1 to %d and without separators",
+			maxCount)
 	}
 	return uint32(x), nil
 }

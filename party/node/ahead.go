@@ -149,9 +149,8 @@ func (n *node) canRead(message party.Message) bool {
 
 // partOf returns the slot of a part of a message in the current round.
 func (n *node) partOf(message party.Message, part int) schema.Slot {
-	session := n.Machine.Session()
-	slot := schema.Slot{Session: session.ID, Proto: session.Proto, Round: n.Machine.Number(),
-		To: schema.All, From: n.Roster.Member(message.From).Name, Part: schema.Part(part)}
+	slot := n.Machine.Session().HeadSlot(n.Machine.Number(), n.Roster.Member(message.From).Name)
+	slot.Part = schema.Part(part)
 	if message.To != party.Everybody {
 		slot.To = n.Roster.Member(message.To).Name
 	}

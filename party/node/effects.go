@@ -1,6 +1,8 @@
 package node
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -13,7 +15,8 @@ import (
 // perform performs the effects that are due. While parts are being written, the machine computes
 // the next one, and the node reads ahead; everything else waits for the writes.
 func (n *node) perform() (err error) {
-	w := n.newWriting()
+	w := &writing{node: n}
+	w.ctx, w.cancel = context.WithCancel(n.ctx)
 	defer w.close()
 	var ahead *readingAhead
 	defer func() {
@@ -117,10 +120,7 @@ func (n *node) recall(slot schema.Slot) error {
 // get reads a record, and tries again if it is not there: for PartTimeout, and until the deadline
 // if a majority has voted to complete the round with it.
 func (n *node) get(slot schema.Slot) ([]byte, error) {
-	timeout := n.PartTimeout
-	if timeout == 0 {
-		timeout = 30 * time.Second
-	}
+	timeout := cmp.Or(n.PartTimeout, 30*time.Second)
 	var ticks <-chan time.Time
 	end, untilDeadline := time.Now().Add(timeout), n.majority && n.Ticks != nil
 	if untilDeadline {

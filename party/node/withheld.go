@@ -78,10 +78,8 @@ func (n *node) reportWithheld() error {
 
 // readAborts applies the abort of a member that has ended the session meanwhile.
 func (n *node) readAborts() error {
-	session := n.Machine.Session()
 	for _, name := range n.Roster.Names() {
-		slot := schema.Slot{Session: session.ID, Proto: session.Proto, Round: n.Machine.Number() + 1,
-			To: schema.All, From: name, Part: schema.HeadPart}
+		slot := n.Machine.Session().HeadSlot(n.Machine.Number()+1, name)
 		data, err := n.Log.Get(n.ctx, slot.Subject())
 		if errors.Is(err, bus.ErrNone) {
 			continue

@@ -27,11 +27,6 @@ type write struct {
 	result    chan error
 }
 
-func (n *node) newWriting() *writing {
-	ctx, cancel := context.WithCancel(n.ctx)
-	return &writing{node: n, ctx: ctx, cancel: cancel}
-}
-
 // begin starts to write a part as soon as the window has room.
 func (w *writing) begin(effect party.Effect) error {
 	n, slot := w.node, effect.Slot

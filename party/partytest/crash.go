@@ -54,7 +54,13 @@ func (ref *Reference) FailAndRetry(member int) error {
 			failed[s] = true
 			return errCrash
 		}
-		if err := ref.retry(member, fault); err != nil {
+		log := NewLog(ref.session.Roster)
+		r, err := ref.session.reader(log, member)
+		if err == nil {
+			r.Fault = fault
+			err = ref.survive(log, member, Live, func() (*Reader, error) { return r, nil })
+		}
+		if err != nil {
 			return fmt.Errorf("every operation fails, after its effect: %t: %w", after, err)
 		}
 		if len(failed) == 0 {
@@ -107,16 +113,6 @@ func (ref *Reference) crash(member int, others Others, faults func(start int) fu
 		return r, err
 	})
 	return starts, err
-}
-
-func (ref *Reference) retry(member int, fault func(Step) error) error {
-	log := NewLog(ref.session.Roster)
-	r, err := ref.session.reader(log, member)
-	if err != nil {
-		return err
-	}
-	r.Fault = fault
-	return ref.survive(log, member, Live, func() (*Reader, error) { return r, nil })
 }
 
 // survive runs the session in turn, and compares it with the undisturbed one. The member gets its

@@ -53,7 +53,9 @@ type Reader struct {
 }
 
 // NewReader returns a reader that is at the beginning of the log.
-func NewReader(log *Log, m *party.Machine) *Reader { return &Reader{Machine: m, log: log, visible: -1} }
+func NewReader(log *Log, m *party.Machine) *Reader {
+	return &Reader{Machine: m, log: log, visible: -1, refused: make(map[schema.Slot]int)}
+}
 
 // Noise returns the number of heads that were ignored.
 func (r *Reader) Noise() int { return r.noise }
@@ -230,21 +232,13 @@ func (r *Reader) perform(effect party.Effect) error {
 				err = r.Machine.Apply(event)
 			}
 			if err != nil && r.prefetching {
-				r.refuse(effect.Slot)
+				r.refused[effect.Slot] = len(r.log.Order)
 				return nil
 			}
 			return err
 		})
 	}
 	return nil
-}
-
-// refuse notes a part that is not to be fetched again for now.
-func (r *Reader) refuse(slot schema.Slot) {
-	if r.refused == nil {
-		r.refused = make(map[schema.Slot]int)
-	}
-	r.refused[slot] = len(r.log.Order)
 }
 
 // conflict returns the error for a slot of this party that holds another record: nil if that record

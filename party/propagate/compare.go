@@ -32,8 +32,7 @@ func (c *contest) dealing(name string, dealers int, size func(dealer int) int) p
 	for from := range dealers {
 		for to := range c.n {
 			count := c.sharing.Dealt(from, to, size(from)) / ladder.Word
-			plan.Messages = append(plan.Messages,
-				party.Message{From: from, To: to, Width: ladder.Word, Min: count, Max: count})
+			plan.Messages = append(plan.Messages, exactly(from, to, ladder.Word, count))
 		}
 	}
 	return plan

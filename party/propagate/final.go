@@ -6,6 +6,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/party"
 	"riskprop/party/internal/job"
+	"riskprop/party/internal/parallel"
 )
 
 // final is the round in which every party packs its final scores, several into one ciphertext c,
@@ -25,8 +26,7 @@ func (r *final) Plan() party.Plan {
 	for from, accounts := range r.announced {
 		count := r.packed(accounts)
 		plan.Messages = append(plan.Messages,
-			party.Message{From: from, To: from, Width: r.width(), Min: count, Max: count},
-			party.Message{From: from, To: party.Everybody, Width: r.residueWidth(), Min: count, Max: count})
+			exactly(from, from, r.width(), count), exactly(from, party.Everybody, r.residueWidth(), count))
 	}
 	return plan
 }
@@ -37,22 +37,23 @@ func (r *final) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 		if alerting(r.Manifest) {
 			a = a.shuffled(readSeed(s.SessionStream(orderLabel)))
 		}
-		pack := func(from, to int) *modular.Vector { // from and to count packed ciphertexts
-			first, name := from*r.perCiphertext, func(i int) int { return from + i }
-			updated := r.lift(a.update(r.previous, first, min(to*r.perCiphertext, r.opened())))
+		pack := func(p part) []byte { // p counts packed ciphertexts
+			first := p.first * r.perCiphertext
+			updated := r.lift(a.update(r.previous, first, min(p.end*r.perCiphertext, r.opened())))
 			if alerting(r.Manifest) {
 				updated = a.addBases(updated, first)
 			}
-			return r.rerandomizeHere(randomizerStreams(s, name), r.unmark(s, name, r.pack(updated)))
+			name := func(i int) int { return p.first + i }
+			return r.rerandomizeHere(randomizerStreams(s, name), r.unmark(s, name, r.pack(updated))).Append(nil)
 		}
-		sendParts(s, r.self, r.packed(r.accounts()), r.Key.Ring(), pack, func(chunk party.Chunk, err error) bool {
-			ciphertexts, decodeErr := r.decode(chunk.Data)
-			if decodeErr != nil {
-				panic("propagate: " + decodeErr.Error()) // this party has encoded them
+		parts := split(r.self, s.Restored(r.self), r.packed(r.accounts()), r.width())
+		for _, data := range computed(parts, parallel.Ahead(), pack) {
+			residues := r.Key.Residues(r.ownCiphertexts(data)).Append(nil)
+			if !yield(party.Chunk{To: r.self, Data: data}, nil) ||
+				!yield(party.Chunk{To: party.Everybody, Data: residues}, nil) {
+				return
 			}
-			residues := r.Key.Residues(ciphertexts).Append(nil)
-			return yield(chunk, err) && yield(party.Chunk{To: party.Everybody, Data: residues}, nil)
-		})
+		}
 	}
 }
 
@@ -69,11 +70,14 @@ func (r *final) Release() party.Round { return &final{agreed: r.agreed} }
 
 // Verify checks that the values are units.
 func (r *final) Verify(message party.Message, data []byte) error {
-	if message.To != party.Everybody {
-		_, err := r.ciphertexts(data)
+	if message.To == party.Everybody {
+		return r.Key.CheckResidues(data)
+	}
+	v, err := r.decode(data)
+	if err != nil {
 		return err
 	}
-	return r.Key.CheckResidues(data)
+	return r.Key.Check(v)
 }
 
 func (r *final) Next(in party.Inbox) (party.Round, error) {

@@ -17,11 +17,9 @@ const initialWidth = 8
 // initialScores returns the plaintexts of the party's own accounts in step 0.
 func (a *agreed) initialScores() []uint64 {
 	initial := make([]uint64, a.accounts())
-	parallel.Ranges(len(initial), 4096, func(from, to int) {
-		for account := from; account < to; account++ {
-			score := fixed.Score(a.Ledger.Accounts[account].Sent(), int(a.Manifest.ScoreBits))
-			initial[account] = a.scaled(account, score).Uint64()
-		}
+	parallel.Each(len(initial), stride, func(account int) {
+		score := fixed.Score(a.Ledger.Accounts[account].Sent(), int(a.Manifest.ScoreBits))
+		initial[account] = a.scaled(account, score).Uint64()
 	})
 	return initial
 }

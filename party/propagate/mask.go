@@ -34,12 +34,11 @@ func (r *mask) Plan() party.Plan {
 		for j := 1; j <= r.Key.Threshold; j++ {
 			owner := r.helped(from, j)
 			count := r.length(owner)
-			plan.Messages = append(plan.Messages,
-				party.Message{From: from, To: owner, Width: all.Width, Min: count, Max: count})
+			plan.Messages = append(plan.Messages, exactly(from, owner, all.Width, count))
 			all.Min += count
 		}
 		all.Max = all.Min
-		plan.Messages = append(plan.Messages, all, party.Message{From: from, To: from, Width: 32, Min: 1, Max: 1})
+		plan.Messages = append(plan.Messages, all, exactly(from, from, 32, 1))
 	}
 	return plan
 }

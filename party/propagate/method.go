@@ -87,7 +87,7 @@ func (a *agreed) sums(step, from, to int) modular.Sums {
 // addSum adds the terms of one account: its old score and its sources. With alert_share, the last
 // step includes the account's factor.
 func (a *agreed) addSum(sums *modular.Sums, step, account int) {
-	incomes := a.flows[step/a.iterations()].of(account)
+	incomes := a.flows[step/a.Manifest.Iterations()].of(account)
 	keep, take := a.coefficients(step, len(incomes) > 0)
 	if alerting(a.Manifest) && step+1 == a.packing.Steps {
 		factor := a.scaleOf(account).factor

@@ -45,12 +45,10 @@ func (r *open) Plan() party.Plan {
 	for from := range r.n {
 		if count := r.assignedCount(from, r.n); count > 0 {
 			count += r.proofElements()
-			plan.Messages = append(plan.Messages,
-				party.Message{From: from, To: party.Everybody, Width: r.residueWidth(), Min: count, Max: count})
+			plan.Messages = append(plan.Messages, exactly(from, party.Everybody, r.residueWidth(), count))
 		}
-		if count := r.length(from); r.attempt == 0 {
-			plan.Messages = append(plan.Messages,
-				party.Message{From: from, To: from, Width: r.residueWidth(), Min: count, Max: count})
+		if r.attempt == 0 {
+			plan.Messages = append(plan.Messages, exactly(from, from, r.residueWidth(), r.length(from)))
 		}
 	}
 	return plan

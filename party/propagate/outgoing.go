@@ -2,7 +2,6 @@ package propagate
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"riskprop/crypto/modular"
@@ -77,11 +76,7 @@ func (o *outgoing) gather(accounts []int) []byte {
 
 // kept returns the scores of some accounts that have not been sent yet.
 func (o *outgoing) kept(accounts []int) *modular.Vector {
-	v, err := o.decode(o.gather(accounts))
-	if err != nil {
-		panic("propagate: " + err.Error()) // this party has encoded them
-	}
-	return v
+	return o.ownCiphertexts(o.gather(accounts))
 }
 
 // unsent returns the accounts of a part that no earlier part has.
@@ -95,8 +90,9 @@ func (o *outgoing) unsent(p part) (accounts []int) {
 	return accounts
 }
 
-// chunks yields the messages to all other members: the current scores with noise, re-randomized.
-func (o *outgoing) chunks(s *party.Secrets, current func(accounts []int) *modular.Vector) iter.Seq[party.Chunk] {
+// sendAll yields the messages to all other members: the current scores with noise, re-randomized.
+func (o *outgoing) sendAll(s *party.Secrets, current func(accounts []int) *modular.Vector,
+	yield func(party.Chunk, error) bool) {
 	var parts []part
 	for to, accounts := range o.send {
 		parts = append(parts, split(to, s.Restored(to), len(accounts), o.width())...)
@@ -108,22 +104,20 @@ func (o *outgoing) chunks(s *party.Secrets, current func(accounts []int) *modula
 		v := o.unmark(s, account, o.blur(s, o.step, current(accounts), account))
 		return o.rerandomize(randomizerStreams(s, account), v).Append(nil)
 	}
-	return func(yield func(party.Chunk) bool) {
-		for p, data := range computed(parts, o.ahead(), rerandomized) {
-			all := o.send[p.to][p.first:p.end]
-			accounts := all
-			if p.restored == nil {
-				accounts = o.unsent(p)
-			}
-			for i, account := range accounts {
-				copy(o.score(account), data[i*o.width():])
-			}
-			if len(accounts) < len(all) {
-				data = o.gather(all)
-			}
-			if !yield(party.Chunk{To: p.to, Data: data}) {
-				return
-			}
+	for p, data := range computed(parts, o.ahead(), rerandomized) {
+		all := o.send[p.to][p.first:p.end]
+		accounts := all
+		if p.restored == nil {
+			accounts = o.unsent(p)
+		}
+		for i, account := range accounts {
+			copy(o.score(account), data[i*o.width():])
+		}
+		if len(accounts) < len(all) {
+			data = o.gather(all)
+		}
+		if !yield(party.Chunk{To: p.to, Data: data}, nil) {
+			return
 		}
 	}
 }

@@ -3,8 +3,6 @@ package propagate
 import (
 	"iter"
 
-	"riskprop/crypto/modular"
-	"riskprop/party"
 	"riskprop/party/internal/parallel"
 	"riskprop/schema"
 )
@@ -42,17 +40,4 @@ func computed(parts []part, ahead int, compute func(part) []byte) iter.Seq2[part
 			}
 		}
 	}
-}
-
-// sendParts yields a message of elements of a ring part by part. It reports whether the caller
-// wants more.
-func sendParts(secrets *party.Secrets, to, count int, ring *modular.Ring, compute func(from, to int) *modular.Vector,
-	yield func(party.Chunk, error) bool) bool {
-	encoded := func(p part) []byte { return compute(p.first, p.end).Append(nil) }
-	for _, data := range computed(split(to, secrets.Restored(to), count, ring.Width()), parallel.Ahead(), encoded) {
-		if !yield(party.Chunk{To: to, Data: data}, nil) {
-			return false
-		}
-	}
-	return true
 }

@@ -58,6 +58,11 @@ func (s *setup) setupPlan(name string) party.Plan {
 	return plan
 }
 
+// exactly returns the plan of a message with a known number of elements.
+func exactly(from, to, width, count int) party.Message {
+	return party.Message{From: from, To: to, Width: width, Min: count, Max: count}
+}
+
 // lastRounds are the rounds after the last scores, if no member is missing. One round of flags stands
 // for as many as it takes.
 func (s *setup) lastRounds() []string {

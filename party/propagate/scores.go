@@ -27,8 +27,6 @@ type encrypted struct {
 	sources *modular.Vector // first the party's own accounts, then what each member has sent; numbered as in flows
 }
 
-func (a *agreed) iterations() int { return a.Manifest.Iterations() }
-
 // update computes the scores of the step after e for a range of accounts, with one
 // multi-exponentiation for each account.
 func (a *agreed) update(e *encrypted, from, to int) *modular.Vector {
@@ -47,7 +45,7 @@ func (s *setup) multiExp(sources *modular.Vector, sums modular.Sums) *modular.Ve
 	return sources.MultiExp(sums)
 }
 
-func (r *scores) period() int { return r.step / r.iterations() }
+func (r *scores) period() int { return r.step / r.Manifest.Iterations() }
 
 func (r *scores) Plan() party.Plan {
 	names := r.roundsFrom(r.step)
@@ -119,11 +117,7 @@ func (r *scores) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 				return
 			}
 		}
-		for chunk := range out.chunks(s, current) {
-			if !yield(chunk, nil) {
-				return
-			}
-		}
+		out.sendAll(s, current, yield)
 	}
 }
 

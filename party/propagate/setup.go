@@ -1,6 +1,7 @@
 package propagate
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -90,10 +91,7 @@ func (c Config) Validate() error {
 
 // maxAccounts returns the largest number of accounts that a bank may announce.
 func (c Config) maxAccounts() uint32 {
-	if c.Manifest.MaxAccounts == 0 {
-		return schema.MaxAccounts
-	}
-	return c.Manifest.MaxAccounts
+	return cmp.Or(c.Manifest.MaxAccounts, schema.MaxAccounts)
 }
 
 // ScorePacking returns how the final scores of a session are packed into plaintexts.
@@ -230,13 +228,13 @@ func (c Config) rerandomizeHere(stream func(i int) io.Reader, v *modular.Vector)
 	return c.Key.RerandomizeEach(stream, v)
 }
 
-// ciphertexts decodes a message and checks that each element is a unit.
-func (s *setup) ciphertexts(data []byte) (*modular.Vector, error) {
+// ownCiphertexts decodes ciphertexts that this party has encoded itself.
+func (s *setup) ownCiphertexts(data []byte) *modular.Vector {
 	v, err := s.decode(data)
 	if err != nil {
-		return nil, err
+		panic("propagate: " + err.Error())
 	}
-	return v, s.Key.Check(v)
+	return v
 }
 
 // residues decodes residues that have been verified.

@@ -5,7 +5,7 @@ package propagate
 func (a *agreed) countSources() {
 	least := int(a.Manifest.MinSources)
 	sources := a.Ledger.MatchedSources(a.report.Matching, max(2, least))
-	withheld := sources.Withheld(least, int(a.Manifest.Periods), a.iterations())
+	withheld := sources.Withheld(least, int(a.Manifest.Periods), a.Manifest.Iterations())
 	a.withheld = make([]bool, len(withheld))
 	for slot := range a.opened() {
 		switch account := a.selection.account(slot); {

@@ -45,11 +45,7 @@ func (s *setup) sharedEntries() shared {
 		}
 	})
 	peers := make([]uint8, len(entries))
-	parallel.Ranges(len(entries), stride, func(from, to int) {
-		for i := from; i < to; i++ {
-			peers[i] = uint8(s.peerOf(s.Ledger.Entry(int(entries[i]))))
-		}
-	})
+	parallel.Each(len(entries), stride, func(i int) { peers[i] = uint8(s.peerOf(s.Ledger.Entry(int(entries[i])))) })
 	return shared{entries, peers}
 }
 

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"riskprop/bus/jet"
-	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -29,8 +28,7 @@ func (r *run) hasBegun(ctx context.Context) bool {
 		return false
 	}
 	defer done()
-	own := party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}
-	_, err = session.SignedBy(ctx, log, own, r.Config.Name)
+	_, err = session.SignedBy(ctx, log, r.named(), r.Config.Name)
 	return err == nil
 }
 

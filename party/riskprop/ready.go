@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"riskprop/bus"
-	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/human"
 	"riskprop/party/session"
@@ -177,8 +176,7 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 		if !said.began {
 			continue
 		}
-		signed, err := session.SignedBy(ctx, log,
-			party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}, name)
+		signed, err := session.SignedBy(ctx, log, r.named(), name)
 		if err != nil {
 			return nil, fmt.Errorf("%s has written in %s, but no manifest of it can be read (%v): "+
 				"if riskprop status shows that the session has ended, agree on one with another name",
@@ -201,23 +199,22 @@ func (r *run) compare(manifest []schema.Field, others map[string]readiness) erro
 		case !known:
 			r.Notify(Info, "  %-12s has not said whether it is ready: its --dry-run does that", name)
 			continue
-		case said.began && comparable && len(names) == 0:
-			text = "has begun the session"
 		case !comparable:
 			text = "runs another version of riskprop, so that the files cannot be compared"
-			differ = append(differ, name)
 		case slices.Contains(names, "roster"):
 			text = "has other members or keys: compare the fingerprints that riskprop doctor prints"
-			differ = append(differ, name)
 		case len(names) > 0:
 			text = "has another file, which differs in " + strings.Join(names, ", ")
+		case said.began:
+			text = "has begun the session"
+		}
+		if !comparable || len(names) > 0 {
 			differ = append(differ, name)
 		}
 		r.Notify(Info, "  %-12s %s (riskprop %s, %s ago)", name, text, said.software,
 			human.Duration(max(0, time.Since(said.at).Seconds())))
 	}
 	if len(differ) > 0 {
-		slices.Sort(differ)
 		return fmt.Errorf("the session has not begun, and would fail: compare %s with %s",
 			r.session.ID, strings.Join(differ, ", "))
 	}

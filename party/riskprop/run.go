@@ -244,16 +244,6 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 	return setup, r.checkRuns(ctx, log, manifest)
 }
 
-// connected reports whether the log answers.
-func (r *run) connected() bool {
-	return r.log == nil || r.log.Connected()
-}
-
-// current reports whether the party has seen every head.
-func (r *run) current() bool {
-	return r.log == nil || r.log.Current()
-}
-
 // hasPassed reports whether a time has passed by the rule of a node: by this machine's clock, and
 // by the log's if it tells its time.
 func (r *run) hasPassed(ctx context.Context, at time.Time) bool {
@@ -278,12 +268,14 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	if guarded.before.round >= 0 {
 		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}
-	stats, err := node.Run(ctx, node.Config{
-		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger,
-		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace,
-		Connected: r.connected, Current: r.current, Now: r.logTime,
-		Observe: r.show,
-	})
+	c := node.Config{
+		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger, Observe: r.show,
+		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace, Now: r.logTime,
+	}
+	if r.log != nil {
+		c.Connected, c.Current = r.log.Connected, r.log.Current
+	}
+	stats, err := node.Run(ctx, c)
 	r.outcome.Records = stats.Records
 	r.outcome.Bytes = stats.Bytes
 	r.outcome.Noise = stats.Noise
@@ -334,3 +326,8 @@ func (r *run) show(e node.Event) {
 }
 
 func (r *run) roster() *schema.Roster { return r.Consortium.Roster() }
+
+// named returns the session as the log names it.
+func (r *run) named() party.Session {
+	return party.Session{Proto: r.session.Kind, ID: r.session.ID, Roster: r.roster()}
+}

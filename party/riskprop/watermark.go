@@ -138,8 +138,7 @@ func (r *run) checkWatermark(ctx context.Context, log bus.Log) error {
 		return err
 	}
 	for _, name := range r.roster().Names() {
-		head := schema.Slot{Session: r.session.ID, Proto: r.session.Kind, Round: w.before.round - 1,
-			To: schema.All, From: name, Part: schema.HeadPart}
+		head := r.named().HeadSlot(w.before.round-1, name)
 		if _, err := node.ReadHead(ctx, log, r.roster(), head); errors.Is(err, bus.ErrNone) {
 			return fmt.Errorf("%s: have the log restored, or begin a session with another name", w.lacking())
 		} else if err != nil {

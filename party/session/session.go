@@ -202,7 +202,7 @@ func (s *Description) KeySession() party.Session {
 // firstBroadcast returns what a member has sent to all in the first round of a session, and signed.
 // It has the manifest. The error wraps bus.ErrNone if the member has sent nothing.
 func firstBroadcast(ctx context.Context, log bus.Log, session party.Session, member string) ([]byte, error) {
-	slot := schema.Slot{Session: session.ID, Proto: session.Proto, To: schema.All, From: member, Part: schema.HeadPart}
+	slot := session.HeadSlot(0, member)
 	event, err := node.ReadHead(ctx, log, session.Roster, slot)
 	if err != nil && !errors.Is(err, schema.ErrUntrusted) {
 		return nil, err

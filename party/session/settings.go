@@ -2,7 +2,6 @@ package session
 
 import (
 	"fmt"
-	"strings"
 
 	"riskprop/party/human"
 	"riskprop/schema"
@@ -19,21 +18,16 @@ func (s *Description) Settings() string {
 	for _, field := range m.Fields() {
 		value[field.Name] = field.Value
 	}
-	list := []string{fmt.Sprintf("Method %s, %s", m.Method(), human.Iterations(m.Iterations(), int(m.Periods)))}
-	if m.MinAmount > 0 {
-		list = append(list, "edges below "+value["min_amount"]+" are left out")
+	text := fmt.Sprintf("Method %s, %s", m.Method(), human.Iterations(m.Iterations(), int(m.Periods)))
+	add := func(applies bool, field, format string) {
+		if applies {
+			text += "; " + fmt.Sprintf(format, value[field])
+		}
 	}
-	if m.Noise > 0 {
-		list = append(list, "each bank is to add noise of σ = "+value["noise"]+" to the scores that it sends")
-	}
-	if m.OpenShare > 0 {
-		list = append(list, "each bank may have a share of "+value["open_share"]+" of its accounts opened")
-	}
-	if m.AlertShare > 0 {
-		list = append(list, "each bank gets scores for at most a share of "+value["alert_share"]+" of its accounts")
-	}
-	if m.MinSources > 1 {
-		list = append(list, "scores with fewer than "+value["min_sources"]+" foreign sources are to be withheld")
-	}
-	return strings.Join(list, "; ") + "."
+	add(m.MinAmount > 0, "min_amount", "edges below %s are left out")
+	add(m.Noise > 0, "noise", "each bank is to add noise of σ = %s to the scores that it sends")
+	add(m.OpenShare > 0, "open_share", "each bank may have a share of %s of its accounts opened")
+	add(m.AlertShare > 0, "alert_share", "each bank gets scores for at most a share of %s of its accounts")
+	add(m.MinSources > 1, "min_sources", "scores with fewer than %s foreign sources are to be withheld")
+	return text + "."
 }

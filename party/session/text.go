@@ -159,14 +159,13 @@ func (s Status) Sentences() []string {
 		fmt.Sprintf("Waiting for %s in %s.", human.List(s.Awaited), where),
 		fmt.Sprintf("The round began %s ago, at %s.", human.Duration(s.Waited), s.Since.Format(human.Time)),
 	}
-	switch {
-	case s.Enough:
+	consequence := "a party that is waiting will end the session"
+	if s.Enough {
 		list = append(list, "Enough members have sent. After a grace period they vote to go on without those that are "+
 			"missing.")
-		list = append(list, s.afterDeadline("a party that is waiting will vote to go on at once")...)
-	default:
-		list = append(list, s.afterDeadline("a party that is waiting will end the session")...)
+		consequence = "a party that is waiting will vote to go on at once"
 	}
+	list = append(list, s.afterDeadline(consequence)...)
 	return append(list, s.Estimate.Note)
 }
 

@@ -43,6 +43,16 @@ func Ranges(n, size int, do func(from, to int)) {
 	For((n+size-1)/size, func(i int) { do(i*size, min(n, (i+1)*size)) })
 }
 
+// Each calls do for the numbers below n, in ranges of a size. It is for calls that are too short
+// for [For], and long enough to bear an indirect call.
+func Each(n, size int, do func(i int)) {
+	Ranges(n, size, func(from, to int) {
+		for i := from; i < to; i++ {
+			do(i)
+		}
+	})
+}
+
 // Map is like [Ranges], and returns the results in the order of the ranges.
 func Map[T any](n, size int, do func(from, to int) T) []T {
 	results := make([]T, (n+size-1)/size)

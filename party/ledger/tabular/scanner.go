@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -166,10 +167,7 @@ func (s *scanner) repair(r *Record, at int) int {
 		cells, stray := split(nil, text, s.delimiter, false)
 		broken := slices.ContainsFunc(stray, func(i int) bool { return strings.Contains(cells[i], "\n") })
 		if !broken && len(cells) >= s.width {
-			width := len(cells)
-			if s.width > 0 {
-				width = s.width
-			}
+			width := cmp.Or(s.width, len(cells))
 			switch wide, alike := spansRows(lines, s.delimiter, width); {
 			case alike:
 				r.err = fmt.Errorf("a quote opens here and closes in line %d, around what look like rows: "+
