@@ -20,7 +20,7 @@
 //   - A vote is a head that lists the members without which its sender would complete a round.
 //   - An excluded member is one without which the last round was completed. It can come back.
 //   - An abort is a head with which a member ends the session.
-//   - Noise is a record that no member signed, or that repeats an earlier one. It is ignored.
+//   - An ignored record is one that no member signed, or that repeats an earlier one.
 //
 // # Rounds
 //
@@ -56,7 +56,7 @@
 //
 // # Errors
 //
-// Noise leaves the state as it was: [ErrStale], and errors that wrap schema.ErrUntrusted. A [Blame]
+// An ignored record changes nothing: [ErrStale], and errors that wrap schema.ErrUntrusted. A [Blame]
 // names a member whose signed data break the protocol. [ErrSplit] means that a member signed
 // another transcript than ours. [Aborted] is another member's abort. [VerdictOf] sorts all of them.
 // A bug panics with the package's name.

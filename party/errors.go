@@ -115,7 +115,7 @@ func (m *Machine) blame(message Message, err error) error {
 		return err
 	}
 	if errors.Is(err, schema.ErrUntrusted) {
-		err = errors.New(err.Error()) // a member has signed it, so it is not noise
+		err = errors.New(err.Error()) // a member has signed it, so it must not be ignored
 	}
 	return &Blame{
 		Party:   m.session.Roster.Member(message.From).Name,

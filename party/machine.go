@@ -218,7 +218,7 @@ func (m *Machine) HeadsComplete() bool { return m.closed && !m.Done() }
 func (m *Machine) Filter() string { return schema.HeadFilter(m.session.ID, m.session.Proto) }
 
 // Apply folds one event. It returns nil; [ErrStale] or an error that wraps schema.ErrUntrusted, for
-// noise; or an error that ends the session: [ErrSplit], a [Blame], an [Aborted], schema.ErrDisagree
+// a record to be ignored; or an error that ends the session: [ErrSplit], a [Blame], an [Aborted], schema.ErrDisagree
 // or a [RoundError]. After an error the state is as it was. Apply panics if it gets a head while
 // HeadsComplete reports true, unless the head is stale.
 func (m *Machine) Apply(event schema.Event) error {

@@ -16,7 +16,7 @@ import (
 // Every stream follows from the root of the party's [SessionKeys], the round and the transcript,
 // and from round 1 on also from what the party sent itself in round 0. So a party draws the same
 // values after a restart, and unrelated ones with another input, another transcript or other fresh
-// randomness. No random value ever serves two different messages, unless the log is set back in the
+// randomness. No random value ever serves two different messages, unless the log is rolled back in the
 // middle of a session.
 type Secrets struct {
 	self       int

@@ -143,7 +143,7 @@ func Open(subject string, raw []byte, roster *Roster) (Event, error) {
 	case signed.Protocol == Protocol && err != nil:
 		return Event{}, err
 	case err != nil || !Speaks(int(signed.Protocol)):
-		// Not noise: in a protocol 4 session, parties that cannot read protocol 5 act on this head.
+		// Not ignored: in a protocol 4 session, parties that cannot read protocol 5 act on this head.
 		head = Head{Protocol: signed.Protocol}
 	case !ProtocolFeatures(signed.Protocol).TypedHeads && head.Abort != nil:
 		head.readProse()

@@ -26,7 +26,7 @@ const (
 )
 
 // ErrUntrusted is wrapped by all errors about bytes that anybody could have written. Such a record
-// is noise. Count it and ignore it.
+// is counted and ignored.
 var ErrUntrusted = errors.New("untrusted record")
 
 // untrusted returns an error that wraps [ErrUntrusted].

@@ -311,7 +311,7 @@ func emulate(medium, scheme string, scripts bool) chromedp.Action[chromedp.Void]
 
 // TestBrowser uses the page in Chromium, with real key and mouse events.
 func TestBrowser(t *testing.T) {
-	browser, html := pagetest.NewBrowser(t), fourCases(t).page()
+	browser, html := pagetest.NewBrowser(t), fourCases(t).html()
 	open := func(t *testing.T, medium, scheme string, scripts bool) visitor {
 		t.Helper()
 		v := visitor{Tab: browser.Open(t, html, emulate(medium, scheme, scripts)), t: t}
@@ -386,7 +386,7 @@ func TestBrowser(t *testing.T) {
 			payments += fmt.Sprintf("a%d,here,a%d,here,9000,0,\n", i-1, i)
 		}
 		r := Alone(read(t, ledger.DefaultRules().Itemized(), accounts, payments), banks, []float64{0.5})
-		v := visitor{Tab: browser.Open(t, r.page(), emulate("screen", "light", true)), t: t}
+		v := visitor{Tab: browser.Open(t, r.html(), emulate("screen", "light", true)), t: t}
 		v.Expect(".graph", "e.parentElement.scrollWidth <= e.parentElement.clientWidth", "true")
 		v.Expect(".graph rect", framed, slices.Repeat([]string{"true"}, length)...)
 	})

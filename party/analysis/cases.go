@@ -153,16 +153,16 @@ func (w *casework) describe(r *Result) {
 		unconfirmed[[2]ledger.Endpoint{e.Source, e.Destination}] = true
 	}
 	for i := range w.cases {
-		c, doubted := &w.cases[i], make(map[ledger.Endpoint]bool)
+		c, unlisted := &w.cases[i], make(map[ledger.Endpoint]bool)
 		for _, f := range c.Money.Flows {
 			if unconfirmed[[2]ledger.Endpoint{f.From, f.To}] {
-				doubted[f.From], doubted[f.To] = true, true
+				unlisted[f.From], unlisted[f.To] = true, true
 			}
 		}
 		all, matter := contacts(&c.Money)
 		for j, p := range all {
 			p.Own = w.own(r, p.Endpoint)
-			p.Unconfirmed = p.Own == nil && doubted[p.Endpoint]
+			p.Unconfirmed = p.Own == nil && unlisted[p.Endpoint]
 			place := places[p.Endpoint]
 			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].most {
 				p.Ask, p.AskRank = true, place

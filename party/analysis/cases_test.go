@@ -84,7 +84,7 @@ func TestPageStaysSmall(t *testing.T) {
 	r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 3},
 		read(t, ledger.DefaultRules().Itemized(), rows.String(), payments.String()), scores)
 	r.Labels.Outcomes = outcomes
-	if size := len(r.page()); len(r.Cases()) != alerts || len(r.report().Table) != DefaultTop || size > 5e6 {
+	if size := len(r.html()); len(r.Cases()) != alerts || len(r.report().Table) != DefaultTop || size > 5e6 {
 		t.Errorf("%d cases, %d bytes", len(r.Cases()), size)
 	}
 }
@@ -199,7 +199,7 @@ func TestRandomPages(t *testing.T) {
 		rules := ledger.Rules{OwnFunds: true, Reconcile: round%2 == 0, Neighbourhood: round%4 == 0, Itemize: true}
 		r := newResult(Run{Session: "run", Banks: banks, Delta: []float64{0.5}, Periods: 1}, read(t, rules, accounts, payments), scores)
 		r.Limits.Alerts = round
-		page := r.page()
+		page := r.html()
 		if pagetest.Check(t, page); bytes.Contains(page, []byte("NaN ")) || bytes.Contains(page, []byte("%!")) || t.Failed() {
 			t.Fatalf("round %d:\n%s%s", round, accounts, payments)
 		}

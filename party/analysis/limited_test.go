@@ -38,7 +38,7 @@ func TestClosedAccountsOweNothingToOthers(t *testing.T) {
 				t.Errorf("%s: %+v, and alone %+v", method, a, alone)
 			}
 		}
-		pagetest.Check(t, r.page())
+		pagetest.Check(t, r.html())
 	}
 }
 
@@ -48,7 +48,7 @@ func TestClosedAccountsNameMinSources(t *testing.T) {
 	closed := r.Accounts[slices.IndexFunc(r.Accounts, func(a Account) bool { return a.Local && a.Initial < 1 })]
 	for minimum, want := range map[string]bool{"0": false, "3": true} {
 		r.Run.Parameters["min_sources"] = minimum
-		for _, text := range []string{r.Explain(closed), string(r.page())} {
+		for _, text := range []string{r.Explain(closed), string(r.html())} {
 			if strings.Contains(text, "min_sources") != want {
 				t.Errorf("min_sources %s: %.500s", minimum, text)
 			}

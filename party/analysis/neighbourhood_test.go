@@ -139,8 +139,8 @@ func TestCounterparties(t *testing.T) {
 // account for the floor of its score, and has nothing of the method flow.
 func TestNeighbourhoodReport(t *testing.T) {
 	r := star(t, "<b>a")
-	pagetest.Check(t, r.page())
-	text := pagetest.Read(t, r.page()).Text
+	pagetest.Check(t, r.html())
+	text := pagetest.Read(t, r.html()).Text
 	for _, want := range []string{"None 2 One 0 Two 1", "x there 9.00 4.00", "z yonder 4.00 unconfirmed", "σ = 0.05", "75 %", "<b>a"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q: %s", want, text)

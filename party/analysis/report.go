@@ -32,8 +32,8 @@ const (
 	listedLinks    = 80 // only on a page that is shortened
 	listedAccounts = 6  // of a bank to ask
 
-	// maxPage is the size at which these lists are shortened, as long ids can make necessary.
-	maxPage = 4_900_000
+	// maxHTML is the size at which these lists are shortened, as long ids can make necessary.
+	maxHTML = 4_900_000
 )
 
 // report is what the page shows.
@@ -144,12 +144,12 @@ func (r *Result) report() report {
 	return p
 }
 
-// page returns the report for an investigator.
-func (r *Result) page() []byte {
+// html returns the report for an investigator.
+func (r *Result) html() []byte {
 	p := r.report()
 	text := r.render(p)
 	byDefault := r.Limits.Alerts == 0 && len(p.Table) <= DefaultTop
-	for shorten := 2; byDefault && shorten <= 8 && len(text) > maxPage; shorten *= 2 {
+	for shorten := 2; byDefault && shorten <= 8 && len(text) > maxHTML; shorten *= 2 {
 		for i, c := range p.Cases {
 			p.Cases[i] = r.view(c.Case, shorten)
 		}

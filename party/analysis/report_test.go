@@ -71,7 +71,7 @@ func TestWithheldScoresAreNoGain(t *testing.T) {
 
 // TestReport checks what the page says, and that everybody can read it.
 func TestReport(t *testing.T) {
-	text := pagetest.Read(t, sample(t, "").page()).Text
+	text := pagetest.Read(t, sample(t, "").html()).Text
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
 		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from other banks",
@@ -83,19 +83,19 @@ func TestReport(t *testing.T) {
 			t.Errorf("the page does not say %q: %s", want, text)
 		}
 	}
-	pagetest.Check(t, sample(t, "").page())
+	pagetest.Check(t, sample(t, "").html())
 	if strings.Contains(strings.ToLower(text), "known") {
 		t.Error("the page says known, which in scores.csv means something else than in labels.csv")
 	}
 	single := sample(t, "")
 	single.Run.Session, single.Run.Delta = "", []float64{0.8000000000001819}
-	pagetest.Check(t, single.page())
-	text = pagetest.Read(t, single.page()).Text
+	pagetest.Check(t, single.html())
+	text = pagetest.Read(t, single.html()).Text
 	if strings.Contains(text, "Disclosure") || !strings.Contains(text, "δ of each iteration 0.8 Rules") {
 		t.Errorf("a bank alone learns nothing about others, and δ is 0.8: %s", text)
 	}
 	l := read(t, ledger.Rules{}, "", "")
-	pagetest.Check(t, newResult(Run{Delta: []float64{0.5}, Periods: 1}, l, nil).page()) // a bank without accounts
+	pagetest.Check(t, newResult(Run{Delta: []float64{0.5}, Periods: 1}, l, nil).html()) // a bank without accounts
 }
 
 // TestShort: the ends of account numbers tell them apart, not their beginnings.
@@ -148,7 +148,7 @@ func TestListed(t *testing.T) {
 // TestReportHostile checks that text from outside is shown, and changes nothing else, also in a
 // browser.
 func TestReportHostile(t *testing.T) {
-	harmless, hostile := sample(t, strings.Repeat("x", 90)).page(), sample(t, pagetest.Hostile).page()
+	harmless, hostile := sample(t, strings.Repeat("x", 90)).html(), sample(t, pagetest.Hostile).html()
 	if !slices.Equal(pagetest.Read(t, harmless).Elements, pagetest.Read(t, hostile).Elements) || bytes.Contains(hostile, []byte("\u202e")) {
 		t.Error("text from outside has changed the page")
 	}

@@ -345,6 +345,6 @@ func (r *Result) Files(folder string) []disk.File {
 // ReportFiles returns the files of [ReportPaths].
 func (r *Result) ReportFiles(folder string) []disk.File {
 	paths := ReportPaths(folder)
-	return []disk.File{{Path: paths[0], Data: r.page()},
+	return []disk.File{{Path: paths[0], Data: r.html()},
 		{Path: paths[1], Text: r.writeCases}, {Path: paths[2], Text: r.writeGraph}}
 }

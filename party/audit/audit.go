@@ -146,7 +146,7 @@ func (r *Report) err() error {
 type audit struct {
 	Options
 	client      *client.Client // nil unless an identity is needed
-	replays     zerolog.Logger // logs noise only with --verbose: the report lists it
+	replays     zerolog.Logger // logs ignored records only with --verbose: the report lists them
 	now         func() time.Time
 	partTimeout time.Duration
 	sources     []*source

@@ -85,7 +85,7 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 	if x == nil || err != nil {
 		return err
 	}
-	s.excuse()
+	s.tolerate()
 	for _, subject := range x.subjects(session) {
 		s.Contents.Records++
 		s.Contents.Bytes += int64(x.records[subject].ref.Size)
@@ -137,9 +137,9 @@ func (s *Session) counts(slot schema.Slot) bool {
 	return slot.Round < s.status.Round || s.State == session.Ended
 }
 
-// excuse finds nothing serious in a part of the last complete round whose recipient has ended the
+// tolerate finds nothing serious in a part of the last complete round whose recipient has ended the
 // session: it may have done so because the part is missing.
-func (s *Session) excuse() {
+func (s *Session) tolerate() {
 	for i := range s.Findings {
 		slot, err := schema.ParseSubject(s.Findings[i].Subject)
 		ended := func(abort schema.Event) bool { return abort.Slot.From == slot.To }

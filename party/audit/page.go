@@ -15,11 +15,11 @@ import (
 )
 
 //go:embed page.html
-var pageText string
+var reportText string
 
 // HTML returns the report as an HTML page.
 func (r *Report) HTML() []byte {
-	return page.Render(pageText, template.FuncMap{
+	return page.Render(reportText, template.FuncMap{
 		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons,
 		"brief": r.brief, "lanes": (*Session).lanes, "turns": turns, "title": (*Session).title,
 		"capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,

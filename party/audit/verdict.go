@@ -123,9 +123,9 @@ func (r *Report) warnings() []string {
 	return list
 }
 
-// kind returns a protocol in words.
-func kind(protocol string) string {
-	return map[string]string{schema.Keygen: "key generation", schema.Propagate: "propagation"}[protocol]
+// kind returns the kind of a session in words.
+func kind(proto string) string {
+	return map[string]string{schema.Keygen: "key generation", schema.Propagate: "propagation"}[proto]
 }
 
 // title names a session with its kind. The demo's sessions have their kinds as ids.

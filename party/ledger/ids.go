@@ -54,8 +54,8 @@ func asNumber(id string) string {
 	return ""
 }
 
-// doubtID warns of a new id that may not be the account's. Protocol 4 takes all ids as they are.
-func (r *reader) doubtID(t *Table, id string) {
+// warnOfID warns of a new id that may not be the account's. Protocol 4 takes all ids as they are.
+func (r *reader) warnOfID(t *Table, id string) {
 	switch {
 	case r.ledger.Rules.Reconcile:
 		if cause := asNumber(id); cause != "" {

@@ -93,18 +93,18 @@ func (t *Table) eachOf(next func() error) error {
 	return found.err()
 }
 
-// doubt is a warning that applies to some rows.
-type doubt struct {
+// rowWarning is a warning that applies to some rows.
+type rowWarning struct {
 	text        string
 	line, count int
 }
 
 // warn adds a warning about the current row.
 func (t *Table) warn(text string) {
-	if at := slices.IndexFunc(t.doubts, func(d doubt) bool { return d.text == text }); at >= 0 {
-		t.doubts[at].count++
-	} else if len(t.doubts) < maxKept {
-		t.doubts = append(t.doubts, doubt{text, t.line, 1})
+	if at := slices.IndexFunc(t.rowWarnings, func(d rowWarning) bool { return d.text == text }); at >= 0 {
+		t.rowWarnings[at].count++
+	} else if len(t.rowWarnings) < maxKept {
+		t.rowWarnings = append(t.rowWarnings, rowWarning{text, t.line, 1})
 	}
 }
 
@@ -124,7 +124,7 @@ func (t *Table) warnings() (list []string) {
 	if !t.plain() {
 		list = append(list, t.reader.Notes()...)
 	}
-	for _, d := range t.doubts {
+	for _, d := range t.rowWarnings {
 		if d.count > 1 {
 			d.text += fmt.Sprintf(" (%d times)", d.count)
 		}

@@ -50,7 +50,7 @@ type row struct {
 	period              uint16
 	form                form
 	leftOut             bool // by its kind
-	doubtful            bool // see doubtfulAmount
+	ambiguous           bool // see ambiguousAmount
 	item                item // only for single payments
 	err                 error
 }
@@ -138,7 +138,7 @@ func (t *Table) isBlank(id, bank int) bool { return t.Text(id) == "" && t.Text(b
 
 // parseAmount parses the value of a column as the amount of the row.
 func (w *row) parseAmount(t *Table, column int, currency string) (err error) {
-	w.doubtful = t.doubtfulAmount(t.Text(column))
+	w.ambiguous = t.ambiguousAmount(t.Text(column))
 	w.amount, err = t.money(column, currency, false)
 	return err
 }

@@ -147,7 +147,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 		bank.accounts[id] = number
 		r.endpoints = append(r.endpoints, Endpoint{bank.name, id})
 		if bank.member {
-			r.doubtID(t, id)
+			r.warnOfID(t, id)
 		}
 	}
 	return number
@@ -281,7 +281,7 @@ func (r *reader) checkCurrency(t *Table, w *row) error {
 
 // add hands a row to the sinks.
 func (r *reader) add(t *Table, w *row) {
-	if w.doubtful {
+	if w.ambiguous {
 		t.warn("a point before three digits is read as a decimal point: if it separates thousands, remove it")
 	}
 	if w.form == funds && !w.leftOut {

@@ -160,8 +160,8 @@ func cutApostrophe(text string) string {
 	return text
 }
 
-// doubtfulAmount reports whether strict text has an amount such as 9.000, which it reads as 9.
-func (t *Table) doubtfulAmount(text string) bool {
+// ambiguousAmount reports whether strict text has an amount such as 9.000, which it reads as 9.
+func (t *Table) ambiguousAmount(text string) bool {
 	if t.plain() && len(text) > 4 && text[len(text)-4] == '.' && (t.Comma != ',' || strings.HasSuffix(text, "0")) {
 		_, err := tabular.ParseNumber(text, 0)
 		return err != nil

@@ -29,7 +29,7 @@ type Table struct {
 	size, likely int64                  // the bytes of the file, and an estimate of its lines
 	line, idLine int                    // on which the current row begins, and its first wanted column
 	respell      func(id string) string // if set, it is applied to the ids of newID
-	doubts       []doubt
+	rowWarnings  []rowWarning
 
 	dateField int // -1: none. It is not among the wanted columns, so that it can fail no file
 }

@@ -23,7 +23,7 @@ const (
 	Sent                  // this party has written its messages and its head
 	CaughtUp              // everything on the log has been read
 	Waiting               // this party has been waiting for others for some time
-	Ignored               // a record was ignored as noise
+	Ignored               // a record was ignored: unsigned, or a repetition
 	Completed             // a round is complete
 )
 

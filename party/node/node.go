@@ -12,8 +12,8 @@
 // the others have written for it so far: up to half of the memory that is free under GOMEMLIMIT,
 // or 1 GiB without a limit. It uses any other log one call at a time.
 //
-// Records that no member signed, and repetitions, are noise: they are counted, logged and ignored.
-// Noise in the slot of a member's next head is a warning, as the slot cannot be written again: the
+// Records that no member signed, and repetitions, are counted, logged and ignored.
+// Such a record in the slot of a member's next head is a warning, as the slot cannot be written again: the
 // session will wait for that member in vain.
 //
 // The node appends an abort and returns the error if the machine finds that the session cannot go
@@ -166,7 +166,7 @@ type node struct {
 	round     roundStats
 	pages     map[string]listed // by member, as long as its head is missing
 	clock     clock
-	warned    map[string]int // by member: one more than the last round in which its noise was a warning
+	warned    map[string]int // by member: one more than the last round in which it was warned of
 
 	found        map[schema.Slot]foundPart // in this round, by lookup, readAhead and othersAtWork
 	failures     map[schema.Slot]failedPart
@@ -206,7 +206,7 @@ func (n *node) fold(record bus.Record) error {
 	return n.reportRounds()
 }
 
-// apply opens and folds a head, and ignores noise.
+// apply opens and folds a head, and ignores one that is unsigned or stale.
 func (n *node) apply(record bus.Record) error {
 	event, err := schema.Open(record.Subject, record.Data, n.Roster)
 	if err == nil {
@@ -221,7 +221,7 @@ func (n *node) apply(record bus.Record) error {
 	}
 	if stale || errors.Is(err, schema.ErrUntrusted) {
 		n.stats.Noise++
-		n.noise(record.Subject, len(record.Data), err)
+		n.reportIgnored(record.Subject, len(record.Data), err)
 		return nil
 	}
 	kind := Received
@@ -251,8 +251,8 @@ func (n *node) noteHead(member int) {
 	}
 }
 
-// noise logs a record that was ignored.
-func (n *node) noise(subject string, size int, err error) {
+// reportIgnored logs a record that was ignored.
+func (n *node) reportIgnored(subject string, size int, err error) {
 	level := zerolog.DebugLevel
 	if slot, bad := schema.ParseSubject(subject); bad == nil {
 		_, member := n.Roster.Index(slot.From)

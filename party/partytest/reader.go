@@ -49,7 +49,7 @@ type Reader struct {
 	refused     map[schema.Slot]int // parts that could not be prefetched, with the number of records at that time
 	sent        int                 // one more than the last round in which this reader has sent its head
 	voted       int                 // number of the last vote
-	noise       int
+	ignored     int
 }
 
 // NewReader returns a reader that is at the beginning of the log.
@@ -58,7 +58,7 @@ func NewReader(log *Log, m *party.Machine) *Reader {
 }
 
 // Noise returns the number of heads that were ignored.
-func (r *Reader) Noise() int { return r.noise }
+func (r *Reader) Noise() int { return r.ignored }
 
 // Close drops the effects that the reader has not performed yet, as a crash would.
 func (r *Reader) Close() {
@@ -257,7 +257,7 @@ func (r *Reader) conflict(effect party.Effect, err error) error {
 	return err
 }
 
-// fold applies the next head, and counts and ignores noise. A head that fails stays the next one.
+// fold applies the next head, and counts those that it ignores. A head that fails stays the next one.
 func (r *Reader) fold() error {
 	subject := r.log.Heads[r.read]
 	err := r.around(Fold, subject, func() error {
@@ -266,7 +266,7 @@ func (r *Reader) fold() error {
 			err = r.Machine.Apply(event)
 		}
 		if errors.Is(err, schema.ErrUntrusted) || errors.Is(err, party.ErrStale) {
-			r.noise++
+			r.ignored++
 			return nil
 		}
 		return err

@@ -83,7 +83,7 @@ func TestOwnKeyResumesUnlessSetBack(t *testing.T) {
 			t.Errorf("%s: the status is %d (%s): %s", name, s.Round, s.Name, s.Estimate.Note)
 		}
 		whole := b.store
-		b.setBack(t, round-1)
+		b.rollBack(t, round-1)
 		before := len(b.store.Records())
 		a := b.one(t.Context(), "alice", "run.yaml", func(r *run) { r.patience = 1 })
 		if !errors.Is(a.err, party.ErrSplit) || len(b.store.Records()) != before {

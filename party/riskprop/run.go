@@ -32,7 +32,7 @@ type run struct {
 	identity *party.Identity
 	data     Data // nil: the configuration's folder
 	trace    Trace
-	patience time.Duration // see setBackPatience, which is the default
+	patience time.Duration // see rollbackPatience, which is the default
 	dry      bool
 	monthly  bool                      // a Month runs it
 	polled   func(allReady bool) error // see Party.polled
@@ -82,7 +82,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	switch {
 	case r.Config.Workers == nil || r.session.Kind != schema.Propagate:
 	case r.dry:
-		if err := r.rehearseWorkers(ctx); err != nil {
+		if err := r.dryRunWorkers(ctx); err != nil {
 			return err
 		}
 	default:
@@ -108,7 +108,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	r.start = time.Now()
 	r.ticks = time.Tick(time.Second)
 	if r.dry {
-		return r.rehearse(ctx, log)
+		return r.dryRun(ctx, log)
 	}
 	if r.polled != nil {
 		if err := r.awaitOthers(ctx, log); err != nil {

@@ -172,7 +172,7 @@ func TestDryRunAsksTheLogsClock(t *testing.T) {
 	for year, passes := range map[int]bool{2019: true, 2020: false} {
 		r := b.prepared(t, "due.yaml")
 		logClock(year)(r)
-		if err := r.rehearse(t.Context(), b.store.Open(nil)); (err == nil) != passes {
+		if err := r.dryRun(t.Context(), b.store.Open(nil)); (err == nil) != passes {
 			t.Errorf("in %d: %v", year, err)
 		}
 	}
@@ -309,7 +309,7 @@ func TestRollbackIsReportedEarly(t *testing.T) {
 	if err := b.dryRun(t, "keys.yaml"); err != nil {
 		t.Fatal(err)
 	}
-	b.setBack(t, 0)
+	b.rollBack(t, 0)
 	if err := b.dryRun(t, "keys.yaml"); err == nil {
 		t.Error("the dry run passes")
 	}
@@ -329,7 +329,7 @@ func TestRollbackIsReportedEarly(t *testing.T) {
 
 func (b *banks) dryRun(t *testing.T, session string) error {
 	t.Helper()
-	return b.prepared(t, session).rehearse(t.Context(), b.store.Open(nil))
+	return b.prepared(t, session).dryRun(t.Context(), b.store.Open(nil))
 }
 
 // prepared returns alice's party before it connects.

@@ -18,7 +18,7 @@ import (
 )
 
 // watermark is a log that refuses to write if the session was begun on another log, or if a key
-// generation has been set back. A propagation of version 3 counts as one, up to its first output.
+// generation has been rolled back. A propagation of version 3 counts as one, up to its first output.
 //
 // What a member signs in a session also counts on another log that has a session of the same name.
 // And if a party repeated rounds of a key generation with the same secrets, another member could
@@ -64,7 +64,7 @@ func (r *run) watermarkFile() (disk.Output, string) {
 // Window implements bus.Remote.
 func (w *watermark) Window() (reads, writes int) { return bus.Window(w.Log) }
 
-// Append writes a record, unless the session has been set back. The node does not change its
+// Append writes a record, unless the session has been rolled back. The node does not change its
 // machine while it writes.
 func (w *watermark) Append(ctx context.Context, subject string, data []byte) error {
 	w.mu.Lock()
@@ -79,12 +79,12 @@ func (w *watermark) Append(ctx context.Context, subject string, data []byte) err
 	return w.Log.Append(ctx, subject, data)
 }
 
-// setBackPatience is how long the log may seem to be set back when a party begins to read it, and
-// setBackPause is the time between two looks. A server that has just come back may not have the end
+// rollbackPatience is how long the log may seem to be rolled back when a party begins to read it, and
+// rollbackPause is the time between two looks. A server that has just come back may not have the end
 // of the log yet.
 const (
-	setBackPatience = time.Minute
-	setBackPause    = 500 * time.Millisecond
+	rollbackPatience = time.Minute
+	rollbackPause    = 500 * time.Millisecond
 )
 
 // errEarlier ends a Tail that has come to an earlier end of the log than the party has seen before.
@@ -104,7 +104,7 @@ func (w *watermark) Tail(ctx context.Context, after uint64, filter string,
 			return record(r)
 		}, func() error {
 			if w.before.round > 0 && len(there) < len(w.member.roster().Names()) &&
-				time.Since(begun) < cmp.Or(w.member.patience, setBackPatience) {
+				time.Since(begun) < cmp.Or(w.member.patience, rollbackPatience) {
 				return errEarlier
 			}
 			return caughtUp()
@@ -116,7 +116,7 @@ func (w *watermark) Tail(ctx context.Context, after uint64, filter string,
 			w.member.Notify(Warning, "%s: waiting up to a minute for the servers to catch up", w.lacking())
 		}
 		select {
-		case <-time.After(setBackPause):
+		case <-time.After(rollbackPause):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -148,14 +148,14 @@ func (r *run) checkWatermark(ctx context.Context, log bus.Log) error {
 	return nil
 }
 
-// setBack says that the log is not the one that a party has written to. The party treats it like one that
+// rollbackError says that the log is not the one that a party has written to. The party treats it like one that
 // others see differently.
-type setBack string
+type rollbackError string
 
-func (e setBack) Error() string { return string(e) }
+func (e rollbackError) Error() string { return string(e) }
 
 // Is reports whether target is party.ErrSplit.
-func (setBack) Is(target error) bool { return target == party.ErrSplit }
+func (rollbackError) Is(target error) bool { return target == party.ErrSplit }
 
 // advance compares the machine's position with the file, and writes it there if it is a new one.
 func (w *watermark) advance() error {
@@ -168,7 +168,7 @@ func (w *watermark) advance() error {
 		return nil
 	}
 	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
-		return setBack(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: "+
+		return rollbackError(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: "+
 			"it was lost or rolled back, "+
 			"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
 			w.machine.Self(), w.before.round, now.round, w.output.Path(w.name)))

@@ -13,8 +13,8 @@ import (
 	"riskprop/schema"
 )
 
-// setBack replaces the log by one that holds the records of the first rounds only.
-func (b *banks) setBack(t *testing.T, rounds int) {
+// rollBack replaces the log by one that holds the records of the first rounds only.
+func (b *banks) rollBack(t *testing.T, rounds int) {
 	t.Helper()
 	store := mem.NewStore()
 	for _, record := range b.store.Records() {
@@ -54,7 +54,7 @@ func TestLogThatWasSetBack(t *testing.T) {
 	whole := b.store
 	for _, rounds := range []int{0, 2} {
 		b.store = whole
-		b.setBack(t, rounds)
+		b.rollBack(t, rounds)
 		before := len(b.store.Records())
 		for name, a := range b.take(t, t.Context(), all, func(r *run) { r.patience = 1 }) {
 			if !errors.Is(a.err, party.ErrSplit) || !strings.Contains(a.err.Error(), "Begin a new session, with another name") ||
@@ -72,7 +72,7 @@ func TestLogThatWasSetBack(t *testing.T) {
 			t.Errorf("%s: %v\n%s", name, a.err, a.out)
 		}
 	}
-	b.setBack(t, 0)
+	b.rollBack(t, 0)
 	for name := range all {
 		if err := os.Remove(b.path(name + "-keygen-keys.watermark")); err != nil {
 			t.Fatal(err)

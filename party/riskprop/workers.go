@@ -46,8 +46,8 @@ func (r *run) startWorkers(ctx context.Context) (stop func()) {
 	}
 }
 
-// rehearseWorkers checks the workers in a dry run.
-func (r *run) rehearseWorkers(ctx context.Context) error {
+// dryRunWorkers checks the workers in a dry run.
+func (r *run) dryRunWorkers(ctx context.Context) error {
 	names, err := FindWorkers(ctx, *r.Config.Workers, r.Hooks)
 	switch {
 	case err != nil:

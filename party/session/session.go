@@ -208,7 +208,7 @@ func firstBroadcast(ctx context.Context, log bus.Log, session party.Session, mem
 		return nil, err
 	}
 	if err != nil || len(event.Head.For(schema.All)) != 1 {
-		return nil, fmt.Errorf("%w: %s states no manifest", bus.ErrNone, slot.Subject()) // noise, or an abort
+		return nil, fmt.Errorf("%w: %s states no manifest", bus.ErrNone, slot.Subject()) // unsigned, or an abort
 	}
 	slot.Part = 0
 	raw, err := log.Get(ctx, slot.Subject())

@@ -15,8 +15,8 @@ import (
 // has a row of its own.
 func (s Status) Text(all bool) string {
 	var b strings.Builder
-	protocol := map[string]string{schema.Keygen: "Key generation", schema.Propagate: "Propagation"}[s.Protocol]
-	fmt.Fprintf(&b, "%s %s of %s", protocol, s.Session, human.List(s.Members))
+	kind := map[string]string{schema.Keygen: "Key generation", schema.Propagate: "Propagation"}[s.Protocol]
+	fmt.Fprintf(&b, "%s %s of %s", kind, s.Session, human.List(s.Members))
 	if s.Deadline != nil {
 		fmt.Fprintf(&b, ", deadline %s", s.Deadline.Format(human.Time))
 	}
