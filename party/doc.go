@@ -60,4 +60,7 @@
 // names a member whose signed data break the protocol. [ErrSplit] means that a member signed
 // another transcript than ours. [Aborted] is another member's abort. [VerdictOf] sorts all of them.
 // A bug panics with the package's name.
+//
+// A program needs only [Verdict] and the errors of a session, such as [Aborted] and [Blame]. The
+// rest is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
 package party

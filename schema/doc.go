@@ -38,4 +38,8 @@
 // The transcript is a hash chain over the heads of all completed rounds, see [NextTranscript].
 // Every head contains it. So if two parties have read different heads, they notice it when they
 // read each other's next head.
+//
+// A program needs only the names of kinds and methods, such as [Keygen] and [Flow], and the
+// manifests. The rest is exported for riskprop's own commands. Programs should start at
+// [riskprop/party/riskprop].
 package schema

@@ -9,4 +9,7 @@
 //
 // The columns rise, rank, percentile and list follow from the scores alone. An audit checks them,
 // also in old files, so they must keep their meaning.
+//
+// A program needs [Result] with the types of its methods, [Read] and [Alone]. The rest is exported
+// for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
 package analysis

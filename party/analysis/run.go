@@ -299,23 +299,27 @@ func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
 }
 
 // Paths returns the paths of the files of a result in a folder.
+// It is exported for riskprop's own commands.
 func Paths(folder string) []string {
 	return append([]string{filepath.Join(folder, config.ScoresFile), filepath.Join(folder, RunFile)},
 		ReportPaths(folder)...)
 }
 
 // ReportPaths returns those of them that follow from the others and from the bank's data.
+// It is exported for riskprop's own commands.
 func ReportPaths(folder string) []string {
 	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile),
 		filepath.Join(folder, GraphFile)}
 }
 
 // JointPaths is like Paths for a run with other banks, which also writes unmatched.csv.
+// It is exported for riskprop's own commands.
 func JointPaths(folder string) []string {
 	return append(Paths(folder), filepath.Join(folder, UnmatchedFile))
 }
 
 // Size returns how many bytes the files of a result take, or a bit more.
+// It is exported for riskprop's own commands.
 func Size(accounts int) int64 {
 	return 100_000 + 400*int64(min(accounts, DefaultTop)) + 20_000*int64(head(accounts)) + 250*int64(accounts)
 }

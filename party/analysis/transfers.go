@@ -98,6 +98,7 @@ func largest(list []Transfer) []Transfer {
 }
 
 // TransferTable returns transfers as text for a terminal.
+// It is exported for riskprop's own commands.
 func TransferTable(list []Transfer) string {
 	t := &human.Table{Left: []int{0, 1, 2, 5, 6}}
 	t.Add("", "counterparty", "bank", "amount", "payments", "when", "kind")

@@ -20,6 +20,9 @@
 // end for the same reason. One member alone can sign such an end, and cut its file there: the
 // report says so, and another copy shows it. A session does not hold if a record is missing or
 // changed, if the members have signed different histories, or if it has not ended.
+//
+// A program needs [Options] and [Report]. The rest is exported for riskprop's own commands.
+// Programs should start at [riskprop/party/riskprop].
 package audit
 
 import (

@@ -5,6 +5,10 @@
 // turnover. A common one, such as an employer or a shop, joins nobody: see [Party.Common].
 // That also holds if it is an alert itself, except for a sum that is significant for it and unlike
 // those of its other customers.
+//
+// A program needs only the types that a result of package analysis holds, such as [Case] and
+// [Flow]. The rest is exported for riskprop's own commands. Programs should start at
+// [riskprop/party/riskprop].
 package cases
 
 import (

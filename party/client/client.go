@@ -1,6 +1,8 @@
 // Package client connects a party of a consortium to its log: it reads the party's identity, logs
-// in at the servers, reports outages and recovers key shares. Package riskprop/party/riskprop is
-// built on it, and is all that most programs need.
+// in at the servers, reports outages and recovers key shares.
+//
+// A program needs only [Hooks] and [Event]. The rest is exported for riskprop's own commands.
+// Programs should start at [riskprop/party/riskprop].
 package client
 
 import (

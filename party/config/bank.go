@@ -45,6 +45,7 @@ func ReadBank(dir string) (f ledger.Files, err error) {
 
 // IgnoredFiles warns of each file in a bank's folder that seems to be meant as a missing margin.csv
 // or labels.csv, such as Labels.csv or margin.csv.txt.
+// It is exported for riskprop's own commands.
 func IgnoredFiles(dir string) (warnings []string) {
 	entries, _ := os.ReadDir(dir) // ReadBank needs no right to list the folder
 	for _, entry := range entries {

@@ -50,6 +50,9 @@
 //   - whatever a stack held before it grew.
 //
 // So a process that has held a secret must not leave a core dump.
+//
+// A program needs [Load], [LoadSession], [Party], [Session], [Parameters] and [Workers]. The rest
+// is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
 package config
 
 import (
@@ -68,6 +71,7 @@ const (
 )
 
 // Name is the name of a party on the command line.
+// It is exported for riskprop's own commands.
 type Name string
 
 // UnmarshalText returns an error for a name that no party can have.

@@ -62,6 +62,7 @@ func ReadKeyShare(path string, passphrase []byte, roster *schema.Roster) (KeySha
 
 // CheckEncryptedShare returns an error if a file cannot be read or is not encrypted. More cannot be
 // checked without the passphrase.
+// It is exported for riskprop's own commands.
 func CheckEncryptedShare(path string) error {
 	_, err := readEncrypted(path, "riskprop key export")
 	return err

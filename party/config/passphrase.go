@@ -63,6 +63,7 @@ func (p Passphrase) ReadNew(ctx context.Context) ([]byte, error) {
 }
 
 // CheckNewPassphrase returns an error if a passphrase is too short for a new file.
+// It is exported for riskprop's own commands.
 func CheckNewPassphrase(passphrase []byte) error {
 	if len(passphrase) < minPassphrase {
 		return fmt.Errorf("the passphrase is too short: choose one of at least %d characters, "+

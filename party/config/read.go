@@ -43,6 +43,7 @@ func readUpTo(path string, limit int, check func(os.FileInfo) error) ([]byte, er
 
 // CheckPrivate returns an error if other users than its owner have access to a secret's file, which this
 // program does not read itself.
+// It is exported for riskprop's own commands.
 func CheckPrivate(path string) error {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -70,6 +70,7 @@ const (
 
 // FoldValue returns the spelling in which the values that a mapping lists are kept and compared:
 // upper case, in one Unicode form.
+// It is exported for riskprop's own commands.
 func FoldValue(text string) string { return strings.ToUpper(norm.NFKC.String(text)) }
 
 // Condition holds for a row whose column has one of the values.

@@ -1,4 +1,7 @@
 // Package human formats values for people, in the same way in errors, reports and terminals.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package human
 
 import (

@@ -35,4 +35,7 @@
 //
 // No later head signs the transcript over prove. The parties agree on the result at the beginning
 // of a propagation, whose manifest names the key.
+//
+// A program needs only [Stats]. The rest is exported for riskprop's own commands. Programs should
+// start at [riskprop/party/riskprop].
 package keygen

@@ -17,6 +17,7 @@ func Unescape(text string) string { return tabular.Unescape(text) }
 
 // Quote returns a text from a file in quotes, for a message: with unprintable characters escaped,
 // and cut after 40 characters.
+// It is exported for riskprop's own commands.
 func Quote(text string) string {
 	const limit = 40
 	if runes := []rune(text[:min(len(text), 4*limit+1)]); len(runes) > limit {
@@ -26,6 +27,7 @@ func Quote(text string) string {
 }
 
 // QuoteAll quotes the first 20 names for a message, and says how many more there are.
+// It is exported for riskprop's own commands.
 func QuoteAll(names []string) string {
 	const limit = 20
 	var quoted []string

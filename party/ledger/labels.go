@@ -146,6 +146,7 @@ func (l *Ledger) speller() func(id string) string {
 }
 
 // QuoteCounts lists the most frequent labels for a message, with their numbers of accounts.
+// It is exported for riskprop's own commands.
 func QuoteCounts(accounts map[string]int) string {
 	const limit = 20
 	labels := slices.Sorted(maps.Keys(accounts))

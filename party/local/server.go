@@ -1,5 +1,8 @@
 // Package local runs the parties of all banks in this process, on an embedded server, one session
 // at a time. riskprop.Local does a whole run with it in one call.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package local
 
 import (

@@ -38,6 +38,9 @@
 //
 // A party whose clock is ahead would act too early, so it asks the log for its time first. Whoever
 // runs the log can delay the deadline in this way, as they can by not answering.
+//
+// A program needs only [Event], to trace a party. The rest is exported for riskprop's own commands.
+// Programs should start at [riskprop/party/riskprop].
 package node
 
 import (

@@ -23,6 +23,8 @@
 //
 // The order in the last two follows from a seed. Seeds that once found an error are kept in a file;
 // see [Cases].
+//
+// This package is exported for riskprop's own tests. Programs should use [riskprop/party/riskprop].
 package partytest
 
 import (

@@ -17,6 +17,9 @@
 //
 // Without noise, results have the same bits on every processor: open_share selects accounts by
 // them, and an audit repeats that. So products are converted, which prevents fused multiply-adds.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package plain
 
 import (

@@ -56,4 +56,7 @@
 // sources. With min_sources in the manifest, scores of accounts with few foreign sources are not
 // opened. With noise, the sender blurs each score that leaves its bank, and with open_share a bank
 // opens only the accounts that rank first by its own data.
+//
+// A program needs only [AlertCount]. The rest is exported for riskprop's own commands. Programs
+// should start at [riskprop/party/riskprop].
 package propagate

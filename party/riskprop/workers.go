@@ -16,6 +16,7 @@ func Work(ctx context.Context, server config.Workers, hooks Hooks) error {
 
 // FindWorkers connects to the workers' server as a party does, and returns the names of the workers
 // that are there. One of them computes a test job.
+// It is exported for riskprop's own commands.
 func FindWorkers(ctx context.Context, server config.Workers, hooks Hooks) ([]string, error) {
 	return workers.Find(ctx, server, "probe", hooks)
 }

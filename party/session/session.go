@@ -1,6 +1,9 @@
 // Package session looks up sessions on a log. It finds the manifest that the members have signed,
 // whatever its version, and builds the machine that replays the session in the matching protocol.
 // A [Tracker] says where a session stands.
+//
+// A program needs only the types that an audit report holds, such as [State] and [Round]. The rest
+// is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
 package session
 
 import (

@@ -10,6 +10,9 @@
 //		// Report err and continue, or use r.Row[id], r.Number(amount) and r.Line.
 //	}
 //	warnings := r.Notes()
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package tabular
 
 import (
