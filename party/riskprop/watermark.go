@@ -168,9 +168,10 @@ func (w *watermark) advance() error {
 		return nil
 	}
 	if now.round < w.before.round || now.round == w.before.round && now.transcript != w.before.transcript {
-		return rollbackError(fmt.Sprintf("%s has written in round %d before, and the log now leads to another round %d: "+
-			"it was lost or rolled back, "+
-			"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
+		return rollbackError(fmt.Sprintf(
+			"%s has written in round %d before, and the log now leads to another round %d: "+
+				"it was lost or rolled back, "+
+				"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
 			w.machine.Self(), w.before.round, now.round, w.output.Path(w.name)))
 	}
 	if now.round <= w.last.round {
