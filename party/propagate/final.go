@@ -70,14 +70,14 @@ func (r *final) Release() party.Round { return &final{agreed: r.agreed} }
 
 // Verify checks that the values are units.
 func (r *final) Verify(message party.Message, data []byte) error {
-	if message.To == party.Everybody {
-		return r.Key.CheckResidues(data)
-	}
-	v, err := r.decode(data)
-	if err != nil {
+	if message.To != party.Everybody {
+		v, err := r.decode(data)
+		if err == nil {
+			err = r.Key.Check(v)
+		}
 		return err
 	}
-	return r.Key.Check(v)
+	return r.Key.CheckResidues(data)
 }
 
 func (r *final) Next(in party.Inbox) (party.Round, error) {
