@@ -34,7 +34,8 @@ func newBook(banks []string, labelled bool, more ...string) book {
 			kind = strings.Join(append([]string{",kind"}, more...), ",")
 		}
 		b[i].Bank, b[i].Accounts = bank, fmt.Appendf(nil, "id,risk_score%s\n", funds)
-		b[i].Transactions = fmt.Appendf(nil, "id_source,bank_source,id_destination,bank_destination,amount,period%s\n", kind)
+		b[i].Transactions = fmt.Appendf(nil,
+			"id_source,bank_source,id_destination,bank_destination,amount,period%s\n", kind)
 	}
 	return b
 }

@@ -83,7 +83,9 @@ func Worlds() []World {
 			p.CashFirms, p.Takings = 50, 1000
 		}},
 		{"little-cash", "people pay in little cash", func(p *parameters) { p.Cash = halves{20, 100, 250, 600} }},
-		{"small", "a fifth of the money in each scheme", func(p *parameters) { p.Dirty = halves{1000, 5000, 12000, 30000, 100000} }},
+		{"small", "a fifth of the money in each scheme", func(p *parameters) {
+			p.Dirty = halves{1000, 5000, 12000, 30000, 100000}
+		}},
 		{"unseen", "cash seen in 30 % of schemes, not 70 %", func(p *parameters) { p.Placed = 30 }},
 		{"rare", "0.2 % launder, not 1 %", func(p *parameters) { p.Launderers = 2 }},
 		{"as-wages", "half of the dirty payments called wages", func(p *parameters) { p.AsWages = 50 }},

@@ -144,7 +144,8 @@ func (c *contents) read(subject string) (bus.Record, error) {
 	}
 	r, _ := e.record()
 	if err != nil || r.Subject != subject || r.Seq != p.seq {
-		return bus.Record{}, fmt.Errorf("%s: %s has changed since the file was opened; %w", c.file.Name(), subject, ErrDamaged)
+		return bus.Record{}, fmt.Errorf("%s: %s has changed since the file was opened; %w",
+			c.file.Name(), subject, ErrDamaged)
 	}
 	r.Data = bytes.Clone(r.Data)
 	return r, nil

@@ -37,7 +37,8 @@ func claim(file *os.File) (bool, error) {
 		return false, err
 	}
 	if !free {
-		return false, fmt.Errorf("%s is being written by another export: wait for its end, or choose another name", file.Name())
+		return false, fmt.Errorf("%s is being written by another export: wait for its end, or choose another name",
+			file.Name())
 	}
 	opened, err := file.Stat()
 	if err != nil {

@@ -156,7 +156,8 @@ func get(t trial) {
 func sizes(t trial) {
 	log := t.open()
 	for subject, size := range map[string]int{
-		slot("a", 1): 1, slot("a", 2): bus.MaxHead, part("a", 1): 1, part("a", 2): 512 << 10, part("a", 3): bus.MaxRecord,
+		slot("a", 1): 1, slot("a", 2): bus.MaxHead,
+		part("a", 1): 1, part("a", 2): 512 << 10, part("a", 3): bus.MaxRecord,
 	} {
 		data := blob(1, size)
 		mustAppend(t, log, subject, data)
@@ -164,7 +165,12 @@ func sizes(t trial) {
 		checkGet(t, log, subject, data)
 		checkTaken(t, log, subject, blob(2, size))
 	}
-	for subject, size := range map[string]int{slot("b", 1): 0, slot("b", 2): bus.MaxHead + 1, part("b", 1): 0, part("b", 2): bus.MaxRecord + 1} {
+	for subject, size := range map[string]int{
+		slot("b", 1): 0,
+		slot("b", 2): bus.MaxHead + 1,
+		part("b", 1): 0,
+		part("b", 2): bus.MaxRecord + 1,
+	} {
 		if err := log.Append(limited(t), subject, make([]byte, size)); !errors.Is(err, bus.ErrInvalid) {
 			t.Fatalf("Append of %d bytes = %v, want ErrInvalid", size, err)
 		}

@@ -44,13 +44,15 @@ func (u Use) Check(c tls.Certificate, now time.Time) (warnings []string, err err
 	const chain = "put the CA's intermediate certificates behind the server's own, in the same file"
 	switch {
 	case err != nil && u.Roots != nil:
-		return nil, fmt.Errorf("%w: it does not lead to the CA (%w): %s, or name the CA that has issued it", ErrUseless, err, chain)
+		return nil, fmt.Errorf("%w: it does not lead to the CA (%w): %s, or name the CA that has issued it",
+			ErrUseless, err, chain)
 	case err != nil:
 		warnings = append(warnings, fmt.Sprintf("it does not lead to a CA that this machine knows (%v): "+
 			"%s, or give all parties the CA's certificate (ca)", err, chain))
 	}
 	if leaf.NotAfter.Sub(now) < Soon {
-		warnings = append(warnings, fmt.Sprintf("it expires at %s: renew it, then send SIGHUP to the server", date(leaf.NotAfter)))
+		warnings = append(warnings,
+			fmt.Sprintf("it expires at %s: renew it, then send SIGHUP to the server", date(leaf.NotAfter)))
 	}
 	return warnings, nil
 }

@@ -34,7 +34,8 @@ func Development(hosts []string, now time.Time) (ca []byte, pairs []Pair, err er
 // anywhere else. So a certificate of another CA admits nobody as a server. They are valid for 30
 // years.
 func Routes(hosts []string, now time.Time) (files [][]byte, err error) {
-	ca, pairs, err := issue("riskprop routes", hosts, now, routeYears, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
+	ca, pairs, err := issue("riskprop routes", hosts, now, routeYears,
+		x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth)
 	for _, p := range pairs {
 		files = append(files, slices.Concat(p.Cert, ca, p.Key))
 	}
@@ -43,7 +44,9 @@ func Routes(hosts []string, now time.Time) (files [][]byte, err error) {
 
 // issue creates a CA and a certificate for each host. The keys are ECDSA keys on P-256. That of the
 // CA is discarded, so that nobody can issue more certificates: to renew them, create a new CA.
-func issue(name string, hosts []string, now time.Time, years int, uses ...x509.ExtKeyUsage) (ca []byte, pairs []Pair, err error) {
+func issue(
+	name string, hosts []string, now time.Time, years int, uses ...x509.ExtKeyUsage,
+) (ca []byte, pairs []Pair, err error) {
 	root := template(name, now, years)
 	root.IsCA = true
 	root.BasicConstraintsValid = true

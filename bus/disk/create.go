@@ -97,7 +97,8 @@ func CheckNew(path string) error {
 }
 
 func errExists(path string) error {
-	return fmt.Errorf("%s already exists and will not be overwritten: choose another name, or move it away: %w", path, fs.ErrExist)
+	return fmt.Errorf("%s already exists and will not be overwritten: choose another name, or move it away: %w",
+		path, fs.ErrExist)
 }
 
 // createTemporary makes the file that a writer fills before it gives it the name path.

@@ -158,7 +158,8 @@ func (o *operator) admit(ctx context.Context) error {
 }
 
 func exceeded[N int | int64](code jetstream.ErrorCode, format string, limit, need N) *Problem {
-	return problem("the log's NATS account is limited to "+fmt.Sprintf(format, limit, need), accountLimits[code].remedy, ErrLimit)
+	return problem("the log's NATS account is limited to "+fmt.Sprintf(format, limit, need),
+		accountLimits[code].remedy, ErrLimit)
 }
 
 // checkStorage fails if a log that has reserved some bytes cannot add more. The replicas of other

@@ -21,7 +21,8 @@ func checkServers(servers []string) (scheme string, err error) {
 			return "", err
 		}
 		if scheme != "" && next != scheme {
-			return "", fmt.Errorf("%w: servers with %s:// and with %s://, want the same for all", bus.ErrInvalid, scheme, next)
+			return "", fmt.Errorf("%w: servers with %s:// and with %s://, want the same for all",
+				bus.ErrInvalid, scheme, next)
 		}
 		scheme = next
 	}

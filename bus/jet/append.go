@@ -24,7 +24,8 @@ const (
 )
 
 // ErrFull means that a member has written as much as the operator lets it.
-var ErrFull = errors.New("this member has used up its quota on the log: ask the operator to raise it (riskprop log create --quota)")
+var ErrFull = errors.New(
+	"this member has used up its quota on the log: ask the operator to raise it (riskprop log create --quota)")
 
 // Append implements bus.Log. It refuses subjects that do not match [Subjects], with bus.ErrInvalid.
 func (l *Log) Append(ctx context.Context, subject string, data []byte) error {

@@ -120,8 +120,11 @@ func CheckSaved(log string, names []string) error {
 	}
 	for i := 1; i < len(names); i += 2 {
 		member, _ := strings.CutPrefix(names[i], HeadsStream(log, ""))
-		if checkToken("party", member) != nil || names[i] != HeadsStream(log, member) || names[i+1] != PartsStream(log, member) || slices.Contains(names[:i], names[i]) {
-			return fmt.Errorf("%w: %.100q and %.100q are not the streams of another member of the log %s", bus.ErrInvalid, names[i], names[i+1], log)
+		if checkToken("party", member) != nil ||
+			names[i] != HeadsStream(log, member) || names[i+1] != PartsStream(log, member) ||
+			slices.Contains(names[:i], names[i]) {
+			return fmt.Errorf("%w: %.100q and %.100q are not the streams of another member of the log %s",
+				bus.ErrInvalid, names[i], names[i+1], log)
 		}
 	}
 	return nil
@@ -135,7 +138,9 @@ func isParked(c jetstream.StreamConfig) bool {
 // Save writes a snapshot of a stream, as the server makes it, and returns what it has and the
 // stream's quota. The snapshot has what the stream had at the beginning. Meanwhile Save reads the
 // snapshot, and calls each as [ReadSnapshot] does.
-func Save(ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writer, each func(bus.Record) error) (contents Contents, quota int64, err error) {
+func Save(
+	ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writer, each func(bus.Record) error,
+) (contents Contents, quota int64, err error) {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
 		return contents, 0, err
@@ -161,7 +166,8 @@ func Save(ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writ
 	} else if err == nil {
 		err = wrong
 	}
-	if errors.Is(err, ErrSnapshot) && o.reconnects() != connection { // chunks were lost, which says nothing of the stream
+	// chunks were lost, which says nothing of the stream
+	if errors.Is(err, ErrSnapshot) && o.reconnects() != connection {
 		err = errors.New("the connection was interrupted: try again")
 	}
 	if err != nil {
@@ -183,7 +189,12 @@ func (o *operator) requestSnapshot(ctx context.Context, stream string, window in
 		} `json:"config"`
 		State struct{ Bytes uint64 }
 	}
-	request := map[string]any{"deliver_subject": chunks.Subject, "no_consumers": true, "chunk_size": chunkSize, "window_size": window * chunkSize}
+	request := map[string]any{
+		"deliver_subject": chunks.Subject,
+		"no_consumers":    true,
+		"chunk_size":      chunkSize,
+		"window_size":     window * chunkSize,
+	}
 	if err := o.call(ctx, "STREAM.SNAPSHOT."+stream, request, &answer); err != nil {
 		return nil, 0, 0, errors.Join(err, chunks.Unsubscribe())
 	}

@@ -148,7 +148,9 @@ func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamIn
 	want.Replicas = max(want.Replicas, have.Replicas)
 	sources := slices.Clone(have.Sources)
 	for _, s := range want.Sources {
-		if !slices.ContainsFunc(have.Sources, func(there *jetstream.StreamSource) bool { return o.same(there.Name, s.Name) }) {
+		if !slices.ContainsFunc(have.Sources, func(there *jetstream.StreamSource) bool {
+			return o.same(there.Name, s.Name)
+		}) {
 			sources = append(sources, s)
 		}
 	}

@@ -49,7 +49,8 @@ func (r *reader) missed(skipped bool) error {
 	if r.replicated {
 		remedy = "restart that server with an empty store, if the others are intact"
 	}
-	err := fmt.Errorf("%w: server %.64q skips message %d of stream %s: ask the operator to run riskprop log check and to %s",
+	err := fmt.Errorf(
+		"%w: server %.64q skips message %d of stream %s: ask the operator to run riskprop log check and to %s",
 		ErrDamaged, cmp.Or(r.leader, r.log.nc.ConnectedServerName()), seq, r.log.cfg.Stream, remedy)
 	r.log.damage.Store(&damage{Outage{Err: err, Since: r.gap.since}, seq})
 	if time.Since(r.gap.since) >= r.log.cfg.RetryFor {

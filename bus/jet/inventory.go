@@ -32,7 +32,8 @@ func (o *operator) streams(ctx context.Context) (all []*jetstream.StreamInfo, er
 			}
 			for _, name := range list.Missing {
 				if belongs(name, o.want.Name) {
-					return o.advise(name, fmt.Errorf("%w: the stream %s is unavailable: start all servers, and check their output", errAgain, name))
+					return o.advise(name, fmt.Errorf("%w: the stream %s is unavailable: "+
+						"start all servers, and check their output", errAgain, name))
 				}
 			}
 			for _, s := range list.Streams {
@@ -90,7 +91,11 @@ func checkComplete(log string, all []*jetstream.StreamInfo) error {
 
 // related returns the streams that must exist if a member's stream is in use.
 func related(log, stream string) []string {
-	for prefix, suffix := range map[string]int{HeadsStream(log, ""): 0, PartsStream(log, ""): 0, log + "-COPY-": 1 + markLength} {
+	for prefix, suffix := range map[string]int{
+		HeadsStream(log, ""): 0,
+		PartsStream(log, ""): 0,
+		log + "-COPY-":       1 + markLength,
+	} {
 		if rest, ok := strings.CutPrefix(stream, prefix); ok && len(rest) > suffix {
 			member := rest[:len(rest)-suffix]
 			return []string{log, HeadsStream(log, member), PartsStream(log, member)}
@@ -110,7 +115,8 @@ func (o *operator) deleteCopy(ctx context.Context, member, name string) error {
 		if original, err := o.last(ctx, heads.Name, last.Subject); err != nil || original.Seq > 0 {
 			return err
 		}
-		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: %s", ErrIncomplete, heads.Name, RestoreAdvice())
+		return fmt.Errorf("%w: this copy was kept, since %s has lost heads: %s",
+			ErrIncomplete, heads.Name, RestoreAdvice())
 	})
 	if err != nil {
 		return err
@@ -150,7 +156,8 @@ func (e lostError) Error() string {
 	if len(e) == 1 && !strings.Contains(e[0], HeadsStream("", "")) && !strings.Contains(e[0], PartsStream("", "")) {
 		remedy = "or, " + commonAdvice
 	}
-	return fmt.Sprintf("%v: the servers have lost or cannot load %s: recover what is still on disk with riskprop log create, %s",
+	return fmt.Sprintf(
+		"%v: the servers have lost or cannot load %s: recover what is still on disk with riskprop log create, %s",
 		ErrIncomplete, strings.Join(e, ", "), remedy)
 }
 

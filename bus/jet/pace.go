@@ -22,7 +22,9 @@ const (
 
 // startSnapshot requests a snapshot with a window that suits the line. The window cannot change
 // afterwards, so on a fast line with a long round trip the first request only serves as a probe.
-func (o *operator) startSnapshot(ctx context.Context, stream string) (chunks *nats.Subscription, quota int64, err error) {
+func (o *operator) startSnapshot(
+	ctx context.Context, stream string,
+) (chunks *nats.Subscription, quota int64, err error) {
 	request := func(window int) (size uint64, err error) {
 		err = o.persist(ctx, func(ctx context.Context) (err error) {
 			chunks, quota, size, err = o.requestSnapshot(ctx, stream, window)

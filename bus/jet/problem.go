@@ -22,7 +22,8 @@ var ErrLimit = errors.New("a limit of the NATS server or account is too low")
 // RestoreAdvice tells an operator how to replace a log with a backup. Its wording may change.
 func RestoreAdvice() string {
 	return "a restore drops everything newer than the backup, so first have the parties export newer sessions " +
-		"and keys (riskprop audit export, riskprop key export); then stop the servers, move their stores away and keep them, " +
+		"and keys (riskprop audit export, riskprop key export); " +
+		"then stop the servers, move their stores away and keep them, " +
 		"start the servers and run riskprop log restore"
 }
 
@@ -86,8 +87,9 @@ var accountLimits = map[jetstream.ErrorCode]struct{ cause, remedy string }{
 	codeMaxStreams:   {"has reached its stream limit", askAdmin + "raise max_streams"},
 	codeNoJetStream:  {"has no JetStream", askAdmin + "enable JetStream for it"},
 	codeSizeRequired: {"requires a size for every stream (max_bytes_required)", "run riskprop log create --quota"},
-	codeNoTier:       {"has no limits for this number of replicas", askAdmin + "add the tiers R1 and, on a cluster, R3"},
-	codeStreamSize:   {"limits the size of a stream", askAdmin + "raise disk_max_stream_bytes" + smallerQuota},
+	codeNoTier: {"has no limits for this number of replicas",
+		askAdmin + "add the tiers R1 and, on a cluster, R3"},
+	codeStreamSize: {"limits the size of a stream", askAdmin + "raise disk_max_stream_bytes" + smallerQuota},
 }
 
 // crowded returns an error that wraps ErrCrowded if err is due to a connection limit, otherwise
@@ -98,7 +100,8 @@ func crowded(err error) error {
 	case errors.Is(err, nats.ErrMaxAccountConnectionsExceeded):
 		return fmt.Errorf("%w, or have the account's max_connections raised (%w)", ErrCrowded, err)
 	case errors.Is(err, nats.ErrMaxConnectionsExceeded), plain && string(header.RecordHeader[:]) == "-ERR ":
-		return problem("the server has reached its connection limit", askAdmin+"raise max_connections", ErrCrowded, ErrLimit, err)
+		return problem("the server has reached its connection limit", askAdmin+"raise max_connections",
+			ErrCrowded, ErrLimit, err)
 	}
 	return nil
 }
@@ -115,7 +118,8 @@ func refusedJWT(read func() (string, error), err error) error {
 			"replace the file under jwt or creds with a new one from the servers' provider", ErrNotAdmitted, err)
 	}
 	return problem("not admitted: the server refuses the JWT",
-		"ask the servers' provider whether it was revoked, or forbids this connection type (wss:// needs WEBSOCKET)", ErrNotAdmitted, err)
+		"ask the servers' provider whether it was revoked, or forbids this connection type (wss:// needs WEBSOCKET)",
+		ErrNotAdmitted, err)
 }
 
 // translate adds an explanation to an error of the client library.
@@ -148,7 +152,8 @@ func translate(err error) error {
 	case api.ErrorCode == codeNoPeers:
 		return fmt.Errorf("fewer than %d servers of the cluster are running: %w", clusterReplicas, err)
 	case api.ErrorCode == codeNoQuorum:
-		return fmt.Errorf("the cluster has no quorum: start the servers that are down, and check the routes between them: %w", err)
+		return fmt.Errorf(
+			"the cluster has no quorum: start the servers that are down, and check the routes between them: %w", err)
 	case api.ErrorCode == codeStorageFull:
 		return fmt.Errorf("the servers' storage is full: free disk space, then restart the servers, "+
 			"which read the available space only when they start: %w", err)

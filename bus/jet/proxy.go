@@ -88,7 +88,8 @@ func requestTunnel(conn net.Conn, proxy *url.URL, address string) (net.Conn, err
 	}
 	if user := proxy.User; user != nil {
 		password, _ := user.Password()
-		request.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
+		request.Header.Set("Proxy-Authorization",
+			"Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
 	}
 	if err := request.Write(conn); err != nil {
 		return nil, proxyDown(proxy, err)

@@ -21,11 +21,14 @@ import (
 //
 // Until all is there, the common stream takes no heads, and nobody can read it. If Restore is
 // interrupted, the next call finds that out, and begins again.
-func Restore(ctx context.Context, nc *Conn, cfg LogConfig, streams []Saved, progress func(stream string, bytes int64)) error {
+func Restore(
+	ctx context.Context, nc *Conn, cfg LogConfig, streams []Saved, progress func(stream string, bytes int64),
+) error {
 	var names []string
 	for _, s := range streams {
 		names = append(names, s.Name)
-		if member, ok := strings.CutPrefix(s.Name, HeadsStream(cfg.Name, "")); ok && !slices.Contains(cfg.Members, member) {
+		member, ok := strings.CutPrefix(s.Name, HeadsStream(cfg.Name, ""))
+		if ok && !slices.Contains(cfg.Members, member) {
 			cfg.Members = append(slices.Clip(cfg.Members), member)
 		}
 	}
@@ -114,7 +117,8 @@ func (o *operator) clear(ctx context.Context) error {
 	if err := o.checkUnused(ctx, all); err != nil {
 		return err
 	}
-	slices.SortFunc(all, func(a, b *jetstream.StreamInfo) int { // the common stream comes last: it says that the others may go
+	// the common stream comes last: it says that the others may go
+	slices.SortFunc(all, func(a, b *jetstream.StreamInfo) int {
 		return len(b.Config.Name) - len(a.Config.Name)
 	})
 	_, err = o.deleteStreams(ctx, all)

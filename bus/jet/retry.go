@@ -20,11 +20,11 @@ const (
 )
 
 const (
-	codeNoPeers      jetstream.ErrorCode = 10005 // sent by a cluster for a replicated stream, while some servers are missing
+	codeNoPeers      jetstream.ErrorCode = 10005 // sent by a cluster for a replicated stream, while servers are missing
 	codeNoQuorum     jetstream.ErrorCode = 10008 // sent by a server that knows no leader of the cluster
 	codeMoreReplicas jetstream.ErrorCode = 10126 // sent while not all servers know that a stream has got more replicas
 	codeStorageFull  jetstream.ErrorCode = 10023 // sent by a server whose disk was full, even after space was freed
-	codeNoRoom       jetstream.ErrorCode = 10047 // sent for a stream whose quota is larger than what the others leave of the disk
+	codeNoRoom       jetstream.ErrorCode = 10047 // sent if the other streams leave too little of the disk for a quota
 )
 
 // errAgain means that an attempt got an answer that decides nothing.
@@ -70,7 +70,9 @@ func (l *Log) persist(ctx context.Context, try func(context.Context) error, subj
 
 // transfer is persist for a record whose attempts take their turns in a window. try returns the
 // record's size. Config.RetryFor counts from the first turn, and excludes time on the link.
-func (l *Log) transfer(ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string) error {
+func (l *Log) transfer(
+	ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string,
+) error {
 	release, err := w.acquire(ctx)
 	if err != nil {
 		return err
@@ -142,7 +144,9 @@ func (l *Log) once(ctx context.Context, try func(context.Context) error, subject
 
 // attempt calls try with a context that ends after the timeout, see withTimeout, or when the server
 // does not permit subjects.
-func (l *Log) attempt(ctx context.Context, timeout time.Duration, try func(context.Context) error, subjects ...string) error {
+func (l *Log) attempt(
+	ctx context.Context, timeout time.Duration, try func(context.Context) error, subjects ...string,
+) error {
 	ctx, cancel := l.withTimeout(ctx, timeout)
 	defer cancel()
 	ctx, done := l.guard.watch(ctx, subjects...)

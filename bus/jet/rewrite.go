@@ -23,9 +23,11 @@ func WriteCommon(w io.Writer, log string, heads []bus.Record) error {
 		_ = entries.WriteHeader(&e)
 		_, _ = entries.Write(data)
 	}
-	write(archive.Header{Name: "state.json", Timestamp: time.Now().UnixNano()}, fmt.Appendf(nil, `{"messages":%d,"first_seq":1,"last_seq":%[1]d}`, len(heads)))
+	write(archive.Header{Name: "state.json", Timestamp: time.Now().UnixNano()},
+		fmt.Appendf(nil, `{"messages":%d,"first_seq":1,"last_seq":%[1]d}`, len(heads)))
 	for i, r := range heads {
-		write(archive.Header{Name: HeadsPrefix + log + "." + r.Subject, Timestamp: r.Time.UnixNano(), Sequence: uint64(i) + 1}, r.Data)
+		subject := HeadsPrefix + log + "." + r.Subject
+		write(archive.Header{Name: subject, Timestamp: r.Time.UnixNano(), Sequence: uint64(i) + 1}, r.Data)
 	}
 	write(archive.Header{}, nil)
 	return out.Close()

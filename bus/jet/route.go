@@ -135,7 +135,8 @@ func dialTCP(ctx context.Context, address string) (conn net.Conn, err error) {
 	}
 	ips, err := net.DefaultResolver.LookupHost(ctx, host)
 	for _, ip := range ips {
-		if conn, err = (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", net.JoinHostPort(ip, port)); err == nil {
+		conn, err = (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", net.JoinHostPort(ip, port))
+		if err == nil {
 			break
 		}
 	}

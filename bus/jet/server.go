@@ -22,7 +22,8 @@ func needVersion(version string, minor, patch int, purpose string) *Problem {
 	if err == nil && slices.Compare(have, []int{2, minor, patch}) >= 0 {
 		return nil
 	}
-	cause := fmt.Sprintf("the server has version %.20q, and %s nats-server 2.%d.%d or newer", version, purpose, minor, patch)
+	cause := fmt.Sprintf("the server has version %.20q, and %s nats-server 2.%d.%d or newer",
+		version, purpose, minor, patch)
 	return problem(cause, askAdmin+"upgrade to 2.15 or newer", ErrVersion)
 }
 

@@ -98,7 +98,8 @@ func (s *snapshot) begin() error {
 		return err
 	}
 	if state.First > 1 || state.Consumers != 0 {
-		return fmt.Errorf("it begins with message %d and has %d consumers, want 1 and none", state.First, state.Consumers)
+		return fmt.Errorf("it begins with message %d and has %d consumers, want 1 and none",
+			state.First, state.Consumers)
 	}
 	s.last, s.Taken = state.Last, time.Unix(0, e.Timestamp)
 	return nil
@@ -132,7 +133,12 @@ func (s *snapshot) next() (bus.Record, error) {
 	}
 	s.Messages++
 	s.Bytes += e.PayloadSize
-	return bus.Record{Seq: e.Sequence, Subject: subject, Data: data[e.HeaderSize:], Time: time.Unix(0, e.Timestamp)}, nil
+	return bus.Record{
+		Seq:     e.Sequence,
+		Subject: subject,
+		Data:    data[e.HeaderSize:],
+		Time:    time.Unix(0, e.Timestamp),
+	}, nil
 }
 
 // read reads the data of an entry, which are valid until the next call. The caller has checked

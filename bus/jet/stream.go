@@ -41,7 +41,8 @@ func (c LogConfig) Validate() error {
 	}
 	for i := range c.Name {
 		if ofMember(c.Name[i:]) || c.Name[i:] == "-PRIVATE" {
-			return fmt.Errorf("%w: a log cannot have the name %s, which is like that of another log's stream", bus.ErrInvalid, c.Name)
+			return fmt.Errorf("%w: a log cannot have the name %s, which is like that of another log's stream",
+				bus.ErrInvalid, c.Name)
 		}
 	}
 	for _, name := range c.readers() {
@@ -50,7 +51,8 @@ func (c LogConfig) Validate() error {
 		}
 	}
 	if c.RetryFor < 0 || c.Quota < 0 || c.NewQuota < 0 {
-		return fmt.Errorf("%w: RetryFor %v, Quota %d or NewQuota %d is negative", bus.ErrInvalid, c.RetryFor, c.Quota, c.NewQuota)
+		return fmt.Errorf("%w: RetryFor %v, Quota %d or NewQuota %d is negative",
+			bus.ErrInvalid, c.RetryFor, c.Quota, c.NewQuota)
 	}
 	return nil
 }
@@ -214,7 +216,8 @@ func belongs(stream, log string) bool {
 
 // ofMember reports whether a name, without that of a log, is like that of a member's stream.
 func ofMember(name string) bool {
-	return strings.HasPrefix(name, HeadsStream("", "")) || strings.HasPrefix(name, PartsStream("", "")) || strings.HasPrefix(name, "-COPY-")
+	return strings.HasPrefix(name, HeadsStream("", "")) || strings.HasPrefix(name, PartsStream("", "")) ||
+		strings.HasPrefix(name, "-COPY-")
 }
 
 // clusterReplicas is the number of replicas of a log on a cluster, of which one may fail.
@@ -246,7 +249,9 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 
 // each calls do for a stream, and again while its error is transient.
 func (o *operator) each(ctx context.Context, stream string, do func(context.Context) error) error {
-	if err := o.persist(ctx, do, o.api("STREAM.INFO."+stream), o.api("STREAM.CREATE."+stream), o.api("STREAM.UPDATE."+stream)); err != nil {
+	err := o.persist(ctx, do,
+		o.api("STREAM.INFO."+stream), o.api("STREAM.CREATE."+stream), o.api("STREAM.UPDATE."+stream))
+	if err != nil {
 		return fmt.Errorf("stream %s: %w", stream, o.advise(stream, err))
 	}
 	return nil
@@ -258,7 +263,8 @@ func (o *operator) advise(stream string, err error) error {
 	if stream != o.want.Name || !transient(err) || errors.Is(err, ErrLimit) {
 		return err
 	}
-	return fmt.Errorf("%w; if that lasts while all servers are running, the stream may be damaged: %s", err, commonAdvice)
+	return fmt.Errorf("%w; if that lasts while all servers are running, the stream may be damaged: %s",
+		err, commonAdvice)
 }
 
 // eachConsumer calls do for the consumer of a reader, and again while its error is transient.

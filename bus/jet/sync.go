@@ -50,7 +50,8 @@ func (r *reader) reset(ctx context.Context) error {
 	}
 	info, err := r.subscribe(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%w: too few servers are running, or there is no log %s that is prepared for %s (riskprop log create)",
+		return fmt.Errorf(
+			"%w: too few servers are running, or there is no log %s that is prepared for %s (riskprop log create)",
 			err, l.cfg.Stream, l.cfg.Party)
 	}
 	if err != nil {

@@ -42,7 +42,14 @@ func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	if err := bus.CheckFilter(filter); err != nil {
 		return err
 	}
-	r := &reader{log: l, after: after, filter: filter, caughtUp: caughtUp, begun: time.Now(), seen: make(map[string]bool)}
+	r := &reader{
+		log:      l,
+		after:    after,
+		filter:   filter,
+		caughtUp: caughtUp,
+		begun:    time.Now(),
+		seen:     make(map[string]bool),
+	}
 	r.record = func(next bus.Record) error {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -240,7 +247,8 @@ func (r *reader) handle(m *nats.Msg, meta *nats.MsgMetadata) error {
 	r.end = seq + meta.NumPending
 	next, whole := r.recordOf(m, meta)
 	// The consumer numbers its deliveries without gaps, and from 1 whenever it is moved.
-	follows := r.previous.Consumer > 0 && r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
+	follows := r.previous.Consumer > 0 &&
+		r.previous == nats.SequencePair{Consumer: meta.Sequence.Consumer - 1, Stream: r.last}
 	r.previous = meta.Sequence
 	r.rewound = seq < r.last
 	r.diverted = seq > r.last+1 && (r.diverted || meta.Sequence.Consumer == 1)

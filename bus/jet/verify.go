@@ -100,7 +100,8 @@ func (v *verifier) skip(err error) {
 	if p, ok := errors.AsType[*Problem](err); ok && errors.Is(err, ErrLimit) {
 		v.unavailable = cmp.Or[error](v.unavailable, warning(p.Cause, p.Remedy, err))
 	} else if errors.Is(err, ErrDenied) {
-		v.unavailable = cmp.Or[error](v.unavailable, warning(err.Error(), askAdmin+"let the operator create consumers", err))
+		v.unavailable = cmp.Or[error](v.unavailable,
+			warning(err.Error(), askAdmin+"let the operator create consumers", err))
 	} else {
 		v.failed = cmp.Or(v.failed, err)
 	}
@@ -196,7 +197,9 @@ func (v *verifier) draw(ctx context.Context, stream string, first uint64) (*jets
 		AckPolicy: jetstream.AckAllPolicy, AckWait: time.Hour, MaxAckPending: int(v.page),
 	}}
 	info := new(jetstream.ConsumerInfo)
-	return info, v.persist(ctx, func(ctx context.Context) error { return v.call(ctx, call, request, info) }, v.api(call))
+	return info, v.persist(ctx, func(ctx context.Context) error {
+		return v.call(ctx, call, request, info)
+	}, v.api(call))
 }
 
 // firstLost returns the first message from first to last that a consumer skips, or 0. Deliveries
@@ -246,7 +249,8 @@ func (v *verifier) result() error {
 	case len(v.damage) > 0:
 		return problem(cause, v.remedy(), ErrDamaged)
 	case len(v.behind) > 0:
-		return problem(cause, "check again later; if it stays behind, restart it with an empty store and keep the old one")
+		return problem(cause, "check again later; if it stays behind, "+
+			"restart it with an empty store and keep the old one")
 	}
 	return cmp.Or(v.failed, v.unavailable)
 }

@@ -150,7 +150,9 @@ func (o *operator) last(ctx context.Context, stream, subject string) (position, 
 // it, which ends that. If that does not help, or there is no other server, it calls [Retake]. It
 // reports either as mended. If the account requires a size for the common stream, Watch raises it
 // before the stream is full.
-func Watch(ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[string]Progress, mended bool, err error)) error {
+func Watch(
+	ctx context.Context, nc *Conn, cfg LogConfig, report func(all map[string]Progress, mended bool, err error),
+) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {
 		return err

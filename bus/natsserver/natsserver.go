@@ -161,7 +161,8 @@ const reconnectReports = 600
 func readFile(path string) (*server.Options, error) {
 	opts, err := server.ProcessConfigFile(path)
 	if err != nil { // it can quote the address of another server, which has the secret of the routes
-		return nil, fmt.Errorf("%w: %s", ErrConfig, regexp.MustCompile(`//[^"]*@`).ReplaceAllString(strings.TrimSpace(err.Error()), "//…@"))
+		return nil, fmt.Errorf("%w: %s", ErrConfig,
+			regexp.MustCompile(`//[^"]*@`).ReplaceAllString(strings.TrimSpace(err.Error()), "//…@"))
 	}
 	opts.NoSigs = true
 	opts.DisableJetStreamBanner = true

@@ -22,13 +22,15 @@ func checkStore(opts *server.Options) error {
 	streams, _ := fs.Glob(store, "*/streams/[^.]*") // Glob fails only on a malformed pattern
 	if opts.Cluster.Port != 0 || opts.Gateway.Port != 0 {
 		if hasOrphans(store, streams) {
-			return fmt.Errorf("%w: %s is the store of a single server, and a cluster would delete its log: %s", ErrConfig, opts.StoreDir, remedy)
+			return fmt.Errorf("%w: %s is the store of a single server, and a cluster would delete its log: %s",
+				ErrConfig, opts.StoreDir, remedy)
 		}
 		return nil
 	}
 	for _, stream := range streams {
 		if readInfo(store, stream).Replicas > 1 {
-			return fmt.Errorf("%w: %s is the store of a cluster, and a single server cannot load its log: %s", ErrConfig, opts.StoreDir, remedy)
+			return fmt.Errorf("%w: %s is the store of a cluster, and a single server cannot load its log: %s",
+				ErrConfig, opts.StoreDir, remedy)
 		}
 	}
 	return nil

@@ -11,7 +11,8 @@ Servers that are running read it at SIGHUP.
 If a server has no accounts so far, give its other clients one first: otherwise they lose their streams.
 ` + releasedRequirements
 
-	ScriptGuide = `Run this script where nsc has the operator of the servers. It makes accounts, and writes a JWT for each party,
+	ScriptGuide = "" +
+		`Run this script where nsc has the operator of the servers. It makes accounts, and writes a JWT for each party,
 which names the file in its configuration (jwt: alice.jwt).
 Then bring the accounts to the servers: nsc push --all, or a new configuration if they have a memory resolver.
 The script adds what is missing, and changes nothing that is there. If a party has left or has a new key, delete

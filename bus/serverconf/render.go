@@ -45,7 +45,8 @@ func (c Config) Render(server int) (string, error) {
 	}
 	s := c.Servers[server]
 	w := &writer{}
-	w.line("# Server %d of %d. Made by riskprop from the consortium's file: do not edit it, but make it anew.", server+1, len(c.Servers))
+	w.line("# Server %d of %d. Made by riskprop from the consortium's file: do not edit it, but make it anew.",
+		server+1, len(c.Servers))
 	w.line("# It needs nats-server 2.14.4 or newer. Older ones do not know all of its fields.")
 	if len(c.Servers) > 1 {
 		w.line("# Keep it to yourself: it holds the servers' common secret.")
@@ -87,7 +88,8 @@ func (c Config) Render(server int) (string, error) {
 			c.accounts(w)
 			return
 		}
-		w.line("# Nothing is exported there. But without accounts a server would admit everybody, and so it refuses an empty file.")
+		w.line("# Nothing is exported there. But without accounts a server would admit everybody, " +
+			"and so it refuses an empty file.")
 		w.line("%s: {exports: [{stream: \"nothing\", accounts: [%s]}]}", quote(systemAccount), quote(Owner))
 		w.line("include %s", quote(c.Accounts))
 	})
@@ -111,7 +113,8 @@ func (c Config) cluster(w *writer, server int) {
 	w.line("name: %s", quote(clusterName))
 	w.line("listen: %s", quote(address(s.listen(), s.RoutePort)))
 	w.line("advertise: %s # the name that its certificate for routes has", quote(address(s.Host, s.RoutePort)))
-	w.line(`ping_interval: "5s" # a server that is cut off, or has lost its power, still gets requests until that is noticed`)
+	w.line(`ping_interval: "5s" # a server that is cut off, or has lost its power, ` +
+		"still gets requests until that is noticed")
 	w.line("ping_max: 2")
 	w.line("no_advertise: true")
 	w.line("authorization: {user: route, password: %s, timeout: 5}", quote(c.RouteSecret))
@@ -161,7 +164,8 @@ func (c Config) account(w *writer, u User) {
 	}
 	w.list("imports", func() {
 		for _, subject := range g.Services {
-			w.line("{service: {account: %s, subject: %s}, to: %s}", quote(Owner), quote(subject), quote(imported(u, subject)))
+			w.line("{service: {account: %s, subject: %s}, to: %s}",
+				quote(Owner), quote(subject), quote(imported(u, subject)))
 		}
 		for _, subject := range g.Streams {
 			w.line("{stream: {account: %s, subject: %s}}", quote(Owner), quote(subject))
@@ -220,7 +224,8 @@ func (w *writer) tls(cert, key, ca string) {
 // user writes the only user of an account.
 func (w *writer) user(u User, publish, subscribe []string) {
 	w.list("users", func() {
-		w.line("{nkey: %s, permissions: {publish: [%s], subscribe: [%s]}, allowed_connection_types: [STANDARD, WEBSOCKET]}",
+		w.line("{nkey: %s, permissions: {publish: [%s], subscribe: [%s]}, allowed_connection_types: "+
+			"[STANDARD, WEBSOCKET]}",
 			quote(u.NKey), quotes(publish), quotes(subscribe))
 	})
 }

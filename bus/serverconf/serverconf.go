@@ -104,7 +104,7 @@ type Server struct {
 	RoutePort   int    // for the other servers, if there are any
 	MonitorPort int    // on the loopback interface; 0 disables monitoring
 	StoreDir    string // directory for the streams; no other server may use it
-	Cert, Key   string // PEM files, for clients; if both are empty there is no TLS, which requires the loopback interface
+	Cert, Key   string // PEM files, for clients; if both are empty: no TLS, which requires the loopback interface
 	RouteCert   string // PEM file of certificate.Routes; required for TLS with several servers
 
 	WebsocketPort int   // for clients that use wss://, with the same certificate; 0 disables it
@@ -114,13 +114,19 @@ type Server struct {
 // Config describes a consortium and its servers. Paths are those on the servers. Relative paths are
 // relative to the directory in which the server is started.
 type Config struct {
-	Members     []User // 1 to MaxMembers
-	Auditor     *User  // nil if there is none
-	Operator    User
-	Servers     []Server // 1 or 3
-	CA          string   // PEM file with the CA of the certificates for clients; if empty, the server cannot check them against it
-	RouteSecret string   // at least 32 letters and digits; required if there are several servers
-	Accounts    string   // file beside the servers' own, with what RenderAccounts returns; if empty, each server's file has the accounts
+	Members  []User // 1 to MaxMembers
+	Auditor  *User  // nil if there is none
+	Operator User
+	Servers  []Server // 1 or 3
+
+	// CA is the PEM file with the CA of the certificates for clients. If it is empty, the server
+	// cannot check them against it.
+	CA string
+	// RouteSecret has at least 32 letters and digits. It is required if there are several servers.
+	RouteSecret string
+	// Accounts is a file beside the servers' own, with what RenderAccounts returns. If it is empty,
+	// each server's file has the accounts.
+	Accounts string
 }
 
 // Validate returns an error that lists everything that is wrong. It wraps bus.ErrInvalid.

@@ -79,7 +79,8 @@ func linkFaults() []linkFault {
 		{name: "a bank's link at 10 Mbit/s", shape: linktest.Shape{Mbit: 10, RoundTrip: bankRoundTrip}},
 		{name: "a bank's link cut", shape: linktest.Shape{Cut: true}},
 		{name: "a bank's connections reset", shape: linktest.Shape{Mbit: 100, RoundTrip: bankRoundTrip}, reset: true},
-		{name: "a server's routes at 10 Mbit/s", server: true, shape: linktest.Shape{Mbit: 10, RoundTrip: bankRoundTrip}},
+		{name: "a server's routes at 10 Mbit/s", server: true,
+			shape: linktest.Shape{Mbit: 10, RoundTrip: bankRoundTrip}},
 		{name: "a server's routes cut", server: true, shape: linktest.Shape{Cut: true}},
 	}
 }

@@ -30,7 +30,8 @@ func ParseAmount(s string) (Amount, error) {
 	case len(s) > maxAmountText:
 		return Amount{}, errors.New("an amount has at most 40 characters")
 	case s[0] == '-':
-		return Amount{}, errors.New("an amount is not negative: swap source and destination, or take a reversal off its payment")
+		return Amount{}, errors.New(
+			"an amount is not negative: swap source and destination, or take a reversal off its payment")
 	case s[0] == '+':
 		return Amount{}, errors.New("an amount has no sign: remove the '+'")
 	}

@@ -90,7 +90,9 @@ func (c *class) exp(out []*big.Int, element element) {
 // each calls power for all members, a pack at a time. It must raise each lane of z, which is in
 // Montgomery form, to its exponent in x, for which there are expBits bits. It can take the given
 // number of packs.
-func (c *class) each(out []*big.Int, element element, packs, expBits int, power func(w *worker, z []uint64, x *secrets)) {
+func (c *class) each(
+	out []*big.Int, element element, packs, expBits int, power func(w *worker, z []uint64, x *secrets),
+) {
 	e := c.e
 	spread(ceilDiv(len(c.members), e.lanes), heavy, func(chunks iter.Seq2[int, int]) {
 		w := newContext(e, c.modBits).newWorker()

@@ -122,7 +122,8 @@ func (k *Key) digest(s Statement) [32]byte {
 
 // challenge returns the hashed challenge e for the commitments of a proof.
 func (k *Key) challenge(digest [32]byte, commitments *modular.Vector) *big.Int {
-	return sample.Bits(sample.Hash("riskprop/v1 decryption challenge", digest[:], commitments.Append(nil)), challengeBits)
+	hash := sample.Hash("riskprop/v1 decryption challenge", digest[:], commitments.Append(nil))
+	return sample.Bits(hash, challengeBits)
 }
 
 // combine returns ∏ v_i^e_i for encoded residues v_i, with coefficients e_i of 128 bits that follow

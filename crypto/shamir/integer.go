@@ -37,7 +37,8 @@ func (s Integer) Validate() error {
 	case s.Parties > MaxParties:
 		return fmt.Errorf("%d parties: at most %d can share a secret", s.Parties, MaxParties)
 	case s.Threshold < 1 || s.Threshold >= s.Parties:
-		return fmt.Errorf("threshold %d: choose one from 1 to %d, below the number of parties", s.Threshold, s.Parties-1)
+		return fmt.Errorf("threshold %d: choose one from 1 to %d, below the number of parties",
+			s.Threshold, s.Parties-1)
 	case s.Kappa < MinKappa || s.Kappa > MaxKappa:
 		return fmt.Errorf("statistical security of %d bits: choose from %d to %d", s.Kappa, MinKappa, MaxKappa)
 	}

@@ -100,7 +100,12 @@ func (c *Cluster) startWatch() {
 
 // process returns a process of the binary. Its working directory and its log are beside each other.
 func (c *Cluster) process(path string, args ...string) *Process {
-	return &Process{Path: c.Binary, Args: append([]string{"riskprop"}, args...), Dir: path + ".work", Log: path + ".log"}
+	return &Process{
+		Path: c.Binary,
+		Args: append([]string{"riskprop"}, args...),
+		Dir:  path + ".work",
+		Log:  path + ".log",
+	}
 }
 
 // Path returns a path below the folder of the cluster.

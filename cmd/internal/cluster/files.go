@@ -44,7 +44,8 @@ func (c *Cluster) writeFiles(ctx context.Context) error {
 		c.Addresses = append(c.Addresses, fmt.Sprintf("tls://127.0.0.1:%d", port+i))
 	}
 	_, err = c.Run(ctx, "server-config", "--consortium", c.Path("consortium.yaml"), "--out", c.Path("nats"), "--dev-ca",
-		"--servers", strconv.Itoa(c.ServerCount), "--port", strconv.Itoa(port), "--route-port", strconv.Itoa(port+c.ServerCount),
+		"--servers", strconv.Itoa(c.ServerCount),
+		"--port", strconv.Itoa(port), "--route-port", strconv.Itoa(port+c.ServerCount),
 		"--monitor-port", "0")
 	if err != nil {
 		return err

@@ -61,7 +61,8 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	u.Say("An account is new if its score has at least doubled, and known otherwise.")
 	if !parameters.MinAmount.IsZero() {
-		u.Say("Edges below the minimum amount of %s, which are left out: %d.", parameters.MinAmount, result.Run.LeftOut.Small)
+		u.Say("Edges below the minimum amount of %s, which are left out: %d.",
+			parameters.MinAmount, result.Run.LeftOut.Small)
 	}
 	u.Say("Wrote %s", out.Path(bank, config.ScoresFile))
 	u.Say("Wrote %s: open it in a browser", out.Path(bank, analysis.ReportFile))
@@ -95,7 +96,8 @@ func (o AloneOptions) banks(bank string, input ledger.Files) ([]string, error) {
 
 // sayFlow shows the first accounts by the method flow.
 func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
-	u.Say("Local baseline of %s, %d accounts. Payers at other banks count with a score of 0.", r.Run.Bank, len(r.Accounts))
+	u.Say("Local baseline of %s, %d accounts. Payers at other banks count with a score of 0.",
+		r.Run.Bank, len(r.Accounts))
 	t := &human.Table{Left: []int{1, 5}}
 	t.Add("rank", "account", "initial", "final", "rise", "list")
 	for _, a := range first {
@@ -119,7 +121,8 @@ func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []ana
 			fmt.Sprintf("%.6f", a.Priority()), fmt.Sprintf("%.4f", a.Final), string(a.List))
 	}
 	u.Table(t)
-	u.Say("The priority grows with the initial score and with g, the risk of the payers and payees. Rank and final score follow it.")
+	u.Say("The priority grows with the initial score and with g, the risk of the payers and payees. " +
+		"Rank and final score follow it.")
 }
 
 // compute reads the data of a bank, and computes its scores.

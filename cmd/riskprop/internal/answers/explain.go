@@ -56,7 +56,12 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 
 // fields returns an account for JSON: its row of scores.csv, without the empty cells.
 func fields(a analysis.Account) map[string]any {
-	texts := map[string]string{"id": a.ID, "main_payer_bank": a.MainBank, "list": string(a.List), "basis": string(a.Basis())}
+	texts := map[string]string{
+		"id":              a.ID,
+		"main_payer_bank": a.MainBank,
+		"list":            string(a.List),
+		"basis":           string(a.Basis()),
+	}
 	object, columns := make(map[string]any), a.Header()
 	for i, cell := range a.Row() {
 		if text := texts[columns[i]]; text != "" {

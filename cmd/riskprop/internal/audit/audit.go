@@ -46,8 +46,19 @@ type Options struct {
 
 // options returns the flags as the library takes them.
 func (o Options) options() verify.Options {
-	return verify.Options{Files: o.File, Config: o.Config, Session: string(o.Session), Consortium: o.Consortium, IgnoreLag: o.IgnoreLag,
-		As: o.As, Grant: o.Grant, Data: o.Data, Scores: o.Scores, Follow: o.Follow, Digests: o.JSON || o.HTML != ""}
+	return verify.Options{
+		Files:      o.File,
+		Config:     o.Config,
+		Session:    string(o.Session),
+		Consortium: o.Consortium,
+		IgnoreLag:  o.IgnoreLag,
+		As:         o.As,
+		Grant:      o.Grant,
+		Data:       o.Data,
+		Scores:     o.Scores,
+		Follow:     o.Follow,
+		Digests:    o.JSON || o.HTML != "",
+	}
 }
 
 // Validate returns an error if the options do not go together.

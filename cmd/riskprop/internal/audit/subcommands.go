@@ -63,7 +63,12 @@ type ExportOptions struct {
 
 // Run writes a session to a file.
 func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	options, err := Options{Config: o.Config, Session: o.Session, Consortium: o.Consortium, Lag: o.Lag}.connect(u, logger)
+	options, err := Options{
+		Config:     o.Config,
+		Session:    o.Session,
+		Consortium: o.Consortium,
+		Lag:        o.Lag,
+	}.connect(u, logger)
 	if err != nil {
 		return err
 	}
@@ -83,7 +88,13 @@ type GrantOptions struct {
 
 // Run writes the keys of a member for one session to an encrypted file.
 func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	options, err := Options{Config: o.Config, Session: o.Session, Consortium: o.Consortium, File: o.From, Data: o.Data}.connect(u, logger)
+	options, err := Options{
+		Config:     o.Config,
+		Session:    o.Session,
+		Consortium: o.Consortium,
+		File:       o.From,
+		Data:       o.Data,
+	}.connect(u, logger)
 	if err = cmp.Or(disk.CheckNew(o.File), err); err != nil {
 		return err
 	}
@@ -99,7 +110,9 @@ func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 	if err := config.WriteGrant(o.File, grant, secret); err != nil {
 		return err
 	}
-	u.Say("Wrote %s. With its passphrase and the file of the session that %s has exported, it opens what %s has sealed for others or got from them in %s, and the scores of its accounts. It is of no use in other sessions, and cannot sign.",
+	u.Say("Wrote %s. With its passphrase and the file of the session that %s has exported, "+
+		"it opens what %s has sealed for others or got from them in %s, and the scores of its accounts. "+
+		"It is of no use in other sessions, and cannot sign.",
 		o.File, grant.Name, grant.Name, grant.Session.ID)
 	return nil
 }

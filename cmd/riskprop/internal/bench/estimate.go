@@ -61,7 +61,8 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		return err
 	}
 	sample := *o // one key serves both samples: the time to read a key varies much
-	sample.Accounts, sample.Transactions = samples[1], int(float64(o.Transactions)*float64(samples[1])/float64(o.Accounts))
+	sample.Accounts = samples[1]
+	sample.Transactions = int(float64(o.Transactions) * float64(samples[1]) / float64(o.Accounts))
 	sample.Scale = samples[:]
 	sample.Processes = true
 	sample.Only = onlyPropagate
@@ -103,7 +104,8 @@ func (o *Options) checkEstimate() error {
 	case o.Accounts/banks > schema.MaxAccounts:
 		return fmt.Errorf("a bank can have at most %d accounts: choose fewer, or more banks", schema.MaxAccounts)
 	case o.Transactions/banks/banks > schema.MaxEdges2/2:
-		return fmt.Errorf("two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks",
+		return fmt.Errorf(
+			"two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks",
 			schema.MaxEdges2)
 	}
 	return nil
@@ -167,8 +169,9 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 // partyMemory returns the peak memory of a party in a random network.
 func (o *Options) partyMemory() int64 {
 	accounts := o.Accounts / o.Banks
-	edges := o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks)             // few are within the bank
-	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks)) // the chance that an account pays into the bank
+	edges := o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks) // few are within the bank
+	// the chance that an account pays into the bank
+	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
 	return memory.Party(accounts, edges, int(pays*float64(o.Accounts-accounts)), int(o.KeyBits))
 }
 
@@ -218,5 +221,6 @@ func (e *estimateReport) show(u *ui.UI) {
 	}
 	t.Add("written to the log by all, for each server", human.Size(e.Log))
 	u.Table(t)
-	u.Say("The largest or slowest bank sets the pace. The servers and the workers' network must keep up with all banks.")
+	u.Say(
+		"The largest or slowest bank sets the pace. The servers and the workers' network must keep up with all banks.")
 }

@@ -54,7 +54,8 @@ func (o *Options) reading(ctx context.Context, bank exampledata.Folder, times in
 	for range times {
 		debug.FreeOSMemory() // so that every size pays for its page faults, as a new process does
 		before := usage.CPU()
-		if _, err := files.Read(config.Parameters{}.Rules().Compacted(), bank.Bank, exampledata.BankNames(o.Banks)); err != nil {
+		_, err := files.Read(config.Parameters{}.Rules().Compacted(), bank.Bank, exampledata.BankNames(o.Banks))
+		if err != nil {
 			return 0, err
 		}
 		spent += usage.CPU() - before

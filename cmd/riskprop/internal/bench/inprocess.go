@@ -30,7 +30,10 @@ func newInProcess(ctx context.Context, u *ui.UI, logger zerolog.Logger, p *plan)
 	r := &inProcess{ui: u, terms: p.terms}
 	// The parties log complete rounds at level info. This runner reads them; users see what they
 	// asked for.
-	shown := &zerolog.FilteredLevelWriter{Writer: zerolog.LevelWriterAdapter{Writer: u.Logs()}, Level: logger.GetLevel()}
+	shown := &zerolog.FilteredLevelWriter{
+		Writer: zerolog.LevelWriterAdapter{Writer: u.Logs()},
+		Level:  logger.GetLevel(),
+	}
 	logger = logger.Level(min(logger.GetLevel(), zerolog.InfoLevel)).Output(zerolog.MultiLevelWriter(r, shown))
 	var err error
 	r.parties, err = local.Start(ctx, p.banks, u.Hooks(logger))

@@ -203,7 +203,8 @@ func (s *sample) encrypt() (int, error) {
 	for _, row := range s.rows {
 		for _, source := range row.sources {
 			if s.ciphertexts[source] == nil && s.ctx.Err() == nil {
-				s.ciphertexts[source] = s.key.Encrypt(rand.Reader, fixed.Score(s.scores[source], config.DefaultScoreBits))
+				score := fixed.Score(s.scores[source], config.DefaultScoreBits)
+				s.ciphertexts[source] = s.key.Encrypt(rand.Reader, score)
 			}
 		}
 	}
@@ -251,8 +252,8 @@ func (s *sample) combine() (int, error) {
 		}
 		got := fixed.Float(m, config.DefaultScoreBits+config.DefaultWeightBits)
 		if !(math.Abs(got-s.rows[i].want) <= maxError) {
-			return 0, fmt.Errorf("the straightforward computation has the score %v for account %d of the sample, not %v: "+
-				"the measurement is worthless", got, i+1, s.rows[i].want)
+			return 0, fmt.Errorf("the straightforward computation has the score %v for account %d of the sample, "+
+				"not %v: the measurement is worthless", got, i+1, s.rows[i].want)
 		}
 	}
 	return len(s.rows), nil

@@ -101,7 +101,8 @@ func (o *Options) Validate() error {
 	case o.Only == onlyPropagate && o.Repeat != 1:
 		return errors.New("--repeat is about the key generation: leave out --only propagate")
 	case o.Estimate && (o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""):
-		return errors.New("--estimate is about one propagation: leave out --only, --scale, --against, --repeat and --keep")
+		return errors.New(
+			"--estimate is about one propagation: leave out --only, --scale, --against, --repeat and --keep")
 	case o.AlertShare != 0 && (o.Only == onlyKeygen || o.Against != "" || o.Repeat != 1):
 		return errors.New("--alert-share measures whole sessions: leave out --only keygen, --against and --repeat")
 	case o.Processors != 0 && !o.Estimate:

@@ -32,7 +32,8 @@ func (b *bench) show() {
 		}
 	}
 	if r.Server != nil {
-		b.ui.Say("The server: %.2f s of CPU time, peak memory %s, over all sessions.", r.Server.CPU, human.Size(r.Server.Peak))
+		b.ui.Say("The server: %.2f s of CPU time, peak memory %s, over all sessions.",
+			r.Server.CPU, human.Size(r.Server.Peak))
 	}
 	if r.Naive != nil {
 		b.showNaive()
@@ -88,7 +89,8 @@ func (b *bench) showSizes() {
 		before = run.Micros
 	}
 	b.ui.Table(t)
-	b.ui.Say("The ratio is that of us/account to the row before; bytes/account is the peak memory of all parties together.")
+	b.ui.Say(
+		"The ratio is that of us/account to the row before; bytes/account is the peak memory of all parties together.")
 }
 
 // showKeys shows how each key was found.
@@ -115,7 +117,8 @@ func (b *bench) showRun(run runReport) {
 		where = "in the largest party"
 	}
 	b.ui.Say("%d accounts and %d edges: %.0f us and %.0f us of CPU time per account; "+
-		"peak memory %s %s, %.0f bytes per account; largest error %.1e.", run.Accounts, run.Edges, run.Micros, run.CPUMicros,
+		"peak memory %s %s, %.0f bytes per account; largest error %.1e.",
+		run.Accounts, run.Edges, run.Micros, run.CPUMicros,
 		human.Size(slices.Max(run.Peaks)), where, run.PerAccount, run.MaxError)
 }
 

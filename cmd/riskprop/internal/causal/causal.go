@@ -165,7 +165,8 @@ func (o *Order) firstEarly() (early, needed string) {
 // Check returns an error if a head precedes one that its sender had read.
 func (o *Order) Check() error {
 	if early, needed := o.firstEarly(); early != "" {
-		return fmt.Errorf("the common stream is out of order, as after a loss: %s comes before %s, which its sender had read",
+		return fmt.Errorf(
+			"the common stream is out of order, as after a loss: %s comes before %s, which its sender had read",
 			early, needed)
 	}
 	return nil

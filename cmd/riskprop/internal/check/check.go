@@ -106,7 +106,8 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 	for i, m := range matched {
 		for _, p := range m.Peers {
 			if propagate.ExceedsUnmatched(t.PropagateManifest, p) {
-				r.add(u, fmt.Errorf("%s: more is unmatched with %s than max_unmatched of the session allows", ledgers[i].Bank, p.Peer))
+				r.add(u, fmt.Errorf("%s: more is unmatched with %s than max_unmatched of the session allows",
+					ledgers[i].Bank, p.Peer))
 			}
 		}
 	}
@@ -163,7 +164,8 @@ func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
 	}
 	found, err := filepath.Glob(filepath.Join(dir, "*", config.AccountsFile))
 	if err != nil || len(found) == 0 {
-		return nil, nil, fmt.Errorf("%s holds no %s, and no folder in it does: name the folder of a bank", o.Data, config.AccountsFile)
+		return nil, nil, fmt.Errorf("%s holds no %s, and no folder in it does: name the folder of a bank",
+			o.Data, config.AccountsFile)
 	}
 	for _, path := range found {
 		name, err := folders.Name(filepath.Dir(path))
@@ -249,7 +251,8 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 		}
 	}
 	if guessed && len(f.Peers) > 0 {
-		u.Say("This assumes that all other banks in the data (%d) take part. Name those that do with --with.", len(f.Peers))
+		u.Say("This assumes that all other banks in the data (%d) take part. Name those that do with --with.",
+			len(f.Peers))
 	}
 	if t.fromFile && f.Periods > int(t.Periods) { // the later ones may have only what the session does not count
 		if l, err = input.Read(propagate.Rules(t.PropagateManifest).Compacted(), b.name, members); err != nil {
@@ -275,7 +278,8 @@ func (f *facts) refusals(t terms) (reasons []string) {
 		add("the last period is %d, and the method neighbourhood takes one period: "+
 			"remove the column period from the transactions, or prepare them as one period", f.Periods-1)
 	case f.Periods > int(t.Periods):
-		add("the last period is %d, and the session has the periods 0 to %d: leave out the later ones, or agree on more",
+		add("the last period is %d, and the session has the periods 0 to %d: "+
+			"leave out the later ones, or agree on more",
 			f.Periods-1, t.Periods-1)
 	}
 	if limit := int(t.MaxAccounts); limit > 0 && f.Accounts > limit {
@@ -283,7 +287,8 @@ func (f *facts) refusals(t terms) (reasons []string) {
 	}
 	for _, peer := range f.Peers {
 		if peer.Edges > int(t.MaxEdges) {
-			add("there are %d transactions with %s, and max_edges of the session is %d: agree on more", peer.Edges, human.Printable(peer.Name), t.MaxEdges)
+			add("there are %d transactions with %s, and max_edges of the session is %d: agree on more",
+				peer.Edges, human.Printable(peer.Name), t.MaxEdges)
 		}
 	}
 	if limit := int(t.MaxSingleSource); t.LimitDisclosure && t.MinSources < 2 && f.Payers[1] > limit {

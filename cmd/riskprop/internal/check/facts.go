@@ -84,7 +84,8 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 			peers[other].Income += amount
 		}
 	}
-	for _, e := range l.SharedOf(int(t.Periods), l.Len(), l.Entries()) { // the margin has tags too, and max_edges counts it
+	// the margin has tags too, and max_edges counts it
+	for _, e := range l.SharedOf(int(t.Periods), l.Len(), l.Entries()) {
 		if p := peers[l.Peer(e)]; p != nil {
 			p.Edges++
 		}
@@ -92,7 +93,9 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 	for _, p := range peers {
 		f.Peers = append(f.Peers, *p)
 	}
-	slices.SortFunc(f.Peers, func(a, b peer) int { return cmp.Or(cmp.Compare(b.Income, a.Income), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(f.Peers, func(a, b peer) int {
+		return cmp.Or(cmp.Compare(b.Income, a.Income), cmp.Compare(a.Name, b.Name))
+	})
 	f.countArcs(l)
 	f.countPayers(l, t)
 	f.Budget = t.Budget(f.Accounts)
@@ -141,6 +144,8 @@ func (f *facts) countPayers(l *ledger.Ledger, t terms) {
 	f.Withheld = make(map[int]int)
 	for _, least := range []int{2, 3, most, max(2, int(t.MinSources))} {
 		withheld := sources.Withheld(least, int(t.Periods), t.Iterations())
-		f.Withheld[least] = len(slices.DeleteFunc(slices.Clone(opened), func(account int) bool { return !withheld[account] }))
+		f.Withheld[least] = len(slices.DeleteFunc(slices.Clone(opened), func(account int) bool {
+			return !withheld[account]
+		}))
 	}
 }

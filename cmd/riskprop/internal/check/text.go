@@ -29,7 +29,8 @@ func (f *facts) say(u *ui.UI, folder string, t terms) {
 		u.Say("The method is neighbourhood: an account's counterparties are its payers and its payees.")
 	}
 	if t.OpenShare > 0 {
-		u.Say("The session opens the %d accounts that rank first alone. The figures on disclosure are about these.", f.Opened)
+		u.Say("The session opens the %d accounts that rank first alone. The figures on disclosure are about these.",
+			f.Opened)
 	}
 	if f.Budget > 0 {
 		u.Say("The session opens only this bank's alerts, at most %d. Any account can be one, "+
@@ -73,12 +74,14 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 		}
 	}
 	add(fmt.Sprintf("%d more banks", len(f.Peers)-maxPeers), rest, "")
-	add("banks that do not take part", f.Outside, map[bool]string{true: "counts with a score of 0", false: "does not count"}[t.Outside])
+	add("banks that do not take part", f.Outside,
+		map[bool]string{true: "counts with a score of 0", false: "does not count"}[t.Outside])
 	if all > 0 {
 		u.Table(&table)
 	}
 	if f.counts.Repeated > 0 {
-		u.Say("Possible duplicates, with the same accounts, period and amount as another transaction: %d.", f.counts.Repeated)
+		u.Say("Possible duplicates, with the same accounts, period and amount as another transaction: %d.",
+			f.counts.Repeated)
 	}
 	if f.counts.LeftOut > 0 {
 		u.Say("Transactions of kinds that the session leaves out: %d.", f.counts.LeftOut)
@@ -89,7 +92,8 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 func (f *facts) sayPayers(u *ui.UI, t terms) {
 	switch {
 	case f.Payers[0] == f.Accounts:
-		u.Say("No account has a %s at another bank that takes part, so the scores do not depend on other banks.", t.source())
+		u.Say("No account has a %s at another bank that takes part, so the scores do not depend on other banks.",
+			t.source())
 		return
 	case f.Opened > 0 && f.Payers[0] == f.Opened && f.Withheld[most] == 0:
 		u.Say("None of them has a counterparty at another bank that takes part.")
@@ -112,7 +116,8 @@ func (f *facts) sayPayers(u *ui.UI, t terms) {
 	}
 	table.Add("more", strconv.Itoa(f.Payers[most]), f.share(f.Payers[most]))
 	u.Table(&table)
-	u.Say("A run withholds more where the two banks' amounts differ, as with fees: such an account does not count towards the minimum.")
+	u.Say("A run withholds more where the two banks' amounts differ, as with fees: " +
+		"such an account does not count towards the minimum.")
 	u.Say("Accounts that are withheld get no joint score: riskprop evaluate measures the loss in precision.")
 	if k := int(t.MinSources); k > 0 {
 		u.Say("The session has min_sources: %d, which withholds %s of %s.", k, f.share(f.Withheld[k]), all)

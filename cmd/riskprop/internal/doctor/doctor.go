@@ -92,7 +92,15 @@ type checker struct {
 
 // Run checks everything that a party needs. It returns an error if a check has failed.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	c := &checker{ui: u, logger: logger, now: time.Now, config: o.Config, session: o.Session, timeout: timeout, free: disk.Free}
+	c := &checker{
+		ui:      u,
+		logger:  logger,
+		now:     time.Now,
+		config:  o.Config,
+		session: o.Session,
+		timeout: timeout,
+		free:    disk.Free,
+	}
 	c.checkAll(ctx)
 	if err := u.Report(c.Report); err != nil {
 		return err
@@ -174,7 +182,8 @@ func (c *checker) report(check, remedy string, err error) {
 	case known:
 		c.fail(check, problem.Remedy, "%s", problem.Cause)
 	case errors.Is(err, jet.ErrCrowded):
-		c.fail(check, "stop other processes of this party, or ask the servers' administrator to raise max_connections", "%v", err)
+		c.fail(check, "stop other processes of this party, or ask the servers' administrator to raise max_connections",
+			"%v", err)
 	case errors.Is(err, jet.ErrFull):
 		c.fail(check, "ask the operator to run riskprop log create --quota", "%v", err)
 	default:

@@ -45,7 +45,8 @@ func (c *checker) checkConsortium() {
 	if v := c.party.Invitation; v != nil {
 		fingerprint = v.Fingerprint()
 	}
-	c.ok("consortium", "%s: any %d of the members %s can open scores; the fingerprint %s must be the same at all parties",
+	c.ok("consortium", "%s: any %d of the members %s can open scores; "+
+		"the fingerprint %s must be the same at all parties",
 		c.party.Consortium, consortium.Threshold+1, human.List(c.roster.Names()), fingerprint)
 }
 
@@ -56,14 +57,17 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		passphrase, err := c.party.Passphrase.Read(ctx)
 		clear(passphrase)
 		if err != nil {
-			c.report("passphrase", "the passphrase must be in the first line of a file with mode 600, or of what a command prints", err)
+			c.report("passphrase", "the passphrase must be in the first line of a file with mode 600, "+
+				"or of what a command prints", err)
 			return
 		}
 		c.ok("passphrase", "it comes from %s", c.party.Passphrase)
 	}
 	id, err := c.ui.Hooks(zerolog.Nop()).ReadIdentity(ctx, c.party)
 	if err != nil {
-		c.report("identity", "name the right file in the configuration, and where its passphrase is (passphrase_file) if it has one; the file must belong to this user (chown), and to nobody else (chmod 600); if the identity is lost, "+
+		c.report("identity", "name the right file in the configuration, "+
+			"and where its passphrase is (passphrase_file) if it has one; "+
+			"the file must belong to this user (chown), and to nobody else (chmod 600); if the identity is lost, "+
 			"make a new one and a new consortium file", err)
 		return
 	}
@@ -212,13 +216,15 @@ func (c *checker) checkScores() {
 	}
 	if err == nil && free < c.results {
 		c.warn("room", "free space there, or name a folder on another disk under scores",
-			"the results of a run take %s, and the disk with %s has room for %s", human.Size(c.results), c.party.Scores, human.Size(free))
+			"the results of a run take %s, and the disk with %s has room for %s",
+			human.Size(c.results), c.party.Scores, human.Size(free))
 	}
 }
 
 // checkState checks that the party can write down which log it has written to.
 func (c *checker) checkState() {
-	if err := (disk.Output{Dir: c.party.State, Private: true, Shared: true}).Check(c.party.Name + "-doctor.watermark"); err != nil {
+	err := disk.Output{Dir: c.party.State, Private: true, Shared: true}.Check(c.party.Name + "-doctor.watermark")
+	if err != nil {
 		c.report("state", "name a folder that this user can write to in the configuration, under state", err)
 	}
 }
@@ -241,7 +247,8 @@ func (c *checker) checkKeys(ctx context.Context) {
 
 // checkShare checks a key share, as far as that is possible without asking for a passphrase.
 func (c *checker) checkShare(ctx context.Context, path string) {
-	const remedy = "move the file away: the share then comes from the log, or import a backup again (riskprop key import)"
+	const remedy = "move the file away: the share then comes from the log, " +
+		"or import a backup again (riskprop key import)"
 	if err := config.CheckEncryptedShare(path); err != nil {
 		c.report("keys", remedy, err)
 		return
@@ -274,7 +281,8 @@ func (c *checker) checkMetrics() {
 	}
 	listener, err := net.Listen("tcp", c.party.Metrics)
 	if err != nil {
-		c.warn("metrics", "choose another address, unless it is this party itself that is running and uses it", "%v", err)
+		c.warn("metrics", "choose another address, unless it is this party itself that is running and uses it",
+			"%v", err)
 		return
 	}
 	_ = listener.Close() // nothing was sent

@@ -122,7 +122,8 @@ func (c *checker) checkLine(ctx context.Context, l *line) {
 		rate, human.Size(int64(sent)), took.Round(time.Millisecond))
 	switch {
 	case err != nil:
-		c.warn("line", remedy, "a part of %s has not arrived after %v: %v", human.Size(int64(sent)), took.Round(time.Second), err)
+		c.warn("line", remedy, "a part of %s has not arrived after %v: %v",
+			human.Size(int64(sent)), took.Round(time.Second), err)
 	case rate < slowLine:
 		c.warn("line", remedy, "%s", detail)
 	default:

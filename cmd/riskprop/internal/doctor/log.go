@@ -69,7 +69,8 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 	}
 	l, err := newLogCheck(c, log, func(ctx context.Context) (rights, error) { return log.Rights(ctx) })
 	if err != nil {
-		c.fail("log", "check that the identity and the consortium file are from the same version of riskprop", "%v", err)
+		c.fail("log", "check that the identity and the consortium file are from the same version of riskprop",
+			"%v", err)
 		return
 	}
 	failed := c.Failed
@@ -87,7 +88,13 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 // newLogCheck prepares the record.
 func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, error)) (*logCheck, error) {
 	session := client.NoteSession()
-	l := &logCheck{checker: c, log: log, rights: of, slot: client.NoteSlot(session, c.id.Name), peers: make(map[string]peer)}
+	l := &logCheck{
+		checker: c,
+		log:     log,
+		rights:  of,
+		slot:    client.NoteSlot(session, c.id.Name),
+		peers:   make(map[string]peer),
+	}
 	if c.id.Role != config.Member {
 		return l, nil
 	}
@@ -115,7 +122,8 @@ func (l *logCheck) checkAll(ctx context.Context) {
 
 // checkAnswers asks the streams of all members for records that do not exist.
 func (l *logCheck) checkAnswers(ctx context.Context) bool {
-	const remedy = "check the name of the log in the configuration, and ask the operator whether the servers are running, " +
+	const remedy = "check the name of the log in the configuration, " +
+		"and ask the operator whether the servers are running, " +
 		"and the log was created (riskprop log create)"
 	for _, name := range l.roster.Names() {
 		head := client.NoteSlot(l.slot.Session, name)
@@ -190,7 +198,8 @@ func (l *logCheck) keep(record bus.Record) {
 		l.own, l.after = record, l.now() // the common stream stamps it, which can be seconds after Append
 	case slot.From == l.id.Name:
 	case err != nil:
-		l.peers[slot.From] = peer{record.Time, human.Unknown, "has written for a consortium with other members or keys than " + l.party.Consortium + " lists"}
+		l.peers[slot.From] = peer{record.Time, human.Unknown,
+			"has written for a consortium with other members or keys than " + l.party.Consortium + " lists"}
 	default:
 		l.peers[slot.From] = peer{record.Time, event.Head.Software, l.differs(event.Head)}
 	}
@@ -242,7 +251,8 @@ func (l *logCheck) checkPublish(ctx context.Context) bool {
 		err = l.log.Append(ctx, part.Subject(), []byte(schema.NoteProbe))
 	}
 	if err != nil {
-		l.report("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full", err)
+		l.report("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full",
+			err)
 		return false
 	}
 	l.ok("publish", "the log has accepted the record %s", l.slot.Subject())
@@ -279,7 +289,8 @@ func (l *logCheck) checkSkew() {
 	}
 	const remedy = "set the clock of this machine, preferably by NTP; if it is right, tell the operator: " +
 		"both clocks count for deadlines"
-	detail := fmt.Sprintf("the clock of this machine is %s %s that of the log", human.Duration(skew.Seconds()), direction)
+	detail := fmt.Sprintf("the clock of this machine is %s %s that of the log",
+		human.Duration(skew.Seconds()), direction)
 	switch {
 	case skew > client.MaxSkew:
 		l.fail("skew", remedy, "%s", detail)
@@ -295,7 +306,8 @@ func (l *logCheck) checkSkew() {
 func (l *logCheck) checkPeers() {
 	if len(l.peers) == 0 {
 		l.warn("peers", "run this again after another member has run its doctor; if one has, compare with it "+
-			"the fingerprint of the consortium, the servers and the name of the log", "no other member has written to this log")
+			"the fingerprint of the consortium, the servers and the name of the log",
+			"no other member has written to this log")
 		return
 	}
 	var seen, versions []string
@@ -311,14 +323,16 @@ func (l *logCheck) checkPeers() {
 		}
 		seen = append(seen, fmt.Sprintf("%s %s (riskprop %s)", name, ago, p.software))
 		if p.differs != "" {
-			l.warn("peers", "compare the fingerprint of the consortium by telephone: one of the two may have an old file", "%s %s", name, p.differs)
+			l.warn("peers", "compare the fingerprint of the consortium by telephone: "+
+				"one of the two may have an old file", "%s %s", name, p.differs)
 		} else if p.software != config.Build() {
 			versions = append(versions, name)
 		}
 	}
 	detail := "last seen: " + strings.Join(seen, ", ")
 	if len(versions) > 0 {
-		l.warn("peers", "agree on one version, and upgrade between two sessions", "%s; this is riskprop %s", detail, config.Build())
+		l.warn("peers", "agree on one version, and upgrade between two sessions", "%s; this is riskprop %s",
+			detail, config.Build())
 		return
 	}
 	l.ok("peers", "%s", detail)

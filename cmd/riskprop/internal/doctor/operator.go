@@ -34,7 +34,8 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 			"there is no log %s on these servers", p.Log)
 		return
 	case errors.Is(err, bus.ErrNone), errors.As(err, &wrong):
-		c.fail("log", "run riskprop log create: it creates what is missing, and corrects the rest", "%s", human.OneLine(err))
+		c.fail("log", "run riskprop log create: it creates what is missing, and corrects the rest",
+			"%s", human.OneLine(err))
 		return
 	case errors.Is(err, jet.ErrOld):
 		c.fail("log", "write the name of a new log into the configurations of all parties, under log", "%v", err)
@@ -62,11 +63,13 @@ func (c *checker) checkStores(ctx context.Context, connection *jet.Conn, log jet
 	}
 	switch err := jet.Verify(ctx, connection, log, names...); {
 	case err == nil:
-		c.ok("store", "every replica can read all its records; only riskprop log check compares them with the signed heads")
+		c.ok("store", "every replica can read all its records; "+
+			"only riskprop log check compares them with the signed heads")
 	case errors.Is(err, jet.ErrDamaged):
 		c.report("store", readServerLog, err)
 	case ctx.Err() != nil:
-		c.unknown("store", "no damage was found in %v, newest records first; riskprop log check verifies all", 3*c.timeout)
+		c.unknown("store", "no damage was found in %v, newest records first; riskprop log check verifies all",
+			3*c.timeout)
 	default:
 		c.unknown("store", "not every replica was verified: %v", err)
 	}
@@ -99,7 +102,8 @@ func (c *checker) checkReplicas(states []jet.StreamState) {
 	}
 	if behind > 0 {
 		c.warn("log",
-			"start the server that is missing, see that no firewall is between the servers, or wait until it has caught up",
+			"start the server that is missing, see that no firewall is between the servers, "+
+				"or wait until it has caught up",
 			"%d of %d streams are not on all servers: until they are, no other server may fail", behind, len(states))
 	}
 }

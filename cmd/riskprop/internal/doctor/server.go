@@ -77,7 +77,8 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 	case errors.Is(err, jet.ErrCrowded):
 		c.report("server", readServerLog, err)
 	case err != nil:
-		c.fail("tls", "check that this is the server's port for "+server.Scheme+":// clients, that the server has TLS, "+
+		c.fail("tls", "check that this is the server's port for "+server.Scheme+":// clients, "+
+			"that the server has TLS, "+
 			"and that nothing on the way changes the traffic", "%v", err)
 	case route.TLS == nil:
 		c.warn("tls", "write tls://, except for a test on one machine", "%s does not use TLS", server)
@@ -106,7 +107,8 @@ func (c *checker) checkRoute(ctx context.Context, server *url.URL, route jet.Rou
 	}
 	if route.Proxy != "" || errors.Is(err, jet.ErrProxy) {
 		if !route.Connected {
-			c.fail("proxy", "correct proxy in the configuration or HTTPS_PROXY, or ask the proxy's administrator", "%v", err)
+			c.fail("proxy", "correct proxy in the configuration or HTTPS_PROXY, or ask the proxy's administrator",
+				"%v", err)
 			return false
 		}
 		c.ok("proxy", "%s opens a tunnel to %s", route.Proxy, server.Host)
@@ -141,9 +143,11 @@ func (c *checker) checkCertificate(chain []*x509.Certificate, host string, roots
 	case now.After(leaf.NotAfter):
 		c.fail("tls", newCertificate, "the certificate of %s expired at %s", host, end)
 	case now.Before(leaf.NotBefore):
-		c.fail("tls", "set the clock of this machine, or wait", "the certificate of %s is not valid before %s", host, begin)
+		c.fail("tls", "set the clock of this machine, or wait",
+			"the certificate of %s is not valid before %s", host, begin)
 	case err != nil:
-		c.fail("tls", "get the certificate of the servers' authority (ca) from the operator, who may have made a new one",
+		c.fail("tls", "get the certificate of the servers' authority (ca) from the operator, "+
+			"who may have made a new one",
 			"the certificate of %s does not lead to the configured authority: %v", host, err)
 	case leaf.VerifyHostname(host) != nil:
 		c.fail("tls", "write a name under servers that the certificate contains, or "+newCertificate,
@@ -211,7 +215,8 @@ func (c *checker) checkMonitors(ctx context.Context) {
 		}
 		c.checkRoom(address, storage)
 		if !storage.Config.SyncAlways {
-			c.fail("sync", "set sync_interval: always in the server's configuration: otherwise a power failure loses records "+
+			c.fail("sync", "set sync_interval: always in the server's configuration: "+
+				"otherwise a power failure loses records "+
 				"that it has acknowledged", "%s: the server does not sync every write", address)
 			continue
 		}
@@ -237,7 +242,8 @@ func (c *checker) checkRoom(address string, s monitor.Storage) {
 			"%s: %s of %s are used; when the storage is full, the log accepts no more records", address, used, limit)
 	case s.Quotas > room:
 		c.warn("room", "free space on the server's disk, or move the store to a larger one; then restart the server",
-			"%s: the quotas of the log are %s together, and the server has room for %s", address, human.Size(int64(s.Quotas)), human.Size(int64(room)))
+			"%s: the quotas of the log are %s together, and the server has room for %s",
+			address, human.Size(int64(s.Quotas)), human.Size(int64(room)))
 	default:
 		c.ok("room", "%s: %s of %s are used", address, used, limit)
 	}

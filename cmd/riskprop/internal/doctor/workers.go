@@ -15,7 +15,8 @@ func (c *checker) checkWorkers(ctx context.Context) {
 	names, err := riskprop.FindWorkers(ctx, *c.party.Workers, riskprop.Hooks{Logger: c.logger})
 	switch {
 	case err != nil:
-		c.fail("workers", "correct the section workers or its server: until then the party computes everything itself", "%v", err)
+		c.fail("workers", "correct the section workers or its server: until then the party computes everything itself",
+			"%v", err)
 	case len(names) == 0:
 		c.warn("workers", "start riskprop worker: until one joins, the party computes everything itself",
 			"the workers' server admits the party, and no worker is running")

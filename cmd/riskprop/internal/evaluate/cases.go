@@ -20,7 +20,8 @@ func setting(rules string, delta float64, iterations, periods int) Setting {
 // compared returns the settings whose ranking is compared with that of each bank alone.
 func compared() []Setting {
 	return []Setting{
-		classic, setting(reference, 0.5, 3, 1), setting(ownFunds, 0.5, 3, 1), suggested, wageless, setting(noOutside, 0.8, 3, 1),
+		classic, setting(reference, 0.5, 3, 1), setting(ownFunds, 0.5, 3, 1), suggested, wageless,
+		setting(noOutside, 0.8, 3, 1),
 	}
 }
 

@@ -121,7 +121,8 @@ func readData(u *ui.UI, dir string) (*data, error) {
 	if d.marked {
 		d.mark(d.Ledgers)
 		if !d.scored() {
-			return nil, fmt.Errorf("all initial scores in %s are 0, so there is nothing to propagate: put scores into %s",
+			return nil, fmt.Errorf(
+				"all initial scores in %s are 0, so there is nothing to propagate: put scores into %s",
 				dir, config.AccountsFile)
 		}
 		u.Note("all initial scores are 0, so reported accounts start with a score of 1")

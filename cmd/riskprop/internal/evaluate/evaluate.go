@@ -94,7 +94,8 @@ func (o Options) check() error {
 	case o.seeds() < minSeeds || o.seeds() > maxSeeds:
 		return fmt.Errorf("seeds are %d: choose %d to %d", o.seeds(), minSeeds, maxSeeds)
 	case !(o.Reported >= 0 && o.Reported < 1):
-		return fmt.Errorf("the reported share is %v: choose 0 to below 1, so that launderers are left to find", o.Reported)
+		return fmt.Errorf("the reported share is %v: choose 0 to below 1, so that launderers are left to find",
+			o.Reported)
 	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
 		return errors.New("--cases has a table of its own: leave out --sweep and --grid")
 	case o.History != "" && (o.Data == "" || o.Cases):
@@ -131,7 +132,8 @@ func (o Options) world() (exampledata.World, error) {
 			return w, nil
 		}
 	}
-	return exampledata.World{}, fmt.Errorf("no scenario is called %q: choose one of %s", o.Scenario, strings.Join(names, ", "))
+	return exampledata.World{},
+		fmt.Errorf("no scenario is called %q: choose one of %s", o.Scenario, strings.Join(names, ", "))
 }
 
 // size returns that of generated network i.

@@ -137,7 +137,9 @@ func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map
 }
 
 // groupBoth measures flow on initial scores, and neighbourhood on a model of the reports.
-func groupBoth(ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64) (map[string]tallies, error) {
+func groupBoth(
+	ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64,
+) (map[string]tallies, error) {
 	model, err := reported.train(ctx, seed)
 	if err != nil {
 		return nil, fmt.Errorf("the cases of %s need a local model: %w", neighbourhood, err)

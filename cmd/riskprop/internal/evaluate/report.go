@@ -162,7 +162,8 @@ func (r display) showSettings() {
 				row := []string{name, fmt.Sprint(max(periods, r.periods)), fmt.Sprint(delta)}
 				for _, iterations := range grid.iterations {
 					s := setting(name, delta, iterations, periods)
-					row = append(row, fmt.Sprintf("%.0f / %.0f", estimate(r.joint(base(), s, Precision)).Mean, estimate(r.joint(base(), s, Average)).Mean))
+					row = append(row, fmt.Sprintf("%.0f / %.0f",
+						estimate(r.joint(base(), s, Precision)).Mean, estimate(r.joint(base(), s, Average)).Mean))
 				}
 				t.Add(row...)
 			}
@@ -173,7 +174,8 @@ func (r display) showSettings() {
 
 // showMinSources shows what it costs to withhold scores that could reveal another bank's.
 func (r display) showMinSources() {
-	r.Say("min_sources, with own funds, delta %v, %d iterations. Accounts with withheld scores are ranked by the local baseline.",
+	r.Say("min_sources, with own funds, delta %v, %d iterations. "+
+		"Accounts with withheld scores are ranked by the local baseline.",
 		suggested.Delta, suggested.Iterations)
 	t := new(human.Table)
 	t.Add(append([]string{"min_sources", "withheld"}, r.columns()...)...)

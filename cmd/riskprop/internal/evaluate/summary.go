@@ -82,7 +82,8 @@ func (r display) show() {
 	if r.Data != "" {
 		r.Say("%s: %d accounts at %d banks.", r.Data, r.Accounts, r.Banks)
 	} else {
-		r.Say("%d accounts at %d banks, four weeks, %d networks of the scenario %s, %.0f %% of the launderers reported.",
+		r.Say(
+			"%d accounts at %d banks, four weeks, %d networks of the scenario %s, %.0f %% of the launderers reported.",
 			r.Accounts, r.Banks, r.Seeds, r.options.Scenario, 100*r.options.Reported)
 	}
 	if r.NewMonth != nil {
@@ -116,11 +117,13 @@ func (r display) showSummary() {
 	}
 	t = &human.Table{Left: []int{0, 1}}
 	t.Add("alone, joint", "average precision, if each bank ranks its unreported accounts")
-	t.Add("scores recovered", fmt.Sprintf("share of scores that the largest bank finds within %v (by guessing one value for all),",
-		infer.Tolerance))
+	t.Add("scores recovered",
+		fmt.Sprintf("share of scores that the largest bank finds within %v (by guessing one value for all),",
+			infer.Tolerance))
 	t.Add("", "of the foreign accounts that dominate one of its own")
 	t.Add("correlation", "of its estimates with those scores")
-	t.Add("reports inferred", "average precision of its guess which foreign accounts are reported (from own data alone)")
+	t.Add("reports inferred",
+		"average precision of its guess which foreign accounts are reported (from own data alone)")
 	t.Add("alerts", fmt.Sprintf("alert_share %v and min_amount %v", r.options.AlertShare, r.options.MinAmount))
 	t.Add("noise", fmt.Sprintf("noise %v, min_amount %v and, with neighbourhood, open_share %v",
 		r.options.Noise, r.options.MinAmount, r.options.OpenShare))
@@ -148,9 +151,11 @@ func (r Row) limitsName() string {
 
 // showSweep shows what each limit costs and hides.
 func (r display) showSweep() {
-	r.Say("Each limit by itself. The largest bank may add chains of accounts, or take the mean of runs over the same data:")
+	r.Say("Each limit by itself. The largest bank may add chains of accounts, " +
+		"or take the mean of runs over the same data:")
 	t := &human.Table{Left: []int{0, 1, 2, 3}}
-	t.Add("method", "scores", "limit", "with", "joint", "scores recovered", "correlation", "initial scores", "reports inferred")
+	t.Add("method", "scores", "limit", "with", "joint",
+		"scores recovered", "correlation", "initial scores", "reports inferred")
 	for _, row := range sweep(r.noModel == nil) {
 		l := r.line(row)
 		limit := "none"

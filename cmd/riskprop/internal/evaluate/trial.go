@@ -59,7 +59,9 @@ func (t *trial) measure(r Row) outcome {
 	ledgers := t.prepared(r)
 	options := plain.Options{Delta: slices.Repeat([]float64{suggested.Delta}, suggested.Iterations), Periods: 1}
 	if r.Limits == (Limits{}) && !r.Chains && r.Runs == 0 {
-		o[alone] = t.precision(func(bank int) []float64 { return finals(plain.Alone(ledgers[bank], nil).Run(options)[0]) })
+		o[alone] = t.precision(func(bank int) []float64 {
+			return finals(plain.Alone(ledgers[bank], nil).Run(options)[0])
+		})
 	}
 	options.Noise, options.Seed = r.Noise, t.seed
 	options.OpenShare, options.AlertShare = r.OpenShare, r.AlertShare

@@ -59,8 +59,10 @@ func Find(dir string) (string, Banks, error) {
 		banks[entry.Name()] = riskprop.Dir(path)
 	}
 	if n := len(banks); n < schema.MinMembers || n > schema.MaxMembers {
-		return "", nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
-			dir, n, cmp.Or(strings.Join(slices.Sorted(maps.Keys(banks)), ", "), "no folder"), schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
+		return "", nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: "+
+			"with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
+			dir, n, cmp.Or(strings.Join(slices.Sorted(maps.Keys(banks)), ", "), "no folder"),
+			schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
 	}
 	return dir, banks, nil
 }

@@ -127,10 +127,14 @@ func (v *View) corrected(estimates, rehearsed, truth []float64) Estimate {
 	if len(v.Dominant) < neighbours {
 		return e
 	}
-	order := slices.SortedFunc(slices.Values(v.Dominant), func(f, g int) int { return cmp.Compare(rehearsed[f], rehearsed[g]) })
+	order := slices.SortedFunc(slices.Values(v.Dominant), func(f, g int) int {
+		return cmp.Compare(rehearsed[f], rehearsed[g])
+	})
 	scores, errors := make([]float64, neighbours), make([]float64, neighbours)
 	for _, f := range v.Dominant {
-		at, _ := slices.BinarySearchFunc(order, estimates[f], func(g int, x float64) int { return cmp.Compare(rehearsed[g], x) })
+		at, _ := slices.BinarySearchFunc(order, estimates[f], func(g int, x float64) int {
+			return cmp.Compare(rehearsed[g], x)
+		})
 		for i, g := range order[max(0, min(at-neighbours/2, len(order)-neighbours)):][:neighbours] {
 			scores[i], errors[i] = truth[g], truth[g]-rehearsed[g]
 		}
@@ -166,7 +170,8 @@ func BestGuess(values []float64) (guess, share float64) {
 			best = sorted[first : last+1]
 		}
 	}
-	return min(max(mean(best), best[len(best)-1]-Tolerance), best[0]+Tolerance), float64(len(best)) / float64(len(values))
+	center := min(max(mean(best), best[len(best)-1]-Tolerance), best[0]+Tolerance)
+	return center, float64(len(best)) / float64(len(values))
 }
 
 func mean(x []float64) float64 { return dot(x, filled(len(x), 1)) / float64(len(x)) }

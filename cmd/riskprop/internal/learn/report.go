@@ -96,7 +96,8 @@ func (r *report) say(u *ui.UI) {
 				"risk_score, which is sent, is the model's for all.")
 		}
 		if name, _ := folders.Name(r.Out); name != r.Bank {
-			u.Warn("commands with --data take the name of a folder for that of its bank: rename %s to %s for them", r.Out, r.Bank)
+			u.Warn("commands with --data take the name of a folder for that of its bank: rename %s to %s for them",
+				r.Out, r.Bank)
 		}
 	}
 	if r.ModelFile != "" {

@@ -98,7 +98,8 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		return err
 	}
 	report := &Report{
-		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold, Accounts: in.Accounts(), Transactions: in.Edges(),
+		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold,
+		Accounts: in.Accounts(), Transactions: in.Edges(),
 		Periods: in.Periods(), Iterations: manifest.Iterations(), Matching: make(map[string][]analysis.Match),
 		BytesWritten: outcome.BytesWritten, Keygen: outcome.Search,
 	}
@@ -122,9 +123,15 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		p := job.Parameters
 		exact := plain.Options{Delta: p.Deltas(), OpenShare: p.OpenShare, AlertShare: p.AlertShare}
 		report.MaxError = new(in.LargestError(exact, scoresOf(in, outcome)))
-		u.Say("Largest error against the plain computation on pooled data (only possible because this is example data): %.1e", *report.MaxError)
+		u.Say("Largest error against the plain computation on pooled data "+
+			"(only possible because this is example data): %.1e", *report.MaxError)
 	}
-	report.Seconds = Seconds{outcome.Keygen.Seconds(), outcome.Propagate.Seconds(), outcome.Open.Seconds(), time.Since(start).Seconds()}
+	report.Seconds = Seconds{
+		outcome.Keygen.Seconds(),
+		outcome.Propagate.Seconds(),
+		outcome.Open.Seconds(),
+		time.Since(start).Seconds(),
+	}
 	return u.Report(report)
 }
 

@@ -72,7 +72,8 @@ func risesTable(banks []string, results map[string]*analysis.Result) *human.Tabl
 			rises = slices.DeleteFunc(rises, func(s ledger.Score) bool { return s.Final-s.Initial < 0.00005 })
 		}
 		for _, s := range rises {
-			t.Add(bank, human.Printable(s.ID), fmt.Sprintf("%.4f", s.Initial), fmt.Sprintf("%.4f", s.Final), fmt.Sprintf("%+.4f", s.Final-s.Initial))
+			t.Add(bank, human.Printable(s.ID),
+				fmt.Sprintf("%.4f", s.Initial), fmt.Sprintf("%.4f", s.Final), fmt.Sprintf("%+.4f", s.Final-s.Initial))
 			bank = ""
 		}
 		if len(rises) == 0 {
@@ -117,7 +118,8 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	for _, bank := range banks {
 		counts = append(counts, fmt.Sprintf("%s %d", bank, outcome.SingleSource[bank]))
 		if r := outcome.Results[bank]; r.Run.OpenShare+r.Run.AlertShare > 0 {
-			opened = append(opened, fmt.Sprintf("%s %d of %d", bank, len(r.Accounts)-r.Run.NotOpened(), len(r.Accounts)))
+			opened = append(opened,
+				fmt.Sprintf("%s %d of %d", bank, len(r.Accounts)-r.Run.NotOpened(), len(r.Accounts)))
 		}
 		if story := outcome.Results[bank].Story(); story != "" {
 			stories = append(stories, story)

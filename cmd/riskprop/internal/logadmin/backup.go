@@ -78,7 +78,8 @@ func (o BackupOptions) backup(ctx context.Context, s *site) error {
 		return err
 	}
 	folder := filepath.Join(string(o.Out), s.log.Name+"-"+m.Time.Format(backupTime))
-	if err := errors.Join(disk.SyncFolder(partial), os.Rename(partial, folder), disk.SyncFolder(string(o.Out))); err != nil {
+	err = errors.Join(disk.SyncFolder(partial), os.Rename(partial, folder), disk.SyncFolder(string(o.Out)))
+	if err != nil {
 		return fmt.Errorf("finish the backup: %w", err)
 	}
 	s.report.Result, s.report.Backup = "saved", folder
@@ -88,14 +89,16 @@ func (o BackupOptions) backup(ctx context.Context, s *site) error {
 	case errors.Is(err, ErrDamaged) && x.lost == 0 && (o.Keep == 0 || x.problems == x.harmless):
 		s.Warn("%v: run riskprop log check", err) // every record was saved
 	default:
-		return fmt.Errorf("the backup does not pass riskprop log check, so keep the earlier ones (none was deleted): %w", err)
+		return fmt.Errorf(
+			"the backup does not pass riskprop log check, so keep the earlier ones (none was deleted): %w", err)
 	}
 	if o.Keep > 0 {
 		err = s.prune(ctx, folder, partial, o.Keep)
 	}
 	err = cmp.Or(s.checkLatest(ctx, folder), err)
 	if errors.Is(err, context.Canceled) { // not wrapped: it would be reported as if nothing had been written
-		return errors.New("the backup was saved, but comparing it with the earlier ones was interrupted: run this command again")
+		return errors.New(
+			"the backup was saved, but comparing it with the earlier ones was interrupted: run this command again")
 	}
 	return err
 }
@@ -148,7 +151,9 @@ func (s *site) save(ctx context.Context, x *inspector, folder string, withoutCom
 			return nil, err
 		}
 		digest := sha256.New()
-		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) { s.Show("  saving %s: %s …", name, human.Size(n)) }}
+		out := &meter{w: io.MultiWriter(file, digest), progress: func(n int64) {
+			s.Show("  saving %s: %s …", name, human.Size(n))
+		}}
 		err = x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
 			if withoutCommon && name == s.log.Name {
 				saved.Quota, x.lagging = -1, true
@@ -222,7 +227,8 @@ func (o RestoreOptions) restore(ctx context.Context, s *site) error {
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
 	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
-		return fmt.Errorf("nothing was restored: %w: take an earlier backup, or restore this one as it is with --damaged", err)
+		return fmt.Errorf(
+			"nothing was restored: %w: take an earlier backup, or restore this one as it is with --damaged", err)
 	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // the restore repairs the harmless ones
 		s.Warn("restoring it as it is: %v", err)
 	}
@@ -232,7 +238,9 @@ func (o RestoreOptions) restore(ctx context.Context, s *site) error {
 	}
 	states, _ := jet.Check(ctx, s.connection, s.log) // of an empty log, if there is one
 	s.log.NewQuota = quotaOf(s.log, append(states, b.states()...))
-	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) { s.Show("  restoring %s: %s …", name, human.Size(n)) })
+	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) {
+		s.Show("  restoring %s: %s …", name, human.Size(n))
+	})
 	if errors.Is(err, jet.ErrInUse) {
 		return unchanged(err)
 	}

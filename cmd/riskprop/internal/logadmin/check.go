@@ -102,7 +102,8 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 		return err
 	}
 	s.Show("  verifying the replicas …")
-	scope, unverified := coverage(s.UI, jet.Verify(ctx, s.connection, s.log, names...), s.connection.ConnectedClusterName() != "")
+	scope, unverified := coverage(s.UI, jet.Verify(ctx, s.connection, s.log, names...),
+		s.connection.ConnectedClusterName() != "")
 	if errors.Is(unverified, ErrDamaged) {
 		return unverified
 	}

@@ -54,8 +54,16 @@ type inspector struct {
 }
 
 func newInspector(u *ui.UI, r *report, rosters []*schema.Roster) *inspector {
-	return &inspector{ui: u, log: r.Log, report: r, rosters: rosters, common: make(map[string][32]byte), order: causal.New(rosters...),
-		writers: make(map[string]bool), witnesses: make(map[string]string)}
+	return &inspector{
+		ui:        u,
+		log:       r.Log,
+		report:    r,
+		rosters:   rosters,
+		common:    make(map[string][32]byte),
+		order:     causal.New(rosters...),
+		writers:   make(map[string]bool),
+		witnesses: make(map[string]string),
+	}
 }
 
 // problem reports something that is wrong.
@@ -90,14 +98,17 @@ func (x *inspector) finish(what string) error {
 	}
 	var absent []string
 	for _, roster := range slices.Backward(x.rosters) { // a backup can predate the present roster
-		absent = slices.DeleteFunc(slices.Clone(roster.Names()), func(name string) bool { return slices.Contains(x.members, name) })
+		absent = slices.DeleteFunc(slices.Clone(roster.Names()), func(name string) bool {
+			return slices.Contains(x.members, name)
+		})
 		if len(absent) == 0 {
 			return nil
 		}
 	}
 	for _, name := range absent {
 		if file := (savedStream{Name: jet.HeadsStream(x.log, name)}).file(); slices.Contains(x.files, file) {
-			return fmt.Errorf("%s has the file %s, but %s does not list it: use another backup", what, file, manifestFile)
+			return fmt.Errorf("%s has the file %s, but %s does not list it: use another backup",
+				what, file, manifestFile)
 		}
 	}
 	if len(x.members) == 0 {
@@ -114,7 +125,8 @@ func (x *inspector) conclude(what string) error {
 		return err
 	}
 	if len(x.strangers) > 0 {
-		return fmt.Errorf("%s was checked only in part: members of an earlier consortium have used it (%s): name its file with --earlier", what, strings.Join(x.strangers, ", "))
+		return fmt.Errorf("%s was checked only in part: members of an earlier consortium have used it (%s): "+
+			"name its file with --earlier", what, strings.Join(x.strangers, ", "))
 	}
 	if x.ignored > 0 {
 		x.ui.Answer("Apart from that, nothing is missing or changed in %s.", what)
@@ -213,7 +225,9 @@ func (x *inspector) open(r bus.Record) (event schema.Event, err error) {
 func (x *inspector) completeHeads(member string) {
 	if x.unfit > 0 && !x.quiet {
 		x.ignored += x.unfit
-		x.ui.Warn("heads of %s that do not fit the consortium: %d; they were ignored, with the parts that they list (if an earlier consortium has used the log, name its file with --earlier)", member, x.unfit)
+		x.ui.Warn("heads of %s that do not fit the consortium: %d; "+
+			"they were ignored, with the parts that they list (if an earlier consortium has used the log, "+
+			"name its file with --earlier)", member, x.unfit)
 		known := func(r *schema.Roster) bool { _, ok := r.Index(member); return ok }
 		if !slices.ContainsFunc(x.rosters, known) {
 			x.strangers = append(x.strangers, member)

@@ -143,7 +143,8 @@ const dialPause = 200 * time.Millisecond
 func (s *site) dial(ctx context.Context, patience time.Duration) error {
 	p := s.party
 	if p.Name != s.consortium.Operator.Name {
-		return fmt.Errorf("%s is the configuration of %s: only the operator %s can do this", s.file, p.Name, s.consortium.Operator.Name)
+		return fmt.Errorf("%s is the configuration of %s: only the operator %s can do this",
+			s.file, p.Name, s.consortium.Operator.Name)
 	}
 	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
 	if err != nil {
@@ -151,7 +152,9 @@ func (s *site) dial(ctx context.Context, patience time.Duration) error {
 	}
 	s.credentials, err = client.Credentials(p, id)
 	for begun := time.Now(); err == nil; {
-		s.connection, err = jet.Dial(ctx, p.Servers, s.credentials, func(err error) { s.logger.Debug().Err(err).Msg("nats") })
+		s.connection, err = jet.Dial(ctx, p.Servers, s.credentials, func(err error) {
+			s.logger.Debug().Err(err).Msg("nats")
+		})
 		if !errors.Is(err, jet.ErrUnreachable) || time.Since(begun) >= patience {
 			break
 		}
@@ -224,7 +227,8 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
 		x := s.inspector()
 		err := s.check(ctx, x)
-		if _, hasRemedy := errors.AsType[*jet.Problem](err); errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
+		_, hasRemedy := errors.AsType[*jet.Problem](err)
+		if errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
 			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
 		}
 		if lost && err != nil || errors.Is(err, ErrDamaged) {
@@ -237,7 +241,8 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		}
 	}
 	if did == "Created" && !repair {
-		s.Warn("the servers had no log %s, so an empty one was created: if a store was lost, run riskprop log restore before any session", log.Name)
+		s.Warn("the servers had no log %s, so an empty one was created: "+
+			"if a store was lost, run riskprop log restore before any session", log.Name)
 	}
 	s.Say("%s the log %s; its settings are right.", did, log.Name)
 	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), nil
@@ -290,17 +295,20 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 		if s.AlmostFull() && s.Member == "" {
 			u.Warn("the common stream is nearly full, and all members wait when it is: %s", logspec.EnlargeCommon)
 		} else if s.AlmostFull() {
-			u.Warn("%s has used most of its quota, and waits when that is used up: raise it with --quota, or begin a new log", s.Member)
+			u.Warn("%s has used most of its quota, and waits when that is used up: "+
+				"raise it with --quota, or begin a new log", s.Member)
 		}
 	}
 	for _, name := range log.Members {
-		u.Say("%-12s heads: %s; parts: %s", name, filled(byName[jet.HeadsStream(log.Name, name)]), filled(byName[jet.PartsStream(log.Name, name)]))
+		u.Say("%-12s heads: %s; parts: %s",
+			name, filled(byName[jet.HeadsStream(log.Name, name)]), filled(byName[jet.PartsStream(log.Name, name)]))
 	}
 	if common, there := byName[log.Name]; there {
 		u.Say("%-12s replicas: %d, led by %s", log.Name, common.Replicas, common.Leader)
 	}
 	if behind > 0 {
-		u.Warn("%d of %d streams are not on all servers: start the server that is missing, or wait until it has caught up. Until then no other one may fail", behind, len(states))
+		u.Warn("%d of %d streams are not on all servers: start the server that is missing, "+
+			"or wait until it has caught up. Until then no other one may fail", behind, len(states))
 	}
 }
 

@@ -171,10 +171,13 @@ func (b *backup) open(name string) (*os.File, error) {
 
 // inspect reads the whole backup, and has every stream inspected.
 func (b *backup) inspect(ctx context.Context, x *inspector) error {
-	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.", b.folder.Name(), human.Size(b.size()))
+	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.",
+		b.folder.Name(), human.Size(b.size()))
 	x.files, _ = fs.Glob(b.folder.FS(), "*") // the pattern is valid
 	for _, s := range b.Streams {
-		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) { return b.read(ctx, s, each) })
+		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) {
+			return b.read(ctx, s, each)
+		})
 		if err != nil {
 			return err
 		}
@@ -206,7 +209,8 @@ func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) 
 	if errors.Is(err, jet.ErrSnapshot) {
 		err = fmt.Errorf("%w: %s: %w", ErrDamaged, file.Name(), err)
 	}
-	if err == nil && (in.n != s.Bytes || fmt.Sprintf("%x", digest.Sum(nil)) != s.SHA256 || contents.Messages != s.Messages) {
+	if err == nil &&
+		(in.n != s.Bytes || fmt.Sprintf("%x", digest.Sum(nil)) != s.SHA256 || contents.Messages != s.Messages) {
 		err = fmt.Errorf("%w: %s is not the file that the backup was made with", ErrDamaged, file.Name())
 	}
 	return contents, err

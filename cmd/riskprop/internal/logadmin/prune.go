@@ -89,7 +89,8 @@ func (s *site) checkLatest(ctx context.Context, latest string) error {
 	}
 	for i, err := range slices.Backward(results) {
 		if errors.Is(err, errDiverged) {
-			return fmt.Errorf("%w: %w: %s has records that %s lacks: name the right backup in riskprop log restore --from, "+
+			return fmt.Errorf("%w: %w: %s has records that %s lacks: "+
+				"name the right backup in riskprop log restore --from, "+
 				"and move those of the abandoned log to another folder", ErrDamaged, err, earlier[i], latest)
 		}
 		if err != nil {

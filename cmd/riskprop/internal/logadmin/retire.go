@@ -31,7 +31,8 @@ type RetireOptions struct {
 func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, logger, c.Config, func(s *site) error {
 		if c.Log == s.log.Name {
-			return fmt.Errorf("%s names %s as the present log: begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
+			return fmt.Errorf("%s names %s as the present log: "+
+				"begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
 		}
 		if s.party.Name == s.consortium.Operator.Name {
 			s.report = report{Log: c.Log, Result: "deleted"}
@@ -106,11 +107,13 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("nothing was deleted: %s must consent first, each with riskprop log retire %s and a configuration that names the log %s",
+		return fmt.Errorf("nothing was deleted: %s must consent first, "+
+			"each with riskprop log retire %s and a configuration that names the log %s",
 			strings.Join(missing, ", "), old, s.log.Name)
 	}
 	if len(active) > 0 && !force {
-		return fmt.Errorf("nothing was deleted: %s wrote to the log %s after consenting: export those sessions, then add --force",
+		return fmt.Errorf(
+			"nothing was deleted: %s wrote to the log %s after consenting: export those sessions, then add --force",
 			strings.Join(active, ", "), old)
 	}
 	size, err := jet.Delete(ctx, s.connection, old)
@@ -123,6 +126,7 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 	if err != nil {
 		return err
 	}
-	s.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.", old, human.Size(size), s.log.Name)
+	s.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.",
+		old, human.Size(size), s.log.Name)
 	return nil
 }

@@ -11,7 +11,8 @@ import (
 const FirstQuota = 1e9
 
 // EnlargeCommon is the remedy for a common stream that is nearly full.
-const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run riskprop log create --quota, or begin a new log"
+const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run riskprop log create --quota, " +
+	"or begin a new log"
 
 // Describe describes the log of a consortium, as the operator's configuration wants it.
 func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {

@@ -28,7 +28,8 @@ func startHeartbeat(folder string, o riskprop.Outcome, report func(error)) (stop
 	registry := prometheus.NewRegistry()
 	gauge := func(name, help string, value func() float64) {
 		labels := prometheus.Labels{"party": o.Party, "protocol": o.Protocol, "session": o.Session}
-		registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, value))
+		opts := prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}
+		registry.MustRegister(prometheus.NewGaugeFunc(opts, value))
 	}
 	gauge("riskprop_heartbeat_timestamp_seconds", "When the party was last alive; absent after a clean exit.",
 		func() float64 { return float64(time.Now().Unix()) })

@@ -38,7 +38,9 @@ type ImportOptions struct {
 
 // readKey returns the member's share of the key that a session has generated, as its party would
 // use it.
-func readKey(ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions) (config.KeyShare, *schema.Roster, error) {
+func readKey(
+	ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions,
+) (config.KeyShare, *schema.Roster, error) {
 	id, file, err := o.Session.Resolve()
 	if err != nil {
 		return config.KeyShare{}, nil, err
@@ -49,7 +51,8 @@ func readKey(ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions)
 			o.Session)
 	}
 	if file != nil && file.Kind != schema.Keygen {
-		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: name the file of the key generation %s", o.Session, file.KeySession())
+		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: name the file of the key generation %s",
+			o.Session, file.KeySession())
 	}
 	c, err := client.Load(ctx, o.Config, u.Hooks(logger))
 	if err != nil {
@@ -148,9 +151,11 @@ func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := config.WriteKeyShare(path, share, passphrase); err != nil {
 		return err
 	}
-	u.Say("Wrote the share of %s of the key of %s to %s: riskprop party uses it in place of the log", share.Name, share.Session, path)
+	u.Say("Wrote the share of %s of the key of %s to %s: riskprop party uses it in place of the log",
+		share.Name, share.Session, path)
 	if p.Passphrase.Asked() {
-		u.Say("The party asks for its passphrase at every start, unless %s says under passphrase_file or passphrase_command where it is.", o.Config)
+		u.Say("The party asks for its passphrase at every start, "+
+			"unless %s says under passphrase_file or passphrase_command where it is.", o.Config)
 	}
 	return nil
 }

@@ -78,13 +78,18 @@ func newMetrics(session, protocol, party string) *metrics {
 		}
 		return number(m.isConnected())
 	})
-	gauge("deadline_timestamp_seconds", "When the session ends for those who still wait; 0: never.", func() float64 { return float64(max(0, m.deadline.Unix())) })
+	gauge("deadline_timestamp_seconds", "When the session ends for those who still wait; 0: never.", func() float64 {
+		return float64(max(0, m.deadline.Unix()))
+	})
 	m.awaited = m.own.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "riskprop_awaited_since_timestamp_seconds", Help: "Since when this party has been waiting for a peer, if it has for some time.",
+		Name: "riskprop_awaited_since_timestamp_seconds",
+		Help: "Since when this party has been waiting for a peer, if it has for some time.",
 	}, []string{"peer"})
 	m.round = m.own.NewGauge(prometheus.GaugeOpts{Name: "riskprop_round", Help: "Number of the current round."})
 	m.roundSeconds = m.own.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "riskprop_round_seconds", Help: "How long rounds took, by kind.", Buckets: prometheus.ExponentialBuckets(0.01, 4, 10),
+		Name:    "riskprop_round_seconds",
+		Help:    "How long rounds took, by kind.",
+		Buckets: prometheus.ExponentialBuckets(0.01, 4, 10),
 	}, []string{"round"})
 	m.rounds = counters("rounds_done_total", "Rounds that are complete, by kind.", "round")
 	m.waited = counters("waited_seconds_total", "Time spent waiting for a peer, by kind of round.", "peer", "round")

@@ -19,7 +19,8 @@ func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
 	write := func(file, name, help string, labels prometheus.Labels) error {
 		registry := prometheus.NewRegistry()
 		register(registry, "riskprop_last_"+name, help, labels, now)
-		return prometheus.WriteToTextfile(filepath.Join(folder, "riskprop-"+o.Party+"-"+o.Protocol+"-"+file+".prom"), registry)
+		path := filepath.Join(folder, "riskprop-"+o.Party+"-"+o.Protocol+"-"+file+".prom")
+		return prometheus.WriteToTextfile(path, registry)
 	}
 	err := write("end", "end_timestamp_seconds", "When the party last ended.",
 		prometheus.Labels{"party": o.Party, "protocol": o.Protocol, "session": o.Session, "verdict": string(o.Verdict)})

@@ -43,7 +43,9 @@ func bankCodeOf(id string) bankCode {
 	}
 	country, start := id[:2], 4
 	length := bankCodeLength[country]
-	if length == 0 || strings.ContainsFunc(id, func(r rune) bool { return (r < '0' || r > '9') && (r < 'A' || r > 'Z') }) {
+	if length == 0 || strings.ContainsFunc(id, func(r rune) bool {
+		return (r < '0' || r > '9') && (r < 'A' || r > 'Z')
+	}) {
 		return bankCode{}
 	}
 	if country == "IT" || country == "SM" { // a check letter comes first
@@ -228,7 +230,9 @@ func (n *network) placeAccounts() {
 		}
 		banks := learned[bankCodeOf(a.id)]
 		if len(banks) != 1 {
-			banks = slices.DeleteFunc(slices.Clone(members), func(bank uint32) bool { return n.known.get(key{bank, a.id}) == 0 })
+			banks = slices.DeleteFunc(slices.Clone(members), func(bank uint32) bool {
+				return n.known.get(key{bank, a.id}) == 0
+			})
 		}
 		if len(banks) != 1 {
 			continue

@@ -58,7 +58,10 @@ func newDates(layout string) *dates {
 		}
 		return `(\d\d?)`
 	})
-	d := &dates{forms: []dateForm{newDateForm(order, pattern), dayAndName, nameAndDay}, zones: map[string]*time.Location{}}
+	d := &dates{
+		forms: []dateForm{newDateForm(order, pattern), dayAndName, nameAndDay},
+		zones: map[string]*time.Location{},
+	}
 	if order != "YDM" {
 		d.forms = append(d.forms, yearFirst)
 	}
@@ -192,7 +195,8 @@ func digits(text string) int {
 var monthNames = [12]string{
 	" january januar jänner januari janvier", " february februar februari février fevrier",
 	" march märz maerz mrz maart mrt mars",
-	" april avril", " may mai mei", " june juni juin", " july juli juillet", " augustus août aout", " september septembre",
+	" april avril", " may mai mei", " june juni juin", " july juli juillet",
+	" augustus août aout", " september septembre",
 	" october oktober octobre", " november novembre", " december dezember décembre decembre",
 }
 

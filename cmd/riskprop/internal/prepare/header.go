@@ -92,7 +92,9 @@ func isFirstRow(m *config.Map, columns, row []string) bool {
 	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}): // the names of a data frame
 		return false
 	}
-	return slices.ContainsFunc(fields, func(field int) bool { return field >= 0 && tabular.LooksLikeData(row[field:field+1]) })
+	return slices.ContainsFunc(fields, func(field int) bool {
+		return field >= 0 && tabular.LooksLikeData(row[field:field+1])
+	})
 }
 
 // position returns the field that a name such as "column 3" stands for, or -1.
@@ -106,7 +108,9 @@ func position(column string) int {
 
 // namesIn returns the columns that are given by name.
 func namesIn(columns []string) []string {
-	return slices.DeleteFunc(slices.Clone(columns), func(column string) bool { return column == "" || position(column) >= 0 })
+	return slices.DeleteFunc(slices.Clone(columns), func(column string) bool {
+		return column == "" || position(column) >= 0
+	})
 }
 
 // find finds the columns of one of the two kinds of tables.
@@ -139,7 +143,8 @@ func (t *table) find(described *config.Map) (err error) {
 	if name := fittingPreset(t.Header); name != "" {
 		hint = ", which fits --from " + name
 	} else if _, err := locate(t.Header, bankless); err == nil {
-		hint = "; without source_bank, destination_bank and counterparty_bank in the mapping, banks are taken from the IBANs"
+		hint = "; without source_bank, destination_bank and counterparty_bank in the mapping, " +
+			"banks are taken from the IBANs"
 	} else if tabular.LooksLikeData(t.Header) {
 		hint = `; if the file has no header, map its columns as "column 1" and so on`
 	} else if strings.ContainsFunc(err.Error(), func(r rune) bool { return r > 0x7f }) {

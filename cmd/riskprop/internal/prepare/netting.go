@@ -80,7 +80,8 @@ func addUp(payments []payment, order func(a, b payment) int) []payment {
 	resort(payments, order)
 	sums := payments[:0]
 	for _, p := range payments {
-		if last := len(sums) - 1; last >= 0 && sums[last].booking == p.booking && sums[last].amount+p.amount <= math.MaxInt64 {
+		if last := len(sums) - 1; last >= 0 && sums[last].booking == p.booking &&
+			sums[last].amount+p.amount <= math.MaxInt64 {
 			sums[last].amount += p.amount
 			sums[last].count = min(maxCount, sums[last].count+p.count)
 			sums[last].rows += p.rows

@@ -127,7 +127,8 @@ func (t *table) account(idColumn, bankColumn int) uint32 {
 	switch code := bankCodeOf(k.id); {
 	case t.own != "" && t.customers:
 		k.bank = t.name(t.own)
-	case code != bankCode{} && (t.dealt == 0 || t.described.Banks != nil), t.text(bankColumn) != "", idColumn == counterparty:
+	case code != bankCode{} && (t.dealt == 0 || t.described.Banks != nil),
+		t.text(bankColumn) != "", idColumn == counterparty:
 		k.bank = t.bankWithCode(code)
 	case t.own != "":
 		k.bank = t.name(t.own)
@@ -241,8 +242,10 @@ func (n *network) settle(problems *ledger.Problems) {
 	m, unmatched := n.described, n.left.unmatched
 	if m.Negative == "" && m.Reversals == nil && unmatched.count > 0 &&
 		(!n.counted.set || unmatched.count > max(2, n.totals.fates[fateRead].rows/10)) {
-		problems.Addf("%s: negative amounts that reverse no payment: %d; if this is a statement, map account and counterparty; "+
-			"if a minus only marks outgoing payments, write negative: debit; or else negative: reversal", unmatched.first,
+		problems.Addf("%s: negative amounts that reverse no payment: %d; "+
+			"if this is a statement, map account and counterparty; "+
+			"if a minus only marks outgoing payments, write negative: debit; or else negative: reversal",
+			unmatched.first,
 			unmatched.count)
 	}
 }

@@ -27,7 +27,8 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	}
 	if !n.counted.set && n.left.early+n.left.late > 0 {
 		if !n.withinMargin() {
-			p.Addf("no payments were found from time.start to time.end: the rows are from %s to %s; check these and time.layout",
+			p.Addf("no payments were found from time.start to time.end: the rows are from %s to %s; "+
+				"check these and time.layout",
 				n.when(n.exported.first), n.when(n.exported.last))
 			return nil
 		}
@@ -40,7 +41,8 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		return nil
 	}
 	if _, there := n.named[n.own]; !there && n.own != "" {
-		p.Addf("no account is at bank %s: the tables name the banks %s; say under banks which of them it is", n.own, ledger.QuoteAll(n.banks))
+		p.Addf("no account is at bank %s: the tables name the banks %s; say under banks which of them it is",
+			n.own, ledger.QuoteAll(n.banks))
 		return nil
 	}
 	banks := n.largest(count)
@@ -55,13 +57,16 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 		}
 	}
 	if periods := n.calendar().period(n.counted.last); periods > ledger.MaxPeriod {
-		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: is a date wrong, or the period too short? "+
-			"The last is in %s", periods+1, n.when(n.counted.first), n.when(n.counted.last), ledger.MaxPeriod+1, n.latest)
+		p.Addf("the payments span %d periods, from %s to %s, and there can be %d: "+
+			"is a date wrong, or the period too short? "+
+			"The last is in %s", periods+1, n.when(n.counted.first), n.when(n.counted.last),
+			ledger.MaxPeriod+1, n.latest)
 	}
 	if n.described.Accounts.Score != "" {
 		for i, a := range n.all {
 			if _, listed := n.listed[i]; chosen[a.bank] && a.cash+a.income > 0 && !listed {
-				p.Addf("account %s of bank %s receives money in line %d and is in no table of accounts: add it with its score",
+				p.Addf("account %s of bank %s receives money in line %d and is in no table of accounts: "+
+					"add it with its score",
 					ledger.Quote(a.id), ledger.Quote(n.banks[a.bank]), a.line)
 			}
 		}
@@ -73,7 +78,9 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	if n.own != "" {
 		n.left.others = before - len(n.payments)
 		if before > 0 && len(n.payments) == 0 {
-			p.Addf("no payment is from or to bank %s: the tables name the banks %s; say under banks which of them it is", n.own, n.otherBanks())
+			p.Addf(
+				"no payment is from or to bank %s: the tables name the banks %s; say under banks which of them it is",
+				n.own, n.otherBanks())
 		}
 	}
 	for _, p := range n.payments {
@@ -115,8 +122,10 @@ func (n *network) write(dir string, banks []uint32) error {
 	var list []disk.File
 	for _, bank := range banks {
 		name := n.banks[bank]
-		if entries, err := os.ReadDir(filepath.Join(dir, name)); len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("%s is there already, and nothing in it is overwritten: choose another folder with --out, or move it away",
+		entries, err := os.ReadDir(filepath.Join(dir, name))
+		if len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("%s is there already, and nothing in it is overwritten: "+
+				"choose another folder with --out, or move it away",
 				filepath.Join(dir, name))
 		}
 		add := func(file string, text func(io.Writer) error) {
@@ -197,7 +206,8 @@ func (n *network) usual(bank uint32) map[int32]float64 {
 
 // involves reports whether a payment has an account of a bank on at least one side.
 func (n *network) involves(p payment, bank uint32) bool {
-	return p.destination > 0 && n.accounts[p.destination].bank == bank || p.source > 0 && n.accounts[p.source].bank == bank
+	return p.destination > 0 && n.accounts[p.destination].bank == bank ||
+		p.source > 0 && n.accounts[p.source].bank == bank
 }
 
 // writePayments writes the payments with an account of a bank on at least one side. They are by

@@ -202,7 +202,8 @@ func (t *table) debitOrCredit() (m money, f flags, negative bool) {
 func (t *table) againstSign(f flags, negative bool) bool {
 	side := f & debited
 	if meaning := t.described.Negative; meaning != "" {
-		return negative != (meaning == config.NegativeDebit && side != 0 || meaning == config.NegativeCredit && side == 0)
+		return negative != (meaning == config.NegativeDebit && side != 0 ||
+			meaning == config.NegativeCredit && side == 0)
 	}
 	signs := &t.signs[side]
 	if t.failed || signs.negative && signs.positive {
@@ -211,7 +212,8 @@ func (t *table) againstSign(f flags, negative bool) bool {
 	signs.negative, signs.positive = signs.negative || negative, signs.positive || !negative
 	if signs.negative && (signs.positive || side == 0) {
 		signs.positive, t.failed = true, true
-		t.problems.Addf("%s: the signs of the debits and credits are ambiguous: write negative: reversal in the mapping "+
+		t.problems.Addf("%s: the signs of the debits and credits are ambiguous: "+
+			"write negative: reversal in the mapping "+
 			"if a minus marks a reversal, or negative: debit (or credit) if that side normally has one", t.place())
 	}
 	return false
@@ -260,7 +262,8 @@ func (t *table) kind() uint16 {
 	}
 	text = strings.Clone(t.clean(kindColumn))
 	if len(t.kinds) > maxKinds {
-		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?", maxKinds))
+		t.fail(kindColumn, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?",
+			maxKinds))
 	}
 	if all := dataSets[t.preset].kinds; all != nil && !slices.Contains(all, config.FoldValue(text)) {
 		t.fail(kindColumn, "--from "+t.preset+" has no such kind: "+notOfPreset)

@@ -62,7 +62,8 @@ var dataSets = map[string]dataSet{
 	"amlsim-sample": {unused: []string{"TX_ID", "ALERT_ID"}},
 	"reference":     {foreign: []string{"period"}}, // riskprop's own
 	"saml-d": {unused: []string{
-		"Time", "Payment_currency", "Received_currency", "Sender_bank_location", "Receiver_bank_location", "Laundering_type",
+		"Time", "Payment_currency", "Received_currency",
+		"Sender_bank_location", "Receiver_bank_location", "Laundering_type",
 	}},
 }
 
@@ -78,7 +79,8 @@ func checkHeader(preset string, header, columns []string, fields []int) (unknown
 		switch {
 		case tabular.Column(set.foreign, name) >= 0,
 			column >= 0 && position(columns[column]) >= 0 && !strings.Contains(tabular.Fold(name), set.positional):
-			return nil, fmt.Errorf("--from %s has no %s as column %d: %s", preset, ledger.Quote(name), field+1, notOfPreset)
+			return nil, fmt.Errorf("--from %s has no %s as column %d: %s",
+				preset, ledger.Quote(name), field+1, notOfPreset)
 		case column < 0 && name != "" && tabular.Column(set.unused, name) < 0:
 			unknown = append(unknown, name)
 		}

@@ -186,20 +186,23 @@ const (
 		`begue?nstig(ter|de)?|^an$|ontvanger|^naar|crediteur|creancier`
 	otherWords   = `counter|contra|other|partner|gegen|beteiligt(er)?|tegen|contrepartie`
 	accountWords = `iban|account|acct|konto|rekening|compte`
-	bankWords    = `bic|swift|blz|bank(id|code|leitzahl)?$|^bank(orig|dest|source|de[rs]|van|von)|banque|agent|agt|sortcode`
-	notAnID      = `balance|saldo|solde|amount|betrag|currency|country|location|adres|address|daysin|type|bezeichnung|` +
-		`name$|^name[^od]|^naam|^nom|(txn?|trx|trans(action)?|payment|operation)(id|no|nr|num|code)`
+	bankWords    = `bic|swift|blz|bank(id|code|leitzahl)?$|^bank(orig|dest|source|de[rs]|van|von)|` +
+		`banque|agent|agt|sortcode`
+	notAnID = `balance|saldo|solde|amount|betrag|currency|country|location|adres|address|daysin|type|` +
+		`bezeichnung|name$|^name[^od]|^naam|^nom|(txn?|trx|trans(action)?|payment|operation)(id|no|nr|num|code)`
 	amountWords = `amount|amt|betrag|umsatz|bedrag|montant|^value$|^sum(me)?`
 	debitWords  = `deb[ie]t|soll|belastung|^af$|(paid|money)out|withdraw(al)?|ausgang`
 	bookedWords = `book(ing|g)?|buchung|boek(ing)?|compta(ble)?|post(ing|ed(at|on)?)?|^dat(e|um)$`
 )
 
 var (
-	payerRole        = newRole(payerWords, accountWords, notAnID+"|"+bankWords+"|begue?nstig|empfa", isIBAN, false)
-	payeeRole        = newRole(payeeWords, accountWords, notAnID+"|"+bankWords+"|zahlungspflicht|auftraggeber", isIBAN, false)
+	payerRole = newRole(payerWords, accountWords, notAnID+"|"+bankWords+"|begue?nstig|empfa", isIBAN, false)
+	payeeRole = newRole(payeeWords, accountWords,
+		notAnID+"|"+bankWords+"|zahlungspflicht|auftraggeber", isIBAN, false)
 	counterpartyRole = newRole(otherWords, accountWords, notAnID+"|"+bankWords, isIBAN, false)
-	holderRole       = newRole(accountWords+"|^id$", `auftrag|own|eigen`, notAnID+"|"+bankWords+"|"+otherWords, isIBAN, false)
-	partyRole        = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords, "", notAnID, nil, false)
+	holderRole       = newRole(accountWords+"|^id$", `auftrag|own|eigen`,
+		notAnID+"|"+bankWords+"|"+otherWords, isIBAN, false)
+	partyRole = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords, "", notAnID, nil, false)
 
 	amountRole = newRole(amountWords, `^(amount|betrag|bedrag|montant)(eur)?$`,
 		`orig|ursprung|oorspr|fee|balance`, isNumber, true)

@@ -108,11 +108,14 @@ func (n reporter) report(dir string, banks []uint32) error {
 	n.reportPayerless()
 	n.reportMargin()
 	if t := n.described.Time; n.own != "" && t.Layout != "" && t.Start.IsZero() {
-		n.Warn("period 0 begins on %s, the first day in these tables: other banks must begin on the same day, so write it under time.start",
+		n.Warn("period 0 begins on %s, the first day in these tables: "+
+			"other banks must begin on the same day, so write it under time.start",
 			n.when(n.counted.first))
 	}
 	if n.left.others > 0 {
-		n.Warn("the tables of %s have payments between other banks: if one of the names %s means %s, say so under banks", n.own, n.otherBanks(), n.own)
+		n.Warn(
+			"the tables of %s have payments between other banks: if one of the names %s means %s, say so under banks",
+			n.own, n.otherBanks(), n.own)
 	}
 	if count, first := n.unlisted(banks); count > 0 {
 		n.Warn("accounts that have payments and are in no table of accounts: %d, the first %s at %s; "+
@@ -162,7 +165,8 @@ func (n reporter) warnOfPeriods() {
 			continue
 		}
 		if a, b := n.periodOf(n.payments[i-1]), n.periodOf(n.payments[i]); c.lastDay(b-1)-c.lastDay(a) > 366 {
-			n.Warn("no payment is from %s to %s, and the last is in %s: correct wrong dates, or set time.start and time.end",
+			n.Warn("no payment is from %s to %s, and the last is in %s: "+
+				"correct wrong dates, or set time.start and time.end",
 				n.when(c.lastDay(a)+1), n.when(c.lastDay(b-1)), n.latest)
 			return
 		}
@@ -206,7 +210,8 @@ func (n reporter) warnOfRows() {
 			"they are debits unless you list D, for a deposit, under direction.credit"},
 		{n.left.movedToUTC, "times that may fall on another day in UTC",
 			"that day counts unless time.zone names the consortium's zone"},
-		{n.left.unreadZone, "times that end in an unknown zone", "they count as written; export an offset such as +01:00"},
+		{n.left.unreadZone, "times that end in an unknown zone",
+			"they count as written; export an offset such as +01:00"},
 	} {
 		if w.count > 0 {
 			n.Warn("%s: %d, the first in %s; %s", w.what, w.count, w.first, w.remedy)
@@ -238,7 +243,8 @@ func (n reporter) reportPayerless() {
 		}
 	}
 	if rows > 0 {
-		n.Say("Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
+		n.Say(
+			"Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
 			rows, ledger.QuoteAll(income))
 	}
 	if unlisted != nil {
@@ -345,7 +351,9 @@ func (n reporter) warnOfBanks() {
 	for code, name := range n.described.Banks {
 		offices[office(code)], members[name] = true, true
 	}
-	near := slices.DeleteFunc(slices.Clone(n.banks), func(name string) bool { return members[name] || !offices[office(name)] })
+	near := slices.DeleteFunc(slices.Clone(n.banks), func(name string) bool {
+		return members[name] || !offices[office(name)]
+	})
 	if len(near) > 0 {
 		n.Warn("these banks look like some under banks, but for the branch or leading zeros, and count as others: %s; "+
 			"add them there if they are the same", ledger.QuoteAll(near))

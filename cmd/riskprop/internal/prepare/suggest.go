@@ -122,7 +122,8 @@ func (d *draft) transactions(own string) {
 	amount := d.byName(amountRole)
 	debit := d.byName(debitRole)
 	credit := d.byName(creditRole)
-	if debit.profile != nil && credit.profile != nil && debit != credit && (amount.profile == nil || amount.filled < d.rows) {
+	if debit.profile != nil && credit.profile != nil && debit != credit &&
+		(amount.profile == nil || amount.filled < d.rows) {
 		amount = choice{}
 		direction = choice{}
 		debit = debit.take()
@@ -147,8 +148,9 @@ func (d *draft) transactions(own string) {
 	d.column("credit", credit)
 	d.column("direction", direction)
 	currencies := d.column("currency", d.currency(cmp.Or(amount, debit)))
-	timed := d.column("time", when) != nil && (when.mostly(func(text string) bool { return strings.Contains(text, ":") }) ||
-		d.column("time_of_day", d.byName(clockRole)) != nil)
+	timed := d.column("time", when) != nil &&
+		(when.mostly(func(text string) bool { return strings.Contains(text, ":") }) ||
+			d.column("time_of_day", d.byName(clockRole)) != nil)
 	kinds := d.column("kind", d.byName(kindRole))
 	d.column("label", d.byName(labelRole))
 

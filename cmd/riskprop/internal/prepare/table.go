@@ -79,7 +79,8 @@ func (t *table) open(u *ui.UI) (add func(), err error) {
 	if !t.has(sourceBank) && t.own == "" && (t.dealt == 0 || t.described.Transactions.Account != "") {
 		return nil, fmt.Errorf("%s: the table does not say whose accounts these are: name the bank with --bank", t.Name)
 	}
-	if len(namesIn(t.columns)) == 0 && t.described.Header == nil && t.Header[0] != "column 1" && t.Format != tables.Parquet {
+	if len(namesIn(t.columns)) == 0 && t.described.Header == nil && t.Header[0] != "column 1" &&
+		t.Format != tables.Parquet {
 		u.Say("%s is taken for a header. If it is data, write header: false in the mapping.", t.place())
 	}
 	if t.customers {
@@ -197,7 +198,8 @@ func (t *table) place() string { return fmt.Sprintf("%s:%d", t.Name, t.Line) }
 // fail adds a problem with the value of a column.
 func (t *table) fail(column int, why string) {
 	t.failed = true
-	t.problems.Addf("%s:%d: column %s: %s, found %s", t.Name, t.Line, t.columns[column], why, ledger.Quote(t.text(column)))
+	t.problems.Addf("%s:%d: column %s: %s, found %s",
+		t.Name, t.Line, t.columns[column], why, ledger.Quote(t.text(column)))
 }
 
 // clean returns the value of a column, which must be fit for a table of package ledger.

@@ -154,7 +154,8 @@ func (c *clock) ofFile(name string) (day, error) {
 	}
 	period, err := strconv.Atoi(after)
 	if !found || err != nil || period > ledger.MaxPeriod {
-		return 0, fmt.Errorf("%s: the name of a table of transactions ends in %s and the number of its period, from 0 to %d",
+		return 0, fmt.Errorf(
+			"%s: the name of a table of transactions ends in %s and the number of its period, from 0 to %d",
 			name, c.InFileName, ledger.MaxPeriod)
 	}
 	return day(period), nil

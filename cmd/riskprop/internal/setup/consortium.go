@@ -50,12 +50,18 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 	}
 	u.Answer("%s", strings.TrimSuffix(string(agreed.Marshal()), "\n"))
 	u.Note("fingerprint: %s", agreed.Fingerprint())
-	u.Note("every party compares it with the others by telephone (riskprop consortium --fingerprint FILE), before it uses the file")
+	u.Note("every party compares it with the others by telephone (riskprop consortium --fingerprint FILE), " +
+		"before it uses the file")
 	return reportConsortium(u, agreed)
 }
 
 func reportConsortium(u *ui.UI, c *config.Consortium) error {
-	return u.Report(map[string]any{"fingerprint": c.Fingerprint(), "threshold": c.Threshold, "members": c.Roster().Names(), "yaml": string(c.Marshal())})
+	return u.Report(map[string]any{
+		"fingerprint": c.Fingerprint(),
+		"threshold":   c.Threshold,
+		"members":     c.Roster().Names(),
+		"yaml":        string(c.Marshal()),
+	})
 }
 
 // combine makes a consortium of the public files, one for each party.
@@ -68,7 +74,9 @@ func combine(paths []string, threshold int) (*config.Consortium, error) {
 			return nil, err
 		}
 		if first, twice := files[public.Name]; twice {
-			return nil, fmt.Errorf("%s and %s are both for %s: leave one out, or let one of the two parties choose another name", first, file, public.Name)
+			return nil, fmt.Errorf(
+				"%s and %s are both for %s: leave one out, or let one of the two parties choose another name",
+				first, file, public.Name)
 		}
 		files[public.Name] = file
 		all = append(all, public)

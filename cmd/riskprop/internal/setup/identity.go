@@ -61,7 +61,10 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	text := id.Public().Marshal()
-	files := []disk.File{{Path: identityFile, Data: data, Mode: disk.Secret}, {Path: public, Data: text, Mode: disk.Public}}
+	files := []disk.File{
+		{Path: identityFile, Data: data, Mode: disk.Secret},
+		{Path: public, Data: text, Mode: disk.Public},
+	}
 	report := map[string]any{"name": name, "role": id.Role, "identity": secret, "public": filepath.Join(dir, public)}
 	if c.Renew == "" && unused(dir, configFile) == nil {
 		var draft bytes.Buffer
@@ -74,7 +77,8 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := disk.CreateAll(dir, files); err != nil {
 		return err
 	}
-	u.Note("wrote %s, the secret of %s: nobody else may ever read it, and if it is lost without a backup, it cannot be restored", secret, name)
+	u.Note("wrote %s, the secret of %s: nobody else may ever read it, and if it is lost without a backup, "+
+		"it cannot be restored", secret, name)
 	u.Note("wrote %s, which is public: send it to the operator", report["public"])
 	if path, written := report["config"]; written {
 		u.Note("wrote %s, which riskprop join completes, or riskprop invite at the operator", path)
@@ -85,7 +89,9 @@ func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
 
 // identity returns a new identity or a renewed one, and the passphrase of its file, which is nil if
 // that is not encrypted. The caller wipes both.
-func (c *IdentityOptions) identity(ctx context.Context, u *ui.UI, file string) (id *config.Identity, phrase []byte, err error) {
+func (c *IdentityOptions) identity(
+	ctx context.Context, u *ui.UI, file string,
+) (id *config.Identity, phrase []byte, err error) {
 	if c.Renew != "" {
 		return c.renew(ctx, u, file)
 	}
@@ -106,7 +112,9 @@ func (c *IdentityOptions) newPassphrase(ctx context.Context, u *ui.UI, file stri
 
 // renew returns the identity in an existing file with a new access to the servers, and the passphrase
 // of that file, or a new one if it has none.
-func (c *IdentityOptions) renew(ctx context.Context, u *ui.UI, file string) (id *config.Identity, phrase []byte, err error) {
+func (c *IdentityOptions) renew(
+	ctx context.Context, u *ui.UI, file string,
+) (id *config.Identity, phrase []byte, err error) {
 	known := u.KnownPassphrase(ctx, config.Passphrase{File: c.PassphraseFile}, c.Renew)
 	id, err = config.ReadIdentity(c.Renew, func() ([]byte, error) {
 		given, err := known()

@@ -187,7 +187,8 @@ func (j *joining) startFiles(ctx context.Context) error {
 	if err := os.MkdirAll(m.Exports, 0o700); err != nil {
 		return err
 	}
-	if err := disk.Create(m.Labels, []byte("id,label,date\n"), disk.Secret); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := disk.Create(m.Labels, []byte("id,label,date\n"), disk.Secret); err != nil &&
+		!errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	if disk.CheckNew(m.Mapping) != nil {

@@ -116,12 +116,14 @@ func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
 	u.Say("Each server has %s beside its own file. When members or keys change, --accounts conf writes it anew: "+
 		"send SIGHUP to the servers then, twice to a stock nats-server.", accountsFile)
-	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. For riskprop invite, or the parties' configurations:")
+	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. " +
+		"For riskprop invite, or the parties' configurations:")
 	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
 	c.sayNext(u)
 	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
 		if _, err := os.Stat(store); err == nil {
-			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, or a stock nats-server deletes it", store)
+			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, "+
+				"or a stock nats-server deletes it", store)
 		}
 	}
 	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": paths, "servers": addresses})
@@ -144,7 +146,8 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 		u.Say("and those on a server's own machine, so that riskprop doctor can look at its disk:")
 		u.Say("  monitor: [http://127.0.0.1:%d]", c.MonitorPort)
 	}
-	u.Say("When the servers are running, the operator creates the log with riskprop log create, or moves one with log restore.")
+	u.Say("When the servers are running, the operator creates the log with riskprop log create, " +
+		"or moves one with log restore.")
 	if !c.DevCA {
 		u.Say("To renew a certificate, replace its file and send SIGHUP to the server.")
 	}
@@ -201,7 +204,8 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	if err != nil {
 		return err
 	}
-	if err := (disk.Output{Dir: string(c.Out)}).Write(disk.File{Path: name, Data: []byte(text), Mode: disk.Public}); err != nil {
+	out := disk.Output{Dir: string(c.Out)}
+	if err := out.Write(disk.File{Path: name, Data: []byte(text), Mode: disk.Public}); err != nil {
 		return err
 	}
 	path := filepath.Join(string(c.Out), name)
@@ -249,7 +253,8 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 	}
 	list = append(list, disk.File{Path: "ca.pem", Data: ca, Mode: disk.Public})
 	for i, certificate := range certificates {
-		list = append(list, disk.File{Path: serverconf.ServerName(i) + ".pem", Data: certificate.Cert, Mode: disk.Public},
+		list = append(list,
+			disk.File{Path: serverconf.ServerName(i) + ".pem", Data: certificate.Cert, Mode: disk.Public},
 			disk.File{Path: serverconf.ServerName(i) + "-key.pem", Data: certificate.Key, Mode: disk.Secret})
 	}
 	return list, addresses, nil
@@ -284,9 +289,11 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	given := c.TLSCert != "" && c.TLSKey != ""
 	switch {
 	case c.DevCA && (c.TLSCert != "" || c.TLSKey != "" || c.CA != ""):
-		return serverconf.Config{}, errors.New("--dev-ca makes certificates: leave out --tls-cert, --tls-key and --ca, or --dev-ca")
+		return serverconf.Config{},
+			errors.New("--dev-ca makes certificates: leave out --tls-cert, --tls-key and --ca, or --dev-ca")
 	case !c.DevCA && !given:
-		return serverconf.Config{}, errors.New("the servers need certificates: give --tls-cert and --tls-key, or --dev-ca for development")
+		return serverconf.Config{},
+			errors.New("the servers need certificates: give --tls-cert and --tls-key, or --dev-ca for development")
 	case len(c.Host) != 1 && len(c.Host) != c.Servers:
 		return serverconf.Config{}, fmt.Errorf("%d hosts for %s: give --host once for each, or once for all",
 			len(c.Host), human.Count(c.Servers, "server"))
@@ -346,7 +353,8 @@ func (c *ServerOptions) server(i int, host string, earlier int, home string) ser
 		s.MonitorPort = c.MonitorPort + earlier
 	}
 	if c.DevCA {
-		s.Cert, s.Key = filepath.Join(home, serverconf.ServerName(i)+".pem"), filepath.Join(home, serverconf.ServerName(i)+"-key.pem")
+		s.Cert = filepath.Join(home, serverconf.ServerName(i)+".pem")
+		s.Key = filepath.Join(home, serverconf.ServerName(i)+"-key.pem")
 	}
 	return s
 }

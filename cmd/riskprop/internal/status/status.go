@@ -172,7 +172,9 @@ func (r *run) showSession(ctx context.Context, s *session.Description) error {
 }
 
 // track reads a session as an auditor. With follow it shows the session until that has ended.
-func (r *run) track(ctx context.Context, s *session.Description, key *keygen.Done, follow bool) (*session.Tracker, *party.Machine, error) {
+func (r *run) track(
+	ctx context.Context, s *session.Description, key *keygen.Done, follow bool,
+) (*session.Tracker, *party.Machine, error) {
 	machine, err := s.Auditor(key)
 	if err != nil {
 		return nil, nil, err
@@ -226,7 +228,8 @@ func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason
 	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(d.ID, schema.Propagate), func(record bus.Record) error {
 		if event, err := schema.Open(record.Subject, record.Data, d.Roster); err == nil {
 			return fmt.Errorf("%s has sent messages in %s, but %s: check key_session in the session's file, "+
-				"then the key generation (riskprop status); if the key is from another log, members that have imported it can see more", event.Slot.From, d.ID, reason)
+				"then the key generation (riskprop status); if the key is from another log, "+
+				"members that have imported it can see more", event.Slot.From, d.ID, reason)
 		}
 		return nil
 	})

@@ -105,7 +105,8 @@ func (p *parquetFile) addColumns(group *parquet.Column) {
 			kind, column.format = formatter(c.Type())
 		}
 		p.columns = append(p.columns, column)
-		p.record.Cells, p.record.Kinds = append(p.record.Cells, strings.Join(c.Path(), ".")), append(p.record.Kinds, kind)
+		p.record.Cells = append(p.record.Cells, strings.Join(c.Path(), "."))
+		p.record.Kinds = append(p.record.Kinds, kind)
 	}
 }
 
@@ -300,5 +301,9 @@ func formatDecimal(v parquet.Value, scale int) string {
 	digits, negative := strings.CutPrefix(unscaled, "-")
 	digits = strings.Repeat("0", max(0, scale+1-len(digits))) + digits
 	point := len(digits) - scale
-	return tabular.Number{Negative: negative, Whole: digits[:point], Fraction: strings.TrimRight(digits[point:], "0")}.String()
+	return tabular.Number{
+		Negative: negative,
+		Whole:    digits[:point],
+		Fraction: strings.TrimRight(digits[point:], "0"),
+	}.String()
 }

@@ -39,7 +39,8 @@ func checkFooter(data *io.SectionReader) error {
 	}
 	size := int64(binary.LittleEndian.Uint32(tail[:]))
 	if size > maxFooter {
-		return fmt.Errorf("the footer has more than %d MB: write the file with fewer row groups or columns", maxFooter>>20)
+		return fmt.Errorf("the footer has more than %d MB: write the file with fewer row groups or columns",
+			maxFooter>>20)
 	}
 	footer := make([]byte, size)
 	if _, err := data.ReadAt(footer, data.Size()-8-size); err != nil {
@@ -65,7 +66,8 @@ func checkFooter(data *io.SectionReader) error {
 		}
 	}
 	if len(meta.Schema) > tabular.MaxColumns || groups > maxGroups {
-		return fmt.Errorf("more than %d columns, or %d nested ones: export those that are needed", tabular.MaxColumns, maxGroups)
+		return fmt.Errorf("more than %d columns, or %d nested ones: export those that are needed",
+			tabular.MaxColumns, maxGroups)
 	}
 	return nil
 }
@@ -91,10 +93,12 @@ func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, row
 	var largest, total int64
 	for rows > 0 {
 		var h format.PageHeader
-		if err := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(io.LimitReader(in, 1<<17))).Decode(&h); err != nil {
+		err := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(io.LimitReader(in, 1<<17))).Decode(&h)
+		if err != nil {
 			return damaged(err)
 		}
-		values := int64(max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues, h.DictionaryPageHeader.V.NumValues))
+		values := int64(max(h.DataPageHeader.V.NumValues, h.DataPageHeaderV2.V.NumValues,
+			h.DictionaryPageHeader.V.NumValues))
 		size := int64(max(h.UncompressedPageSize, h.CompressedPageSize)) + 8*values
 		if leaf.Type().Kind() == parquet.FixedLenByteArray {
 			size = max(size, values*int64(leaf.Type().Length()))

@@ -156,7 +156,8 @@ func randomAccess(file *os.File, content io.Reader, start []byte) (*io.SectionRe
 	}
 	data, err := io.ReadAll(io.LimitReader(content, limit+1))
 	if len(data) > limit {
-		err = fmt.Errorf("at most %d MB of Parquet or xlsx are read from a pipe, gzip or zstd: give the file itself", limit>>20)
+		err = fmt.Errorf("at most %d MB of Parquet or xlsx are read from a pipe, gzip or zstd: give the file itself",
+			limit>>20)
 	}
 	return io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))), err
 }
@@ -190,7 +191,8 @@ func (t *Table) unpack(file io.Reader) (content io.Reader, start []byte, err err
 		content, err = gzip.NewReader(content)
 	case bytes.HasPrefix(start, []byte("\x28\xb5\x2f\xfd")), bytes.HasPrefix(start, []byte("\x50\x2a\x4d\x18")):
 		var d *zstd.Decoder
-		if d, err = zstd.NewReader(content, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(1<<27)); err == nil {
+		d, err = zstd.NewReader(content, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(1<<27))
+		if err == nil {
 			content, t.closers = d, append(t.closers, d.IOReadCloser())
 		}
 	default:

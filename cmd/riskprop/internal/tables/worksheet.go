@@ -192,7 +192,8 @@ func (w *worksheet) readRow() error {
 // value returns the canonical text of a cell, or why it has none.
 func (b *workbook) value(raw, cellType, style string) (string, tabular.Kind, error) {
 	if raw == "" {
-		return "", tabular.Text, errors.New("a formula without a result: open the workbook in a spreadsheet and save it")
+		return "", tabular.Text,
+			errors.New("a formula without a result: open the workbook in a spreadsheet and save it")
 	}
 	switch cellType {
 	case "s":

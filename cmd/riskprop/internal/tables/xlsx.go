@@ -225,7 +225,9 @@ var literals = regexp.MustCompile(`"[^"]*"|\[[^\]]*\]|[\\_*].|(?i:general|standa
 func (b *workbook) readFormats(f *excelize.File) {
 	formats := make(map[int]numberFormat)
 	for id := range 59 { // built in: ECMA-376, part 1, 18.8.30
-		formats[id] = numberFormat{date: id >= 14 && id <= 22 || id >= 27 && id <= 36 || id >= 45 && id <= 47 || id >= 50}
+		formats[id] = numberFormat{
+			date: id >= 14 && id <= 22 || id >= 27 && id <= 36 || id >= 45 && id <= 47 || id >= 50,
+		}
 	}
 	if f.Styles.NumFmts != nil {
 		for _, custom := range f.Styles.NumFmts.NumFmt {
@@ -291,7 +293,8 @@ func (b *workbook) openPart(name string, limit uint64) (*part, error) {
 	size := f.UncompressedSize64
 	b.unpacked += size
 	if size > limit {
-		return nil, fmt.Errorf("%.60q in the workbook unpacks to more than %d MB: export the table as CSV", name, limit>>20)
+		return nil, fmt.Errorf("%.60q in the workbook unpacks to more than %d MB: export the table as CSV",
+			name, limit>>20)
 	}
 	if size > maxMetadata+maxRatio*f.CompressedSize64 || b.unpacked > maxMetadata+maxRatio*b.packed {
 		return nil, fmt.Errorf("the workbook unpacks to more than %d times its size: export the table as CSV", maxRatio)

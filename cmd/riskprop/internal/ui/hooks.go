@@ -10,9 +10,13 @@ import (
 
 // Hooks returns the hooks through which the library reports to this UI and asks for passphrases.
 func (u *UI) Hooks(logger zerolog.Logger) client.Hooks {
-	return client.Hooks{Progress: u.progress, Logger: logger, Passphrase: func(ctx context.Context, file string) ([]byte, error) {
-		return readTerminal(ctx, u, "Passphrase of "+file)
-	}}
+	return client.Hooks{
+		Progress: u.progress,
+		Logger:   logger,
+		Passphrase: func(ctx context.Context, file string) ([]byte, error) {
+			return readTerminal(ctx, u, "Passphrase of "+file)
+		},
+	}
 }
 
 func (u *UI) progress(e client.Event) {

@@ -14,7 +14,8 @@ import (
 )
 
 // errNoTerminal is the error if a passphrase is needed, and there is neither a file nor a terminal.
-var errNoTerminal = errors.New("there is no terminal to ask for the passphrase at: put it into a file of mode 0600, alone in its first line, and name that file " +
+var errNoTerminal = errors.New("there is no terminal to ask for the passphrase at: " +
+	"put it into a file of mode 0600, alone in its first line, and name that file " +
 	"(passphrase_file or passphrase_command in a party's configuration, --passphrase-file on the command line)")
 
 // KnownPassphrase returns a function that gets the passphrase of something that is already

@@ -48,7 +48,8 @@ func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
 	u := &UI{stdout: stdout, stderr: stderr, fail: fail, story: stdout}
 	if file, ok := stdout.(*os.File); ok {
 		info, err := file.Stat()
-		u.inPlace = err == nil && info.Mode()&fs.ModeCharDevice != 0 // also true for the null device, which does no harm
+		// also true for the null device, which does no harm
+		u.inPlace = err == nil && info.Mode()&fs.ModeCharDevice != 0
 	}
 	return u
 }

@@ -35,8 +35,10 @@ type ConfigOptions struct {
 // Run writes the server's configuration, its certificate and the credentials, or nothing.
 func (o ConfigOptions) Run(u *ui.UI) error {
 	address := net.JoinHostPort(o.Host, strconv.Itoa(int(o.Port)))
-	if (config.Workers{Servers: []string{"tls://" + address}, Credentials: "worker.nk"}).Validate() != nil || o.Port == 0 {
-		return fmt.Errorf("%q is not a host and a port: give a name or an address as --host, and the port as --port", address)
+	workers := config.Workers{Servers: []string{"tls://" + address}, Credentials: "worker.nk"}
+	if workers.Validate() != nil || o.Port == 0 {
+		return fmt.Errorf("%q is not a host and a port: give a name or an address as --host, and the port as --port",
+			address)
 	}
 	files, err := o.files(address)
 	if err != nil {
@@ -55,7 +57,8 @@ func (o ConfigOptions) Run(u *ui.UI) error {
 	u.Say("Start a worker on each machine, with ca.pem and worker.nk:")
 	u.Say("  riskprop worker --server tls://%s --ca %s --credentials %s", address, path("ca.pem"), path("worker.nk"))
 	u.Say("Add to the party's configuration:")
-	u.Say("  workers:\n    servers: [%q]\n    ca: %s\n    credentials: %s", "tls://"+address, path("ca.pem"), path("party.nk"))
+	u.Say("  workers:\n    servers: [%q]\n    ca: %s\n    credentials: %s",
+		"tls://"+address, path("ca.pem"), path("party.nk"))
 	u.Say("The certificate expires in a year. Keep workers.conf, server-key.pem, worker.nk and party.nk secret.")
 	var paths []string
 	for _, f := range files {
@@ -88,7 +91,8 @@ func (o ConfigOptions) files(address string) ([]disk.File, error) {
 	var conf bytes.Buffer
 	err = template.Must(template.New("").Parse(serverTemplate)).Execute(&conf, map[string]string{
 		"Listen": listen, "Address": address, "Party": party, "Worker": worker,
-		"Cert": filepath.Join(home, "server.pem"), "Key": filepath.Join(home, "server-key.pem"), "CA": filepath.Join(home, "ca.pem")})
+		"Cert": filepath.Join(home, "server.pem"), "Key": filepath.Join(home, "server-key.pem"),
+		"CA": filepath.Join(home, "ca.pem")})
 	return []disk.File{
 		{Path: "workers.conf", Data: conf.Bytes(), Mode: disk.Secret},
 		{Path: "server.pem", Data: pairs[0].Cert, Mode: disk.Public},

@@ -15,7 +15,8 @@ const Run = 20
 // modulus, a prime divides the result if and only if it divides the number.
 func Remainders(z, x, table []uint64) {
 	if len(z) == 0 || len(z)%Lanes != 0 || len(x) != len(z)/Lanes*Run || len(table) != (Run+3)*Lanes {
-		panic(fmt.Sprintf("ifma: %d words for the remainders of %d digits, with a table of %d", len(z), len(x), len(table)))
+		panic(fmt.Sprintf("ifma: %d words for the remainders of %d digits, with a table of %d",
+			len(z), len(x), len(table)))
 	}
 	remainders(z, x, table)
 }

@@ -63,7 +63,8 @@ func (k *Kernel) Sqr(z, x, m []uint64, k0 uint64, t []uint64) {
 // memory checks the lengths of the operands and returns the two halves of the working memory.
 func memory(t []uint64, z, x, y, m int) (product, work []uint64) {
 	if z < 1 || z > MaxDigits || x != z || y != z || m != z {
-		panic(fmt.Sprintf("scalar: operands of %d, %d and %d digits with a modulus of %d: want the same number, 1 to %d",
+		panic(fmt.Sprintf(
+			"scalar: operands of %d, %d and %d digits with a modulus of %d: want the same number, 1 to %d",
 			z, x, y, m, MaxDigits))
 	}
 	if len(t) < Scratch(z) {
