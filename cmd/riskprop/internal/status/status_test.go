@@ -38,6 +38,7 @@ import (
 //	status keygen | propagate [all]
 func TestStories(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*")
+	paths = slices.DeleteFunc(paths, func(path string) bool { return filepath.Ext(path) == ".txtar" })
 	if err != nil || len(paths) != 6 {
 		t.Fatal(paths, err)
 	}
