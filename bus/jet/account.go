@@ -138,7 +138,8 @@ func (o *operator) admit(ctx context.Context) error {
 		}
 		reserved += before
 		if after := max(0, want.MaxBytes); after != before {
-			added, largest = added+after-before, max(largest, after)
+			added += after - before
+			largest = max(largest, after)
 		}
 	}
 	if common := find(have, o.want.Name); common != nil {

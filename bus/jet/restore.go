@@ -211,7 +211,8 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 	chunk := make([]byte, min(chunkSize, o.nc.MaxPayload()))
 	var sent int64
 	var pace uploadPace
-	for open, window, last := 0, narrowWindow, false; ; {
+	open, window := 0, narrowWindow
+	for last := false; ; {
 		for open < window && !last {
 			n, err := io.ReadFull(r, chunk)
 			last = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
@@ -245,7 +246,8 @@ func (o *operator) sendSnapshot(ctx context.Context, subject string, r io.Reader
 		if len(answer.Data) > 0 {
 			return readAnswer(answer.Data, &struct{}{})
 		}
-		open, window = open-1, pace.acknowledged(time.Now())
+		open--
+		window = pace.acknowledged(time.Now())
 		progress(sent)
 	}
 	if err := o.nc.PublishRequest(subject, answers.Subject, nil); err != nil {

@@ -119,8 +119,10 @@ func (w *worker) follow(start func(c *chain) bool) {
 				z, x, y = chains[l].next()
 			}
 			if z != nil {
-				w.to[busy], w.from[busy], others[busy] = z, x, y
-				busy, squares = busy+1, squares && &x[0] == &y[0]
+				w.to[busy] = z
+				w.from[busy], others[busy] = x, y
+				squares = squares && &x[0] == &y[0]
+				busy++
 			}
 		}
 		if busy == 0 {

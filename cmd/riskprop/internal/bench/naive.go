@@ -115,7 +115,8 @@ func (r *naiveReport) compare(run runReport, n size) {
 	for _, p := range run.Phases {
 		if e, ok := estimates[p.Phase]; ok {
 			r.Phases = append(r.Phases, compare(p.Phase, p.label, e, p.CPU))
-			estimate, own = estimate+e, own+p.CPU
+			estimate += e
+			own += p.CPU
 		}
 	}
 	r.Total = compare("total", "total", estimate, own)

@@ -89,10 +89,11 @@ func (t *tally) addSizes(p *ledger.Payments, alerts []uint32, groups partition, 
 			largest = group
 		}
 	}
-	t.banks = t.banks + 1
-	t.alerts = t.alerts + len(alerts)
-	t.cases = t.cases + len(sizes)
-	t.largest, t.inLargest = t.largest+sizes[largest], t.inLargest+launderers[largest]
+	t.banks++
+	t.alerts += len(alerts)
+	t.cases += len(sizes)
+	t.largest += sizes[largest]
+	t.inLargest += launderers[largest]
 }
 
 func (t *tally) addPairs(p *ledger.Payments, alerts []uint32, groups, visible partition, schemes map[string]int) {

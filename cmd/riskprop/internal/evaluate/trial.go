@@ -115,7 +115,8 @@ func (t *trial) precision(values func(bank int) []float64) float64 {
 			ids[i] = a.ID
 		}
 		curve := ledger.NewCurve(ledger.Unreported(ranked(ids, values(bank)), t.labels[bank]), t.labels[bank])
-		sum, sought = sum+curve.Average()*float64(len(curve)), sought+len(curve)
+		sum += curve.Average() * float64(len(curve))
+		sought += len(curve)
 	}
 	return sum / float64(sought)
 }

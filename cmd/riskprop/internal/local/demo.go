@@ -50,7 +50,8 @@ type Shared struct {
 // Run generates a key, propagates the banks' scores under encryption, and writes them.
 func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	defer context.AfterFunc(ctx, func() { u.Note("stopping; a second interrupt ends the process at once") })()
-	return o.run(ctx, u, riskprop.Local{Evidence: o.Evidence, Hooks: u.Hooks(logger)}, string(o.Data), o.Out.Results("scores"))
+	return o.run(ctx, u, riskprop.Local{Evidence: o.Evidence, Hooks: u.Hooks(logger)},
+		string(o.Data), o.Out.Results("scores"))
 }
 
 // Run computes on the pooled data what demo computes under encryption, after the same checks.

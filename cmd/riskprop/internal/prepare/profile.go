@@ -110,7 +110,8 @@ func (s *sample) add(r *tables.Table) {
 	for i, text := range r.Row {
 		if c := s.columns[i]; text != "" && len(text) <= ledger.MaxID && !tabular.IsPlaceholder(text) {
 			c.values[strings.Clone(text)]++
-			c.filled, c.typed = c.filled+1, r.Kind(i) != tabular.Text
+			c.filled++
+			c.typed = r.Kind(i) != tabular.Text
 		}
 	}
 	s.rows++

@@ -75,7 +75,8 @@ func (n reporter) report(dir string, banks []uint32) error {
 		used[bank] = true
 	}
 	for _, a := range n.all {
-		accounts, used[a.bank] = accounts+1, true
+		accounts++
+		used[a.bank] = true
 	}
 	rows := n.totals.fates[fateRead].rows
 	n.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
@@ -295,7 +296,8 @@ func (n reporter) warnOfCodes() {
 			continue
 		}
 		if c := bankCodeOf(a.id); c == (bankCode{}) {
-			count, first = count+1, cmp.Or(first, a.id)
+			count++
+			first = cmp.Or(first, a.id)
 		} else if isDigit(c.code[0]) || len(n.directory.offices) == 0 { // letters would have matched a member's BIC
 			unknown[n.banks[a.bank]] = true
 		}

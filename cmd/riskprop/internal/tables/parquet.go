@@ -174,7 +174,8 @@ func (p *parquetFile) nextGroup() error {
 		}
 	}
 	group, chunks := p.file.RowGroups()[p.group], p.file.Metadata().RowGroups[p.group].Columns
-	p.group, p.left = p.group+1, group.NumRows()
+	p.group++
+	p.left = group.NumRows()
 	check := pageCheck{data: p.data, budget: max(maxPages, 4*p.data.Size()),
 		padded: strings.HasPrefix(p.file.Metadata().CreatedBy, "fastparquet")}
 	for _, field := range p.fields {

@@ -282,7 +282,10 @@ func (c *cursor) uvarint() uint64 {
 
 // skipDeltas passes over DELTA_BINARY_PACKED integers, and fails if there are too many.
 func (c *cursor) skipDeltas(most uint64) bool {
-	block, miniBlocks, count, _ := c.uvarint(), c.uvarint(), c.uvarint(), c.uvarint()
+	block := c.uvarint()
+	miniBlocks := c.uvarint()
+	count := c.uvarint()
+	c.uvarint() // the first value
 	if count > most || miniBlocks == 0 || block > 1<<16 {
 		return false
 	}

@@ -110,7 +110,9 @@ func (b avx2Block) factors() (list []Op) {
 // drops out in Y12.
 func (b avx2Block) step(base Register, s int, by Register, factors []Op) {
 	for i := range b.limbs {
-		from, to, product := Op(limb(base, s+i)), Register(Y12), Register(Y12)
+		from := Op(limb(base, s+i))
+		to := Register(Y12)
+		product := Register(Y12)
 		if i < b.limbs-1 {
 			from = b.column(i)
 		}

@@ -154,7 +154,11 @@ func productKernel() {
 	begin("mulIFMA", "func(t []uint64, x []uint64, y []uint64)",
 		"mulIFMA adds x·y to the 2n columns of t without carrying. x and y have n digits, where n is a",
 		"positive multiple of 10. t must not overlap x or y.")
-	t, x, xEnd, y, words := RDI, RSI, R8, RBX, RCX
+	t := RDI
+	x := RSI
+	xEnd := R8
+	y := RBX
+	words := RCX
 	Load(Param("t").Base(), t)
 	Load(Param("x").Base(), x)
 	Load(Param("x").Len(), words)
@@ -179,7 +183,9 @@ func squareKernel() {
 	begin("sqrIFMA", "func(t []uint64, x []uint64)",
 		"sqrIFMA sets t to x² in 2n columns without carrying. The columns must be zero before. x has n",
 		"digits, where n is a positive multiple of 10. t must not overlap x.")
-	t, x, words := RDI, RSI, RCX
+	t := RDI
+	x := RSI
+	words := RCX
 	Load(Param("t").Base(), t)
 	Load(Param("x").Base(), x)
 	Load(Param("x").Len(), words)
@@ -215,7 +221,9 @@ func doubling() {
 	const unrolled = block / 2
 	repeat("sqrIFMA_double", x, end(), func() {
 		for i := range unrolled {
-			low, high, digit := column(2*i), column(2*i+1), factor(i)
+			low := column(2 * i)
+			high := column(2*i + 1)
+			digit := factor(i)
 			VMOVDQU64(at(x, i), digit)
 			VMOVDQU64(at(t, 2*i), low)
 			VMOVDQU64(at(t, 2*i+1), high)
@@ -238,7 +246,10 @@ func reductionKernel() {
 		"reduceIFMA sets z to t/R mod m, below 2m. z and m have n digits, where n is a positive multiple",
 		"of 10. t has 2n columns, whose value is below R·m. Its lower half becomes the quotient q with",
 		"t + q·m = z·R, and its upper half is overwritten. It must not overlap the others.")
-	t, m, tEnd, words := RDI, RBX, R8, RCX
+	t := RDI
+	m := RBX
+	tEnd := R8
+	words := RCX
 	Load(Param("t").Base(), t)
 	Load(Param("m").Base(), m)
 	Load(Param("m").Len(), words)
@@ -294,7 +305,9 @@ func quotient(t Register, s int) {
 
 // carry propagates the carries of the n columns that t points to and stores the resulting digits.
 func carry(t Register) {
-	z, words, limit := RSI, RCX, R8
+	z := RSI
+	words := RCX
+	limit := R8
 	Load(Param("z").Base(), z)
 	LEAQ(Mem{Base: z, Index: words, Scale: wordSize}, limit)
 	over := factor(0)
@@ -315,7 +328,11 @@ func quotientKernel() {
 	begin("quotientIFMA", "func(t []uint64, q []uint64, offset []uint64, shift *[8]uint64)",
 		"quotientIFMA sets t to t·2^shift + offset + R-1 - q without carrying. t has 2n columns, and q and",
 		"offset have n digits, where n is a positive multiple of 10.")
-	t, q, offset, words, limit := RDI, RSI, RBX, RCX, R8
+	t := RDI
+	q := RSI
+	offset := RBX
+	words := RCX
+	limit := R8
 	by := factor(0)
 	Load(Param("t").Base(), t)
 	Load(Param("q").Base(), q)
@@ -355,8 +372,15 @@ func scaleKernel() {
 	begin("scaleIFMA", "func(z []uint64, y *[8]uint64, m []uint64, k0 *[8]uint64)",
 		"scaleIFMA sets z to z·y/2^52 mod m, below 2m, for digits y up to 2^51. z and m have n digits,",
 		"where n is a positive multiple of 10.")
-	z, upper, zEnd, m, words := RDI, RSI, R8, RBX, RCX
-	y, q, carry, sum := factor(0), factor(1), factor(2), column(0)
+	z := RDI
+	upper := RSI
+	zEnd := R8
+	m := RBX
+	words := RCX
+	y := factor(0)
+	q := factor(1)
+	carry := factor(2)
+	sum := column(0)
 	Load(Param("z").Base(), z)
 	Load(Param("z").Len(), words)
 	Load(Param("y"), RDX)

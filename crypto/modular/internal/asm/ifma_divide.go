@@ -16,10 +16,16 @@ func remainderKernel() {
 		"remainderIFMA sets every vector of z to (z·weight + x)/2^104 modulo eight moduli, below 2^52.",
 		"For each vector, x has a number of 20 digits, the most significant one first. The table has",
 		"2^(52·i) for i from 19 to 0, the weight, the moduli m, which are below 2^51, and -1/m mod 2^52.")
-	z, zEnd, x, table, words := RDI, R8, RSI, RBX, RCX
+	z := RDI
+	zEnd := R8
+	x := RSI
+	table := RBX
+	words := RCX
 	low, high := vector, func(i int) Register { return vector(4 + i) }
 	power := func(i int) Register { return vector(8 + i) }
-	weight, digit, remainder := vector(28), vector(29), vector(30)
+	weight := vector(28)
+	digit := vector(29)
+	remainder := vector(30)
 	Load(Param("z").Base(), z)
 	Load(Param("z").Len(), words)
 	Load(Param("x").Base(), x)
@@ -46,7 +52,9 @@ func remainderKernel() {
 			VPADDQ(half(3), half(2), half(2))
 			VPADDQ(half(2), half(0), half(0))
 		}
-		m, inverse, q := low(1), low(2), low(3)
+		m := low(1)
+		inverse := low(2)
+		q := low(3)
 		VMOVDQU64(at(table, run+1), m)
 		VMOVDQU64(at(table, run+2), inverse)
 		// A digit is removed as in quotient.
@@ -75,8 +83,14 @@ func divisibilityKernel() {
 		"divisibilityIFMA clears the bit 2^52 in the words of z that were multiples of a prime of their",
 		"lane, and sets it in all others. z has vectors of numbers below 2^52. The table has vectors with",
 		"1/p mod 2^52 and with 2^52-1 - ⌊(2^52-1)/p⌋, alternately, for one or more primes p in each lane.")
-	z, zEnd, table, tableEnd, words := RDI, R8, RBX, R9, RCX
-	number, limit, result := column(0), column(1), column(2)
+	z := RDI
+	zEnd := R8
+	table := RBX
+	tableEnd := R9
+	words := RCX
+	number := column(0)
+	limit := column(1)
+	result := column(2)
 	Load(Param("z").Base(), z)
 	Load(Param("z").Len(), words)
 	LEAQ(Mem{Base: z, Index: words, Scale: wordSize}, zEnd)

@@ -13,7 +13,11 @@ func selectionKernel() {
 		"selectIFMA sets lane l of z to lane l of entry index[l] of the table, or to zero if that index is",
 		"out of range. It always reads the whole table, which has at least one entry. Entries have as many",
 		"words as z, whose number of digits is a positive multiple of 10.")
-	z, zEnd, table, tableEnd, size := RSI, R8, RBX, R9, RCX
+	z := RSI
+	zEnd := R8
+	table := RBX
+	tableEnd := R9
+	size := RCX
 	Load(Param("z").Base(), z)
 	Load(Param("z").Len(), size)
 	Load(Param("table").Base(), table)
@@ -68,7 +72,10 @@ func lookupKernel() {
 		"lookupIFMA sets lane l of z to entry index[l], below 128, of a table with single residues: word",
 		"128·d+i is digit d of entry i. It always reads the whole table, which has as many digits as z, a",
 		"positive multiple of 10.")
-	z, zEnd, table, size := RSI, R8, RBX, RCX
+	z := RSI
+	zEnd := R8
+	table := RBX
+	size := RCX
 	Load(Param("z").Base(), z)
 	Load(Param("z").Len(), size)
 	Load(Param("table").Base(), table)

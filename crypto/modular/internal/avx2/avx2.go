@@ -134,7 +134,8 @@ func Arrange(table, entries []uint64) {
 	digits := len(entries) / LookupEntries
 	for e := 0; e < LookupEntries; e += 2 {
 		for d := range digits {
-			x, y, at := entries[e*digits+d], entries[(e+1)*digits+d], d*LookupEntries+e&^3+e/2%2
+			x, y := entries[e*digits+d], entries[(e+1)*digits+d]
+			at := d*LookupEntries + e&^3 + e/2%2
 			table[at], table[at+2] = x&low|y<<32, x>>32|y&^low
 		}
 	}
