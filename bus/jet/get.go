@@ -19,7 +19,8 @@ const (
 // errIgnored means that the subject holds a message that this module cannot have written.
 var errIgnored = errors.New("a message of an impossible size")
 
-// Get implements bus.Log. It also returns bus.ErrNone for noise, see the package comment.
+// Get implements bus.Log. It also returns bus.ErrNone for an ignored message, see the package
+// comment.
 func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) {
 	if err := bus.CheckSubject(subject); err != nil {
 		return nil, err
@@ -49,7 +50,7 @@ func (l *Log) Get(ctx context.Context, subject string) (data []byte, err error) 
 }
 
 // read makes one attempt to get the data at a place. If there is no record, the error wraps
-// bus.ErrNone, and if there is noise, also errIgnored.
+// bus.ErrNone, and if there is an ignored message, also errIgnored.
 //
 // The server sends the headers that were stored with a message along. So the writer of a message
 // can make it look like an answer without one, and hide it. It could as well not have written it.

@@ -41,9 +41,9 @@
 // Timeouts exclude the time that a request and its answer spend on the link. Concurrent transfers
 // of parts share a window that adapts to the link, see [Log.Window].
 //
-// # Noise
+// # Ignored messages
 //
-// If a message has an impossible size, this module did not write it. Such a message is noise. Tail
+// If a message has an impossible size, this module did not write it. Such a message is ignored: Tail
 // skips and counts it, Get returns bus.ErrNone, and Append returns bus.ErrTaken, since the subject
 // cannot be used any more.
 //

@@ -38,8 +38,9 @@ type Contents struct {
 }
 
 // ReadSnapshot reads a snapshot of one of a log's streams to its end. It calls each for every
-// record that the stream has, unless each is nil. Data are valid until each returns. Noise is left
-// out. The error wraps [ErrSnapshot] if the snapshot is damaged, has a gap, or is of another stream.
+// record that the stream has, unless each is nil. Data are valid until each returns. Ignored
+// messages are left out. The error wraps [ErrSnapshot] if the snapshot is damaged, has a gap, or is
+// of another stream.
 func ReadSnapshot(r io.Reader, log, stream string, each func(bus.Record) error) (Contents, error) {
 	in := bufio.NewReader(s2.NewReader(r))
 	s := &snapshot{in: in, entries: archive.NewReader(in), log: log, stream: stream}

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// scanPage is the number of messages that one consumer scans. The operator may neither
+	// scanBatch is the number of messages that one consumer scans. The operator may neither
 	// acknowledge messages nor answer flow control, so this is what bounds the data in flight.
-	scanPage = 1000
-	// scanDraws bounds the consumers for one page. The cluster places each on a random replica.
+	scanBatch = 1000
+	// scanDraws bounds the consumers for one batch. The cluster places each on a random replica.
 	scanDraws = 50
 	// A replica that is up to date, but idle for scanIdle heartbeats, lacks the next message.
 	scanBeat = 250 * time.Millisecond
@@ -48,9 +48,9 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 	if err := o.loadAccount(ctx); err != nil {
 		return err
 	}
-	v := &verifier{operator: o, page: scanPage, damage: make(map[string]string), behind: make(map[string]string)}
+	v := &verifier{operator: o, batch: scanBatch, damage: make(map[string]string), behind: make(map[string]string)}
 	if most := o.account.Limits.MaxAckPending; most > 0 {
-		v.page = min(v.page, uint64(most))
+		v.batch = min(v.batch, uint64(most))
 	}
 	ready := time.Now().Add(scanWait)
 	for _, name := range streams {
@@ -63,7 +63,7 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 		if s.last == 0 {
 			continue
 		}
-		first := s.last - min(s.last, v.page) + 1
+		first := s.last - min(s.last, v.batch) + 1
 		err := v.scanReplicas(ctx, s, first)
 		if err != nil && v.plan(ctx, s, ready) == nil { // a server may just have stopped or started
 			err = v.scanReplicas(ctx, s, first)
@@ -80,7 +80,7 @@ func Verify(ctx context.Context, nc *Conn, cfg LogConfig, streams ...string) err
 // verifier is one call of Verify.
 type verifier struct {
 	*operator
-	page           uint64
+	batch          uint64
 	scans          []*scan
 	damage, behind map[string]string // the first finding for each server
 	commonDamaged  bool              // a finding is in the common stream
@@ -186,7 +186,7 @@ func (v *verifier) scanReplicas(ctx context.Context, s *scan, first uint64) erro
 	return fmt.Errorf("the cluster places no consumer on the servers %q", left)
 }
 
-// draw creates a consumer on any one replica. It delivers one page, once somebody subscribes.
+// draw creates a consumer on any one replica. It delivers one batch, once somebody subscribes.
 func (v *verifier) draw(ctx context.Context, stream string, first uint64) (*jetstream.ConsumerInfo, error) {
 	name := "verify-" + rand.Text()
 	call := "CONSUMER.CREATE." + stream + "." + name
@@ -194,7 +194,7 @@ func (v *verifier) draw(ctx context.Context, stream string, first uint64) (*jets
 		Name: name, Replicas: 1, MemoryStorage: true, InactiveThreshold: 10 * time.Second,
 		DeliverSubject: v.nc.NewInbox(), HeadersOnly: true, IdleHeartbeat: scanBeat,
 		DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: first,
-		AckPolicy: jetstream.AckAllPolicy, AckWait: time.Hour, MaxAckPending: int(v.page),
+		AckPolicy: jetstream.AckAllPolicy, AckWait: time.Hour, MaxAckPending: int(v.batch),
 	}}
 	info := new(jetstream.ConsumerInfo)
 	return info, v.persist(ctx, func(ctx context.Context) error {
@@ -205,7 +205,7 @@ func (v *verifier) draw(ctx context.Context, stream string, first uint64) (*jets
 // firstLost returns the first message from first to last that a consumer skips, or 0. Deliveries
 // have their own numbers, which tell a loss in transit from one on disk.
 func (v *verifier) firstLost(ctx context.Context, deliveries string, first, last uint64) (uint64, error) {
-	messages := make(chan *nats.Msg, 2*scanPage)
+	messages := make(chan *nats.Msg, 2*scanBatch)
 	sub, err := v.nc.ChanSubscribe(deliveries, messages)
 	if err != nil {
 		return 0, translate(err)

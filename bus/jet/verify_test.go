@@ -20,7 +20,7 @@ func TestVerify(t *testing.T) {
 	for _, servers := range []int{1, 3} {
 		t.Run(fmt.Sprint(servers), func(t *testing.T) {
 			t.Parallel()
-			h := newHosted(t, servers, "max_ack_pending: 4") // two pages
+			h := newHosted(t, servers, "max_ack_pending: 4") // two batches
 			h.must(h.prepare(0))
 			alice, victim := h.Open(t, "alice"), servers-1
 			for i := 1; i <= 6; i++ {

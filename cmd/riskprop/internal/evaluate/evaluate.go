@@ -109,7 +109,7 @@ func (o Options) check() error {
 	return cmp.Or(err, ofAlerts)
 }
 
-// grid reports whether the grid is wanted. Scripts expect its cases in the JSON.
+// grid reports whether the grid is wanted. Scripts expect it in the JSON, under "cases".
 func (o Options) grid() bool { return !o.Cases && *cmp.Or(o.Grid, &o.JSON) }
 
 // seeds returns the number of networks of each scenario.

@@ -38,8 +38,8 @@ func TestQuality(t *testing.T) {
 
 // TestQualityWithoutReported: accounts that the bank has reported are neither found nor false alarms.
 func TestQualityWithoutReported(t *testing.T) {
-	l := labels{"c": "mule", "e": "mule"}
-	scores := []ledger.Score{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}} // ranked by id
+	l := labels{"v": "mule", "e": "mule"}
+	scores := []ledger.Score{{ID: "a"}, {ID: "b"}, {ID: "v"}, {ID: "d"}, {ID: "e"}} // ranked by id
 	want := qualityOf(scores[1:], l)
 	l["a"] = ledger.Reported
 	if got := qualityOf(scores, l); got != want || l.sought() != 2 {
@@ -78,7 +78,7 @@ func TestAloneNeedsNobody(t *testing.T) {
 				e.Ledgers[1].Accounts[i].Score = float64(i%10) / 10
 			}
 		}
-		q, err := e.measure(Case{"base", view, suggested})
+		q, err := e.measure(variant{"base", view, suggested})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,17 +109,17 @@ func small(t *testing.T, header string, own labels, files ...[2]string) *experim
 }
 
 // TestWithhold: evaluate withholds what a session withholds, and ranks those accounts as the bank
-// does alone. b has one foreign payer, and a depends on no other, through b; c has two.
+// does alone. b has one foreign payer, and a depends on no other, through b; v has two.
 func TestWithhold(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
-	const bob, charlie = "x,bob,b,alice,5\nx,bob,c,alice,1\n", "y,charlie,c,alice,9\n"
-	e := small(t, header, labels{"c": "mule"},
+	const bob, charlie = "x,bob,b,alice,5\nx,bob,v,alice,1\n", "y,charlie,v,alice,9\n"
+	e := small(t, header, labels{"v": "mule"},
 		[2]string{"a,0\nb,0\nc,0\nd,0\n", "b,alice,a,alice,5\n" + bob + charlie},
 		[2]string{"x,1\n", bob}, [2]string{"y,0.1\n", charlie})
 	for least, want := range map[int][2]float64{0: {0, 1. / 3}, 2: {0.5, 1}} {
 		s := suggested
 		s.MinSources = least
-		if q, err := e.measure(Case{"base", Joint, s}); err != nil || [2]float64{q[Withheld], q[Precision]} != want {
+		if q, err := e.measure(variant{"base", Joint, s}); err != nil || [2]float64{q[Withheld], q[Precision]} != want {
 			t.Errorf("min_sources %d: %v, want withheld and precision %v; %v", least, q, want, err)
 		}
 	}
@@ -134,7 +134,7 @@ func TestWithheldByRules(t *testing.T) {
 	for name, want := range map[string]float64{ownFunds: 0, noWages: 1} {
 		s := setting(name, 0.8, 3, 1)
 		s.MinSources = 2
-		if q, err := e.measure(Case{"base", Joint, s}); err != nil || q[Withheld] != want {
+		if q, err := e.measure(variant{"base", Joint, s}); err != nil || q[Withheld] != want {
 			t.Errorf("%s: the share of closed scores is %v, want %v; %v", name, q[Withheld], want, err)
 		}
 	}

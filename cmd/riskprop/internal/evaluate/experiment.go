@@ -11,8 +11,8 @@ import (
 	"riskprop/party/plain"
 )
 
-// Case is one way to rank the accounts of a world.
-type Case struct {
+// variant is one way to rank the accounts of a world.
+type variant struct {
 	World string `json:"world,omitempty"`
 	View  View   `json:"view"`
 	Setting
@@ -55,10 +55,10 @@ func rules(name string) ledger.Rules {
 	return r
 }
 
-// experiment is one network on which cases are measured.
+// experiment is one network on which variants are measured.
 type experiment struct {
 	*data
-	network *exampledata.Network        // nil: a user's data, where cases of one period stand for all
+	network *exampledata.Network        // nil: a user's data, where variants of one period stand for all
 	all     int                         // periods of a user's data
 	periods int                         // of the data
 	ledgers map[string][]*ledger.Ledger // by the name of the rules
@@ -76,73 +76,73 @@ func (e *experiment) use(d *data, periods int) {
 	e.ledgers, e.joined = map[string][]*ledger.Ledger{ownFunds: d.Ledgers}, make(map[joinedKey][]*plain.Network)
 }
 
-// measureGrid measures networks of all worlds, and returns the qualities of each case, sorted by
+// measureGrid measures networks of all worlds, and returns the qualities of each variant, sorted by
 // seed.
-func (o Options) measureGrid(ctx context.Context, u *ui.UI) (map[Case][]Quality, error) {
+func (o Options) measureGrid(ctx context.Context, u *ui.UI) (map[variant][]Quality, error) {
 	worlds := exampledata.Worlds()
-	results := make([]map[Case]Quality, len(worlds)*o.seeds())
+	results := make([]map[variant]Quality, len(worlds)*o.seeds())
 	err := each(ctx, len(results), func(i int) error {
 		u.Show("%s grid: network %d of %d", ui.Bar(i, len(results)), i+1, len(results))
 		world := worlds[i/o.seeds()]
 		n, err := world.Generate(o.size(i % o.seeds()))
 		if err == nil {
-			results[i], err = (&experiment{network: n}).run(cases(world.Name))
+			results[i], err = (&experiment{network: n}).run(variants(world.Name))
 		}
 		return err
 	})
-	samples := make(map[Case][]Quality)
+	samples := make(map[variant][]Quality)
 	for _, result := range results {
-		for c, q := range result {
-			samples[c] = append(samples[c], q)
+		for v, q := range result {
+			samples[v] = append(samples[v], q)
 		}
 	}
 	return samples, err
 }
 
-// measureGrid measures the data of a user. Cases of one period stand for all periods of the data.
+// measureGrid measures the data of a user. Variants of one period stand for all periods of the data.
 func (r *report) measureGrid(d *data) error {
 	e := &experiment{all: d.Periods()}
 	e.use(d, 1)
-	result, err := e.run(slices.DeleteFunc(cases(base()), func(c Case) bool { return c.Periods > 1 }))
+	result, err := e.run(slices.DeleteFunc(variants(base()), func(v variant) bool { return v.Periods > 1 }))
 	for _, own := range d.labels {
 		r.layers = r.layers || own.layers(maps.Keys(own)) > 0
 	}
-	r.samples = make(map[Case][]Quality)
-	for c, q := range result {
-		r.samples[c] = []Quality{q}
+	r.samples = make(map[variant][]Quality)
+	for v, q := range result {
+		r.samples[v] = []Quality{q}
 	}
 	r.list()
 	return err
 }
 
-// run measures some cases, each once.
-func (e *experiment) run(cases []Case) (map[Case]Quality, error) {
-	result := make(map[Case]Quality)
-	for _, c := range cases {
-		if _, done := result[c]; done {
+// run measures some variants, each once.
+func (e *experiment) run(variants []variant) (map[variant]Quality, error) {
+	result := make(map[variant]Quality)
+	for _, v := range variants {
+		if _, done := result[v]; done {
 			continue
 		}
-		q, err := e.measure(c)
+		q, err := e.measure(v)
 		if err != nil {
 			return nil, err
 		}
-		result[c] = q
+		result[v] = q
 	}
 	return result, nil
 }
 
-// measure returns the quality of a case, as a mean over the banks.
-func (e *experiment) measure(c Case) (Quality, error) {
-	if err := e.load(c); err != nil {
+// measure returns the quality of a variant, as a mean over the banks.
+func (e *experiment) measure(v variant) (Quality, error) {
+	if err := e.load(v); err != nil {
 		return Quality{}, err
 	}
-	delta := slices.Repeat([]float64{c.Delta}, c.Iterations)
-	if c.View == Initial {
+	delta := slices.Repeat([]float64{v.Delta}, v.Iterations)
+	if v.View == Initial {
 		delta = nil
 	}
-	periods := max(c.Periods, e.all)
+	periods := max(v.Periods, e.all)
 	var results []plain.Result
-	for _, n := range e.join(c.Rules, c.View) {
+	for _, n := range e.join(v.Rules, v.View) {
 		results = append(results, n.Propagate(delta, periods)...)
 	}
 	var all []Quality
@@ -151,10 +151,10 @@ func (e *experiment) measure(c Case) (Quality, error) {
 			continue
 		}
 		withheld := 0
-		if c.MinSources > 0 { // a withheld score is replaced by what the bank finds alone
-			alone := e.join(c.Rules, AloneIncome)[i].Propagate(delta, periods)[0].Scores
-			sources := e.ledgers[c.Rules][i].MatchedSources(result.Matching, c.MinSources)
-			for account, closed := range sources.Withheld(c.MinSources, periods, len(delta)) {
+		if v.MinSources > 0 { // a withheld score is replaced by what the bank finds alone
+			alone := e.join(v.Rules, AloneIncome)[i].Propagate(delta, periods)[0].Scores
+			sources := e.ledgers[v.Rules][i].MatchedSources(result.Matching, v.MinSources)
+			for account, closed := range sources.Withheld(v.MinSources, periods, len(delta)) {
 				if closed {
 					result.Scores[account] = alone[account]
 					withheld++
@@ -168,17 +168,17 @@ func (e *experiment) measure(c Case) (Quality, error) {
 	return mean(all), nil
 }
 
-// load divides the four weeks into the periods of a case, and reads the ledgers by its rules.
-func (e *experiment) load(c Case) (err error) {
-	if c.Periods != e.periods {
-		d, err := export(e.network, exampledata.Layout{Periods: c.Periods})
+// load divides the four weeks into the periods of a variant, and reads the ledgers by its rules.
+func (e *experiment) load(v variant) (err error) {
+	if v.Periods != e.periods {
+		d, err := export(e.network, exampledata.Layout{Periods: v.Periods})
 		if err != nil {
 			return err
 		}
-		e.use(d, c.Periods)
+		e.use(d, v.Periods)
 	}
-	if e.ledgers[c.Rules] == nil {
-		e.ledgers[c.Rules], err = e.read(rules(c.Rules))
+	if e.ledgers[v.Rules] == nil {
+		e.ledgers[v.Rules], err = e.read(rules(v.Rules))
 	}
 	return err
 }

@@ -17,7 +17,7 @@ type report struct {
 	Seed     uint64   `json:"seed,omitempty"`
 	Accounts int      `json:"accounts"`
 	Banks    int      `json:"banks"`
-	Cases    []figure `json:"cases,omitempty"` // of the grid
+	Grid     []figure `json:"cases,omitempty"`
 	NewMonth []step   `json:"new_month,omitempty"`
 	BestList string   `json:"best_list"`
 	Rows     []line   `json:"rows"`
@@ -28,12 +28,12 @@ type report struct {
 	noModel error // why the rows of the model are missing
 	periods int   // of a user's data
 	layers  bool  // the labels tell for which launderers no bank has seen cash
-	samples map[Case][]Quality
+	samples map[variant][]Quality
 }
 
-// figure has the quality of one case, in percent.
+// figure has the quality of one variant, in percent.
 type figure struct {
-	Case
+	variant
 	Precision Estimate `json:"precision_at_20_percent_recall"`
 	Average   Estimate `json:"average_precision"`
 	First     Estimate `json:"recall_in_first_100"`
@@ -50,38 +50,38 @@ func values(samples []Quality, measure int) []float64 {
 	return list
 }
 
-// list lists the cases that were measured.
+// list lists the variants that were measured.
 func (r *report) list() {
-	seen := make(map[Case]bool)
+	seen := make(map[variant]bool)
 	for _, w := range exampledata.Worlds() {
-		for _, c := range cases(w.Name) {
-			if seen[c] || r.samples[c] == nil {
+		for _, v := range variants(w.Name) {
+			if seen[v] || r.samples[v] == nil {
 				continue
 			}
-			seen[c] = true
+			seen[v] = true
 			var e [measures]Estimate
 			for measure := range e {
-				e[measure] = estimate(values(r.samples[c], measure))
+				e[measure] = estimate(values(r.samples[v], measure))
 			}
-			f := figure{c, e[Precision], e[Average], e[First], e[Layers], e[Withheld]}
+			f := figure{v, e[Precision], e[Average], e[First], e[Layers], e[Withheld]}
 			if r.Data != "" {
 				f.World, f.Periods = "", r.periods
 			}
-			r.Cases = append(r.Cases, f)
+			r.Grid = append(r.Grid, f)
 		}
 	}
 }
 
 // joint returns one measure of a joint propagation for each seed.
 func (r *report) joint(world string, s Setting, measure int) []float64 {
-	return values(r.samples[Case{world, Joint, s}], measure)
+	return values(r.samples[variant{world, Joint, s}], measure)
 }
 
 // alone returns one measure for each seed, where every bank is alone. Of the two ways to treat
 // income from other banks, it takes the one that is better for this measure.
 func (r *report) alone(world string, s Setting, measure int) []float64 {
-	ignore := values(r.samples[Case{world, AloneIgnore, s}], measure)
-	income := values(r.samples[Case{world, AloneIncome, s}], measure)
+	ignore := values(r.samples[variant{world, AloneIgnore, s}], measure)
+	income := values(r.samples[variant{world, AloneIncome, s}], measure)
 	if estimate(income).Mean > estimate(ignore).Mean {
 		return income
 	}
@@ -91,7 +91,7 @@ func (r *report) alone(world string, s Setting, measure int) []float64 {
 // minus returns the differences, seed by seed.
 func minus(a, b []float64) []float64 { return floats.SubTo(make([]float64, len(a)), a, b) }
 
-// showGrid shows the tables of the cases.
+// showGrid shows the tables of the variants.
 func (r display) showGrid() {
 	r.Say("The method flow on the initial scores, without limits. Each figure is the plain mean over the banks:")
 	t := &human.Table{Left: []int{0, 1}}

@@ -22,14 +22,14 @@ type Estimate struct {
 // Scores estimates two scores of foreign accounts by damped least squares: that as sent, see
 // [View.Sent], and the initial one.
 //
-// The bank first rehearses the session, with a random customer of its own in the place of each
-// foreign account. The rehearsal tells how scores and noise vary, which sets the damping. It also
+// The bank first makes a dry run of the session, with a random customer of its own in the place of
+// each foreign account. That tells how scores and noise vary, which sets the damping. It also
 // tells how the estimates of dominant sources err, which corrects them.
 func (v *View) Scores(o Opened) (sent, initial Estimate) {
 	if len(v.Foreign) == 0 {
 		return sent, initial
 	}
-	r := v.rehearse(o.Noise)
+	r := v.simulate(o.Noise)
 	prior := func(w []float64) []float64 {
 		x := make([]float64, 0, len(w))
 		for t := range v.mix {
@@ -46,13 +46,13 @@ func (v *View) Scores(o Opened) (sent, initial Estimate) {
 		const damping = 1e-12 // the noise is in the prior; this only keeps the equations regular
 		return dampedLeastSquares(effect.scaled(rows), prior, product(foreign, rows), damping)
 	}
-	actual, rehearsed := solve(o.Values), solve(r.opened)
+	actual, simulated := solve(o.Values), solve(r.opened)
 	estimate := func(mix []float64) Estimate {
 		truth, with := v.predict(mix, 0, r.exact), make([]float64, len(v.mix))
 		for t, share := range mix {
 			floats.AddScaled(with, share, v.covariances(r.exact, t, r.sent))
 		}
-		return v.corrected(v.predict(with, mean(truth), actual), v.predict(with, mean(truth), rehearsed), truth)
+		return v.corrected(v.predict(with, mean(truth), actual), v.predict(with, mean(truth), simulated), truth)
 	}
 	return estimate(v.mix), estimate([]float64{1})
 }
@@ -63,15 +63,15 @@ func (v *View) Bounded(o Opened, e Estimate) Estimate {
 	return Estimate{v.fit(o, v.steady(), e.Expected, 1e-3, 80), v.fit(o, v.steady(), e.Likeliest, 1e-3, 80)}
 }
 
-// rehearsal is a session that a bank simulates by itself.
-type rehearsal struct {
+// dryRun is a session that a bank simulates by itself.
+type dryRun struct {
 	exact, sent []float64   // foreign values, without noise and with it
 	expected    []float64   // the same, each replaced by the mean of its iteration
 	covariances [][]float64 // of the sent values, between iterations
 	opened      []float64
 }
 
-func (v *View) rehearse(noise Noise) (r rehearsal) {
+func (v *View) simulate(noise Noise) (r dryRun) {
 	random := rand.New(rand.NewPCG(1, 2))
 	twins, common := make([]int, len(v.Foreign)), make([]float64, len(v.Foreign))
 	for f := range twins {
@@ -119,24 +119,24 @@ func (v *View) predict(weights []float64, offset float64, values []float64) []fl
 }
 
 // corrected improves the estimate of each dominant source by those that got a similar one in the
-// rehearsal. The likeliest score is their most common one, or the estimate plus their most common
+// dry run. The likeliest score is their most common one, or the estimate plus their most common
 // error: least squares alone misses the many scores that lie close together below the mean.
-func (v *View) corrected(estimates, rehearsed, truth []float64) Estimate {
+func (v *View) corrected(estimates, simulated, truth []float64) Estimate {
 	e := Estimate{slices.Clone(estimates), slices.Clone(estimates)}
 	const neighbours, margin = 100, 0.05 // a smaller gain may be chance
 	if len(v.Dominant) < neighbours {
 		return e
 	}
 	order := slices.SortedFunc(slices.Values(v.Dominant), func(f, g int) int {
-		return cmp.Compare(rehearsed[f], rehearsed[g])
+		return cmp.Compare(simulated[f], simulated[g])
 	})
 	scores, errors := make([]float64, neighbours), make([]float64, neighbours)
 	for _, f := range v.Dominant {
 		at, _ := slices.BinarySearchFunc(order, estimates[f], func(g int, x float64) int {
-			return cmp.Compare(rehearsed[g], x)
+			return cmp.Compare(simulated[g], x)
 		})
 		for i, g := range order[max(0, min(at-neighbours/2, len(order)-neighbours)):][:neighbours] {
-			scores[i], errors[i] = truth[g], truth[g]-rehearsed[g]
+			scores[i], errors[i] = truth[g], truth[g]-simulated[g]
 		}
 		e.Expected[f] += mean(errors)
 		score, byScore := BestGuess(scores)

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-const maxPage = 1 << 20 // bytes
+const maxAnswer = 1 << 20 // bytes
 
 // Remedy is the advice for a server that refuses writes.
 const Remedy = "free space on its disk or repair the disk, then restart the server: it does not recover by itself"
@@ -32,14 +32,14 @@ type Storage struct {
 
 // Read reads the monitoring at an address.
 func Read(ctx context.Context, address string) (s Storage, err error) {
-	if err := readPage(ctx, address+"/jsz", &s); err != nil {
+	if err := getJSON(ctx, address+"/jsz", &s); err != nil {
 		return s, err
 	}
 	if s.Config == nil {
 		return s, fmt.Errorf("%s is not the monitoring of a NATS server with JetStream", address)
 	}
 	var health struct{ Errors []struct{ Error string } }
-	_ = readPage(ctx, address+"/healthz?details=true", &health) // a proxy may not pass it on
+	_ = getJSON(ctx, address+"/healthz?details=true", &health) // a proxy may not pass it on
 	if s.Disabled {
 		s.Refusal = "it has shut JetStream down"
 	} else if s.Config.Limit > 0 && s.Used > s.Config.Limit {
@@ -53,8 +53,8 @@ func Read(ctx context.Context, address string) (s Storage, err error) {
 	return s, nil
 }
 
-// readPage decodes a page. The health of a failing server comes with the status 503.
-func readPage(ctx context.Context, url string, page any) error {
+// getJSON decodes the answer at a URL. The health of a failing server comes with the status 503.
+func getJSON(ctx context.Context, url string, into any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func readPage(ctx context.Context, url string, page any) error {
 		return err
 	}
 	defer answer.Body.Close()
-	if json.NewDecoder(io.LimitReader(answer.Body, maxPage)).Decode(page) != nil {
+	if json.NewDecoder(io.LimitReader(answer.Body, maxAnswer)).Decode(into) != nil {
 		return fmt.Errorf("%s is not the monitoring of a NATS server: it answers %s", url, answer.Status)
 	}
 	return nil

@@ -37,13 +37,15 @@ var grid = struct {
 var minSources = []int{0, 2, 3, 5}
 
 // initial is the ranking without a propagation.
-func initial(world string) Case { return Case{world, Initial, Setting{Rules: reference, Periods: 1}} }
+func initial(world string) variant {
+	return variant{world, Initial, Setting{Rules: reference, Periods: 1}}
+}
 
-// cases returns what is measured in a world, sorted by periods. Some cases occur twice.
-func cases(world string) []Case {
-	list := []Case{initial(world)}
-	alone := func(s Setting) { list = append(list, Case{world, AloneIgnore, s}, Case{world, AloneIncome, s}) }
-	joint := func(s Setting) { list = append(list, Case{world, Joint, s}) }
+// variants returns what is measured in a world, sorted by periods. Some variants occur twice.
+func variants(world string) []variant {
+	list := []variant{initial(world)}
+	alone := func(s Setting) { list = append(list, variant{world, AloneIgnore, s}, variant{world, AloneIncome, s}) }
+	joint := func(s Setting) { list = append(list, variant{world, Joint, s}) }
 	if world != base() {
 		alone(suggested)
 		for _, s := range []Setting{classic, suggested, wageless} {
