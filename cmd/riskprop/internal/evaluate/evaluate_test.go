@@ -38,8 +38,8 @@ func TestQuality(t *testing.T) {
 
 // TestQualityWithoutReported: accounts that the bank has reported are neither found nor false alarms.
 func TestQualityWithoutReported(t *testing.T) {
-	l := labels{"v": "mule", "e": "mule"}
-	scores := []ledger.Score{{ID: "a"}, {ID: "b"}, {ID: "v"}, {ID: "d"}, {ID: "e"}} // ranked by id
+	l := labels{"c": "mule", "e": "mule"}
+	scores := []ledger.Score{{ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "e"}} // ranked by id
 	want := qualityOf(scores[1:], l)
 	l["a"] = ledger.Reported
 	if got := qualityOf(scores, l); got != want || l.sought() != 2 {
@@ -109,11 +109,11 @@ func small(t *testing.T, header string, own labels, files ...[2]string) *experim
 }
 
 // TestWithhold: evaluate withholds what a session withholds, and ranks those accounts as the bank
-// does alone. b has one foreign payer, and a depends on no other, through b; v has two.
+// does alone. b has one foreign payer, and a depends on no other, through b; c has two.
 func TestWithhold(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount\n"
-	const bob, charlie = "x,bob,b,alice,5\nx,bob,v,alice,1\n", "y,charlie,v,alice,9\n"
-	e := small(t, header, labels{"v": "mule"},
+	const bob, charlie = "x,bob,b,alice,5\nx,bob,c,alice,1\n", "y,charlie,c,alice,9\n"
+	e := small(t, header, labels{"c": "mule"},
 		[2]string{"a,0\nb,0\nc,0\nd,0\n", "b,alice,a,alice,5\n" + bob + charlie},
 		[2]string{"x,1\n", bob}, [2]string{"y,0.1\n", charlie})
 	for least, want := range map[int][2]float64{0: {0, 1. / 3}, 2: {0.5, 1}} {
