@@ -1,7 +1,6 @@
 package main
 
 import (
-	"github.com/mmcloughlin/avo/attr"
 	. "github.com/mmcloughlin/avo/build"
 	"github.com/mmcloughlin/avo/ir"
 	. "github.com/mmcloughlin/avo/operand"
@@ -29,6 +28,20 @@ func adxWord(base Register, i int) Mem { return Mem{Base: base, Disp: 8 * i} }
 
 func adxWords(base Register) func(int) Mem { return func(i int) Mem { return adxWord(base, i) } }
 
+// adxAdvance moves pointers by a number of words. It overwrites the flags.
+func adxAdvance(words int, pointers ...Register) {
+	for _, p := range pointers {
+		ADDQ(Imm(uint64(8*words)), p)
+	}
+}
+
+// adxStore writes registers to the words that CX points to.
+func adxStore(registers []Register) {
+	for i, r := range registers {
+		MOVQ(r, adxWord(RCX, i))
+	}
+}
+
 // adxWindow returns the registers of a window, starting with the lowest column.
 func adxWindow(first int) []Register {
 	all := []Register{R8, R9, R10, R11, R12, R13, R14, R15}
@@ -48,9 +61,7 @@ type adxKernel struct {
 }
 
 func adxBegin(name, signature string, doc ...string) *adxKernel {
-	TEXT(name, attr.NOSPLIT, signature)
-	Pragma("noescape")
-	Doc(doc...)
+	begin(name, signature, doc...)
 	k := &adxKernel{name: name}
 	for _, m := range []*Mem{&k.zero, &k.end8, &k.end, &k.bytes, &k.blockEnd, &k.start} {
 		*m = AllocLocal(8)
@@ -118,8 +129,7 @@ func (k *adxKernel) steps(first int) {
 		}
 		k.step(adxWindow((first+i)%adxBlock), i, next)
 	}
-	ADDQ(Imm(8*adxBlock), RDI)
-	ADDQ(Imm(8*adxBlock), RCX)
+	adxAdvance(adxBlock, RDI, RCX)
 	Label(k.label("more8"))
 	CMPQ(RDI, k.end8)
 	JNE(LabelRef(k.label("steps8")))
@@ -133,8 +143,7 @@ func (k *adxKernel) steps(first int) {
 		MOVQ(w[i+1], w[i])
 	}
 	MOVQ(RAX, w[adxBlock-1])
-	ADDQ(Imm(8), RDI)
-	ADDQ(Imm(8), RCX)
+	adxAdvance(1, RDI, RCX)
 	Label(k.label("more1"))
 	CMPQ(RDI, k.end)
 	JNE(LabelRef(k.label("steps1")))
@@ -165,8 +174,7 @@ func (k *adxKernel) row() {
 	}
 	ADCXQ(R11, R8)
 	ADOXQ(R11, R8)
-	ADDQ(Imm(8*adxBlock), RDI)
-	ADDQ(Imm(8*adxBlock), RCX)
+	adxAdvance(adxBlock, RDI, RCX)
 	DECQ(R10)
 	JNZ(LabelRef(k.label("row8s")))
 	Label(k.label("row1"))
@@ -182,8 +190,7 @@ func (k *adxKernel) row() {
 	MOVQ(R9, R8)
 	ADCXQ(R11, R8)
 	ADOXQ(R11, R8)
-	ADDQ(Imm(8), RDI)
-	ADDQ(Imm(8), RCX)
+	adxAdvance(1, RDI, RCX)
 	DECQ(R10)
 	JNZ(LabelRef(k.label("row1s")))
 	Label(k.label("rowEnd"))
@@ -192,11 +199,11 @@ func (k *adxKernel) row() {
 // lengths expects the number of digits in R12 and the stream in DI. It sets the variables that the
 // loops use.
 func (k *adxKernel) lengths() {
-	LEAQ(Mem{Base: RDI, Index: R12, Scale: 8}, RAX)
+	skipWords(RDI, R12, RAX)
 	MOVQ(RAX, k.end)
 	MOVQ(R12, RAX)
 	ANDQ(I8(-adxBlock), RAX)
-	LEAQ(Mem{Base: RDI, Index: RAX, Scale: 8}, RAX)
+	skipWords(RDI, RAX, RAX)
 	MOVQ(RAX, k.end8)
 	MOVQ(R12, RAX)
 	SHLQ(Imm(3), RAX)

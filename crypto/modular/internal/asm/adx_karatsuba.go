@@ -1,7 +1,6 @@
 package main
 
 import (
-	"github.com/mmcloughlin/avo/attr"
 	. "github.com/mmcloughlin/avo/build"
 	. "github.com/mmcloughlin/avo/operand"
 	. "github.com/mmcloughlin/avo/reg"
@@ -24,66 +23,46 @@ func adxChain(carry Op, add func(i int)) {
 	MOVQ(RAX, carry)
 }
 
-// adxGroups emits a loop that ends when the pointer reaches the end.
-func adxGroups(label string, pointer Register, end Op, do func()) {
-	Label(label)
-	do()
-	CMPQ(pointer, end)
-	JNE(LabelRef(label))
-}
-
-func adxAdvance(pointers ...Register) {
-	for _, p := range pointers {
-		ADDQ(Imm(8*adxGroup), p)
-	}
-}
-
 func differenceADX() {
-	TEXT("differenceADX", attr.NOSPLIT, "func(z, x, y []uint64) (negative uint64)")
-	Pragma("noescape")
-	Doc("differenceADX sets z to |x-y|. It returns a mask with all bits set if x-y is negative, otherwise",
+	begin("differenceADX", "func(z, x, y []uint64) (negative uint64)",
+		"differenceADX sets z to |x-y|. It returns a mask with all bits set if x-y is negative, otherwise",
 		"0. All have the same number of digits, a positive multiple of four. z must not overlap the",
 		"others.")
-	Load(Param("z").Base(), RCX)
-	Load(Param("z").Len(), RDX)
-	Load(Param("x").Base(), RSI)
-	Load(Param("y").Base(), RDI)
-	LEAQ(Mem{Base: RCX, Index: RDX, Scale: 8}, RDX)
+	loadBase("z", RCX)
+	loadLen("z", RDX)
+	loadBase("x", RSI)
+	loadBase("y", RDI)
+	skipWords(RCX, RDX, RDX)
 	w := adxWindow(0)[:adxGroup]
 	XORQ(RBX, RBX)
-	adxGroups("differenceADX_subtract", RCX, RDX, func() {
+	repeat("differenceADX_subtract", RCX, RDX, func() {
 		for i, r := range w {
 			MOVQ(adxWord(RSI, i), r)
 		}
 		adxChain(RBX, func(i int) { SBBQ(adxWord(RDI, i), w[i]) })
-		for i, r := range w {
-			MOVQ(r, adxWord(RCX, i))
-		}
-		adxAdvance(RCX, RSI, RDI)
+		adxStore(w)
+		adxAdvance(adxGroup, RCX, RSI, RDI)
 	})
 
 	// If the difference was negative, negate it: complement all digits and add one.
 	Store(RBX, ReturnIndex(0))
-	Load(Param("z").Base(), RCX)
+	loadBase("z", RCX)
 	MOVQ(RBX, RSI)
-	adxGroups("differenceADX_negate", RCX, RDX, func() {
+	repeat("differenceADX_negate", RCX, RDX, func() {
 		for i, r := range w {
 			MOVQ(adxWord(RCX, i), r)
 			XORQ(RSI, r)
 		}
 		adxChain(RBX, func(i int) { ADCQ(Imm(0), w[i]) })
-		for i, r := range w {
-			MOVQ(r, adxWord(RCX, i))
-		}
-		adxAdvance(RCX)
+		adxStore(w)
+		adxAdvance(adxGroup, RCX)
 	})
 	RET()
 }
 
 func joinADX() {
-	TEXT("joinADX", attr.NOSPLIT, "func(t, p []uint64, subtract uint64)")
-	Pragma("noescape")
-	Doc("joinADX adds the lower half and the upper half of t to the columns of t from n/2 on. It also",
+	begin("joinADX", "func(t, p []uint64, subtract uint64)",
+		"joinADX adds the lower half and the upper half of t to the columns of t from n/2 on. It also",
 		"subtracts p there if all bits of subtract are set, and adds p if subtract is 0. t has 2n digits",
 		"and p has n, a positive multiple of eight. The result must fit into t.")
 	end := AllocLocal(8)
@@ -91,9 +70,9 @@ func joinADX() {
 	for _, name := range []string{"s", "low", "lowP", "high", "highP"} {
 		carries[name] = AllocLocal(8)
 	}
-	Load(Param("t").Base(), RCX)
-	Load(Param("p").Base(), RDI)
-	Load(Param("p").Len(), RBX)
+	loadBase("t", RCX)
+	loadBase("p", RDI)
+	loadLen("p", RBX)
 	Load(Param("subtract"), RDX)
 	SHLQ(Imm(2), RBX) // half the digits in bytes
 	LEAQ(Mem{Base: RCX, Index: RBX, Scale: 1}, RAX)
@@ -112,7 +91,7 @@ func joinADX() {
 		return func(i int) Mem { return Mem{Base: base, Index: RBX, Scale: scale, Disp: 8 * i} }
 	}
 	adxAlign()
-	adxGroups("joinADX_columns", RCX, end, func() {
+	repeat("joinADX_columns", RCX, end, func() {
 		for i, r := range s {
 			MOVQ(at(RCX, 1)(i), r)
 		}
@@ -135,7 +114,7 @@ func joinADX() {
 		for i, r := range s {
 			MOVQ(r, at(RCX, 2)(i))
 		}
-		adxAdvance(RCX, RSI, RDI)
+		adxAdvance(adxGroup, RCX, RSI, RDI)
 	})
 
 	// Add the carries out of b to c, and the carries out of c and the sign of p to d. Each carry is
@@ -164,7 +143,7 @@ func adxPropagate(label string, bytes Register) {
 	MOVQ(R8, R10)
 	SARQ(Imm(63), R10)
 	XORQ(R9, R9)
-	adxGroups(label, RCX, R11, func() {
+	repeat(label, RCX, R11, func() {
 		adxChain(R9, func(i int) {
 			if i == 0 {
 				ADCQ(R8, adxWord(RCX, i))
@@ -173,6 +152,6 @@ func adxPropagate(label string, bytes Register) {
 			}
 		})
 		MOVQ(R10, R8)
-		adxAdvance(RCX)
+		adxAdvance(adxGroup, RCX)
 	})
 }

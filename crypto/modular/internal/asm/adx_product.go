@@ -9,12 +9,12 @@ import (
 func mulADX() {
 	k := adxBegin("mulADX", "func(t, x, y []uint64)",
 		"mulADX sets t to x·y. x and y have n >= 1 digits, and t has 2n. t must not overlap x or y.")
-	Load(Param("t").Base(), RCX)
-	Load(Param("x").Base(), RDI)
-	Load(Param("x").Len(), R12)
-	Load(Param("y").Base(), RSI)
+	loadBase("t", RCX)
+	loadBase("x", RDI)
+	loadLen("x", R12)
+	loadBase("y", RSI)
 	k.lengths()
-	LEAQ(Mem{Base: RSI, Index: R12, Scale: 8}, RAX)
+	skipWords(RSI, R12, RAX)
 	MOVQ(RAX, k.blockEnd)
 	k.clearColumns()
 
@@ -26,9 +26,9 @@ func mulADX() {
 	k.row()
 	MOVQ(R8, adxWord(RCX, 0))
 	SUBQ(k.bytes, RCX)
-	ADDQ(Imm(8), RCX)
+	adxAdvance(1, RCX)
 	MOVQ(k.start, RDI)
-	ADDQ(Imm(8), RSI)
+	adxAdvance(1, RSI)
 	DECQ(R13)
 	JNZ(LabelRef("mulADX_rows"))
 	CMPQ(RSI, k.blockEnd)
@@ -39,11 +39,11 @@ func mulADX() {
 		XORQ(w, w)
 	}
 	k.steps(0)
-	k.storeWindow(0)
+	adxStore(adxWindow(0))
 	SUBQ(k.bytes, RCX)
-	ADDQ(Imm(8*adxBlock), RCX)
+	adxAdvance(adxBlock, RCX)
 	MOVQ(k.start, RDI)
-	ADDQ(Imm(8*adxBlock), RSI)
+	adxAdvance(adxBlock, RSI)
 	CMPQ(RSI, k.blockEnd)
 	JNE(LabelRef("mulADX_blocks"))
 	Label("mulADX_end")
@@ -58,12 +58,6 @@ func (k *adxKernel) clearColumns() {
 	MOVQ(RAX, Mem{Base: RCX, Index: RBX, Scale: 8, Disp: -8})
 	DECQ(RBX)
 	JNZ(LabelRef(k.label("clear")))
-}
-
-func (k *adxKernel) storeWindow(first int) {
-	for i, w := range adxWindow(first) {
-		MOVQ(w, adxWord(RCX, i))
-	}
 }
 
 // triangle adds the products of all pairs of different digits of the block at SI to the columns at
@@ -105,16 +99,16 @@ func sqrADX() {
 	k := adxBegin("sqrADX", "func(t, x []uint64)",
 		"sqrADX sets t to x². x has n >= 1 digits, and t has 2n. t must not overlap x.")
 	t := AllocLocal(8)
-	Load(Param("t").Base(), RCX)
+	loadBase("t", RCX)
 	MOVQ(RCX, t)
-	Load(Param("x").Base(), RDI)
-	Load(Param("x").Len(), R12)
+	loadBase("x", RDI)
+	loadLen("x", R12)
 	k.lengths()
 	k.clearColumns()
 
 	// Compute the products of different digits once.
 	MOVQ(RDI, RSI)
-	ADDQ(Imm(8), RCX)
+	adxAdvance(1, RCX)
 	MOVQ(R12, R13)
 	ANDQ(Imm(adxBlock-1), R13)
 	JZ(LabelRef("sqrADX_blocks"))
@@ -127,8 +121,8 @@ func sqrADX() {
 	MOVQ(R12, RAX)
 	SHLQ(Imm(3), RAX)
 	SUBQ(RAX, RCX)
-	ADDQ(Imm(2*8), RCX)
-	ADDQ(Imm(8), RSI)
+	adxAdvance(2, RCX)
+	adxAdvance(1, RSI)
 	DECQ(R13)
 	JNZ(LabelRef("sqrADX_rows"))
 	CMPQ(RSI, k.end)
@@ -141,13 +135,13 @@ func sqrADX() {
 	Label("sqrADX_block")
 	MOVQ(RCX, k.blockEnd)
 	k.triangle()
-	ADDQ(Imm(8*adxBlock), RCX)
+	adxAdvance(adxBlock, RCX)
 	LEAQ(adxWord(RSI, adxBlock), RDI)
 	k.steps(adxBlock - 1)
-	k.storeWindow(adxBlock - 1)
+	adxStore(adxWindow(adxBlock - 1))
 	MOVQ(k.blockEnd, RCX)
-	ADDQ(Imm(2*8*adxBlock), RCX)
-	ADDQ(Imm(8*adxBlock), RSI)
+	adxAdvance(2*adxBlock, RCX)
+	adxAdvance(adxBlock, RSI)
 	CMPQ(RSI, k.end)
 	JNE(LabelRef("sqrADX_block"))
 
@@ -179,9 +173,7 @@ func (k *adxKernel) diagonal(digits int) {
 		ADCQ(RDX, w[2*i+1])
 	}
 	SBBQ(RBX, RBX)
-	for i, r := range w {
-		MOVQ(r, adxWord(RCX, i))
-	}
-	ADDQ(Imm(uint64(8*digits)), RSI)
-	ADDQ(Imm(uint64(16*digits)), RCX)
+	adxStore(w)
+	adxAdvance(digits, RSI)
+	adxAdvance(2*digits, RCX)
 }

@@ -14,11 +14,11 @@ func reduceADX() {
 	k0, carry := AllocLocal(8), AllocLocal(8)
 	Load(Param("k0"), RAX)
 	MOVQ(RAX, k0)
-	Load(Param("t").Base(), RCX)
-	Load(Param("m").Base(), RDI)
-	Load(Param("m").Len(), R12)
+	loadBase("t", RCX)
+	loadBase("m", RDI)
+	loadLen("m", R12)
 	k.lengths()
-	LEAQ(Mem{Base: RCX, Index: R12, Scale: 8}, RAX)
+	skipWords(RCX, R12, RAX)
 	MOVQ(RAX, k.blockEnd)
 	XORQ(R14, R14) // the carry out of the columns so far, as a mask
 	MOVQ(R14, carry)
@@ -36,7 +36,7 @@ func reduceADX() {
 	ADCQ(R8, adxWord(RCX, 0))
 	SBBQ(R14, R14)
 	MOVQ(k.start, RDI)
-	ADDQ(Imm(8), RSI)
+	adxAdvance(1, RSI)
 	MOVQ(RSI, RCX)
 	DECQ(R13)
 	JNZ(LabelRef("reduceADX_rows"))
@@ -47,7 +47,7 @@ func reduceADX() {
 	Label("reduceADX_blocks")
 	k.quotients(k0)
 	LEAQ(adxWord(RSI, adxBlock), RCX)
-	ADDQ(Imm(8*adxBlock), RDI)
+	adxAdvance(adxBlock, RDI)
 	k.steps(0)
 	MOVQ(carry, RAX)
 	ADDQ(RAX, RAX)
@@ -57,14 +57,14 @@ func reduceADX() {
 	SBBQ(RAX, RAX)
 	MOVQ(RAX, carry)
 	MOVQ(k.start, RDI)
-	ADDQ(Imm(8*adxBlock), RSI)
+	adxAdvance(adxBlock, RSI)
 	CMPQ(RSI, k.blockEnd)
 	JNE(LabelRef("reduceADX_blocks"))
 
 	// SI points to the result, which is R or more if there is a carry.
 	Label("reduceADX_subtract")
 	MOVQ(carry, RBX)
-	Load(Param("z").Base(), RCX)
+	loadBase("z", RCX)
 	XORQ(RAX, RAX)
 	k.digits(RDI, 8, k.subtract)
 	RET()
@@ -102,7 +102,5 @@ func (k *adxKernel) subtract(digits int) {
 		MOVQ(RDX, adxWord(RCX, i))
 	}
 	SBBQ(RAX, RAX)
-	for _, p := range []Register{RDI, RSI, RCX} {
-		ADDQ(Imm(uint64(8*digits)), p)
-	}
+	adxAdvance(digits, RDI, RSI, RCX)
 }

@@ -3,20 +3,18 @@ package main
 import (
 	"fmt"
 
-	"github.com/mmcloughlin/avo/attr"
 	. "github.com/mmcloughlin/avo/build"
 	. "github.com/mmcloughlin/avo/operand"
 	. "github.com/mmcloughlin/avo/reg"
 )
 
 func selectADX() {
-	TEXT("selectADX", attr.NOSPLIT, "func(z, table []uint64, entries int, index uint64)")
-	Pragma("noescape")
-	Doc("selectADX sets z to the entry with the given index, or to zero if the index is out of range. It",
+	begin("selectADX", "func(z, table []uint64, entries int, index uint64)",
+		"selectADX sets z to the entry with the given index, or to zero if the index is out of range. It",
 		"always reads the whole table.")
-	Load(Param("z").Base(), RCX)
-	Load(Param("z").Len(), RDX)
-	Load(Param("table").Base(), RSI)
+	loadBase("z", RCX)
+	loadLen("z", RDX)
+	loadBase("table", RSI)
 	Load(Param("entries"), RBX)
 	Load(Param("index"), RDI)
 	MOVQ(RDX, R11)
@@ -68,8 +66,6 @@ func adxSelectColumns(words int, label func(string) string) {
 	for i, sum := range sums {
 		load(sum, adxWord(RCX, i*width))
 	}
-	for _, p := range []Register{RSI, RCX} {
-		ADDQ(Imm(uint64(8*words)), p)
-	}
+	adxAdvance(words, RSI, RCX)
 	SUBQ(Imm(uint64(words)), RDX)
 }

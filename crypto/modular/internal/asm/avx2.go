@@ -49,9 +49,9 @@ func avx2Kernels() {
 
 // span loads the start and the end of a slice.
 func span(name string, start, end Register) {
-	Load(Param(name).Base(), start)
-	Load(Param(name).Len(), end)
-	LEAQ(Mem{Base: start, Index: end, Scale: wordSize}, end)
+	loadBase(name, start)
+	loadLen(name, end)
+	skipWords(start, end, end)
 }
 
 // fill sets all lanes of a register to a value. It overwrites AX.
@@ -156,7 +156,7 @@ func splitDigit(digit Mem, low, high Register) {
 func mulAVX2() {
 	begin("mulAVX2", "func(t, x, y []uint64)",
 		"mulAVX2 adds x·y to the columns of t without carrying. x has digits, and y has limbs.")
-	Load(Param("t").Base(), RDI)
+	loadBase("t", RDI)
 	span("x", RSI, R8)
 	span("y", RBX, R9)
 	fill(1<<limbBits-1, Y14)
@@ -174,7 +174,7 @@ func mulAVX2() {
 // sqrAVX2 multiplies every limb by itself and by the doubles of the limbs below it.
 func sqrAVX2() {
 	begin("sqrAVX2", "func(t, x []uint64)", "sqrAVX2 adds x² to the columns of t without carrying. x has limbs.")
-	Load(Param("t").Base(), RDI)
+	loadBase("t", RDI)
 	span("x", RSI, R9)
 	avx2Blocks("sqrAVX2", RSI, R9, limbSize, func(b avx2Block) {
 		for s := range b.limbs {

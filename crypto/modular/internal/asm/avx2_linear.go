@@ -12,7 +12,7 @@ import (
 
 func unpackAVX2() {
 	begin("unpackAVX2", "func(z, x []uint64)", "unpackAVX2 sets z to the limbs of the digits x.")
-	Load(Param("z").Base(), RDI)
+	loadBase("z", RDI)
 	span("x", RSI, R8)
 	fill(1<<limbBits-1, Y14)
 	repeat("unpackAVX2_digit", RSI, R8, func() {
@@ -31,7 +31,7 @@ func carryAVX2() {
 	begin("carryAVX2", "func(z, t []uint64)",
 		"carryAVX2 sets the digits z to the value of the columns t, two for each digit.")
 	span("z", RDI, R8)
-	Load(Param("t").Base(), RSI)
+	loadBase("t", RSI)
 	fill(1<<(2*limbBits)-1, Y14)
 	VPXOR(Y0, Y0, Y0)
 	repeat("carryAVX2_digit", RDI, R8, func() {
@@ -86,9 +86,9 @@ func doubleAVX2() {
 func quotientAVX2() {
 	begin("quotientAVX2", "func(t, q, offset []uint64)",
 		"quotientAVX2 adds the digits of offset and of R-1-q to every second column of t.")
-	Load(Param("t").Base(), RDI)
+	loadBase("t", RDI)
 	span("q", RSI, R8)
-	Load(Param("offset").Base(), RBX)
+	loadBase("offset", RBX)
 	fill(1<<(2*limbBits)-1, Y14)
 	repeat("quotientAVX2_digit", RSI, R8, func() {
 		VPXOR(limb(RSI, 0), Y14, Y0)
@@ -151,7 +151,7 @@ func lookupAVX2() {
 	const groups = lookupEntries / 4
 	AllocLocal((groups + 1) * limbSize)
 	span("z", RDI, R8)
-	Load(Param("table").Base(), RBX)
+	loadBase("table", RBX)
 	LEAQ(Mem{Base: StackPointer, Disp: limbSize - 1}, RSI) // a mask for each group
 	ANDQ(I8(-limbSize), RSI)
 	order := func(bytes uint64, to Register) {

@@ -13,13 +13,13 @@ func transposeAVX2(name string, gather bool, doc ...string) {
 	begin(name, "func(pack []uint64, lanes int, a, b, c, d []uint64)", doc...)
 	var residues, rows []Mem
 	for i, r := range []Register{R8, R9, R10, RBX} {
-		Load(Param("abcd"[i:i+1]).Base(), r)
+		loadBase("abcd"[i:i+1], r)
 		residues = append(residues, Mem{Base: r, Index: RCX, Scale: wordSize})
 	}
-	Load(Param("pack").Base(), RSI)
+	loadBase("pack", RSI)
 	Load(Param("lanes"), RDX)
 	SHLQ(Imm(3), RDX)
-	Load(Param("a").Len(), R12)
+	loadLen("a", R12)
 	SUBQ(Imm(4), R12)
 	for _, base := range []Register{RDI, RAX} {
 		rows = append(rows, Mem{Base: base}, Mem{Base: base, Index: RDX, Scale: 1})

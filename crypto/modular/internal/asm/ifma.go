@@ -90,9 +90,20 @@ func finish() {
 	RET()
 }
 
+// loadBase loads the address of a parameter that is a slice, and returns the register.
+func loadBase(name string, to Register) Register { return Load(Param(name).Base(), to) }
+
+// loadLen loads the length of a parameter that is a slice, and returns the register.
+func loadLen(name string, to Register) Register { return Load(Param(name).Len(), to) }
+
+// skipWords sets sum to the address a number of words after base. It keeps the flags.
+func skipWords(base, words, sum Register) {
+	LEAQ(Mem{Base: base, Index: words, Scale: wordSize}, sum)
+}
+
 // repeat emits a loop. The body must advance the pointer, and the loop ends when the pointer
 // reaches the limit.
-func repeat(label string, pointer, limit Register, body func()) {
+func repeat(label string, pointer Register, limit Op, body func()) {
 	Label(label)
 	body()
 	CMPQ(pointer, limit)
@@ -102,6 +113,12 @@ func repeat(label string, pointer, limit Register, body func()) {
 func load(register func(int) Register, base Register) {
 	for i := range block {
 		VMOVDQU64(at(base, i), register(i))
+	}
+}
+
+func store(register func(int) Register, base Register) {
+	for i := range block {
+		VMOVDQU64(register(i), at(base, i))
 	}
 }
 
@@ -143,28 +160,20 @@ func pass(label string) {
 	})
 }
 
-func flush() {
-	for i := range block {
-		VMOVDQU64(column(i), at(columns(), i))
-	}
-}
+func flush() { store(column, columns()) }
 
 // productKernel multiplies all of y by one block of x at a time.
 func productKernel() {
 	begin("mulIFMA", "func(t []uint64, x []uint64, y []uint64)",
 		"mulIFMA adds x·y to the 2n columns of t without carrying. x and y have n digits, where n is a",
 		"positive multiple of 10. t must not overlap x or y.")
-	t := RDI
-	x := RSI
 	xEnd := R8
-	y := RBX
-	words := RCX
-	Load(Param("t").Base(), t)
-	Load(Param("x").Base(), x)
-	Load(Param("x").Len(), words)
-	Load(Param("y").Base(), y)
-	LEAQ(Mem{Base: x, Index: words, Scale: wordSize}, xEnd)
-	LEAQ(Mem{Base: y, Index: words, Scale: wordSize}, end())
+	t := loadBase("t", RDI)
+	x := loadBase("x", RSI)
+	words := loadLen("x", RCX)
+	y := loadBase("y", RBX)
+	skipWords(x, words, xEnd)
+	skipWords(y, words, end())
 	repeat("mulIFMA_row", x, xEnd, func() {
 		load(factor, x)
 		load(column, t)
@@ -183,13 +192,10 @@ func squareKernel() {
 	begin("sqrIFMA", "func(t []uint64, x []uint64)",
 		"sqrIFMA sets t to x² in 2n columns without carrying. The columns must be zero before. x has n",
 		"digits, where n is a positive multiple of 10. t must not overlap x.")
-	t := RDI
-	x := RSI
-	words := RCX
-	Load(Param("t").Base(), t)
-	Load(Param("x").Base(), x)
-	Load(Param("x").Len(), words)
-	LEAQ(Mem{Base: x, Index: words, Scale: wordSize}, end())
+	t := loadBase("t", RDI)
+	x := loadBase("x", RSI)
+	words := loadLen("x", RCX)
+	skipWords(x, words, end())
 	Label("sqrIFMA_row")
 	load(factor, x)
 	for i := 1; i <= block; i++ { // the lowest column contains only a square
@@ -216,8 +222,8 @@ func squareKernel() {
 // doubling doubles the columns of a square and adds the squares of the digits.
 func doubling() {
 	t, x := columns(), digits()
-	Load(Param("t").Base(), t)
-	Load(Param("x").Base(), x)
+	loadBase("t", t)
+	loadBase("x", x)
 	const unrolled = block / 2
 	repeat("sqrIFMA_double", x, end(), func() {
 		for i := range unrolled {
@@ -246,16 +252,13 @@ func reductionKernel() {
 		"reduceIFMA sets z to t/R mod m, below 2m. z and m have n digits, where n is a positive multiple",
 		"of 10. t has 2n columns, whose value is below R·m. Its lower half becomes the quotient q with",
 		"t + q·m = z·R, and its upper half is overwritten. It must not overlap the others.")
-	t := RDI
-	m := RBX
 	tEnd := R8
-	words := RCX
-	Load(Param("t").Base(), t)
-	Load(Param("m").Base(), m)
-	Load(Param("m").Len(), words)
+	t := loadBase("t", RDI)
+	m := loadBase("m", RBX)
+	words := loadLen("m", RCX)
 	Load(Param("k0"), R10)
-	LEAQ(Mem{Base: t, Index: words, Scale: wordSize}, tEnd)
-	LEAQ(Mem{Base: m, Index: words, Scale: wordSize}, end())
+	skipWords(t, words, tEnd)
+	skipWords(m, words, end())
 	VMOVDQU64(at(R10, 0), inverse())
 	broadcast(digitMask, mask())
 	repeat("reduceIFMA_row", t, tEnd, func() {
@@ -271,9 +274,7 @@ func reductionKernel() {
 		pass("reduceIFMA_pass")
 		Label("reduceIFMA_last")
 		flush()
-		for i := range block {
-			VMOVDQU64(factor(i), at(t, i))
-		}
+		store(factor, t)
 		move(blockSize, t)
 	})
 	carry(t)
@@ -305,11 +306,10 @@ func quotient(t Register, s int) {
 
 // carry propagates the carries of the n columns that t points to and stores the resulting digits.
 func carry(t Register) {
-	z := RSI
 	words := RCX
 	limit := R8
-	Load(Param("z").Base(), z)
-	LEAQ(Mem{Base: z, Index: words, Scale: wordSize}, limit)
+	z := loadBase("z", RSI)
+	skipWords(z, words, limit)
 	over := factor(0)
 	VPXORQ(over, over, over)
 	repeat("reduceIFMA_carry", z, limit, func() {
@@ -328,20 +328,16 @@ func quotientKernel() {
 	begin("quotientIFMA", "func(t []uint64, q []uint64, offset []uint64, shift *[8]uint64)",
 		"quotientIFMA sets t to t·2^shift + offset + R-1 - q without carrying. t has 2n columns, and q and",
 		"offset have n digits, where n is a positive multiple of 10.")
-	t := RDI
-	q := RSI
-	offset := RBX
-	words := RCX
 	limit := R8
 	by := factor(0)
-	Load(Param("t").Base(), t)
-	Load(Param("q").Base(), q)
-	Load(Param("q").Len(), words)
-	Load(Param("offset").Base(), offset)
+	t := loadBase("t", RDI)
+	q := loadBase("q", RSI)
+	words := loadLen("q", RCX)
+	offset := loadBase("offset", RBX)
 	Load(Param("shift"), R10)
 	VMOVDQU64(at(R10, 0), by)
 	broadcast(digitMask, mask())
-	LEAQ(Mem{Base: q, Index: words, Scale: wordSize}, limit)
+	skipWords(q, words, limit)
 	repeat("quotientIFMA_low", q, limit, func() {
 		for i := range block {
 			VMOVDQU64(at(q, i), stream())
@@ -354,7 +350,7 @@ func quotientKernel() {
 		}
 		move(blockSize, t, q, offset)
 	})
-	LEAQ(Mem{Base: t, Index: words, Scale: wordSize}, limit)
+	skipWords(t, words, limit)
 	repeat("quotientIFMA_high", t, limit, func() {
 		for i := range block {
 			VMOVDQU64(at(t, i), column(i))
@@ -372,22 +368,19 @@ func scaleKernel() {
 	begin("scaleIFMA", "func(z []uint64, y *[8]uint64, m []uint64, k0 *[8]uint64)",
 		"scaleIFMA sets z to z·y/2^52 mod m, below 2m, for digits y up to 2^51. z and m have n digits,",
 		"where n is a positive multiple of 10.")
-	z := RDI
 	upper := RSI
 	zEnd := R8
-	m := RBX
-	words := RCX
 	y := factor(0)
 	q := factor(1)
 	carry := factor(2)
 	sum := column(0)
-	Load(Param("z").Base(), z)
-	Load(Param("z").Len(), words)
+	z := loadBase("z", RDI)
+	words := loadLen("z", RCX)
 	Load(Param("y"), RDX)
-	Load(Param("m").Base(), m)
+	m := loadBase("m", RBX)
 	Load(Param("k0"), R10)
 	MOVQ(z, upper)
-	LEAQ(Mem{Base: z, Index: words, Scale: wordSize}, zEnd)
+	skipWords(z, words, zEnd)
 	VMOVDQU64(at(RDX, 0), y)
 	VMOVDQU64(at(R10, 0), inverse())
 	broadcast(digitMask, mask())

@@ -16,21 +16,17 @@ func remainderKernel() {
 		"remainderIFMA sets every vector of z to (z·weight + x)/2^104 modulo eight moduli, below 2^52.",
 		"For each vector, x has a number of 20 digits, the most significant one first. The table has",
 		"2^(52·i) for i from 19 to 0, the weight, the moduli m, which are below 2^51, and -1/m mod 2^52.")
-	z := RDI
 	zEnd := R8
-	x := RSI
-	table := RBX
-	words := RCX
 	low, high := vector, func(i int) Register { return vector(4 + i) }
 	power := func(i int) Register { return vector(8 + i) }
 	weight := vector(28)
 	digit := vector(29)
 	remainder := vector(30)
-	Load(Param("z").Base(), z)
-	Load(Param("z").Len(), words)
-	Load(Param("x").Base(), x)
-	Load(Param("table").Base(), table)
-	LEAQ(Mem{Base: z, Index: words, Scale: wordSize}, zEnd)
+	z := loadBase("z", RDI)
+	words := loadLen("z", RCX)
+	x := loadBase("x", RSI)
+	table := loadBase("table", RBX)
+	skipWords(z, words, zEnd)
 	broadcast(digitMask, mask())
 	for i := range run + 1 { // the last one is the weight
 		VMOVDQU64(at(table, i), power(i))
@@ -83,20 +79,17 @@ func divisibilityKernel() {
 		"divisibilityIFMA clears the bit 2^52 in the words of z that were multiples of a prime of their",
 		"lane, and sets it in all others. z has vectors of numbers below 2^52. The table has vectors with",
 		"1/p mod 2^52 and with 2^52-1 - ⌊(2^52-1)/p⌋, alternately, for one or more primes p in each lane.")
-	z := RDI
 	zEnd := R8
-	table := RBX
 	tableEnd := R9
-	words := RCX
 	number := column(0)
 	limit := column(1)
 	result := column(2)
-	Load(Param("z").Base(), z)
-	Load(Param("z").Len(), words)
-	LEAQ(Mem{Base: z, Index: words, Scale: wordSize}, zEnd)
-	Load(Param("table").Base(), table)
-	Load(Param("table").Len(), words)
-	LEAQ(Mem{Base: table, Index: words, Scale: wordSize}, tableEnd)
+	z := loadBase("z", RDI)
+	words := loadLen("z", RCX)
+	skipWords(z, words, zEnd)
+	table := loadBase("table", RBX)
+	loadLen("table", words)
+	skipWords(table, words, tableEnd)
 	broadcast(1<<64-1, ones())
 	repeat("divisibilityIFMA_number", z, zEnd, func() {
 		VMOVDQU64(at(z, 0), number)

@@ -13,18 +13,14 @@ func selectionKernel() {
 		"selectIFMA sets lane l of z to lane l of entry index[l] of the table, or to zero if that index is",
 		"out of range. It always reads the whole table, which has at least one entry. Entries have as many",
 		"words as z, whose number of digits is a positive multiple of 10.")
-	z := RSI
 	zEnd := R8
-	table := RBX
-	tableEnd := R9
-	size := RCX
-	Load(Param("z").Base(), z)
-	Load(Param("z").Len(), size)
-	Load(Param("table").Base(), table)
-	Load(Param("table").Len(), tableEnd)
+	z := loadBase("z", RSI)
+	size := loadLen("z", RCX)
+	table := loadBase("table", RBX)
+	tableEnd := loadLen("table", R9)
 	Load(Param("index"), RDX)
-	LEAQ(Mem{Base: z, Index: size, Scale: wordSize}, zEnd)
-	LEAQ(Mem{Base: table, Index: tableEnd, Scale: wordSize}, tableEnd)
+	skipWords(z, size, zEnd)
+	skipWords(table, tableEnd, tableEnd)
 	SHLQ(Imm(3), size)
 	VMOVDQU64(at(RDX, 0), wanted())
 	broadcast(1, one())
@@ -44,9 +40,7 @@ func selectionKernel() {
 			}
 			ADDQ(size, columns())
 		})
-		for i := range block {
-			VMOVDQU64(column(i), at(z, i))
-		}
+		store(column, z)
 		move(blockSize, z, table, tableEnd)
 	})
 	finish()
@@ -72,15 +66,12 @@ func lookupKernel() {
 		"lookupIFMA sets lane l of z to entry index[l], below 128, of a table with single residues: word",
 		"128·d+i is digit d of entry i. It always reads the whole table, which has as many digits as z, a",
 		"positive multiple of 10.")
-	z := RSI
 	zEnd := R8
-	table := RBX
-	size := RCX
-	Load(Param("z").Base(), z)
-	Load(Param("z").Len(), size)
-	Load(Param("table").Base(), table)
+	z := loadBase("z", RSI)
+	size := loadLen("z", RCX)
+	table := loadBase("table", RBX)
 	Load(Param("index"), RDX)
-	LEAQ(Mem{Base: z, Index: size, Scale: wordSize}, zEnd)
+	skipWords(z, size, zEnd)
 	VMOVDQU64(at(RDX, 0), wanted())
 	broadcast(1, one())
 	broadcast(1<<64-1, ones())
