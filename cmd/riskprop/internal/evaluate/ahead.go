@@ -104,7 +104,7 @@ func (r *report) summarizeAhead(results []result) {
 			}
 		}
 		if samples != nil {
-			r.NewMonth = append(r.NewMonth, step{name, estimate(samples)})
+			r.NewMonth = append(r.NewMonth, step{name, *estimate(samples)})
 		}
 	}
 }

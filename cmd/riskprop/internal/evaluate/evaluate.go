@@ -158,26 +158,24 @@ func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
 	}
 	r.summarize(results)
 	if o.grid() {
-		r.samples, err = o.measureGrid(ctx, u)
-		r.list()
+		r.networks, err = o.measureWorlds(ctx, u)
+		r.summarizeGrid()
 	}
 	return r, err
 }
 
 // tryAll calls try for each generated network.
 func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result, error) {
-	results := make([]result, o.seeds())
-	return results, each(ctx, o.seeds(), func(i int) error {
-		u.Show("%s network %d of %d", ui.Bar(i, o.seeds()), i+1, o.seeds())
+	return eachNetwork(ctx, u, "network", o.seeds(), func(i int) (result, error) {
 		_, d, err := o.generate(o.size(i))
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		_, earlier, err := o.generate(o.size(i + maxSeeds))
-		if err == nil {
-			results[i], err = o.try(ctx, d, earlier, o.size(i).Seed, noModel)
+		if err != nil {
+			return result{}, err
 		}
-		return err
+		return o.try(ctx, d, earlier, o.size(i).Seed, noModel)
 	})
 }
 
@@ -231,8 +229,7 @@ func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel
 	t := newTrial(d, seed)
 	own, err := d.train(ctx, seed)
 	t.model = own.results
-	rows := o.rows(cmp.Or(noModel, err) == nil)
-	r := result{outcomes: make([]outcome, len(rows)), noModel: cmp.Or(noModel, err)}
+	r := result{noModel: cmp.Or(noModel, err)}
 	past := own
 	if earlier != d {
 		past, err = earlier.train(ctx, seed)
@@ -243,23 +240,31 @@ func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel
 	if err != nil && o.History != "" {
 		return r, fmt.Errorf("--history: %w", err)
 	}
-	return r, each(ctx, len(rows), func(i int) error {
-		r.outcomes[i] = t.measure(rows[i])
-		return nil
+	rows := o.rows(r.noModel == nil)
+	r.outcomes, err = each(ctx, len(rows), func(i int) (outcome, error) { return t.measure(rows[i]), nil })
+	return r, err
+}
+
+// eachNetwork is [each] with a progress bar.
+func eachNetwork[T any](ctx context.Context, u *ui.UI, what string, n int, do func(i int) (T, error)) ([]T, error) {
+	return each(ctx, n, func(i int) (T, error) {
+		u.Show("%s %s %d of %d", ui.Bar(i, n), what, i+1, n)
+		return do(i)
 	})
 }
 
-// each calls do for 0 to n-1, on all processors.
-func each(ctx context.Context, n int, do func(i int) error) error {
+// each returns the results of do for 0 to n-1, computed on all processors.
+func each[T any](ctx context.Context, n int, do func(i int) (T, error)) ([]T, error) {
+	results := make([]T, n)
 	group, running := errgroup.WithContext(ctx)
 	group.SetLimit(runtime.GOMAXPROCS(0))
 	for i := 0; i < n && running.Err() == nil; i++ {
-		group.Go(func() error {
-			if running.Err() != nil {
-				return nil
+		group.Go(func() (err error) {
+			if running.Err() == nil {
+				results[i], err = do(i)
 			}
-			return do(i)
+			return err
 		})
 	}
-	return cmp.Or(group.Wait(), context.Cause(ctx))
+	return results, cmp.Or(group.Wait(), context.Cause(ctx))
 }

@@ -76,30 +76,20 @@ func (e *experiment) use(d *data, periods int) {
 	e.ledgers, e.joined = map[string][]*ledger.Ledger{ownFunds: d.Ledgers}, make(map[joinedKey][]*plain.Network)
 }
 
-// measureGrid measures networks of all worlds, and returns the qualities of each variant, sorted by
-// seed.
-func (o Options) measureGrid(ctx context.Context, u *ui.UI) (map[variant][]Quality, error) {
+// measureWorlds measures networks of all worlds, and returns their qualities, sorted by seed.
+func (o Options) measureWorlds(ctx context.Context, u *ui.UI) ([]qualities, error) {
 	worlds := exampledata.Worlds()
-	results := make([]map[variant]Quality, len(worlds)*o.seeds())
-	err := each(ctx, len(results), func(i int) error {
-		u.Show("%s grid: network %d of %d", ui.Bar(i, len(results)), i+1, len(results))
+	return eachNetwork(ctx, u, "grid: network", len(worlds)*o.seeds(), func(i int) (qualities, error) {
 		world := worlds[i/o.seeds()]
 		n, err := world.Generate(o.size(i % o.seeds()))
-		if err == nil {
-			results[i], err = (&experiment{network: n}).run(variants(world.Name))
+		if err != nil {
+			return nil, err
 		}
-		return err
+		return (&experiment{network: n}).run(variants(world.Name))
 	})
-	samples := make(map[variant][]Quality)
-	for _, result := range results {
-		for v, q := range result {
-			samples[v] = append(samples[v], q)
-		}
-	}
-	return samples, err
 }
 
-// measureGrid measures the data of a user. Variants of one period stand for all periods of the data.
+// measureGrid measures the data of a user. Variants of one period stand for all their periods.
 func (r *report) measureGrid(d *data) error {
 	e := &experiment{all: d.Periods()}
 	e.use(d, 1)
@@ -107,21 +97,18 @@ func (r *report) measureGrid(d *data) error {
 	for _, own := range d.labels {
 		r.layers = r.layers || own.layers(maps.Keys(own)) > 0
 	}
-	r.samples = make(map[variant][]Quality)
-	for v, q := range result {
-		r.samples[v] = []Quality{q}
-	}
-	r.list()
+	r.networks = []qualities{result}
+	r.summarizeGrid()
 	return err
 }
 
-// run measures some variants, each once.
-func (e *experiment) run(variants []variant) (map[variant]Quality, error) {
-	result := make(map[variant]Quality)
+// qualities has those of the variants that were measured on one network.
+type qualities map[variant]Quality
+
+// run measures some variants.
+func (e *experiment) run(variants []variant) (qualities, error) {
+	result := make(qualities)
 	for _, v := range variants {
-		if _, done := result[v]; done {
-			continue
-		}
 		q, err := e.measure(v)
 		if err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,9 +19,9 @@ import (
 // grouping has the figures of one way to group the alerts of a method, by the keys of
 // [groupFigures]. Those that do not apply are missing.
 type grouping struct {
-	Method  string              `json:"method"`
-	Rule    string              `json:"rule"`
-	Figures map[string]Estimate `json:"figures"`
+	Method  string               `json:"method"`
+	Rule    string               `json:"rule"`
+	Figures map[string]*Estimate `json:"figures"`
 }
 
 // groupFigure is a quotient of two sums of a [tally].
@@ -47,44 +48,40 @@ func groupFigures(t tally) []groupFigure {
 	}
 }
 
+// groupAll measures the cases of each network, by method.
+func (o Options) groupAll(ctx context.Context, u *ui.UI) ([]map[string]tallies, error) {
+	if o.Data == "" {
+		return eachNetwork(ctx, u, "network", o.seeds(), func(i int) (map[string]tallies, error) {
+			return o.groupGenerated(ctx, o.size(i))
+		})
+	}
+	d, err := readData(u, string(o.Data))
+	if err != nil {
+		return nil, err
+	}
+	return each(ctx, 1, func(int) (map[string]tallies, error) { return groupBoth(ctx, d, d, nil, o.Seed) })
+}
+
 // runGrouping measures the cases, and shows their table.
 func (o Options) runGrouping(ctx context.Context, u *ui.UI) error {
-	networks := make([]map[string]tallies, o.seeds()) // by method
-	measure := func(i int) (err error) {
-		u.Show("%s network %d of %d", ui.Bar(i, o.seeds()), i+1, o.seeds())
-		networks[i], err = o.groupGenerated(ctx, o.size(i))
-		return err
-	}
-	if o.Data != "" {
-		d, err := readData(u, string(o.Data))
-		if err != nil {
-			return err
-		}
-		networks, measure = networks[:1], func(int) (err error) {
-			networks[0], err = groupBoth(ctx, d, d, nil, o.Seed)
-			return err
-		}
-	}
-	if err := each(ctx, len(networks), measure); err != nil {
+	networks, err := o.groupAll(ctx, u)
+	if err != nil {
 		return err
 	}
 	var columns []grouping
 	for _, method := range []string{flow, neighbourhood} {
 		for rule, name := range groupRules {
-			g := grouping{method, name, make(map[string]Estimate)}
+			g := grouping{method, name, make(map[string]*Estimate)}
 			for i, f := range groupFigures(tally{}) {
-				var samples []float64
-				for _, n := range networks {
-					if ratio := groupFigures(n[method][rule])[i]; ratio.whole > 0 {
-						samples = append(samples, float64(ratio.part)/float64(ratio.whole))
-					}
-				}
-				if samples == nil {
+				e := estimate(samplesOf(networks, func(n map[string]tallies) (float64, bool) {
+					ratio := groupFigures(n[method][rule])[i]
+					return float64(ratio.part) / float64(ratio.whole), ratio.whole > 0
+				}))
+				if e == nil {
 					continue
 				}
-				e := estimate(samples)
 				if !f.percent {
-					e = Estimate{e.Mean / 100, e.Plus / 100}
+					e = &Estimate{e.Mean / 100, e.Plus / 100}
 				}
 				g.Figures[f.key] = e
 			}
@@ -106,15 +103,11 @@ func showGrouping(u *ui.UI, columns []grouping) {
 	t.Add(methods...)
 	t.Add(names...)
 	for _, f := range groupFigures(tally{}) {
-		cells, applies := []string{f.text}, false
+		cells := []string{f.text}
 		for _, g := range columns {
-			cell := ""
-			if e, found := g.Figures[f.key]; found {
-				cell, applies = interval(&e), true
-			}
-			cells = append(cells, cell)
+			cells = append(cells, interval(g.Figures[f.key]))
 		}
-		if applies {
+		if cmp.Or(cells[1:]...) != "" {
 			t.Add(cells...)
 		}
 	}

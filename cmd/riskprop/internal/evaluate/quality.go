@@ -72,13 +72,26 @@ type Estimate struct {
 	Plus float64 `json:"plus_minus,omitempty"` // 0 for a single sample
 }
 
-// estimate returns the mean of some samples.
-func estimate(samples []float64) Estimate {
-	if len(samples) == 1 {
-		return Estimate{Mean: 100 * samples[0]}
+// samplesOf returns a figure of each network that has it.
+func samplesOf[N any](networks []N, figure func(N) (float64, bool)) (samples []float64) {
+	for _, n := range networks {
+		if x, ok := figure(n); ok {
+			samples = append(samples, x)
+		}
+	}
+	return samples
+}
+
+// estimate returns the mean of some samples, or nil if there are none.
+func estimate(samples []float64) *Estimate {
+	switch len(samples) {
+	case 0:
+		return nil
+	case 1:
+		return &Estimate{Mean: 100 * samples[0]}
 	}
 	n := float64(len(samples))
 	mean, deviation := stat.MeanStdDev(samples, nil)
 	student := distuv.StudentsT{Sigma: 1, Nu: n - 1}.Quantile(0.975)
-	return Estimate{100 * mean, 100 * student * stat.StdErr(deviation, n)}
+	return &Estimate{100 * mean, 100 * student * stat.StdErr(deviation, n)}
 }

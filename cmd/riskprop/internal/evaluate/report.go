@@ -24,11 +24,11 @@ type report struct {
 
 	Matching map[string][]analysis.Match `json:"matching,omitempty"` // of a user's data
 
-	options Options
-	noModel error // why the rows of the model are missing
-	periods int   // of a user's data
-	layers  bool  // the labels tell for which launderers no bank has seen cash
-	samples map[variant][]Quality
+	options  Options
+	noModel  error       // why the rows of the model are missing
+	periods  int         // of a user's data
+	layers   bool        // the labels tell for which launderers no bank has seen cash
+	networks []qualities // of the grid
 }
 
 // figure has the quality of one variant, in percent.
@@ -41,27 +41,24 @@ type figure struct {
 	Withheld  Estimate `json:"accounts_withheld"`
 }
 
-// values returns one measure of all samples.
-func values(samples []Quality, measure int) []float64 {
-	list := make([]float64, len(samples))
-	for i, q := range samples {
-		list[i] = q[measure]
-	}
-	return list
+// values returns one measure of a variant, on all networks that have it.
+func (r *report) values(v variant, measure int) []float64 {
+	return samplesOf(r.networks, func(n qualities) (float64, bool) {
+		q, measured := n[v]
+		return q[measure], measured
+	})
 }
 
-// list lists the variants that were measured.
-func (r *report) list() {
-	seen := make(map[variant]bool)
+// summarizeGrid sets the figures of the variants that were measured.
+func (r *report) summarizeGrid() {
 	for _, w := range exampledata.Worlds() {
 		for _, v := range variants(w.Name) {
-			if seen[v] || r.samples[v] == nil {
+			if r.values(v, Precision) == nil {
 				continue
 			}
-			seen[v] = true
 			var e [measures]Estimate
 			for measure := range e {
-				e[measure] = estimate(values(r.samples[v], measure))
+				e[measure] = *estimate(r.values(v, measure))
 			}
 			f := figure{v, e[Precision], e[Average], e[First], e[Layers], e[Withheld]}
 			if r.Data != "" {
@@ -74,14 +71,14 @@ func (r *report) list() {
 
 // joint returns one measure of a joint propagation for each seed.
 func (r *report) joint(world string, s Setting, measure int) []float64 {
-	return values(r.samples[variant{world, Joint, s}], measure)
+	return r.values(variant{world, Joint, s}, measure)
 }
 
 // alone returns one measure for each seed, where every bank is alone. Of the two ways to treat
 // income from other banks, it takes the one that is better for this measure.
 func (r *report) alone(world string, s Setting, measure int) []float64 {
-	ignore := values(r.samples[variant{world, AloneIgnore, s}], measure)
-	income := values(r.samples[variant{world, AloneIncome, s}], measure)
+	ignore := r.values(variant{world, AloneIgnore, s}, measure)
+	income := r.values(variant{world, AloneIncome, s}, measure)
 	if estimate(income).Mean > estimate(ignore).Mean {
 		return income
 	}
@@ -112,7 +109,7 @@ func (r display) showGrid() {
 }
 
 // cell shows samples with their interval.
-func cell(samples []float64) string { return interval(new(estimate(samples))) }
+func cell(samples []float64) string { return interval(estimate(samples)) }
 
 // columns returns the names of the measures that are shown, which are the first ones.
 func (r *report) columns() []string {
@@ -133,7 +130,7 @@ func (r display) showRules() {
 		}
 		t.Add(cells...)
 	}
-	add([]string{"(initial score)", "", "", ""}, func(m int) []float64 { return values(r.samples[initial(base())], m) })
+	add([]string{"(initial score)", "", "", ""}, func(m int) []float64 { return r.values(initial(base()), m) })
 	for _, s := range compared() {
 		alone := func(m int) []float64 { return r.alone(base(), s, m) }
 		joint := func(m int) []float64 { return r.joint(base(), s, m) }
@@ -199,7 +196,7 @@ func (r display) showWorlds() {
 	t.Add("scenario", "initial score", "reference", "own funds: alone", "joint", "gain", "no wages: joint")
 	for _, w := range exampledata.Worlds() {
 		alone, joint := r.alone(w.Name, suggested, Precision), r.joint(w.Name, suggested, Precision)
-		t.Add(w.Text, cell(values(r.samples[initial(w.Name)], Precision)), cell(r.joint(w.Name, classic, Precision)),
+		t.Add(w.Text, cell(r.values(initial(w.Name), Precision)), cell(r.joint(w.Name, classic, Precision)),
 			cell(alone), cell(joint), cell(minus(joint, alone)), cell(r.joint(w.Name, wageless, Precision)))
 	}
 	r.Table(t)

@@ -41,9 +41,10 @@ func (r *report) summarize(results []result) {
 	for i, row := range r.options.rows(r.noModel == nil) {
 		var e [figures]*Estimate
 		for figure := range e {
-			if samples := samplesOf(results, i, figure); samples != nil {
-				e[figure] = new(estimate(samples))
-			}
+			e[figure] = estimate(samplesOf(results, func(one result) (float64, bool) {
+				x := one.outcomes[i][figure]
+				return x, !math.IsNaN(x)
+			}))
 		}
 		r.Rows = append(r.Rows, line{row, e[alone], e[joint], int(math.Round(meanOf(e[dominant]) / 100)),
 			e[recovered], e[guessed], e[correlation], e[initialRecovered], e[initialGuessed],
@@ -52,16 +53,6 @@ func (r *report) summarize(results []result) {
 			best, r.BestList = meanOf(e[alone]), row.Method
 		}
 	}
-}
-
-// samplesOf returns a figure of a row, on all networks that have it.
-func samplesOf(results []result, row, figure int) (samples []float64) {
-	for _, one := range results {
-		if x := one.outcomes[row][figure]; !math.IsNaN(x) {
-			samples = append(samples, x)
-		}
-	}
-	return samples
 }
 
 func meanOf(e *Estimate) float64 { return cmp.Or(e, new(Estimate)).Mean }
@@ -93,7 +84,7 @@ func (r display) show() {
 	if r.options.Sweep {
 		r.showSweep()
 	}
-	if r.samples != nil {
+	if r.networks != nil {
 		r.showGrid()
 	}
 }

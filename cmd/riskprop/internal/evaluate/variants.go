@@ -1,6 +1,10 @@
 package evaluate
 
-import "riskprop/exampledata"
+import (
+	"slices"
+
+	"riskprop/exampledata"
+)
 
 // base is the world of the tables that compare rules and settings.
 func base() string { return exampledata.Worlds()[0].Name }
@@ -41,32 +45,36 @@ func initial(world string) variant {
 	return variant{world, Initial, Setting{Rules: reference, Periods: 1}}
 }
 
-// variants returns what is measured in a world, sorted by periods. Some variants occur twice.
+// variants returns what is measured in a world, each once, sorted by periods.
 func variants(world string) []variant {
 	list := []variant{initial(world)}
-	alone := func(s Setting) { list = append(list, variant{world, AloneIgnore, s}, variant{world, AloneIncome, s}) }
-	joint := func(s Setting) { list = append(list, variant{world, Joint, s}) }
-	if world != base() {
-		alone(suggested)
-		for _, s := range []Setting{classic, suggested, wageless} {
-			joint(s)
+	add := func(s Setting, views ...View) {
+		for _, view := range views {
+			if v := (variant{world, view, s}); !slices.Contains(list, v) {
+				list = append(list, v)
+			}
 		}
+	}
+	if world != base() {
+		add(suggested, AloneIgnore, AloneIncome)
+		add(classic, Joint)
+		add(suggested, Joint)
+		add(wageless, Joint)
 		return list
 	}
 	for _, s := range compared() {
-		alone(s)
-		joint(s)
+		add(s, AloneIgnore, AloneIncome, Joint)
 	}
 	for _, least := range minSources {
 		s := suggested
 		s.MinSources = least
-		joint(s)
+		add(s, Joint)
 	}
 	for _, periods := range grid.periods {
 		for _, name := range grid.rules {
 			for _, delta := range grid.deltas {
 				for _, iterations := range grid.iterations {
-					joint(setting(name, delta, iterations, periods))
+					add(setting(name, delta, iterations, periods), Joint)
 				}
 			}
 		}
