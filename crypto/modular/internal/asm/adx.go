@@ -73,6 +73,8 @@ func adxBegin(name, signature string, doc ...string) *adxKernel {
 
 func (k *adxKernel) label(name string) string { return k.name + "_" + name }
 
+func (k *adxKernel) ref(name string) LabelRef { return LabelRef(k.label(name)) }
+
 // adxProduct is the product of the digit in DX with some words. It is added to a window, and the
 // carry goes to the separate register top. That can be the register of the lowest column, which is
 // complete after the first word.
@@ -118,7 +120,7 @@ func (k *adxKernel) step(w []Register, i int, next Op) {
 
 // steps emits block steps for the stream from DI to its end.
 func (k *adxKernel) steps(first int) {
-	JMP(LabelRef(k.label("more8")))
+	JMP(k.ref("more8"))
 	adxAlign()
 	Label(k.label("steps8"))
 	MOVQ(adxWord(RDI, 0), RDX)
@@ -132,8 +134,8 @@ func (k *adxKernel) steps(first int) {
 	adxAdvance(adxBlock, RDI, RCX)
 	Label(k.label("more8"))
 	CMPQ(RDI, k.end8)
-	JNE(LabelRef(k.label("steps8")))
-	JMP(LabelRef(k.label("more1")))
+	JNE(k.ref("steps8"))
+	JMP(k.ref("more1"))
 	Label(k.label("steps1"))
 	w := adxWindow(first)
 	MOVQ(adxWord(RDI, 0), RDX)
@@ -146,7 +148,7 @@ func (k *adxKernel) steps(first int) {
 	adxAdvance(1, RDI, RCX)
 	Label(k.label("more1"))
 	CMPQ(RDI, k.end)
-	JNE(LabelRef(k.label("steps1")))
+	JNE(k.ref("steps1"))
 }
 
 // adxAlign starts a new cache line of code, which makes the following loops up to six percent
@@ -159,7 +161,7 @@ func (k *adxKernel) row() {
 	XORQ(R8, R8)
 	MOVQ(R12, R10)
 	SHRQ(Imm(3), R10)
-	JZ(LabelRef(k.label("row1")))
+	JZ(k.ref("row1"))
 	Label(k.label("row8s"))
 	XORQ(R11, R11)
 	for i := range adxBlock {
@@ -176,11 +178,11 @@ func (k *adxKernel) row() {
 	ADOXQ(R11, R8)
 	adxAdvance(adxBlock, RDI, RCX)
 	DECQ(R10)
-	JNZ(LabelRef(k.label("row8s")))
+	JNZ(k.ref("row8s"))
 	Label(k.label("row1"))
 	MOVQ(R12, R10)
 	ANDQ(Imm(adxBlock-1), R10)
-	JZ(LabelRef(k.label("rowEnd")))
+	JZ(k.ref("rowEnd"))
 	Label(k.label("row1s"))
 	XORQ(R11, R11)
 	MULXQ(adxWord(RDI, 0), RAX, R9)
@@ -192,7 +194,7 @@ func (k *adxKernel) row() {
 	ADOXQ(R11, R8)
 	adxAdvance(1, RDI, RCX)
 	DECQ(R10)
-	JNZ(LabelRef(k.label("row1s")))
+	JNZ(k.ref("row1s"))
 	Label(k.label("rowEnd"))
 }
 
@@ -218,18 +220,18 @@ func (k *adxKernel) digits(pointer Register, several int, do func(digits int)) {
 	ANDQ(I8(-8*several), RDX)
 	ADDQ(pointer, RDX)
 	MOVQ(RDX, k.end8)
-	JMP(LabelRef(k.label("several")))
+	JMP(k.ref("several"))
 	Label(k.label("manyDigits"))
 	do(several)
 	Label(k.label("several"))
 	CMPQ(pointer, k.end8)
-	JNE(LabelRef(k.label("manyDigits")))
-	JMP(LabelRef(k.label("rest")))
+	JNE(k.ref("manyDigits"))
+	JMP(k.ref("rest"))
 	Label(k.label("oneDigit"))
 	do(1)
 	Label(k.label("rest"))
 	CMPQ(pointer, k.end)
-	JNE(LabelRef(k.label("oneDigit")))
+	JNE(k.ref("oneDigit"))
 }
 
 func adxKernels() {

@@ -73,7 +73,7 @@ func joinADX() {
 	loadBase("t", RCX)
 	loadBase("p", RDI)
 	loadLen("p", RBX)
-	Load(Param("subtract"), RDX)
+	loadValue("subtract", RDX)
 	SHLQ(Imm(2), RBX) // half the digits in bytes
 	LEAQ(Mem{Base: RCX, Index: RBX, Scale: 1}, RAX)
 	MOVQ(RAX, end)

@@ -34,18 +34,17 @@ func mulADX() {
 	CMPQ(RSI, k.blockEnd)
 	JE(LabelRef("mulADX_end"))
 
-	Label("mulADX_blocks")
-	for _, w := range adxWindow(0) {
-		XORQ(w, w)
-	}
-	k.steps(0)
-	adxStore(adxWindow(0))
-	SUBQ(k.bytes, RCX)
-	adxAdvance(adxBlock, RCX)
-	MOVQ(k.start, RDI)
-	adxAdvance(adxBlock, RSI)
-	CMPQ(RSI, k.blockEnd)
-	JNE(LabelRef("mulADX_blocks"))
+	repeat("mulADX_blocks", RSI, k.blockEnd, func() {
+		for _, w := range adxWindow(0) {
+			XORQ(w, w)
+		}
+		k.steps(0)
+		adxStore(adxWindow(0))
+		SUBQ(k.bytes, RCX)
+		adxAdvance(adxBlock, RCX)
+		MOVQ(k.start, RDI)
+		adxAdvance(adxBlock, RSI)
+	})
 	Label("mulADX_end")
 	RET()
 }
@@ -57,7 +56,7 @@ func (k *adxKernel) clearColumns() {
 	Label(k.label("clear"))
 	MOVQ(RAX, Mem{Base: RCX, Index: RBX, Scale: 8, Disp: -8})
 	DECQ(RBX)
-	JNZ(LabelRef(k.label("clear")))
+	JNZ(k.ref("clear"))
 }
 
 // triangle adds the products of all pairs of different digits of the block at SI to the columns at
@@ -132,18 +131,17 @@ func sqrADX() {
 	SUBQ(Imm(8), RCX)
 	MOVQ(k.end, RAX)
 	MOVQ(RAX, k.end8)
-	Label("sqrADX_block")
-	MOVQ(RCX, k.blockEnd)
-	k.triangle()
-	adxAdvance(adxBlock, RCX)
-	LEAQ(adxWord(RSI, adxBlock), RDI)
-	k.steps(adxBlock - 1)
-	adxStore(adxWindow(adxBlock - 1))
-	MOVQ(k.blockEnd, RCX)
-	adxAdvance(2*adxBlock, RCX)
-	adxAdvance(adxBlock, RSI)
-	CMPQ(RSI, k.end)
-	JNE(LabelRef("sqrADX_block"))
+	repeat("sqrADX_block", RSI, k.end, func() {
+		MOVQ(RCX, k.blockEnd)
+		k.triangle()
+		adxAdvance(adxBlock, RCX)
+		LEAQ(adxWord(RSI, adxBlock), RDI)
+		k.steps(adxBlock - 1)
+		adxStore(adxWindow(adxBlock - 1))
+		MOVQ(k.blockEnd, RCX)
+		adxAdvance(2*adxBlock, RCX)
+		adxAdvance(adxBlock, RSI)
+	})
 
 	// Double them and add the squares of the digits.
 	Label("sqrADX_diagonal")

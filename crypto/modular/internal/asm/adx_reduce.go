@@ -12,7 +12,7 @@ func reduceADX() {
 		"The lower half of t becomes the quotient q with t + q·m = z·R or (z+m)·R, and its upper half is",
 		"overwritten. t must not overlap the others.")
 	k0, carry := AllocLocal(8), AllocLocal(8)
-	Load(Param("k0"), RAX)
+	loadValue("k0", RAX)
 	MOVQ(RAX, k0)
 	loadBase("t", RCX)
 	loadBase("m", RDI)
@@ -44,22 +44,21 @@ func reduceADX() {
 	CMPQ(RSI, k.blockEnd)
 	JE(LabelRef("reduceADX_subtract"))
 
-	Label("reduceADX_blocks")
-	k.quotients(k0)
-	LEAQ(adxWord(RSI, adxBlock), RCX)
-	adxAdvance(adxBlock, RDI)
-	k.steps(0)
-	MOVQ(carry, RAX)
-	ADDQ(RAX, RAX)
-	for i, r := range adxWindow(0) {
-		ADCQ(r, adxWord(RCX, i))
-	}
-	SBBQ(RAX, RAX)
-	MOVQ(RAX, carry)
-	MOVQ(k.start, RDI)
-	adxAdvance(adxBlock, RSI)
-	CMPQ(RSI, k.blockEnd)
-	JNE(LabelRef("reduceADX_blocks"))
+	repeat("reduceADX_blocks", RSI, k.blockEnd, func() {
+		k.quotients(k0)
+		LEAQ(adxWord(RSI, adxBlock), RCX)
+		adxAdvance(adxBlock, RDI)
+		k.steps(0)
+		MOVQ(carry, RAX)
+		ADDQ(RAX, RAX)
+		for i, r := range adxWindow(0) {
+			ADCQ(r, adxWord(RCX, i))
+		}
+		SBBQ(RAX, RAX)
+		MOVQ(RAX, carry)
+		MOVQ(k.start, RDI)
+		adxAdvance(adxBlock, RSI)
+	})
 
 	// SI points to the result, which is R or more if there is a carry.
 	Label("reduceADX_subtract")

@@ -15,8 +15,8 @@ func selectADX() {
 	loadBase("z", RCX)
 	loadLen("z", RDX)
 	loadBase("table", RSI)
-	Load(Param("entries"), RBX)
-	Load(Param("index"), RDI)
+	loadValue("entries", RBX)
+	loadValue("index", RDI)
 	MOVQ(RDX, R11)
 	SHLQ(Imm(3), R11) // bytes in an entry
 	for _, words := range []int{16, 4, 1} {

@@ -203,7 +203,7 @@ func reduceAVX2() {
 	ADDQ(RBX, R8)
 	MOVQ(RDI, RSI)
 	MOVQ(RDI, R10)
-	Load(Param("k0"), RAX)
+	loadValue("k0", RAX)
 	VMOVDQU(limb(RAX, 0), Y15)
 	fill(1<<limbBits-1, Y14)
 	avx2Blocks("reduceAVX2", RSI, R8, limbSize, func(b avx2Block) {

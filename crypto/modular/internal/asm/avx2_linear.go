@@ -110,7 +110,7 @@ func selectAVX2() {
 	span("table", RBX, R9)
 	MOVQ(R8, RCX)
 	SUBQ(RDI, RCX)
-	Load(Param("index"), RAX)
+	loadValue("index", RAX)
 	VMOVDQU(limb(RAX, 0), Y15)
 	fill(1, Y14)
 	for _, digits := range []int{8, 1} {
@@ -162,7 +162,7 @@ func lookupAVX2() {
 	order(0x0604020006040200, Y10) // from lanes to both halves
 	order(0x0703060205010400, Y11) // from halves to lanes
 	fill(1, Y14)
-	Load(Param("index"), RAX)
+	loadValue("index", RAX)
 	VMOVDQU(limb(RAX, 0), Y0)
 	VPERMD(Y0, Y10, Y15)
 	VPSRLQ(Imm(2), Y0, Y0)

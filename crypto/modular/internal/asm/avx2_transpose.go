@@ -17,7 +17,7 @@ func transposeAVX2(name string, gather bool, doc ...string) {
 		residues = append(residues, Mem{Base: r, Index: RCX, Scale: wordSize})
 	}
 	loadBase("pack", RSI)
-	Load(Param("lanes"), RDX)
+	loadValue("lanes", RDX)
 	SHLQ(Imm(3), RDX)
 	loadLen("a", R12)
 	SUBQ(Imm(4), R12)

@@ -54,15 +54,19 @@ func modulus(i int) Register { return vector(2*block + i) }
 
 // stream holds the current digit of the stream. It shares a register with modulus, which is not
 // needed at the same time.
-func stream() Register { return Z20 }
+var stream = Z20
 
-func inverse() Register { return Z30 } // -1/m mod 2^52
-func mask() Register    { return Z31 } // the bits of a digit
+var (
+	inverse = Z30 // -1/m mod 2^52
+	mask    = Z31 // the bits of a digit
+)
 
 // These general registers are used by all kernels. The others are assigned by each kernel.
-func columns() Register { return RAX } // the columns that the current stream adds to
-func digits() Register  { return RDX } // the digits of a stream
-func end() Register     { return R9 }  // the end of a stream
+var (
+	columns = RAX // the columns that the current stream adds to
+	digits  = RDX // the digits of a stream
+	end     = R9  // the end of a stream
+)
 
 // at returns digit i of those that a register points to.
 func at(base Register, i int) Mem { return Mem{Base: base, Disp: vectorSize * i} }
@@ -89,6 +93,9 @@ func finish() {
 	VZEROUPPER()
 	RET()
 }
+
+// loadValue loads a parameter that is a number or a pointer.
+func loadValue(name string, to Register) { Load(Param(name), to) }
 
 // loadBase loads the address of a parameter that is a slice, and returns the register.
 func loadBase(name string, to Register) Register { return Load(Param(name).Base(), to) }
@@ -147,20 +154,20 @@ func step(base Register, s, count int, digit Op) {
 	}
 }
 
-// pass multiplies the digits from digits() to end(), at least ten, by the factors and adds the
-// products to the columns from columns() on. The first ten of these columns must be in registers.
-// In the end the last ten are in registers, and columns() points to them.
+// pass multiplies the digits from digits to end, at least ten, by the factors and adds the
+// products to the columns from columns on. The first ten of these columns must be in registers.
+// In the end the last ten are in registers, and columns points to them.
 func pass(label string) {
-	repeat(label, digits(), end(), func() {
+	repeat(label, digits, end, func() {
 		for s := range block {
-			VMOVDQU64(at(digits(), s), stream())
-			step(columns(), s, block, stream())
+			VMOVDQU64(at(digits, s), stream)
+			step(columns, s, block, stream)
 		}
-		move(blockSize, digits(), columns())
+		move(blockSize, digits, columns)
 	})
 }
 
-func flush() { store(column, columns()) }
+func flush() { store(column, columns) }
 
 // productKernel multiplies all of y by one block of x at a time.
 func productKernel() {
@@ -173,12 +180,12 @@ func productKernel() {
 	words := loadLen("x", RCX)
 	y := loadBase("y", RBX)
 	skipWords(x, words, xEnd)
-	skipWords(y, words, end())
+	skipWords(y, words, end)
 	repeat("mulIFMA_row", x, xEnd, func() {
 		load(factor, x)
 		load(column, t)
-		MOVQ(t, columns())
-		MOVQ(y, digits())
+		MOVQ(t, columns)
+		MOVQ(y, digits)
 		pass("mulIFMA_pass")
 		flush()
 		move(blockSize, x, t)
@@ -195,7 +202,7 @@ func squareKernel() {
 	t := loadBase("t", RDI)
 	x := loadBase("x", RSI)
 	words := loadLen("x", RCX)
-	skipWords(x, words, end())
+	skipWords(x, words, end)
 	Label("sqrIFMA_row")
 	load(factor, x)
 	for i := 1; i <= block; i++ { // the lowest column contains only a square
@@ -204,11 +211,11 @@ func squareKernel() {
 	for s := 1; s < block; s++ {
 		step(t, s, s, factor(s))
 	}
-	LEAQ(Mem{Base: t, Disp: blockSize}, columns())
+	LEAQ(Mem{Base: t, Disp: blockSize}, columns)
 	move(blockSize, x)
-	CMPQ(x, end())
+	CMPQ(x, end)
 	JEQ(LabelRef("sqrIFMA_last"))
-	MOVQ(x, digits())
+	MOVQ(x, digits)
 	pass("sqrIFMA_pass")
 	flush()
 	move(2*blockSize, t)
@@ -221,11 +228,11 @@ func squareKernel() {
 
 // doubling doubles the columns of a square and adds the squares of the digits.
 func doubling() {
-	t, x := columns(), digits()
+	t, x := columns, digits
 	loadBase("t", t)
 	loadBase("x", x)
 	const unrolled = block / 2
-	repeat("sqrIFMA_double", x, end(), func() {
+	repeat("sqrIFMA_double", x, end, func() {
 		for i := range unrolled {
 			low := column(2 * i)
 			high := column(2*i + 1)
@@ -256,20 +263,20 @@ func reductionKernel() {
 	t := loadBase("t", RDI)
 	m := loadBase("m", RBX)
 	words := loadLen("m", RCX)
-	Load(Param("k0"), R10)
+	loadValue("k0", R10)
 	skipWords(t, words, tEnd)
-	skipWords(m, words, end())
-	VMOVDQU64(at(R10, 0), inverse())
-	broadcast(digitMask, mask())
+	skipWords(m, words, end)
+	VMOVDQU64(at(R10, 0), inverse)
+	broadcast(digitMask, mask)
 	repeat("reduceIFMA_row", t, tEnd, func() {
 		load(modulus, m)
 		load(column, t)
 		for s := range block {
 			quotient(t, s)
 		}
-		LEAQ(Mem{Base: t, Disp: blockSize}, columns())
-		LEAQ(Mem{Base: m, Disp: blockSize}, digits())
-		CMPQ(digits(), end())
+		LEAQ(Mem{Base: t, Disp: blockSize}, columns)
+		LEAQ(Mem{Base: m, Disp: blockSize}, digits)
+		CMPQ(digits, end)
 		JEQ(LabelRef("reduceIFMA_last"))
 		pass("reduceIFMA_pass")
 		Label("reduceIFMA_last")
@@ -289,8 +296,8 @@ func reductionKernel() {
 func quotient(t Register, s int) {
 	q, lowest := factor(s), column(s)
 	VPXORQ(q, q, q)
-	VPMADD52LUQ(inverse(), lowest, q)
-	VPADDQ(mask(), lowest, lowest)
+	VPMADD52LUQ(inverse, lowest, q)
+	VPADDQ(mask, lowest, lowest)
 	VPSRLQ(Imm(52), lowest, lowest)
 	VPMADD52LUQ(modulus(1), q, column(s+1))
 	VPMADD52HUQ(modulus(0), q, lowest)
@@ -316,7 +323,7 @@ func carry(t Register) {
 		for i := range block {
 			VPADDQ(at(t, i), over, column(i))
 			VPSRLQ(Imm(52), column(i), over)
-			VPANDQ(mask(), column(i), column(i))
+			VPANDQ(mask, column(i), column(i))
 			VMOVDQU64(column(i), at(z, i))
 		}
 		move(blockSize, t, z)
@@ -334,18 +341,18 @@ func quotientKernel() {
 	q := loadBase("q", RSI)
 	words := loadLen("q", RCX)
 	offset := loadBase("offset", RBX)
-	Load(Param("shift"), R10)
+	loadValue("shift", R10)
 	VMOVDQU64(at(R10, 0), by)
-	broadcast(digitMask, mask())
+	broadcast(digitMask, mask)
 	skipWords(q, words, limit)
 	repeat("quotientIFMA_low", q, limit, func() {
 		for i := range block {
-			VMOVDQU64(at(q, i), stream())
-			VPXORQ(mask(), stream(), stream())
-			VPADDQ(at(offset, i), stream(), stream())
+			VMOVDQU64(at(q, i), stream)
+			VPXORQ(mask, stream, stream)
+			VPADDQ(at(offset, i), stream, stream)
 			VMOVDQU64(at(t, i), column(i))
 			VPSLLVQ(by, column(i), column(i))
-			VPADDQ(stream(), column(i), column(i))
+			VPADDQ(stream, column(i), column(i))
 			VMOVDQU64(column(i), at(t, i))
 		}
 		move(blockSize, t, q, offset)
@@ -376,40 +383,40 @@ func scaleKernel() {
 	sum := column(0)
 	z := loadBase("z", RDI)
 	words := loadLen("z", RCX)
-	Load(Param("y"), RDX)
+	loadValue("y", RDX)
 	m := loadBase("m", RBX)
-	Load(Param("k0"), R10)
+	loadValue("k0", R10)
 	MOVQ(z, upper)
 	skipWords(z, words, zEnd)
 	VMOVDQU64(at(RDX, 0), y)
-	VMOVDQU64(at(R10, 0), inverse())
-	broadcast(digitMask, mask())
+	VMOVDQU64(at(R10, 0), inverse)
+	broadcast(digitMask, mask)
 	// next loads the next digit and that of the modulus.
 	next := func() {
-		VMOVDQU64(at(upper, 0), stream())
+		VMOVDQU64(at(upper, 0), stream)
 		VMOVDQU64(at(m, 0), modulus(1))
 		move(vectorSize, upper, m)
 	}
 	high := func() {
 		VPXORQ(sum, sum, sum)
-		VPMADD52HUQ(y, stream(), sum)
+		VPMADD52HUQ(y, stream, sum)
 		VPMADD52HUQ(q, modulus(1), sum)
 	}
 	next()
 	VPXORQ(carry, carry, carry)
-	VPMADD52LUQ(y, stream(), carry)
+	VPMADD52LUQ(y, stream, carry)
 	VPXORQ(q, q, q)
-	VPMADD52LUQ(inverse(), carry, q)
-	VPADDQ(mask(), carry, carry) // see quotient
+	VPMADD52LUQ(inverse, carry, q)
+	VPADDQ(mask, carry, carry) // see quotient
 	VPSRLQ(Imm(52), carry, carry)
 	high()
 	repeat("scaleIFMA_digit", upper, zEnd, func() {
 		next()
-		VPMADD52LUQ(y, stream(), sum)
+		VPMADD52LUQ(y, stream, sum)
 		VPMADD52LUQ(q, modulus(1), sum)
 		VPADDQ(carry, sum, sum)
 		VPSRLQ(Imm(52), sum, carry)
-		VPANDQ(mask(), sum, sum)
+		VPANDQ(mask, sum, sum)
 		VMOVDQU64(sum, at(z, 0))
 		move(vectorSize, z)
 		high()

@@ -27,7 +27,7 @@ func remainderKernel() {
 	x := loadBase("x", RSI)
 	table := loadBase("table", RBX)
 	skipWords(z, words, zEnd)
-	broadcast(digitMask, mask())
+	broadcast(digitMask, mask)
 	for i := range run + 1 { // the last one is the weight
 		VMOVDQU64(at(table, i), power(i))
 	}
@@ -57,7 +57,7 @@ func remainderKernel() {
 		shift := func(sum Register) {
 			VPXORQ(q, q, q)
 			VPMADD52LUQ(inverse, sum, q)
-			VPADDQ(mask(), sum, sum)
+			VPADDQ(mask, sum, sum)
 			VPSRLQ(Imm(52), sum, sum)
 			VPMADD52HUQ(m, q, sum)
 		}
@@ -90,16 +90,16 @@ func divisibilityKernel() {
 	table := loadBase("table", RBX)
 	loadLen("table", words)
 	skipWords(table, words, tableEnd)
-	broadcast(1<<64-1, ones())
+	broadcast(1<<64-1, ones)
 	repeat("divisibilityIFMA_number", z, zEnd, func() {
 		VMOVDQU64(at(z, 0), number)
 		VPXORQ(result, result, result)
-		VPADDQ(ones(), result, result)
+		VPADDQ(ones, result, result)
 		MOVQ(table, RDX)
 		repeat("divisibilityIFMA_prime", RDX, tableEnd, func() {
-			VMOVDQU64(at(RDX, 0), stream())
+			VMOVDQU64(at(RDX, 0), stream)
 			VMOVDQU64(at(RDX, 1), limit)
-			VPMADD52LUQ(stream(), number, limit)
+			VPMADD52LUQ(stream, number, limit)
 			VPANDQ(limit, result, result)
 			move(2*vectorSize, RDX)
 		})

@@ -18,27 +18,27 @@ func selectionKernel() {
 	size := loadLen("z", RCX)
 	table := loadBase("table", RBX)
 	tableEnd := loadLen("table", R9)
-	Load(Param("index"), RDX)
+	loadValue("index", RDX)
 	skipWords(z, size, zEnd)
 	skipWords(table, tableEnd, tableEnd)
 	SHLQ(Imm(3), size)
-	VMOVDQU64(at(RDX, 0), wanted())
-	broadcast(1, one())
-	broadcast(1<<64-1, ones())
+	VMOVDQU64(at(RDX, 0), wanted)
+	broadcast(1, one)
+	broadcast(1<<64-1, ones)
 	repeat("selectIFMA_block", z, zEnd, func() {
-		VPXORQ(entry(), entry(), entry())
+		VPXORQ(entry, entry, entry)
 		for i := range block {
 			VPXORQ(column(i), column(i), column(i))
 		}
-		MOVQ(table, columns())
-		repeat("selectIFMA_entry", columns(), tableEnd, func() {
-			VPCMPEQQ(entry(), wanted(), K1)
-			VMOVDQU64_Z(ones(), K1, chosen())
-			VPADDQ(one(), entry(), entry())
+		MOVQ(table, columns)
+		repeat("selectIFMA_entry", columns, tableEnd, func() {
+			VPCMPEQQ(entry, wanted, K1)
+			VMOVDQU64_Z(ones, K1, chosen)
+			VPADDQ(one, entry, entry)
 			for i := range block {
-				VPTERNLOGQ(Imm(orWithAnd), at(columns(), i), chosen(), column(i))
+				VPTERNLOGQ(Imm(orWithAnd), at(columns, i), chosen, column(i))
 			}
-			ADDQ(size, columns())
+			ADDQ(size, columns)
 		})
 		store(column, z)
 		move(blockSize, z, table, tableEnd)
@@ -46,12 +46,14 @@ func selectionKernel() {
 	finish()
 }
 
-// These functions name the vector registers of the selection that do not hold digits.
-func entry() Register  { return Z20 } // the number of the current entry
-func wanted() Register { return Z21 } // the number of the selected entry
-func chosen() Register { return Z22 } // all bits are set where they are equal
-func one() Register    { return Z23 }
-func ones() Register   { return Z24 }
+// These are the vector registers of the selection that do not hold digits.
+var (
+	entry  = Z20 // the number of the current entry
+	wanted = Z21 // the number of the selected entry
+	chosen = Z22 // all bits are set where they are equal
+	one    = Z23
+	ones   = Z24
+)
 
 const (
 	lookupEntries = 128 // entries of a table whose entries are single residues
@@ -70,19 +72,19 @@ func lookupKernel() {
 	z := loadBase("z", RSI)
 	size := loadLen("z", RCX)
 	table := loadBase("table", RBX)
-	Load(Param("index"), RDX)
+	loadValue("index", RDX)
 	skipWords(z, size, zEnd)
-	VMOVDQU64(at(RDX, 0), wanted())
-	broadcast(1, one())
-	broadcast(1<<64-1, ones())
-	VPSRLQ(Imm(4), wanted(), chosen())
-	VPXORQ(entry(), entry(), entry())
+	VMOVDQU64(at(RDX, 0), wanted)
+	broadcast(1, one)
+	broadcast(1<<64-1, ones)
+	VPSRLQ(Imm(4), wanted, chosen)
+	VPXORQ(entry, entry, entry)
 	among := factor // all bits are set in the lanes whose entry is in this group
 	const groups = lookupEntries / permuted
 	for g := range groups {
-		VPCMPEQQ(entry(), chosen(), K1)
-		VMOVDQU64_Z(ones(), K1, among(g))
-		VPADDQ(one(), entry(), entry())
+		VPCMPEQQ(entry, chosen, K1)
+		VMOVDQU64_Z(ones, K1, among(g))
+		VPADDQ(one, entry, entry)
 	}
 	repeat("lookupIFMA_digit", z, zEnd, func() {
 		for d := range 2 {
@@ -92,7 +94,7 @@ func lookupKernel() {
 				word := d*lookupEntries/8 + 2*g
 				selected := column(2 + g)
 				VMOVDQU64(at(table, word), selected)
-				VPERMT2Q(at(table, word+1), wanted(), selected)
+				VPERMT2Q(at(table, word+1), wanted, selected)
 				VPTERNLOGQ(Imm(orWithAnd), among(g), selected, digit)
 			}
 			VMOVDQU64(digit, at(z, d))
