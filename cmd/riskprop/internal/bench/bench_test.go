@@ -1,7 +1,9 @@
 package bench
 
 import (
+	"bytes"
 	"encoding/json"
+	"io"
 	"math"
 	"slices"
 	"strings"
@@ -98,7 +100,8 @@ func TestRates(t *testing.T) {
 
 // TestShow: the total is that of the table, and the processes' start and end.
 func TestShow(t *testing.T) {
-	u, stdout, _ := ui.Screens(func(error) {})
+	stdout := new(bytes.Buffer)
+	u := ui.New(stdout, io.Discard, func(error) {})
 	b := &bench{Options: &Options{Processes: true}, plan: smallPlan(t), ui: u}
 	around := cost{Seconds: 1, CPU: 0.25}
 	b.report = &Report{Processes: true, Processors: 1, Server: &serverUsage{1, 1 << 20},

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"io"
 	"maps"
 	"testing"
 
@@ -23,7 +24,7 @@ func smallPlan(t *testing.T) *plan {
 // withKey returns a runner that has generated a key.
 func withKey(t *testing.T, p *plan) *inProcess {
 	t.Helper()
-	u, _, _ := ui.Screens(func(error) {})
+	u := ui.New(io.Discard, io.Discard, func(error) {})
 	r, err := newInProcess(t.Context(), u, zerolog.Nop(), p)
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"bytes"
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -31,7 +33,8 @@ func TestPeriodsThatDoNotCount(t *testing.T) {
 		}
 	}
 	for rule, good := range map[string]bool{"ignore": true, "income": false} {
-		u, _, stderr := ui.Screens(nil)
+		stderr := new(bytes.Buffer)
+		u := ui.New(io.Discard, stderr, nil)
 		err := (Options{Data: param.Folder("alice"), Session: rule + ".yaml", With: []config.Name{"bob"}}).Run(t.Context(), u)
 		if (err == nil) != good {
 			t.Errorf("%s: %v\n%s", rule, err, stderr)
@@ -50,7 +53,7 @@ func TestStandInIsNoMember(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	u, _, _ := ui.Screens(nil)
+	u := ui.New(io.Discard, io.Discard, nil)
 	defaults, _ := termsOf(u, "")
 	var r report
 	if _, err := r.look(u, bank{"alice", dir}, nil, defaults); err != nil || r.Problems > 0 {
@@ -63,7 +66,8 @@ func TestStandInIsNoMember(t *testing.T) {
 
 // TestProgress: on a terminal, somebody who waits for a large folder sees what is going on.
 func TestProgress(t *testing.T) {
-	u, stdout, _ := ui.Screens(nil)
+	stdout := new(bytes.Buffer)
+	u := ui.New(stdout, io.Discard, nil)
 	u.SetLive(true)
 	if err := (Options{Data: "../../../../exampledata/bob"}).Run(t.Context(), u); err != nil {
 		t.Fatal(err)

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -49,7 +50,8 @@ func (s *site) start(log bool) *site {
 // check runs the checks of a party. It also returns what was written.
 func (s *site) check(name string) (*checker, string) {
 	s.T.Helper()
-	u, stdout, _ := ui.Screens(nil)
+	stdout := new(bytes.Buffer)
+	u := ui.New(stdout, io.Discard, nil)
 	c := &checker{ui: u, logger: zerolog.Nop(), now: s.now, config: name + ".yaml", timeout: s.timeout, free: func(path string) (int64, error) {
 		_, err := os.Stat(path)
 		return s.free, err

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"strings"
@@ -61,7 +62,8 @@ func TestLog(t *testing.T) {
 		"the written record cannot be read": {breaking(func(step mem.Step) bool { return own(step, mem.Get, mem.After) }), only(permitted{}),
 			"log rights publish read!! skew? peers!"},
 	} {
-		u, stdout, _ := ui.Screens(nil)
+		stdout := new(bytes.Buffer)
+		u := ui.New(stdout, io.Discard, nil)
 		checker := &checker{ui: u, logger: zerolog.Nop(), now: time.Now, timeout: 30 * time.Second,
 			consortium: consortium, roster: consortium.Roster(), id: ids[0], party: new(config.Party)}
 		store := mem.NewStore()

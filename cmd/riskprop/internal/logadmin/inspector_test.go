@@ -1,9 +1,11 @@
 package logadmin
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -94,7 +96,8 @@ func TestInspector(t *testing.T) {
 		"another head for all":       {[]bus.Record{other}, []bus.Record{head}, []bus.Record{forAll, forBob}, "is not the same in the common stream", false},
 		"two heads for all":          {[]bus.Record{other, head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "two different heads", false},
 	} {
-		u, _, stderr := ui.Screens(func(error) {})
+		stderr := new(bytes.Buffer)
+		u := ui.New(io.Discard, stderr, func(error) {})
 		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster, earlier})
 		inspectStreams(t, x, "alice", taken, c.common, c.heads, c.parts)
 		err := x.conclude("the log")
@@ -112,7 +115,8 @@ func TestInspector(t *testing.T) {
 func TestInspectorIgnoresNoise(t *testing.T) {
 	roster, _ := consortiumOf(t, 0)
 	for member, want := range map[string]string{"alice": "", "dave": "an earlier consortium have used it (dave)"} {
-		u, stdout, stderr := ui.Screens(func(error) {})
+		stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
+		u := ui.New(stdout, stderr, func(error) {})
 		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster})
 		noise := []bus.Record{{Subject: "risk.s.keygen.0.all." + member + ".head", Data: []byte("noise")}}
 		inspectStreams(t, x, member, time.Time{}, noise, noise, nil)
@@ -143,7 +147,7 @@ func TestInspectorMissesBroadcasts(t *testing.T) {
 		if at.Round++; c.next {
 			heads = append(heads, bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, key)})
 		}
-		u, _, _ := ui.Screens(func(error) {})
+		u := ui.New(io.Discard, io.Discard, func(error) {})
 		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster})
 		inspectStreams(t, x, "alice", time.Time{}, heads, heads, nil)
 		if err := x.finish("the log"); x.lost != c.lost || errors.Is(err, ErrDamaged) != (c.lost > 0) {

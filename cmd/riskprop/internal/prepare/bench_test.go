@@ -2,6 +2,7 @@ package prepare
 
 import (
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"os"
 	"testing"
@@ -25,7 +26,7 @@ func BenchmarkPrepare(b *testing.B) {
 				}
 			}
 			for b.Loop() {
-				u, _, _ := ui.Screens(nil)
+				u := ui.New(io.Discard, io.Discard, nil)
 				o := Options{Map: dir + "/m.yaml", Bank: "a", Banks: 3, Out: param.Folder(b.TempDir()),
 					Files: []string{dir + "/t.csv"}}
 				if err := o.Run(b.Context(), u); err != nil {

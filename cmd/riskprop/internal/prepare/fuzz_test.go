@@ -1,6 +1,8 @@
 package prepare
 
 import (
+	"bytes"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -33,7 +35,8 @@ func FuzzPrepare(f *testing.F) {
 		if err := os.WriteFile(path, []byte(table), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		u, _, stderr := ui.Screens(nil)
+		stderr := new(bytes.Buffer)
+		u := ui.New(io.Discard, stderr, nil)
 		if err := (Options{Map: described, Bank: "a", Banks: 3, Out: param.Folder(out), Files: []string{path}}).Run(t.Context(), u); err != nil {
 			if said := stderr.String() + err.Error(); len(said) > 30_000 || strings.ContainsAny(said, "\x1b\x00\r") {
 				t.Errorf("%q", said)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -53,7 +54,8 @@ func prepare(t *testing.T, description string, tables ...string) outcome {
 
 func runWith(t *testing.T, options Options) outcome {
 	t.Helper()
-	u, stdout, stderr := ui.Screens(nil)
+	stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
+	u := ui.New(stdout, stderr, nil)
 	err := options.Run(t.Context(), u)
 	if _, there := os.Stat(string(options.Out)); err != nil && there == nil {
 		t.Error("something was written in spite of an error")
@@ -131,7 +133,8 @@ func TestProgress(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", plainMap)
 	write(t, "t.csv", header+strings.Repeat("1,a,2,a,5,2026-10-01\n", 1<<18))
-	u, stdout, _ := ui.Screens(nil)
+	stdout := new(bytes.Buffer)
+	u := ui.New(stdout, io.Discard, nil)
 	u.SetLive(true)
 	err := Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t.csv"}}.Run(t.Context(), u)
 	if err != nil || !strings.Contains(stdout.String(), "131072 rows  [##########..........]") {
@@ -429,7 +432,7 @@ func TestWhoseAccounts(t *testing.T) {
 func TestNothingOverwritten(t *testing.T) {
 	const row = "1,a,2,b,3,2026-10-01\n"
 	prepare(t, plainMap, header+row).wantSuccess(t)
-	u, _, _ := ui.Screens(nil)
+	u := ui.New(io.Discard, io.Discard, nil)
 	err := (Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t1.csv"}}).Run(t.Context(), u)
 	if err == nil || !strings.HasPrefix(err.Error(), "out/a is there already, and nothing in it is overwritten") {
 		t.Errorf("%v", err)
@@ -515,7 +518,7 @@ func TestPage(t *testing.T) {
 func TestStopped(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	u, _, _ := ui.Screens(nil)
+	u := ui.New(io.Discard, io.Discard, nil)
 	out := t.TempDir() + "/out"
 	err := (Options{From: "paysim", Out: param.Folder(out), Banks: 3, Files: []string{"testdata/paysim.csv"}}).Run(ctx, u)
 	if _, there := os.Stat(out); !errors.Is(err, context.Canceled) || there == nil {

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -14,7 +15,7 @@ import (
 // would tell whose it is.
 func TestBothFilesOrNone(t *testing.T) {
 	t.Chdir(t.TempDir())
-	u, _, _ := ui.Screens(nil)
+	u := ui.New(io.Discard, io.Discard, nil)
 	c := IdentityOptions{Name: "alice", Dir: "new", Role: "member"}
 	if err := os.MkdirAll("new/.alice.pub.yaml.1.tmp/x", 0o700); err != nil { // is in the way of the public file alone
 		t.Fatal(err)

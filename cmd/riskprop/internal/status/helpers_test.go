@@ -1,9 +1,11 @@
 package status
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -65,7 +67,8 @@ func (r *run) showFile(ctx context.Context, file *config.Session, c *config.Cons
 // tryShow returns what is written about a session, and the error.
 func (s *sessions) tryShow(ctx context.Context, session *config.Session, options Options) (string, error) {
 	s.T.Helper()
-	u, stdout, _ := ui.Screens(nil)
+	stdout := new(bytes.Buffer)
+	u := ui.New(stdout, io.Discard, nil)
 	err := s.run(s.Store(), u, options).showFile(ctx, session, s.Consortium)
 	return stdout.String(), err
 }

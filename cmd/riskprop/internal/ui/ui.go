@@ -12,7 +12,6 @@
 package ui
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -241,10 +240,4 @@ func (u *UI) Broken() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.unusable
-}
-
-// Screens returns a UI that writes to two buffers, for tests.
-func Screens(fail context.CancelCauseFunc) (u *UI, stdout, stderr *bytes.Buffer) {
-	stdout, stderr = new(bytes.Buffer), new(bytes.Buffer)
-	return New(stdout, stderr, fail), stdout, stderr
 }

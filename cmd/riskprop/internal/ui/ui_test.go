@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"math"
@@ -19,7 +20,8 @@ func TestStreams(t *testing.T) {
 		{false, "a story\n", "riskprop: warning: careful\nriskprop: by the way\nriskprop: error: the end\n"},
 		{true, "", "a story\nriskprop: warning: careful\nriskprop: by the way\nriskprop: error: the end\n"},
 	} {
-		u, stdout, stderr := Screens(nil)
+		stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
+		u := New(stdout, stderr, nil)
 		if c.json {
 			u.OnlyJSON()
 		}
@@ -37,7 +39,8 @@ func TestStreams(t *testing.T) {
 // TestInPlace: on a terminal the line that says what is going on is gone before anything else is
 // written, on either stream.
 func TestInPlace(t *testing.T) {
-	u, stdout, _ := Screens(nil)
+	stdout := new(bytes.Buffer)
+	u := New(stdout, io.Discard, nil)
 	u.inPlace = true
 	u.Show("one")
 	u.Show("two")
@@ -79,7 +82,8 @@ func TestStreamsThatFail(t *testing.T) {
 
 // TestLogs: a line of the log is written as it comes, to standard error.
 func TestLogs(t *testing.T) {
-	u, stdout, stderr := Screens(nil)
+	stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
+	u := New(stdout, stderr, nil)
 	quiet, verbose := NewLogger(u.Logs(), false), NewLogger(u.Logs(), true)
 	quiet.Info().Msg("hidden")
 	quiet.Warn().Msg("100%")
@@ -100,7 +104,8 @@ func TestFigure(t *testing.T) {
 
 func TestQuietKeepsOutages(t *testing.T) {
 	for kind, kept := range map[client.EventKind]bool{client.Info: false, client.Remark: false, client.Warning: true, client.Outage: true} {
-		u, stdout, stderr := Screens(nil)
+		stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
+		u := New(stdout, stderr, nil)
 		u.Quiet(false)
 		u.progress(client.Event{Kind: kind, Text: "text"})
 		if got := stdout.Len()+stderr.Len() > 0; got != kept {
