@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -202,10 +201,8 @@ func (j *job) copy(m *learn.Model) ([]disk.File, error) {
 	}
 	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)},
 		{Path: j.path(config.ReasonsFile), Data: m.Reasons(j.features, result.Sent)}}
-	if labels, err := os.ReadFile(labelsIn(j.Data)); err == nil {
-		files = append(files, disk.File{Path: j.path(config.LabelsFile), Data: labels})
-	} else if !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+	if j.labels != nil {
+		files = append(files, disk.File{Path: j.path(config.LabelsFile), Data: j.labels})
 	}
 	if j.input.Margin != nil {
 		files = append(files, disk.File{Path: j.path(config.MarginFile), Text: copyOf(j.input.Margin)})

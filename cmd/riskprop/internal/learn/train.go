@@ -29,6 +29,7 @@ type job struct {
 
 	// Of --data.
 	input    ledger.Files
+	labels   []byte // nil: the folder has no such file
 	features *learn.Features
 	reported []string
 }
@@ -76,6 +77,7 @@ func (j *job) readLabels(dir param.Folder, m *learn.Month) (err error) {
 	if err != nil {
 		return err
 	}
+	j.labels = file.Data // --data is read last
 	j.WarnEach(m.Labels.Warnings)
 	if m.Labels.ByID == nil || j.Model != "" && len(j.Experience) == 0 { // no report meets a payment
 		return nil
@@ -109,14 +111,13 @@ func (j *job) model(ctx context.Context) (m *learn.Model, err error) {
 // advise adds the remedy to an error about too few reports.
 func (j *job) advise(err error) error {
 	path := labelsIn(j.Data)
-	_, missing := os.Stat(path)
 	switch {
 	case !errors.Is(err, learn.ErrTooFew) || slices.Max(j.history.ByMonth) >= learn.MinReported:
 		return err
 	case j.history.Unplaced > 0:
 		return fmt.Errorf("%w; %d more concern other months or accounts: give their folders with --history",
 			err, j.history.Unplaced)
-	case missing != nil && len(j.History)+len(j.Experience) == 0:
+	case j.labels == nil && len(j.History)+len(j.Experience) == 0:
 		return fmt.Errorf("%s is missing: list at least %d accounts in it, with the columns id and label and the "+
 			"label %s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
 	case len(j.heldBack) > 0:
