@@ -62,9 +62,7 @@ func (g *economy) scheme(s shape, layers [][]int) {
 				held[a] = g.Dirty.cents(g.Rand) / len(layer)
 				g.place(day, a, held[a], seen)
 			}
-		}
-		if i == 0 && seen {
-			for _, a := range layer {
+			if i == 0 && seen {
 				g.accounts[a].role = s.name + " placement"
 			}
 		}

@@ -3,6 +3,7 @@ package archive
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"io"
@@ -83,10 +84,7 @@ func (u *unpacker) next() (entry, error) {
 		return entry{}, u.nothingMore()
 	}
 	e, malformed := parseEntry(u.plain.Bytes())
-	if err == nil {
-		err = malformed
-	}
-	return e, err
+	return e, cmp.Or(err, malformed)
 }
 
 // nothingMore returns io.EOF unless the file goes on.

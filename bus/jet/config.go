@@ -102,9 +102,6 @@ func (o *operator) taking(name string, from ...string) jetstream.StreamConfig {
 
 // stream returns what the configurations of all streams have in common.
 func stream(name string, replicas int, quota int64) jetstream.StreamConfig {
-	if quota == 0 {
-		quota = -1
-	}
 	return jetstream.StreamConfig{
 		Name:              name,
 		Storage:           jetstream.FileStorage,
@@ -114,7 +111,7 @@ func stream(name string, replicas int, quota int64) jetstream.StreamConfig {
 		MaxMsgsPerSubject: -1,
 		MaxMsgSize:        -1,
 		MaxMsgs:           -1,
-		MaxBytes:          quota,
+		MaxBytes:          cmp.Or(quota, -1),
 		MaxConsumers:      -1,
 		DenyDelete:        true,
 		DenyPurge:         true,

@@ -1,6 +1,7 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -109,10 +110,7 @@ type guarded struct {
 
 // newGuard handles the errors of nc and passes them on to the previous handler.
 func newGuard(nc *nats.Conn) *guard {
-	prefix := nc.Opts.InboxPrefix
-	if prefix == "" {
-		prefix = strings.TrimSuffix(nats.InboxPrefix, ".")
-	}
+	prefix := cmp.Or(nc.Opts.InboxPrefix, strings.TrimSuffix(nats.InboxPrefix, "."))
 	g := &guard{nc: nc, inbox: `"` + prefix + ".", ops: make(map[*guarded]struct{})}
 	previous := nc.ErrorHandler()
 	nc.SetErrorHandler(func(nc *nats.Conn, sub *nats.Subscription, err error) {

@@ -62,6 +62,7 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -121,15 +122,9 @@ func (c Config) Validate() error {
 
 // withDefaults returns c with defaults instead of zero values.
 func (c Config) withDefaults() Config {
-	if c.APIPrefix == "" {
-		c.APIPrefix = DefaultAPIPrefix
-	}
-	if c.RetryFor == 0 {
-		c.RetryFor = 30 * time.Second
-	}
-	if c.ReplicaLag == 0 {
-		c.ReplicaLag = 10 * time.Second
-	}
+	c.APIPrefix = cmp.Or(c.APIPrefix, DefaultAPIPrefix)
+	c.RetryFor = cmp.Or(c.RetryFor, 30*time.Second)
+	c.ReplicaLag = cmp.Or(c.ReplicaLag, 10*time.Second)
 	return c
 }
 

@@ -1,6 +1,7 @@
 package serverconf
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"slices"
@@ -232,10 +233,7 @@ func (w *writer) user(u User, publish, subscribe []string) {
 
 // address joins host and port. Port 0 becomes -1, with which the server chooses a port.
 func address(host string, port int) string {
-	if port == 0 {
-		port = -1
-	}
-	return net.JoinHostPort(host, strconv.Itoa(port))
+	return net.JoinHostPort(host, strconv.Itoa(cmp.Or(port, -1)))
 }
 
 // quote quotes a string, which must not contain control characters.

@@ -205,8 +205,7 @@ func (s Server) check(routes bool) error {
 		return fmt.Errorf("host %q, want a name or an address without a port", s.Host)
 	case s.Listen != "" && err != nil:
 		return fmt.Errorf("listens on %q, want an address", s.Listen)
-	case s.Port < 0 || s.Port > 65535 || s.MonitorPort < 0 || s.MonitorPort > 65535 ||
-		s.RoutePort < 0 || s.RoutePort > 65535:
+	case min(s.Port, s.RoutePort, s.MonitorPort) < 0 || max(s.Port, s.RoutePort, s.MonitorPort) > 65535:
 		return fmt.Errorf("ports %d, %d, %d, want 0 to 65535", s.Port, s.RoutePort, s.MonitorPort)
 	case s.WebsocketPort < 0 || s.WebsocketPort > 65535:
 		return fmt.Errorf("websocket port %d, want 0 to 65535", s.WebsocketPort)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"slices"
 
 	"riskprop/crypto/sample"
 )
@@ -77,11 +78,8 @@ func (s Integer) Share(r io.Reader, secret, bound *big.Int) []*big.Int {
 func (s Integer) ShareBound(bound *big.Int) *big.Int {
 	largest := s.maskRange(bound)
 	largest.Sub(largest, big.NewInt(1))
-	coefficients := make([]*big.Int, s.Threshold+1)
+	coefficients := slices.Repeat([]*big.Int{largest}, s.Threshold+1)
 	coefficients[0] = new(big.Int).Mul(s.Delta(), bound)
-	for k := 1; k <= s.Threshold; k++ {
-		coefficients[k] = largest
-	}
 	return evaluate(coefficients, s.Parties)
 }
 

@@ -55,13 +55,12 @@ func (f *facts) sayIncome(u *ui.UI, t terms) {
 	for _, p := range f.Peers {
 		all += p.Income
 	}
-	table := human.Table{}
+	table := human.Table{Left: []int{0, 2}}
 	add := func(name string, amount float64, remark string) {
 		if amount > 0 {
 			table.Add(name, percent(amount, all), remark)
 		}
 	}
-	table.Left = []int{0, 2}
 	table.Add("income from", "share")
 	add("own funds, such as cash", f.Own, map[bool]string{false: "does not count"}[t.OwnFunds])
 	add(f.Bank+" itself", f.Inside, "")

@@ -138,34 +138,35 @@ func (c *checker) checkAll(ctx context.Context) {
 }
 
 // add keeps a finding and writes it.
-func (c *checker) add(f finding) {
+func (c *checker) add(v verdict, check, remedy, format string, args ...any) {
+	f := finding{check, v, fmt.Sprintf(format, args...), remedy}
 	c.Findings = append(c.Findings, f)
-	switch f.Verdict {
+	switch v {
 	case verdictFailed:
 		c.Failed++
 	case verdictWarning:
 		c.Warnings++
 	}
-	c.ui.Say("%-7s  %-10s  %s", f.Verdict, f.Check, f.Detail)
-	if f.Remedy != "" {
-		c.ui.Say("%-7s  %-10s  → %s", "", "", f.Remedy)
+	c.ui.Say("%-7s  %-10s  %s", v, check, f.Detail)
+	if remedy != "" {
+		c.ui.Say("%-7s  %-10s  → %s", "", "", remedy)
 	}
 }
 
 func (c *checker) ok(check, format string, args ...any) {
-	c.add(finding{Check: check, Verdict: verdictOK, Detail: fmt.Sprintf(format, args...)})
+	c.add(verdictOK, check, "", format, args...)
 }
 
 func (c *checker) unknown(check, format string, args ...any) {
-	c.add(finding{Check: check, Verdict: verdictUnknown, Detail: fmt.Sprintf(format, args...)})
+	c.add(verdictUnknown, check, "", format, args...)
 }
 
 func (c *checker) warn(check, remedy, format string, args ...any) {
-	c.add(finding{check, verdictWarning, fmt.Sprintf(format, args...), remedy})
+	c.add(verdictWarning, check, remedy, format, args...)
 }
 
 func (c *checker) fail(check, remedy, format string, args ...any) {
-	c.add(finding{check, verdictFailed, fmt.Sprintf(format, args...), remedy})
+	c.add(verdictFailed, check, remedy, format, args...)
 }
 
 // report adds the findings for an error. remedy is for errors that do not bring their own.

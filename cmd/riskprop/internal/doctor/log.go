@@ -106,10 +106,7 @@ func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, erro
 
 // checkAll checks first what needs no record.
 func (l *logCheck) checkAll(ctx context.Context) {
-	if !l.checkAnswers(ctx) {
-		return
-	}
-	if !l.readHeads(ctx, false) {
+	if !l.checkAnswers(ctx) || !l.readHeads(ctx, false) {
 		return
 	}
 	l.checkRights(ctx)

@@ -290,8 +290,6 @@ func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
 		if s.Behind > 0 {
 			behind++
 		}
-	}
-	for _, s := range states {
 		if s.AlmostFull() && s.Member == "" {
 			u.Warn("the common stream is nearly full, and all members wait when it is: %s", logspec.EnlargeCommon)
 		} else if s.AlmostFull() {

@@ -3,6 +3,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -40,11 +41,7 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		u.Answer("%s", agreed.Fingerprint())
 		return reportConsortium(u, agreed)
 	}
-	threshold := 0
-	if c.Threshold != nil {
-		threshold = *c.Threshold
-	}
-	agreed, err := combine(c.Files, threshold)
+	agreed, err := combine(c.Files, *cmp.Or(c.Threshold, new(0)))
 	if err != nil {
 		return err
 	}

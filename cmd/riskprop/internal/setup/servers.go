@@ -220,6 +220,9 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 	if err != nil {
 		return nil, nil, err
 	}
+	add := func(path string, data []byte, mode fs.FileMode) {
+		list = append(list, disk.File{Path: path, Data: data, Mode: mode})
+	}
 	var hosts []string
 	for i, s := range servers.Servers {
 		hosts = append(hosts, s.Host)
@@ -227,21 +230,21 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 		if err != nil {
 			return nil, nil, err
 		}
-		list = append(list, disk.File{Path: serverconf.ServerName(i) + ".conf", Data: []byte(text), Mode: disk.Secret})
+		add(serverconf.ServerName(i)+".conf", []byte(text), disk.Secret)
 		addresses = append(addresses, "tls://"+net.JoinHostPort(s.Host, strconv.Itoa(s.Port)))
 	}
 	accounts, err := servers.RenderAccounts()
 	if err != nil {
 		return nil, nil, err
 	}
-	list = append(list, disk.File{Path: accountsFile, Data: []byte(accounts), Mode: disk.Public})
+	add(accountsFile, []byte(accounts), disk.Public)
 	if len(hosts) > 1 {
 		routes, err := certificate.Routes(hosts, time.Now())
 		if err != nil {
 			return nil, nil, err
 		}
 		for i, data := range routes {
-			list = append(list, disk.File{Path: routeFile(i), Data: data, Mode: disk.Secret})
+			add(routeFile(i), data, disk.Secret)
 		}
 	}
 	if !c.DevCA {
@@ -251,11 +254,10 @@ func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, 
 	if err != nil {
 		return nil, nil, err
 	}
-	list = append(list, disk.File{Path: "ca.pem", Data: ca, Mode: disk.Public})
+	add("ca.pem", ca, disk.Public)
 	for i, certificate := range certificates {
-		list = append(list,
-			disk.File{Path: serverconf.ServerName(i) + ".pem", Data: certificate.Cert, Mode: disk.Public},
-			disk.File{Path: serverconf.ServerName(i) + "-key.pem", Data: certificate.Key, Mode: disk.Secret})
+		add(serverconf.ServerName(i)+".pem", certificate.Cert, disk.Public)
+		add(serverconf.ServerName(i)+"-key.pem", certificate.Key, disk.Secret)
 	}
 	return list, addresses, nil
 }

@@ -6,6 +6,7 @@ package tables
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/binary"
 	"errors"
@@ -83,10 +84,7 @@ type pageCheck struct {
 
 // chunk checks the pages of a column, and takes its dictionary and largest page off the budget.
 func (p *pageCheck) chunk(meta *format.ColumnMetaData, leaf *parquet.Column, rows int64) error {
-	start := meta.DataPageOffset
-	if meta.DictionaryPageOffset != 0 {
-		start = meta.DictionaryPageOffset
-	}
+	start := cmp.Or(meta.DictionaryPageOffset, meta.DataPageOffset)
 	section := io.NewSectionReader(p.data, start, meta.TotalCompressedSize)
 	in := bufio.NewReader(section)
 	p.pages = nil
