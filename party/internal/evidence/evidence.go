@@ -114,7 +114,7 @@ func (f *File) readDocuments() error {
 	if f.Version != version || !schema.Speaks(f.Protocol) {
 		return fmt.Errorf("%w: it has version %d and protocol %d, "+
 			"and this program reads version %d and protocols %d to %d: use riskprop %s, which has written it",
-			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol5, schema.Version(f.Software))
+			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol6, schema.Version(f.Software))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
