@@ -44,7 +44,7 @@ func (f *facts) cost(t terms, keyBits int) runCost {
 	threshold := min(cmp.Or(int(t.Threshold), banks), (banks-1)/2)
 	t.Threshold = uint32(threshold)
 	own := steps * ciphertext // of an account, in the bank's messages to itself
-	if t.Protocol() >= schema.Protocol5 {
+	if schema.VersionFeatures(t.Version).PlainInitial {
 		own += 8 - ciphertext
 	}
 	opening := ciphertext + residue + threshold*ciphertext // of a packed ciphertext

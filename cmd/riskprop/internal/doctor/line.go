@@ -152,7 +152,7 @@ func (l *logCheck) checkLatest(ctx context.Context) {
 		if event.Head.Abort == nil {
 			reached[at.Session] = max(reached[at.Session], at.Round)
 		}
-		withholds := at.Proto == schema.Keygen || event.Head.Protocol == schema.Protocol6
+		withholds := at.Proto == schema.Keygen || schema.ProtocolFeatures(event.Head.Protocol).OwnKey
 		published := !withholds || at.Round < reached[at.Session]
 		subjects := []string{head.Subject}
 		for slot := range event.Listed() {

@@ -197,7 +197,8 @@ func (x *inspector) head(r bus.Record) {
 		return
 	}
 	at := event.Slot
-	if event.Head.Abort == nil && (at.Proto == schema.Keygen || event.Head.Protocol == schema.Protocol6) {
+	makesKey := at.Proto == schema.Keygen || schema.ProtocolFeatures(event.Head.Protocol).OwnKey
+	if event.Head.Abort == nil && makesKey {
 		session := schema.Prefix(at.Session, at.Proto)
 		x.reached[session] = max(x.reached[session], at.Round)
 	}
