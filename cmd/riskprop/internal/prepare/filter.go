@@ -3,7 +3,6 @@ package prepare
 import (
 	"hash/maphash"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -60,8 +59,8 @@ func matches(pattern, text string) bool {
 }
 
 // isStatus reports whether a header names a column with the status of a payment.
-var isStatus = regexp.MustCompile(
-	`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|^(info|[eé]tat)$`).MatchString
+var isStatus = matcher(
+	`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|^(info|[eé]tat)$`)
 
 // isUnbooked reports whether a status says that no money has moved.
 func isUnbooked(status string) bool {

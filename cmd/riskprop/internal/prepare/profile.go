@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"riskprop/cmd/riskprop/internal/tables"
 	"riskprop/party/ledger"
@@ -53,7 +54,7 @@ func readSamples(paths []string) ([]*sample, error) {
 			},
 			Headerless: func(row []string) bool {
 				return tabular.LooksLikeData(row) && !slices.ContainsFunc(row, func(cell string) bool {
-					return amountRole.best.MatchString(tabular.Fold(cell))
+					return amountRole.best(tabular.Fold(cell))
 				})
 			},
 		}})
@@ -149,20 +150,26 @@ func mostFrequent(counts map[string]int, test func(string) bool) []string {
 // role describes the column for a key of the mapping. Patterns match folded names, in English,
 // German, Dutch and French.
 type role struct {
-	name, best, not *regexp.Regexp
-	whole           *regexp.Regexp    // names with nothing but the words of name and best, and fillers
+	name, best, not func(string) bool
+	whole           func(string) bool // names with nothing but the words of name and best, and fillers
 	values          func(string) bool // typical ones
 	strict          bool              // a column with other values is ruled out
 }
 
+// matcher returns a test for a pattern; an empty pattern matches nothing. It compiles the pattern
+// on first use, since the start of every command would otherwise pay for it.
+func matcher(pattern string) func(string) bool {
+	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
+	return func(text string) bool { return pattern != "" && compiled().MatchString(text) }
+}
+
 func newRole(name, best, not string, values func(string) bool, strict bool) role {
-	compile := func(pattern string) *regexp.Regexp { return regexp.MustCompile(cmp.Or(pattern, `\b\B`)) } // or never
-	whole := compile("^(" + name + "|" + best + "|" + fillers + ")+$")
-	return role{compile(name), compile(best), compile(not), whole, values, strict}
+	whole := matcher("^(" + name + "|" + best + "|" + fillers + ")+$")
+	return role{matcher(name), matcher(best), matcher(not), whole, values, strict}
 }
 
 // fits reports whether a folded name suggests the role.
-func (r role) fits(name string) bool { return r.name.MatchString(name) && !r.not.MatchString(name) }
+func (r role) fits(name string) bool { return r.name(name) && !r.not(name) }
 
 // count returns how many names of a header suggest the role.
 func (r role) count(header []string) (n int) {
@@ -263,11 +270,11 @@ func isDirection(text string) bool {
 
 func anyText(string) bool { return true }
 
-var isDate = regexp.MustCompile(`^(\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|\d{4}-\d\d-\d\dT|(19|20)\d\d[01]\d[0-3]\d$|` +
-	`\d\d?[-. ]*\pL{3,9}[-. ]*\d\d(\d\d)?\b|\pL{3,9} \d\d?, \d{4})`).MatchString
+var isDate = matcher(`^(\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|\d{4}-\d\d-\d\dT|(19|20)\d\d[01]\d[0-3]\d$|` +
+	`\d\d?[-. ]*\pL{3,9}[-. ]*\d\d(\d\d)?\b|\pL{3,9} \d\d?, \d{4})`)
 
 // isUnix matches the seconds since 1970 of a time from 2001 to 2033.
-var isUnix = regexp.MustCompile(`^1\d{9}(\.0)?$`).MatchString
+var isUnix = matcher(`^1\d{9}(\.0)?$`)
 
 // choice is the column for a role, or none.
 type choice struct {
@@ -288,12 +295,12 @@ func (s *sample) byName(r role) (best choice) {
 		} else if r.strict && c.filled > 0 {
 			continue
 		}
-		if r.best.MatchString(c.folded) {
+		if r.best(c.folded) {
 			points++
 		}
 		if points > rating {
 			best, rating = choice{profile: c}, points
-			if !r.whole.MatchString(c.folded) {
+			if !r.whole(c.folded) {
 				best.warning = "chosen by a part of its name"
 			}
 		} else if points == rating {

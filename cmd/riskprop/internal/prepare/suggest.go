@@ -257,13 +257,13 @@ func (d *draft) decimal(amounts ...*profile) {
 }
 
 var (
-	isReversal = regexp.MustCompile(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
-		`terugboek|extourne|annulation`).MatchString
-	isCash = regexp.MustCompile(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
-		`^storting|esp[eè]ces`).MatchString
-	namesCurrency = regexp.MustCompile(`\p{Sc}|(?i:eur|usd|gbp|chf|local|base)|\([A-Z]{3}\)`).MatchString
-	isMinorUnit   = regexp.MustCompile(`cent|minor|pence`).MatchString
-	isWithdrawal  = regexp.MustCompile(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`).MatchString
+	isReversal = matcher(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
+		`terugboek|extourne|annulation`)
+	isCash = matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
+		`^storting|esp[eè]ces`)
+	namesCurrency = matcher(`\p{Sc}|(?i:eur|usd|gbp|chf|local|base)|\([A-Z]{3}\)`)
+	isMinorUnit   = matcher(`cent|minor|pence`)
+	isWithdrawal  = matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
 )
 
 func (d *draft) filters(kinds *profile) {

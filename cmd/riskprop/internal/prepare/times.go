@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -104,7 +103,7 @@ func (c *clock) parseDate(text string) (day, error) {
 }
 
 // isTimeOfDay rejects fewer than six bare digits: 1500 may be 00:15:00 without its zeros.
-var isTimeOfDay = regexp.MustCompile(`^(\d\d?[:h]\d\d|\d\d\.?\d\d\.?\d\d)`).MatchString
+var isTimeOfDay = matcher(`^(\d\d?[:h]\d\d|\d\d\.?\d\d\.?\d\d)`)
 
 // readAt parses a date that read accepts, with a time of day from another column.
 func (c *clock) readAt(date, at string) (day, error) {
