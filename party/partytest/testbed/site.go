@@ -135,7 +135,8 @@ func (c *Site) Start(log bool) *Site {
 		text = edited
 	}
 	c.Write("nats-1.conf", text)
-	c.Server, err = natsserver.StartFile(c.Path("nats-1.conf"), zerolog.New(zerolog.SyncWriter(&c.Log)))
+	logger := zerolog.New(zerolog.SyncWriter(&c.Log)).Level(zerolog.InfoLevel) // a trace prints every message
+	c.Server, err = natsserver.StartFile(c.Path("nats-1.conf"), logger)
 	must(c.T, err)
 	c.T.Cleanup(c.Server.Shutdown)
 	c.URL = c.Server.URL()
