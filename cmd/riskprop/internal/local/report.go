@@ -117,11 +117,12 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	var counts, stories, opened []string
 	for _, bank := range banks {
 		counts = append(counts, fmt.Sprintf("%s %d", bank, outcome.SingleSource[bank]))
-		if r := outcome.Results[bank]; r.Run.OpenShare+r.Run.AlertShare > 0 {
+		r := outcome.Results[bank]
+		if r.Run.OpenShare+r.Run.AlertShare > 0 {
 			opened = append(opened,
 				fmt.Sprintf("%s %d of %d", bank, len(r.Accounts)-r.Run.NotOpened(), len(r.Accounts)))
 		}
-		if story := outcome.Results[bank].Story(); story != "" {
+		if story := r.Story(); story != "" {
 			stories = append(stories, story)
 		}
 	}
