@@ -1,0 +1,102 @@
+package main
+
+import (
+	"io/fs"
+	"math"
+	"os"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+const (
+	securityPage     = "party/SECURITY.md"
+	architecturePage = "docs/architecture.md"
+)
+
+// TestSecurityCitesRealTests checks that every test that the reviewer's pages name is declared.
+func TestSecurityCitesRealTests(t *testing.T) {
+	t.Parallel()
+	declared := map[string]bool{}
+	err := fs.WalkDir(os.DirFS(moduleRoot(t)), ".", func(file string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(file, "_test.go") {
+			for _, name := range captures(`(?m)^func (Test\w+)\(`, readPage(t, file)) {
+				declared[name] = true
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, page := range []string{securityPage, architecturePage} {
+		for _, name := range captures(`\b(Test[A-Z]\w*)`, readPage(t, page)) {
+			if !declared[name] {
+				t.Errorf("%s cites %s, which no test file declares", page, name)
+			}
+		}
+	}
+}
+
+// TestSecurityLinksToDeclarations checks that a link such as [`Type.Method`](file.go) or
+// [`Function`](file.go) leads to the file that declares it.
+func TestSecurityLinksToDeclarations(t *testing.T) {
+	t.Parallel()
+	link := regexp.MustCompile("\\[`(?:(\\w+)\\.)?(\\w+)`\\]\\(([^)]+\\.go)\\)")
+	for _, page := range []string{securityPage, architecturePage} {
+		links := link.FindAllStringSubmatch(readPage(t, page), -1)
+		if len(links) == 0 {
+			t.Errorf("%s links to no function", page)
+		}
+		for _, found := range links {
+			receiver := ""
+			if found[1] != "" {
+				receiver = `\((\w+ )?\*?` + found[1] + `\) `
+			}
+			declaration := regexp.MustCompile(`(?m)^func ` + receiver + found[2] + `[(\[]`)
+			if !declaration.MatchString(readPage(t, path.Join(path.Dir(page), found[3]))) {
+				t.Errorf("%s: %s is not declared in that file", page, found[0])
+			}
+		}
+	}
+}
+
+// TestSecurityReadingOrderSizes checks that the sizes in the reading order are within 15 % of the code's.
+func TestSecurityReadingOrderSizes(t *testing.T) {
+	t.Parallel()
+	section := pageSection(t, securityPage, "## Reading order")
+	rows := regexp.MustCompile("(?m)^\\| (`[^|]+) \\| ([^|]+) \\|").FindAllStringSubmatch(section, -1)
+	if len(rows) == 0 {
+		t.Fatal("the reading order lists no packages")
+	}
+	for _, row := range rows {
+		stated, err := strconv.Atoi(strings.ReplaceAll(row[2], ",", ""))
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines := 0
+		for _, folder := range captures("`([^`]+)`", row[1]) {
+			lines += sourceLines(t, folder)
+		}
+		if math.Abs(float64(stated-lines)) > 0.15*float64(lines) {
+			t.Errorf("%s: %d lines, and %s says %d", row[1], lines, securityPage, stated)
+		}
+	}
+}
+
+// sourceLines counts the lines of the non-test Go files in the folders that match a pattern.
+func sourceLines(t *testing.T, folders string) (lines int) {
+	t.Helper()
+	files, err := fs.Glob(os.DirFS(moduleRoot(t)), path.Join(folders, "*.go"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%s has no Go files (%v)", folders, err)
+	}
+	for _, file := range files {
+		if !strings.HasSuffix(file, "_test.go") {
+			lines += strings.Count(readPage(t, file), "\n")
+		}
+	}
+	return lines
+}
