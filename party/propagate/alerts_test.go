@@ -14,6 +14,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -170,6 +171,9 @@ func TestAlertsEqualPlain(t *testing.T) {
 	} {
 		s := newSession6(t, drawBanks(t, test.banks, 45, test.neighbourhood), func(m *schema.PropagateManifest) {
 			m.Threshold, m.AlertShare = uint32(test.threshold), test.share
+			if !long.Enabled() && !test.neighbourhood { // neighbourhood has longer scores
+				m.KeyBits = 256
+			}
 		})
 		done := s.finish(s.readers(partytest.NewLog(s.roster))...)
 		s.equalsPlain(done)
@@ -248,12 +252,17 @@ func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
 
 // Bob is killed once in every round, after some of his operations, while alice runs as two copies
 // from the beginning. A second session from the same seals must write the same bytes undisturbed.
+// Without slow tests he is killed in every fifth round.
 func TestKillsAndTwinsWithAlerts(t *testing.T) {
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := partytest.NewLog(s.roster)
 	readers := append(s.readers(log), s.reader(log, 0, nil))
 	var sealed *partytest.Log
-	for killed, steps := -1, 0; !readers[1].Machine.Done(); steps++ {
+	stride := 5
+	if long.Enabled() {
+		stride = 1
+	}
+	for killed, steps := -stride, 0; !readers[1].Machine.Done(); steps++ {
 		for _, r := range readers {
 			if _, err := r.Step(); err != nil {
 				t.Fatal(r.Machine.Name(), err)
@@ -262,7 +271,7 @@ func TestKillsAndTwinsWithAlerts(t *testing.T) {
 		if sealed == nil && readers[1].Machine.Name() == "match" {
 			sealed = s.copyOf(log)
 		}
-		if number := readers[1].Machine.Number(); number > killed && steps%7 == 0 {
+		if number := readers[1].Machine.Number(); number >= killed+stride && steps%7 == 0 {
 			killed, readers[1] = number, s.reader(log, 1, nil)
 			for readers[1].Machine.Number() < number {
 				if _, err := readers[1].Step(); err != nil {

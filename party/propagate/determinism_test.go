@@ -1,6 +1,7 @@
 package propagate_test
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"runtime"
@@ -45,10 +46,21 @@ func (c *consortium) reference(t *testing.T, configs []propagate.Config) *partyt
 	return ref
 }
 
+// crashes is AllCrashes. Without slow tests, only every 11th moment gets a session of its own: the
+// stride is odd, so that moments before and after an operation take turns.
+func crashes(ref *partytest.Reference, member int) (runs, starts int, err error) {
+	if long.Enabled() {
+		return ref.AllCrashes(member)
+	}
+	runs, err = ref.CrashEverywhere(member, partytest.Live, 11)
+	starts, again := ref.CrashAgainAndAgain(member, partytest.Live)
+	return runs, starts, errors.Join(err, again, ref.FailAndRetry(0), ref.FailAndRetry(1), ref.FailAndRetry(2))
+}
+
 // TestCrashEverywhere stops a party before and after every operation of a propagation, each time in
 // a new session, and restarts it.
 func TestCrashEverywhere(t *testing.T) {
-	runs, starts, err := runRing(t).AllCrashes(1)
+	runs, starts, err := crashes(runRing(t), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -174,7 +174,9 @@ func randomRules(t *rapid.T) ledger.Rules {
 }
 
 func TestRandomBooks(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) { compare(t, readBooks(t, randomRules(t), randomBooks(t, false)), 2, []float64{0.5}) })
+	checkSessions(t, func(t *rapid.T) {
+		compare(t, readBooks(t, randomRules(t), randomBooks(t, false)), 2, []float64{0.5})
+	})
 }
 
 func TestAgreeingBooksScoreAsInProtocol4(t *testing.T) {

@@ -39,7 +39,7 @@ func inOnePeriod(banks [3]books) [3]books {
 }
 
 func TestNeighbourhoodOfRandomBooks(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkSessions(t, func(t *rapid.T) {
 		rules := neighbourhood(rapid.SampledFrom([]uint64{0, 20}).Draw(t, "min_amount"))
 		compare(t, readBooks(t, rules, inOnePeriod(randomBooks(t, false))), 1, nil)
 	})
@@ -226,7 +226,7 @@ func TestCrashesWithNoiseAndOpenShare(t *testing.T) {
 		[3]books{{"a,0.7\nb,0.1\n", rows, ""}, {"x,0.2\ny,0\n", rows + third, ""}, {"p,1\n", third, ""}})
 	c := newConsortium(t, three(), 512)
 	configs := c.changed(ledgers, func(m *schema.PropagateManifest) { m.OpenShare, m.Noise = 500_000, 50_000 })
-	if _, _, err := c.reference(t, configs).AllCrashes(1); err != nil {
+	if _, _, err := crashes(c.reference(t, configs), 1); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -57,6 +57,7 @@ func doubled(config propagate.Config, where string, at int) alteration {
 // finds out who they are, and goes on without them.
 func TestWrongPartialDecryption(t *testing.T) {
 	all := []string{"alice", "bob", "charlie", "dave", "erin"}
+	results := make(map[int][]*propagate.Done) // without cheats, by the number of members
 	for _, x := range []struct {
 		members int
 		cheats  []int
@@ -64,11 +65,14 @@ func TestWrongPartialDecryption(t *testing.T) {
 		names := all[:x.members]
 		c := newConsortium(t, names, 512)
 		configs := c.configs(largeCircle(t, names), 1, 0.5)
-		undisturbed, err := c.run(t, partytest.NewLog(c.roster), configs)
-		if err != nil {
-			t.Fatal(err)
+		if results[x.members] == nil {
+			done, err := c.run(t, partytest.NewLog(c.roster), configs)
+			if err != nil {
+				t.Fatal(err)
+			}
+			results[x.members] = done
 		}
-		log := partytest.NewLog(c.roster)
+		undisturbed, log := results[x.members], partytest.NewLog(c.roster)
 		var readers []*partytest.Reader
 		var culprits []string
 		for i, config := range configs {

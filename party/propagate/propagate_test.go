@@ -78,7 +78,7 @@ func compare(t tb, ledgers []*ledger.Ledger, periods int, deltas []float64) {
 // TestRandomNetworks compares small random networks with package plain. Transactions are listed by
 // both sides, by one, or by both with different amounts, and some sources have no score.
 func TestRandomNetworks(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkSessions(t, func(t *rapid.T) {
 		names := []string{"alice", "bob", "charlie", "dave", "erin"}[:rapid.IntRange(3, 5).Draw(t, "banks")]
 		periods := rapid.IntRange(1, 2).Draw(t, "periods")
 		deltas := rapid.SliceOfN(rapid.Float64Range(0, 0.999), 1, 2).Draw(t, "delta")

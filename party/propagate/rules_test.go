@@ -16,7 +16,7 @@ import (
 // TestRules compares random networks with package plain under all rules: with own funds, income
 // from outside, and wages, which both banks know as such, or only one.
 func TestRules(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkSessions(t, func(t *rapid.T) {
 		names := []string{"alice", "bob", "charlie"}
 		rules := ledger.Rules{OwnFunds: rapid.Bool().Draw(t, "own funds"), Outside: rapid.Bool().Draw(t, "outside")}
 		if rapid.Bool().Draw(t, "leave out") {

@@ -1,15 +1,19 @@
 package propagate_test
 
 import (
+	"flag"
 	"fmt"
 	"sync"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"riskprop/crypto/fixed"
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -18,6 +22,19 @@ import (
 type tb interface {
 	Helper()
 	Fatal(...any)
+}
+
+// checkSessions is rapid.Check for a property that runs a session. It tries long.Count of the cases,
+// and is not for parallel tests.
+func checkSessions(t *testing.T, property func(*rapid.T)) {
+	t.Helper()
+	checks := flag.Lookup("rapid.checks").Value
+	all := checks.(flag.Getter).Get().(int)
+	if err := checks.Set(fmt.Sprint(long.Count(all))); err != nil {
+		t.Fatal(err)
+	}
+	defer checks.Set(fmt.Sprint(all))
+	rapid.Check(t, property)
 }
 
 // bank holds the two files of a bank, without their header lines.

@@ -38,15 +38,15 @@ func largeCircle(t *testing.T, names []string) []*ledger.Ledger {
 // those that stopped, when they read the log later.
 func TestBanksStopInAnyRound(t *testing.T) {
 	names := []string{"alice", "bob", "charlie", "dave", "erin"}
+	c := newConsortium(t, names, 512)
+	configs := c.configs(largeCircle(t, names), 1, 0.5)
+	undisturbed, err := c.run(t, partytest.NewLog(c.roster), configs)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, plan := range [][]string{
 		{"open"}, {"open", "stand-in.1"}, {"open", "open"}, {"open", "stand-in.1+"}, {"open+"}, {"open+", "open"},
 	} {
-		c := newConsortium(t, names, 512)
-		configs := c.configs(largeCircle(t, names), 1, 0.5)
-		undisturbed, err := c.run(t, partytest.NewLog(c.roster), configs)
-		if err != nil {
-			t.Fatal(err)
-		}
 		log := partytest.NewLog(c.roster)
 		present := c.untilOpen(t, log, configs)
 		for _, stop := range plan {
