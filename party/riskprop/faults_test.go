@@ -26,8 +26,7 @@ var errFull = errors.New("the disk is full")
 // TestPartyNamesNoAccount: warnings about the data name accounts, and what a party prints may go to
 // a log.
 func TestPartyNamesNoAccount(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-c9,charlie,acc-b1,bob,20\n")
 	for name, a := range b.succeed(t, "run.yaml") {
 		if strings.Contains(a.out, "acc-") || name == "charlie" && !strings.Contains(a.out, "1 warnings about the data") {
@@ -122,8 +121,7 @@ func (l lossy) Get(ctx context.Context, subject string) ([]byte, error) {
 // TestReplayOfALogWithAHole: what the log has lost of the key generation is no verdict on the
 // propagation that needs the key.
 func TestReplayOfALogWithAHole(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	m, err := b.open(t.Context(), "alice", "run.yaml", Hooks{})
 	if err != nil {
 		t.Fatal(err)

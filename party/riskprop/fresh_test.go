@@ -10,8 +10,7 @@ import (
 // TestPartyWithDataOfLastMonth: a party does not begin the session of a month with the data of
 // another one. It can repeat the month, and start a session again that has begun.
 func TestPartyWithDataOfLastMonth(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	for session, covers := range map[string]string{"november": "2026-11", "again": "2026-11", "december": "2026-12", "year": "2026"} {
 		b.write(t, session+".yaml", strings.Replace(testPropagate, "session: run", "session: "+session, 1)+"covers: "+covers+"\n")
 	}
@@ -68,8 +67,7 @@ func TestReadingsAfterTheFirst(t *testing.T) {
 	const header = "id_source,bank_source,id_destination,bank_destination,amount,date\n"
 	const row = "acc-a1,alice,acc-b1,bob,10,"
 	const accounts = "acc-a1,0.5\nnl91 abna 0417 1643 00,0\n" // the protocols spell an IBAN differently
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.data(t, "alice", accounts, header+row)
 	b.edit(t, "run.yaml", "run.yaml", "covers: 2026-10")
 	counted := func(r *run) { r.data = &countedData{Data: r.data} }

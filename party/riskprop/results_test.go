@@ -29,8 +29,7 @@ func (b *banks) wantFiles(t *testing.T, folder string, want ...string) {
 // A bank whose data change while its session runs gets its scores, but under another name and with
 // an error. With the old data it gets the rest.
 func TestDataThatChangeInASession(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	accounts := b.read(t, "bob/accounts.csv")
 	changeBob := func(r *run) {
 		if r.Config.Name == "bob" {
@@ -60,16 +59,19 @@ func TestDataThatChangeInASession(t *testing.T) {
 	}
 }
 
+var afterOctober snapshot
+
 // newMonths returns banks that have run October, and have data and a file for November.
 func newMonths(t *testing.T) *banks {
 	t.Helper()
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
-	b.write(t, "october.yaml", strings.Replace(testPropagate, "session: run", "session: run-2026-10", 1))
-	b.write(t, "november.yaml", strings.Replace(testPropagate, "session: run", "session: run-2026-11", 1))
-	b.write(t, "alice/labels.csv", "id,label\nacc-a1,reported\n")
-	b.succeed(t, "october.yaml")
-	return b
+	return afterOctober.restore(t, func() *banks {
+		b := newBanksWithKey(t)
+		b.write(t, "october.yaml", strings.Replace(testPropagate, "session: run", "session: run-2026-10", 1))
+		b.write(t, "november.yaml", strings.Replace(testPropagate, "session: run", "session: run-2026-11", 1))
+		b.write(t, "alice/labels.csv", "id,label\nacc-a1,reported\n")
+		b.succeed(t, "october.yaml")
+		return b
+	})
 }
 
 // A report without the outcomes or the previous month would show old alerts as new ones.

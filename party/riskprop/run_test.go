@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -33,7 +35,7 @@ type banks struct {
 }
 
 const (
-	testKeygen    = "version: 1\nkind: keygen\nsession: keys\nkey_bits: 256\n"
+	testKeygen    = "version: 1\nkind: keygen\nsession: keys\nkey_bits: 256\nbatch: 128\ntrial_to: 4096\n"
 	testPropagate = "version: 1\nkind: propagate\nsession: run\nkey_session: keys\nperiods: 1\ndelta: [0.5, 0.25]\n"
 )
 
@@ -71,6 +73,53 @@ func newBanks(t *testing.T) *banks {
 	b.data(t, "bob", "acc-b1,0.062590817263\n", columns+ab+bc)
 	b.data(t, "charlie", "acc-c1,0.312574839201\n", columns+bc)
 	return b
+}
+
+// A snapshot keeps the files and the log of banks, so that several tests can start from them.
+type snapshot struct {
+	files map[string]string
+	banks *banks
+}
+
+// restore returns a copy of the banks that prepare has returned on the first call.
+func (s *snapshot) restore(t *testing.T, prepare func() *banks) *banks {
+	t.Helper()
+	if s.banks == nil {
+		b, files := prepare(), make(map[string]string)
+		err := fs.WalkDir(os.DirFS(b.dir), ".", func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() {
+				files[name] = b.read(t, name)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.files, s.banks = files, b
+	}
+	b := &banks{dir: t.TempDir(), names: slices.Clone(s.banks.names), store: mem.NewStore()}
+	for name, text := range s.files {
+		b.write(t, name, text)
+	}
+	log := b.store.Open(nil)
+	for _, r := range s.banks.store.Records() {
+		if err := log.Append(t.Context(), r.Subject, r.Data); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return b
+}
+
+var afterKeys snapshot
+
+// newBanksWithKey returns banks that have run keys.yaml. It is not for parallel tests.
+func newBanksWithKey(t *testing.T) *banks {
+	t.Helper()
+	return afterKeys.restore(t, func() *banks {
+		b := newBanks(t)
+		b.succeed(t, "keys.yaml")
+		return b
+	})
 }
 
 func (b *banks) path(name string) string { return filepath.Join(b.dir, name) }
@@ -243,8 +292,7 @@ func TestPartyFromKeyToScores(t *testing.T) {
 // TestPartyWithDataOfAnotherMonth: banks are told if nothing that they list fits, or if one lists
 // nothing.
 func TestPartyWithDataOfAnotherMonth(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	const columns = "id_source,bank_source,id_destination,bank_destination,amount\n"
 	b.data(t, "alice", "acc-a1,0.8\n", columns)
 	b.data(t, "charlie", "acc-c1,0.3\n", columns+"acc-b9,bob,acc-c1,charlie,20\n")
@@ -258,8 +306,7 @@ func TestPartyWithDataOfAnotherMonth(t *testing.T) {
 
 // TestPartyWithoutRoomForItsScores: it says how to get them later.
 func TestPartyWithoutRoomForItsScores(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	ended := b.take(t, t.Context(), b.together("run.yaml"), func(r *run) {
 		if r.Config.Name == "bob" {
 			r.output.Dir = b.path("bob.yaml") // not a folder
@@ -276,8 +323,7 @@ func TestPartyWithoutRoomForItsScores(t *testing.T) {
 // TestPartyKilledWhileItWrites: what a killed party has left beside its scores is in nobody's way,
 // and goes in time.
 func TestPartyKilledWhileItWrites(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.write(t, "scores-bob/run/.scores.csv.tmp", "half")
 	b.write(t, "scores-bob/run/.scores.csv.123.tmp", "half")
 	b.write(t, "scores-bob/run/.scores.csv.124.tmp", "of a twin that is writing")
@@ -298,8 +344,7 @@ func TestPartyKilledWhileItWrites(t *testing.T) {
 // TestPartyWithChangedData: once it has spoken, a member with other data is told so and says
 // nothing; with the old ones it finds its scores.
 func TestPartyWithChangedData(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.succeed(t, "run.yaml")
 	records := len(b.store.Records())
 	b.data(t, "bob", "acc-b1,0.5\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
@@ -315,8 +360,7 @@ func TestPartyWithChangedData(t *testing.T) {
 // TestPartyThatDisagrees: the session's file differs at one member. All end with the same status,
 // and each knows in which field and with whom.
 func TestPartyThatDisagrees(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "other.yaml", "mismatch: fail\ndeadline: 2099-01-01T00:00:00Z")
 	sessions := b.together("run.yaml")
 	sessions["charlie"] = "other.yaml"

@@ -21,8 +21,7 @@ import (
 // TestLimitedRuns: with max_runs, sessions that cover the same data do not begin once so many have
 // sent scores. One that has begun can be repeated, and other data count apart.
 func TestLimitedRuns(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	text, err := os.ReadFile(b.path("run.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -56,8 +55,7 @@ func TestLimitedRuns(t *testing.T) {
 // TestRunsThatGoOn: a session that has neither sent scores nor ended counts as well. Otherwise
 // any number could be begun at once.
 func TestRunsThatGoOn(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	text, err := os.ReadFile(b.path("run.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -122,8 +120,7 @@ func TestRunsCountOnceScoresAreSent(t *testing.T) {
 		"1.all.*.head": true, // the recipient can open parts that no head lists
 		"2.*.*.*":      true,
 	} {
-		b := newBanks(t)
-		b.succeed(t, "keys.yaml")
+		b := newBanksWithKey(t)
 		first := b.once(t, "first", "deadline: 2099-01-01T00:00:00Z\n")
 		b.interrupt(t, first, "risk.first.propagate."+cut)
 		bob := b.one(t.Context(), "bob", first, clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
@@ -143,8 +140,7 @@ func TestRunsCountOnceScoresAreSent(t *testing.T) {
 
 // A session that has expired before its scores does not count, so it must not send them later.
 func TestRunsThatExpire(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	first, second := b.once(t, "first", "deadline: 2020-01-01T00:00:00Z\n"), b.once(t, "second", "")
 	b.interrupt(t, first, "risk.first.propagate.1.*.*.*")
 	if b.admits(t, second, logClock(2019)) {
@@ -181,8 +177,7 @@ func TestDryRunAsksTheLogsClock(t *testing.T) {
 // Alice's heads list parts for bob, whom the new consortium file no longer has.
 func TestRunsOfAnEarlierRoster(t *testing.T) {
 	for cut, sent := range map[string]bool{"1.*.*.*": false, "1.all.*.head": true, "4.*.*.*": true} {
-		b := newBanks(t)
-		b.succeed(t, "keys.yaml")
+		b := newBanksWithKey(t)
 		b.interrupt(t, b.once(t, "first", ""), "risk.first.propagate."+cut)
 		b.replaceBob(t)
 		b.write(t, "keys.yaml", strings.Replace(testKeygen, "session: keys", "session: keys2", 1))
@@ -223,8 +218,7 @@ func (b *banks) replaceBob(t *testing.T) {
 // TestKindsOfAnotherBank: a bank is told when another one has left out transactions that it would
 // count itself.
 func TestKindsOfAnotherBank(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "wages.yaml", "leave_out: [wages]\nmismatch: fail")
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount,kind\nacc-b1,bob,acc-c1,charlie,20,wages\n")
 	const want = "Transactions with charlie left out because one of the two banks lists them with a kind of leave_out: 1"
@@ -235,8 +229,7 @@ func TestKindsOfAnotherBank(t *testing.T) {
 
 // TestDroppedIncome: a party keeps which income the paying bank has not confirmed.
 func TestDroppedIncome(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.data(t, "charlie", "acc-c1,0.3125\n", "id_source,bank_source,id_destination,bank_destination,amount\nacc-b1,bob,acc-c1,charlie,21\n")
 	b.succeed(t, "run.yaml")
 	text, err := os.ReadFile(b.path("scores-charlie/run/run.json"))
@@ -247,8 +240,7 @@ func TestDroppedIncome(t *testing.T) {
 
 // A session whose manifest the log has lost may cover the same data, so max_runs admits no other.
 func TestRunsOnADamagedLog(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.edit(t, "run.yaml", "run.yaml", "covers: Q4\nmax_runs: 1")
 	b.succeed(t, "run.yaml")
 	text, err := os.ReadFile(b.path("run.yaml"))
@@ -272,8 +264,7 @@ func TestRunsOnADamagedLog(t *testing.T) {
 
 // A dry run compares the file with what a member has signed who has begun the session already.
 func TestDryRunAfterAPeerHasBegun(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	b.succeed(t, "run.yaml")
 	b.edit(t, "run.yaml", "other.yaml", "min_sources: 2")
 	for session, passes := range map[string]bool{"run.yaml": true, "other.yaml": false} {
@@ -304,8 +295,7 @@ func TestDryRunAfterAnAbort(t *testing.T) {
 
 // A party says at once that its log seems rolled back, and a dry run fails on such a log.
 func TestRollbackIsReportedEarly(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	if err := b.dryRun(t, "keys.yaml"); err != nil {
 		t.Fatal(err)
 	}

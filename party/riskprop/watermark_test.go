@@ -102,8 +102,7 @@ func (l *lagging) Tail(ctx context.Context, after uint64, filter string, record 
 // TestLogThatSeemsSetBack: a party whose log first ends too early reads on, and finishes the
 // session.
 func TestLogThatSeemsSetBack(t *testing.T) {
-	b := newBanks(t)
-	b.succeed(t, "keys.yaml")
+	b := newBanksWithKey(t)
 	for _, name := range b.names {
 		m, err := b.open(t.Context(), name, "keys.yaml", Hooks{})
 		if err != nil {
