@@ -14,6 +14,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/partytest"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -37,14 +38,24 @@ func newScene(t *testing.T) *scene {
 	return s
 }
 
-// finished returns a scene whose key generation and propagation have ended well.
+// finishedLog is played once. No test that has a scene is parallel.
+var finishedLog *partytest.Log
+
+// finished returns a scene, without readers, whose key generation and propagation have ended well.
 func finished(t *testing.T) *scene {
 	t.Helper()
+	if finishedLog == nil {
+		played := testbed.NewSessions(t)
+		played.BeginKeys()
+		played.Play(nil)
+		played.BeginRun()
+		played.Play(nil)
+		finishedLog = played.Log
+	}
 	s := newScene(t)
-	s.BeginKeys()
-	s.Play(nil)
-	s.BeginRun()
-	s.Play(nil)
+	for _, subject := range finishedLog.Order {
+		s.put(subject, string(finishedLog.Records[subject]))
+	}
 	return s
 }
 

@@ -35,30 +35,32 @@ func (s *scene) connected(reader string, hook mem.Hook) *audit {
 // count.
 func TestExportOfALostPart(t *testing.T) {
 	const sealed = "risk.run-2026.propagate.2.bob.alice.0"
-	whole := func(s *scene) { s.Play(nil) }
-	aborted := func(s *scene) {
+	aborted := func(t *testing.T) *scene {
+		s := newScene(t)
+		s.BeginKeys()
+		s.Play(nil)
+		s.BeginRun()
 		s.Play(map[string]int{"alice": 3, "bob": 3, "charlie": 2})
 		s.Abort("charlie", "", "the deadline has passed")
+		return s
 	}
 	for name, c := range map[string]struct {
-		play         func(*scene)
+		play         func(*testing.T) *scene
 		lost, reader string
 		alone        bool
 		want         error
 	}{
-		"sealed":             {play: whole, lost: sealed, reader: "bob", want: ErrRefuted},
-		"without its key":    {play: whole, lost: sealed, reader: "bob", alone: true, want: ErrRefuted},
-		"sealed for another": {play: whole, lost: sealed, reader: "audrey"},
-		"broadcast":          {play: whole, lost: "risk.run-2026.propagate.0.all.bob.0", reader: "audrey", want: ErrRefuted},
-		"of the key":         {play: whole, lost: "risk.keys-2026.keygen.1.bob.alice.0", reader: "bob", want: ErrRefuted},
-		"never needed":       {play: aborted, lost: sealed, reader: "bob"},
+		"sealed":             {play: finished, lost: sealed, reader: "bob", want: ErrRefuted},
+		"without its key":    {play: finished, lost: sealed, reader: "bob", alone: true, want: ErrRefuted},
+		"sealed for another": {play: finished, lost: sealed, reader: "audrey"},
+		"broadcast": {play: finished, lost: "risk.run-2026.propagate.0.all.bob.0",
+			reader: "audrey", want: ErrRefuted},
+		"of the key": {play: finished, lost: "risk.keys-2026.keygen.1.bob.alice.0",
+			reader: "bob", want: ErrRefuted},
+		"never needed": {play: aborted, lost: sealed, reader: "bob"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t)
-			s.BeginKeys()
-			s.Play(nil)
-			s.BeginRun()
-			c.play(s)
+			s := c.play(t)
 			s.lose(c.lost)
 			if err := s.connected(c.reader, nil).export(t.Context(), "run-2026", "run.rplog", c.alone); !errors.Is(err, c.want) {
 				t.Errorf("export: %v, want %v", err, c.want)
