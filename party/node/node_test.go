@@ -18,6 +18,7 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/node"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -137,7 +138,11 @@ func TestRestart(t *testing.T) {
 		t.Fatal(errs)
 	}
 	want := contents(w.store)
-	for crash := 0; crash < steps; crash += 1 + steps/40 {
+	stride := (steps - 1) / 6
+	if long.Enabled() {
+		stride = 1 + steps/40
+	}
+	for crash := 0; crash < steps; crash += stride {
 		w.store = mem.NewStore()
 		at := 0
 		hook := func(mem.Step) error {

@@ -19,6 +19,7 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -109,7 +110,11 @@ func TestWindow(t *testing.T) {
 
 // After a failure that leaves a hole in a message, a restart moves no part twice.
 func TestRestartFillsAHole(t *testing.T) {
-	for hole := range 8 {
+	holes := []int{0, 3, 7}
+	if long.Enabled() {
+		holes = []int{0, 1, 2, 3, 4, 5, 6, 7}
+	}
+	for _, hole := range holes {
 		synctest.Test(t, func(t *testing.T) {
 			w, round := newWorld(t), transfer{bulk: bulk{parts: 8}}
 			first := w.runRemote(t, round, fmt.Sprint(".", hole), errWrite)
@@ -246,6 +251,9 @@ func TestLaggingReplicaCostsNoVote(t *testing.T) {
 	const parts = 6
 	for first := range parts {
 		for misses := 1; misses <= 3; misses++ {
+			if !long.Enabled() && misses != 1+first%3 {
+				continue
+			}
 			synctest.Test(t, func(t *testing.T) {
 				absent := votesWithout(t, parts, func(log bus.Log) bus.Log { return &laggingReads{slowReads{Log: log}, first, misses} })
 				if len(absent) > 0 {

@@ -19,6 +19,7 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -128,6 +129,9 @@ func TestRestartSkipsEarlierScores(t *testing.T) {
 		p := newPropagation(t, version)
 		for round := range p.final + 2 {
 			for written := range 2 {
+				if !long.Enabled() && round > 0 && round <= p.final && written != (round+int(version))%2 {
+					continue // the versions take turns
+				}
 				t.Run(fmt.Sprintf("version %d round %d heads %d", version, round, written), func(t *testing.T) {
 					p.rollBack(t, p.position(bobsHead(round))+written)
 					var fetched []int
