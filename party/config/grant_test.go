@@ -15,6 +15,7 @@ import (
 // TestGrant checks that a grant is read back as it was, only with its passphrase, and that it is printed
 // without its keys.
 func TestGrant(t *testing.T) {
+	work := lowerWork(t)
 	roster, ids, err := partytest.Identities("alice", "bob", "charlie")
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +29,7 @@ func TestGrant(t *testing.T) {
 	if err := WriteGrant(path, want, []byte("pass")); err != nil {
 		t.Fatal(err)
 	}
-	wantEncrypted(t, path, keys.Bytes()[:32])
+	wantEncrypted(t, path, keys.Bytes()[:32], work)
 	got, err := ReadGrant(path, []byte("pass"), roster)
 	if err != nil || got.Name != want.Name || got.Session != want.Session || !bytes.Equal(got.Keys.Bytes(), keys.Bytes()) {
 		t.Errorf("%v, %v", got, err)

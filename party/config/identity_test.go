@@ -16,6 +16,8 @@ import (
 	"pgregory.net/rapid"
 
 	"riskprop/bus/disk"
+	"riskprop/party/internal/scrypt"
+	"riskprop/party/partytest/long"
 )
 
 // noPassphrase returns a function that fails the test if it is called.
@@ -62,12 +64,27 @@ func TestWriteEncryptedIdentity(t *testing.T) {
 	if err := WriteIdentity(path, id, []byte("pass")); err != nil {
 		t.Fatal(err)
 	}
-	wantEncrypted(t, path, id.seed[:])
+	wantEncrypted(t, path, id.seed[:], realWork)
 }
 
-// wantEncrypted checks that a file is encrypted with scrypt and the work factor of real files. It
-// does not decrypt the file, since that would take another second.
-func wantEncrypted(t *testing.T, path string, secret []byte) {
+// realWork is the work factor of real files.
+const realWork = 18
+
+// lowerWork makes new files cheap, unless slow tests are enabled, and returns the work factor that
+// they must have. It is not for parallel tests.
+func lowerWork(t *testing.T) int {
+	if long.Enabled() {
+		return realWork
+	}
+	before := scrypt.WorkFactor
+	t.Cleanup(func() { scrypt.WorkFactor = before })
+	scrypt.WorkFactor = quickWork
+	return quickWork
+}
+
+// wantEncrypted checks that a file is encrypted with scrypt and the given work factor. It
+// does not decrypt the file, since that can take another second.
+func wantEncrypted(t *testing.T, path string, secret []byte, work int) {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -80,7 +97,7 @@ func wantEncrypted(t *testing.T, path string, secret []byte) {
 		if bytes.Contains(raw, secret) || bytes.Contains(raw, fmt.Appendf(nil, "%x", secret)) {
 			t.Errorf("the secret is in the file")
 		}
-		if !regexp.MustCompile(`^age-encryption.org/v1\n-> scrypt [A-Za-z0-9+/]+ 18\n`).Match(raw) {
+		if !regexp.MustCompile(`^age-encryption.org/v1\n-> scrypt [A-Za-z0-9+/]+ ` + fmt.Sprintln(work)).Match(raw) {
 			t.Errorf("the file begins with %.80q", raw)
 		}
 		return raw

@@ -40,12 +40,13 @@ func wantSameShare(t reporter, a, b KeyShare) {
 
 // TestWriteKeyShare checks how the file of a share is encrypted, and that it is never overwritten.
 func TestWriteKeyShare(t *testing.T) {
+	work := lowerWork(t)
 	path := filepath.Join(t.TempDir(), "keys.age")
 	share := testShare(t, testConsortium(t))
 	if err := WriteKeyShare(path, share, []byte("pass")); err != nil {
 		t.Fatal(err)
 	}
-	wantEncrypted(t, path, share.Share.Bytes())
+	wantEncrypted(t, path, share.Share.Bytes(), work)
 	wantError(t, WriteKeyShare(path, share, nil), path, "the passphrase is empty")
 	wantError(t, writeEncrypted(path, nil, []byte("x"), quickWork), path, "already exists")
 }
