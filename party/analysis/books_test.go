@@ -20,6 +20,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 	"riskprop/schema"
 )
@@ -302,9 +303,13 @@ type trial struct {
 }
 
 // eachTrial calls check for random banks. The seeds go through all kinds of times, with both
-// methods and all kinds of runs. It fails if one of some things has never been seen.
+// methods and all kinds of runs. It fails if one of some things has never been seen. Without slow
+// tests it takes the first half of the seeds.
 func eachTrial(t *testing.T, trials int, things []string, check func(*testing.T, trial)) {
 	t.Helper()
+	if !long.Enabled() {
+		trials /= 2
+	}
 	seen, ran := make(map[string]int), 0
 	for seed := range trials {
 		times := []string{"date", "day", "", "some dates", ""}[seed%5]

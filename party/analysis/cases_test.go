@@ -13,6 +13,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -178,7 +179,7 @@ func TestRoute(t *testing.T) {
 // Whatever the shape of the cases, the page is whole, and its links lead somewhere.
 func TestRandomPages(t *testing.T) {
 	random := rand.New(rand.NewPCG(26, 1))
-	for round := range 40 {
+	for round := range max(8, long.Count(40)) { // each set of rules twice
 		own := 1 + random.IntN(60)
 		var accounts, payments string
 		var scores []ledger.Score
