@@ -10,6 +10,7 @@ import (
 
 	"riskprop/party/cases"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // randomRows returns a book with a few hubs, and amounts of all sizes.
@@ -31,7 +32,7 @@ func randomRows(r *rand.Rand) []string {
 }
 
 func TestProperties(t *testing.T) {
-	for seed := range uint64(300) {
+	for seed := range uint64(long.Count(300)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		rows := randomRows(r)
 		p, alerts := read(t, ",day,kind", rows...)
