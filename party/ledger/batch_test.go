@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"riskprop/crypto/fixed"
+	"riskprop/party/partytest/long"
 )
 
 func compareEdges(a, b Edge) int {
@@ -93,11 +94,12 @@ func oddTransactions(random *rand.Rand) []byte {
 
 func TestBatchesChangeNothing(t *testing.T) {
 	random, accepted := rand.New(rand.NewPCG(27, 1)), 0
-	for range 150 {
+	tables := long.Count(150)
+	for range tables {
 		accepted += compareBatches(t, oddTransactions(random), 1<<random.IntN(12))
 	}
-	if accepted < 60 {
-		t.Errorf("only %d of 300 readings have succeeded: the test compares little but errors", accepted)
+	if 5*accepted < 2*tables {
+		t.Errorf("only %d of %d readings have succeeded: the test compares little but errors", accepted, 2*tables)
 	}
 }
 
@@ -159,7 +161,7 @@ func TestForksReadMostRows(t *testing.T) {
 // has come about.
 func TestFormsAgree(t *testing.T) {
 	random := rand.New(rand.NewPCG(27, 3))
-	for read := 0; read < 20; {
+	for read := 0; read < max(5, long.Count(20)); {
 		files := Files{File{"A.csv", []byte(batchAccounts)}, File{"T.csv", oddTransactions(random)},
 			File{"M.csv", oddTransactions(random)}}
 		rules := Rules{Reconcile: true, OwnFunds: true, Outside: true, LeaveOut: []string{"wages"}}
