@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -210,7 +211,11 @@ func TestPartIsNeverWritten(t *testing.T) {
 // come to the same result.
 func TestPartIsWrittenLate(t *testing.T) {
 	outcomes := make(map[string]bool)
-	for at := 0; at < 200; at += 3 {
+	stride := 9
+	if long.Enabled() {
+		stride = 3
+	}
+	for at := 0; at < 200; at += stride {
 		w := newBallot(t)
 		readers := w.readers(t, 0, 1, 2, -1)
 		dave := w.reader(t, 3)

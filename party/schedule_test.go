@@ -115,7 +115,11 @@ func TestCrashBetweenParts(t *testing.T) {
 	if want := "all 0: 500030, alice 0: 500078, all 1: 100030, alice 1: 100078, all -1: 324, "; sizes != want {
 		t.Errorf("bob writes %s\nwant %s", sizes, want)
 	}
-	if runs, err := ref.CrashEverywhere(1, partytest.Live, 1); err != nil {
+	others := partytest.Recorded
+	if long.Enabled() {
+		others = partytest.Live
+	}
+	if runs, err := ref.CrashEverywhere(1, others, 1); err != nil {
 		t.Error(err)
 	} else if want := 2 * (5 + 3 + 6); runs != want { // 5 records to write, 3 heads to apply, 6 parts to fetch
 		t.Errorf("%d runs, want %d", runs, want)
