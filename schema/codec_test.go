@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"riskprop/party/partytest/long"
 )
 
 var rewrite = flag.Bool("rewrite", false, "rewrite testdata/wire.txt")
@@ -67,13 +69,17 @@ func checkFlipped[B Body](t testing.TB, original B, raw []byte) {
 }
 
 // testDamage changes each byte of an encoding to every other value, removes and adds bytes, and
-// cuts the encoding off after each byte.
+// cuts the encoding off after each byte. Without slow tests it flips each bit and all bits, and
+// tries a sixteenth of the other values.
 func testDamage[B Body](t *testing.T, body B) {
 	t.Run(fmt.Sprintf("%T", body), func(t *testing.T) {
 		raw := Encode(body)
 		for at := range raw {
 			damaged := bytes.Clone(raw)
 			for flip := 1; flip < 256; flip++ {
+				if !long.Enabled() && flip&(flip-1) != 0 && flip != 255 && (at+flip)%16 != 0 {
+					continue
+				}
 				damaged[at] = raw[at] ^ byte(flip)
 				checkFlipped(t, body, damaged)
 			}
