@@ -9,10 +9,10 @@ import (
 // roots of all lengths, with operands that are extreme in either part of the pair.
 func TestSquares(t *testing.T) {
 	s := newSource(30)
-	for _, bits := range []int{
+	for i, bits := range []int{
 		2, 3, 4, 31, 32, 33, 50, 51, 60, 61, 64, 65, 128, 516, 517, 518, 519, 520, 521, 1024, 2048, 2290, 2291, 3072, 4096,
 	} {
-		for _, root := range s.extreme(bits) {
+		for _, root := range s.someExtreme(bits, i) {
 			m := new(big.Int).Mul(root, root)
 			last := new(big.Int).Sub(root, big.NewInt(1))
 			xs := append(s.corners(m, 7), root, last, new(big.Int).Mul(last, root), new(big.Int).Add(root, big.NewInt(1)))

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/crypto/modular/internal/choice"
+	"riskprop/party/partytest/long"
 )
 
 // boundaries returns bit lengths on both sides of every limit: of the moduli, their digits and
@@ -48,6 +49,15 @@ type computation struct {
 	want func(xs []*big.Int, m *big.Int) []byte
 }
 
+// someExtreme is extreme. Without slow tests, it returns one of the three in turn for long moduli.
+func (s source) someExtreme(bits, turn int) []*big.Int {
+	moduli := s.extreme(bits)
+	if long.Enabled() || bits <= 130 {
+		return moduli
+	}
+	return moduli[turn%3:][:1]
+}
+
 // agree runs a computation on every path and compares the results byte by byte with those of
 // math/big.
 func agree(t *testing.T, m *big.Int, xs []*big.Int, c computation) {
@@ -85,8 +95,8 @@ func little() computation {
 
 func TestPathsAgreeAtEveryBoundary(t *testing.T) {
 	s := newSource(12)
-	for _, bits := range boundaries() {
-		for _, m := range s.extreme(bits) {
+	for i, bits := range boundaries() {
+		for _, m := range s.someExtreme(bits, i) {
 			xs := s.corners(m, 2+bits%7)
 			if bits > 1100 {
 				agree(t, m, xs, little())
@@ -112,7 +122,11 @@ func TestPathsAgreeForEveryFillingOfTheLanes(t *testing.T) {
 func TestPathsAgreeOnNonUnits(t *testing.T) {
 	s := newSource(14)
 	m := new(big.Int).Exp(big.NewInt(3*5*7), big.NewInt(20), nil)
+	counts := []int{1, 4, 8, 9, 19} // around the numbers of lanes
 	for n := 1; n < 20; n++ {
+		if !long.Enabled() && !slices.Contains(counts, n) {
+			continue
+		}
 		xs := s.corners(m, n)
 		xs[n/2] = big.NewInt(105)
 		xs[n-1] = new(big.Int)

@@ -10,20 +10,26 @@ import (
 	"pgregory.net/rapid"
 
 	"riskprop/crypto/modular/internal/kerneltest"
+	"riskprop/party/partytest/long"
 )
 
 // Products and squares must be correct and have the same digits in every implementation. Tested are
 // all numbers of digits with pairs of extreme operands for each extreme modulus, in changing
 // combinations of lanes. For more than 50 digits only a ninth of the pairs are tested.
+// Without slow tests that holds from the third block on, and beyond 50 digits a third of the first
+// operands is used, in turn.
 func TestProductsAndSquares(t *testing.T) {
 	ways := implementations(t)
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))
 		m := newModuli(n, s.moduli(n))
 		for i := range kinds {
+			if n > 50 && !long.Enabled() && i%3 != n/block%3 {
+				continue
+			}
 			x := s.operands(m, i)
 			for j := range kinds {
-				if n > 50 && (i+j+n/block)%kinds != 0 {
+				if (n > 50 || n > 2*block && !long.Enabled()) && (i+j+n/block)%kinds != 0 {
 					continue
 				}
 				checkProduct(t, ways, m, x, s.operands(m, j))
@@ -203,7 +209,8 @@ func TestSelect(t *testing.T) {
 	}
 }
 
-// Lookup must return the entry for every index, in any lane.
+// Lookup must return the entry for every index, in any lane. Without slow tests, only the shortest
+// table gets every index in the first lane, and the others every eighth, in turn.
 func TestLookup(t *testing.T) {
 	ways := implementations(t)
 	for n := block; n <= MaxDigits; n += block {
@@ -214,6 +221,9 @@ func TestLookup(t *testing.T) {
 		}
 		unchanged := slices.Clone(table.Words)
 		for first := range uint64(LookupEntries) {
+			if n > block && !long.Enabled() && first%8 != uint64(n/block%8) {
+				continue
+			}
 			index, want := [Lanes]uint64{first}, make([]uint64, n*Lanes)
 			for l := 1; l < Lanes; l++ {
 				index[l] = s.Uint64N(LookupEntries)

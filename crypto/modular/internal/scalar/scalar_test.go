@@ -8,10 +8,12 @@ import (
 	"pgregory.net/rapid"
 
 	"riskprop/crypto/modular/internal/kerneltest"
+	"riskprop/party/partytest/long"
 )
 
 // Products and squares must be correct and have the same digits in every implementation, for all
-// numbers of digits and for extreme moduli and operands.
+// numbers of digits and for extreme moduli and operands. Without slow tests, a seventh of the pairs
+// are tested for more than 8 digits.
 func TestProductsAndSquares(t *testing.T) {
 	s := newSource(1)
 	ways := implementations(t)
@@ -19,7 +21,10 @@ func TestProductsAndSquares(t *testing.T) {
 		for _, m := range s.moduli(n) {
 			values := s.values(m)
 			for i, x := range values {
-				for _, y := range values[i:] {
+				for j, y := range values[i:] {
+					if n > 8 && !long.Enabled() && (i+j+n)%7 != 0 {
+						continue
+					}
 					checkProduct(t, ways, m, x, y)
 				}
 				checkSquare(t, ways, m, x)
