@@ -12,6 +12,7 @@ import (
 	"riskprop/crypto/paillier"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
+	"riskprop/party/partytest/long"
 )
 
 // These tests check statements of party/PROTOCOL.md, sections 2.8 to 2.13, that the other files do
@@ -91,7 +92,8 @@ func TestThetaDiscardsCompositesThatPassForEveryBase(t *testing.T) {
 // Combine takes t+1 partial decryptions, so t parties have to forge one. They try everything they
 // have: no share, a share of 1, their own shares under another number, public exponents, and the
 // residue modulo N of the missing share, which was published. Checked for n = 3, 5 and 7, for every
-// coalition of t parties and every party whose contribution they forge.
+// coalition of t parties and every party whose contribution they forge. Without slow tests, n = 7
+// takes the first and every seventh of its 35 coalitions.
 func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 	for _, c := range []struct{ n, t int }{{3, 1}, {5, 2}, {7, 3}} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
@@ -99,7 +101,11 @@ func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 			r := stream("no threshold", c.n)
 			secret := []*big.Int{sample.Below(r, s.N)}
 			ciphertext := s.key.RerandomizeFull(r, s.key.Embed(secret))
+			count := 0
 			for coalition := range shamir.Subsets(c.n, c.t) {
+				if count++; c.n == 7 && !long.Enabled() && count != 1 && count%7 != 0 {
+					continue
+				}
 				own := s.partials(coalition, ciphertext)
 				for _, missing := range honest(c.n, coalition) {
 					points := append(slices.Clone(coalition), missing)
