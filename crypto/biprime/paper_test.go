@@ -9,6 +9,7 @@ import (
 	"riskprop/crypto/biprime"
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
+	"riskprop/party/partytest/long"
 )
 
 // These tests check the statements in party/PROTOCOL.md, sections 2.2 to 2.7, and in the papers it
@@ -215,11 +216,15 @@ func kind(p, q uint64) string {
 // the bases, given gcd(N, p+q-1) = 1 [2024/2072]. Section 2.6: every biprime passes for every base
 // [BF97, section 3]. Checked by counting for all p <= q ≡ 3 (mod 4) up to 151, prime or not. These
 // include squares of primes, products of prime powers and products of three or more primes.
+// Without slow tests, N goes up to 4000.
 func TestErrorOfOneBaseCounted(t *testing.T) {
 	counts := map[string]int{}
 	worst, where := 0.0, ""
 	for p := uint64(3); p <= 151; p += 4 {
 		for q := p; q <= 151; q += 4 {
+			if !long.Enabled() && p*q > 4000 {
+				break
+			}
 			k := kind(p, q)
 			if k != "biprime" && gcd(p*q, p+q-1) != 1 {
 				continue
