@@ -18,6 +18,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/archive"
+	"riskprop/party/partytest/long"
 )
 
 // split returns what each gzip member of a file expands to.
@@ -106,7 +107,7 @@ func TestTruncated(t *testing.T) {
 }
 
 // TestFlippedBits: what Open accepts, it reads as it was. There are files with and without
-// compression.
+// compression. Without slow tests, one bit of each byte is flipped in the latter.
 func TestFlippedBits(t *testing.T) {
 	t.Parallel()
 	stored := bytesOf(t, write(t, small()))
@@ -125,6 +126,9 @@ func TestFlippedBits(t *testing.T) {
 		put(content, 0)
 		for bit := 0; bit < 8*len(content); bit += step {
 			at := bit / 8
+			if step == 1 && !long.Enabled() && bit%8 != at%8 {
+				continue
+			}
 			put([]byte{content[at] ^ 1<<(bit%8)}, at)
 			if got, err := read(path); err == nil && !reflect.DeepEqual(got, small()) {
 				t.Errorf("bit %d changes the contents to %v", bit, got)
