@@ -14,19 +14,17 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"riskprop/bus/linktest"
+	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/config"
 )
 
-var release = flag.String("release", "", "make the files of a release, such as v0.2.0, in testdata/releases")
-
-// maxReleaseSize is the most bytes that the files of a release may have.
-const maxReleaseSize = 800_000
+var release = flag.String("release", "", "make the files of a release, such as v0.3.0, in testdata/releases")
 
 // TestReleases: this version reads what each release has written, and comes to the same results.
 // The files of a release are made by
 //
-//	go test ./cmd/riskprop -run Releases -release v0.2.0 \
-//		-ldflags "-X riskprop/party/config.version=0.2.0"
+//	go test ./cmd/riskprop -run Releases -release v0.3.0 \
+//		-ldflags "-X riskprop/party/config.version=0.3.0"
 //
 // immediately before it, and stay as they are from then on.
 func TestReleases(t *testing.T) {
@@ -40,16 +38,9 @@ func TestReleases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		write := func(t *testing.T) {
-			runScripts(t, testscript.Params{Files: []string{releases + "/make.txtar"}}, func(env *testscript.Env) error {
-				env.Setenv("RELEASE", folder)
-				return os.RemoveAll(folder)
-			})
-		}
-		// The search for a key takes a random number of rounds, and they are all in the files.
-		for t.Run("make", write) && folderSize(t, folder) > maxReleaseSize {
-			t.Log("the files are too large: making them again")
-		}
+		clitest.Check(t, os.RemoveAll(folder))
+		makeRelease(t, releases+"/make.txtar", folder, folder, 1_200_000)
+		makeRelease(t, releases+"/make6.txtar", folder, folder+"/invited", 2_400_000)
 	}
 	folders, err := filepath.Glob(releases + "/v*")
 	if err != nil || len(folders) == 0 {
@@ -62,6 +53,9 @@ func TestReleases(t *testing.T) {
 			if filepath.Base(folder) != "v0.1.0" { // the only release without protocol 5
 				scripts = append(scripts, releases+"/read5.txtar", "testdata/compat/requests.txtar")
 			}
+			if _, err := os.Stat(folder + "/invited"); err == nil { // from 0.3.0 on
+				scripts = append(scripts, releases+"/read6.txtar")
+			}
 			runScripts(t, testscript.Params{Files: scripts}, func(env *testscript.Env) error {
 				port, err := linktest.FreePorts(1)
 				if err != nil {
@@ -71,6 +65,22 @@ func TestReleases(t *testing.T) {
 				return copyRelease(env.WorkDir, folder, port)
 			})
 		})
+	}
+}
+
+// makeRelease runs a script that writes the folder made of a release. The search for a key takes a
+// random number of rounds, and they are all in the files, so it tries until they are few enough.
+func makeRelease(t *testing.T, script, release, made string, maxBytes int64) {
+	write := func(t *testing.T) {
+		port := clitest.FreePorts(t, 1)
+		runScripts(t, testscript.Params{Files: []string{script}}, func(env *testscript.Env) error {
+			env.Setenv("RELEASE", release)
+			env.Setenv("PORT", strconv.Itoa(port))
+			return os.RemoveAll(made)
+		})
+	}
+	for t.Run("make", write) && folderSize(t, made) > maxBytes {
+		t.Log("the files are too large: making them again")
 	}
 }
 
@@ -101,6 +111,9 @@ func copyRelease(to, from string, port int) error {
 		}
 		if entry.IsDir() {
 			return os.MkdirAll(filepath.Join(to, rest), 0o700)
+		}
+		if target, err := os.Readlink(path); err == nil {
+			return os.Symlink(target, filepath.Join(to, rest))
 		}
 		data, err := os.ReadFile(path)
 		if err != nil {
