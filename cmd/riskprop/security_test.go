@@ -40,11 +40,11 @@ func TestSecurityCitesRealTests(t *testing.T) {
 	}
 }
 
-// TestSecurityLinksToDeclarations checks that a link such as [`Type.Method`](file.go) or
-// [`Function`](file.go) leads to the file that declares it.
+// TestSecurityLinksToDeclarations checks that a reference such as `Type.Method` (`file.go`) names the
+// file that declares it. References are no links, since a release archive has no source.
 func TestSecurityLinksToDeclarations(t *testing.T) {
 	t.Parallel()
-	link := regexp.MustCompile("\\[`(?:(\\w+)\\.)?(\\w+)`\\]\\(([^)]+\\.go)\\)")
+	link := regexp.MustCompile("`(?:(\\w+)\\.)?(\\w+)` \\(`([^`]+\\.go)`\\)")
 	for _, page := range []string{securityPage, architecturePage} {
 		links := link.FindAllStringSubmatch(readPage(t, page), -1)
 		if len(links) == 0 {
@@ -56,7 +56,7 @@ func TestSecurityLinksToDeclarations(t *testing.T) {
 				receiver = `\((\w+ )?\*?` + found[1] + `\) `
 			}
 			declaration := regexp.MustCompile(`(?m)^func ` + receiver + found[2] + `[(\[]`)
-			if !declaration.MatchString(readPage(t, path.Join(path.Dir(page), found[3]))) {
+			if !declaration.MatchString(readPage(t, found[3])) {
 				t.Errorf("%s: %s is not declared in that file", page, found[0])
 			}
 		}
