@@ -7,20 +7,19 @@ import (
 )
 
 // row is a line of a table: what, and how much.
-type row struct {
-	Name  string
-	Value any
-}
+type row struct{ Name, Value string }
 
 // rows says which rows of the data counted, and which did not.
 func (r *Result) rows() []row {
 	left := r.Run.LeftOut
 	list := []row{
-		{"payments and own funds, aggregated by payer, payee and period", r.Run.Data.Payments},
-		{"left out: payments of a kind that the rules leave out", left.Kinds},
-		{"left out: payments to banks that do not take part", left.ToOutside},
-		{"payments from banks that do not take part, which " + r.Run.Rules.outside(), r.ledger.Counts.FromOutside},
-		{"accounts without a score that have paid others; these payments do not count", left.Unscored},
+		{"payments and own funds, aggregated by payer, payee and period", fmt.Sprint(r.Run.Data.Payments)},
+		{"left out: payments of a kind that the rules leave out", fmt.Sprint(left.Kinds)},
+		{"left out: payments to banks that do not take part", fmt.Sprint(left.ToOutside)},
+		{"payments from banks that do not take part, which " + r.Run.Rules.outside(),
+			fmt.Sprint(r.ledger.Counts.FromOutside)},
+		{"accounts without a score that have paid others; these payments do not count",
+			fmt.Sprint(left.Unscored)},
 	}
 	bank, dropped := "the payer's bank", "left out: payments of a kind that %s leaves out"
 	if r.Run.Rules.Neighbourhood {
@@ -28,16 +27,18 @@ func (r *Result) rows() []row {
 		list[0].Name = "payments, aggregated by payer and payee"
 	}
 	if least := r.Run.Rules.MinAmount; !least.IsZero() {
-		list = append(list, row{"left out: edges below the minimum amount of " + least.String(), left.Small})
+		list = append(list, row{"left out: edges below the minimum amount of " + least.String(),
+			fmt.Sprint(left.Small)})
 		dropped = "left out: payments that only %s leaves out, for their kind or amount"
 	}
 	if r.Run.Rules.Reconcile && r.Run.Session != "" {
-		return append(list, row{fmt.Sprintf(dropped, bank), len(left.Dropped)},
-			row{"payments that " + bank + " does not confirm, which count with a score of 0", len(r.Run.Unconfirmed)})
+		return append(list, row{fmt.Sprintf(dropped, bank), fmt.Sprint(len(left.Dropped))},
+			row{"payments that " + bank + " does not confirm, which count with a score of 0",
+				fmt.Sprint(len(r.Run.Unconfirmed))})
 	}
 	if count := len(left.Dropped); count > 0 {
 		list = append(list, row{"left out: payments from other banks that are missing, different, " +
-			"or of a kind that the rules leave out there", count})
+			"or of a kind that the rules leave out there", fmt.Sprint(count)})
 	}
 	for _, p := range left.Peers {
 		list = append(list, row{"left out: payments with " + p.Bank + " that the two banks list differently",
@@ -80,7 +81,7 @@ func (r *Result) revealed() []row {
 	}
 	var list []row
 	for i, name := range []string{"none", "one", "two", "three", "more"} {
-		list = append(list, row{name, counts[i]})
+		list = append(list, row{name, fmt.Sprint(counts[i])})
 	}
 	return list
 }
@@ -93,7 +94,7 @@ func (r *Result) settings() []row {
 		rules = "own funds are income, and an account without income keeps its score"
 	}
 	list := []row{
-		{"Banks", human.List(run.Banks)}, {"Periods", run.Periods},
+		{"Banks", human.List(run.Banks)}, {"Periods", fmt.Sprint(run.Periods)},
 		{"δ of each iteration", run.deltas()},
 		{"Rules", rules}, {"Payments from outside", run.Rules.outside()},
 		{"Kinds left out", run.Rules.kinds()}, {"Software", "riskprop " + run.Software},

@@ -105,20 +105,20 @@ func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 }
 
 // settings returns the parameters on which the scores depend, and which of them are opened.
-func (r Run) settings() map[string]any {
-	settings := map[string]any{
+func (r Run) settings() map[string]string {
+	settings := map[string]string{
 		"delta":               r.deltas(),
-		"periods":             r.Periods,
+		"periods":             fmt.Sprint(r.Periods),
 		"banks":               strings.Join(r.Banks, ", "),
-		"own funds count":     r.Rules.OwnFunds,
+		"own funds count":     fmt.Sprint(r.Rules.OwnFunds),
 		"left out":            r.Rules.kinds(),
-		"outside counts":      r.Rules.Outside,
+		"outside counts":      fmt.Sprint(r.Rules.Outside),
 		"other banks' scores": "known",
 		"min_sources":         cmp.Or(r.Parameters["min_sources"], "0"),
 		"method":              cmp.Or(r.Method, schema.Flow),
 		"min_amount":          r.Rules.MinAmount.String(),
-		"noise":               r.Noise,
-		"open_share":          cmp.Or(r.OpenShare, 1),
+		"noise":               fmt.Sprint(r.Noise),
+		"open_share":          fmt.Sprint(cmp.Or(r.OpenShare, 1)),
 		"alert_share":         cmp.Or(r.Parameters["alert_share"], "none"),
 	}
 	if r.Session == "" {
@@ -131,21 +131,21 @@ func (r Run) settings() map[string]any {
 func (r Run) counting() string { return fmt.Sprint(r.Banks, r.Rules) }
 
 // contents describes the data of a run.
-func (r Run) contents() map[string]any {
-	return map[string]any{
-		"accounts":       r.Data.Accounts,
-		"payments":       r.Data.Payments,
-		"private scores": r.Data.Private,
+func (r Run) contents() map[string]string {
+	return map[string]string{
+		"accounts":       fmt.Sprint(r.Data.Accounts),
+		"payments":       fmt.Sprint(r.Data.Payments),
+		"private scores": fmt.Sprint(r.Data.Private),
 		"digest":         r.Data.Digest[:min(16, len(r.Data.Digest))],
 	}
 }
 
 // differences returns the values that differ, by name.
-func differences(a, b map[string]any) []Difference {
+func differences(a, b map[string]string) []Difference {
 	list := []Difference{}
 	for _, name := range slices.Sorted(maps.Keys(a)) {
-		if first, second := fmt.Sprint(a[name]), fmt.Sprint(b[name]); first != second {
-			list = append(list, Difference{name, first, second})
+		if a[name] != b[name] {
+			list = append(list, Difference{name, a[name], b[name]})
 		}
 	}
 	return list

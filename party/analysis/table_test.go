@@ -160,13 +160,13 @@ func TestReadAgain(t *testing.T) {
 
 // TestOtherSources: runs that withhold different scores have not the same parameters.
 func TestOtherSources(t *testing.T) {
-	least := func(k string) map[string]any {
+	least := func(k string) map[string]string {
 		return Run{Session: "run", Parameters: map[string]string{"min_sources": k}}.settings()
 	}
 	if got, want := differences(least("0"), least("3")), []Difference{{"min_sources", "0", "3"}}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
-	leaveOut := func(kinds ...string) map[string]any { return Run{Rules: Rules{LeaveOut: kinds}}.settings() }
+	leaveOut := func(kinds ...string) map[string]string { return Run{Rules: Rules{LeaveOut: kinds}}.settings() }
 	if got, want := differences(leaveOut(), leaveOut("wages")), []Difference{{"left out", "none", "wages"}}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -57,7 +57,7 @@ func (r *Result) SinglePayments(id string) []Transfer {
 // transfer returns a flow as an account sees it.
 func (r *Result) transfer(id string, f cases.Flow) Transfer {
 	direction, other := "to", f.To
-	if f.To == (r.endpoint(id)) {
+	if f.To == r.endpoint(id) {
 		direction, other = "from", f.From
 	}
 	t := Transfer{"account", other.ID, other.Bank, f.Amount, f.Count, f.When.First(), f.When.Last(), f.Kinds,
