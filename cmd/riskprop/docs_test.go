@@ -78,8 +78,8 @@ func TestDocumentedKeys(t *testing.T) {
 			keys := strings.Split(list, ", ")
 			// Nested keys are the arguments of calls such as m.mapping("operator", "name", "nkey").
 			source := readPage(t, "party/config/"+strings.ToLower(kind)+".go")
-			for _, arguments := range captures(`(?s)\.mapping\((.+?"\}?)\)`, source) {
-				names := captures(`"(\w+)(?:\[%d\])?"`, arguments)
+			for _, arguments := range captures(`\.mappings?\(([^)]+)\)`, source) {
+				names := captures(`"(\w+)"`, arguments)
 				for _, name := range names[1:] {
 					keys = append(keys, names[0]+"."+name)
 				}

@@ -153,8 +153,7 @@ func parseConsortium(file string, data []byte) (*Consortium, error) {
 	}
 	c := &Consortium{Threshold: int(m.count("threshold", schema.MaxMembers))}
 	digest := m.hex32("roster")
-	for i, node := range m.nodes("members", schema.MaxMembers) {
-		entry := m.doc.mapping(fmt.Sprintf("members[%d]", i), node, []string{"name", "sign", "seal", "nkey"})
+	for _, entry := range m.mappings("members", schema.MaxMembers, "name", "sign", "seal", "nkey") {
 		p := Public{Version: fileVersion, Role: Member}
 		entry.public(&p)
 		c.Members = append(c.Members, p)

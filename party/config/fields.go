@@ -357,6 +357,15 @@ func (m *mapping) mapping(key string, keys ...string) *mapping {
 	return m.doc.mapping(m.prefix+key, m.fields[key], keys)
 }
 
+// mappings is a field with a list of mappings that have the given keys.
+func (m *mapping) mappings(key string, limit int, keys ...string) []*mapping {
+	var all []*mapping
+	for i, node := range m.nodes(key, limit) {
+		all = append(all, m.doc.mapping(fmt.Sprintf("%s%s[%d]", m.prefix, key, i), node, keys))
+	}
+	return all
+}
+
 // verdict returns the first error of the document, or else err with the name of the file. For a
 // secret file err must be nil, since its text could contain a value.
 func (m *mapping) verdict(err error) error {
