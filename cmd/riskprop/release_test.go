@@ -38,7 +38,6 @@ func TestReleases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		clitest.Check(t, os.RemoveAll(folder))
 		makeRelease(t, releases+"/make.txtar", folder, folder, 1_200_000)
 		makeRelease(t, releases+"/make6.txtar", folder, folder+"/invited", 2_400_000)
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -49,21 +48,6 @@ func MustRun(t testing.TB, args ...string) string {
 		t.Fatalf("%v: %+v", args, got)
 	}
 	return got.Stdout
-}
-
-// relativePath matches a flag whose value is a relative path.
-var relativePath = regexp.MustCompile(`^--((config|consortium|dir|file|from|out)=[^/]|session=.*\.yaml$)`)
-
-// In returns a command line whose flags, written --flag=path, have their relative paths in dir. A
-// test that does not change its directory can run in parallel.
-func In(dir string, args ...string) []string {
-	args = slices.Clone(args)
-	for i, arg := range args {
-		if relativePath.MatchString(arg) {
-			args[i] = strings.Replace(arg, "=", "="+dir+"/", 1)
-		}
-	}
-	return args
 }
 
 // Serve runs a server in this process, and returns when it is ready. It must stop in order, at the

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -45,13 +46,28 @@ func (f folder) write(name, text string) {
 	f.must(os.WriteFile(f.path(name), []byte(text), 0o600))
 }
 
+// relativePath matches a flag whose value is a relative path.
+var relativePath = regexp.MustCompile(`^--((config|consortium|dir|file|from|out)=[^/]|session=.*\.yaml$)`)
+
+// in returns a command line whose flags, written --flag=path, have their relative paths in the
+// folder. A test that does not change its directory can run in parallel.
+func (f folder) in(args ...string) []string {
+	args = slices.Clone(args)
+	for i, arg := range args {
+		if relativePath.MatchString(arg) {
+			args[i] = strings.Replace(arg, "=", "="+f.dir+"/", 1)
+		}
+	}
+	return args
+}
+
 func (f folder) run(args ...string) clitest.Outcome {
-	return clitest.Run(f.t, clitest.In(f.dir, args...)...)
+	return clitest.Run(f.t, f.in(args...)...)
 }
 
 func (f folder) mustRun(args ...string) string {
 	f.t.Helper()
-	return clitest.MustRun(f.t, clitest.In(f.dir, args...)...)
+	return clitest.MustRun(f.t, f.in(args...)...)
 }
 
 // newConsortium makes a consortium in a new folder, a configuration of n servers on free
@@ -124,7 +140,7 @@ func (f folder) speak(args ...string) *speaker {
 	ctx, cancel := context.WithCancel(t.Context())
 	status := make(chan int, 1)
 	go func() {
-		status <- cli.Run(ctx, clitest.In(f.dir, args...), s, s)
+		status <- cli.Run(ctx, f.in(args...), s, s)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.ended = true

@@ -98,7 +98,7 @@ func TestReadersNameAGap(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			out := &testbed.Trigger{Text: "waiting for", Do: func() error { cancel(); return nil }}
-			if cli.Run(ctx, clitest.In(s.dir, strings.Fields(command)...), out, io.Discard); ctx.Err() == nil {
+			if cli.Run(ctx, s.in(strings.Fields(command)...), out, io.Discard); ctx.Err() == nil {
 				t.Errorf("%s was silent until it gave up", command)
 			}
 		})

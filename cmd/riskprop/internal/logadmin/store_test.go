@@ -115,7 +115,7 @@ func TestServerRefusesWrites(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	party := &testbed.Trigger{Text: "no answer", Do: func() error { cancel(); return nil }}
-	cli.Run(ctx, clitest.In(s.dir, "party", "--config=alice.yaml", "--session=keys.yaml"), party, io.Discard)
+	cli.Run(ctx, s.in("party", "--config=alice.yaml", "--session=keys.yaml"), party, io.Discard)
 	wantInOrder(t, party.Seen.String(), "nats-1", "disk")
 
 	for name, check := range map[string]string{"oscar": "writes", "alice": "publish"} {
