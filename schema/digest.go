@@ -10,7 +10,9 @@ import (
 func Digest(label string, parts ...[]byte) [32]byte {
 	h := sha256.New()
 	for _, part := range append([][]byte{[]byte(label)}, parts...) {
-		h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
+		var length [8]byte
+		binary.BigEndian.PutUint64(length[:], uint64(len(part)))
+		h.Write(length[:])
 		h.Write(part)
 	}
 	return [32]byte(h.Sum(nil))

@@ -103,7 +103,8 @@ func TestThresholdPartiesCannotDecrypt(t *testing.T) {
 			ciphertext := s.key.RerandomizeFull(r, s.key.Embed(secret))
 			count := 0
 			for coalition := range shamir.Subsets(c.n, c.t) {
-				if count++; c.n == 7 && !long.Enabled() && count != 1 && count%7 != 0 {
+				count++
+				if c.n == 7 && !long.Enabled() && count != 1 && count%7 != 0 {
 					continue
 				}
 				own := s.partials(coalition, ciphertext)

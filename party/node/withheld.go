@@ -61,7 +61,7 @@ func (n *node) awaitWithheld() error {
 // before the parts were last looked for.
 func (n *node) reportWithheld() error {
 	now, w := n.asked, &n.clock.waiting
-	n.asked = (time.Time{})
+	n.asked = time.Time{}
 	if now.IsZero() {
 		return nil
 	}

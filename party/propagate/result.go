@@ -66,7 +66,7 @@ func (a *agreed) scoresOf(plaintexts []*big.Int) ([]ledger.Score, error) {
 		for k, slot := range slots {
 			at := a.selection.account(first + k)
 			account := a.Ledger.Accounts[at]
-			out[at] = (ledger.Score{ID: account.ID, Initial: account.Score, Withheld: true})
+			out[at] = ledger.Score{ID: account.ID, Initial: account.Score, Withheld: true}
 			if !a.withheld[at] {
 				out[at] = a.score(at, fixed.Float(a.unscaled(at, slot.Sub(slot, offset)), a.packing.ScaleBits()))
 			}

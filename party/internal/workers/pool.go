@@ -292,10 +292,12 @@ func (p *Pool) heardFrom(name string, age time.Duration) (err error) {
 
 // distrust names a worker whose answer is wrong.
 func (p *Pool) distrust(name string, err error) {
-	p.mu.Lock()
-	known, used := p.wrong[name], p.used[name]
-	p.wrong[name] = true
-	p.mu.Unlock()
+	var known bool
+	var used int
+	p.locked(func() {
+		known, used = p.wrong[name], p.used[name]
+		p.wrong[name] = true
+	})
 	if !known {
 		p.Notify(client.Warning, "worker %s has given a wrong answer: %v. Stop it and examine its machine. "+
 			"The party takes no more answers from it; %d earlier ones passed the checks and were used", name, err, used)

@@ -233,7 +233,7 @@ func (n *network) reverse(r *payment, earlier []payment) {
 		}
 		r.source = best.source
 		r.destination = best.destination
-		r.flags = r.flags &^ (eitherWay | orSwapped)
+		r.flags &^= eitherWay | orSwapped
 		m, count := min(r.amount, best.amount), min(r.count, best.count)
 		n.takeOff(r, m, count)
 		n.takeOff(best, m, count)

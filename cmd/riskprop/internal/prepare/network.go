@@ -160,7 +160,7 @@ func (t *table) accountAt(k key) uint32 {
 func (n *network) merge(from, to uint32) {
 	a, b := &n.accounts[from], &n.accounts[to]
 	a.id = ""
-	b.cash = a.cash + b.cash
+	b.cash += a.cash
 	b.line = cmp.Or(b.line, a.line)
 	if n.labelled[from] {
 		n.labelled[to] = true
