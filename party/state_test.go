@@ -17,6 +17,7 @@ import (
 // was. Before every operation of every party, in a key generation and in a propagation, the machine
 // gets all events that are wrong at that moment. The session must end like an undisturbed one.
 func TestStateAfterRefusal(t *testing.T) {
+	long.Test(t)
 	for name, begin := range sessions() {
 		session, _ := begin(t)
 		ref, err := session.Run()

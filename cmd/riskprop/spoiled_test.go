@@ -8,11 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"riskprop/party/partytest/long"
+
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
 // TestSpoiledMonth repeats a month by the command of the manual, with the shipped templates.
 func TestSpoiledMonth(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	repair := codeBlocks(readPage(t, "docs/troubleshooting.md"), "sh")
 	if len(repair) == 0 {

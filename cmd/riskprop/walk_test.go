@@ -12,10 +12,12 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // TestWalkthrough runs the commands of docs/walkthrough.md, and compares the scores with the page.
 func TestWalkthrough(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	const page = "docs/walkthrough.md"
 	work := filepath.Join(runPages(t, "", page), "trial", "walk")

@@ -17,6 +17,7 @@ import (
 
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // Names in [fourCases]. Those with markup would end a script, a CDATA section or an attribute.
@@ -311,6 +312,7 @@ func emulate(medium, scheme string, scripts bool) chromedp.Action[chromedp.Void]
 
 // TestBrowser uses the page in Chromium, with real key and mouse events.
 func TestBrowser(t *testing.T) {
+	long.Test(t)
 	browser, html := pagetest.NewBrowser(t), fourCases(t).html()
 	open := func(t *testing.T, medium, scheme string, scripts bool) visitor {
 		t.Helper()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"riskprop/party/internal/page/pagetest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -117,6 +118,7 @@ func TestHostileText(t *testing.T) {
 
 // TestBrowser opens a page in a browser.
 func TestBrowser(t *testing.T) {
+	long.Test(t)
 	text := pagetest.Browse(t, abortedReport(pagetest.Hostile).HTML())
 	const headline = "The evidence is verified, but run-2026-q4 gave no result</h1>"
 	if !strings.Contains(text, headline) || !strings.Contains(text, "&lt;script&gt;alert") {

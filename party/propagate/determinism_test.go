@@ -70,6 +70,7 @@ func TestCrashEverywhere(t *testing.T) {
 // TestTakeOver stops a party before and after every record that it writes, while a second copy of
 // it goes on.
 func TestTakeOver(t *testing.T) {
+	long.Test(t)
 	runs, err := runRing(t).TakeOver(1)
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -218,6 +219,7 @@ func beforePacking(t *testing.T, banks [3]books) (*session6, *partytest.Log, *pa
 // This is TestOneOpeningRevealsManyScores in protocol 6. Bob announces as many accounts as he gets
 // scores from alice, and packs these scores in place of his own.
 func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
+	long.Test(t)
 	const count, budget, slotBits = 100, 2, 24 + 2*28 + 2
 	var banks [3]books
 	for i := range count {
@@ -273,6 +275,7 @@ func TestWhatIsLeftOfReadingReceivedScores(t *testing.T) {
 // Bob packs each score that he gets from alice into ten slots, each time shifted by one more bit. The
 // first flags then spell out five times as many scores as his budget has.
 func TestWhatIsLeftOfReadingFlags(t *testing.T) {
+	long.Test(t)
 	const count, bits, slotBits = 20, 10, 24 + 2*28 + 2
 	var banks [3]books
 	var want []int // in units of 2^-bits
@@ -361,6 +364,7 @@ func TestFalseMaskSpoilsAlerts(t *testing.T) {
 // Bob sends the largest value in range for his payee at alice. Her descent then ends far above all
 // honest values, unless she has reported the payee, even privately.
 func TestMarkedScoreShowsAReport(t *testing.T) {
+	long.Test(t)
 	for whole, want := range map[string]bool{"0.1": true, "1": false} {
 		rows := "id_source,bank_source,id_destination,bank_destination,amount,period,kind\n" + paid("a", "5000")
 		ledgers := readBooks(t, neighbourhood(0), [3]books{1: {"x,1\n", paid("a", "5000"), ""}})

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"riskprop/party/partytest/long"
 )
 
 func banks() []string { return []string{"alice", "bob", "charlie"} }
@@ -55,6 +57,7 @@ func TestRun(t *testing.T) {
 // TestCluster: a key generation runs to its end. A party that fails ends its session with the
 // reason, and so does a server that ends by itself.
 func TestCluster(t *testing.T) {
+	long.Test(t)
 	binary := filepath.Join(t.TempDir(), "riskprop")
 	if out, err := exec.Command("go", "build", "-o", binary, "../../riskprop").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

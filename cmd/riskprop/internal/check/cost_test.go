@@ -14,11 +14,13 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/local"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
 // TestWritten compares the estimate with what the banks write in a session.
 func TestWritten(t *testing.T) {
+	long.Test(t)
 	p := config.Parameters{KeyBits: 512, Delta: []float64{0.5, 0.5}}
 	c, err := local.Start(t.Context(), exampledata.BankNames(3), client.Hooks{})
 	if err != nil {
@@ -84,6 +86,7 @@ func (w *writes) Write(line []byte) (int, error) {
 
 // TestWrittenWithAlerts compares the estimate with a session of protocol 6 among five banks.
 func TestWrittenWithAlerts(t *testing.T) {
+	long.Test(t)
 	const banks = 5
 	p := config.Parameters{KeyBits: 256, Threshold: 2, Delta: []float64{0.5}, AlertShare: 0.02}
 	written := &writes{bytes: make(map[string]float64)}

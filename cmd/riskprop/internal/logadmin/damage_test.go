@@ -9,10 +9,12 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/doctor"
+	"riskprop/party/partytest/long"
 )
 
 // Both doctors and log check find a flipped bit in each kind of stream, and a backup cures it.
 func TestFlippedBit(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for stream, c := range map[string]struct{ subject, check string }{
 		"RISK":             {".all.bob.head", "read"},

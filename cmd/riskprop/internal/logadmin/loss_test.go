@@ -11,6 +11,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -129,6 +130,7 @@ func TestBackupWithoutAMember(t *testing.T) {
 
 // The backup of a lost log survives any number of backups of its replacement, also larger ones.
 func TestPruneAfterALostStore(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := newLossSite(t)
 	records := s.Records()

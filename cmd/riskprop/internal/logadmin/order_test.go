@@ -8,6 +8,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -28,6 +29,7 @@ func finishedSite(t *testing.T) *lossSite {
 // A recreated common stream takes the heads member by member, and no session can be read in that
 // order. The checks fail until a restore has reordered them.
 func TestLostCommonStream(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := finishedSite(t)
 	s.lose("store/jetstream/RISKPROP/streams/RISK")
@@ -53,6 +55,7 @@ func TestLostCommonStream(t *testing.T) {
 
 // The members' streams suffice for a restore, whatever has happened to the common stream.
 func TestBackupWithoutCommonStream(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	for name, damage := range map[string]func(*lossSite){
 		"lost":    func(s *lossSite) { s.lose("store/jetstream/RISKPROP/streams/RISK") },

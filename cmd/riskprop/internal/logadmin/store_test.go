@@ -12,6 +12,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -38,6 +39,7 @@ func (s *lossSite) edit(file string, change func(string) string) {
 }
 
 func TestRepairSurvivesRestart(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	s := newLossSite(t)
 	s.mustRun("doctor", "--config=alice.yaml") // gives her consumer a state

@@ -12,6 +12,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/partytest/long"
 )
 
 // ask runs a command of a party in this process.
@@ -236,6 +237,7 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 
 // TestMonthlyKilled: kills at each stage of a month do not change its result.
 func TestMonthlyKilled(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()

@@ -14,6 +14,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 )
 
@@ -148,6 +149,7 @@ func TestMonthlyBeforeTheServer(t *testing.T) {
 
 // TestMonthlyLearns: each report trains in the month that it concerns, as with learn --history.
 func TestMonthlyLearns(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	const accounts = "alice/data/2025-03/alice/accounts.csv"
@@ -230,6 +232,7 @@ func TestMonthlyLearns(t *testing.T) {
 
 // TestMonthlyAlarm: nothing reaches the log until a person has accepted this very export.
 func TestMonthlyAlarm(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	l.serve()

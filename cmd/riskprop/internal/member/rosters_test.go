@@ -13,6 +13,7 @@ import (
 	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -64,6 +65,7 @@ func (l *league) announce(name, month string) {
 // TestFormerRosters: dora joins; then charlie leaves, and bob replaces his identity. Every session
 // stays readable with the configuration alone.
 func TestFormerRosters(t *testing.T) {
+	long.Test(t)
 	t.Parallel()
 	l := newLeague(t)
 	stop := l.serve()
