@@ -71,6 +71,9 @@ func readOpen(file *os.File, limit int, check func(os.FileInfo) error) ([]byte, 
 			return nil, err
 		}
 	}
+	if info.Mode().IsRegular() && info.Size() > 0 {
+		limit = int(info.Size()) // readAll allocates the whole limit
+	}
 	data, err := readAll(file, limit)
 	if err != nil {
 		return data, fmt.Errorf("cannot read the file: %w", err)
