@@ -111,9 +111,6 @@ func copyRelease(to, from string, port int) error {
 		if entry.IsDir() {
 			return os.MkdirAll(filepath.Join(to, rest), 0o700)
 		}
-		if target, err := os.Readlink(path); err == nil {
-			return os.Symlink(target, filepath.Join(to, rest))
-		}
 		data, err := os.ReadFile(path)
 		if err != nil {
 			return err

@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UA44MIPLXKEBZM4BDLRPK3UOSUKN6FQOUIXMGJJX42H7DCSHK7ZDEVD7

@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UBWMTK6FATAPRN4DBWIRO4XQQUUBMJRLHHBUUYRPWKX2USWB5HMBB3WK

@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UDB3UEREUXHA3RCUOTUHVJLYHRKIJK5BMDWYZI3WJDFWGU4IB7B3I6BE

@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UBEBNQX4YV6XXWPDP4DLOIK2DOUXWWDLQ4CGNHI5RMANJGFPXBNR4YDO
