@@ -57,8 +57,8 @@
 // Package bus/serverconf lists what the members, the auditor and the operator must be permitted to
 // do, and generates a server configuration with it.
 //
-// This package is exported for riskprop's own commands. Programs should use
-// [riskprop/party/riskprop].
+// A program needs only [Log], to monitor a party's connection. The rest is exported for riskprop's
+// own commands. Programs should start at [riskprop/party/riskprop].
 package jet
 
 import (

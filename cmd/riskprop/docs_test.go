@@ -2,11 +2,13 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -238,6 +240,35 @@ func TestReadmeExample(t *testing.T) {
 	program := captures(`(?ms)^func main\(\) \{$(.*?)^\}$`, blocks)
 	if len(example) != 1 || !slices.Equal(program, example) {
 		t.Errorf("the README has\n%s\nand the Example\n%s", program, example)
+	}
+}
+
+// TestReadmeFigures: the README's table of detection has the figures of the manual, rounded.
+func TestReadmeFigures(t *testing.T) {
+	t.Parallel()
+	figures := func(page, row string) (rounded []float64) {
+		rows := captures(`(?m)^\| \**`+row+`[^|]*(\|.*)$`, readPage(t, page))
+		if len(rows) != 1 {
+			t.Fatalf("%s has %d rows %q", page, len(rows), row)
+		}
+		for _, cell := range captures(`\| \**([0-9.]+)`, rows[0]) {
+			figure, err := strconv.ParseFloat(cell, 64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			rounded = append(rounded, math.Round(figure))
+		}
+		return rounded
+	}
+	for headline, source := range map[string]string{
+		"Best simple list":      "Best simple list",
+		"Local model":           "The bank's own model",
+		"With the other banks'": "The same, limited to alerts",
+	} {
+		got, want := figures("README.md", headline), figures("docs/evaluation.md", source)
+		if len(got) == 0 || !slices.Equal(got, want) {
+			t.Errorf("%s: the README has %v, and the manual %v", headline, got, want)
+		}
 	}
 }
 

@@ -370,6 +370,28 @@ func TestArrowsRefuse(t *testing.T) {
 	}
 }
 
+// TestPackagesLeadToTheEntryPoint: whichever exported package a user opens with go doc, its comment
+// links to the one where a program should start.
+func TestPackagesLeadToTheEntryPoint(t *testing.T) {
+	root := moduleRoot(t)
+	for folder := range imports(t, root) {
+		if below(folder, "cmd") || strings.Contains(folder, "/internal") || folder == "party/riskprop" {
+			continue
+		}
+		paths, err := filepath.Glob(filepath.Join(root, folder, "*.go"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		leads := func(path string) bool {
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.PackageClauseOnly|parser.ParseComments)
+			return err == nil && strings.Contains(file.Doc.Text(), "[riskprop/party/riskprop]")
+		}
+		if !slices.ContainsFunc(paths, leads) {
+			t.Errorf("the package comment of %s does not link to [riskprop/party/riskprop]", folder)
+		}
+	}
+}
+
 func TestTopLevel(t *testing.T) {
 	entries, err := os.ReadDir(moduleRoot(t))
 	if err != nil {

@@ -51,8 +51,9 @@
 //
 // So a process that has held a secret must not leave a core dump.
 //
-// A program needs [Load], [LoadSession], [Party], [Session], [Parameters] and [Workers]. The rest
-// is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
+// A program needs [Load], [LoadSession], [Party], [Session], [Parameters], [Invitation] and
+// [Workers]. The rest is exported for riskprop's own commands. Programs should start at
+// [riskprop/party/riskprop].
 package config
 
 import (

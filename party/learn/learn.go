@@ -9,8 +9,9 @@
 // Except for the noise of a release, results depend on the files and the seed, and not on the
 // number of processors.
 //
-// A program needs [Read], [History] and [Model] only to train a model itself. The rest is exported
-// for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
+// A program needs [Read], [History], [Model] and [Experience] only to train a model itself. The
+// rest is exported for riskprop's own commands. Programs should start at
+// [riskprop/party/riskprop].
 package learn
 
 import (

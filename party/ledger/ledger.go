@@ -44,8 +44,8 @@
 // bytes each. A compact one, see [Rules.Compact], holds them as numbers in 19 bytes, and these
 // fields are nil. All functions take both forms, and [Ledger.All] and [Ledger.Entry] read both.
 //
-// A program needs [Files], [File], [Rules], [Ledger], [Score] and [Labels]. The rest is exported
-// for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
+// A program needs [Files], [File], [Input], [Rules], [Ledger], [Score] and [Labels]. The rest is
+// exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
 package ledger
 
 import (

@@ -57,6 +57,6 @@
 // opened. With noise, the sender blurs each score that leaves its bank, and with open_share a bank
 // opens only the accounts that rank first by its own data.
 //
-// A program needs only [AlertCount]. The rest is exported for riskprop's own commands. Programs
-// should start at [riskprop/party/riskprop].
+// A program needs only [AlertCount] and [Rules]. The rest is exported for riskprop's own commands.
+// Programs should start at [riskprop/party/riskprop].
 package propagate

@@ -6,6 +6,7 @@
 //   - [Party] runs one bank's party against a NATS cluster, from the same files as the command.
 //   - [Audit] replays a session, from an evidence file or from the log, and verifies it.
 //   - [Local] runs a whole consortium on an embedded server.
+//   - [Work] computes for a bank's party on another machine.
 //
 // A bank's [Data] come from a folder or from memory. Nothing here prints or changes the state of
 // the process: progress and warnings go to [Hooks].

@@ -2,8 +2,9 @@
 // whatever its version, and builds the machine that replays the session in the matching protocol.
 // A [Tracker] says where a session stands.
 //
-// A program needs only the types that an audit report holds, such as [State] and [Round]. The rest
-// is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
+// A program needs only [Find] and the types of an audit report, such as [State] and [Round]. The
+// rest is exported for riskprop's own commands. Programs should start at
+// [riskprop/party/riskprop].
 package session
 
 import (
