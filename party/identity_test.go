@@ -1,0 +1,63 @@
+package party
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"slices"
+	"testing"
+
+	"riskprop/schema"
+)
+
+// TestGrantIsOfOneSession: the keys that alice grants open what bob has sealed for her in their
+// session and in no other, and hold none of the secrets from which she signs or derives keys.
+func TestGrantIsOfOneSession(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var ids []*Identity
+	var members []schema.Member
+	for i, name := range []string{"alice", "bob", "charlie"} {
+		id, err := NewIdentity(name, [32]byte{byte(i + 1)})
+		must(err)
+		ids = append(ids, id)
+		members = append(members, id.Public())
+	}
+	alice, bob := ids[0], ids[1]
+	roster, err := schema.NewRoster(members)
+	must(err)
+	keysOf := func(id *Identity, session Session) SessionKeys {
+		keys, err := NewSessionKeys(id, session, [32]byte{})
+		must(err)
+		return keys
+	}
+
+	granted := Session{Proto: schema.Propagate, ID: "january", Roster: roster}
+	file := keysOf(alice, granted).Bytes()
+	grant, err := ParseSessionKeys(file, roster)
+	must(err)
+	for _, session := range []Session{
+		granted,
+		{Proto: schema.Propagate, ID: "february", Roster: roster},
+		{Proto: schema.Keygen, ID: "january", Roster: roster},
+	} {
+		box := keysOf(bob, session).pairs[0].Seal([]byte("for alice"))
+		_, err := grant.pairs[1].Open(box)
+		opens, sameRoot := err == nil, grant.root == keysOf(alice, session).root
+		if want := session == granted; opens != want || sameRoot != want {
+			t.Errorf("%s %s: the grant opens: %t, has the root: %t", session.Proto, session.ID, opens, sameRoot)
+		}
+	}
+
+	for secret := range slices.Chunk(file, 32) {
+		impostor, err := NewIdentity("alice", [32]byte(secret))
+		must(err)
+		signs := impostor.sign.Equal(alice.sign) || ed25519.NewKeyFromSeed(secret).Equal(alice.sign)
+		if signs || bytes.Equal(secret, alice.seed[:]) {
+			t.Error("the grant holds a secret of the identity")
+		}
+	}
+}
