@@ -47,8 +47,8 @@ func write(b *testing.B, path, text string) {
 	}
 }
 
-// profiling makes a party write a CPU profile beside its configuration.
-const profiling = `package main
+// profiling, after a package clause, makes a party write a CPU profile beside its configuration.
+const profiling = `
 
 import ("os"; "runtime/pprof"; "slices")
 
@@ -72,15 +72,20 @@ func buildProfiled(b *testing.B, commit string) string {
 		root = filepath.Join(work, "src")
 	}
 	source := filepath.Join(root, "cmd", "riskprop")
-	text, err := os.ReadFile(filepath.Join(source, "main.go"))
-	if err != nil {
-		b.Fatal(err)
+	pkg, folder := "cli", filepath.Join(source, "internal", "cli")
+	if _, err := os.Stat(folder); err != nil { // up to 0.2.0
+		pkg, folder = "main", source
+	}
+	text, err := os.ReadFile(filepath.Join(folder, pkg+".go"))
+	if err != nil || !strings.Contains(string(text), "os.Exit(") {
+		b.Fatalf("the program does not exit in %s.go, so its profile would not be written: %v", pkg, err)
 	}
 	overlay := make(map[string]string)
 	for name, text := range map[string]string{
-		"main.go": strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("), "profiling.go": profiling,
+		pkg + ".go":    strings.ReplaceAll(string(text), "os.Exit(", "exitProfiled("),
+		"profiling.go": "package " + pkg + profiling,
 	} {
-		overlay[filepath.Join(source, name)] = filepath.Join(work, name)
+		overlay[filepath.Join(folder, name)] = filepath.Join(work, name)
 		write(b, filepath.Join(work, name), text)
 	}
 	list, _ := json.Marshal(struct{ Replace map[string]string }{overlay}) // strings can be encoded
