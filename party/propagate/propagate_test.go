@@ -262,9 +262,23 @@ func TestNoIDs(t *testing.T) {
 	line := "SECRET-X,bob,SECRET-A,alice,4711.0815,0\n"
 	ledgers := read(t, map[string]bank{"alice": {"SECRET-A,0.5\n", line}, "bob": {"SECRET-X,0.5\n", line}},
 		[]string{"alice", "bob", "charlie"})
+	sealed := 0
+	inspect := func(round string, chunk party.Chunk) party.Chunk { // before it is sealed
+		if chunk.To != party.Everybody {
+			sealed += len(chunk.Data)
+		}
+		if strings.Contains(string(chunk.Data), "SECRET") {
+			t.Errorf("a message of %s holds an account id", round)
+		}
+		return chunk
+	}
+	var machines []*party.Machine
+	for i, config := range c.configs(ledgers, 1, 0.5) {
+		machines = append(machines, c.altered(t, i, config, inspect))
+	}
 	log := partytest.NewLog(c.roster)
-	if _, err := c.run(t, log, c.configs(ledgers, 1, 0.5)); err != nil {
-		t.Fatal(err)
+	if err := partytest.Run(log, machines...); err != nil || sealed == 0 {
+		t.Fatalf("%d bytes were sealed: %v", sealed, err)
 	}
 	for subject, raw := range log.Records {
 		if strings.Contains(string(raw), "SECRET") || strings.Contains(subject, "SECRET") {
