@@ -53,8 +53,8 @@ func differences(manifest []schema.Field, other string) (names []string, ok bool
 // dryRun says to the other members that this one is ready, and compares its file with theirs.
 func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 	if deadline := r.session.Deadline; !deadline.IsZero() && r.hasPassed(ctx, deadline) {
-		return fmt.Errorf("the deadline of %s has passed at %s: agree on a session with another name and a later one",
-			r.session.ID, deadline.Format(human.Time))
+		return fmt.Errorf("the deadline of %s has passed at %s: agree on a later one, "+
+			"and on another name if a member has begun the session", r.session.ID, deadline.Format(human.Time))
 	}
 	manifest, err := r.announce(ctx, log)
 	if err != nil {
