@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"riskprop/party/partytest/long"
-
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"riskprop/party/partytest/long"
 )
 
 // TestSpoiledMonth repeats a month by the command of the manual, with the shipped templates.
