@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 func mustGenerate(t testing.TB, w World, size Size) *Network {
@@ -106,6 +108,7 @@ func TestFilesFitTogether(t *testing.T) {
 
 // TestLaunderers: as many as the parameters say, in all shapes, and most have an ordinary life.
 func TestLaunderers(t *testing.T) {
+	long.NoRace(t)
 	n := mustGenerate(t, World{}, Size{3, 30_000, 1})
 	roles, launderers, employed := make(map[string]int), 0, 0
 	paid := make(map[int]bool)
@@ -134,6 +137,7 @@ func TestLaunderers(t *testing.T) {
 
 // TestOneBank: schemes stay within a bank, except for one that is at the border of two.
 func TestOneBank(t *testing.T) {
+	long.NoRace(t)
 	across := func(world string) (crossing, all int) {
 		at := slices.IndexFunc(Worlds(), func(w World) bool { return w.Name == world })
 		n := mustGenerate(t, Worlds()[at], Size{3, 30_000, 1})

@@ -10,6 +10,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -94,6 +95,7 @@ const nobody = "public data do not tell which"
 // TestCheatsOfKeygen is the table of everything that a member can send wrong in a key generation
 // with n = 3 and t = 1.
 func TestCheatsOfKeygen(t *testing.T) {
+	long.NoRace(t)
 	q := newConsortium(t, 3, 1)
 	for _, c := range append(privateCheatsOfKeygen(t, q), publicCheatsOfKeygen(t, q)...) {
 		q.run(t, c)
@@ -213,6 +215,7 @@ func publicCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 // error is found before N is used, even if N has the right form. It cannot be attributed to a
 // member.
 func TestCheatsOfFour(t *testing.T) {
+	long.NoRace(t)
 	q := newConsortium(t, 4, 1)
 	form := newForm(t, q)
 	q.run(t, cheat{"moduli: shares that do not fit", "keygen moduli.open 1",
@@ -224,6 +227,7 @@ func TestCheatsOfFour(t *testing.T) {
 // TestCheatsOfFive covers the round sieve-reduce, and two members that publish wrong verification
 // keys.
 func TestCheatsOfFive(t *testing.T) {
+	long.NoRace(t)
 	q := newConsortium(t, 5, 2)
 	form := newForm(t, q)
 	q.run(t, cheat{"sieve-reduce: share of the modulus M", "keygen reduce.Verify 1",

@@ -12,6 +12,7 @@ import (
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/schema"
 )
@@ -81,6 +82,7 @@ func (b *banks) run(t *testing.T, c cheat) {
 // TestCheatsOfPropagate is the table of everything that a bank can send wrong and others can find.
 // They cannot find a wrong score, or scores in another order, which are a bank's own input.
 func TestCheatsOfPropagate(t *testing.T) {
+	long.NoRace(t)
 	b := newBanks(t, 3, 1)
 	for _, c := range slices.Concat(cheatsOfAgree(b), notCiphertexts(b), cheatsOnScores(b), cheatsOnOpening(b)) {
 		b.run(t, c)

@@ -233,6 +233,7 @@ func randomRun(seed uint64, n int, aborts bool) (problem error) {
 
 // TestQuorumAtRandom runs 100 random sessions without an abort, and 100 with one.
 func TestQuorumAtRandom(t *testing.T) {
+	long.NoRace(t)
 	for _, aborts := range []bool{false, true} {
 		bad := map[string]int{}
 		first := map[string]error{}

@@ -47,6 +47,7 @@ func TestTwins(t *testing.T) {
 // TestSchedules runs the session in thousands of random orders, with delays and crashes. The seeds
 // are as in TestTwins.
 func TestSchedules(t *testing.T) {
+	long.NoRace(t)
 	if err := partytest.TryKept("echo schedule", long.Count(2000), rand.Uint64, echoes(t, schema.PerPage).Schedule); err != nil {
 		t.Fatal(err)
 	}
@@ -91,6 +92,7 @@ func (r *bulk) Next(in party.Inbox) (party.Round, error) {
 // TestCrashBetweenParts crashes a party between the parts of a message. How a message is cut into
 // parts is specified: a party that cut it otherwise would write other bytes to the same slots.
 func TestCrashBetweenParts(t *testing.T) {
+	long.NoRace(t)
 	w := newWorld(t)
 	ref, err := partytest.Session{
 		Roster: w.roster,

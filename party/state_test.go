@@ -195,6 +195,7 @@ func TestStateAfterCheat(t *testing.T) {
 // TestStateAfterWrongValue lets bob send values that are in their range, but wrong. That shows only
 // at the end of the round.
 func TestStateAfterWrongValue(t *testing.T) {
+	long.NoRace(t)
 	_, start := keygenSession(t)
 	for _, round := range []string{"moduli", "theta", "prove"} {
 		refused := refusals(t, start, func(name string, chunk party.Chunk) party.Chunk {
@@ -283,6 +284,7 @@ func (emptyRound) Next(party.Inbox) (party.Round, error) { return nil, errTest }
 // TestStateAfterLastHead checks a round without parts, which ends with its last head. If the round
 // then returns an error, the state must be as if that head had not been applied.
 func TestStateAfterLastHead(t *testing.T) {
+	long.NoRace(t)
 	w := newWorld(t)
 	m := w.begin(t, w.session(), 0, [32]byte{}, emptyRound{})
 	for i, from := range w.roster.Names() {

@@ -119,6 +119,7 @@ var (
 )
 
 func TestDamagedEncodings(t *testing.T) {
+	long.NoRace(t)
 	testDamage(t, sampleHead)
 	testDamage(t, samplePage)
 	testDamage(t, sampleAbort)

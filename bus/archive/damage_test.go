@@ -204,6 +204,7 @@ func TestEntries(t *testing.T) {
 
 // TestBomb: a small file does not take much memory, whatever it expands to.
 func TestBomb(t *testing.T) {
+	long.NoRace(t)
 	bomb := join(make([]byte, 64<<20))
 	path := filepath.Join(t.TempDir(), "bomb")
 	var before, after runtime.MemStats

@@ -5,10 +5,13 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"riskprop/party/partytest/long"
 )
 
 // TestScriptCommands: the commands of the scripts fail when they should.
 func TestScriptCommands(t *testing.T) {
+	long.NoRace(t)
 	t.Parallel()
 	scripts := testscript.Params{Dir: "testdata/commands", ContinueOnError: true, Cmds: scriptCommands()}
 	scripts.Cmds["fails"] = fails

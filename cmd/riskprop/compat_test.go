@@ -43,7 +43,7 @@ func TestCompat(t *testing.T) {
 	// Protocol 5 came with the neighbourhood method, and with further columns in scores.csv.
 	five := bytes.Contains(help, []byte("neighbourhood"))
 	scripts := testscript.Params{Files: []string{"testdata/compat/release.txtar"}}
-	scripts.Condition = clitest.Condition("protocol5", five)
+	scripts.Condition = clitest.Conditions(map[string]bool{"protocol5": five})
 	same := "extends"
 	if five {
 		scripts.Files = append(scripts.Files, "testdata/compat/protocol5.txtar")

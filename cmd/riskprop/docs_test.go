@@ -15,6 +15,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/audit"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 	"riskprop/party/session"
 )
@@ -274,6 +275,7 @@ func TestReadmeFigures(t *testing.T) {
 
 // TestLinksLeadSomewhere checks the file and the anchor of every relative link in the documents.
 func TestLinksLeadSomewhere(t *testing.T) {
+	long.NoRace(t)
 	t.Parallel()
 	root, count := moduleRoot(t), 0
 	for page := range documents(t, root) {

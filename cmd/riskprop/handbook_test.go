@@ -191,6 +191,7 @@ func codeBlocks(page, info string) []string {
 // TestDocumentedCommands checks that the program understands every command that a document has
 // within its text, or in a code block that no test runs.
 func TestDocumentedCommands(t *testing.T) {
+	long.NoRace(t)
 	t.Parallel()
 	count := 0
 	for file := range documents(t, moduleRoot(t)) {

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"riskprop/bus/serverconf"
+	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
 
@@ -409,6 +410,7 @@ func TestTopLevel(t *testing.T) {
 // TestMostMembers: the servers' configuration and the roster admit the same number of members.
 // Package bus imports nothing of this module, so the limit stands in both.
 func TestMostMembers(t *testing.T) {
+	long.NoRace(t)
 	if serverconf.MaxMembers != schema.MaxMembers {
 		t.Errorf("%d members on the servers, %d in a roster", serverconf.MaxMembers, schema.MaxMembers)
 	}

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 // documents returns the headings of every document that comments may refer to, by its path.
@@ -71,6 +73,7 @@ func comments(t *testing.T, root string, check func(place, folder, text string))
 
 // TestReferencesLeadSomewhere: a document that a comment names exists, with the section that it names.
 func TestReferencesLeadSomewhere(t *testing.T) {
+	long.NoRace(t)
 	t.Parallel()
 	root := moduleRoot(t)
 	known, count := documents(t, root), 0
@@ -121,6 +124,7 @@ func hasSection(headings []string, section string) bool {
 // TestDocLinksLeadSomewhere: a link in brackets in a package's comments names something of
 // that package.
 func TestDocLinksLeadSomewhere(t *testing.T) {
+	long.NoRace(t)
 	t.Parallel()
 	root := moduleRoot(t)
 	names := make(map[string]map[string]bool) // by folder

@@ -16,6 +16,7 @@ import (
 	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/config"
+	"riskprop/party/partytest/long"
 )
 
 var release = flag.String("release", "", "make the files of a release, such as v0.3.0, in testdata/releases")
@@ -28,6 +29,7 @@ var release = flag.String("release", "", "make the files of a release, such as v
 //
 // immediately before it, and stay as they are from then on.
 func TestReleases(t *testing.T) {
+	long.NoRace(t)
 	t.Parallel()
 	const releases = "testdata/releases"
 	if *release != "" {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"riskprop/party/partytest/long"
 )
 
 // These tests compare the fixed-point arithmetic with exact rational arithmetic.
@@ -260,6 +262,7 @@ func TestNewScoreIsWeightedMean(t *testing.T) {
 // The cases are a single account, a single transaction, 10,000 incomes, the smallest and the
 // largest amount, and both of them in one account.
 func TestExtremesAgainstExactArithmetic(t *testing.T) {
+	long.NoRace(t)
 	least, most := mustAmount(t, "0.0001"), mustAmount(t, "9223372036854775808")
 	mixed := func(count int) (n network) {
 		list := make([]income, count)

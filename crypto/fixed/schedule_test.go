@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"riskprop/party/partytest/long"
 )
 
 func TestSchedules(t *testing.T) {
+	long.NoRace(t)
 	for _, c := range []struct {
 		text, canonical string
 		want            []float64

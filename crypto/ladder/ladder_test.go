@@ -12,6 +12,7 @@ import (
 
 	"riskprop/crypto/ladder"
 	"riskprop/crypto/sample"
+	"riskprop/party/partytest/long"
 )
 
 // deal returns every party's share of a vector.
@@ -96,6 +97,7 @@ func drawNumbers(random *rand.Rand, count, bits int) []uint64 {
 
 // The shared computation chooses what Select chooses in the clear, and the masks give the numbers.
 func TestCircuitEqualsSelect(t *testing.T) {
+	long.NoRace(t)
 	sharings := []ladder.Sharing{{Parties: 15, Threshold: 7}, {Parties: 16, Threshold: 1}, {Parties: 31, Threshold: 15}}
 	for n := 3; n <= 9; n++ {
 		for threshold := 1; 2*threshold < n; threshold++ {
@@ -221,6 +223,7 @@ func TestSelectTakesTheLargest(t *testing.T) {
 // Whatever flags a modified program causes, no more than the budget is chosen, the descent ends, and
 // the other positions fall into few classes.
 func TestAnyFlagsKeepTheCap(t *testing.T) {
+	long.NoRace(t)
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 4))
 		const positions = 300

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"riskprop/crypto/modular/internal/scalar"
+	"riskprop/party/partytest/long"
 )
 
 // The number of allocations must not grow with the number of elements, except where
 // the result is a list of separate integers.
 func TestAllocationsDoNotGrowWithTheBatch(t *testing.T) {
+	long.NoRace(t)
 	s := newSource(20)
 	m := s.modulus(192)
 	for _, e := range engines() {

@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 // meaning returns the residues that an encoding stands for, by the definition.
@@ -22,6 +24,7 @@ func meaning(blob []byte, root *big.Int, radix int) (xs []*big.Int) {
 
 // Every path must read what every other has written, in the radix of either, and compute with it.
 func TestCodecAcrossPaths(t *testing.T) {
+	long.NoRace(t)
 	s := newSource(40)
 	for _, bits := range []int{2, 7, 8, 52, 60, 61, 64, 516, 517, 2048, 4096} {
 		root := s.modulus(bits)

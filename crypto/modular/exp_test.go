@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"riskprop/party/partytest/long"
 )
 
 // exponents draws exponents of up to a word and longer ones.
@@ -29,6 +31,7 @@ func TestExpIsElementWise(t *testing.T) {
 }
 
 func TestExpWithTheSystemsSizes(t *testing.T) {
+	long.NoRace(t)
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(3)
 		for _, bits := range []int{2048, 4096} {
@@ -56,6 +59,7 @@ func TestHornerPacksRuns(t *testing.T) {
 }
 
 func TestHornerAtTheSystemsSizes(t *testing.T) {
+	long.NoRace(t)
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(4)
 		for _, c := range []struct{ bits, shift int }{{1024, 63}, {1024, 64}, {4096, 255}, {4096, 256}, {6144, 200}} {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"riskprop/party/partytest/long"
 )
 
 func TestFixedBaseFollowsItsDefinition(t *testing.T) {
@@ -73,6 +75,7 @@ func TestFixedBasesShareARing(t *testing.T) {
 }
 
 func TestFixedBaseAtTheSystemsSize(t *testing.T) {
+	long.NoRace(t)
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(8)
 		n := s.modulus(2048)

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"riskprop/party/partytest/long"
 )
 
 func drawSums(t *rapid.T, n int) Sums {
@@ -65,6 +67,7 @@ func testMultiExpOfLongRows(t *testing.T, e *engine) {
 }
 
 func TestMultiExpAtTheSystemsSize(t *testing.T) {
+	long.NoRace(t)
 	eachPath(t, func(t *testing.T, e *engine) {
 		s := newSource(6)
 		v := s.vector(newRing(s.modulus(4096), e), 12)

@@ -3,11 +3,14 @@ package modular
 import (
 	"math/big"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 // Rings modulo squares store residues as pairs. Results must agree with math/big on every path, for
 // roots of all lengths, with operands that are extreme in either part of the pair.
 func TestSquares(t *testing.T) {
+	long.NoRace(t)
 	s := newSource(30)
 	for i, bits := range []int{
 		2, 3, 4, 31, 32, 33, 50, 51, 60, 61, 64, 65, 128, 516, 517, 518, 519, 520, 521, 1024, 2048, 2290, 2291, 3072, 4096,

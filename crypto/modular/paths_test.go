@@ -94,6 +94,7 @@ func little() computation {
 }
 
 func TestPathsAgreeAtEveryBoundary(t *testing.T) {
+	long.NoRace(t)
 	s := newSource(12)
 	for i, bits := range boundaries() {
 		for _, m := range s.someExtreme(bits, i) {
@@ -109,6 +110,7 @@ func TestPathsAgreeAtEveryBoundary(t *testing.T) {
 }
 
 func TestPathsAgreeForEveryFillingOfTheLanes(t *testing.T) {
+	long.NoRace(t)
 	s := newSource(13)
 	for _, n := range []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 40} {
 		m := s.extreme(130)[n%3]
@@ -120,6 +122,7 @@ func TestPathsAgreeForEveryFillingOfTheLanes(t *testing.T) {
 // Some residues share factors with the modulus, including 0. They have no inverse, but everything
 // else must work as usual.
 func TestPathsAgreeOnNonUnits(t *testing.T) {
+	long.NoRace(t)
 	s := newSource(14)
 	m := new(big.Int).Exp(big.NewInt(3*5*7), big.NewInt(20), nil)
 	counts := []int{1, 4, 8, 9, 19} // around the numbers of lanes

@@ -16,6 +16,7 @@ import (
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/partytest/long"
 )
 
 // python is the interpreter for which Debian installs networkx.
@@ -109,6 +110,7 @@ func caseNodes(t *testing.T, r *Result) (nodes []attributes) {
 }
 
 func TestNetworkx(t *testing.T) {
+	long.NoRace(t)
 	r := fourCases(t)
 	g := networkx(t, r)
 	if want := caseNodes(t, r); !slices.EqualFunc(g.Nodes, want, maps.Equal) {
@@ -140,6 +142,7 @@ func TestNetworkx(t *testing.T) {
 }
 
 func TestNetworkxWithoutCases(t *testing.T) {
+	long.NoRace(t)
 	r := newResult(Run{Delta: []float64{0.5}, Periods: 1}, read(t, ledger.Rules{}, "", ""), nil)
 	if g := networkx(t, r); len(g.Nodes)+len(g.Edges)+len(g.Components) > 0 {
 		t.Errorf("%+v", g)

@@ -14,6 +14,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/party/keygen"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
@@ -74,6 +75,7 @@ func refuted(t *testing.T, o request, want string) {
 // TestGrantedCheats: a bank cannot pass with a grant that makes its replay end early, nor with
 // scores that the session did not give.
 func TestGrantedCheats(t *testing.T) {
+	long.NoRace(t)
 	s := newScene(t)
 	s.BeginKeys()
 	s.Play(nil)

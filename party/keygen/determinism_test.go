@@ -89,6 +89,7 @@ func TestTwins(t *testing.T) {
 // TestSchedules runs the session in random orders, with delays and crashes. The seeds are as in
 // TestTwins.
 func TestSchedules(t *testing.T) {
+	long.NoRace(t)
 	ref := twoAttempts(t, 3, 1, "s36")
 	if err := partytest.TryKept("keygen schedule", long.Count(150), rand.Uint64, ref.Schedule); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // taught has the files of the banks b and c, which have reported all their mules. The noise is as
@@ -184,6 +185,7 @@ func precision(m *Model) float64 {
 }
 
 func TestConsultHelps(t *testing.T) {
+	long.NoRace(t)
 	few := history(reporting(past().months[0].Features, mules-3, mules+2)) // two of five are no mules
 	alone := must(few.Train(t.Context(), 1))
 	advised := must(few.Consult(alone, taught()))
@@ -212,6 +214,7 @@ func changed(change func(x *Experience)) *Experience {
 }
 
 func TestConsultChooses(t *testing.T) {
+	long.NoRace(t)
 	b, c := taught()[0], taught()[1]
 	inverted := changed(func(x *Experience) { floats.Scale(-1, x.Weights) })
 	own := changed(func(x *Experience) { x.Bank = "a" })

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 func encoded(file interface{ Encode(io.Writer) error }) []byte {
@@ -28,6 +29,7 @@ func edited(t *testing.T, file []byte, from, to string) []byte {
 }
 
 func TestStoredModel(t *testing.T) {
+	long.NoRace(t)
 	for name, m := range map[string]*Model{
 		"own reports":     pastModel(),
 		"with experience": must(past().Consult(pastModel(), taught())),

@@ -16,6 +16,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // bank returns files in which the first accounts are mules: each passes one payment on within a
@@ -103,6 +104,7 @@ func TestFindsTheUnreported(t *testing.T) {
 
 // A model that had seen the accounts that it scores, in either month, would find random labels too.
 func TestRandomLabelsAreNotFound(t *testing.T) {
+	long.NoRace(t)
 	const reports = 80
 	accounts, transactions, ids := bank(1, 200, 0)
 	months := []Month{reporting(read(accounts, transactions), 0, reports/2),

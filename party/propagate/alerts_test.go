@@ -161,6 +161,7 @@ func (s *session6) equalsPlain(done []*propagate.Done) {
 }
 
 func TestAlertsEqualPlain(t *testing.T) {
+	long.NoRace(t)
 	for _, test := range []struct {
 		banks, threshold int
 		neighbourhood    bool
@@ -196,6 +197,7 @@ func TestAlertsEqualPlain(t *testing.T) {
 // The bound on alert values must hold whatever the books say: the hub's bank books 10^14 where the
 // payers' bank books a cent. Charlie has no account at all.
 func TestAlertOfTheLargestHub(t *testing.T) {
+	long.NoRace(t)
 	banks := [3]books{{accounts: "h,0.9\nk,0.5\nl,0.4\n"}}
 	for i := range 4 {
 		banks[1].accounts += fmt.Sprintf("x%d,0.9\n", i)
@@ -213,6 +215,7 @@ func TestAlertOfTheLargestHub(t *testing.T) {
 }
 
 func TestWithheldAccountsAreNoAlerts(t *testing.T) {
+	long.NoRace(t)
 	banks := [3]books{{"a,0.9\nb,0.1\n", paid("a", "5"), ""}, {"x,0.8\n", paid("a", "5"), ""}}
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.MinSources = 2 })
 	done := s.finish(s.readers(partytest.NewLog(s.roster))...)[0]
@@ -223,6 +226,7 @@ func TestWithheldAccountsAreNoAlerts(t *testing.T) {
 
 // A session repeated on an empty log, with the same identities and data, has another key.
 func TestEveryRunHasItsOwnKey(t *testing.T) {
+	long.NoRace(t)
 	s := newSession6(t, drawBanks(t, 3, 2, false),
 		func(m *schema.PropagateManifest) { m.AlertShare, m.KeyBits = 0, 256 })
 	first := s.finish(s.readers(partytest.NewLog(s.roster))...)
@@ -296,6 +300,7 @@ func TestKillsAndTwinsWithAlerts(t *testing.T) {
 // Two of five banks stop in the round that gives the first scores. The others finish, and so do the
 // two when they read the log later. Before that round the others wait, and nobody has a score.
 func TestMajorityOpensAlerts(t *testing.T) {
+	long.NoRace(t)
 	s := newSession6(t, drawBanks(t, 5, 12, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := s.until("flags.3")
 	present := s.readers(s.copyOf(log))[1:]
@@ -313,6 +318,7 @@ func TestMajorityOpensAlerts(t *testing.T) {
 
 // Seven equal accounts compete for the two places that a higher one leaves.
 func TestTiedAlertsAreCounted(t *testing.T) {
+	long.NoRace(t)
 	banks := [3]books{{accounts: "top,0.9\nlow,0.1\nlower,0.05\n"}}
 	for i := range 7 {
 		banks[0].accounts += fmt.Sprintf("mule%d,0.3\n", i)

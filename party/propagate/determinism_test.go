@@ -60,6 +60,7 @@ func crashes(ref *partytest.Reference, member int) (runs, starts int, err error)
 // TestCrashEverywhere stops a party before and after every operation of a propagation, each time in
 // a new session, and restarts it.
 func TestCrashEverywhere(t *testing.T) {
+	long.NoRace(t)
 	runs, starts, err := crashes(runRing(t), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -89,6 +90,7 @@ func TestTwins(t *testing.T) {
 // TestSchedules runs the session in random orders, with delays and crashes. The seeds are as in
 // TestTwins.
 func TestSchedules(t *testing.T) {
+	long.NoRace(t)
 	if err := partytest.TryKept("propagate schedule", long.Count(100), rand.Uint64, runRing(t).Schedule); err != nil {
 		t.Fatal(err)
 	}

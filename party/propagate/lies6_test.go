@@ -48,6 +48,7 @@ func flipped(data []byte) []byte {
 // The second bank lies in each new message of protocol 6. The first ends as listed, and no reader
 // blames another bank than the liar.
 func TestLiesInProtocol6(t *testing.T) {
+	long.NoRace(t)
 	const all, liar = party.Everybody, "bank01"
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	empty, beforeMask := partytest.NewLog(s.roster), s.until("mask")
@@ -95,6 +96,7 @@ func TestLiesInProtocol6(t *testing.T) {
 // The second bank makes the third abort after its last products. If the first went on, nothing would
 // check the liar's shares of the flags, and the liar could have every bit of every slot opened.
 func TestNoFlagsWithoutAnHonestBank(t *testing.T) {
+	long.NoRace(t)
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log := s.until("add.27")
 	readers := s.readers(log, nil, lie("add.27", 2, twice))
@@ -159,6 +161,7 @@ func mustDecode(t *testing.T, ring *modular.Ring, data []byte) *modular.Vector {
 
 // In protocol 5 every ciphertext of an honest bank has the Jacobi symbol 1, unless a mark is in it.
 func TestJacobiSymbolsAreRandom(t *testing.T) {
+	long.NoRace(t)
 	s := newSession6(t, drawBanks(t, 3, 120, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
 	log, key := s.keyed()
 	symbols := make(map[string]map[int]int)
@@ -186,6 +189,7 @@ func TestJacobiSymbolsAreRandom(t *testing.T) {
 
 // Bob sends a value that makes alice's result impossible. She votes like everybody, and tells no one.
 func TestRangeErrorStaysLocal(t *testing.T) {
+	long.NoRace(t)
 	banks := [3]books{{"a,0.7\n", paid("a", "5"), ""}, {"x,0\n", paid("a", "5"), ""}}
 	for _, share := range []uint32{0, 100_000} {
 		s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
@@ -335,6 +339,7 @@ func TestWhatIsLeftOfReadingFlags(t *testing.T) {
 // Bob, who is alice's helper, adds 0.5 to the first slot of each of his masks. Alice gets alerts that
 // she should not have, with wrong scores, and nobody notices.
 func TestFalseMaskSpoilsAlerts(t *testing.T) {
+	long.NoRace(t)
 	banks := [3]books{{accounts: "risky,0.4\n"}}
 	for i := range 19 {
 		banks[0].accounts += fmt.Sprintf("a%02d,0\n", i)
@@ -393,6 +398,7 @@ func TestMarkedScoreShowsAReport(t *testing.T) {
 
 // Half of alice's accounts are risky. The public flags show how many, at other positions than theirs.
 func TestPositionsAreShuffled(t *testing.T) {
+	long.NoRace(t)
 	var banks [3]books
 	for i := range 64 {
 		banks[0].accounts += fmt.Sprintf("a%02d,%v\n", i, 0.9*float64(i/32))

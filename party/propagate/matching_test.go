@@ -12,6 +12,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -174,6 +175,7 @@ func randomRules(t *rapid.T) ledger.Rules {
 }
 
 func TestRandomBooks(t *testing.T) {
+	long.NoRace(t)
 	checkSessions(t, func(t *rapid.T) {
 		compare(t, readBooks(t, randomRules(t), randomBooks(t, false)), 2, []float64{0.5})
 	})

@@ -15,6 +15,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -39,6 +40,7 @@ func inOnePeriod(banks [3]books) [3]books {
 }
 
 func TestNeighbourhoodOfRandomBooks(t *testing.T) {
+	long.NoRace(t)
 	checkSessions(t, func(t *rapid.T) {
 		rules := neighbourhood(rapid.SampledFrom([]uint64{0, 20}).Draw(t, "min_amount"))
 		compare(t, readBooks(t, rules, inOnePeriod(randomBooks(t, false))), 1, nil)
@@ -220,6 +222,7 @@ func TestOpeningMoreThanTheShare(t *testing.T) {
 }
 
 func TestCrashesWithNoiseAndOpenShare(t *testing.T) {
+	long.NoRace(t)
 	rows := paid("a", "5") + pays("b", 7, "")
 	third := "x,bob,p,charlie,3,0,\n" // so that the score of x goes to two banks
 	ledgers := readBooks(t, neighbourhood(0),

@@ -15,6 +15,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -78,6 +79,7 @@ func compare(t tb, ledgers []*ledger.Ledger, periods int, deltas []float64) {
 // TestRandomNetworks compares small random networks with package plain. Transactions are listed by
 // both sides, by one, or by both with different amounts, and some sources have no score.
 func TestRandomNetworks(t *testing.T) {
+	long.NoRace(t)
 	checkSessions(t, func(t *rapid.T) {
 		names := []string{"alice", "bob", "charlie", "dave", "erin"}[:rapid.IntRange(3, 5).Draw(t, "banks")]
 		periods := rapid.IntRange(1, 2).Draw(t, "periods")

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/analysis"
+	"riskprop/party/partytest/long"
 )
 
 var completeResult = []string{"cases.csv", "cases.graphml", "report.html", "run.json", "scores.csv", "unmatched.csv"}
@@ -76,6 +77,7 @@ func newMonths(t *testing.T) *banks {
 
 // A report without the outcomes or the previous month would show old alerts as new ones.
 func TestReportWithoutItsInputs(t *testing.T) {
+	long.NoRace(t)
 	const folder = "scores-alice/run-2026-11"
 	const previous = "scores-alice/run-2026-10/"
 	for _, file := range []string{"alice/labels.csv", previous + "cases.csv", previous + "run.json"} {

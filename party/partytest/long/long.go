@@ -20,6 +20,15 @@ func Test(t testing.TB) {
 	}
 }
 
+// NoRace is [Test] for a test that is slow only under the race detector. Use it only if the test
+// runs nothing concurrently, or if an unmarked test runs the same concurrent code.
+func NoRace(t testing.TB) {
+	t.Helper()
+	if Race {
+		Test(t)
+	}
+}
+
 // Count returns how many of n random cases to try: all if slow tests are enabled, else a tenth.
 func Count(n int) int {
 	if Enabled() {

@@ -13,11 +13,13 @@ import (
 	"riskprop/cmd/riskprop/internal/bench"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 )
 
 // TestBenchJSON: the figures of an object fit together, here and among processes.
 func TestBenchJSON(t *testing.T) {
+	long.NoRace(t)
 	for _, processes := range [][]string{nil, {"--processes"}} {
 		clitest.ChdirTemp(t)
 		got := clitest.Run(t, append([]string{"bench", "--json", "--key-bits=256", "--accounts=30", "--transactions=60", "--against=naive"}, processes...)...)

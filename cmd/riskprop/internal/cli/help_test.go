@@ -16,6 +16,7 @@ import (
 // Every section of help.txt belongs to a command, every command has an example, and each example
 // parses as a call of that command.
 func TestExamples(t *testing.T) {
+	long.NoRace(t)
 	root := newParser(new(commandLine)).Model.Node
 	for _, heading := range regexp.MustCompile(`(?m)^== riskprop(.*)$`).FindAllStringSubmatch(helpText, -1) {
 		if _, rest := descend(root, strings.Fields(heading[1])); len(rest) > 0 {
@@ -114,6 +115,7 @@ func TestComplete(t *testing.T) {
 // The script of each installed shell gets its candidates from the program. zsh completes only at a
 // terminal, so compadd is replaced.
 func TestCompletionScripts(t *testing.T) {
+	long.NoRace(t)
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

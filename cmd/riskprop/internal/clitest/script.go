@@ -19,7 +19,8 @@ import (
 )
 
 // Scripts runs scripts, by default with [Commands], each after setup in its folder. In a script,
-// $EXAMPLE is the folder exampledata, and [long] holds if the slow tests run.
+// $EXAMPLE is the folder exampledata, [long] holds if the slow tests run, and [race] under the race
+// detector.
 func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env) error) {
 	t.Helper()
 	dir, err := os.Getwd()
@@ -27,7 +28,7 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 	root := dir[:strings.LastIndex(dir, filepath.Join("cmd", "riskprop"))]
 	scripts.RequireExplicitExec = true
 	if scripts.Condition == nil {
-		scripts.Condition = Condition("long", long.Enabled())
+		scripts.Condition = Conditions(map[string]bool{"long": long.Enabled(), "race": long.Race})
 	}
 	if scripts.Cmds == nil {
 		scripts.Cmds = Commands()
@@ -43,10 +44,11 @@ func Scripts(t *testing.T, scripts testscript.Params, setup func(*testscript.Env
 	testscript.Run(t, scripts)
 }
 
-// Condition lets scripts ask for one condition.
-func Condition(known string, holds bool) func(string) (bool, error) {
+// Conditions lets scripts ask for the known conditions.
+func Conditions(known map[string]bool) func(string) (bool, error) {
 	return func(name string) (bool, error) {
-		if name != known {
+		holds, ok := known[name]
+		if !ok {
 			return false, fmt.Errorf("unknown condition %q", name)
 		}
 		return holds, nil

@@ -8,10 +8,12 @@ import (
 
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 )
 
 // After an earlier month, a report about the new month only takes its account out of the ranking.
 func TestNewMonthKnowsNoReport(t *testing.T) {
+	long.NoRace(t)
 	const reports = learn.MinReported
 	// reported returns a network in which some accounts of each bank are reported and have a score
 	// of 1, and the next ones are to be found.

@@ -14,6 +14,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
 	"riskprop/party/plain"
 )
 
@@ -47,6 +48,7 @@ func TestTemplate(t *testing.T) {
 
 // TestHeldBackLabels: giving the labels that are to be found to other accounts changes no score.
 func TestHeldBackLabels(t *testing.T) {
+	long.NoRace(t)
 	d := generate(t, 600, 0)
 	random := rand.New(rand.NewPCG(1, 1))
 	label := func(with string) {
@@ -127,6 +129,7 @@ func TestLists(t *testing.T) {
 // TestScoresDisclosed: exact results give dominant sources away. Noise takes that back, and twelve
 // runs restore some of it.
 func TestScoresDisclosed(t *testing.T) {
+	long.NoRace(t)
 	tr := newTrial(generate(t, 3000, 0), 1)
 	for _, method := range []string{flow, neighbourhood} {
 		exact := tr.measure(Row{Method: method, Scores: initialScores})
@@ -141,6 +144,7 @@ func TestScoresDisclosed(t *testing.T) {
 // TestAlerts: the bounds hold the true values and the bank reads no closed one, also if reports are
 // hidden. Alerts disclose less than all results do, and hiding the reports still less.
 func TestAlerts(t *testing.T) {
+	long.NoRace(t)
 	tr := newTrial(generate(t, 2000, 0.7), 1)
 	random := rand.New(rand.NewPCG(1, 1))
 	for bank, l := range tr.ledgers { // a model that tells nothing
@@ -183,6 +187,7 @@ func TestAlerts(t *testing.T) {
 
 // TestReportsDisclosed: noise does not hide who is reported, and opening few accounts does.
 func TestReportsDisclosed(t *testing.T) {
+	long.NoRace(t)
 	tr := newTrial(generate(t, 4000, 0.7), 1)
 	noisy := tr.measure(Row{Method: neighbourhood, Scores: initialScores, Limits: Limits{Noise: 0.05}})
 	few := tr.measure(Row{Method: neighbourhood, Scores: initialScores, Limits: Limits{OpenShare: 0.001}})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/party/partytest/long"
 )
 
 // entry is a row of a made-up export.
@@ -80,6 +81,7 @@ func alarmsOf(t *testing.T, month time.Month, entries []entry, out, previous str
 
 // TestFaultsShowAgainstLastMonth spoils March in ways that no reader can notice.
 func TestFaultsShowAgainstLastMonth(t *testing.T) {
+	long.NoRace(t)
 	t.Chdir(t.TempDir())
 	prepareMonth(t, time.February, madeUpMonth(time.February), "february", "").wantSuccess(t)
 	r := rand.New(rand.NewPCG(1, 1))
@@ -143,6 +145,7 @@ func TestFaultsShowAgainstLastMonth(t *testing.T) {
 
 // TestCleanMonths: neither weekends, short months nor few rows raise an alarm.
 func TestCleanMonths(t *testing.T) {
+	long.NoRace(t)
 	for name, thin := range map[string]func([]entry) []entry{
 		"business days": func(all []entry) []entry {
 			return slices.DeleteFunc(all, func(e entry) bool { return e.date.Weekday()%6 == 0 })

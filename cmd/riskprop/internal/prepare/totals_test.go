@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"riskprop/party/partytest/long"
 )
 
 func exact(t *testing.T, text string) *big.Rat {
@@ -101,6 +103,7 @@ func TestTotals(t *testing.T) {
 
 // TestTotalsOfRandomBooks: whatever is netted against what, no row and no money is lost.
 func TestTotalsOfRandomBooks(t *testing.T) {
+	long.NoRace(t)
 	const statement = "version: 1 / transactions: {account: f, counterparty: t, counterparty_bank: tb, amount: x, " +
 		"time: day, kind: kind} / reversals: {kind: r} / skip: {kind: void} / cash: {in: [cash]} / " + months
 	for seed := range uint64(40) {

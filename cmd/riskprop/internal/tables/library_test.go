@@ -18,6 +18,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/partytest/long"
 )
 
 // randomText has markup, escapes and characters that XML lacks, between two letters.
@@ -58,6 +59,7 @@ func (r randomRow) String() string {
 }
 
 func TestParquetAgainstLibrary(t *testing.T) {
+	long.NoRace(t)
 	codecs := []compress.Codec{&parquet.Uncompressed, &parquet.Snappy, &parquet.Gzip, &parquet.Zstd, &parquet.Lz4Raw}
 	for seed := range 10 {
 		r := rand.New(rand.NewPCG(uint64(seed), 0))
@@ -157,6 +159,7 @@ func wantAsExcelize(t *testing.T, data []byte) {
 }
 
 func TestWorkbookAgainstLibrary(t *testing.T) {
+	long.NoRace(t)
 	for seed := range uint64(6) {
 		wantAsExcelize(t, randomWorkbook(t, seed))
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/partytest/long"
 )
 
 func check(t testing.TB, errs ...error) {
@@ -425,6 +426,7 @@ func TestWorkbookLayouts(t *testing.T) {
 }
 
 func TestDamagedWorksheets(t *testing.T) {
+	long.NoRace(t)
 	for word, rest := range map[string]string{
 		"incomplete":     `<row><c><v>1</v></c></row>`,
 		"formula":        `<row><c><f>A1</f><v/></c></row></sheetData></worksheet>`,

@@ -19,6 +19,7 @@ import (
 // Without slow tests that holds from the third block on, and beyond 50 digits a third of the first
 // operands is used, in turn.
 func TestProductsAndSquares(t *testing.T) {
+	long.NoRace(t)
 	ways := implementations(t)
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))
@@ -212,6 +213,7 @@ func TestSelect(t *testing.T) {
 // Lookup must return the entry for every index, in any lane. Without slow tests, only the shortest
 // table gets every index in the first lane, and the others every eighth, in turn.
 func TestLookup(t *testing.T) {
+	long.NoRace(t)
 	ways := implementations(t)
 	for n := block; n <= MaxDigits; n += block {
 		s := newSource(uint64(n))

@@ -15,6 +15,7 @@ import (
 // numbers of digits and for extreme moduli and operands. Without slow tests, a seventh of the pairs
 // are tested for more than 8 digits.
 func TestProductsAndSquares(t *testing.T) {
+	long.NoRace(t)
 	s := newSource(1)
 	ways := implementations(t)
 	for n := 1; n <= MaxDigits; n++ {
