@@ -41,8 +41,8 @@
 // excluded member in the next round, but it can take part again.
 //
 // In these rounds nobody can end the session alone. A member that aborts or breaks the protocol has
-// left: the others go on without it, and know the reason ([Machine.Left]). And nobody can take away
-// a result that a party has come to before it voted ([Machine.Hold]).
+// left: the others go on without it, and know the reason ([Machine.Left]). If no majority votes
+// alike, a party can still end with the result that follows from what it has read ([Machine.Hold]).
 //
 // # Restart
 //

@@ -55,6 +55,8 @@ type current struct {
 	heads   roundHeads
 	skipped bool // the round before was skipped, so this party must not send in this one; see Skip
 
+	objections objections // see Hold
+
 	// closed: no more heads or votes are awaited. Before the next head, all listed parts must be
 	// read, except those of absent members. Until closed is set, parts are only prefetched.
 	closed    bool
@@ -218,9 +220,10 @@ func (m *Machine) HeadsComplete() bool { return m.closed && !m.Done() }
 func (m *Machine) Filter() string { return schema.HeadFilter(m.session.ID, m.session.Proto) }
 
 // Apply folds one event. It returns nil; [ErrStale] or an error that wraps schema.ErrUntrusted, for
-// a record to be ignored; or an error that ends the session: [ErrSplit], a [Blame], an [Aborted], schema.ErrDisagree
-// or a [RoundError]. After an error the state is as it was. Apply panics if it gets a head while
-// HeadsComplete reports true, unless the head is stale.
+// a record to be ignored; or an error that ends the session: [ErrSplit], a [Blame], an [Aborted],
+// schema.ErrDisagree or a [RoundError]. After an error the state is as it was, except that
+// [Machine.Hold] takes the event into account. Apply panics if it gets a head while HeadsComplete
+// reports true, unless the head is stale.
 func (m *Machine) Apply(event schema.Event) error {
 	if event.Slot.Session != m.session.ID || event.Slot.Proto != m.session.Proto || m.Done() {
 		return ErrStale
@@ -230,6 +233,10 @@ func (m *Machine) Apply(event schema.Event) error {
 	}
 	trial := m.clone()
 	if err := trial.applyHead(event); err != nil {
+		m.objections = trial.objections
+		if trial.number > m.number { // the head has decided the round, and too few are left for the next
+			m.objections.decided = m.plan.Majority
+		}
 		return err
 	}
 	*m = *trial
@@ -261,6 +268,7 @@ func (m *Machine) proceed() error {
 		return nil
 	}
 	m.absent, m.closed = absent, true
+	m.objections.decided = m.plan.Majority
 	return m.nextRound()
 }
 

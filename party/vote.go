@@ -77,22 +77,6 @@ func (m *Machine) Vote(overdue bool) (Effect, bool) {
 	return Effect{Op: Append, Slot: slot, Data: m.signHead(slot, head), FirstWins: true}, true
 }
 
-// Hold ends the session for this party if what it has read of a majority leads to a result. It is
-// for a session that the others cannot or do not end. What this party has read stays on the log, so
-// it comes to the same result after a restart.
-func (m *Machine) Hold() bool {
-	absent := m.lacking()
-	if !m.plan.Majority || !m.isMajority(absent) {
-		return false
-	}
-	next := m.follow(absent)
-	if next.err != nil || !next.round.Plan().Final {
-		return false
-	}
-	m.advance(next)
-	return true
-}
-
 // checkVote returns the error for a vote that makes no sense.
 func (m *Machine) checkVote(event schema.Event) error {
 	absent, last := m.setOf(event.Head.Absent), m.heads.votes[event.Sender]
@@ -131,6 +115,9 @@ func (m *Machine) decision() (absent Set, decided bool) {
 // in this round still counts.
 func (m *Machine) leave(member int, reason error) error {
 	m.left |= SetOf(member)
+	if errors.Is(reason, ErrSplit) {
+		m.objections.split |= SetOf(member)
+	}
 	m.reasons = append(slices.Clip(m.reasons), reason)
 	return m.proceed()
 }

@@ -271,22 +271,22 @@ func TestLaggingReplicaAfterTheDeadline(t *testing.T) {
 	if _, errs := runAll(t.Context(), []node.Config{member(0), member(1), member(2)}); errors.Join(errs...) != nil {
 		t.Fatal(errs)
 	}
-	// unusedMisses is not 0 if the party has given up on the part, and ended with the result it
-	// holds.
-	unusedMisses := func(misses int, timeout time.Duration) int {
+	// unusedMisses is not 0 if the party has given up on the part. It has no result then, since the
+	// votes have counted the part.
+	unusedMisses := func(misses int, timeout time.Duration, want error) int {
 		config := member(0)
 		log := &laggingReads{Log: config.Log, misses: misses}
 		config.Log, config.PartTimeout = log, timeout
 		config.Ticks, config.Deadline = time.Tick(time.Millisecond), midnight
-		if _, err := node.Run(t.Context(), config); err != nil {
+		if _, err := node.Run(t.Context(), config); !errors.Is(err, want) {
 			t.Error(err)
 		}
 		return log.misses
 	}
-	if n := unusedMisses(10, time.Hour); n > 0 {
+	if n := unusedMisses(10, time.Hour, nil); n > 0 {
 		t.Errorf("gave up on a late part %d attempts early", n)
 	}
-	if unusedMisses(100, time.Millisecond) == 0 {
+	if unusedMisses(100, time.Millisecond, party.ErrMissing) == 0 {
 		t.Error("waited beyond PartTimeout and the deadline")
 	}
 }
