@@ -70,12 +70,11 @@ func (w *witness) precedes(r bus.Record) bool {
 		!(w.keyless && w.machine.Majority())
 }
 
-// Get reads a record. If a withheld part is not there, it will not come. The party has ended the
-// session only after it had read such parts, so it does not find its own abort before them.
-// Nor does it find its later heads, so the replay skips no round.
+// Get reads a record. If a withheld part is not there, it will not come. The party finds its later
+// heads only while it awaits such parts, so the replay skips no round.
 func (w *witness) Get(ctx context.Context, subject string) ([]byte, error) {
 	slot, invalid := schema.ParseSubject(subject)
-	if invalid == nil && slot.Part == schema.HeadPart &&
+	if invalid == nil && slot.Part == schema.HeadPart && len(w.machine.Waiting()) == 0 &&
 		slot.From == w.machine.Self() && slot.Round > w.machine.Number() {
 		return nil, bus.ErrNone
 	}

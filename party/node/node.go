@@ -164,6 +164,7 @@ type node struct {
 	excluded  int           // number of excluded members that was reported
 	left      int           // number of members that have left and were reported
 	withheld  bool          // a withheld part was not there when it was to be fetched
+	aborting  bool          // an abort is further on in the log, and counts before the withheld parts
 	pause     time.Duration // the last one of awaitWithheld
 	asked     time.Time     // when awaitWithheld was to name the members that withhold parts
 	round     roundStats
@@ -190,12 +191,15 @@ func (n *node) locked(f func() error) error {
 // fold applies one record, and the parts that its round needs then.
 func (n *node) fold(record bus.Record) error {
 	n.clock.caughtUp = false
+	if n.aborting {
+		return n.applyAbort(record)
+	}
 	if err := n.apply(record); err != nil {
 		return err
 	}
 	for n.Machine.HeadsComplete() && !n.skip() {
-		if len(n.Machine.Waiting()) > 0 { // for withheld parts: an abort comes first, whenever the log is read
-			if err := n.readAborts(); err != nil {
+		if len(n.Machine.Waiting()) > 0 { // for withheld parts
+			if err := n.lookForAborts(); err != nil || n.aborting {
 				return err
 			}
 		}
@@ -276,6 +280,9 @@ func (n *node) caughtUp() error {
 	n.observe(Event{Kind: CaughtUp})
 	if n.ReadOnly {
 		return ErrIncomplete
+	}
+	if n.aborting {
+		return nil // the reader lags behind the abort
 	}
 	if n.sentRound < n.Machine.Number() {
 		if err := n.send(); err != nil {

@@ -94,26 +94,34 @@ func (n *node) getEach(slots iter.Seq[schema.Slot], each func(schema.Slot, []byt
 	return flush()
 }
 
-// getFound is bus.GetEach, except that it takes the parts that were found before from memory.
+// getFound is bus.GetEach, except that it takes the parts that were found before from memory. It
+// keeps the order, which decides who is blamed if several parts are wrong.
 func (n *node) getFound(slots iter.Seq[schema.Slot], each func(schema.Slot, []byte, error) error) error {
 	var failure error
+	var queue []schema.Event // without a record while it is being downloaded
+	drain := func() {
+		for failure == nil && len(queue) > 0 && queue[0].Raw != nil {
+			failure = each(queue[0].Slot, queue[0].Raw, nil)
+			queue[0].Raw = nil
+			queue = queue[1:]
+		}
+	}
 	missing := func(yield func(schema.Slot) bool) {
 		for slot := range slots {
 			data := n.found[slot].data
 			delete(n.found, slot)
-			if data != nil {
-				failure = each(slot, data, nil)
-			}
+			queue = append(queue, schema.Event{Slot: slot, Raw: data})
+			drain()
 			if failure != nil || data == nil && !yield(slot) {
 				return
 			}
 		}
 	}
 	err := bus.GetEach(n.ctx, n.Log, missing, func(slot schema.Slot, data []byte, err error) error {
-		if failure != nil {
-			return failure
-		}
-		return each(slot, data, err)
+		queue = queue[1:]
+		failure = each(slot, data, err)
+		drain()
+		return failure
 	})
 	return cmp.Or(err, failure)
 }

@@ -30,13 +30,16 @@ func (n *node) awaitWithheld() error {
 	}
 	n.withheld = false
 	n.observe(Event{Kind: CaughtUp})
+	n.pause = min(max(2*n.pause, shortPause), longPause)
 	if n.ReadOnly {
+		if err := n.lookForAborts(); err != nil || n.aborting {
+			return err
+		}
 		return ErrIncomplete
 	}
 	if err := n.reportWithheld(); err != nil {
 		return err
 	}
-	n.pause = min(max(2*n.pause, shortPause), longPause)
 	paused := time.After(n.pause)
 	for {
 		select {
@@ -76,8 +79,13 @@ func (n *node) reportWithheld() error {
 	return nil
 }
 
-// readAborts applies the abort of a member that has ended the session meanwhile.
-func (n *node) readAborts() error {
+// lookForAborts sets n.aborting if a member has ended the session while withheld parts are awaited.
+// Parts have no place in the order of the log, so an abort counts first, whenever the log is read.
+//
+// A party that has itself signed a head of the next round did so before it saw an abort. After a
+// restart it looks for the parts first again, and so finds what it found then.
+func (n *node) lookForAborts() error {
+	aborted := false
 	for _, name := range n.Roster.Names() {
 		slot := n.Machine.Session().HeadSlot(n.Machine.Number()+1, name)
 		data, err := n.Log.Get(n.ctx, slot.Subject())
@@ -88,12 +96,32 @@ func (n *node) readAborts() error {
 			return readError(slot, err)
 		}
 		event, err := schema.Open(slot.Subject(), data, n.Roster)
-		if err != nil || event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
-			continue // the reader will come to it
+		if err != nil {
+			continue
 		}
-		if err := n.Machine.Apply(event); err != nil {
-			return err
+		if name == n.Machine.Self() && n.pause == 0 {
+			if n.deadlinePassed(n.Start) {
+				n.asked = n.Start
+			}
+			return nil
 		}
+		aborted = aborted || n.isAbort(event)
 	}
+	n.aborting = aborted
 	return nil
+}
+
+// isAbort reports whether a head is an abort that ends the session in the current round.
+func (n *node) isAbort(event schema.Event) bool {
+	return event.Head.Abort != nil && n.Machine.Speaks(event.Head) && event.Slot.Round <= n.Machine.Number()+1
+}
+
+// applyAbort ends the session if a record is an abort, and ignores any other record. So the first
+// abort on the log counts, and a later one cannot change who is blamed.
+func (n *node) applyAbort(record bus.Record) error {
+	event, err := schema.Open(record.Subject, record.Data, n.Roster)
+	if err != nil || !n.isAbort(event) {
+		return nil
+	}
+	return n.Machine.Apply(event)
 }

@@ -87,6 +87,9 @@ func TestPartyThatMeetsNonsense(t *testing.T) {
 				t.Errorf("%s, %s: verdict %s: %v", name, what, party.VerdictOf(got), got)
 			}
 		}
+		if party.VerdictOf(again.err) != a.run.outcome.Verdict {
+			t.Errorf("%s: first %v, then %v", name, a.err, again.err)
+		}
 		if a.run.outcome.Verdict != "unfit" && a.run.outcome.Verdict != "aborted" || a.run.outcome.Reason != a.err.Error() {
 			t.Errorf("%+v", a.run.outcome)
 		}

@@ -1,0 +1,37 @@
+package node
+
+import (
+	"slices"
+	"testing"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/schema"
+)
+
+type windowed struct{ bus.Log }
+
+func (windowed) Window() (reads, writes int) { return 2, 2 }
+
+// A restarted party has read nothing ahead, and must come to the same wrong part first.
+func TestFoundPartsKeepTheirOrder(t *testing.T) {
+	for found := range 1 << 6 {
+		n := &node{Config: Config{Log: windowed{mem.NewStore().Open(nil)}}, ctx: t.Context()}
+		n.found = make(map[schema.Slot]foundPart)
+		var want, got []schema.Slot
+		for part := range schema.Part(6) {
+			slot := schema.Slot{Session: "s", Proto: schema.Keygen, To: schema.All, From: "bob", Part: part}
+			want = append(want, slot)
+			if found>>part&1 == 1 {
+				n.found[slot] = foundPart{data: []byte{1}}
+			}
+		}
+		err := n.getFound(slices.Values(want), func(slot schema.Slot, _ []byte, _ error) error {
+			got = append(got, slot)
+			return nil
+		})
+		if err != nil || !slices.Equal(got, want) {
+			t.Fatalf("found %06b: %v, %v", found, got, err)
+		}
+	}
+}
