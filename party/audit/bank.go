@@ -119,7 +119,8 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 	}
 	s.examineAccusation(failure)
 	b.Difference = s.otherEnd(machine, failure)
-	if b.Difference == "" && a.Scores != "" && s.State == session.Ended && s.Protocol == schema.Propagate {
+	opened := s.State == session.Ended || s.voting && s.Holds
+	if b.Difference == "" && a.Scores != "" && opened && s.Protocol == schema.Propagate {
 		b.Scores = &Scores{File: a.Scores,
 			Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, b.Party, failure)}
 	}
@@ -129,6 +130,10 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 // examineAccusation adds to the outcome which error the replay of an accuser's side has found.
 func (s *Session) examineAccusation(failure error) {
 	accusation, accuser := strings.CutSuffix(s.Outcome, unexamined(s.Bank.Party))
+	if !accuser && s.State == session.Aborted && slices.Contains(s.enders, s.Bank.Party) { // after another member
+		accusation = fmt.Sprintf("%s. %s blames %s. ", s.Outcome, s.Bank.Party, party.Culprit(failure))
+		accuser = true
+	}
 	switch {
 	case !accuser || party.VerdictOf(failure) != party.VerdictBlame:
 	case s.Bank.Granted:

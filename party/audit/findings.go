@@ -26,10 +26,11 @@ type signed struct {
 	votes       []vote
 }
 
-// vote is when a member has voted, and under which number.
+// vote is when a member has voted, under which number, and without whom.
 type vote struct {
 	number int
 	at     time.Time
+	absent []string
 }
 
 // add notes a head.
@@ -40,13 +41,24 @@ func (s *signed) add(event schema.Event, at time.Time) {
 	case event.Head.Abort != nil:
 		s.aborts = append(s.aborts, event)
 	case event.Head.Kind == schema.Vote:
-		s.votes = append(s.votes, vote{round, at})
+		s.votes = append(s.votes, vote{round, at, event.Head.Absent})
 	default:
 		s.reached[event.Slot.From] = max(s.reached[event.Slot.From], round)
 		if !slices.Contains(s.transcripts[round], event.Head.Transcript) {
 			s.transcripts[round] = append(s.transcripts[round], event.Head.Transcript)
 		}
 	}
+}
+
+// unfit returns the members that have aborted because the messages of a round do not fit together.
+// Every reader of the same records finds that too.
+func (s *signed) unfit() (members []string) {
+	for _, event := range s.aborts {
+		if event.Head.Abort.Code == string(party.VerdictUnfit) && !slices.Contains(members, event.Slot.From) {
+			members = append(members, event.Slot.From)
+		}
+	}
+	return members
 }
 
 // isLatePage reports whether a slot is that of a page whose head has been noted already.
@@ -90,10 +102,25 @@ func (s *Session) inspect(ctx context.Context, log bus.Log, session party.Sessio
 		s.Contents.Records++
 		s.Contents.Bytes += int64(x.records[subject].ref.Size)
 		if !listed[subject] && !bus.Match(bus.Heads, subject) {
-			s.find(Finding{Subject: subject, Text: "counts for nothing: no member has signed it", unsigned: true})
+			s.findUnlisted(session, subject)
 		}
 	}
 	return nil
+}
+
+// findUnlisted adds the finding for a part that no head lists. An export finds parts through their
+// heads, so a part without any head shows that the file has lost one. Nothing signed may show that,
+// if the sender left after its head, or the session ended in its round.
+func (s *Session) findUnlisted(named party.Session, subject string) {
+	f := Finding{Subject: subject, Text: "counts for nothing: no member has signed it", unsigned: true}
+	slot, err := schema.ParseSubject(subject)
+	head := named.HeadSlot(slot.Round, slot.From)
+	reached := slot.Round <= s.status.Round && slices.Contains(s.members, slot.From)
+	if err == nil && reached && !s.signed.heads[head] && (s.State != session.Running || s.opening) {
+		f.Text += ", since " + head.Subject() + " is missing or changed"
+		f.Serious = true
+	}
+	s.find(f)
 }
 
 // inspectParts compares the parts that a head lists with those that are there.
@@ -126,13 +153,19 @@ func (s *Session) find(f Finding) {
 	s.Findings = append(s.Findings, f)
 }
 
-// counts reports whether the session went on with a sealed part, so that it matters if that is
-// missing or wrong. An auditor's machine reads all other parts that count itself. A member whose
-// head came too late, or after it had left, may have written anything.
+// counts reports whether it matters that a part is missing or wrong: if the session went on with a
+// sealed one, or has ended without a result for want of a broadcast that no vote reports as missing.
+// An auditor's machine reads all other parts that count itself. A member whose head came too late,
+// or after it had left, may have written anything.
 func (s *Session) counts(slot schema.Slot) bool {
 	at := slices.IndexFunc(s.Rounds, func(r session.Round) bool { return r.Round == slot.Round })
-	if slot.To == schema.All || at < 0 || !sentIn(s.Rounds[at], slot.From) {
+	if at < 0 || !sentIn(s.Rounds[at], slot.From) {
 		return false
+	}
+	if slot.To == schema.All {
+		reports := func(v vote) bool { return v.number > slot.Round && slices.Contains(v.absent, slot.From) }
+		return s.voting && s.State != session.Running && slot.Round == s.status.Round &&
+			!slices.ContainsFunc(s.signed.votes, reports)
 	}
 	return slot.Round < s.status.Round || s.State == session.Ended
 }

@@ -39,6 +39,7 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *
 	s.Code = s.status.Code
 	s.opening = machine.Round().Plan().Phase == propagate.Opening
 	alone, err := finishAlone(ctx, log, machine)
+	s.voting = machine.Majority()
 	return &end{machine, t.Failure(), alone}, err
 }
 
@@ -154,7 +155,7 @@ func (s *Session) judge(e *end, now time.Time) {
 	switch {
 	case s.State == session.Ended:
 		s.Holds, s.Outcome = true, s.result()
-	case s.State == session.Aborted:
+	case s.State == session.Aborted && !errors.Is(e.failure, party.ErrSplit):
 		s.Outcome = "no result: " + s.aborted(where)
 		s.enders = s.endedHere(history)
 		s.Holds = slices.Contains(s.enders, s.status.EndedBy)
@@ -163,7 +164,7 @@ func (s *Session) judge(e *end, now time.Time) {
 			s.Problem = fmt.Sprintf("records are missing: the log leads to %s, and when %s ended the session, "+
 				"it had signed another history", where, s.status.EndedBy) + s.gap()
 		}
-	case s.State == session.Failed:
+	case e.failure != nil:
 		s.fail(where, e.failure, history)
 	case e.alone && over:
 		s.Holds, s.Outcome = true, "no common end, but enough is on the log to open the scores"
@@ -177,9 +178,18 @@ func (s *Session) judge(e *end, now time.Time) {
 		s.Problem = fmt.Sprintf("the log has an end in %s, and yet %s have signed later rounds",
 			where, human.List(later))
 	}
+	unconfirmed := e.machine.Done() || s.voting && party.VerdictOf(e.failure) != party.VerdictUnfit
+	if finders := s.signed.unfit(); unconfirmed && s.Outcome != unknownOutcome && 2*len(finders) >= len(s.members) {
+		s.Outcome = unknownOutcome
+		s.refute(fmt.Sprintf("records are missing: %s have signed that the messages of a round do not fit "+
+			"together, and the log does not lead there", human.List(finders)))
+	}
 	for _, f := range s.Findings {
 		if f.Serious && (s.Holds || s.Unfinished) {
 			s.refute(f.where() + " " + f.Text)
+			if f.unsigned { // the replay has taken a lost head for an absent member
+				s.Outcome = unknownOutcome
+			}
 		}
 	}
 }
@@ -249,8 +259,8 @@ func (s *Session) endedHere(history [32]byte) (members []string) {
 func (s *Session) fail(where string, failure error, history [32]byte) {
 	s.Outcome = fmt.Sprintf("no result: %v", failure)
 	s.enders = s.endedHere(history)
-	switch verdict := party.VerdictOf(failure); {
-	case verdict == party.VerdictSplit:
+	switch {
+	case errors.Is(failure, party.ErrSplit): // also as one of the reasons why too few are left
 		s.Outcome = unknownOutcome
 		s.Problem = fmt.Sprintf("in %s records are missing, or the members have seen different logs, "+
 			"or one has signed what it had not read", where)
@@ -259,7 +269,7 @@ func (s *Session) fail(where string, failure error, history [32]byte) {
 		} else {
 			s.Problem += fmt.Sprintf(": %v", failure)
 		}
-	case verdict == party.VerdictMissing:
+	case party.VerdictOf(failure) == party.VerdictMissing:
 		s.Outcome, s.Problem = unknownOutcome, fmt.Sprintf("in %s: %v", where, failure)
 	case s.enders == nil:
 		s.Problem = fmt.Sprintf("in %s: %v, and no member has said so", where, failure)
@@ -306,6 +316,9 @@ func (a *audit) assess(s *Session, e *end) {
 		a.keys[s.Session] = done
 	case *propagate.Done:
 		key = cmp.Or(done.Key, key)
+		if s.Outcome == unknownOutcome {
+			break // whoever seems absent may only lack its records
+		}
 		s.Alerts = done.Report.Alerts
 		s.Without = done.Report.Excluded
 		if len(s.Without) > 0 {

@@ -83,6 +83,7 @@ type Session struct {
 	members []string
 	enders  []string // members that have signed the end, if there is no result
 	opening bool     // the replay has stopped in a round in which the members decrypt
+	voting  bool     // the replay has stopped without a result, in a round that votes decide
 	status  session.Status
 	signed  signed
 }

@@ -79,6 +79,11 @@ func (r *Report) verdict() string {
 			return fmt.Sprintf("The %s has not ended%s: it waits for %s", s.title(), cut, s.awaited())
 		}
 	}
+	if at := slices.IndexFunc(r.Sessions, (*Session).failedOpening); at >= 0 {
+		return fmt.Sprintf("The opening of %s has failed, so do not use any scores of it. %s. "+
+			"The records of %s are complete and unchanged",
+			r.Sessions[at].Session, strings.Join(without, ". "), human.List(names))
+	}
 	verb := "is"
 	if len(names) > 1 {
 		verb = "are"
@@ -94,6 +99,12 @@ func (r *Report) verdict() string {
 		text += ". " + strings.Join(without, ". ")
 	}
 	return text
+}
+
+// failedOpening reports whether the replay has found that the shares of the alerts give no result.
+// A bank may have stored scores all the same, from a part of the shares.
+func (s *Session) failedOpening() bool {
+	return s.voting && s.State == session.Failed && s.manifest.AlertShare > 0
 }
 
 // awaited says for whom a session waits, and where.

@@ -104,7 +104,7 @@ func (t *Tracker) Status(now time.Time) Status {
 	switch {
 	case t.plan.Final:
 		s.State = Ended
-	case errors.As(t.failure, &aborted):
+	case errors.As(t.failure, &aborted) && party.VerdictOf(t.failure) == party.VerdictAborted: // not beside a blame
 		s.State = Aborted
 		s.EndedBy = aborted.By
 		s.Culprit = aborted.Culprit
