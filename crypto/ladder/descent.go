@@ -53,11 +53,14 @@ type Descent struct {
 	rung   Rung   // whose flags are opened next; after a crowded step, only a bit
 	floor  uint64 // after a crowded step: what all candidates reach
 	last   int    // the lowest bit that is opened
+
+	ceiling uint64  // what no candidate reaches
+	ranges  []Range // by index in Chosen
 }
 
 // NewDescent begins at the top, for numbers below 2^bits.
 func NewDescent(positions, budget, bits int) Descent {
-	d := Descent{budget: budget, rung: Rung{Bit: bits - 1}, last: lowestBit}
+	d := Descent{budget: budget, rung: Rung{Bit: bits - 1}, last: lowestBit, ceiling: math.MaxUint64}
 	if budget > 0 {
 		d.Candidates = make([]uint32, positions)
 	}
@@ -88,8 +91,9 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 	}
 	next := d
 	if len(d.Chosen)+len(above) <= d.budget {
-		next.Chosen = slices.Concat(d.Chosen, above)
+		next = d.choose(above, d.Threshold())
 		next.Candidates = below
+		next.ceiling = d.Threshold()
 	} else {
 		next.Candidates = above
 		next.floor = d.Threshold()
@@ -112,11 +116,23 @@ func (d Descent) Next(flag func(i int) bool) Descent {
 		return next
 	}
 	if next.floor > 0 && room > 0 {
-		next.Chosen = slices.Concat(next.Chosen, next.Candidates[:room])
+		next = next.choose(next.Candidates[:room], next.floor)
 		next.Tied = len(next.Candidates) - room
 	}
 	next.Candidates = nil
 	return next
+}
+
+// choose returns the state with further chosen positions, whose numbers reach low.
+func (d Descent) choose(positions []uint32, low uint64) Descent {
+	d.Chosen = slices.Concat(d.Chosen, positions)
+	d.ranges = slices.Concat(d.ranges, slices.Repeat([]Range{{low, d.ceiling}}, len(positions)))
+	return d
+}
+
+// Fits reports whether a number has the flags that were opened for Chosen[i].
+func (d Descent) Fits(i int, number uint64) bool {
+	return d.ranges[i].Low <= number && number < d.ranges[i].High
 }
 
 // Range is what the flags say about a number: it is at least Low, and below High.

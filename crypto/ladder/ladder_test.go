@@ -220,6 +220,26 @@ func TestSelectTakesTheLargest(t *testing.T) {
 	}
 }
 
+// A released number fits exactly if it has the flags that chose its position.
+func TestFitsAgreesWithTheFlags(t *testing.T) {
+	for seed := range uint64(300) {
+		random := rand.New(rand.NewPCG(seed, 5))
+		numbers, budget := drawNumbers(random, 200, 10+random.IntN(39)), random.IntN(220)
+		_, known := ladder.Select(numbers, budget, 48)
+		d := ladder.NewDescent(len(numbers), budget, 48)
+		for !d.Done() {
+			d = d.Next(func(i int) bool { return numbers[d.Candidates[i]] >= d.Threshold() })
+		}
+		for i, position := range d.Chosen {
+			r := known[position]
+			inside := d.Fits(i, numbers[position]) && d.Fits(i, r.Low) && d.Fits(i, r.High-1)
+			if !inside || d.Fits(i, r.Low-1) || d.Fits(i, r.High) {
+				t.Fatalf("seed %d: %d in %v", seed, numbers[position], r)
+			}
+		}
+	}
+}
+
 // Whatever flags a modified program causes, no more than the budget is chosen, the descent ends, and
 // the other positions fall into few classes.
 func TestAnyFlagsKeepTheCap(t *testing.T) {

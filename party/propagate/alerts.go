@@ -104,16 +104,20 @@ func (s *setup) windows(count int, packed func(i int) *big.Int) []uint64 {
 	return numbers
 }
 
-// alertsOf returns the scores of all own accounts, given the alert values at some positions. If one
-// is out of range, it returns an error that names the row of the account.
-func (a *agreed) alertsOf(positions []uint32, numbers []uint64) ([]ledger.Score, error) {
+// alertsOf returns the scores of all own accounts, given the alert values that a descent has chosen.
+// If one is out of range or contradicts its flags, it returns an error that names the account's row.
+func (a *agreed) alertsOf(descent ladder.Descent, numbers []uint64) ([]ledger.Score, error) {
 	out := slices.Clone(a.selection.closed)
-	for i, position := range positions {
+	for i, position := range descent.Chosen {
 		at := a.selection.account(int(position))
 		s := a.scaleOf(at)
 		joint := numbers[i] - s.base // wraps around if the number is too low
 		if s.slope == 0 || joint > uint64(a.highest())*s.factor>>(factorBits-ladder.Fraction)+uint64(a.Key.Threshold) {
 			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range", at+1))
+		}
+		if !descent.Fits(i, numbers[i]) {
+			return nil, a.refuse(fmt.Errorf("the alert value of the account in row %d is out of range "+
+				"for the flags that chose it", at+1))
 		}
 		out[at] = a.score(at, math.Ldexp(float64(joint), -ladder.Fraction)/s.slope)
 	}

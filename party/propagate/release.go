@@ -130,6 +130,6 @@ func (r *release) Next(in party.Inbox) (party.Round, error) {
 	for i, position := range chosen {
 		numbers[i] = (r.masked[position] + ladder.Number(masks, i, r.bits())) % (1 << r.bits())
 	}
-	done.Scores, done.Err = r.alertsOf(chosen, numbers)
+	done.Scores, done.Err = r.alertsOf(r.descents[in.Self], numbers)
 	return done, nil
 }
