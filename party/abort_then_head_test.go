@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/schema"
 )
@@ -19,7 +20,7 @@ func TestAbortThenHead(t *testing.T) {
 	if err := w.log.Put(slot.Subject(), partytest.SignHead(slot, head)); err != nil {
 		t.Fatal(err)
 	}
-	other := &world{w.roster, w.identities, partytest.NewLog(w.roster)}
+	other := &world{w.roster, w.identities, replaytest.NewLog(t, w.roster)}
 	run(t, other.voter(t, 2))
 	for _, subject := range other.log.Order {
 		if err := w.log.Put(subject, other.log.Records[subject]); err != nil {

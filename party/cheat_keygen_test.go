@@ -8,6 +8,7 @@ import (
 	"riskprop/crypto/biprime"
 	"riskprop/crypto/shamir"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
@@ -69,10 +70,10 @@ func (q *consortium) machines(t testing.TB, alter map[string]alteration) []*part
 }
 
 // keys generates a key.
-func (q *consortium) keys(t testing.TB) []*keygen.Done {
+func (q *consortium) keys(t testing.TB, log *partytest.Log) []*keygen.Done {
 	t.Helper()
 	machines := q.machines(t, nil)
-	if err := partytest.Run(partytest.NewLog(q.roster), machines...); err != nil {
+	if err := partytest.Run(log, machines...); err != nil {
 		t.Fatal(err)
 	}
 	var keys []*keygen.Done
@@ -85,7 +86,7 @@ func (q *consortium) keys(t testing.TB) []*keygen.Done {
 // run runs the session of one row and checks its outcome.
 func (q *consortium) run(t *testing.T, c cheat) {
 	t.Run(c.name, func(t *testing.T) {
-		c.check(t, q.roster.Names(), runToEnd(t, partytest.NewLog(q.roster), q.machines(t, c.alter),
+		c.check(t, q.roster.Names(), runToEnd(t, replaytest.NewLog(t, q.roster), q.machines(t, c.alter),
 			c.cheats(q.roster.Names())))
 	})
 }
@@ -171,7 +172,7 @@ func publicCheatsOfKeygen(t testing.TB, q *consortium) []cheat {
 	other.Kappa++
 	named := func(want string) outcome { return outcome{culprit: "bob", want: want} }
 	unknown := func(want string) outcome { return outcome{want: want} }
-	key := q.keys(t)[0].Key
+	key := q.keys(t, replaytest.NewLog(t, q.roster))[0].Key
 	wrong := mapFirst(n, func(x *big.Int) *big.Int { return x.Mod(x.Lsh(x, 1), key.N) })
 	return []cheat{
 		{"agree: no manifest", "keygen agree.Verify 1", broadcast("agree", fill(0xc1)), named("not a msgpack array")},
@@ -243,11 +244,11 @@ func TestCheatsOfFive(t *testing.T) {
 // share, and would be found with some subsets of the parties and not with others.
 func TestSign(t *testing.T) {
 	q := newConsortium(t, 3, 1)
-	n := q.keys(t)[0].Key.N
+	n := q.keys(t, replaytest.NewLog(t, q.roster))[0].Key.N
 	for _, name := range q.roster.Names() {
 		cheat := by(name, altering("prove", party.Everybody,
 			mapAll(32, func(x *big.Int) *big.Int { return x.Sub(n, x) })))
-		if err := partytest.Run(partytest.NewLog(q.roster), q.machines(t, cheat)...); err != nil {
+		if err := partytest.Run(replaytest.NewLog(t, q.roster), q.machines(t, cheat)...); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -269,7 +270,7 @@ func TestCheatWithTheLastValue(t *testing.T) {
 func TestCheatSharesAFactor(t *testing.T) {
 	q := newConsortium(t, 3, 1)
 	q.manifest.TrialTo = 1
-	form, log := newForm(t, q), partytest.NewLog(q.roster)
+	form, log := newForm(t, q), replaytest.NewLog(t, q.roster)
 	if err := partytest.Run(log, q.machines(t, nil)...); err != nil {
 		t.Fatal(err)
 	}

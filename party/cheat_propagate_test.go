@@ -9,6 +9,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
@@ -20,6 +21,7 @@ import (
 // banks is a consortium with a key and data. Alice has three accounts, bob two, and all others one.
 type banks struct {
 	*consortium
+	keygen   *partytest.Log
 	keys     []*keygen.Done
 	manifest schema.PropagateManifest
 }
@@ -27,8 +29,9 @@ type banks struct {
 func newBanks(t testing.TB, n, threshold int) *banks {
 	t.Helper()
 	q := newConsortium(t, n, threshold)
-	b := &banks{consortium: q, keys: q.keys(t)}
-	b.manifest = schema.PropagateManifest{Version: schema.ManifestVersion, Session: "p", KeySession: "keys",
+	b := &banks{consortium: q, keygen: replaytest.NewLog(t, q.roster)}
+	b.keys = q.keys(t, b.keygen)
+	b.manifest = schema.PropagateManifest{Version: schema.ManifestVersion, Session: "p", KeySession: q.manifest.Session,
 		Roster: q.roster.Digest(), Key: b.keys[0].ID,
 		Periods: 1, Delta: []uint64{fixed.Delta(0.5, 40)}, ScoreBits: 32, WeightBits: 40, MaxAccounts: 8, MaxEdges: 5}
 	return b
@@ -74,7 +77,7 @@ func (b *banks) machines(t testing.TB, alter map[string]alteration) []*party.Mac
 
 func (b *banks) run(t *testing.T, c cheat) {
 	t.Run(c.name, func(t *testing.T) {
-		c.check(t, b.roster.Names(), runToEnd(t, partytest.NewLog(b.roster), b.machines(t, c.alter),
+		c.check(t, b.roster.Names(), runToEnd(t, replaytest.NewLog(t, b.roster, b.keygen), b.machines(t, c.alter),
 			c.cheats(b.roster.Names())))
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/crypto/seal"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/schema"
 )
@@ -382,7 +383,7 @@ func TestTwoHeads(t *testing.T) {
 	}{{0, "charlie"}, {2, "alice"}, {-1, "charlie"}} {
 		w, there := sides[i%2], sides[1-i%2]
 		m := w.machine(t, c.reader, 0, echo{rounds: 2, count: 1})
-		view := partytest.NewLog(w.roster)
+		view := replaytest.NewLog(t, w.roster)
 		for _, subject := range w.log.Order {
 			if slot, err := schema.ParseSubject(subject); err == nil && slot.Round == 0 {
 				if err := view.Put(subject, w.log.Records[subject]); err != nil {

@@ -475,7 +475,7 @@ func FuzzQuorum(f *testing.F) {
 		s := &fuzzInput{data[:min(len(data), 400)]}
 		v := &voteSession{voteSetup: electorates[s.next()%len(electorates)], fuzzInput: s, t: t,
 			done: make(map[int]*voteParty), opened: make(map[string]schema.Event)}
-		v.log = partytest.NewLog(v.roster)
+		v.log = partytest.NewLog(v.roster) // no replay: it compares its readers itself
 		v.cheat = s.next() % v.vote.Members
 		for i := range 2*v.vote.Members + 1 { // two copies of every member, and an auditor
 			v.parties = append(v.parties, v.newParty(min(i/2, v.vote.Members)))

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/schema"
 )
@@ -86,7 +87,7 @@ func newWorld(t testing.TB) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &world{roster, identities, partytest.NewLog(roster)}
+	return &world{roster, identities, replaytest.NewLog(t, roster)}
 }
 
 func (w *world) session() party.Session {

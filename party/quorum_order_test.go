@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/schema"
 )
@@ -102,7 +103,7 @@ func TestHiddenHeadAroundAQuorum(t *testing.T) {
 	settle(t, true, alice)
 	runUntil(t, 4, alice)
 	alice.Close()
-	other := &world{w.roster, w.identities, partytest.NewLog(w.roster)}
+	other := &world{w.roster, w.identities, replaytest.NewLog(t, w.roster)}
 	bob = other.voter(t, 1)
 	other.sendHead(t, other.voter(t, 0), 0)
 	run(t, bob, other.voter(t, 2))

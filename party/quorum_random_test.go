@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
@@ -55,14 +56,14 @@ func (r *threeRounds) Next(in party.Inbox) (party.Round, error) {
 // randomRun runs a session in a random order, with crashes, second copies and, if aborts is set, an
 // abort. Then all parties start again. They must all come to the state of the auditor, and those
 // that had a result must have it again.
-func randomRun(seed uint64, n int, aborts bool) (problem error) {
+func randomRun(t *testing.T, seed uint64, n int, aborts bool) (problem error) {
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	names := []string{"a", "b", "c", "d", "e"}[:n]
 	roster, ids, err := partytest.Identities(names...)
 	if err != nil {
 		return err
 	}
-	log := partytest.NewLog(roster)
+	log := replaytest.NewLog(t, roster)
 	session := party.Session{Proto: schema.Keygen, ID: "s", Roster: roster}
 	cache := map[int]*party.Machine{}
 	start := func(i int) *partytest.Reader {
@@ -242,7 +243,7 @@ func TestQuorumAtRandom(t *testing.T) {
 			if seed%2 == 1 {
 				n = 5
 			}
-			if err := randomRun(seed, n, aborts); err != nil {
+			if err := randomRun(t, seed, n, aborts); err != nil {
 				key := fmt.Sprintf("%.40s", errors.Unwrap(err))
 				bad[key]++
 				if first[key] == nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/schema"
 )
@@ -332,7 +333,7 @@ func newWorldOf(t *testing.T, names ...string) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &world{roster, identities, partytest.NewLog(roster)}
+	return &world{roster, identities, replaytest.NewLog(t, roster)}
 }
 
 // runUntil steps the readers until all are in the given round or later, or none can go on.

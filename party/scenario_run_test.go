@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
 	"riskprop/party/propagate"
@@ -260,9 +261,9 @@ func (s *scenario) noise(t *testing.T, d *datadriven.TestData) {
 	}
 }
 
-func (s *scenario) log(_ *testing.T, d *datadriven.TestData) {
+func (s *scenario) log(t *testing.T, d *datadriven.TestData) {
 	s.logs[0].name = "west"
-	s.logs = append(s.logs, &shownLog{Log: partytest.NewLog(s.roster), name: flags(d)[0], round: -1})
+	s.logs = append(s.logs, &shownLog{Log: replaytest.NewLog(t, s.roster, s.keyLog), name: flags(d)[0], round: -1})
 }
 
 // relay copies the records that only one of the two logs has. That is how a malicious server would

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
@@ -24,6 +25,7 @@ type scenario struct {
 	ids       []*party.Identity
 	first     func(t *testing.T, member int) party.Round // the session's first round, for a member
 	session   party.Session
+	keyLog    *partytest.Log
 	keys      []*keygen.Done
 	banks     map[string][2]string // files with accounts and transactions
 	cheats    map[string]alteration
@@ -112,7 +114,10 @@ func (s *scenario) consortium(t *testing.T, d *datadriven.TestData) {
 		p.Close()
 	}
 	s.processes, s.cheats, s.names = nil, make(map[string]alteration), make(map[int]string)
-	s.logs = []*shownLog{{Log: partytest.NewLog(s.roster), name: "the log", round: -1}}
+	if s.keys == nil {
+		s.keyLog = partytest.NewLog(s.roster) // no replay: undisturbed
+	}
+	s.logs = []*shownLog{{Log: replaytest.NewLog(t, s.roster, s.keyLog), name: "the log", round: -1}}
 	s.printf("roster %s\n", short(s.roster.Digest()))
 }
 
@@ -154,7 +159,7 @@ func (s *scenario) key(t *testing.T, d *datadriven.TestData) {
 		}
 		machines = append(machines, m)
 	}
-	if err := partytest.Run(partytest.NewLog(s.roster), machines...); err != nil {
+	if err := partytest.Run(s.keyLog, machines...); err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range machines {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
@@ -22,6 +23,7 @@ func echoes(t *testing.T, perPage int) *partytest.Reference {
 	w, first := newWorld(t), echo{rounds: 2, count: 1}
 	machines := append(w.machines(t, first), w.machine(t, -1, 0, first))
 	ref, err := partytest.Session{
+		Watch:  replaytest.Watch(t),
 		Roster: w.roster,
 		Start: func(member int) (*party.Machine, error) {
 			fresh := *machines[(member+len(machines))%len(machines)]
@@ -95,6 +97,7 @@ func TestCrashBetweenParts(t *testing.T) {
 	long.NoRace(t)
 	w := newWorld(t)
 	ref, err := partytest.Session{
+		Watch:  replaytest.Watch(t),
 		Roster: w.roster,
 		Start: func(member int) (*party.Machine, error) {
 			var id *party.Identity

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
@@ -31,6 +32,7 @@ func keygenSession(t *testing.T) (partytest.Session, func(member int, alter alte
 		return w.begin(t, frame, member, schema.Digest("test", schema.Encode(manifest)), cheating(first, alter))
 	}
 	session := partytest.Session{
+		Watch:  replaytest.Watch(t),
 		Roster: w.roster,
 		Start:  func(member int) (*party.Machine, error) { return start(member, nil), nil },
 		Result: func(r party.Round) string { return fmt.Sprintf("%x %+v", r.(*keygen.Done).ID, r.(*keygen.Done).Stats) },
@@ -84,8 +86,9 @@ func propagateSession5(t *testing.T) (partytest.Session, func(member int, alter 
 
 func propagateVersion(t *testing.T, version uint8) (partytest.Session, func(member int, alter alteration) *party.Machine) {
 	t.Helper()
-	w, keys := newWorld(t), smallKeys(t)
-	manifest := schema.PropagateManifest{Version: version, Session: "run", KeySession: "keys",
+	w := newWorld(t)
+	keys := w.smallKeys(t)
+	manifest := schema.PropagateManifest{Version: version, Session: "run", KeySession: "key",
 		Roster: w.roster.Digest(), Key: keys[0].ID,
 		Periods: 1, Delta: []uint64{fixed.Delta(0.5, 40), fixed.Delta(0.25, 40)}, ScoreBits: 32, WeightBits: 40,
 		MaxAccounts: 100, MaxEdges: 100}
@@ -113,6 +116,7 @@ func propagateVersion(t *testing.T, version uint8) (partytest.Session, func(memb
 		return w.begin(t, frame, member, config.Input(), cheating(first, alter))
 	}
 	return partytest.Session{
+		Watch:  replaytest.Watch(t, w.log),
 		Roster: w.roster,
 		Start:  func(member int) (*party.Machine, error) { return start(member, nil), nil },
 		Result: func(r party.Round) string { return fmt.Sprintf("%+v", *r.(*propagate.Done)) },
@@ -126,9 +130,8 @@ const (
 )
 
 // smallKeys generates a key of 512 bits for alice, bob and charlie.
-func smallKeys(t *testing.T) []*keygen.Done {
+func (w *world) smallKeys(t *testing.T) []*keygen.Done {
 	t.Helper()
-	w := newWorld(t)
 	manifest := schema.KeygenManifest{Version: schema.ManifestVersion, Session: "key", Roster: w.roster.Digest(),
 		KeyBits: 512, Threshold: 1, Kappa: 80, Batch: 64, TrialTo: 4096}
 	first, err := keygen.Start(manifest, w.roster)

@@ -24,7 +24,8 @@ func TestStateAfterRefusal(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		log, refused, events := partytest.NewLog(session.Roster), 0, make(map[moment][]schema.Event)
+		log := partytest.NewLog(session.Roster) // no replay: events bypass the log
+		refused, events := 0, make(map[moment][]schema.Event)
 		var readers []*partytest.Reader
 		for member := -1; member < session.Roster.Len(); member++ {
 			m, err := session.Start(member)
@@ -229,7 +230,7 @@ func roundsWithMessages(t *testing.T, start func(int, alteration) *party.Machine
 func refusals(t *testing.T, start func(int, alteration) *party.Machine, alter alteration) int {
 	t.Helper()
 	machines := []*party.Machine{start(0, nil), start(1, alter), start(2, nil), start(-1, nil)}
-	log, refused := partytest.NewLog(newWorld(t).roster), 0
+	log, refused := partytest.NewLog(newWorld(t).roster), 0 // no replay: events bypass the log
 	readers, before := make([]*partytest.Reader, len(machines)), make([][32]byte, len(machines))
 	state := func(m *party.Machine) [32]byte {
 		if m.Name() == "agree" { // tags are checked when all are there

@@ -102,6 +102,7 @@ func arrows() []row {
 		{"party/audit", shell, "bus bus/archive bus/jet schema crypto/fixed party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", std},
+		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
 		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},
 
 		// The log: opaque bytes, nothing of what they mean.

@@ -58,7 +58,7 @@ func propagation(b *testing.B) (path string, key *keygen.Done) {
 		}
 		machines = append(machines, m)
 	}
-	log, store := partytest.NewLog(roster), mem.NewStore()
+	log, store := partytest.NewLog(roster), mem.NewStore() // no replay: it measures
 	if err := partytest.Run(log, machines...); err != nil {
 		b.Fatal(err)
 	}

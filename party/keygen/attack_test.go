@@ -11,6 +11,7 @@ import (
 	"riskprop/crypto/sample"
 	"riskprop/crypto/shamir"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
 	"riskprop/schema"
@@ -104,7 +105,7 @@ func TestKnownResidue(t *testing.T) {
 		for _, id := range append(c.ids[1:], nil) {
 			machines = append(machines, c.machine(t, id, c.manifest))
 		}
-		if err := partytest.Run(partytest.NewLog(c.roster), machines...); err != nil {
+		if err := partytest.Run(replaytest.NewLog(t, c.roster), machines...); err != nil {
 			t.Fatal(err)
 		}
 		n := doneOf(machines[1]).Key.N
@@ -168,7 +169,7 @@ func TestRepeatedSession(t *testing.T) {
 		return chunk
 	}
 	run := func(fresh byte, alter alteration) []*big.Int {
-		log, charlie := partytest.NewLog(c.roster), c.altered(t, c.ids[2], c.manifest, alter)
+		log, charlie := replaytest.NewLog(t, c.roster), c.altered(t, c.ids[2], c.manifest, alter)
 		machines := []*party.Machine{charlie}
 		for _, id := range c.ids[:2] {
 			m, err := keygen.NewMachine(c.manifest, c.roster, id, [32]byte{fresh})
@@ -288,7 +289,7 @@ func (r early) Next(in party.Inbox) (party.Round, error) {
 func TestChosenModulus(t *testing.T) {
 	for _, withheld := range []bool{false, true} {
 		c := newConsortium(t, 3, 1, 256)
-		charlie := &latecomer{consortium: c, log: partytest.NewLog(c.roster), form: c.form(t)}
+		charlie := &latecomer{consortium: c, log: replaytest.NewLog(t, c.roster), form: c.form(t)}
 		charlie.n = knownModulus(charlie.form)
 		var machines []*party.Machine
 		for i, id := range c.ids {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
@@ -21,6 +22,7 @@ func twoAttempts(t *testing.T, n, threshold int, session string) *partytest.Refe
 	c := newConsortium(t, n, threshold, 256)
 	c.manifest.Batch, c.manifest.Session = 4, session
 	ref, err := partytest.Session{
+		Watch:  replaytest.Watch(t),
 		Roster: c.roster,
 		Start: func(member int) (*party.Machine, error) {
 			var id *party.Identity

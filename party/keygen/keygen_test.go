@@ -12,6 +12,7 @@ import (
 	"riskprop/crypto/paillier"
 	"riskprop/crypto/shamir"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/partytest"
 	"riskprop/schema"
@@ -72,7 +73,7 @@ func (c *consortium) run(t testing.TB) []*keygen.Done {
 	for _, id := range append(c.ids, nil) {
 		machines = append(machines, c.machine(t, id, c.manifest))
 	}
-	if err := partytest.Run(partytest.NewLog(c.roster), machines...); err != nil {
+	if err := partytest.Run(replaytest.NewLog(t, c.roster), machines...); err != nil {
 		t.Fatal(err)
 	}
 	var done []*keygen.Done
@@ -158,7 +159,7 @@ func TestDeterministic(t *testing.T) {
 // on the log, and sends nothing.
 func TestRestartFromLog(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
-	log := partytest.NewLog(c.roster)
+	log := replaytest.NewLog(t, c.roster)
 	var machines []*party.Machine
 	for _, id := range c.ids {
 		machines = append(machines, c.machine(t, id, c.manifest))
@@ -182,14 +183,14 @@ func TestDisagreement(t *testing.T) {
 	c := newConsortium(t, 3, 1, 256)
 	other := c.manifest
 	other.TrialTo++
-	err := partytest.Run(partytest.NewLog(c.roster),
+	err := partytest.Run(replaytest.NewLog(t, c.roster),
 		c.machine(t, c.ids[0], c.manifest), c.machine(t, c.ids[1], other), c.machine(t, c.ids[2], c.manifest))
 	if !errors.Is(err, schema.ErrDisagree) || !strings.Contains(err.Error(), "trial_to is 4096 here and 4097 at bob") {
 		t.Errorf("%v", err)
 	}
 	third := c.manifest
 	third.Deadline = 1
-	err = partytest.Run(partytest.NewLog(c.roster),
+	err = partytest.Run(replaytest.NewLog(t, c.roster),
 		c.machine(t, c.ids[0], c.manifest), c.machine(t, c.ids[1], other), c.machine(t, c.ids[2], third))
 	const want = "deadline is 1 (Unix time) here and none at alice; trial_to is 4096 here and 4097 at bob; deadline is 1 (Unix time) here and none at bob"
 	if !errors.Is(err, schema.ErrDisagree) || !strings.Contains(err.Error(), want) {
@@ -240,7 +241,7 @@ func TestNobodyIsFramed(t *testing.T) {
 		for _, id := range append(c.ids[1:], nil) {
 			machines = append(machines, c.machine(t, id, c.manifest))
 		}
-		err := partytest.Run(partytest.NewLog(c.roster), machines...)
+		err := partytest.Run(replaytest.NewLog(t, c.roster), machines...)
 		if changes == inVain && err != nil {
 			t.Errorf("%s: %v", round, err)
 		}
@@ -331,7 +332,7 @@ func (c *consortium) modulus(t *testing.T, wrong int) (n *big.Int, confirms int)
 	for _, id := range c.ids[1:] {
 		machines = append(machines, c.machine(t, id, c.manifest))
 	}
-	if err := partytest.Run(partytest.NewLog(c.roster), machines...); err != nil {
+	if err := partytest.Run(replaytest.NewLog(t, c.roster), machines...); err != nil {
 		t.Fatal(err)
 	}
 	if wrong > 0 && after != "moduli" {
@@ -375,7 +376,7 @@ func TestRoundsOfTheSearch(t *testing.T) {
 		for _, id := range members.ids[1:] {
 			machines = append(machines, members.machine(t, id, members.manifest))
 		}
-		if err := partytest.Run(partytest.NewLog(members.roster), machines...); err != nil {
+		if err := partytest.Run(replaytest.NewLog(t, members.roster), machines...); err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Join(sent, "; "); got != c.want {

@@ -75,7 +75,7 @@ func runTraced(n, threshold, batch int) (*tracedSession, error) {
 			return nil, err
 		}
 	}
-	if err := partytest.Run(partytest.NewLog(roster), machines...); err != nil {
+	if err := partytest.Run(partytest.NewLog(roster), machines...); err != nil { // no replay: undisturbed
 		return nil, err
 	}
 	for _, m := range machines {

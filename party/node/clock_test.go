@@ -123,8 +123,8 @@ func TestDeadline(t *testing.T) {
 				configs[i].Deadline = midnight.Add(time.Hour)
 				configs[i].Ticks = time.Tick(time.Second)
 			}
-			_, errs := runAll(t.Context(), configs)
-			_, restarted := runAll(t.Context(), []node.Config{w.config(t, 2, nil)})
+			_, errs := w.runAll(t, t.Context(), configs)
+			_, restarted := w.runAll(t, t.Context(), []node.Config{w.config(t, 2, nil)})
 			for i, err := range append(errs, restarted...) {
 				var aborted *party.Aborted
 				if !errors.As(err, &aborted) || aborted.Culprit != "" ||
@@ -195,11 +195,11 @@ func TestGrace(t *testing.T) {
 			for i := range configs {
 				configs[i].Grace = grace
 			}
-			if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil {
+			if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 				t.Fatalf("%s: %v", name, errs)
 			}
 			restarted := []node.Config{w.voter(t, 2), w.voter(t, 0)} // and alice after a restart, with nothing left to send
-			stats, errs := runAll(t.Context(), restarted)
+			stats, errs := w.runAll(t, t.Context(), restarted)
 			if errors.Join(errs...) != nil || stats[0].Records+stats[1].Records != 0 {
 				t.Fatalf("%s: %v, %+v", name, errs, stats)
 			}
@@ -228,7 +228,7 @@ func TestGraceOvertaken(t *testing.T) {
 				voted[fmt.Sprintf("%d %s without %v", e.Round, e.Name, e.Awaited)]++
 			}
 		}
-		if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil {
+		if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 			t.Fatal(errs)
 		}
 		for i, c := range configs {
@@ -269,7 +269,7 @@ func TestVanishedBeforeVoting(t *testing.T) {
 		for i, name := range []string{"bob", "charlie"} {
 			configs[1+i].Log = &deafLog{configs[1+i].Log, slotOf(5, name, schema.HeadPart).Subject()}
 		}
-		_, errs := runAll(t.Context(), configs)
+		_, errs := w.runAll(t, t.Context(), configs)
 		if errs[0] != nil || !errors.Is(errs[1], errWrite) || !errors.Is(errs[2], errWrite) {
 			t.Fatal(errs)
 		}
@@ -277,7 +277,7 @@ func TestVanishedBeforeVoting(t *testing.T) {
 		if _, err := node.Run(t.Context(), restarted); err != nil {
 			t.Error(err)
 		}
-		if _, errs := runAll(t.Context(), []node.Config{w.voter(t, 1), w.voter(t, 2)}); errors.Join(errs...) != nil {
+		if _, errs := w.runAll(t, t.Context(), []node.Config{w.voter(t, 1), w.voter(t, 2)}); errors.Join(errs...) != nil {
 			t.Error(errs)
 		}
 	})
@@ -378,7 +378,7 @@ func TestDeadlineOfExcluded(t *testing.T) {
 			t.Error(err)
 		}
 		restarted := []node.Config{w.voter(t, 0), w.voter(t, 1), w.voter(t, 2)}
-		if _, errs := runAll(t.Context(), restarted); errors.Join(errs...) != nil {
+		if _, errs := w.runAll(t, t.Context(), restarted); errors.Join(errs...) != nil {
 			t.Errorf("in the end: %v", errs)
 		}
 	})

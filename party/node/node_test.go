@@ -15,6 +15,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/node"
 	"riskprop/party/partytest"
@@ -71,6 +72,14 @@ func runAll(ctx context.Context, configs []node.Config) ([]node.Stats, []error) 
 	return stats, errs
 }
 
+// runAll also restarts the nodes on the world's log afterwards, and audits it.
+func (w *world) runAll(t *testing.T, ctx context.Context, configs []node.Config) ([]node.Stats, []error) {
+	check := replaytest.WatchNodes(t, w.store, configs)
+	stats, errs := runAll(ctx, configs)
+	check(errs)
+	return stats, errs
+}
+
 // TestRun generates a key, with an auditor, and counts what is written.
 func TestRun(t *testing.T) {
 	w := newWorld(t)
@@ -94,7 +103,7 @@ func TestRun(t *testing.T) {
 			heard += e.Bytes
 		}
 	}
-	stats, errs := runAll(t.Context(), configs)
+	stats, errs := w.runAll(t, t.Context(), configs)
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +143,7 @@ func TestRestart(t *testing.T) {
 	steps := 0
 	count := func(mem.Step) error { steps++; return nil }
 	configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, count), w.config(t, 2, nil)}
-	if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil {
+	if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 		t.Fatal(errs)
 	}
 	want := contents(w.store)
@@ -159,7 +168,7 @@ func TestRestart(t *testing.T) {
 			}
 			bob <- err
 		}()
-		_, errs := runAll(t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 2, nil)})
+		_, errs := w.runAll(t, t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 2, nil)})
 		if err := errors.Join(<-bob, errors.Join(errs...)); err != nil {
 			t.Fatalf("crash at step %d: %v", crash, err)
 		}
@@ -192,7 +201,7 @@ func TestTwins(t *testing.T) {
 	for i := range 6 {
 		configs = append(configs, w.config(t, i%3, nil))
 	}
-	if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil {
+	if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 		t.Fatal(errs)
 	}
 }
@@ -211,7 +220,7 @@ func TestNoise(t *testing.T) {
 	if err := outsider.Append(t.Context(), "risk.s.keygen.0.all.mallory.head", []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	stats, errs := runAll(t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
+	stats, errs := w.runAll(t, t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
@@ -239,7 +248,7 @@ func TestAbort(t *testing.T) {
 	if err := w.store.Open(nil).Append(t.Context(), slot.Subject(), schema.SignHead(slot, head, key)); err != nil {
 		t.Fatal(err)
 	}
-	_, errs := runAll(t.Context(), configs)
+	_, errs := w.runAll(t, t.Context(), configs)
 	expectCulprit(t, errs, "charlie")
 	aborts := 0
 	for _, record := range w.store.Records() {
@@ -289,7 +298,7 @@ func TestMissingPart(t *testing.T) {
 		configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)}
 		configs[0].Log = &damagedLog{Log: configs[0].Log, how: how, answers: 1000}
 		configs[0].PartTimeout = time.Millisecond
-		_, errs := runAll(t.Context(), configs)
+		_, errs := runAll(t.Context(), configs) // no replay: alice sees another log
 		if !errors.Is(errs[0], party.ErrMissing) || !strings.Contains(errs[0].Error(), "risk.s.keygen.0.all.bob.0 of bob") {
 			t.Errorf("%s: %v", how, errs[0])
 		}
@@ -308,7 +317,7 @@ func TestLaggingReplica(t *testing.T) {
 	w := newWorld(t)
 	configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)}
 	configs[0].Log = &damagedLog{Log: configs[0].Log, how: "lost", answers: 1}
-	if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil {
+	if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 		t.Error(errs)
 	}
 }
@@ -348,7 +357,7 @@ func TestMalformedSignedPart(t *testing.T) {
 	if err := outsider.Append(t.Context(), head.Subject(), record); err != nil {
 		t.Fatal(err)
 	}
-	_, errs := runAll(t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)})
+	_, errs := w.runAll(t, t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)})
 	expectCulprit(t, errs, "charlie")
 }
 

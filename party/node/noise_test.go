@@ -129,7 +129,7 @@ func TestNoiseChangesNothing(t *testing.T) {
 			noise: func(real bus.Record) []bus.Record { return forgeries(t, real, other) }}
 		configs[i].Log = logs[i]
 	}
-	stats, errs := runAll(t.Context(), configs)
+	stats, errs := w.runAll(t, t.Context(), configs)
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
@@ -192,7 +192,7 @@ func TestStoredNoise(t *testing.T) {
 			t.Errorf("a record of %d bytes is written: %v", len(data), err)
 		}
 	}
-	stats, errs := runAll(t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
+	stats, errs := w.runAll(t, t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +243,7 @@ func TestCheatsThroughNodes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, errs := runAll(t.Context(), configs)
+			_, errs := w.runAll(t, t.Context(), configs)
 			expectCulprit(t, []error{errs[0], errs[2], errs[3]}, c.culprit)
 			for i, err := range errs {
 				if i != 1 && !strings.Contains(fmt.Sprint(err), c.culprit+" broke the protocol in risk.s.keygen.") ||

@@ -81,7 +81,7 @@ func TestPartIsNeverWritten(t *testing.T) {
 		w := newWorld(t)
 		configs := []node.Config{w.voter(t, 0), w.voter(t, 2)}
 		w.vote(t, "bob", false)
-		if _, errs := runAll(t.Context(), configs); errors.Join(errs...) != nil {
+		if _, errs := w.runAll(t, t.Context(), configs); errors.Join(errs...) != nil {
 			t.Fatal(errs)
 		}
 		for i, c := range configs {
@@ -108,7 +108,7 @@ func TestPartComesLate(t *testing.T) {
 	}}
 	configs[0].PartTimeout = 50 * time.Millisecond
 	configs[0].Ticks = make(chan time.Time)
-	if _, errs := runAll(ctx, configs); errors.Join(errs...) != nil {
+	if _, errs := w.runAll(t, ctx, configs); errors.Join(errs...) != nil {
 		t.Fatal(errs)
 	}
 	if time.Now().Before(hidden) {

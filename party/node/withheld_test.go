@@ -66,7 +66,7 @@ func TestWithheldPartsAreAwaited(t *testing.T) {
 			}
 		}
 	}()
-	_, errs := runAll(ctx, configs)
+	_, errs := w.runAll(t, ctx, configs)
 	if !errors.Is(errs[0], party.ErrMissing) || !strings.Contains(errs[0].Error(), "waiting for what charlie signed and did not publish") {
 		t.Errorf("alice: %v", errs[0])
 	}
@@ -91,7 +91,7 @@ func TestAuditorNamesWhoWithholds(t *testing.T) {
 	configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)}
 	ended := make(chan []error)
 	go func() {
-		_, errs := runAll(ctx, configs)
+		_, errs := w.runAll(t, ctx, configs)
 		ended <- errs
 	}()
 	if _, err := node.Run(ctx, w.config(t, 2, holdBack("charlie"))); !errors.Is(err, errHeldBack) {
@@ -133,7 +133,7 @@ func TestCopiesWithOtherRandomness(t *testing.T) {
 			}
 			configs = append(configs, config)
 		}
-		_, errs := runAll(t.Context(), configs)
+		_, errs := w.runAll(t, t.Context(), configs)
 		if err := errors.Join(errs...); err != nil {
 			t.Fatal(err)
 		}
@@ -162,7 +162,7 @@ func TestAbortBeforeWithheldPart(t *testing.T) {
 	configs := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)}
 	ended := make(chan []error)
 	go func() {
-		_, errs := runAll(t.Context(), configs)
+		_, errs := w.runAll(t, t.Context(), configs)
 		ended <- errs
 	}()
 	first, err := keygen.Start(w.manifest, w.roster)
@@ -221,7 +221,7 @@ func TestOtherProtocolBeforeWithheldPart(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	configs, ended := []node.Config{w.config(t, 0, nil), w.config(t, 1, nil)}, make(chan struct{})
 	go func() {
-		runAll(ctx, configs)
+		w.runAll(t, ctx, configs)
 		close(ended)
 	}()
 	charlie := w.config(t, 2, holdBack("charlie"))

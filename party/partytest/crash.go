@@ -183,7 +183,7 @@ func (ref *Reference) TakeOver(member int) (int, error) {
 }
 
 func (ref *Reference) takeOver(member int, end Step) error {
-	log := NewLog(ref.session.Roster)
+	log := ref.session.newLog()
 	second, err := ref.session.reader(log, member)
 	if err != nil {
 		return err

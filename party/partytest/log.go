@@ -16,6 +16,9 @@ type Log struct {
 	Order   []string          // subjects of all records, in order
 	Records map[string][]byte // by subject
 	roster  *schema.Roster
+
+	// Started, if not nil, is called with every new reader of the log, unless it is a [Cheat]'s.
+	Started func(*Reader)
 }
 
 // NewLog returns an empty log.

@@ -50,12 +50,20 @@ type Reader struct {
 	sent        int                 // one more than the last round in which this reader has sent its head
 	voted       int                 // number of the last vote
 	ignored     int
+	err         error // of the last step
 }
 
 // NewReader returns a reader that is at the beginning of the log.
 func NewReader(log *Log, m *party.Machine) *Reader {
-	return &Reader{Machine: m, log: log, visible: -1, refused: make(map[schema.Slot]int)}
+	r := &Reader{Machine: m, log: log, visible: -1, refused: make(map[schema.Slot]int)}
+	if _, cheats := m.Round().(*cheat); log.Started != nil && !cheats {
+		log.Started(r)
+	}
+	return r
 }
+
+// Err returns the error of the last step.
+func (r *Reader) Err() error { return r.err }
 
 // Noise returns the number of heads that were ignored.
 func (r *Reader) Noise() int { return r.ignored }
@@ -73,6 +81,12 @@ func (r *Reader) Close() {
 
 // Step does one operation, and reports whether there was one to do.
 func (r *Reader) Step() (bool, error) {
+	stepped, err := r.step()
+	r.err = err
+	return stepped, err
+}
+
+func (r *Reader) step() (bool, error) {
 	if r.next == nil && !r.begin() {
 		return false, nil
 	}

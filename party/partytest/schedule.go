@@ -17,7 +17,7 @@ func (ref *Reference) Twins(seed uint64) error { return ref.schedule(seed, 2, 0)
 func (ref *Reference) Schedule(seed uint64) error { return ref.schedule(seed, 1, 3) }
 
 func (ref *Reference) schedule(seed uint64, copies, crashes int) error {
-	log, random := NewLog(ref.session.Roster), &random{seed}
+	log, random := ref.session.newLog(), &random{seed}
 	readers, err := ref.session.readers(log, copies)
 	if err != nil {
 		return err

@@ -15,6 +15,18 @@ type Session struct {
 	Start func(member int) (*party.Machine, error)
 	// Result formats the final round with all its secrets, so that two runs can be compared.
 	Result func(party.Round) string
+	// Watch, if not nil, is called with the empty log of the undisturbed run, and of every run whose
+	// records can have another order.
+	Watch func(*Log)
+}
+
+// newLog returns an empty log that is watched.
+func (s Session) newLog() *Log {
+	log := NewLog(s.Roster)
+	if s.Watch != nil {
+		s.Watch(log)
+	}
+	return log
 }
 
 // Reference is the outcome of an undisturbed session, which all other runs of it must have as well.
@@ -33,7 +45,7 @@ var errCrash = errors.New("crash")
 
 // Run runs all members and an auditor undisturbed, in turn.
 func (s Session) Run() (*Reference, error) {
-	log := NewLog(s.Roster)
+	log := s.newLog()
 	readers, err := s.readers(log, 1)
 	if err != nil {
 		return nil, err

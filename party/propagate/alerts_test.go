@@ -75,13 +75,13 @@ func (s *session6) readers(log *partytest.Log, alter ...alteration) (readers []*
 // until returns a log on which all rounds before one are complete. Whatever follows it is
 // deterministic, if the seals are.
 func (s *session6) until(round string) *partytest.Log {
-	log := partytest.NewLog(s.roster)
+	log := s.log(s.t)
 	forward(s.t, round, s.readers(log)...)
 	return log
 }
 
 func (s *session6) copyOf(log *partytest.Log) *partytest.Log {
-	copied := partytest.NewLog(s.roster)
+	copied := s.log(s.t)
 	for _, subject := range log.Order {
 		if err := copied.Put(subject, log.Records[subject]); err != nil {
 			s.t.Fatal(err)
@@ -176,7 +176,7 @@ func TestAlertsEqualPlain(t *testing.T) {
 				m.KeyBits = 256
 			}
 		})
-		done := s.finish(s.readers(partytest.NewLog(s.roster))...)
+		done := s.finish(s.readers(s.log(t))...)
 		s.equalsPlain(done)
 		auditor := done[test.banks]
 		if auditor.Key.ID != done[0].Key.ID || auditor.Key.Key.Threshold != test.threshold || done[0].Key.Share != nil {
@@ -207,7 +207,7 @@ func TestAlertOfTheLargestHub(t *testing.T) {
 	s := newSession6(t, readBooks(t, neighbourhood(0), banks), func(m *schema.PropagateManifest) {
 		m.AlertShare = schema.ShareUnit
 	})
-	done := s.finish(s.readers(partytest.NewLog(s.roster))...)
+	done := s.finish(s.readers(s.log(t))...)
 	s.equalsPlain(done)
 	if g := done[0].Scores[0].G; g < 1e4 {
 		t.Errorf("the hub has g = %v", g)
@@ -218,7 +218,7 @@ func TestWithheldAccountsAreNoAlerts(t *testing.T) {
 	long.NoRace(t)
 	banks := [3]books{{"a,0.9\nb,0.1\n", paid("a", "5"), ""}, {"x,0.8\n", paid("a", "5"), ""}}
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.MinSources = 2 })
-	done := s.finish(s.readers(partytest.NewLog(s.roster))...)[0]
+	done := s.finish(s.readers(s.log(t))...)[0]
 	if a, b := done.Scores[0], done.Scores[1]; a.Basis() != ledger.BasisAlone || b.Basis() != ledger.BasisJoint {
 		t.Errorf("%+v", done.Scores)
 	}
@@ -229,8 +229,8 @@ func TestEveryRunHasItsOwnKey(t *testing.T) {
 	long.NoRace(t)
 	s := newSession6(t, drawBanks(t, 3, 2, false),
 		func(m *schema.PropagateManifest) { m.AlertShare, m.KeyBits = 0, 256 })
-	first := s.finish(s.readers(partytest.NewLog(s.roster))...)
-	second := s.finish(s.readers(partytest.NewLog(s.roster))...)
+	first := s.finish(s.readers(s.log(t))...)
+	second := s.finish(s.readers(s.log(t))...)
 	if first[0].Key.Key.N.Cmp(second[0].Key.Key.N) == 0 {
 		t.Error("two runs have one modulus")
 	}
@@ -244,7 +244,7 @@ func TestEveryRunHasItsOwnKey(t *testing.T) {
 func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
 	banks := [3]books{{"a,0.9\n", paid("a", "5"), ""}, {"x,0.8\n", paid("a", "6"), ""}}
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.FailOnMismatch = true })
-	readers := s.readers(partytest.NewLog(s.roster))
+	readers := s.readers(s.log(t))
 	errs := runErrors(readers...)
 	if _, ok := propagate.Unaccepted(readers[0].Machine); !ok || party.VerdictOf(errs[0]) != party.VerdictRefused {
 		t.Errorf("alice ends in %s: %v", readers[0].Machine.Name(), errs[0])
@@ -259,7 +259,7 @@ func TestMismatchEndsTheSessionBeforeTheKey(t *testing.T) {
 // Without slow tests he is killed in every fifth round.
 func TestKillsAndTwinsWithAlerts(t *testing.T) {
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
-	log := partytest.NewLog(s.roster)
+	log := s.log(t)
 	readers := append(s.readers(log), s.reader(log, 0, nil))
 	var sealed *partytest.Log
 	stride := 5
@@ -326,7 +326,7 @@ func TestTiedAlertsAreCounted(t *testing.T) {
 	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) {
 		m.KeyBits, m.AlertShare = 256, 300_000
 	})
-	got := s.finish(s.readers(partytest.NewLog(s.roster))...)[3].Report.Alerts[0]
+	got := s.finish(s.readers(s.log(t))...)[3].Report.Alerts[0]
 	want := propagate.AlertCount{Bank: "alice", Accounts: 10, Budget: 3, Released: 3, Crowded: 7, Tied: 5}
 	if got != want {
 		t.Errorf("the auditor counts %+v", got)

@@ -44,7 +44,7 @@ func TestLateCheatDoesNotCount(t *testing.T) {
 		names := []string{"alice", "bob", "charlie"}
 		c := newConsortium(t, names, 512)
 		configs := c.configs(circle(t, names), 1, 0.5)
-		log := partytest.NewLog(c.roster)
+		log := c.log(t)
 		readers := c.untilOpen(t, log, configs)
 		alice, bob := readers[0], readers[1]
 		// charlie is restarted as a cheat
@@ -81,7 +81,7 @@ func TestPlantedParts(t *testing.T) {
 	names := []string{"alice", "bob", "charlie", "dave"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(circle(t, names), 1, 0.5)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	var readers []*partytest.Reader
 	for i, config := range configs {
 		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
@@ -214,7 +214,7 @@ func TestNoRandomnessTwice(t *testing.T) {
 			}
 			banks[name] = b
 		}
-		sets = append(sets, randomnessOf(t, c, partytest.NewLog(c.roster), c.configs(read(t, banks, names), 2, 0.5, 0.25)))
+		sets = append(sets, randomnessOf(t, c, c.log(t), c.configs(read(t, banks, names), 2, 0.5, 0.25)))
 	}
 	for r := range sets[0] {
 		if _, there := sets[1][r]; there {

@@ -38,7 +38,7 @@ func BenchmarkMethods(b *testing.B) {
 				m.WeightBits, m.Delta = 32, slices.Repeat([]uint64{fixed.Delta(0.8, 32)}, 3)
 			}
 		})
-		log, start := partytest.NewLog(c.roster), time.Now()
+		log, start := partytest.NewLog(c.roster), time.Now() // no replay: it measures
 		if _, err := c.run(b, log, configs); err != nil {
 			b.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
@@ -35,6 +36,7 @@ func (c *consortium) reference(t *testing.T, configs []propagate.Config) *partyt
 	t.Helper()
 	ref, err := partytest.Session{
 		Roster: c.roster,
+		Watch:  replaytest.Watch(t, c.keygen...),
 		Start: func(member int) (*party.Machine, error) {
 			return c.machine(t, member, configs[max(member, 0)]), nil
 		},

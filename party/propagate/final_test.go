@@ -28,7 +28,7 @@ func (c *consortium) capture(t *testing.T, configs []propagate.Config, alter map
 			return chunk
 		}))
 	}
-	if err := partytest.Run(partytest.NewLog(c.roster), machines...); err != nil {
+	if err := partytest.Run(c.log(t), machines...); err != nil {
 		t.Fatal(err)
 	}
 	return machines, sent
@@ -94,7 +94,7 @@ func TestCopyOfAnothersScores(t *testing.T) {
 	configs := c.configs(circle(t, names), 1, 0.5)
 	ring := configs[0].Key.ResidueRing()
 	var alices *modular.Vector
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	alter := map[int]alteration{
 		0: func(round string, chunk party.Chunk) party.Chunk {
 			if round == "final" && chunk.To == party.Everybody {

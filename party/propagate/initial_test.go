@@ -36,7 +36,7 @@ func TestFirstOwnMessage(t *testing.T) {
 			}
 			return chunk
 		})
-		log := partytest.NewLog(c.roster)
+		log := c.log(t)
 		r := &trial{machines: []*party.Machine{c.machine(t, 0, configs[0]), bob, c.machine(t, 2, configs[2])}}
 		if err := partytest.Run(log, r.machines...); err != nil {
 			t.Fatal(name, err)

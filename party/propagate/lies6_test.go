@@ -51,7 +51,7 @@ func TestLiesInProtocol6(t *testing.T) {
 	long.NoRace(t)
 	const all, liar = party.Everybody, "bank01"
 	s := newSession6(t, drawBanks(t, 3, 8, false), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
-	empty, beforeMask := partytest.NewLog(s.roster), s.until("mask")
+	empty, beforeMask := s.log(t), s.until("mask")
 	for _, test := range []struct {
 		log     *partytest.Log
 		round   string
@@ -366,6 +366,35 @@ func TestFalseMaskSpoilsAlerts(t *testing.T) {
 	}
 }
 
+// Bob deals false products that set the flags of the rung 0.875 for two of alice's positions. The
+// shares fit together, but the values that are released to her are lower.
+func TestReleasedValuesMustFitTheirFlags(t *testing.T) {
+	long.NoRace(t)
+	banks := [3]books{{accounts: "risky,0.8\n"}}
+	for i := range 19 {
+		banks[0].accounts += fmt.Sprintf("a%02d,0.001\n", i)
+	}
+	s := newSession6(t, readBooks(t, protocol5(), banks), func(m *schema.PropagateManifest) { m.KeyBits = 256 })
+	done := s.finish(s.readers(s.log(t), nil, func(round string, chunk party.Chunk) party.Chunk {
+		if round != "add.25" || chunk.To == 1 {
+			return chunk
+		}
+		chunk.Data = slices.Clone(chunk.Data)
+		product := len(chunk.Data) / 8 // two planes of four products; the last one is the flag
+		chunk.Data[7*product] ^= 0b11
+		if chunk.To == 2 {
+			chunk.Data[3*product] ^= 0b11
+		}
+		return chunk
+	})...)
+	if party.VerdictOf(done[0].Err) != party.VerdictRefused || done[0].Scores != nil {
+		t.Errorf("alice has %v, %v", done[0].Scores, done[0].Err)
+	}
+	if report := done[3].Report; done[2].Err != nil || report.Left != nil || report.Alerts[0].Released != 2 {
+		t.Errorf("the auditor sees %+v, charlie %v", report, done[2].Err)
+	}
+}
+
 // Bob sends the largest value in range for his payee at alice. Her descent then ends far above all
 // honest values, unless she has reported the payee, even privately.
 func TestMarkedScoreShowsAReport(t *testing.T) {
@@ -411,7 +440,7 @@ func TestPositionsAreShuffled(t *testing.T) {
 			return data
 		})
 	}
-	s.finish(s.readers(partytest.NewLog(s.roster), record(0), record(1), record(2))...)
+	s.finish(s.readers(s.log(t), record(0), record(1), record(2))...)
 	flags, err := ladder.Sharing{Parties: 3, Threshold: 1}.Open(shares)
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 // alteredRun runs three banks, each with its own alteration, and returns their machines and errors.
 func (c *consortium) alteredRun(t *testing.T, configs []propagate.Config,
 	alter [3]alteration) ([]*party.Machine, []error) {
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	var machines []*party.Machine
 	var readers []*partytest.Reader
 	for i, config := range configs {
@@ -139,7 +139,7 @@ func TestRangeErrorShowsOneBit(t *testing.T) {
 
 // stalledRun returns the scores that alice sends bob in a session in which he then falls silent.
 func (c *consortium) stalledRun(t *testing.T, configs []propagate.Config) (sent *modular.Vector) {
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	alice := partytest.NewReader(log, c.altered(t, 0, configs[0], func(round string, chunk party.Chunk) party.Chunk {
 		if round == "scores.0.0" && chunk.To == 1 {
 			sent = c.decode(t, chunk.Data)

@@ -41,6 +41,9 @@ func longMessages(t *testing.T) (*consortium, []propagate.Config) {
 	for i := range configs {
 		configs[i].Manifest.MaxAccounts = uint32(accounts)
 	}
+	for i := range configs {
+		configs[i].Manifest.KeySession = "keys" // as in the session whose digest is pinned
+	}
 	return c, configs
 }
 
@@ -62,7 +65,7 @@ func checkLongMessages(t *testing.T, log *partytest.Log) {
 // restored and partly computed.
 func TestLongMessages(t *testing.T) {
 	c, configs := longMessages(t)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	var readers []*partytest.Reader
 	for i, config := range configs {
 		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))

@@ -103,7 +103,7 @@ func TestLyingInAccept(t *testing.T) {
 		"a downgrade":            {schema.Head{}, party.VerdictDisagree},
 		"an abort of protocol 4": {schema.Head{Abort: &schema.Abort{Culprit: "charlie"}}, party.VerdictDisagree},
 	} {
-		log := partytest.NewLog(c.roster)
+		log := c.log(t)
 		var readers []*partytest.Reader
 		for i, config := range configs {
 			readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
@@ -155,7 +155,7 @@ func TestOneOpeningRevealsManyScores(t *testing.T) {
 		}
 		return chunk
 	})
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	errs := runErrors(partytest.NewReader(log, alice), partytest.NewReader(log, bob), partytest.NewReader(log, c.machine(t, 2, configs[2])))
 	if _, done := alice.Round().(*propagate.Done); !done {
 		t.Fatal("alice has noticed:", errs)

@@ -62,7 +62,7 @@ type trial struct {
 func try(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.PropagateManifest), lie alteration) *trial {
 	t.Helper()
 	c, r := newConsortium(t, three(), 512), new(trial)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	var readers []*partytest.Reader
 	for i, config := range c.configs(ledgers, 1, 0.5) {
 		if change != nil {
@@ -229,7 +229,7 @@ func TestMixedVersionsBlameNobody(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	configs := c.configs(readBooks(t, protocol5(), [3]books{}), 1, 0.5)
 	configs[2] = c.configs(readBooks(t, ledger.Rules{}, [3]books{}), 1, 0.5)[2]
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	var readers []*partytest.Reader
 	for i, config := range configs {
 		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))
@@ -243,7 +243,7 @@ func TestMixedVersionsBlameNobody(t *testing.T) {
 
 func TestChangedMarginIsChangedInput(t *testing.T) {
 	c, pay := newConsortium(t, three(), 512), pays("a", 10, "")
-	banks, log := [3]books{{"a,1\n", "", pay}, {"x,0\n", pay, ""}}, partytest.NewLog(c.roster)
+	banks, log := [3]books{{"a,1\n", "", pay}, {"x,0\n", pay, ""}}, c.log(t)
 	if _, err := c.run(t, log, c.configs(readBooks(t, protocol5(), banks), 1, 0.5)); err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func BenchmarkMemory(b *testing.B) {
 	configs := c.configs(network(b, names, accounts), 1, 0.5, 0.5)
 	width := c.keys[0].Key.Ring().Width()
 	for b.Loop() {
-		log := partytest.NewLog(c.roster)
+		log := partytest.NewLog(c.roster) // no replay: it measures
 		before, highest := bytesInUse(log), make(map[string]int64)
 		var readers []*partytest.Reader
 		for i := range configs {
@@ -72,7 +72,7 @@ func BenchmarkMemory(b *testing.B) {
 func TestReleaseFreesScores(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
-	log := partytest.NewLog(c.roster)
+	log := partytest.NewLog(c.roster) // no replay: it measures
 	var readers []*partytest.Reader
 	for i, config := range c.configs(circle(t, names), 1, 0.5, 0.5) {
 		readers = append(readers, partytest.NewReader(log, c.machine(t, i, config)))

@@ -140,7 +140,7 @@ func propagateWith(t *testing.T, ledgers []*ledger.Ledger, change func(*schema.P
 	deltas ...float64) []*propagate.Done {
 	t.Helper()
 	c := newConsortium(t, three(), 512)
-	done, err := c.run(t, partytest.NewLog(c.roster), c.changed(ledgers, change, deltas...))
+	done, err := c.run(t, c.log(t), c.changed(ledgers, change, deltas...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +205,7 @@ func TestOpeningMoreThanTheShare(t *testing.T) {
 	c := newConsortium(t, three(), 512)
 	configs := c.changed(readBooks(t, neighbourhood(0), star(42)), openShare)
 	for _, more := range []int{0, 1} {
-		log, published := partytest.NewLog(c.roster), 0
+		log, published := c.log(t), 0
 		bob := c.altered(t, 1, configs[1], func(round string, chunk party.Chunk) party.Chunk {
 			if width := configs[1].Key.ResidueRing().Width(); round == "final" && chunk.To == party.Everybody {
 				chunk.Data = slices.Concat(chunk.Data, chunk.Data[:more*width])

@@ -112,7 +112,7 @@ func TestNoiseFillsTheLowBits(t *testing.T) {
 			}
 			return chunk
 		})
-		err := partytest.Run(partytest.NewLog(c.roster), alice, c.machine(t, 1, configs[1]), c.machine(t, 2, configs[2]))
+		err := partytest.Run(c.log(t), alice, c.machine(t, 1, configs[1]), c.machine(t, 2, configs[2]))
 		if err != nil || len(sent) != 2 {
 			t.Fatal(len(sent), err)
 		}

@@ -66,13 +66,13 @@ func TestWrongPartialDecryption(t *testing.T) {
 		c := newConsortium(t, names, 512)
 		configs := c.configs(largeCircle(t, names), 1, 0.5)
 		if results[x.members] == nil {
-			done, err := c.run(t, partytest.NewLog(c.roster), configs)
+			done, err := c.run(t, c.log(t), configs)
 			if err != nil {
 				t.Fatal(err)
 			}
 			results[x.members] = done
 		}
-		undisturbed, log := results[x.members], partytest.NewLog(c.roster)
+		undisturbed, log := results[x.members], c.log(t)
 		var readers []*partytest.Reader
 		var culprits []string
 		for i, config := range configs {
@@ -113,7 +113,7 @@ func TestWrongFolder(t *testing.T) {
 	}
 	config.Share = c.keys[2].Share
 	m := c.machine(t, 0, config)
-	if err := partytest.Run(partytest.NewLog(c.roster), m); !errors.Is(err, party.ErrInput) ||
+	if err := partytest.Run(c.log(t), m); !errors.Is(err, party.ErrInput) ||
 		!strings.Contains(err.Error(), "the data of charlie") {
 		t.Errorf("%v", err)
 	}

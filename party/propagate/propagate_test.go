@@ -214,7 +214,7 @@ func TestPolicies(t *testing.T) {
 		for i := range configs {
 			c.change(&configs[i].Manifest)
 		}
-		_, err := c2.run(t, partytest.NewLog(c2.roster), configs)
+		_, err := c2.run(t, c2.log(t), configs)
 		var refusal *party.Refusal
 		if err == nil || !strings.Contains(err.Error(), c.text) || !errors.As(err, &refusal) ||
 			!strings.Contains(refusal.Reason, c.reason) {
@@ -227,7 +227,7 @@ func TestPolicies(t *testing.T) {
 		configs[i].Manifest.LimitDisclosure, configs[i].Manifest.MaxSingleSource = true, 1
 		configs[i].Manifest.FullRandomizer = true
 	}
-	if _, err := c.run(t, partytest.NewLog(c.roster), configs); err != nil {
+	if _, err := c.run(t, c.log(t), configs); err != nil {
 		t.Errorf("at the limit, with the full randomizer: %v", err)
 	}
 }
@@ -237,7 +237,7 @@ func TestPolicies(t *testing.T) {
 func TestChangedInput(t *testing.T) {
 	c := newConsortium(t, []string{"alice", "bob", "charlie"}, 512)
 	ledgers := small(t)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	want, err := c.run(t, log, c.configs(ledgers, 1, 0.5))
 	if err != nil {
 		t.Fatal(err)
@@ -278,7 +278,7 @@ func TestNoIDs(t *testing.T) {
 	for i, config := range c.configs(ledgers, 1, 0.5) {
 		machines = append(machines, c.altered(t, i, config, inspect))
 	}
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	if err := partytest.Run(log, machines...); err != nil || sealed == 0 {
 		t.Fatalf("%d bytes were sealed: %v", sealed, err)
 	}

@@ -23,7 +23,7 @@ func TestRestoredPartsAreNotRecomputed(t *testing.T) {
 	configs := c.configs(ledgers, 1, 0.5, 0.25)
 	rounds := 0
 	for _, round := range []string{"scores.0.0", "scores.0.1", "final", "open"} {
-		log := partytest.NewLog(c.roster)
+		log := c.log(t)
 		bob := partytest.NewReader(log, c.machine(t, 1, configs[1]))
 		bob.Fault = func(s partytest.Step) error {
 			if bob.Machine.Name() == round && s.Op == partytest.Append && strings.HasSuffix(s.Subject, ".head") {
@@ -104,13 +104,13 @@ func TestOpenWithoutBanks(t *testing.T) {
 		{"alice", "bob", "charlie", "dave", "erin"}} {
 		c := newConsortium(t, names, 512)
 		configs := c.configs(circle(t, names), 1, 0.5)
-		undisturbed, err := c.run(t, partytest.NewLog(c.roster), configs)
+		undisturbed, err := c.run(t, c.log(t), configs)
 		if err != nil {
 			t.Fatal(err)
 		}
 		most := (len(names) - 1) / 2
 		for _, missing := range []int{1, most, most + 1} {
-			log := partytest.NewLog(c.roster)
+			log := c.log(t)
 			readers := c.untilOpen(t, log, configs)
 			present := readers[missing:] // the first ones stop
 			run(t, present...)

@@ -18,7 +18,7 @@ func TestOneBankTakesAllResults(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	spoil := func(round string, chunk party.Chunk) party.Chunk {
 		if round == "scores.0.0" && chunk.To == 0 {
 			chunk.Data = slices.Clone(chunk.Data)
@@ -63,7 +63,7 @@ func TestAbortTakesResultFromOfflineBank(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	readers := c.untilOpen(t, log, configs)
 	alice, bob, charlie := readers[0], readers[1], readers[2]
 	for _, r := range readers {
@@ -94,7 +94,7 @@ func TestSlowBankAndSilentBank(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	readers := c.untilOpen(t, log, configs)
 	alice, bob, charlie := readers[0], readers[1], readers[2]
 	number := bob.Machine.Number()

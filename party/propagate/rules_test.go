@@ -83,7 +83,7 @@ func TestLeavesOutWithoutARule(t *testing.T) {
 		}
 		return chunk
 	})
-	err := partytest.Run(partytest.NewLog(c.roster), c.machine(t, 0, configs[0]), bob, c.machine(t, 2, configs[2]))
+	err := partytest.Run(c.log(t), c.machine(t, 0, configs[0]), bob, c.machine(t, 2, configs[2]))
 	if party.Culprit(err) != "bob" || !strings.Contains(err.Error(), "it leaves out a transaction, and no rule of the session does") {
 		t.Errorf("%v", err)
 	}
@@ -112,7 +112,7 @@ func TestMinSources(t *testing.T) {
 		configs[i].Manifest.MinSources = 3
 		configs[i].Manifest.LimitDisclosure = true // a score that stays closed reveals no single source
 	}
-	done, err := c.run(t, partytest.NewLog(c.roster), configs)
+	done, err := c.run(t, c.log(t), configs)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/party"
+	"riskprop/party/internal/replaytest"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/partytest"
@@ -20,6 +21,7 @@ import (
 
 // tb is what tests and property tests have in common.
 type tb interface {
+	replaytest.TB
 	Helper()
 	Fatal(...any)
 }
@@ -68,7 +70,11 @@ type consortium struct {
 	roster *schema.Roster
 	ids    []*party.Identity
 	keys   []*keygen.Done
+	keygen []*partytest.Log // on which the keys were generated; none in protocol 6
 }
+
+// log returns an empty log, which is replayed and audited when the test is over.
+func (c *consortium) log(t tb) *partytest.Log { return replaytest.NewLog(t, c.roster, c.keygen...) }
 
 // consortia keeps the consortia that were made, by names and key size, since generating a key takes
 // time.
@@ -103,10 +109,11 @@ func newConsortium(t tb, names []string, bits int) *consortium {
 		}
 		machines = append(machines, m)
 	}
-	if err := partytest.Run(partytest.NewLog(roster), machines...); err != nil {
+	log := partytest.NewLog(roster) // no replay: undisturbed
+	if err := partytest.Run(log, machines...); err != nil {
 		t.Fatal(err)
 	}
-	c := &consortium{roster: roster, ids: ids}
+	c := &consortium{roster: roster, ids: ids, keygen: []*partytest.Log{log}}
 	for _, m := range machines {
 		c.keys = append(c.keys, m.Round().(*keygen.Done))
 	}
@@ -116,7 +123,7 @@ func newConsortium(t tb, names []string, bits int) *consortium {
 
 // configs returns the configurations of the parties for a session with these ledgers.
 func (c *consortium) configs(ledgers []*ledger.Ledger, periods int, deltas ...float64) []propagate.Config {
-	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: "run", KeySession: "keys",
+	manifest := schema.PropagateManifest{Version: schema.ManifestVersion, Session: "run", KeySession: "key",
 		Roster: c.roster.Digest(), Key: c.keys[0].ID, Periods: uint32(periods),
 		ScoreBits: 32, WeightBits: 40, MaxAccounts: 1000, MaxEdges: 10000}
 	rules := ledgers[0].Rules
@@ -197,7 +204,7 @@ func propagated(t tb, ledgers []*ledger.Ledger, periods int, deltas ...float64) 
 		names = append(names, l.Bank)
 	}
 	c := newConsortium(t, names, 512)
-	done, err := c.run(t, partytest.NewLog(c.roster), c.configs(ledgers, periods, deltas...))
+	done, err := c.run(t, partytest.NewLog(c.roster), c.configs(ledgers, periods, deltas...)) // no replay: undisturbed
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,14 +40,14 @@ func TestBanksStopInAnyRound(t *testing.T) {
 	names := []string{"alice", "bob", "charlie", "dave", "erin"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)
-	undisturbed, err := c.run(t, partytest.NewLog(c.roster), configs)
+	undisturbed, err := c.run(t, c.log(t), configs)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, plan := range [][]string{
 		{"open"}, {"open", "stand-in.1"}, {"open", "open"}, {"open", "stand-in.1+"}, {"open+"}, {"open+", "open"},
 	} {
-		log := partytest.NewLog(c.roster)
+		log := c.log(t)
 		present := c.untilOpen(t, log, configs)
 		for _, stop := range plan {
 			name, sent := strings.CutSuffix(stop, "+") // with a plus it stops after it has sent its head
@@ -96,7 +96,7 @@ func TestDecryptionIsShared(t *testing.T) {
 	names := []string{"alice", "bob", "charlie"}
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	readers := c.untilOpen(t, log, configs)
 	number := readers[0].Machine.Number()
 	run(t, readers[:2]...)
@@ -122,7 +122,7 @@ func TestEveryShareIsChecked(t *testing.T) {
 	c := newConsortium(t, names, 512)
 	configs := c.configs(largeCircle(t, names), 1, 0.5)
 	for at := range 6 {
-		log := partytest.NewLog(c.roster)
+		log := c.log(t)
 		var readers []*partytest.Reader
 		for i, config := range configs {
 			var alter alteration

@@ -46,7 +46,7 @@ func withWorkers(configs []propagate.Config, workers *nearby) []propagate.Config
 
 func TestLongMessagesWithWorkers(t *testing.T) {
 	c, configs := longMessages(t)
-	log := partytest.NewLog(c.roster)
+	log := c.log(t)
 	if _, err := c.run(t, log, withWorkers(configs, new(nearby))); err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +66,7 @@ func TestWorkersKeepTheLog(t *testing.T) {
 		for i := range configs {
 			configs[i].Manifest.Noise, configs[i].Manifest.FullRandomizer = schema.ShareUnit/20, name == "flow"
 		}
-		alone, helped, workers := partytest.NewLog(c.roster), partytest.NewLog(c.roster), new(nearby)
+		alone, helped, workers := c.log(t), c.log(t), new(nearby)
 		if _, err := c.run(t, alone, configs); err != nil {
 			t.Fatal(name, err)
 		}
@@ -91,7 +91,7 @@ func TestLiesWithWorkers(t *testing.T) {
 				}
 				return chunk
 			})
-			err := partytest.Run(partytest.NewLog(c.roster), alice, c.machine(t, 1, bob), c.machine(t, 2, configs[2]))
+			err := partytest.Run(c.log(t), alice, c.machine(t, 1, bob), c.machine(t, 2, configs[2]))
 			if party.Culprit(err) != "alice" {
 				t.Fatalf("%s: %v", name, err)
 			}

@@ -1,0 +1,97 @@
+package party_test
+
+import (
+	"testing"
+
+	"riskprop/party"
+	"riskprop/party/partytest"
+	"riskprop/schema"
+)
+
+// TestHoldWithoutARecord has the log lack erin's head or part, while some votes count her messages
+// and the others list her. Alice and an auditor hold a result only if the record need not be lost.
+func TestHoldWithoutARecord(t *testing.T) {
+	for name, c := range map[string]struct {
+		head           bool // is on the log, without its part
+		with, without  []string
+		alice, auditor bool
+	}{
+		"nobody has seen her":        {false, nil, nil, true, true},
+		"one has seen her head":      {false, []string{"bob"}, nil, false, false},
+		"two may lie about her head": {false, []string{"bob", "dave"}, []string{"alice"}, true, false},
+		"three have seen her head":   {false, []string{"bob", "charlie", "dave"}, []string{"alice"}, false, false},
+		"nobody has missed her part": {true, nil, nil, false, false},
+		"one has missed her part":    {true, nil, []string{"bob"}, true, true},
+		"alice has read her part":    {true, []string{"alice"}, []string{"bob"}, false, false},
+		"two may lie about her part": {true, []string{"bob", "dave"}, []string{"alice"}, true, false},
+		"votes have decided":         {true, []string{"bob", "charlie", "dave"}, []string{"alice"}, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newBallot(t)
+			w.log.Started = nil // its readers differ by design
+			for _, r := range w.readers(t, 0, 1, 2, 3) {
+				w.sendHead(t, r, 0)
+			}
+			if c.head {
+				w.wrong(t, 4, []byte("never written"), true)
+			}
+			for _, voter := range c.without {
+				w.putVote(t, voter, "erin")
+			}
+			for _, voter := range c.with {
+				w.putVote(t, voter)
+			}
+			for member, want := range map[int]bool{0: c.alice, -1: c.auditor} {
+				if got := w.holds(w.reader(t, member).Machine); got != want {
+					t.Errorf("member %d holds a result: %t", member, got)
+				}
+			}
+		})
+	}
+}
+
+// The votes leave out erin, and two of the others have sent nonsense. Her late head would make a
+// majority again, but must not count, whether the parts were read before the last vote or after it.
+func TestHoldAfterTheVotes(t *testing.T) {
+	w := newBallot(t)
+	w.wrong(t, 2, []byte("nonsense"), false)
+	w.wrong(t, 3, []byte("nonsense"), false)
+	for _, r := range w.readers(t, 0, 1, 4) {
+		w.sendHead(t, r, 0)
+	}
+	early := w.reader(t, -1)
+	run(t, early)
+	for _, voter := range []string{"bob", "charlie", "dave"} {
+		w.putVote(t, voter, "erin")
+	}
+	for _, r := range []*partytest.Reader{early, w.reader(t, -1)} {
+		if err := runErrors(r)[0]; party.VerdictOf(err) != party.VerdictBlame || r.Machine.Hold() {
+			t.Error(verdict(r, err))
+		}
+	}
+}
+
+// putVote writes a member's first vote.
+func (w ballotWorld) putVote(t *testing.T, voter string, absent ...string) {
+	t.Helper()
+	slot, vote := headSlot(1, voter), schema.Head{Transcript: w.transcript(), Kind: schema.Vote, Absent: absent}
+	if err := w.log.Put(slot.Subject(), partytest.SignHead(slot, vote)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// holds applies all heads and the parts that the log has, and reports whether a result is held.
+func (w ballotWorld) holds(m *party.Machine) bool {
+	apply := func(subject string) {
+		if event, err := w.log.Event(subject); err == nil {
+			_ = m.Apply(event)
+		}
+	}
+	for _, subject := range w.log.Heads {
+		apply(subject)
+	}
+	for _, slot := range m.Prefetch() {
+		apply(slot.Subject())
+	}
+	return m.Hold()
+}

@@ -1,0 +1,66 @@
+package replaytest
+
+import (
+	"errors"
+	"fmt"
+
+	"riskprop/party"
+	"riskprop/party/keygen"
+	"riskprop/party/propagate"
+)
+
+// errWaiting is the error of a reader for which the session has not ended.
+var errWaiting = errors.New("the log ends before the session")
+
+// outcome is what a reader has come to.
+type outcome struct {
+	verdict party.Verdict
+	culprit string
+	history string // of a result: the transcript, and who is absent or blamed
+	result  string // with the reader's secrets
+	err     error
+
+	withheld bool // the reader has stopped before withheld parts
+}
+
+func outcomeOf(m *party.Machine, err error) outcome {
+	if !m.Done() {
+		if err == nil {
+			err = errWaiting
+		}
+		return outcome{verdict: party.VerdictOf(err), culprit: party.Culprit(err), err: err,
+			withheld: m.HeadsComplete() && len(m.Waiting()) > 0}
+	}
+	_, transcript := m.Position()
+	o := outcome{verdict: party.VerdictDone, history: fmt.Sprintf("%x without %v", transcript, m.Excluded())}
+	for _, reason := range m.Left() {
+		o.culprit += party.Culprit(reason)
+	}
+	switch done := m.Round().(type) {
+	case *keygen.Done:
+		o.result = fmt.Sprint(done.ID, done.Share)
+	case *propagate.Done:
+		o.result = fmt.Sprint(done.Scores, done.Err, done.Report.Alerts)
+	}
+	return o
+}
+
+func (o outcome) String() string {
+	return fmt.Sprintf("{%s %q %s %.200s: %v}", o.verdict, o.culprit, o.history, o.result, o.err)
+}
+
+func (o outcome) equal(other outcome) bool {
+	return o.verdict == other.verdict && o.culprit == other.culprit &&
+		o.history == other.history && o.result == other.result
+}
+
+// confirms reports whether an auditor's outcome agrees with a party's, as far as that is public.
+func (o outcome) confirms(own outcome) bool {
+	blame, blames := errors.AsType[*party.Blame](own.err)
+	if blames && blame.Private || own.verdict == party.VerdictRefused {
+		return o.culprit == "" || o.culprit == own.culprit
+	}
+	// An abort counts before withheld parts, so the auditor may have only the finder's word.
+	told := o.verdict == party.VerdictAborted && o.withheld
+	return (o.verdict == own.verdict || told) && o.culprit == own.culprit && o.history == own.history
+}

@@ -1,0 +1,171 @@
+package replaytest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party"
+	"riskprop/party/node"
+	"riskprop/party/partytest"
+	"riskprop/schema"
+)
+
+// finite is a log whose reader stops when it would have to wait for others.
+type finite struct {
+	bus.Log
+	appended bool // a head, since the reader last caught up
+}
+
+// copyLogs returns one log with the records of several.
+func copyLogs(logs ...*partytest.Log) *finite {
+	copied := mem.NewStore().Open(nil)
+	for _, log := range logs {
+		for _, subject := range log.Order {
+			if data := log.Records[subject]; data != nil {
+				_ = copied.Append(context.Background(), subject, data) // no server stores an invalid subject either
+			}
+		}
+	}
+	return &finite{Log: copied}
+}
+
+func (l *finite) Append(ctx context.Context, subject string, data []byte) error {
+	if _, err := l.Get(ctx, subject); err != nil && bus.Match(bus.Heads, subject) {
+		l.appended = true
+	}
+	return l.Log.Append(ctx, subject, data)
+}
+
+func (l *finite) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error) error {
+	return l.Log.Tail(ctx, after, filter, record, func() error {
+		l.appended = false
+		if err := caughtUp(); err != nil || l.appended {
+			return err
+		}
+		return errWaiting
+	})
+}
+
+// restart runs a party again as its program does, on a copy of the log.
+func (s *scenario) restart(m party.Machine, afterDeadline bool) outcome {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	waits := 0
+	stopWaiting := func(e node.Event) { // for withheld parts, after a look for aborts
+		if e.Kind == node.CaughtUp && m.HeadsComplete() {
+			waits++
+		}
+		if waits > 1 {
+			cancel()
+		}
+	}
+	config := node.Config{Log: copyLogs(s.log), Roster: m.Session().Roster, Machine: &m,
+		Logger: zerolog.Nop(), PartTimeout: time.Nanosecond, Observe: stopWaiting}
+	if afterDeadline {
+		config.Deadline, config.Start = time.Unix(1, 0), time.Unix(2, 0)
+	}
+	_, err := node.Run(ctx, config)
+	if errors.Is(err, errWaiting) {
+		s.hold(&m)
+	}
+	return outcomeOf(&m, err)
+}
+
+// replayInAnyOrder checks that a reader that sends nothing has one outcome, whether parts come as
+// late as possible, as early as possible, or at random.
+func (s *scenario) replayInAnyOrder(m party.Machine) error {
+	late := s.replay(m, 0)
+	for _, early := range []float64{1, 0.5} {
+		if other := s.replay(m, early); !other.equal(late) {
+			return fmt.Errorf("late parts give %v, and a share of %v of early ones %v", late, early, other)
+		}
+	}
+	return nil
+}
+
+// replay folds the log. After each head it prefetches a share of the parts, in a random order.
+func (s *scenario) replay(m party.Machine, early float64) outcome {
+	random := rand.New(rand.NewPCG(uint64(len(s.log.Order)), 0))
+	for _, subject := range s.log.Heads {
+		err := s.apply(&m, subject)
+		if errors.Is(err, party.ErrStale) || errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput) {
+			continue
+		}
+		if err == nil && m.HeadsComplete() {
+			err = s.fetch(&m)
+		}
+		if err != nil {
+			return s.conclude(&m, err)
+		}
+		slots := m.Prefetch()
+		for _, i := range random.Perm(len(slots)) {
+			if random.Float64() < early {
+				_ = s.apply(&m, slots[i].Subject()) // it is due again when the round is complete
+			}
+		}
+	}
+	s.hold(&m)
+	return outcomeOf(&m, nil)
+}
+
+// fetch applies the parts of a complete round.
+func (s *scenario) fetch(m *party.Machine) error {
+	for effect, err := range m.Ready() {
+		subject := effect.Slot.Subject()
+		switch {
+		case err != nil:
+		case effect.Op == party.Lookup:
+			m.Restore(effect.Slot, s.log.Records[subject])
+		case effect.Withheld && s.log.Records[subject] == nil:
+			err = errWaiting
+		case effect.Op == party.Fetch:
+			err = s.apply(m, subject)
+		}
+		if errors.Is(err, schema.ErrUntrusted) {
+			return fmt.Errorf("%w: %w", party.ErrMissing, err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// apply applies the record under a subject. It verifies each signature once for all replays.
+func (s *scenario) apply(m *party.Machine, subject string) error {
+	event, known := s.events[subject]
+	if !known {
+		var err error
+		if event, err = s.log.Event(subject); err != nil {
+			return err
+		}
+		s.events[subject] = event
+	}
+	event.Raw = slices.Clone(event.Raw)
+	return m.Apply(event)
+}
+
+// conclude returns the outcome of a reader that has stopped with err. Like a node, it falls back
+// on the result that it holds if the session has ended.
+func (s *scenario) conclude(m *party.Machine, err error) outcome {
+	if err != nil && party.VerdictOf(err).Ended() {
+		s.hold(m)
+	}
+	return outcomeOf(m, err)
+}
+
+func (s *scenario) hold(m *party.Machine) {
+	for _, slot := range m.Prefetch() {
+		_ = s.apply(m, slot.Subject()) // a wrong part stays unread
+	}
+	m.Hold()
+}

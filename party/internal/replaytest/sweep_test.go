@@ -1,0 +1,172 @@
+package replaytest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"riskprop/crypto/ladder"
+	"riskprop/party"
+	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
+)
+
+// kinds returns the first round of each kind. Without slow tests, it returns only those that votes
+// decide or that withhold parts.
+func (s *sample) kinds() (rounds []round) {
+	for _, r := range s.rounds {
+		known := slices.ContainsFunc(rounds, func(other round) bool { return other.kind() == r.kind() })
+		if !known && (long.Enabled() || r.Majority || r.withholds()) {
+			rounds = append(rounds, r)
+		}
+	}
+	return rounds
+}
+
+// In each kind of round bob lies to all and to alice, falls silent, and aborts.
+func TestOneVerdictInEveryRound(t *testing.T) {
+	long.NoRace(t)
+	const alice, bob = 0, 1
+	changes := map[string]func([]byte) []byte{"flipped": flipped}
+	if long.Enabled() {
+		changes["doubled"] = doubled
+	}
+	tried := make(map[string]bool)
+	eachSample(t, 3, func(t *testing.T, s *sample) {
+		for _, r := range s.kinds() {
+			kind := fmt.Sprint(s.Proto, s.rounds[0].Protocol, r.kind(), r.Phase)
+			if tried[kind] { // without alerts
+				continue
+			}
+			tried[kind] = true
+			for _, message := range r.Messages {
+				if message.From != bob || message.To > alice {
+					continue
+				}
+				for name, change := range changes {
+					t.Run(fmt.Sprintf("%s-%s-to-%d", r.Name, name, message.To), func(t *testing.T) {
+						p := s.begin(s.before(t, r), bob, lie(r, message.To, change))
+						p.finish()
+						p.checkBlame(t)
+					})
+				}
+			}
+			t.Run(r.Name+"-crash", func(t *testing.T) {
+				p := s.begin(s.before(t, r), -1, nil)
+				p.stopped = party.SetOf(bob)
+				p.finish()
+				p.abort(alice) // at the deadline
+				p.stopped = 0
+				p.finish()
+				p.checkBlame(t)
+				if done := p.readers[bob].Machine.Done(); done != r.Majority {
+					t.Errorf("bob has a result: %t", done)
+				}
+			})
+		}
+	})
+}
+
+// Charlie aborts in the round after withheld parts, and bob ends with that. Then alice, who is first
+// in the roster, adds an abort that blames bob.
+func TestLaterAbortChangesNoBlame(t *testing.T) {
+	long.NoRace(t)
+	const alice, bob, charlie = 0, 1, 2
+	eachSample(t, 3, func(t *testing.T, s *sample) {
+		for _, r := range slices.DeleteFunc(s.kinds(), func(r round) bool { return !r.withholds() }) {
+			p := s.begin(s.before(t, r), -1, nil)
+			for slices.ContainsFunc(p.readers, func(x *partytest.Reader) bool { return x.Machine.Number() <= r.number }) {
+				for member, reader := range p.readers {
+					if reader.Machine.Number() <= r.number {
+						p.step(member)
+					}
+				}
+			}
+			p.abort(charlie)
+			slander, _ := p.readers[alice].Machine.Abort("bob", "he cheats")
+			if err := p.log.Append(slander); err != nil {
+				t.Fatal(err)
+			}
+			p.finish()
+			p.checkBlame(t)
+			if err := p.readers[bob].Err(); party.VerdictOf(err) != party.VerdictAborted {
+				t.Errorf("%s: %v", r.Name, err)
+			}
+		}
+	})
+}
+
+// Whoever sends a false share in release, and whoever is last, nobody ever gets a result. The
+// share is false in either plane, so that one of the lies still opens to bits with t+1 shares.
+func TestFalseShareGivesNoResult(t *testing.T) {
+	long.NoRace(t)
+	eachSample(t, 3, func(t *testing.T, s *sample) {
+		release := s.rounds[len(s.rounds)-1]
+		if release.Name != "release" {
+			return
+		}
+		for i := range 18 {
+			liar, last := i/6, i/2%3
+			if !long.Enabled() && liar > 0 {
+				break
+			}
+			p := s.begin(s.before(t, release), liar, lie(release, party.Everybody, func(data []byte) []byte {
+				data[i%2*len(data)/2] ^= 1
+				return data
+			}))
+			for k := range 3 {
+				p.sendHead((last+1+k)%3, release)
+			}
+			p.finish()
+			for member, r := range p.readers {
+				if !errors.Is(r.Err(), ladder.ErrInconsistent) || r.Machine.Hold() {
+					t.Errorf("liar %d, last %d: member %d is in %s: %v", liar, last, member, r.Machine.Name(), r.Err())
+				}
+			}
+		}
+	})
+}
+
+// In the rounds that votes decide, members send, lose patience, stop and abort at random, while
+// one of them may lie.
+func TestOneVerdictAfterRandomVotes(t *testing.T) {
+	long.NoRace(t)
+	for members, seeds := range map[int]int{3: 20, 4: 4, 5: 4} {
+		if members > 3 && !long.Enabled() {
+			continue
+		}
+		eachSample(t, members, func(t *testing.T, s *sample) {
+			at := slices.IndexFunc(s.rounds, func(r round) bool { return r.Majority })
+			for seed := 0; at >= 0 && seed < long.Count(seeds); seed++ {
+				t.Run(fmt.Sprint(seed), func(t *testing.T) { s.voteAtRandom(t, s.rounds[at], uint64(seed)).checkBlame(t) })
+			}
+		})
+	}
+}
+
+func (s *sample) voteAtRandom(t *testing.T, r round, seed uint64) *play {
+	random, members := rand.New(rand.NewPCG(seed, 53)), s.Roster.Len()
+	change := []func([]byte) []byte{flipped, flipped, doubled, bytes.Clone}[random.IntN(4)]
+	p := s.begin(s.before(t, r), random.IntN(members), lie(r, party.Everybody, change))
+	for range 4 * members {
+		member := random.IntN(members)
+		p.sendHead(member, r)
+		for range random.IntN(20) {
+			p.step(member)
+		}
+		switch choice := random.IntN(12); {
+		case p.stopped.Has(member):
+		case choice == 0:
+			p.abort(member)
+		case choice == 1:
+			p.stopped |= party.SetOf(member)
+		case choice < 8 && p.readers[member].Machine.Enough():
+			must(p.readers[member].Settle())
+		}
+	}
+	p.finish()
+	return p
+}

@@ -1,0 +1,169 @@
+package replaytest
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/audit"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
+	"riskprop/schema"
+)
+
+// entry is a gzip member of an evidence file, and the record in it.
+type entry struct {
+	packed []byte
+	record bus.Record // zero for a document and for the end
+}
+
+// entries returns alice's file of a log.
+func (s *sample) entries(t *testing.T, log *partytest.Log) (entries []entry) {
+	sessions := []party.Session{s.Session}
+	if s.keygen != nil {
+		sessions = []party.Session{s.keygen.Session, s.Session}
+	}
+	path := filepath.Join(t.TempDir(), "alice.rplog")
+	if err := export(path, copyLogs(append(s.keyLogs(), log)...), "alice", sessions); err != nil {
+		t.Fatal(err)
+	}
+	var records []bus.Record
+	file := must(evidence.Open(path, func(r bus.Record) error {
+		records = append(records, bus.Record{Subject: r.Subject, Data: slices.Clone(r.Data)})
+		return nil
+	}))
+	defer file.Log.Close()
+	for rest := bytes.NewBuffer(must(os.ReadFile(path))); rest.Len() > 0; {
+		packed := rest.Bytes()
+		content := gunzip(rest)
+		e := entry{packed: packed[:len(packed)-rest.Len()]}
+		if len(records) > 0 && bytes.Contains(content, records[0].Data) {
+			e.record, records = records[0], records[1:]
+		}
+		entries = append(entries, e)
+	}
+	if len(records) > 0 {
+		t.Fatalf("%s is in no entry", records[0].Subject)
+	}
+	return entries
+}
+
+// gunzip reads one gzip member.
+func gunzip(packed *bytes.Buffer) []byte {
+	r := must(gzip.NewReader(packed))
+	r.Multistream(false)
+	return must(io.ReadAll(r))
+}
+
+// changed returns the entry with one bit of its record flipped, and a valid checksum.
+func (e entry) changed() entry {
+	content := gunzip(bytes.NewBuffer(e.packed))
+	flipped(content[bytes.Index(content, e.record.Data):][:len(e.record.Data)])
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	must(w.Write(content))
+	w.Close()
+	return entry{packed: packed.Bytes()}
+}
+
+// audited audits a file with these entries. The container must be sound.
+func (s *sample) audited(t *testing.T, entries []entry) (*audit.Session, error) {
+	var file []byte
+	for _, e := range entries {
+		file = append(file, e.packed...)
+	}
+	path := filepath.Join(t.TempDir(), "tampered.rplog")
+	if err := os.WriteFile(path, file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	defer os.Remove(path)
+	report, err := audit.Verify(t.Context(), audit.Options{Files: []string{path}, Session: s.ID})
+	if report == nil {
+		t.Fatal(err)
+	}
+	return report.Sessions[0], err
+}
+
+// tamper removes and changes each record of some rounds in alice's file, one at a time. The audit
+// must refuse the file. Only a spare vote or abort may be lost, and then the verdict must stay.
+func (s *sample) tamper(t *testing.T, log *partytest.Log, chosen func(round int) bool) {
+	entries, refused := s.entries(t, log), 0
+	want, err := s.audited(t, entries)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, e := range entries {
+		event, err := schema.Open(e.record.Subject, e.record.Data, s.Roster)
+		if err != nil || event.Slot.Session != s.ID || !chosen(event.Slot.Round) {
+			continue
+		}
+		spare := event.Head != nil && (event.Head.Kind == schema.Vote || event.Head.Abort != nil)
+		for how, other := range map[string]entry{"removed": {}, "changed": e.changed()} {
+			got, err := s.audited(t, slices.Replace(slices.Clone(entries), i, i+1, other))
+			switch {
+			case errors.Is(err, audit.ErrRefuted):
+				refused++
+			case !spare || got.State != want.State || got.Outcome != want.Outcome || got.History != want.History:
+				t.Errorf("%s %s: %s: %s", e.record.Subject, how, got.State, got.Outcome)
+			}
+		}
+	}
+	t.Logf("%d files refused", refused)
+	if refused == 0 {
+		t.Error("no record was chosen")
+	}
+}
+
+func TestEveryRecordCounts(t *testing.T) {
+	long.NoRace(t)
+	eachSample(t, 3, func(t *testing.T, s *sample) {
+		s.tamper(t, s.log, func(number int) bool {
+			if !long.Enabled() {
+				return number == s.rounds[len(s.rounds)-1].number
+			}
+			return number >= s.rounds[len(s.rounds)-2].number ||
+				slices.ContainsFunc(s.kinds(), func(r round) bool { return r.number == number })
+		})
+	})
+}
+
+// A round that votes decide has several ends, and no single record turns one into another.
+func TestEveryRecordOfAnEndCounts(t *testing.T) {
+	long.Test(t)
+	const bob = 1
+	ends := map[string]struct {
+		liar int
+		play func(*play, round)
+	}{
+		"all-vote":    {-1, func(*play, round) {}},
+		"bob-absent":  {-1, func(p *play, _ round) { p.stopped = party.SetOf(bob) }},
+		"bob-lies":    {bob, func(*play, round) {}},
+		"bob-leaves":  {-1, func(p *play, r round) { p.sendHead(bob, r); p.abort(bob) }},
+		"liar-leaves": {bob, func(p *play, r round) { p.sendHead(bob, r); p.abort(bob) }},
+	}
+	for _, members := range []int{3, 4} {
+		eachSample(t, members, func(t *testing.T, s *sample) {
+			at := slices.IndexFunc(s.rounds, func(r round) bool { return r.Majority })
+			if at < 0 || members > 3 && s.rounds[at].Name == "open" { // whose messages have proofs
+				return
+			}
+			for name, end := range ends {
+				t.Run(name, func(t *testing.T) {
+					r := s.rounds[at]
+					p := s.begin(s.before(t, r), end.liar, lie(r, party.Everybody, flipped))
+					end.play(p, r)
+					p.finish()
+					s.tamper(t, p.log, func(number int) bool { return number >= r.number })
+				})
+			}
+		})
+	}
+}
