@@ -39,6 +39,8 @@ func TestVectors(t *testing.T) {
 	line("m", plaintext)
 	line("c", c.At(0))
 	line("R", residues.At(0))
+	derivation := paillier.Derivation{Parties: key.Parties, Threshold: key.Threshold, Kappa: key.Kappa, N: key.N}
+	fmt.Fprintf(&text, "B %x\n", derivation.KeyShareBound().BitLen())
 	var partials []*modular.Vector
 	for _, point := range points {
 		partial := key.PartialDecrypt(shares[point-1], residues)
@@ -47,6 +49,7 @@ func TestVectors(t *testing.T) {
 		partials = append(partials, partial)
 		line(fmt.Sprintf("rho_%d", point), partial.At(0))
 		fmt.Fprintf(&text, "proof_%d %x\n", point, proof)
+		text.WriteString(proofSteps(t, key, shares[point-1], claim, proof))
 	}
 	if got, err := key.Decrypt(c, points, partials); err != nil || got[0].Cmp(plaintext) != 0 {
 		t.Fatalf("%v, %v", got, err)
@@ -60,4 +63,31 @@ func TestVectors(t *testing.T) {
 	if err != nil || !bytes.Equal(want, text.Bytes()) {
 		t.Errorf("%v: the numbers are\n%s", err, text.Bytes())
 	}
+}
+
+// proofSteps follows PROTOCOL.md, section 2.14, for a proof about one residue. It must arrive at
+// the proof's challenge, and returns the lines with s, ω and A.
+func proofSteps(t *testing.T, key *paillier.Key, share *big.Int, claim paillier.Statement, proof []byte) string {
+	t.Helper()
+	number := func(data []byte) *big.Int { return new(big.Int).SetBytes(data) }
+	power := func(x, e *big.Int) *big.Int { return new(big.Int).Exp(x, e, key.N) }
+	hashed := func(size int, label string, arguments ...[]byte) []byte {
+		data := make([]byte, size)
+		sample.Hash("riskprop/v1 decryption "+label, arguments...).Read(data) // never fails
+		return data
+	}
+	j := claim.Party
+	s := hashed(32, "proof", key.N.Bytes(), key.Y.Bytes(), key.Verification[j-1].Bytes(), claim.Context,
+		[]byte{0, 0, 0, byte(j)}, claim.Residues, claim.Partials)
+	e, z := proof[:16], proof[16:]
+	omega := new(big.Int).Sub(number(z), new(big.Int).Mul(number(e), share))
+	combined := power(number(claim.Residues), number(hashed(16, "batch", s)))
+	var a []byte
+	for _, base := range []*big.Int{power(key.Y, key.N), combined} {
+		a = append(a, power(base, new(big.Int).Lsh(omega, 1)).FillBytes(make([]byte, 32))...)
+	}
+	if want := hashed(16, "challenge", s, a); !bytes.Equal(e, want) {
+		t.Errorf("party %d: the challenge is %x, want %x", j, e, want)
+	}
+	return fmt.Sprintf("s_%d %x\nomega_%d %x\nA_%d %x\n", j, s, j, omega, j, a)
 }
