@@ -15,6 +15,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"riskprop/bus/linktest"
 	"riskprop/cmd/internal/cluster"
 	"riskprop/cmd/riskprop/internal/clitest"
 )
@@ -49,7 +50,16 @@ func TestCompat(t *testing.T) {
 		scripts.Files = append(scripts.Files, "testdata/compat/protocol5.txtar")
 		same = "cmp"
 	}
+	// Protocol 6 came with alerts, invitations and monthly.
+	if bytes.Contains(help, []byte("--alert-share")) {
+		scripts.Files = append(scripts.Files, "testdata/compat/protocol6.txtar")
+	}
 	runScripts(t, scripts, func(env *testscript.Env) error {
+		port, err := linktest.FreePorts(1)
+		if err != nil {
+			return err
+		}
+		env.Setenv("PORT", strconv.Itoa(port))
 		env.Setenv("SAME", same)
 		env.Setenv("OLD", link)
 		env.Setenv("OLDBIN", filepath.Dir(link))
@@ -67,8 +77,8 @@ func extends(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// crashOld: crash-old ROUNDS SESSION MEMBER runs a party with the released binary, and kills it
-// once it has completed that many rounds.
+// crashOld: crash-old ROUNDS ARGS... runs the released binary with ARGS, and kills it once its party
+// has completed that many rounds.
 func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 	rounds, err := strconv.Atoi(args[0])
 	if err != nil || rounds < 1 {
@@ -76,7 +86,7 @@ func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	ctx, kill := context.WithTimeout(context.Background(), patience)
 	defer kill()
-	cmd := exec.CommandContext(ctx, ts.Getenv("OLD"), "--verbose", "party", "--session", args[1], "--config", args[2]+".yaml")
+	cmd := exec.CommandContext(ctx, ts.Getenv("OLD"), append([]string{"--verbose"}, args[1:]...)...)
 	cmd.Dir = ts.MkAbs(".")
 	stderr, err := cmd.StderrPipe()
 	ts.Check(err)
@@ -89,6 +99,6 @@ func crashOld(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	kill()
 	if err := cmd.Wait(); rounds > 0 || cmd.ProcessState.Exited() {
-		ts.Fatalf("%s ended before the kill, with %d rounds to go: %v", args[2], rounds, err)
+		ts.Fatalf("%s ended before the kill, with %d rounds to go: %v", args[1:], rounds, err)
 	}
 }

@@ -48,7 +48,7 @@ func scriptCommands() map[string]clitest.Command {
 		"quicken":  clitest.Strict(quicken, 1, 1),
 		"discreet": clitest.Strict(discreet, 1, 1),
 
-		"crash-old": clitest.Strict(crashOld, 3, 3),
+		"crash-old": clitest.Strict(crashOld, 2, math.MaxInt),
 		"extends":   clitest.Strict(extends, 2, 2),
 		"daemon":    clitest.Strict(daemon, 3, math.MaxInt),
 	})
