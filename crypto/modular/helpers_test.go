@@ -3,12 +3,14 @@ package modular
 import (
 	"math/big"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"riskprop/crypto/modular/internal/ifma"
+	"riskprop/party/partytest/long"
 )
 
 // sizes are bit lengths of moduli: the smallest, those around a word boundary, and those the system
@@ -30,11 +32,17 @@ func engineOf(r *Ring) *engine {
 	return list[slices.IndexFunc(list, func(e *engine) bool { return e.name == r.context.e.name })]
 }
 
-// eachPath runs a test on every path.
+// eachPath runs a test on every path. Only amd64 can take ifma, so elsewhere its model is a slow
+// test.
 func eachPath(t *testing.T, test func(t *testing.T, e *engine)) {
 	t.Helper()
 	for _, e := range engines() {
-		t.Run(e.name, func(t *testing.T) { test(t, e) })
+		t.Run(e.name, func(t *testing.T) {
+			if e.name == "ifma" && runtime.GOARCH != "amd64" {
+				long.Test(t)
+			}
+			test(t, e)
+		})
 	}
 }
 
