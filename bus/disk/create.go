@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -33,8 +34,11 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	if err := CheckNew(path); err != nil {
 		return err
 	}
+	if err := removeStale(path); err != nil {
+		return fmt.Errorf("cannot write %s: %w", path, err)
+	}
 	temporary, err := createTemporary(path)
-	if err = errors.Join(err, removeStale(path)); err != nil {
+	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", path, err)
 	}
 	_, err = temporary.Write(data)
@@ -109,16 +113,33 @@ func createTemporary(path string) (*os.File, error) {
 // staleAfter is the age from which a temporary file must be that of a killed writer.
 const staleAfter = time.Minute
 
+// fileSystemTime returns the time that a new file beside path gets: a network share has its own
+// clock. If no file can be made, as on a full disk, it returns the program's time.
+func fileSystemTime(path string) time.Time {
+	probe, err := createTemporary(path)
+	if err != nil {
+		return time.Now()
+	}
+	info, err := probe.Stat()
+	_ = probe.Close()           // it is empty
+	_ = os.Remove(probe.Name()) // or a later writer does
+	if err != nil {
+		return time.Now()
+	}
+	return info.ModTime()
+}
+
 // removeStale removes the temporary files for path that killed writers have left behind.
 func removeStale(path string) error {
 	dir, name := filepath.Split(path)
 	entries, _ := os.ReadDir(filepath.Clean(dir)) // where nobody may look, nothing can be tidied
+	now := sync.OnceValue(func() time.Time { return fileSystemTime(path) })
 	for _, e := range entries {
 		if rest, ok := strings.CutPrefix(e.Name(), "."+name+"."); !ok || !strings.HasSuffix(rest, ".tmp") {
 			continue
 		}
 		info, err := e.Info()
-		if err == nil && time.Since(info.ModTime()) > staleAfter {
+		if err == nil && now().Sub(info.ModTime()) > staleAfter {
 			err = os.Remove(filepath.Join(dir, e.Name()))
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
