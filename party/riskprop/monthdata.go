@@ -111,8 +111,7 @@ func (m *Month) exportDigest(month string) (string, error) {
 	if err := m.Config.Invitation.Complete(mapping, m.Config.Name, month); err != nil {
 		return "", fmt.Errorf("%s: %w", m.Config.Monthly.Mapping, err)
 	}
-	listing, _ := json.Marshal(mapping) // a zone has no exported fields
-	listing = fmt.Appendln(listing, mapping.Time.Zone, mapping.Time.ExportZone)
+	listing := encodeMapping(mapping)
 	export := os.DirFS(dir)
 	err = fs.WalkDir(export, ".", func(name string, _ fs.DirEntry, err error) error {
 		info, unread := fs.Stat(export, name)
