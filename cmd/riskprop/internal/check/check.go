@@ -191,6 +191,10 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 		return nil, nil, fmt.Errorf("%s names no folder with data: add it under data", o.Config)
 	}
 	consortium, err := config.Load(party.Consortium, config.ParseConsortium)
+	if party.Invitation != nil {
+		_, ofMonth, _ := party.Invitation.Month(t.Covers) // nil unless the session covers one of its months
+		consortium = cmp.Or(ofMonth, consortium)
+	}
 	if err == nil {
 		members = append(members, consortium.Roster().Names()...)
 		t.Threshold = cmp.Or(t.Threshold, uint32(consortium.Threshold))

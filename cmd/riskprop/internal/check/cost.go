@@ -73,8 +73,8 @@ func (c runCost) warnings() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("the key and the comparison can take %s of this bank's quota, "+
-		"and as much of its line: "+
-		"with so many banks, agree on a lower threshold, which fewer colluding banks can break", human.Size(most))}
+		"and as much of its line: ask the operator for a quota that covers it (riskprop log create --quota)",
+		human.Size(most))}
 }
 
 // milliseconds estimates the computing time.

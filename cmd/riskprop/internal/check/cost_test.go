@@ -136,7 +136,7 @@ func TestWrittenWithAlerts(t *testing.T) {
 	}
 }
 
-// Many banks are warned of their traffic, and a lower threshold is a remedy.
+// Many banks are warned of their traffic, which grows with the threshold.
 func TestImpracticalTraffic(t *testing.T) {
 	for _, c := range []struct {
 		banks, threshold, accounts, warnings int
