@@ -37,7 +37,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	text, from := []byte(invitationHead), a.From
 	if v.text != nil {
 		text = v.Marshal()
-		from = cmp.Or(from, max(time.Now().UTC().Format(monthLayout), v.months[0]))
+		from = cmp.Or(from, max(monthOf(time.Now()), v.months[0]))
 	}
 	sections, err := a.sections(v.terms(lastMonth)[serversSection])
 	if err != nil {
@@ -118,19 +118,13 @@ func certificatesIn(data []byte) (certificates []byte) {
 // added. Without an earlier one it tells the history. It returns an error unless the invitation
 // continues the earlier one.
 func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
-	earlier = cmp.Or(earlier, &Invitation{text: []byte(invitationHead)})
-	rest, continues := bytes.CutPrefix(v.text, earlier.text)
-	switch {
-	case !continues && bytes.HasPrefix(earlier.text, v.text):
-		return nil, errors.New("this invitation is older than the accepted one: ask the operator for the latest")
-	case !continues || len(rest) > 0 && !bytes.HasPrefix(rest, []byte("-- "+fromPrefix)):
-		return nil, errors.New("this invitation does not continue the accepted one: the operator must join with " +
-			"a copy of the accepted one, and run riskprop invite again")
+	if err := v.continues(earlier); err != nil {
+		return nil, err
 	}
 	var before terms
 	var told []string
 	for _, month := range slices.Compact(slices.Clone(v.months)) {
-		if earlier.months != nil {
+		if earlier != nil {
 			before = earlier.terms(month)
 		}
 		changes := v.terms(month).changes(before)
@@ -147,6 +141,30 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 	return lines, nil
 }
 
+// continues returns an error unless the invitation consists of an earlier one, which may be nil,
+// and any further editions.
+func (v *Invitation) continues(earlier *Invitation) error {
+	earlier = cmp.Or(earlier, &Invitation{text: []byte(invitationHead)})
+	rest, continues := bytes.CutPrefix(v.text, earlier.text)
+	switch {
+	case !continues && bytes.HasPrefix(earlier.text, v.text):
+		return errors.New("this invitation is older than the accepted one: ask the operator for the latest")
+	case !continues || len(rest) > 0 && !bytes.HasPrefix(rest, []byte("-- "+fromPrefix)):
+		return errors.New("this invitation does not continue the accepted one: the operator must join with " +
+			"a copy of the accepted one, and run riskprop invite again")
+	}
+	return nil
+}
+
+// summary returns that of a section. The consortium's ends with the threshold that sessions use.
+func (t terms) summary(name string) []string {
+	if name != consortiumSection || t.consortium() == nil {
+		return t[name].summary
+	}
+	threshold := fmt.Sprintf("any %d members can decrypt together", t.manifest().Threshold+1)
+	return append(slices.Clone(t[name].summary), threshold)
+}
+
 func (t terms) changes(before terms) (lines []string) {
 	for _, name := range slices.Sorted(maps.Keys(t)) {
 		topic, _, _ := strings.Cut(name, ".")
@@ -158,8 +176,9 @@ func (t terms) changes(before terms) (lines []string) {
 				}
 			}
 		}
-		list("-", before[name].summary, t[name].summary)
-		list("+", t[name].summary, before[name].summary)
+		old, current := before.summary(name), t.summary(name)
+		list("-", old, current)
+		list("+", current, old)
 	}
 	coded := slices.Collect(maps.Values(t[codesSection].codes.banks))
 	for _, name := range t.consortium().roster.Names() {
@@ -173,13 +192,17 @@ func (t terms) changes(before terms) (lines []string) {
 // summary has a line for each party, which changes with its keys.
 func (c *Consortium) summary() (lines []string) {
 	for _, p := range c.parties() {
-		line := fmt.Sprintf("%s %s, login %s", p.Role, p.Name, p.NKey)
-		if p.Role == Member {
-			line += fmt.Sprintf(", keys %.8x", sha256.Sum256(slices.Concat(p.Sign[:], p.Seal[:])))
-		}
-		lines = append(lines, line)
+		lines = append(lines, p.summary())
 	}
-	return append(lines, fmt.Sprintf("any %d members can decrypt together", c.Threshold+1))
+	return lines
+}
+
+func (p Public) summary() string {
+	line := fmt.Sprintf("%s %s, login %s", p.Role, p.Name, p.NKey)
+	if p.Role == Member {
+		line += fmt.Sprintf(", keys %.8x", sha256.Sum256(slices.Concat(p.Sign[:], p.Seal[:])))
+	}
+	return line
 }
 
 // summarizeCA has a line for each certificate, and an error for anything else.

@@ -205,9 +205,15 @@ func (c *Consortium) Fingerprint() string {
 	return fingerprint(schema.Digest("riskprop/v1 consortium", parts...))
 }
 
-func fingerprint(digest [32]byte) string {
+// fingerprintSize is the number of bytes of a digest that a fingerprint shows.
+const fingerprintSize = 16
+
+func fingerprint(digest [32]byte) string { return hexGroups(digest[:fingerprintSize], 2) }
+
+// hexGroups writes data in groups of size bytes.
+func hexGroups(data []byte, size int) string {
 	var groups []string
-	for group := range slices.Chunk(digest[:16], 2) {
+	for group := range slices.Chunk(data, size) {
 		groups = append(groups, hex.EncodeToString(group))
 	}
 	return strings.Join(groups, "-")

@@ -3,9 +3,12 @@ package config
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -76,6 +79,42 @@ func isInvitation(data []byte) bool {
 	return bytes.HasPrefix(bytes.TrimLeft(data, "\ufeff \t\r\n"), []byte(invitationKind))
 }
 
+// LoadInvitation reads an invitation that must have a fingerprint or a full digest, in either case
+// and with any dashes or spaces. It parses nothing of a file that has another.
+func LoadInvitation(path, fingerprint string) (*Invitation, error) {
+	separates := func(r rune) bool { return unicode.In(r, unicode.Dash, unicode.White_Space) }
+	groups := strings.FieldsFunc(fingerprint, separates)
+	want, err := hex.DecodeString(strings.Join(groups, ""))
+	if err != nil || len(want) != fingerprintSize && len(want) != sha256.Size {
+		return nil, errors.New("a fingerprint has 32 hexadecimal digits, and a full digest 64: " +
+			"check them with the operator")
+	}
+	data, err := readPublic(path)
+	if err != nil {
+		return nil, err
+	}
+	if !isInvitation(data) {
+		return nil, errNoInvitation(path)
+	}
+	text := plainText(data)
+	for _, candidate := range [][]byte{text, trailingSpace.ReplaceAll(text, nil)} {
+		if digest := invitationDigest(plainText(candidate)); bytes.HasPrefix(digest[:], want) {
+			return ParseInvitation(path, candidate)
+		}
+	}
+	// The error does not show the right one, which would only be copied.
+	return nil, fmt.Errorf("%s does not have this fingerprint: check its %d digits with the operator, "+
+		"and if they are right, do not use the file, but get it again as an attachment", path, 2*len(want))
+}
+
+// trailingSpace matches what copying may add to lines. The digest covers it, so plainText keeps it.
+var trailingSpace = regexp.MustCompile(`(?m)[ \t]+$`)
+
+func errNoInvitation(file string) error {
+	return fmt.Errorf("%s does not begin with the line %q: use the file as riskprop invite wrote it, "+
+		"in UTF-8, and the same release as the operator", file, strings.TrimSpace(invitationHead))
+}
+
 // ParseInvitation parses an invitation, and checks every edition.
 func ParseInvitation(file string, data []byte) (*Invitation, error) {
 	return parseInvitation(file, data, nil)
@@ -86,8 +125,7 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 	v := &Invitation{text: plainText(data)}
 	archive := txtar.Parse(v.text)
 	if string(archive.Comment) != invitationHead {
-		return nil, fmt.Errorf("%s does not begin with the line %q: use the file as riskprop invite wrote it, "+
-			"in UTF-8, and the same release as the operator", file, strings.TrimSpace(invitationHead))
+		return nil, errNoInvitation(file)
 	}
 	if len(v.text) > maxInvitation {
 		return nil, fmt.Errorf("%s would have more than %d bytes: list fewer bank codes", file, maxInvitation)
@@ -209,6 +247,12 @@ func (t terms) session(month string) (*Session, error) {
 	return parseMonthly("the invitation's session", t[sessionSection].data, month)
 }
 
+// manifest returns the parameters that a session on these terms uses, for sampleMonth.
+func (t terms) manifest() schema.PropagateManifest {
+	s, _ := t.session(sampleMonth) // check has parsed it
+	return s.withThreshold(t.consortium())
+}
+
 // Month returns the session of a month, such as 2026-11 or last, and its members. Before the
 // first edition, the consortium is nil.
 func (v *Invitation) Month(month string) (*Session, *Consortium, error) {
@@ -232,18 +276,22 @@ func (v *Invitation) Consortium() *Consortium {
 }
 
 // Learns reports whether the method of the latest months is meant for the scores of a model.
-func (v *Invitation) Learns() bool {
-	s, _ := v.terms(lastMonth).session(sampleMonth) // check has parsed it
-	return s.propagate.Neighbourhood
-}
+func (v *Invitation) Learns() bool { return v.terms(lastMonth).manifest().Neighbourhood }
 
 // Marshal returns the text of the invitation.
 func (v *Invitation) Marshal() []byte { return bytes.Clone(v.text) }
 
-// Fingerprint returns a digest of the whole invitation, in the form of [Consortium.Fingerprint].
-func (v *Invitation) Fingerprint() string {
-	return fingerprint(schema.Digest("riskprop/v1 invitation", v.text))
+// Fingerprint returns the first half of [Invitation.Digest], in the form of [Consortium.Fingerprint].
+func (v *Invitation) Fingerprint() string { return fingerprint(invitationDigest(v.text)) }
+
+// Digest returns a digest of the whole invitation: 256 bits as 8 groups of 8 hexadecimal digits.
+// Unlike the fingerprint, it resists an author who searches for two texts with the same value.
+func (v *Invitation) Digest() string {
+	digest := invitationDigest(v.text)
+	return hexGroups(digest[:], 4)
 }
+
+func invitationDigest(text []byte) [32]byte { return schema.Digest("riskprop/v1 invitation", text) }
 
 // Roots returns the certificates that a file of CAs stands for: the latest ones if it is
 // an invitation, and otherwise its content.

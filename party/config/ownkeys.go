@@ -1,0 +1,154 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// checkKeys returns an error if an invitation lets somebody else act under the party's name.
+func (r Review) checkKeys(v *Invitation) error {
+	if v.latest(r.Self.Name) != r.Self {
+		return fmt.Errorf("the invitation does not list %s with the keys of its identity: "+
+			"the operator must invite with the public file of that identity", r.Self.Name)
+	}
+	return cmp.Or(r.checkEditions(v), r.checkMonths(v))
+}
+
+// checkEditions refuses keys that were never the party's. That includes editions that apply to no
+// month, since audits trust every roster of an invitation.
+//
+// On a first join, the party may have lost an identity with all records of it. So keys pass here if
+// they are listed only before its present ones, and checkMonths confines them to the past.
+func (r Review) checkEditions(v *Invitation) error {
+	own := append([]Public{r.Self}, r.Former...)
+	mayBeLost := r.Accepted == nil
+	for i, s := range v.sections {
+		listed, found := s.find(r.Self.Name)
+		earlier := s.name != consortiumSection
+		switch {
+		case !found:
+		case r.Accepted != nil && i < len(r.Accepted.sections):
+			own = append(own, listed)
+		case slices.Contains(own, listed):
+			mayBeLost = mayBeLost && (earlier || listed != r.Self)
+		case !mayBeLost || !mayPrecede(listed, r.Self):
+			where := "the edition from " + cmp.Or(s.from, anyMonth)
+			if earlier {
+				where = "a section " + earlierSection
+			}
+			return fmt.Errorf("%s gives %s keys that are not known as its own (%s): do not use the invitation, "+
+				"and tell the other members; if you did make that identity, name its public file with --former",
+				where, r.Self.Name, listed.summary())
+		}
+	}
+	return nil
+}
+
+// mayPrecede reports whether riskprop init can lead from one identity to another: it replaces
+// either the login alone, or all keys.
+func mayPrecede(old, next Public) bool {
+	return old.NKey != next.NKey && (old.Sign == next.Sign) == (old.Seal == next.Seal)
+}
+
+// checkMonths refuses further months for replaced keys, which may be in other hands. On a first
+// join, it refuses unknown keys for a month that has not ended.
+func (r Review) checkMonths(v *Invitation) error {
+	name := r.Self.Name
+	for _, span := range v.spans() {
+		listed, found := v.terms(span.From).find(name)
+		if !found || listed == r.Self || slices.Contains(r.Former, listed) {
+			continue
+		}
+		allowed := span.Over(r.Now)
+		from := max(span.From, monthOf(r.Now))
+		if r.Accepted != nil {
+			accepted, _ := r.Accepted.terms(span.From).find(name)
+			allowed = listed == accepted || listed == r.Accepted.latest(name)
+			from = cmp.Or(span.From, from)
+		}
+		if !allowed {
+			return fmt.Errorf("%s, %s has keys that are not those of its identity (%s): if they were never yours, "+
+				"tell the other members; otherwise the operator must invite with the present public files and "+
+				"--from %s", span.Phrase(), name, listed.summary(), from)
+		}
+	}
+	return nil
+}
+
+// ownKeys warns of months in which the party's name has other keys than its identity, except for
+// past months that it has accepted so.
+func (c *comparison) ownKeys() {
+	name := c.Self.Name
+	listed, _ := c.after.find(name)
+	before, _ := c.before.find(name)
+	switch {
+	case listed == c.Self:
+	case c.Accepted == nil && !slices.Contains(c.Former, listed):
+		c.warn("own_keys", "%s has other keys (%s), and join cannot know whether they were yours: unless you have "+
+			"replaced such an identity, somebody else can act as %s, so tell the other members",
+			name, listed.summary(), name)
+	case !listed.sameKeys(c.Self) && (listed != before || !c.span.Over(c.Now)):
+		c.warn("own_keys", "%s has the keys of a former identity: whoever holds that can take part as %s", name, name)
+	}
+}
+
+// unusedKeys warns, on a first join, of unknown keys under the party's name that no month uses.
+func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
+	if r.Accepted != nil {
+		return nil
+	}
+	told := append([]Public{r.Self}, r.Former...)
+	for _, month := range v.months {
+		listed, _ := v.terms(month).find(r.Self.Name)
+		told = append(told, listed)
+	}
+	for _, s := range v.sections {
+		if listed, found := s.find(r.Self.Name); found && !slices.Contains(told, listed) {
+			told = append(told, listed)
+			warnings = append(warnings, TermWarning{Term: "own_keys", Detail: fmt.Sprintf(
+				"audits also trust a former roster in which %s has other keys (%s): "+
+					"if they were never yours, tell the other members", listed.Name, listed.summary())})
+		}
+	}
+	return warnings
+}
+
+// OtherKeys returns the months in which a party's name signs or unseals with other keys than these.
+// It is exported for riskprop's own commands.
+func (v *Invitation) OtherKeys(self Public) (months []Months) {
+	for _, span := range v.spans() {
+		listed, found := v.terms(span.From).find(self.Name)
+		last := len(months) - 1
+		switch {
+		case !found || listed.sameKeys(self):
+		case last >= 0 && months[last].adjoins(span):
+			months[last].Until = span.Until
+		default:
+			months = append(months, span)
+		}
+	}
+	return months
+}
+
+// sameKeys compares the keys for sessions, and not the login.
+func (p Public) sameKeys(other Public) bool { return p.Sign == other.Sign && p.Seal == other.Seal }
+
+// latest returns the newest entry for a name, or the zero value.
+func (v *Invitation) latest(name string) Public {
+	for _, c := range v.Consortium().All() { // a bank that is leaving is only in a former one
+		if p, found := c.Find(name); found {
+			return p
+		}
+	}
+	return Public{}
+}
+
+func (t terms) find(name string) (Public, bool) { return t[consortiumSection].find(name) }
+
+func (s section) find(name string) (Public, bool) {
+	if s.consortium == nil {
+		return Public{}, false
+	}
+	return s.consortium.Find(name)
+}

@@ -1,0 +1,133 @@
+package config
+
+import (
+	"slices"
+	"time"
+)
+
+// Months is a range of months that includes both ends. An empty end is open.
+// It is exported for riskprop's own commands.
+type Months struct {
+	From  string `json:"from"`
+	Until string `json:"until"`
+}
+
+// Phrase returns the range as a part of a sentence, such as "from 2026-11 on".
+func (m Months) Phrase() string {
+	switch {
+	case m == Months{}:
+		return "in every month"
+	case m.From == "":
+		return "up to " + m.Until
+	case m.Until == "":
+		return "from " + m.From + " on"
+	case m.From == m.Until:
+		return "in " + m.From
+	}
+	return "from " + m.From + " to " + m.Until
+}
+
+// Over reports whether the last of the months has ended.
+func (m Months) Over(now time.Time) bool { return m.Until != "" && m.Until < monthOf(now) }
+
+// adjoins reports whether the next range begins directly after this one.
+func (m Months) adjoins(next Months) bool { return m.Until == monthBefore(next.From) }
+
+func monthOf(t time.Time) string { return t.UTC().Format(monthLayout) }
+
+func monthBefore(month string) string {
+	start, _ := time.Parse(monthLayout, month) // parseInvitation has checked it
+	return monthOf(start.AddDate(0, -1, 0))
+}
+
+// spans divides the invitation's months wherever an edition begins.
+func (v *Invitation) spans() (spans []Months) {
+	for i, month := range slices.Compact(slices.Clone(v.months)) {
+		if i > 0 {
+			spans[i-1].Until = monthBefore(month)
+		}
+		spans = append(spans, Months{From: month})
+	}
+	return spans
+}
+
+// MonthlyThreshold is the threshold that the sessions of some months use.
+// It is exported for riskprop's own commands.
+type MonthlyThreshold struct {
+	Months
+	Threshold int      `json:"threshold"` // so many members together cannot decrypt; one more can
+	Members   []string `json:"members"`
+}
+
+// Thresholds returns the members and the threshold of all months, in order. A template's threshold
+// overrides the consortium's.
+// It is exported for riskprop's own commands.
+func (v *Invitation) Thresholds() (all []MonthlyThreshold) {
+	for _, span := range v.spans() {
+		t := v.terms(span.From)
+		next := MonthlyThreshold{span, int(t.manifest().Threshold), t.consortium().roster.Names()}
+		last := len(all) - 1
+		if last >= 0 && all[last].Threshold == next.Threshold && slices.Equal(all[last].Members, next.Members) {
+			all[last].Until = span.Until
+		} else {
+			all = append(all, next)
+		}
+	}
+	return all
+}
+
+// Review is what a party knows when it gets an invitation.
+// It is exported for riskprop's own commands.
+type Review struct {
+	Self     Public      // its identity
+	Former   []Public    // earlier identities for which it vouches
+	Accepted *Invitation // nil on a first join
+	Now      time.Time
+}
+
+// TermWarning is a term of an invitation that is weak, or weaker than it was, in some months.
+// It is exported for riskprop's own commands.
+type TermWarning struct {
+	Months
+	Term   string `json:"term"`
+	Detail string `json:"detail"`
+}
+
+// Check returns an error unless an invitation continues the accepted one, and gives the party's
+// name only its own keys. It compares each month with the accepted terms of that month, or on a
+// first join with those of the party's first month, and warns of what protects a bank less.
+func (r Review) Check(v *Invitation) ([]TermWarning, error) {
+	if err := v.continues(r.Accepted); err != nil {
+		return nil, err
+	}
+	if err := r.checkKeys(v); err != nil {
+		return nil, err
+	}
+	warnings := []TermWarning{}
+	var before terms
+	for _, span := range v.spans() {
+		t := v.terms(span.From)
+		_, listed := t.find(r.Self.Name)
+		if r.Accepted != nil {
+			before = r.Accepted.terms(max(span.From, r.Accepted.months[0]))
+		} else if before == nil && listed {
+			before = t
+		}
+		c := comparison{Review: r, span: span, before: before, after: t}
+		for _, w := range c.run() {
+			warnings = mergeWarning(warnings, w)
+		}
+	}
+	return append(warnings, r.unusedKeys(v)...), nil
+}
+
+// mergeWarning extends the same warning about the months before, or else appends one.
+func mergeWarning(warnings []TermWarning, w TermWarning) []TermWarning {
+	for i, earlier := range warnings {
+		if earlier.Detail == w.Detail && earlier.adjoins(w.Months) {
+			warnings[i].Until = w.Until
+			return warnings
+		}
+	}
+	return append(warnings, w)
+}

@@ -1,0 +1,298 @@
+package config
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/schema"
+)
+
+// reviewTime is in the month 2030-06.
+var reviewTime = time.Date(2030, time.June, 15, 0, 0, 0, 0, time.UTC)
+
+// listing returns an edition with alice, bob, charlie and otto, in which p is added or replaces one.
+func listing(t *testing.T, from string, p Public) Amendment {
+	t.Helper()
+	others := slices.DeleteFunc(consortiumWith(t, "alice", "bob", "charlie").parties(),
+		func(other Public) bool { return other.Name == p.Name })
+	c, err := NewConsortium(append(others, p), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Amendment{From: from, Consortium: c}
+}
+
+// rekeyed returns another identity with the same name and role.
+func rekeyed(t *testing.T, p Public, seed string) Public {
+	other := testPublic(t, seed, p.Role)
+	other.Name = p.Name
+	return other
+}
+
+// reviewed returns the terms and months of the warnings, or "refused", for a party that has
+// accepted some of the editions.
+func reviewed(t *testing.T, r Review, accepted int, editions ...Amendment) string {
+	t.Helper()
+	r.Now = reviewTime
+	if accepted > 0 {
+		r.Accepted = amended(t, editions[:accepted]...)
+	}
+	warnings, err := r.Check(amended(t, editions...))
+	if err != nil {
+		wantOneLine(t, err)
+		return "refused"
+	}
+	var all []string
+	for _, w := range warnings {
+		all = append(all, w.Term+" "+w.From+".."+w.Until)
+	}
+	return strings.Join(all, ", ")
+}
+
+func TestReviewRefusesForeignKeys(t *testing.T) {
+	bob := testPublic(t, "bob", Member)
+	audrey, otto := testPublic(t, "audrey", Auditor), testPublic(t, "otto", Operator)
+	other := rekeyed(t, bob, "other")
+	swapped := func(change func(*Public)) Public {
+		p := bob
+		change(&p)
+		return p
+	}
+	for what, c := range map[string]struct{ self, foreign Public }{
+		"all keys": {bob, other},
+		"sign":     {bob, swapped(func(p *Public) { p.Sign = other.Sign })},
+		"seal":     {bob, swapped(func(p *Public) { p.Seal = other.Seal })},
+		"login":    {bob, swapped(func(p *Public) { p.NKey = other.NKey })},
+		"auditor":  {audrey, rekeyed(t, audrey, "other")},
+		"role":     {audrey, testPublic(t, "audrey", Member)},
+		"operator": {otto, rekeyed(t, otto, "other")},
+	} {
+		first := founding(t)
+		first.Consortium = listing(t, "", c.self).Consortium
+		for where, editions := range map[string][]Amendment{
+			"last":       {first, listing(t, "2030-07", c.foreign)},
+			"middle":     {first, listing(t, "2030-07", c.foreign), listing(t, "2030-08", c.self)},
+			"backdated":  {first, listing(t, "2029-01", c.foreign), listing(t, "2029-02", c.self)},
+			"overridden": {first, listing(t, "2030-07", c.foreign), listing(t, "2030-07", c.self)},
+			"earlier":    {first, {Earlier: []*Consortium{listing(t, "", c.foreign).Consortium}}},
+		} {
+			for accepted := range 2 {
+				if got := reviewed(t, Review{Self: c.self}, accepted, editions...); got != "refused" {
+					t.Errorf("%s, %s, with %d accepted: passes with %q", what, where, accepted, got)
+				}
+			}
+		}
+	}
+}
+
+func TestReviewOfReplacedIdentities(t *testing.T) {
+	one := testPublic(t, "bob", Member)
+	two, three := rekeyed(t, one, "two"), rekeyed(t, one, "three")
+	renewed, mixed := one, two
+	renewed.NKey = two.NKey
+	mixed.Sign = one.Sign
+	twice := []Amendment{listing(t, "2030-03", two), listing(t, "2030-06", three)}
+	back := []Amendment{twice[0], listing(t, "2030-04", one), listing(t, "2030-05", two)}
+	late := []Amendment{listing(t, "2030-07", two)}
+	missed := []Amendment{listing(t, "2030-02", testPublic(t, "dora", Member)), twice[0]}
+	for name, c := range map[string]struct {
+		review   Review
+		accepted int
+		editions []Amendment // after the first
+		want     string
+	}{
+		"once":                    {Review{Self: two}, 1, twice[:1], ""},
+		"twice":                   {Review{Self: three}, 2, twice, ""},
+		"the same again":          {Review{Self: three}, 3, twice, ""},
+		"renewed":                 {Review{Self: renewed}, 1, []Amendment{listing(t, "2030-09", renewed)}, ""},
+		"after a missed edition":  {Review{Self: two}, 1, missed, ""},
+		"from next month":         {Review{Self: two}, 1, late, "own_keys ..2030-06"},
+		"never joined with it":    {Review{Self: three}, 1, twice, "refused"},
+		"vouched for":             {Review{Self: three, Former: []Public{two}}, 1, twice, "own_keys 2030-03..2030-05"},
+		"retired keys return":     {Review{Self: two}, 2, back, "refused"},
+		"that, corrected":         {Review{Self: two}, 2, append(back, listing(t, "2030-04", two)), ""},
+		"no folder":               {Review{Self: two}, 0, twice[:1], "own_keys ..2030-02"},
+		"no folder, twice":        {Review{Self: three}, 0, twice, "own_keys ..2030-02, own_keys 2030-03..2030-05"},
+		"no folder, this month":   {Review{Self: two}, 0, late, "refused"},
+		"no folder, corrected":    {Review{Self: two}, 0, append(late, twice[0]), "own_keys ..2030-02"},
+		"no folder, keys return":  {Review{Self: two}, 0, back, "refused"},
+		"no folder, one key kept": {Review{Self: mixed}, 0, []Amendment{listing(t, "2030-03", mixed)}, "refused"},
+	} {
+		if got := reviewed(t, c.review, c.accepted, append([]Amendment{founding(t)}, c.editions...)...); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestReviewOfUnusedKeysOnAFirstJoin(t *testing.T) {
+	bob := testPublic(t, "bob", Member)
+	other := listing(t, "", rekeyed(t, bob, "other")).Consortium
+	moved, overridden := founding(t), founding(t)
+	moved.Earlier = []*Consortium{other}
+	overridden.From, overridden.Consortium = "2030-07", other
+	for i, editions := range [][]Amendment{{moved}, {overridden, listing(t, "2030-07", bob)}} {
+		if got := reviewed(t, Review{Self: bob}, 0, editions...); got != "own_keys .." {
+			t.Errorf("case %d: %q", i, got)
+		}
+	}
+}
+
+const bareTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"
+
+// templateWith returns the file of a template with one more setting.
+func templateWith(t *testing.T, key, value string) string {
+	text := bareTemplate + "method: neighbourhood\n"
+	switch {
+	case value == "flow":
+		text = bareTemplate + "periods: 1\ndelta: [0.8]\n"
+	case value != "":
+		text += strings.Replace(key, ".", ":\n  ", 1) + ": " + value + "\n"
+	}
+	return fileWith(t, text)
+}
+
+func foundingFive(t *testing.T, key, value string) Amendment {
+	first := founding(t)
+	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora", "erin")
+	first.Session = templateWith(t, key, value)
+	return first
+}
+
+// weakening has values of each safeguard, from strong to weak. The empty one is the default.
+var weakening = map[string][]string{
+	"threshold": {"", "1"}, "key_bits": {"3072", ""}, "randomizer": {"full", ""}, "method": {"flow", ""},
+	"alert_share": {"2%", "0.03", ""}, "open_share": {"0.2", "0.3", ""}, "max_runs": {"1", "2", ""},
+	"max_accounts": {"9", "10", ""}, "max_edges": {"9", ""}, "noise": {"0.1", "0.05", ""},
+	"min_amount": {"10", "9", ""}, "min_sources": {"3", "2", ""}, "mismatch": {"fail", ""},
+	"disclosure.max_single_source": {"0", "1", ""}, "max_unmatched": {"0", "0.2", ""},
+	"leave_out": {"[fee, wage]", "[fee]", ""}, "grace": {"1h", "", "1s"},
+	"deadline": {"20d after MONTH", "90d after MONTH", ""},
+}
+
+func TestEveryParameterIsClassified(t *testing.T) {
+	m := schema.PropagateManifest{Version: schema.ManifestVersion3}
+	classes := safeguards(m, m)
+	for ; m.Protocol() != 0; m.Version++ {
+		if len(m.Fields()) != len(classes) {
+			t.Errorf("version %d has %d parameters, and %d are classified", m.Version, len(m.Fields()), len(classes))
+		}
+		for _, f := range m.Fields() {
+			class, found := classes[f.Name]
+			if !found || class.effect != "" && weakening[f.Name] == nil {
+				t.Errorf("classify %s in safeguards, and add it to weakening if it protects a bank", f.Name)
+			}
+		}
+	}
+}
+
+func TestReviewWarnsOfWeakerParameters(t *testing.T) {
+	alice := Review{Self: testPublic(t, "alice", Member)}
+	for key, values := range weakening {
+		for i, old := range values {
+			for j, value := range values {
+				if i != j+1 && j != i+1 {
+					continue
+				}
+				first := foundingFive(t, key, old)
+				got := reviewed(t, alice, 1, first,
+					Amendment{From: "2030-07", Session: templateWith(t, key, value)},
+					Amendment{From: "2030-08", Codes: fileWith(t, invitedCodes+"  DORANL2A: dora\n")},
+					Amendment{From: "2030-09", Session: first.Session})
+				want := ""
+				if j > i {
+					want = key + " 2030-07..2030-08"
+				}
+				if got != want {
+					t.Errorf("%s from %q to %q: %q, want %q", key, old, value, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestReviewWarnsOfOtherTerms(t *testing.T) {
+	alice := Review{Self: testPublic(t, "alice", Member)}
+	members := func(names string) Amendment {
+		return Amendment{From: "2030-07", Consortium: consortiumWith(t, strings.Fields(names)...),
+			Codes: fileWith(t, "version: 1\n")}
+	}
+	ca, _ := authority(t, "second")
+	three, five := founding(t), foundingFive(t, "", "")
+	low := founding(t)
+	low.Session = templateWith(t, "threshold", "1")
+	for i, c := range []struct {
+		first, change Amendment
+		want          string
+	}{
+		{five, members("alice bob charlie dora"), "threshold 2030-07.."},
+		{low, members("alice bob charlie dora erin"), "threshold 2030-07.., members 2030-07.."},
+		{three, members("alice bob charlie dora"), ""},
+		{three, members("alice bob charly"), "members 2030-07.."},
+		{three, members("bob charlie dora"), "members 2030-07.."},
+		{three, listing(t, "2030-07", rekeyed(t, testPublic(t, "bob", Member), "other")), "keys 2030-07.."},
+		{three, listing(t, "2030-07", testPublic(t, "audrey", Auditor)), "auditor 2030-07.."},
+		{three, Amendment{From: "2030-05", Session: templateNamed(t, "again")}, "session 2030-05.."},
+		{three, Amendment{From: "2030-06", Session: templateNamed(t, "new")}, ""},
+		{three, Amendment{From: "2030-07", Codes: fileWith(t, "version: 1\nbanks: {BOBBDEFF: charlie}\n")},
+			"codes 2030-07.."},
+		{three, Amendment{Log: "OTHER"}, "log .."},
+		{three, Amendment{CA: "none"}, "ca .."},
+		{three, Amendment{CA: fileWith(t, ca)}, "ca .."},
+		{three, Amendment{Servers: []string{"tls://new.example.com:4222"}}, ""},
+	} {
+		if got := reviewed(t, alice, 1, c.first, c.change); got != c.want {
+			t.Errorf("case %d: %q, want %q", i, got, c.want)
+		}
+		if got := reviewed(t, alice, 2, c.first, c.change); got != "" {
+			t.Errorf("case %d, once accepted: %q", i, got)
+		}
+	}
+	for want, editions := range map[string][]Amendment{
+		"":                   {five},
+		"key_bits ..":        {foundingFive(t, "key_bits", "1024")},
+		"threshold ..":       {foundingFive(t, "threshold", "1")},
+		"max_runs 2030-07..": {foundingFive(t, "max_runs", "1"), {From: "2030-07", Session: five.Session}},
+	} {
+		if got := reviewed(t, alice, 0, editions...); got != want {
+			t.Errorf("a first join: %q, want %q", got, want)
+		}
+	}
+}
+
+func TestInvitationThresholds(t *testing.T) {
+	first := foundingFive(t, "threshold", "1")
+	five := first.Consortium.Roster().Names()
+	v := amended(t, first, Amendment{From: "2030-01", Session: templateWith(t, "", "")},
+		Amendment{From: "2030-02", Log: "OTHER"},
+		Amendment{From: "2030-04", Consortium: consortiumWith(t, five[:4]...)})
+	want := []MonthlyThreshold{
+		{Months{"", "2029-12"}, 1, five}, {Months{"2030-01", "2030-03"}, 2, five}, {Months{"2030-04", ""}, 1, five[:4]},
+	}
+	if got := v.Thresholds(); !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}
+
+func TestLoadInvitation(t *testing.T) {
+	v := amended(t, founding(t))
+	digest, file := v.Digest(), fileWith(t, string(v.Marshal()))
+	for given, right := range map[string]bool{
+		v.Fingerprint(): true, digest: true, strings.ToUpper(digest) + "\r\n": true,
+		strings.ReplaceAll(digest, "-", "\u00a0–"): true, strings.ReplaceAll(digest, "-", ""): true,
+		"": false, digest[:8]: false, digest[:53]: false, digest + "00": false, digest + "x": false,
+		digest[:63] + "00000000": false,
+	} {
+		if _, err := LoadInvitation(file, given); (err == nil) != right {
+			t.Errorf("%q: %v", given, err)
+		}
+	}
+	padded, err := LoadInvitation(fileWith(t, strings.ReplaceAll(string(v.Marshal()), "\n", " \t\r\n")), digest)
+	if err != nil || padded.Digest() != digest {
+		t.Errorf("with trailing spaces: %v", err)
+	}
+	_, err = LoadInvitation(fileWith(t, string(v.Marshal())+"-- session.yaml --\n[\n"), digest)
+	wantError(t, err, "fingerprint") // and not the syntax
+}
