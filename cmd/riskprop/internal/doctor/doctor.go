@@ -4,6 +4,7 @@
 //
 //   - doctor.go runs the checks and writes their findings.
 //   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
+//   - consortium.go states the fingerprint, the thresholds, and months with other keys.
 //   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
@@ -69,6 +70,11 @@ type Report struct {
 	Findings []finding   `json:"findings"`
 	Failed   int         `json:"failed"`
 	Warnings int         `json:"warnings"`
+
+	// These are set only for an invitation.
+	Fingerprint string                    `json:"fingerprint,omitempty"`
+	Digest      string                    `json:"digest,omitempty"`
+	Thresholds  []config.MonthlyThreshold `json:"thresholds,omitempty"`
 }
 
 // checker runs the checks of one party. Its last fields are nil until a check has found them in
@@ -121,6 +127,7 @@ func (c *checker) checkAll(ctx context.Context) {
 	c.checkIdentity(ctx)
 	if c.id != nil {
 		defer c.id.Wipe()
+		c.checkOtherKeys()
 	}
 	if c.id == nil || c.id.Role == config.Member {
 		c.checkData()

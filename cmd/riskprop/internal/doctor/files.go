@@ -33,23 +33,6 @@ func (c *checker) checkConfiguration() bool {
 	return true
 }
 
-// checkConsortium reads the file on which all parties have agreed.
-func (c *checker) checkConsortium() {
-	consortium, err := config.Load(c.party.Consortium, config.ParseConsortium)
-	if err != nil {
-		c.report("consortium", "get the file from another party: it is the same for all", err)
-		return
-	}
-	c.consortium, c.roster = consortium, consortium.Roster()
-	fingerprint := consortium.Fingerprint()
-	if v := c.party.Invitation; v != nil {
-		fingerprint = v.Fingerprint()
-	}
-	c.ok("consortium", "%s: any %d of the members %s can open scores; "+
-		"the fingerprint %s must be the same at all parties",
-		c.party.Consortium, consortium.Threshold+1, human.List(c.roster.Names()), fingerprint)
-}
-
 // checkIdentity reads the identity, and the passphrase file if there is one. It compares the keys
 // with those that the consortium lists.
 func (c *checker) checkIdentity(ctx context.Context) {

@@ -39,7 +39,13 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 			return err
 		}
 		u.Answer("%s", agreed.Fingerprint())
-		return reportConsortium(u, agreed)
+		threshold := agreed.Threshold
+		v, err := config.Load(c.Files[0], config.ParseInvitation)
+		if err == nil { // its template may set another
+			all := v.Thresholds()
+			threshold = all[len(all)-1].Threshold
+		}
+		return reportConsortium(u, agreed, threshold)
 	}
 	agreed, err := combine(c.Files, *cmp.Or(c.Threshold, new(0)))
 	if err != nil {
@@ -49,13 +55,13 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 	u.Note("fingerprint: %s", agreed.Fingerprint())
 	u.Note("every party compares it with the others by telephone (riskprop consortium --fingerprint FILE), " +
 		"before it uses the file")
-	return reportConsortium(u, agreed)
+	return reportConsortium(u, agreed, agreed.Threshold)
 }
 
-func reportConsortium(u *ui.UI, c *config.Consortium) error {
+func reportConsortium(u *ui.UI, c *config.Consortium, threshold int) error {
 	return u.Report(map[string]any{
 		"fingerprint": c.Fingerprint(),
-		"threshold":   c.Threshold,
+		"threshold":   threshold,
 		"members":     c.Roster().Names(),
 		"yaml":        string(c.Marshal()),
 	})

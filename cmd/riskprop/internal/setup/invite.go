@@ -54,6 +54,11 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return fmt.Errorf("%s is the configuration of %s: only the operator, %s, invites", o.Config, p.Name, operator)
 	}
 	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	for _, earlier := range a.Earlier { // the operator has chosen these files itself
+		if former, found := earlier.Find(p.Name); found {
+			j.former = append(j.former, former)
+		}
+	}
 	if err := j.review(ctx); err != nil {
 		return err
 	}
@@ -73,8 +78,8 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 			return err
 		}
 	}
-	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the fingerprint another way, "+
-		"such as by telephone:", j.report.Invitation)
+	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the full digest or this "+
+		"fingerprint another way, such as by telephone:", j.report.Invitation)
 	u.Answer("%s", v.Fingerprint())
 	if p.Invitation != nil && p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint() {
 		u.Say("The parties have changed: give the servers the accounts.conf that --accounts writes, " +

@@ -14,40 +14,47 @@ import (
 	"slices"
 	"strings"
 	"text/template"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
+	"riskprop/party/human"
 )
 
 // JoinOptions are those of the command join.
 type JoinOptions struct {
-	File        string `arg:"" help:"The invitation, as the operator has sent it."`
-	Fingerprint string `required:"" placeholder:"F" help:"Its fingerprint, which you have been told another way."`
-	Config      string `default:"config.yaml" placeholder:"FILE" help:"The party's configuration (default: ${default})."`
-	DryRun      bool   `help:"Show what would change, and write nothing."`
+	File        string   `arg:"" help:"The invitation, as the operator has sent it."`
+	Fingerprint string   `required:"" placeholder:"F" help:"Its fingerprint or full digest, told another way."`
+	Config      string   `default:"config.yaml" placeholder:"FILE" help:"The party's configuration (default: ${default})."`
+	Former      []string `sep:"none" placeholder:"FILE" help:"Public file of a former identity of this party."`
+	DryRun      bool     `help:"Show what would change, and write nothing."`
 	ui.Format
 }
 
 // Run checks an invitation, and makes it the party's.
 func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
-	v, err := config.Load(o.File, config.ParseInvitation)
+	v, err := config.LoadInvitation(o.File, o.Fingerprint)
 	if err != nil {
-		return fmt.Errorf("%w (if the file was changed on its way, get it again as an attachment)", err)
-	}
-	digits := strings.NewReplacer("-", "", " ", "")
-	if !strings.EqualFold(digits.Replace(o.Fingerprint), digits.Replace(v.Fingerprint())) {
-		// The error does not show the right one, which would only be copied.
-		return fmt.Errorf("%s does not have this fingerprint: check its 32 digits with the operator, "+
-			"and if they are right, do not use the file", o.File)
+		return err
 	}
 	p, err := loadParty(o.Config)
 	if err != nil {
 		return err
 	}
 	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	for _, file := range o.Former {
+		former, err := config.Load(file, config.ParsePublic)
+		if err != nil {
+			return err
+		}
+		if former.Name != p.Name {
+			return fmt.Errorf("%s is the public file of %s: give --former one of %s", file, former.Name, p.Name)
+		}
+		j.former = append(j.former, former)
+	}
 	if err := j.review(ctx); err != nil {
 		return fmt.Errorf("%s: %w", o.File, err)
 	}
@@ -80,6 +87,7 @@ type joining struct {
 	file       string // its configuration
 	party      *config.Party
 	invitation *config.Invitation
+	former     []config.Public // earlier identities for which the party vouches
 	role       config.Role
 	report     joinReport
 }
@@ -91,9 +99,13 @@ type joinReport struct {
 	Changes     []string `json:"changes"`
 	Config      string   `json:"config"`
 	Invitation  string   `json:"invitation,omitempty"` // the file to send
+
+	Digest     string                    `json:"digest"`
+	Thresholds []config.MonthlyThreshold `json:"thresholds"`
+	Warnings   []config.TermWarning      `json:"warnings"`
 }
 
-// review shows the changes, if the invitation continues the party's and lists its keys.
+// review shows the changes, the thresholds and what gets weaker, unless the invitation is refused.
 func (j *joining) review(ctx context.Context) error {
 	changes, err := j.invitation.Changes(j.party.Invitation)
 	if err != nil {
@@ -104,25 +116,31 @@ func (j *joining) review(ctx context.Context) error {
 		return err
 	}
 	defer id.Wipe()
-	consortium := j.invitation.Consortium()
-	var listed config.Public
-	for _, c := range consortium.All() { // a bank that is leaving is only in a former one
-		if p, found := c.Find(j.party.Name); found {
-			listed = p
-			break
-		}
+	if id.Name != j.party.Name {
+		return fmt.Errorf("%s is the identity of %s, not of %s: name the right file in %s",
+			j.party.Identity, id.Name, j.party.Name, j.file)
 	}
-	if listed != id.Public() {
-		return fmt.Errorf("the invitation does not list %s with the keys of %s: "+
-			"the operator must invite with the public file of that identity", j.party.Name, j.party.Identity)
+	v := j.invitation
+	review := config.Review{Self: id.Public(), Former: j.former, Accepted: j.party.Invitation, Now: time.Now()}
+	warnings, err := review.Check(v)
+	if err != nil {
+		return err
 	}
 	j.role = id.Role
-	j.report = joinReport{Fingerprint: j.invitation.Fingerprint(), Members: consortium.Roster().Names(),
-		Changes: append([]string{}, changes...), Config: j.file}
+	j.report = joinReport{Fingerprint: v.Fingerprint(), Digest: v.Digest(), Members: v.Consortium().Roster().Names(),
+		Changes: append([]string{}, changes...), Thresholds: v.Thresholds(), Warnings: warnings, Config: j.file}
 	if changes == nil {
 		changes = []string{"Nothing changes."}
 	}
 	j.Say("%s", strings.Join(changes, "\n"))
+	for _, t := range j.report.Thresholds {
+		j.Say("%s, any %d of the members %s can decrypt together.",
+			human.Capitalize(t.Phrase()), t.Threshold+1, human.List(t.Members))
+	}
+	for _, w := range warnings {
+		j.Warn("%s, %s", w.Phrase(), w.Detail)
+	}
+	j.Say("The full digest is %s.", v.Digest())
 	return nil
 }
 

@@ -1,0 +1,69 @@
+package doctor
+
+import (
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// checkConsortium reads the file on which all parties have agreed.
+func (c *checker) checkConsortium() {
+	path := c.party.Consortium
+	consortium, err := config.Load(path, config.ParseConsortium)
+	if err != nil {
+		c.report("consortium", "get the file from another party: it is the same for all", err)
+		return
+	}
+	c.consortium, c.roster = consortium, consortium.Roster()
+	v, err := config.Load(path, config.ParseInvitation) // the key consortium may name one too
+	if err != nil {
+		c.describeConsortium()
+		return
+	}
+	c.Fingerprint, c.Digest = v.Fingerprint(), v.Digest()
+	c.Thresholds = v.Thresholds()
+	c.ok("consortium", "%s: the fingerprint %s, or better the full digest %s, must be the same at all parties",
+		path, c.Fingerprint, c.Digest)
+	for _, t := range c.Thresholds {
+		c.ok("threshold", "%s, any %d of the members %s can open scores",
+			t.Phrase(), t.Threshold+1, human.List(t.Members))
+	}
+}
+
+// describeConsortium reports on a consortium file, whose threshold is only a default.
+func (c *checker) describeConsortium() {
+	threshold, caveat := c.sessionThreshold(), ""
+	if threshold == 0 {
+		threshold, caveat = c.consortium.Threshold, "; the session that generates a key can set another threshold"
+	}
+	c.ok("consortium", "%s: any %d of the members %s can open scores; "+
+		"the fingerprint %s must be the same at all parties%s",
+		c.party.Consortium, threshold+1, human.List(c.roster.Names()), c.consortium.Fingerprint(), caveat)
+}
+
+// sessionThreshold returns the threshold of the session's key, or 0 if no session file tells it.
+func (c *checker) sessionThreshold() int {
+	session, err := config.LoadSession(c.session)
+	if err != nil || session.Kind != schema.Propagate { // checkData reports that
+		return 0
+	}
+	manifest, _ := session.PropagateManifest(c.consortium, [32]byte{}) // zero after an error
+	return int(manifest.Threshold)
+}
+
+// checkOtherKeys names the months in which the accepted invitation gives the party other keys.
+func (c *checker) checkOtherKeys() {
+	if c.party.Invitation == nil {
+		return
+	}
+	for _, months := range c.party.Invitation.OtherKeys(c.id.Public()) {
+		const text = "%s, the invitation lists %s with other keys: unless they are those of a former identity, " +
+			"tell the other members"
+		if months.Over(c.now()) {
+			c.unknown("own keys", text, months.Phrase(), c.Name)
+		} else {
+			c.warn("own keys", "ask the operator to invite for these months with the present public file",
+				text, months.Phrase(), c.Name)
+		}
+	}
+}
