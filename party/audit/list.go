@@ -88,16 +88,16 @@ func (a *audit) list(ctx context.Context, log *source, since time.Time) (list []
 func allSessions(
 	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
 ) (sessions []party.Session, others []string, err error) {
+	var rosters []*schema.Roster
+	for _, one := range c.All() {
+		rosters = append(rosters, one.Roster())
+	}
 	known := make(map[party.Session]bool)
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		if r.Time.Before(since) {
 			return nil
 		}
-		for _, one := range c.All() {
-			event, err := schema.Open(r.Subject, r.Data, one.Roster())
-			if err != nil {
-				continue
-			}
+		if event, err := schema.OpenAny(r.Subject, r.Data, rosters); err == nil {
 			session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session}
 			if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
 				known[session] = true

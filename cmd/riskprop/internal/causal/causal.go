@@ -77,12 +77,9 @@ func (o *Order) Add(r bus.Record) bool {
 		}
 		o.last[slot.From] = len(o.heads)
 	}
-	for _, roster := range o.rosters {
-		if event, err := schema.Open(r.Subject, r.Data, roster); err == nil {
-			h.id = roundID{schema.Prefix(event.Slot.Session, event.Slot.Proto), event.Head.Transcript}
-			o.join(h.id, event)
-			break
-		}
+	if event, err := schema.OpenAny(r.Subject, r.Data, o.rosters); err == nil {
+		h.id = roundID{schema.Prefix(event.Slot.Session, event.Slot.Proto), event.Head.Transcript}
+		o.join(h.id, event)
 	}
 	o.heads = append(o.heads, h)
 	return true

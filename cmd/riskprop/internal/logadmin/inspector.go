@@ -191,7 +191,7 @@ func (x *inspector) head(r bus.Record) {
 		x.harmless++
 		x.problem("the common stream lacks %s, and perhaps more: riskprop log watch or a restore adds them", r.Subject)
 	}
-	event, err := x.open(r)
+	event, err := schema.OpenAny(r.Subject, r.Data, x.rosters)
 	if err != nil {
 		x.unfit++
 		return
@@ -209,16 +209,6 @@ func (x *inspector) head(r bus.Record) {
 			x.witnesses[ref.To] = r.Subject
 		}
 	}
-}
-
-// open opens a head with the keys of the consortium that has written it.
-func (x *inspector) open(r bus.Record) (event schema.Event, err error) {
-	for _, roster := range x.rosters {
-		if event, err = schema.Open(r.Subject, r.Data, roster); err == nil {
-			return event, nil
-		}
-	}
-	return event, err
 }
 
 // completeHeads reports how many heads of a member fit no consortium. Those are no damage: a member
