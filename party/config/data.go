@@ -14,6 +14,7 @@ import (
 // DataDir returns the folder with the member's data for a propagation: Data, with the session's
 // month for the word MONTH. That month is covers if it is one, such as 2026-11, and otherwise the
 // one in the session's id. Both are signed, so an audit finds the folder that the party has read.
+// If the month was repeated, that is FOLDER.SESSION, to which monthly has moved it.
 func (p *Party) DataDir(m schema.PropagateManifest) (string, error) {
 	parts := p.splitData()
 	month := Month(m)
@@ -21,7 +22,12 @@ func (p *Party) DataDir(m schema.PropagateManifest) (string, error) {
 		return "", fmt.Errorf("data is %s, and the session %s has no month: "+
 			"give its file a line such as covers: 2026-11, or name a folder without %s", p.Data, m.Session, monthly)
 	}
-	return strings.Join(parts, month), nil
+	dir := strings.Join(parts, month)
+	kept := filepath.Clean(dir) + "." + m.Session
+	if len(parts) > 1 && schema.ValidateSession(m.Session) == nil && exists(kept) {
+		return kept, nil
+	}
+	return dir, nil
 }
 
 // LatestDataDir is [Party.DataDir] without a session: it takes the latest month that has a folder.
