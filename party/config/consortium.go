@@ -23,6 +23,9 @@ type Consortium struct {
 
 	// Former has one consortium for each other roster of an invitation, the newest first.
 	Former []*Consortium
+
+	// Invitation is the one that [ParseConsortium] was given, or nil.
+	Invitation *Invitation
 }
 
 // NewConsortium makes a consortium of the public files of all parties, in any order: 3 to 31
@@ -141,7 +144,9 @@ func ParseConsortium(file string, data []byte) (*Consortium, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.Consortium(), nil
+	c := v.Consortium()
+	c.Invitation = v
+	return c, nil
 }
 
 func parseConsortium(file string, data []byte) (*Consortium, error) {

@@ -12,6 +12,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	defer closeLog()
-	r := &run{Options: o, client: c, log: log, partTimeout: partTimeout,
+	r := &run{Options: o, client: c, log: client.Reader(log), partTimeout: partTimeout,
 		screen: watch.Screen{UI: u, Logger: logger, All: o.All, Outage: log.Outage, Now: time.Now}}
 	if !o.Watch || !u.Live() { // on a terminal the table reports outages
 		defer c.ReportOutages(ctx, log.Outage)()
@@ -77,7 +78,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		s, err = r.find(ctx, id)
 	}
 	if err != nil {
-		return err
+		return cmp.Or(c.CheckLag(ctx, log, o.IgnoreLag, id), err) // lagging heads can hide a session
 	}
 	sessions := []string{id}
 	if s.Propagate.KeySession != "" {

@@ -1,0 +1,128 @@
+package client
+
+import (
+	"crypto/rand"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// letters has an identity for each letter. A capital is the same name with other keys.
+type letters struct {
+	*testing.T
+	identities map[rune]*config.Identity
+}
+
+func (l letters) check(err error) {
+	l.Helper()
+	if err != nil {
+		l.Fatal(err)
+	}
+}
+
+func (l letters) identity(letter rune, role config.Role) *config.Identity {
+	if l.identities[letter] == nil {
+		id, err := config.NewIdentity(strings.ToLower(string(letter)), role, rand.Reader)
+		l.check(err)
+		l.identities[letter] = id
+	}
+	return l.identities[letter]
+}
+
+func (l letters) consortium(members string) *config.Consortium {
+	publics := []config.Public{l.identity('o', config.Operator).Public()}
+	for _, letter := range members {
+		publics = append(publics, l.identity(letter, config.Member).Public())
+	}
+	c, err := config.NewConsortium(publics, 0)
+	l.check(err)
+	return c
+}
+
+// invite returns the consortium of an invitation with editions such as "2025-01:abc".
+func (l letters) invite(editions ...string) *config.Consortium {
+	template := filepath.Join(l.TempDir(), "template.yaml")
+	l.check(os.WriteFile(template, []byte("version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
+		"periods: 1\niterations: 1\ndelta: 0.8\ncovers: MONTH\n"), 0o600))
+	v := new(config.Invitation)
+	for _, edition := range editions {
+		month, members, _ := strings.Cut(edition, ":")
+		var err error
+		v, err = v.Amend(config.Amendment{From: month, Consortium: l.consortium(members), Session: template,
+			Servers: []string{"nats://127.0.0.1:1"}})
+		l.check(err)
+	}
+	c, err := config.ParseConsortium("invitation.txt", v.Marshal())
+	l.check(err)
+	return c
+}
+
+// begin writes first heads: with "ab:abc", a and b sign the roster abc.
+func (l letters) begin(log bus.Log, session, heads string) {
+	for group := range strings.FieldsSeq(heads) {
+		signers, members, _ := strings.Cut(group, ":")
+		for _, letter := range signers {
+			id, err := l.identity(letter, config.Member).Party()
+			l.check(err)
+			slot := schema.Slot{Session: session, Proto: schema.Propagate, To: schema.All, From: id.Public().Name,
+				Part: schema.HeadPart}
+			head, err := id.SignNote(l.consortium(members).Roster(), slot,
+				schema.Head{Protocol: schema.Protocol6, Parts: []schema.Ref{schema.NewRef(schema.All, []byte("x"))}})
+			l.check(err)
+			l.check(log.Append(l.Context(), slot.Subject(), head))
+		}
+	}
+}
+
+func TestConsortiumOf(t *testing.T) {
+	l := letters{t, make(map[rune]*config.Identity)}
+	known := l.invite("2025-01:abc", "2025-02:abcdefg", "2025-03:aBc", "2025-04:def")
+	for name, c := range map[string]struct{ session, heads, want string }{
+		"not begun":                       {"run-2025-01", "", "abc"},
+		"not begun, without a month":      {"trial", "", "def"},
+		"a former roster":                 {"trial", "ab:abc", "abc"},
+		"new keys":                        {"trial", "a:aBc", "aBc"},
+		"another roster than invited":     {"run-2025-03", "ab:abc", "abc"},
+		"more newcomers than members":     {"trial", "abc:abc defg:abcdefg", "abc"},
+		"newcomers sign first":            {"trial", "defg:abcdefg abc:abc", "abc"},
+		"a whole roster signs afterwards": {"trial", "abc:abc def:def", "abc"},
+		"newcomers before the beginning":  {"run-2025-01", "de:abcdefg", "abc"},
+		"newcomers in the first round":    {"run-2025-01", "de:abcdefg a:abc", "abc"},
+		"a retired key":                   {"run-2025-03", "b:abc a:aBc", "aBc"},
+		"forged heads":                    {"run-2025-01", "ABC:ABC", "abc"},
+		"a roster that nobody invited":    {"run-2025-01", "abd:abd", "abc"},
+	} {
+		log := mem.NewStore().Open(nil)
+		l.begin(log, c.session, c.heads)
+		got, err := ConsortiumOf(t.Context(), log, known, c.session)
+		l.check(err)
+		if got.Fingerprint() != l.consortium(c.want).Fingerprint() {
+			t.Errorf("%s: %v, want %s", name, got.Roster().Names(), c.want)
+		}
+	}
+}
+
+// A reader sends no request for a member without heads, and finds the first one when it comes.
+func TestReader(t *testing.T) {
+	l := letters{t, make(map[rune]*config.Identity)}
+	store := mem.NewStore()
+	asked := false
+	log := Reader(store.Open(func(step mem.Step) error {
+		asked = asked || step.Op == mem.Get
+		return nil
+	}))
+	const head = "risk.trial.propagate.0.all.a.head"
+	if _, err := log.Get(t.Context(), head); !errors.Is(err, bus.ErrNone) || asked {
+		t.Errorf("%v, asked: %t", err, asked)
+	}
+	l.begin(store.Open(nil), "trial", "a:abc")
+	_, err := log.Get(t.Context(), head)
+	l.check(err)
+}

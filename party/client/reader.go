@@ -1,0 +1,50 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"riskprop/bus"
+	"riskprop/schema"
+)
+
+// Reader returns a log for reading the sessions of any roster. A log has no streams for members
+// that left before it began or that joined after it ended, and a request to a missing stream times
+// out. So Get asks for a first head only once the common stream has one of the same sender.
+func Reader(log bus.Log) bus.Log { return &reader{Log: log} }
+
+type reader struct {
+	bus.Log
+	senders sync.Map // the names of those with a first head in the common stream
+}
+
+// Window implements bus.Remote.
+func (r *reader) Window() (reads, writes int) { return bus.Window(r.Log) }
+
+// Get implements bus.Log.
+func (r *reader) Get(ctx context.Context, subject string) ([]byte, error) {
+	slot, err := schema.ParseSubject(subject)
+	if err != nil || !bus.Match(schema.FirstHeads, subject) || r.knows(slot.From) {
+		return r.Log.Get(ctx, subject)
+	}
+	if err := bus.ReadAll(ctx, r.Log, 0, schema.FirstHeads, r.note); err != nil {
+		return nil, err
+	}
+	if !r.knows(slot.From) {
+		return nil, fmt.Errorf("get %s: %w", subject, bus.ErrNone)
+	}
+	return r.Log.Get(ctx, subject)
+}
+
+func (r *reader) knows(sender string) bool {
+	_, known := r.senders.Load(sender)
+	return known
+}
+
+func (r *reader) note(head bus.Record) error {
+	if slot, err := schema.ParseSubject(head.Subject); err == nil {
+		r.senders.Store(slot.From, true)
+	}
+	return nil
+}
