@@ -19,6 +19,7 @@ package evidence
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -101,43 +102,50 @@ func checkKind(path string) error {
 	return nil
 }
 
-// readDocuments reads what the file says of itself.
+// readDocuments reads what the file says of itself. Unless the file is of another version,
+// an error wraps [archive.ErrDamaged].
 func (f *File) readDocuments() error {
-	text := f.Log.Document(contentsFile)
-	if text == nil || f.Log.Document(consortiumFile) == nil {
-		return fmt.Errorf("%w: it has no %s or no %s: use one from riskprop audit export",
-			ErrOther, contentsFile, consortiumFile)
+	text, consortium := f.Log.Document(contentsFile), f.Log.Document(consortiumFile)
+	if text == nil || consortium == nil {
+		return fmt.Errorf("it has no %s or no %s; %w", contentsFile, consortiumFile, archive.ErrDamaged)
 	}
-	if err := json.Unmarshal(text, &f.Contents); err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
-	}
-	if f.Version != version || !schema.Speaks(f.Protocol) {
+	err := json.Unmarshal(text, &f.Contents)
+	if f.Version > version || f.Protocol > 0 && !schema.Speaks(f.Protocol) {
 		return fmt.Errorf("%w: it has version %d and protocol %d, "+
 			"and this program reads version %d and protocols %d to %d: use riskprop %s, which has written it",
 			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol6, schema.Version(f.Software))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(new(Contents)); err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
+	if err := cmp.Or(err, decoder.Decode(new(Contents)), f.validate()); err != nil {
+		return fmt.Errorf("%s: %w; %w", contentsFile, err, archive.ErrDamaged)
 	}
-	if err := schema.ValidateName(f.Reader); err != nil {
-		return fmt.Errorf("%w: %s: reader: %w", ErrOther, contentsFile, err)
+	f.Consortium, err = config.ParseConsortium(consortiumFile, consortium)
+	if err != nil {
+		return fmt.Errorf("%w; %w", err, archive.ErrDamaged)
 	}
-	if len(f.Sessions) > maxSessions {
-		return fmt.Errorf("%w: %s: it has %d sessions, and %d are possible",
-			ErrOther, contentsFile, len(f.Sessions), maxSessions)
+	return nil
+}
+
+// validate returns an error unless Write can have written the contents.
+func (c Contents) validate() error {
+	if c.Version < 1 || c.Protocol < 1 {
+		return errors.New("it has no version or no protocol")
 	}
-	for i, name := range f.Sessions {
-		if slices.Contains(f.Sessions[:i], name) {
-			return fmt.Errorf("%w: %s: the session %s is there twice", ErrOther, contentsFile, name.Session)
+	if err := schema.ValidateName(c.Reader); err != nil {
+		return fmt.Errorf("reader: %w", err)
+	}
+	if len(c.Sessions) > maxSessions {
+		return fmt.Errorf("it has %d sessions, and %d are possible", len(c.Sessions), maxSessions)
+	}
+	for i, name := range c.Sessions {
+		if slices.Contains(c.Sessions[:i], name) {
+			return fmt.Errorf("the session %s is there twice", name.Session)
 		}
 		slot := schema.Slot{Session: name.Session, Proto: name.Protocol, To: schema.All, From: "x"}
 		if err := slot.Validate(); err != nil {
-			return fmt.Errorf("%w: %s: %w", ErrOther, contentsFile, err)
+			return err
 		}
 	}
-	var err error
-	f.Consortium, err = config.ParseConsortium(consortiumFile, f.Log.Document(consortiumFile))
-	return err
+	return nil
 }
