@@ -69,6 +69,9 @@ type Options struct {
 	Data   string // folder with that member's data; empty: that of Config
 	Scores string // file to compare with the scores of that replay
 
+	// Identity is the file of the identity that the member had in the session; empty: that of Config.
+	Identity string
+
 	Follow  bool // wait for a session on the log to begin and end
 	Digests bool // fill in Report.Files, which reads each file once more
 
@@ -99,6 +102,8 @@ func (o Options) Validate() error {
 		return errors.New("choose --as or --grant")
 	case o.As != "" && o.Config == "":
 		return errors.New("--as needs the member's configuration under --config")
+	case o.Identity != "" && o.As == "":
+		return errors.New("--identity needs --as")
 	case o.Grant != "" && o.Data == "":
 		return errors.New("--grant needs the member's data under --data")
 	case !bank && (o.Data != "" || o.Scores != ""):
@@ -148,7 +153,7 @@ func (r *Report) err() error {
 // is replayed.
 type audit struct {
 	Options
-	client      *client.Client // nil unless an identity is needed
+	client      *client.Client // nil unless a log is read
 	replays     zerolog.Logger // logs ignored records only with --verbose: the report lists them
 	now         func() time.Time
 	partTimeout time.Duration
@@ -192,8 +197,6 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 	r := &Report{
 		Version: reportVersion, Reader: first.reader, Software: config.Build(), Protocol: schema.Protocol,
 		Now: a.now().UTC(), live: len(a.Files) == 0,
-		Consortium: Consortium{first.consortium.Fingerprint(), first.compared,
-			first.consortium.Roster().Names(), first.consortium.Threshold},
 	}
 	for _, s := range a.sources {
 		r.Source = strings.TrimPrefix(r.Source+", "+s.name, ", ")
@@ -217,6 +220,7 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 				return nil, err
 			}
 			r.Sessions = append(r.Sessions, one)
+			r.addConsortium(s, one)
 			r.Protocol = max(r.Protocol, session.Protocol())
 		}
 	}
@@ -285,7 +289,7 @@ func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Descripti
 		return a.follow(ctx, s)
 	}
 	if s.sessions == nil {
-		return session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
+		return s.search(ctx, a.Session)
 	}
 	var found []*session.Description
 	for _, named := range s.sessions {
@@ -296,6 +300,9 @@ func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Descripti
 		if errors.Is(err, bus.ErrNone) {
 			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it",
 				ErrRefuted, s.name, named.ID)
+		}
+		if err == nil {
+			err = a.checkRoster(s, described)
 		}
 		if err != nil {
 			return nil, err

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 type bank struct {
 	name   string
 	member *party.Identity // nil with a grant
+	client *client.Client  // has that identity
 	grant  *config.Grant   // nil with an identity
 	config *config.Party   // says where each session's data are; nil if the folder is given
 	folder string          // of the data
@@ -37,21 +39,42 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 	if a.As == "" {
 		return nil
 	}
-	if err := a.login(ctx, p); err != nil {
-		return err
-	}
-	identity, err := a.client.Member()
+	then := *p
+	then.Identity = cmp.Or(a.Identity, p.Identity)
+	c, err := a.login(ctx, &then)
 	if err != nil {
 		return err
+	}
+	identity, err := c.Identity.Party()
+	if err != nil {
+		return fmt.Errorf("%s: %w", then.Identity, err)
+	}
+	if c.Identity.Name != p.Name {
+		return fmt.Errorf("%s is the identity of %s: name one of %s", then.Identity, c.Identity.Name, p.Name)
 	}
 	if p.Name != a.As {
 		return fmt.Errorf("--as is %s, and %s is the configuration of %s", a.As, a.Config, p.Name)
 	}
-	a.bank = &bank{name: a.As, member: identity, folder: a.Data}
+	a.bank = &bank{name: a.As, member: identity, client: c, folder: a.Data}
 	if a.Data == "" {
 		a.bank.config = p
 	}
 	return a.checkReaders()
+}
+
+// checkIdentity returns an error unless a session's roster has the member with the loaded keys.
+func (b *bank) checkIdentity(s *session.Description) error {
+	self, member := s.Roster.Index(b.name)
+	switch {
+	case !member:
+		return fmt.Errorf("%s was not a member in %s: name one of its sessions under --session", b.name, s.ID)
+	case b.grant != nil && b.grant.Session.Roster.Digest() != s.Roster.Digest():
+		return fmt.Errorf("the grant is for other members or keys than %s had: ask %s for a new one", s.ID, b.name)
+	case b.member != nil && s.Roster.Member(self) != b.member.Public():
+		return fmt.Errorf("%s had other keys in %s than %s has: name the identity of that time under --identity",
+			b.name, s.ID, b.client.Config.Identity)
+	}
+	return nil
 }
 
 // loadGrant loads the grant with which a member's side is replayed, if there is one.
@@ -65,13 +88,27 @@ func (a *audit) loadGrant(ctx context.Context) error {
 			return fmt.Errorf("%s is encrypted: %w", a.Grant, err)
 		}
 		defer clear(secret)
-		grant, err := config.ReadGrant(a.Grant, secret, a.sources[0].consortium.Roster())
+		grant, err := a.readGrant(secret)
 		if err != nil {
 			return err
 		}
 		a.bank = &bank{name: grant.Name, grant: &grant, folder: a.Data}
 	}
 	return a.checkReaders()
+}
+
+// readGrant reads the grant with each roster of the sources, until one fits.
+func (a *audit) readGrant(passphrase []byte) (grant config.Grant, err error) {
+	for i, s := range a.sources {
+		if slices.ContainsFunc(a.sources[:i], s.sameRoster) {
+			continue
+		}
+		grant, err = config.ReadGrant(a.Grant, passphrase, s.consortium.Roster())
+		if err == nil {
+			break
+		}
+	}
+	return grant, err
 }
 
 // checkReaders returns an error if a source lacks what is sealed for the member whose side is replayed.
@@ -87,6 +124,9 @@ func (a *audit) checkReaders() error {
 
 // replayBank replays the member's side of a session.
 func (a *audit) replayBank(ctx context.Context, src *source, s *Session, described *session.Description) error {
+	if err := a.bank.checkIdentity(described); err != nil {
+		return err
+	}
 	a.Hooks.Notify(client.Activity, "replaying %s as %s", s.Session, a.bank.name)
 	b := &Bank{Party: a.bank.name, Granted: a.bank.grant != nil}
 	machine, failure, err := a.runBank(ctx, src, b, described, false)
@@ -244,7 +284,8 @@ func (a *audit) bankMachine(ctx context.Context, src *source, s *session.Descrip
 		if found, err := a.source(s.KeySession()); err == nil {
 			log = found.log
 		}
-		share, err := a.client.KeyShare(ctx, log, s.Propagate.KeySession)
+		a.bank.client.Consortium = src.consortium
+		share, err := a.bank.client.KeyShare(ctx, log, s.Propagate.KeySession)
 		if err != nil {
 			return nil, err
 		}

@@ -15,7 +15,7 @@ const beginEvery = time.Second
 func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, error) {
 	ticks := time.Tick(beginEvery)
 	for told := false; ; told = true {
-		sessions, err := session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
+		sessions, err := s.search(ctx, a.Session)
 		if err != nil {
 			return nil, err
 		}
@@ -35,7 +35,7 @@ func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, 
 			}
 		}
 		if len(sessions) > 0 { // in which others may have announced something since
-			return session.Find(ctx, s.log, s.consortium.Roster(), a.Session)
+			return s.search(ctx, a.Session)
 		}
 		if !told {
 			a.Hooks.Notify(client.Info, "Waiting for the session %s to begin.", a.Session)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/keygen"
@@ -27,7 +29,7 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	if err := a.open(ctx); err != nil {
 		return config.Grant{}, markDamaged(err)
 	}
-	log := a.sources[0]
+	log := a.sourceWith(o.Session)
 	found, err := log.find(ctx, o.Session)
 	if err != nil {
 		return config.Grant{}, err
@@ -44,9 +46,22 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	return grant, err
 }
 
+// sourceWith returns the file that has a session with an id, or else the first source.
+func (a *audit) sourceWith(id string) *source {
+	for _, s := range a.sources {
+		if slices.ContainsFunc(s.sessions, func(one party.Session) bool { return one.ID == id }) {
+			return s
+		}
+	}
+	return a.sources[0]
+}
+
 // grant returns the member's keys for a session. They depend on the data with which the member has taken
 // part, so a replay of the first round must find these first.
 func (a *audit) grant(ctx context.Context, log *source, s *session.Description) (config.Grant, error) {
+	if err := a.bank.checkIdentity(s); err != nil {
+		return config.Grant{}, err
+	}
 	input := keygen.Input(s.Keygen)
 	if s.Proto == schema.Propagate {
 		l, err := a.bank.readLedger(s)

@@ -21,7 +21,8 @@ var reportText string
 func (r *Report) HTML() []byte {
 	return page.Render(reportText, template.FuncMap{
 		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons,
-		"brief": r.brief, "lanes": (*Session).lanes, "turns": turns, "title": (*Session).title,
+		"members": func(s *Session) []string { return s.members },
+		"brief":   r.brief, "lanes": (*Session).lanes, "turns": turns, "title": (*Session).title,
 		"capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
 	}, r)
 }
@@ -73,11 +74,18 @@ type digest struct{ Name, Value, With string }
 
 // comparisons returns the digests to be compared, without repetitions.
 func (r *Report) comparisons() []digest {
+	var list []digest
 	with := "The auditor had the consortium's file, and its fingerprint is the same."
-	if !r.Consortium.Compared {
-		with = "Not compared yet. Ask a member for the fingerprint, by telephone or in person."
+	switch {
+	case r.Invitation != "":
+		list = append(list, digest{"Fingerprint of the invitation", r.Invitation, ofInvitation})
+		with = "The invitation has these members and keys."
+	case !r.Consortium.Compared:
+		with = "Not compared yet. " + notInvitation
 	}
-	list := []digest{{"Fingerprint of the consortium", r.Consortium.Fingerprint, with}}
+	for _, c := range r.consortia() {
+		list = append(list, digest{"Fingerprint of the consortium", c.Fingerprint, with})
+	}
 	for _, f := range r.Files {
 		list = append(list, digest{"SHA-256 of " + f.Name + ", " + human.Size(f.Bytes), f.SHA256,
 			"Any program for SHA-256 gives the same for the same file."})

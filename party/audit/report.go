@@ -28,6 +28,12 @@ type Report struct {
 	Sessions   []*Session `json:"sessions"` // a key generation comes before the propagation that uses its key
 	Answers    []Answer   `json:"answers"`
 
+	// OtherConsortia are those of further sessions, if the files span a change of the consortium.
+	OtherConsortia []Consortium `json:"other_consortia,omitempty"`
+
+	// Invitation is the fingerprint of the invitation with which the keys were compared, if any.
+	Invitation string `json:"invitation,omitempty"`
+
 	live bool // a log was read, which may go on, and not a file
 }
 
@@ -40,7 +46,7 @@ type File struct {
 
 // Consortium is who has signed, and with which keys.
 type Consortium struct {
-	Fingerprint string   `json:"fingerprint"` // to be compared by telephone
+	Fingerprint string   `json:"fingerprint"` // not that of an invitation
 	Compared    bool     `json:"compared"`    // the public file was given, and not only taken from the evidence
 	Members     []string `json:"members"`
 	Threshold   int      `json:"threshold"` // so many members together cannot decrypt; one more can

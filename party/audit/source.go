@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -32,7 +31,9 @@ type source struct {
 	name       string
 	reader     string // who could read it; what is for all can be read by everybody
 	consortium *config.Consortium
-	compared   bool // the consortium is not only what the source says itself
+	known      *config.Consortium // the trusted file, with all its rosters; may be nil
+	stated     *config.Consortium // what a file says itself, if known is set
+	compared   bool               // the consortium is not only what the source says itself
 	log        bus.Log
 	live       *jet.Log                  // nil for a file
 	outage     func() (jet.Outage, bool) // of a log on servers
@@ -48,9 +49,17 @@ func (s *source) has(session party.Session) bool {
 // same reports whether two sessions are the same one, whoever knows its members.
 func same(a, b party.Session) bool { return a.ID == b.ID && a.Proto == b.Proto }
 
-// find returns the sessions with an id, of which there must be one.
+// search returns the sessions with an id, each with the roster that it began with.
+func (s *source) search(ctx context.Context, id string) ([]*session.Description, error) {
+	if err := s.locate(ctx, id); err != nil {
+		return nil, err
+	}
+	return session.Find(ctx, s.log, s.consortium.Roster(), id)
+}
+
+// find is search for an id that must have a session.
 func (s *source) find(ctx context.Context, id string) ([]*session.Description, error) {
-	found, err := session.Find(ctx, s.log, s.consortium.Roster(), id)
+	found, err := s.search(ctx, id)
 	if err == nil && len(found) == 0 {
 		err = errNoSession(id, s.name)
 	}
@@ -90,9 +99,8 @@ func (a *audit) open(ctx context.Context) error {
 		a.partTimeout = partTimeout
 		err = a.dial(ctx, p, known)
 	}
-	if err == nil && a.As != "" { // the session may have a former roster
-		a.client.Consortium = a.sources[0].consortium
-		_, err = a.client.Member()
+	if err == nil {
+		err = a.checkUncompared()
 	}
 	if err != nil {
 		return err
@@ -100,7 +108,7 @@ func (a *audit) open(ctx context.Context) error {
 	return a.loadGrant(ctx)
 }
 
-// openFiles opens all files. They must be of the same members, with the same keys.
+// openFiles opens all files. Each must have a roster of known, unless that is nil.
 func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 	for _, path := range a.Files {
 		a.Hooks.Notify(client.Activity, "reading %s", path)
@@ -110,19 +118,15 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 		}
 		a.closers = append(a.closers, func() { _ = s.log.(io.Closer).Close() }) // it was only read
 		a.sources = append(a.sources, s)
-		expected, whose := a.sources[0].consortium, a.sources[0].name
 		if known != nil {
-			expected = cmp.Or(known.WithRoster(expected.Roster()), known)
-			whose = a.Consortium
-			s.compared = true
+			err = a.trust(s, known)
 		}
-		if s.consortium.Roster().Digest() != expected.Roster().Digest() {
-			return fmt.Errorf("%w: %s is of the consortium %s, and %s has %s: "+
-				"if members or keys have changed since the session, "+
-				"name the consortium's file of that time under --consortium",
-				ErrRefuted, path, s.consortium.Fingerprint(), whose, expected.Fingerprint())
+		if err == nil {
+			err = a.checkCopies(s)
 		}
-		s.consortium = expected // whose operator, auditor and access to the servers may be others
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -162,14 +166,12 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 	if !a.Follow || a.Trace.Follow == nil {
 		a.closers = append(a.closers, a.Hooks.ReportOutages(ctx, log.Outage))
 	}
-	known, err = client.ConsortiumOf(ctx, log, known, a.Session)
-	if err != nil {
-		return err
-	}
-	a.client.Consortium = known
-	a.sources = []*source{{name: "the log " + p.Log, reader: p.Name, consortium: known, compared: true,
-		live: log, log: log, outage: log.Outage}}
-	return nil
+	s := &source{name: "the log " + p.Log, reader: p.Name, known: known, compared: true,
+		live: log, log: client.Reader(log), outage: log.Outage}
+	a.sources = []*source{s}
+	err = s.locate(ctx, a.Session)
+	a.client.Consortium = s.consortium
+	return err
 }
 
 // checkLag verifies that a log on servers delivers all heads of a session.
@@ -181,23 +183,26 @@ func (a *audit) checkLag(ctx context.Context, session string) error {
 	return a.client.CheckLag(ctx, s.live, a.IgnoreLag, session)
 }
 
-// connect connects as the member whose side is replayed, or else with the configuration's identity.
+// connect connects with the configuration's identity. The servers admit no former one.
 func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(), error) {
-	if a.client != nil {
+	if a.bank != nil && a.Identity == "" {
+		a.client = a.bank.client
 		return a.client.Connect(ctx, jet.Config{RetryFor: client.KeyTimeout, Auditor: true})
 	}
-	if err := a.login(ctx, p); err != nil {
+	var err error
+	if a.client, err = a.login(ctx, p); err != nil {
 		return nil, nil, err
 	}
 	return client.Dial(ctx, p, a.client.Identity, a.Hooks.Logger)
 }
 
 // login loads the identity of a configuration.
-func (a *audit) login(ctx context.Context, p *config.Party) (err error) {
-	if a.client, err = client.Open(ctx, p, a.Hooks); err == nil {
-		a.closers = append(a.closers, a.client.Wipe)
+func (a *audit) login(ctx context.Context, p *config.Party) (*client.Client, error) {
+	c, err := client.Open(ctx, p, a.Hooks)
+	if err == nil {
+		a.closers = append(a.closers, c.Wipe)
 	}
-	return err
+	return c, err
 }
 
 // source returns where a session is.

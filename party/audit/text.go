@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"riskprop/party/human"
@@ -36,6 +37,9 @@ func (r *Report) Text(all bool) string {
 		}
 		fmt.Fprintf(&b, "\n  %s\n\n", strings.Join(a.Text, "\n  "))
 	}
+	for _, line := range r.aboutInvitation() {
+		fmt.Fprintf(&b, "%s\n\n", line)
+	}
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
@@ -65,6 +69,19 @@ func (r *Report) notes() []string {
 			list.addf("History of %s: %s", s.Session, s.History)
 		}
 	}
-	return append(list, "Consortium: "+r.Consortium.Fingerprint,
-		"With --all, this answers all questions of an auditor.")
+	for _, c := range r.consortia() {
+		list.addf("Consortium: %s", c.Fingerprint)
+	}
+	return slices.Concat(list, r.aboutInvitation(), texts{"With --all, this answers all questions of an auditor."})
+}
+
+// aboutInvitation says how the consortium's fingerprint relates to the one that the members know.
+func (r *Report) aboutInvitation() texts {
+	switch {
+	case r.Invitation != "":
+		return texts{"Fingerprint of the invitation: " + r.Invitation + ". " + ofInvitation}
+	case !r.Consortium.Compared:
+		return texts{notInvitation}
+	}
+	return nil
 }

@@ -28,9 +28,10 @@ type Options struct {
 	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
 	Session    param.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
 	Follow     bool          `help:"Wait until the session has ended, and show what happens."`
-	Consortium string        `placeholder:"FILE" help:"The consortium's public file, to compare the file's with (default: that of --config)."`
+	Consortium string        `placeholder:"FILE" help:"The invitation or the consortium's public file, which must have the keys of each file (default: that of --config)."`
 
 	As             string `placeholder:"NAME" help:"Replay the side of this member, with its identity and data from --config."`
+	Identity       string `placeholder:"FILE" help:"The identity that the member had in the session, if it has replaced its keys since (default: that of --config)."`
 	Grant          string `placeholder:"FILE" help:"Replay a member's side with a file from riskprop audit grant, and --data."`
 	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the grant from the first line of a file of mode 0600, in place of the terminal."`
 	Data           string `placeholder:"DIR" help:"Folder with the member's accounts and transactions (default: that of --config)."`
@@ -53,6 +54,7 @@ func (o Options) options() verify.Options {
 		Consortium: o.Consortium,
 		IgnoreLag:  o.IgnoreLag,
 		As:         o.As,
+		Identity:   o.Identity,
 		Grant:      o.Grant,
 		Data:       o.Data,
 		Scores:     o.Scores,

@@ -82,6 +82,7 @@ type GrantOptions struct {
 	File           string        `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
 	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, in place of the log."`
 	Consortium     string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
+	Identity       string        `placeholder:"FILE" help:"The identity that the member had in the session, if it has replaced its keys since (default: that of --config)."`
 	Data           string        `placeholder:"DIR" help:"Folder with the accounts and transactions with which the member has taken part (default: that of --config)."`
 	PassphraseFile string        `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
 }
@@ -93,6 +94,7 @@ func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 		Session:    o.Session,
 		Consortium: o.Consortium,
 		File:       o.From,
+		Identity:   o.Identity,
 		Data:       o.Data,
 	}.connect(u, logger)
 	if err = cmp.Or(disk.CheckNew(o.File), err); err != nil {

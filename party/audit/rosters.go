@@ -1,0 +1,132 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/session"
+)
+
+// locate gives a log the consortium of the sessions with an id. A file has only one.
+func (s *source) locate(ctx context.Context, id string) error {
+	if s.known == nil || s.index != nil {
+		return nil
+	}
+	c, err := client.ConsortiumOf(ctx, s.log, s.known, id)
+	if err == nil {
+		s.consortium = c
+	}
+	return err
+}
+
+func (s *source) sameRoster(other *source) bool {
+	return s.consortium.Roster().Digest() == other.consortium.Roster().Digest()
+}
+
+// trust replaces a file's consortium by the one with its roster in known, whose operator, auditor
+// and access to the servers may be others.
+func (a *audit) trust(s *source, known *config.Consortium) error {
+	roster := s.consortium.Roster()
+	trusted := known.WithRoster(roster)
+	if trusted == nil {
+		return fmt.Errorf("%w: %s is of the consortium %s, whose members and keys %s does not have: "+
+			"if those have changed, name the latest invitation, or the consortium's file of that time, "+
+			"under --consortium", ErrRefuted, s.name, s.consortium.Fingerprint(), a.Consortium)
+	}
+	for _, named := range s.sessions {
+		invited := known.Invited(named.ID)
+		if invited != nil && invited.WithRoster(roster) != nil {
+			trusted = invited
+		}
+	}
+	s.stated = s.consortium
+	s.consortium, s.known = trusted, known
+	s.compared = true
+	return nil
+}
+
+// checkCopies returns an error if a file has a session of another file under another roster.
+func (a *audit) checkCopies(s *source) error {
+	for _, other := range a.sources {
+		if !s.sameRoster(other) && slices.ContainsFunc(s.sessions, other.has) {
+			return errOtherConsortium(s, other)
+		}
+	}
+	return nil
+}
+
+func errOtherConsortium(s, other *source) error {
+	return fmt.Errorf("%w: %s is of the consortium %s, and %s of %s, but they name the same session",
+		ErrRefuted, s.name, s.consortium.Fingerprint(), other.name, other.consortium.Fingerprint())
+}
+
+// checkUncompared returns an error if the files have several rosters that no trusted file has. The
+// user would compare the fingerprint of one, and rely on all.
+func (a *audit) checkUncompared() error {
+	for _, s := range a.sources {
+		if first := a.sources[0]; !s.compared && !s.sameRoster(first) {
+			return fmt.Errorf("%s and %s have different members or keys: "+
+				"name the invitation under --consortium, or audit each file alone", first.name, s.name)
+		}
+	}
+	return nil
+}
+
+// checkRoster returns an error unless a session in a file, and its key generation, have the roster
+// that the file states.
+func (a *audit) checkRoster(s *source, described *session.Description) error {
+	if described.CheckRoster() != nil {
+		return fmt.Errorf("%w: %s states other members or keys than those with which %s began: "+
+			"use another copy of the file, or export it again", ErrRefuted, s.name, described.ID)
+	}
+	if keys, err := a.source(described.KeySession()); err == nil && !s.sameRoster(keys) {
+		return errOtherConsortium(s, keys)
+	}
+	return a.checkThreshold(s, int(described.Propagate.Threshold))
+}
+
+// checkThreshold returns an error if a file states a threshold that is neither the signed one nor
+// one of the invitation. signed is 0 before version 3, whose sessions can predate the invitation.
+func (a *audit) checkThreshold(s *source, signed int) error {
+	if signed == 0 || s.known == nil || s.known.Invitation == nil {
+		return nil
+	}
+	if s.stated.Threshold == signed || s.known.Invitation.HasThreshold(s.stated) {
+		return nil
+	}
+	return fmt.Errorf("%w: %s states the threshold %d, which no edition of %s gives these members: "+
+		"use another copy of the file, or the latest invitation", ErrRefuted, s.name, s.stated.Threshold, a.Consortium)
+}
+
+// addConsortium notes the consortium of an audited session. That of a member's replay comes first.
+func (r *Report) addConsortium(s *source, audited *Session) {
+	if s.known != nil && s.known.Invitation != nil {
+		r.Invitation = s.known.Invitation.Fingerprint()
+	}
+	c := Consortium{s.consortium.Fingerprint(), s.compared, audited.members, s.consortium.Threshold}
+	same := func(other Consortium) bool { return other.Fingerprint == c.Fingerprint }
+	switch {
+	case r.Consortium.Members == nil:
+		r.Consortium = c
+	case !s.compared: // all have the same roster
+	case audited == r.replayed():
+		r.OtherConsortia = slices.DeleteFunc(r.consortia(), same)
+		r.Consortium = c
+	case !slices.ContainsFunc(r.consortia(), same):
+		r.OtherConsortia = append(r.OtherConsortia, c)
+	}
+}
+
+func (r *Report) consortia() []Consortium {
+	return append([]Consortium{r.Consortium}, r.OtherConsortia...)
+}
+
+// Two fingerprints have the same form. These texts tell them apart.
+const (
+	ofInvitation  = "This is the one that the members compare when they join."
+	notInvitation = "The consortium's fingerprint is not the invitation's, which the members compare when they join. " +
+		"Name the invitation under --consortium, or ask a member for the fingerprint in its own audit of this session."
+)
