@@ -71,6 +71,24 @@ func TestHoldAfterTheVotes(t *testing.T) {
 	}
 }
 
+// Too many leave before erin has sent anything. She holds the result that an auditor holds.
+func TestHoldWithoutOwnHead(t *testing.T) {
+	w := newBallot(t)
+	readers := w.readers(t, 0, 1, 2)
+	for _, r := range readers {
+		w.sendHead(t, r, 0)
+	}
+	for _, r := range readers {
+		abort, _ := r.Machine.Abort("", "a reason")
+		if err := w.log.Append(abort); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !w.holds(w.reader(t, 4).Machine) {
+		t.Error("erin holds no result")
+	}
+}
+
 // putVote writes a member's first vote.
 func (w ballotWorld) putVote(t *testing.T, voter string, absent ...string) {
 	t.Helper()

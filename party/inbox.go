@@ -38,10 +38,11 @@ func (m *Machine) expectParts(member int) {
 }
 
 // Prefetch lists the parts that may be fetched and applied although the round still waits for heads
-// or votes. There are none while this party's own head is due. An error about such a part has no
-// consequence: the part may be fetched again, and is due when the round is complete.
+// or votes. There are none while this party's own head is due, unless the round can do without it.
+// An error about such a part has no consequence: the part may be fetched again, and is due when the
+// round is complete.
 func (m *Machine) Prefetch() []schema.Slot {
-	if m.Done() || m.closed && !m.plan.Majority || m.MustSend() {
+	if m.Done() || !m.plan.Majority && (m.closed || m.MustSend()) {
 		return nil
 	}
 	return m.unfetchedSlots()
