@@ -110,6 +110,9 @@ func (s *Session) findings() []string {
 
 // verifiedWith says with which keys the signatures were verified.
 func (r *Report) verifiedWith() string {
+	if r.OtherConsortia != nil {
+		return "The signatures of each session were verified with the keys that your own file lists for its members."
+	}
 	text := "The signatures were verified with the keys of the consortium " + r.Consortium.Fingerprint + ". "
 	if r.Consortium.Compared {
 		return text + "That is the one in your own file."

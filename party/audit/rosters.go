@@ -68,8 +68,8 @@ func errOtherConsortium(s, other *source) error {
 func (a *audit) checkUncompared() error {
 	for _, s := range a.sources {
 		if first := a.sources[0]; !s.compared && !s.sameRoster(first) {
-			return fmt.Errorf("%s and %s have different members or keys: "+
-				"name the invitation under --consortium, or audit each file alone", first.name, s.name)
+			return fmt.Errorf("%w: %s and %s have different members or keys: "+
+				"name the invitation under --consortium, or audit each file alone", ErrRefuted, first.name, s.name)
 		}
 	}
 	return nil

@@ -117,7 +117,8 @@ func (r *Report) warnings() []string {
 	list := texts{}
 	if !r.Consortium.Compared {
 		list.addf("The keys with which the signatures were verified come from the evidence itself. "+
-			"Compare the fingerprint %s with a member before you rely on this.",
+			"Compare the fingerprint %s of the consortium, not the invitation's, "+
+			"with a member before you rely on this.",
 			r.Consortium.Fingerprint)
 	}
 	for _, s := range r.Sessions {

@@ -246,7 +246,7 @@ func TestEvidenceOfSeveralRosters(t *testing.T) {
 	h.write("first.txt", h.read("operator/invitation.txt"))
 	h.memberJoins()
 	both := []string{"audit", "--file", h.checkLog(h.runs[0]), "--file", h.checkLog(h.runs[1])}
-	if got := clitest.Run(t, both...); got.Status != cli.StatusFailed {
+	if got := clitest.Run(t, both...); got.Status != cli.StatusEnded {
 		t.Errorf("without an invitation: %+v", got)
 	}
 	if got := clitest.Run(t, append(both, "--consortium", h.path("first.txt"))...); got.Status != cli.StatusEnded {
