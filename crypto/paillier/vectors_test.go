@@ -65,7 +65,7 @@ func TestVectors(t *testing.T) {
 	}
 }
 
-// proofSteps follows PROTOCOL.md, section 2.14, for a proof about one residue. It must arrive at
+// proofSteps follows party/PROTOCOL.md, section 2.14, for a proof about one residue. It must reach
 // the proof's challenge, and returns the lines with s, ω and A.
 func proofSteps(t *testing.T, key *paillier.Key, share *big.Int, claim paillier.Statement, proof []byte) string {
 	t.Helper()
