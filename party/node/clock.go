@@ -37,6 +37,8 @@ type clock struct {
 	voted     int       // number of the last vote of this run
 	observing time.Time // when the deadline had passed and the session went on without this party
 	asked     time.Time // when the log last said that the deadline has not passed, by this party's clock
+
+	abortSince time.Time // the first tick at the end of the log with an abort that it has not delivered
 	waiting
 }
 
@@ -72,6 +74,9 @@ func (n *node) watch(cancel context.CancelCauseFunc) {
 
 // tick acts on the time if this party has read everything, has sent its head, and waits for others.
 func (n *node) tick(now time.Time) error {
+	if n.abort != nil {
+		return n.awaitAbort(now)
+	}
 	m := n.Machine
 	if n.Connected != nil && !n.Connected() {
 		n.clock.caughtUp = false // until it has been read to its end again

@@ -44,6 +44,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -164,7 +165,7 @@ type node struct {
 	excluded  int           // number of excluded members that was reported
 	left      int           // number of members that have left and were reported
 	withheld  bool          // a withheld part was not there when it was to be fetched
-	aborting  bool          // an abort is further on in the log, and counts before the withheld parts
+	abort     error         // found by its subject, and still to be delivered; see lookForAborts
 	pause     time.Duration // the last one of awaitWithheld
 	asked     time.Time     // when awaitWithheld was to name the members that withhold parts
 	round     roundStats
@@ -191,15 +192,15 @@ func (n *node) locked(f func() error) error {
 // fold applies one record, and the parts that its round needs then.
 func (n *node) fold(record bus.Record) error {
 	n.clock.caughtUp = false
-	if n.aborting {
-		return n.applyAbort(record)
+	if n.abort != nil {
+		return n.abortIn(record.Subject, record.Data)
 	}
 	if err := n.apply(record); err != nil {
 		return err
 	}
 	for n.Machine.HeadsComplete() && !n.skip() {
 		if len(n.Machine.Waiting()) > 0 { // for withheld parts
-			if err := n.lookForAborts(); err != nil || n.aborting {
+			if err := n.lookForAborts(); err != nil || n.abort != nil {
 				return err
 			}
 		}
@@ -279,10 +280,10 @@ func (n *node) caughtUp() error {
 	n.clock.caughtUp = true
 	n.observe(Event{Kind: CaughtUp})
 	if n.ReadOnly {
-		return ErrIncomplete
+		return cmp.Or(n.abort, ErrIncomplete)
 	}
-	if n.aborting {
-		return nil // the reader lags behind the abort
+	if n.abort != nil {
+		return nil // see awaitAbort
 	}
 	if n.sentRound < n.Machine.Number() {
 		if err := n.send(); err != nil {

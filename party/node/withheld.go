@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -32,7 +33,7 @@ func (n *node) awaitWithheld() error {
 	n.observe(Event{Kind: CaughtUp})
 	n.pause = min(max(2*n.pause, shortPause), longPause)
 	if n.ReadOnly {
-		if err := n.lookForAborts(); err != nil || n.aborting {
+		if err := n.lookForAborts(); err != nil || n.abort != nil {
 			return err
 		}
 		return ErrIncomplete
@@ -79,13 +80,13 @@ func (n *node) reportWithheld() error {
 	return nil
 }
 
-// lookForAborts sets n.aborting if a member has ended the session while withheld parts are awaited.
+// lookForAborts sets n.abort if a member has ended the session while withheld parts are awaited.
 // Parts have no place in the order of the log, so an abort counts first, whenever the log is read.
 //
 // A party that has itself signed a head of the next round did so before it saw an abort. After a
 // restart it looks for the parts first again, and so finds what it found then.
 func (n *node) lookForAborts() error {
-	aborted := false
+	var abort error
 	for _, name := range n.Roster.Names() {
 		slot := n.Machine.Session().HeadSlot(n.Machine.Number()+1, name)
 		data, err := n.Log.Get(n.ctx, slot.Subject())
@@ -95,8 +96,7 @@ func (n *node) lookForAborts() error {
 		if err != nil {
 			return readError(slot, err)
 		}
-		event, err := schema.Open(slot.Subject(), data, n.Roster)
-		if err != nil {
+		if _, err := schema.Open(slot.Subject(), data, n.Roster); err != nil {
 			continue
 		}
 		if name == n.Machine.Self() && n.pause == 0 {
@@ -105,23 +105,34 @@ func (n *node) lookForAborts() error {
 			}
 			return nil
 		}
-		aborted = aborted || n.isAbort(event)
+		abort = cmp.Or(abort, n.abortIn(slot.Subject(), data))
 	}
-	n.aborting = aborted
+	n.abort = abort
 	return nil
 }
 
-// isAbort reports whether a head is an abort that ends the session in the current round.
-func (n *node) isAbort(event schema.Event) bool {
-	return event.Head.Abort != nil && n.Machine.Speaks(event.Head) && event.Slot.Round <= n.Machine.Number()+1
-}
-
-// applyAbort ends the session if a record is an abort, and ignores any other record. So the first
-// abort on the log counts, and a later one cannot change who is blamed.
-func (n *node) applyAbort(record bus.Record) error {
-	event, err := schema.Open(record.Subject, record.Data, n.Roster)
-	if err != nil || !n.isAbort(event) {
+// abortIn returns the error for a record that aborts the current round or the next one, else nil.
+// Once an abort is known, the first such record on the log counts, so that a later one cannot change
+// who is blamed.
+func (n *node) abortIn(subject string, data []byte) error {
+	event, err := schema.Open(subject, data, n.Roster)
+	if err != nil || event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
 		return nil
 	}
-	return n.Machine.Apply(event)
+	if event.Slot.Round > n.Machine.Number()+2 {
+		return nil
+	}
+	abort := event.Head.Abort
+	return &party.Aborted{By: event.Slot.From, Culprit: abort.Culprit, Reason: abort.Reason, Code: abort.Code}
+}
+
+// awaitAbort ends the run with the abort that is known, if the log's reader does not come to any.
+func (n *node) awaitAbort(now time.Time) error {
+	if n.clock.abortSince.IsZero() || !n.clock.caughtUp {
+		n.clock.abortSince = now
+	}
+	if now.Sub(n.clock.abortSince) < replicaLag {
+		return nil
+	}
+	return n.abort
 }

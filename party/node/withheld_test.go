@@ -9,8 +9,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party"
 	"riskprop/party/keygen"
@@ -240,4 +242,41 @@ func TestOtherProtocolBeforeWithheldPart(t *testing.T) {
 	if _, err := node.Run(t.Context(), bob); !errors.Is(err, node.ErrIncomplete) {
 		t.Errorf("got %v, want the session to wait", err)
 	}
+}
+
+// withoutAborts is a log whose common stream does not pass on aborts.
+type withoutAborts struct{ bus.Log }
+
+func (l withoutAborts) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error) error {
+	return l.Log.Tail(ctx, after, filter, func(r bus.Record) error {
+		if head, err := schema.DecodeHead(r.Data); err == nil && head.Abort != nil {
+			return nil
+		}
+		return record(r)
+	}, caughtUp)
+}
+
+// A reader that has found an abort by its subject does not wait for ever to get it in order.
+func TestAbortThatIsNotDelivered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		configs := []node.Config{w.config(t, 0, holdBack("alice")), w.config(t, 1, holdBack("bob")),
+			w.config(t, 2, holdBack("charlie"))}
+		runAll(t.Context(), configs)
+		abort, _ := configs[2].Machine.Abort("", "a reason")
+		if err := configs[2].Log.Append(t.Context(), abort.Slot.Subject(), abort.Data); err != nil {
+			t.Fatal(err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		for _, readOnly := range []bool{true, false} {
+			bob := w.config(t, 1, nil)
+			bob.Log, bob.ReadOnly = withoutAborts{bob.Log}, readOnly
+			bob.Ticks = time.Tick(time.Second)
+			if _, err := node.Run(ctx, bob); party.VerdictOf(err) != party.VerdictAborted {
+				t.Errorf("read-only %t: %v", readOnly, err)
+			}
+		}
+	})
 }
