@@ -242,6 +242,7 @@ func (m *Machine) newInbox(next *following) (Inbox, error) {
 		}
 	}
 	inbox.Absent = next.absent
+	inbox.Lost = m.objections.split & m.heads.missing()
 	inbox.Left = next.reasons
 	return inbox, nil
 }

@@ -108,6 +108,7 @@ type Inbox struct {
 	Self       int       // index of this party, or -1 for an auditor
 	Transcript [32]byte  // over the rounds before this one
 	Absent     Set       // members without which the session goes on: they have no message
+	Lost       Set       // absent members that have signed another view of the log, which may have lost their heads
 	Left       []error   // why some of these have left: a [Blame], an [Aborted], or an error that wraps [ErrSplit]
 	Broadcast  [][]byte  // messages to all
 	Private    [][]byte  // messages to this party, its own included

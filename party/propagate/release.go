@@ -109,6 +109,11 @@ func (r *release) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 }
 
 func (r *release) Next(in party.Inbox) (party.Round, error) {
+	// Votes do not list a member that has left without a head, so they may have counted its share.
+	// Ending here gives a liar nothing that a false share would not.
+	if in.Lost != 0 {
+		return nil, fmt.Errorf("%w: the log may lack a member's share", party.ErrSplit)
+	}
 	masks, err := r.sharing.Open(in.Broadcast)
 	if err != nil {
 		return nil, err

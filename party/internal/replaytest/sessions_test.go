@@ -238,6 +238,18 @@ func (p *play) finish() {
 	}
 }
 
+// complete steps all members until they have left a round.
+func (p *play) complete(r round) {
+	for moved := true; moved; {
+		moved = false
+		for member, reader := range p.readers {
+			if reader.Machine.Number() <= r.number {
+				moved = p.step(member) || moved
+			}
+		}
+	}
+}
+
 // sendHead steps a member until its head of a round is on the log.
 func (p *play) sendHead(member int, r round) {
 	m := p.readers[member].Machine

@@ -4,14 +4,15 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"riskprop/crypto/ladder"
 	"riskprop/party"
-	"riskprop/party/partytest"
 	"riskprop/party/partytest/long"
+	"riskprop/schema"
 )
 
 // kinds returns the first round of each kind. Without slow tests, it returns only those that votes
@@ -70,30 +71,69 @@ func TestOneVerdictInEveryRound(t *testing.T) {
 	})
 }
 
-// Charlie aborts in the round after withheld parts, and bob ends with that. Then alice, who is first
-// in the roster, adds an abort that blames bob.
+// Charlie aborts in the round after withheld parts, before or after his head, and bob ends with
+// that. Then alice, who is first in the roster, adds an abort that blames bob.
 func TestLaterAbortChangesNoBlame(t *testing.T) {
 	long.NoRace(t)
 	const alice, bob, charlie = 0, 1, 2
 	eachSample(t, 3, func(t *testing.T, s *sample) {
 		for _, r := range slices.DeleteFunc(s.kinds(), func(r round) bool { return !r.withholds() }) {
-			p := s.begin(s.before(t, r), -1, nil)
-			for slices.ContainsFunc(p.readers, func(x *partytest.Reader) bool { return x.Machine.Number() <= r.number }) {
-				for member, reader := range p.readers {
-					if reader.Machine.Number() <= r.number {
-						p.step(member)
-					}
+			for _, afterHead := range []bool{false, true} {
+				p := s.begin(s.before(t, r), -1, nil)
+				p.complete(r)
+				for afterHead && p.readers[charlie].Machine.MustSend() {
+					p.step(charlie)
+				}
+				p.abort(charlie)
+				slander, _ := p.readers[alice].Machine.Abort("bob", "he cheats")
+				if err := p.log.Append(slander); err != nil {
+					t.Fatal(err)
+				}
+				p.finish()
+				p.checkBlame(t)
+				if err := p.readers[bob].Err(); party.VerdictOf(err) != party.VerdictAborted {
+					t.Errorf("%s: %v", r.Name, err)
 				}
 			}
-			p.abort(charlie)
-			slander, _ := p.readers[alice].Machine.Abort("bob", "he cheats")
-			if err := p.log.Append(slander); err != nil {
-				t.Fatal(err)
+		}
+	})
+}
+
+// All vote in release, and then the log loses one head or part. No restart takes its sender for
+// absent, also if the sender has voted first.
+func TestLostShareGivesNoResult(t *testing.T) {
+	long.NoRace(t)
+	eachSample(t, 3, func(t *testing.T, s *sample) {
+		release := s.rounds[len(s.rounds)-1]
+		if release.Name != "release" {
+			return
+		}
+		p := s.begin(s.before(t, release), -1, nil)
+		start := *p.readers[2].Machine
+		for member := range 3 {
+			p.sendHead(member, release)
+		}
+		var votes []party.Effect
+		for member, r := range p.readers {
+			vote, due := r.Machine.Vote(false)
+			for !due && p.step(member) {
+				vote, due = r.Machine.Vote(false)
 			}
-			p.finish()
-			p.checkBlame(t)
-			if err := p.readers[bob].Err(); party.VerdictOf(err) != party.VerdictAborted {
-				t.Errorf("%s: %v", r.Name, err)
+			votes = append(votes, vote)
+		}
+		if err := errors.Join(p.log.Append(votes[0]), p.log.Append(votes[1]), p.log.Append(votes[2])); err != nil {
+			t.Fatal(err)
+		}
+		for _, subject := range p.log.Order {
+			if must(schema.ParseSubject(subject)).Round != release.number {
+				continue
+			}
+			damaged := *p.log
+			damaged.Records = maps.Clone(p.log.Records)
+			delete(damaged.Records, subject)
+			lost := scenario{log: &damaged, events: make(map[string]schema.Event)}
+			if got := lost.restart(start, false); got.verdict == party.VerdictDone || got.culprit != "" {
+				t.Errorf("without %s: %v", subject, got)
 			}
 		}
 	})
