@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"riskprop/bus"
@@ -272,7 +273,8 @@ func (s *Session) fail(where string, failure error, history [32]byte) {
 	case party.VerdictOf(failure) == party.VerdictMissing:
 		s.Outcome, s.Problem = unknownOutcome, fmt.Sprintf("in %s: %v", where, failure)
 	case s.enders == nil:
-		s.Problem = fmt.Sprintf("in %s: %v, and no member has said so", where, failure)
+		reason := strings.TrimPrefix(fmt.Sprint(failure), where+": ")
+		s.Problem = fmt.Sprintf("in %s: %s, and no member has said so", where, reason)
 	default:
 		s.Holds = true
 	}

@@ -127,6 +127,10 @@ func (r *Report) warnings() []string {
 				"What followed may be missing in the file: compare it with that of another member (--compare).",
 				s.enders[0], s.Session)
 		}
+		if s.Holds && s.State == session.Running && !r.live {
+			list.addf("No majority has signed the end of %s. What followed may be missing in the file, "+
+				"and may have led to another end: audit the log, or the copy of another member.", s.Session)
+		}
 		if s.KeyBits > 0 && s.KeyBits < config.SecureKeyBits && (s.manifest.KeySession == "" || len(r.Sessions) == 1) {
 			list.addf("The key of %s has %d bits, which is for tests: "+
 				"whoever has the log may be able to read all scores.", s.Session, s.KeyBits)
