@@ -10,7 +10,8 @@ import (
 func (r Review) checkKeys(v *Invitation) error {
 	if v.latest(r.Self.Name) != r.Self {
 		return fmt.Errorf("the invitation does not list %s with the keys of its identity: "+
-			"the operator must invite with the public file of that identity", r.Self.Name)
+			"the operator must invite with the public file of that identity; if the listed keys were never "+
+			"yours, tell the other members before they join (see docs/invitations.md)", r.Self.Name)
 	}
 	return cmp.Or(r.checkEditions(v), r.checkMonths(v))
 }
@@ -93,30 +94,56 @@ func (c *comparison) ownKeys() {
 	}
 }
 
-// unusedKeys warns, on a first join, of unknown keys under the party's name that no month uses.
+// unusedKeys warns of keys that no month uses, unless the party knows them. Audits trust them too.
 func (r Review) unusedKeys(v *Invitation) (warnings []TermWarning) {
+	known := append([]Public{r.Self}, r.Former...)
 	if r.Accepted != nil {
-		return nil
+		known = append(known, r.Accepted.listed()...)
 	}
-	told := append([]Public{r.Self}, r.Former...)
-	for _, month := range v.months {
-		listed, _ := v.terms(month).find(r.Self.Name)
-		told = append(told, listed)
-	}
-	for _, s := range v.sections {
-		if listed, found := s.find(r.Self.Name); found && !slices.Contains(told, listed) {
-			told = append(told, listed)
-			warnings = append(warnings, TermWarning{Term: "own_keys", Detail: fmt.Sprintf(
-				"audits also trust a former roster in which %s has other keys (%s): "+
-					"if they were never yours, tell the other members", listed.Name, listed.summary())})
+	const text = "audits also trust a former roster in which %s has other keys (%s): %s"
+	for _, p := range v.unused() {
+		switch {
+		case slices.Contains(known, p):
+		case p.Name == r.Self.Name:
+			detail := fmt.Sprintf(text, p.Name, p.summary(), "if they were never yours, tell the other members")
+			warnings = append(warnings, TermWarning{Term: "own_keys", Detail: detail})
+		case !p.sameKeys(v.latest(p.Name)):
+			detail := fmt.Sprintf(text, p.Name, p.summary(), "confirm them with "+p.Name)
+			warnings = append(warnings, TermWarning{Term: "keys", Detail: detail})
 		}
 	}
 	return warnings
 }
 
-// OtherKeys returns the months in which a party's name signs or unseals with other keys than these.
+// listed returns the parties of all editions and earlier rosters, each identity once.
+func (v *Invitation) listed() (all []Public) {
+	for _, s := range v.sections {
+		if s.consortium == nil {
+			continue
+		}
+		for _, p := range s.consortium.parties() {
+			if !slices.Contains(all, p) {
+				all = append(all, p)
+			}
+		}
+	}
+	return all
+}
+
+// unused returns the listed identities that apply to no month.
+func (v *Invitation) unused() []Public {
+	all := v.listed()
+	for _, month := range v.months {
+		parties := v.terms(month).consortium().parties()
+		all = slices.DeleteFunc(all, func(p Public) bool { return slices.Contains(parties, p) })
+	}
+	return all
+}
+
+// OtherKeys returns the months in which a party's name signs or unseals with other keys than these,
+// and whether it does in a roster that no month uses.
 // It is exported for riskprop's own commands.
-func (v *Invitation) OtherKeys(self Public) (months []Months) {
+func (v *Invitation) OtherKeys(self Public) (months []Months, unused bool) {
 	for _, span := range v.spans() {
 		listed, found := v.terms(span.From).find(self.Name)
 		last := len(months) - 1
@@ -128,7 +155,8 @@ func (v *Invitation) OtherKeys(self Public) (months []Months) {
 			months = append(months, span)
 		}
 	}
-	return months
+	other := func(p Public) bool { return p.Name == self.Name && !p.sameKeys(self) }
+	return months, slices.ContainsFunc(v.unused(), other)
 }
 
 // sameKeys compares the keys for sessions, and not the login.

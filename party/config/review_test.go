@@ -140,6 +140,35 @@ func TestReviewOfUnusedKeysOnAFirstJoin(t *testing.T) {
 	}
 }
 
+func TestReviewOfAnotherMembersUnusedKeys(t *testing.T) {
+	alice, bob := Review{Self: testPublic(t, "alice", Member)}, testPublic(t, "bob", Member)
+	foreign := listing(t, "2030-07", rekeyed(t, bob, "other"))
+	for i, editions := range [][]Amendment{
+		{founding(t), {Earlier: []*Consortium{foreign.Consortium}}},
+		{founding(t), foreign, listing(t, "2030-07", bob)},
+	} {
+		for accepted, want := range map[int]string{0: "keys ..", 1: "keys ..", len(editions): ""} {
+			if got := reviewed(t, alice, accepted, editions...); got != want {
+				t.Errorf("case %d, with %d accepted: %q", i, accepted, got)
+			}
+		}
+		if months, unused := amended(t, editions...).OtherKeys(bob); months != nil || !unused {
+			t.Errorf("case %d: bob has other keys in %v, unused: %t", i, months, unused)
+		}
+	}
+}
+
+// A backdated template takes a repeated month back to its first session.
+func TestReviewOfAnUndoneRepetition(t *testing.T) {
+	first := foundingFive(t, "max_runs", "1")
+	got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 3, first,
+		Amendment{From: "2030-03", Session: templateNamed(t, "again")},
+		Amendment{From: "2030-04", Session: first.Session}, Amendment{From: "2030-03", Session: first.Session})
+	if !strings.Contains(got, "session 2030-03..2030-03") {
+		t.Error(got)
+	}
+}
+
 const bareTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\n"
 
 // templateWith returns the file of a template with one more setting.

@@ -132,8 +132,9 @@ func (c *comparison) repetition(a, b schema.PropagateManifest) {
 	if raised(c.before.deadline(c.span, c.Now), c.after.deadline(c.span, c.Now)) {
 		c.warn("deadline", "the deadline is later, or removed: a month's session stays open for longer")
 	}
-	if c.Accepted != nil && a.Session != b.Session && b.MaxRuns != 1 && c.span.From < monthOf(c.Now) {
-		c.warn("session", "the session has another name: a month that has run can run again, and disclose more")
+	if c.Accepted != nil && a.Session != b.Session && c.span.From < monthOf(c.Now) {
+		c.warn("session", "the session has another name: a month that has run can run again and disclose more, "+
+			"or go back to an earlier result")
 	}
 	if old, log := c.before[serversSection].log, c.after[serversSection].log; old != log {
 		c.warn("log", "the log changes from %s to %s: max_runs does not count the runs on the old one", old, log)

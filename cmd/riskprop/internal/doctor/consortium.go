@@ -56,9 +56,13 @@ func (c *checker) checkOtherKeys() {
 	if c.party.Invitation == nil {
 		return
 	}
-	for _, months := range c.party.Invitation.OtherKeys(c.id.Public()) {
-		const text = "%s, the invitation lists %s with other keys: unless they are those of a former identity, " +
-			"tell the other members"
+	const text = "%s, the invitation lists %s with other keys: unless they are those of a former identity, " +
+		"tell the other members"
+	spans, unused := c.party.Invitation.OtherKeys(c.id.Public())
+	if unused {
+		c.unknown("own keys", text, "in a roster that only audits use", c.Name)
+	}
+	for _, months := range spans {
 		if months.Over(c.now()) {
 			c.unknown("own keys", text, months.Phrase(), c.Name)
 		} else {
