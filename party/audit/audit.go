@@ -253,6 +253,7 @@ func (a *audit) checkAgreed(s *source, signed *session.Description) error {
 func errNoSession(id, source string) error {
 	return fmt.Errorf("there is no session %s of this consortium in %s: "+
 		"riskprop audit sessions lists those of a log, "+
+		"the key log in the configuration names an earlier log, "+
 		"and --consortium names the file of an earlier consortium", id, source)
 }
 

@@ -54,6 +54,12 @@ func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, se
 	return nil
 }
 
+// hasLeft reports whether a bank is not a member under the latest edition of the invitation.
+func (c *Client) hasLeft(name string) bool {
+	v := c.Config.Invitation
+	return v != nil && !slices.Contains(v.Consortium().Roster().Names(), name)
+}
+
 // view is what the common stream has of a session.
 type view struct {
 	log            *jet.Log
@@ -76,6 +82,8 @@ func (v *view) lags(ctx context.Context, c *Client, name string, wait bool) (boo
 	case ctx.Err() != nil:
 		return false, context.Cause(ctx)
 	case errors.Is(err, bus.ErrNone):
+		return false, nil
+	case err != nil && len(v.heads) == 0 && c.hasLeft(name): // a newer log has no stream for it
 		return false, nil
 	case err != nil:
 		c.Notify(Warning, "cannot verify that the log delivers all heads of %s: %v", name, err)

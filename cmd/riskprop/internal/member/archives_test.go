@@ -222,6 +222,19 @@ func TestProceduresInPairs(t *testing.T) {
 	}
 }
 
+// A new log has neither the old sessions nor a stream for a bank that has left. That is no outage.
+func TestOldSessionOnANewLog(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	h := newHistory(t, append(founders(), "dora")...)
+	h.memberLeaves()
+	h.newLog()
+	got := h.ask("auditor", "audit", "--session", h.runs[0].id)
+	if got.Status != cli.StatusFailed || strings.Contains(got.Stderr, "charlie") {
+		t.Errorf("%+v", got)
+	}
+}
+
 // A roster may have a member for which the log has no streams. Readers do not wait for those.
 func TestMemberWithoutStreams(t *testing.T) {
 	long.Test(t)
