@@ -60,6 +60,10 @@ func (r *run) conclude(begun time.Time, err error) {
 		r.Notify(Info, "This session has ended for all parties. "+
 			"Agree on what differs, and begin a session with another name.")
 	}
+	if r.outcome.Verdict == party.VerdictUnfit {
+		r.Notify(Info, "This session has ended without a result for all parties. "+
+			"A replay of each bank's side finds the cause: see docs/troubleshooting.md.")
+	}
 }
 
 // connectAndRun connects to the log and runs the session.

@@ -153,7 +153,7 @@ func (s Status) Sentences() []string {
 		}
 		return []string{text + ": " + s.Reason}
 	case Failed:
-		return []string{fmt.Sprintf("The session failed in %s: %s", where, s.Reason)}
+		return []string{fmt.Sprintf("The session failed in %s: %s", where, strings.TrimPrefix(s.Reason, where+": "))}
 	}
 	list := []string{
 		fmt.Sprintf("Waiting for %s in %s.", human.List(s.Awaited), where),
