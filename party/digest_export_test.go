@@ -26,6 +26,14 @@ func (m *Machine) DigestBesideCollector() [32]byte {
 	return copied.StateDigest()
 }
 
+// DigestBesideDecision is StateDigest without the mark that votes have decided the round, which
+// outlasts an error; see [Machine.Hold].
+func (m *Machine) DigestBesideDecision() [32]byte {
+	copied := *m
+	copied.objections.decided = false
+	return copied.StateDigest()
+}
+
 func digest(v reflect.Value) [32]byte {
 	w := walker{met: make(map[pointer]uint64)}
 	w.value(v)

@@ -230,11 +230,14 @@ func roundsWithMessages(t *testing.T, start func(int, alteration) *party.Machine
 func refusals(t *testing.T, start func(int, alteration) *party.Machine, alter alteration) int {
 	t.Helper()
 	machines := []*party.Machine{start(0, nil), start(1, alter), start(2, nil), start(-1, nil)}
-	log, refused := partytest.NewLog(newWorld(t).roster), 0 // no replay: events bypass the log
+	log, refused := partytest.NewLog(newWorld(t).roster), 0 // no replay: the sweeps have such lies
 	readers, before := make([]*partytest.Reader, len(machines)), make([][32]byte, len(machines))
 	state := func(m *party.Machine) [32]byte {
 		if m.Name() == "agree" { // tags are checked when all are there
 			return m.DigestBesideCollector()
+		}
+		if m.Majority() {
+			return m.DigestBesideDecision()
 		}
 		return m.StateDigest()
 	}
