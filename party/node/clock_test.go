@@ -277,7 +277,8 @@ func TestVanishedBeforeVoting(t *testing.T) {
 		if _, err := node.Run(t.Context(), restarted); err != nil {
 			t.Error(err)
 		}
-		if _, errs := w.runAll(t, t.Context(), []node.Config{w.voter(t, 1), w.voter(t, 2)}); errors.Join(errs...) != nil {
+		voters := []node.Config{w.voter(t, 1), w.voter(t, 2)}
+		if _, errs := w.runAll(t, t.Context(), voters); errors.Join(errs...) != nil {
 			t.Error(errs)
 		}
 	})

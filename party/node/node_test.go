@@ -220,7 +220,8 @@ func TestNoise(t *testing.T) {
 	if err := outsider.Append(t.Context(), "risk.s.keygen.0.all.mallory.head", []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	stats, errs := w.runAll(t, t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
+	stats, errs := w.runAll(t, t.Context(),
+		[]node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}

@@ -192,7 +192,8 @@ func TestStoredNoise(t *testing.T) {
 			t.Errorf("a record of %d bytes is written: %v", len(data), err)
 		}
 	}
-	stats, errs := w.runAll(t, t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
+	stats, errs := w.runAll(t, t.Context(),
+		[]node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}

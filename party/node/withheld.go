@@ -96,11 +96,12 @@ func (n *node) lookForAborts() error {
 		if err != nil {
 			return readError(slot, err)
 		}
-		if _, err := schema.Open(slot.Subject(), data, n.Roster); err != nil {
+		event, err := schema.Open(slot.Subject(), data, n.Roster)
+		if err != nil {
 			continue
 		}
 		if name == n.Machine.Self() && n.pause == 0 {
-			if n.deadlinePassed(n.Start) {
+			if event.Head.Abort != nil && n.deadlinePassed(n.Start) { // it has waited for them before
 				n.asked = n.Start
 			}
 			return nil

@@ -280,3 +280,24 @@ func TestAbortThatIsNotDelivered(t *testing.T) {
 		}
 	})
 }
+
+// A restart after the deadline does not give up on withheld parts that the party has once read.
+func TestWithheldPartLagsAfterTheDeadline(t *testing.T) {
+	w := newWorld(t)
+	_, errs := runAll(t.Context(), []node.Config{w.config(t, 0, nil), w.config(t, 1, nil), w.config(t, 2, nil)})
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	missed := false
+	alice := w.config(t, 0, func(s mem.Step) error {
+		if missed || s.Subject != "risk.s.keygen.3.all.bob.0" {
+			return nil
+		}
+		missed = true
+		return bus.ErrNone
+	})
+	alice.Deadline, alice.Start = midnight, midnight.Add(time.Hour)
+	if _, err := node.Run(t.Context(), alice); err != nil || !missed {
+		t.Errorf("missed %t: %v", missed, err)
+	}
+}
