@@ -26,11 +26,13 @@ func (m *Machine) DigestBesideCollector() [32]byte {
 	return copied.StateDigest()
 }
 
-// DigestBesideDecision is StateDigest without the mark that votes have decided the round, which
-// outlasts an error; see [Machine.Hold].
-func (m *Machine) DigestBesideDecision() [32]byte {
+// DigestBesideObjections is StateDigest without the objections of a round that votes decide, which
+// outlast an error that ends the session; see [Machine.Hold].
+func (m *Machine) DigestBesideObjections() [32]byte {
 	copied := *m
-	copied.objections.decided = false
+	if m.plan.Majority {
+		copied.objections = objections{}
+	}
 	return copied.StateDigest()
 }
 

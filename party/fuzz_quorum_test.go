@@ -73,9 +73,10 @@ type voteSession struct {
 
 // apply applies an event. An event that is refused must leave the state as it was.
 func (v *voteSession) apply(p *voteParty, event schema.Event) error {
-	before := p.StateDigest()
+	before, beside := p.StateDigest(), p.DigestBesideObjections()
 	err := p.Apply(event)
-	if err != nil && p.StateDigest() != before {
+	ignored := errors.Is(err, party.ErrStale) || errors.Is(err, schema.ErrUntrusted) && !errors.Is(err, party.ErrInput)
+	if ignored && p.StateDigest() != before || err != nil && p.DigestBesideObjections() != beside {
 		v.t.Fatalf("member %d: %v: the state has changed", p.member, err)
 	}
 	if p.member != v.cheat && !p.Done() && !p.HeadsComplete() && len(p.Waiting()) == 0 {

@@ -236,10 +236,7 @@ func refusals(t *testing.T, start func(int, alteration) *party.Machine, alter al
 		if m.Name() == "agree" { // tags are checked when all are there
 			return m.DigestBesideCollector()
 		}
-		if m.Majority() {
-			return m.DigestBesideDecision()
-		}
-		return m.StateDigest()
+		return m.DigestBesideObjections()
 	}
 	last := make([]string, len(machines))
 	for i, m := range machines {

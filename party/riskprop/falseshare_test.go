@@ -46,12 +46,14 @@ func TestFalseShareOnEveryCall(t *testing.T) {
 	}
 	var lying sync.WaitGroup
 	lying.Go(func() {
-		_, _ = node.Run(t.Context(), node.Config{Log: log, Roster: alice.roster(), Machine: machine, Logger: zerolog.Nop()})
+		_, _ = node.Run(t.Context(),
+			node.Config{Log: log, Roster: alice.roster(), Machine: machine, Logger: zerolog.Nop()})
 	})
 	for call := range 2 {
 		for name, a := range b.take(t, t.Context(), map[string]string{"bob": "run.yaml", "charlie": "run.yaml"}, nil) {
 			_, written := os.Stat(b.path("scores-" + name + "/run"))
-			if o := a.run.outcome; o.Verdict != party.VerdictUnfit || o.Excluded != nil || !errors.Is(written, fs.ErrNotExist) {
+			o := a.run.outcome
+			if o.Verdict != party.VerdictUnfit || o.Excluded != nil || !errors.Is(written, fs.ErrNotExist) {
 				t.Errorf("%s, call %d: %+v, scores: %v", name, call, o, written)
 			}
 		}

@@ -62,7 +62,8 @@ func eachSample(t *testing.T, members int, f func(*testing.T, *sample)) {
 		try := func(name string, s *sample) {
 			s.Roster, s.identities = roster, identities
 			s.record(t)
-			t.Run(fmt.Sprintf("%d-banks-protocol-%d-%s", members, features.Protocol, name), func(t *testing.T) { f(t, s) })
+			name = fmt.Sprintf("%d-banks-protocol-%d-%s", members, features.Protocol, name)
+			t.Run(name, func(t *testing.T) { f(t, s) })
 		}
 		m := schema.PropagateManifest{Version: version, Session: "run", Roster: roster.Digest(), Periods: 1,
 			Delta: []uint64{fixed.Delta(0.5, 28)}, ScoreBits: 24, WeightBits: 28, MaxAccounts: 9, MaxEdges: 9}

@@ -181,7 +181,9 @@ func TestOneVerdictAfterRandomVotes(t *testing.T) {
 		eachSample(t, members, func(t *testing.T, s *sample) {
 			at := slices.IndexFunc(s.rounds, func(r round) bool { return r.Majority })
 			for seed := 0; at >= 0 && seed < long.Count(seeds); seed++ {
-				t.Run(fmt.Sprint(seed), func(t *testing.T) { s.voteAtRandom(t, s.rounds[at], uint64(seed)).checkBlame(t) })
+				t.Run(fmt.Sprint(seed), func(t *testing.T) {
+					s.voteAtRandom(t, s.rounds[at], uint64(seed)).checkBlame(t)
+				})
 			}
 		})
 	}
