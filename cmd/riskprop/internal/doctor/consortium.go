@@ -15,8 +15,8 @@ func (c *checker) checkConsortium() {
 		return
 	}
 	c.consortium, c.roster = consortium, consortium.Roster()
-	v, err := config.Load(path, config.ParseInvitation) // the key consortium may name one too
-	if err != nil {
+	v := consortium.Invitation // the key consortium may name one too
+	if v == nil {
 		c.describeConsortium()
 		return
 	}

@@ -40,8 +40,7 @@ func (c *ConsortiumOptions) Run(u *ui.UI) error {
 		}
 		u.Answer("%s", agreed.Fingerprint())
 		threshold := agreed.Threshold
-		v, err := config.Load(c.Files[0], config.ParseInvitation)
-		if err == nil { // its template may set another
+		if v := agreed.Invitation; v != nil { // its template may set another
 			all := v.Thresholds()
 			threshold = all[len(all)-1].Threshold
 		}
