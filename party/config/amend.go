@@ -27,6 +27,8 @@ type Amendment struct {
 
 	// Paths of files. The CA none stands for the system's roots.
 	CA, Session, Codes string
+
+	Version int // of the invitation; in a first edition, 0 stands for the newest
 }
 
 // Amend returns the invitation with one more edition, or itself if nothing changes.
@@ -34,7 +36,14 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if a.From != "" && !IsMonth(a.From) {
 		return nil, errors.New("--from is a month, such as 2026-12")
 	}
-	text, from := []byte(invitationHead), a.From
+	if a.Version < 0 || a.Version > newestInvitation {
+		return nil, errors.New("--format is 1 or 2")
+	}
+	if a.Version == 1 && v.terms(lastMonth).version() > 1 {
+		return nil, errors.New("the invitation has version 2, and cannot go back: leave out --format, " +
+			"and have every party upgrade riskprop")
+	}
+	text, from := []byte(invitationHead(cmp.Or(a.Version, newestInvitation))), a.From
 	if v.text != nil {
 		text = v.Marshal()
 		from = cmp.Or(from, max(monthOf(time.Now()), v.months[0]))
@@ -48,6 +57,9 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 		return v.text != nil && !slices.ContainsFunc(v.months, differs) ||
 			s.Name == earlierSection && bytes.Contains(text, s.Data)
 	})
+	if v.text != nil && a.Version > v.terms(from).version() {
+		sections = append(sections, txtar.File{Name: version2Section})
+	}
 	if len(sections) == 0 && v.text != nil {
 		return v, nil
 	}
@@ -144,7 +156,7 @@ func (v *Invitation) Changes(earlier *Invitation) (lines []string, err error) {
 // continues returns an error unless the invitation consists of an earlier one, which may be nil,
 // and any further editions.
 func (v *Invitation) continues(earlier *Invitation) error {
-	earlier = cmp.Or(earlier, &Invitation{text: []byte(invitationHead)})
+	earlier = cmp.Or(earlier, &Invitation{text: txtar.Parse(v.text).Comment})
 	rest, continues := bytes.CutPrefix(v.text, earlier.text)
 	switch {
 	case !continues && bytes.HasPrefix(earlier.text, v.text):

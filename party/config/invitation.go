@@ -26,8 +26,8 @@ const maxInvitation = 4 << 20
 // An invitation is a txtar archive. Each edition begins with an empty section "from MONTH", and has
 // the sections that it replaces from that month on.
 const (
-	invitationKind = "riskprop invitation"
-	invitationHead = invitationKind + ", version 1\n"
+	invitationKind   = "riskprop invitation"
+	newestInvitation = 2
 
 	fromPrefix = "from "
 	anyMonth   = "the start"
@@ -39,7 +39,15 @@ const (
 	caSection         = "ca.pem" // empty: the system's roots
 	sessionSection    = "session.yaml"
 	codesSection      = "codes.yaml"
+	version2Section   = "version 2" // empty; upgrades an invitation that began with version 1
 )
+
+func invitationHead(version int) string {
+	return fmt.Sprintf("%s, version %d\n", invitationKind, version)
+}
+
+var version2Summary = []string{"a failed attempt starts again by itself, max_runs is 1 unless the template sets it, " +
+	"and riskprop 0.3.0 cannot take part"}
 
 // Invitation has everything that the parties of a consortium share, and has shared. It only grows:
 // a change appends an edition. The zero value has none yet, and serves for [Invitation.Amend].
@@ -111,8 +119,9 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 var trailingSpace = regexp.MustCompile(`(?m)[ \t]+$`)
 
 func errNoInvitation(file string) error {
-	return fmt.Errorf("%s does not begin with the line %q: use the file as riskprop invite wrote it, "+
-		"in UTF-8, and the same release as the operator", file, strings.TrimSpace(invitationHead))
+	return fmt.Errorf("%s does not begin with the line \"%s, version N\", with N up to %d: "+
+		"use the file as riskprop invite wrote it, in UTF-8, and the same release as the operator",
+		file, invitationKind, newestInvitation)
 }
 
 // ParseInvitation parses an invitation, and checks every edition.
@@ -124,7 +133,11 @@ func ParseInvitation(file string, data []byte) (*Invitation, error) {
 func parseInvitation(file string, data []byte, sources map[string]string) (*Invitation, error) {
 	v := &Invitation{text: plainText(data)}
 	archive := txtar.Parse(v.text)
-	if string(archive.Comment) != invitationHead {
+	switch string(archive.Comment) {
+	case invitationHead(1):
+	case invitationHead(2):
+		v.sections = []section{{name: version2Section, summary: version2Summary}}
+	default:
 		return nil, errNoInvitation(file)
 	}
 	if len(v.text) > maxInvitation {
@@ -198,6 +211,11 @@ func (s *section) parse(source string) (err error) {
 		err = checkTemplate(source, s.data)
 	case codesSection:
 		s.codes, err = parseCodes(source, s.data)
+	case version2Section:
+		s.summary = version2Summary
+		if len(s.data) > 0 {
+			err = fmt.Errorf("%s is not empty: use the file as riskprop invite wrote it", source)
+		}
 	default:
 		err = fmt.Errorf("%s is unknown: use the file as riskprop invite wrote it", source)
 	}
@@ -235,6 +253,9 @@ func (t terms) check() error {
 	s, err := t.session(sampleMonth)
 	if err == nil {
 		_, err = s.PropagateManifest(t.consortium(), [32]byte{})
+	}
+	if err == nil && t.version() == 2 {
+		err = checkAttempts(s.ID)
 	}
 	return err
 }

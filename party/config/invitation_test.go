@@ -298,7 +298,7 @@ func TestInvitationRefused(t *testing.T) {
 	cases := map[string]string{
 		"empty":                 "",
 		"only the first line":   head,
-		"a later version":       strings.Replace(text, "version 1", "version 2", 1),
+		"a later version":       strings.Replace(text, "version 2", "version 3", 1),
 		"a greeting before it":  "Dear Alice,\n" + text,
 		"no edition":            strings.Replace(text, "-- from the start --\n", "", 1),
 		"an empty edition":      head + "\n-- from 2030-03 --\n",

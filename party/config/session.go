@@ -296,6 +296,15 @@ func (s *Session) validate() error {
 	return err
 }
 
+// Renamed returns a copy of the session with another id.
+func (s *Session) Renamed(id string) *Session {
+	renamed := *s
+	renamed.ID = id
+	renamed.keygen.Session = id
+	renamed.propagate.Session = id
+	return &renamed
+}
+
 // KeySession returns the id of the session that generates the key. A key generation returns its
 // own, and a session of version 3 none.
 func (s *Session) KeySession() string {

@@ -23,6 +23,7 @@ type InviteOptions struct {
 	Log      string   `placeholder:"NAME" help:"Name of the log; at first RISK."`
 	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
 	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
+	Version  int      `name:"format" placeholder:"N" help:"Version of the invitation: at first 2, or 1 for riskprop 0.3.0."`
 	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
 	ui.Format
 }
@@ -33,7 +34,8 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes}
+	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes,
+		Version: o.Version}
 	if o.Files != nil {
 		if a.Consortium, err = combine(o.Files, 0); err != nil {
 			return err

@@ -1,0 +1,114 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/txtar"
+
+	"riskprop/schema"
+)
+
+// Terms is what an invitation says about one month.
+// It is exported for riskprop's own commands.
+type Terms struct {
+	Month      string
+	Session    *Session
+	Consortium *Consortium // nil before the first edition
+	Version    int         // of the invitation, for this month: 1 or 2
+	Edition    int         // number of editions in the whole invitation
+	MaxRuns    int         // the template's, or else 1 under version 2; 0: no limit
+
+	// Digest covers the version, the log's name, the manifest and Codes, however they are written.
+	// It is zero before the first edition.
+	Digest [32]byte
+	Codes  [32]byte // digest of the bank codes and the time zone
+}
+
+// Terms returns the terms of a month, such as 2026-11 or last. A month before the first edition
+// has those of that edition, without a consortium.
+func (v *Invitation) Terms(month string) (Terms, error) {
+	s, c, err := v.Month(month)
+	if err != nil {
+		return Terms{}, err
+	}
+	month = s.propagate.Covers
+	t := v.terms(max(month, v.months[0]))
+	result := Terms{Month: month, Session: s, Consortium: c, Version: t.version(), Edition: len(v.months),
+		MaxRuns: int(t.maxRuns(s)), Codes: t[codesSection].codes.digest()}
+	if c == nil {
+		return result, nil
+	}
+	manifest, err := s.PropagateManifest(c, [32]byte{})
+	if err != nil {
+		return Terms{}, err
+	}
+	result.Digest = schema.Digest("riskprop/v1 terms",
+		[]byte{byte(result.Version)}, []byte(t[serversSection].log), schema.Encode(manifest), result.Codes[:])
+	return result, nil
+}
+
+// AsOf returns the invitation's first editions, or itself if edition is 0 or too large. If these
+// are not valid on their own, it includes as many more as they need.
+func (v *Invitation) AsOf(edition int) *Invitation {
+	if edition <= 0 || edition >= len(v.months) {
+		return v
+	}
+	archive := txtar.Parse(v.text)
+	begun := 0
+	for i, part := range archive.Files {
+		if !strings.HasPrefix(part.Name, fromPrefix) {
+			continue
+		}
+		if begun >= edition {
+			text := txtar.Format(&txtar.Archive{Comment: archive.Comment, Files: archive.Files[:i]})
+			if earlier, err := ParseInvitation("the invitation", text); err == nil {
+				return earlier
+			}
+		}
+		begun++
+	}
+	return v
+}
+
+func (t terms) version() int {
+	if _, upgraded := t[version2Section]; upgraded {
+		return 2
+	}
+	return 1
+}
+
+// maxRuns returns the limit that applies to a session on these terms, or 0.
+func (t terms) maxRuns(s *Session) uint32 {
+	if s.propagate.MaxRuns == 0 && t.version() == 2 {
+		return 1
+	}
+	return s.propagate.MaxRuns
+}
+
+var attemptSuffix = regexp.MustCompile(`-try[0-9]+$`)
+
+// checkAttempts returns an error unless the names of further attempts can be derived from an id.
+func checkAttempts(id string) error {
+	const longest = schema.MaxSession - len("-try9999")
+	if len(id) > longest || attemptSuffix.MatchString(id) {
+		return fmt.Errorf("the session %s leaves no room for the number of an attempt: in the template, choose a "+
+			"name that has at most %d characters with its month, and does not end in -try and a number", id, longest)
+	}
+	return nil
+}
+
+func (c codes) digest() [32]byte {
+	var zone []byte
+	if c.zone != nil {
+		zone = []byte(c.zone.String())
+	}
+	parts := [][]byte{zone}
+	for _, code := range slices.Sorted(maps.Keys(c.banks)) {
+		parts = append(parts, []byte(code), []byte(c.banks[code]))
+	}
+	return schema.Digest("riskprop/v1 codes", parts...)
+}
