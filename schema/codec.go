@@ -10,7 +10,7 @@ import (
 
 // Body is the set of types that are written to the log.
 type Body interface {
-	envelope | Head | head6 | vote | PartBody | KeygenManifest | PropagateManifest | Announcement
+	envelope | Head | head6 | monthHead | vote | PartBody | KeygenManifest | PropagateManifest | Announcement
 }
 
 // Encode returns the canonical encoding of a body. Structs are arrays, and integers are as short as

@@ -39,7 +39,7 @@ const (
 	Regular Kind = iota // ends the sender's contribution to the round, or aborts the session
 	Vote                // says without which members the round can be completed
 	Page                // lists parts before the head does
-	Noted               // holds a [Note]; from protocol 6 on
+	Noted               // holds a [Note] or a [MonthEvent]; from protocol 6 on
 )
 
 // Head is the signed record with which a member ends its contribution to a round. It lists all
@@ -56,6 +56,8 @@ type Head struct {
 	Absent     []string `msgpack:"-"` // of a vote: the members that are absent for the sender, in the roster's order
 	Protocol   uint8    `msgpack:"-"` // 0 means [Protocol]. Of other heads that Open cannot read, it sets only this
 	Note       *Note    `msgpack:"-"` // of kind Noted; Open also finds it in an abort of an earlier protocol
+
+	Month *MonthEvent `msgpack:"-"` // of kind Noted, in place of Note
 }
 
 // head6 is the encoding of all heads but votes in protocol 6.
@@ -195,6 +197,9 @@ func encodeHead(head Head) []byte {
 	if !ProtocolFeatures(head.Protocol).TypedHeads {
 		return Encode(head)
 	}
+	if head.Month != nil {
+		return Encode(monthHead{head.Transcript, Noted, head.Software, *head.Month})
+	}
 	wire := head6{Base: head, Note: head.Note}
 	if head.Abort != nil {
 		wire.Code = head.Abort.Code
@@ -210,7 +215,7 @@ func decodeHead(signed envelope) (head Head, err error) {
 	case err == nil && v.Kind == Vote:
 		wire.Base = Head{Transcript: v.Transcript, Kind: Vote, Absent: v.Absent}
 	case ProtocolFeatures(signed.Protocol).TypedHeads:
-		wire, err = Decode[head6](signed.Payload, MaxHead)
+		wire, err = decodeTyped(signed.Payload)
 	default:
 		wire.Base, err = Decode[Head](signed.Payload, MaxHead)
 	}
@@ -226,6 +231,18 @@ func decodeHead(signed envelope) (head Head, err error) {
 		err = untrusted("head of the unknown kind %d", head.Kind)
 	}
 	return head, err
+}
+
+// decodeTyped decodes a payload of protocol 6 that is no vote.
+func decodeTyped(payload []byte) (head6, error) {
+	wire, err := Decode[head6](payload, MaxHead)
+	if err == nil {
+		return wire, nil
+	}
+	if m, other := Decode[monthHead](payload, MaxHead); other == nil {
+		return head6{Base: Head{Transcript: m.Transcript, Kind: m.Kind, Software: m.Software, Month: &m.Event}}, nil
+	}
+	return wire, err
 }
 
 // signedText returns the bytes that a signature covers: a label, the number of the protocol, the

@@ -66,6 +66,8 @@ func (h *Head) validateTyped(slot Slot) error {
 	switch {
 	case h.Abort != nil && !slices.Contains(codes, h.Abort.Code):
 		return errors.New("abort with an unknown code")
+	case h.Month != nil:
+		return h.Month.validate(slot)
 	case (h.Kind == Noted) != (h.Note != nil):
 		return errors.New("a note of the wrong kind")
 	case h.Note == nil:
