@@ -1,0 +1,152 @@
+package month
+
+import (
+	"slices"
+
+	"riskprop/schema"
+)
+
+// Record is a head on the log, as far as it matters to a month. It has an event, or is a note, or
+// else belongs to a session. Unless Unsigned is set, its sender's key in the terms has verified it.
+type Record struct {
+	From  string
+	Event *schema.MonthEvent
+	Note  bool // the note "ready" for Session, which a waiting bank and a dry run write alike
+
+	Session    string
+	Round      int
+	Transcript [32]byte
+	Abort      *schema.Abort
+	Differs    bool // of a note or a first head: it is not for the manifest of the terms
+	Unsigned   bool // it only occupies its slot, as one of a former identity does
+}
+
+// Fold is the state of a month after some records.
+type Fold struct {
+	terms    Terms
+	events   map[string][]schema.MonthEvent // by bank
+	notes    map[string]note                // by bank: the latest
+	attempts map[string]Attempt             // by session
+	seats    map[seatKey]Seat
+}
+
+type note struct {
+	differs bool
+	after   int // number of its bank's events before it
+}
+
+// Attempt is a session of a month. Its first abort closes it.
+type Attempt struct {
+	Session string `json:"session"`
+	EndedBy string `json:"ended_by,omitempty"` // the sender of the abort
+	Code    string `json:"code,omitempty"`     // of the abort; empty if the bank has withdrawn
+	Reason  string `json:"reason,omitempty"`   // in the sender's words
+}
+
+// Closed reports whether a member has aborted the attempt.
+func (a Attempt) Closed() bool { return a.EndedBy != "" }
+
+// Failed reports whether the attempt has ended for a cause that the next one may meet again.
+func (a Attempt) Failed() bool { return a.Code != "" }
+
+// Seat is what the log holds of one bank in one session.
+type Seat struct {
+	Heads      int      // occupied slots from round 0 on, and so the round for an abort
+	Transcript [32]byte // in the last of them
+	Differs    bool     // its first head is not for the terms
+
+	begun    bool               // it has signed a first head that is no abort
+	starting *schema.MonthEvent // its last such event before the first head
+}
+
+type seatKey struct{ session, bank string }
+
+// New returns the state of a month before any record.
+func New(terms Terms) *Fold {
+	return &Fold{
+		terms: terms, events: make(map[string][]schema.MonthEvent), notes: make(map[string]note),
+		attempts: make(map[string]Attempt), seats: make(map[seatKey]Seat),
+	}
+}
+
+// Apply folds the next record of the log. It ignores those of other months and of non-members.
+func (f *Fold) Apply(r Record) {
+	switch {
+	case !slices.Contains(f.terms.Members, r.From):
+	case r.Event != nil:
+		f.applyEvent(r.From, *r.Event)
+	case !r.Note:
+		f.applyHead(r)
+	case r.Session == f.terms.Session:
+		f.notes[r.From] = note{r.Differs, len(f.events[r.From])}
+	}
+}
+
+func (f *Fold) applyEvent(bank string, e schema.MonthEvent) {
+	if e.Month != f.terms.Month {
+		return
+	}
+	f.events[bank] = append(f.events[bank], e)
+	if seat := f.Seat(e.Session, bank); e.State == schema.MonthStarting && seat.Heads == 0 {
+		seat.starting = &e
+		f.seats[seatKey{e.Session, bank}] = seat
+	}
+}
+
+func (f *Fold) applyHead(r Record) {
+	if r.Abort != nil && !r.Unsigned && !f.Attempt(r.Session).Closed() {
+		f.attempts[r.Session] = Attempt{r.Session, r.From, r.Abort.Code, r.Abort.Reason}
+	}
+	seat := f.Seat(r.Session, r.From)
+	if r.Round != seat.Heads {
+		return
+	}
+	seat.Heads++
+	seat.Transcript = r.Transcript
+	if r.Round == 0 {
+		seat.begun = !r.Unsigned && r.Abort == nil
+		// The manifest lacks some terms, such as the bank codes. The event before it has them all.
+		seat.Differs = r.Differs || r.Unsigned || seat.starting != nil && seat.starting.Terms != f.terms.Digest
+	}
+	f.seats[seatKey{r.Session, r.From}] = seat
+}
+
+// Attempt returns the state of a session of the month, also of one under earlier terms.
+func (f *Fold) Attempt(session string) Attempt {
+	attempt := f.attempts[session]
+	attempt.Session = session
+	return attempt
+}
+
+// Seat returns what a bank has written in a session.
+func (f *Fold) Seat(session, bank string) Seat { return f.seats[seatKey{session, bank}] }
+
+// Events returns a bank's events, oldest first. The caller must not change them.
+func (f *Fold) Events(bank string) []schema.MonthEvent { return f.events[bank] }
+
+// Last returns the event of a bank that counts, or the zero value. Under version 1 of the
+// invitation a later note replaces it, since the bank may have gone back to release 0.3.0.
+func (f *Fold) Last(bank string) schema.MonthEvent {
+	events := f.events[bank]
+	if len(events) == 0 {
+		return schema.MonthEvent{}
+	}
+	last := events[len(events)-1]
+	if !f.terms.Retries && f.notes[bank].after == len(events) && !f.claimsScores(bank, last) {
+		return schema.MonthEvent{}
+	}
+	return last
+}
+
+// Noted reports whether a bank's latest note is for the manifest of the terms.
+func (f *Fold) Noted(bank string) bool {
+	latest, found := f.notes[bank]
+	return found && !latest.differs
+}
+
+// claimsScores reports whether an event says that its bank has sent scores in an attempt that the
+// bank has begun. Such an event holds whatever has become of the other terms.
+func (f *Fold) claimsScores(bank string, e schema.MonthEvent) bool {
+	sent := e.State == schema.MonthSent || e.State == schema.MonthDone || e.State == schema.MonthSpent
+	return sent && f.terms.Owns(e.Session) && f.Seat(e.Session, bank).begun
+}

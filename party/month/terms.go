@@ -1,0 +1,55 @@
+// Package month is the reducer for a consortium's month. A [Fold] takes the banks' events and the
+// heads of the month's sessions, in the order of the log. Its [View] says who is ready, who is
+// behind, and which attempt may begin. party/PROTOCOL.md specifies it.
+//
+// The package reads no log and no clock. All times are Unix times in seconds.
+//
+// It is exported for riskprop's own commands. Programs should start at [riskprop/party/riskprop].
+package month
+
+import (
+	"strconv"
+	"strings"
+)
+
+// Lease is the number of seconds for which an event makes a bank ready.
+const Lease = 6 * 60 * 60
+
+const (
+	attemptSuffix = "-try"
+	maxAttempts   = 9999
+)
+
+// Terms are what the reader's invitation says about a month.
+type Terms struct {
+	Month     string
+	Session   string // the first attempt
+	Members   []string
+	Threshold int      // the most members that may lie
+	Deadline  int64    // 0: none
+	Retries   bool     // further attempts follow the first, as from version 2 of the invitation
+	Edition   uint32   // of the invitation
+	Digest    [32]byte // of all terms of the month
+}
+
+// SessionOf returns the session of an attempt, counted from 1.
+func (t Terms) SessionOf(attempt int) string {
+	if attempt == 1 {
+		return t.Session
+	}
+	return t.Session + attemptSuffix + strconv.Itoa(attempt)
+}
+
+// Owns reports whether a session is an attempt under these terms. Those of an earlier run of a
+// repeated month are not.
+func (t Terms) Owns(session string) bool {
+	attempt, _ := strconv.Atoi(strings.TrimPrefix(session, t.Session+attemptSuffix)) // or 0
+	return attempt <= t.lastAttempt() && session == t.SessionOf(max(attempt, 1))
+}
+
+func (t Terms) lastAttempt() int {
+	if t.Retries {
+		return maxAttempts
+	}
+	return 1
+}
