@@ -76,6 +76,10 @@ func arrows() []row {
 			std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
+		// The month around the sessions.
+		{"party/month", pure, "schema", std},
+		{"party/internal/step", pure, "schema party/month", std},
+
 		// Which tests run.
 		{"party/partytest/long", shell, "", std},
 
@@ -95,7 +99,8 @@ func arrows() []row {
 			"party/internal/page/layered party/internal/parallel party/cases party/ledger party/ledger/tabular party/plain",
 			"gonum.org/v1/gonum golang.org/x/text"},
 		{"party/learn", shell, "schema party/internal/parallel party/ledger party/ledger/tabular", "gonum.org/v1/gonum"},
-		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/node party/session", zerolog + " " + x},
+		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
+			"party/node party/session", zerolog + " " + x},
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
 			"party/internal/parallel", "github.com/nats-io/nats.go"},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},

@@ -1,0 +1,169 @@
+package step
+
+import (
+	"encoding/hex"
+	"slices"
+
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+// Next returns the next step of a bank in a month.
+func Next(s Snapshot) Step {
+	if s.Mode == History {
+		return s.history()
+	}
+	if !slices.Contains(s.Terms.Members, s.Self) {
+		return Step{Kind: Idle}
+	}
+	bound := s.Record.Session
+	if bound != "" && !s.committed(bound) && s.Mode == Run {
+		return s.attempt(bound)
+	}
+	if s.Terms.Owns(bound) && s.committed(bound) {
+		return s.finish(bound)
+	}
+	if s.Kept != "" && s.Mode == Run {
+		return Step{Kind: Restore, Session: s.Kept}
+	}
+	sent := slices.IndexFunc(s.Sent, s.Terms.Owns)
+	switch {
+	case sent >= 0 && s.Record.Training != "" && bound == "" && s.Mode == Run:
+		return s.bind(s.Sent[sent]) // the command party has run it, or the folder was made anew
+	case sent < 0 && s.MaxRuns > 0 && len(s.Sent) >= s.MaxRuns:
+		return s.conclude(schema.MonthSpent, Step{Kind: OverLimit})
+	}
+	if next, due := s.makeData(); due {
+		return next
+	}
+	return s.agree()
+}
+
+// committed reports whether the bank may have sent scores in the session to which its data are
+// bound. For a session that release 0.3.0 has begun, only the log knows.
+func (s Snapshot) committed(bound string) bool {
+	return slices.Contains(s.Sent, bound) || s.Record.Finished() || s.Record.Attempt.Session != bound
+}
+
+// inputs returns the inputs, with the export of the data if they can stand in for a missing one.
+func (s Snapshot) inputs() Inputs {
+	in := s.Inputs
+	if in.Export == "" && s.Record.reusable(in) {
+		in.Export = s.Record.Export
+	}
+	return in
+}
+
+// stale reports whether the data do not follow from the inputs.
+func (s Snapshot) stale() bool {
+	return s.Broken || s.inputs().Export != s.Record.Export || s.Inputs.Training != s.Record.Training
+}
+
+// history keeps the data of an earlier month up to date, unless a session has used them.
+func (s Snapshot) history() Step {
+	switch r := s.Record; {
+	case r.Session != "":
+		return Step{Kind: Usable}
+	case s.Broken:
+		return Step{Kind: Fail}
+	case s.Inputs.Export != "" && s.Inputs.Export != r.Export:
+		return Step{Kind: Prepare, Inputs: Inputs{Export: s.Inputs.Export, Codes: s.Inputs.Codes}}
+	case !r.Exists():
+		return Step{Kind: NoExport}
+	case r.AwaitsPerson():
+		return Step{Kind: Alarm}
+	}
+	return Step{Kind: Usable}
+}
+
+// makeData returns the step that is due until the data are fit for a new attempt.
+func (s Snapshot) makeData() (next Step, due bool) {
+	in := s.inputs()
+	outdated := s.stale() || s.Record.Session != ""
+	switch {
+	case s.Broken:
+		return s.conclude(schema.MonthFailed, Step{Kind: Fail}), true
+	case in.Export == "" && s.Late:
+		return Step{Kind: Late}, true
+	case in.Export == "":
+		return s.conclude(schema.MonthExport, Step{Kind: NoExport}), true
+	case outdated && s.Inputs.Export == "":
+		return Step{Kind: Reuse, Inputs: in}, true
+	case outdated:
+		return Step{Kind: Prepare, Inputs: in}, true
+	case s.Record.AwaitsPerson():
+		return s.conclude(schema.MonthAlarm, Step{Kind: Alarm}), true
+	}
+	return Step{Kind: Load}, !s.Loaded
+}
+
+// bind records that the data belong to a session, before anything is written in it.
+func (s Snapshot) bind(session string) Step {
+	r := s.Record
+	r.Session = session
+	r.Attempt = Attempt{session, s.Terms.Edition, s.termsDigest(), r.Export, s.Now}
+	return Step{Kind: Save, Record: r}
+}
+
+func (s Snapshot) termsDigest() string { return hex.EncodeToString(s.Terms.Digest[:]) }
+
+// outdatedInputs reports whether the inputs forbid sending the scores of the bound data. Where
+// there is only one attempt, its data are frozen, and only a decision to hide reports counts.
+func (s Snapshot) outdatedInputs() bool {
+	if s.Terms.Retries {
+		return s.stale()
+	}
+	return s.Record.Visible && !s.Inputs.Visible
+}
+
+// attempt goes on with a session in which the bank has sent no score, or leaves it.
+func (s Snapshot) attempt(session string) Step {
+	if s.Fold == nil {
+		return Step{Kind: Connect}
+	}
+	otherTerms := s.Record.Attempt.Terms != s.termsDigest() || s.Fold.Seat(session, s.Self).Differs
+	outdated := otherTerms || s.outdatedInputs() || s.Unusable == session
+	view := s.Fold.View(s.Now)
+	scoresSent := view.Session == session && view.Names(month.Sent, month.Done) != nil
+	switch {
+	case !outdated && s.Ended != session:
+		return Step{Kind: TakePart, Session: session}
+	case s.Fold.Attempt(session).Closed():
+		released := s.Record
+		released.Session = ""
+		return Step{Kind: Save, Record: released}
+	case s.Ended != session && (scoresSent || !s.Terms.Retries && !otherTerms):
+		return s.conclude(schema.MonthFailed, Step{Kind: Hold, Session: session})
+	}
+	return Step{Kind: Withdraw, Session: session}
+}
+
+// finish goes on with a session in which the bank may have sent scores, on the terms with which the
+// bank began it.
+func (s Snapshot) finish(session string) Step {
+	next := Step{Kind: TakePart, Session: session}
+	known := s.Record.Attempt.Session == session
+	if known {
+		next.Edition = s.Record.Attempt.Edition
+	}
+	switch {
+	case s.Results && s.Record.Finished():
+		return s.conclude(schema.MonthDone, Step{Kind: Done, Session: session})
+	case s.Fold == nil:
+		return Step{Kind: Connect}
+	case s.Mode == DryRun:
+		return Step{Kind: Checked, Session: session}
+	case s.Ended == session, s.Unusable == session && s.Fold.Seat(session, s.Self).Differs:
+		return s.conclude(schema.MonthSpent, Step{Kind: Spent, Session: session})
+	case s.Unusable == session:
+		return Step{Kind: Fail, Session: session}
+	case s.Sending && known && (s.outdatedInputs() || s.Record.Attempt.Terms != s.termsDigest()):
+		return Step{Kind: Hold, Session: session}
+	}
+	last := s.Fold.Last(s.Self)
+	final := last.Session == session && (last.State == schema.MonthDone || last.State == schema.MonthSpent)
+	if slices.Contains(s.Sent, session) && !final {
+		return s.announce(schema.MonthSent, session, next)
+	}
+	return next
+}

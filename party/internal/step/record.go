@@ -1,0 +1,97 @@
+package step
+
+import (
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"riskprop/schema"
+)
+
+// Inputs identify everything of the bank's own that a month's data depend on.
+type Inputs struct {
+	Export   string // digest of the export, the mapping and the bank codes; empty: there is no export
+	Codes    string // digest of the bank codes alone
+	Training string // digest of the labels, the settings for learning, and the earlier months
+	Visible  bool   // the settings let reported accounts send a score of 1
+}
+
+// Record is monthly.json, which says what has been done in a month's folder. The folder appears
+// complete, with its record. The zero value stands for no folder.
+type Record struct {
+	Version int `json:"version"`
+
+	// The [Inputs] of the data. Training is empty if they were prepared only for later months.
+	Export   string `json:"export"`
+	Codes    string `json:"codes,omitempty"`
+	Training string `json:"lessons,omitempty"`
+	Visible  bool   `json:"visible,omitempty"`
+
+	Alarms   []string          `json:"alarms,omitempty"`   // of the export
+	Accepted string            `json:"accepted,omitempty"` // when a person accepted them
+	Trained  map[string]int    `json:"trained,omitempty"`  // reports, by month
+	Undated  map[string]string `json:"undated,omitempty"`  // by account: the month of a report without a date
+
+	Session    string `json:"session,omitempty"`     // the session to which the data are bound
+	Labels     string `json:"labels,omitempty"`      // digest of the labels in its report
+	LabelsFile string `json:"labels_file,omitempty"` // see config.LabelsPath
+
+	Attempt   Attempt      `json:"attempt,omitzero"`   // the latest that the bank has begun
+	Announced Announcement `json:"announced,omitzero"` // the bank's latest event
+}
+
+// Attempt says with what a bank has begun a session. It is zero if release 0.3.0 has begun it.
+type Attempt struct {
+	Session string `json:"session"`
+	Edition uint32 `json:"edition"`
+	Terms   string `json:"terms"`
+	Export  string `json:"export"`
+	Time    int64  `json:"time"`
+}
+
+// Announcement lets a call know without a connection whether the log has the bank's state.
+type Announcement struct {
+	State   schema.MonthState `json:"state"`
+	Session string            `json:"session"`
+}
+
+// Exists reports whether the month has a folder that monthly has made.
+func (r Record) Exists() bool { return r.Export != "" }
+
+// Finished reports whether the results of the session were written.
+func (r Record) Finished() bool { return r.Labels != "" }
+
+// AwaitsPerson reports whether there are alarms that nobody has accepted.
+func (r Record) AwaitsPerson() bool { return r.Alarms != nil && r.Accepted == "" }
+
+// AlarmCode identifies the alarms and their export. It is empty without alarms.
+func (r Record) AlarmCode() string {
+	if r.Alarms == nil {
+		return ""
+	}
+	digest := schema.Digest("riskprop/v1 alarms", []byte(r.Export), []byte(strings.Join(r.Alarms, "\n")))
+	return hex.EncodeToString(digest[:4])
+}
+
+// Rebuilt returns the record of the data that replace r's. An acceptance lasts only for the same
+// alarms of the same export.
+func (r Record) Rebuilt(in Inputs, alarms []string) Record {
+	next := Record{
+		Export: in.Export, Codes: in.Codes, Training: in.Training, Visible: in.Visible, Alarms: alarms,
+		Undated: r.Undated, Attempt: r.Attempt, Announced: r.Announced,
+	}
+	if r.Session != "" && r.Attempt.Session == "" {
+		next.Attempt = Attempt{Session: r.Session, Export: r.Export}
+	}
+	if next.Export == r.Export && slices.Equal(alarms, r.Alarms) {
+		next.Accepted = r.Accepted
+	}
+	return next
+}
+
+// reusable reports whether the data can stand in for an export that was removed: a session has
+// begun on them, and the bank codes are the same, as far as the record knows them.
+func (r Record) reusable(in Inputs) bool {
+	used := r.Session != "" || r.Attempt.Session != "" && r.Attempt.Export == r.Export
+	return used && (r.Codes == "" || r.Codes == in.Codes)
+}
