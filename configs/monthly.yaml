@@ -11,4 +11,6 @@ iterations: 3
 delta: 0.8
 alert_share: 0.02                    # each bank gets scores for at most 2 % of its accounts; see docs/disclosure.md
 covers: MONTH                        # data with dates of another month are refused: use riskprop prepare --days
+max_runs: 1                          # a second run on the same data could open other accounts
+                                     # To repeat a month, see docs/troubleshooting.md
 max_unmatched: 0.2                   # fail before any score is sent if two exports do not fit together

@@ -112,6 +112,7 @@ func TestOwnKeyRunsCountOnceScoresAreSent(t *testing.T) {
 		b.write(t, "run.yaml", testAlerts)
 		b.write(t, "second.yaml", strings.Replace(testAlerts, "session: run", "session: second", 1))
 		b.stopIn(t, "run.yaml", name)
+		b.remove(t, "*.sent") // the log alone must tell
 		b.one(t.Context(), "bob", "run.yaml", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
 		if s := b.status(t); s.EndedBy != "bob" || s.Code != schema.AbortDeadline {
 			t.Fatalf("%s: the session is %s, with the code %q", name, s.State, s.Code)

@@ -46,6 +46,11 @@ type run struct {
 	outcome  Outcome
 
 	logTime func(context.Context) (time.Time, error) // the log's clock; nil like log
+
+	// guard may be nil. It is called before this process's first write in each round, up to the first
+	// score, but not for an abort. Its error ends the run, and nothing more is written.
+	guard   func(scores bool) error
+	sending func() error // may be nil; called between the run's record and its first score
 }
 
 // conclude completes the outcome.
@@ -273,7 +278,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}
 	c := node.Config{
-		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger, Observe: r.show,
+		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger, Observe: guarded.gate.observe,
 		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace, Now: r.logTime,
 	}
 	if r.log != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -81,7 +82,8 @@ func (b *banks) once(t *testing.T, id, more string) string {
 	return id + ".yaml"
 }
 
-// interrupt runs a session until each party is about to write a record that a filter matches.
+// interrupt runs a session until each party is about to write a record that a filter matches. It
+// removes the records of runs, which release 0.3.0 did not write, so that only the log tells.
 func (b *banks) interrupt(t *testing.T, session, filter string) {
 	t.Helper()
 	cut := errors.New("the link is cut")
@@ -97,6 +99,20 @@ func (b *banks) interrupt(t *testing.T, session, filter string) {
 		}
 	}
 	b.hook = nil
+	b.remove(t, "*.sent")
+}
+
+// remove removes the files and folders that match some patterns.
+func (b *banks) remove(t *testing.T, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		paths, _ := filepath.Glob(b.path(pattern))
+		for _, path := range paths {
+			if err := os.RemoveAll(path); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
 }
 
 // admits reports whether max_runs lets alice take part in a session. Change may be nil.

@@ -32,6 +32,7 @@ type watermark struct {
 	mu      sync.Mutex // serializes the checks of concurrent appends
 	member  *run
 	machine *party.Machine
+	gate    scoreGate
 	output  disk.Output
 	name    string
 	before  position // in the file when the party was started
@@ -49,6 +50,7 @@ type position struct {
 func (r *run) newWatermark(log bus.Log, machine *party.Machine) (*watermark, error) {
 	output, name := r.watermarkFile()
 	w := &watermark{Log: log, member: r, machine: machine, output: output, name: name}
+	w.gate = scoreGate{member: r, log: log, machine: machine}
 	var err error
 	w.before, err = w.read()
 	w.last = w.before
@@ -64,19 +66,27 @@ func (r *run) watermarkFile() (disk.Output, string) {
 // Window implements bus.Remote.
 func (w *watermark) Window() (reads, writes int) { return bus.Window(w.Log) }
 
-// Append writes a record, unless the session has been rolled back. The node does not change its
-// machine while it writes.
+// Append writes a record, unless the session has been rolled back or the gate refuses. The node
+// does not change its machine while it writes.
 func (w *watermark) Append(ctx context.Context, subject string, data []byte) error {
-	w.mu.Lock()
-	if w.refused == nil {
-		w.refused = w.advance()
-	}
-	refused := w.refused
-	w.mu.Unlock()
-	if refused != nil {
-		return refused
+	if err := w.admit(ctx, subject, data); err != nil {
+		return err
 	}
 	return w.Log.Append(ctx, subject, data)
+}
+
+// admit returns an error if a record must not be written. After a refusal, none may.
+func (w *watermark) admit(ctx context.Context, subject string, data []byte) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := cmp.Or(w.refused, ctx.Err()); err != nil {
+		return err
+	}
+	err := w.gate.pass(ctx, subject, data, w)
+	if !errors.Is(err, ctx.Err()) { // an interruption is no refusal
+		w.refused = err
+	}
+	return err
 }
 
 // rollbackPatience is how long the log may seem to be rolled back when a party begins to read it, and
@@ -191,6 +201,9 @@ func (w *watermark) advance() error {
 	return nil
 }
 
+// errOtherLog is wrapped by the error about a session that was begun on another log.
+var errOtherLog = errors.New("go on there, or begin a new session, with another name")
+
 // read returns the position in the file. It returns an error if the session was begun on another
 // log.
 func (w *watermark) read() (position, error) {
@@ -212,8 +225,7 @@ func (w *watermark) read() (position, error) {
 	}
 	if p := w.member.Config; log != p.Log {
 		return position{}, fmt.Errorf("%s has begun %s on the log %s, and its configuration names the log %s: "+
-			"go on there, or begin a new session, with another name (%s remembers this one)",
-			p.Name, w.member.session.ID, log, p.Log, path)
+			"%w (%s remembers this one)", p.Name, w.member.session.ID, log, p.Log, errOtherLog, path)
 	}
 	found.transcript = [32]byte(transcript)
 	return found, nil
