@@ -244,12 +244,12 @@ func receiveChunk(ctx context.Context, sub *nats.Subscription) (*nats.Msg, error
 }
 
 // call sends a request to the JetStream API, and reads its answer.
-func (o *operator) call(ctx context.Context, call string, request, answer any) error {
+func (l *Log) call(ctx context.Context, call string, request, answer any) error {
 	text, err := json.Marshal(request)
 	if err != nil {
 		return err
 	}
-	m, err := o.nc.RequestWithContext(ctx, o.api(call), text)
+	m, err := l.nc.RequestWithContext(ctx, l.api(call), text)
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,9 @@
 // the server keeps nothing that matters for a reader, and any number of processes of a party can
 // read at the same time. A handle caches the heads, so that a later Tail downloads only new ones.
 //
+// The operator's Tail has no consumer. It requests the heads by number, many at once, and then asks
+// every second for new ones.
+//
 // After an interruption, Tail first checks that the log still has the last head that it handled,
 // byte for byte, and otherwise returns bus.ErrRollback.
 //
@@ -95,6 +98,7 @@ type Config struct {
 	Stream    string // name of the log, which is that of its common stream; one token
 	Party     string // name of the party, one token
 	Auditor   bool   // the party writes nothing, and has no streams of its own
+	Operator  bool   // the party has no consumer either, and reads in the account of the streams
 	APIPrefix string // prefix of the JetStream API; DefaultAPIPrefix if empty
 
 	// RetryFor is how long Append and Get retry before they give up, and how long Tail waits for

@@ -35,7 +35,8 @@ var errLost = errors.New("reading was interrupted")
 //
 // Tail returns an error if it gets no first answer within Config.RetryFor. After that it continues
 // through lost connections and restarts of the server, however long they take. A gap in the log is
-// an [Outage], and after Config.RetryFor an error; both wrap [ErrDamaged].
+// an [Outage], and after Config.RetryFor an error; both wrap [ErrDamaged]. The operator's Tail
+// gives up after any outage of Config.RetryFor.
 func (l *Log) Tail(ctx context.Context, after uint64, filter string,
 	record func(bus.Record) error, caughtUp func() error,
 ) error {
@@ -122,6 +123,9 @@ type ownHead struct {
 // run reads until a callback fails, ctx ends or the log reports a final error.
 func (r *reader) run(ctx context.Context) error {
 	l := r.log
+	if l.cfg.Operator {
+		return r.poll(ctx)
+	}
 	ctx, done := l.guard.watch(ctx, Deliveries(l.cfg.Stream, l.cfg.Party))
 	defer done()
 	for {

@@ -193,6 +193,10 @@ func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(),
 	if a.client, err = a.login(ctx, p); err != nil {
 		return nil, nil, err
 	}
+	if a.client.Identity.Role == config.Operator {
+		return nil, nil, fmt.Errorf("%s is the operator, which does not audit sessions: "+
+			"use the configuration of a member or of the auditor", p.Name)
+	}
 	return client.Dial(ctx, p, a.client.Identity, a.Hooks.Logger)
 }
 

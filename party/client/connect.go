@@ -15,13 +15,9 @@ import (
 	"riskprop/party/config"
 )
 
-// Dial connects a member or an auditor to the log that its configuration names. The second result
+// Dial connects a party of any role to the log that its configuration names. The second result
 // closes the connection. Events of the connection go to the logger.
 func Dial(ctx context.Context, p *config.Party, id *config.Identity, logger zerolog.Logger) (*jet.Log, func(), error) {
-	if id.Role == config.Operator {
-		return nil, nil, fmt.Errorf("%s is the operator, which cannot read sessions: "+
-			"use the configuration of a member or of the auditor", id.Name)
-	}
 	return dial(ctx, p, id, jet.Config{Auditor: true}, logger) // a reader must not wait for its own heads
 }
 
@@ -39,7 +35,10 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	}
 	handle.Stream = p.Log
 	handle.Party = id.Name
-	handle.APIPrefix = jet.MemberAPIPrefix
+	handle.Operator = id.Role == config.Operator
+	if !handle.Operator {
+		handle.APIPrefix = jet.MemberAPIPrefix
+	}
 	handle.Auditor = handle.Auditor || id.Role == config.Auditor
 	log, err := jet.New(ctx, connection, handle)
 	if err != nil {

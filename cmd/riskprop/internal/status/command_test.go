@@ -10,7 +10,7 @@ import (
 	"riskprop/party/partytest/testbed"
 )
 
-// TestStatusOverAServer: with the permissions that members and the auditor have, from the files of
+// TestStatusOverAServer: with the permissions that the three roles have, from the files of
 // the consortium, over TLS.
 func TestStatusOverAServer(t *testing.T) {
 	c := testbed.NewSite(t).Start(true)
@@ -30,7 +30,7 @@ func TestStatusOverAServer(t *testing.T) {
 	sessions.Play(map[string]int{"bob": 2})
 	c.Publish(sessions)
 	const waiting = "\nWaiting for bob in round 2 (scores.0.1).\nThe round began "
-	for _, name := range []string{"alice", "audrey"} {
+	for _, name := range []string{"alice", "audrey", "oscar"} {
 		got := clitest.Run(t, "status", "--config="+name+".yaml", "--session=run.yaml")
 		if got.Status != cli.StatusOK || got.Stderr != "" || !strings.Contains(got.Stdout, waiting) {
 			t.Errorf("%s: %+v", name, got)
@@ -42,7 +42,6 @@ func TestStatusOverAServer(t *testing.T) {
 	}
 	c.Configure("bob", "identity: charlie/identity.yaml")
 	for _, refused := range [][3]string{
-		{"oscar", "run.yaml", "oscar is the operator, which cannot read sessions"},
 		{"alice", "missing.yaml", "missing.yaml"},
 		{"bob", "run.yaml", "holds the identity of charlie"},
 	} {

@@ -1,0 +1,138 @@
+package jet
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus"
+)
+
+// pollBatch is the number of messages that the operator requests at once. The largest heads then
+// put 20 MB in flight, which is less than a consumer does.
+const pollBatch = 256
+
+// poll is run for the operator, which has no consumer, and whose account may have none to spare.
+// It requests messages by number from the leader of the common stream, which has no direct gets.
+func (r *reader) poll(ctx context.Context) error {
+	r.due = true
+	for {
+		if err := r.fetchNew(ctx); err != nil {
+			return err
+		}
+		if r.due {
+			r.due = false
+			if err := r.caughtUp(); err != nil {
+				return &userError{err}
+			}
+		}
+		if !sleep(ctx, heartbeat) {
+			return ctx.Err()
+		}
+	}
+}
+
+// fetchNew handles the messages up to the present end of the log.
+func (r *reader) fetchNew(ctx context.Context) error {
+	newest, err := r.log.message(ctx, messageQuery{LastOf: HeadsPrefix + ">"})
+	if err != nil && !errors.Is(err, bus.ErrNone) {
+		return err
+	}
+	if err := r.verifyLast(ctx, newest); err != nil {
+		return err
+	}
+	for end := max(newest.Seq, r.after); r.last < end; {
+		records, err := r.log.messages(ctx, r.last+1, min(end-r.last, pollBatch))
+		switch {
+		case errors.Is(err, bus.ErrNone) && newest.Seq < r.after:
+			return fmt.Errorf("%w: record %d is missing", bus.ErrRollback, r.after)
+		case errors.Is(err, bus.ErrNone):
+			return fmt.Errorf("%w: stream %s lacks a message: run riskprop log check", ErrDamaged, r.log.cfg.Stream)
+		case err != nil:
+			return err
+		}
+		for _, next := range records {
+			r.log.cache.add(next)
+			if err := r.deliver(next); err != nil {
+				return err
+			}
+			r.advance(next)
+		}
+	}
+	return nil
+}
+
+// verifyLast checks that the log still has the last message that was handled or cached.
+func (r *reader) verifyLast(ctx context.Context, newest bus.Record) (err error) {
+	if r.last == 0 {
+		return nil
+	}
+	stored := newest
+	if newest.Seq != r.last {
+		stored, err = r.log.messageAt(ctx, r.last)
+	}
+	switch {
+	case err != nil && !errors.Is(err, bus.ErrNone):
+		return err
+	case r.cached != nil:
+		return r.replayCached(stored)
+	case err != nil || !bytes.Equal(digest(stored.Data), r.digest):
+		return fmt.Errorf("%w: record %d is missing or changed", bus.ErrRollback, r.last)
+	}
+	return nil
+}
+
+// messages returns successive messages of the common stream, in one round trip.
+func (l *Log) messages(ctx context.Context, first, count uint64) ([]bus.Record, error) {
+	records := make([]bus.Record, count)
+	failures := make([]error, count)
+	var requests sync.WaitGroup
+	for i := range count {
+		requests.Go(func() { records[i], failures[i] = l.messageAt(ctx, first+i) })
+	}
+	requests.Wait()
+	return records, cmp.Or(failures...)
+}
+
+// messageAt returns a message that should be there. A new leader gets Config.ReplicaLag to have it.
+func (l *Log) messageAt(ctx context.Context, seq uint64) (bus.Record, error) {
+	var pauses backoff
+	for begun := time.Now(); ; {
+		record, err := l.message(ctx, messageQuery{Seq: seq})
+		if !errors.Is(err, bus.ErrNone) || time.Since(begun) >= l.cfg.ReplicaLag {
+			return record, err
+		}
+		if !pauses.pause(ctx) {
+			return record, ctx.Err()
+		}
+	}
+}
+
+// messageQuery selects a message by one of its fields.
+type messageQuery struct {
+	Seq    uint64 `json:"seq,omitempty"`
+	LastOf string `json:"last_by_subj,omitempty"`
+}
+
+// message returns a message of the common stream, or bus.ErrNone. It ignores the headers, which are
+// the member's.
+func (l *Log) message(ctx context.Context, query messageQuery) (bus.Record, error) {
+	var answer struct{ Message bus.Record } // the server's keys are the names of these fields
+	call := "STREAM.MSG.GET." + l.cfg.Stream
+	err := l.persist(ctx, func(ctx context.Context) error { return l.call(ctx, call, query, &answer) }, l.api(call))
+	switch apiError(err).ErrorCode {
+	case jetstream.JSErrCodeMessageNotFound:
+		err = bus.ErrNone
+	case jetstream.JSErrCodeStreamNotFound:
+		err = fmt.Errorf("there is no log %s: run riskprop log create", l.cfg.Stream)
+	}
+	answer.Message.Subject = strings.TrimPrefix(answer.Message.Subject, HeadsPrefix+l.cfg.Stream+".")
+	return answer.Message, err
+}
