@@ -1,5 +1,4 @@
-// Package monitor reads the HTTP monitoring of a NATS server. Nothing else tells an operator that a
-// server's store has failed: it answers reads as before, and ignores writes.
+// Package monitor observes a consortium: its open months, and the stores of its servers.
 package monitor
 
 import (
@@ -30,7 +29,8 @@ type Storage struct {
 	Refusal string `json:"-"` // why the server refuses writes; empty if it is not known to
 }
 
-// Read reads the monitoring at an address.
+// Read reads the monitoring at an address. Nothing else tells an operator that a server's store has
+// failed: it answers reads as before, and ignores writes.
 func Read(ctx context.Context, address string) (s Storage, err error) {
 	if err := getJSON(ctx, address+"/jsz", &s); err != nil {
 		return s, err
