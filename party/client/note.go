@@ -3,6 +3,7 @@ package client
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"strings"
 
 	"riskprop/party/config"
 	"riskprop/schema"
@@ -25,6 +26,23 @@ func Note(id *config.Identity, roster *schema.Roster, session, text string) (sch
 func TypedNote(id *config.Identity, roster *schema.Roster, session string,
 	note schema.Note) (schema.Slot, []byte, error) {
 	return signNote(id, roster, session, schema.Head{Protocol: schema.Protocol6, Kind: schema.Noted, Note: &note})
+}
+
+// MonthEvent returns the record of an event of a month.
+func MonthEvent(id *config.Identity, roster *schema.Roster, event schema.MonthEvent) (schema.Slot, []byte, error) {
+	head := schema.Head{Protocol: schema.Protocol6, Kind: schema.Noted, Month: &event}
+	return signNote(id, roster, NoteSession(), head)
+}
+
+// Outline has four digits for each field of a manifest, which differ where the fields do. It fits into
+// a note.
+func Outline(manifest []schema.Field) string {
+	var digits strings.Builder
+	for _, f := range manifest {
+		digest := schema.Digest("riskprop/v1 outline", []byte(f.Name), []byte(f.Value))
+		digits.WriteString(hex.EncodeToString(digest[:2]))
+	}
+	return digits.String()
 }
 
 func signNote(id *config.Identity, roster *schema.Roster, session string,

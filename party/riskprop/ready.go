@@ -2,7 +2,6 @@ package riskprop
 
 import (
 	"context"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,21 +23,10 @@ type readiness struct {
 	began    bool // it has sent something in the session itself
 }
 
-// outline has four digits for each field of a manifest, which differ where the fields do. It fits into
-// a note.
-func outline(manifest []schema.Field) string {
-	var digits strings.Builder
-	for _, f := range manifest {
-		digest := schema.Digest("riskprop/v1 outline", []byte(f.Name), []byte(f.Value))
-		digits.WriteString(hex.EncodeToString(digest[:2]))
-	}
-	return digits.String()
-}
-
 // differences returns the names of the fields in which a manifest differs from another one, of which
 // there is an outline. The result is false if that cannot be said.
 func differences(manifest []schema.Field, other string) (names []string, ok bool) {
-	own := outline(manifest)
+	own := client.Outline(manifest)
 	if len(own) != len(other) { // the first field is the version, which decides which others there are
 		return []string{manifest[0].Name}, len(other) >= 4 && own[:4] != other[:4]
 	}
@@ -94,7 +82,7 @@ func (r *run) awaitOthers(ctx context.Context, log bus.Log) (err error) {
 		for _, name := range r.others() {
 			if said, known := others[name]; !known {
 				absent = append(absent, name)
-			} else if said.outline != outline(manifest) {
+			} else if said.outline != client.Outline(manifest) {
 				return fmt.Errorf("%w: whoever lacks the latest invitation must join, and call monthly first",
 					r.compare(manifest, others))
 			}
@@ -123,7 +111,7 @@ func (r *run) announce(ctx context.Context, log bus.Log) ([]schema.Field, error)
 	if err := r.checkWatermark(ctx, log); err != nil {
 		return nil, err
 	}
-	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: outline(manifest)}
+	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: client.Outline(manifest)}
 	slot, note, err := client.TypedNote(r.Identity, r.roster(), client.NoteSession(), ready)
 	if !schema.VersionFeatures(r.session.Version).TypedHeads { // the other members may run an earlier release
 		slot, note, err = client.Note(r.Identity, r.roster(), slot.Session, ready.Text())
@@ -182,7 +170,7 @@ func (r *run) listen(ctx context.Context, log bus.Log) (map[string]readiness, er
 				"if riskprop status shows that the session has ended, agree on one with another name",
 				name, r.session.ID, err)
 		}
-		said.outline = outline(signed.Fields())
+		said.outline = client.Outline(signed.Fields())
 		others[name] = said
 	}
 	return others, nil

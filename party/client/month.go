@@ -1,0 +1,142 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/month"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// MonthTerms returns the terms of a month as its fold takes them. Before the first edition of the
+// invitation there are no members.
+func MonthTerms(t config.Terms) month.Terms {
+	terms := month.Terms{
+		Month: t.Month, Session: t.Session.ID, Deadline: max(0, t.Session.Deadline.Unix()),
+		Retries: t.Version >= 2, Edition: uint32(t.Edition), Digest: t.Digest,
+	}
+	if t.Consortium != nil {
+		terms.Members = t.Consortium.Roster().Names()
+		terms.Threshold = int(attemptManifest(t, t.Session.ID).Threshold)
+	}
+	return terms
+}
+
+func attemptManifest(t config.Terms, id string) schema.PropagateManifest {
+	manifest, _ := t.Session.Renamed(id).PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation checks it
+	return manifest
+}
+
+// MonthReader verifies the records of a month, and folds them.
+type MonthReader struct {
+	*month.Fold
+	terms config.Terms
+	after uint64 // the last head that was read
+}
+
+// NewMonthReader returns a reader at the start of the log. The terms must have a consortium.
+func NewMonthReader(terms config.Terms) *MonthReader {
+	return &MonthReader{Fold: month.New(MonthTerms(terms)), terms: terms}
+}
+
+// Read folds the heads that the log has gained since the last call.
+func (m *MonthReader) Read(ctx context.Context, log bus.Log) error { return m.read(ctx, log, false) }
+
+// Await is Read, but first waits until the log has another record of the month, or ctx ends.
+func (m *MonthReader) Await(ctx context.Context, log bus.Log) error { return m.read(ctx, log, true) }
+
+var errCaughtUp = errors.New("the month is up to date")
+
+func (m *MonthReader) read(ctx context.Context, log bus.Log, wait bool) error {
+	err := log.Tail(ctx, m.after, bus.Heads, func(head bus.Record) error {
+		record, err := m.open(ctx, log, head)
+		if err != nil {
+			return err
+		}
+		m.after = head.Seq
+		if record != nil {
+			m.Apply(*record)
+			wait = false
+		}
+		return nil
+	}, func() error {
+		if wait {
+			return nil
+		}
+		return errCaughtUp
+	})
+	if errors.Is(err, errCaughtUp) {
+		return nil
+	}
+	return err
+}
+
+// open returns nil for a head that does not concern the month. Every session of a month has the
+// month in its id.
+func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*month.Record, error) {
+	slot, err := schema.ParseSubject(head.Subject)
+	switch {
+	case err != nil || slot.Page > 0:
+		return nil, nil
+	case slot.Proto == schema.Keygen && slot.Round == 0:
+		return m.openStatement(head), nil
+	case slot.Proto == schema.Keygen || !strings.Contains(slot.Session, m.terms.Month):
+		return nil, nil
+	}
+	roster := m.terms.Consortium.Roster().WithFormer()
+	record := &month.Record{From: slot.From, Session: slot.Session, Round: slot.Round}
+	event, err := schema.Open(head.Subject, head.Data, roster)
+	if err != nil {
+		record.Unsigned = true
+		return record, nil
+	}
+	record.Transcript = event.Head.Transcript
+	record.Abort = event.Head.Abort
+	if slot.Round > 0 || record.Abort != nil {
+		return record, nil
+	}
+	named := party.Session{Proto: slot.Proto, ID: slot.Session, Roster: roster}
+	signed, err := session.SignedBy(ctx, log, named, slot.From)
+	switch {
+	case err == nil:
+		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session).Fields())
+	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
+		// A replica may lag. The session's first round waits for the manifest, and judges it.
+	default:
+		return nil, err
+	}
+	return record, nil
+}
+
+// openStatement returns an event or a note about the month, or nil.
+func (m *MonthReader) openStatement(head bus.Record) *month.Record {
+	claimed, err := schema.DecodeHead(head.Data) // saves verifying the events of all other months
+	if err != nil || claimed.Month != nil && claimed.Month.Month != m.terms.Month ||
+		claimed.Note != nil && claimed.Note.Name != m.terms.Session.ID {
+		return nil
+	}
+	event, err := schema.Open(head.Subject, head.Data, m.terms.Consortium.Roster())
+	if err != nil {
+		return nil
+	}
+	if event.Head.Month != nil {
+		return &month.Record{From: event.Slot.From, Event: event.Head.Month}
+	}
+	note := event.Head.Note
+	if note == nil || note.Topic != schema.NoteReady {
+		return nil
+	}
+	return &month.Record{From: event.Slot.From, Note: true, Session: note.Name, Differs: *note != m.ReadyNote()}
+}
+
+// ReadyNote returns the note that release 0.3.0 takes for readiness on the terms of the month.
+func (m *MonthReader) ReadyNote() schema.Note {
+	id := m.terms.Session.ID
+	return schema.Note{Topic: schema.NoteReady, Name: id, Digest: Outline(attemptManifest(m.terms, id).Fields())}
+}
