@@ -42,7 +42,7 @@ func (s Snapshot) agree() Step {
 	}
 	wait := Step{Kind: Wait, Session: session}
 	switch {
-	case s.awaitsRemedy(view) && s.Ended != "":
+	case s.awaitsRemedy(view) && s.Ended == s.Record.Attempt.Session:
 		return s.announce(schema.MonthPaused, session, Step{Kind: Fail, Session: s.Ended})
 	case s.awaitsRemedy(view), s.pauses(attemptPause, s.begun(view)-freeAttempts):
 		return s.announce(schema.MonthPaused, session, wait)
@@ -87,7 +87,7 @@ func (s Snapshot) awaitsRemedy(view month.View) bool {
 			failures++
 		}
 	}
-	return s.Ended != "" || s.pauses(failurePause, failures)
+	return s.Ended == last.Session || s.pauses(failurePause, failures)
 }
 
 // begun counts the closed attempts in which the bank has written.

@@ -67,7 +67,7 @@ func (s Snapshot) history() Step {
 	case s.Broken:
 		return Step{Kind: Fail}
 	case s.Inputs.Export != "" && s.Inputs.Export != r.Export:
-		return Step{Kind: Prepare, Inputs: Inputs{Export: s.Inputs.Export, Codes: s.Inputs.Codes}}
+		return Step{Kind: Prepare, Inputs: Inputs{Export: s.Inputs.Export}}
 	case !r.Exists():
 		return Step{Kind: NoExport}
 	case r.AwaitsPerson():

@@ -6,6 +6,8 @@
 package step
 
 import (
+	"slices"
+
 	"riskprop/party/month"
 	"riskprop/schema"
 )
@@ -95,3 +97,9 @@ const (
 	OverLimit Kind = "over-limit" // the terms name a new run, and max_runs allows none
 	Spent     Kind = "spent"      // only a repeat can give the month a result
 )
+
+// Ends reports whether a step of this kind ends the call.
+func (k Kind) Ends() bool {
+	final := []Kind{Idle, NoExport, Alarm, Usable, Checked, Done, Stop, Fail, Hold, Late, OverLimit, Spent}
+	return slices.Contains(final, k)
+}
