@@ -3,9 +3,11 @@ package riskprop
 import (
 	"context"
 	"encoding/hex"
+	"path/filepath"
 	"slices"
 
 	"riskprop/bus"
+	"riskprop/bus/disk"
 	"riskprop/party"
 	"riskprop/party/node"
 	"riskprop/party/propagate"
@@ -112,8 +114,11 @@ func (g *scoreGate) resumes(ctx context.Context, w *watermark) (bool, error) {
 func (r *run) claimRun(own sentRun, logged []sentRun) error {
 	for own.Covers != "" {
 		h, err := readSent(r.Config, own.Covers, logged)
-		if err != nil || slices.ContainsFunc(h.runs, own.is) {
+		if err != nil {
 			return err
+		}
+		if slices.ContainsFunc(h.runs, own.is) {
+			return disk.SyncFolder(filepath.Dir(h.next)) // its creator may have been killed before that
 		}
 		own.MaxRuns = r.runLimit(h.runs)
 		if err := r.checkLimit(sessionsOf(h.runs), own.MaxRuns); err != nil {

@@ -116,16 +116,17 @@ func readSentRecords(c *config.Party, covers string) (h sentHistory, err error) 
 			taken[number] = true
 		}
 	}
+	free := 1
+	for disk.CheckNew(filepath.Join(c.State, name(free))) != nil { // the listing may be out of date
+		taken[free] = true
+		free++
+	}
 	for _, number := range slices.Sorted(maps.Keys(taken)) {
 		s, err := readSentRecord(filepath.Join(c.State, name(number)), covers)
 		if err != nil {
 			return h, fmt.Errorf("max_runs cannot be checked: %w", err)
 		}
 		h.runs = append(h.runs, s)
-	}
-	free := 1
-	for taken[free] {
-		free++
 	}
 	h.recorded = len(h.runs)
 	h.next = filepath.Join(c.State, name(free))

@@ -1,0 +1,204 @@
+package riskprop
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/mem"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
+)
+
+// wantSent checks what alice's own files say about Q4.
+func (b *banks) wantSent(t *testing.T, limit int, sessions ...string) {
+	t.Helper()
+	got, inherited, err := sentRuns(b.prepared(t, "run.yaml").Config, "Q4")
+	if err != nil || !slices.Equal(got, sessions) || inherited != limit {
+		t.Errorf("sent in %v with the limit %d (%v), want %v and %d", got, inherited, err, sessions, limit)
+	}
+}
+
+// count returns the number of records that a filter matches.
+func (b *banks) count(filter string) (n int) {
+	for _, r := range b.store.Records() {
+		if bus.Match(filter, r.Subject) {
+			n++
+		}
+	}
+	return n
+}
+
+func isOverLimit(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "max_runs allows")
+}
+
+// A session has passed the early check, and waits. Meanwhile the data run with other members.
+func TestSentOnceUnderTwoRosters(t *testing.T) {
+	b := newBanksWithKey(t)
+	first := b.once(t, "first", "")
+	b.interrupt(t, first, "risk.first.propagate.1.*.*.*")
+	b.write(t, "second.yaml", strings.Replace(testAlerts, "session: run", "session: second", 1))
+	waiting, resume := make(chan bool), make(chan bool)
+	ended := make(chan attempt)
+	wait := func(bool) error {
+		close(waiting)
+		<-resume
+		return nil
+	}
+	go func() { ended <- b.one(t.Context(), "alice", first, func(r *run) { r.guard = wait }) }()
+	<-waiting
+	b.replaceBob(t)
+	b.data(t, "dave", "acc-d1,0.4\n", "id_source,bank_source,id_destination,bank_destination,amount\n")
+	b.succeed(t, "second.yaml")
+	close(resume)
+	if a := <-ended; !isOverLimit(a.err) || b.count("risk.first.propagate.1.*.*.*") > 0 {
+		t.Errorf("the first session has gone on: %v", a.err)
+	}
+	b.wantSent(t, 1, "second")
+}
+
+// Each source alone shows a run and its limit to a session that has none.
+func TestSentLimitIsInherited(t *testing.T) {
+	for _, source := range []string{"record", "result", "log"} {
+		b := newBanksWithKey(t)
+		first := b.once(t, "first", "")
+		b.succeed(t, first)
+		if source != "record" {
+			b.remove(t, "*.sent")
+		}
+		if source != "result" {
+			b.remove(t, "scores-*")
+		}
+		if source != "log" {
+			b.store = newBanksWithKey(t).store
+			if b.admits(t, first, nil) {
+				t.Errorf("%s: the same name is admitted on a new log", source)
+			}
+		}
+		b.edit(t, "run.yaml", "dropped.yaml", "covers: Q4")
+		if b.admits(t, "dropped.yaml", nil) {
+			t.Errorf("%s: a session without max_runs is admitted", source)
+		}
+		b.edit(t, "dropped.yaml", "raised.yaml", "max_runs: 2")
+		b.succeed(t, "raised.yaml")
+		b.remove(t, "scores-*")
+		b.wantSent(t, 2, "first", "run")
+	}
+}
+
+func TestSentClaimsAreExclusive(t *testing.T) {
+	b := newBanks(t)
+	b.edit(t, "run.yaml", "run.yaml", "covers: Q4\nmax_runs: 2")
+	r := b.prepared(t, "run.yaml")
+	var all sync.WaitGroup
+	var admitted atomic.Int32
+	for i := range 12 { // six runs of one name, each with a twin
+		own := r.ownRun()
+		own.Log, own.Transcript = fmt.Sprint(i%2), fmt.Sprint(i%3)
+		all.Go(func() {
+			if err := r.claimRun(own, nil); err == nil {
+				admitted.Add(1)
+			} else if !isOverLimit(err) {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	if admitted.Load() != 4 {
+		t.Errorf("%d are admitted", admitted.Load())
+	}
+	b.wantSent(t, 2, "run", "run")
+}
+
+func TestSentRecordFormat(t *testing.T) {
+	b := newBanks(t)
+	const record = `{"version":1,"covers":"2026-11","session":"run","log":"RISK","transcript":"9f","max_runs":3}`
+	for _, change := range [][2]string{{}, {record, ""}, {"}", ""}, {":1", ":2"}, {"-11", "-12"}, {":3", ":-3"}} {
+		text := strings.Replace(record, change[0], change[1], 1)
+		b.write(t, "alice-2026-11-2.sent", text)
+		_, limit, err := sentRuns(&config.Party{Name: "alice", State: b.dir}, "2026-11")
+		if (err == nil) != (text == record) || err == nil && limit != 3 {
+			t.Errorf("%s: %d, %v", text, limit, err)
+		}
+	}
+}
+
+// Alice stops at each step towards her scores, and starts again.
+func TestGuardPrecedesRecordAndScores(t *testing.T) {
+	b := newBanksWithKey(t)
+	first := b.once(t, "first", "")
+	stop := errors.New("stop")
+	stopAt := func(step string, want ...string) error {
+		t.Helper()
+		var calls []string
+		call := func(name string) error {
+			calls = append(calls, name)
+			return map[string]error{step: stop}[name]
+		}
+		before := len(b.store.Records())
+		a := b.one(t.Context(), "alice", first, func(r *run) {
+			r.guard = func(scores bool) error { return call(fmt.Sprint("guard ", scores)) }
+			r.sending = func() error { return call("sending") }
+		})
+		if !slices.Equal(calls, want) || step != "" && (a.err != stop || len(b.store.Records()) != before) {
+			t.Fatalf("at %q: %q, %v", step, calls, a.err)
+		}
+		return a.err
+	}
+	stopAt("guard false", "guard false")
+	b.interrupt(t, first, "risk.first.propagate.1.*.*.*")
+	stopAt("guard true", "guard true")
+	b.wantSent(t, 0)
+	stopAt("sending", "guard true", "sending")
+	b.wantSent(t, 1, "first")
+	b.hook = func(step mem.Step) error {
+		if step.Op == mem.Append && bus.Match(bus.Heads, step.Subject) {
+			return stop
+		}
+		return nil
+	}
+	stopAt("", "guard true", "sending")
+	if err := stopAt(""); !errors.Is(err, stop) { // her parts are on the log
+		t.Error(err)
+	}
+	b.hook = nil
+	b.succeed(t, first)
+	b.wantSent(t, 1, "first")
+}
+
+// Only the invitation knows the keys with which alice has begun the first session.
+func TestSentUnderFormerKeys(t *testing.T) {
+	template := strings.NewReplacer("session: run", "session: run-MONTH", "Q4", "MONTH", "max_runs: 1\n", "")
+	for round, sent := range map[string]bool{"prove": false, "scores.0.0": true} {
+		b := newBanks(t)
+		b.write(t, "run.yaml", template.Replace(testAlerts))
+		b.write(t, "second.yaml", strings.Replace(b.read(t, "run.yaml"), "run-", "second-", 1))
+		b.stopIn(t, "run.yaml@2026-11", round)
+		bob := b.one(t.Context(), "bob", "run.yaml@2026-11", clockFrom(t, time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
+		b.remove(t, "*.sent", "alice.identity")
+
+		old := bob.run.Consortium
+		alice, _ := config.NewIdentity("alice", config.Member, rand.Reader)
+		renewed, _ := config.NewConsortium(append([]config.Public{alice.Public(), old.Operator}, old.Members[1:]...), 0)
+		v, err := new(config.Invitation).Amend(config.Amendment{Consortium: renewed, Earlier: []*config.Consortium{old},
+			Servers: bob.run.Config.Servers, Session: b.path("run.yaml")})
+		if err := errors.Join(err, testbed.WriteIdentity(b.path("alice.identity"), alice, nil)); err != nil {
+			t.Fatal(err)
+		}
+		b.write(t, "consortium.yaml", string(renewed.Marshal()))
+		r := b.prepared(t, "second.yaml@2026-11")
+		r.Config.Invitation = v
+		_, err = r.setup(t.Context(), b.store.Open(nil))
+		if (err != nil) != sent || sent && !strings.Contains(err.Error(), "invite --repeat 2026-11") {
+			t.Errorf("stopped in %s: %v", round, err)
+		}
+	}
+}
