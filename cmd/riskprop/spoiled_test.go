@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -13,19 +14,20 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// TestSpoiledMonth repeats a month by the command of the manual, with the shipped templates.
+// TestSpoiledMonth repeats a month by hand, as the manual says, with the shipped templates.
 func TestSpoiledMonth(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	repair := codeBlocks(readPage(t, "docs/troubleshooting.md"), "sh")
+	repair := codeBlocks(readPage(t, "docs/troubleshooting.md"), "yaml")
 	if len(repair) == 0 {
-		t.Fatal("the page has no command")
+		t.Fatal("the page has no settings")
 	}
+	changed := regexp.MustCompile(`(?m)^(session|deadline|max_runs):.*\n`)
 	files := make(map[string]string)
 	for _, name := range []string{"monthly", "neighbourhood"} {
 		template := readPage(t, "configs/"+name+".yaml")
 		files[name+".yaml"] = strings.Replace(template, "key_bits: 2048", "key_bits: 256", 1)
-		files["repair-"+name+".sh"] = strings.ReplaceAll(repair[0], "neighbourhood.yaml", name+".yaml")
+		files["repair-"+name+".yaml"] = changed.ReplaceAllString(files[name+".yaml"], "") + repair[0]
 	}
 	runScripts(t, testscript.Params{Dir: "testdata/spoiled"}, func(env *testscript.Env) (err error) {
 		year, month, _ := time.Now().UTC().Date()

@@ -29,10 +29,18 @@ type Amendment struct {
 	CA, Session, Codes string
 
 	Version int // of the invitation; in a first edition, 0 stands for the newest
+
+	// Repeat is a month that gets one more run, under a new name and with enough time. Consortium,
+	// Session and Codes then apply to that month alone, and the other fields must be empty.
+	Repeat string
 }
 
-// Amend returns the invitation with one more edition, or itself if nothing changes.
+// Amend returns the invitation with one more edition, or itself if nothing changes. A repeat takes
+// several editions.
 func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
+	if a.Repeat != "" {
+		return v.repeat(a, time.Now())
+	}
 	if a.From != "" && !IsMonth(a.From) {
 		return nil, errors.New("--from is a month, such as 2026-12")
 	}

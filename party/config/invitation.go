@@ -268,10 +268,13 @@ func (t terms) session(month string) (*Session, error) {
 	return parseMonthly("the invitation's session", t[sessionSection].data, month)
 }
 
-// manifest returns the parameters that a session on these terms uses, for sampleMonth.
+// manifest returns the parameters that a session on these terms uses, for sampleMonth. MaxRuns is
+// the limit that applies, which the signed manifest may lack.
 func (t terms) manifest() schema.PropagateManifest {
 	s, _ := t.session(sampleMonth) // check has parsed it
-	return s.withThreshold(t.consortium())
+	m := s.withThreshold(t.consortium())
+	m.MaxRuns = t.maxRuns(s)
+	return m
 }
 
 // Month returns the session of a month, such as 2026-11 or last, and its members. Before the

@@ -35,9 +35,13 @@ func (m Months) adjoins(next Months) bool { return m.Until == monthBefore(next.F
 
 func monthOf(t time.Time) string { return t.UTC().Format(monthLayout) }
 
-func monthBefore(month string) string {
+func monthBefore(month string) string { return addMonths(month, -1) }
+
+func monthAfter(month string) string { return addMonths(month, 1) }
+
+func addMonths(month string, n int) string {
 	start, _ := time.Parse(monthLayout, month) // parseInvitation has checked it
-	return monthOf(start.AddDate(0, -1, 0))
+	return monthOf(start.AddDate(0, n, 0))
 }
 
 // spans divides the invitation's months wherever an edition begins.
@@ -113,7 +117,7 @@ func (r Review) Check(v *Invitation) ([]TermWarning, error) {
 		} else if before == nil && listed {
 			before = t
 		}
-		c := comparison{Review: r, span: span, before: before, after: t}
+		c := comparison{Review: r, offered: v, span: span, before: before, after: t}
 		for _, w := range c.run() {
 			warnings = mergeWarning(warnings, w)
 		}

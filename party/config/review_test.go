@@ -187,7 +187,17 @@ func foundingFive(t *testing.T, key, value string) Amendment {
 	first := founding(t)
 	first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora", "erin")
 	first.Session = templateWith(t, key, value)
+	first.Version = 1 // in which max_runs has no default
 	return first
+}
+
+func TestReviewKnowsTheDefaultLimit(t *testing.T) {
+	for limit, want := range map[string]string{"1": "", "2": "max_runs 2030-07.."} {
+		change := Amendment{From: "2030-07", Session: fileWith(t, invitedTemplate+"max_runs: "+limit)}
+		if got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 1, founding(t), change); got != want {
+			t.Errorf("max_runs %s: %q", limit, got)
+		}
+	}
 }
 
 // weakening has values of each safeguard, from strong to weak. The empty one is the default.

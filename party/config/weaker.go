@@ -66,6 +66,7 @@ func without(list, other []string) []string {
 // comparison finds what gets weaker in some months.
 type comparison struct {
 	Review
+	offered       *Invitation
 	span          Months
 	before, after terms
 	warnings      []TermWarning
@@ -89,6 +90,7 @@ func (c *comparison) run() []TermWarning {
 	c.parameters(a, b)
 	c.weakKey(a, b, c.Accepted == nil || !was)
 	c.repetition(a, b)
+	c.repeated()
 	c.parties(int(b.Threshold))
 	c.codes()
 	c.authorities()
@@ -137,7 +139,25 @@ func (c *comparison) repetition(a, b schema.PropagateManifest) {
 			"or go back to an earlier result")
 	}
 	if old, log := c.before[serversSection].log, c.after[serversSection].log; old != log {
-		c.warn("log", "the log changes from %s to %s: max_runs does not count the runs on the old one", old, log)
+		c.warn("log", "the log changes from %s to %s: max_runs counts the runs on the old one only by each bank's "+
+			"own files, and under riskprop 0.3.0 not at all", old, log)
+	}
+}
+
+// repeated warns of a month that is repeated, or no longer is.
+func (c *comparison) repeated() {
+	if c.span.From != c.span.Until {
+		return
+	}
+	month := c.span.From
+	switch before, after := c.Accepted.repeatedAs(month), c.offered.repeatedAs(month); {
+	case after == before:
+	case after == "":
+		c.warn("repeat_undone", "the repeat %s is undone: if it is still needed, the operator runs "+
+			"riskprop invite --repeat %s again", before, month)
+	default:
+		c.warn("repeat", "the month is repeated as %s: a further run can open other accounts, lets banks average "+
+			"out noise, and shows them the effect of every change in the data or the members", after)
 	}
 }
 

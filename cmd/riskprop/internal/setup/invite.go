@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -23,6 +24,7 @@ type InviteOptions struct {
 	Log      string   `placeholder:"NAME" help:"Name of the log; at first RISK."`
 	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
 	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
+	Repeat   string   `placeholder:"2026-11" help:"Let this month run once more; files that are given apply to it alone."`
 	Version  int      `name:"format" placeholder:"N" help:"Version of the invitation: at first 2, or 1 for riskprop 0.3.0."`
 	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
 	ui.Format
@@ -35,7 +37,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes,
-		Version: o.Version}
+		Version: o.Version, Repeat: o.Repeat}
 	if o.Files != nil {
 		if a.Consortium, err = combine(o.Files, 0); err != nil {
 			return err
@@ -63,6 +65,11 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	if err := j.review(ctx); err != nil {
 		return err
+	}
+	first := cmp.Or(o.From, time.Now().UTC().Format("2006-01"))
+	if t, err := v.Terms(first); err == nil && t.MaxRuns == 0 {
+		u.Warn("the template has no max_runs, so a month can run any number of times, and each run discloses more: " +
+			"add max_runs: 1, or upgrade with --format 2")
 	}
 	if err := j.accept(); err != nil {
 		return err

@@ -1,0 +1,179 @@
+package config
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/tools/txtar"
+)
+
+const (
+	repeatDays  = 20 // whole days that a repeat has at least, as a month has in the shipped templates
+	repeatYears = 10 // an older month is taken for a typing error
+)
+
+// repeat returns the invitation with an edition that repeats a month, and with further ones that
+// give the later months their terms back.
+func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
+	if a.From != "" || a.Version != 0 || a.Earlier != nil || a.Servers != nil || a.Log != "" || a.CA != "" {
+		return nil, errors.New("--repeat changes one month alone, and takes only public files, --session and " +
+			"--codes for it: make the other changes in another call")
+	}
+	month, err := v.repeatable(a.Repeat, now)
+	if err != nil {
+		return nil, err
+	}
+	changed, err := a.sections(section{})
+	if err != nil {
+		return nil, err
+	}
+	if a.Session == "" {
+		changed = append(changed, txtar.File{Name: sessionSection, Data: v.terms(month)[sessionSection].data})
+	}
+	source := cmp.Or(a.Session, "the invitation's session")
+	template := &changed[slices.IndexFunc(changed, func(f txtar.File) bool { return f.Name == sessionSection })]
+	template.Data, err = v.repeatTemplate(source, template.Data, month, now)
+	if err != nil {
+		return nil, err
+	}
+	editions := slices.Concat([]txtar.File{{Name: fromPrefix + month}}, changed, v.restate(monthAfter(month), changed))
+	text := txtar.Format(&txtar.Archive{Comment: v.Marshal(), Files: editions})
+	return parseInvitation("the invitation", text, map[string]string{sessionSection: source, codesSection: a.Codes})
+}
+
+// repeatable returns the month that a text names, if that month can have run.
+func (v *Invitation) repeatable(text string, now time.Time) (string, error) {
+	rest, month := cutMonth("@"+text, now)
+	if v.text == nil {
+		return "", errors.New("there is no invitation yet, and so no month to repeat: leave out --repeat")
+	}
+	first := max(v.months[0], monthOf(now.AddDate(-repeatYears, 0, 0)))
+	if rest != "" || month < first || month > monthOf(now) {
+		return "", fmt.Errorf("--repeat %.40q: name a month that has begun, from %s on", text, first)
+	}
+	return month, nil
+}
+
+// restate returns editions that say again what some sections are in all months from first on.
+func (v *Invitation) restate(first string, sections []txtar.File) (editions []txtar.File) {
+	later := slices.DeleteFunc(slices.Clone(v.months), func(month string) bool { return month <= first })
+	for _, month := range slices.Insert(slices.Compact(later), 0, first) {
+		edition := []txtar.File{{Name: fromPrefix + month}}
+		for _, f := range sections {
+			s, found := v.terms(month)[f.Name]
+			if !found { // only the codes are optional
+				s.data = fmt.Appendf(nil, "version: %d\n", fileVersion)
+			}
+			if month == first || s.from == month {
+				edition = append(edition, txtar.File{Name: f.Name, Data: s.data})
+			}
+		}
+		if len(edition) > 1 {
+			editions = append(editions, edition...)
+		}
+	}
+	return editions
+}
+
+// repeatTemplate returns a template with the name, the limit and the deadline of a month's next run.
+func (v *Invitation) repeatTemplate(file string, data []byte, month string, now time.Time) ([]byte, error) {
+	if err := checkTemplate(file, data); err != nil {
+		return nil, err
+	}
+	next, err := parseMonthly(file, data, month)
+	if err != nil {
+		return nil, err
+	}
+	current, err := v.Terms(month)
+	if err != nil {
+		return nil, err
+	}
+	name := current.Session.ID
+	number, limit := 1, current.MaxRuns
+	for id, r := range v.repeats(month) { // one that was undone may have run too
+		if id == current.Session.ID {
+			name = r.of
+		}
+		number = max(number, r.number)
+		limit = max(limit, r.maxRuns)
+	}
+	settings := map[string]string{
+		"session":  quoted(fmt.Sprintf("%s-%d", strings.ReplaceAll(name, month, monthly), number+1)),
+		"max_runs": strconv.Itoa(cmp.Or(limit, number) + 1),
+	}
+	due := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, repeatDays+1)
+	if !next.Deadline.IsZero() && next.Deadline.Before(due) {
+		settings["deadline"] = due.Format(time.RFC3339)
+	}
+	return withSettings(file, data, settings)
+}
+
+// withSettings returns a YAML mapping with some keys set, and without its comments.
+func withSettings(file string, data []byte, settings map[string]string) (text []byte, err error) {
+	top, err := parseYAML(file, data, fileLimits)
+	if err != nil {
+		return nil, err
+	}
+	for _, entry := range top.Values {
+		switch key := entry.Key.GetToken().Value; {
+		case settings[key] != "":
+		case top.IsFlowStyle:
+			text = fmt.Appendf(text, "%s: %s\n", key, entry.Value)
+		default:
+			text = fmt.Appendln(text, entry)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		text = fmt.Appendf(text, "%s: %s\n", key, settings[key])
+	}
+	return text, nil
+}
+
+// repeatedRun is a session that has the name of an earlier one of its month, with a number.
+type repeatedRun struct {
+	of      string
+	number  int
+	maxRuns int
+}
+
+var numbered = regexp.MustCompile(`^(.+)-([1-9][0-9]{0,3})$`)
+
+// repeats returns the repeats of a month by their ids, those that later editions have undone too.
+func (v *Invitation) repeats(month string) map[string]repeatedRun {
+	repeats := make(map[string]repeatedRun)
+	earlier := make(map[string]bool)
+	for _, template := range v.sections {
+		if template.name != sessionSection || template.from > month {
+			continue
+		}
+		s, err := parseMonthly(template.name, template.data, month)
+		if err != nil { // the month is out of range
+			continue
+		}
+		if found := numbered.FindStringSubmatch(s.ID); found != nil && earlier[found[1]] && template.from == month {
+			number, _ := strconv.Atoi(found[2]) // digits
+			repeats[s.ID] = repeatedRun{found[1], number, int(s.propagate.MaxRuns)}
+		}
+		earlier[s.ID] = true
+	}
+	return repeats
+}
+
+// repeatedAs returns the id of a month's session if that is a repeat. The invitation may be nil.
+func (v *Invitation) repeatedAs(month string) string {
+	if v == nil || !IsMonth(month) {
+		return ""
+	}
+	s, _, err := v.Month(month)
+	if err != nil || v.repeats(month)[s.ID].number == 0 {
+		return ""
+	}
+	return s.ID
+}
