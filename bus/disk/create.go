@@ -8,9 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"sync"
-	"time"
 )
 
 // File is a file to be written.
@@ -31,23 +28,23 @@ const (
 // Create writes a file that must not exist yet, with exactly this mode. The file is complete and on the
 // disk before it gets its name. An error about a file that exists wraps fs.ErrExist.
 func Create(path string, data []byte, mode fs.FileMode) error {
+	_, _ = sweepBeside(path) // leftovers are in nobody's way
 	if err := CheckNew(path); err != nil {
 		return err
 	}
-	if err := removeStale(path); err != nil {
-		return fmt.Errorf("cannot write %s: %w", path, err)
-	}
-	temporary, err := createTemporary(path)
+	t, err := reserve(path)
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", path, err)
 	}
-	_, err = temporary.Write(data)
-	err = errors.Join(err, temporary.Chmod(mode), temporary.Sync(), temporary.Close())
+	defer t.release()
+	file, err := os.OpenFile(t.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, Secret)
+	if err != nil {
+		return fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	_, err = file.Write(data)
+	err = errors.Join(err, file.Chmod(mode), file.Sync(), file.Close())
 	if err == nil {
-		err = RenameNew(temporary.Name(), path)
-	}
-	if err != nil {
-		err = errors.Join(err, os.Remove(temporary.Name()))
+		err = RenameNew(t.path, path)
 	}
 	switch {
 	case errors.Is(err, fs.ErrExist):
@@ -61,13 +58,20 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	return nil
 }
 
+// MakeFolder makes a folder and those above it, for the user alone, and syncs each new one in its
+// parent. The folder may exist.
+func MakeFolder(path string) error {
+	s := &staged{Output: Output{Private: true}}
+	return s.makeFolder(filepath.Clean(path))
+}
+
 // CreateAll writes files that must not exist yet into a folder, or none of them. It makes the folder, for
 // its owner alone, if that is missing.
 func CreateAll(dir string, files []File) error {
 	_, missing := os.Lstat(dir)
 	made := errors.Is(missing, fs.ErrNotExist)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("cannot make the folder: %w", err)
+	if err := MakeFolder(dir); err != nil {
+		return err
 	}
 	var err error
 	var written []string
@@ -103,48 +107,4 @@ func CheckNew(path string) error {
 func errExists(path string) error {
 	return fmt.Errorf("%s already exists and will not be overwritten: choose another name, or move it away: %w",
 		path, fs.ErrExist)
-}
-
-// createTemporary makes the file that a writer fills before it gives it the name path.
-func createTemporary(path string) (*os.File, error) {
-	return os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp")
-}
-
-// staleAfter is the age from which a temporary file must be that of a killed writer.
-const staleAfter = time.Minute
-
-// fileSystemTime returns the time that a new file beside path gets: a network share has its own
-// clock. If no file can be made, as on a full disk, it returns the program's time.
-func fileSystemTime(path string) time.Time {
-	probe, err := createTemporary(path)
-	if err != nil {
-		return time.Now()
-	}
-	info, err := probe.Stat()
-	_ = probe.Close()           // it is empty
-	_ = os.Remove(probe.Name()) // or a later writer does
-	if err != nil {
-		return time.Now()
-	}
-	return info.ModTime()
-}
-
-// removeStale removes the temporary files for path that killed writers have left behind.
-func removeStale(path string) error {
-	dir, name := filepath.Split(path)
-	entries, _ := os.ReadDir(filepath.Clean(dir)) // where nobody may look, nothing can be tidied
-	now := sync.OnceValue(func() time.Time { return fileSystemTime(path) })
-	for _, e := range entries {
-		if rest, ok := strings.CutPrefix(e.Name(), "."+name+"."); !ok || !strings.HasSuffix(rest, ".tmp") {
-			continue
-		}
-		info, err := e.Info()
-		if err == nil && now().Sub(info.ModTime()) > staleAfter {
-			err = os.Remove(filepath.Join(dir, e.Name()))
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	return nil
 }

@@ -17,9 +17,11 @@ type Output struct {
 	Dir     string
 	New     bool // no file is there yet: none is overwritten
 	Private bool // new files and folders are for the user alone
-	// Shared is set if several copies of the writer may run at once, and each may be killed and started
-	// again. Their temporary files do not get into each other's way then.
+	// Shared is set if several copies of the writer may run at once. Otherwise a file that another
+	// live writer is at is refused. Shared files are for the user alone.
 	Shared bool
+	// KeepMode gives a file the permissions of the one that it replaces.
+	KeepMode bool
 }
 
 // Path returns where a file goes, given by its path in the folder.
@@ -59,7 +61,11 @@ func (o Output) Write(files ...File) error {
 }
 
 // RemoveStale removes the temporary files for a path that killed writers have left behind.
-func (o Output) RemoveStale(path string) error { return removeStale(o.Path(path)) }
+// Check and Write do so too.
+func (o Output) RemoveStale(path string) error {
+	_, err := sweepBeside(o.Path(path))
+	return err
+}
 
 // staged are files that have been written under temporary names.
 type staged struct {
@@ -69,7 +75,10 @@ type staged struct {
 }
 
 // rename is what remains to be done for a file.
-type rename struct{ from, to string }
+type rename struct {
+	from temporary
+	to   string
+}
 
 // add writes a file under a temporary name in its final folder, which it makes if it is missing.
 func (s *staged) add(f File) error {
@@ -77,6 +86,7 @@ func (s *staged) add(f File) error {
 	if err := s.makeFolder(filepath.Dir(path)); err != nil {
 		return err
 	}
+	_, _ = sweepBeside(path) // first, since leftovers may have filled the disk
 	if info, err := os.Lstat(path); err == nil && info.IsDir() {
 		return fmt.Errorf("cannot write %s: a folder of that name is in the way", path)
 	} else if err == nil && s.New {
@@ -86,12 +96,14 @@ func (s *staged) add(f File) error {
 	if err != nil {
 		return fmt.Errorf("cannot write %s: %w", path, err)
 	}
-	s.pending = append(s.pending, rename{w.Name(), path})
 	if f.Text == nil {
 		_, err = w.Write(f.Data)
 	} else {
 		text := bufio.NewWriterSize(w, 1<<16)
 		err = errors.Join(f.Text(text), text.Flush())
+	}
+	if old, missing := os.Stat(path); s.KeepMode && missing == nil {
+		err = errors.Join(err, w.Chmod(old.Mode().Perm()))
 	}
 	if err := errors.Join(err, w.Sync(), w.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
@@ -101,15 +113,20 @@ func (s *staged) add(f File) error {
 
 // temporary makes the file that a result is written to first.
 func (s *staged) temporary(path string) (*os.File, error) {
-	if s.Shared {
-		return createTemporary(path)
+	t, err := reserve(path)
+	if err != nil {
+		return nil, err
 	}
-	path = filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".tmp")
-	w, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, s.mode(0o666))
-	if errors.Is(err, fs.ErrExist) {
-		return nil, fmt.Errorf("%s is there: another run is writing, or was killed; remove it", path)
+	s.pending = append(s.pending, rename{t, path})
+	mode := Secret
+	if !s.Shared {
+		mode = s.mode(0o666)
+		writers, _ := sweepBeside(path)
+		if writers > 1 {
+			return nil, errors.New("another run is writing it: wait until that has ended")
+		}
 	}
-	return w, err
+	return os.OpenFile(t.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 }
 
 // makeFolder makes a folder and those above it, and remembers which.
@@ -124,10 +141,15 @@ func (s *staged) makeFolder(path string) error {
 		if err := s.makeFolder(filepath.Dir(path)); err != nil {
 			return err
 		}
-		if err := os.Mkdir(path, s.mode(0o777)); err != nil {
+		if err := os.Mkdir(path, s.mode(0o777)); err == nil {
+			s.made = append(s.made, path)
+		} else if info, missing := os.Stat(path); missing != nil || !info.IsDir() { // unless another writer was first
 			return fmt.Errorf("cannot make the folder: %w", err)
 		}
-		s.made = append(s.made, path)
+		err := SyncFolder(filepath.Dir(path))
+		if err != nil && !errors.Is(err, fs.ErrPermission) { // a drop folder cannot be opened
+			return fmt.Errorf("make %s durable: %w", path, err)
+		}
 		return nil
 	}
 	return fmt.Errorf("cannot write into %s: %w", path, err)
@@ -150,11 +172,12 @@ func (s *staged) commit() error {
 	for len(s.pending) > 0 {
 		r := s.pending[0]
 		_, err := os.Lstat(r.to)
-		if err := move(r.from, r.to); s.New && errors.Is(err, fs.ErrExist) {
+		if err := move(r.from.path, r.to); s.New && errors.Is(err, fs.ErrExist) {
 			return errExists(r.to)
 		} else if err != nil {
 			return fmt.Errorf("give %s its name: %w", r.to, err)
 		}
+		r.from.release()
 		s.pending = s.pending[1:]
 		if errors.Is(err, fs.ErrNotExist) {
 			s.made = append(s.made, r.to)
@@ -170,7 +193,7 @@ func (s *staged) commit() error {
 func (s *staged) discard() error {
 	var errs []error
 	for _, r := range s.pending {
-		errs = append(errs, os.Remove(r.from))
+		r.from.release()
 	}
 	for _, path := range slices.Backward(s.made) {
 		err := os.Remove(path)

@@ -106,7 +106,7 @@ func (o BackupOptions) backup(ctx context.Context, s *site) error {
 // beginBackup makes a folder for an unfinished backup, in place of one that was interrupted. release
 // deletes it, unless it has got another name.
 func beginBackup(out, log string) (partial string, release func(), err error) {
-	if err := os.MkdirAll(out, 0o700); err != nil {
+	if err := disk.MakeFolder(out); err != nil {
 		return "", nil, err
 	}
 	partial = filepath.Join(out, "."+log+".partial")

@@ -122,6 +122,7 @@ func (n *network) write(dir string, banks []uint32) error {
 	var list []disk.File
 	for _, bank := range banks {
 		name := n.banks[bank]
+		_ = disk.Sweep(filepath.Join(dir, name)) // what stays is reported below
 		entries, err := os.ReadDir(filepath.Join(dir, name))
 		if len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("%s is there already, and nothing in it is overwritten: "+

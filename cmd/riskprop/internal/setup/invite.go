@@ -99,13 +99,10 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 
 // replace writes a file that has no secret. One that exists keeps its mode, and any link to it.
 func replace(path string, data []byte) error {
-	info, missing := os.Stat(path)
+	_, missing := os.Stat(path)
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	out := disk.Output{Dir: filepath.Dir(path), Private: missing == nil}
-	if err := out.Write(disk.File{Path: filepath.Base(path), Data: data}); err != nil || missing != nil {
-		return err
-	}
-	return os.Chmod(path, info.Mode().Perm())
+	out := disk.Output{Dir: filepath.Dir(path), Private: missing == nil, KeepMode: true}
+	return out.Write(disk.File{Path: filepath.Base(path), Data: data})
 }

@@ -202,7 +202,7 @@ func (j *joining) complete(old []byte) (text, removed []byte) {
 // draft of the mapping.
 func (j *joining) startFiles(ctx context.Context) error {
 	m := j.party.Monthly
-	if err := os.MkdirAll(m.Exports, 0o700); err != nil {
+	if err := disk.MakeFolder(m.Exports); err != nil {
 		return err
 	}
 	if err := disk.Create(m.Labels, []byte("id,label,date\n"), disk.Secret); err != nil &&
