@@ -88,6 +88,7 @@ func arrows() []row {
 		{"party/session", shell, "party party/keygen party/propagate party/node party/human schema bus", zerolog},
 
 		// The library around that core, from the bottom up.
+		{"party/export", shell, "", std},
 		{"party/human", shell, "", std},
 		{"party/internal/scrypt", shell, "", std},
 		{"party/internal/page", shell, "", std},

@@ -72,6 +72,8 @@ type commandLine struct {
 	Help       helpCommand       `cmd:"" group:"other" help:"Show the help of a command."`
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`
 	Print      versionPrint      `cmd:"" group:"other" name:"version" help:"Print the version."`
+
+	PrepareExport prepare.Child `cmd:"" hidden:"" help:"Convert an export for monthly: see docs/formats.md."`
 }
 
 // requestCommand is the subcommand request.

@@ -130,7 +130,9 @@ func complete(root *kong.Node, line string) (candidates []string) {
 		candidates = node.Positional[len(rest)].EnumSlice()
 	case len(rest) == 0:
 		for _, child := range node.Children {
-			candidates = append(candidates, child.Name)
+			if !child.Hidden {
+				candidates = append(candidates, child.Name)
+			}
 		}
 	}
 	return slices.DeleteFunc(candidates, func(c string) bool { return c == prefix || !strings.HasPrefix(c, partial) })

@@ -11,6 +11,7 @@
 //   - netting.go adds up payments and nets reversals; periods.go assigns periods and the margin.
 //   - totals.go accounts for all rows and money; figures.go and previous.go compare two months.
 //   - output.go chooses the banks, scores their accounts and writes their folders.
+//   - child.go answers the requests of monthly.
 //
 // # Rules
 //
@@ -75,6 +76,15 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	if o.Suggest {
 		return suggest(u, files, string(o.Bank))
 	}
+	n, banks, err := o.convert(ctx, u, files)
+	if err != nil {
+		return err
+	}
+	return reporter{n, u}.report(string(o.Out), banks)
+}
+
+// convert writes the folders of the banks, and returns what there is to report on.
+func (o Options) convert(ctx context.Context, u *ui.UI, files []string) (*network, []uint32, error) {
 	described, err := preset(o.From)
 	if o.Map != "" {
 		described, err = config.LoadMap(o.Map)
@@ -83,10 +93,10 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		err = o.complete(described)
 	}
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	if o.Banks < 1 || o.Banks > schema.MaxMembers {
-		return fmt.Errorf("--banks is %d: choose 1 to %d", o.Banks, schema.MaxMembers)
+		return nil, nil, fmt.Errorf("--banks is %d: choose 1 to %d", o.Banks, schema.MaxMembers)
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(50)) // the payments have no pointers, so collecting is cheap
 	n := newNetwork(described, string(o.Bank), o.Banks)
@@ -94,37 +104,37 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	problems := new(ledger.Problems)
 	for _, path := range files {
 		if err := read(ctx, u, n, path, problems); err != nil {
-			return err
+			return nil, nil, err
 		}
 	}
 	if problems.Count == 0 {
 		if err := n.totals.check(o.ControlRows.value, o.ControlSum.value); err != nil {
-			return err
+			return nil, nil, err
 		}
 		n.settle(problems)
 	}
 	banks := n.choose(o.Banks, problems)
 	if problems.Count > 0 {
-		return tell(u, problems)
+		return nil, nil, tell(u, problems)
 	}
 	for _, bank := range banks {
 		n.records[n.banks[bank]], err = n.reconcile(bank, string(o.Previous), o.Invitation != "")
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 	}
 	u.Show("  writing %s …", o.Out)
 	n.finish()
 	if err := context.Cause(ctx); err != nil {
-		return err
+		return nil, nil, err
 	}
 	if err := n.write(string(o.Out), banks); err != nil {
-		return err
+		return nil, nil, err
 	}
 	if o.Days && !n.clock.hasDays() {
 		u.Warn("--days wrote only the column count: for the column day, map a date under transactions.time")
 	}
-	return reporter{n, u}.report(string(o.Out), banks)
+	return n, banks, nil
 }
 
 // complete gives a mapping what the invitation and the month say.

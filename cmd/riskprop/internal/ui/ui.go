@@ -33,7 +33,8 @@ type UI struct {
 	log            atomic.Pointer[zerolog.Logger] // see LogWith; nil: text for people
 	json           atomic.Bool                    // see OnlyJSON
 
-	quiet, muted bool // see Quiet
+	quiet, muted bool      // see Quiet
+	collected    *[]string // see Collect
 
 	mu       sync.Mutex
 	story    io.Writer // stdout, or stderr with --json
@@ -50,6 +51,14 @@ func New(stdout, stderr io.Writer, fail context.CancelCauseFunc) *UI {
 		// also true for the null device, which does no harm
 		u.inPlace = err == nil && info.Mode()&fs.ModeCharDevice != 0
 	}
+	return u
+}
+
+// Collect returns a UI that prints nothing, and appends warnings and details to a list.
+func Collect(list *[]string) *UI {
+	u := New(io.Discard, io.Discard, nil)
+	u.Quiet(false)
+	u.collected = list
 	return u
 }
 
@@ -128,6 +137,12 @@ func (u *UI) Error(err error) {
 // say writes a line to the story, or to standard error if it has a prefix. With a logger it is a line of
 // that.
 func (u *UI) say(level zerolog.Level, prefix, format string, args ...any) {
+	if u.collected != nil {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		*u.collected = append(*u.collected, fmt.Sprintf(format, args...))
+		return
+	}
 	if log := u.log.Load(); log != nil {
 		log.WithLevel(level).Msg(strings.TrimSpace(fmt.Sprintf(format, args...)))
 		return

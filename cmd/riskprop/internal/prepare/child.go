@@ -1,0 +1,56 @@
+package prepare
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/tables"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/export"
+)
+
+// Child is the hidden command that [export.Prepare] starts.
+type Child struct{}
+
+// Run answers the request on standard input.
+func (Child) Run(ctx context.Context) error {
+	return export.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, r export.Request) export.Reply {
+		var warnings []string
+		reply, err := answer(ctx, ui.Collect(&warnings), r)
+		reply.Warnings = warnings
+		if err != nil {
+			reply.Error = err.Error()
+		}
+		return reply
+	})
+}
+
+// answer converts an export, and returns its rows and alarms.
+func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply, err error) {
+	if r.Export == "" || r.Mapping == "" || r.Out == "" {
+		return reply, errors.New("the request lacks export, mapping or out")
+	}
+	o := Options{Map: r.Mapping, Invitation: r.Invitation, Month: r.Month, Banks: 1, Days: true,
+		Previous: param.Folder(r.Previous), Out: param.Folder(r.Out)}
+	if err := o.Bank.UnmarshalText([]byte(r.Bank)); err != nil {
+		return reply, err
+	}
+	files, err := tables.Files([]string{r.Export})
+	if err != nil {
+		return reply, err
+	}
+	n, banks, err := o.convert(ctx, u, files)
+	if err != nil {
+		return reply, err
+	}
+	totals := n.records[r.Bank]
+	reply.Read = totals.Rows[fateNames[fateRead]]
+	reply.Kept = totals.Rows[fateNames[fateKept]]
+	for _, a := range totals.Alarms {
+		reply.Alarms = append(reply.Alarms, a.Message)
+	}
+	totals.Alarms = nil // or the report repeats them as warnings
+	return reply, reporter{n, u}.report(r.Out, banks)
+}
