@@ -16,11 +16,12 @@ import (
 	"riskprop/party/ledger"
 )
 
-// ReadLabels reads labels.csv in a bank's folder: the known launderers, by which a ranking is
-// judged. Without that file, ByID is nil. The warnings may name accounts.
+// ReadLabels reads the labels of a bank's folder, from [config.LabelsPath]: the known launderers,
+// by which a ranking is judged. If the folder has none, ByID is nil. The warnings may name accounts.
 func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
-	path := filepath.Join(dir, config.LabelsFile)
-	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) { // a dangling link is an error
+	path := config.LabelsPath(dir)
+	optional := path == filepath.Join(dir, config.LabelsFile)
+	if _, err := os.Lstat(path); optional && errors.Is(err, fs.ErrNotExist) { // a dangling link is an error
 		return ledger.Labels{}, nil
 	}
 	text, err := os.ReadFile(path)

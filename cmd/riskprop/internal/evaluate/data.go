@@ -98,7 +98,7 @@ func readBanks(u *ui.UI, dir string) (*data, error) {
 	d.Warn(u)
 	for _, l := range d.Ledgers {
 		u.WarnEach(config.IgnoredFiles(filepath.Join(dir, l.Bank)))
-		own, err := readLabels(u, l, filepath.Join(dir, l.Bank, config.LabelsFile))
+		own, err := readLabels(u, l, config.LabelsPath(filepath.Join(dir, l.Bank)))
 		if err != nil {
 			return nil, err
 		}

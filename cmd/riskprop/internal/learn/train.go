@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"riskprop/cmd/riskprop/internal/param"
@@ -64,7 +63,7 @@ func (j *job) readHistory(ctx context.Context) (err error) {
 // folders returns those of all months, the oldest first.
 func (o Options) folders() []param.Folder { return append(slices.Clone(o.History), o.Data) }
 
-func labelsIn(dir param.Folder) string { return filepath.Join(string(dir), config.LabelsFile) }
+func labelsIn(dir param.Folder) string { return config.LabelsPath(string(dir)) }
 
 // readLabels adds the labels of a folder to its month, if it has any.
 func (j *job) readLabels(dir param.Folder, m *learn.Month) (err error) {
