@@ -46,8 +46,9 @@ func (r Run) period() schema.PropagateManifest {
 func (r Run) month() string { return config.Month(r.period()) }
 
 // FindPrevious returns the folder of the bank's run for the latest month before that of the
-// result, among the folders in dir, or "" if there is none. Of several, it prefers one with the
-// same method, and then the last by name. A run with a damaged run.json counts by its name.
+// result, among the folders in dir, or "" if there is none. Of several, it prefers one that is
+// not superseded, then one with the same method, and then the last by name. A run with a damaged
+// run.json counts by its name.
 func (r *Result) FindPrevious(dir string) (folder string) {
 	entries, _ := os.ReadDir(dir) // a first run has no folder yet
 	var best Run
@@ -59,12 +60,22 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 		if run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
 			continue
 		}
-		if run.month() > best.month() ||
-			run.month() == best.month() && (run.Method == r.Run.Method || best.Method != r.Run.Method) {
+		if run.month() > best.month() || run.month() == best.month() && r.preference(run) >= r.preference(best) {
 			best, folder = run, filepath.Join(dir, entry.Name())
 		}
 	}
 	return folder
+}
+
+// preference orders the runs of one month for FindPrevious.
+func (r *Result) preference(run Run) (points int) {
+	if run.SupersededBy == "" {
+		points += 2
+	}
+	if run.Method == r.Run.Method {
+		points++
+	}
+	return points
 }
 
 // ErrOtherAccounts is wrapped by [Result.Follow] if the two runs have no account in common.

@@ -155,7 +155,7 @@ func (r *Result) html() []byte {
 		}
 		text = r.render(p)
 	}
-	return text
+	return markSuperseded(text, r.Run.SupersededBy)
 }
 
 func (r *Result) render(p report) []byte {

@@ -56,6 +56,17 @@ type Run struct {
 	Opened    int     `json:"opened,omitempty"`     // accounts with a joint score, with neighbourhood or AlertShare
 
 	AlertShare float64 `json:"alert_share,omitempty"` // of the accounts that can have a joint score; 0: no such limit
+
+	SupersededBy string `json:"superseded_by,omitempty"` // the session that has repeated the month: see Supersede
+}
+
+// marshal returns the text of run.json.
+func (r Run) marshal() []byte {
+	text, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		panic("analysis: " + err.Error()) // numbers and texts can be encoded
+	}
+	return append(text, '\n')
 }
 
 // Rules are [ledger.Rules].
@@ -332,13 +343,9 @@ func (r *Result) Write(dir string) error {
 
 // Files returns the result as files in a folder.
 func (r *Result) Files(folder string) []disk.File {
-	run, err := json.MarshalIndent(r.Run, "", "  ")
-	if err != nil {
-		panic("analysis: " + err.Error()) // numbers and texts can be encoded
-	}
 	paths := Paths(folder)
 	scores := func(to io.Writer) error { return writeScores(to, r.Run, r.Accounts) }
-	list := append([]disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: append(run, '\n')}},
+	list := append([]disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: r.Run.marshal()}},
 		r.ReportFiles(folder)...)
 	if r.unmatched != nil {
 		list = append(list, r.unmatched(folder))
