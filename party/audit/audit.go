@@ -58,10 +58,12 @@ type Options struct {
 	Files      []string // evidence, read together; empty: the log that Config names
 	Config     string   // configuration of a member or of the auditor
 	Session    string   // its id; empty: all in Files
+	Month      string   // in place of Session, such as 2026-11: its latest attempt that has begun
 	Consortium string   // public file to compare the evidence's keys with; empty: that of Config
 	IgnoreLag  []string // members whose latest heads the log need not deliver
 
-	// Agreed is a session file that the signed parameters must match. It may be nil.
+	// Agreed is a session file that the signed parameters must match. It may be nil. With Month,
+	// only the attempts at that session count.
 	Agreed *config.Session
 
 	As     string // member whose side is replayed, with its identity from Config
@@ -94,8 +96,11 @@ func (o Options) Validate() error {
 	switch {
 	case len(o.Files) == 0 && o.Config == "":
 		return errors.New("name a file from riskprop audit export under --file, or a configuration under --config")
-	case len(o.Files) == 0 && o.Session == "":
-		return errors.New("name a session under --session: riskprop audit sessions lists them")
+	case len(o.Files) == 0 && o.Session == "" && o.Month == "":
+		return errors.New("name a month under --month, or a session under --session: " +
+			"riskprop audit sessions lists them")
+	case o.Session != "" && o.Month != "":
+		return errors.New("choose --month or --session")
 	case o.Follow && len(o.Files) > 0:
 		return errors.New("--follow reads the log: leave out --file")
 	case o.As != "" && o.Grant != "":

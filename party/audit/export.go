@@ -16,17 +16,18 @@ import (
 	"riskprop/party/session"
 )
 
-// Export writes the session o.Session from the log of o.Config to a new file, and with a
+// Export writes o.Session or o.Month from the log of o.Config to a new file, and with a
 // propagation its key generation unless alone is set. An interrupted export resumes. If the file
 // lacks a part that the session needed, the error wraps [ErrRefuted].
 func Export(ctx context.Context, o Options, file string, alone bool) error {
 	a := newAudit(o.forLog())
 	defer a.close()
-	a.Session = o.Session
+	a.Session, a.Month = o.Session, o.Month
+	a.Agreed = o.Agreed
 	if err := a.open(ctx); err != nil {
 		return err
 	}
-	return a.export(ctx, o.Session, file, alone)
+	return a.export(ctx, a.Session, file, alone)
 }
 
 func (a *audit) export(ctx context.Context, id, file string, alone bool) error {

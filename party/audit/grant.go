@@ -15,7 +15,7 @@ import (
 	"riskprop/schema"
 )
 
-// Grant returns the keys of the member of o.Config for the session o.Session, to be written with
+// Grant returns the keys of the member of o.Config for o.Session or o.Month, to be written with
 // [config.WriteGrant]. With the member's evidence and data, they let a supervisor replay its side.
 // A grant for a key generation, or for a session of version 3, includes the member's share of the key.
 func Grant(ctx context.Context, o Options) (config.Grant, error) {
@@ -29,19 +29,19 @@ func Grant(ctx context.Context, o Options) (config.Grant, error) {
 	if err := a.open(ctx); err != nil {
 		return config.Grant{}, markDamaged(err)
 	}
-	log := a.sourceWith(o.Session)
-	found, err := log.find(ctx, o.Session)
+	log := a.sourceWith(a.Session)
+	found, err := log.find(ctx, a.Session)
 	if err != nil {
 		return config.Grant{}, err
 	}
 	if len(found) != 1 {
-		return config.Grant{}, fmt.Errorf("there are %d sessions %s in %s", len(found), o.Session, log.name)
+		return config.Grant{}, fmt.Errorf("there are %d sessions %s in %s", len(found), a.Session, log.name)
 	}
 	grant, err := a.grant(ctx, log, found[0])
 	if s := found[0]; err == nil && s.KeySession().ID == "" { // it has generated a key
 		a.Hooks.Notify(client.Warning, "this includes the share of the key of %s: "+
 			"whoever gets grants for %s from %d members can decrypt all scores",
-			grant.Name, o.Session, max(s.Keygen.Threshold, s.Propagate.Threshold)+1)
+			grant.Name, a.Session, max(s.Keygen.Threshold, s.Propagate.Threshold)+1)
 	}
 	return grant, err
 }

@@ -128,7 +128,7 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 			return err
 		}
 	}
-	return nil
+	return a.findMonth(ctx)
 }
 
 // openFile opens a file and checks that it has nothing but its sessions.
@@ -169,6 +169,9 @@ func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consort
 	s := &source{name: "the log " + p.Log, reader: p.Name, known: known, compared: true,
 		live: log, log: client.Reader(log), outage: log.Outage}
 	a.sources = []*source{s}
+	if err := a.findMonth(ctx); err != nil {
+		return err
+	}
 	err = s.locate(ctx, a.Session)
 	a.client.Consortium = s.consortium
 	return err

@@ -17,6 +17,7 @@ import (
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/cmd/riskprop/internal/watch"
 	verify "riskprop/party/audit"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/riskprop"
 	"riskprop/party/session"
@@ -26,6 +27,7 @@ import (
 type Options struct {
 	File       []string      `placeholder:"FILE" help:"Audit a file from riskprop audit export, offline. Several files are read together: the key generation may be in another one."`
 	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
+	Month      param.Month   `placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
 	Session    param.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
 	Follow     bool          `help:"Wait until the session has ended, and show what happens."`
 	Consortium string        `placeholder:"FILE" help:"The invitation or the consortium's public file, which must have the keys of each file (default: that of --config)."`
@@ -51,6 +53,7 @@ func (o Options) options() verify.Options {
 		Files:      o.File,
 		Config:     o.Config,
 		Session:    string(o.Session),
+		Month:      string(o.Month),
 		Consortium: o.Consortium,
 		IgnoreLag:  o.IgnoreLag,
 		As:         o.As,
@@ -68,7 +71,8 @@ func (o *Options) Validate() error {
 	if err := o.options().Validate(); err != nil {
 		return err
 	}
-	if o.Compare != "" && (len(o.File) != 1 || o.As+o.Grant+o.Config+o.Consortium+string(o.Session)+o.HTML != "") {
+	others := o.As + o.Grant + o.Config + o.Consortium + string(o.Session) + string(o.Month) + o.HTML
+	if o.Compare != "" && (len(o.File) != 1 || others != "") {
 		return errors.New("--compare needs one --file, and goes with no other option but --json")
 	}
 	return nil
@@ -103,8 +107,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 func (o Options) connect(u *ui.UI, logger zerolog.Logger) (verify.Options, error) {
 	options := o.options()
 	var err error
-	if o.Session != "" {
-		options.Session, options.Agreed, err = o.Session.Resolve()
+	options.Session, options.Agreed, err = o.Session.Resolve()
+	if terms := o.Session.Terms(); terms != nil && client.MonthTerms(*terms).Retries {
+		options.Session, options.Month = "", terms.Month
 	}
 	options.Hooks = u.Hooks(logger)
 	ask := options.Hooks.Passphrase

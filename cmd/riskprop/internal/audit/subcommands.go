@@ -54,7 +54,8 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 // ExportOptions say which session to write to which file.
 type ExportOptions struct {
 	Config     string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor. A member's file also has what is sealed for it."`
-	Session    param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
+	Month      param.Month   `required:"" xor:"session" placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
+	Session    param.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"The session: its file, or its id."`
 	File       string        `required:"" aliases:"out" placeholder:"FILE" help:"New file, such as run-2026-q4.rplog. If an export to it was interrupted, this one goes on."`
 	Consortium string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
 	Alone      bool          `help:"Leave out the key generation of a propagation."`
@@ -65,6 +66,7 @@ type ExportOptions struct {
 func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	options, err := Options{
 		Config:     o.Config,
+		Month:      o.Month,
 		Session:    o.Session,
 		Consortium: o.Consortium,
 		Lag:        o.Lag,
@@ -78,24 +80,28 @@ func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 // GrantOptions say which session a supervisor may replay.
 type GrantOptions struct {
 	Config         string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Session        param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id."`
+	Month          param.Month   `required:"" xor:"session" placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
+	Session        param.Session `required:"" xor:"session" placeholder:"FILE|ID" help:"The session: its file, or its id."`
 	File           string        `required:"" aliases:"out" placeholder:"FILE" help:"New file for the grant."`
 	From           []string      `placeholder:"FILE" help:"Read the session from a file that the member has exported, in place of the log."`
 	Consortium     string        `placeholder:"FILE" help:"The consortium's public file at the time of the session (default: that of --config)."`
 	Identity       string        `placeholder:"FILE" help:"The identity that the member had in the session, if it has replaced its keys since (default: that of --config)."`
 	Data           string        `placeholder:"DIR" help:"Folder with the accounts and transactions with which the member has taken part (default: that of --config)."`
 	PassphraseFile string        `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
+	param.Lag
 }
 
 // Run writes the keys of a member for one session to an encrypted file.
 func (o GrantOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	options, err := Options{
 		Config:     o.Config,
+		Month:      o.Month,
 		Session:    o.Session,
 		Consortium: o.Consortium,
 		File:       o.From,
 		Identity:   o.Identity,
 		Data:       o.Data,
+		Lag:        o.Lag,
 	}.connect(u, logger)
 	if err = cmp.Or(disk.CheckNew(o.File), err); err != nil {
 		return err

@@ -1,0 +1,145 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/month"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// findMonth sets a.Session to the attempt that stands for a.Month: the latest that all members have
+// begun, or else the latest that any has. So a repeat that is still waiting hides no result.
+func (a *audit) findMonth(ctx context.Context) error {
+	if a.Month == "" {
+		return nil
+	}
+	if a.Session != "" || !config.IsMonth(a.Month) {
+		return errors.New("name either a session, or a month such as 2026-11")
+	}
+	find := a.attemptsOnLog
+	if len(a.Files) > 0 {
+		find = a.attemptsInFiles
+	}
+	attempts, err := find(ctx)
+	if err != nil {
+		return err
+	}
+	var ids []string
+	var latest, complete string
+	for _, s := range attempts {
+		if a.Agreed != nil && !(month.Terms{Session: a.Agreed.ID, Retries: true}).Owns(s.ID) {
+			continue
+		}
+		ids = append(ids, s.ID)
+		latest = s.ID
+		if s.Signers == s.Roster.Len() {
+			complete = s.ID
+		}
+	}
+	a.Session = cmp.Or(complete, latest)
+	if a.Follow {
+		a.Session = latest
+	}
+	if a.Session == "" {
+		return fmt.Errorf("%s has no session of %s: riskprop status --month %s shows where the month stands",
+			a.sources[0].name, a.Month, a.Month)
+	}
+	if a.Agreed != nil {
+		a.Agreed = a.Agreed.Renamed(a.Session)
+	}
+	others := slices.DeleteFunc(slices.Compact(ids), func(id string) bool { return id == a.Session })
+	if len(others) > 0 {
+		a.Hooks.Notify(client.Info, "The session of %s is %s. --session selects its other attempts and runs: %s",
+			a.Month, a.Session, shorten(others))
+	}
+	return nil
+}
+
+// attemptsOnLog returns the attempts that a member has begun, in all runs, oldest first.
+// With Follow it includes those that nobody has, so that the last is the current one.
+func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Description, err error) {
+	s := a.sources[0]
+	if s.known.Invitation == nil {
+		return nil, fmt.Errorf("%s is no invitation, and so has no months: name a session under --session",
+			a.Consortium)
+	}
+	if err := a.checkLag(ctx, client.AnySession); err != nil && !a.Follow { // lagging heads can hide an attempt
+		return nil, err
+	}
+	runs, err := runsOf(s.known.Invitation, a.Month)
+	if err != nil {
+		return nil, err
+	}
+	for _, terms := range runs {
+		fold := client.NewMonthReader(terms)
+		if err := fold.Read(ctx, s.log); err != nil {
+			return nil, err
+		}
+		for i := range fold.View(a.now().Unix()).Attempt {
+			id := client.MonthTerms(terms).SessionOf(i + 1)
+			if err := s.locate(ctx, id); err != nil {
+				return nil, err
+			}
+			named := party.Session{Proto: schema.Propagate, ID: id, Roster: s.consortium.Roster()}
+			described, err := session.Describe(ctx, s.log, named)
+			switch {
+			case err == nil:
+				attempts = append(attempts, described)
+			case !errors.Is(err, bus.ErrNone):
+				return nil, err
+			case a.Follow:
+				attempts = append(attempts, &session.Description{Session: named})
+			}
+		}
+	}
+	return attempts, nil
+}
+
+// runsOf returns the last terms under each name that a month's session has had, oldest first.
+func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) {
+	latest, err := v.Terms(name)
+	if err != nil {
+		return nil, err
+	}
+	for i := range latest.Edition {
+		terms, err := v.AsOf(i + 1).Terms(name)
+		if err != nil {
+			return nil, err
+		}
+		if terms.Consortium != nil {
+			runs = slices.DeleteFunc(runs, func(t config.Terms) bool { return t.Session.ID == terms.Session.ID })
+			runs = append(runs, terms)
+		}
+	}
+	return runs, nil
+}
+
+// attemptsInFiles returns the sessions that cover the month. Evidence has no events to fold, so the
+// order comes from the manifests: a repeat raises max_runs, and attempts are numbered.
+func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Description, err error) {
+	for _, s := range a.sources {
+		sessions, err := a.sessionsOf(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		for _, one := range sessions {
+			if config.Month(one.Propagate) == a.Month {
+				attempts = append(attempts, one)
+			}
+		}
+	}
+	slices.SortFunc(attempts, func(x, y *session.Description) int {
+		return cmp.Or(cmp.Compare(x.Propagate.MaxRuns, y.Propagate.MaxRuns),
+			len(x.ID)-len(y.ID), cmp.Compare(x.ID, y.ID))
+	})
+	return attempts, nil
+}

@@ -1,0 +1,45 @@
+package audit
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"riskprop/party"
+	"riskprop/party/partytest"
+	"riskprop/party/partytest/long"
+	"riskprop/party/partytest/testbed"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// TestWithdrawalHolds: wherever the others are when a bank withdraws, the attempt is verified, and
+// nobody is blamed.
+func TestWithdrawalHolds(t *testing.T) {
+	long.NoRace(t)
+	s := newScene(t)
+	terms := s.Terms(s.Invite(""), "2026-01")
+	s.BeginAttempt(terms, 1)
+	s.Play(testbed.Everybody(6))
+	played, named := s.Log, party.Session{Proto: schema.Propagate, ID: terms.Session.ID, Roster: s.Consortium.Roster()}
+	for last, subject := range played.Order {
+		if !strings.Contains(subject, ".all.") || !strings.Contains(strings.Join(played.Order[:last+1], ""), ".head") {
+			continue
+		}
+		for _, name := range []string{"alice", "charlie"} {
+			s.Log = partytest.NewLog(named.Roster)
+			for _, kept := range played.Order[:last+1] {
+				s.put(kept, string(played.Records[kept]))
+			}
+			s.Withdraw(terms, named.ID, name)
+			file := s.exportOnly(fmt.Sprint(name, last), "audrey", named)
+			r, err := Verify(t.Context(), Options{Files: []string{file}, Month: terms.Month})
+			if r == nil {
+				t.Fatal(err)
+			}
+			if got := r.Sessions[0].status; err != nil || got.State != session.Aborted || got.Culprit != "" {
+				t.Errorf("%s withdraws after %s: %s, %s", name, subject, got.State, r.Verdict)
+			}
+		}
+	}
+}
