@@ -177,3 +177,10 @@ func (v *Invitation) repeatedAs(month string) string {
 	}
 	return s.ID
 }
+
+// Repeated returns the months whose present session is a repeat, oldest first.
+// It is exported for riskprop's own commands.
+func (v *Invitation) Repeated() []string {
+	months := slices.Compact(slices.Clone(v.months))
+	return slices.DeleteFunc(months, func(month string) bool { return v.repeatedAs(month) == "" })
+}

@@ -20,6 +20,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"riskprop/cmd/riskprop/internal/logadmin"
+	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/cmd/riskprop/internal/prepare"
 	"riskprop/cmd/riskprop/internal/status"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -38,6 +39,9 @@ const (
 
 // statusOf returns the exit status of a run that ended with an error.
 func statusOf(err error) int {
+	if errors.Is(err, monitor.ErrNoInvitation) {
+		return StatusUsage
+	}
 	if party.VerdictOf(err).Ended() || errors.Is(err, riskprop.ErrLate) || errors.Is(err, riskprop.ErrRefuted) ||
 		errors.Is(err, logadmin.ErrDamaged) || errors.Is(err, status.ErrNoResult) {
 		return StatusEnded

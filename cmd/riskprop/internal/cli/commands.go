@@ -37,7 +37,7 @@ type commandLine struct {
 	Invite  setup.InviteOptions   `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
 	Join    setup.JoinOptions     `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
 	Monthly member.MonthlyOptions `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
-	Status  status.Options        `cmd:"" group:"path" answer:"" help:"Show a session's progress, and who it is waiting for."`
+	Status  status.Options        `cmd:"" group:"path" answer:"" help:"Show the open months or a session, and who must do what."`
 
 	Demo     local.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
 	Plain    local.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`

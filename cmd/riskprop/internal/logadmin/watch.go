@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/cmd/riskprop/internal/service"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/human"
@@ -55,16 +56,23 @@ func (s *site) watch(ctx context.Context) error {
 	defer running.Wait()
 	defer cancel()
 	if s.party.Metrics != "" {
-		surveys := newSurvey()
+		log, err := jet.New(ctx, s.connection, jet.Config{Stream: s.log.Name, Party: s.party.Name, Operator: true})
+		if err != nil {
+			return err
+		}
+		surveys, months := newSurvey(), new(openMonths)
 		surveys.take(ctx, s)
+		registry := registryOf(w, surveys)
+		registry.MustRegister(monitor.Months(s.party.Name, months.views))
 		mux := http.NewServeMux()
-		mux.Handle("/metrics", promhttp.HandlerFor(registryOf(w, surveys), promhttp.HandlerOpts{}))
+		mux.Handle("/metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 		stop, err := service.Serve(s.party.Metrics, mux)
 		if err != nil {
 			return err
 		}
 		defer stop()
 		running.Go(func() { surveys.repeat(ctx, s) })
+		running.Go(func() { months.follow(ctx, s, log, time.Tick(monthsEvery)) })
 	}
 	if len(s.party.Monitor) == 0 {
 		s.Warn("%s has no monitor, so a server that refuses writes goes unnoticed", s.file)

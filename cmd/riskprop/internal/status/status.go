@@ -1,8 +1,10 @@
-// Package status shows where a session stands.
+// Package status shows where the open months stand, or one month, or one session.
 //
-// It reads the log as an auditor does, and writes nothing to it. It prints a table of the rounds,
-// which shows what each took and who has sent in it. Below the table it says for whom the session
-// is waiting, or how it ended. With [Options].JSON all of this is one JSON object.
+// A month has a line for each bank, which says what that bank must do.
+//
+// It reads a session as an auditor does, and writes nothing to the log. It prints a table of the
+// rounds, which shows what each took and who has sent in it. Below the table it says for whom the
+// session is waiting, or how it ended. With [Options].JSON all of this is one JSON object.
 //
 // The time that is left is estimated from completed rounds of the same kind. Rounds of a kind that
 // has not been measured yet have no estimate.
@@ -21,6 +23,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/cmd/riskprop/internal/watch"
@@ -29,24 +33,23 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/keygen"
+	"riskprop/party/month"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
 
-// partTimeout is how long to wait for a part that a head lists and the log does not hold.
-const partTimeout = 5 * time.Second
-
-// Options name a session and say how to show it.
+// Options say what to show, and how.
 type Options struct {
-	Config  string        `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor."`
-	Session param.Session `required:"" placeholder:"FILE|ID" help:"The session: its file, or its id once it has begun."`
+	Config  string        `required:"" placeholder:"FILE" help:"Configuration of a member, the auditor or the operator."`
+	Month   param.Month   `xor:"session" placeholder:"MONTH" help:"Show this month, such as 2026-11 or last, with its attempts and rounds (default: all open months)."`
+	Session param.Session `xor:"session" placeholder:"FILE|ID" help:"Show this session: its file, or its id once it has begun."`
 	All     bool          `help:"A line for every round, also where many of a kind have ended."`
-	Watch   bool          `xor:"json" help:"Go on until the session has ended."`
+	Watch   bool          `xor:"json" help:"Go on until interrupted, or until the named month or session has ended."`
 	ui.Format
 	param.Lag
 }
 
-// Run shows where a session stands.
+// Run shows the open months, or what the options name.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	id, file, err := o.Session.Resolve()
 	if err != nil {
@@ -57,17 +60,37 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	defer c.Wipe()
+	if o.Session == "" && c.Consortium.Invitation == nil {
+		return fmt.Errorf("%s %w: name a session under --session, or accept an invitation with riskprop join",
+			o.Config, monitor.ErrNoInvitation)
+	}
 	log, closeLog, err := client.Dial(ctx, c.Config, c.Identity, logger)
 	if err != nil {
 		return err
 	}
 	defer closeLog()
-	r := &run{Options: o, client: c, log: client.Reader(log), partTimeout: partTimeout,
-		screen: watch.Screen{UI: u, Logger: logger, All: o.All, Outage: log.Outage, Now: time.Now}}
-	if !o.Watch || !u.Live() { // on a terminal the table reports outages
+	r := &run{Options: o, client: c, known: c.Consortium, live: log, log: client.Reader(log),
+		partTimeout: monitor.PartTimeout,
+		screen:      watch.Screen{UI: u, Logger: logger, All: o.All, Outage: log.Outage, Now: time.Now}}
+	if !o.Watch || !u.Live() || id == "" || o.Session.Terms() != nil { // otherwise the table reports outages
 		defer c.ReportOutages(ctx, log.Outage)()
 	}
-	c.Consortium, err = client.ConsortiumOf(ctx, log, c.Consortium, id)
+	if o.Session == "" && o.Month == "" {
+		return r.showMonths(ctx)
+	}
+	terms, err := r.terms(string(o.Month))
+	if err != nil {
+		return err
+	}
+	if terms != nil {
+		return r.showMonth(ctx, *terms)
+	}
+	return r.showNamed(ctx, id, file)
+}
+
+// showNamed shows the session with an id. file may be nil.
+func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (err error) {
+	r.client.Consortium, err = client.ConsortiumOf(ctx, r.log, r.known, id)
 	if err != nil {
 		return err
 	}
@@ -78,17 +101,20 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		s, err = r.find(ctx, id)
 	}
 	if err != nil {
-		return cmp.Or(c.CheckLag(ctx, log, o.IgnoreLag, id), err) // lagging heads can hide a session
+		return cmp.Or(r.checkLag(ctx, id), err) // lagging heads can hide a session
 	}
 	sessions := []string{id}
 	if s.Propagate.KeySession != "" {
 		sessions = append(sessions, s.Propagate.KeySession)
 	}
-	lag := c.CheckLag(ctx, log, o.IgnoreLag, sessions...)
+	if r.month != nil && r.month.Phase == month.PhaseWaiting && r.Session == "" { // events belong to no attempt
+		sessions = []string{client.AnySession}
+	}
+	lag := r.checkLag(ctx, sessions...)
 	if lag != nil && !errors.Is(lag, client.ErrLagging) {
 		return lag
 	}
-	if err := r.showSession(ctx, s); err != nil || o.Watch { // Watch has seen the end
+	if err := r.showSession(ctx, s); err != nil || r.Watch { // Watch has seen the end
 		return err
 	}
 	return lag
@@ -100,7 +126,14 @@ type run struct {
 	client      *client.Client
 	screen      watch.Screen
 	log         bus.Log
+	live        *jet.Log           // under log
+	known       *config.Consortium // with all its rosters
+	month       *month.View        // whose current attempt is shown; may be nil
 	partTimeout time.Duration
+}
+
+func (r *run) checkLag(ctx context.Context, sessions ...string) error {
+	return r.client.CheckLag(ctx, r.live, r.IgnoreLag, sessions...)
 }
 
 // describe returns a session as its file describes it. A propagation lacks the key's id.
@@ -132,7 +165,8 @@ func (r *run) reconcile(ctx context.Context, file *config.Session) (*session.Des
 	if names == nil {
 		return s, nil
 	}
-	r.screen.UI.Warn("%s differs in %s from what the members have signed, which is shown", r.Session, human.List(names))
+	r.screen.UI.Warn("%s differs in %s from what the members have signed, which is shown",
+		cmp.Or(string(r.Session), "the invitation"), human.List(names))
 	return signed, nil
 }
 
@@ -249,11 +283,19 @@ var ErrNoResult = errors.New("the session has ended without a result")
 
 // write writes a report as JSON or as text.
 func (r *run) write(s session.Status) error {
+	if r.month != nil {
+		return r.writeMonth(s)
+	}
 	if !r.JSON {
 		r.screen.UI.Text(s.Text(r.All))
 	} else if err := r.screen.UI.JSON(s); err != nil {
 		return err
 	}
+	return outcome(s)
+}
+
+// outcome returns ErrNoResult or nil.
+func outcome(s session.Status) error {
 	if s.State == session.Aborted || s.State == session.Failed {
 		return ErrNoResult
 	}

@@ -28,6 +28,20 @@ type Screen struct {
 	Outage func() (jet.Outage, bool) // the present outage of the log; may be nil
 	Now    func() time.Time
 	Ticks  <-chan time.Time // when to update the table; nil: every second
+
+	shown string // by Update
+}
+
+// Update shows a text unless it is the same as the last. On a terminal it replaces that one.
+func (s *Screen) Update(text string) {
+	switch {
+	case text == s.shown:
+	case s.UI.Live():
+		s.UI.Text(clearScreen + text)
+	default:
+		s.UI.Text(s.Now().UTC().Format(human.Time) + "\n" + text + "\n")
+	}
+	s.shown = text
 }
 
 // Follow follows a session until it has ended. On a terminal it updates the table after every

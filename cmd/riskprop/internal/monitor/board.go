@@ -1,0 +1,206 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/month"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Month is the view of a month, with what only the replay of its session knows.
+type Month struct {
+	month.View
+	Progress *session.Status `json:"progress,omitempty"` // nil unless the session was replayed
+}
+
+// Combine adds the status of the current attempt to a view.
+func Combine(v month.View, s session.Status) Month {
+	if s.State == session.Silent {
+		return Month{View: v}
+	}
+	v.Banks = slices.Clone(v.Banks)
+	for i := range v.Banks {
+		bank := &v.Banks[i]
+		switch {
+		case v.Phase == month.PhaseDone:
+		case s.State == session.Ended:
+			bank.Awaited, bank.Action = false, ""
+		case v.Phase == month.PhaseRunning && slices.Contains(s.Awaited, bank.Name):
+			bank.Awaited = true
+			bank.Action = fmt.Sprintf("must finish round %d (%s): if its call has ended, it must call riskprop monthly",
+				s.Round, s.Name)
+		}
+		if s.State == session.Ended && bank.Standing == month.Running {
+			bank.Standing = month.Sent
+		}
+	}
+	if s.State == session.Ended {
+		v.Phase, v.Action = month.PhaseDone, ""
+	}
+	return Month{v, &s}
+}
+
+// Views returns the views of some months.
+func Views(months []Month) (views []month.View) {
+	for _, m := range months {
+		views = append(views, m.View)
+	}
+	return views
+}
+
+// Board follows the open months on a log. It reads each record once, as long as the invitation
+// stays the same. The caller calls Close.
+type Board struct {
+	log        bus.Log
+	invitation *config.Invitation
+	after      uint64            // the last head that was scanned
+	latest     map[string]uint64 // by month: the last head that claims to concern it
+	entries    map[string]*entry // by month
+}
+
+// entry is what a board has read of a month.
+type entry struct {
+	fold   *client.MonthReader
+	latest uint64
+	replay *replay // of the current attempt; may be nil
+}
+
+// NewBoard returns a board at the start of a log.
+func NewBoard(log bus.Log) *Board {
+	return &Board{log: log, latest: make(map[string]uint64), entries: make(map[string]*entry)}
+}
+
+// Close ends all replays, and forgets what was read.
+func (b *Board) Close() {
+	for name := range b.entries {
+		b.drop(name)
+	}
+	b.after = 0
+	clear(b.latest)
+}
+
+func (b *Board) drop(name string) {
+	if e := b.entries[name]; e != nil {
+		e.stopReplay()
+	}
+	delete(b.entries, name)
+}
+
+// Read returns last month and all open months, oldest first. A month up to the current one is open
+// if it has no result, its deadline has not passed, and a bank has said something about it or it is
+// repeated. Running sessions are followed until ctx ends.
+func (b *Board) Read(ctx context.Context, v *config.Invitation, now time.Time) ([]Month, error) {
+	if b.invitation != nil && b.invitation.Digest() != v.Digest() {
+		b.Close()
+	}
+	b.invitation = v
+	months, err := b.read(ctx, now.UTC())
+	if errors.Is(err, bus.ErrRollback) { // the next call shows the restored log
+		b.Close()
+	}
+	return months, err
+}
+
+func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
+	if err := bus.ReadAll(ctx, b.log, b.after, bus.Heads, b.scan); err != nil {
+		return nil, err
+	}
+	const layout = "2006-01"
+	last, repeated := now.AddDate(0, 0, -now.Day()).Format(layout), b.invitation.Repeated()
+	names := slices.Concat([]string{last}, repeated, slices.Collect(maps.Keys(b.latest)))
+	slices.Sort(names)
+	months := []Month{}
+	for _, name := range slices.Compact(names) {
+		terms, err := b.invitation.Terms(name)
+		if err != nil || terms.Consortium == nil || name > now.Format(layout) { // a head can name any month
+			continue
+		}
+		if deadline := terms.Session.Deadline; name != last && !deadline.IsZero() && now.After(deadline) {
+			b.drop(name)
+			continue
+		}
+		m, err := b.month(ctx, terms, now)
+		if err != nil {
+			return nil, fmt.Errorf("read the month %s: %w", name, err)
+		}
+		touched := len(m.Names(month.Silent)) < len(m.Banks) || m.Closed != nil || slices.Contains(repeated, name)
+		if name == last || touched && m.Phase != month.PhaseDone {
+			months = append(months, m)
+		}
+	}
+	return months, nil
+}
+
+// scan notes which month a head names. That month's reader verifies it.
+func (b *Board) scan(head bus.Record) error {
+	b.after = head.Seq
+	slot, err := schema.ParseSubject(head.Subject)
+	if err != nil {
+		return nil
+	}
+	name := slot.Session
+	if slot.Proto == schema.Keygen && slot.Round == 0 {
+		claimed, _ := schema.DecodeHead(head.Data) // an invalid one names no month
+		if claimed.Month != nil {
+			name = claimed.Month.Month
+		} else if claimed.Note != nil {
+			name = claimed.Note.Name
+		}
+	}
+	for i := range name { // an id can have other dates beside its month
+		if end := i + len("2006-01"); end <= len(name) && name[i+4] == '-' && config.IsMonth(name[i:end]) {
+			b.latest[name[i:end]] = head.Seq
+		}
+	}
+	return nil
+}
+
+// month brings a month up to date. It replays no session whose result the banks have announced.
+func (b *Board) month(ctx context.Context, terms config.Terms, now time.Time) (Month, error) {
+	e := b.entries[terms.Month]
+	if e == nil {
+		e = &entry{fold: client.NewMonthReader(terms)}
+		b.entries[terms.Month] = e
+	}
+	changed := e.latest != b.latest[terms.Month]
+	if changed {
+		if err := e.fold.Read(ctx, b.log); err != nil {
+			return Month{}, err
+		}
+		e.latest = b.latest[terms.Month]
+	}
+	v := e.fold.View(now.Unix())
+	begun := slices.ContainsFunc(v.Banks, func(b month.Bank) bool { return e.fold.Seat(v.Session, b.Name).Heads > 0 })
+	if !begun || v.Phase == month.PhaseDone {
+		e.stopReplay()
+		return Month{View: v}, nil
+	}
+	if e.replay == nil || e.replay.id != v.Session || changed && e.replay.provisional {
+		e.stopReplay()
+		rosters := b.invitation.Consortium()
+		rosters.Invitation = b.invitation
+		e.replay = startReplay(ctx, b.log, rosters, v.Session)
+	}
+	status, err := e.replay.status(now)
+	if err != nil {
+		e.stopReplay()
+		return Month{}, err
+	}
+	return Combine(v, status), nil
+}
+
+func (e *entry) stopReplay() {
+	if e.replay != nil {
+		e.replay.stop()
+	}
+	e.replay = nil
+}

@@ -1,0 +1,117 @@
+package monitor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party/config"
+	"riskprop/party/partytest/long"
+	"riskprop/party/partytest/testbed"
+	"riskprop/schema"
+)
+
+// counted is a log that counts how often each record is requested.
+type counted struct {
+	bus.Log
+	mu   sync.Mutex
+	gets map[string]int
+}
+
+func (c *counted) Get(ctx context.Context, subject string) ([]byte, error) {
+	data, err := c.Log.Get(ctx, subject)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err == nil {
+		c.gets[subject]++
+	}
+	return data, err
+}
+
+// summary returns each month with its phase and its awaited banks.
+func summary(t *testing.T, b *Board, v *config.Invitation) (lines []string) {
+	t.Helper()
+	months, err := b.Read(t.Context(), v, time.Date(2026, time.March, 31, 0, 0, 0, 0, time.UTC))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range months {
+		line := fmt.Sprint(m.Month, " ", m.Phase)
+		for _, bank := range m.Banks {
+			if bank.Awaited {
+				line += " " + bank.Name
+			}
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func TestOpenMonths(t *testing.T) {
+	s := testbed.NewSessions(t)
+	v := s.Invite("deadline: 200d after MONTH\n")
+	for _, name := range []string{"2024-01", "2025-10"} { // one is past its deadline, and one is done
+		s.BeginAttempt(s.Terms(v, name), 1)
+		s.Play(testbed.Everybody(1))
+	}
+	s.Announce(s.Terms(v, "2025-10"), schema.MonthDone, "alice", "bob")
+	s.Announce(s.Terms(v, "2025-12"), schema.MonthReady, "alice", "bob")
+	s.Announce(s.Terms(v, "2026-03"), schema.MonthReady, "bob")
+	s.Announce(s.Terms(v, "2026-04"), schema.MonthReady, "bob")
+	log := &counted{Log: s.Store().Open(nil), gets: make(map[string]int)}
+	if err := log.Append(t.Context(), "risk.run-2026-01.propagate.0.all.bob.head", []byte("unsigned")); err != nil {
+		t.Fatal(err)
+	}
+	b := NewBoard(log)
+	defer b.Close()
+	want := []string{"2025-12 waiting charlie", "2026-02 waiting alice bob charlie", "2026-03 waiting alice charlie"}
+	for range 2 {
+		if got := summary(t, b, v); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	for subject, count := range log.gets {
+		if strings.Contains(subject, "2024-01") || count > 1 {
+			t.Errorf("%s was read %d times", subject, count)
+		}
+	}
+	v, err := v.Amend(config.Amendment{Repeat: "2023-05"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want = slices.Insert(want, 0, "2023-05 waiting alice bob charlie")
+	if got := summary(t, b, v); !slices.Equal(got, want) {
+		t.Errorf("with a repeat: got %q, want %q", got, want)
+	}
+}
+
+// TestSessionWithoutEvents: one replay names the awaited bank, and later finds the result.
+func TestSessionWithoutEvents(t *testing.T) {
+	s := testbed.NewSessions(t)
+	v := s.Invite("")
+	s.BeginAttempt(s.Terms(v, "2026-02"), 1)
+	s.Play(map[string]int{"bob": 1})
+	log := s.Store().Open(nil)
+	b := NewBoard(log)
+	defer b.Close()
+	if got := summary(t, b, v); !slices.Equal(got, []string{"2026-02 running bob"}) {
+		t.Fatal(got)
+	}
+	long.NoRace(t)
+	s.Play(nil)
+	for _, subject := range s.Log.Order {
+		if err := log.Append(t.Context(), subject, s.Log.Records[subject]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	first := b.entries["2026-02"].replay
+	<-first.ended
+	if got := summary(t, b, v); !slices.Equal(got, []string{"2026-02 done"}) || b.entries["2026-02"].replay != first {
+		t.Error(got)
+	}
+}

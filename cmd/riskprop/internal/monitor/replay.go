@@ -1,0 +1,91 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// PartTimeout is how long a replay waits for a part that a head lists and the log does not hold.
+const PartTimeout = 5 * time.Second
+
+// replay follows a session in the background, so that its parts are downloaded once.
+type replay struct {
+	id     string
+	cancel context.CancelFunc
+
+	// provisional says that further heads may change the outcome of a new replay: they may decide
+	// the roster and the manifest, or show that a part was only late.
+	provisional bool
+
+	caughtUp, ended chan struct{}
+	tracker         *session.Tracker // set before either channel is closed; nil without a valid manifest
+	err             error            // set before ended is closed
+}
+
+func startReplay(ctx context.Context, log bus.Log, c *config.Consortium, id string) *replay {
+	ctx, cancel := context.WithCancel(ctx)
+	r := &replay{id: id, cancel: cancel, caughtUp: make(chan struct{}), ended: make(chan struct{})}
+	go func() {
+		defer close(r.ended)
+		r.err = r.follow(ctx, log, c)
+	}()
+	return r
+}
+
+func (r *replay) follow(ctx context.Context, log bus.Log, c *config.Consortium) error {
+	c, err := client.ConsortiumOf(ctx, log, c, r.id)
+	if err != nil {
+		return err
+	}
+	s, err := session.Describe(ctx, log, party.Session{Proto: schema.Propagate, ID: r.id, Roster: c.Roster()})
+	if errors.Is(err, bus.ErrNone) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	machine, err := s.Auditor(nil)
+	if err != nil {
+		return nil // the fold names the banks that have signed such a manifest
+	}
+	r.tracker = session.NewTracker(log, machine, s.Deadline(), PartTimeout)
+	r.tracker.Settings = s.Settings()
+	return r.tracker.Follow(ctx, zerolog.Nop(), nil, sync.OnceFunc(func() { close(r.caughtUp) }))
+}
+
+// status returns where the session stands. The first call waits until the log has been read.
+func (r *replay) status(now time.Time) (session.Status, error) {
+	select {
+	case <-r.caughtUp:
+	case <-r.ended:
+	}
+	select {
+	case <-r.ended:
+		if r.err != nil {
+			return session.Status{}, r.err
+		}
+	default:
+	}
+	s := session.Status{State: session.Silent}
+	if r.tracker != nil {
+		s = r.tracker.Status(now)
+	}
+	r.provisional = s.Round == 0 || s.State == session.Failed
+	return s, nil
+}
+
+func (r *replay) stop() {
+	r.cancel()
+	<-r.ended
+}
