@@ -138,7 +138,7 @@ func TestDocumentedMetrics(t *testing.T) {
 			}
 		}
 	}
-	for _, audience := range []string{"bank", "operator"} {
+	for _, audience := range []string{"bank", "operator", "month"} {
 		rules := readPage(t, "configs/monitoring/"+audience+"-alerts.yaml")
 		names = append(names, captures(`- alert: (\w+)`, rules)...)
 	}

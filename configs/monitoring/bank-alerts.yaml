@@ -1,7 +1,7 @@
 # Alerts for a bank: Prometheus reads them as a rule file, see prometheus.yaml. The series are those of riskprop party, which ends
 # with its session, and some are in files that node_exporter reads (metrics_folder in the party's configuration).
 # Under Kubernetes, kube-state-metrics takes the place of those files.
-# riskprop monthly has the same series, and adds those of the second group.
+# riskprop monthly has the same series, and adds those of the second group, for each month that it serves. Load month-alerts.yaml too.
 groups:
   - name: riskprop-bank
     rules:
@@ -68,7 +68,7 @@ groups:
         # The service restarts every five minutes, and is then running for a moment.
         expr: |
           last_over_time(riskprop_monthly_state_timestamp_seconds{state="alarm"}[5m])
-          unless on (party) riskprop_monthly_state_timestamp_seconds{state!~"alarm|running"}
+          unless on (party, month) riskprop_monthly_state_timestamp_seconds{state!~"alarm|running"}
         annotations:
           summary: 'the export of {{ $labels.month }} at {{ $labels.party }} has raised an alarm'
           action: Read it in the journal. Correct the export, or run riskprop monthly --accept.
@@ -83,7 +83,7 @@ groups:
               changes(riskprop_monthly_state_timestamp_seconds{state=~"failed|running"}[1h])
             ) > 2
           )
-          unless on (party) riskprop_monthly_state_timestamp_seconds{state!~"failed|running"}
+          unless on (party, month) riskprop_monthly_state_timestamp_seconds{state!~"failed|running"}
         for: 15m
         annotations:
           summary: 'monthly keeps failing for {{ $labels.month }} at {{ $labels.party }}'
@@ -107,12 +107,12 @@ groups:
           summary: >-
             {{ $labels.month }} is not done at {{ $labels.party }},
             and the deadline is in {{ $value | humanizeDuration }}
-          action: The journal names the banks that are not ready. Call them.
+          action: riskprop status names the banks that are not ready. Call them.
       - alert: RiskpropMonthlyNotCalled
         # A call that waits for days has a heartbeat, or an active Job.
         expr: |
           (
-            time() - riskprop_monthly_state_timestamp_seconds > 2 * 86400
+            time() - max by (party) (riskprop_monthly_state_timestamp_seconds) > 2 * 86400
             unless on (party) time() - riskprop_heartbeat_timestamp_seconds < 5 * 60
           ) or (
             time() - kube_cronjob_status_last_schedule_time{cronjob="riskprop-monthly"} > 2 * 86400

@@ -1,5 +1,5 @@
 # Alerts for the operator of the log: Prometheus reads them as a rule file, see prometheus.yaml. The series are those of
-# riskprop log watch, if the operator's configuration has an address under metrics.
+# riskprop log watch, if the operator's configuration has an address under metrics. Load month-alerts.yaml too.
 groups:
   - name: riskprop-operator
     rules:
