@@ -10,7 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 )
 
 // TestNewFiles: all or nothing, also where a folder cannot be made.
@@ -122,37 +121,6 @@ func TestCreateAtOnce(t *testing.T) {
 		t.Errorf("%d won, and left %d bytes, %v", won.Load(), len(text), err)
 	}
 	alone(t, folder, "file")
-}
-
-// TestCreateTidies: what a writer who was killed has left is removed by the next one, and what
-// another writes at this moment is not.
-func TestCreateTidies(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "identity.yaml")
-	var left []string
-	for range 2 {
-		f, err := createTemporary(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		left = append(left, f.Name())
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	old := time.Now().Add(-2 * staleAfter)
-	if err := os.Chtimes(left[0], old, old); err != nil {
-		t.Fatal(err)
-	}
-	if err := Create(path, []byte("x"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(left[0]); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the old file is there: %v", err)
-	}
-	if _, err := os.Stat(left[1]); err != nil {
-		t.Errorf("the new file is not: %v", err)
-	}
 }
 
 // says checks that an error has all the fragments, in one line.

@@ -61,9 +61,13 @@ func TestWriteReplacesWhatIsThere(t *testing.T) {
 // leaves anything.
 func TestAllOrNothing(t *testing.T) {
 	for name, block := range map[string]func(dir string) error{
-		"the bank is a file":     func(dir string) error { return os.WriteFile(filepath.Join(dir, "charlie"), nil, 0o600) },
-		"the file is a folder":   func(dir string) error { return os.MkdirAll(filepath.Join(dir, "charlie", "f"), 0o700) },
-		"another run is at it":   func(dir string) error { return os.MkdirAll(filepath.Join(dir, "charlie", ".f.tmp"), 0o700) },
+		"the bank is a file":   func(dir string) error { return os.WriteFile(filepath.Join(dir, "charlie"), nil, 0o600) },
+		"the file is a folder": func(dir string) error { return os.MkdirAll(filepath.Join(dir, "charlie", "f"), 0o700) },
+		"another run is at it": func(dir string) error {
+			other := &staged{Output: Output{Dir: dir}}
+			t.Cleanup(func() { _ = other.discard() })
+			return other.add(File{Path: "charlie/f"})
+		},
 		"the bank is a dead end": func(dir string) error { return os.Symlink("nowhere", filepath.Join(dir, "charlie")) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -138,9 +142,7 @@ func TestTwinsShareAFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, r := range s.pending { // as if a removal of temporary files had come first
-			if err := os.Remove(r.from); err != nil {
-				t.Fatal(err)
-			}
+			r.from.release()
 		}
 		s.pending = nil
 		if err := c.twin(filepath.Join(dir, "new", "alice")); err != nil {

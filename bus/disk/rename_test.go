@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"testing/synctest"
 )
 
 // Whatever the file system lacks, exactly one of many writers wins, and the others keep their
@@ -44,4 +45,11 @@ func TestRenameNew(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRenameAfterAKillUnderTheLock(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, errors.Join(os.Mkdir(".target.lock", 0o700), os.WriteFile("new", []byte("x"), Secret)))
+	synctest.Test(t, func(t *testing.T) { must(t, renameLocked("new", "target")) })
+	wantTree(t, ".", "target=x")
 }

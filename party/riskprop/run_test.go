@@ -321,19 +321,14 @@ func TestPartyWithoutRoomForItsScores(t *testing.T) {
 }
 
 // TestPartyKilledWhileItWrites: what a killed party has left beside its scores is in nobody's way,
-// and goes in time.
+// and goes at once.
 func TestPartyKilledWhileItWrites(t *testing.T) {
 	b := newBanksWithKey(t)
 	b.write(t, "scores-bob/run/.scores.csv.tmp", "half")
 	b.write(t, "scores-bob/run/.scores.csv.123.tmp", "half")
-	b.write(t, "scores-bob/run/.scores.csv.124.tmp", "of a twin that is writing")
-	old := time.Now().Add(-time.Hour)
-	if err := os.Chtimes(b.path("scores-bob/run/.scores.csv.123.tmp"), old, old); err != nil {
-		t.Fatal(err)
-	}
 	b.succeed(t, "run.yaml")
-	left, err := filepath.Glob(b.path("scores-bob/run/.scores.csv.*.tmp"))
-	if err != nil || len(left) != 1 || filepath.Base(left[0]) != ".scores.csv.124.tmp" {
+	left, err := filepath.Glob(b.path("scores-bob/run/.*"))
+	if err != nil || len(left) != 0 {
 		t.Errorf("left are %v, %v", left, err)
 	}
 	if _, err := analysis.ReadScores(b.path("scores-bob/run/scores.csv")); err != nil {
