@@ -71,9 +71,6 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		u.Warn("the template has no max_runs, so a month can run any number of times, and each run discloses more: " +
 			"add max_runs: 1, or upgrade with --format 2")
 	}
-	if err := j.accept(); err != nil {
-		return err
-	}
 	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
 	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
 		return err
@@ -86,6 +83,10 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		if err := replace(filepath.Join(o.Accounts, accountsFile), []byte(accounts)); err != nil {
 			return err
 		}
+	}
+	// This comes last, so that the call after a failure makes the same amendment, not a second one.
+	if err := j.accept(); err != nil {
+		return err
 	}
 	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the full digest or this "+
 		"fingerprint another way, such as by telephone:", j.report.Invitation)
