@@ -27,10 +27,10 @@ func tree(t *testing.T, files map[string]string) {
 func TestFiles(t *testing.T) {
 	const table = "id\n1\n"
 	want := []string{"t/_2026.csv", "t/_day=1/part-00001.csv", "t/_day=2/part-00000.csv", "t/cut_202610311200.csv",
-		"t/linked/a.csv", "t/part-00003.snappy.parquet", "t/unlinked.csv"}
+		"t/linked/a.csv", "t/part-00003.snappy.parquet"}
 	tree(t, map[string]string{
 		want[0]: table, want[1]: table, want[2]: "id\n", "elsewhere/a.csv": table, "t/linked": "->../elsewhere",
-		want[3]: "", want[5]: "", want[6]: "->nowhere", // no task leaves these, so Open must refuse them
+		want[3]: "", want[5]: "", // no task leaves these, so Open must refuse them
 		"t/_day=1/part-00000-3f-c000.csv": "", "t/_day=1/part-00002.c000.csv.gz": string(gzipped(t, nil)),
 		"t/_day=1/.part-00001.csv.crc": "crc", "t/_day=1/empty/": "", "t/export-000000000001.csv": "",
 		"t/_SUCCESS": "", "t/._SUCCESS.crc": "crc", "t/_metadata": "PAR1", "t/_common_metadata": "PAR1",
@@ -61,7 +61,8 @@ func TestFilesRefuses(t *testing.T) {
 		{"t/.ipynb_checkpoints/a.csv", "id", "t", ".ipynb_checkpoints"},
 		{"t/c.csv._COPYING_", "id", "t", "c.csv._COPYING_"},
 		{"t/latest", "->day=1", "t", "t/latest/a.csv"},
-		{"t/loop", "->.", "t", "t/loop/data/b.csv"},
+		{"t/loop", "->.", "t", "t/loop:"},
+		{"t/unlinked.csv", "->nowhere", "t", "t/unlinked.csv"},
 		{"u/", "", "t t/day=1/a.csv", "t/day=1/a.csv"},
 		{"u/", "", "t u", "u:"},
 		{"u/_SUCCESS", "", "u/_SUCCESS", "u/_SUCCESS"},

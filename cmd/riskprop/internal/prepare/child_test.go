@@ -1,0 +1,49 @@
+package prepare_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/export"
+	"riskprop/party/partytest/long"
+)
+
+func TestChild(t *testing.T) {
+	long.NoRace(t)
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		clitest.Check(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		clitest.Check(t, os.WriteFile(path, []byte(text), 0o600))
+		return path
+	}
+	mapping := write("mapping.yaml", "version: 1\ntime: {layout: YYYY-MM-DD, period: month}\ntransactions: "+
+		"{source: from, source_bank: fb, destination: to, destination_bank: tb, amount: amount, time: date}\n")
+	prepare := func(month, previous, rows string) export.Reply {
+		table := write("export/p.csv", "date,from,fb,to,tb,amount\n"+rows)
+		reply, err := export.Prepare(t.Context(), "", export.Request{
+			Bank: "bob", Month: month, Export: filepath.Dir(table), Mapping: mapping, Previous: previous,
+			Invitation: "../../testdata/releases/v0.3.0/invited/operator/invitation.txt", Out: filepath.Join(dir, month),
+		})
+		clitest.Check(t, err)
+		return reply
+	}
+	r := prepare("2026-10", "", "2026-10-01,a,alice,b,bob,x\n2026-10-01,a,alice,b,bob,y\n")
+	if r.Error == "" || len(r.Warnings) != 2 {
+		t.Errorf("two problems: %+v", r)
+	}
+	write("2026-10/bob/.accounts.csv.riskprop-AAAAAAAAAA.tmp", "of a killed child")
+	r = prepare("2026-10", "", strings.Repeat("2026-10-01,a,alice,b,bob,5\n", 100)+"2026-10-01,b,bob,b,bob,5\n")
+	if r.Error != "" || r.Read != 101 || r.Kept != 100 || r.Alarms != nil {
+		t.Errorf("a first month: %+v", r)
+	}
+	r = prepare("2026-11", filepath.Join(dir, "2026-10/bob"), strings.Repeat("2026-11-01,a,alice,b,bob,5\n", 10))
+	repeated := func(alarm string) bool { return strings.Contains(strings.Join(r.Warnings, ""), alarm) }
+	if r.Error != "" || r.Alarms == nil || slices.ContainsFunc(r.Alarms, repeated) {
+		t.Errorf("a tenth of the rows: %+v", r)
+	}
+}

@@ -1,0 +1,106 @@
+package export
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestList(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for path, text := range map[string]string{"e/a.csv": "1", "e/a/b.csv": "22", "e/_SUCCESS": "", "far/c.csv": "333",
+		"empty/.gitkeep": "", "empty/day=1/part-00000.csv": ""} {
+		must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)))
+	}
+	must(t, os.Symlink("../far", "e/linked"))
+	for dir, want := range map[string]string{"e": "a/b.csv=2 a.csv=1 linked/c.csv=3 ", "empty": "", "missing": ""} {
+		files, err := List(dir)
+		got := ""
+		for _, f := range files {
+			got += fmt.Sprintf("%s=%d ", f.Name, f.Size)
+			if info, err := os.Stat(filepath.Join(dir, f.Name)); err != nil || !info.ModTime().Equal(f.ModTime) {
+				t.Errorf("%v: %v", f, err)
+			}
+		}
+		if err != nil || got != want {
+			t.Errorf("%s: %q, %v", dir, got, err)
+		}
+	}
+	must(t, os.RemoveAll("far"))
+	for _, dir := range []string{"e", "e/linked"} {
+		if _, err := List(dir); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("%s: %v", dir, err)
+		}
+	}
+}
+
+func TestFailingChild(t *testing.T) {
+	for script, want := range map[string]string{
+		`echo ACCOUNT; echo ACCOUNT >&2; kill -9 $$`: "killed",
+		`exit 2`: "another release",
+		`echo '{"version":2,"body":["ACCOUNT"]}'; exit 1`: "another release",
+		`echo '{"version":1,"body":{}}'; exit 1`:          "status 1",
+		`echo '{"version":1,"body":{"read":"ACCOUNT"}}'`:  "no valid reply",
+		`echo '{"version":1,"body":{"kept":1}}'`:          "no valid reply",
+		`yes ' '; exit 0`:                                 "no valid reply",
+		`exit 0`:                                          "no valid reply",
+	} {
+		program := filepath.Join(t.TempDir(), "child")
+		must(t, os.WriteFile(program, []byte("#!/bin/sh\n"+script), 0o700))
+		_, err := Prepare(t.Context(), program, Request{})
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "ACCOUNT") {
+			t.Errorf("%s: %v", script, err)
+		}
+	}
+}
+
+func TestServeEndsWithItsInput(t *testing.T) {
+	var out bytes.Buffer
+	stuck := func(context.Context, Request) Reply {
+		<-t.Context().Done()
+		return Reply{}
+	}
+	err := Serve(t.Context(), strings.NewReader(`{"version":1,"body":{}}`), &out, stuck)
+	if err == nil || out.Len() > 0 {
+		t.Errorf("%q, %v", &out, err)
+	}
+}
+
+func TestServeRefusesAnotherVersion(t *testing.T) {
+	var out bytes.Buffer
+	err := Serve(t.Context(), strings.NewReader(`{"version":2,"body":7}`), &out, nil)
+	reply, unread := receive[Reply](&out)
+	if !errors.Is(err, errVersion) || unread != nil || reply.Error == "" {
+		t.Errorf("%v, %v, %v", reply, err, unread)
+	}
+}
+
+func TestLongestReplyFits(t *testing.T) {
+	in, parent := io.Pipe()
+	defer parent.Close()
+	go func() { _ = send(parent, Request{Bank: "bob"}) }()
+	var out bytes.Buffer
+	long := strings.Repeat("\x00", 2*maxText)
+	must(t, Serve(t.Context(), in, &out, func(_ context.Context, r Request) Reply {
+		return Reply{Warnings: append(slices.Repeat([]string{long}, 1000), r.Bank), Error: long}
+	}))
+	reply, err := receive[Reply](&out)
+	if err != nil || slices.Index(reply.Warnings, "bob") != maxWarnings {
+		t.Errorf("%d warnings, %v", len(reply.Warnings), err)
+	}
+}
