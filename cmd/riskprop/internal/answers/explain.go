@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 
-	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
 	"riskprop/party/human"
@@ -13,17 +12,15 @@ import (
 
 // ExplainOptions are those of the command explain.
 type ExplainOptions struct {
-	Data   param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank's data, as they were in the run."`
-	Scores string       `required:"" placeholder:"FILE" help:"The bank's scores.csv, with run.json beside it, or their folder."`
-	ID     string       `arg:"" help:"Id of the account."`
-	All    bool         `help:"Also list every payment of the account, in the order of time."`
+	storedRun
+	ID  string `arg:"" help:"Id of the account."`
+	All bool   `help:"Also list every payment of the account, in the order of time."`
 	ui.Format
 }
 
 // Run says where the score of an account comes from. It needs only what the bank has at home.
 func (o ExplainOptions) Run(u *ui.UI) error {
-	u.Show("  reading %s …", o.Data)
-	r, err := analysis.Read(string(o.Data), o.Scores)
+	r, err := o.open(u)
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func (o ReportOptions) Validate() error {
 	case o.MinTurnover != nil && !(*o.MinTurnover >= 0 && *o.MinTurnover <= math.MaxInt64):
 		return errors.New("--min-turnover is an amount of 0 or more, such as 1000")
 	}
-	return nil
+	return o.storedRun.Validate()
 }
 
 // caseReport is a case in the JSON of the command report.

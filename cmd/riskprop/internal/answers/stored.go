@@ -3,6 +3,8 @@ package answers
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -10,20 +12,64 @@ import (
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/human"
 )
 
 // storedRun has the flags that name a run and its data.
 type storedRun struct {
-	Data   param.Folder `required:"" placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far."`
-	Scores param.Folder `required:"" placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
+	Month  string       `placeholder:"2026-11" help:"The month whose latest finished run to use, or last; in place of --data and --scores."`
+	Config string       `placeholder:"FILE" help:"With --month: the bank's configuration (default: config.yaml)."`
+	Data   param.Folder `placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far."`
+	Scores param.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
+}
+
+// Validate refuses flags that do not name exactly one run.
+func (s storedRun) Validate() error {
+	switch {
+	case s.Month == "" && (s.Data == "" || s.Scores == ""):
+		return errors.New("missing flags: --month, or --data and --scores")
+	case s.Month != "" && (s.Data != "" || s.Scores != ""):
+		return errors.New("--month takes the place of --data and --scores: leave them out")
+	}
+	return nil
 }
 
 func (s storedRun) folder() string { return analysis.Folder(string(s.Scores)) }
 
-// read reads the run with today's labels.
-func (s storedRun) read(u *ui.UI) (*analysis.Result, error) {
+// resolve sets Data and Scores if a month is named.
+func (s *storedRun) resolve() error {
+	if s.Month == "" {
+		return nil
+	}
+	p, err := config.Load(cmp.Or(s.Config, "config.yaml"), config.ParseParty)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w: work in the bank's folder, or name its configuration with --config", err)
+	}
+	if err != nil {
+		return err
+	}
+	data, scores, err := p.Results(s.Month)
+	s.Data, s.Scores = param.Folder(data), param.Folder(scores)
+	return err
+}
+
+// open resolves the flags, and reads the run without labels.
+func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
+	if err := s.resolve(); err != nil {
+		return nil, err
+	}
 	u.Show("  reading %s …", s.Data)
 	r, err := analysis.Read(string(s.Data), string(s.Scores))
+	if err == nil && r.Run.SupersededBy != "" {
+		u.Warn("the run in %s is superseded, since its month was run again: use the results of %s",
+			s.folder(), human.Printable(r.Run.SupersededBy))
+	}
+	return r, err
+}
+
+// read is open with today's labels.
+func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
+	r, err := s.open(u)
 	if err != nil {
 		return nil, err
 	}
