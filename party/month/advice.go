@@ -3,6 +3,8 @@ package month
 import (
 	"fmt"
 	"slices"
+
+	"riskprop/schema"
 )
 
 // advise says for whom a month waits, and who must do what.
@@ -21,6 +23,8 @@ func (f *Fold) advise(v *View) {
 		case v.Phase != PhaseWaiting && f.Last(b.Name).State == "":
 		case v.Phase == PhaseDone && b.Standing != Done && b.Standing != Spent:
 			b.Action = "must call riskprop monthly to get its results"
+		case v.Phase == PhaseRunning && f.Last(b.Name).State == schema.MonthFailed:
+			b.Action = action(Bank{Standing: Failed}, v.Edition)
 		case v.Phase != PhaseWaiting:
 		case seat.begun && seat.Differs && !f.terms.Retries:
 			b.Action = "has begun the session on other terms"
@@ -81,8 +85,6 @@ func action(b Bank, edition uint32) string {
 		return "must correct its export, or accept its alarms"
 	case Failed:
 		return "must fix the error that riskprop monthly has shown"
-	case Sent, Done, Spent:
-		return "claims to have sent scores, although not all banks have begun on these terms"
 	}
 	return ""
 }

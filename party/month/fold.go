@@ -144,9 +144,10 @@ func (f *Fold) Noted(bank string) bool {
 	return found && !latest.differs
 }
 
-// claimsScores reports whether an event says that its bank has sent scores in an attempt that the
-// bank has begun. Such an event holds whatever has become of the other terms.
+// claimsScores reports whether an event says that its bank has sent scores in an attempt, in which
+// the bank is past the first round. Such an event holds whatever has become of the other terms.
 func (f *Fold) claimsScores(bank string, e schema.MonthEvent) bool {
 	sent := e.State == schema.MonthSent || e.State == schema.MonthDone || e.State == schema.MonthSpent
-	return sent && f.terms.Owns(e.Session) && f.Seat(e.Session, bank).begun
+	seat := f.Seat(e.Session, bank)
+	return sent && f.terms.Owns(e.Session) && seat.begun && seat.Heads > 1
 }

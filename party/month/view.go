@@ -147,7 +147,7 @@ func (f *Fold) phase(v View, now int64) Phase {
 		return PhaseDone
 	case done == 0 && (v.Names(Spent) != nil || f.Attempt(v.Session).Closed()):
 		return PhaseSpent
-	case len(v.Names(Running, Sent, Done, Spent)) == len(v.Banks):
+	case len(v.Names(Running)) == len(v.Banks), f.hasScores(v.Session):
 		return PhaseRunning
 	case v.Deadline != 0 && now > v.Deadline:
 		return PhaseExpired

@@ -124,7 +124,7 @@ func (s Snapshot) attempt(session string) Step {
 	otherTerms := s.Record.Attempt.Terms != s.termsDigest() || s.Fold.Seat(session, s.Self).Differs
 	outdated := otherTerms || s.outdatedInputs() || s.Unusable == session
 	view := s.Fold.View(s.Now)
-	scoresSent := view.Session == session && view.Names(month.Sent, month.Done) != nil
+	scoresSent := view.Session == session && len(view.Names(month.Sent, month.Done)) > s.Terms.Threshold
 	switch {
 	case !outdated && s.Ended != session:
 		return Step{Kind: TakePart, Session: session}

@@ -1,0 +1,295 @@
+package step_test
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+
+	"riskprop/party/internal/step"
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+// call is a process of monthly for one month. It decides and acts in separate turns, so that
+// anything can happen between the two.
+type call struct {
+	*world
+	bank   *bank
+	period *period
+	own    *bankMonth
+	disk   *disk
+	mode   step.Mode
+
+	edition   int
+	terms     month.Terms
+	fold      *month.Fold
+	read      int
+	memory    step.Call
+	inSession bool // it does not read the month's events meanwhile
+	pending   *step.Step
+	source    data   // the inputs of the last snapshot
+	training  string // of the first snapshot
+	end       step.Kind
+}
+
+// start begins a call, unless another holds the month's lock.
+func (w *world) start(b *bank, p *period, mode step.Mode, twin int) *call {
+	c := &call{world: w, bank: b, period: p, own: b.months[p], disk: &b.months[p].disks[twin], mode: mode}
+	if mode == step.DryRun {
+		c.disk = new(*c.disk)
+		c.disk.kept = maps.Clone(c.disk.kept)
+	}
+	if slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
+		return nil
+	}
+	w.calls = append(w.calls, c)
+	return c
+}
+
+func (w *world) kill(c *call) {
+	w.calls = slices.DeleteFunc(slices.Clone(w.calls), func(other *call) bool { return other == c })
+}
+
+// inputs returns what the bank's data would be made from now.
+func (w *world) inputs(b *bank, p *period) data {
+	return data{b.months[p].export, w.deal(p, b.edition).codes, b.labels, b.visible}
+}
+
+func (c *call) snapshot() step.Snapshot {
+	if c.edition != c.bank.edition { // it reloads
+		c.edition = c.bank.edition
+		c.terms = c.world.terms(c.period, c.edition)
+		c.fold = nil
+		c.memory = step.Call{}
+		c.inSession = false
+	}
+	d := c.deal(c.period, c.edition)
+	if c.fold != nil && !c.inSession {
+		c.read = c.period.read(c.fold, d.manifest, c.read)
+	}
+	c.source = c.inputs(c.bank, c.period)
+	in := step.Inputs{Codes: strconv.Itoa(d.codes), Visible: c.source.visible}
+	in.Training = strconv.Itoa(c.source.labels) + strconv.FormatBool(in.Visible)
+	if !c.source.export.missing {
+		in.Export = strconv.Itoa(c.source.export.version) + "/" + in.Codes
+	}
+	s := step.Snapshot{
+		Self: c.bank.name, Mode: c.mode, Now: c.now, Late: c.now > d.deadline, Terms: c.terms, MaxRuns: d.maxRuns,
+		Inputs: in, Record: c.disk.record, Sent: c.disk.sent, Fold: c.fold, Call: c.memory,
+		Results: slices.Contains(c.disk.results, c.disk.record.Session),
+	}
+	s.Broken = s.Broken || c.own.broken
+	for session := range c.disk.kept {
+		if c.terms.Owns(session) {
+			s.Kept = max(s.Kept, session)
+		}
+	}
+	c.training = cmp.Or(c.training, in.Training)
+	switch c.defect {
+	case labelsReadOnce:
+		s.Inputs.Training = c.training
+	case runsCountedByName:
+		s.Sent = slices.DeleteFunc(slices.Clone(s.Sent), func(id string) bool { return !c.terms.Owns(id) })
+	}
+	return s
+}
+
+// turn takes one turn, and reports whether the call has done more than wait.
+func (c *call) turn() bool {
+	if c.mode == step.Run {
+		c.own.alive = c.now
+	}
+	if next := c.pending; next != nil {
+		c.pending = nil
+		c.perform(*next)
+		return true
+	}
+	next := step.Next(c.snapshot())
+	c.counts["steps"]++
+	if c.trace != nil {
+		c.trace("%s %s mode %d twin %t edition %d: %s %s%s %s%s", c.period.name, c.bank.name, c.mode,
+			c.disk == &c.own.disks[1], c.edition, next.Kind, next.Session, next.Record.Session,
+			next.Event.State, next.Event.Session)
+	}
+	informs := next.Kind == step.Announce || next.Kind == step.Save && next.Record.Session == c.disk.record.Session
+	switch {
+	case next.Kind == step.TakePart:
+		return c.takePart(next)
+	case c.inSession && !informs:
+		c.leave()
+	case next.Kind == step.Wait:
+		return false
+	case next.Kind.Ends():
+		c.finish(next.Kind)
+	default:
+		c.pending = &next
+	}
+	return true
+}
+
+func (c *call) leave() {
+	c.inSession = false
+	c.memory.Loaded = false
+}
+
+func (c *call) finish(end step.Kind) {
+	c.end = end
+	c.kill(c)
+	if end == step.Usable && c.disk.data.export.alarms && !c.own.accepted[c.disk.record.Export] {
+		violate("alarms", "%s compares with %s, whose alarms nobody has accepted", c.bank.name, c.period.name)
+	}
+}
+
+func (c *call) perform(next step.Step) {
+	p := c.period
+	switch next.Kind {
+	case step.Prepare, step.Reuse:
+		c.build(next)
+	case step.Restore:
+		c.replace(c.disk.kept[next.Session])
+		delete(c.disk.kept, next.Session)
+	case step.Save:
+		c.disk.record = next.Record
+	case step.Load:
+		c.connect()
+		c.memory.Broken = c.twinHasRun(c.fold.View(c.now).Session)
+		c.memory.Loaded = !c.memory.Broken
+	case step.Connect, step.TryConnect:
+		c.connect()
+	case step.Note:
+		record := month.Record{From: c.bank.name, Note: true, Session: c.terms.Session}
+		p.log = append(p.log, entry{record, c.deal(p, c.edition).manifest})
+	case step.Announce:
+		c.announce(next.Event)
+	case step.Withdraw:
+		c.counts["withdrawals"]++
+		p.abort(next.Session, c.bank.name, c.fold.Seat(next.Session, c.bank.name).Heads, "")
+	default:
+		violate("steps", "%s is unknown", next.Kind)
+	}
+}
+
+func (c *call) announce(event schema.MonthEvent) {
+	c.memory.Announced = event
+	if c.mode == step.Run && event.State == schema.MonthStarting {
+		c.own.waited[event.Session] = true
+	}
+	if c.defect == dryRunIsReady && event.State == schema.MonthChecked {
+		event.State = schema.MonthStarting
+	}
+	c.counts["events"]++
+	c.period.log = append(c.period.log, entry{Record: month.Record{From: c.bank.name, Event: &event}})
+}
+
+func (c *call) connect() {
+	if c.fold != nil {
+		return
+	}
+	c.fold = month.New(c.terms)
+	c.read = c.period.read(c.fold, c.deal(c.period, c.edition).manifest, 0)
+	if last := c.fold.Last(c.bank.name); c.defect == noteOnEveryCall && last.State != "" {
+		c.announce(last)
+	}
+}
+
+func (c *call) build(next step.Step) {
+	made := c.source
+	if next.Kind == step.Reuse {
+		made.export = c.disk.data.export
+		made.codes = c.disk.data.codes
+	}
+	var alarms []string
+	if made.export.alarms && (c.defect != historyNotCompared || c.mode != step.History) {
+		alarms = []string{"amounts"}
+	}
+	c.replace(folder{c.disk.record.Rebuilt(next.Inputs, alarms), made})
+}
+
+func (c *call) replace(with folder) {
+	if session := c.disk.record.Session; session != "" {
+		c.disk.kept[session] = c.disk.folder
+	}
+	c.disk.folder = with
+	c.memory.Loaded = false
+}
+
+// twinHasRun is the party's check of max_runs on the log, for the runs that this disk lacks. For all
+// others the simulation relies on the step function alone.
+func (c *call) twinHasRun(session string) bool {
+	others := slices.DeleteFunc(slices.Clone(c.own.scored), func(id string) bool { return id == session })
+	unknown := slices.ContainsFunc(others, func(id string) bool { return !slices.Contains(c.disk.sent, id) })
+	return unknown && len(others) >= c.deal(c.period, c.edition).maxRuns
+}
+
+// takePart writes at most one head of a session.
+func (c *call) takePart(next step.Step) bool {
+	p, id := c.period, next.Session
+	d := c.deal(p, cmp.Or(int(next.Edition), c.edition))
+	s, members := p.session(id), c.members(d)
+	own := s.seat(c.bank.name)
+	complete, aborted := s.progress(members)
+	some := func(is func(*seat) bool) bool {
+		return slices.ContainsFunc(members, func(b *bank) bool { return is(s.seat(b.name)) })
+	}
+	c.inSession = true
+	switch {
+	case own.heads > 0 && (own.data != c.disk.data || own.deal.manifest != d.manifest):
+		c.memory.Unusable = id
+		c.leave()
+	case aborted:
+		c.memory.Ended = id
+		c.leave()
+	case complete == rounds && !slices.Contains(c.disk.results, id):
+		c.disk.results = append(c.disk.results, id)
+		c.recordRun(id) // stored results count
+	case complete == rounds:
+		c.disk.record.Labels = "digest"
+		c.leave()
+	case c.now > d.deadline && own.heads == 0:
+		c.finish(step.Late)
+	case own.heads > complete && c.now > d.deadline:
+		p.abort(id, c.bank.name, own.slots, schema.AbortDeadline)
+	case own.heads > complete:
+		c.memory.Sending = false
+		return false
+	case own.heads == matchRound && some(func(o *seat) bool { return o.deal.manifest != d.manifest }):
+		p.abort(id, c.bank.name, own.slots, "disagree")
+	case own.heads == acceptRound && some(func(o *seat) bool { return o.data.export.misfit }):
+		p.abort(id, c.bank.name, own.slots, "refused")
+	case own.heads == scoresRound && !c.memory.Sending:
+		c.memory.Sending = true
+	case own.heads == scoresRound && c.twinHasRun(id):
+		c.finish(step.Fail)
+	case own.heads == scoresRound && !slices.Contains(c.disk.sent, id):
+		c.recordRun(id)
+	default:
+		c.writeHead(id, d)
+	}
+	return true
+}
+
+func (c *call) recordRun(id string) {
+	if !slices.Contains(c.disk.sent, id) {
+		c.disk.sent = append(c.disk.sent, id)
+	}
+}
+
+func (c *call) writeHead(id string, d deal) {
+	p := c.period
+	own := p.session(id).seat(c.bank.name)
+	switch own.heads {
+	case agreeRound:
+		own.deal = d
+		own.data = c.disk.data
+		c.checkBegin(id, d)
+	case scoresRound:
+		own.scoreAt = len(p.log)
+		c.own.scored = append(c.own.scored, id)
+		c.memory.Sending = false
+		c.checkScores(id)
+	}
+	p.log = append(p.log, entry{month.Record{From: c.bank.name, Session: id, Round: own.heads}, d.manifest})
+	own.heads++
+	own.slots++
+}

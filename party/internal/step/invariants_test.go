@@ -1,0 +1,150 @@
+package step_test
+
+import (
+	"maps"
+	"slices"
+
+	"riskprop/party/month"
+)
+
+// checkBegin: an attempt begins only if a real call of every honest member has waited for it.
+func (c *call) checkBegin(id string, d deal) {
+	for _, b := range c.members(d) {
+		if !b.liar && !b.months[c.period].waited[id] {
+			violate("readiness", "%s begins %s, for which %s has never waited", c.bank.name, id, b.name)
+		}
+	}
+}
+
+// outdated reports whether a bank must not send the scores of the data and terms of its seat.
+func (w *world) outdated(b *bank, p *period, s *seat) bool {
+	want := w.inputs(b, p)
+	if want.export.missing { // an export may be removed once a session has begun on it
+		want.export = s.data.export
+	}
+	if s.deal != w.deal(p, b.edition) {
+		return true
+	}
+	if !w.retries {
+		return s.data.visible && !want.visible
+	}
+	return s.data != want || b.months[p].broken
+}
+
+// checkScores: no score leaves on outdated inputs or terms, or too often.
+func (c *call) checkScores(id string) {
+	s, d := c.period.session(id), c.deal(c.period, c.bank.edition)
+	own := s.seat(c.bank.name)
+	if c.outdated(c.bank, c.period, own) {
+		violate("inputs", "%s sends %+v in %s, and has %+v", c.bank.name, own, id, c.inputs(c.bank, c.period))
+	}
+	if own.data.export.alarms && !c.own.accepted[c.disk.record.Export] {
+		violate("alarms", "%s sends scores in %s with alarms that nobody has accepted", c.bank.name, id)
+	}
+	for _, b := range c.members(d) {
+		if other := s.seat(b.name); !b.liar && !c.bank.liar && other.deal != d {
+			violate("terms", "%s sends scores in %s on %+v, and %s has %+v", c.bank.name, id, d, b.name, other.deal)
+		}
+	}
+	if len(c.own.scored) > d.maxRuns {
+		violate("runs", "%s has sent scores in %v, with max_runs %d", c.bank.name, c.own.scored, d.maxRuns)
+	}
+}
+
+// checkStatus: once all calls wait, the operator is told the truth about every honest bank.
+func (w *world) checkStatus(p *period) {
+	view, fold := w.status(p)
+	for i, b := range w.members(w.latest(p)) {
+		shown, own := view.Banks[i], b.months[p]
+		if b.liar {
+			continue
+		}
+		if (shown.Standing == month.Ready || shown.Standing == month.Starting) && w.now >= own.alive+month.Lease {
+			violate("readiness", "%s counts as ready for %s, long after its last call", b.name, p.name)
+		}
+		calls := slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.own != own })
+		doesItsPart := len(calls) == 1 && b.edition == len(w.editions) && !own.disks[1].record.Exists()
+		throttled := len(fold.Events(b.name)) >= 32 || shown.Standing == month.Paused
+		if doesItsPart && shown.Awaited && !throttled {
+			violate("blame", "%s waits for %s with the latest invitation, and is shown as %+v", b.name, p.name, shown)
+		}
+	}
+}
+
+// checkRetries: where nothing changes, calls that are killed and repeated soon add nothing to the log.
+func (w *world) checkRetries(p *period) {
+	const maxRounds = 8 // in which the effects of earlier faults die down
+	for range maxRounds {
+		before := len(p.log)
+		w.calls = nil
+		w.timer()
+		w.settle()
+		if len(p.log) == before {
+			return
+		}
+	}
+	violate("retries", "every call adds records to %s", p.name)
+}
+
+// obstacle returns why a month may not be able to finish although no more faults come, or "".
+func (w *world) obstacle(p *period) string {
+	d, terms := w.latest(p), w.terms(p, len(w.editions))
+	terms.Retries = true
+	members := w.members(d)
+	if d.deadline < w.now+patience {
+		return "its deadline"
+	}
+	for _, b := range members {
+		own := b.months[p]
+		runs := slices.Compact(slices.Sorted(slices.Values(slices.Concat(own.disks[0].sent, own.disks[1].sent))))
+		if len(slices.DeleteFunc(runs, terms.Owns)) >= d.maxRuns {
+			return "max_runs"
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(p.sessions)) {
+		if terms.Owns(id) && w.spoiled(p, id) {
+			return "a fault after the point of no return"
+		}
+	}
+	for _, b := range members {
+		own := b.months[p].disks[0]
+		bound := &seat{deal: w.deal(p, max(1, int(own.record.Attempt.Edition))), data: own.data}
+		if !w.retries && terms.Owns(own.record.Session) && (w.outdated(b, p, bound) || own.data.export.misfit) {
+			return "a fault after the point of no return"
+		}
+	}
+	return ""
+}
+
+// spoiled reports whether an attempt can neither finish nor be replaced. A bank passes the point of
+// no return with its last head before the scores, or with its first where there is one attempt.
+func (w *world) spoiled(p *period, id string) bool {
+	s, members := p.session(id), w.members(w.latest(p))
+	_, aborted := s.progress(members)
+	recorded := slices.ContainsFunc(members, func(b *bank) bool {
+		own := b.months[p]
+		return slices.Contains(own.disks[0].sent, id) || slices.Contains(own.disks[1].sent, id)
+	})
+	if aborted {
+		return recorded || !w.retries
+	}
+	return slices.ContainsFunc(members, func(b *bank) bool {
+		own, disk := s.seat(b.name), b.months[p].disks[0]
+		passed := own.heads >= scoresRound || !w.retries && own.heads > 0
+		if own.heads == rounds && disk.data == own.data && slices.Contains(disk.sent, id) {
+			return own.deal.without != w.latest(p).without
+		}
+		byTwin := disk.record.Session != id && own.data != w.inputs(b, p) ||
+			disk.record.Session == id && disk.data != own.data
+		return passed && (w.outdated(b, p, own) || own.data.export.misfit || byTwin)
+	})
+}
+
+// finished reports whether every member has the results of the month's latest run.
+func (w *world) finished(p *period) bool {
+	terms := w.terms(p, len(w.editions))
+	return !slices.ContainsFunc(w.members(w.latest(p)), func(b *bank) bool {
+		record := b.months[p].disks[0].record
+		return !record.Finished() || !terms.Owns(record.Session)
+	})
+}

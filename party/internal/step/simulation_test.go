@@ -1,0 +1,339 @@
+package step_test
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"riskprop/party/internal/step"
+	"riskprop/party/month"
+	"riskprop/party/partytest/long"
+	"riskprop/schema"
+)
+
+var (
+	years = flag.Int("years", 60, "number of years that TestSimulation runs")
+	seed  = flag.Int("seed", -1, "run only this year of TestSimulation, and print its steps")
+)
+
+// TestSimulation drives the fold and the step function through seeded years with faults.
+func TestSimulation(t *testing.T) {
+	long.NoRace(t)
+	counts := make(map[string]int)
+	for year := range *years {
+		w := newWorld(year, "", counts)
+		if *seed >= 0 {
+			w = newWorld(*seed, "", counts)
+			w.trace = t.Logf
+		}
+		if v := w.runYear(); v != nil {
+			t.Errorf("-seed %d: %s: %s", max(year, *seed), v.invariant, v.detail)
+		}
+		if *seed >= 0 {
+			return
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%12d %s", counts[name], name)
+	}
+	if 2*counts["months finished"] < 12**years || counts["withdrawals"] < *years {
+		t.Error("the faults leave too few months that can finish, or disturb too few attempts")
+	}
+}
+
+// A defect is a wrong design that the simulation must find. All but the last are those of release 0.3.0.
+type defect string
+
+const (
+	labelsReadOnce     defect = "labels and settings are read only when a call starts"
+	dryRunIsReady      defect = "a dry run counts as readiness"
+	readyForEver       defect = "readiness never lapses"
+	codesNotCompared   defect = "bank codes are not compared"
+	singleAttempt      defect = "a begun session cannot be replaced"
+	runsCountedByName  defect = "a renamed session runs the month again"
+	noteOnEveryCall    defect = "every call writes a note"
+	historyNotCompared defect = "an earlier month is prepared without a comparison"
+	trustedEditions    defect = "one bank's claim of an edition is believed"
+)
+
+func TestSimulationFindsDefects(t *testing.T) {
+	long.NoRace(t)
+	for defect, invariant := range map[defect]string{
+		labelsReadOnce: "inputs", dryRunIsReady: "readiness", readyForEver: "readiness", codesNotCompared: "terms",
+		singleAttempt: "liveness", runsCountedByName: "runs", noteOnEveryCall: "retries",
+		historyNotCompared: "alarms", trustedEditions: "blame",
+	} {
+		t.Run(string(defect), func(t *testing.T) {
+			for year := range 200 {
+				if v := newWorld(year, defect, make(map[string]int)).runYear(); v != nil && v.invariant == invariant {
+					t.Logf("year %d: %s", year+1, v.detail)
+					return
+				}
+			}
+			t.Errorf("no year violates the invariant %s", invariant)
+		})
+	}
+}
+
+// newWorld has 3 to 7 banks, of which fewer than half of any roster may lie.
+func newWorld(seed int, d defect, counts map[string]int) *world {
+	w := &world{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), defect: d, now: 1 << 30, counts: counts}
+	w.retries = w.IntN(5) > 0
+	w.editions = []map[*period]deal{{}}
+	n := 3 + w.IntN(5)
+	liars := w.IntN(1 + max(1, (n-2)/2))
+	for i := range n {
+		name := string(rune('a' + i))
+		w.banks = append(w.banks, &bank{name: name, edition: 1, liar: i < liars, months: make(map[*period]*bankMonth)})
+	}
+	return w
+}
+
+func (w *world) runYear() (found *violation) {
+	defer func() {
+		switch v := recover().(type) {
+		case nil:
+		case violation:
+			found = &v
+		default:
+			panic(v)
+		}
+	}()
+	for m := 1; m <= 12; m++ {
+		w.openMonth(fmt.Sprintf("2030-%02d", m))
+		pace := (1 + w.IntN(12)) * len(w.banks)
+		for range w.IntN(40) {
+			w.fault()
+			for turns := w.IntN(pace); turns > 0 && len(w.calls) > 0; turns-- {
+				pick(w, w.calls).turn()
+			}
+		}
+		if m == 12 || w.IntN(4) > 0 { // otherwise the month stays open beside the next
+			w.calm()
+		}
+	}
+	return nil
+}
+
+func (w *world) openMonth(name string) {
+	p := &period{name: name, sessions: make(map[string]*session)}
+	p.first.manifest = manifest{run: 1, maxRuns: 1, deadline: w.now + 20*day}
+	if w.IntN(20) == 0 {
+		p.first.deadline = w.now + 6*hour
+	}
+	w.open = append(w.open, p)
+	for _, b := range w.banks {
+		own := &bankMonth{accepted: make(map[string]bool), waited: make(map[string]bool)}
+		own.export.missing = w.IntN(12) == 0
+		own.disks = [2]disk{{kept: make(map[string]folder)}, {kept: make(map[string]folder)}}
+		b.months[p] = own
+	}
+}
+
+// fault does one thing that people, machines or liars do.
+func (w *world) fault() {
+	b, p := pick(w, w.banks), pick(w, w.open)
+	own := b.months[p]
+	kind := pick(w, []string{
+		"timer", "timer", "timer", "timer", "time", "status", "retries", "join", "all join", "repair", "invite",
+		"dry run", "history", "twin", "kill", "kill", "stop", "labels", "reports", "export", "mapping", "lie", "lie",
+	})
+	if w.trace != nil {
+		w.trace("== %s: %s %s", kind, b.name, p.name)
+	}
+	switch kind {
+	case "timer":
+		w.timer()
+	case "time":
+		w.now += w.Int64N(10 * hour)
+	case "status":
+		w.settle()
+		w.checkStatus(p)
+	case "retries":
+		if w.IntN(3) == 0 {
+			w.checkRetries(p)
+		}
+	case "join":
+		b.edition += w.IntN(1 + len(w.editions) - b.edition)
+	case "all join":
+		w.joinAll()
+	case "repair":
+		w.repair(p)
+	case "invite":
+		w.invite(p, b)
+	case "dry run":
+		w.start(b, p, step.DryRun, 0)
+	case "history":
+		w.start(b, p, step.History, 0)
+	case "twin":
+		w.start(b, p, step.Run, 1)
+	case "kill", "stop":
+		w.interrupt(kind == "stop")
+	case "labels":
+		b.labels++
+	case "reports":
+		b.visible = !b.visible
+	case "export":
+		own.export = export{own.export.version + 1, w.IntN(4) == 0, w.IntN(4) == 0, w.IntN(4) == 0}
+	case "mapping":
+		own.broken = w.IntN(3) == 0
+	case "lie":
+		w.lie(pick(w, w.banks[:2]), p)
+	}
+}
+
+func (w *world) timer() {
+	for _, p := range w.open {
+		for _, b := range w.banks {
+			w.start(b, p, step.Run, 0)
+		}
+	}
+}
+
+func (w *world) joinAll() {
+	for _, b := range w.banks {
+		b.edition = len(w.editions)
+	}
+}
+
+func (w *world) interrupt(gently bool) {
+	if len(w.calls) == 0 {
+		return
+	}
+	c := pick(w, w.calls)
+	if gently && c.memory.Loaded && !c.inSession {
+		c.memory.Stopping = true
+	} else {
+		w.kill(c)
+	}
+}
+
+// invite changes one term of a month. Some banks join at once.
+func (w *world) invite(p *period, b *bank) {
+	d := w.latest(p)
+	switch w.IntN(8) {
+	case 0, 1:
+		d.parameters++
+	case 2, 3:
+		d.codes++
+	case 4:
+		if len(w.banks) > 3 {
+			d.without = pick(w, []string{"", b.name})
+		}
+	case 5: // a new name, or back to the former one
+		d.run = max(1, d.run+pick(w, []int{-1, 1}))
+	default: // a repeat
+		d.run++
+		d.maxRuns++
+		d.deadline = w.now + 20*day
+	}
+	edition := maps.Clone(w.editions[len(w.editions)-1])
+	edition[p] = d
+	w.editions = append(w.editions, edition)
+	for _, b := range w.banks {
+		if w.IntN(3) > 0 {
+			b.edition = len(w.editions)
+		}
+	}
+}
+
+// lie has a liar sign any event, or abort an attempt for no reason.
+func (w *world) lie(b *bank, p *period) {
+	if !b.liar {
+		return
+	}
+	w.counts["lies"]++
+	view, _ := w.status(p)
+	terms := w.terms(p, len(w.editions))
+	id := pick(w, []string{view.Session, view.Session, terms.SessionOf(1 + w.IntN(4))})
+	if w.IntN(4) == 0 {
+		p.abort(id, b.name, p.session(id).seat(b.name).slots, pick(w, []string{"", "refused", "blame"}))
+		return
+	}
+	event := schema.MonthEvent{
+		Month: p.name, Session: id, Edition: pick(w, []uint32{1, terms.Edition, 1 << 20}),
+		Terms: pick(w, [][32]byte{terms.Digest, terms.Digest, {}}), Time: pick(w, []int64{1, w.now, w.now + 999*day}),
+		State: pick(w, []schema.MonthState{schema.MonthChecked, schema.MonthReady, schema.MonthStarting,
+			schema.MonthPaused, schema.MonthFailed, schema.MonthSent, schema.MonthDone, schema.MonthSpent}),
+	}
+	p.log = append(p.log, entry{Record: month.Record{From: b.name, Event: &event}})
+}
+
+// repair is what only a person can do: provide a right export, or accept its alarms.
+func (w *world) repair(p *period) {
+	for _, b := range w.banks {
+		own := b.months[p]
+		own.broken = false
+		record := &own.disks[0].record
+		locked := slices.ContainsFunc(w.calls, func(c *call) bool { return c.disk == &own.disks[0] })
+		shown := record.Alarms != nil && record.Export == fmt.Sprint(own.export.version, "/", w.latest(p).codes)
+		switch {
+		case own.export.missing, own.export.misfit, own.export.alarms && (!shown || locked):
+			own.export = export{version: own.export.version + 1}
+		case own.export.alarms:
+			record.Accepted = "now"
+			own.accepted[record.Export] = true
+		}
+	}
+}
+
+// settle gives turns until every call waits or has ended.
+func (w *world) settle() {
+	for range 2000 {
+		moved := false
+		calls := w.calls
+		for _, i := range w.Perm(len(calls)) {
+			moved = calls[i].turn() || moved
+		}
+		if !moved {
+			return
+		}
+	}
+	violate("liveness", "some calls never come to rest")
+}
+
+// patience is the time in which a month must finish once the faults have stopped.
+const patience = 8 * day
+
+// calm ends the faults. From then on only the daily timers act.
+func (w *world) calm() {
+	if w.trace != nil {
+		w.trace("== calm")
+	}
+	for _, c := range w.calls {
+		if c.disk != &c.own.disks[0] {
+			w.kill(c)
+		} else if c.pending != nil {
+			c.turn()
+		}
+	}
+	w.joinAll()
+	obstacles := make(map[*period]string)
+	for _, p := range w.open {
+		w.repair(p)
+		obstacles[p] = w.obstacle(p)
+	}
+	owed := func(p *period) bool { return obstacles[p] == "" && !w.finished(p) }
+	for waited := int64(0); waited == 0 || waited < patience && slices.ContainsFunc(w.open, owed); waited += 2 * hour {
+		if waited%day == 0 {
+			w.timer()
+		}
+		w.settle()
+		w.now += 2 * hour
+	}
+	for _, p := range w.open {
+		switch view, _ := w.status(p); {
+		case w.finished(p):
+			w.counts["months finished"]++
+		case owed(p):
+			violate("liveness", "%s does not finish: %+v", p.name, view)
+		default:
+			w.counts[fmt.Sprintf("months stopped by %s (several attempts: %t)", obstacles[p], w.retries)]++
+		}
+	}
+	w.open = nil
+	w.calls = nil
+}
