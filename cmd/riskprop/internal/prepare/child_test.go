@@ -1,6 +1,7 @@
 package prepare_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,14 @@ import (
 	"riskprop/party/export"
 	"riskprop/party/partytest/long"
 )
+
+// payments returns 100 rows between different accounts, since a few accounts raise no alarm.
+func payments(month string, amount int) (rows string) {
+	for i := range 100 {
+		rows += fmt.Sprintf("%s-01,a%d,alice,b%d,bob,%d\n", month, i, i, amount)
+	}
+	return rows
+}
 
 func TestChild(t *testing.T) {
 	long.NoRace(t)
@@ -37,13 +46,13 @@ func TestChild(t *testing.T) {
 		t.Errorf("two problems: %+v", r)
 	}
 	write("2026-10/bob/.accounts.csv.riskprop-AAAAAAAAAA.tmp", "of a killed child")
-	r = prepare("2026-10", "", strings.Repeat("2026-10-01,a,alice,b,bob,5\n", 100)+"2026-10-01,b,bob,b,bob,5\n")
+	r = prepare("2026-10", "", payments("2026-10", 5)+"2026-10-01,b,bob,b,bob,5\n")
 	if r.Error != "" || r.Read != 101 || r.Kept != 100 || r.Alarms != nil {
 		t.Errorf("a first month: %+v", r)
 	}
-	r = prepare("2026-11", filepath.Join(dir, "2026-10/bob"), strings.Repeat("2026-11-01,a,alice,b,bob,5\n", 10))
+	r = prepare("2026-11", filepath.Join(dir, "2026-10/bob"), payments("2026-11", 500))
 	repeated := func(alarm string) bool { return strings.Contains(strings.Join(r.Warnings, ""), alarm) }
 	if r.Error != "" || r.Alarms == nil || slices.ContainsFunc(r.Alarms, repeated) {
-		t.Errorf("a tenth of the rows: %+v", r)
+		t.Errorf("amounts in cents: %+v", r)
 	}
 }
