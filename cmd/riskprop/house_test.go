@@ -371,7 +371,8 @@ func TestArrowsRefuse(t *testing.T) {
 	for folder, r := range rows {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
-				"party/cases party/internal/job party/internal/page/layered party/internal/parallel"), folder)
+				"party/cases party/internal/job party/internal/page/layered party/internal/parallel "+
+				"party/month party/internal/step"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}

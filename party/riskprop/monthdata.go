@@ -3,306 +3,186 @@ package riskprop
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
+	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
-	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/party/config"
-	"riskprop/party/ledger"
-	"riskprop/schema"
+	"riskprop/party/export"
+	"riskprop/party/internal/step"
 )
 
-const monthRecordFile = "monthly.json"
-
-// historyMonths is how far a month looks back.
-const historyMonths = 12
-
-// monthRecord says what has been done in a month's folder. The folder appears complete, with its
-// record. Session is added before anything is sent, and Labels after the results are written.
-type monthRecord struct {
-	Version  int      `json:"version"`
-	Export   string   `json:"export"`             // digest of what was prepared; empty: no record
-	Alarms   []string `json:"alarms,omitempty"`   // of that export
-	Accepted string   `json:"accepted,omitempty"` // when a person accepted them
-
-	Lessons string            `json:"lessons,omitempty"` // digest of all else that the folder depends on
-	Trained map[string]int    `json:"trained,omitempty"` // reports, by month
-	Undated map[string]string `json:"undated,omitempty"` // by account: the month of a report without a date
-
-	Session string `json:"session,omitempty"` // that has begun on these data
-	Labels  string `json:"labels,omitempty"`  // digest of those in the report; empty: no results yet
-}
-
-func (r monthRecord) awaitsPerson() bool { return r.Alarms != nil && r.Accepted == "" }
-
-// readMonthRecord returns the zero value if a folder has no record.
-func readMonthRecord(dir string) (r monthRecord, err error) {
-	path := filepath.Join(dir, monthRecordFile)
-	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return r, nil
-	}
-	if err == nil && (json.Unmarshal(data, &r) != nil || r.Version != 1 || r.Export == "") {
-		return monthRecord{}, fmt.Errorf("%s is damaged, or from a later release: restore it from a backup", path)
-	}
-	return r, err
-}
-
-func (r monthRecord) write(dir string) error {
-	r.Version = 1
-	data, _ := json.MarshalIndent(r, "", "  ") // texts and numbers can be encoded
-	return disk.Output{Dir: dir, Private: true, Shared: true}.Write(disk.File{Path: monthRecordFile, Data: data})
-}
-
-func (w *monthWork) save() error { return w.record.write(w.dir) }
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
-}
-
-func digestOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
-
-func (m *Month) exportDir(month string) string { return filepath.Join(m.Config.Monthly.Exports, month) }
-
-func (m *Month) dataDir(month string) string {
-	dir, _ := m.Config.DataDir(schema.PropagateManifest{Covers: month}) // fails only without a month
-	return filepath.Clean(dir)
-}
-
-// folder is dataDir, unless a dry run has prepared the month.
-func (w *monthWork) folder(month string) string { return cmp.Or(w.staged[month], w.dataDir(month)) }
-
-// earlierMonths returns those that the month looks back on, the latest first.
-func (w *monthWork) earlierMonths() (months []string) {
-	const layout = "2006-01"
-	start, _ := time.Parse(layout, w.month) // LoadMonth has checked it
-	for i := range historyMonths {
-		months = append(months, start.AddDate(0, -1-i, 0).Format(layout))
-	}
-	return months
-}
-
-var errNoExport = errors.New("no export")
-
-// exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the
-// files of a month's export. It opens none of these files.
-func (m *Month) exportDigest(month string) (string, error) {
-	dir := m.exportDir(month)
-	if entries, err := os.ReadDir(dir); len(entries) == 0 && (err == nil || errors.Is(err, fs.ErrNotExist)) {
-		return "", errNoExport
-	}
-	mapping, err := config.LoadMap(m.Config.Monthly.Mapping)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%w: draft it with riskprop prepare --suggest --bank %s %s", err, m.Config.Name, dir)
-	}
-	if err != nil {
-		return "", err
-	}
-	if err := m.Config.Invitation.Complete(mapping, m.Config.Name, month); err != nil {
-		return "", fmt.Errorf("%s: %w", m.Config.Monthly.Mapping, err)
-	}
-	listing := encodeMapping(mapping)
-	export := os.DirFS(dir)
-	err = fs.WalkDir(export, ".", func(name string, _ fs.DirEntry, err error) error {
-		info, unread := fs.Stat(export, name)
-		if unread == nil && !info.IsDir() {
-			listing = fmt.Appendln(listing, name, info.Size(), info.ModTime().UnixNano())
-		}
-		return cmp.Or(err, unread)
-	})
-	if err != nil {
-		return "", fmt.Errorf("the export in %s: %w", dir, err)
-	}
-	return digestOf(listing), nil
-}
-
-// earlierFolder returns the folder of an earlier month. If no session has used that, it prepares
-// a new or changed export. It returns "" if there is nothing, or if alarms await a person.
-func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, error) {
-	record, err := readMonthRecord(w.dataDir(month))
-	if err != nil || w.staged[month] != "" {
-		return w.folder(month), err
-	}
-	missing := !exists(w.dataDir(month))
-	replaceable := missing || record.Export != "" && record.Session == ""
-	digest, err := w.exportDigest(month)
-	if replaceable && err != nil && !errors.Is(err, errNoExport) {
-		return "", err
-	}
-	if replaceable && err == nil && digest != record.Export {
-		record = monthRecord{Export: digest} // without Lessons, so a run of that month builds it anew
-		dir, err := w.prepare(ctx, month, "", &record)
-		if err == nil {
-			err = w.install(month, dir, record, "")
-		}
-		return w.folder(month), err
-	}
-	if missing || record.awaitsPerson() {
-		return "", nil
-	}
-	return w.folder(month), nil
-}
-
-// build makes the month's folder anew: it prepares the export, compares it with the latest earlier
-// month, and learns.
-func (w *monthWork) build(ctx context.Context, record monthRecord, l lessons) (err error) {
-	old := w.record
-	if exists(w.dir) && old.Export == "" {
-		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party", w.dir)
-	}
-	w.record = record
-	var previous string
-	for _, month := range w.earlierMonths() {
-		if previous, err = w.earlierFolder(ctx, month); err != nil {
-			return err
-		}
-		if previous != "" {
-			break
-		}
-	}
-	dir, err := w.prepare(ctx, w.month, previous, &w.record)
+// build performs a step of kind Prepare or Reuse, for this month or an earlier one. The new folder
+// appears at once, complete.
+func (w *monthWork) build(ctx context.Context, month string, next step.Step) error {
+	old, err := w.readRecord(month)
 	if err != nil {
 		return err
 	}
-	if record.Export == old.Export && slices.Equal(w.record.Alarms, old.Alarms) {
-		w.record.Accepted = old.Accepted
+	if exists(w.folder(month)) && !old.Exists() {
+		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
+			w.folder(month))
 	}
-	if w.Config.Monthly.Learn {
-		if err := w.learn(ctx, dir, l); err != nil {
-			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), w.discreet(err, seeDetails)))
+	parent := filepath.Dir(w.dataDir(month))
+	stage, remove, err := disk.Stage(parent)
+	if err != nil {
+		return err
+	}
+	w.cleanups = append(w.cleanups, func() {
+		remove()
+		_ = os.Remove(parent) // only if it is empty
+	})
+	dir := filepath.Join(stage, w.Config.Name)
+	alarms := old.Alarms
+	if next.Kind == step.Reuse {
+		w.Hooks.Notify(Info, "%s has no export any more, so its prepared data are used again.", month)
+		err = copyPrepared(w.folder(month), dir)
+	} else {
+		alarms, err = w.prepare(ctx, month, stage)
+	}
+	if err != nil {
+		return err
+	}
+	record := old.Rebuilt(next.Inputs, alarms)
+	if month == w.month && w.Config.Monthly.Learn {
+		if err := w.learn(ctx, dir, &record); err != nil {
+			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), w.redact(err, seeDetails)))
 		}
 	}
-	return w.install(w.month, dir, w.record, old.Session)
+	if next.Kind == step.Reuse && hasModelScores(w.folder(month)) && !hasModelScores(dir) {
+		return fmt.Errorf("the data of %s have the scores of a former model, and there is no model now: "+
+			"put the export back into %s", month, w.exportDir(month))
+	}
+	if w.DryRun {
+		w.staged[month] = dir
+	}
+	record.LabelsFile = w.labelsFrom(w.folder(month))
+	if err := writeMonthRecord(dir, record); err != nil || w.DryRun {
+		return err
+	}
+	defer remove()
+	return w.replace(month, dir)
 }
 
-// prepare converts an export into a temporary folder, and adds its alarms to the record.
-func (w *monthWork) prepare(ctx context.Context, month, previous string, record *monthRecord) (string, error) {
-	w.Hooks.Notify(Activity, "preparing %s", w.exportDir(month))
-	out := filepath.Join(w.stage, month)
-	messages, err := w.runPrepare(ctx, month, out, previous)
+func hasModelScores(dir string) bool { return exists(filepath.Join(dir, config.ReasonsFile)) }
+
+// copyPrepared copies the files that prepare has written.
+func copyPrepared(from, to string) error {
+	entries, err := os.ReadDir(from)
 	if err != nil {
-		w.warn(w.exportDir(month), messages)
-		return "", cmp.Or(context.Cause(ctx), err)
+		return err
 	}
-	dir := filepath.Join(out, w.Config.Name)
-	var totals struct {
-		Rows   map[string]int
-		Alarms []struct{ Message string }
+	var files []disk.File
+	for _, entry := range entries {
+		name := entry.Name()
+		if entry.IsDir() || slices.Contains([]string{monthRecordFile, config.LabelsFile, config.ReasonsFile}, name) {
+			continue
+		}
+		files = append(files, disk.File{Path: name, Text: func(out io.Writer) error {
+			in, err := os.Open(filepath.Join(from, name))
+			if err != nil {
+				return err
+			}
+			defer in.Close()
+			_, err = io.Copy(out, in)
+			return err
+		}})
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "totals.json"))
-	if err := cmp.Or(err, json.Unmarshal(text, &totals)); err != nil {
-		return "", err
+	return disk.Output{Dir: to, Private: true}.Write(files...)
+}
+
+// prepare has a child process convert an export, and compare it with the latest usable month before.
+// The child gets neither the configuration nor the identity.
+func (w *monthWork) prepare(ctx context.Context, month, out string) (alarms []string, err error) {
+	previous, err := w.baseline(ctx, month)
+	if err != nil {
+		return nil, err
 	}
-	for _, alarm := range totals.Alarms {
-		record.Alarms = append(record.Alarms, alarm.Message)
-		messages = slices.DeleteFunc(messages, func(m string) bool { return strings.Contains(m, alarm.Message) })
+	c := w.Config
+	w.Hooks.Notify(Activity, "preparing %s", w.exportDir(month))
+	reply, err := export.Prepare(ctx, cmp.Or(w.Program, "riskprop"), export.Request{
+		Bank: c.Name, Month: month, Export: w.exportDir(month), Mapping: c.Monthly.Mapping,
+		Invitation: c.Consortium, Previous: previous, Out: out,
+	})
+	w.warn(w.exportDir(month), reply.Warnings)
+	if err == nil && reply.Error != "" {
+		err = w.redact(errors.New(reply.Error), seeDetails)
 	}
-	w.warn(w.exportDir(month), messages)
+	if err != nil {
+		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("the export of %s cannot be prepared: %w", month, err))
+	}
+	if exists(filepath.Join(out, c.Name, config.LabelsFile)) {
+		return nil, fmt.Errorf("%s maps a label, which monthly does not read: remove it, and put the labels into %s",
+			c.Monthly.Mapping, c.Monthly.Labels)
+	}
 	compared := "It is compared with no earlier month."
 	if previous != "" {
-		compared = fmt.Sprintf("Alarms against the month before: %d.", len(record.Alarms))
+		compared = fmt.Sprintf("Alarms against the month before: %d.", len(reply.Alarms))
 	}
-	w.Hooks.Notify(Info, "Prepared %s: %d of %d rows count. %s",
-		month, totals.Rows["kept"], totals.Rows["read"], compared)
-	return dir, nil
+	w.Hooks.Notify(Info, "Prepared %s: %d of %d rows count. %s", month, reply.Kept, reply.Read, compared)
+	return append(alarms, reply.Alarms...), nil // nil if there are none
 }
 
-// runPrepare converts an export in a child process, which gets neither the configuration nor the
-// identity. It returns the child's warnings, or the problems that its error sums up.
-func (w *monthWork) runPrepare(ctx context.Context, month, out, previous string) ([]string, error) {
-	c := w.Config
-	args := []string{"--quiet", "prepare", "--days", "--bank=" + c.Name, "--map=" + c.Monthly.Mapping,
-		"--invitation=" + c.Consortium, "--month=" + month, "--out=" + out}
-	if previous != "" {
-		args = append(args, "--previous="+previous)
-	}
-	child := exec.CommandContext(ctx, cmp.Or(w.Program, "riskprop"), append(args, "--", w.exportDir(month))...)
-	output, err := child.CombinedOutput()
-	var messages []string
-	for line := range strings.Lines(string(output)) {
-		line = strings.TrimPrefix(strings.TrimSpace(line), "riskprop: ")
-		if text, failed := strings.CutPrefix(line, "error: "); failed && err != nil {
-			err = w.discreet(errors.New(text), seeDetails)
-		} else {
-			messages = append(messages, strings.TrimPrefix(line, "warning: "))
+// baseline returns the folder with which a month is compared, or "".
+func (w *monthWork) baseline(ctx context.Context, month string) (string, error) {
+	for _, earlier := range monthsBefore(month, historyMonths) {
+		dir, err := w.earlierFolder(ctx, earlier)
+		if err != nil && month != w.month && ctx.Err() == nil { // an old layout must not stop today's month
+			w.warnOnce("%v; no month is compared with it", err)
+		} else if err != nil || dir != "" {
+			return dir, err
 		}
 	}
-	if err != nil {
-		err = fmt.Errorf("the export of %s cannot be prepared: %w", month, err)
-	}
-	return messages, err
+	return "", nil
 }
 
-// install makes a temporary folder that of its month.
-func (w *monthWork) install(month, staged string, record monthRecord, session string) error {
-	if w.DryRun {
-		w.staged[month] = staged
-		return nil
+// earlierFolder brings the folder of an earlier month up to date, and returns it. It returns "" if
+// there is none, or if its alarms await a person.
+func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, error) {
+	for {
+		next, err := w.earlierStep(month)
+		switch {
+		case err != nil || next.Kind == step.NoExport:
+			return "", err
+		case next.Kind == step.Usable:
+			return w.folder(month), nil
+		case next.Kind == step.Alarm:
+			w.warnOnce("%s has alarms that nobody has accepted, so it serves neither for comparison nor for "+
+				"training: riskprop monthly --month %[1]s shows them", month)
+			return "", nil
+		}
+		err = w.locked(month, func() error {
+			next, err := w.earlierStep(month) // its own call may just have bound the data
+			if err != nil || next.Kind != step.Prepare {
+				return err
+			}
+			return w.build(ctx, month, next)
+		})
+		if errors.Is(err, errLocked) { // the month's own call prepares it
+			err = sleep(ctx, minPoll)
+		}
+		w.unprepared[month] = err
 	}
-	if err := record.write(staged); err != nil {
-		return err
-	}
-	return w.replace(month, staged, session)
 }
 
-// replace moves a folder to the place of a month's. It keeps the present one if a session has
-// begun on it.
-func (w *monthWork) replace(month, with, session string) error {
-	dir := w.dataDir(month)
-	aside := filepath.Join(w.stage, month+".old")
-	if err := errors.Join(os.MkdirAll(w.stage, 0o700), os.MkdirAll(filepath.Dir(dir), 0o700)); err != nil {
-		return err
+// earlierStep returns the next step for an earlier month.
+func (w *monthWork) earlierStep(month string) (step.Step, error) {
+	record, err := w.readRecord(month)
+	if err != nil || !record.Exists() && exists(w.folder(month)) { // made by hand
+		return step.Step{Kind: step.Usable}, err
 	}
-	if session != "" {
-		aside = dir + "." + session
-		w.Hooks.Notify(Info, "The data of %s move to %s.", session, aside)
+	s := step.Snapshot{Mode: step.History, Record: record}
+	if slices.Contains(w.earlierMonths(), month) { // an older one serves as it is
+		s.Inputs.Export, err = w.exportDigest(month)
 	}
-	if err := os.Rename(dir, aside); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	err = cmp.Or(err, w.unprepared[month])
+	s.Broken = err != nil
+	if next := step.Next(s); next.Kind != step.Fail {
+		return next, nil
 	}
-	if err := os.Rename(with, dir); err != nil {
-		return err
-	}
-	return disk.SyncFolder(filepath.Dir(dir))
-}
-
-// linkLabels makes labels.csv in a month's folder a relative link to the one labels file.
-func (m *Month) linkLabels(dir string) error {
-	resolve := func(path string) string {
-		path, _ = filepath.Abs(path)
-		path, _ = filepath.EvalSymlinks(path) // after an error, Rel or the link's readers fail
-		return path
-	}
-	labels := m.Config.Monthly.Labels
-	link := filepath.Join(dir, config.LabelsFile)
-	target, err := filepath.Rel(resolve(dir), resolve(filepath.Dir(labels)))
-	if err != nil {
-		return err
-	}
-	if info, err := os.Lstat(link); err == nil && info.Mode().IsRegular() {
-		return fmt.Errorf("%s is no link: move its labels to %s, and remove it and any label in the mapping",
-			link, labels)
-	}
-	_ = os.Remove(link) // Symlink reports what is left
-	return os.Symlink(filepath.Join(target, filepath.Base(labels)), link)
-}
-
-// readLabels reads the one labels file.
-func (m *Month) readLabels() (ledger.File, error) {
-	path := m.Config.Monthly.Labels
-	data, err := os.ReadFile(path)
-	if err != nil {
-		err = fmt.Errorf("%w: restore the labels, or begin a file with the line id,label,date", err)
-	}
-	return ledger.File{Name: path, Data: data}, err
+	return step.Step{}, err
 }

@@ -4,11 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,63 +12,27 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/step"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
 
-// lessons are the files that a month's initial scores depend on, besides the exports.
-type lessons struct {
-	labels     ledger.File
-	experience []ledger.File
-}
-
-// readLessons also returns a digest, which changes with them, the settings and the earlier exports.
-func (w *monthWork) readLessons() (l lessons, digest string, err error) {
-	settings := w.Config.Monthly
-	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
-	for _, month := range w.earlierMonths() {
-		digest, _ := w.exportDigest(month) // an error shows when the month is needed
-		text = fmt.Appendln(text, digest)
-	}
-	if !settings.Learn {
-		return l, digestOf(text), nil
-	}
-	if l.labels, err = w.readLabels(); err != nil {
-		return l, "", err
-	}
-	var entries []fs.DirEntry
-	if settings.Experience != "" {
-		entries, err = os.ReadDir(settings.Experience)
-	}
-	for _, entry := range entries {
-		file := ledger.File{Name: filepath.Join(settings.Experience, entry.Name())}
-		if file.Data, err = config.ReadFile(file.Name, 64<<10); err != nil {
-			break
-		}
-		l.experience = append(l.experience, file)
-	}
-	for _, file := range append(l.experience, l.labels) {
-		text = append(text, digestOf(file.Data)...)
-	}
-	return l, digestOf(text), err
-}
-
 // learn replaces the scores in a prepared folder by those of a model, if there is enough to learn
 // from.
-func (w *monthWork) learn(ctx context.Context, dir string, l lessons) error {
+func (w *monthWork) learn(ctx context.Context, dir string, record *step.Record) error {
 	settings := w.Config.Monthly
 	input, current, err := w.readFeatures(ctx, dir)
 	if err != nil {
 		return err
 	}
-	if err := w.addLabels(&current, l.labels); err != nil {
+	if err := w.addLabels(&current, record); err != nil {
 		return err
 	}
-	history, err := w.readHistory(ctx, current)
+	history, err := w.readHistory(ctx, current, record)
 	if err != nil {
 		return err
 	}
-	model, err := w.train(ctx, history, l.experience)
+	model, err := w.train(ctx, history, record)
 	if errors.Is(err, learn.ErrTooFew) {
 		w.Hooks.Notify(Info, "No model for %s: that takes %d accounts labelled reported, for this month or earlier "+
 			"ones with an export. The initial scores are those of the mapping.", w.month, learn.MinReported)
@@ -93,7 +53,8 @@ func (w *monthWork) learn(ctx context.Context, dir string, l lessons) error {
 	if err != nil {
 		return err
 	}
-	w.Hooks.Notify(Info, "Scored %s with a model of %s. Reports are %s.", w.month, w.describe(model), reports)
+	w.Hooks.Notify(Info, "Scored %s with a model of %s. Reports are %s.",
+		w.month, describeModel(model, record.Trained), reports)
 	return disk.Output{Dir: dir, Private: true}.Write(disk.File{Path: config.AccountsFile, Data: accounts},
 		disk.File{Path: config.ReasonsFile, Data: model.Reasons(current.Features, result.Sent)})
 }
@@ -109,7 +70,8 @@ func (w *monthWork) readFeatures(ctx context.Context, dir string) (input ledger.
 
 // addLabels gives the month its labels, each with a date. A report without one concerns the latest
 // run before it was first seen, whose alerts were being investigated, or else this month.
-func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
+func (w *monthWork) addLabels(m *learn.Month, record *step.Record) (err error) {
+	file := w.training.labels
 	if m.Labels, err = m.Ledger.ReadLabels(file); err != nil {
 		return err
 	}
@@ -120,16 +82,16 @@ func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
 	latest := w.month
 	seen := make(map[string]string)
 	for _, month := range slices.Backward(slices.Insert(w.earlierMonths(), 0, w.month)) { // it may be repeated
-		record, err := readMonthRecord(w.dataDir(month))
+		earlier, err := readMonthRecord(w.dataDir(month))
 		if err != nil {
 			return err
 		}
-		if record.Labels != "" {
+		if earlier.Finished() {
 			latest = month
 		}
-		maps.Copy(seen, record.Undated)
+		maps.Copy(seen, earlier.Undated)
 	}
-	w.record.Undated = make(map[string]string)
+	record.Undated = make(map[string]string)
 	for id := range m.Labels.ByID {
 		if m.Labels.Outcomes[id] == ledger.Reported { // also as SAR or STR
 			m.Labels.ByID[id] = ledger.Reported
@@ -137,18 +99,18 @@ func (w *monthWork) addLabels(m *learn.Month, file ledger.File) (err error) {
 		if m.Dates[id] == 0 {
 			month := cmp.Or(seen[id], latest)
 			date, _ := strconv.Atoi(strings.Replace(month, "-", "", 1) + "15") // digits
-			w.record.Undated[id] = month
+			record.Undated[id] = month
 			m.Dates[id] = ledger.Date(date)
 		}
 	}
-	if n := len(w.record.Undated); n > 0 {
+	if n := len(record.Undated); n > 0 {
 		w.Hooks.Notify(Warning, "labels without a value in a column named date: %d; new ones count for %s", n, latest)
 	}
 	return nil
 }
 
 // readHistory reads the earlier months that the reports concern.
-func (w *monthWork) readHistory(ctx context.Context, current learn.Month) (*learn.History, error) {
+func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record *step.Record) (*learn.History, error) {
 	concerned := make(map[string]bool)
 	for id := range current.Labels.ByID {
 		concerned[current.Dates[id].String()[:len(w.month)]] = true
@@ -177,10 +139,10 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month) (*lear
 	if err != nil {
 		return nil, err
 	}
-	w.record.Trained = make(map[string]int)
+	record.Trained = make(map[string]int)
 	for i, name := range append(names, w.month) {
 		if history.ByMonth[i] > 0 {
-			w.record.Trained[name] = history.ByMonth[i]
+			record.Trained[name] = history.ByMonth[i]
 		}
 	}
 	if history.Unplaced > 0 {
@@ -191,9 +153,9 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month) (*lear
 }
 
 // train returns a model of the bank's reports and the other banks' experience.
-func (w *monthWork) train(ctx context.Context, history *learn.History, files []ledger.File) (*learn.Model, error) {
+func (w *monthWork) train(ctx context.Context, history *learn.History, record *step.Record) (*learn.Model, error) {
 	var experience []*learn.Experience
-	for _, file := range files {
+	for _, file := range w.training.experience {
 		x, err := learn.ParseExperience(file)
 		if err != nil {
 			return nil, err
@@ -203,7 +165,7 @@ func (w *monthWork) train(ctx context.Context, history *learn.History, files []l
 	w.Hooks.Notify(Activity, "training")
 	model, err := history.Train(ctx, 1) // the default seed of the command learn
 	if err != nil {
-		w.record.Trained = nil
+		record.Trained = nil
 	}
 	if experience != nil && (err == nil || errors.Is(err, learn.ErrTooFew)) {
 		return history.Consult(model, experience)
@@ -211,11 +173,11 @@ func (w *monthWork) train(ctx context.Context, history *learn.History, files []l
 	return model, err
 }
 
-// describe says what a model is made of.
-func (w *monthWork) describe(model *learn.Model) string {
+// describeModel says what a model is made of.
+func describeModel(model *learn.Model, trained map[string]int) string {
 	var parts []string
-	for _, month := range slices.Sorted(maps.Keys(w.record.Trained)) {
-		parts = append(parts, human.Count(w.record.Trained[month], "report")+" about "+month)
+	for _, month := range slices.Sorted(maps.Keys(trained)) {
+		parts = append(parts, human.Count(trained[month], "report")+" about "+month)
 	}
 	for _, x := range model.Experience {
 		parts = append(parts, "the experience of "+x.Bank)

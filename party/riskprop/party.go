@@ -33,11 +33,6 @@ type Party struct {
 
 	Hooks Hooks
 	Trace Trace
-
-	// Of a Month.
-	consortium *config.Consortium // in place of the configuration's latest; may be nil
-	// If polled is set, the party waits until all are ready. An error of polled ends the wait.
-	polled func(allReady bool) error
 }
 
 // Trace has optional callbacks for monitoring a party. They are called from Run's goroutine.
@@ -69,7 +64,7 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 // to use another month's data. An incomplete result is an error. Once the identity is loaded, there
 // is an outcome even if there is an error.
 func (p *Party) Run(ctx context.Context) (*Outcome, error) {
-	r, err := p.open(ctx)
+	r, err := p.open(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -80,8 +75,8 @@ func (p *Party) Run(ctx context.Context) (*Outcome, error) {
 	return &r.outcome, err
 }
 
-// open loads the member's identity.
-func (p *Party) open(ctx context.Context) (*run, error) {
+// open loads the member's identity. The consortium, unless nil, replaces the configuration's latest.
+func (p *Party) open(ctx context.Context, consortium *config.Consortium) (*run, error) {
 	if p.Config == nil || p.Session == nil {
 		return nil, errors.New("a party needs a configuration and a session: use LoadParty")
 	}
@@ -89,14 +84,13 @@ func (p *Party) open(ctx context.Context) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.Consortium = cmp.Or(p.consortium, c.Consortium)
+	c.Consortium = cmp.Or(consortium, c.Consortium)
 	identity, err := c.Member()
 	if err != nil {
 		c.Wipe()
 		return nil, err
 	}
 	return &run{Client: c, session: p.Session, identity: identity, data: p.Data, trace: p.Trace, dry: p.DryRun,
-		polled: p.polled, monthly: p.consortium != nil,
 		outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
 }
 

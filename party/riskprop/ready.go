@@ -52,54 +52,16 @@ func (r *run) dryRun(ctx context.Context, log bus.Log) error {
 	if err != nil {
 		return err
 	}
+	r.sayCanTakePart()
+	return r.compare(manifest, others)
+}
+
+func (r *run) sayCanTakePart() {
 	until := ""
 	if !r.session.Deadline.IsZero() {
 		until = ", deadline " + r.session.Deadline.Format(human.Time)
 	}
 	r.Notify(Info, "%s can take part in %s %s%s.", r.Config.Name, r.session.Kind, r.session.ID, until)
-	return r.compare(manifest, others)
-}
-
-// awaitOthers says that this member is ready, and waits until the others are, with the same file.
-func (r *run) awaitOthers(ctx context.Context, log bus.Log) (err error) {
-	var manifest []schema.Field
-	var told []string
-	for begun := time.Now(); ; {
-		if deadline := r.session.Deadline; !deadline.IsZero() && r.hasPassed(ctx, deadline) {
-			return fmt.Errorf("%w: %s: to repeat the month, see docs/troubleshooting.md",
-				ErrLate, deadline.Format(human.Time))
-		}
-		if manifest == nil {
-			if manifest, err = r.announce(ctx, log); err != nil {
-				return err
-			}
-		}
-		others, err := r.listen(ctx, log)
-		if err != nil {
-			return err
-		}
-		var absent []string
-		for _, name := range r.others() {
-			if said, known := others[name]; !known {
-				absent = append(absent, name)
-			} else if said.outline != client.Outline(manifest) {
-				return fmt.Errorf("%w: whoever lacks the latest invitation must join, and call monthly first",
-					r.compare(manifest, others))
-			}
-		}
-		if err := r.polled(absent == nil); err != nil || absent == nil {
-			return err
-		}
-		if !slices.Equal(absent, told) {
-			r.Notify(Info, "Waiting for %s to get ready for %s.", human.List(absent), r.session.ID)
-			told = absent
-		}
-		select {
-		case <-time.After(min(200*time.Millisecond+time.Since(begun)/10, 30*time.Second)):
-		case <-ctx.Done():
-			return &Paused{r.Config.Name, "the wait for " + human.List(absent), context.Cause(ctx)}
-		}
-	}
 }
 
 // announce writes the note that this member is ready, and returns its manifest.

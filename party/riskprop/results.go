@@ -75,7 +75,8 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	switch {
 	case err != nil:
 		return ledger.Labels{}, fmt.Errorf("%s in %s cannot be read (riskprop check says why)", config.LabelsFile, dir)
-	case r.monthly: // it warns itself, of the one file for all months
+	case config.LabelsPath(string(dir)) != filepath.Join(string(dir), config.LabelsFile):
+		// A file for several folders has accounts that this one lacks.
 	case labels.Warnings != nil:
 		r.Notify(Warning, "%s in %s has unknown labels, which count as launderers, or doubtful lines: "+
 			"riskprop alone names them",

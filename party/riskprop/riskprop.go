@@ -64,6 +64,9 @@ var ErrRefuted = audit.ErrRefuted
 // ErrLate is wrapped when a party first comes to a session after its deadline.
 var ErrLate = node.ErrLate
 
+// ErrSpent is wrapped when a month has no result, and its terms allow no further attempt.
+var ErrSpent = errors.New("the month has no attempt left")
+
 // withCause replaces the error of a call that has noticed the end of ctx, but not returned its
 // cause.
 func withCause(ctx context.Context, err error) error {

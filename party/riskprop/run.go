@@ -34,11 +34,9 @@ type run struct {
 	trace    Trace
 	patience time.Duration // see rollbackPatience, which is the default
 	dry      bool
-	monthly  bool                      // a Month runs it
-	polled   func(allReady bool) error // see Party.polled
-	ledger   *ledger.Ledger            // for a propagation
-	covers   string                    // what its data are to cover
-	output   disk.Output               // for its scores
+	ledger   *ledger.Ledger // for a propagation
+	covers   string         // what its data are to cover
+	output   disk.Output    // for its scores
 	start    time.Time
 	ticks    <-chan time.Time
 	log      *jet.Log   // nil before there is a connection, and in tests without one
@@ -73,6 +71,27 @@ func (r *run) conclude(begun time.Time, err error) {
 
 // connectAndRun connects to the log and runs the session.
 func (r *run) connectAndRun(ctx context.Context) error {
+	if err := r.load(ctx); err != nil {
+		return err
+	}
+	stop, err := r.useWorkers(ctx)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	disconnect, err := r.connect(ctx, r.retryFor())
+	if err != nil {
+		return err
+	}
+	defer disconnect()
+	if r.dry {
+		return r.dryRun(ctx, r.log)
+	}
+	return r.runSession(ctx, r.log)
+}
+
+// load reads the data, and makes all checks that need no log.
+func (r *run) load(ctx context.Context) error {
 	if err := r.prepare(); err != nil {
 		return err
 	}
@@ -88,24 +107,23 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	if notice := r.session.Notice(); notice != "" {
 		r.Notify(Info, "%s", notice)
 	}
-	switch {
-	case r.Config.Workers == nil || r.session.Kind != schema.Propagate:
-	case r.dry:
-		if err := r.dryRunWorkers(ctx); err != nil {
-			return err
-		}
-	default:
-		defer r.startWorkers(ctx)()
-	}
-	timeout := jet.Forever
+	return nil
+}
+
+// retryFor is how long the run waits for servers that do not answer.
+func (r *run) retryFor() time.Duration {
 	if r.dry {
-		timeout = client.KeyTimeout
+		return client.KeyTimeout
 	}
-	log, done, err := r.Connect(ctx, jet.Config{RetryFor: timeout})
+	return jet.Forever
+}
+
+// connect connects to the log, and starts the run's clock.
+func (r *run) connect(ctx context.Context, retryFor time.Duration) (disconnect func(), err error) {
+	log, done, err := r.Connect(ctx, jet.Config{RetryFor: retryFor})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer done()
 	for _, problem := range log.CheckServer(schema.MaxRecord) {
 		r.Notify(Warning, "%v", problem)
 	}
@@ -113,18 +131,13 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	if r.trace.Connected != nil {
 		r.trace.Connected(log)
 	}
-	defer r.ReportOutages(ctx, log.Outage)()
+	stop := r.ReportOutages(ctx, log.Outage)
 	r.start = time.Now()
 	r.ticks = time.Tick(time.Second)
-	if r.dry {
-		return r.dryRun(ctx, log)
-	}
-	if r.polled != nil {
-		if err := r.awaitOthers(ctx, log); err != nil {
-			return err
-		}
-	}
-	return r.runSession(ctx, log)
+	return func() {
+		stop()
+		done()
+	}, nil
 }
 
 // prepare checks the folder for the state and the session's file, and reads the data.

@@ -197,7 +197,7 @@ func (b *banks) open(ctx context.Context, name, session string, hooks Hooks) (*r
 		return nil, err
 	}
 	p.Hooks = hooks
-	return p.open(ctx)
+	return p.open(ctx, nil)
 }
 
 func (b *banks) one(ctx context.Context, name, session string, change func(*run)) attempt {

@@ -6,6 +6,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/internal/workers"
+	"riskprop/schema"
 )
 
 // Work computes jobs for the parties of one bank until ctx ends, which is not an error. It is the
@@ -27,6 +28,17 @@ type Jobs struct {
 	Repeated int64    `json:"repeated"`        // attempts without a usable answer
 	Local    int64    `json:"local"`           // jobs that the party has computed itself
 	Wrong    []string `json:"wrong,omitempty"` // workers that have given a wrong answer
+}
+
+// useWorkers starts the workers of a propagation, if there are any. A dry run only checks them.
+func (r *run) useWorkers(ctx context.Context) (stop func(), err error) {
+	switch {
+	case r.Config.Workers == nil || r.session.Kind != schema.Propagate:
+		return func() {}, nil
+	case r.dry:
+		return func() {}, r.dryRunWorkers(ctx)
+	}
+	return r.startWorkers(ctx), nil
 }
 
 // startWorkers connects to the workers' server. The result disconnects, and reports the jobs.

@@ -78,7 +78,7 @@ func (h *history) memberLeaves() {
 func (h *history) repeatMonth() {
 	last := &h.runs[len(h.runs)-1]
 	last.data += "." + last.id
-	fingerprint := h.amend(last.month, "run-MONTH", fmt.Sprint("run-MONTH-", len(h.runs)))
+	fingerprint := h.invite("--repeat", last.month)
 	h.join(fingerprint, append([]string{"auditor"}, h.members...)...)
 	customers := "bob/exports/" + last.month + "/customers.csv"
 	h.write(customers, h.read(customers)+fmt.Sprintf("%sforgotten-%d\n", accountMark, len(h.runs)))

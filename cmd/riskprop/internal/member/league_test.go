@@ -276,6 +276,18 @@ func (c *monthCall) waits(bank string) *monthCall {
 	return nil
 }
 
+// says returns when the call has printed a text.
+func (c *monthCall) says(text string) *monthCall {
+	c.t.Helper()
+	for c.next() {
+		if strings.Contains(c.lines.Text(), text) {
+			return c
+		}
+	}
+	c.t.Fatalf("it does not say %q: %s", text, c.said)
+	return nil
+}
+
 func (c *monthCall) wait() error {
 	for c.next() {
 	}

@@ -24,7 +24,7 @@ import (
 // round, so that the number of series does not grow with the rounds.
 type metrics struct {
 	registry *prometheus.Registry
-	own      promauto.Factory // adds the labels of the session
+	labelled prometheus.Registerer // adds the labels of the session
 
 	round                                 prometheus.Gauge
 	awaited                               *prometheus.GaugeVec
@@ -62,15 +62,16 @@ func newMetrics(session, protocol, party string) *metrics {
 		counted: make(map[string]time.Duration), heard: make(map[string]bool), state: health{Session: session},
 	}
 	labels := prometheus.Labels{"session": session, "protocol": protocol, "party": party}
-	m.own = promauto.With(prometheus.WrapRegistererWith(labels, m.registry))
+	m.labelled = prometheus.WrapRegistererWith(labels, m.registry)
+	own := promauto.With(m.labelled)
 	counter := func(name, help string) prometheus.Counter {
-		return m.own.NewCounter(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help})
+		return own.NewCounter(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help})
 	}
 	counters := func(name, help string, labels ...string) *prometheus.CounterVec {
-		return m.own.NewCounterVec(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help}, labels)
+		return own.NewCounterVec(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help}, labels)
 	}
 	gauge := func(name, help string, value func() float64) {
-		m.own.NewGaugeFunc(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help}, value)
+		own.NewGaugeFunc(prometheus.GaugeOpts{Name: "riskprop_" + name, Help: help}, value)
 	}
 	gauge("connected", "Whether the log answers; NaN while the party reads its data.", func() float64 {
 		if m.preparing.Load() {
@@ -81,12 +82,12 @@ func newMetrics(session, protocol, party string) *metrics {
 	gauge("deadline_timestamp_seconds", "When the session ends for those who still wait; 0: never.", func() float64 {
 		return float64(max(0, m.deadline.Unix()))
 	})
-	m.awaited = m.own.NewGaugeVec(prometheus.GaugeOpts{
+	m.awaited = own.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "riskprop_awaited_since_timestamp_seconds",
 		Help: "Since when this party has been waiting for a peer, if it has for some time.",
 	}, []string{"peer"})
-	m.round = m.own.NewGauge(prometheus.GaugeOpts{Name: "riskprop_round", Help: "Number of the current round."})
-	m.roundSeconds = m.own.NewHistogramVec(prometheus.HistogramOpts{
+	m.round = own.NewGauge(prometheus.GaugeOpts{Name: "riskprop_round", Help: "Number of the current round."})
+	m.roundSeconds = own.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "riskprop_round_seconds",
 		Help:    "How long rounds took, by kind.",
 		Buckets: prometheus.ExponentialBuckets(0.01, 4, 10),
@@ -103,11 +104,17 @@ func newMetrics(session, protocol, party string) *metrics {
 	return m
 }
 
+// replaceCounter registers a counter in place of any earlier one: monthly connects anew after a join.
+func replaceCounter(registry prometheus.Registerer, name, help string, value func() float64) {
+	counter := prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, value)
+	registry.Unregister(counter)
+	registry.MustRegister(counter)
+}
+
 // addLog adds the counters of the connection to the log.
 func (m *metrics) addLog(log *jet.Log) {
 	counter := func(name, help string, value func() float64) {
-		options := prometheus.CounterOpts{Name: "riskprop_log_" + name, Help: help}
-		promauto.With(m.registry).NewCounterFunc(options, value)
+		replaceCounter(m.registry, "riskprop_log_"+name, help, value)
 	}
 	counter("retries_total", "Calls that were made again because the log did not answer.",
 		func() float64 { return float64(log.Stats().Retries) })
@@ -120,7 +127,7 @@ func (m *metrics) addLog(log *jet.Log) {
 // addJobs adds the counters of a party with workers.
 func (m *metrics) addJobs(count func() riskprop.Jobs) {
 	counter := func(name, help string, value func() float64) {
-		m.own.NewCounterFunc(prometheus.CounterOpts{Name: "riskprop_" + name, Help: help}, value)
+		replaceCounter(m.labelled, "riskprop_"+name, help, value)
 	}
 	counter("jobs_remote_total", "Jobs whose answer came from a worker.",
 		func() float64 { return float64(count().Remote) })
@@ -222,10 +229,14 @@ func (m *metrics) ended(err error) {
 
 // serve serves /metrics, /livez and /readyz at an address, until the returned function is called.
 func (m *metrics) serve(address string) (func(), error) {
+	return serve(address, promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{}).ServeHTTP, m.readyz)
+}
+
+func serve(address string, series, readyz http.HandlerFunc) (func(), error) {
 	mux := http.NewServeMux()
-	mux.Handle("/metrics", promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{}))
+	mux.Handle("/metrics", series)
 	mux.HandleFunc("/livez", func(http.ResponseWriter, *http.Request) {}) // it answers: a restart would not help
-	mux.HandleFunc("/readyz", m.readyz)
+	mux.Handle("/readyz", readyz)
 	return service.Serve(address, mux)
 }
 

@@ -115,18 +115,16 @@ func TestMonthlyMonths(t *testing.T) {
 		fingerprint := l.amend("2025-02", "delta: 0.8", "delta: 0.5")
 		l.join(fingerprint, "alice", "bob")
 		alice := l.start("alice", "2025-02").waits("charlie")
-		stale := l.start("charlie", "2025-02").ends(cli.StatusFailed, "failed")
-		if o := alice.ends(cli.StatusFailed, "failed"); o.Run.Culprit != "" || stale.Run.Culprit != "" {
-			t.Errorf("%+v, %+v", o.Run, stale.Run)
-		}
-		l.wantMetric(`monthly_state_timestamp_seconds\{month="2025-02",party="alice",state="failed"\}`, true)
+		bob := l.start("bob", "2025-02").waits("charlie")
+		charlie := l.start("charlie", "2025-02").says("charlie must join edition 2")
+		alice.says("charlie must join edition 2")
 		if sessions := l.sessions(); len(sessions) != 1 {
 			t.Fatalf("%+v", sessions)
 		}
 		l.join(fingerprint, "charlie")
-		charlie := l.start("charlie", "2025-02").waits("bob")
-		o := l.together("2025-02", "alice", "bob")
 		charlie.ends(cli.StatusOK, "done")
+		bob.ends(cli.StatusOK, "done")
+		o := alice.ends(cli.StatusOK, "done")
 		l.wantTrained(&o, map[string]int{"2025-01": 5}) // whose alerts were being investigated
 	})
 
@@ -164,7 +162,7 @@ func TestMonthlyMonths(t *testing.T) {
 
 	step("a repeated month keeps the first run", func(t *testing.T, l *league) {
 		first, results := l.read("alice/data/2025-02/alice/accounts.csv"), l.read("alice/scores/run-2025-02/scores.csv")
-		l.join(l.amend("2025-02", "run-MONTH", "run-MONTH-2"), founders()...)
+		l.join(l.invite("--repeat=2025-02"), founders()...)
 		o := l.together("2025-02", founders()...)
 		if o.Session != "run-2025-02-2" || o.Run == nil || l.read("alice/data/2025-02/alice/accounts.csv") == first {
 			t.Errorf("it has not run on new data: %+v", o)
@@ -179,7 +177,7 @@ func TestMonthlyMonths(t *testing.T) {
 
 	step("a repeat that is withdrawn leaves the month done", func(t *testing.T, l *league) {
 		l.label(reportsOf(9, 15, "2025-01-10"))
-		l.join(l.amend("2025-02", "run-MONTH", "run-MONTH-3"), "alice")
+		l.join(l.invite("--repeat=2025-02"), "alice")
 		l.untilSession("2025-02")
 		l.join(l.amend("2025-02", "run-MONTH", "run-MONTH-2"), "alice")
 		l.start("alice", "2025-02").ends(cli.StatusOK, "done")
@@ -214,7 +212,7 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 		l.export("2025-01", 27, "alice")
 		l.start("bob", "2025-01", "--dry-run").ends(cli.StatusOK, "ready")
 		l.start("charlie", "2025-01", "--dry-run").ends(cli.StatusOK, "ready")
-		alice.ends(cli.StatusFailed, "failed")
+		alice.says("Prepared 2025-01").kill()
 		if sessions := l.sessions(); len(sessions) > 0 {
 			t.Errorf("%+v has begun", sessions)
 		}
@@ -225,13 +223,7 @@ func TestMonthlyWhileWaiting(t *testing.T) {
 		l := l.in(t)
 		alice := l.start("alice", "2025-02").waits("bob")
 		l.join(l.amend("2025-02", "run-MONTH", "run-MONTH-2"), "alice")
-		late := time.AfterFunc(15*time.Second, func() { _ = alice.cmd.Process.Kill() })
-		defer late.Stop()
-		for alice.next() && !strings.Contains(alice.lines.Text(), "run-2025-02-2") {
-		}
-		if !late.Stop() {
-			t.Errorf("the call neither ends nor follows the new invitation: %s", alice.said)
-		}
+		alice.waits("run-2025-02-2")
 	})
 }
 
@@ -284,8 +276,6 @@ func TestMonthlyKilled(t *testing.T) {
 			}
 		}
 		c.kill()
-		// The session has begun, so these reports must wait for the next month.
-		l.label(reportsOf(0, 6+round, "2025-01-10"))
 	}
 	killAt("alice/scores/run-2025-02/scores.csv")
 	o := l.together("2025-02", "alice")
@@ -303,7 +293,7 @@ func TestMonthlyKilled(t *testing.T) {
 		if err := os.CopyFS(l.path("all/"+bank), os.DirFS(l.path(bank+"/data/2025-02/"+bank))); err != nil {
 			t.Fatal(err)
 		}
-		_ = os.Remove(l.path("all/" + bank + "/labels.csv")) // a link that leads nowhere from here
+		_ = os.Remove(l.path("all/" + bank + "/monthly.json")) // its path of the labels leads nowhere from here
 	}
 	clitest.MustRun(t, "plain", "--data", l.path("all"), "--out", l.path("plain"), "--iterations=1", "--key-bits=256")
 	for _, bank := range founders() {

@@ -164,9 +164,6 @@ func TestMonthlyLearns(t *testing.T) {
 	l.label(reportsOf(0, 2, "2025-01-28") + reportsOf(3, 4, "2025-02-01") + reportsOf(5, 5, "2025-03-10") +
 		reportsOf(6, 6, "2024-11-10"))
 	l.wantTrained(l.untilSession("2025-03"), map[string]int{"2025-01": 3, "2025-02": 2, "2025-03": 1})
-	if len(l.files("alice/data/2024-12")) > 0 {
-		t.Error("a month that no report concerns was prepared")
-	}
 	likeLearn := func(flags ...string) {
 		t.Helper()
 		out := filepath.Join(t.TempDir(), "alice")

@@ -37,7 +37,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	p.DryRun = o.DryRun
-	s := newSupervisor(p, u, logger, o.LogOptions, o.Metrics)
+	// A node adds the party and the session to its own lines.
+	u.LogWith(logger.With().Str("party", p.Config.Name).Str("session", p.Session.ID).Logger(), o.LogOptions)
+	s := newSupervisor(p, u, logger, o.Metrics)
 	s.startHeartbeat()
 	var outcome *riskprop.Outcome
 	err = s.monitor(func() (err error) {

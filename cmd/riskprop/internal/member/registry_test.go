@@ -12,7 +12,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/metricstest"
 	"riskprop/party"
-	"riskprop/party/config"
+	"riskprop/party/month"
 	"riskprop/party/riskprop"
 )
 
@@ -25,8 +25,8 @@ func TestSeriesOfBanks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer startHeartbeat(folder, riskprop.Outcome{}, func(err error) { t.Error(err) })()
-	monthly := &riskprop.Party{Config: &config.Party{Name: "alice"}, Session: new(config.Session)}
-	(&supervisor{party: monthly, folder: folder}).writeState("2026-11", "done")
+	b := newBoard("alice", folder, func(err error) { t.Error(err) })
+	b.setView(month.New(month.Terms{Month: "2026-11", Members: []string{"alice"}, Deadline: 2}).View(1))
 	files, err := filepath.Glob(folder + "/*.prom")
 	if err != nil || len(files) != 4 {
 		t.Fatal(files, err)

@@ -21,14 +21,11 @@ type supervisor struct {
 	ui            *ui.UI
 	address       string // for /metrics, /livez and /readyz; empty: none
 	folder        string // for node_exporter; empty: none
-	sharesAddress bool   // another call may have the address, which is then no error
 	stopHeartbeat func()
 }
 
 // newSupervisor sets the party's hooks. A dry run has no metrics.
-func newSupervisor(p *riskprop.Party, u *ui.UI, logger zerolog.Logger, o ui.LogOptions, address string) *supervisor {
-	// A node adds the party and the session to its own lines.
-	u.LogWith(logger.With().Str("party", p.Config.Name).Str("session", p.Session.ID).Logger(), o)
+func newSupervisor(p *riskprop.Party, u *ui.UI, logger zerolog.Logger, address string) *supervisor {
 	p.Hooks = u.Hooks(logger)
 	s := &supervisor{party: p, ui: u, stopHeartbeat: func() {}}
 	if !p.DryRun {
@@ -61,23 +58,28 @@ func (s *supervisor) end(result error) {
 
 // monitor serves the party's metrics while run, which runs the party, has not returned.
 func (s *supervisor) monitor(run func() error) error {
+	m := s.instrument()
+	if s.address != "" {
+		stop, err := m.serve(s.address)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
+	defer limitGarbage()()
+	err := run()
+	m.ended(err)
+	return err
+}
+
+// instrument returns metrics that follow the party's next run.
+func (s *supervisor) instrument() *metrics {
 	p := s.party
 	var log atomic.Pointer[jet.Log]
 	m := newMetrics(p.Session.ID, p.Session.Kind, p.Config.Name)
 	m.preparing.Store(true)
 	m.deadline = p.Session.Deadline
 	m.connected = func() bool { return log.Load() != nil && log.Load().Connected() }
-	if s.address != "" {
-		switch stop, err := m.serve(s.address); {
-		case err == nil:
-			defer stop()
-		case s.sharesAddress:
-			s.ui.Warn("%v, unless another call is at work", err)
-		default:
-			return err
-		}
-	}
-	defer limitGarbage()()
 	var cpu cpuHook
 	p.Hooks.Logger = p.Hooks.Logger.Hook(&cpu)
 	loaded := p.Trace.Loaded
@@ -99,7 +101,5 @@ func (s *supervisor) monitor(run func() error) error {
 			m.observe(e)
 		},
 	}
-	err := run()
-	m.ended(err)
-	return err
+	return m
 }

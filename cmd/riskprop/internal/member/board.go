@@ -1,0 +1,114 @@
+package member
+
+import (
+	"maps"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"riskprop/cmd/riskprop/internal/monitor"
+	"riskprop/party/month"
+	"riskprop/party/riskprop"
+)
+
+// board has the metrics of all months that a call of monthly serves.
+type board struct {
+	party  string
+	folder string // for node_exporter; empty: none
+	warn   func(error)
+
+	mu     sync.Mutex
+	months map[string]monthMetrics
+	warned bool
+}
+
+type monthMetrics struct {
+	state           string
+	since, deadline time.Time
+	view            *month.View // nil unless a run follows the log
+	session         *metrics    // nil unless the month is at work
+}
+
+func newBoard(party, folder string, warn func(error)) *board {
+	return &board{party: party, folder: folder, warn: warn, months: make(map[string]monthMetrics)}
+}
+
+// setState notes that a month's run starts, with its session's metrics, or has ended.
+func (b *board) setState(m *riskprop.Month, state string, session *metrics) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.months[m.Name()] = monthMetrics{state: state, since: time.Now(), deadline: m.Session.Deadline, session: session}
+	b.write()
+}
+
+func (b *board) setView(view month.View) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	m := b.months[view.Month]
+	m.view = &view
+	m.deadline = time.Unix(view.Deadline, 0)
+	b.months[view.Month] = m
+	b.write()
+}
+
+// registry returns the present series of the months. The caller holds the lock.
+func (b *board) registry() *prometheus.Registry {
+	registry := prometheus.NewRegistry()
+	var views []month.View
+	for name, m := range b.months {
+		register(registry, "riskprop_monthly_state_timestamp_seconds", "When monthly last started or ended.",
+			prometheus.Labels{"party": b.party, "month": name, "state": m.state}, m.since)
+		register(registry, "riskprop_monthly_deadline_timestamp_seconds", "The deadline of the month's session; 0: none.",
+			prometheus.Labels{"party": b.party, "month": name}, m.deadline)
+		if m.view != nil {
+			views = append(views, *m.view)
+		}
+	}
+	registry.MustRegister(monitor.Months(b.party, func() []month.View { return views }))
+	return registry
+}
+
+// write tells node_exporter where the months stand. The caller holds the lock.
+func (b *board) write() {
+	if b.folder == "" {
+		return
+	}
+	err := prometheus.WriteToTextfile(filepath.Join(b.folder, "riskprop-"+b.party+"-monthly.prom"), b.registry())
+	if err != nil && !b.warned {
+		b.warned = true
+		b.warn(err)
+	}
+}
+
+// current returns the series of the months, and those of the sessions at work, the latest first.
+func (b *board) current() (months *prometheus.Registry, sessions []*metrics) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(b.months))) {
+		if session := b.months[name].session; session != nil {
+			sessions = append(sessions, session)
+		}
+	}
+	return b.registry(), sessions
+}
+
+// serve serves /metrics for all months, and /readyz for the latest one at work.
+func (b *board) serve(address string) (stop func(), err error) {
+	return serve(address, func(w http.ResponseWriter, r *http.Request) {
+		months, sessions := b.current()
+		all := prometheus.Gatherers{months}
+		for _, session := range sessions {
+			all = append(all, session.registry)
+		}
+		// Every session repeats the series of the process, and the first copy is served.
+		promhttp.HandlerFor(all, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
+	}, func(w http.ResponseWriter, r *http.Request) {
+		_, sessions := b.current()
+		append(sessions, new(metrics))[0].readyz(w, r)
+	})
+}

@@ -1,0 +1,165 @@
+package riskprop
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"riskprop/party"
+	"riskprop/party/analysis"
+	"riskprop/party/human"
+	"riskprop/party/internal/step"
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+// end returns the state and the error for a step that ends the call.
+func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
+	switch last.Kind {
+	case step.Idle:
+		w.Hooks.Notify(Info, "Nothing to do: by the invitation, %s is not a member in %s.", s.Self, w.month)
+		return "idle", nil
+	case step.NoExport:
+		w.Hooks.Notify(Info, "Waiting for the export of %s in %s.", w.month, w.exportDir(w.month))
+		return "export", nil
+	case step.Alarm:
+		w.showAlarms()
+		return "alarm", fmt.Errorf("waiting for a person: %s has %s, and no score was sent: correct the export, "+
+			"or, unless this is a dry run, call riskprop monthly --month %[1]s --accept %[3]s",
+			w.month, human.Count(len(w.record.Alarms), "alarm"), w.record.AlarmCode())
+	case step.Checked:
+		return w.endDryRun(s.Fold.View(s.Now))
+	case step.Done:
+		if !w.DryRun {
+			if err := w.report(); err != nil {
+				return "", err
+			}
+		}
+		w.Hooks.Notify(Info, "%s is done: %s", w.month, w.reportFile())
+		return "done", nil
+	}
+	return "", w.explain(s, last)
+}
+
+func (w *monthWork) reportFile() string {
+	return filepath.Join(w.Config.Scores, w.session, analysis.ReportFile)
+}
+
+// explain returns the error for a step that ends the call without a result.
+func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
+	repeat := w.askForRepeat()
+	switch {
+	case last.Kind == step.Late:
+		return w.explainLate(s)
+	case last.Kind == step.OverLimit:
+		return fmt.Errorf("%s has sent scores for %s in %s, and max_runs allows no further run, such as %s: %s",
+			s.Self, w.month, human.List(s.Sent), w.Session.ID, repeat)
+	case last.Kind == step.Spent:
+		return fmt.Errorf("%w; %w: %s", w.whySpent(s, last.Session), ErrSpent, repeat)
+	case last.Session == "":
+		return cmp.Or(w.failure, w.unreadable)
+	case last.Session == s.Unusable:
+		return fmt.Errorf("%w. Restore %s and the configuration as they were when %s began, or %s",
+			w.ending, w.dir, last.Session, repeat)
+	case last.Kind == step.Hold:
+		cause := cmp.Or(w.unreadable, errors.New("the export, the labels, the settings or the terms have changed"))
+		return fmt.Errorf("%w: %s has begun, and no other attempt can replace it, so no score is sent: "+
+			"undo the change, or %s", cause, last.Session, repeat)
+	}
+	return fmt.Errorf("%w. No score was sent: the next call of monthly tries again once the cause is gone", w.ending)
+}
+
+func (w *monthWork) explainLate(s step.Snapshot) error {
+	deadline := w.Session.Deadline.Format(human.Time)
+	switch aborted, _ := errors.AsType[*party.Aborted](w.ending); {
+	case aborted != nil && aborted.Code == schema.AbortDeadline:
+		return fmt.Errorf("%w: %s", w.ending, w.askForRepeat())
+	case s.Fold == nil:
+		return fmt.Errorf("%w: %s has no export, and %s ended at %s", ErrLate, w.exportDir(w.month), w.session, deadline)
+	case w.DryRun:
+		return fmt.Errorf("the deadline of %s has passed at %s: %s", w.session, deadline, w.askForRepeat())
+	}
+	if awaited, _ := w.awaited(s.Fold.View(s.Terms.Deadline)); awaited != nil {
+		deadline += ", when the month waited for " + human.List(awaited)
+	}
+	return fmt.Errorf("%w: %s: %s", ErrLate, deadline, w.askForRepeat())
+}
+
+func (w *monthWork) whySpent(s step.Snapshot, session string) error {
+	switch attempt := s.Fold.Attempt(session); {
+	case session == s.Ended || session == s.Unusable:
+		return w.ending
+	case attempt.Closed():
+		return fmt.Errorf("%s has ended %s, with the words %q", attempt.EndedBy, session, attempt.Reason)
+	}
+	return fmt.Errorf("by their own account, these banks have already sent their scores for %s: %s",
+		w.month, human.List(s.Fold.View(s.Now).Names(month.Sent, month.Done, month.Spent)))
+}
+
+// endDryRun says where the other banks stand. It fails if this bank may be the one that is behind.
+func (w *monthWork) endDryRun(view month.View) (string, error) {
+	w.party.sayCanTakePart()
+	for _, bank := range view.Banks {
+		if bank.Name != w.Config.Name {
+			w.Hooks.Notify(Info, "  %-12s %s", bank.Name, cmp.Or(bank.Action, string(bank.Standing)))
+		}
+	}
+	if differ := view.Names(month.Ahead, month.Differs); differ != nil {
+		return "", fmt.Errorf("the terms of %s differ from those of %s: ask the operator for the latest invitation",
+			w.month, human.List(differ))
+	}
+	return "ready", nil
+}
+
+func (w *monthWork) showAlarms() {
+	for _, alarm := range w.record.Alarms {
+		w.Hooks.Notify(Warning, "%s", alarm)
+	}
+}
+
+// accept records that the alarms are accepted, unless they are not those of today's export, or not
+// those that the person has read.
+func (w *monthWork) accept() (state string, err error) {
+	if w.record, err = w.readRecord(w.month); err != nil {
+		return "", err
+	}
+	digest, err := w.exportDigest(w.month)
+	if err != nil || digest != w.record.Export || w.record.Alarms == nil || w.DryRun {
+		return "", fmt.Errorf("there is no alarm to accept for the present export of %s: "+
+			"first run riskprop monthly without --accept and --dry-run", w.month)
+	}
+	if w.AlarmCode != "" && !strings.EqualFold(w.AlarmCode, w.record.AlarmCode()) {
+		return "", fmt.Errorf("the present alarms of %s do not have the code %.20q, and nothing is accepted: "+
+			"read them with riskprop monthly --month %[1]s", w.month, w.AlarmCode)
+	}
+	w.record.Accepted = cmp.Or(w.record.Accepted, time.Now().UTC().Format(time.RFC3339))
+	if err := writeMonthRecord(w.dir, w.record); err != nil {
+		return "", err
+	}
+	w.showAlarms()
+	w.Hooks.Notify(Info, "Accepted %s of %s. The next call of monthly goes on.",
+		human.Count(len(w.record.Alarms), "alarm"), w.month)
+	return "accepted", nil
+}
+
+func (w *monthWork) outcome(state string, err error) *MonthOutcome {
+	o := &MonthOutcome{
+		Party: w.Config.Name, Month: w.month, Session: w.session, State: cmp.Or(state, "failed"),
+		Alarms: w.record.Alarms, AlarmCode: w.record.AlarmCode(), Trained: w.record.Trained,
+	}
+	if err != nil {
+		o.Reason = err.Error()
+	}
+	if state == "done" {
+		o.Report = w.reportFile()
+	}
+	if w.loads > 0 && state != "export" && state != "alarm" {
+		w.party.conclude(w.begun, err)
+		o.Run = &w.party.outcome
+		o.Run.Session = w.session
+	}
+	return o
+}

@@ -1,0 +1,203 @@
+package riskprop
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"time"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/export"
+	"riskprop/party/internal/step"
+	"riskprop/party/ledger"
+)
+
+// historyMonths is how far a month looks back.
+const historyMonths = 12
+
+// monthsBefore returns n months, the latest first.
+func monthsBefore(month string, n int) (months []string) {
+	const layout = "2006-01"
+	start, _ := time.Parse(layout, month) // LoadMonth has checked it
+	for i := range n {
+		months = append(months, start.AddDate(0, -1-i, 0).Format(layout))
+	}
+	return months
+}
+
+func (w *monthWork) earlierMonths() []string { return monthsBefore(w.month, historyMonths) }
+
+func digestOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
+
+// settings are a copy of what a month takes from the configuration and the invitation.
+type settings struct {
+	party      config.Party
+	monthly    config.Monthly
+	session    config.Session
+	invitation string
+}
+
+func (m *Month) settings() *settings {
+	s := &settings{*m.Config, *m.Config.Monthly, *m.Session, m.Config.Invitation.Digest()}
+	s.party.Monthly = nil
+	s.party.Invitation = nil
+	return s
+}
+
+// errReloaded ends the work on a month, which Run then begins anew with other settings.
+var errReloaded = errors.New("the configuration or the invitation has changed")
+
+// reload returns errReloaded if the files have other settings than the month was loaded with.
+func (w *monthWork) reload() (err error) {
+	w.reloaded, err = LoadMonth(w.configFile, w.month)
+	switch {
+	case err != nil || reflect.DeepEqual(w.reloaded.loaded, w.loaded):
+		return err
+	case !reflect.DeepEqual(w.settings(), w.loaded): // a program's own changes would be lost
+		return fmt.Errorf("%v: load the month, and run it again", errReloaded)
+	}
+	return errReloaded
+}
+
+// snapshot reads everything on the disk that the next step depends on.
+func (w *monthWork) snapshot() (step.Snapshot, error) {
+	s := step.Snapshot{
+		Self: w.Config.Name, Mode: step.Run, Now: time.Now().Unix(), Late: w.late,
+		Terms: client.MonthTerms(w.terms), Call: w.call,
+	}
+	var err error
+	if w.record, err = w.readRecord(w.month); err != nil {
+		return s, err
+	}
+	watermark := filepath.Join(w.Config.State, w.Config.Watermark(w.Session.Kind, w.Session.ID))
+	if !s.Terms.Retries && w.record.Exists() && w.record.Session+w.record.Attempt.Session == "" && exists(watermark) {
+		w.record.Session = w.Session.ID // the command party has begun the only attempt
+	}
+	s.Record = w.record
+	s.Results = exists(filepath.Join(w.Config.Scores, w.record.Session, config.ScoresFile))
+	if w.DryRun {
+		s.Mode = step.DryRun
+	}
+	if w.DryRun && w.staged[w.month] == "" {
+		s.Record.Training = "" // so that it prepares, and shows the warnings
+	}
+	for _, session := range w.keptSessions() {
+		if s.Terms.Owns(session) {
+			s.Kept = session
+		}
+	}
+	if w.reader != nil {
+		s.Fold = w.reader.Fold
+	}
+	unloaded := w.reload()
+	if errors.Is(unloaded, errReloaded) {
+		return s, unloaded
+	}
+	s.Inputs, err = w.readInputs()
+	w.unreadable = cmp.Or(unloaded, err)
+	s.Broken = w.unreadable != nil || w.failure != nil
+	var inherited int
+	s.Sent, inherited, err = sentRuns(w.Config, w.month)
+	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
+	s.MaxRuns = cmp.Or(int(manifest.MaxRuns), inherited, w.terms.MaxRuns)
+	return s, err
+}
+
+// trainingInputs are the files that a month's initial scores depend on, besides the exports.
+type trainingInputs struct {
+	labels     ledger.File
+	experience []ledger.File
+}
+
+// readInputs keeps the training inputs, so that a model is of the very bytes that the result names.
+func (w *monthWork) readInputs() (in step.Inputs, err error) {
+	settings := w.Config.Monthly
+	in.Visible = settings.Learn && !settings.HideReports
+	in.Codes = hex.EncodeToString(w.terms.Codes[:])
+	if in.Export, err = w.exportDigest(w.month); err != nil || in.Export == "" && !w.record.Exists() {
+		return in, err
+	}
+	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
+	for _, month := range w.earlierMonths() {
+		// An error shows when the month is needed.
+		digest, _ := w.exportDigest(month)
+		record, _ := w.readRecord(month)
+		text = fmt.Appendln(text, digest+record.Accepted)
+	}
+	if settings.Learn {
+		if w.training, err = w.readTrainingInputs(); err != nil {
+			return in, err
+		}
+		for _, file := range append(w.training.experience, w.training.labels) {
+			text = append(text, digestOf(file.Data)...)
+		}
+	}
+	in.Training = digestOf(text)
+	return in, nil
+}
+
+func (m *Month) readTrainingInputs() (t trainingInputs, err error) {
+	dir := m.Config.Monthly.Experience
+	if t.labels, err = m.readLabels(); err != nil || dir == "" {
+		return t, err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return t, err
+	}
+	for _, entry := range entries {
+		file := ledger.File{Name: filepath.Join(dir, entry.Name())}
+		if file.Data, err = config.ReadFile(file.Name, 64<<10); err != nil {
+			return t, err
+		}
+		t.experience = append(t.experience, file)
+	}
+	return t, nil
+}
+
+// readLabels reads the one labels file.
+func (m *Month) readLabels() (ledger.File, error) {
+	path := m.Config.Monthly.Labels
+	data, err := os.ReadFile(path)
+	if err != nil {
+		err = fmt.Errorf("%w: restore the labels, or begin a file with the line id,label,date", err)
+	}
+	return ledger.File{Name: path, Data: data}, err
+}
+
+func (m *Month) exportDir(month string) string { return filepath.Join(m.Config.Monthly.Exports, month) }
+
+// exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the
+// files of a month's export. It opens none of these files, and is empty if there are none.
+func (m *Month) exportDigest(month string) (string, error) {
+	dir := m.exportDir(month)
+	files, err := export.List(dir)
+	if err != nil {
+		return "", fmt.Errorf("the export in %s: %w", dir, err)
+	}
+	if len(files) == 0 {
+		return "", nil
+	}
+	mapping, err := config.LoadMap(m.Config.Monthly.Mapping)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%w: draft it with riskprop prepare --suggest --bank %s %s", err, m.Config.Name, dir)
+	}
+	if err != nil {
+		return "", err
+	}
+	if err := m.Config.Invitation.Complete(mapping, m.Config.Name, month); err != nil {
+		return "", fmt.Errorf("%s: %w", m.Config.Monthly.Mapping, err)
+	}
+	listing := encodeMapping(mapping)
+	for _, file := range files {
+		listing = fmt.Appendln(listing, file.Name, file.Size, file.ModTime.UnixNano())
+	}
+	return digestOf(listing), nil
+}

@@ -1,0 +1,197 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/internal/step"
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+// briefly is how long a call waits for the servers only to tell the others of its state.
+const briefly = 3 * time.Second
+
+// open unlocks the identity, once.
+func (w *monthWork) open(ctx context.Context) (err error) {
+	if w.party != nil {
+		return nil
+	}
+	if w.party, err = w.Party.open(ctx, w.terms.Consortium); err != nil {
+		return err
+	}
+	w.cleanups = append(w.cleanups, w.party.Wipe)
+	return nil
+}
+
+// connect connects to the log, once.
+func (w *monthWork) connect(ctx context.Context) error {
+	if err := w.open(ctx); err != nil || w.reader != nil {
+		return err
+	}
+	return w.dial(ctx, w.party.retryFor())
+}
+
+func (w *monthWork) dial(ctx context.Context, retryFor time.Duration) error {
+	disconnect, err := w.party.connect(ctx, retryFor)
+	if err != nil {
+		return err
+	}
+	w.cleanups = append(w.cleanups, disconnect)
+	reader := client.NewMonthReader(w.terms)
+	if err := reader.Read(ctx, w.party.log); err != nil {
+		return err
+	}
+	w.reader = reader
+	return nil
+}
+
+func (w *monthWork) tryConnect(ctx context.Context) {
+	err := w.open(ctx)
+	if err == nil {
+		err = w.dial(ctx, briefly)
+	}
+	if err != nil {
+		w.Hooks.Notify(Warning, "the other banks are not told where %s stands, until the next call: %v", w.month, err)
+		w.call.Unreachable = true
+	}
+}
+
+// readLog brings the fold up to date, if there is a connection, and looks at the deadline.
+func (w *monthWork) readLog(ctx context.Context) error {
+	deadline := w.Session.Deadline
+	w.late = !deadline.IsZero() && time.Now().After(deadline)
+	if w.reader == nil {
+		return nil
+	}
+	w.late = w.late && w.party.hasPassed(ctx, deadline)
+	if err := w.reader.Read(ctx, w.party.log); err != nil {
+		return err
+	}
+	if w.Watch != nil {
+		w.Watch(w.view())
+	}
+	return nil
+}
+
+func (w *monthWork) view() month.View { return w.reader.View(time.Now().Unix()) }
+
+func (w *monthWork) announce(ctx context.Context, event schema.MonthEvent) error {
+	slot, record, err := client.MonthEvent(w.party.Identity, w.terms.Consortium.Roster(), event)
+	if err != nil {
+		return err
+	}
+	w.call.Announced = event
+	return w.party.log.Append(ctx, slot.Subject(), record)
+}
+
+func (w *monthWork) note(ctx context.Context) error {
+	roster := w.terms.Consortium.Roster()
+	slot, record, err := client.TypedNote(w.party.Identity, roster, client.NoteSession(), w.reader.ReadyNote())
+	if err != nil {
+		return err
+	}
+	return w.party.log.Append(ctx, slot.Subject(), record)
+}
+
+// withdraw aborts an attempt. The reason is the same whatever has changed.
+func (w *monthWork) withdraw(ctx context.Context, session string) error {
+	const reason = "it withdraws before sending scores, since its inputs or terms are not those of this attempt"
+	seat := w.reader.Seat(session, w.Config.Name)
+	slot := party.Session{Proto: schema.Propagate, ID: session}.HeadSlot(seat.Heads, w.Config.Name)
+	record := w.party.identity.SignAbort(slot, seat.Transcript, reason, config.Build())
+	err := w.party.log.Append(ctx, slot.Subject(), record)
+	if errors.Is(err, bus.ErrTaken) { // by a twin, or by a head that was still on its way
+		return sleep(ctx, w.pollInterval())
+	}
+	if err == nil {
+		w.Hooks.Notify(Info, "%s leaves %s before sending any score, since its inputs or the terms have changed.",
+			w.Config.Name, session)
+	}
+	return err
+}
+
+// awaited returns the other banks for which the month waits, and a line for each thing to do.
+func (w *monthWork) awaited(view month.View) (names, actions []string) {
+	for _, bank := range view.Banks {
+		if bank.Awaited && bank.Name != w.Config.Name {
+			names = append(names, bank.Name)
+		}
+		if bank.Awaited {
+			actions = append(actions, bank.Name+" "+bank.Action)
+		}
+	}
+	if view.Action != "" {
+		actions = append(actions, view.Action)
+	}
+	return names, actions
+}
+
+// wait returns when the log has news of the month, or when it is time for another snapshot.
+func (w *monthWork) wait(ctx context.Context) error {
+	poll, cancel := context.WithTimeout(ctx, w.pollInterval())
+	defer cancel()
+	if view := w.view(); !view.OthersReady("") {
+		w.tellWait(view)
+	}
+	err := w.reader.Await(poll, w.party.log)
+	if poll.Err() == nil || ctx.Err() != nil {
+		return err
+	}
+	w.tellWait(w.view()) // banks that are ready have had time to confirm the start
+	return nil
+}
+
+// tellWait says who must do what, unless that is unchanged.
+func (w *monthWork) tellWait(view month.View) {
+	names, actions := w.awaited(view)
+	told := view.Session + strings.Join(actions, "\n")
+	if actions == nil || told == w.told {
+		return
+	}
+	w.told = told
+	if names == nil {
+		names = []string{w.Config.Name}
+	}
+	w.Hooks.Notify(Info, "Waiting for %s to get ready for %s.", human.List(names), view.Session)
+	for _, action := range actions {
+		w.Hooks.Notify(Info, "  %s", action)
+	}
+}
+
+// stopped returns nil unless the call was cancelled while it waited for an attempt. It then takes
+// back the bank's readiness, if the servers answer at once.
+func (w *monthWork) stopped(ctx context.Context) error {
+	if ctx.Err() == nil || w.reader == nil || !w.call.Loaded {
+		return nil
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), briefly)
+	defer cancel()
+	w.call.Stopping = true
+	_, _ = w.keepLogInformed(last) // or else the readiness lapses
+	return &Paused{w.Config.Name, "the wait for " + w.session, context.Cause(ctx)}
+}
+
+// keepLogInformed performs the steps that only announce the bank's state, and returns the next other.
+func (w *monthWork) keepLogInformed(ctx context.Context) (step.Step, error) {
+	for {
+		s, err := w.snapshot()
+		if err != nil {
+			return step.Step{}, err
+		}
+		next := step.Next(s)
+		if next.Kind != step.Announce && (next.Kind != step.Save || next.Record.Session != s.Record.Session) {
+			return next, nil
+		}
+		if err := w.perform(ctx, next); err != nil {
+			return next, err
+		}
+	}
+}

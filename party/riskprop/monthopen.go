@@ -1,0 +1,49 @@
+package riskprop
+
+import (
+	"path/filepath"
+	"slices"
+	"time"
+
+	"riskprop/party/client"
+	"riskprop/schema"
+)
+
+// oldestMonth is how many months back one can be open, or have the leftovers of a killed call.
+const oldestMonth = 120
+
+// recoveryTime is how long after its deadline a begun session is still taken up: the others may
+// have finished it, and the bank's results are then on the log.
+const recoveryTime = 31 * 24 * time.Hour
+
+// OpenBefore returns the earlier months that the bank has yet to finish, oldest first. A month
+// without a deadline counts only from the first one for which Run has prepared data, since the
+// exports before that are history to train on.
+func (m *Month) OpenBefore() (open []string) {
+	started := false
+	for _, name := range slices.Backward(monthsBefore(m.Name(), oldestMonth)) {
+		if !exists(filepath.Dir(m.dataDir(name))) && !exists(m.exportDir(name)) {
+			continue
+		}
+		all, _ := m.Config.Invitation.Terms(name) // the name is a month
+		terms := client.MonthTerms(all)
+		// Run reports the errors of an open month.
+		record, _ := readMonthRecord(m.dataDir(name))
+		sent, _, _ := sentRuns(m.Config, name)
+		started = started || record.Training != ""
+		begun := terms.Owns(record.Session)
+		end := all.Session.Deadline
+		if begun {
+			end = end.Add(recoveryTime)
+		}
+		switch state := record.Announced.State; {
+		case !slices.Contains(terms.Members, m.Config.Name):
+		case begun && (record.Finished() && state != schema.MonthSent || state == schema.MonthSpent):
+		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sent, terms.Owns):
+			// The bank has removed the data of a month that has run.
+		case terms.Deadline == 0 && started, time.Now().Before(end):
+			open = append(open, name)
+		}
+	}
+	return open
+}

@@ -1,0 +1,146 @@
+package riskprop
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/internal/step"
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+// load has the party read the month's data for a session, unless it holds them.
+func (w *monthWork) load(ctx context.Context, terms config.Terms, session string) error {
+	dir := w.folder(w.month)
+	if err := w.pointToLabels(dir, &w.record); err != nil {
+		return err
+	}
+	if err := w.open(ctx); err != nil {
+		return err
+	}
+	r := w.party
+	r.Consortium = terms.Consortium
+	r.session = terms.Session.Renamed(session)
+	r.data = Dir(dir)
+	if r.ledger != nil {
+		return nil
+	}
+	w.loads++
+	if err := r.load(ctx); err != nil || w.loads > 1 {
+		return err
+	}
+	stop, err := r.useWorkers(ctx)
+	w.cleanups = append(w.cleanups, stop)
+	return err
+}
+
+func (w *monthWork) unload() {
+	w.call.Loaded = false
+	if w.party != nil {
+		w.party.ledger = nil
+	}
+}
+
+// check makes every check that the party would make before its first record in the current attempt.
+func (w *monthWork) check(ctx context.Context) error {
+	if _, err := w.readLabels(); err != nil {
+		return err
+	}
+	if err := w.load(ctx, w.terms, w.Session.ID); err != nil {
+		return err
+	}
+	if err := w.connect(ctx); err != nil {
+		return err
+	}
+	w.party.session = w.Session.Renamed(w.view().Session)
+	_, err := w.party.manifest(ctx, w.party.log)
+	return err
+}
+
+// errOtherStep interrupts a session in which the bank must not go on.
+var errOtherStep = errors.New("the session is no longer the next step")
+
+// takePart runs a session, and records what has become of it.
+func (w *monthWork) takePart(ctx context.Context, next step.Step) error {
+	defer w.unload()
+	labels, err := w.readLabels()
+	if err != nil {
+		return err
+	}
+	terms := w.terms
+	if next.Edition != 0 && int(next.Edition) < terms.Edition {
+		if terms, err = w.Config.Invitation.AsOf(int(next.Edition)).Terms(w.month); err != nil {
+			return err
+		}
+	}
+	if err := w.load(ctx, terms, next.Session); err != nil {
+		return err
+	}
+	switch err := w.runGuarded(ctx, next.Session); {
+	case err == nil:
+		return w.recordResults(next.Session, labels)
+	case errors.Is(err, errOtherStep):
+	case party.VerdictOf(err).Ended():
+		w.call.Ended = next.Session
+		w.ending = err
+		w.Hooks.Notify(Info, "%s has ended without a result: %v", next.Session, err)
+	case errors.Is(err, party.ErrInput), errors.Is(err, bus.ErrTaken), errors.Is(err, errOtherLog):
+		w.call.Unusable = next.Session
+		w.ending = err
+	default:
+		return err
+	}
+	return nil
+}
+
+func (w *monthWork) recordResults(session string, labels ledger.File) error {
+	record, err := w.readRecord(w.month)
+	if err != nil {
+		return err
+	}
+	record.Session = session
+	record.Labels = digestOf(labels.Data)
+	return writeMonthRecord(w.dir, record)
+}
+
+// runGuarded runs a session for as long as that is the next step. It asks at each poll, before each
+// round that leads to the scores, and before the first score. The session itself reads the log.
+func (w *monthWork) runGuarded(ctx context.Context, session string) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var mu sync.Mutex // for w
+	guard := func(sending bool) error {
+		mu.Lock()
+		defer mu.Unlock()
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		w.call.Sending = sending
+		next, err := w.keepLogInformed(ctx)
+		if err == nil && (next.Kind != step.TakePart || next.Session != session) {
+			err = errOtherStep
+		}
+		if err != nil {
+			cancel(err)
+		}
+		return err
+	}
+	var polling sync.WaitGroup
+	defer polling.Wait()
+	defer cancel(nil)
+	polling.Go(func() {
+		for sleep(ctx, w.pollInterval()) == nil {
+			_ = guard(false) // an error cancels ctx
+		}
+	})
+	r := w.party
+	r.outcome = Outcome{Party: w.Config.Name, Session: session, Protocol: schema.Propagate}
+	r.start = time.Now()
+	r.guard = guard
+	r.sending = func() error { return guard(true) }
+	return withCause(ctx, r.runSession(ctx, r.log))
+}

@@ -1,0 +1,182 @@
+package riskprop
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/step"
+)
+
+// monthWork performs the steps of [step.Next] for one month, with one configuration. It decides
+// nothing itself.
+type monthWork struct {
+	*Month
+	month string
+	dir   string // for its data
+	terms config.Terms
+	begun time.Time
+
+	// From the last snapshot.
+	record     step.Record
+	training   trainingInputs
+	reloaded   *Month
+	late       bool
+	unreadable error // about an input
+
+	call       step.Call
+	failure    error             // of a step that makes or loads the data
+	ending     error             // of the last session
+	unprepared map[string]error  // by earlier month
+	staged     map[string]string // in a dry run: the temporary folders, by month
+
+	party   *run // nil until the identity is needed
+	reader  *client.MonthReader
+	session string // of the last step that named one
+	loads   int    // how often the party has read the data
+
+	told     string // the last message about waiting
+	warned   map[string]bool
+	cleanups []func()
+}
+
+func newMonthWork(m *Month) *monthWork {
+	return &monthWork{
+		Month: m, month: m.Name(), dir: m.dataDir(m.Name()), session: m.Session.ID, begun: time.Now(),
+		unprepared: make(map[string]error), staged: make(map[string]string), warned: make(map[string]bool),
+	}
+}
+
+// run returns the state for [MonthOutcome], or "" if the month has failed.
+func (w *monthWork) run(ctx context.Context) (state string, err error) {
+	if w.loaded == nil {
+		return "", errors.New("a month needs its configuration file: use LoadMonth")
+	}
+	if w.terms, err = w.Config.Invitation.Terms(w.month); err != nil {
+		return "", err
+	}
+	w.terms.Session = w.Session
+	err = w.locked(w.month, func() (err error) {
+		defer w.cleanUp()
+		if w.Accept {
+			state, err = w.accept()
+		} else {
+			state, err = w.advance(ctx)
+		}
+		return err
+	})
+	if errors.Is(err, errLocked) && !w.Accept {
+		w.Hooks.Notify(Info, "Waiting for another call of monthly, which works on %s.", w.month)
+		return "running", nil
+	}
+	return state, err
+}
+
+func (w *monthWork) cleanUp() {
+	for _, cleanup := range slices.Backward(w.cleanups) {
+		cleanup()
+	}
+}
+
+// advance performs steps until one ends the call.
+func (w *monthWork) advance(ctx context.Context) (string, error) {
+	if err := w.sweep(); err != nil {
+		w.Hooks.Notify(Warning, "temporary files of an earlier call are left: %v", err)
+	}
+	for refreshed := w.DryRun; ; refreshed = true {
+		if err := w.readLog(ctx); err != nil {
+			return "", cmp.Or(w.stopped(ctx), err)
+		}
+		s, err := w.snapshot()
+		if err != nil {
+			return "", err
+		}
+		next := step.Next(s)
+		if !refreshed && next.Kind != step.Idle {
+			w.refreshPrevious()
+		}
+		w.session = cmp.Or(next.Session, w.session)
+		w.warnIfFrozen(s, next)
+		if next.Kind.Ends() {
+			return w.end(s, next)
+		}
+		if err := w.perform(ctx, next); err != nil {
+			return "", cmp.Or(w.stopped(ctx), err)
+		}
+	}
+}
+
+// perform performs a step after which the call goes on.
+func (w *monthWork) perform(ctx context.Context, next step.Step) error {
+	switch next.Kind {
+	case step.Prepare, step.Reuse:
+		w.unload()
+		clear(w.unprepared)
+		w.failure = w.build(ctx, w.month, next)
+	case step.Restore:
+		w.unload()
+		return w.replace(w.month, w.dir+"."+next.Session)
+	case step.Save:
+		return writeMonthRecord(w.dir, next.Record)
+	case step.Load:
+		w.failure = w.check(ctx)
+		w.call.Loaded = w.failure == nil
+	case step.Connect:
+		return w.connect(ctx)
+	case step.TryConnect:
+		w.tryConnect(ctx)
+	case step.Note:
+		return w.note(ctx)
+	case step.Announce:
+		return w.announce(ctx, next.Event)
+	case step.Wait:
+		return w.wait(ctx)
+	case step.TakePart:
+		return w.takePart(ctx, next)
+	case step.Withdraw:
+		return w.withdraw(ctx, next.Session)
+	}
+	return context.Cause(ctx)
+}
+
+// warnIfFrozen says that a changed export comes too late for a session.
+func (w *monthWork) warnIfFrozen(s step.Snapshot, next step.Step) {
+	frozen := next.Kind == step.TakePart || next.Kind == step.Done
+	if frozen && s.Inputs.Export != "" && s.Inputs.Export != s.Record.Export {
+		w.warnOnce("the export or its mapping was written anew since %s began, and is not read again: "+
+			"if it was wrong, %s", next.Session, w.askForRepeat())
+	}
+}
+
+func (w *monthWork) askForRepeat() string {
+	return "ask the operator for riskprop invite --repeat " + w.month
+}
+
+func (w *monthWork) warnOnce(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !w.warned[text] {
+		w.warned[text] = true
+		w.Hooks.Notify(Warning, "%s", text)
+	}
+}
+
+// The bounds of the time between two snapshots, which grows with the age of the call.
+const (
+	minPoll = 200 * time.Millisecond
+	maxPoll = 30 * time.Second
+)
+
+func (w *monthWork) pollInterval() time.Duration { return min(minPoll+time.Since(w.begun)/10, maxPoll) }
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
