@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,8 +37,8 @@ func Combine(v month.View, s session.Status) Month {
 			bank.Awaited, bank.Action = false, ""
 		case v.Phase == month.PhaseRunning && slices.Contains(s.Awaited, bank.Name):
 			bank.Awaited = true
-			bank.Action = fmt.Sprintf("must finish round %d (%s): if its call has ended, it must call riskprop monthly",
-				s.Round, s.Name)
+			bank.Action = cmp.Or(bank.Action, fmt.Sprintf(
+				"must finish round %d (%s): if its call has ended, it must call riskprop monthly", s.Round, s.Name))
 		}
 		if s.State == session.Ended && bank.Standing == month.Running {
 			bank.Standing = month.Sent

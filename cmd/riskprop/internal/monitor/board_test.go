@@ -57,7 +57,7 @@ func TestOpenMonths(t *testing.T) {
 	v := s.Invite("deadline: 200d after MONTH\n")
 	for _, name := range []string{"2024-01", "2025-10"} { // one is past its deadline, and one is done
 		s.BeginAttempt(s.Terms(v, name), 1)
-		s.Play(testbed.Everybody(1))
+		s.Play(testbed.Everybody(2))
 	}
 	s.Announce(s.Terms(v, "2025-10"), schema.MonthDone, "alice", "bob")
 	s.Announce(s.Terms(v, "2025-12"), schema.MonthReady, "alice", "bob")
