@@ -1,0 +1,55 @@
+package client_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/bus/mem"
+	"riskprop/party/client"
+	"riskprop/party/month"
+	"riskprop/party/partytest/testbed"
+	"riskprop/schema"
+)
+
+// Bob, or a server, cannot speak for alice, nor end her attempt in her name.
+func TestMonthReaderVerifies(t *testing.T) {
+	s := testbed.NewSessions(t)
+	terms := s.Terms(s.Invite(""), "2026-11")
+	s.Announce(terms, schema.MonthReady, "bob")
+	s.Withdraw(terms, terms.Session.ID, "bob")
+	log := mem.NewStore().Open(nil)
+	reader := client.NewMonthReader(terms)
+	for _, c := range []struct {
+		sender  string
+		attempt int
+		silent  []string
+	}{
+		{"alice", 1, []string{"alice", "bob", "charlie"}},
+		{"bob", 2, []string{"alice", "charlie"}},
+	} {
+		for _, subject := range s.Log.Order {
+			if err := log.Append(t.Context(), strings.Replace(subject, "bob", c.sender, 1), s.Log.Records[subject]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := reader.Await(t.Context(), log)
+		if view := reader.View(0); err != nil || view.Attempt != c.attempt || !slices.Equal(view.Names(month.Silent), c.silent) {
+			t.Errorf("bob's records from %s: %+v, %v", c.sender, view, err)
+		}
+	}
+}
+
+// A bank's manifest counts, whatever its event has claimed.
+func TestMonthReaderComparesManifests(t *testing.T) {
+	s := testbed.NewSessions(t)
+	terms := s.Terms(s.Invite(""), "2026-11")
+	s.Announce(terms, schema.MonthStarting, "alice", "bob", "charlie")
+	s.BeginAttempt(s.Terms(s.Invite("max_runs: 5\n"), "2026-11"), 1)
+	s.Play(map[string]int{"alice": 0, "bob": 1, "charlie": 0})
+	reader := client.NewMonthReader(terms)
+	err := reader.Read(t.Context(), s.Store().Open(nil))
+	if view := reader.View(0); err != nil || view.MayBegin() || !slices.Equal(view.Names(month.Differs), []string{"bob"}) {
+		t.Errorf("%+v, %v", view, err)
+	}
+}

@@ -1,0 +1,56 @@
+package step_test
+
+import (
+	"testing"
+
+	"riskprop/party/partytest/long"
+)
+
+// quietWorld has one open month with all exports, and several attempts. Its first bank may lie.
+func quietWorld() (*world, *period) {
+	w := newWorld(0, "", make(map[string]int))
+	w.retries = true
+	w.banks[0].liar = true
+	w.openMonth("2030-01")
+	p := w.open[0]
+	p.first.deadline = w.now + 20*day
+	w.repair(p)
+	return w, p
+}
+
+// The figures are those of docs/monthly.md and party/SECURITY.md, for a month of 20 days in which
+// every call that has ended is restarted within an hour.
+func TestLastingFaultsDoNotFillTheLog(t *testing.T) {
+	for name, c := range map[string]struct {
+		fault            func(*world, *period)
+		attempts, events int
+	}{
+		"a missing export":        {func(w *world, p *period) { w.banks[0].months[p].export.missing = true }, 0, 120},
+		"exports that do not fit": {func(w *world, p *period) { w.banks[0].months[p].export.misfit = true }, 8, 30},
+		"a member that keeps aborting": {func(w *world, p *period) {
+			view, _ := w.status(p)
+			if s := p.session(view.Session); s.seat("b").heads > 0 {
+				p.abort(view.Session, "a", s.seat("a").slots, "")
+			}
+		}, 21, 70},
+	} {
+		t.Run(name, func(t *testing.T) {
+			long.NoRace(t)
+			w, p := quietWorld()
+			for ; w.now < p.first.deadline; w.now += hour {
+				w.timer()
+				for moved := true; moved; {
+					c.fault(w, p)
+					moved = false
+					for _, call := range w.calls {
+						moved = call.turn() || moved
+					}
+				}
+			}
+			view, fold := w.status(p)
+			if events := len(fold.Events("b")); len(view.Closed) != c.attempts || events > c.events {
+				t.Errorf("%d attempts, and %d events of a bank", len(view.Closed), events)
+			}
+		})
+	}
+}

@@ -1,0 +1,116 @@
+package month_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+const now = 1 << 30
+
+// parse returns the records of a story such as "a ready, b starting old, c head 0". The words after
+// the state are: old and new for other terms from edition 1 and 3, forked for other terms from the
+// reader's edition, stale for an event that is a lease old, try2, unsigned, and a round.
+func parse(story string) (records []month.Record) {
+	for line := range strings.SplitSeq(story, ", ") {
+		words := strings.Fields(line)
+		r := month.Record{Session: "run"}
+		e := schema.MonthEvent{Month: "2026-11", State: schema.MonthState(words[1]), Edition: 2, Time: now}
+		for _, word := range words[2:] {
+			switch word {
+			case "old", "forked", "new":
+				e.Edition = map[string]uint32{"old": 1, "forked": 2, "new": 3}[word]
+				e.Terms[0] = 1
+				r.Differs = true
+			case "stale":
+				e.Time -= month.Lease
+			case "december":
+				e.Month = "2026-12"
+			case "try2":
+				r.Session += "-try2"
+			case "unsigned":
+				r.Unsigned = true
+			default:
+				r.Round = int(word[0] - '0')
+			}
+		}
+		e.Session = r.Session
+		switch words[1] {
+		case "head":
+		case "note":
+			r.Note = true
+		case "abort":
+			r.Abort = new(schema.Abort)
+		default:
+			r = month.Record{Event: &e}
+		}
+		for _, bank := range words[0] {
+			r.From = string(bank)
+			records = append(records, r)
+		}
+	}
+	return records
+}
+
+func TestView(t *testing.T) {
+	const scored = "abc head 0, abc head 1, "
+	for _, c := range []struct {
+		version     int
+		story, want string // a star marks an awaited bank
+	}{
+		{2, "a ready, b checked, c ready december, x ready", "waiting 1: ready checked* silent*"},
+		{2, "a ready stale, b ready, b export, c note", "waiting 1: lapsed* export* checked*"},
+		{2, "ab starting, c ready", "waiting 1: starting starting ready*"},
+		{2, "ab starting, c head", "waiting 1: starting starting running, may begin"},
+		{2, "a ready, b ready old, c ready forked", "waiting 1: ready behind* differs*"},
+		{2, "ab ready, c ready new", "waiting 1: ready ready ahead*"},
+		{2, "a ready, bc ready new", "waiting 1: ready* ahead ahead"},
+		{2, "ab starting, c starting old, c head, c starting", "waiting 1: starting starting behind*"},
+		{2, "abc starting, c abort unsigned, x abort", "waiting 1: starting starting starting, may begin"},
+		{2, "abc starting, abc head, a abort 1, a ready try2", "waiting 2: ready lapsed* lapsed*"},
+		{2, "ab ready, c starting try2", "waiting 1: ready ready lapsed*"},
+		{2, "ab ready, c done", "waiting 1: ready ready lapsed*"},
+		{2, scored + "a done", "running 1: done running running"},
+		{2, scored + "ab done old, c abort 2", "done 1: done done running"},
+		{2, scored + "a sent, c abort 2", "spent 1: sent running running"},
+		{2, scored + "a sent, c abort 2, a stopped", "waiting 2: stopped* silent* silent*"},
+		{1, "ab starting, c note", "waiting 1: starting starting noted*"},
+		{1, "abc note, ab ready, b note, c note old", "waiting 1: ready noted differs*"},
+		{1, "abc head, a abort 1", "spent 1: running running running"},
+	} {
+		fold := month.New(month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c"},
+			Threshold: 1, Edition: 2, Retries: c.version == 2})
+		for _, r := range parse(c.story) {
+			fold.Apply(r)
+		}
+		view := fold.View(now)
+		got := fmt.Sprintf("%s %d:", view.Phase, view.Attempt)
+		for _, bank := range view.Banks {
+			got += " " + string(bank.Standing)
+			if bank.Awaited {
+				got += "*"
+			}
+		}
+		if view.MayBegin() {
+			got += ", may begin"
+		}
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", c.story, got, c.want)
+		}
+	}
+}
+
+func TestOwns(t *testing.T) {
+	terms := month.Terms{Session: "run", Retries: true}
+	for session, want := range map[string]bool{
+		"run": true, "run-try2": true, "run-try9999": true, "run-try10000": false, "run-try1": false,
+		"run-try02": false, "run-try-2": false, "run-2": false, "run-2-try2": false, "2": false, "": false,
+	} {
+		if terms.Owns(session) != want {
+			t.Errorf("%q: want %t", session, want)
+		}
+	}
+}
