@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"riskprop/party/config"
+	"riskprop/party/export"
+	"riskprop/party/internal/step"
 )
 
 // The digests are those of release 0.3.0, which are stored in monthly.json. They never change.
@@ -67,6 +69,40 @@ time: {layout: unix, period: month}
 		if err != nil || digest != c.digest {
 			t.Errorf("%s: %s, %v", c.name, digest, err)
 		}
+	}
+}
+
+// A digest that release 0.3.0 has stored holds while it covers every table, and nothing changes.
+func TestStoredExportDigest(t *testing.T) {
+	const release = "../../cmd/riskprop/testdata/releases/v0.3.0/invited/alice/"
+	m, err := LoadMonth(release+"config.yaml", "2025-01")
+	if err != nil {
+		t.Fatal(err)
+	}
+	mapping, err := config.LoadMap(release + "mapping.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.Config.Data = t.TempDir()
+	m.Config.Monthly.Exports = t.TempDir()
+	dir, linked := m.exportDir("2025-01"), t.TempDir()
+	err = errors.Join(os.Mkdir(dir, 0o700), m.Config.Invitation.Complete(mapping, "alice", "2025-01"))
+	var files []export.File
+	for _, name := range []string{"_SUCCESS", "payments.csv"} {
+		file, path := export.File{Name: name, Size: 1, ModTime: time.Unix(1e9, 0)}, filepath.Join(dir, name)
+		err = errors.Join(err, os.WriteFile(path, []byte("x"), 0o600), os.Chtimes(path, file.ModTime, file.ModTime))
+		files = append(files, file)
+	}
+	stored := listingDigest(mapping, files)
+	if err := errors.Join(err, writeMonthRecord(m.Config.Data, step.Record{Export: stored})); err != nil {
+		t.Fatal(err)
+	}
+	if digest, err := m.exportDigest("2025-01"); err != nil || digest != stored {
+		t.Errorf("with a marker: %s, %v", digest, err)
+	}
+	err = errors.Join(os.WriteFile(linked+"/more.csv", []byte("x"), 0o600), os.Symlink(linked, dir+"/tables"))
+	if digest, unlisted := m.exportDigest("2025-01"); err != nil || unlisted != nil || digest == stored {
+		t.Errorf("with a linked folder: %s, %v, %v", digest, err, unlisted)
 	}
 }
 

@@ -96,7 +96,7 @@ func (m *Month) locked(month string, work func() error) error {
 	if m.DryRun {
 		return work()
 	}
-	if err := os.MkdirAll(m.Config.State, 0o700); err != nil {
+	if err := disk.MakeFolder(m.Config.State); err != nil {
 		return err
 	}
 	path := filepath.Join(m.Config.State, fmt.Sprintf(".%s-%s.lock", m.Config.Name, month))

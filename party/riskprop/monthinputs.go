@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -14,7 +13,6 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/export"
 	"riskprop/party/internal/step"
 	"riskprop/party/ledger"
 )
@@ -170,34 +168,4 @@ func (m *Month) readLabels() (ledger.File, error) {
 		err = fmt.Errorf("%w: restore the labels, or begin a file with the line id,label,date", err)
 	}
 	return ledger.File{Name: path, Data: data}, err
-}
-
-func (m *Month) exportDir(month string) string { return filepath.Join(m.Config.Monthly.Exports, month) }
-
-// exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the
-// files of a month's export. It opens none of these files, and is empty if there are none.
-func (m *Month) exportDigest(month string) (string, error) {
-	dir := m.exportDir(month)
-	files, err := export.List(dir)
-	if err != nil {
-		return "", fmt.Errorf("the export in %s: %w", dir, err)
-	}
-	if len(files) == 0 {
-		return "", nil
-	}
-	mapping, err := config.LoadMap(m.Config.Monthly.Mapping)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%w: draft it with riskprop prepare --suggest --bank %s %s", err, m.Config.Name, dir)
-	}
-	if err != nil {
-		return "", err
-	}
-	if err := m.Config.Invitation.Complete(mapping, m.Config.Name, month); err != nil {
-		return "", fmt.Errorf("%s: %w", m.Config.Monthly.Mapping, err)
-	}
-	listing := encodeMapping(mapping)
-	for _, file := range files {
-		listing = fmt.Appendln(listing, file.Name, file.Size, file.ModTime.UnixNano())
-	}
-	return digestOf(listing), nil
 }

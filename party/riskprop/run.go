@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -187,7 +186,7 @@ func (r *run) prepareScores() error {
 	if r.session.Kind == schema.Keygen || r.Config.Scores == "" {
 		return nil
 	}
-	if err := os.MkdirAll(r.Config.Scores, 0o700); err != nil { // stays, since other parties may write beside it
+	if err := disk.MakeFolder(r.Config.Scores); err != nil { // stays, since other parties may write beside it
 		return fmt.Errorf("cannot make the folder for the scores: %w", err)
 	}
 	r.output = disk.Output{Dir: r.Config.Scores, Private: true, Shared: true}

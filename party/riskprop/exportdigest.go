@@ -1,0 +1,75 @@
+package riskprop
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"riskprop/party/config"
+	"riskprop/party/export"
+)
+
+func (m *Month) exportDir(month string) string { return filepath.Join(m.Config.Monthly.Exports, month) }
+
+// exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the
+// files of a month's export. It opens none of these files, and is empty if there are none.
+func (m *Month) exportDigest(month string) (string, error) {
+	dir := m.exportDir(month)
+	files, err := export.List(dir)
+	if err != nil {
+		return "", fmt.Errorf("the export in %s: %w", dir, err)
+	}
+	if len(files) == 0 {
+		return "", nil
+	}
+	mapping, err := config.LoadMap(m.Config.Monthly.Mapping)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%w: draft it with riskprop prepare --suggest --bank %s %s", err, m.Config.Name, dir)
+	}
+	if err != nil {
+		return "", err
+	}
+	if err := m.Config.Invitation.Complete(mapping, m.Config.Name, month); err != nil {
+		return "", fmt.Errorf("%s: %w", m.Config.Monthly.Mapping, err)
+	}
+	digest := listingDigest(mapping, files)
+	stored, _ := readMonthRecord(m.dataDir(month)) // an error shows when the month is needed
+	if !stored.Exists() || stored.Export == digest {
+		return digest, nil
+	}
+	if all := withMarkers(dir, files); all != nil && stored.Export == listingDigest(mapping, all) {
+		return stored.Export, nil
+	}
+	return digest, nil
+}
+
+func listingDigest(mapping *config.Map, files []export.File) string {
+	listing := encodeMapping(mapping)
+	for _, file := range files {
+		listing = fmt.Appendln(listing, file.Name, file.Size, file.ModTime.UnixNano())
+	}
+	return digestOf(listing)
+}
+
+// withMarkers returns the files whose digest release 0.3.0 has stored, which include markers such
+// as _SUCCESS. It returns nil if they lack one of the tables, since that digest misses its changes.
+func withMarkers(dir string, tables []export.File) (files []export.File) {
+	root := os.DirFS(dir)
+	missed := make(map[string]bool)
+	for _, table := range tables {
+		missed[table.Name] = true
+	}
+	_ = fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, _ error) error { // an error gives another digest
+		if info, err := fs.Stat(root, name); err == nil && !info.IsDir() {
+			files = append(files, export.File{Name: name, Size: info.Size(), ModTime: info.ModTime()})
+			delete(missed, name)
+		}
+		return nil
+	})
+	if len(missed) > 0 {
+		return nil
+	}
+	return files
+}
