@@ -8,11 +8,13 @@
 #
 #     passphrase_file: /etc/riskprop/passphrase
 #
-# A new invitation: join, replace the Secret, and delete the Job if one is running.
-# An alarm: read it in the log of the failed pod. If the export is right, accept it with this Job:
+# After a join or any other change to these files, replace the Secret, and delete the Job if one is
+# running: its pod keeps the old files.
+# An alarm: read it in the log of the failed pod. If the export is right, accept it with this Job,
+# given the month and the code that you have read. Its retries then accept no other alarms:
 #
 #     kubectl create job riskprop-accept --from=cronjob/riskprop-monthly --dry-run=client -o json |
-#       sed 's/"--json-logs"/"--accept"/' | kubectl create -f -
+#       sed 's/"--json-logs"/"--month=MONTH", "--accept", "CODE"/' | kubectl create -f -
 #
 # There is no metrics_folder here, so the alerts use kube-state-metrics, and none tells of a missing
 # export. party.yaml says how to choose the sizes; this volume also holds the exports.
