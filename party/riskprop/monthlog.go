@@ -16,7 +16,8 @@ import (
 	"riskprop/schema"
 )
 
-// briefly is how long a call waits for the servers only to tell the others of its state.
+// briefly is how long a call waits for what usually happens at once: for servers that are only to
+// learn its state, and for banks that have confirmed the start.
 const briefly = 3 * time.Second
 
 // open unlocks the identity, once.

@@ -11,6 +11,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/party/ledger"
+	"riskprop/party/month"
 	"riskprop/schema"
 )
 
@@ -109,7 +110,7 @@ func (w *monthWork) recordResults(session string, labels ledger.File) error {
 }
 
 // runGuarded runs a session for as long as that is the next step. It asks at each poll, before each
-// round that leads to the scores, and before the first score. The session itself reads the log.
+// round that leads to the scores, and before the first score.
 func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var mu sync.Mutex // for w
@@ -133,7 +134,12 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	defer polling.Wait()
 	defer cancel(nil)
 	polling.Go(func() {
-		for sleep(ctx, w.pollInterval()) == nil {
+		for begun := time.Now(); sleep(ctx, w.pollInterval()) == nil; {
+			if time.Since(begun) > briefly {
+				mu.Lock()
+				w.followStart(ctx)
+				mu.Unlock()
+			}
 			_ = guard(false) // an error cancels ctx
 		}
 	})
@@ -143,4 +149,15 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	r.guard = guard
 	r.sending = func() error { return guard(true) }
 	return withCause(ctx, r.runSession(ctx, r.log))
+}
+
+// followStart reads the month's events until all banks have begun. From then on only the session
+// reads the log, since the two readers share one consumer.
+func (w *monthWork) followStart(ctx context.Context) {
+	if w.view().Phase != month.PhaseWaiting {
+		return
+	}
+	if err := w.readLog(ctx); err == nil { // the session reports the trouble of the log
+		w.tellWait(w.view())
+	}
 }

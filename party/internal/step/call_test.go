@@ -26,7 +26,7 @@ type call struct {
 	fold      *month.Fold
 	read      int
 	memory    step.Call
-	inSession bool // it does not read the month's events meanwhile
+	inSession bool // once all have begun, it does not read the month's events
 	pending   *step.Step
 	source    data   // the inputs of the last snapshot
 	training  string // of the first snapshot
@@ -65,7 +65,7 @@ func (c *call) snapshot() step.Snapshot {
 		c.inSession = false
 	}
 	d := c.deal(c.period, c.edition)
-	if c.fold != nil && !c.inSession {
+	if c.fold != nil && (!c.inSession || c.fold.View(c.now).Phase == month.PhaseWaiting) {
 		c.read = c.period.read(c.fold, d.manifest, c.read)
 	}
 	c.source = c.inputs(c.bank, c.period)

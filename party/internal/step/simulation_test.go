@@ -44,6 +44,16 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
+// These years have found faults that the first few do not.
+func TestSimulationRegressions(t *testing.T) {
+	long.NoRace(t)
+	for _, year := range []int{152, 347, 683, 777, 3187} {
+		if v := newWorld(year, "", make(map[string]int)).runYear(); v != nil {
+			t.Errorf("-seed %d: %s: %s", year, v.invariant, v.detail)
+		}
+	}
+}
+
 // A defect is a wrong design that the simulation must find. All but the last are those of release 0.3.0.
 type defect string
 
