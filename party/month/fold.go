@@ -54,6 +54,8 @@ type Seat struct {
 	Heads      int      // occupied slots from round 0 on, and so the round for an abort
 	Transcript [32]byte // in the last of them
 	Differs    bool     // its first head is not for the terms
+	Former     bool     // nor signed with its key in the terms
+	Aborted    bool     // its last head is an abort
 
 	begun    bool               // it has signed a first head that is no abort
 	starting *schema.MonthEvent // its last such event before the first head
@@ -103,7 +105,9 @@ func (f *Fold) applyHead(r Record) {
 	}
 	seat.Heads++
 	seat.Transcript = r.Transcript
+	seat.Aborted = r.Abort != nil
 	if r.Round == 0 {
+		seat.Former = r.Unsigned
 		seat.begun = !r.Unsigned && r.Abort == nil
 		// The manifest lacks some terms, such as the bank codes. The event before it has them all.
 		seat.Differs = r.Differs || r.Unsigned || seat.starting != nil && seat.starting.Terms != f.terms.Digest

@@ -128,7 +128,7 @@ func (s Snapshot) attempt(session string) Step {
 	switch {
 	case !outdated && s.Ended != session:
 		return Step{Kind: TakePart, Session: session}
-	case s.Fold.Attempt(session).Closed():
+	case s.Fold.Attempt(session).Closed() && !(otherTerms && s.owesAbort(session)):
 		released := s.Record
 		released.Session = ""
 		return Step{Kind: Save, Record: released}
@@ -136,6 +136,13 @@ func (s Snapshot) attempt(session string) Step {
 		return s.conclude(schema.MonthFailed, Step{Kind: Hold, Session: session})
 	}
 	return Step{Kind: Withdraw, Session: session}
+}
+
+// owesAbort reports whether a closed attempt still needs this bank's abort. One that is signed with
+// a new identity does not count under the session's own roster, and so not for an audit.
+func (s Snapshot) owesAbort(session string) bool {
+	own := s.Fold.Seat(session, s.Self)
+	return s.Fold.Seat(session, s.Fold.Attempt(session).EndedBy).Former && own.Heads > 0 && !own.Aborted
 }
 
 // finish goes on with a session in which the bank may have sent scores, on the terms with which the
