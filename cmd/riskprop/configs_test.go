@@ -28,23 +28,7 @@ const configsFolder = "../../configs"
 // build makes the binary for processes that a test ends as it likes.
 func build(t testing.TB) string {
 	t.Helper()
-	return buildPackage(t, "riskprop/cmd/riskprop")
-}
-
-const stockServer = "github.com/nats-io/nats-server/v2"
-
-// buildPackage returns the path of a package's binary. go run keeps that in the build cache, so it
-// is linked only once.
-func buildPackage(t testing.TB, path string) string {
-	t.Helper()
-	var out []byte
-	var err error
-	for range 2 { // the run that links uses a temporary copy
-		if out, err = exec.Command("go", "run", "-exec", "echo", path).Output(); err != nil {
-			t.Fatalf("%s: %v", path, err)
-		}
-	}
-	return strings.TrimSpace(string(out))
+	return clitest.Build(t, "riskprop/cmd/riskprop")
 }
 
 // copyConfigs copies the set with other ports, and with a small key: the one in the set takes a

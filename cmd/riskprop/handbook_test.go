@@ -16,6 +16,7 @@ import (
 
 	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/partytest/long"
 )
 
@@ -32,7 +33,7 @@ func TestHandbookOnStockServer(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const page = "docs/deployment.md"
-	root := runPages(t, buildPackage(t, stockServer), page)
+	root := runPages(t, clitest.Build(t, clitest.StockServer), page)
 	checkStory(t, root)
 	calls, err := os.ReadFile(filepath.Join(root, "calls.log"))
 	if err != nil {

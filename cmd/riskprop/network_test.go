@@ -13,6 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"riskprop/bus/linktest"
+	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/partytest/long"
 )
 
@@ -23,7 +24,7 @@ func TestNetwork(t *testing.T) {
 	if _, err := exec.LookPath("tinyproxy"); err != nil {
 		t.Fatal("tinyproxy is not installed: apt-get install tinyproxy-bin")
 	}
-	server := buildPackage(t, stockServer)
+	server := clitest.Build(t, clitest.StockServer)
 	runScripts(t, testscript.Params{Dir: "testdata/network"}, func(env *testscript.Env) error {
 		env.Setenv("NATS_SERVER", server)
 		for _, name := range []string{"TLS", "WSS", "PROXY", "DEAD"} {

@@ -79,12 +79,14 @@ func (l *league) read(name string) string {
 	return fileText(l.t, l.path(name))
 }
 
+// write replaces a file at once, since a running call may read it.
 func (l *league) write(name, text string) {
 	l.t.Helper()
 	if err := os.MkdirAll(filepath.Dir(l.path(name)), 0o700); err != nil {
 		l.t.Fatal(err)
 	}
-	clitest.Check(l.t, os.WriteFile(l.path(name), []byte(text), 0o600))
+	clitest.Check(l.t, os.WriteFile(l.path("draft"), []byte(text), 0o600))
+	clitest.Check(l.t, os.Rename(l.path("draft"), l.path(name)))
 }
 
 // edit replaces a text that a file must have.
@@ -244,7 +246,13 @@ func (l *league) command(name string, args ...string) *exec.Cmd {
 // start calls monthly at a bank.
 func (l *league) start(bank, month string, flags ...string) *monthCall {
 	l.t.Helper()
-	c := &monthCall{t: l.t, cmd: l.command(bank, append([]string{"monthly", "--json", "--month", month}, flags...)...)}
+	return l.launch(bank, append([]string{"monthly", "--json", "--month", month}, flags...)...)
+}
+
+// launch starts any command at a bank.
+func (l *league) launch(bank string, args ...string) *monthCall {
+	l.t.Helper()
+	c := &monthCall{t: l.t, cmd: l.command(bank, args...)}
 	c.cmd.Stdout = &c.stdout
 	stderr, err := c.cmd.StderrPipe()
 	if err == nil {

@@ -289,17 +289,5 @@ func TestMonthlyKilled(t *testing.T) {
 	if left, _ := filepath.Glob(l.path("alice/data/*/*")); len(left) != 2 {
 		t.Errorf("the folders of the two months are %v", left)
 	}
-	for _, bank := range founders() {
-		if err := os.CopyFS(l.path("all/"+bank), os.DirFS(l.path(bank+"/data/2025-02/"+bank))); err != nil {
-			t.Fatal(err)
-		}
-		_ = os.Remove(l.path("all/" + bank + "/monthly.json")) // its path of the labels leads nowhere from here
-	}
-	clitest.MustRun(t, "plain", "--data", l.path("all"), "--out", l.path("plain"), "--iterations=1", "--key-bits=256")
-	for _, bank := range founders() {
-		got := l.scores(bank + "/scores/run-2025-02/scores.csv")
-		if err := clitest.SameScores(got, l.scores("plain/"+bank+"/scores.csv"), 1e-6); err != nil {
-			t.Errorf("%s: %v", bank, err)
-		}
-	}
+	l.wantPlain("2025-02", "run-2025-02", founders()...)
 }

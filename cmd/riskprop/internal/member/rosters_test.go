@@ -160,14 +160,14 @@ func TestFormerRosters(t *testing.T) {
 	})
 }
 
-// TestReadyNotesThatLie: only a member's own note about the same terms lets the others begin.
+// TestReadyNotesThatLie: only a member's own note about the same terms counts, and none begins a month.
 func TestReadyNotesThatLie(t *testing.T) {
 	t.Parallel()
-	l := newLeague(t)
+	l := newLeague(t, "--format=1")
 	l.serve()
 	const month, id = "2025-01", "run-2025-01"
 	l.export(month, 4, founders()...)
-	l.start("charlie", month, "--dry-run").ends(cli.StatusOK, "ready")
+	charlie := l.start("charlie", month).waits("bob")
 	bob, log := l.connect("bob")
 	say := func(signer *config.Identity, roster *schema.Roster, note schema.Note) {
 		t.Helper()
@@ -182,7 +182,7 @@ func TestReadyNotesThatLie(t *testing.T) {
 	var ready schema.Note // charlie's
 	err := bus.ReadAll(t.Context(), log, 0, schema.FirstHeads, func(r bus.Record) error {
 		event, err := schema.Open(r.Subject, r.Data, bob.Consortium.Roster())
-		if err == nil && event.Head.Note != nil {
+		if err == nil && event.Head.Note != nil && event.Head.Note.Topic == schema.NoteReady {
 			ready = *event.Head.Note
 		}
 		return err
@@ -207,21 +207,20 @@ func TestReadyNotesThatLie(t *testing.T) {
 	}
 	say(forger, forged.Roster(), ready)
 	say(bob.Identity, bob.Consortium.Roster(), schema.Note{Topic: ready.Topic, Name: id + "-2", Digest: ready.Digest})
-	l.start("alice", month).waits("bob").kill()
+	alice := l.start("alice", month).waits("bob")
+	l.stand(month, "silent", "bob")
 
 	digits := len(ready.Digest)
 	for _, digest := range []string{strings.Repeat("0", digits), ready.Digest[:digits-4], ready.Digest + "00", "0"} {
 		say(bob.Identity, bob.Consortium.Roster(), schema.Note{Topic: ready.Topic, Name: id, Digest: digest})
-		o := l.start("alice", month).ends(cli.StatusFailed, "failed")
-		if o.Run.Culprit != "" || !strings.Contains(o.Reason, "bob") || strings.Contains(o.Reason, "charlie") {
-			t.Errorf("%s: %+v", digest, o.Run)
-		}
+		l.stand(month, "differs", "bob")
 	}
+	say(bob.Identity, bob.Consortium.Roster(), ready)
+	l.stand(month, "starting", "alice", "charlie")
 	if sessions := l.sessions(); len(sessions) > 0 {
 		t.Fatalf("%+v has begun", sessions)
 	}
-	l.start("bob", month, "--dry-run").ends(cli.StatusOK, "ready")
-	l.together(month, founders()...)
+	l.finish(id, alice, l.start("bob", month), charlie)
 }
 
 // A bank that is leaving still takes new invitations, and its absence raises no alarm.
