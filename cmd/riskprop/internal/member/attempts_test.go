@@ -11,7 +11,7 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-// wantReported checks that, in a column of alice's data, exactly a range of accounts has the score 1.
+// wantReported checks that just a range of accounts has the score 1 in a column of alice's data.
 func (l *league) wantReported(month, column string, first, last int) {
 	l.t.Helper()
 	scores := l.column("alice/data/"+month+"/alice/accounts.csv", column)
@@ -28,7 +28,7 @@ func (l *league) wantHidden(month string, first, last int) {
 	l.wantReported(month, "risk_score", 0, -1)
 }
 
-// TestStoryOfInputs: a bank sends the scores of its present labels and settings, and sends them once.
+// TestStoryOfInputs: a bank sends the scores of its present labels and settings, only once.
 func TestStoryOfInputs(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -196,7 +196,8 @@ func TestStoryOfTerms(t *testing.T) {
 		correct := l.read(payments)
 		l.write(payments, strings.ReplaceAll(correct, "bob-1", "bob-9"))
 		for _, c := range l.startAll(name, founders()...) {
-			if o := c.ends(cli.StatusEnded, "failed"); o.Run.Culprit != "" || !strings.Contains(o.Reason, "max_unmatched") {
+			o := c.ends(cli.StatusEnded, "failed")
+			if o.Run.Culprit != "" || !strings.Contains(o.Reason, "max_unmatched") {
 				t.Errorf("%+v", o.Run)
 			}
 		}

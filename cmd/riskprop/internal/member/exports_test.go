@@ -28,7 +28,8 @@ func TestStoryOfExports(t *testing.T) {
 		alarms := func(month string) []string { return l.start("alice", month).ends(cli.StatusFailed, "alarm").Alarms }
 		february, march := alarms("2025-02"), alarms("2025-03")
 		l.edit("alice/mapping.yaml", "cash:", "skip: {Kind: [unused]}\ncash:")
-		if got := slices.Concat(alarms("2025-03"), alarms("2025-02")); !slices.Equal(got, slices.Concat(march, february)) {
+		got := slices.Concat(alarms("2025-03"), alarms("2025-02"))
+		if !slices.Equal(got, slices.Concat(march, february)) {
 			t.Errorf("%q, and before the edit %q and %q", got, march, february)
 		}
 	})
