@@ -2,8 +2,8 @@ package schema
 
 import (
 	"errors"
-	"regexp"
 	"slices"
+	"strings"
 )
 
 // MonthEvent is what a bank states about its part in a month. Its record has the slot of a [Note].
@@ -47,12 +47,16 @@ type monthHead struct {
 // maxEdition is more than the editions that fit into an invitation.
 const maxEdition = 1 << 20
 
-var monthPattern = regexp.MustCompile(`^[0-9]{4}-(0[1-9]|1[0-2])$`)
+func isMonth(text string) bool {
+	year, month, _ := strings.Cut(text, "-")
+	digits := strings.Trim(year+month, "0123456789") == ""
+	return digits && len(year) == 4 && len(month) == 2 && month >= "01" && month <= "12"
+}
 
 func (e MonthEvent) validate(slot Slot) error {
 	states := []MonthState{MonthChecked, MonthReady, MonthStarting, MonthPaused, MonthExport, MonthAlarm,
 		MonthFailed, MonthStopped, MonthSent, MonthDone, MonthSpent}
-	if slot.Proto != Keygen || slot.Round > 0 || !monthPattern.MatchString(e.Month) ||
+	if slot.Proto != Keygen || slot.Round > 0 || !isMonth(e.Month) ||
 		!slices.Contains(states, e.State) || e.Edition < 1 || e.Edition > maxEdition ||
 		e.Time < 1 || e.Time > MaxDeadline {
 		return errors.New("an invalid event of a month")
