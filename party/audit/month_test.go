@@ -27,7 +27,7 @@ func TestWithdrawalHolds(t *testing.T) {
 			continue
 		}
 		for _, name := range []string{"alice", "charlie"} {
-			s.Log = partytest.NewLog(named.Roster)
+			s.Log = partytest.NewLog(named.Roster) // no replay: this test is the audit
 			for _, kept := range played.Order[:last+1] {
 				s.put(kept, string(played.Records[kept]))
 			}

@@ -141,7 +141,8 @@ func (r *run) connect(ctx context.Context, retryFor time.Duration) (disconnect f
 
 // prepare checks the folder for the state and the session's file, and reads the data.
 func (r *run) prepare() error {
-	if err := prepareOutput(r.watermarkFile()); err != nil {
+	state, name := r.watermarkFile()
+	if err := state.Check(name); err != nil {
 		return fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
 	}
 	if r.session.Kind == schema.Keygen {
@@ -190,18 +191,7 @@ func (r *run) prepareScores() error {
 		return fmt.Errorf("cannot make the folder for the scores: %w", err)
 	}
 	r.output = disk.Output{Dir: r.Config.Scores, Private: true, Shared: true}
-	return prepareOutput(r.output, analysis.JointPaths(r.session.ID)...)
-}
-
-// prepareOutput removes what killed copies of the party have left behind, and checks that files can
-// be written.
-func prepareOutput(output disk.Output, paths ...string) error {
-	for _, path := range paths {
-		if err := output.RemoveStale(path); err != nil {
-			return err
-		}
-	}
-	return output.Check(paths...)
+	return r.output.Check(analysis.JointPaths(r.session.ID)...)
 }
 
 // runSession runs the session on a log.
