@@ -8,10 +8,13 @@ import (
 )
 
 // advise says for whom a month waits, and who must do what.
-func (f *Fold) advise(v *View) {
+func (f *Fold) advise(v *View, now int64) {
 	repeat := "riskprop invite --repeat " + v.Month
 	if v.Phase == PhaseSpent || v.Phase == PhaseExpired {
 		v.Action = "the operator can offer another run: " + repeat
+		if v.HasLaterEdition() {
+			v.Action = "a bank claims a later edition of the invitation: join the latest. Otherwise " + v.Action
+		}
 		return
 	}
 	allReady := v.OthersReady("")
@@ -21,6 +24,8 @@ func (f *Fold) advise(v *View) {
 		seat := f.Seat(v.Session, b.Name)
 		switch {
 		case v.Phase != PhaseWaiting && f.Last(b.Name).State == "":
+		case v.Phase == PhaseDone && seat.Heads == 0:
+			b.Action = "has not taken part: it must join the latest invitation"
 		case v.Phase == PhaseDone && b.Standing != Done && b.Standing != Spent:
 			b.Action = "must call riskprop monthly to get its results"
 		case v.Phase == PhaseRunning && f.Last(b.Name).State == schema.MonthFailed:
@@ -32,13 +37,39 @@ func (f *Fold) advise(v *View) {
 		case edition > v.Edition && b.Standing == Ahead:
 		case edition > v.Edition:
 			b.Action = mustJoin(edition)
+		case f.mayPause(*v, *b, now):
+			v.Action = pauseAction(*v)
+		case b.Standing == Spent:
+			b.Action = "says that max_runs allows it no further run: if so, the operator must run " + repeat
+		case b.Standing == Starting && v.MayBegin() && v.Names(Running) != nil:
+			b.Action = "has not begun yet" + ifEnded
 		case allReady && (b.Standing == Ready || b.Standing == Noted):
-			b.Action = "has not confirmed the start: if its call has ended, it must call riskprop monthly again"
+			b.Action = "has not confirmed the start" + ifEnded
 		default:
 			b.Action = action(*b, v.Edition)
 		}
 		b.Awaited = v.Phase == PhaseWaiting && b.Action != ""
 	}
+}
+
+const ifEnded = ": if its call has ended, it must call riskprop monthly again"
+
+// mayPause reports whether the protocol can explain that a bank is not ready, so that the member
+// who ends attempts cannot have the others named for their pauses.
+func (f *Fold) mayPause(v View, b Bank, now int64) bool {
+	if len(v.Closed) > FreeAttempts {
+		return b.Standing == Paused || f.Throttled(b.Name, now) && (b.Standing == Lapsed || b.Standing == Ready)
+	}
+	return b.Standing == Paused && v.Closed != nil && v.Names(Ready, Starting) == nil
+}
+
+func pauseAction(v View) string {
+	last := v.Closed[len(v.Closed)-1]
+	ended := fmt.Sprintf("after the abort of %s by %s, ", last.Session, last.EndedBy)
+	if len(v.Closed) > FreeAttempts {
+		return ended + "banks pause for up to four days"
+	}
+	return ended + "banks pause for 12 hours to four days, or until an export or the terms change"
 }
 
 // provenEdition returns the latest edition that the reader has, or that more banks claim than may
@@ -67,8 +98,14 @@ func action(b Bank, edition uint32) string {
 	case Silent:
 		return "is not ready: it must provide its export, clear any alarm, and call riskprop monthly"
 	case Checked:
+		if b.Edition == 0 { // a note
+			return "has made a dry run, or waits with release 0.3.0: it must call riskprop monthly, " +
+				"with a later release and the latest invitation"
+		}
 		return "has only made a dry run: it must call riskprop monthly"
-	case Lapsed, Stopped:
+	case Lapsed, Paused:
+		return "is not ready for this attempt" + ifEnded
+	case Stopped:
 		return "is no longer waiting: it must call riskprop monthly again"
 	case Behind:
 		return mustJoin(edition)
@@ -77,8 +114,6 @@ func action(b Bank, edition uint32) string {
 			"must join", b.Edition, edition)
 	case Differs:
 		return "has other terms: whoever lacks the operator's latest invitation must join, and call riskprop monthly"
-	case Paused:
-		return "waits for a corrected export at any bank, for other terms, or for the time of the next attempt"
 	case Export:
 		return "must provide its export"
 	case Alarm:

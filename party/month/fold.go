@@ -28,6 +28,7 @@ type Fold struct {
 	notes    map[string]note                // by bank: the latest
 	attempts map[string]Attempt             // by session
 	seats    map[seatKey]Seat
+	latest   map[string]int // by bank: the last attempt that it has begun
 }
 
 type note struct {
@@ -67,7 +68,7 @@ type seatKey struct{ session, bank string }
 func New(terms Terms) *Fold {
 	return &Fold{
 		terms: terms, events: make(map[string][]schema.MonthEvent), notes: make(map[string]note),
-		attempts: make(map[string]Attempt), seats: make(map[seatKey]Seat),
+		attempts: make(map[string]Attempt), seats: make(map[seatKey]Seat), latest: make(map[string]int),
 	}
 }
 
@@ -112,6 +113,9 @@ func (f *Fold) applyHead(r Record) {
 		// The manifest lacks some terms, such as the bank codes. The event before it has them all.
 		seat.Differs = r.Differs || r.Unsigned || seat.starting != nil && seat.starting.Terms != f.terms.Digest
 	}
+	if seat.begun {
+		f.latest[r.From] = max(f.latest[r.From], f.terms.attemptOf(r.Session))
+	}
 	f.seats[seatKey{r.Session, r.From}] = seat
 }
 
@@ -148,10 +152,24 @@ func (f *Fold) Noted(bank string) bool {
 	return found && !latest.differs
 }
 
-// claimsScores reports whether an event says that its bank has sent scores in an attempt, in which
-// the bank is past the first round. Such an event holds whatever has become of the other terms.
+// Recent returns the states of a bank's events within a lease of now.
+func (f *Fold) Recent(bank string, now int64) (states []schema.MonthState) {
+	for _, event := range f.events[bank] {
+		if max(now-event.Time, event.Time-now) < Lease {
+			states = append(states, event.State)
+		}
+	}
+	return states
+}
+
+// Throttled reports whether a waiting bank must keep silent, whatever other members provoke.
+func (f *Fold) Throttled(bank string, now int64) bool { return len(f.Recent(bank, now)) >= maxEvents }
+
+// claimsScores reports whether an event says that its bank has sent scores in its last attempt, in
+// which it is past the first round. Such an event holds whatever has become of the other terms.
 func (f *Fold) claimsScores(bank string, e schema.MonthEvent) bool {
 	sent := e.State == schema.MonthSent || e.State == schema.MonthDone || e.State == schema.MonthSpent
 	seat := f.Seat(e.Session, bank)
-	return sent && f.terms.Owns(e.Session) && seat.begun && seat.Heads > 1
+	last := f.terms.Owns(e.Session) && f.terms.attemptOf(e.Session) == f.latest[bank]
+	return sent && last && seat.begun && seat.Heads > 1
 }

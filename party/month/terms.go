@@ -15,7 +15,11 @@ import (
 // Lease is the number of seconds for which an event makes a bank ready.
 const Lease = 6 * 60 * 60
 
+// FreeAttempts is the number of closed attempts after which banks pause before every further one.
+const FreeAttempts = 8
+
 const (
+	maxEvents     = 32 // within a lease: see [Fold.Throttled]
 	attemptSuffix = "-try"
 	maxAttempts   = 9999
 )
@@ -42,9 +46,16 @@ func (t Terms) SessionOf(attempt int) string {
 
 // Owns reports whether a session is an attempt under these terms. Those of an earlier run of a
 // repeated month are not.
-func (t Terms) Owns(session string) bool {
+func (t Terms) Owns(session string) bool { return t.attemptOf(session) > 0 }
+
+// attemptOf is the inverse of SessionOf. It returns 0 for any other session.
+func (t Terms) attemptOf(session string) int {
 	attempt, _ := strconv.Atoi(strings.TrimPrefix(session, t.Session+attemptSuffix)) // or 0
-	return attempt <= t.lastAttempt() && session == t.SessionOf(max(attempt, 1))
+	attempt = max(attempt, 1)
+	if attempt > t.lastAttempt() || session != t.SessionOf(attempt) {
+		return 0
+	}
+	return attempt
 }
 
 func (t Terms) lastAttempt() int {

@@ -16,7 +16,7 @@ type View struct {
 	Session  string    `json:"session"`            // of the current attempt
 	Closed   []Attempt `json:"closed,omitempty"`   // the attempts that were aborted, in order
 	Banks    []Bank    `json:"banks"`
-	Action   string    `json:"action,omitempty"` // what the operator must do, for people
+	Action   string    `json:"action,omitempty"` // what must happen beyond the banks' actions, for people
 }
 
 // Phase is the state of the whole month.
@@ -71,9 +71,13 @@ const (
 func (f *Fold) View(now int64) View {
 	t := f.terms
 	v := View{Month: t.Month, Edition: t.Edition, Deadline: t.Deadline, Attempt: 1, Session: t.Session}
-	for f.Attempt(v.Session).Closed() {
-		v.Closed = append(v.Closed, f.Attempt(v.Session))
-		if v.Attempt == t.lastAttempt() || f.hasScores(v.Session) {
+	for {
+		attempt := f.Attempt(v.Session)
+		if attempt.Closed() {
+			v.Closed = append(v.Closed, attempt)
+		}
+		replaced := attempt.Closed() && !f.hasScores(v.Session) || f.overtaken(v.Attempt)
+		if !replaced || v.Attempt == t.lastAttempt() {
 			break
 		}
 		v.Attempt++
@@ -82,11 +86,24 @@ func (f *Fold) View(now int64) View {
 	v.Banks = make([]Bank, len(t.Members))
 	for i, name := range t.Members {
 		last := f.Last(name)
-		v.Banks[i] = Bank{Name: name, Standing: f.standing(name, v.Session, now), Edition: last.Edition, Time: last.Time}
+		standing := f.standing(name, v.Session, now)
+		v.Banks[i] = Bank{Name: name, Standing: standing, Edition: last.Edition, Time: last.Time}
 	}
 	v.Phase = f.phase(v, now)
-	f.advise(&v)
+	f.advise(&v, now)
 	return v
+}
+
+// overtaken reports whether more banks than may lie have begun a later attempt. The abort of the
+// earlier one may be that of a bank which is no member any more.
+func (f *Fold) overtaken(attempt int) bool {
+	later := 0
+	for _, bank := range f.terms.Members {
+		if f.latest[bank] > attempt {
+			later++
+		}
+	}
+	return later > f.terms.Threshold
 }
 
 // hasScores reports whether a bank claims to have sent scores in a session.
@@ -141,11 +158,12 @@ func (f *Fold) compare(edition uint32) Standing {
 }
 
 func (f *Fold) phase(v View, now int64) Phase {
-	done := len(v.Names(Done))
+	done, spent := len(v.Names(Done)), len(v.Names(Spent))
+	ended := f.Attempt(v.Session).Closed() || spent > f.terms.Threshold || spent > 0 && f.hasScores(v.Session)
 	switch {
 	case done > f.terms.Threshold:
 		return PhaseDone
-	case done == 0 && (v.Names(Spent) != nil || f.Attempt(v.Session).Closed()):
+	case done == 0 && ended:
 		return PhaseSpent
 	case len(v.Names(Running)) == len(v.Banks), f.hasScores(v.Session):
 		return PhaseRunning
@@ -163,6 +181,11 @@ func (v View) Names(standings ...Standing) (names []string) {
 		}
 	}
 	return names
+}
+
+// HasLaterEdition reports whether a bank claims a later edition than the reader's.
+func (v View) HasLaterEdition() bool {
+	return slices.ContainsFunc(v.Banks, func(b Bank) bool { return b.Edition > v.Edition })
 }
 
 // OthersReady reports whether all banks but one are ready for the current attempt, or may be.

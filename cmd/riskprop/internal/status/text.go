@@ -50,7 +50,7 @@ func monthText(v month.View, allAttempts bool) string {
 			if attempt.Failed() {
 				verb = "aborted"
 			}
-			fmt.Fprintf(&b, "%s %s attempt %d (%s): %q\n", attempt.EndedBy, verb, i+1, attempt.Session, attempt.Reason)
+			fmt.Fprintf(&b, "%s %s %s: %q\n", attempt.EndedBy, verb, attempt.Session, attempt.Reason)
 		}
 	}
 	table := human.Table{Left: []int{0, 1, 2, 3}}
@@ -78,6 +78,8 @@ func headline(v month.View) string {
 		return "has ended without a result"
 	case v.Phase == month.PhaseExpired:
 		return "has passed its deadline without a result"
+	case v.Phase == month.PhaseWaiting && awaited == nil && v.Action != "":
+		return "is paused"
 	case v.Phase == month.PhaseWaiting && awaited == nil:
 		return "is about to begin"
 	case v.Phase == month.PhaseWaiting:
