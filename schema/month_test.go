@@ -9,7 +9,9 @@ import (
 )
 
 func sampleMonthHead() Head {
-	event := MonthEvent{Month: "2026-11", State: MonthReady, Session: "r", Edition: 2, Terms: [32]byte{7}, Time: 1 << 30}
+	event := MonthEvent{
+		Month: "2026-11", State: MonthReady, Session: "r", Edition: 2, Terms: [32]byte{7}, Time: 1 << 30,
+	}
 	return Head{Protocol: Protocol6, Kind: Noted, Software: "v", Month: &event}
 }
 

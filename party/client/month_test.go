@@ -29,12 +29,14 @@ func TestMonthReaderVerifies(t *testing.T) {
 		{"bob", 2, []string{"alice", "charlie"}},
 	} {
 		for _, subject := range s.Log.Order {
-			if err := log.Append(t.Context(), strings.Replace(subject, "bob", c.sender, 1), s.Log.Records[subject]); err != nil {
+			moved := strings.Replace(subject, "bob", c.sender, 1)
+			if err := log.Append(t.Context(), moved, s.Log.Records[subject]); err != nil {
 				t.Fatal(err)
 			}
 		}
 		err := reader.Await(t.Context(), log)
-		if view := reader.View(0); err != nil || view.Attempt != c.attempt || !slices.Equal(view.Names(month.Silent), c.silent) {
+		if view := reader.View(0); err != nil || view.Attempt != c.attempt ||
+			!slices.Equal(view.Names(month.Silent), c.silent) {
 			t.Errorf("bob's records from %s: %+v, %v", c.sender, view, err)
 		}
 	}
@@ -49,7 +51,8 @@ func TestMonthReaderComparesManifests(t *testing.T) {
 	s.Play(map[string]int{"alice": 0, "bob": 1, "charlie": 0})
 	reader := client.NewMonthReader(terms)
 	err := reader.Read(t.Context(), s.Store().Open(nil))
-	if view := reader.View(0); err != nil || view.MayBegin() || !slices.Equal(view.Names(month.Differs), []string{"bob"}) {
+	if view := reader.View(0); err != nil || view.MayBegin() ||
+		!slices.Equal(view.Names(month.Differs), []string{"bob"}) {
 		t.Errorf("%+v, %v", view, err)
 	}
 }

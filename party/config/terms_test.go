@@ -64,7 +64,8 @@ func TestInvitationUpgrade(t *testing.T) {
 	v := amended(t, editions...)
 	for month, version := range map[string]int{"2029-12": 1, "2030-02": 1, "2030-03": 2, "2031-01": 2} {
 		got := termsOf(t, v, month)
-		if got.Version != version || got.MaxRuns != version-1 || got.Edition != 3 || got.Session.propagate.MaxRuns != 0 {
+		if got.Version != version || got.MaxRuns != version-1 || got.Edition != 3 ||
+			got.Session.propagate.MaxRuns != 0 {
 			t.Errorf("%s: %+v", month, got)
 		}
 	}
@@ -88,7 +89,9 @@ func TestInvitationUpgrade(t *testing.T) {
 
 func TestSessionNameLeavesRoomForAttempts(t *testing.T) {
 	longest := strings.Repeat("x", 49) + "MONTH"
-	for name, valid := range map[string]bool{longest: true, longest + "x": false, "MONTH-try2": false, "MONTH-try": true} {
+	for name, valid := range map[string]bool{
+		longest: true, longest + "x": false, "MONTH-try2": false, "MONTH-try": true,
+	} {
 		first := founding(t)
 		first.Version = 1
 		first.Session = fileWith(t, strings.Replace(invitedTemplate, "run-MONTH", name, 1))

@@ -108,7 +108,8 @@ func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 			err = withCause(ctx, err)
 			return w.outcome(state, err), err
 		}
-		m.Hooks.Notify(Info, "The configuration or the invitation has changed, and %s goes on with the new one.", w.month)
+		m.Hooks.Notify(Info, "The configuration or the invitation has changed, and %s goes on with the new one.",
+			w.month)
 		current.Config = w.reloaded.Config
 		current.Session = w.reloaded.Session
 		current.loaded = w.reloaded.loaded

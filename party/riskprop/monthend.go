@@ -2,6 +2,7 @@ package riskprop
 
 import (
 	"cmp"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -65,11 +66,27 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 		return fmt.Errorf("%w. Restore %s and the configuration as they were when %s began, or %s",
 			w.ending, w.dir, last.Session, repeat)
 	case last.Kind == step.Hold:
-		cause := cmp.Or(w.unreadable, errors.New("the export, the labels, the settings or the terms have changed"))
 		return fmt.Errorf("%w: %s has begun, and no other attempt can replace it, so no score is sent: "+
-			"undo the change, or %s", cause, last.Session, repeat)
+			"undo the change, or %s", w.whyHeld(s), last.Session, repeat)
 	}
-	return fmt.Errorf("%w. No score was sent: the next call of monthly tries again once the cause is gone", w.ending)
+	return fmt.Errorf("%w. No score was sent: once the cause is gone, the next call of monthly begins a new session "+
+		"by itself", w.ending)
+}
+
+// whyHeld names an input that has changed since the attempt began.
+func (w *monthWork) whyHeld(s step.Snapshot) error {
+	switch {
+	case w.unreadable != nil:
+		return w.unreadable
+	case s.Record.Visible && !s.Inputs.Visible:
+		return fmt.Errorf("%s no longer has learn: true with reports: visible", w.configFile)
+	case s.Record.Attempt.Terms != hex.EncodeToString(s.Terms.Digest[:]):
+		return errors.New("the terms of the month have changed")
+	case s.Inputs.Training != s.Record.Training:
+		return errors.New("the labels, the experience files, the settings or an earlier month have changed")
+	}
+	return fmt.Errorf("the mapping has changed, or the name, size or modification time of a file in %s",
+		w.exportDir(w.month))
 }
 
 func (w *monthWork) explainLate(s step.Snapshot) error {
@@ -78,7 +95,8 @@ func (w *monthWork) explainLate(s step.Snapshot) error {
 	case aborted != nil && aborted.Code == schema.AbortDeadline:
 		return fmt.Errorf("%w: %s", w.ending, w.askForRepeat())
 	case s.Fold == nil:
-		return fmt.Errorf("%w: %s has no export, and %s ended at %s", ErrLate, w.exportDir(w.month), w.session, deadline)
+		return fmt.Errorf("%w: %s has no export, and %s ended at %s",
+			ErrLate, w.exportDir(w.month), w.session, deadline)
 	case w.DryRun:
 		return fmt.Errorf("the deadline of %s has passed at %s: %s", w.session, deadline, w.askForRepeat())
 	}
@@ -129,11 +147,11 @@ func (w *monthWork) accept() (state string, err error) {
 	digest, err := w.exportDigest(w.month)
 	if err != nil || digest != w.record.Export || w.record.Alarms == nil || w.DryRun {
 		return "", fmt.Errorf("there is no alarm to accept for the present export of %s: "+
-			"first run riskprop monthly without --accept and --dry-run", w.month)
+			"first run riskprop monthly without --accept and --dry-run, or name another month with --month", w.month)
 	}
 	if w.AlarmCode != "" && !strings.EqualFold(w.AlarmCode, w.record.AlarmCode()) {
 		return "", fmt.Errorf("the present alarms of %s do not have the code %.20q, and nothing is accepted: "+
-			"read them with riskprop monthly --month %[1]s", w.month, w.AlarmCode)
+			"read them with riskprop monthly --month %[1]s, or name the month of that code", w.month, w.AlarmCode)
 	}
 	w.record.Accepted = cmp.Or(w.record.Accepted, time.Now().UTC().Format(time.RFC3339))
 	if err := writeMonthRecord(w.dir, w.record); err != nil {

@@ -46,7 +46,8 @@ func readMonthRecord(dir string) (r step.Record, err error) {
 		return r, err
 	}
 	err = json.Unmarshal(data, &r)
-	if err != nil || r.Version != 1 || !r.Exists() || r.Session != "" && schema.ValidateSession(r.Session) != nil {
+	invalid := func(session string) bool { return session != "" && schema.ValidateSession(session) != nil }
+	if err != nil || r.Version != 1 || !r.Exists() || invalid(r.Session) || invalid(r.Failed) {
 		return step.Record{}, fmt.Errorf("%s is damaged, or from a later release: restore it from a backup", path)
 	}
 	return r, nil
@@ -83,7 +84,8 @@ func (m *Month) pointToLabels(dir string, record *step.Record) error {
 	}
 	old := filepath.Join(dir, config.LabelsFile)
 	if info, err := os.Lstat(old); err == nil && info.Mode().IsRegular() {
-		m.Hooks.Notify(Warning, "%s is not read, and can be removed: the labels are in %s", old, m.Config.Monthly.Labels)
+		m.Hooks.Notify(Warning, "%s is not read, and can be removed: the labels are in %s",
+			old, m.Config.Monthly.Labels)
 	}
 	record.LabelsFile = m.labelsFrom(dir)
 	return writeMonthRecord(dir, *record)
@@ -141,7 +143,8 @@ func (m *Month) replace(month, with string) error {
 }
 
 // completeReplace disposes of the folder that replace has moved away, also after a kill. It comes
-// back if no other has taken its place, is kept if a session has used it, and is deleted otherwise.
+// back if no other has taken its place, is kept for the audit of a run or of a failed attempt, and
+// is deleted otherwise.
 func (m *Month) completeReplace(month string) error {
 	dir := m.dataDir(month)
 	old, discarded := m.beside(month, replacedFolder), m.beside(month, discardedFolder)
@@ -152,12 +155,13 @@ func (m *Month) completeReplace(month string) error {
 	if err != nil {
 		return err
 	}
-	target := discarded
-	if !exists(dir) {
+	target, session := discarded, cmp.Or(record.Session, record.Failed)
+	switch kept := dir + "." + session; {
+	case !exists(dir):
 		target = dir
-	} else if record.Session != "" {
-		target = dir + "." + record.Session
-		m.Hooks.Notify(Info, "The data of %s move to %s.", record.Session, target)
+	case record.Finished(), session != "" && !exists(kept): // a session has begun with the first to be kept
+		target = kept
+		m.Hooks.Notify(Info, "The data of %s move to %s.", session, target)
 	}
 	if err := os.Rename(old, target); err != nil {
 		return err
@@ -165,12 +169,15 @@ func (m *Month) completeReplace(month string) error {
 	return os.RemoveAll(discarded)
 }
 
-// keptSessions returns the sessions whose data completeReplace has kept.
+// keptSessions returns the runs whose data completeReplace has kept.
 func (w *monthWork) keptSessions() (sessions []string) {
 	entries, _ := os.ReadDir(filepath.Dir(w.dir)) // a new month has no folder
 	for _, entry := range entries {
 		session, found := strings.CutPrefix(entry.Name(), w.Config.Name+".")
-		if found && strings.Contains(session, w.month) && schema.ValidateSession(session) == nil {
+		if !found || !strings.Contains(session, w.month) {
+			continue
+		}
+		if record, err := readMonthRecord(w.dir + "." + session); err == nil && record.Session == session {
 			sessions = append(sessions, session)
 		}
 	}

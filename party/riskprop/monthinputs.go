@@ -79,6 +79,9 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		w.record.Session = w.Session.ID // the command party has begun the only attempt
 	}
 	s.Record = w.record
+	if w.record.Codes == "" { // release 0.3.0 has not recorded the setting
+		s.Record.Visible = w.showsReports
+	}
 	s.Results = exists(filepath.Join(w.Config.Scores, w.record.Session, config.ScoresFile))
 	if w.DryRun {
 		s.Mode = step.DryRun
@@ -99,6 +102,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		return s, unloaded
 	}
 	s.Inputs, err = w.readInputs()
+	s.Inputs.Visible = s.Inputs.Visible && unloaded == nil // a misspelled "hidden" discloses nothing
 	w.unreadable = cmp.Or(unloaded, err)
 	s.Broken = w.unreadable != nil || w.failure != nil
 	var inherited int
@@ -127,6 +131,9 @@ func (w *monthWork) readInputs() (in step.Inputs, err error) {
 		// An error shows when the month is needed.
 		digest, _ := w.exportDigest(month)
 		record, _ := w.readRecord(month)
+		if digest == "" || record.Session != "" { // its data serve as they are
+			digest = record.Export
+		}
 		text = fmt.Appendln(text, digest+record.Accepted)
 	}
 	if settings.Learn {

@@ -3,6 +3,7 @@ package riskprop
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -158,8 +159,10 @@ func (w *monthWork) tellWait(view month.View) {
 		return
 	}
 	w.told = told
-	if names == nil {
+	if names == nil && slices.ContainsFunc(view.Banks, func(b month.Bank) bool { return b.Awaited }) {
 		names = []string{w.Config.Name}
+	} else if names == nil {
+		names = []string{"the banks"}
 	}
 	w.Hooks.Notify(Info, "Waiting for %s to get ready for %s.", human.List(names), view.Session)
 	for _, action := range actions {
@@ -180,15 +183,19 @@ func (w *monthWork) stopped(ctx context.Context) error {
 	return &Paused{w.Config.Name, "the wait for " + w.session, context.Cause(ctx)}
 }
 
-// keepLogInformed performs the steps that only announce the bank's state, and returns the next other.
+// keepLogInformed performs the steps that only announce the bank's state, and returns the next
+// other. It does not read the log, and so writes one event at most.
 func (w *monthWork) keepLogInformed(ctx context.Context) (step.Step, error) {
-	for {
+	for announced := false; ; {
 		s, err := w.snapshot()
 		if err != nil {
 			return step.Step{}, err
 		}
 		next := step.Next(s)
-		if next.Kind != step.Announce && (next.Kind != step.Save || next.Record.Session != s.Record.Session) {
+		switch {
+		case next.Kind == step.Announce && !announced:
+			announced = true
+		case next.Kind != step.Save || next.Record.Session != s.Record.Session:
 			return next, nil
 		}
 		if err := w.perform(ctx, next); err != nil {

@@ -39,6 +39,9 @@ func (m *Month) OpenBefore() (open []string) {
 		switch state := record.Announced.State; {
 		case !slices.Contains(terms.Members, m.Config.Name):
 		case begun && (record.Finished() && state != schema.MonthSent || state == schema.MonthSpent):
+		case !terms.Retries && record.Failed == terms.Session:
+		case !begun && record.Finished() && !slices.Contains(m.Config.Invitation.Repeated(), name):
+			// A template with another name reaches back to the month.
 		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sent, terms.Owns):
 			// The bank has removed the data of a month that has run.
 		case terms.Deadline == 0 && started, time.Now().Before(end):

@@ -3,6 +3,7 @@ package riskprop
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -32,8 +33,13 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 		return nil
 	}
 	w.loads++
-	if err := r.load(ctx); err != nil || w.loads > 1 {
+	if err := r.load(ctx); err != nil {
 		return err
+	}
+	reported := func(a ledger.Account) bool { return a.Sent() == 1 } // a model's scores are lower
+	w.showsReports = hasModelScores(dir) && slices.ContainsFunc(r.ledger.Accounts, reported)
+	if w.loads > 1 {
+		return nil
 	}
 	stop, err := r.useWorkers(ctx)
 	w.cleanups = append(w.cleanups, stop)

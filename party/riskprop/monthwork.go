@@ -35,10 +35,11 @@ type monthWork struct {
 	unprepared map[string]error  // by earlier month
 	staged     map[string]string // in a dry run: the temporary folders, by month
 
-	party   *run // nil until the identity is needed
-	reader  *client.MonthReader
-	session string // of the last step that named one
-	loads   int    // how often the party has read the data
+	party        *run // nil until the identity is needed
+	reader       *client.MonthReader
+	session      string // of the last step that named one
+	loads        int    // how often the party has read the data
+	showsReports bool   // in the data that the party has read last
 
 	told     string // the last message about waiting
 	warned   map[string]bool
@@ -146,7 +147,7 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 
 // warnIfFrozen says that a changed export comes too late for a session.
 func (w *monthWork) warnIfFrozen(s step.Snapshot, next step.Step) {
-	frozen := next.Kind == step.TakePart || next.Kind == step.Done
+	frozen := next.Kind == step.TakePart && !s.Terms.Retries || next.Kind == step.Done
 	if frozen && s.Inputs.Export != "" && s.Inputs.Export != s.Record.Export {
 		w.warnOnce("the export or its mapping was written anew since %s began, and is not read again: "+
 			"if it was wrong, %s", next.Session, w.askForRepeat())
@@ -154,7 +155,11 @@ func (w *monthWork) warnIfFrozen(s step.Snapshot, next step.Step) {
 }
 
 func (w *monthWork) askForRepeat() string {
-	return "ask the operator for riskprop invite --repeat " + w.month
+	ask := "ask the operator for riskprop invite --repeat " + w.month
+	if w.reader != nil && w.view().HasLaterEdition() {
+		return "join the latest invitation, since a bank claims a later edition, or else " + ask
+	}
+	return ask
 }
 
 func (w *monthWork) warnOnce(format string, args ...any) {

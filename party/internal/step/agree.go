@@ -10,12 +10,11 @@ import (
 const hour = 60 * 60
 
 // After a failure with unchanged exports and terms, the pause doubles from failurePause. Beyond
-// freeAttempts, any attempt is followed by a pause that doubles from attemptPause. So neither a
-// lasting fault nor a member that keeps aborting fills the log with key generations.
+// [month.FreeAttempts], any attempt is followed by a pause that doubles from attemptPause. So
+// neither a lasting fault nor a member that keeps aborting fills the log with key generations.
 const (
 	failurePause = 12 * hour
 	attemptPause = hour / 4
-	freeAttempts = 8
 	maxPause     = 96 * hour
 )
 
@@ -26,6 +25,7 @@ func (s Snapshot) agree() Step {
 	left := s.Ended == session || s.Unusable == session
 	seat := s.Fold.Seat(session, s.Self)
 	closed := s.Fold.Attempt(session).Closed()
+	active := s.is(view, month.Ready, month.Starting, month.Paused, month.Running, month.Sent, month.Done)
 	switch {
 	case s.Stopping:
 		return s.stop()
@@ -35,7 +35,7 @@ func (s Snapshot) agree() Step {
 		return Step{Kind: Late}
 	case s.spent(view):
 		return s.conclude(schema.MonthStopped, Step{Kind: Spent, Session: session})
-	case s.Mode == DryRun && s.is(view, month.Ready, month.Starting, month.Paused, month.Running, month.Sent, month.Done):
+	case s.Mode == DryRun && active:
 		return Step{Kind: Checked, Session: session} // another call speaks for the bank
 	case s.Mode == DryRun:
 		return s.announce(schema.MonthChecked, session, Step{Kind: Checked, Session: session})
@@ -44,7 +44,7 @@ func (s Snapshot) agree() Step {
 	switch {
 	case s.awaitsRemedy(view) && s.Ended == s.Record.Attempt.Session:
 		return s.announce(schema.MonthPaused, session, Step{Kind: Fail, Session: s.Ended})
-	case s.awaitsRemedy(view), s.pauses(attemptPause, s.begun(view)-freeAttempts):
+	case s.awaitsRemedy(view), s.pauses(attemptPause, s.begun(view)-month.FreeAttempts):
 		return s.announce(schema.MonthPaused, session, wait)
 	case !s.Terms.Retries && !s.Fold.Noted(s.Self) && s.Announced.State == "":
 		return Step{Kind: Note}
@@ -64,13 +64,14 @@ func (s Snapshot) is(view month.View, standings ...month.Standing) bool {
 // spent reports whether no attempt is left. The bank's own claim does not count: its files know
 // better, and its next event replaces the claim.
 func (s Snapshot) spent(view month.View) bool {
-	claimed := func(standings ...month.Standing) bool {
-		return slices.ContainsFunc(view.Names(standings...), func(name string) bool { return name != s.Self })
+	claims := func(standings ...month.Standing) int {
+		return len(slices.DeleteFunc(view.Names(standings...), func(name string) bool { return name == s.Self }))
 	}
 	if !s.Fold.Attempt(view.Session).Closed() {
-		return claimed(month.Spent) || view.Phase == month.PhaseDone && s.Fold.Seat(view.Session, s.Self).Heads == 0
+		missed := view.Phase == month.PhaseDone && s.Fold.Seat(view.Session, s.Self).Heads == 0
+		return missed || claims(month.Spent) > s.Terms.Threshold
 	}
-	return claimed(month.Sent, month.Done, month.Spent) || !s.Terms.Owns(s.Terms.SessionOf(view.Attempt+1))
+	return claims(month.Sent, month.Done, month.Spent) > 0 || !s.Terms.Owns(s.Terms.SessionOf(view.Attempt+1))
 }
 
 // awaitsRemedy reports whether the bank's last attempt has failed, and nothing suggests that the

@@ -8,22 +8,19 @@ import (
 	"riskprop/schema"
 )
 
-const (
-	renewal = month.Lease * 2 / 3 // age at which a waiting bank repeats its event
-
-	// maxEvents within a lease silence a waiting bank, whatever other members provoke.
-	maxEvents = 32
-)
+const renewal = month.Lease * 2 / 3 // age at which a waiting bank repeats its event
 
 // announce returns the step that puts the bank's state on the log, or then if it is there.
 func (s Snapshot) announce(state schema.MonthState, session string, then Step) Step {
 	event := schema.MonthEvent{
-		Month: s.Terms.Month, State: state, Session: session, Edition: s.Terms.Edition, Terms: s.Terms.Digest, Time: s.Now,
+		Month: s.Terms.Month, State: state, Session: session,
+		Edition: s.Terms.Edition, Terms: s.Terms.Digest, Time: s.Now,
 	}
 	if s.due(event) {
 		return Step{Kind: Announce, Event: event}
 	}
-	if announced := (Announcement{state, session}); s.Record.Announced != announced && s.Mode == Run && s.Record.Exists() {
+	announced := Announcement{state, session}
+	if s.Record.Announced != announced && s.Mode == Run && s.Record.Exists() {
 		record := s.Record
 		record.Announced = announced
 		return Step{Kind: Save, Record: record}
@@ -47,7 +44,7 @@ func (s Snapshot) due(event schema.MonthEvent) bool {
 	case says(s.Announced) && waits(last.State):
 		return false // a twin has spoken since, and the two would take turns for ever
 	}
-	return len(s.recent()) < maxEvents
+	return !s.Fold.Throttled(s.Self, s.Now)
 }
 
 func lapses(state schema.MonthState) bool {
@@ -59,16 +56,6 @@ func waits(state schema.MonthState) bool { return lapses(state) || state == sche
 // fresh reports whether an event needs no renewal. The clock may have been set back.
 func (s Snapshot) fresh(event schema.MonthEvent) bool {
 	return max(s.Now-event.Time, event.Time-s.Now) < renewal
-}
-
-// recent returns the states of the bank's events within the last lease.
-func (s Snapshot) recent() (states []schema.MonthState) {
-	for _, event := range s.Fold.Events(s.Self) {
-		if max(s.Now-event.Time, event.Time-s.Now) < month.Lease {
-			states = append(states, event.State)
-		}
-	}
-	return states
 }
 
 // conclude ends the call with a step. A bank that has told the others of an earlier state first
@@ -90,7 +77,7 @@ func (s Snapshot) conclude(state schema.MonthState, end Step) Step {
 // stop takes back the bank's readiness, but only once in a lease: a supervisor may restart the
 // call again and again.
 func (s Snapshot) stop() Step {
-	if slices.Contains(s.recent(), schema.MonthStopped) {
+	if slices.Contains(s.Fold.Recent(s.Self, s.Now), schema.MonthStopped) {
 		return Step{Kind: Stop}
 	}
 	return s.conclude(schema.MonthStopped, Step{Kind: Stop})

@@ -270,6 +270,7 @@ func (c *call) takePart(next step.Step) bool {
 }
 
 func (c *call) recordRun(id string) {
+	c.own.released[c.disk.data.export] = true
 	if !slices.Contains(c.disk.sent, id) {
 		c.disk.sent = append(c.disk.sent, id)
 	}

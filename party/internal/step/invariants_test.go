@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"riskprop/party/month"
+	"riskprop/schema"
 )
 
 // checkBegin: an attempt begins only if a real call of every honest member has waited for it.
@@ -19,7 +20,7 @@ func (c *call) checkBegin(id string, d deal) {
 // outdated reports whether a bank must not send the scores of the data and terms of its seat.
 func (w *world) outdated(b *bank, p *period, s *seat) bool {
 	want := w.inputs(b, p)
-	if want.export.missing { // an export may be removed once a session has begun on it
+	if want.export.missing && b.months[p].released[s.data.export] { // it may be removed after a run
 		want.export = s.data.export
 	}
 	if s.deal != w.deal(p, b.edition) {
@@ -54,6 +55,10 @@ func (c *call) checkScores(id string) {
 // checkStatus: once all calls wait, the operator is told the truth about every honest bank.
 func (w *world) checkStatus(p *period) {
 	view, fold := w.status(p)
+	undone := func(b *bank) bool { return !b.liar && fold.Last(b.name).State != schema.MonthDone }
+	if w.finished(p) && !slices.ContainsFunc(w.members(w.latest(p)), undone) && view.Phase != month.PhaseDone {
+		violate("finality", "all honest banks have announced the results of %s, which is %+v", p.name, view)
+	}
 	for i, b := range w.members(w.latest(p)) {
 		shown, own := view.Banks[i], b.months[p]
 		if b.liar {
@@ -64,8 +69,7 @@ func (w *world) checkStatus(p *period) {
 		}
 		calls := slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.own != own })
 		doesItsPart := len(calls) == 1 && b.edition == len(w.editions) && !own.disks[1].record.Exists()
-		throttled := len(fold.Events(b.name)) >= 32 || shown.Standing == month.Paused
-		if doesItsPart && shown.Awaited && !throttled {
+		if doesItsPart && shown.Awaited {
 			violate("blame", "%s waits for %s with the latest invitation, and is shown as %+v", b.name, p.name, shown)
 		}
 	}

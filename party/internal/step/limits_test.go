@@ -1,9 +1,12 @@
 package step_test
 
 import (
+	"slices"
 	"testing"
 
+	"riskprop/party/month"
 	"riskprop/party/partytest/long"
+	"riskprop/schema"
 )
 
 // quietWorld has one open month with all exports, and several attempts. Its first bank may lie.
@@ -52,5 +55,30 @@ func TestLastingFaultsDoNotFillTheLog(t *testing.T) {
 				t.Errorf("%d attempts, and %d events of a bank", len(view.Closed), events)
 			}
 		})
+	}
+}
+
+// A liar can neither end the calls of honest banks, nor have them named, without beginning a session.
+func TestProvokedBanksAreNotAwaited(t *testing.T) {
+	w, p := quietWorld()
+	w.banks[0].months[p].export.missing = true
+	terms := w.terms(p, 1)
+	say := func(state schema.MonthState, id string) {
+		event := schema.MonthEvent{Month: p.name, State: state, Session: id, Edition: 1, Terms: terms.Digest}
+		event.Time = w.now
+		p.log = append(p.log, entry{Record: month.Record{From: "a", Event: &event}})
+		w.settle()
+		view, _ := w.status(p)
+		awaited := slices.ContainsFunc(view.Banks[1:], func(b month.Bank) bool { return b.Awaited })
+		if awaited || len(w.calls) != len(w.banks)-1 {
+			t.Fatalf("%d calls after %s: %+v", len(w.calls), state, view)
+		}
+	}
+	w.timer()
+	for attempt := 1; attempt < 50; attempt++ {
+		id := terms.SessionOf(attempt)
+		say(schema.MonthSpent, id)
+		say(schema.MonthReady, id)
+		p.abort(id, "a", 0, "")
 	}
 }

@@ -45,10 +45,19 @@ func (s Snapshot) committed(bound string) bool {
 	return slices.Contains(s.Sent, bound) || s.Record.Finished() || s.Record.Attempt.Session != bound
 }
 
+// reusable reports whether the data can stand in for an export that was removed: a run has used
+// them, and the bank codes are the same, as far as the record knows them. An export that is removed
+// before any run may have been wrong.
+func (s Snapshot) reusable() bool {
+	r := s.Record
+	used := r.Scored == r.Export || r.Session != "" && s.committed(r.Session)
+	return used && (r.Codes == "" || r.Codes == s.Inputs.Codes)
+}
+
 // inputs returns the inputs, with the export of the data if they can stand in for a missing one.
 func (s Snapshot) inputs() Inputs {
 	in := s.Inputs
-	if in.Export == "" && s.Record.reusable(in) {
+	if in.Export == "" && s.reusable() {
 		in.Export = s.Record.Export
 	}
 	return in
@@ -56,7 +65,8 @@ func (s Snapshot) inputs() Inputs {
 
 // stale reports whether the data do not follow from the inputs.
 func (s Snapshot) stale() bool {
-	return s.Broken || s.inputs().Export != s.Record.Export || s.Inputs.Training != s.Record.Training
+	r := s.Record
+	return s.Broken || s.inputs() != Inputs{r.Export, r.Codes, r.Training, r.Visible}
 }
 
 // history keeps the data of an earlier month up to date, unless a session has used them.
@@ -113,8 +123,11 @@ func (s Snapshot) outdatedInputs() bool {
 	if s.Terms.Retries {
 		return s.stale()
 	}
-	return s.Record.Visible && !s.Inputs.Visible
+	return s.disclosesReports()
 }
+
+// disclosesReports reports whether the data show reported accounts, although the settings do not.
+func (s Snapshot) disclosesReports() bool { return s.Record.Visible && !s.Inputs.Visible }
 
 // attempt goes on with a session in which the bank has sent no score, or leaves it.
 func (s Snapshot) attempt(session string) Step {
@@ -122,8 +135,10 @@ func (s Snapshot) attempt(session string) Step {
 		return Step{Kind: Connect}
 	}
 	otherTerms := s.Record.Attempt.Terms != s.termsDigest() || s.Fold.Seat(session, s.Self).Differs
-	outdated := otherTerms || s.outdatedInputs() || s.Unusable == session
 	view := s.Fold.View(s.Now)
+	// If the bank has lost its record of the run, only the session can tell whether its scores are out.
+	mayBeOut := s.is(view, month.Sent) && !s.Sending
+	outdated := otherTerms || s.outdatedInputs() && !mayBeOut || s.Unusable == session
 	scoresSent := view.Session == session && len(view.Names(month.Sent, month.Done)) > s.Terms.Threshold
 	switch {
 	case !outdated && s.Ended != session:
@@ -131,6 +146,9 @@ func (s Snapshot) attempt(session string) Step {
 	case s.Fold.Attempt(session).Closed() && !(otherTerms && s.owesAbort(session)):
 		released := s.Record
 		released.Session = ""
+		if s.Fold.Attempt(session).Failed() || !s.Terms.Retries {
+			released.Failed = session
+		}
 		return Step{Kind: Save, Record: released}
 	case s.Ended != session && (scoresSent || !s.Terms.Retries && !otherTerms):
 		return s.conclude(schema.MonthFailed, Step{Kind: Hold, Session: session})
@@ -164,7 +182,8 @@ func (s Snapshot) finish(session string) Step {
 		return s.conclude(schema.MonthSpent, Step{Kind: Spent, Session: session})
 	case s.Unusable == session:
 		return Step{Kind: Fail, Session: session}
-	case s.Sending && known && (s.outdatedInputs() || s.Record.Attempt.Terms != s.termsDigest()):
+	case s.Sending && s.disclosesReports(),
+		s.Sending && known && (s.outdatedInputs() || s.Record.Attempt.Terms != s.termsDigest()):
 		return Step{Kind: Hold, Session: session}
 	}
 	last := s.Fold.Last(s.Self)

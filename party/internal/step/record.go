@@ -21,7 +21,8 @@ type Inputs struct {
 type Record struct {
 	Version int `json:"version"`
 
-	// The [Inputs] of the data. Training is empty if they were prepared only for later months.
+	// The [Inputs] of the data. Training is empty if they were prepared only for later months, and
+	// Codes also if release 0.3.0 has made them.
 	Export   string `json:"export"`
 	Codes    string `json:"codes,omitempty"`
 	Training string `json:"lessons,omitempty"`
@@ -35,6 +36,9 @@ type Record struct {
 	Session    string `json:"session,omitempty"`     // the session to which the data are bound
 	Labels     string `json:"labels,omitempty"`      // digest of the labels in its report
 	LabelsFile string `json:"labels_file,omitempty"` // see config.LabelsPath
+
+	Failed string `json:"failed,omitempty"` // the last attempt that has failed on these data
+	Scored string `json:"scored,omitempty"` // the Export of an earlier run of the month
 
 	Attempt   Attempt      `json:"attempt,omitzero"`   // the latest that the bank has begun
 	Announced Announcement `json:"announced,omitzero"` // the bank's latest event
@@ -78,7 +82,10 @@ func (r Record) AlarmCode() string {
 func (r Record) Rebuilt(in Inputs, alarms []string) Record {
 	next := Record{
 		Export: in.Export, Codes: in.Codes, Training: in.Training, Visible: in.Visible, Alarms: alarms,
-		Undated: r.Undated, Attempt: r.Attempt, Announced: r.Announced,
+		Undated: r.Undated, Scored: r.Scored, Attempt: r.Attempt, Announced: r.Announced,
+	}
+	if r.Session != "" {
+		next.Scored = r.Export
 	}
 	if r.Session != "" && r.Attempt.Session == "" {
 		next.Attempt = Attempt{Session: r.Session, Export: r.Export}
@@ -87,11 +94,4 @@ func (r Record) Rebuilt(in Inputs, alarms []string) Record {
 		next.Accepted = r.Accepted
 	}
 	return next
-}
-
-// reusable reports whether the data can stand in for an export that was removed: a session has
-// begun on them, and the bank codes are the same, as far as the record knows them.
-func (r Record) reusable(in Inputs) bool {
-	used := r.Session != "" || r.Attempt.Session != "" && r.Attempt.Export == r.Export
-	return used && (r.Codes == "" || r.Codes == in.Codes)
 }

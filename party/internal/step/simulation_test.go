@@ -47,14 +47,14 @@ func TestSimulation(t *testing.T) {
 // These years have found faults that the first few do not.
 func TestSimulationRegressions(t *testing.T) {
 	long.NoRace(t)
-	for _, year := range []int{152, 347, 683, 777, 3187} {
+	for _, year := range []int{152, 347, 683, 777, 1519, 3187} {
 		if v := newWorld(year, "", make(map[string]int)).runYear(); v != nil {
 			t.Errorf("-seed %d: %s: %s", year, v.invariant, v.detail)
 		}
 	}
 }
 
-// A defect is a wrong design that the simulation must find. All but the last are those of release 0.3.0.
+// A defect is a wrong design that the simulation must find. Release 0.3.0 has all but the last.
 type defect string
 
 const (
@@ -137,6 +137,7 @@ func (w *world) openMonth(name string) {
 	w.open = append(w.open, p)
 	for _, b := range w.banks {
 		own := &bankMonth{accepted: make(map[string]bool), waited: make(map[string]bool)}
+		own.released = make(map[export]bool)
 		own.export.missing = w.IntN(12) == 0
 		own.disks = [2]disk{{kept: make(map[string]folder)}, {kept: make(map[string]folder)}}
 		b.months[p] = own

@@ -72,6 +72,7 @@ type bankMonth struct {
 	broken   bool    // its mapping cannot be read
 	disks    [2]disk // the second is a twin's
 	accepted map[string]bool
+	released map[export]bool // the exports for which it has recorded a run
 	scored   []string        // the sessions in which its scores have left
 	waited   map[string]bool // the sessions for which a real call has waited
 	alive    int64           // when a real call last took a step

@@ -30,7 +30,7 @@ type board struct {
 type monthMetrics struct {
 	state           string
 	since, deadline time.Time
-	view            *month.View // nil unless a run follows the log
+	view            *month.View // nil unless a run follows the log, or has found that a repeat is needed
 	session         *metrics    // nil unless the month is at work
 }
 
@@ -42,7 +42,12 @@ func newBoard(party, folder string, warn func(error)) *board {
 func (b *board) setState(m *riskprop.Month, state string, session *metrics) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.months[m.Name()] = monthMetrics{state: state, since: time.Now(), deadline: m.Session.Deadline, session: session}
+	next := monthMetrics{state: state, since: time.Now(), deadline: m.Session.Deadline, session: session}
+	view := b.months[m.Name()].view
+	if state == "failed" && view != nil && (view.Phase == month.PhaseSpent || view.Phase == month.PhaseExpired) {
+		next.view = view
+	}
+	b.months[m.Name()] = next
 	b.write()
 }
 
@@ -63,7 +68,8 @@ func (b *board) registry() *prometheus.Registry {
 	for name, m := range b.months {
 		register(registry, "riskprop_monthly_state_timestamp_seconds", "When monthly last started or ended.",
 			prometheus.Labels{"party": b.party, "month": name, "state": m.state}, m.since)
-		register(registry, "riskprop_monthly_deadline_timestamp_seconds", "The deadline of the month's session; 0: none.",
+		register(registry, "riskprop_monthly_deadline_timestamp_seconds",
+			"The deadline of the month's session; 0: none.",
 			prometheus.Labels{"party": b.party, "month": name}, m.deadline)
 		if m.view != nil {
 			views = append(views, *m.view)

@@ -107,7 +107,8 @@ func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) mon
 		m.Program, err = os.Executable()
 	}
 	if err != nil {
-		return monthResult{&riskprop.MonthOutcome{Party: c.party, Month: name, State: "failed", Reason: err.Error()}, err}
+		failed := riskprop.MonthOutcome{Party: c.party, Month: name, State: "failed", Reason: err.Error()}
+		return monthResult{&failed, err}
 	}
 	m.DryRun = c.DryRun
 	m.Accept = c.Accept

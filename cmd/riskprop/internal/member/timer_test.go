@@ -112,6 +112,9 @@ func TestOpenBefore(t *testing.T) {
 	want("the others are yet to be told", 3)
 	record(finished)
 	want("finished")
+	record(prepared + `, "session": "former-` + name + `", "labels": "l"`)
+	want("finished under another name")
+	record(finished)
 
 	passed(-100)
 	want("before the deadline, as a member", 4)

@@ -36,7 +36,8 @@ func TestChild(t *testing.T) {
 		table := write("export/p.csv", "date,from,fb,to,tb,amount\n"+rows)
 		reply, err := export.Prepare(t.Context(), "", export.Request{
 			Bank: "bob", Month: month, Export: filepath.Dir(table), Mapping: mapping, Previous: previous,
-			Invitation: "../../testdata/releases/v0.3.0/invited/operator/invitation.txt", Out: filepath.Join(dir, month),
+			Invitation: "../../testdata/releases/v0.3.0/invited/operator/invitation.txt",
+			Out:        filepath.Join(dir, month),
 		})
 		clitest.Check(t, err)
 		return reply
