@@ -23,6 +23,9 @@ func (f *Fold) advise(v *View, now int64) {
 		b := &v.Banks[i]
 		seat := f.Seat(v.Session, b.Name)
 		switch {
+		case v.Phase != PhaseWaiting && b.Edition > v.Edition && !f.terms.Owns(f.Last(b.Name).Session):
+			v.Action = fmt.Sprintf("a bank claims edition %d of the invitation, with another run of this month: "+
+				"if the operator has sent it, join it", b.Edition)
 		case v.Phase != PhaseWaiting && f.Last(b.Name).State == "":
 		case v.Phase == PhaseDone && seat.Heads == 0:
 			b.Action = "has not taken part: it must join the latest invitation"
@@ -64,12 +67,11 @@ func (f *Fold) mayPause(v View, b Bank, now int64) bool {
 }
 
 func pauseAction(v View) string {
-	last := v.Closed[len(v.Closed)-1]
-	ended := fmt.Sprintf("after the abort of %s by %s, ", last.Session, last.EndedBy)
 	if len(v.Closed) > FreeAttempts {
-		return ended + "banks pause for up to four days"
+		return "after so many attempts, banks pause for up to four days before the next"
 	}
-	return ended + "banks pause for 12 hours to four days, or until an export or the terms change"
+	return "each bank must check the error of its last attempt, and call riskprop monthly again. " +
+		"The pause ends when an export or the terms change, or after 12 hours to four days"
 }
 
 // provenEdition returns the latest edition that the reader has, or that more banks claim than may
@@ -96,11 +98,11 @@ func mustJoin(edition uint32) string {
 func action(b Bank, edition uint32) string {
 	switch b.Standing {
 	case Silent:
-		return "is not ready: it must provide its export, clear any alarm, and call riskprop monthly"
+		return "is not ready: it must call riskprop monthly, with its export, no open alarm and the latest invitation"
 	case Checked:
 		if b.Edition == 0 { // a note
-			return "has made a dry run, or waits with release 0.3.0: it must call riskprop monthly, " +
-				"with a later release and the latest invitation"
+			return "has made a dry run, or waits with release 0.3.0: it must end any such call, " +
+				"and call riskprop monthly with a later release and the latest invitation"
 		}
 		return "has only made a dry run: it must call riskprop monthly"
 	case Lapsed, Paused:
@@ -115,7 +117,7 @@ func action(b Bank, edition uint32) string {
 	case Differs:
 		return "has other terms: whoever lacks the operator's latest invitation must join, and call riskprop monthly"
 	case Export:
-		return "must provide its export"
+		return "must provide its export, and call riskprop monthly"
 	case Alarm:
 		return "must correct its export, or accept its alarms"
 	case Failed:

@@ -13,7 +13,7 @@ const now = 1 << 30
 
 // parse returns the records of a story such as "a ready, b starting old, c head 0". The words after
 // the state are: old and new for other terms from edition 1 and 3, forked for other terms from the
-// reader's edition, stale for an event that is a lease old, try2, unsigned, and a round.
+// reader's edition, stale for an event that is a lease old, try2, repeat, unsigned, and a round.
 func parse(story string) (records []month.Record) {
 	for line := range strings.SplitSeq(story, ", ") {
 		words := strings.Fields(line)
@@ -31,6 +31,8 @@ func parse(story string) (records []month.Record) {
 				e.Month = "2026-12"
 			case "try2":
 				r.Session += "-try2"
+			case "repeat":
+				r.Session += "-2"
 			case "unsigned":
 				r.Unsigned = true
 			default:
@@ -75,7 +77,7 @@ func TestView(t *testing.T) {
 		{2, "ab ready, c done", "waiting 1: ready ready lapsed*"},
 		{2, scored + "a done", "running 1: done running running"},
 		{2, scored + "ab done old, c abort 2", "done 1: done done running"},
-		{2, scored + "a sent, c abort 2", "spent 1: sent running running"},
+		{2, scored + "a sent, c abort 2", "spent 1: sent aborted aborted"},
 		{2, scored + "a sent, c abort 2, a stopped", "waiting 2: stopped* silent* silent*"},
 		{2, scored + "c abort 2, abc head 0 try2, abc head 1 try2, ab done try2, c sent", "done 2: done done running"},
 		{2, "x abort, ab head try2", "waiting 2: running running silent*"},
@@ -86,7 +88,7 @@ func TestView(t *testing.T) {
 		{2, "c abort, abc paused try2", "waiting 2: paused paused paused"},
 		{1, "ab starting, c note", "waiting 1: starting starting noted*"},
 		{1, "abc note, ab ready, b note, c note old", "waiting 1: ready noted differs*"},
-		{1, "abc head, a abort 1", "spent 1: running running running"},
+		{1, "abc head, a abort 1", "spent 1: aborted aborted aborted"},
 	} {
 		fold := month.New(month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c"},
 			Threshold: 1, Edition: 2, Retries: c.version == 2})
@@ -106,6 +108,20 @@ func TestView(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", c.story, got, c.want)
+		}
+	}
+}
+
+// A reader that has finished a month learns of a repeat that it has not joined.
+func TestActionForAnUnknownRepeat(t *testing.T) {
+	for story, want := range map[string]bool{"a done new": false, "a ready new repeat": true} {
+		fold := month.New(month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c"},
+			Threshold: 1, Edition: 2})
+		for _, r := range parse("abc head 0, abc head 1, abc done, " + story) {
+			fold.Apply(r)
+		}
+		if view := fold.View(now); (view.Action != "") != want {
+			t.Errorf("%s: %+v", story, view)
 		}
 	}
 }

@@ -53,6 +53,7 @@ const (
 	Ahead   Standing = "ahead"   // it has other terms, and claims a later edition than the reader's
 	Differs Standing = "differs" // it has other terms, and the editions do not say who is behind
 	Running Standing = "running" // it has begun the current attempt
+	Aborted Standing = "aborted" // it has begun the current attempt, and the month is spent
 
 	Checked  = Standing(schema.MonthChecked)
 	Ready    = Standing(schema.MonthReady)
@@ -90,6 +91,11 @@ func (f *Fold) View(now int64) View {
 		v.Banks[i] = Bank{Name: name, Standing: standing, Edition: last.Edition, Time: last.Time}
 	}
 	v.Phase = f.phase(v, now)
+	for i, bank := range v.Banks {
+		if v.Phase == PhaseSpent && bank.Standing == Running {
+			v.Banks[i].Standing = Aborted
+		}
+	}
 	f.advise(&v, now)
 	return v
 }

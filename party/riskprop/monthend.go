@@ -69,7 +69,7 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 		return fmt.Errorf("%w: %s has begun, and no other attempt can replace it, so no score is sent: "+
 			"undo the change, or %s", w.whyHeld(s), last.Session, repeat)
 	}
-	return fmt.Errorf("%w. No score was sent: once the cause is gone, the next call of monthly begins a new session "+
+	return fmt.Errorf("%w. No score was sent: once the cause is gone, the next call of monthly begins the new session "+
 		"by itself", w.ending)
 }
 
@@ -100,7 +100,8 @@ func (w *monthWork) explainLate(s step.Snapshot) error {
 	case w.DryRun:
 		return fmt.Errorf("the deadline of %s has passed at %s: %s", w.session, deadline, w.askForRepeat())
 	}
-	if awaited, _ := w.awaited(s.Fold.View(s.Terms.Deadline)); awaited != nil {
+	view := s.Fold.View(s.Terms.Deadline)
+	if awaited, _ := w.awaited(view); awaited != nil && !view.HasLaterEdition() {
 		deadline += ", when the month waited for " + human.List(awaited)
 	}
 	return fmt.Errorf("%w: %s: %s", ErrLate, deadline, w.askForRepeat())
@@ -108,7 +109,7 @@ func (w *monthWork) explainLate(s step.Snapshot) error {
 
 func (w *monthWork) whySpent(s step.Snapshot, session string) error {
 	switch attempt := s.Fold.Attempt(session); {
-	case session == s.Ended || session == s.Unusable:
+	case session == s.Ended, session == s.Unusable && !attempt.Closed():
 		return w.ending
 	case attempt.Closed():
 		return fmt.Errorf("%s has ended %s, with the words %q", attempt.EndedBy, session, attempt.Reason)

@@ -40,12 +40,15 @@ func Combine(v month.View, s session.Status) Month {
 			bank.Action = cmp.Or(bank.Action, fmt.Sprintf(
 				"must finish round %d (%s): if its call has ended, it must call riskprop monthly", s.Round, s.Name))
 		}
-		if s.State == session.Ended && bank.Standing == month.Running {
+		if s.State == session.Ended && (bank.Standing == month.Running || bank.Standing == month.Aborted) {
 			bank.Standing = month.Sent
 		}
 	}
 	if s.State == session.Ended {
-		v.Phase, v.Action = month.PhaseDone, ""
+		if v.Phase != month.PhaseRunning && v.Phase != month.PhaseDone { // the advice assumed no result
+			v.Action = ""
+		}
+		v.Phase = month.PhaseDone
 	}
 	return Month{v, &s}
 }

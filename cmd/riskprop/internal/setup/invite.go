@@ -88,6 +88,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.accept(); err != nil {
 		return err
 	}
+	sayEdition(u, v)
 	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the full digest or this "+
 		"fingerprint another way, such as by telephone:", j.report.Invitation)
 	u.Answer("%s", v.Fingerprint())

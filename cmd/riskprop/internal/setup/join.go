@@ -64,6 +64,7 @@ func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.accept(); err != nil {
 		return err
 	}
+	sayEdition(u, v)
 	u.Say("%s has joined. Every party must have the fingerprint %s.", p.Name, v.Fingerprint())
 	if j.party.Monthly != nil {
 		if err := j.startFiles(ctx); err != nil {
@@ -238,3 +239,10 @@ func (j *joining) startFiles(ctx context.Context) error {
 
 // shared matches the lines of a drafted mapping that the invitation and the month make needless.
 var shared = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
+
+// sayEdition prints the number by which status and monthly name an invitation.
+func sayEdition(u *ui.UI, v *config.Invitation) {
+	if terms, err := v.Terms("last"); err == nil { // the number is the same for every month
+		u.Say("This is edition %d of the invitation.", terms.Edition)
+	}
+}

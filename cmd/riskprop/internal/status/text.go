@@ -19,7 +19,7 @@ func overview(months []monitor.Month) string {
 	var blocks []string
 	for _, m := range months {
 		text := monthText(m.View, false)
-		if m.Phase == month.PhaseDone && !slices.ContainsFunc(m.Banks, hasAction) {
+		if m.Phase == month.PhaseDone && m.Action == "" && !slices.ContainsFunc(m.Banks, hasAction) {
 			text = fmt.Sprintf("%s is done, in the session %s.\n", m.Month, m.Session)
 		}
 		if m.Phase == month.PhaseRunning && m.Progress != nil && outcome(*m.Progress) != nil {
@@ -79,7 +79,7 @@ func headline(v month.View) string {
 	case v.Phase == month.PhaseExpired:
 		return "has passed its deadline without a result"
 	case v.Phase == month.PhaseWaiting && awaited == nil && v.Action != "":
-		return "is paused"
+		return "is waiting for its next attempt"
 	case v.Phase == month.PhaseWaiting && awaited == nil:
 		return "is about to begin"
 	case v.Phase == month.PhaseWaiting:
