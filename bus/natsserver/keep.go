@@ -72,14 +72,23 @@ func (k keeper) keep() error {
 	return nil
 }
 
-// walk visits a folder, which may be a symbolic link, and everything in it.
+// walk visits a folder, which may be a symbolic link, and everything in it but deleted streams.
 func walk(folder string, visit func(path string, entry fs.DirEntry) error) error {
 	return filepath.WalkDir(folder+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
+		if isDeletedStream(filepath.Clean(path)) && (entry == nil || entry.IsDir()) {
+			return fs.SkipDir
+		}
 		if err != nil {
 			return err
 		}
 		return visit(path, entry)
 	})
+}
+
+// isDeletedStream reports whether nats-server has renamed a folder to remove it in the background,
+// which can outlast the shutdown of an embedded server.
+func isDeletedStream(path string) bool {
+	return filepath.Base(filepath.Dir(path)) == "streams" && strings.HasPrefix(filepath.Base(path), ".")
 }
 
 // tryWriting opens a file for reading and writing, or creates one in a folder. It changes nothing.

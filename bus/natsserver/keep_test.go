@@ -200,3 +200,19 @@ func TestRetireAfterRepair(t *testing.T) {
 		t.Errorf("the stream is back: %v", err)
 	}
 }
+
+// The server removes the rest of a deleted stream in the background, so a start must leave it alone.
+func TestStartLeavesADeletedStreamAlone(t *testing.T) {
+	t.Parallel()
+	s := newStopped(t, 1)
+	rest := filepath.Join(s.Config.Servers[0].StoreDir, "jetstream", "UNUSED", "streams", ".OLD")
+	s.must(os.MkdirAll(rest, 0o700))
+	before := time.Unix(1e9, 0)
+	s.must(os.Chtimes(rest, before, before))
+	s.must(s.try())
+	info, err := os.Stat(rest)
+	s.must(err)
+	if !info.ModTime().Equal(before) {
+		t.Error("the start has written into the deleted stream")
+	}
+}
