@@ -15,6 +15,7 @@ type MonthEvent struct {
 	Edition uint32   // number of editions in the bank's invitation
 	Terms   [32]byte // digest of all terms of the month in that invitation
 	Time    int64    // Unix time, by the bank's clock
+	Absent  Members  // of MonthStarting: the members of Terms without which the bank would begin
 }
 
 // MonthState is a bank's state in a [MonthEvent].
@@ -33,6 +34,10 @@ const (
 	MonthSent     MonthState = "sent"     // it sends scores in the attempt, and so in no other
 	MonthDone     MonthState = "done"     // it has its results
 	MonthSpent    MonthState = "spent"    // it has no results, and the terms allow it no further attempt
+	MonthAbsent   MonthState = "absent"   // the others have sent their scores without it
+
+	// MonthAlive is a heartbeat, and leaves the bank's state as it is.
+	MonthAlive MonthState = "alive"
 )
 
 // monthHead is the encoding of a head with a MonthEvent. Release 0.3.0 cannot decode it, and so
@@ -55,10 +60,11 @@ func isMonth(text string) bool {
 
 func (e MonthEvent) validate(slot Slot) error {
 	states := []MonthState{MonthChecked, MonthReady, MonthStarting, MonthPaused, MonthExport, MonthAlarm,
-		MonthFailed, MonthStopped, MonthSent, MonthDone, MonthSpent}
+		MonthFailed, MonthStopped, MonthSent, MonthDone, MonthSpent, MonthAbsent, MonthAlive}
 	if slot.Proto != Keygen || slot.Round > 0 || !isMonth(e.Month) ||
 		!slices.Contains(states, e.State) || e.Edition < 1 || e.Edition > maxEdition ||
-		e.Time < 1 || e.Time > MaxDeadline {
+		e.Time < 1 || e.Time > MaxDeadline ||
+		!e.Absent.Within(MaxMembers) || e.Absent != 0 && e.State != MonthStarting {
 		return errors.New("an invalid event of a month")
 	}
 	return ValidateSession(e.Session)

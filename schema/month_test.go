@@ -19,7 +19,7 @@ func sampleMonthHead() Head {
 func TestMonthEventEncoding(t *testing.T) {
 	zeros := strings.Repeat("\x00", 31)
 	want := "\x94\xc4\x20\x00" + zeros + "\x03\xa1v" +
-		"\x96\xa72026-11\xa5ready\xa1r\x02\xc4\x20\x07" + zeros + "\xce\x40\x00\x00\x00"
+		"\x97\xa72026-11\xa5ready\xa1r\x02\xc4\x20\x07" + zeros + "\xce\x40\x00\x00\x00\x00"
 	if got := encodeHead(sampleMonthHead()); string(got) != want {
 		t.Fatalf("%q", got)
 	}
@@ -38,6 +38,8 @@ func TestInvalidMonthEvents(t *testing.T) {
 		"edition":      func(h *monthHead, _ *Slot) { h.Event.Edition = maxEdition + 1 },
 		"early":        func(h *monthHead, _ *Slot) { h.Event.Time = -1 },
 		"late":         func(h *monthHead, _ *Slot) { h.Event.Time = math.MaxInt64 },
+		"absent":       func(h *monthHead, _ *Slot) { h.Event.Absent = 1 },
+		"member 32":    func(h *monthHead, _ *Slot) { h.Event.State, h.Event.Absent = MonthStarting, 1<<31 },
 		"kind":         func(h *monthHead, _ *Slot) { h.Kind = Regular },
 		"software":     func(h *monthHead, _ *Slot) { h.Software = "\x1b[2J" },
 		"in a session": func(_ *monthHead, s *Slot) { s.Proto = Propagate },
@@ -64,4 +66,15 @@ func FuzzMonthEvent(f *testing.F) {
 			t.Errorf("%q is read as %+v", payload, head.Month)
 		}
 	})
+}
+
+func TestQuorumIsTheSmallestSafeSubset(t *testing.T) {
+	for n := MinMembers; n <= MaxMembers; n++ {
+		for threshold := 1; 2*threshold < n; threshold++ {
+			safe := func(s int) bool { return s >= 2*threshold+1 && 2*s-n > threshold }
+			if s := Quorum(n, threshold); s > n || !safe(s) || safe(s-1) {
+				t.Errorf("%d of %d members with the threshold %d", s, n, threshold)
+			}
+		}
+	}
 }

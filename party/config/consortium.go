@@ -26,6 +26,9 @@ type Consortium struct {
 
 	// Invitation is the one that [ParseConsortium] was given, or nil.
 	Invitation *Invitation
+
+	// Absent names the month's members that [Terms.Without] has left out.
+	Absent []string
 }
 
 // NewConsortium makes a consortium of the public files of all parties, in any order: 3 to 31

@@ -56,6 +56,10 @@ type Session struct {
 	Grace    time.Duration // how long the opening of the scores waits for silent members
 	Warnings []string      // about values that may not mean what was intended
 
+	// These terms of a month are not in the manifest. [Terms.Digest] covers them.
+	StartBy  time.Time      // from then on the month may run without some members; zero: never
+	Ceilings map[string]int // by member: the most accounts that it may announce; nil: none are agreed
+
 	file      string                   // for errors
 	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster
 	propagate schema.PropagateManifest // without roster and key
@@ -67,7 +71,7 @@ func ParseSession(file string, data []byte) (*Session, error) {
 	keygen := []string{"kappa", "batch", "trial_to"}
 	propagate := []string{"key_session", "periods", "iterations", "delta", "score_bits", "weight_bits", "rules",
 		"leave_out", "outside", "min_sources", "covers", "max_runs", "mismatch", "max_unmatched", "randomizer",
-		"disclosure", "max_accounts", "max_edges", "grace",
+		"disclosure", "max_accounts", "max_edges", "grace", "start_by",
 		"method", "min_amount", "noise", "open_share", "alert_share"}
 	m := open(&document{file: file, newest: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
 	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
@@ -98,6 +102,9 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		s.propagate.Deadline = deadline
 		m.propagate(&s.propagate)
 		s.Grace = time.Duration(s.propagate.Grace) * time.Second
+		if m.has("start_by") {
+			s.StartBy = m.deadline("start_by")
+		}
 	}
 	amount := m.textOr("min_amount", "")
 	if _, err := tabular.ParseNumber(amount, 0); err == tabular.ErrAmbiguous {

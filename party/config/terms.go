@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/tools/txtar"
@@ -22,8 +23,8 @@ type Terms struct {
 	Edition    int         // number of editions in the whole invitation
 	MaxRuns    int         // the template's, or else 1 under version 2; 0: no limit
 
-	// Digest covers the version, the log's name, the manifest and Codes, however they are written.
-	// It is zero before the first edition.
+	// Digest covers the version, the log's name, the manifest, Codes, start_by and the ceilings,
+	// however they are written. It is zero before the first edition.
 	Digest [32]byte
 	Codes  [32]byte // digest of the bank codes and the time zone
 }
@@ -46,9 +47,18 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	if err != nil {
 		return Terms{}, err
 	}
-	result.Digest = schema.Digest("riskprop/v1 terms",
-		[]byte{byte(result.Version)}, []byte(t[serversSection].log), schema.Encode(manifest), result.Codes[:])
+	parts := [][]byte{{byte(result.Version)}, []byte(t[serversSection].log), schema.Encode(manifest), result.Codes[:]}
+	result.Digest = schema.Digest("riskprop/v1 terms", append(parts, s.monthTerms()...)...)
 	return result, nil
+}
+
+// monthTerms encodes the terms that the manifest lacks.
+func (s *Session) monthTerms() [][]byte {
+	parts := [][]byte{strconv.AppendInt(nil, max(0, s.StartBy.Unix()), 10)}
+	for _, name := range slices.Sorted(maps.Keys(s.Ceilings)) {
+		parts = append(parts, []byte(name), []byte(strconv.Itoa(s.Ceilings[name])))
+	}
+	return parts
 }
 
 // AsOf returns the invitation's first editions, or itself if edition is 0 or too large. If these

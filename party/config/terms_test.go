@@ -23,8 +23,9 @@ func TestTermsDigestIsPinned(t *testing.T) {
 	terms := termsOf(t, amended(t, founding(t)), "2030-03")
 	manifest, _ := terms.Session.PropagateManifest(terms.Consortium, [32]byte{})
 	codes := schema.Digest("riskprop/v1 codes", bytes.Fields([]byte("Europe/Amsterdam ALICNL2A alice BOBBDEFF bob"))...)
-	want := schema.Digest("riskprop/v1 terms", []byte{2}, []byte("RISK"), schema.Encode(manifest), codes[:])
-	const pinned = "9438a74f7ee78788a32c578793f4f3627ba1eb5f06150a2d2063c01658888397"
+	want := schema.Digest("riskprop/v1 terms", []byte{2}, []byte("RISK"), schema.Encode(manifest), codes[:],
+		[]byte("0"))
+	const pinned = "c9d18e7219e48bd9e710e45e93803a9d005a38b02debb369440f7427b49cd7c9"
 	if terms.Codes != codes || terms.Digest != want || fmt.Sprintf("%x", want) != pinned {
 		t.Errorf("the digest is %x", terms.Digest)
 	}

@@ -1,0 +1,42 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+
+	"riskprop/schema"
+)
+
+// Threshold returns the month's agreed threshold. The terms must have a consortium.
+func (t Terms) Threshold() int { return int(t.Session.withThreshold(t.Consortium).Threshold) }
+
+// Spare returns the number of members without which the month may run.
+func (t Terms) Spare() int {
+	if t.Consortium == nil || t.Version < 2 || t.Session.StartBy.IsZero() {
+		return 0
+	}
+	n := len(t.Consortium.Members)
+	return n - schema.Quorum(n, t.Threshold())
+}
+
+// Without returns the consortium of an attempt that leaves out some members, with the agreed
+// threshold. It returns an error unless the terms allow so many to be absent.
+func (t Terms) Without(absent schema.Members) (*Consortium, error) {
+	if absent == 0 {
+		return t.Consortium, nil
+	}
+	if absent.Len() > t.Spare() || !absent.Within(len(t.Consortium.Members)) {
+		return nil, fmt.Errorf("the terms of %s allow %d of its members to be absent, and not these %d banks",
+			t.Month, t.Spare(), absent.Len())
+	}
+	c := *t.Consortium
+	c.Threshold = t.Threshold()
+	c.Absent = absent.Names(c.roster.Names())
+	c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(p Public) bool {
+		return slices.Contains(c.Absent, p.Name)
+	})
+	if err := c.complete(); err != nil {
+		return nil, err
+	}
+	return &c, nil
+}
