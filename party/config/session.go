@@ -102,14 +102,12 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		s.propagate.Deadline = deadline
 		m.propagate(&s.propagate)
 		s.Grace = time.Duration(s.propagate.Grace) * time.Second
-		if m.has("start_by") {
-			s.StartBy = m.deadline("start_by")
-		}
+		m.monthTerms(s)
 	}
 	amount := m.textOr("min_amount", "")
 	if _, err := tabular.ParseNumber(amount, 0); err == tabular.ErrAmbiguous {
-		s.Warnings = []string{fmt.Sprintf("%s: min_amount: %s has a decimal point: write thousands without a separator",
-			file, amount)}
+		s.Warnings = append(s.Warnings,
+			fmt.Sprintf("%s: min_amount: %s has a decimal point: write thousands without a separator", file, amount))
 	}
 	if err := m.verdict(nil); err != nil {
 		return nil, err
@@ -118,6 +116,22 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// monthTerms reads the fields of a propagation that its manifest lacks.
+func (m *mapping) monthTerms(s *Session) {
+	if len(entries(m.fields["max_accounts"])) > 0 {
+		s.Ceilings = m.ceilings()
+	}
+	if !s.propagate.OwnKey() {
+		m.exclude("this needs version: 3: write that, or remove the line", "start_by")
+		if s.Ceilings != nil {
+			m.refuse("max_accounts", "a number for each member needs version: 3: write that, or one number for all")
+		}
+	}
+	if m.has("start_by") {
+		s.StartBy = m.deadline("start_by")
+	}
 }
 
 // count32 is a field with a number whose range is checked later, by Validate of the manifest.
@@ -165,7 +179,9 @@ func (m *mapping) propagate(p *schema.PropagateManifest) {
 	m.method(p)
 	p.ScoreBits = m.count32Or("score_bits", p.ScoreBits)
 	p.WeightBits = m.count32Or("weight_bits", p.WeightBits)
-	p.MaxAccounts = m.count32Or("max_accounts", 0)
+	if len(entries(m.fields["max_accounts"])) == 0 {
+		p.MaxAccounts = m.count32Or("max_accounts", 0)
+	}
 	if !schema.VersionFeatures(p.Version).Extended {
 		p.MaxEdges = DefaultMaxEdges
 	}
