@@ -10,45 +10,94 @@ import (
 	"riskprop/schema"
 )
 
-// ConsortiumOf returns the consortium, current or former, of the sessions with an id. It reads only
-// the heads of their first round, whose transcript commits to a roster.
+// ConsortiumOf returns the consortium of the sessions with an id: a current or former one, or a
+// subset that the terms of their month allow. The transcript of a first head commits to a roster.
 //
 // The first roster that all its members have signed wins, so no later head can redirect a session.
-// Until then it is the one that most of the members invited for that month have signed. In a tie,
-// and before a session has begun, it is the invited one, or else the newest.
+// Until then it is the one that most of the members invited for that month have signed. A roster
+// that events have fixed needs no head, and yields only to more heads than liars can sign. In a
+// tie it is the one fixed first, or else the invited one, or else the newest.
 func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id string) (*config.Consortium, error) {
 	invited := c.Invited(id)
 	best := cmp.Or(invited, c)
-	if c.Former == nil || schema.ValidateSession(id) != nil {
+	history := TermsOf(c, id)
+	spares := slices.ContainsFunc(history, func(t config.Terms) bool { return t.Spare() > 0 })
+	if c.Former == nil && !spares || schema.ValidateSession(id) != nil {
 		return best, nil
 	}
-	var candidates []*candidate
-	for _, one := range append([]*config.Consortium{best}, c.All()...) {
-		for _, proto := range []string{schema.Propagate, schema.Keygen} {
-			candidates = append(candidates, &candidate{Consortium: one, proto: proto})
-		}
-	}
-	var complete *config.Consortium
+	var heads []bus.Record
 	err := bus.ReadAll(ctx, log, 0, "risk."+id+".*.0.all.*.head", func(r bus.Record) error {
-		for _, one := range candidates {
-			one.add(r)
-			if complete == nil && len(one.signers) == one.Roster().Len() {
-				complete = one.Consortium
-			}
-		}
+		heads = append(heads, r)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	leading := slices.MaxFunc(candidates, func(a, b *candidate) int { return a.support(invited) - b.support(invited) })
-	return cmp.Or(complete, leading.Consortium), nil
+	var candidates []candidate
+	for _, one := range slices.Concat([]*config.Consortium{best}, subsets(history, heads), c.All()) {
+		for _, proto := range []string{schema.Propagate, schema.Keygen} {
+			candidates = append(candidates, candidate{Consortium: one, proto: proto})
+		}
+	}
+	leading, complete := elect(candidates, heads, invited)
+	if !spares || complete && leading == best {
+		return leading, nil
+	}
+	starts, err := Starts(ctx, log, history, id)
+	if err != nil {
+		return nil, err
+	}
+	var fixed []candidate
+	for _, s := range starts {
+		if one, err := s.Terms.Without(s.Absent); err == nil {
+			fixed = append(fixed, candidate{Consortium: one, proto: schema.Propagate, lead: s.Terms.Threshold()})
+		}
+	}
+	leading, _ = elect(append(fixed, candidates...), heads, invited)
+	return leading, nil
+}
+
+// subsets returns the allowed subsets whose members claim one transcript in their first heads. They
+// are found even on a log that lacks the events.
+func subsets(history []config.Terms, heads []bus.Record) (found []*config.Consortium) {
+	for _, t := range history {
+		roster := t.Consortium.Roster()
+		signers := make(map[[32]byte]schema.Members)
+		for _, r := range heads {
+			event, err := schema.Open(r.Subject, r.Data, roster)
+			if err != nil || event.Slot.Proto != schema.Propagate {
+				continue
+			}
+			signers[event.Head.Transcript] |= 1 << event.Sender
+			if one, err := t.Without(everyone(roster) &^ signers[event.Head.Transcript]); err == nil {
+				found = append(found, one)
+			}
+		}
+	}
+	return found
+}
+
+// elect returns the first candidate that all its members have signed, or else the leading one.
+func elect(candidates []candidate, heads []bus.Record, invited *config.Consortium) (*config.Consortium, bool) {
+	candidates = slices.Clone(candidates)
+	for _, r := range heads {
+		for i := range candidates {
+			one := &candidates[i]
+			one.add(r)
+			if len(one.signers) == one.Roster().Len() {
+				return one.Consortium, true
+			}
+		}
+	}
+	leading := slices.MaxFunc(candidates, func(a, b candidate) int { return a.support(invited) - b.support(invited) })
+	return leading.Consortium, false
 }
 
 // candidate is a consortium that may have begun a session of one kind.
 type candidate struct {
 	*config.Consortium
 	proto   string
+	lead    int // its support before any head
 	signers []string
 }
 
@@ -70,5 +119,5 @@ func (c *candidate) support(invited *config.Consortium) (n int) {
 			n++
 		}
 	}
-	return n
+	return c.lead + n
 }

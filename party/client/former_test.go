@@ -50,7 +50,7 @@ func (l letters) consortium(members string) *config.Consortium {
 func (l letters) invite(editions ...string) *config.Consortium {
 	template := filepath.Join(l.TempDir(), "template.yaml")
 	l.check(os.WriteFile(template, []byte("version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\n"+
-		"periods: 1\niterations: 1\ndelta: 0.8\ncovers: MONTH\n"), 0o600))
+		"periods: 1\niterations: 1\ndelta: 0.8\ncovers: MONTH\nthreshold: 1\nstart_by: 2025-06-01T00:00:00Z\n"), 0o600))
 	v := new(config.Invitation)
 	for _, edition := range editions {
 		month, members, _ := strings.Cut(edition, ":")
@@ -105,6 +105,60 @@ func TestConsortiumOf(t *testing.T) {
 		l.check(err)
 		if got.Fingerprint() != l.consortium(c.want).Fingerprint() {
 			t.Errorf("%s: %v, want %s", name, got.Roster().Names(), c.want)
+		}
+	}
+}
+
+// propose writes starting events: with "ab:d", a and b would begin without d.
+func (l letters) propose(log bus.Log, terms config.Terms, session, events string) {
+	roster := terms.Consortium.Roster()
+	for group := range strings.FieldsSeq(events) {
+		signers, absent, _ := strings.Cut(group, ":")
+		event := schema.MonthEvent{Month: terms.Month, State: schema.MonthStarting, Session: session, Edition: 1,
+			Terms: terms.Digest, Time: schema.MaxDeadline}
+		for _, letter := range absent {
+			i, _ := roster.Index(string(letter))
+			event.Absent |= 1 << i
+		}
+		for _, letter := range signers {
+			slot, data, err := MonthEvent(l.identity(letter, config.Member), roster, event)
+			l.check(err)
+			l.check(log.Append(l.Context(), slot.Subject(), data))
+		}
+	}
+}
+
+func TestConsortiumOfSubset(t *testing.T) {
+	l := letters{t, make(map[rune]*config.Identity)}
+	const session = "run-2025-02-try2"
+	known := l.invite("2025-01:abcd", "2025-02:abcde")
+	amended := l.invite("2025-01:abcd", "2025-02:abcde", "2025-02:aBcdef")
+	terms, err := known.Invitation.Terms("2025-02")
+	l.check(err)
+	for name, c := range map[string]struct {
+		known                 *config.Consortium
+		events, heads, absent string
+	}{
+		"fixed":                       {known, "abce:d", "", "d"},
+		"proposed":                    {known, "abc:d d:d", "a:abce", ""},
+		"without events":              {known, "", "abce:abce", "d"},
+		"like a former roster":        {known, "abcd:e", "abcd:abcd", "e"},
+		"a later edition":             {amended, "abce:d", "abce:abce", "d"},
+		"a later edition, unfinished": {amended, "abce:d", "a:abce", "d"},
+		"the absent bank begins":      {known, "abce:d", "d:abcde", "d"},
+		"it begins afterwards":        {known, "abce:d", "abce:abce d:abcde", "d"},
+		"a member lies":               {known, "abce:d a:e", "a:abcd bce:abce", "d"},
+		"two fixed rosters":           {known, "abcd:e abce:d", "d:abcd ab:abce", "d"},
+		"all begin after all":         {known, "abce:d abcde:", "a:abcde", ""},
+		"too few":                     {known, "abe:cd", "abe:abe", ""},
+	} {
+		log := mem.NewStore().Open(nil)
+		l.propose(log, terms, session, c.events)
+		l.begin(log, session, c.heads)
+		got, err := ConsortiumOf(t.Context(), log, c.known, session)
+		l.check(err)
+		if strings.Join(got.Absent, "") != c.absent || len(got.Members) != 5-len(c.absent) {
+			t.Errorf("%s: %v without %v, want %q absent", name, got.Roster().Names(), got.Absent, c.absent)
 		}
 	}
 }

@@ -61,6 +61,7 @@ type Invitation struct {
 type section struct {
 	name    string
 	from    string // "" for any month: servers, CA and earlier consortia have no first month
+	edition int    // counted from 1
 	data    []byte
 	summary []string // what it says, for people
 
@@ -156,7 +157,7 @@ func parseInvitation(file string, data []byte, sources map[string]string) (*Invi
 		case i == 0:
 			return nil, fmt.Errorf("%s: no edition begins here: use the file as riskprop invite wrote it", source)
 		default:
-			s := section{name: part.Name, from: from, data: part.Data}
+			s := section{name: part.Name, from: from, edition: len(v.months), data: part.Data}
 			if err := s.parse(source); err != nil {
 				return nil, err
 			}
