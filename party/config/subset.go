@@ -29,8 +29,14 @@ func (t Terms) Without(absent schema.Members) (*Consortium, error) {
 		return nil, fmt.Errorf("the terms of %s allow %d of its members to be absent, and not these %d banks",
 			t.Month, t.Spare(), absent.Len())
 	}
+	return t.Subset(absent)
+}
+
+// Subset is [Terms.Without] for reading an attempt that may have broken the terms. If too few
+// members remain for the agreed threshold, it has the highest one that they can have.
+func (t Terms) Subset(absent schema.Members) (*Consortium, error) {
 	c := *t.Consortium
-	c.Threshold = t.Threshold()
+	c.Threshold = min(t.Threshold(), (len(c.Members)-absent.Len()-1)/2)
 	c.Absent = absent.Names(c.roster.Names())
 	c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(p Public) bool {
 		return slices.Contains(c.Absent, p.Name)

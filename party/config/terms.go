@@ -5,7 +5,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/tools/txtar"
@@ -27,6 +26,8 @@ type Terms struct {
 	// however they are written. It is zero before the first edition.
 	Digest [32]byte
 	Codes  [32]byte // digest of the bank codes and the time zone
+
+	excerpt *Excerpt
 }
 
 // Terms returns the terms of a month, such as 2026-11 or last. A month before the first edition
@@ -47,18 +48,11 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	if err != nil {
 		return Terms{}, err
 	}
-	parts := [][]byte{{byte(result.Version)}, []byte(t[serversSection].log), schema.Encode(manifest), result.Codes[:]}
-	result.Digest = schema.Digest("riskprop/v1 terms", append(parts, s.monthTerms()...)...)
+	result.excerpt = &Excerpt{Version: uint8(result.Version), Log: t[serversSection].log,
+		Manifest: schema.Encode(manifest), Codes: result.Codes[:], StartBy: max(0, s.StartBy.Unix()),
+		Ceilings: s.Ceilings}
+	result.Digest = result.excerpt.digest()
 	return result, nil
-}
-
-// monthTerms encodes the terms that the manifest lacks.
-func (s *Session) monthTerms() [][]byte {
-	parts := [][]byte{strconv.AppendInt(nil, max(0, s.StartBy.Unix()), 10)}
-	for _, name := range slices.Sorted(maps.Keys(s.Ceilings)) {
-		parts = append(parts, []byte(name), []byte(strconv.Itoa(s.Ceilings[name])))
-	}
-	return parts
 }
 
 // AsOf returns the invitation's first editions, or itself if edition is 0 or too large. If these

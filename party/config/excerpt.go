@@ -1,0 +1,57 @@
+package config
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"riskprop/schema"
+)
+
+// Excerpt has exactly what [Terms.Digest] covers. Unlike an invitation, it shows no servers, bank
+// codes or other months. It is exported for riskprop's own commands.
+type Excerpt struct {
+	Version  uint8          `json:"version"`
+	Log      string         `json:"log"`
+	Manifest []byte         `json:"manifest"` // of the first attempt, with all members
+	Codes    []byte         `json:"codes"`    // their digest
+	StartBy  int64          `json:"start_by"` // Unix time, or 0
+	Ceilings map[string]int `json:"ceilings,omitempty"`
+}
+
+// Excerpt returns the excerpt of terms that have a consortium.
+func (t Terms) Excerpt() Excerpt { return *t.excerpt }
+
+func (e Excerpt) digest() [32]byte {
+	parts := [][]byte{{e.Version}, []byte(e.Log), e.Manifest, e.Codes, strconv.AppendInt(nil, e.StartBy, 10)}
+	for _, name := range slices.Sorted(maps.Keys(e.Ceilings)) {
+		parts = append(parts, []byte(name), []byte(strconv.Itoa(e.Ceilings[name])))
+	}
+	return schema.Digest("riskprop/v1 terms", parts...)
+}
+
+// Terms returns the terms of an untrusted excerpt, without Edition, MaxRuns and Codes.
+func (e Excerpt) Terms(c *Consortium) (Terms, error) {
+	m, err := schema.Decode[schema.PropagateManifest](e.Manifest, schema.MaxHead)
+	if err != nil {
+		return Terms{}, err
+	}
+	if err := errors.Join(m.Validate(), schema.ValidateThreshold(int(m.Threshold), len(c.Members))); err != nil {
+		return Terms{}, err
+	}
+	if m.Roster != c.roster.Digest() || !IsMonth(m.Covers) || e.StartBy < 0 || e.StartBy > schema.MaxDeadline {
+		return Terms{}, errors.New("these are not the terms of a month of this consortium")
+	}
+	s := &Session{Version: m.Version, Kind: schema.Propagate, ID: m.Session, Ceilings: e.Ceilings,
+		Grace: time.Duration(m.Grace) * time.Second, propagate: m}
+	if e.StartBy > 0 {
+		s.StartBy = time.Unix(e.StartBy, 0).UTC()
+	}
+	if m.Deadline > 0 {
+		s.Deadline = time.Unix(int64(m.Deadline), 0).UTC()
+	}
+	return Terms{Month: m.Covers, Session: s, Consortium: c, Version: int(e.Version), Digest: e.digest(),
+		excerpt: &e}, nil
+}
