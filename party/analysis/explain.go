@@ -7,6 +7,7 @@ import (
 
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/schema"
 )
 
 // Find returns the account with an id. An IBAN may be written with spaces or in lower case,
@@ -62,6 +63,10 @@ func (r *Result) explainScore(a Account) string {
 
 // remarks say what limits the meaning of an account's score, and what it may reveal.
 func (r *Result) remarks(a Account) (list []string) {
+	if len(r.Run.Absent) > 0 {
+		list = append(list, fmt.Sprintf("The month ran without %s. Payments with an absent bank count as those "+
+			"with an outside bank.", schema.Printable(human.List(r.Run.Absent))))
+	}
 	if a.Unconfirmed > 0 && !a.neighbourhood {
 		list = append(list, a.unconfirmedText())
 	}

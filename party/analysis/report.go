@@ -144,6 +144,17 @@ func (r *Result) report() report {
 	return p
 }
 
+// outsider says why a bank has not taken part. It is empty if it has.
+func (r Run) outsider(bank string) string {
+	switch {
+	case slices.Contains(r.Banks, bank):
+		return ""
+	case slices.Contains(r.Absent, bank):
+		return "absent this month"
+	}
+	return "not a member"
+}
+
 // html returns the report for an investigator.
 func (r *Result) html() []byte {
 	p := r.report()
@@ -174,7 +185,7 @@ func (r *Result) render(p report) []byte {
 		"first":    func(ids []string) []string { return ids[:listed(len(ids), listedAccounts)] },
 
 		"graph": r.graph, "reasons": r.Reasons, "arithmetic": r.explainScore,
-		"linked": (*Entry).linked, "member": func(bank string) bool { return slices.Contains(r.Run.Banks, bank) },
+		"linked": (*Entry).linked, "outsider": r.Run.outsider,
 		"unseen": r.unseen, "alone": r.placeAlone, "quality": r.quality,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions,

@@ -58,6 +58,8 @@ type Run struct {
 	AlertShare float64 `json:"alert_share,omitempty"` // of the accounts that can have a joint score; 0: no such limit
 
 	SupersededBy string `json:"superseded_by,omitempty"` // the session that has repeated the month: see Supersede
+
+	Absent []string `json:"absent,omitempty"` // members without which the month has run
 }
 
 // marshal returns the text of run.json.
@@ -80,6 +82,7 @@ type Rules struct {
 	MinAmount     fixed.Amount `json:"min_amount,omitzero"`
 	Itemize       bool         `json:"-"`
 	Compact       bool         `json:"-"`
+	Absent        []string     `json:"-"`
 }
 
 // outside says what payments from banks that do not take part do.
@@ -269,6 +272,8 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 		run.Opened = bases[ledger.BasisJoint]
 	}
 	run.Rules.Itemize, run.Rules.Compact = false, false
+	run.Rules.Absent = nil
+	run.Absent = l.Rules.Absent
 	l = new(*l.Compact().Without(run.LeftOut.Dropped))
 	l.Payments = l.Itemized()
 	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l,

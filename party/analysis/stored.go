@@ -50,6 +50,7 @@ func Read(data, scoresFile string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	run.Rules.Absent = run.Absent
 	l, err := input.Read(ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
 	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
 		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)

@@ -108,6 +108,11 @@ func newReader(rules Rules, own string, banks []string, batch int) *reader {
 		folded := tabular.Fold(name)
 		r.members[folded] = append(r.members[folded], name)
 	}
+	for _, name := range rules.Absent {
+		if !slices.Contains(banks, name) {
+			r.banks[name] = &bank{name: name, accounts: make(map[string]uint32)}
+		}
+	}
 	return r
 }
 

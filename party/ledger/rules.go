@@ -31,6 +31,9 @@ type Rules struct {
 	// Compact gives a compact ledger, whose fields Edges and Margin are nil; see the package
 	// documentation. It must not be changed. It too need not be the same for all members.
 	Compact bool
+	// Absent names the members that a month leaves out. They are outside banks, but their names are
+	// never taken for typing errors. It changes no score.
+	Absent []string
 }
 
 // Itemized returns the rules with Itemize set.

@@ -76,6 +76,7 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 		}
 		r.data = Dir(dir)
 	}
+	rules.Absent = r.Consortium.Absent
 	l, err := r.data.Read(rules.Compacted(), r.Config.Name, r.roster().Names())
 	// its text names accounts and scores, and may go to a log
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok {
