@@ -23,13 +23,19 @@ func MonthTerms(t config.Terms) month.Terms {
 	}
 	if t.Consortium != nil {
 		terms.Members = t.Consortium.Roster().Names()
-		terms.Threshold = int(attemptManifest(t, t.Session.ID).Threshold)
+		terms.Threshold = t.Threshold()
+	}
+	if t.Spare() > 0 {
+		terms.Spare = t.Spare()
+		terms.StartBy = t.Session.StartBy.Unix()
+		terms.Grace = int64(t.Session.Grace.Seconds())
 	}
 	return terms
 }
 
-func attemptManifest(t config.Terms, id string) schema.PropagateManifest {
-	manifest, _ := t.Session.Renamed(id).PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation checks it
+func attemptManifest(t config.Terms, id string, absent schema.Members) schema.PropagateManifest {
+	consortium, _ := t.Without(absent)                                             // the fold fixes only a roster that the terms allow
+	manifest, _ := t.Session.Renamed(id).PropagateManifest(consortium, [32]byte{}) // ParseInvitation checks it
 	return manifest
 }
 
@@ -105,7 +111,8 @@ func (m *MonthReader) open(ctx context.Context, log bus.Log, head bus.Record) (*
 	signed, err := session.SignedBy(ctx, log, named, slot.From)
 	switch {
 	case err == nil:
-		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session).Fields())
+		absent, _ := m.Absent(slot.Session)
+		record.Differs = !slices.Equal(signed.Fields(), attemptManifest(m.terms, slot.Session, absent).Fields())
 	case errors.Is(err, bus.ErrNone), errors.Is(err, party.ErrMissing), errors.Is(err, schema.ErrUntrusted):
 		// A replica may lag. The session's first round waits for the manifest, and judges it.
 	default:
@@ -138,5 +145,5 @@ func (m *MonthReader) openStatement(head bus.Record) *month.Record {
 // ReadyNote returns the note that release 0.3.0 takes for readiness on the terms of the month.
 func (m *MonthReader) ReadyNote() schema.Note {
 	id := m.terms.Session.ID
-	return schema.Note{Topic: schema.NoteReady, Name: id, Digest: Outline(attemptManifest(m.terms, id).Fields())}
+	return schema.Note{Topic: schema.NoteReady, Name: id, Digest: Outline(attemptManifest(m.terms, id, 0).Fields())}
 }

@@ -10,14 +10,14 @@ import (
 // advise says for whom a month waits, and who must do what.
 func (f *Fold) advise(v *View, now int64) {
 	repeat := "riskprop invite --repeat " + v.Month
-	if v.Phase == PhaseSpent || v.Phase == PhaseExpired {
+	if v.Phase.NeedsRepeat() {
 		v.Action = "the operator can offer another run: " + repeat
 		if v.HasLaterEdition() {
 			v.Action = "a bank claims a later edition of the invitation: join the latest. Otherwise " + v.Action
 		}
 		return
 	}
-	allReady := v.OthersReady("")
+	allReady := v.OthersReady()
 	edition := f.provenEdition(*v)
 	for i := range v.Banks {
 		b := &v.Banks[i]
@@ -26,7 +26,7 @@ func (f *Fold) advise(v *View, now int64) {
 		case v.Phase != PhaseWaiting && b.Edition > v.Edition && !f.terms.Owns(f.Last(b.Name).Session):
 			v.Action = fmt.Sprintf("a bank claims edition %d of the invitation, with another run of this month: "+
 				"if the operator has sent it, join it", b.Edition)
-		case v.Phase != PhaseWaiting && f.Last(b.Name).State == "":
+		case b.Standing == Absent, v.Phase != PhaseWaiting && f.Last(b.Name).State == "":
 		case v.Phase == PhaseDone && seat.Heads == 0:
 			b.Action = "has not taken part: it must join the latest invitation"
 		case v.Phase == PhaseDone && b.Standing != Done && b.Standing != Spent:

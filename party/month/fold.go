@@ -29,6 +29,10 @@ type Fold struct {
 	attempts map[string]Attempt             // by session
 	seats    map[seatKey]Seat
 	latest   map[string]int // by bank: the last attempt that it has begun
+
+	position int                       // number of records so far
+	presence map[string]presence       // by bank
+	rosters  map[string]schema.Members // by session: the absent members, once they are fixed
 }
 
 type note struct {
@@ -69,15 +73,18 @@ func New(terms Terms) *Fold {
 	return &Fold{
 		terms: terms, events: make(map[string][]schema.MonthEvent), notes: make(map[string]note),
 		attempts: make(map[string]Attempt), seats: make(map[seatKey]Seat), latest: make(map[string]int),
+		presence: make(map[string]presence), rosters: make(map[string]schema.Members),
 	}
 }
 
 // Apply folds the next record of the log. It ignores those of other months and of non-members.
 func (f *Fold) Apply(r Record) {
+	f.position++
 	switch {
 	case !slices.Contains(f.terms.Members, r.From):
 	case r.Event != nil:
 		f.applyEvent(r.From, *r.Event)
+	case !r.Note && f.LeavesOut(r.Session, r.From):
 	case !r.Note:
 		f.applyHead(r)
 	case r.Session == f.terms.Session:
@@ -89,10 +96,21 @@ func (f *Fold) applyEvent(bank string, e schema.MonthEvent) {
 	if e.Month != f.terms.Month {
 		return
 	}
+	sameTerms := e.Terms == f.terms.Digest
+	if e.State == schema.MonthAlive {
+		if sameTerms {
+			f.applyHeartbeat(bank, e.Time)
+		}
+		return
+	}
+	if sameTerms && Waits(e.State) {
+		f.hear(bank)
+	}
 	f.events[bank] = append(f.events[bank], e)
 	if seat := f.Seat(e.Session, bank); e.State == schema.MonthStarting && seat.Heads == 0 {
 		seat.starting = &e
 		f.seats[seatKey{e.Session, bank}] = seat
+		f.fixRoster(e.Session, bank)
 	}
 }
 
@@ -117,6 +135,10 @@ func (f *Fold) applyHead(r Record) {
 		f.latest[r.From] = max(f.latest[r.From], f.terms.attemptOf(r.Session))
 	}
 	f.seats[seatKey{r.Session, r.From}] = seat
+	if seat.begun && !seat.Differs && !r.Unsigned {
+		f.hear(r.From)
+		f.fixRoster(r.Session, r.From)
+	}
 }
 
 // Attempt returns the state of a session of the month, also of one under earlier terms.
@@ -171,5 +193,5 @@ func (f *Fold) claimsScores(bank string, e schema.MonthEvent) bool {
 	sent := e.State == schema.MonthSent || e.State == schema.MonthDone || e.State == schema.MonthSpent
 	seat := f.Seat(e.Session, bank)
 	last := f.terms.Owns(e.Session) && f.terms.attemptOf(e.Session) == f.latest[bank]
-	return sent && last && seat.begun && seat.Heads > 1
+	return sent && last && seat.begun && seat.Heads > 1 && !f.LeavesOut(e.Session, bank)
 }

@@ -10,6 +10,8 @@ package month
 import (
 	"strconv"
 	"strings"
+
+	"riskprop/schema"
 )
 
 // Lease is the number of seconds for which an event makes a bank ready.
@@ -34,6 +36,22 @@ type Terms struct {
 	Retries   bool     // further attempts follow the first, as from version 2 of the invitation
 	Edition   uint32   // of the invitation
 	Digest    [32]byte // of all terms of the month
+
+	// One Grace after StartBy, the month may run without up to Spare members.
+	Spare          int
+	StartBy, Grace int64
+}
+
+// Allows reports whether a bank may, at some time, propose to begin without some members.
+func (t Terms) Allows(absent schema.Members, now int64) bool {
+	return absent == 0 || absent.Within(len(t.Members)) && absent.Len() <= t.Spare && now >= t.StartBy+t.Grace
+}
+
+// Event returns an event on these terms.
+func (t Terms) Event(state schema.MonthState, session string, now int64) schema.MonthEvent {
+	return schema.MonthEvent{
+		Month: t.Month, State: state, Session: session, Edition: t.Edition, Terms: t.Digest, Time: now,
+	}
 }
 
 // SessionOf returns the session of an attempt, counted from 1.

@@ -17,6 +17,12 @@ type View struct {
 	Closed   []Attempt `json:"closed,omitempty"`   // the attempts that were aborted, in order
 	Banks    []Bank    `json:"banks"`
 	Action   string    `json:"action,omitempty"` // what must happen beyond the banks' actions, for people
+
+	// From StartBy on, a Unix time, the month may run without up to Spare banks.
+	StartBy int64 `json:"start_by,omitempty"`
+	Spare   int   `json:"spare,omitempty"`
+
+	fixed bool // the current attempt has its roster
 }
 
 // Phase is the state of the whole month.
@@ -30,6 +36,9 @@ const (
 	PhaseSpent   Phase = "spent"   // there is no result, and no further attempt without a repeat
 	PhaseExpired Phase = "expired" // the deadline has passed before all banks have begun
 )
+
+// NeedsRepeat reports whether only a repeat can give the month a result.
+func (p Phase) NeedsRepeat() bool { return p == PhaseSpent || p == PhaseExpired }
 
 // Bank is where a member stands.
 type Bank struct {
@@ -54,6 +63,7 @@ const (
 	Differs Standing = "differs" // it has other terms, and the editions do not say who is behind
 	Running Standing = "running" // it has begun the current attempt
 	Aborted Standing = "aborted" // it has begun the current attempt, and the month is spent
+	Absent  Standing = "absent"  // the current attempt leaves it out
 
 	Checked  = Standing(schema.MonthChecked)
 	Ready    = Standing(schema.MonthReady)
@@ -84,12 +94,15 @@ func (f *Fold) View(now int64) View {
 		v.Attempt++
 		v.Session = t.SessionOf(v.Attempt)
 	}
+	v.StartBy, v.Spare = t.StartBy, t.Spare
+	_, v.fixed = f.Absent(v.Session)
 	v.Banks = make([]Bank, len(t.Members))
 	for i, name := range t.Members {
 		last := f.Last(name)
 		standing := f.standing(name, v.Session, now)
 		v.Banks[i] = Bank{Name: name, Standing: standing, Edition: last.Edition, Time: last.Time}
 	}
+	f.recallAbsent(&v)
 	v.Phase = f.phase(v, now)
 	for i, bank := range v.Banks {
 		if v.Phase == PhaseSpent && bank.Standing == Running {
@@ -126,6 +139,8 @@ func (f *Fold) standing(bank, session string, now int64) Standing {
 	latest, noted := f.notes[bank]
 	state, current := Standing(last.State), last.Session == session
 	switch {
+	case f.LeavesOut(session, bank):
+		return Absent
 	case current && f.claimsScores(bank, last):
 		return state
 	case seat.begun && seat.Differs && seat.starting != nil:
@@ -144,7 +159,7 @@ func (f *Fold) standing(bank, session string, now int64) Standing {
 		return Noted
 	case last.Terms != f.terms.Digest:
 		return f.compare(last.Edition)
-	case state == Sent, state == Done: // but not in this attempt
+	case state == Sent, state == Done, state == Absent: // but not in this attempt
 		return Lapsed
 	case (state == Ready || state == Starting) && (!current || now >= last.Time+Lease):
 		return Lapsed
@@ -171,7 +186,7 @@ func (f *Fold) phase(v View, now int64) Phase {
 		return PhaseDone
 	case done == 0 && ended:
 		return PhaseSpent
-	case len(v.Names(Running)) == len(v.Banks), f.hasScores(v.Session):
+	case len(v.Names(Running, Absent)) == len(v.Banks), f.hasScores(v.Session):
 		return PhaseRunning
 	case v.Deadline != 0 && now > v.Deadline:
 		return PhaseExpired
@@ -189,14 +204,26 @@ func (v View) Names(standings ...Standing) (names []string) {
 	return names
 }
 
+// StandingOf returns the standing of a bank, or "" if it is no member.
+func (v View) StandingOf(name string) Standing {
+	for _, bank := range v.Banks {
+		if bank.Name == name {
+			return bank.Standing
+		}
+	}
+	return ""
+}
+
 // HasLaterEdition reports whether a bank claims a later edition than the reader's.
 func (v View) HasLaterEdition() bool {
 	return slices.ContainsFunc(v.Banks, func(b Bank) bool { return b.Edition > v.Edition })
 }
 
-// OthersReady reports whether all banks but one are ready for the current attempt, or may be.
-func (v View) OthersReady(self string) bool {
-	return !slices.ContainsFunc(v.Banks, func(b Bank) bool { return b.Name != self && !b.Standing.ready() })
+// OthersReady reports whether all banks of the current attempt are ready or may be, except for some.
+func (v View) OthersReady(except ...string) bool {
+	return !slices.ContainsFunc(v.Banks, func(b Bank) bool {
+		return !b.Standing.ready() && b.Standing != Absent && !slices.Contains(except, b.Name)
+	})
 }
 
 func (s Standing) ready() bool { return s == Ready || s == Noted || s == Starting || s == Running }
@@ -204,5 +231,5 @@ func (s Standing) ready() bool { return s == Ready || s == Noted || s == Startin
 // MayBegin reports whether the current attempt may begin: every bank has answered the readiness of
 // the others, so none counts whose call had ended by then.
 func (v View) MayBegin() bool {
-	return v.Phase != PhaseSpent && len(v.Names(Starting, Running)) == len(v.Banks)
+	return v.Phase != PhaseSpent && v.fixed && len(v.Names(Starting, Running, Absent)) == len(v.Banks)
 }

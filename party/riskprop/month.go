@@ -56,6 +56,8 @@ type MonthOutcome struct {
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"` // the error
 
+	Absent []string `json:"absent,omitempty"` // the members that Session leaves out
+
 	Alarms  []string       `json:"alarms,omitempty"`  // from the comparison with the month before
 	Trained map[string]int `json:"trained,omitempty"` // reports, by the month that they concern
 	Report  string         `json:"report,omitempty"`  // path of the page
@@ -95,9 +97,10 @@ func (m *Month) Name() string {
 }
 
 // Run does what is left to do, and may be called again at any time. It waits for servers and banks
-// like [Party.Run], and begins an attempt only when all banks are ready on the same terms. Until it
-// sends scores, it follows changes of the export, the labels, the configuration and the invitation.
-// A missing export is no error; an alarm is one. The outcome is never nil.
+// like [Party.Run], and begins an attempt only when all banks are ready on the same terms, or after
+// start_by enough of them. Until it sends scores, it follows changes of the export, the labels, the
+// configuration and the invitation. A missing export is no error; an alarm is one.
+// The outcome is never nil.
 //
 // The callbacks of Trace may be called once for each attempt.
 func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {

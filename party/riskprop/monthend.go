@@ -11,6 +11,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/analysis"
+	"riskprop/party/client"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
 	"riskprop/party/month"
@@ -58,6 +59,9 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 	case last.Kind == step.OverLimit:
 		return fmt.Errorf("%s has sent scores for %s in %s, and max_runs allows no further run, such as %s: %s",
 			s.Self, w.month, human.List(s.Sent), w.Session.ID, repeat)
+	case last.Kind == step.LeftOut:
+		return fmt.Errorf("%w: %s was not ready in time for %s, or fell silent. It has sent no score, keeps its "+
+			"local report, and takes part again next month", ErrAbsent, s.Self, last.Session)
 	case last.Kind == step.Spent:
 		return fmt.Errorf("%w; %w: %s", w.whySpent(s, last.Session), ErrSpent, repeat)
 	case last.Session == "":
@@ -164,10 +168,22 @@ func (w *monthWork) accept() (state string, err error) {
 	return "accepted", nil
 }
 
+// absent returns the members that the latest attempt leaves out.
+func (w *monthWork) absent() []string {
+	if begun := w.record.Attempt; begun.Session == w.session && begun.Absent != 0 {
+		terms, _ := w.Config.Invitation.AsOf(int(begun.Edition)).Terms(w.month) // the name is a month
+		return begun.Absent.Names(client.MonthTerms(terms).Members)
+	}
+	if w.reader == nil {
+		return nil
+	}
+	return w.view().Names(month.Absent)
+}
+
 func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 	o := &MonthOutcome{
 		Party: w.Config.Name, Month: w.month, Session: w.session, State: cmp.Or(state, "failed"),
-		Alarms: w.record.Alarms, AlarmCode: w.record.AlarmCode(), Trained: w.record.Trained,
+		Alarms: w.record.Alarms, AlarmCode: w.record.AlarmCode(), Trained: w.record.Trained, Absent: w.absent(),
 	}
 	if err != nil {
 		o.Reason = err.Error()

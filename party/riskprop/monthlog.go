@@ -38,7 +38,11 @@ func (w *monthWork) connect(ctx context.Context) error {
 	if err := w.open(ctx); err != nil || w.reader != nil {
 		return err
 	}
-	return w.dial(ctx, w.party.retryFor())
+	if err := w.dial(ctx, w.party.retryFor()); err != nil {
+		return err
+	}
+	w.startPacemaker(ctx)
+	return nil
 }
 
 func (w *monthWork) dial(ctx context.Context, retryFor time.Duration) error {
@@ -77,8 +81,10 @@ func (w *monthWork) readLog(ctx context.Context) error {
 	if err := w.reader.Read(ctx, w.party.log); err != nil {
 		return err
 	}
+	view := w.view()
+	w.pacemaker.set(w.reader.Pulse(w.Config.Name, view), view.Session)
 	if w.Watch != nil {
-		w.Watch(w.view())
+		w.Watch(view)
 	}
 	return nil
 }
@@ -86,11 +92,18 @@ func (w *monthWork) readLog(ctx context.Context) error {
 func (w *monthWork) view() month.View { return w.reader.View(time.Now().Unix()) }
 
 func (w *monthWork) announce(ctx context.Context, event schema.MonthEvent) error {
+	w.call.Announced = event
+	if event.State == schema.MonthSent { // the log is not read again during the session
+		w.pacemaker.set(month.Pulse{}, "")
+	}
+	return w.publish(ctx, event)
+}
+
+func (w *monthWork) publish(ctx context.Context, event schema.MonthEvent) error {
 	slot, record, err := client.MonthEvent(w.party.Identity, w.terms.Consortium.Roster(), event)
 	if err != nil {
 		return err
 	}
-	w.call.Announced = event
 	return w.party.log.Append(ctx, slot.Subject(), record)
 }
 
@@ -103,9 +116,14 @@ func (w *monthWork) note(ctx context.Context) error {
 	return w.party.log.Append(ctx, slot.Subject(), record)
 }
 
-// withdraw aborts an attempt. The reason is the same whatever has changed.
-func (w *monthWork) withdraw(ctx context.Context, session string) error {
-	const reason = "it withdraws before sending scores, since its inputs or terms are not those of this attempt"
+// withdraw aborts an attempt. The reason is the same whichever input has changed.
+func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
+	session := next.Session
+	cause := "its inputs or terms are not those of this attempt"
+	if silent := next.Absent.Names(w.terms.Consortium.Roster().Names()); silent != nil {
+		cause = "it no longer hears from " + human.List(silent)
+	}
+	reason := schema.Printable("it withdraws before sending scores, since " + cause)
 	seat := w.reader.Seat(session, w.Config.Name)
 	slot := party.Session{Proto: schema.Propagate, ID: session}.HeadSlot(seat.Heads, w.Config.Name)
 	record := w.party.identity.SignAbort(slot, seat.Transcript, reason, config.Build())
@@ -114,8 +132,7 @@ func (w *monthWork) withdraw(ctx context.Context, session string) error {
 		return sleep(ctx, w.pollInterval())
 	}
 	if err == nil {
-		w.Hooks.Notify(Info, "%s leaves %s before sending any score, since its inputs or the terms have changed.",
-			w.Config.Name, session)
+		w.Hooks.Notify(Info, "%s leaves %s before sending any score, since %s.", w.Config.Name, session, cause)
 	}
 	return err
 }
@@ -140,7 +157,7 @@ func (w *monthWork) awaited(view month.View) (names, actions []string) {
 func (w *monthWork) wait(ctx context.Context) error {
 	poll, cancel := context.WithTimeout(ctx, w.pollInterval())
 	defer cancel()
-	if view := w.view(); !view.OthersReady("") {
+	if view := w.view(); !view.OthersReady() {
 		w.tellWait(view)
 	}
 	err := w.reader.Await(poll, w.party.log)
@@ -153,6 +170,11 @@ func (w *monthWork) wait(ctx context.Context) error {
 
 // tellWait says who must do what, unless that is unchanged.
 func (w *monthWork) tellWait(view month.View) {
+	if view.StandingOf(w.Config.Name) == month.Absent {
+		w.warnOnce("%s goes on without %s, which was not ready in time. It stands by for a further attempt, "+
+			"until the others have sent their scores", view.Session, w.Config.Name)
+		return
+	}
 	names, actions := w.awaited(view)
 	told := view.Session + strings.Join(actions, "\n")
 	if actions == nil || told == w.told {
@@ -167,6 +189,11 @@ func (w *monthWork) tellWait(view month.View) {
 	w.Hooks.Notify(Info, "Waiting for %s to get ready for %s.", human.List(names), view.Session)
 	for _, action := range actions {
 		w.Hooks.Notify(Info, "  %s", action)
+	}
+	if view.Spare > 0 {
+		w.Hooks.Notify(Info, "  From %s on, the month goes on without up to %s, after a grace of %s.",
+			w.Session.StartBy.Format(human.Time), human.Count(view.Spare, "bank"),
+			human.Duration(w.Session.Grace.Seconds()))
 	}
 }
 

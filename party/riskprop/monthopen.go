@@ -39,6 +39,7 @@ func (m *Month) OpenBefore() (open []string) {
 		switch state := record.Announced.State; {
 		case !slices.Contains(terms.Members, m.Config.Name):
 		case begun && (record.Finished() && state != schema.MonthSent || state == schema.MonthSpent):
+		case state == schema.MonthAbsent && terms.Owns(record.Announced.Session):
 		case !terms.Retries && record.Failed == terms.Session:
 		case !begun && record.Finished() && !slices.Contains(m.Config.Invitation.Repeated(), name):
 			// A template with another name reaches back to the month.

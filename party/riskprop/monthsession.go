@@ -10,6 +10,7 @@ import (
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/internal/step"
 	"riskprop/party/ledger"
 	"riskprop/party/month"
@@ -26,6 +27,9 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 		return err
 	}
 	r := w.party
+	if r.roster().Digest() != terms.Consortium.Roster().Digest() { // the ledger tells members from outside banks
+		r.ledger = nil
+	}
 	r.Consortium = terms.Consortium
 	r.session = terms.Session.Renamed(session)
 	r.data = Dir(dir)
@@ -85,6 +89,13 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) error {
 			return err
 		}
 	}
+	if terms.Consortium, err = terms.Without(next.Absent); err != nil {
+		return err
+	}
+	if absent := terms.Consortium.Absent; absent != nil {
+		w.Hooks.Notify(Info, "%s goes on without %s. Payments with an absent bank count as those with an outside bank.",
+			next.Session, human.List(absent))
+	}
 	if err := w.load(ctx, terms, next.Session); err != nil {
 		return err
 	}
@@ -143,7 +154,7 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 		for begun := time.Now(); sleep(ctx, w.pollInterval()) == nil; {
 			if time.Since(begun) > briefly {
 				mu.Lock()
-				w.followStart(ctx)
+				w.followMonth(ctx)
 				mu.Unlock()
 			}
 			_ = guard(false) // an error cancels ctx
@@ -157,10 +168,13 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	return withCause(ctx, r.runSession(ctx, r.log))
 }
 
-// followStart reads the month's events until all banks have begun. From then on only the session
-// reads the log, since the two readers share one consumer.
-func (w *monthWork) followStart(ctx context.Context) {
-	if w.view().Phase != month.PhaseWaiting {
+// followMonth reads the month's events until all banks have begun, and for as long as a silent one
+// could be left out. Otherwise only the session reads the log, since the two share one consumer.
+func (w *monthWork) followMonth(ctx context.Context) {
+	view := w.view()
+	near := time.Now().Unix() > view.StartBy-month.Lease // the other banks' clocks may be ahead
+	listens := view.Spare > 0 && near && w.record.Announced.State != schema.MonthSent
+	if view.Phase != month.PhaseWaiting && !listens {
 		return
 	}
 	if err := w.readLog(ctx); err == nil { // the session reports the trouble of the log

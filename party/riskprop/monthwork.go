@@ -37,6 +37,7 @@ type monthWork struct {
 
 	party        *run // nil until the identity is needed
 	reader       *client.MonthReader
+	pacemaker    pacemaker
 	session      string // of the last step that named one
 	loads        int    // how often the party has read the data
 	showsReports bool   // in the data that the party has read last
@@ -140,7 +141,7 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 	case step.TakePart:
 		return w.takePart(ctx, next)
 	case step.Withdraw:
-		return w.withdraw(ctx, next.Session)
+		return w.withdraw(ctx, next)
 	}
 	return context.Cause(ctx)
 }

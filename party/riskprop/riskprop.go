@@ -67,6 +67,9 @@ var ErrLate = node.ErrLate
 // ErrSpent is wrapped when a month has no result, and its terms allow no further attempt.
 var ErrSpent = errors.New("the month has no attempt left")
 
+// ErrAbsent is wrapped when the other members have run a month without this one.
+var ErrAbsent = errors.New("the month has gone on without this bank")
+
 // withCause replaces the error of a call that has noticed the end of ctx, but not returned its
 // cause.
 func withCause(ctx context.Context, err error) error {

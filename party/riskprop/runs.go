@@ -11,6 +11,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -151,14 +152,21 @@ func (r *run) loggedRuns(ctx context.Context, log bus.Log) (found runsOnLog, err
 	return found, nil
 }
 
+// known returns the latest consortium, with the former ones and the invitation.
+func (r *run) known() *config.Consortium {
+	v := r.Config.Invitation
+	if v == nil {
+		return r.Consortium
+	}
+	c := v.Consortium()
+	c.Invitation = v
+	return c
+}
+
 // knownRosters returns the session's roster, and all others that the party knows.
 func (r *run) knownRosters() []*schema.Roster {
-	all := r.Consortium
-	if v := r.Config.Invitation; v != nil {
-		all = v.Consortium()
-	}
 	rosters := []*schema.Roster{r.roster()}
-	for _, c := range all.All() {
+	for _, c := range r.known().All() {
 		if c.Roster().Digest() != r.roster().Digest() {
 			rosters = append(rosters, c.Roster())
 		}
@@ -207,6 +215,16 @@ func (r *run) signedSession(ctx context.Context, log bus.Log, id string) (s *ses
 	}
 	i := slices.IndexFunc(rosters, func(roster *schema.Roster) bool { return roster.Digest() == s.Propagate.Roster })
 	s.Roster = rosters[max(i, 0)]
+	if i >= 0 || s.Propagate.Covers != r.ownRun().Covers {
+		return s, nil
+	}
+	subset, err := client.ConsortiumOf(ctx, log, r.known(), id) // of an attempt without some banks
+	if err != nil {
+		return nil, err
+	}
+	if subset.Roster().Digest() == s.Propagate.Roster {
+		s.Roster = subset.Roster()
+	}
 	return s, nil
 }
 

@@ -26,39 +26,48 @@ func (s Snapshot) agree() Step {
 	seat := s.Fold.Seat(session, s.Self)
 	closed := s.Fold.Attempt(session).Closed()
 	active := s.is(view, month.Ready, month.Starting, month.Paused, month.Running, month.Sent, month.Done)
+	absent := s.is(view, month.Absent)
+	_, fixed := s.Fold.Absent(session)
 	switch {
 	case s.Stopping:
 		return s.stop()
-	case seat.Heads > 0 && !left && !(closed && seat.Differs) && s.Mode == Run && !s.is(view, month.Ahead):
+	case absent && s.Fold.Scored(view) && view.Phase != month.PhaseSpent:
+		return s.conclude(schema.MonthAbsent, Step{Kind: LeftOut, Session: session})
+	case seat.Heads > 0 && !left && !(closed && seat.Differs) && s.Mode == Run && !s.is(view, month.Ahead) && !absent:
 		return s.bind(session) // a twin or the command party has begun it
 	case s.Late:
 		return Step{Kind: Late}
+	case s.spent(view) && s.Terms.Spare > 0 && !s.Fold.Scored(view):
+		// A liar could take back its claim, and have the month go on while this call has ended.
+		return s.conclude(schema.MonthPaused, Step{Kind: Spent, Session: session})
 	case s.spent(view):
 		return s.conclude(schema.MonthStopped, Step{Kind: Spent, Session: session})
-	case s.Mode == DryRun && active:
+	case s.Mode == DryRun && (active || absent):
 		return Step{Kind: Checked, Session: session} // another call speaks for the bank
 	case s.Mode == DryRun:
 		return s.announce(schema.MonthChecked, session, Step{Kind: Checked, Session: session})
 	}
 	wait := Step{Kind: Wait, Session: session}
 	switch {
+	case absent: // a further attempt would include it
+		return s.announce(schema.MonthReady, session, wait)
 	case s.awaitsRemedy(view) && s.Ended == s.Record.Attempt.Session:
 		return s.announce(schema.MonthPaused, session, Step{Kind: Fail, Session: s.Ended})
 	case s.awaitsRemedy(view), s.pauses(attemptPause, s.begun(view)-month.FreeAttempts):
 		return s.announce(schema.MonthPaused, session, wait)
 	case !s.Terms.Retries && !s.Fold.Noted(s.Self) && s.Announced.State == "":
 		return Step{Kind: Note}
+	case fixed && s.deserted(view) != 0:
+		return Step{Kind: Withdraw, Session: session, Absent: s.deserted(view)}
 	case view.MayBegin():
 		return s.bind(session)
-	case view.OthersReady(s.Self), s.is(view, month.Starting) && s.fresh(s.Fold.Last(s.Self)):
-		return s.announce(schema.MonthStarting, session, wait)
 	}
-	return s.announce(schema.MonthReady, session, wait)
+	return s.publish(s.offer(view), wait)
 }
 
 // is reports whether this bank has one of some standings.
 func (s Snapshot) is(view month.View, standings ...month.Standing) bool {
-	return slices.Contains(view.Names(standings...), s.Self)
+	return slices.Contains(standings, view.StandingOf(s.Self))
 }
 
 // spent reports whether no attempt is left. The bank's own claim does not count: its files know

@@ -12,14 +12,15 @@ const renewal = month.Lease * 2 / 3 // age at which a waiting bank repeats its e
 
 // announce returns the step that puts the bank's state on the log, or then if it is there.
 func (s Snapshot) announce(state schema.MonthState, session string, then Step) Step {
-	event := schema.MonthEvent{
-		Month: s.Terms.Month, State: state, Session: session,
-		Edition: s.Terms.Edition, Terms: s.Terms.Digest, Time: s.Now,
-	}
-	if s.due(event) {
+	return s.publish(s.Terms.Event(state, session, s.Now), then)
+}
+
+// publish is announce for a whole event.
+func (s Snapshot) publish(event schema.MonthEvent, then Step) Step {
+	if s.due(event, then.Kind.Ends()) {
 		return Step{Kind: Announce, Event: event}
 	}
-	announced := Announcement{state, session}
+	announced := Announcement{event.State, event.Session}
 	if s.Record.Announced != announced && s.Mode == Run && s.Record.Exists() {
 		record := s.Record
 		record.Announced = announced
@@ -28,10 +29,10 @@ func (s Snapshot) announce(state schema.MonthState, session string, then Step) S
 	return then
 }
 
-// due reports whether an event says something new.
-func (s Snapshot) due(event schema.MonthEvent) bool {
+// due reports whether an event says something new. The last event of a call is never throttled.
+func (s Snapshot) due(event schema.MonthEvent, final bool) bool {
 	says := func(other schema.MonthEvent) bool {
-		valid := !lapses(other.State) || s.fresh(other)
+		valid := !s.renews(other.State) || s.fresh(other)
 		other.Time = event.Time
 		return valid && other == event
 	}
@@ -39,19 +40,18 @@ func (s Snapshot) due(event schema.MonthEvent) bool {
 	switch {
 	case says(last):
 		return false
-	case !waits(event.State):
+	case final, !month.Waits(event.State):
 		return !says(s.Announced)
-	case says(s.Announced) && waits(last.State):
+	case says(s.Announced) && month.Waits(last.State):
 		return false // a twin has spoken since, and the two would take turns for ever
 	}
 	return !s.Fold.Throttled(s.Self, s.Now)
 }
 
-func lapses(state schema.MonthState) bool {
-	return state == schema.MonthReady || state == schema.MonthStarting
+// renews reports whether the bank repeats an event. A pause needs that only as a sign of life.
+func (s Snapshot) renews(state schema.MonthState) bool {
+	return month.Waits(state) && (state != schema.MonthPaused || s.Terms.Spare > 0)
 }
-
-func waits(state schema.MonthState) bool { return lapses(state) || state == schema.MonthPaused }
 
 // fresh reports whether an event needs no renewal. The clock may have been set back.
 func (s Snapshot) fresh(event schema.MonthEvent) bool {

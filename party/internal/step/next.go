@@ -109,9 +109,15 @@ func (s Snapshot) makeData() (next Step, due bool) {
 
 // bind records that the data belong to a session, before anything is written in it.
 func (s Snapshot) bind(session string) Step {
+	var absent schema.Members
+	if s.Fold != nil {
+		absent, _ = s.Fold.Absent(session)
+	} else if s.Terms.Spare > 0 {
+		return Step{Kind: Connect}
+	}
 	r := s.Record
 	r.Session = session
-	r.Attempt = Attempt{session, s.Terms.Edition, s.termsDigest(), r.Export, s.Now}
+	r.Attempt = Attempt{session, s.Terms.Edition, s.termsDigest(), r.Export, s.Now, absent}
 	return Step{Kind: Save, Record: r}
 }
 
@@ -134,16 +140,25 @@ func (s Snapshot) attempt(session string) Step {
 	if s.Fold == nil {
 		return Step{Kind: Connect}
 	}
-	otherTerms := s.Record.Attempt.Terms != s.termsDigest() || s.Fold.Seat(session, s.Self).Differs
+	absent, _ := s.Fold.Absent(session)
+	begun := s.Record.Attempt
+	otherTerms := begun.Terms != s.termsDigest() || begun.Absent != absent || s.Fold.Seat(session, s.Self).Differs
 	view := s.Fold.View(s.Now)
+	current := view.Session == session
 	// If the bank has lost its record of the run, only the session can tell whether its scores are out.
 	mayBeOut := s.is(view, month.Sent) && !s.Sending
-	outdated := otherTerms || s.outdatedInputs() && !mayBeOut || s.Unusable == session
-	scoresSent := view.Session == session && len(view.Names(month.Sent, month.Done)) > s.Terms.Threshold
+	// A bank that comes back must not carry on an attempt that the others have given up.
+	givenUp := s.Terms.Spare > 0 && !current && !s.Fold.Attempt(session).Failed()
+	outdated := otherTerms || s.outdatedInputs() && !mayBeOut || s.Unusable == session || givenUp
+	goesOn := !outdated && s.Ended != session
+	closed := s.Fold.Attempt(session).Closed()
+	scoresSent := current && s.Fold.Scored(view)
 	switch {
-	case !outdated && s.Ended != session:
-		return Step{Kind: TakePart, Session: session}
-	case s.Fold.Attempt(session).Closed() && !(otherTerms && s.owesAbort(session)):
+	case goesOn && current && !closed && s.deserted(view) != 0:
+		return Step{Kind: Withdraw, Session: session, Absent: s.deserted(view)}
+	case goesOn:
+		return Step{Kind: TakePart, Session: session, Absent: absent}
+	case closed && !(otherTerms && s.owesAbort(session)), s.Fold.LeavesOut(session, s.Self):
 		released := s.Record
 		released.Session = ""
 		if s.Fold.Attempt(session).Failed() || !s.Terms.Retries {
@@ -170,6 +185,7 @@ func (s Snapshot) finish(session string) Step {
 	known := s.Record.Attempt.Session == session
 	if known {
 		next.Edition = s.Record.Attempt.Edition
+		next.Absent = s.Record.Attempt.Absent
 	}
 	switch {
 	case s.Results && s.Record.Finished():

@@ -51,6 +51,8 @@ type Attempt struct {
 	Terms   string `json:"terms"`
 	Export  string `json:"export"`
 	Time    int64  `json:"time"`
+
+	Absent schema.Members `json:"absent,omitempty"` // of the members in Terms
 }
 
 // Announcement lets a call know without a connection whether the log has the bank's state.

@@ -57,7 +57,8 @@ type Call struct {
 type Step struct {
 	Kind    Kind
 	Session string
-	Edition uint32 // of the invitation with the session's terms; 0: the latest
+	Edition uint32         // of the invitation with the session's terms; 0: the latest
+	Absent  schema.Members // of those terms
 	Inputs  Inputs
 	Record  Record
 	Event   schema.MonthEvent
@@ -78,8 +79,8 @@ const (
 	Note       Kind = "note"        // write the note that release 0.3.0 waits for
 	Announce   Kind = "announce"    // write Event
 	Wait       Kind = "wait"        // for the log or the inputs to change
-	TakePart   Kind = "take-part"   // in Session, on the terms of Edition, while that is the next step
-	Withdraw   Kind = "withdraw"    // abort Session, without blame
+	TakePart   Kind = "take-part"   // in Session, on Edition's terms, without Absent, until another step
+	Withdraw   Kind = "withdraw"    // abort Session, without blame; Absent have fallen silent in it
 )
 
 // The steps that end the call.
@@ -96,10 +97,11 @@ const (
 	Late      Kind = "late"       // the deadline has passed
 	OverLimit Kind = "over-limit" // the terms name a new run, and max_runs allows none
 	Spent     Kind = "spent"      // only a repeat can give the month a result
+	LeftOut   Kind = "left-out"   // the others have sent their scores in Session without the bank
 )
 
 // Ends reports whether a step of this kind ends the call.
 func (k Kind) Ends() bool {
-	final := []Kind{Idle, NoExport, Alarm, Usable, Checked, Done, Stop, Fail, Hold, Late, OverLimit, Spent}
+	final := []Kind{Idle, NoExport, Alarm, Usable, Checked, Done, Stop, Fail, Hold, Late, OverLimit, Spent, LeftOut}
 	return slices.Contains(final, k)
 }

@@ -43,7 +43,8 @@ func statusOf(err error) int {
 		return StatusUsage
 	}
 	if party.VerdictOf(err).Ended() || errors.Is(err, riskprop.ErrLate) || errors.Is(err, riskprop.ErrRefuted) ||
-		errors.Is(err, logadmin.ErrDamaged) || errors.Is(err, status.ErrNoResult) || errors.Is(err, riskprop.ErrSpent) {
+		errors.Is(err, logadmin.ErrDamaged) || errors.Is(err, status.ErrNoResult) || errors.Is(err, riskprop.ErrSpent) ||
+		errors.Is(err, riskprop.ErrAbsent) {
 		return StatusEnded
 	}
 	return StatusFailed

@@ -30,7 +30,7 @@ type board struct {
 type monthMetrics struct {
 	state           string
 	since, deadline time.Time
-	view            *month.View // nil unless a run follows the log, or has found that a repeat is needed
+	view            *month.View // nil unless a run follows the log, or has found that the bank gets no result
 	session         *metrics    // nil unless the month is at work
 }
 
@@ -44,7 +44,7 @@ func (b *board) setState(m *riskprop.Month, state string, session *metrics) {
 	defer b.mu.Unlock()
 	next := monthMetrics{state: state, since: time.Now(), deadline: m.Session.Deadline, session: session}
 	view := b.months[m.Name()].view
-	if state == "failed" && view != nil && (view.Phase == month.PhaseSpent || view.Phase == month.PhaseExpired) {
+	if state == "failed" && view != nil && (view.Phase.NeedsRepeat() || view.StandingOf(b.party) == month.Absent) {
 		next.view = view
 	}
 	b.months[m.Name()] = next

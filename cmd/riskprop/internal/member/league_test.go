@@ -42,35 +42,44 @@ const leagueAccounts = 16
 // league is a consortium that was set up with invite and join. Each party has a folder with its
 // name. Commands that start a child run as processes, since the child is the program itself.
 type league struct {
-	t   *testing.T
-	dir string
+	t     *testing.T
+	dir   string
+	banks []string // that pay each other, members or not
 }
 
 // newLeague invites alice, bob and charlie, with more flags. The server is not running yet.
 func newLeague(t *testing.T, flags ...string) *league {
 	t.Helper()
-	l := &league{t, t.TempDir()}
+	l := foundLeague(t, founders(), leagueTemplate, flags...)
+	l.banks = append(founders(), "dora")
+	return l
+}
+
+// foundLeague is newLeague for any members and template.
+func foundLeague(t *testing.T, members []string, template string, flags ...string) *league {
+	t.Helper()
+	l := &league{t, t.TempDir(), members}
 	port := clitest.FreePorts(t, 1)
 	for _, name := range []string{"operator", "auditor"} {
 		clitest.MustRun(t, "init", name, "--dir", l.path(name), "--role", name)
 	}
-	for _, name := range founders() {
+	for _, name := range members {
 		clitest.MustRun(t, "init", name, "--dir", l.path(name))
 		l.write(name+"/mapping.yaml", leagueMapping)
 	}
 	clitest.MustRun(t, append([]string{"server-config", "--out", l.path("nats"), "--dev-ca", "--monitor-port=0",
-		fmt.Sprint("--port=", port)}, l.publics(founders()...)...)...)
-	l.write("template.yaml", leagueTemplate)
+		fmt.Sprint("--port=", port)}, l.publics(members...)...)...)
+	l.write("template.yaml", template)
 	flags = append(flags, "--session", l.path("template.yaml"), "--ca", l.path("nats/ca.pem"),
 		fmt.Sprint("--server=tls://127.0.0.1:", port))
-	l.join(l.invite(append(flags, l.roster(founders()...)...)...), "alice", "bob", "charlie", "auditor")
+	l.join(l.invite(append(flags, l.roster(members...)...)...), append([]string{"auditor"}, members...)...)
 	return l
 }
 
 func founders() []string { return []string{"alice", "bob", "charlie"} }
 
 // in returns the league for a subtest.
-func (l *league) in(t *testing.T) *league { return &league{t, l.dir} }
+func (l *league) in(t *testing.T) *league { return &league{t, l.dir, l.banks} }
 
 func (l *league) path(name string) string { return filepath.Join(l.dir, name) }
 
@@ -185,7 +194,7 @@ func accountOf(bank string, i int) string {
 // months are alike enough to raise no alarm.
 func (l *league) export(month string, days int, banks ...string) {
 	l.t.Helper()
-	all := append(founders(), "dora")
+	all := l.banks
 	start, _ := time.Parse("2006-01", month)
 	for _, bank := range banks {
 		random := rand.New(rand.NewPCG(uint64(start.Unix()), 0))

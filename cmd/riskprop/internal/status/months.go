@@ -88,13 +88,15 @@ func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
 		}
 		v := fold.View(r.screen.Now().Unix())
 		r.month = &v
-		absent := func(b month.Bank) bool { return fold.Seat(v.Session, b.Name).Heads == 0 }
+		pending := func(b month.Bank) bool {
+			return b.Standing != month.Absent && fold.Seat(v.Session, b.Name).Heads == 0
+		}
 		switch {
 		case !r.Watch:
 			return r.showNamed(ctx, v.Session, terms.Session.Renamed(v.Session))
 		case v.Session == followed:
 			return nil
-		case !slices.ContainsFunc(v.Banks, absent):
+		case !slices.ContainsFunc(v.Banks, pending):
 			if err := r.showNamed(ctx, v.Session, terms.Session.Renamed(v.Session)); err != nil {
 				return err
 			}
@@ -154,7 +156,7 @@ func (r *run) writeMonth(s session.Status) error {
 	default:
 		r.screen.UI.Text(monthText(m.View, true) + "\n" + s.Text(r.All))
 	}
-	if r.Session == "" && (m.Phase == month.PhaseSpent || m.Phase == month.PhaseExpired) {
+	if r.Session == "" && m.Phase.NeedsRepeat() {
 		return cmp.Or(err, ErrNoResult)
 	}
 	return cmp.Or(err, outcome(s))

@@ -20,7 +20,7 @@ func overview(months []monitor.Month) string {
 	for _, m := range months {
 		text := monthText(m.View, false)
 		if m.Phase == month.PhaseDone && m.Action == "" && !slices.ContainsFunc(m.Banks, hasAction) {
-			text = fmt.Sprintf("%s is done, in the session %s.\n", m.Month, m.Session)
+			text = fmt.Sprintf("%s %s, in the session %s.\n", m.Month, headline(m.View), m.Session)
 		}
 		if m.Phase == month.PhaseRunning && m.Progress != nil && outcome(*m.Progress) != nil {
 			text += "\n" + m.Progress.Sentences()[0] + "\n"
@@ -41,6 +41,9 @@ func monthText(v month.View, allAttempts bool) string {
 		b.WriteString(", deadline " + stamp(v.Deadline))
 	}
 	b.WriteString("\n")
+	if v.Spare > 0 && v.Phase == month.PhaseWaiting {
+		fmt.Fprintf(&b, "From %s on, the month goes on without up to %s.\n", stamp(v.StartBy), human.Count(v.Spare, "bank"))
+	}
 	if len(v.Names(month.Silent)) == len(v.Banks) && v.Closed == nil {
 		b.WriteString("No bank has said anything about this run on the present log.\n")
 	}
@@ -86,6 +89,8 @@ func headline(v month.View) string {
 		return "is waiting for " + human.List(awaited)
 	case awaited != nil:
 		return "is running, and waiting for " + human.List(awaited)
+	case v.Names(month.Absent) != nil:
+		return "is " + string(v.Phase) + " without " + human.List(v.Names(month.Absent))
 	}
 	return "is " + string(v.Phase)
 }
