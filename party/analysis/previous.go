@@ -48,7 +48,7 @@ func (r Run) month() string { return config.Month(r.period()) }
 // FindPrevious returns the folder of the bank's run for the latest month before that of the
 // result, among the folders in dir, or "" if there is none. Of several, it prefers one that is
 // not superseded, then one with the same method, and then the last by name. A run with a damaged
-// run.json counts by its name.
+// run.json counts by its name. A local report is no run.
 func (r *Result) FindPrevious(dir string) (folder string) {
 	entries, _ := os.ReadDir(dir) // a first run has no folder yet
 	var best Run
@@ -57,7 +57,7 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 		if err != nil && entry.IsDir() && !errors.Is(err, fs.ErrNotExist) { // Follow reports the damage
 			run = Run{Session: entry.Name(), Bank: r.Run.Bank, Method: r.Run.Method}
 		}
-		if run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
+		if run.Local != nil || run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
 			continue
 		}
 		if run.month() > best.month() || run.month() == best.month() && r.preference(run) >= r.preference(best) {
@@ -96,7 +96,7 @@ func (r *Result) Follow(path string) error {
 	case r.Run.month() != "" && run.month() > r.Run.month():
 		return fmt.Errorf("%s covers %s, which is after %s: swap the two runs", dir, run.month(), r.Run.month())
 	}
-	alerts, err := readAlerts(filepath.Join(dir, CasesFile), scores)
+	alerts, err := readAlerts(filepath.Join(dir, run.FileName(CasesFile)), scores)
 	if err != nil {
 		return err
 	}

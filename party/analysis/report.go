@@ -188,8 +188,8 @@ func (r *Result) render(p report) []byte {
 		"linked": (*Entry).linked, "outsider": r.Run.outsider,
 		"unseen": r.unseen, "alone": r.placeAlone, "quality": r.quality,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
-		"exceptions": r.Run.exceptions,
-		"money":      money, "roughly": roughly, "percent": percent, "share": human.Percent,
+		"exceptions": r.Run.exceptions, "file": r.Run.FileName,
+		"money": money, "roughly": roughly, "percent": percent, "share": human.Percent,
 		"list": human.List, "count": counted, "capitalize": human.Capitalize, "join": strings.Join,
 	}, p)
 }

@@ -60,6 +60,7 @@ type Run struct {
 	SupersededBy string `json:"superseded_by,omitempty"` // the session that has repeated the month: see Supersede
 
 	Absent []string `json:"absent,omitempty"` // members without which the month has run
+	Local  *Local   `json:"local,omitempty"`  // nil unless this is a local report
 }
 
 // marshal returns the text of run.json.
@@ -306,12 +307,15 @@ func Joint(m schema.PropagateManifest, banks []string, l *ledger.Ledger, matchin
 // has the damping of each iteration of a period. The neighbourhood method ignores it, and needs a
 // ledger that passes [ledger.Ledger.CheckPeriods].
 func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
-	run := Run{Banks: banks, Delta: delta, Periods: l.Periods()}
-	scores := run.alone(l, nil)
+	return Run{Banks: banks, Delta: delta, Periods: l.Periods()}.resultAlone(l)
+}
+
+func (r Run) resultAlone(l *ledger.Ledger) *Result {
+	scores := r.alone(l, nil)
 	for i := range scores {
 		scores[i].Local = l.Rules.Neighbourhood
 	}
-	return newResult(run, l, scores)
+	return newResult(r, l, scores)
 }
 
 // Paths returns the paths of the files of a result in a folder.
@@ -349,6 +353,7 @@ func (r *Result) Write(dir string) error {
 // Files returns the result as files in a folder.
 func (r *Result) Files(folder string) []disk.File {
 	paths := Paths(folder)
+	paths[0] = filepath.Join(folder, r.Run.FileName(config.ScoresFile))
 	scores := func(to io.Writer) error { return writeScores(to, r.Run, r.Accounts) }
 	list := append([]disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: r.Run.marshal()}},
 		r.ReportFiles(folder)...)
@@ -360,7 +365,7 @@ func (r *Result) Files(folder string) []disk.File {
 
 // ReportFiles returns the files of [ReportPaths].
 func (r *Result) ReportFiles(folder string) []disk.File {
-	paths := ReportPaths(folder)
-	return []disk.File{{Path: paths[0], Data: r.html()},
-		{Path: paths[1], Text: r.writeCases}, {Path: paths[2], Text: r.writeGraph}}
+	path := func(name string) string { return filepath.Join(folder, r.Run.FileName(name)) }
+	return []disk.File{{Path: path(ReportFile), Data: r.html()},
+		{Path: path(CasesFile), Text: r.writeCases}, {Path: path(GraphFile), Text: r.writeGraph}}
 }

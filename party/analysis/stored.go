@@ -22,7 +22,8 @@ func findScores(path string) string {
 	if filepath.Ext(path) == ".csv" {
 		return path
 	}
-	return filepath.Join(path, config.ScoresFile)
+	run, _ := readRun(path) // the callers report the error
+	return filepath.Join(path, run.FileName(config.ScoresFile))
 }
 
 // Folder returns the folder of a run, given that or its scores.csv.

@@ -29,6 +29,11 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 	if err != nil {
 		return "", "", err
 	}
+	if _, err := os.Stat(p.LocalFolder(named)); err == nil && len(runs) == 0 {
+		data, _ = p.DataDir(schema.PropagateManifest{Covers: named}) // fails only without a month
+		return "", "", fmt.Errorf("%s has no finished run of %s: for its local report, replace --month by "+
+			"--data %s --scores %s", p.Name, named, data, p.LocalFolder(named))
+	}
 	if len(runs) == 0 {
 		return "", "", fmt.Errorf("%s has no finished run of %s in %s: name another month, "+
 			"or run riskprop monthly --month %[2]s", p.Name, named, p.Scores)
@@ -40,6 +45,10 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 	data, err = p.DataDir(latest.manifest())
 	return data, filepath.Join(p.Scores, latest.Session), err
 }
+
+// LocalFolder returns the folder of a month's local report. It is one level below those of the
+// sessions, where no reader of their results looks.
+func (p *Party) LocalFolder(month string) string { return filepath.Join(p.Scores, "local", month) }
 
 // finishedRun has the keys of a run.json that tell the runs of a month apart.
 type finishedRun struct {

@@ -31,7 +31,7 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 	account, ok := r.Find(o.ID)
 	if !ok {
 		return fmt.Errorf("%s has no account %s: write its id as it is there; for an account at another bank, "+
-			"search report.html", o.Scores, human.Printable(o.ID))
+			"search %s", o.Scores, human.Printable(o.ID), r.Run.FileName(analysis.ReportFile))
 	}
 	u.Text(r.Explain(account))
 	report := map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)}

@@ -76,11 +76,18 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	result := struct {
-		Report   string                  `json:"report"`
+		Report   string                  `json:"report,omitempty"`
+		Local    string                  `json:"local_report,omitempty"`
 		Previous string                  `json:"previous,omitempty"`
 		Alerts   map[analysis.Status]int `json:"alerts"`
 		Cases    []caseReport            `json:"cases"`
-	}{out.Path(analysis.ReportFile), previous, r.Statuses(), []caseReport{}}
+	}{Previous: previous, Alerts: r.Statuses(), Cases: []caseReport{}}
+	path := func(name string) string { return out.Path(r.Run.FileName(name)) }
+	if r.Run.Local != nil {
+		result.Local = path(analysis.ReportFile)
+	} else {
+		result.Report = path(analysis.ReportFile)
+	}
 	for _, c := range r.Cases() {
 		result.Cases = append(result.Cases,
 			caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount, c.Reason, c.Ask, r.Members(&c)})
@@ -90,7 +97,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	u.Say("%s", r.Summary())
 	u.Cases(r.OpenCases(), 10)
-	u.Say("Wrote %s and %s", out.Path(analysis.CasesFile), out.Path(analysis.GraphFile))
-	u.Say("Wrote %s: open it in a browser", result.Report)
+	u.Say("Wrote %s and %s", path(analysis.CasesFile), path(analysis.GraphFile))
+	u.Say("Wrote %s: open it in a browser", path(analysis.ReportFile))
 	return u.Report(result)
 }

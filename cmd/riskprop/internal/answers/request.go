@@ -29,7 +29,8 @@ func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	files, err := r.Requests(cmp.Or(o.Cases, filepath.Join(o.folder(), analysis.CasesFile)), o.Case, o.All)
+	cases := cmp.Or(o.Cases, filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)))
+	files, err := r.Requests(cases, o.Case, o.All)
 	if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 		return err
 	}

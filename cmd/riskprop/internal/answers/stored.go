@@ -64,6 +64,9 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 		u.Warn("the run in %s is superseded, since its month was run again: use the results of %s",
 			s.folder(), human.Printable(r.Run.SupersededBy))
 	}
+	if err == nil && r.Run.Local != nil {
+		u.Warn("%s has a local report, from the bank's own data, and no joint result", s.folder())
+	}
 	return r, err
 }
 
@@ -83,7 +86,11 @@ func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
 // follow gives the result the previous run that is named, or else any that lies beside it. It
 // returns the folder of that run.
 func (s storedRun) follow(r *analysis.Result, named param.Folder) (string, error) {
-	previous := cmp.Or(string(named), r.FindPrevious(filepath.Join(s.folder(), "..")))
+	runs := filepath.Join(s.folder(), "..")
+	if r.Run.Local != nil { // see config.Party.LocalFolder
+		runs = filepath.Join(runs, "..")
+	}
+	previous := cmp.Or(string(named), r.FindPrevious(runs))
 	if previous == "" {
 		return "", nil
 	}
