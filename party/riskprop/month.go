@@ -64,6 +64,9 @@ type MonthOutcome struct {
 	Run     *Outcome       `json:"run,omitempty"`     // if this call has come to the session
 
 	AlarmCode string `json:"alarm_code,omitempty"` // identifies the alarms and their export
+
+	// LocalReport is the path of the page from the bank's own data, while there is no Report.
+	LocalReport string `json:"local_report,omitempty"`
 }
 
 // LoadMonth reads the configuration that riskprop join has written. month is such as 2026-11, or

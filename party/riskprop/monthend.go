@@ -190,6 +190,8 @@ func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 	}
 	if state == "done" {
 		o.Report = w.reportFile()
+	} else if !w.DryRun {
+		o.LocalReport = w.localPage(w.month)
 	}
 	if w.loads > 0 && state != "export" && state != "alarm" {
 		w.party.conclude(w.begun, err)

@@ -187,7 +187,13 @@ func (w *monthWork) keptSessions() (sessions []string) {
 // sweep removes what killed calls have left, also those for earlier months.
 func (w *monthWork) sweep() error {
 	errs := []error{disk.Sweep(w.Config.State)}
+	if local := filepath.Dir(w.local.dir); exists(local) {
+		errs = append(errs, disk.Sweep(local))
+	}
 	for _, month := range append(monthsBefore(w.month, oldestMonth), w.month) {
+		if local := w.Config.LocalFolder(month); exists(local) {
+			errs = append(errs, disk.Sweep(local))
+		}
 		errs = append(errs, disk.Sweep(filepath.Dir(w.dataDir(month))), disk.Sweep(w.dataDir(month)))
 		if !exists(w.beside(month, replacedFolder)) && !exists(w.beside(month, discardedFolder)) {
 			continue

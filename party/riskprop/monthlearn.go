@@ -15,6 +15,7 @@ import (
 	"riskprop/party/internal/step"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/schema"
 )
 
 // learn replaces the scores in a prepared folder by those of a model, if there is enough to learn
@@ -69,7 +70,8 @@ func (w *monthWork) readFeatures(ctx context.Context, dir string) (input ledger.
 }
 
 // addLabels gives the month its labels, each with a date. A report without one concerns the latest
-// run before it was first seen, whose alerts were being investigated, or else this month.
+// run before it was first seen, whose alerts were being investigated, or else this month. The local
+// report of a month that is over counts as a run here.
 func (w *monthWork) addLabels(m *learn.Month, record *step.Record) (err error) {
 	file := w.training.labels
 	if m.Labels, err = m.Ledger.ReadLabels(file); err != nil {
@@ -86,7 +88,9 @@ func (w *monthWork) addLabels(m *learn.Month, record *step.Record) (err error) {
 		if err != nil {
 			return err
 		}
-		if earlier.Finished() {
+		state := earlier.Announced.State
+		over := month != w.month || w.late || state == schema.MonthAbsent || state == schema.MonthSpent
+		if earlier.Finished() || over && w.localPage(month) != "" {
 			latest = month
 		}
 		maps.Copy(seen, earlier.Undated)

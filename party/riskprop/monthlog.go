@@ -30,6 +30,7 @@ func (w *monthWork) open(ctx context.Context) (err error) {
 		return err
 	}
 	w.cleanups = append(w.cleanups, w.party.Wipe)
+	w.party.trace.Observe = w.observe
 	return nil
 }
 

@@ -24,8 +24,10 @@ func (w *monthWork) report() error {
 	return analysis.Supersede(filepath.Join(w.Config.Scores, w.record.Session), "") // if a repeat was withdrawn
 }
 
-// refreshPrevious gives the report of the latest earlier run today's outcomes.
+// refreshPrevious gives the report of the latest earlier run today's outcomes, and last month's
+// local report too.
 func (w *monthWork) refreshPrevious() {
+	w.refreshLocal(w.earlierMonths()[0])
 	for _, month := range w.earlierMonths() {
 		record, err := w.readRecord(month)
 		if err == nil && !record.Finished() {

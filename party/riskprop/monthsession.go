@@ -52,9 +52,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 
 func (w *monthWork) unload() {
 	w.call.Loaded = false
-	if w.party != nil {
-		w.party.ledger = nil
-	}
+	w.dropLedger()
 }
 
 // check makes every check that the party would make before its first record in the current attempt.

@@ -21,6 +21,7 @@ type monthWork struct {
 	dir   string // for its data
 	terms config.Terms
 	begun time.Time
+	local *localReport
 
 	// From the last snapshot.
 	record     step.Record
@@ -63,6 +64,7 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		return "", err
 	}
 	w.terms.Session = w.Session
+	w.local = w.newLocalReport(w.terms)
 	err = w.locked(w.month, func() (err error) {
 		defer w.cleanUp()
 		if w.Accept {
@@ -70,6 +72,7 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		} else {
 			state, err = w.advance(ctx)
 		}
+		w.concludeLocal(ctx, state, err)
 		return err
 	})
 	if errors.Is(err, errLocked) && !w.Accept {
@@ -104,6 +107,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		}
 		w.session = cmp.Or(next.Session, w.session)
 		w.warnIfFrozen(s, next)
+		w.keepLocal(next)
 		if next.Kind.Ends() {
 			return w.end(s, next)
 		}
