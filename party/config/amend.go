@@ -60,6 +60,9 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := v.fitTemplate(sections, a, from); err != nil {
+		return nil, err
+	}
 	sections = slices.DeleteFunc(sections, func(s txtar.File) bool {
 		differs := func(month string) bool { return !bytes.Equal(s.Data, v.terms(max(month, from))[s.Name].data) }
 		return v.text != nil && !slices.ContainsFunc(v.months, differs) ||
@@ -121,6 +124,39 @@ func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 		add(name, data)
 	}
 	return sections, nil
+}
+
+// fitTemplate checks an amendment's template against the members of its first month, while errors
+// can still name the lines of the given file. For version 1, which release 0.3.0 must be able to
+// read, it removes start_by from the section.
+func (v *Invitation) fitTemplate(sections []txtar.File, a Amendment, month string) error {
+	if a.Session == "" {
+		return nil
+	}
+	template := templateIn(sections)
+	s, err := parseMonthly(a.Session, template.Data, sampleMonth)
+	if err != nil {
+		return err
+	}
+	version := cmp.Or(a.Version, newestInvitation)
+	if v.text != nil {
+		version = max(a.Version, v.terms(lastMonth).version())
+	}
+	switch members := cmp.Or(a.Consortium, v.terms(month).consortium()); {
+	case version == 1 && s.Ceilings != nil:
+		err = errorAt(a.Session, s.ceilingKeys[0], "max_accounts: a number for each member needs version 2 of the "+
+			"invitation: write one number for all, or invite with --format 2 once no party runs riskprop 0.3.0")
+	case version == 1 && !s.StartBy.IsZero():
+		template.Data, err = withSettings(a.Session, template.Data, map[string]string{"start_by": ""})
+	case members != nil:
+		err = s.CheckCeilings(members)
+	}
+	return err
+}
+
+// templateIn returns the session's section, which must be there.
+func templateIn(sections []txtar.File) *txtar.File {
+	return &sections[slices.IndexFunc(sections, func(f txtar.File) bool { return f.Name == sessionSection })]
 }
 
 // certificatesIn returns the certificates of a PEM file, without any private key beside them.

@@ -1,15 +1,22 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
+// nearCeiling is the percentage of its ceiling from which a bank is warned.
+const nearCeiling = 90
+
 // ceilings reads max_accounts as a mapping from member to number.
-func (m *mapping) ceilings() map[string]int {
-	ceilings := make(map[string]int)
+func (m *mapping) ceilings(s *Session) {
+	s.Ceilings = make(map[string]int)
 	for _, entry := range entries(m.fields["max_accounts"]) {
 		name, _ := plain(entry.Key)
 		text, _ := plain(entry.Value)
@@ -21,10 +28,111 @@ func (m *mapping) ceilings() map[string]int {
 				"in digits only and without separators, as in alice: 50000", schema.MaxAccounts))
 		case err != nil:
 			m.doc.fail(at, "max_accounts: "+err.Error())
-		case ceilings[name] > 0:
+		case s.Ceilings[name] > 0:
 			m.doc.fail(at, "max_accounts."+name+" appears twice: remove one")
 		}
-		ceilings[name] = number
+		s.Ceilings[name] = number
+		s.ceilingKeys = append(s.ceilingKeys, at)
 	}
-	return ceilings
+}
+
+// CheckCeilings returns an error if the file has ceilings, but not for exactly the members of a
+// consortium, the absent ones included. It is exported for riskprop's own commands.
+func (s *Session) CheckCeilings(c *Consortium) error {
+	const both = "; when the members change, give invite their public files and --session in one call"
+	members := slices.Concat(c.roster.Names(), c.Absent)
+	for _, key := range s.ceilingKeys {
+		if !slices.Contains(members, key.Value) {
+			return errorAt(s.file, key, fmt.Sprintf("max_accounts: %s is not among the members %s: "+
+				"correct or remove the name%s", key.Value, human.List(members), both))
+		}
+	}
+	missing := slices.DeleteFunc(members, func(name string) bool { return s.Ceilings[name] > 0 })
+	if len(s.ceilingKeys) > 0 && len(missing) > 0 {
+		return errorAt(s.file, s.ceilingKeys[0],
+			fmt.Sprintf("max_accounts lacks %s: add a number for every member%s", human.List(missing), both))
+	}
+	return nil
+}
+
+// ceiling returns the most accounts that a bank may announce.
+func (s *Session) ceiling(bank string) int {
+	return cmp.Or(s.Ceilings[bank], int(s.propagate.MaxAccounts), schema.MaxAccounts)
+}
+
+// CheckAccounts returns an error if a bank has more accounts than max_accounts allows it, and a
+// warning if it is near that number. It is exported for riskprop's own commands.
+func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, err error) {
+	limit := s.ceiling(bank)
+	text := fmt.Sprintf("%s: accounts are %d, and max_accounts of the session is %d", bank, accounts, limit)
+	switch {
+	case s.Ceilings != nil && s.Ceilings[bank] == 0:
+		return nil, fmt.Errorf("%s: max_accounts lacks %s: add a number for every member", s.file, bank)
+	case accounts > limit:
+		return nil, fmt.Errorf("%s: correct the data, or agree on more", text)
+	case 100*accounts >= nearCeiling*limit:
+		return []string{text + ": agree on more in time, since a bank above its ceiling cannot take part"}, nil
+	}
+	return nil, nil
+}
+
+// MonthlyCeilings are the ceilings of some months. It is exported for riskprop's own commands.
+type MonthlyCeilings struct {
+	Months
+	Banks []Ceiling `json:"banks"` // empty: none are agreed
+}
+
+// Ceiling is the most that a bank may announce and get. It is exported for riskprop's own commands.
+type Ceiling struct {
+	Name     string `json:"name"`
+	Accounts int    `json:"accounts"`
+	Scores   int    `json:"scores"` // in one run
+}
+
+// Ceilings returns the months that have ceilings, or a share of scores that needs them, in order.
+// It is exported for riskprop's own commands.
+func (v *Invitation) Ceilings() []MonthlyCeilings {
+	all := []MonthlyCeilings{}
+	spans, banks := bySpan(v, terms.ceilings)
+	for i, span := range spans {
+		if banks[i] != nil {
+			all = append(all, MonthlyCeilings{span, banks[i]})
+		}
+	}
+	return all
+}
+
+// ceilings returns nil if there are none, and every bank gets all its scores anyway.
+func (t terms) ceilings() []Ceiling {
+	s := t.sample()
+	scores := s.propagate.Opened
+	if s.propagate.AlertShare > 0 {
+		scores = s.propagate.Budget
+	} else if s.propagate.OpenShare == 0 && s.Ceilings == nil {
+		return nil
+	}
+	banks := []Ceiling{}
+	for _, name := range slices.Sorted(maps.Keys(s.Ceilings)) {
+		banks = append(banks, Ceiling{name, s.Ceilings[name], scores(s.Ceilings[name])})
+	}
+	return banks
+}
+
+// ceilings warns of the members that may announce more accounts.
+func (c *comparison) ceilings() {
+	before, after := c.before.sample(), c.after.sample()
+	var changes []string
+	for _, name := range c.after.consortium().roster.Names() {
+		switch old, limit := before.ceiling(name), after.ceiling(name); {
+		case limit <= old:
+		case limit == schema.MaxAccounts:
+			changes = append(changes, fmt.Sprintf("for %s from %d to no limit", name, old))
+		default:
+			changes = append(changes, fmt.Sprintf("for %s from %d to %d", name, old, limit))
+		}
+	}
+	if changes != nil {
+		c.warn("max_accounts", "max_accounts changes %s: a bank that announces more accounts gets more scores",
+			human.List(changes))
+	}
 }

@@ -300,7 +300,8 @@ func (m *mapping) instant(key string) time.Time {
 	}
 	if err != nil || at.Nanosecond() != 0 || at.Unix() < 1 || at.Unix() > schema.MaxDeadline {
 		m.refuse(key, "this must be a time with a zone and no fraction of a second, "+
-			"such as 2026-12-31T18:00:00Z or 2026-12-31T19:00:00+01:00")
+			"such as 2026-12-31T18:00:00Z or 2026-12-31T19:00:00+01:00, "+
+			"or up to 999 days after a month, such as 10d after MONTH in a template")
 	}
 	return at.UTC()
 }

@@ -255,6 +255,9 @@ func (t terms) check() error {
 	if err == nil {
 		_, err = s.PropagateManifest(t.consortium(), [32]byte{})
 	}
+	if err == nil {
+		err = s.CheckCeilings(t.consortium())
+	}
 	if err == nil && t.version() == 2 {
 		err = checkAttempts(s.ID)
 	}
@@ -269,10 +272,16 @@ func (t terms) session(month string) (*Session, error) {
 	return parseMonthly("the invitation's session", t[sessionSection].data, month)
 }
 
+// sample returns the session of sampleMonth.
+func (t terms) sample() *Session {
+	s, _ := t.session(sampleMonth) // check has parsed it
+	return s
+}
+
 // manifest returns the parameters that a session on these terms uses, for sampleMonth. MaxRuns is
 // the limit that applies, which the signed manifest may lack.
 func (t terms) manifest() schema.PropagateManifest {
-	s, _ := t.session(sampleMonth) // check has parsed it
+	s := t.sample()
 	m := s.withThreshold(t.consortium())
 	m.MaxRuns = t.maxRuns(s)
 	return m

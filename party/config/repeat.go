@@ -16,6 +16,7 @@ import (
 
 const (
 	repeatDays  = 20 // whole days that a repeat has at least, as a month has in the shipped templates
+	joinDays    = 10 // whole days for which a repeat waits at least for every bank, likewise
 	repeatYears = 10 // an older month is taken for a typing error
 )
 
@@ -34,11 +35,14 @@ func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := v.fitTemplate(changed, a, month); err != nil {
+		return nil, err
+	}
 	if a.Session == "" {
 		changed = append(changed, txtar.File{Name: sessionSection, Data: v.terms(month)[sessionSection].data})
 	}
 	source := cmp.Or(a.Session, "the invitation's session")
-	template := &changed[slices.IndexFunc(changed, func(f txtar.File) bool { return f.Name == sessionSection })]
+	template := templateIn(changed)
 	template.Data, err = v.repeatTemplate(source, template.Data, month, now)
 	if err != nil {
 		return nil, err
@@ -82,7 +86,7 @@ func (v *Invitation) restate(first string, sections []txtar.File) (editions []tx
 	return editions
 }
 
-// repeatTemplate returns a template with the name, the limit and the deadline of a month's next run.
+// repeatTemplate returns a template with the name, the limit and the times of a month's next run.
 func (v *Invitation) repeatTemplate(file string, data []byte, month string, now time.Time) ([]byte, error) {
 	if err := checkTemplate(file, data); err != nil {
 		return nil, err
@@ -108,22 +112,28 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 		"session":  quoted(fmt.Sprintf("%s-%d", strings.ReplaceAll(name, month, monthly), number+1)),
 		"max_runs": strconv.Itoa(cmp.Or(limit, number) + 1),
 	}
-	due := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, repeatDays+1)
-	if !next.Deadline.IsZero() && next.Deadline.Before(due) {
-		settings["deadline"] = due.Format(time.RFC3339)
+	postpone := func(key string, at time.Time, days int) {
+		due := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, days+1)
+		if !at.IsZero() && at.Before(due) {
+			settings[key] = due.Format(time.RFC3339)
+		}
 	}
+	postpone("deadline", next.Deadline, repeatDays)
+	postpone("start_by", next.StartBy, joinDays)
 	return withSettings(file, data, settings)
 }
 
-// withSettings returns a YAML mapping with some keys set, and without its comments.
+// withSettings returns a YAML mapping with some keys set, and without its comments. An empty value
+// removes its key.
 func withSettings(file string, data []byte, settings map[string]string) (text []byte, err error) {
 	top, err := parseYAML(file, data, fileLimits)
 	if err != nil {
 		return nil, err
 	}
 	for _, entry := range top.Values {
-		switch key := entry.Key.GetToken().Value; {
-		case settings[key] != "":
+		key := entry.Key.GetToken().Value
+		switch _, set := settings[key]; {
+		case set:
 		case top.IsFlowStyle:
 			text = fmt.Appendf(text, "%s: %s\n", key, entry.Value)
 		default:
@@ -131,7 +141,9 @@ func withSettings(file string, data []byte, settings map[string]string) (text []
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		text = fmt.Appendf(text, "%s: %s\n", key, settings[key])
+		if settings[key] != "" {
+			text = fmt.Appendf(text, "%s: %s\n", key, settings[key])
+		}
 	}
 	return text, nil
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"reflect"
 	"slices"
 	"time"
 )
@@ -66,18 +67,28 @@ type MonthlyThreshold struct {
 // Thresholds returns the members and the threshold of all months, in order. A template's threshold
 // overrides the consortium's.
 // It is exported for riskprop's own commands.
-func (v *Invitation) Thresholds() (all []MonthlyThreshold) {
-	for _, span := range v.spans() {
-		t := v.terms(span.From)
-		next := MonthlyThreshold{span, int(t.manifest().Threshold), t.consortium().roster.Names()}
-		last := len(all) - 1
-		if last >= 0 && all[last].Threshold == next.Threshold && slices.Equal(all[last].Members, next.Members) {
-			all[last].Until = span.Until
-		} else {
-			all = append(all, next)
-		}
+func (v *Invitation) Thresholds() []MonthlyThreshold {
+	spans, all := bySpan(v, func(t terms) MonthlyThreshold {
+		return MonthlyThreshold{Threshold: int(t.manifest().Threshold), Members: t.consortium().roster.Names()}
+	})
+	for i := range all {
+		all[i].Months = spans[i]
 	}
 	return all
+}
+
+// bySpan divides an invitation's months wherever a value that follows from their terms changes.
+func bySpan[T any](v *Invitation, valueOf func(terms) T) (spans []Months, values []T) {
+	for _, span := range v.spans() {
+		value := valueOf(v.terms(span.From))
+		if last := len(spans) - 1; last >= 0 && reflect.DeepEqual(values[last], value) {
+			spans[last].Until = span.Until
+			continue
+		}
+		spans = append(spans, span)
+		values = append(values, value)
+	}
+	return spans, values
 }
 
 // Review is what a party knows when it gets an invitation.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/token"
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/ledger/tabular"
@@ -63,6 +64,8 @@ type Session struct {
 	file      string                   // for errors
 	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster
 	propagate schema.PropagateManifest // without roster and key
+
+	ceilingKeys []*token.Token // the names under max_accounts, for errors
 }
 
 // ParseSession parses the file of a session.
@@ -116,22 +119,6 @@ func ParseSession(file string, data []byte) (*Session, error) {
 		return nil, err
 	}
 	return s, nil
-}
-
-// monthTerms reads the fields of a propagation that its manifest lacks.
-func (m *mapping) monthTerms(s *Session) {
-	if len(entries(m.fields["max_accounts"])) > 0 {
-		s.Ceilings = m.ceilings()
-	}
-	if !s.propagate.OwnKey() {
-		m.exclude("this needs version: 3: write that, or remove the line", "start_by")
-		if s.Ceilings != nil {
-			m.refuse("max_accounts", "a number for each member needs version: 3: write that, or one number for all")
-		}
-	}
-	if m.has("start_by") {
-		s.StartBy = m.deadline("start_by")
-	}
 }
 
 // count32 is a field with a number whose range is checked later, by Validate of the manifest.

@@ -55,6 +55,26 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	return result, nil
 }
 
+// monthTerms reads the fields of a propagation that its manifest lacks.
+func (m *mapping) monthTerms(s *Session) {
+	if len(entries(m.fields["max_accounts"])) > 0 {
+		m.ceilings(s)
+	}
+	if !s.propagate.OwnKey() {
+		m.exclude("this needs version: 3: write that, or remove the line", "start_by")
+		if s.Ceilings != nil {
+			m.refuse("max_accounts", "a number for each member needs version: 3: write that, or one number for all")
+		}
+	}
+	if m.has("start_by") {
+		s.StartBy = m.deadline("start_by")
+	}
+	if !s.Deadline.IsZero() && !s.StartBy.Add(s.Grace).Before(s.Deadline) {
+		s.Warnings = append(s.Warnings, s.file+": start_by and one grace leave no time before the deadline, "+
+			"so monthly never goes on without a bank: choose an earlier start_by, or remove the line")
+	}
+}
+
 // AsOf returns the invitation's first editions, or itself if edition is 0 or too large. If these
 // are not valid on their own, it includes as many more as they need.
 func (v *Invitation) AsOf(edition int) *Invitation {

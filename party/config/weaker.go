@@ -6,7 +6,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
 
 	"riskprop/party/human"
 	"riskprop/schema"
@@ -28,8 +27,6 @@ func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 		"alert_share": {raised(a.AlertShare, b.AlertShare), "each bank gets more joint scores"},
 		"open_share":  {raised(a.OpenShare, b.OpenShare), "more accounts can get a joint score"},
 		"max_runs":    {raised(a.MaxRuns, b.MaxRuns), "a month can run more often, and each run discloses more"},
-		"max_accounts": {cmp.Or(b.MaxAccounts, schema.MaxAccounts) > cmp.Or(a.MaxAccounts, schema.MaxAccounts),
-			"a bank can announce more accounts, and so get more scores"},
 		"max_edges":   {b.MaxEdges > a.MaxEdges, "a bank can make another hold more data"},
 		"noise":       {b.Noise < a.Noise, "the scores that leave a bank are more exact"},
 		"min_amount":  {b.MinAmount < a.MinAmount, "smaller payments carry a score"},
@@ -44,8 +41,8 @@ func safeguards(a, b schema.PropagateManifest) map[string]safeguard {
 		"method":    {b.Neighbourhood && !a.Neighbourhood, "the scores of payees leave the bank too"},
 		"grace":     {b.Grace < a.Grace, "the others go on sooner without a slow bank"},
 
-		// These have their own checks, in comparison.repetition and comparison.parties.
-		"session": {}, "deadline": {}, "roster": {},
+		// These have their own checks, in the methods repetition, parties and ceilings.
+		"session": {}, "deadline": {}, "roster": {}, "max_accounts": {},
 		// checkTemplate allows one value.
 		"version": {}, "covers": {},
 		// These define the score, and limit nothing.
@@ -88,6 +85,8 @@ func (c *comparison) run() []TermWarning {
 	a, b := c.before.manifest(), c.after.manifest()
 	c.ownKeys()
 	c.parameters(a, b)
+	c.ceilings()
+	c.absence()
 	c.weakKey(a, b, c.Accepted == nil || !was)
 	c.repetition(a, b)
 	c.repeated()
@@ -109,7 +108,7 @@ func (c *comparison) parameters(a, b schema.PropagateManifest) {
 
 // valueText spells out a zero that stands for no limit.
 func valueText(f schema.Field) string {
-	if f.Value == "0" && (f.Name == "max_runs" || f.Name == "max_accounts") {
+	if f.Value == "0" && f.Name == "max_runs" {
 		return "no limit"
 	}
 	return f.Value
@@ -131,7 +130,7 @@ func (c *comparison) weakKey(a, b schema.PropagateManifest, first bool) {
 
 // repetition warns of what lets a month run later, or again.
 func (c *comparison) repetition(a, b schema.PropagateManifest) {
-	if raised(c.before.deadline(c.span, c.Now), c.after.deadline(c.span, c.Now)) {
+	if raised(c.firstSession(c.before).propagate.Deadline, c.firstSession(c.after).propagate.Deadline) {
 		c.warn("deadline", "the deadline is later, or removed: a month's session stays open for longer")
 	}
 	if c.Accepted != nil && a.Session != b.Session && c.span.From < monthOf(c.Now) {
@@ -161,13 +160,13 @@ func (c *comparison) repeated() {
 	}
 }
 
-// deadline returns that of the first month of a span, or of the current month if there is no first.
-func (t terms) deadline(span Months, now time.Time) uint64 {
-	s, err := t.session(cmp.Or(span.From, monthOf(now)))
+// firstSession returns that of the span's first month, or of the current month if there is no first.
+func (c *comparison) firstSession(t terms) *Session {
+	s, err := t.session(cmp.Or(c.span.From, monthOf(c.Now)))
 	if err != nil { // out of range
-		return 0
+		return new(Session)
 	}
-	return s.propagate.Deadline
+	return s
 }
 
 // parties warns of new holders of the key, and of new readers of the log. A bank that only joins is

@@ -1,0 +1,102 @@
+package config
+
+import (
+	"fmt"
+
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// MonthlyAbsence says how many members may be missing in some months.
+// It is exported for riskprop's own commands.
+type MonthlyAbsence struct {
+	Months
+	Spare   int    `json:"spare"`
+	StartBy string `json:"start_by,omitempty"` // as in the template; empty if Spare is 0
+
+	// The highest threshold, up to the agreed one, at which start_by would spare more members, and
+	// their number. Both are 0 if there is none.
+	PossibleThreshold int `json:"possible_threshold,omitempty"`
+	PossibleSpare     int `json:"possible_spare,omitempty"`
+
+	needs string // what that takes
+}
+
+// Absences returns what the terms of all months say about missing members, in order.
+// It is exported for riskprop's own commands.
+func (v *Invitation) Absences() []MonthlyAbsence {
+	spans, all := bySpan(v, terms.absence)
+	for i := range all {
+		all[i].Months = spans[i]
+	}
+	return all
+}
+
+func (t terms) absence() (a MonthlyAbsence) {
+	agreed := Terms{Session: t.sample(), Consortium: t.consortium(), Version: t.version()}
+	a.Spare = agreed.Spare()
+	if a.Spare > 0 {
+		a.StartBy = t.setting("start_by")
+	}
+	n := len(agreed.Consortium.Members)
+	for threshold := 1; threshold <= agreed.Threshold(); threshold++ {
+		if spare := n - schema.Quorum(n, threshold); spare > a.Spare {
+			a.PossibleThreshold, a.PossibleSpare = threshold, spare
+		}
+	}
+	if a.PossibleSpare == 0 {
+		return a
+	}
+	var needs []string
+	if agreed.Version < 2 {
+		needs = append(needs, "version 2 of the invitation")
+	}
+	if agreed.Session.StartBy.IsZero() {
+		needs = append(needs, "start_by")
+	}
+	if a.PossibleThreshold < agreed.Threshold() {
+		needs = append(needs, fmt.Sprintf("threshold: %d, at which any %d members can decrypt together",
+			a.PossibleThreshold, a.PossibleThreshold+1))
+	}
+	a.needs = human.List(needs)
+	return a
+}
+
+// setting returns a value of the template as it is written, with the word MONTH.
+func (t terms) setting(key string) (text string) {
+	top, err := parseYAML(sessionSection, t[sessionSection].data, fileLimits)
+	if err != nil {
+		return ""
+	}
+	for _, entry := range top.Values {
+		if entry.Key.GetToken().Value == key {
+			text, _ = plain(entry.Value)
+		}
+	}
+	return text
+}
+
+// Describe returns the rule in words, with what would allow more and its price.
+func (a MonthlyAbsence) Describe() string {
+	rule := "no bank may be missing"
+	if a.Spare > 0 {
+		rule = fmt.Sprintf("%s may be missing once start_by (%s) and one grace have passed",
+			human.Count(a.Spare, "bank"), a.StartBy)
+	}
+	if a.PossibleSpare == 0 {
+		return fmt.Sprintf("%s, %s; no other threshold allows more", a.Phrase(), rule)
+	}
+	return fmt.Sprintf("%s, %s; %d could be with %s", a.Phrase(), rule, a.PossibleSpare, a.needs)
+}
+
+// absence warns if more members can be left out, or sooner.
+func (c *comparison) absence() {
+	before, after := c.before.absence(), c.after.absence()
+	switch {
+	case after.Spare > before.Spare:
+		c.warn("start_by", "the number of banks that may be missing rises from %d to %d: the servers can make a "+
+			"bank look absent, and comparing two months can show what it adds", before.Spare, after.Spare)
+	case after.Spare > 0 && c.firstSession(c.after).StartBy.Before(c.firstSession(c.before).StartBy):
+		c.warn("start_by", "start_by is earlier: the others go on sooner without a late bank")
+	}
+}
