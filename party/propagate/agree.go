@@ -3,6 +3,7 @@ package propagate
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -107,8 +108,25 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 		}
 		next.own = own[tagWidth:]
 	}
+	if err := r.checkCeilings(announced); err != nil {
+		return nil, err
+	}
 	if r.Manifest.OwnKey() {
 		return party.Hybrid(r.n, next), nil
 	}
 	return next.Next(in)
+}
+
+// checkCeilings refuses to go on with a member above its ceiling. That is no blame: the manifest
+// lacks the ceilings, so the member may have other ones, and a replay may have none.
+func (r *agree) checkCeilings(announced []int) error {
+	for member, name := range r.Roster.Names() {
+		if r.Ceilings != nil && announced[member] > r.Ceilings[name] {
+			reason := fmt.Sprintf("%s announces %d accounts, and its ceiling is %d: "+
+				"it must correct its data, or all must agree on max_accounts",
+				name, announced[member], r.Ceilings[name])
+			return &party.Refusal{Reason: reason, Err: errors.New(reason)}
+		}
+	}
+	return nil
 }

@@ -27,6 +27,9 @@ type Config struct {
 	Share    *big.Int       // this party's share of the decryption key; nil for an auditor, and in a replay without it
 	Ledger   *ledger.Ledger // this party's data; nil for an auditor
 	Workers  job.Runner     // computes randomizers and weighted sums; set by package riskprop, otherwise nil
+
+	// Ceilings has the most accounts that this party accepts from each member, or is nil.
+	Ceilings map[string]int
 }
 
 // Rules returns the rules of a session, with which every party reads its data.

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -44,6 +45,7 @@ type settings struct {
 
 func (m *Month) settings() *settings {
 	s := &settings{*m.Config, *m.Config.Monthly, *m.Session, m.Config.Invitation.Digest()}
+	s.session.Ceilings = maps.Clone(s.session.Ceilings)
 	s.party.Monthly = nil
 	s.party.Invitation = nil
 	return s

@@ -153,14 +153,23 @@ func (r *run) prepare() error {
 	if err != nil {
 		return err
 	}
-	if r.ledger, err = r.readLedger(propagate.Rules(manifest)); err != nil {
+	if err := r.session.CheckCeilings(r.Consortium); err != nil {
 		return err
 	}
+	l, err := r.readLedger(propagate.Rules(manifest))
+	if err != nil {
+		return err
+	}
+	nearCeiling, err := r.session.CheckAccounts(r.Config.Name, len(l.Accounts))
+	if err != nil {
+		return err
+	}
+	r.ledger = l
 	if manifest.OwnKey() {
 		warnOfShortKey(r.Hooks, manifest.Keygen())
 	}
 	r.covers = manifest.Covers
-	warnings := append(r.ledger.SessionWarnings(r.covers), r.session.Warnings...)
+	warnings := slices.Concat(r.ledger.SessionWarnings(r.covers), r.session.Warnings, nearCeiling)
 	if dir, ok := r.data.(Dir); ok {
 		warnings = append(warnings, config.IgnoredFiles(string(dir))...)
 	}
@@ -251,7 +260,7 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 		return propagate.Config{}, err
 	}
 	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share,
-		Ledger: r.ledger, Workers: r.workers}
+		Ledger: r.ledger, Workers: r.workers, Ceilings: r.session.Ceilings}
 	return setup, r.checkRuns(ctx, log, manifest)
 }
 

@@ -116,9 +116,9 @@ func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
 // terms are the parameters of the run that is planned.
 type terms struct {
 	schema.PropagateManifest
-	fromFile bool // otherwise the data say how many periods there are
-	warnings []string
-	banks    int // that take part
+	fromFile bool           // otherwise the data say how many periods there are
+	session  config.Session // zero without a file
+	banks    int            // that take part
 }
 
 // keyBits returns the size of the key. Only a session of version 3 states it.
@@ -145,7 +145,7 @@ func termsOf(u *ui.UI, path string) (terms, error) {
 	if notice := session.Notice(); err == nil && notice != "" {
 		u.Say("%s", notice)
 	}
-	return terms{PropagateManifest: manifest, fromFile: true, warnings: session.Warnings}, err
+	return terms{PropagateManifest: manifest, fromFile: true, session: *session}, err
 }
 
 // banks returns the banks to look at, and the names of all that take part; nil if the transactions
@@ -196,6 +196,9 @@ func (o Options) configured(members []string, t *terms) ([]bank, []string, error
 		consortium = cmp.Or(ofMonth, consortium)
 	}
 	if err == nil {
+		err = t.session.CheckCeilings(consortium)
+	}
+	if err == nil {
 		members = append(members, consortium.Roster().Names()...)
 		t.Threshold = cmp.Or(t.Threshold, uint32(consortium.Threshold))
 	} else if !errors.Is(err, os.ErrNotExist) { // there need not be a consortium yet
@@ -244,8 +247,9 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 		f.Warnings = append(f.Warnings,
 			fmt.Sprintf("%v; until then, alone and plain refuse the folder, and a party writes no report", err))
 	}
-	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.warnings,
-		f.Cost.warnings(), l.SessionWarnings(t.Covers),
+	nearCeiling, overCeiling := t.session.CheckAccounts(b.name, f.Accounts)
+	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.session.Warnings,
+		nearCeiling, f.Cost.warnings(), l.SessionWarnings(t.Covers),
 		analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)
@@ -267,6 +271,9 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	if err := l.CheckMonth(t.Covers); err != nil {
 		r.add(u, err)
 	}
+	if overCeiling != nil {
+		r.add(u, overCeiling)
+	}
 	for _, refusal := range f.refusals(t) {
 		r.add(u, fmt.Errorf("%s: %s", b.name, refusal))
 	}
@@ -285,9 +292,6 @@ func (f *facts) refusals(t terms) (reasons []string) {
 		add("the last period is %d, and the session has the periods 0 to %d: "+
 			"leave out the later ones, or agree on more",
 			f.Periods-1, t.Periods-1)
-	}
-	if limit := int(t.MaxAccounts); limit > 0 && f.Accounts > limit {
-		add("accounts are %d, and max_accounts of the session is %d: agree on more", f.Accounts, limit)
 	}
 	for _, peer := range f.Peers {
 		if peer.Edges > int(t.MaxEdges) {

@@ -28,6 +28,9 @@ func (c *checker) checkConsortium() {
 		c.ok("threshold", "%s, any %d of the members %s can open scores",
 			t.Phrase(), t.Threshold+1, human.List(t.Members))
 	}
+	for _, a := range v.Absences() {
+		c.ok("absence", "%s", a.Describe())
+	}
 }
 
 // describeConsortium reports on a consortium file, whose threshold is only a default.

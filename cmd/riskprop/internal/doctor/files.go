@@ -135,6 +135,7 @@ func (c *checker) checkData() {
 		return
 	}
 	c.results = analysis.Size(len(l.Accounts))
+	c.checkCeiling(covers, len(l.Accounts))
 	if err := l.CheckMonth(covers); err != nil {
 		report := c.fail
 		if c.session == "" { // the folder's month need not be what its session covers
@@ -152,6 +153,28 @@ func (c *checker) checkData() {
 		text += fmt.Sprintf(", with banks that do not take part: %d", n)
 	}
 	c.ok("data", "%s)", text)
+}
+
+// checkCeiling compares the bank's accounts with max_accounts of the session, or else of the
+// invitation for the month of the data.
+func (c *checker) checkCeiling(month string, accounts int) {
+	const remedy = "all members must have the new max_accounts: see docs/invitations.md"
+	session, err := config.LoadSession(c.session)
+	report := c.fail
+	if c.session == "" && c.party.Invitation != nil {
+		session, _, err = c.party.Invitation.Month(month)
+		report = c.warn // that month may be over
+	}
+	if err != nil {
+		return
+	}
+	warnings, err := session.CheckAccounts(c.party.Name, accounts)
+	if err != nil {
+		report("ceiling", remedy, "%v", err)
+	}
+	for _, warning := range warnings {
+		c.warn("ceiling", remedy, "%s", warning)
+	}
 }
 
 // dataDir returns the folder with the data of the session and what that covers, or the folder of
