@@ -5,6 +5,7 @@ version: 3
 kind: propagate
 session: run-MONTH
 deadline: 20d after MONTH            # who waits on the 21st of the next month ends the session
+start_by: 10d after MONTH            # from the 11th, monthly goes on without late banks, if the threshold can spare them
 key_bits: 2048                       # of the key that the session generates for itself
 periods: 1                           # more of them find fewer launderers
 iterations: 3
@@ -14,3 +15,8 @@ covers: MONTH                        # data with dates of another month are refu
 max_runs: 1                          # a second run on the same data could open other accounts
                                      # To repeat a month, see docs/troubleshooting.md
 max_unmatched: 0.2                   # fail before any score is sent if two exports do not fit together
+# Give every member a ceiling, a little above its number of accounts. Otherwise made-up accounts raise its 2 %.
+# max_accounts:
+#   alice: 1200000
+#   bob: 50000
+#   charlie: 300000

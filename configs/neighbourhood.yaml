@@ -4,6 +4,7 @@ version: 3
 kind: propagate
 session: neighbourhood-MONTH
 deadline: 20d after MONTH
+start_by: 10d after MONTH            # from the 11th, monthly goes on without late banks, if the threshold can spare them
 key_bits: 2048
 method: neighbourhood                # risk spreads to payers and payees; the data have one period
 min_amount: 10                       # smaller edges carry no score, so a cent does not buy a look at an account
@@ -13,3 +14,8 @@ covers: MONTH                        # data with dates of another month are refu
 max_runs: 1                          # a second run on the same data could open other accounts
                                      # To repeat a month, see docs/troubleshooting.md
 max_unmatched: 0.2                   # fail before any score is sent if two exports do not fit together
+# Give every member a ceiling, a little above its number of accounts. Otherwise made-up accounts raise its 2 %.
+# max_accounts:
+#   alice: 1200000
+#   bob: 50000
+#   charlie: 300000

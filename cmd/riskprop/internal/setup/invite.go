@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -66,11 +65,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := j.review(ctx); err != nil {
 		return err
 	}
-	first := cmp.Or(o.From, time.Now().UTC().Format("2006-01"))
-	if t, err := v.Terms(first); err == nil && t.MaxRuns == 0 {
-		u.Warn("the template has no max_runs, so a month can run any number of times, and each run discloses more: " +
-			"add max_runs: 1, or upgrade with --format 2")
-	}
+	o.warnOfTemplate(u, v)
 	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
 	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
 		return err

@@ -21,7 +21,6 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
-	"riskprop/party/human"
 )
 
 // JoinOptions are those of the command join.
@@ -103,10 +102,12 @@ type joinReport struct {
 
 	Digest     string                    `json:"digest"`
 	Thresholds []config.MonthlyThreshold `json:"thresholds"`
+	Absences   []config.MonthlyAbsence   `json:"absences"`
+	Ceilings   []config.MonthlyCeilings  `json:"ceilings"`
 	Warnings   []config.TermWarning      `json:"warnings"`
 }
 
-// review shows the changes, the thresholds and what gets weaker, unless the invitation is refused.
+// review shows the changes, the main terms and what gets weaker, unless the invitation is refused.
 func (j *joining) review(ctx context.Context) error {
 	changes, err := j.invitation.Changes(j.party.Invitation)
 	if err != nil {
@@ -129,15 +130,13 @@ func (j *joining) review(ctx context.Context) error {
 	}
 	j.role = id.Role
 	j.report = joinReport{Fingerprint: v.Fingerprint(), Digest: v.Digest(), Members: v.Consortium().Roster().Names(),
-		Changes: append([]string{}, changes...), Thresholds: v.Thresholds(), Warnings: warnings, Config: j.file}
+		Changes: append([]string{}, changes...), Thresholds: v.Thresholds(), Warnings: warnings, Config: j.file,
+		Absences: v.Absences(), Ceilings: v.Ceilings()}
 	if changes == nil {
 		changes = []string{"Nothing changes."}
 	}
 	j.Say("%s", strings.Join(changes, "\n"))
-	for _, t := range j.report.Thresholds {
-		j.Say("%s, any %d of the members %s can decrypt together.",
-			human.Capitalize(t.Phrase()), t.Threshold+1, human.List(t.Members))
-	}
+	j.report.sayTerms(j.UI)
 	for _, w := range warnings {
 		j.Warn("%s, %s", w.Phrase(), w.Detail)
 	}

@@ -1,0 +1,64 @@
+package setup
+
+import (
+	"cmp"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+const withoutCeilings = "the banks have no ceilings of their own, so one can get more of its real accounts' scores " +
+	"by announcing made-up accounts"
+
+// sayTerms says who can decrypt, who may be missing, and how many scores each bank can get.
+func (r joinReport) sayTerms(u *ui.UI) {
+	for _, t := range r.Thresholds {
+		u.Say("%s, any %d of the members %s can decrypt together.",
+			human.Capitalize(t.Phrase()), t.Threshold+1, human.List(t.Members))
+	}
+	for _, a := range r.Absences {
+		u.Say("%s.", human.Capitalize(a.Describe()))
+	}
+	for _, c := range r.Ceilings {
+		if len(c.Banks) == 0 {
+			u.Say("%s, %s.", human.Capitalize(c.Phrase()), withoutCeilings)
+			continue
+		}
+		u.Say("%s, these ceilings apply:", human.Capitalize(c.Phrase()))
+		for _, b := range c.Banks {
+			u.Say("  %-12s at most %s, and so %s in a run",
+				b.Name, human.Count(b.Accounts, "account"), human.Count(b.Scores, "joint score"))
+		}
+	}
+}
+
+// warnOfTemplate tells the operator what the template lacks in the first month of a change.
+func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
+	t, err := v.Terms(cmp.Or(o.From, o.Repeat, time.Now().UTC().Format("2006-01")))
+	if err != nil { // the month is out of range
+		return
+	}
+	for _, warning := range t.Session.Warnings {
+		u.Warn("%s", warning)
+	}
+	if t.MaxRuns == 0 {
+		u.Warn("the template has no max_runs, so a month can run any number of times, and each run discloses more: " +
+			"add max_runs: 1, or upgrade with --format 2")
+	}
+	if m, _ := t.Session.Propagation(); t.Session.Ceilings == nil && m.AlertShare+m.OpenShare > 0 {
+		remedy := "give max_accounts in the template a number for each member, as in docs/invitations.md"
+		if t.Version < 2 {
+			remedy = "upgrade with --format 2, and " + remedy
+		}
+		u.Warn("%s: %s", withoutCeilings, remedy)
+	}
+	if o.Session == "" || t.Version > 1 {
+		return
+	}
+	if given, err := config.LoadSession(o.Session + "@" + t.Month); err == nil && !given.StartBy.IsZero() {
+		u.Warn("version 1 of the invitation leaves out start_by, so a month waits for every bank: " +
+			"once no party runs riskprop 0.3.0, invite with --format 2 and this --session")
+	}
+}
