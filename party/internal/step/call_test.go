@@ -26,11 +26,15 @@ type call struct {
 	fold      *month.Fold
 	read      int
 	memory    step.Call
-	inSession bool // once all have begun, it does not read the month's events
+	inSession bool // once all have begun, it reads the month's events only for silent banks
 	pending   *step.Step
 	source    data   // the inputs of the last snapshot
 	training  string // of the first snapshot
 	end       step.Kind
+
+	withheld []entry // by the servers
+	pulse    month.Pulse
+	beating  bool // it has begun its heartbeats
 }
 
 // start begins a call, unless another holds the month's lock.
@@ -40,7 +44,7 @@ func (w *world) start(b *bank, p *period, mode step.Mode, twin int) *call {
 		c.disk = new(*c.disk)
 		c.disk.kept = maps.Clone(c.disk.kept)
 	}
-	if slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
+	if b.dead || slices.ContainsFunc(w.calls, func(other *call) bool { return other.disk == c.disk }) {
 		return nil
 	}
 	w.calls = append(w.calls, c)
@@ -61,12 +65,14 @@ func (c *call) snapshot() step.Snapshot {
 		c.edition = c.bank.edition
 		c.terms = c.world.terms(c.period, c.edition)
 		c.fold = nil
+		c.beating = false
 		c.memory = step.Call{}
 		c.inSession = false
 	}
 	d := c.deal(c.period, c.edition)
-	if c.fold != nil && (!c.inSession || c.fold.View(c.now).Phase == month.PhaseWaiting) {
-		c.read = c.period.read(c.fold, d.manifest, c.read)
+	listens := c.terms.Spare > 0 && c.disk.record.Announced.State != schema.MonthSent
+	if c.fold != nil && (!c.inSession || listens || c.fold.View(c.now).Phase == month.PhaseWaiting) {
+		c.readLog()
 	}
 	c.source = c.inputs(c.bank, c.period)
 	in := step.Inputs{Codes: strconv.Itoa(d.codes), Visible: c.source.visible}
@@ -108,14 +114,17 @@ func (c *call) turn() bool {
 	next := step.Next(c.snapshot())
 	c.counts["steps"]++
 	if c.trace != nil {
-		c.trace("%s %s mode %d twin %t edition %d: %s %s%s %s%s", c.period.name, c.bank.name, c.mode,
+		c.trace("%s %s mode %d twin %t edition %d: %s %s%s %s%s %b", c.period.name, c.bank.name, c.mode,
 			c.disk == &c.own.disks[1], c.edition, next.Kind, next.Session, next.Record.Session,
-			next.Event.State, next.Event.Session)
+			next.Event.State, next.Event.Session, next.Absent|next.Event.Absent)
+	}
+	if next.Kind == step.Announce || next.Kind == step.Withdraw {
+		c.checkExclusion(next)
 	}
 	informs := next.Kind == step.Announce || next.Kind == step.Save && next.Record.Session == c.disk.record.Session
 	switch {
 	case next.Kind == step.TakePart:
-		return c.takePart(next)
+		return !c.busy() && c.takePart(next)
 	case c.inSession && !informs:
 		c.leave()
 	case next.Kind == step.Wait:
@@ -159,7 +168,7 @@ func (c *call) perform(next step.Step) {
 		c.connect()
 	case step.Note:
 		record := month.Record{From: c.bank.name, Note: true, Session: c.terms.Session}
-		p.log = append(p.log, entry{record, c.deal(p, c.edition).manifest})
+		p.log = append(p.log, entry{record, c.deal(p, c.edition).manifest, 0})
 	case step.Announce:
 		c.announce(next.Event)
 	case step.Withdraw:
@@ -187,7 +196,9 @@ func (c *call) connect() {
 		return
 	}
 	c.fold = month.New(c.terms)
-	c.read = c.period.read(c.fold, c.deal(c.period, c.edition).manifest, 0)
+	c.read = 0
+	c.withheld = nil
+	c.readLog()
 	if last := c.fold.Last(c.bank.name); c.defect == noteOnEveryCall && last.State != "" {
 		c.announce(last)
 	}
@@ -226,15 +237,16 @@ func (c *call) twinHasRun(session string) bool {
 func (c *call) takePart(next step.Step) bool {
 	p, id := c.period, next.Session
 	d := c.deal(p, cmp.Or(int(next.Edition), c.edition))
-	s, members := p.session(id), c.members(d)
+	s, members := p.session(id), c.roster(d, next.Absent)
 	own := s.seat(c.bank.name)
-	complete, aborted := s.progress(members)
+	complete, aborted := s.progress(members, c.bank.deafTo...)
+	differs := func(o *seat) bool { return o.deal.manifest != d.manifest || o.absent != next.Absent }
 	some := func(is func(*seat) bool) bool {
 		return slices.ContainsFunc(members, func(b *bank) bool { return is(s.seat(b.name)) })
 	}
 	c.inSession = true
 	switch {
-	case own.heads > 0 && (own.data != c.disk.data || own.deal.manifest != d.manifest):
+	case own.heads > 0 && (own.data != c.disk.data || differs(own)):
 		c.memory.Unusable = id
 		c.leave()
 	case aborted:
@@ -253,7 +265,7 @@ func (c *call) takePart(next step.Step) bool {
 	case own.heads > complete:
 		c.memory.Sending = false
 		return false
-	case own.heads == matchRound && some(func(o *seat) bool { return o.deal.manifest != d.manifest }):
+	case own.heads == matchRound && some(differs):
 		p.abort(id, c.bank.name, own.slots, "disagree")
 	case own.heads == acceptRound && some(func(o *seat) bool { return o.data.export.misfit }):
 		p.abort(id, c.bank.name, own.slots, "refused")
@@ -264,7 +276,7 @@ func (c *call) takePart(next step.Step) bool {
 	case own.heads == scoresRound && !slices.Contains(c.disk.sent, id):
 		c.recordRun(id)
 	default:
-		c.writeHead(id, d)
+		c.writeHead(id, d, next.Absent)
 	}
 	return true
 }
@@ -276,21 +288,22 @@ func (c *call) recordRun(id string) {
 	}
 }
 
-func (c *call) writeHead(id string, d deal) {
+func (c *call) writeHead(id string, d deal, absent schema.Members) {
 	p := c.period
 	own := p.session(id).seat(c.bank.name)
 	switch own.heads {
 	case agreeRound:
 		own.deal = d
 		own.data = c.disk.data
-		c.checkBegin(id, d)
+		own.absent = absent
+		c.checkBegin(id, c.roster(d, absent))
 	case scoresRound:
 		own.scoreAt = len(p.log)
 		c.own.scored = append(c.own.scored, id)
 		c.memory.Sending = false
 		c.checkScores(id)
 	}
-	p.log = append(p.log, entry{month.Record{From: c.bank.name, Session: id, Round: own.heads}, d.manifest})
+	p.log = append(p.log, entry{month.Record{From: c.bank.name, Session: id, Round: own.heads}, d.manifest, absent})
 	own.heads++
 	own.slots++
 }

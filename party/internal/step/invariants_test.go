@@ -9,8 +9,8 @@ import (
 )
 
 // checkBegin: an attempt begins only if a real call of every honest member has waited for it.
-func (c *call) checkBegin(id string, d deal) {
-	for _, b := range c.members(d) {
+func (c *call) checkBegin(id string, roster []*bank) {
+	for _, b := range roster {
 		if !b.liar && !b.months[c.period].waited[id] {
 			violate("readiness", "%s begins %s, for which %s has never waited", c.bank.name, id, b.name)
 		}
@@ -42,8 +42,9 @@ func (c *call) checkScores(id string) {
 	if own.data.export.alarms && !c.own.accepted[c.disk.record.Export] {
 		violate("alarms", "%s sends scores in %s with alarms that nobody has accepted", c.bank.name, id)
 	}
-	for _, b := range c.members(d) {
-		if other := s.seat(b.name); !b.liar && !c.bank.liar && other.deal != d {
+	c.checkSubset(id, d, own.absent)
+	for _, b := range c.roster(d, own.absent) {
+		if other := s.seat(b.name); !b.liar && !c.bank.liar && (other.deal != d || other.absent != own.absent) {
 			violate("terms", "%s sends scores in %s on %+v, and %s has %+v", c.bank.name, id, d, b.name, other.deal)
 		}
 	}
@@ -54,9 +55,12 @@ func (c *call) checkScores(id string) {
 
 // checkStatus: once all calls wait, the operator is told the truth about every honest bank.
 func (w *world) checkStatus(p *period) {
+	if w.deceived {
+		return
+	}
 	view, fold := w.status(p)
 	undone := func(b *bank) bool { return !b.liar && fold.Last(b.name).State != schema.MonthDone }
-	if w.finished(p) && !slices.ContainsFunc(w.members(w.latest(p)), undone) && view.Phase != month.PhaseDone {
+	if w.finished(p) && !slices.ContainsFunc(w.participants(p), undone) && view.Phase != month.PhaseDone {
 		violate("finality", "all honest banks have announced the results of %s, which is %+v", p.name, view)
 	}
 	for i, b := range w.members(w.latest(p)) {
@@ -69,7 +73,7 @@ func (w *world) checkStatus(p *period) {
 		}
 		calls := slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.own != own })
 		doesItsPart := len(calls) == 1 && b.edition == len(w.editions) && !own.disks[1].record.Exists()
-		if doesItsPart && shown.Awaited {
+		if doesItsPart && !calls[0].busy() && shown.Awaited {
 			violate("blame", "%s waits for %s with the latest invitation, and is shown as %+v", b.name, p.name, shown)
 		}
 	}
@@ -117,6 +121,12 @@ func (w *world) obstacle(p *period) string {
 			return "a fault after the point of no return"
 		}
 	}
+	view, _ := w.status(p)
+	claims := func(b *bank) bool { return b.liar && slices.Contains(view.Names(month.Sent, month.Done), b.name) }
+	missed := func(b *bank) bool { return b.dead && view.StandingOf(b.name) != month.Absent }
+	if slices.ContainsFunc(members, claims) && slices.ContainsFunc(members, missed) {
+		return "a false claim of scores while a bank is dead"
+	}
 	return ""
 }
 
@@ -140,15 +150,15 @@ func (w *world) spoiled(p *period, id string) bool {
 		}
 		byTwin := disk.record.Session != id && own.data != w.inputs(b, p) ||
 			disk.record.Session == id && disk.data != own.data
-		return passed && (w.outdated(b, p, own) || own.data.export.misfit || byTwin)
+		return passed && (b.dead || w.outdated(b, p, own) || own.data.export.misfit || byTwin)
 	})
 }
 
-// finished reports whether every member has the results of the month's latest run.
+// finished reports whether every living participant has the results of the month's latest run.
 func (w *world) finished(p *period) bool {
 	terms := w.terms(p, len(w.editions))
-	return !slices.ContainsFunc(w.members(w.latest(p)), func(b *bank) bool {
+	return !slices.ContainsFunc(w.participants(p), func(b *bank) bool {
 		record := b.months[p].disks[0].record
-		return !record.Finished() || !terms.Owns(record.Session)
+		return !b.dead && (!record.Finished() || !terms.Owns(record.Session))
 	})
 }

@@ -20,7 +20,14 @@ var (
 )
 
 // TestSimulation drives the fold and the step function through seeded years with faults.
-func TestSimulation(t *testing.T) {
+func TestSimulation(t *testing.T) { simulate(t, newWorld) }
+
+// TestSimulationOfAbsence adds start_by, banks that die, and servers that show members different events.
+func TestSimulationOfAbsence(t *testing.T) { simulate(t, newSparingWorld) }
+
+type worldMaker func(seed int, d defect, counts map[string]int) *world
+
+func simulate(t *testing.T, newWorld worldMaker) {
 	long.NoRace(t)
 	counts := make(map[string]int)
 	for year := range *years {
@@ -54,7 +61,7 @@ func TestSimulationRegressions(t *testing.T) {
 	}
 }
 
-// A defect is a wrong design that the simulation must find. Release 0.3.0 has all but the last.
+// A defect is a wrong design that the simulation must find. Release 0.3.0 has the first eight.
 type defect string
 
 const (
@@ -67,15 +74,27 @@ const (
 	noteOnEveryCall    defect = "every call writes a note"
 	historyNotCompared defect = "an earlier month is prepared without a comparison"
 	trustedEditions    defect = "one bank's claim of an edition is believed"
+
+	nobodySpared    defect = "a month waits for every bank"
+	startByIgnored  defect = "banks are left out before start_by"
+	silentWhileBusy defect = "a long round has no heartbeats"
+	disjointSubsets defect = "any 2t+1 banks may run"
 )
 
 func TestSimulationFindsDefects(t *testing.T) {
 	long.NoRace(t)
-	for defect, invariant := range map[defect]string{
+	findDefects(t, newWorld, map[defect]string{
 		labelsReadOnce: "inputs", dryRunIsReady: "readiness", readyForEver: "readiness", codesNotCompared: "terms",
 		singleAttempt: "liveness", runsCountedByName: "runs", noteOnEveryCall: "retries",
 		historyNotCompared: "alarms", trustedEditions: "blame",
-	} {
+	})
+	findDefects(t, newSparingWorld, map[defect]string{
+		nobodySpared: "liveness", startByIgnored: "exclusion", silentWhileBusy: "exclusion", disjointSubsets: "quorum",
+	})
+}
+
+func findDefects(t *testing.T, newWorld worldMaker, invariants map[defect]string) {
+	for defect, invariant := range invariants {
 		t.Run(string(defect), func(t *testing.T) {
 			for year := range 200 {
 				if v := newWorld(year, defect, make(map[string]int)).runYear(); v != nil && v.invariant == invariant {
@@ -134,6 +153,9 @@ func (w *world) openMonth(name string) {
 	if w.IntN(20) == 0 {
 		p.first.deadline = w.now + 6*hour
 	}
+	if w.threshold > 0 {
+		p.first.startBy = w.now + pick(w, []int64{-day, 4 * hour, day})
+	}
 	w.open = append(w.open, p)
 	for _, b := range w.banks {
 		own := &bankMonth{accepted: make(map[string]bool), waited: make(map[string]bool)}
@@ -147,6 +169,10 @@ func (w *world) openMonth(name string) {
 // fault does one thing that people, machines or liars do.
 func (w *world) fault() {
 	b, p := pick(w, w.banks), pick(w, w.open)
+	if w.threshold > 0 && w.IntN(3) == 0 {
+		w.absenceFault(b, p)
+		return
+	}
 	own := b.months[p]
 	kind := pick(w, []string{
 		"timer", "timer", "timer", "timer", "time", "status", "retries", "join", "all join", "repair", "invite",
@@ -159,7 +185,7 @@ func (w *world) fault() {
 	case "timer":
 		w.timer()
 	case "time":
-		w.now += w.Int64N(10 * hour)
+		w.tick(w.Int64N(10 * hour))
 	case "status":
 		w.settle()
 		w.checkStatus(p)
@@ -270,6 +296,12 @@ func (w *world) lie(b *bank, p *period) {
 		State: pick(w, []schema.MonthState{schema.MonthChecked, schema.MonthReady, schema.MonthStarting,
 			schema.MonthPaused, schema.MonthFailed, schema.MonthSent, schema.MonthDone, schema.MonthSpent}),
 	}
+	if w.threshold > 0 && w.IntN(2) == 0 {
+		event.State = pick(w, []schema.MonthState{schema.MonthStarting, schema.MonthAlive, schema.MonthAbsent})
+	}
+	if w.threshold > 0 && event.State == schema.MonthStarting {
+		event.Absent = 1<<w.IntN(9) | schema.Members(w.IntN(2)*w.IntN(256))
+	}
 	p.log = append(p.log, entry{Record: month.Record{From: b.name, Event: &event}})
 }
 
@@ -321,6 +353,7 @@ func (w *world) calm() {
 			c.turn()
 		}
 	}
+	w.calmAbsence()
 	w.joinAll()
 	obstacles := make(map[*period]string)
 	for _, p := range w.open {
@@ -333,18 +366,21 @@ func (w *world) calm() {
 			w.timer()
 		}
 		w.settle()
-		w.now += 2 * hour
+		w.tick(2 * hour)
 	}
 	for _, p := range w.open {
 		switch view, _ := w.status(p); {
 		case w.finished(p):
 			w.counts["months finished"]++
+			w.counts["of them without a bank"] += min(1, len(view.Banks)-len(w.participants(p)))
 		case owed(p):
 			violate("liveness", "%s does not finish: %+v", p.name, view)
 		default:
 			w.counts[fmt.Sprintf("months stopped by %s (several attempts: %t)", obstacles[p], w.retries)]++
 		}
 	}
+	w.revive()
 	w.open = nil
+	w.deceived = false
 	w.calls = nil
 }

@@ -29,12 +29,16 @@ type world struct {
 	calls    []*call
 	counts   map[string]int
 	trace    func(format string, args ...any) // may be nil
+
+	threshold int  // of a template with start_by; 0: it has neither
+	deceived  bool // the servers have withheld records of an open month
 }
 
 // deal is what an edition says about a month. Each number stands for a version of some terms.
 type deal struct {
 	manifest
-	codes int
+	codes   int
+	startBy int64
 }
 
 // manifest is the part of a deal that a session compares.
@@ -55,6 +59,7 @@ type period struct {
 type entry struct {
 	month.Record
 	manifest manifest // of a note or a first head
+	absent   schema.Members
 }
 
 type bank struct {
@@ -64,6 +69,10 @@ type bank struct {
 	labels  int
 	visible bool
 	months  map[*period]*bankMonth
+
+	dead      bool     // its timer does not run
+	busyUntil int64    // end of a long round
+	deafTo    []string // see withhold
 }
 
 // bankMonth is what a bank has for one month.
@@ -141,22 +150,25 @@ func (w *world) terms(p *period, edition int) month.Terms {
 		d.codes = 0
 	}
 	t.Digest = sha256.Sum256(fmt.Append(nil, d))
+	if w.threshold > 0 {
+		return w.sparing(t, d)
+	}
 	return t
 }
 
-// read folds a month's log from a position, as a reader with a manifest does.
-func (p *period) read(fold *month.Fold, own manifest, from int) int {
-	for _, e := range p.log[from:] {
-		e.Differs = e.Event == nil && e.Abort == nil && e.Round == 0 && e.manifest != own
-		fold.Apply(e.Record)
-	}
-	return len(p.log)
+// apply folds an entry, as a reader with a manifest does.
+func (e entry) apply(fold *month.Fold, own manifest) {
+	absent, _ := fold.Absent(e.Session)
+	e.Differs = e.Event == nil && e.Abort == nil && e.Round == 0 && (e.manifest != own || e.absent != absent)
+	fold.Apply(e.Record)
 }
 
 // status returns the operator's view.
 func (w *world) status(p *period) (month.View, *month.Fold) {
 	fold := month.New(w.terms(p, len(w.editions)))
-	p.read(fold, w.latest(p).manifest, 0)
+	for _, e := range p.log {
+		e.apply(fold, w.latest(p).manifest)
+	}
 	if w.defect == readyForEver {
 		return fold.View(0), fold
 	}
@@ -181,6 +193,7 @@ type seat struct {
 	heads   int // without aborts
 	slots   int
 	deal    deal
+	absent  schema.Members
 	data    data
 	scoreAt int // position on the log
 }
@@ -217,7 +230,7 @@ func (p *period) abort(id, from string, round int, code string) {
 }
 
 // progress returns the number of complete rounds, and whether an abort has ended the session.
-func (s *session) progress(members []*bank) (complete int, aborted bool) {
+func (s *session) progress(members []*bank, deafTo ...string) (complete int, aborted bool) {
 	complete = rounds
 	end := 0
 	for _, b := range members {
@@ -226,6 +239,6 @@ func (s *session) progress(members []*bank) (complete int, aborted bool) {
 	}
 	return complete, slices.ContainsFunc(s.aborts, func(a abort) bool {
 		member := slices.ContainsFunc(members, func(b *bank) bool { return b.name == a.from })
-		return member && (complete < rounds || a.at < end)
+		return member && !slices.Contains(deafTo, a.from) && (complete < rounds || a.at < end)
 	})
 }

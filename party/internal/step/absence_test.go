@@ -1,0 +1,260 @@
+package step_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"riskprop/party/internal/step"
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+const grace = 2 * hour
+
+// newSparingWorld has start_by, and 4 to 8 banks with a threshold that can spare some.
+func newSparingWorld(seed int, d defect, counts map[string]int) *world {
+	w := newWorld(seed, d, counts)
+	w.retries = true
+	w.banks = append(w.banks, &bank{name: "z", edition: 1, months: make(map[*period]*bankMonth)})
+	w.threshold = 1 + w.IntN((len(w.banks)-2)/2)
+	for _, b := range w.banks[w.threshold:] {
+		b.liar = false
+	}
+	return w
+}
+
+// sparing adds what start_by changes to some terms.
+func (w *world) sparing(t month.Terms, d deal) month.Terms {
+	n := len(t.Members)
+	t.Threshold = w.threshold
+	t.Spare = n - schema.Quorum(n, w.threshold)
+	t.StartBy, t.Grace = d.startBy, grace
+	switch w.defect {
+	case disjointSubsets:
+		t.Spare = n - (2*w.threshold + 1)
+	case startByIgnored:
+		t.StartBy = 1
+	case nobodySpared:
+		t.Spare = 0
+	}
+	return t
+}
+
+// roster returns the members of a deal that are not absent.
+func (w *world) roster(d deal, absent schema.Members) (present []*bank) {
+	for i, b := range w.members(d) {
+		if !absent.Has(i) {
+			present = append(present, b)
+		}
+	}
+	return present
+}
+
+// absenceFault does one thing that matters only with start_by.
+func (w *world) absenceFault(b *bank, p *period) {
+	kind := pick(w, []string{
+		"grace", "grace", "grace", "die", "die in a session", "return", "long round", "withhold", "partition", "heal",
+	})
+	if w.trace != nil {
+		w.trace("== %s: %s %s", kind, b.name, p.name)
+	}
+	switch kind {
+	case "grace":
+		w.passGrace()
+	case "die":
+		w.die(b)
+	case "die in a session":
+		w.timer()
+		inSession := func(c *call) bool { return c.bank == b && c.inSession }
+		for turns := 0; turns < 300 && len(w.calls) > 0 && !slices.ContainsFunc(w.calls, inSession); turns++ {
+			pick(w, w.calls).turn()
+		}
+		w.die(b)
+	case "return":
+		b.dead = false
+	case "long round":
+		b.busyUntil = w.now + w.Int64N(6*grace)
+	case "withhold":
+		w.withhold(pick(w, w.banks), b)
+	case "partition": // liars are on both sides
+		split := w.IntN(len(w.banks))
+		for _, one := range w.banks[:split] {
+			for _, other := range w.banks[split:] {
+				if !one.liar && !other.liar {
+					w.withhold(one, other)
+					w.withhold(other, one)
+				}
+			}
+		}
+		w.passGrace()
+	case "heal":
+		w.heal()
+	}
+}
+
+// passGrace lets more than a grace pass, while the calls take some turns.
+func (w *world) passGrace() {
+	w.timer()
+	pace := 1 + w.IntN(4)
+	for range 10 {
+		w.tick(hour / 2)
+		for turns := pace * len(w.calls); turns > 0 && len(w.calls) > 0; turns-- {
+			pick(w, w.calls).turn()
+		}
+	}
+}
+
+func (w *world) die(b *bank) {
+	b.dead = true
+	w.calls = slices.DeleteFunc(slices.Clone(w.calls), func(c *call) bool { return c.bank == b })
+}
+
+// withhold has the servers keep one bank's events and aborts from another.
+func (w *world) withhold(from, to *bank) {
+	if from != to {
+		to.deafTo = append(to.deafTo, from.name)
+		w.deceived = true
+	}
+}
+
+// heal has the servers deliver what they have withheld, and so in another order than to the others.
+func (w *world) heal() {
+	for _, b := range w.banks {
+		b.deafTo = nil
+	}
+}
+
+// readLog brings a call's fold and the schedule of its heartbeats up to date.
+func (c *call) readLog() {
+	unread := slices.Concat(c.withheld, c.period.log[c.read:])
+	c.read = len(c.period.log)
+	c.withheld = nil
+	for _, e := range unread {
+		if slices.Contains(c.bank.deafTo, e.From) && (e.Event != nil || e.Abort != nil) {
+			c.withheld = append(c.withheld, e)
+		} else {
+			e.apply(c.fold, c.deal(c.period, c.edition).manifest)
+		}
+	}
+	if c.mode == step.Run && c.terms.Spare > 0 {
+		c.pulse = c.fold.Pulse(c.bank.name, c.fold.View(c.now))
+		c.beating = c.beating && c.pulse.Interval > 0
+	}
+}
+
+// tick lets time pass. Heartbeats go on whatever else a call is doing.
+func (w *world) tick(seconds int64) {
+	w.now += seconds
+	for _, c := range w.calls {
+		if c.fold == nil || !c.pulse.Due(w.now) || w.defect == silentWhileBusy && c.busy() {
+			continue
+		}
+		event := c.terms.Event(schema.MonthAlive, c.terms.Session, w.now)
+		c.period.log = append(c.period.log, entry{Record: month.Record{From: c.bank.name, Event: &event}})
+		c.pulse.Last = w.now
+		c.beating = true
+		w.counts["heartbeats"]++
+	}
+}
+
+func (c *call) busy() bool { return c.inSession && c.now < c.bank.busyUntil }
+
+// checkExclusion: unless the servers deceive it, no bank decides to go on without an honest one whose
+// call is alive, and none does so before start_by and a grace.
+func (c *call) checkExclusion(next step.Step) {
+	absent := next.Event.Absent
+	if _, fixed := c.fold.Absent(next.Event.Session); fixed {
+		absent = 0
+	}
+	if next.Kind == step.Withdraw {
+		absent = next.Absent
+	}
+	if absent != 0 && c.now < c.deal(c.period, c.edition).startBy+grace {
+		violate("exclusion", "%s leaves out a bank too early: %+v", c.bank.name, next)
+	}
+	for _, other := range c.calls {
+		alive := other.period == c.period && other.beating && other.terms.Digest == c.terms.Digest
+		if alive && !c.deceived && !other.bank.liar && absent.Has(slices.Index(c.terms.Members, other.bank.name)) {
+			violate("exclusion", "%s leaves out %s: %+v", c.bank.name, other.bank.name, next)
+		}
+	}
+}
+
+// checkSubset: scores go only to a quorum, and only one attempt of a run gets those of all its honest
+// members.
+func (c *call) checkSubset(id string, d deal, absent schema.Members) {
+	n, s, t := len(c.members(d)), len(c.roster(d, absent)), c.threshold
+	if c.defect != disjointSubsets && (s < 2*t+1 || 2*s-n <= t) {
+		violate("quorum", "%s sends scores to %d of %d banks, with the threshold %d", c.bank.name, s, n, t)
+	}
+	scored := make(map[string]bool)
+	for _, other := range slices.Sorted(maps.Keys(c.period.sessions)) {
+		for _, b := range c.members(d) {
+			own := c.period.session(other).seat(b.name)
+			owes := func(m *bank) bool {
+				sent := slices.Contains(m.months[c.period].scored, other)
+				return !m.liar && !(sent && c.period.session(other).seat(m.name).absent == own.absent)
+			}
+			if own.heads > 0 && own.deal == d && !slices.ContainsFunc(c.roster(d, own.absent), owes) {
+				scored[fmt.Sprint(other, " without ", own.absent)] = true
+			}
+		}
+	}
+	if len(scored) > d.maxRuns {
+		violate("quorum", "with %s, these attempts have all their scores: %v", id, scored)
+	}
+}
+
+// calmAbsence ends the servers' deceit. As many honest banks stay dead as every open month can spare.
+func (w *world) calmAbsence() {
+	w.heal()
+	if w.deceived { // a call keeps the order in which it has read the log
+		w.calls = nil
+	}
+	spare := len(w.banks)
+	for _, p := range w.open {
+		n := len(w.members(w.latest(p)))
+		spare = min(spare, n-schema.Quorum(n, w.threshold))
+	}
+	for _, b := range w.banks {
+		b.busyUntil = 0
+		b.dead = b.dead && !b.liar && spare > 0
+		if b.dead {
+			spare--
+		}
+	}
+}
+
+// revive brings the dead banks back. In a month that has finished without them, their calls end.
+func (w *world) revive() {
+	for _, b := range w.banks {
+		wasDead := b.dead
+		finished := slices.DeleteFunc(slices.Clone(w.open), func(p *period) bool {
+			return !wasDead || !w.finished(p) || slices.Contains(w.participants(p), b)
+		})
+		b.dead = false
+		for _, p := range finished {
+			scored := len(b.months[p].scored)
+			c := w.start(b, p, step.Run, 0)
+			w.settle()
+			w.counts["latecomers that end with "+string(c.end)]++
+			if c.end == "" || len(b.months[p].scored) > scored {
+				violate("latecomers", "%s is not told of %s, or sends scores: %q", b.name, p.name, c.end)
+			}
+		}
+	}
+}
+
+// participants returns the members of the month's latest run, without those that it has left out.
+func (w *world) participants(p *period) []*bank {
+	terms := w.terms(p, len(w.editions))
+	members := w.members(w.latest(p))
+	for _, b := range members {
+		if record := b.months[p].disks[0].record; record.Finished() && terms.Owns(record.Session) {
+			absent := record.Attempt.Absent.Names(w.terms(p, int(record.Attempt.Edition)).Members)
+			return slices.DeleteFunc(members, func(m *bank) bool { return slices.Contains(absent, m.name) })
+		}
+	}
+	return members
+}
