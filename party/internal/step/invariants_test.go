@@ -121,8 +121,11 @@ func (w *world) obstacle(p *period) string {
 			return "a fault after the point of no return"
 		}
 	}
-	view, _ := w.status(p)
-	claims := func(b *bank) bool { return b.liar && slices.Contains(view.Names(month.Sent, month.Done), b.name) }
+	view, fold := w.status(p)
+	claims := func(b *bank) bool {
+		last := fold.Last(b.name)
+		return b.liar && terms.Owns(last.Session) && (last.State == schema.MonthSent || last.State == schema.MonthDone)
+	}
 	missed := func(b *bank) bool { return b.dead && view.StandingOf(b.name) != month.Absent }
 	if slices.ContainsFunc(members, claims) && slices.ContainsFunc(members, missed) {
 		return "a false claim of scores while a bank is dead"
