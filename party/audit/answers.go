@@ -29,7 +29,8 @@ func (r *Report) answers() []Answer {
 		{"What was this session, and how did it end?", fromLog, r.each((*Session).described)},
 		{"Is this scores.csv what the session gave, and from which data?", withBank, bank.scoresAnswer()},
 		{"Is the log complete and unchanged?", fromLog, append(r.each((*Session).intact), r.verifiedWith())},
-		{"Did everybody take part to the end, and who was waited for?", fromLog, r.each((*Session).attendance)},
+		{"Did everybody take part to the end, and who was waited for?", fromLog,
+			append(r.each((*Session).absence), r.each((*Session).attendance)...)},
 		{"What was left out?", withBank, bank.leftOut()},
 		{"How much was opened for whom, and who could have decrypted?", fromLog, r.each((*Session).opened)},
 		{"What can this audit not show?", "", r.limits(bank)},
@@ -123,6 +124,9 @@ func (r *Report) verifiedWith() string {
 // attendance says who took part, and who was waited for.
 func (s *Session) attendance() []string {
 	text := s.Session + ": everybody took part to the end."
+	if s.Subset != nil {
+		text = s.Session + ": all others took part to the end."
+	}
 	if s.State != session.Ended || len(s.Without)+len(s.Left) > 0 {
 		text = fmt.Sprintf("%s: %s.", s.Session, s.Outcome)
 	}
@@ -202,19 +206,7 @@ func (s *Session) opened() []string {
 	default:
 		text += fmt.Sprintf(" What was opened for %s were the scores of its own accounts.", s.Bank.Party)
 	}
-	return []string{s.Session + ": " + text + " " + who}
-}
-
-// released says how many alerts each bank got. The replay has derived the numbers from the flags, and
-// has checked that the members released their masks for no other positions.
-func (s *Session) released() string {
-	var list texts
-	for _, a := range s.Alerts {
-		list.addf(
-			"%s %d (budget %d of %d accounts; %d near the cut-off, whose rough value it knows)",
-			a.Bank, a.Released, a.Budget, a.Accounts, a.Crowded)
-	}
-	return "The cap of alert_share is verified. Scores released: " + strings.Join(list, ", ") + "."
+	return append(texts{s.Session + ": " + text + " " + who}, s.announced()...)
 }
 
 // openedShare says what open_share allows, and how much of that the log shows.
@@ -310,6 +302,8 @@ func (s *Session) agreedLimits() string {
 	accounts, single := "no limit on", "no limit on"
 	if s.manifest.MaxAccounts > 0 {
 		accounts = fmt.Sprint("at most ", s.manifest.MaxAccounts)
+	} else if len(s.Ceilings) > 0 {
+		accounts = "a ceiling on the"
 	}
 	if s.manifest.LimitDisclosure {
 		single = fmt.Sprint("at most ", s.manifest.MaxSingleSource)
@@ -351,6 +345,7 @@ func (r *Report) limits(bank *Session) []string {
 		}
 	}
 	for _, s := range r.Sessions {
+		list = append(list, s.unverifiable()...)
 		if duties := s.privateDuties(); duties != nil {
 			list.addf("Without its replay, whether a bank in %s %s.", s.Session, human.List(duties))
 		}
@@ -360,7 +355,7 @@ func (r *Report) limits(bank *Session) []string {
 			"A replay on its premises shows that, or one with a grant for this session.")
 	}
 	var others []string
-	for _, name := range r.Consortium.Members {
+	for _, name := range bank.members {
 		if name != bank.Bank.Party {
 			others = append(others, name)
 		}

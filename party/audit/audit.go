@@ -19,7 +19,8 @@
 // an end that follows from it. It may have ended without a result: then the audit comes to the same
 // end for the same reason. One member alone can sign such an end, and cut its file there: the
 // report says so, and another copy shows it. A session does not hold if a record is missing or
-// changed, if the members have signed different histories, or if it has not ended.
+// changed, if the members have signed different histories, if it breaks the terms of its month, or
+// if it has not ended.
 //
 // A program needs [Options] and [Report]. The rest is exported for riskprop's own commands.
 // Programs should start at [riskprop/party/riskprop].
@@ -218,6 +219,9 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 				if err := a.checkCopy(ctx, r.Sessions[i], s, session.Session); err != nil {
 					return nil, err
 				}
+				if err := a.checkTerms(ctx, s, r.Sessions[i], session); err != nil {
+					return nil, err
+				}
 				continue
 			}
 			one, err := a.session(ctx, s, session)
@@ -345,6 +349,9 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 		return nil, err
 	}
 	a.assess(one, end)
+	if err := a.checkTerms(ctx, s, one, described); err != nil {
+		return nil, err
+	}
 	if a.bank == nil || !a.bank.covers(described.Session) || !one.Holds && !one.Unfinished {
 		return one, nil // a replay on a log that lacks something would accuse the wrong party
 	}
@@ -357,6 +364,7 @@ func newSession(s *session.Description) *Session {
 		Accounts: s.Accounts, Findings: []Finding{}}
 	one.settings = s.Settings()
 	one.manifest = s.Propagate
+	one.setCeilings(nil)
 	for _, field := range s.Fields() {
 		if field.Name == "open_share" && s.Propagate.AlertShare > 0 { // its value "all" would mislead
 			continue

@@ -67,7 +67,7 @@ func (b *bank) checkIdentity(s *session.Description) error {
 	self, member := s.Roster.Index(b.name)
 	switch {
 	case !member:
-		return fmt.Errorf("%s was not a member in %s: name one of its sessions under --session", b.name, s.ID)
+		return fmt.Errorf("%s did not take part in %s: name one of its sessions under --session", b.name, s.ID)
 	case b.grant != nil && b.grant.Session.Roster.Digest() != s.Roster.Digest():
 		return fmt.Errorf("the grant is for other members or keys than %s had: ask %s for a new one", s.ID, b.name)
 	case b.member != nil && s.Roster.Member(self) != b.member.Public():

@@ -52,7 +52,16 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 	var missing []string
 	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.partTimeout,
 		Missing: func(subject string) { missing = append(missing, subject) }}
-	err = evidence.Write(ctx, file, log.consortium, reader, sessions, func(bytes int64) {
+	agreed, err := log.agreement(ctx, found[len(found)-1])
+	if err != nil {
+		return err
+	}
+	consortium := log.consortium
+	reader.Terms = agreed.forEvidence()
+	if reader.Terms != nil {
+		consortium, sessions = agreed.Consortium, []party.Session{agreed.attempt.Session}
+	}
+	err = evidence.Write(ctx, file, consortium, reader, sessions, func(bytes int64) {
 		a.Hooks.Notify(client.Activity, "%s", human.Size(bytes))
 	})
 	if errors.Is(err, fs.ErrExist) {
@@ -97,7 +106,7 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 		if err != nil {
 			return err
 		}
-		if !s.Holds && !s.Unfinished {
+		if !s.Holds && !s.Unfinished && s.Problem != s.breach {
 			return fmt.Errorf("%w: %s: %s", ErrRefuted, s.Session, s.Problem)
 		}
 	}

@@ -59,7 +59,7 @@ func (l *Listing) Text(all bool) string {
 	}
 	for _, s := range l.Sessions {
 		if all {
-			text += "\n" + strings.Join(slices.Concat(s.described(), s.attendance()), "\n") + "\n"
+			text += "\n" + strings.Join(slices.Concat(s.described(), s.absence(), s.attendance()), "\n") + "\n"
 		}
 	}
 	return text
@@ -161,7 +161,7 @@ func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (
 		return nil, fmt.Errorf("replaying %s: %w", named.ID, err)
 	}
 	a.assess(one, end)
-	return one, nil
+	return one, a.checkTerms(ctx, log, one, described)
 }
 
 // sessionTable shows sessions, one in a row.
@@ -184,7 +184,10 @@ func sessionTable(log string, members []string, list []*Session) string {
 			began, took = stamp(s.Began), human.Duration(s.Ended.Sub(s.Began).Seconds())
 		}
 		outcome := s.Outcome
-		if outcome == unknownOutcome {
+		if s.Subset != nil {
+			outcome += "; absent: " + human.List(s.Subset.Absent)
+		}
+		if s.Outcome == unknownOutcome || s.breach != "" {
 			outcome = "failed verification: " + s.Problem
 		}
 		key := cmp.Or(s.manifest.KeySession, human.Unknown)

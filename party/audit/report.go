@@ -83,6 +83,15 @@ type Session struct {
 	// Alerts has, with alert_share, the cap of each bank and how much was released for it.
 	Alerts []propagate.AlertCount `json:"alerts,omitempty"`
 
+	// Ceilings has the most accounts that each member may announce, if the audit knows of any.
+	Ceilings map[string]int `json:"ceilings,omitempty"`
+
+	// Subset is set if the session left out some members of its month.
+	Subset *Subset `json:"subset,omitempty"`
+
+	breach     string // how it breaks the terms of its month
+	superseded bool   // the latest edition gives its month other members or limits
+
 	settings string // see session.Description.Settings
 	manifest schema.PropagateManifest
 

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,12 +30,12 @@ func (s *source) sameRoster(other *source) bool {
 // trust replaces a file's consortium by the one with its roster in known, whose operator, auditor
 // and access to the servers may be others.
 func (a *audit) trust(s *source, known *config.Consortium) error {
-	roster := s.consortium.Roster()
+	roster := s.stated.Roster()
 	trusted := known.WithRoster(roster)
 	if trusted == nil {
 		return fmt.Errorf("%w: %s is of the consortium %s, whose members and keys %s does not have: "+
 			"if those have changed, name the latest invitation, or the consortium's file of that time, "+
-			"under --consortium", ErrRefuted, s.name, s.consortium.Fingerprint(), a.Consortium)
+			"under --consortium", ErrRefuted, s.name, s.stated.Fingerprint(), a.Consortium)
 	}
 	for _, named := range s.sessions {
 		invited := known.Invited(named.ID)
@@ -42,17 +43,33 @@ func (a *audit) trust(s *source, known *config.Consortium) error {
 			trusted = invited
 		}
 	}
-	s.stated = s.consortium
-	s.consortium, s.known = trusted, known
-	s.compared = true
+	s.known, s.compared = known, true
+	if s.consortium.Absent == nil {
+		s.consortium = trusted
+	}
+	if s.month == nil {
+		return nil
+	}
+	s.month.Terms.Consortium = trusted
+	same := func(t config.Terms) bool { return t.Digest == s.month.Terms.Digest }
+	if known.Invitation != nil && !slices.ContainsFunc(known.Invitation.History(s.month.Terms.Month), same) {
+		return fmt.Errorf("%w: %s states terms that no edition of %s gives %s: use another copy of the file, "+
+			"or the latest invitation", ErrRefuted, s.name, a.Consortium, s.month.Terms.Month)
+	}
 	return nil
 }
 
-// checkCopies returns an error if a file has a session of another file under another roster.
+// checkCopies returns an error if a file has a session of another file under another roster, or
+// on other terms.
 func (a *audit) checkCopies(s *source) error {
 	for _, other := range a.sources {
-		if !s.sameRoster(other) && slices.ContainsFunc(s.sessions, other.has) {
+		switch {
+		case !slices.ContainsFunc(s.sessions, other.has):
+		case !s.sameRoster(other) || s.stated.Roster().Digest() != other.stated.Roster().Digest():
 			return errOtherConsortium(s, other)
+		case s.month != nil && other.month != nil && s.month.Terms.Digest != other.month.Terms.Digest:
+			return fmt.Errorf("%w: %s and %s state different terms for the same session",
+				ErrRefuted, s.name, other.name)
 		}
 	}
 	return nil
@@ -60,14 +77,15 @@ func (a *audit) checkCopies(s *source) error {
 
 func errOtherConsortium(s, other *source) error {
 	return fmt.Errorf("%w: %s is of the consortium %s, and %s of %s, but they name the same session",
-		ErrRefuted, s.name, s.consortium.Fingerprint(), other.name, other.consortium.Fingerprint())
+		ErrRefuted, s.name, cmp.Or(s.stated, s.consortium).Fingerprint(),
+		other.name, cmp.Or(other.stated, other.consortium).Fingerprint())
 }
 
 // checkUncompared returns an error if the files have several rosters that no trusted file has. The
 // user would compare the fingerprint of one, and rely on all.
 func (a *audit) checkUncompared() error {
 	for _, s := range a.sources {
-		if first := a.sources[0]; !s.compared && !s.sameRoster(first) {
+		if first := a.sources[0]; !s.compared && s.stated.Roster().Digest() != first.stated.Roster().Digest() {
 			return fmt.Errorf("%w: %s and %s have different members or keys: "+
 				"name the invitation under --consortium, or audit each file alone", ErrRefuted, first.name, s.name)
 		}
@@ -106,7 +124,11 @@ func (r *Report) addConsortium(s *source, audited *Session) {
 	if s.known != nil && s.known.Invitation != nil {
 		r.Invitation = s.known.Invitation.Fingerprint()
 	}
-	c := Consortium{s.consortium.Fingerprint(), s.compared, audited.members, s.consortium.Threshold}
+	whole := s.consortium
+	if audited.Subset != nil { // so a file that conceals an absence has another fingerprint
+		whole = audited.Subset.consortium
+	}
+	c := Consortium{whole.Fingerprint(), s.compared, whole.Roster().Names(), whole.Threshold}
 	same := func(other Consortium) bool { return other.Fingerprint == c.Fingerprint }
 	switch {
 	case r.Consortium.Members == nil:

@@ -32,7 +32,8 @@ type source struct {
 	reader     string // who could read it; what is for all can be read by everybody
 	consortium *config.Consortium
 	known      *config.Consortium // the trusted file, with all its rosters; may be nil
-	stated     *config.Consortium // what a file says itself, if known is set
+	stated     *config.Consortium // what a file says itself, with any absent members
+	month      *evidence.Month    // the terms that a file states; may be nil
 	compared   bool               // the consortium is not only what the source says itself
 	log        bus.Log
 	live       *jet.Log                  // nil for a file
@@ -144,10 +145,14 @@ func openFile(ctx context.Context, path string) (*source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &source{name: path, reader: f.Reader, consortium: f.Consortium, log: f.Log, index: x}
+	s := &source{name: path, reader: f.Reader, consortium: f.Consortium, stated: f.Consortium, month: f.Month,
+		log: f.Log, index: x}
+	if f.Month != nil && f.Month.Present.Absent != nil {
+		s.consortium = f.Month.Present
+	}
 	for _, name := range f.Sessions {
 		s.sessions = append(s.sessions,
-			party.Session{Proto: name.Protocol, ID: name.Session, Roster: f.Consortium.Roster()})
+			party.Session{Proto: name.Protocol, ID: name.Session, Roster: s.consortium.Roster()})
 	}
 	if subject := x.foreign(s.sessions); subject != "" {
 		err := fmt.Errorf("%w: %s has %s, which does not belong to its sessions", ErrRefuted, path, subject)

@@ -53,7 +53,7 @@ func (r *Report) notes() []string {
 		if s.Alerts != nil {
 			list = append(list, s.Session+": "+s.released())
 		}
-		list = append(list, s.findings()...)
+		list = slices.Concat(list, s.announced(), s.absence(), s.findings())
 		if len(s.Without)+len(s.Left) > 0 {
 			list = append(list, s.attendance()...)
 		}

@@ -11,18 +11,20 @@ import (
 )
 
 // ConsortiumOf returns the consortium of the sessions with an id: a current or former one, or a
-// subset that the terms of their month allow. The transcript of a first head commits to a roster.
+// subset of their month's members. The transcript of a first head commits to a roster.
 //
 // The first roster that all its members have signed wins, so no later head can redirect a session.
 // Until then it is the one that most of the members invited for that month have signed. A roster
 // that events have fixed needs no head, and yields only to more heads than liars can sign. In a
 // tie it is the one fixed first, or else the invited one, or else the newest.
+//
+// A subset that the terms forbid comes last. It is returned so that an audit can refute it.
 func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id string) (*config.Consortium, error) {
 	invited := c.Invited(id)
 	best := cmp.Or(invited, c)
 	history := TermsOf(c, id)
-	spares := slices.ContainsFunc(history, func(t config.Terms) bool { return t.Spare() > 0 })
-	if c.Former == nil && !spares || schema.ValidateSession(id) != nil {
+	history = slices.DeleteFunc(history, func(t config.Terms) bool { return t.Session.StartBy.IsZero() })
+	if c.Former == nil && len(history) == 0 || schema.ValidateSession(id) != nil {
 		return best, nil
 	}
 	var heads []bus.Record
@@ -34,47 +36,26 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 		return nil, err
 	}
 	var candidates []candidate
-	for _, one := range slices.Concat([]*config.Consortium{best}, subsets(history, heads), c.All()) {
+	for _, one := range append([]*config.Consortium{best}, c.All()...) {
 		for _, proto := range []string{schema.Propagate, schema.Keygen} {
 			candidates = append(candidates, candidate{Consortium: one, proto: proto})
 		}
 	}
 	leading, complete := elect(candidates, heads, invited)
-	if !spares || complete && leading == best {
+	if len(history) == 0 || complete && leading == best {
 		return leading, nil
 	}
-	starts, err := Starts(ctx, log, history, id)
+	starts, err := Starts(ctx, log, id)
 	if err != nil {
 		return nil, err
 	}
-	var fixed []candidate
-	for _, s := range starts {
-		if one, err := s.Terms.Without(s.Absent); err == nil {
-			fixed = append(fixed, candidate{Consortium: one, proto: schema.Propagate, lead: s.Terms.Threshold()})
-		}
+	proposed := fixed(history, starts, id)
+	allowed, forbidden := subsets(history, heads, id)
+	leading, complete = elect(slices.Concat(proposed, candidates, allowed), heads, invited)
+	if !complete && proposed == nil && forbidden != nil {
+		return forbidden[0].Consortium, nil
 	}
-	leading, _ = elect(append(fixed, candidates...), heads, invited)
 	return leading, nil
-}
-
-// subsets returns the allowed subsets whose members claim one transcript in their first heads. They
-// are found even on a log that lacks the events.
-func subsets(history []config.Terms, heads []bus.Record) (found []*config.Consortium) {
-	for _, t := range history {
-		roster := t.Consortium.Roster()
-		signers := make(map[[32]byte]schema.Members)
-		for _, r := range heads {
-			event, err := schema.Open(r.Subject, r.Data, roster)
-			if err != nil || event.Slot.Proto != schema.Propagate {
-				continue
-			}
-			signers[event.Head.Transcript] |= 1 << event.Sender
-			if one, err := t.Without(everyone(roster) &^ signers[event.Head.Transcript]); err == nil {
-				found = append(found, one)
-			}
-		}
-	}
-	return found
 }
 
 // elect returns the first candidate that all its members have signed, or else the leading one.

@@ -150,7 +150,8 @@ func TestConsortiumOfSubset(t *testing.T) {
 		"a member lies":               {known, "abce:d a:e", "a:abcd bce:abce", "d"},
 		"two fixed rosters":           {known, "abcd:e abce:d", "d:abcd ab:abce", "d"},
 		"all begin after all":         {known, "abce:d abcde:", "a:abcde", ""},
-		"too few":                     {known, "abe:cd", "abe:abe", ""},
+		"too few":                     {known, "abe:cd", "abe:abe", "cd"},
+		"a roster that is not theirs": {known, "", "abe:abde", ""},
 	} {
 		log := mem.NewStore().Open(nil)
 		l.propose(log, terms, session, c.events)

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"riskprop/bus"
 	"riskprop/party/config"
@@ -18,47 +19,73 @@ func TermsOf(c *config.Consortium, id string) []config.Terms {
 	return slices.DeleteFunc(history, func(t config.Terms) bool { return !MonthTerms(t).Owns(id) })
 }
 
-// Start is a proposal to begin an attempt.
-type Start struct {
-	Terms  config.Terms
-	Absent schema.Members
-	Events []bus.Record // the starting events of the other members
-
-	signers schema.Members
-}
-
-// Starts returns the proposals for an attempt that all remaining members have signed, in the order
-// of their completion. It passes over those that liars could sign alone.
-func Starts(ctx context.Context, log bus.Log, history []config.Terms, id string) (starts []*Start, err error) {
-	proposals := make(map[schema.MonthEvent]*Start)
-	err = bus.ReadAll(ctx, log, 0, "risk.*.keygen.0.all.*.head", func(r bus.Record) error {
-		head, err := schema.DecodeHead(r.Data) // saves verifying all other events
-		if err != nil || head.Month == nil || head.Month.State != schema.MonthStarting || head.Month.Session != id {
-			return nil
-		}
-		key := schema.MonthEvent{Terms: head.Month.Terms, Absent: head.Month.Absent}
-		i := slices.IndexFunc(history, func(t config.Terms) bool { return t.Digest == key.Terms })
-		if i < 0 || head.Month.Month != history[i].Month {
-			return nil
-		}
-		roster := history[i].Consortium.Roster()
-		event, err := schema.Open(r.Subject, r.Data, roster)
-		if err != nil || event.Head.Month == nil || key.Absent.Has(event.Sender) {
-			return nil
-		}
-		if proposals[key] == nil {
-			proposals[key] = &Start{Terms: history[i], Absent: key.Absent}
-		}
-		s := proposals[key]
-		s.Events = append(s.Events, r)
-		again := s.signers.Has(event.Sender)
-		s.signers |= 1 << event.Sender
-		if !again && s.signers|s.Absent == everyone(roster) && s.signers.Len() > s.Terms.Threshold() {
-			starts = append(starts, s)
+// Starts returns the records that claim to be starting events or first heads of an attempt, in the
+// order of the log. It verifies no signature.
+func Starts(ctx context.Context, log bus.Log, id string) (records []bus.Record, err error) {
+	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
+		head, err := schema.DecodeHead(r.Data)
+		starts := err == nil && head.Month != nil && head.Month.State == schema.MonthStarting
+		if starts && head.Month.Session == id || strings.HasPrefix(r.Subject, schema.Prefix(id, schema.Propagate)) {
+			records = append(records, r)
 		}
 		return nil
 	})
-	return starts, err
+	return records, err
+}
+
+// IsStart reports whether an event, which may be nil, proposes to begin an attempt on some terms.
+func IsStart(e *schema.MonthEvent, t config.Terms, id string) bool {
+	return e != nil && e.State == schema.MonthStarting && e.Month == t.Month && e.Session == id && e.Terms == t.Digest
+}
+
+// fixed returns the allowed rosters that all their members have proposed for an attempt.
+func fixed(history []config.Terms, starts []bus.Record, id string) (found []candidate) {
+	for _, t := range history {
+		roster := t.Consortium.Roster()
+		signers := make(map[schema.Members]schema.Members) // by the absent members
+		for _, r := range starts {
+			event, err := schema.Open(r.Subject, r.Data, roster)
+			if err != nil || !IsStart(event.Head.Month, t, id) {
+				continue
+			}
+			absent := event.Head.Month.Absent
+			awaited := everyone(roster) &^ absent &^ signers[absent]
+			signers[absent] |= 1 << event.Sender
+			if awaited != 1<<event.Sender {
+				continue
+			}
+			if one, err := t.Without(absent); err == nil {
+				found = append(found, candidate{Consortium: one, proto: schema.Propagate, lead: t.Threshold()})
+			}
+		}
+	}
+	return found
+}
+
+// subsets returns the rosters without some members that all others have signed in their first
+// heads. Of those that the terms forbid, it passes over any that liars could sign alone.
+func subsets(history []config.Terms, heads []bus.Record, id string) (allowed, forbidden []candidate) {
+	for _, t := range history {
+		roster := t.Consortium.Roster()
+		signers := make(map[[32]byte]schema.Members) // by transcript
+		for _, r := range heads {
+			event, err := schema.Open(r.Subject, r.Data, roster)
+			if err != nil || event.Slot.Proto != schema.Propagate {
+				continue
+			}
+			transcript := event.Head.Transcript
+			signers[transcript] |= 1 << event.Sender
+			switch one, err := t.Subset(everyone(roster) &^ signers[transcript]); {
+			case err != nil || one.Absent == nil:
+			case transcript != schema.InitialTranscript(schema.Propagate, id, one.Roster()):
+			case len(one.Absent) <= t.Spare():
+				allowed = append(allowed, candidate{Consortium: one, proto: schema.Propagate})
+			case len(one.Members) > max(t.Threshold(), history[0].Threshold()):
+				forbidden = append(forbidden, candidate{Consortium: one, proto: schema.Propagate})
+			}
+		}
+	}
+	return allowed, forbidden
 }
 
 func everyone(roster *schema.Roster) schema.Members { return 1<<roster.Len() - 1 }

@@ -39,8 +39,9 @@ const (
 	contentsFile   = "evidence.json"
 )
 
-// version is that of the file's documents.
-const version = 1
+// version is that of the documents of a file with [Terms]. Others keep version 1, which earlier
+// releases read.
+const version = 2
 
 // maxSessions is the largest number of sessions in a file. An export has at most three. With
 // thousands, a small file could keep an auditor busy for days.
@@ -53,6 +54,8 @@ type Contents struct {
 	Software string `json:"software"` // version of the program that has written the file
 	Reader   string `json:"reader"`   // who has exported the file, and could read what is in it
 	Sessions []Name `json:"sessions"` // a key generation comes before the propagation that uses its key
+
+	Terms *Terms `json:"terms,omitempty"` // of a month with absent members or ceilings
 }
 
 // Name identifies a session.
@@ -64,7 +67,8 @@ type Name struct {
 // File is an open file.
 type File struct {
 	Contents
-	Consortium *config.Consortium
+	Consortium *config.Consortium // with any absent members
+	Month      *Month             // nil without Terms
 	Log        *archive.Log
 }
 
@@ -112,7 +116,7 @@ func (f *File) readDocuments() error {
 	err := json.Unmarshal(text, &f.Contents)
 	if f.Version > version || f.Protocol > 0 && !schema.Speaks(f.Protocol) {
 		return fmt.Errorf("%w: it has version %d and protocol %d, "+
-			"and this program reads version %d and protocols %d to %d: use riskprop %s, which has written it",
+			"and this program reads up to version %d and protocols %d to %d: use riskprop %s, which has written it",
 			ErrOther, f.Version, f.Protocol, version, schema.Protocol, schema.Protocol6, schema.Version(f.Software))
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -124,6 +128,13 @@ func (f *File) readDocuments() error {
 	if err != nil {
 		return fmt.Errorf("%w; %w", err, archive.ErrDamaged)
 	}
+	if f.Terms == nil {
+		return nil
+	}
+	f.Month, err = f.readMonth()
+	if err != nil {
+		return fmt.Errorf("the terms in %s: %w; %w", contentsFile, err, archive.ErrDamaged)
+	}
 	return nil
 }
 
@@ -131,6 +142,9 @@ func (f *File) readDocuments() error {
 func (c Contents) validate() error {
 	if c.Version < 1 || c.Protocol < 1 {
 		return errors.New("it has no version or no protocol")
+	}
+	if (c.Terms != nil) != (c.Version == version) {
+		return errors.New("a file of version 2 must have terms, and no other may")
 	}
 	if err := schema.ValidateName(c.Reader); err != nil {
 		return fmt.Errorf("reader: %w", err)

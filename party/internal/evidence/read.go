@@ -22,6 +22,9 @@ type Reader struct {
 	// for all parts together, since any member can list parts that do not exist.
 	Patience time.Duration
 
+	// Terms are what the party knows of the session's month, for [Write]. They may be nil.
+	Terms *Terms
+
 	// Missing is called for each listed part that was looked for in vain. It may be nil.
 	Missing func(subject string)
 }

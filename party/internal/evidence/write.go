@@ -19,7 +19,10 @@ import (
 // meanwhile. It calls progress with the number of bytes so far, now and then.
 func Write(ctx context.Context, path string, c *config.Consortium, reader Reader, sessions []party.Session,
 	progress func(bytes int64)) error {
-	contents := Contents{Version: version, Protocol: schema.Protocol, Software: config.Build(), Reader: reader.Name}
+	contents := Contents{Version: 1, Protocol: schema.Protocol, Software: config.Build(), Reader: reader.Name}
+	if reader.Terms != nil {
+		contents.Version, contents.Terms = version, reader.Terms
+	}
 	for _, s := range sessions {
 		contents.Sessions = append(contents.Sessions, Name{s.Proto, s.ID})
 		if described, err := session.Describe(ctx, reader.Log, s); err == nil {

@@ -1,0 +1,215 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// agreement is a session under one version of its month's terms.
+type agreement struct {
+	config.Terms
+	attempt *session.Description
+	absent  schema.Members
+	starts  map[string]start // by member: its event for this session, these terms and this roster
+	backers int              // members whose last event before their first head has these terms
+}
+
+type start struct {
+	evidence.Event
+	at time.Time
+}
+
+// newAgreement returns nil unless the terms have all members of the session, with their keys.
+// The records are those of [client.Starts].
+func newAgreement(t config.Terms, s *session.Description, records []bus.Record) *agreement {
+	g := &agreement{Terms: t, attempt: s, starts: make(map[string]start)}
+	roster := t.Consortium.Roster()
+	for i, name := range roster.Names() {
+		if at, ok := s.Roster.Index(name); !ok || s.Roster.Member(at) != roster.Member(i) {
+			g.absent |= 1 << i
+		}
+	}
+	if g.absent.Len()+s.Roster.Len() != roster.Len() {
+		return nil
+	}
+	var begun, backers schema.Members
+	for _, r := range records {
+		head, err := schema.Open(r.Subject, r.Data, s.Roster)
+		if err != nil || head.Head == nil {
+			continue
+		}
+		e := head.Head.Month
+		matches := client.IsStart(e, t, s.ID)
+		switch {
+		case e == nil || begun.Has(head.Sender):
+			begun |= 1 << head.Sender
+		case matches:
+			backers |= 1 << head.Sender
+		default:
+			backers &^= 1 << head.Sender
+		}
+		kept, has := g.starts[head.Slot.From]
+		if matches && e.Absent == g.absent && (!has || g.isEarly(kept)) {
+			event := evidence.Event{Subject: r.Subject, Record: r.Data}
+			g.starts[head.Slot.From] = start{event, time.Unix(e.Time, 0).UTC()}
+		}
+	}
+	if g.isSigned() {
+		g.backers = backers.Len()
+	}
+	return g
+}
+
+// earliest returns the time from which members may propose to begin without others.
+func (g *agreement) earliest() time.Time { return g.Session.StartBy.Add(g.Session.Grace) }
+
+func (g *agreement) isEarly(s start) bool { return g.absent != 0 && s.at.Before(g.earliest()) }
+
+// isSigned reports whether an honest member has signed the terms. A session of all members cannot
+// require more, since a member may join it without an event.
+func (g *agreement) isSigned() bool { return len(g.starts) > g.Threshold() }
+
+// differences names the parameters in which the session departs from the terms.
+func (g *agreement) differences() []string {
+	return g.Session.Renamed(g.attempt.ID).Differences(g.Consortium, g.attempt.Fields())
+}
+
+// breach says how the session breaks the terms, or returns "".
+func (g *agreement) breach() string {
+	s := g.attempt
+	if g.absent.Len() > g.Spare() {
+		return fmt.Sprintf("%d of the %d members are absent, and the terms allow %d",
+			g.absent.Len(), len(g.Consortium.Members), g.Spare())
+	}
+	// Until all have sent a manifest, the prevailing one may be a liar's.
+	if names := g.differences(); names != nil && s.Signers == s.Roster.Len() {
+		return "its members have signed other parameters than the terms have: " + human.List(names)
+	}
+	for _, name := range s.Roster.Names() {
+		switch start, signed := g.starts[name]; {
+		case g.absent != 0 && !signed:
+			return fmt.Sprintf("no valid event shows that %s agreed to begin on these terms without %s",
+				name, human.List(g.absentNames()))
+		case g.isEarly(start):
+			return fmt.Sprintf("%s agreed to begin without %s at %s by its clock, and the terms allow that from %s",
+				name, human.List(g.absentNames()), stamp(start.at), stamp(g.earliest()))
+		}
+	}
+	return excess(s, g.Session.Ceilings)
+}
+
+func (g *agreement) absentNames() []string { return g.absent.Names(g.Consortium.Roster().Names()) }
+
+// excess names the first announcement above its ceiling, or returns "".
+func excess(s *session.Description, ceilings map[string]int) string {
+	for _, name := range s.Roster.Names() {
+		if ceiling, agreed := ceilings[name]; agreed && s.Accounts[name] > ceiling {
+			return fmt.Sprintf("%s has announced %d accounts, and its agreed ceiling is %d",
+				name, s.Accounts[name], ceiling)
+		}
+	}
+	return ""
+}
+
+// forEvidence returns nil if a file needs no terms, or could not prove them. g may be nil.
+func (g *agreement) forEvidence() *evidence.Terms {
+	if g == nil || g.absent == 0 && (g.Session.Ceilings == nil || !g.isSigned()) {
+		return nil
+	}
+	terms := &evidence.Terms{Excerpt: g.Excerpt(), Absent: g.absent}
+	for _, name := range slices.Sorted(maps.Keys(g.starts)) {
+		terms.Events = append(terms.Events, g.starts[name].Event)
+	}
+	return terms
+}
+
+// history returns the terms of the trusted invitation for a session, if any go beyond its manifest.
+func (s *source) history(described *session.Description) []config.Terms {
+	if s.known == nil || described.Proto != schema.Propagate {
+		return nil
+	}
+	history := client.TermsOf(s.known, described.ID)
+	for _, t := range history {
+		if t.Session.Ceilings != nil || !t.Session.StartBy.IsZero() {
+			return history
+		}
+	}
+	return nil
+}
+
+// agreement returns the terms that a file states, or else those of the invitation that most members
+// have begun with. If events do not tell, it prefers the newest that the session follows, so that a
+// later edition cannot refute it. It returns nil if no terms apply.
+func (s *source) agreement(ctx context.Context, described *session.Description) (*agreement, error) {
+	if s.month != nil {
+		return newAgreement(s.month.Terms, described, s.month.Events), nil
+	}
+	history := s.history(described)
+	if history == nil {
+		return nil, nil
+	}
+	records, err := client.Starts(ctx, s.log, described.ID)
+	if err != nil {
+		return nil, err
+	}
+	var best *agreement
+	for _, t := range history {
+		switch g := newAgreement(t, described, records); {
+		case g == nil, g.absent == 0 && g.differences() != nil:
+		case g.absent != 0 && !g.isSigned() && s.known.WithRoster(described.Roster) != nil: // a former roster
+		case best == nil, g.backers > best.backers:
+			best = g
+		case g.backers == best.backers && best.breach() != "" && g.breach() == "":
+			best = g
+		}
+	}
+	return best, nil
+}
+
+// checkTerms adds to an assessed session what its month's terms say, and refutes it if it breaks them.
+func (a *audit) checkTerms(ctx context.Context, src *source, s *Session, described *session.Description) error {
+	g, err := src.agreement(ctx, described)
+	if err != nil {
+		return err
+	}
+	var breach string
+	switch {
+	case g != nil && src.month != nil && !g.isSigned():
+		breach = cmp.Or(g.breach(), "too few members have signed the terms that "+src.name+" states")
+	case g != nil:
+		breach = g.breach()
+		s.setCeilings(g.Session.Ceilings)
+	case a.Agreed != nil && a.Agreed.ID == s.Session:
+		breach = excess(described, a.Agreed.Ceilings)
+		s.setCeilings(a.Agreed.Ceilings)
+	}
+	if breach != "" && (s.Holds || s.Unfinished) {
+		s.refute(breach)
+	}
+	s.breach = cmp.Or(s.breach, breach)
+	if g != nil && g.absent != 0 {
+		s.Subset = g.subset()
+	}
+	if history := src.history(described); history != nil {
+		s.superseded = g == nil || !sameLimits(g.Terms, history[0])
+	}
+	return nil
+}
+
+// sameLimits reports whether two versions of the terms allow the same subsets and announcements.
+func sameLimits(a, b config.Terms) bool {
+	return a.Consortium.WithRoster(b.Consortium.Roster()) != nil && a.Threshold() == b.Threshold() &&
+		a.Session.StartBy.Equal(b.Session.StartBy) && maps.Equal(a.Session.Ceilings, b.Session.Ceilings)
+}

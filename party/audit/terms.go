@@ -1,0 +1,123 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+// Subset describes an attempt at a month that left out some members. It is verified if the session
+// holds.
+type Subset struct {
+	Members   []string             `json:"members"` // all that the terms have
+	Absent    []string             `json:"absent"`
+	Threshold int                  `json:"threshold"`         // the agreed one
+	Quorum    int                  `json:"quorum"`            // the fewest members that may run the month
+	Earliest  time.Time            `json:"earliest,omitzero"` // start_by plus grace
+	Signed    map[string]time.Time `json:"signed"`            // when each member agreed to begin, by its clock
+
+	consortium *config.Consortium // with all members
+}
+
+func (g *agreement) subset() *Subset {
+	members := g.Consortium.Roster().Names()
+	s := &Subset{Members: members, Absent: g.absentNames(), Threshold: g.Threshold(),
+		Quorum: len(members) - g.Spare(), Signed: make(map[string]time.Time), consortium: g.Consortium}
+	if earliest := g.earliest(); g.Spare() > 0 && earliest.Year() <= 9999 { // JSON has no later times
+		s.Earliest = earliest
+	}
+	for name, start := range g.starts {
+		s.Signed[name] = start.at
+	}
+	return s
+}
+
+// absence says who was left out, and what was verified about that.
+func (s *Session) absence() []string {
+	sub := s.Subset
+	if sub == nil {
+		return nil
+	}
+	var list texts
+	list.addf("%s left out %s. The agreed members are %s.", s.Session, human.List(sub.Absent), human.List(sub.Members))
+	if s.breach != "" {
+		return list
+	}
+	var times texts
+	for _, name := range s.members {
+		times.addf("%s %s", name, stamp(sub.Signed[name]))
+	}
+	list.addf("The terms allow that: %d of %d members took part, and the agreed threshold %d needs %d "+
+		"(s ≥ 2t+1 and 2s − n > t).", len(s.members), len(sub.Members), sub.Threshold, sub.Quorum)
+	list.addf("Each signed this roster and these terms, not before start_by plus grace (%s) by its own clock: %s.",
+		stamp(sub.Earliest), strings.Join(times, ", "))
+	if s.status.Round > 0 {
+		list.addf("The threshold and all other parameters of %s are those of the terms.", s.Session)
+	}
+	return list
+}
+
+// setCeilings notes for each member its own ceiling, or else the manifest's.
+func (s *Session) setCeilings(own map[string]int) {
+	if s.Ceilings == nil {
+		s.Ceilings = make(map[string]int)
+	}
+	for _, name := range s.members {
+		if ceiling := cmp.Or(own[name], int(s.manifest.MaxAccounts)); ceiling > 0 {
+			s.Ceilings[name] = ceiling
+		}
+	}
+}
+
+// announced compares the announcements with their ceilings, unless [Session.released] does.
+func (s *Session) announced() texts {
+	var list texts
+	for _, name := range s.members {
+		if count, announced := s.Accounts[name]; announced && s.Ceilings[name] > 0 {
+			list.addf("%s %d announced, %d agreed", name, count, s.Ceilings[name])
+		}
+	}
+	if list == nil || s.Alerts != nil {
+		return nil
+	}
+	return texts{"Accounts in " + s.Session + ": " + strings.Join(list, "; ") + "."}
+}
+
+// released says how many alerts each bank got. The replay has derived the numbers from the flags, and
+// has checked that the members released their masks for no other positions.
+func (s *Session) released() string {
+	var list texts
+	bound := "No bank announced more accounts than its agreed ceiling."
+	for _, a := range s.Alerts {
+		ceiling, known := s.Ceilings[a.Bank]
+		agreed := fmt.Sprintf(", %d agreed", ceiling)
+		switch {
+		case !known:
+			agreed = ""
+			bound = "The announcements are not verified, since this audit knows no agreed ceilings (max_accounts): " +
+				"made-up accounts would have raised a bank's budget."
+		case a.Accounts > ceiling:
+			bound = "The cap does not hold, since " + a.Bank + " announced more accounts than agreed."
+		}
+		list.addf("%s %d (budget %d of %d announced accounts%s; %d near the cut-off, whose rough value it knows)",
+			a.Bank, a.Released, a.Budget, a.Accounts, agreed, a.Crowded)
+	}
+	return "No bank got more than alert_share of the accounts that it announced. " + bound +
+		" Scores released: " + strings.Join(list, ", ") + "."
+}
+
+// unverifiable says what no evidence shows about the terms.
+func (s *Session) unverifiable() (list texts) {
+	if s.Subset != nil {
+		list.addf("Whether %s really missed the start of %s, since the servers can make a bank look absent, "+
+			"and whether the members' clocks were right.", human.List(s.Subset.Absent), s.Session)
+	}
+	if s.Alerts != nil {
+		list.addf("Whether the accounts announced in %s are real. Only a ceiling limits made-up ones.", s.Session)
+	}
+	return list
+}
