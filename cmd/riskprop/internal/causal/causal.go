@@ -26,6 +26,9 @@ type Order struct {
 	// members has the sorted senders of each session's first round. A roster cannot tell: it also
 	// verifies the sessions from before one of its members joined.
 	members map[string][]string
+
+	proposals map[proposal]map[string]int // by sender: the index of its first such event
+	absent    map[string][]string         // by session; see narrow
 }
 
 // roundID is a session, and the transcript that the heads and votes of one round sign.
@@ -36,20 +39,21 @@ type roundID struct {
 
 type head struct {
 	subject  string
+	sender   string
 	previous int     // the index of its sender's head before it, or -1
 	id       roundID // zero if no roster verifies the head
 }
 
 // round is what the members have signed in one round. Heads are indexes in Order.heads.
 type round struct {
-	number int
-	heads  map[string]signed // by sender
-	votes  []vote            // in the order of the heads
-	left   []string          // who has aborted
+	heads map[string]signed // by sender
+	votes []vote            // in the order of the heads
+	left  []string          // who has aborted
 }
 
 type signed struct {
 	head   int
+	number int // of the round
 	digest [32]byte
 }
 
@@ -61,7 +65,8 @@ type vote struct {
 // New returns an empty order for a log that these consortiums have used.
 func New(rosters ...*schema.Roster) *Order {
 	return &Order{rosters: rosters, seen: make(map[string]bool), last: make(map[string]int),
-		rounds: make(map[roundID]*round), members: make(map[string][]string)}
+		rounds: make(map[roundID]*round), members: make(map[string][]string),
+		proposals: make(map[proposal]map[string]int)}
 }
 
 // Add appends a head and returns true. Like a reader, it ignores later copies.
@@ -75,6 +80,7 @@ func (o *Order) Add(r bus.Record) bool {
 		if previous, ok := o.last[slot.From]; ok {
 			h.previous = previous
 		}
+		h.sender = slot.From
 		o.last[slot.From] = len(o.heads)
 	}
 	if event, err := schema.OpenAny(r.Subject, r.Data, o.rosters); err == nil {
@@ -92,13 +98,15 @@ func (o *Order) join(id roundID, event schema.Event) {
 	}
 	r, sender := o.rounds[id], event.Slot.From
 	switch _, twice := r.heads[sender]; {
+	case event.Head.Month != nil:
+		o.propose(sender, event.Head.Month)
 	case event.Head.Abort != nil:
 		r.left = append(r.left, sender)
 	case event.Head.Kind == schema.Vote:
 		r.votes = append(r.votes, vote{len(o.heads), event.Head.Absent})
 	case event.Head.Kind == schema.Regular && !twice:
-		r.number, r.heads[sender] = event.Slot.Round, signed{len(o.heads), sha256.Sum256(event.Raw)}
-		if r.number == 0 {
+		r.heads[sender] = signed{len(o.heads), event.Slot.Round, sha256.Sum256(event.Raw)}
+		if event.Slot.Round == 0 {
 			o.members[id.session] = append(o.members[id.session], sender)
 			slices.Sort(o.members[id.session])
 		}
@@ -109,12 +117,14 @@ func (o *Order) join(id roundID, event schema.Event) {
 func (o *Order) without(id roundID, absent []string) (heads []int, next roundID) {
 	r, members := o.rounds[id], o.members[id.session]
 	digests := make([][32]byte, len(members))
+	number := 0
 	for i, name := range members {
 		if s, there := r.heads[name]; there && !slices.Contains(absent, name) {
 			heads, digests[i] = append(heads, s.head), s.digest
+			number = s.number
 		}
 	}
-	return heads, roundID{id.session, schema.NextTranscript(id.transcript, r.number, digests)}
+	return heads, roundID{id.session, schema.NextTranscript(id.transcript, number, digests)}
 }
 
 // needs returns for each head the heads that must precede it, in ascending order:
@@ -122,13 +132,17 @@ func (o *Order) without(id roundID, absent []string) (heads []int, next roundID)
 //   - its sender's head before it
 //   - the heads of the round before, which its transcript hashes, and the votes that ended it
 //   - for a vote, the heads of the members that it does not list, unless they have left
+//   - for a first head of an attempt without some members, the events that fixed its roster
 func (o *Order) needs() [][]int {
-	needs, before := make([][]int, len(o.heads)), make(map[roundID][]int)
+	needs, before := make([][]int, len(o.heads)), o.narrow()
 	for id, r := range o.rounds {
 		heads, next := o.without(id, nil)
 		before[next] = heads
 		agreeing := make(map[string][]int) // votes, by the members that they list
 		for _, v := range r.votes {
+			if o.isLeftOut(v.head) {
+				continue
+			}
 			needs[v.head], _ = o.without(id, slices.Concat(v.absent, r.left))
 			list := strings.Join(v.absent, ",")
 			agreeing[list] = append(agreeing[list], v.head)
@@ -139,7 +153,9 @@ func (o *Order) needs() [][]int {
 		}
 	}
 	for i, h := range o.heads {
-		needs[i] = append(needs[i], before[h.id]...)
+		if !o.isLeftOut(i) {
+			needs[i] = append(needs[i], before[h.id]...)
+		}
 		if h.previous >= 0 {
 			needs[i] = append(needs[i], h.previous)
 		}
