@@ -82,7 +82,9 @@ func (s *Session) intact() []string {
 	text := fmt.Sprintf("%s: yes. %d records (%s) were read. "+
 		"Every signature, address, size, digest and link of the history that counts for the result was verified.",
 		s.Session, s.Contents.Records, human.Size(s.Contents.Bytes))
-	if !s.Holds {
+	if s.breach != "" && s.Problem == s.breach {
+		text = fmt.Sprintf("%s: no record was found changed, but the terms are not met: %s.", s.Session, s.breach)
+	} else if !s.Holds {
 		text = fmt.Sprintf("%s: no. %s.", s.Session, human.Capitalize(s.Problem))
 	}
 	if s.Contents.Sealed > 0 {

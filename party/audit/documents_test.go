@@ -116,7 +116,7 @@ func TestChangedThreshold(t *testing.T) {
 		described.Roster = five.Roster()
 		described.Propagate.Roster = five.Roster().Digest()
 		described.Propagate.Threshold = uint32(c.signed)
-		a, file := newAudit(Options{}), &source{consortium: &stated}
+		a, file := newAudit(Options{}), &source{consortium: &stated, stated: &stated}
 		noError(t, a.trust(file, known))
 		if err := a.checkRoster(file, &described); !errors.Is(err, c.want) {
 			t.Errorf("%+v: %v", c, err)

@@ -35,7 +35,12 @@ func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, 
 			}
 		}
 		if len(sessions) > 0 { // in which others may have announced something since
-			return s.search(ctx, a.Session)
+			latest, err := s.search(ctx, a.Session)
+			if err != nil || s.consortium.Roster().Digest() == sessions[0].Roster.Digest() {
+				return latest, err
+			}
+			a.Hooks.Notify(client.Info, "%s goes on with other members.", a.Session)
+			continue
 		}
 		if !told {
 			a.Hooks.Notify(client.Info, "Waiting for the session %s to begin.", a.Session)

@@ -51,7 +51,7 @@ func (s *Session) absence() []string {
 	for _, name := range s.members {
 		times.addf("%s %s", name, stamp(sub.Signed[name]))
 	}
-	list.addf("The terms allow that: %d of %d members took part, and the agreed threshold %d needs %d "+
+	list.addf("The terms allow that: %d of %d members remain, and the agreed threshold %d needs %d "+
 		"(s ≥ 2t+1 and 2s − n > t).", len(s.members), len(sub.Members), sub.Threshold, sub.Quorum)
 	list.addf("Each signed this roster and these terms, not before start_by plus grace (%s) by its own clock: %s.",
 		stamp(sub.Earliest), strings.Join(times, ", "))

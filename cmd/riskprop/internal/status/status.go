@@ -114,10 +114,15 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 	if lag != nil && !errors.Is(lag, client.ErrLagging) {
 		return lag
 	}
-	if err := r.showSession(ctx, s); err != nil || r.Watch { // Watch has seen the end
+	if err := r.showSession(ctx, s); err != nil || !r.Watch {
+		return cmp.Or(err, lag)
+	}
+	latest, err := client.ConsortiumOf(ctx, r.log, r.known, id)
+	if err != nil || latest.Roster().Digest() == s.Roster.Digest() {
 		return err
 	}
-	return lag
+	r.screen.UI.Say("%s goes on with other members.", id)
+	return r.showNamed(ctx, id, file)
 }
 
 // run is one call of [Options.Run], connected to the log.
