@@ -343,7 +343,8 @@ func TestForgedTerms(t *testing.T) {
 		{file, c.write(other.invitation.Marshal()), ErrRefuted},
 		{c.forge(file, func(*evidence.File) {}), c.write(c.terms.Consortium.Marshal()), nil},
 	} {
-		if _, err := Verify(t.Context(), Options{Files: []string{k.file}, Consortium: k.trusted}); !errors.Is(err, k.want) {
+		_, err := Verify(t.Context(), Options{Files: []string{k.file}, Consortium: k.trusted})
+		if !errors.Is(err, k.want) {
 			t.Errorf("%v, want %v", err, k.want)
 		}
 	}
