@@ -31,8 +31,8 @@ var ErrLagging = errors.New("this view of the log may be incomplete")
 func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, sessions ...string) error {
 	var lagging []string
 	for _, session := range sessions {
-		v := &view{log: log, session: session, heads: make(map[string]bool), senders: make(map[string]bool)}
-		if err := v.update(ctx); err != nil {
+		v, err := readView(ctx, log, session)
+		if err != nil {
 			return err
 		}
 		for _, name := range c.roster().Names() {
@@ -54,6 +54,21 @@ func (c *Client) CheckLag(ctx context.Context, log *jet.Log, ignore []string, se
 	return nil
 }
 
+// Lags reports whether the common stream lacks the last signed head of one of some members, and
+// warns of the gap. It is exported for riskprop's own commands.
+func (c *Client) Lags(ctx context.Context, log *jet.Log, members []string) (bool, error) {
+	v, err := readView(ctx, log, AnySession)
+	if err != nil {
+		return false, err
+	}
+	for _, name := range members {
+		if lags, err := v.lags(ctx, c, name, true); err != nil || lags {
+			return lags, err
+		}
+	}
+	return false, nil
+}
+
 // hasLeft reports whether a bank is not a member under the latest edition of the invitation.
 func (c *Client) hasLeft(name string) bool {
 	v := c.Config.Invitation
@@ -65,6 +80,11 @@ type view struct {
 	log            *jet.Log
 	session        string
 	heads, senders map[string]bool
+}
+
+func readView(ctx context.Context, log *jet.Log, session string) (*view, error) {
+	v := &view{log: log, session: session, heads: make(map[string]bool), senders: make(map[string]bool)}
+	return v, v.update(ctx)
 }
 
 func (v *view) update(ctx context.Context) error {

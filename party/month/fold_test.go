@@ -13,7 +13,8 @@ const now = 1 << 30
 
 // parse returns the records of a story such as "a ready, b starting old, c head 0". The words after
 // the state are: old and new for other terms from edition 1 and 3, forked for other terms from the
-// reader's edition, stale for an event that is a lease old, try2, repeat, unsigned, and a round.
+// reader's edition, stale for an event that is a lease old, try2, repeat, unsigned, a round, and
+// absent banks as in -cd.
 func parse(story string) (records []month.Record) {
 	for line := range strings.SplitSeq(story, ", ") {
 		words := strings.Fields(line)
@@ -36,7 +37,14 @@ func parse(story string) (records []month.Record) {
 			case "unsigned":
 				r.Unsigned = true
 			default:
-				r.Round = int(word[0] - '0')
+				absent, lists := strings.CutPrefix(word, "-")
+				if !lists {
+					r.Round = int(word[0] - '0')
+					continue
+				}
+				for _, bank := range absent {
+					e.Absent |= 1 << (bank - 'a')
+				}
 			}
 		}
 		e.Session = r.Session
@@ -57,11 +65,26 @@ func parse(story string) (records []month.Record) {
 	return records
 }
 
+// outline marks an awaited bank with a star.
+func outline(view month.View) string {
+	got := fmt.Sprintf("%s %d:", view.Phase, view.Attempt)
+	for _, bank := range view.Banks {
+		got += " " + string(bank.Standing)
+		if bank.Awaited {
+			got += "*"
+		}
+	}
+	if view.MayBegin() {
+		got += ", may begin"
+	}
+	return got
+}
+
 func TestView(t *testing.T) {
 	const scored = "abc head 0, abc head 1, "
 	for _, c := range []struct {
 		version     int
-		story, want string // a star marks an awaited bank
+		story, want string
 	}{
 		{2, "a ready, b checked, c ready december, x ready", "waiting 1: ready checked* silent*"},
 		{2, "a ready stale, b ready, b export, c note", "waiting 1: lapsed* export* checked*"},
@@ -95,18 +118,7 @@ func TestView(t *testing.T) {
 		for _, r := range parse(c.story) {
 			fold.Apply(r)
 		}
-		view := fold.View(now)
-		got := fmt.Sprintf("%s %d:", view.Phase, view.Attempt)
-		for _, bank := range view.Banks {
-			got += " " + string(bank.Standing)
-			if bank.Awaited {
-				got += "*"
-			}
-		}
-		if view.MayBegin() {
-			got += ", may begin"
-		}
-		if got != c.want {
+		if got := outline(fold.View(now)); got != c.want {
 			t.Errorf("%s: %q, want %q", c.story, got, c.want)
 		}
 	}

@@ -153,3 +153,26 @@ func TestLocalWarnsOfUnmatchedPayments(t *testing.T) {
 		}
 	}
 }
+
+// If nothing else changes, a month without a bank shows that bank's part of a score in the month before.
+func TestTwoMonthsShowAnAbsentBanksPart(t *testing.T) {
+	bank := func(id string, score float64, payments ...riskprop.Payment) riskprop.Data {
+		return riskprop.Records{Accounts: []riskprop.Account{{ID: id, Score: score}}, Payments: payments}
+	}
+	pays := func(bank, id string) riskprop.Payment {
+		return riskprop.Payment{FromBank: bank, From: id, ToBank: "alice", To: "a", Amount: 100}
+	}
+	b, c, d := pays("bob", "b"), pays("charlie", "c"), pays("dora", "d")
+	l := riskprop.Local{Plaintext: true, Parameters: riskprop.Parameters{Delta: []float64{0.8}}}
+	l.Banks = map[string]riskprop.Data{
+		"alice": bank("a", 0.1, b, c, d), "bob": bank("b", 0.7, b),
+		"charlie": bank("c", 0.2, c), "dora": bank("d", 0.4, d),
+	}
+	with := must(l.Run(t.Context())).Results["alice"].Accounts[0].Final
+	delete(l.Banks, "dora")
+	without := must(l.Run(t.Context())).Results["alice"].Accounts[0].Final
+	const weight = 0.8 / 3
+	if got := (with - without) / weight; math.Abs(got-0.4) > 1e-6 {
+		t.Errorf("alice infers %v for dora's account", got)
+	}
+}

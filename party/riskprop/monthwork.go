@@ -119,6 +119,13 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 
 // perform performs a step after which the call goes on.
 func (w *monthWork) perform(ctx context.Context, next step.Step) error {
+	doubted, err := w.doubtsSilence(ctx, next)
+	if err != nil {
+		return err
+	}
+	if doubted {
+		return sleep(ctx, w.pollInterval())
+	}
 	switch next.Kind {
 	case step.Prepare, step.Reuse:
 		w.unload()

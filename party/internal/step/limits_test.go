@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"riskprop/party/internal/step"
 	"riskprop/party/month"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
@@ -80,5 +81,57 @@ func TestProvokedBanksAreNotAwaited(t *testing.T) {
 		say(schema.MonthSpent, id)
 		say(schema.MonthReady, id)
 		p.abort(id, "a", 0, "")
+	}
+}
+
+// quietSparingWorld has one month past its start_by, and four banks. The first may lie.
+func quietSparingWorld() (*world, *period) {
+	w := newSparingWorld(0, "", make(map[string]int))
+	w.banks = w.banks[:4]
+	w.threshold = 1
+	w.openMonth("2030-01")
+	p := w.open[0]
+	p.first.startBy = w.now - day
+	p.first.deadline = w.now + 20*day
+	w.repair(p)
+	return w, p
+}
+
+// A liar ends the calls of all banks, and is ready again when all but one have come back.
+func TestEndedCallIsNoAbsence(t *testing.T) {
+	for _, lie := range []string{"a failure", "scores"} {
+		w, p := quietSparingWorld()
+		terms := w.terms(p, 1)
+		say := func(state schema.MonthState, id string) {
+			event := terms.Event(state, id, w.now)
+			p.log = append(p.log, entry{Record: month.Record{From: "a", Event: &event}})
+		}
+		liar := p.session(terms.Session).seat("a")
+		for w.timer(); liar.heads < acceptRound; {
+			pick(w, w.calls).turn()
+		}
+		if lie == "scores" {
+			say(schema.MonthSent, terms.Session)
+		}
+		w.die(w.banks[0])
+		p.abort(terms.Session, "a", liar.slots, "refused")
+		w.settle()
+		if len(w.calls) > 0 {
+			t.Fatalf("%s: %d calls go on", lie, len(w.calls))
+		}
+		say(schema.MonthReady, terms.SessionOf(2))
+		w.banks[0].dead = false
+		for _, b := range w.banks[:3] {
+			w.start(b, p, step.Run, 0)
+		}
+		for range 48 {
+			w.settle()
+			w.tick(hour / 2)
+		}
+		w.timer()
+		w.settle()
+		if view, _ := w.status(p); len(view.Names(month.Done)) != len(w.banks) {
+			t.Errorf("%s: %+v", lie, view)
+		}
 	}
 }

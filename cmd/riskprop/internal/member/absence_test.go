@@ -8,10 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go/jetstream"
+
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/client"
 	"riskprop/party/month"
 	"riskprop/party/node"
 	"riskprop/party/partytest/long"
@@ -115,7 +118,7 @@ func (l *league) goOnWithout(name, missing, fault string) {
 		l.export(name, 28, missing)
 	}
 	o := l.timer(missing).served(name)
-	if o.State != "failed" || o.Report != "" || !slices.Equal(o.Absent, []string{missing}) {
+	if o.State != "failed" || o.Report != "" || o.LocalReport == "" || !slices.Equal(o.Absent, []string{missing}) {
 		l.t.Errorf("the latecomer: %+v", o)
 	}
 }
@@ -227,4 +230,53 @@ func TestLatecomerReplacesASilentBank(t *testing.T) {
 	if _, err := l.month("charlie", name).Run(t.Context()); !errors.Is(err, riskprop.ErrAbsent) {
 		t.Error(err)
 	}
+}
+
+// A ready bank is not left out because the common stream has stopped taking its heads.
+func TestLaggingBankIsNotLeftOut(t *testing.T) {
+	long.Test(t)
+	long.NoRace(t)
+	t.Parallel()
+	const name = "2026-01"
+	l := sparingLeague(t)
+	l.serve()
+	l.export(name, 28, l.banks...)
+	calls := []*monthCall{l.start("dora", name).waits("alice")}
+	reattach := l.detach("dora")
+	calls = append(calls, l.startAll(name, founders()...)...)
+	calls[1].says("log watch")
+	reattach()
+	for _, c := range calls {
+		if o := c.ends(cli.StatusOK, "done"); o.Absent != nil {
+			t.Errorf("%+v", o)
+		}
+	}
+}
+
+// detach stops the common stream from taking a member's heads.
+func (l *league) detach(member string) (reattach func()) {
+	t := l.t
+	t.Helper()
+	c, err := client.Load(t.Context(), l.path("operator/config.yaml"), client.Hooks{})
+	clitest.Check(t, err)
+	credentials, err := client.Credentials(c.Config, c.Identity)
+	clitest.Check(t, err)
+	nc, err := jet.Dial(t.Context(), c.Config.Servers, credentials, func(error) {})
+	clitest.Check(t, err)
+	t.Cleanup(nc.Close)
+	js, err := jetstream.New(nc)
+	clitest.Check(t, err)
+	common, err := js.Stream(t.Context(), c.Config.Log)
+	clitest.Check(t, err)
+	config := common.CachedInfo().Config
+	all := config.Sources
+	take := func(sources []*jetstream.StreamSource) {
+		config.Sources = sources
+		_, err := js.UpdateStream(t.Context(), config)
+		clitest.Check(t, err)
+	}
+	take(slices.DeleteFunc(slices.Clone(all), func(s *jetstream.StreamSource) bool {
+		return s.Name == jet.HeadsStream(c.Config.Log, member)
+	}))
+	return func() { take(all) }
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"riskprop/party/client"
+	"riskprop/party/human"
+	"riskprop/party/internal/step"
 	"riskprop/party/month"
 	"riskprop/schema"
 )
@@ -56,4 +58,31 @@ func (w *monthWork) startPacemaker(ctx context.Context) {
 			}
 		}
 	})
+}
+
+// doubtsSilence reports whether a step would leave out a bank whose heads have not reached the common
+// stream. The bank may then be ready, and a malicious member can cause such a gap.
+func (w *monthWork) doubtsSilence(ctx context.Context, next step.Step) (bool, error) {
+	silent := next.Event.Absent
+	if next.Kind == step.Withdraw {
+		silent = next.Absent
+	}
+	if silent == 0 {
+		return false, nil
+	}
+	c := *w.party.Client
+	c.Consortium = w.terms.Consortium
+	c.Hooks = Hooks{} // or it would warn at every poll
+	names := silent.Names(c.Consortium.Roster().Names())
+	lags, err := c.Lags(ctx, w.party.log, names)
+	if lags {
+		w.warnOnce("%s does not go on without %s, since the log may not deliver all heads: "+
+			"ask the operator to run riskprop log watch and log check", w.month, human.List(names))
+	}
+	if err != nil || lags {
+		return lags, err
+	}
+	unheard := w.reader.Unheard(w.Config.Name)
+	err = w.readLog(ctx) // the gap may have closed meanwhile
+	return w.reader.Unheard(w.Config.Name) != unheard, err
 }

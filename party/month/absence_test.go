@@ -1,0 +1,108 @@
+package month_test
+
+import (
+	"strings"
+	"testing"
+
+	"riskprop/party/month"
+	"riskprop/schema"
+)
+
+const grace = 60
+
+// sparing returns the fold of a story among four banks, of which one may be absent from now on.
+func sparing(story string) *month.Fold {
+	fold := month.New(sparingTerms())
+	for _, r := range parse(story) {
+		fold.Apply(r)
+	}
+	return fold
+}
+
+func sparingTerms() month.Terms {
+	return month.Terms{Month: "2026-11", Session: "run", Members: []string{"a", "b", "c", "d"},
+		Threshold: 1, Edition: 2, Retries: true, Spare: 1, StartBy: now - grace, Grace: grace}
+}
+
+func TestRoster(t *testing.T) {
+	const fixed = "abc starting -d, "
+	const begins = "waiting 1: starting starting starting absent, may begin"
+	const open = "waiting 1: starting starting starting silent*"
+	for story, want := range map[string]string{
+		"abc starting -d":                                   begins,
+		fixed + "d ready, abcd starting":                    begins,
+		fixed + "d abort":                                   begins,
+		fixed + "d spent":                                   begins,
+		"d head 0, d head 1, d sent, abc starting -d":       begins,
+		"ab starting -d, c starting":                        open,
+		"ab starting -d, a starting, c starting -d":         open,
+		"ab starting -d, c starting -d stale, c starting":   open, // before start_by
+		"ab starting -d, c starting -d forked, c starting":  open,
+		"ab starting -d, c starting -d try2, c starting":    open,
+		"abc starting -cd":                                  open,
+		"abc starting -e":                                   open,
+		"bcd starting, a starting -d":                       "waiting 1: starting starting starting starting",
+		"abc ready, d absent":                               "waiting 1: ready ready ready lapsed*",
+		"abc ready, d alive":                                "waiting 1: ready ready ready silent*",
+		fixed + "abc head":                                  "running 1: running running running absent, may begin",
+		fixed + "d ready try2, a abort, abc ready try2":     "waiting 2: ready* ready* ready* ready*",
+		"abc head 0 old, abc head 1, abc done old, d ready": "done 1: done done done absent",
+	} {
+		if got := outline(sparing(story).View(now)); got != want {
+			t.Errorf("%s: %q, want %q", story, got, want)
+		}
+	}
+}
+
+func beat(fold *month.Fold, bank string, at int64) {
+	event := sparingTerms().Event(schema.MonthAlive, "run", at)
+	fold.Apply(month.Record{From: bank, Event: &event})
+}
+
+func TestUnheard(t *testing.T) {
+	regular := []int64{0, 15, 30, 45, 60}
+	for name, c := range map[string]struct {
+		before string
+		beats  []int64 // of a, in seconds after start_by
+		after  string
+		want   string
+	}{
+		"a whole grace":     {"b ready", regular, "a ready", "bcd"},
+		"less than a grace": {"b ready", regular[:4], "a ready", ""},
+		"an outage":         {"b ready", []int64{0, 15, 9000}, "a ready", ""},
+		"before start_by":   {"b ready", []int64{-30, -15, 0, 15, 30}, "a ready", ""},
+		"twins":             {"b ready", []int64{0, 1, 15, 16, 30, 31}, "a ready", ""},
+		"signs of life":     {"b ready", regular, "b alive, c ready, d head", ""},
+		"no signs":          {"b ready", regular, "b alive old, c checked, c failed, d head unsigned", "bcd"},
+		"a pause":           {"b paused", regular, "a ready", "cd"},
+	} {
+		fold := sparing(c.before)
+		for _, at := range c.beats {
+			beat(fold, "a", sparingTerms().StartBy+at)
+		}
+		for _, r := range parse(c.after) {
+			fold.Apply(r)
+		}
+		got := strings.Join(fold.Unheard("a").Names(sparingTerms().Members), "")
+		if got != c.want || fold.Unheard("c") != 0 { // a's heartbeats, true or false, tell c nothing
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// The figures are those of docs/monthly.md.
+func TestHeartbeatsSlowDown(t *testing.T) {
+	fold := sparing("a ready")
+	beats := 0
+	for at := int64(now); at < now+10*24*3600; beats++ {
+		beat(fold, "a", at)
+		interval := fold.Pulse("a", fold.View(at)).Interval
+		if at <= now+1800 && at+interval > now+1800 && interval != 120 {
+			t.Errorf("after half an hour, heartbeats are %d s apart", interval)
+		}
+		at += interval
+	}
+	if beats != 351 {
+		t.Errorf("%d heartbeats in ten days", beats)
+	}
+}
