@@ -103,7 +103,7 @@ func (s *Session) released() string {
 		case a.Accounts > ceiling:
 			bound = "The cap does not hold, since " + a.Bank + " announced more accounts than agreed."
 		}
-		list.addf("%s %d (budget %d of %d announced accounts%s; %d near the cut-off, whose rough value it knows)",
+		list.addf("%s %d (budget %d of %d accounts announced%s; %d near the cut-off, whose rough value it knows)",
 			a.Bank, a.Released, a.Budget, a.Accounts, agreed, a.Crowded)
 	}
 	return "No bank got more than alert_share of the accounts that it announced. " + bound +
