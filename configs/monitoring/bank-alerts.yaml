@@ -84,6 +84,8 @@ groups:
             ) > 2
           )
           unless on (party, month) riskprop_monthly_state_timestamp_seconds{state!~"failed|running"}
+          unless on (party, month) # RiskpropBankAbsent reports a bank that was left out
+            label_replace(riskprop_month_bank_state{state="absent"}, "party", "$1", "bank", "(.+)")
         for: 15m
         annotations:
           summary: 'monthly keeps failing for {{ $labels.month }} at {{ $labels.party }}'
@@ -96,6 +98,13 @@ groups:
           summary: >-
             {{ $labels.party }} has no export of {{ $labels.month }},
             and the deadline is in {{ $value | humanizeDuration }}
+          action: Put the export into its folder, and start the service.
+      - alert: RiskpropStartByNear
+        expr: |
+          (riskprop_monthly_start_by_timestamp_seconds - time() > 0) < 4 * 86400
+          and on (party, month) riskprop_monthly_state_timestamp_seconds{state="export"}
+        annotations:
+          summary: '{{ $labels.month }} can go on without {{ $labels.party }} in {{ $value | humanizeDuration }}'
           action: Put the export into its folder, and start the service.
       - alert: RiskpropMonthlyWaiting
         # RiskpropBankAwaited is silent until the session begins, which takes all banks.

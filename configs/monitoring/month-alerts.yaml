@@ -35,3 +35,9 @@ groups:
         annotations:
           summary: '{{ $labels.month }} has no result, and no further attempt will begin'
           action: 'The operator can offer another run with riskprop invite --repeat {{ $labels.month }}.'
+      - alert: RiskpropBankAbsent
+        expr: max by (party, month, bank) (last_over_time(riskprop_month_bank_state{state="absent"}[15m]))
+        for: 30m
+        annotations:
+          summary: '{{ $labels.month }} has gone on without {{ $labels.bank }}'
+          action: 'Nothing needs repair. Ask {{ $labels.bank }} whether it was really late: the servers can fake that.'

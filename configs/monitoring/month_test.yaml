@@ -68,3 +68,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="RiskpropMonthlyAlarm", month="2"}', value: 1}
           - {labels: '{alertname="RiskpropMonthlyFailed", month="3"}', value: 1}
+  - name: one bank was left out, and another soon will be
+    interval: 1m
+    input_series:
+      - {series: 'riskprop_monthly_state_timestamp_seconds{party="out", month="m", state="failed"}', values: '0x60'}
+      - {series: 'riskprop_month_bank_state{party="out", month="m", bank="out", state="absent"}', values: '1x60'}
+      - {series: 'riskprop_monthly_state_timestamp_seconds{party="late", month="m", state="export"}', values: '0x60'}
+      - {series: 'riskprop_monthly_start_by_timestamp_seconds{party="late", month="m"}', values: '86400x60'}
+      - {series: 'riskprop_monthly_state_timestamp_seconds{party="never", month="m", state="export"}', values: '0x60'}
+      - {series: 'riskprop_monthly_start_by_timestamp_seconds{party="never", month="m"}', values: '0x60'}
+    promql_expr_test:
+      - expr: count by (alertname, party) (ALERTS{alertstate="firing", party!=""})
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="RiskpropBankAbsent", party="out"}', value: 1}
+          - {labels: '{alertname="RiskpropStartByNear", party="late"}', value: 1}

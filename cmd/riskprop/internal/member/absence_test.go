@@ -3,6 +3,7 @@ package member_test
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -131,7 +132,10 @@ func TestLatecomerNeedsARepeat(t *testing.T) {
 	l := sparingLeague(t)
 	l.serve()
 	l.export(name, 28, l.banks...)
+	l.edit("alice/config.yaml", "scores:", "metrics_folder: metrics\nscores:")
+	clitest.Check(t, os.Mkdir(l.path("alice/metrics"), 0o700))
 	l.together(name, founders()...)
+	l.wantMetric(`monthly_start_by_timestamp_seconds.* 1.769904e\+09$`, true)
 	l.start("dora", name).ends(cli.StatusEnded, "failed")
 	before := l.records()
 	l.start("dora", name).ends(cli.StatusEnded, "failed")

@@ -30,6 +30,7 @@ type board struct {
 type monthMetrics struct {
 	state           string
 	since, deadline time.Time
+	startBy         time.Time   // zero unless the month can go on without a bank
 	view            *month.View // nil unless a run follows the log, or has found that the bank gets no result
 	session         *metrics    // nil unless the month is at work
 }
@@ -43,6 +44,9 @@ func (b *board) setState(m *riskprop.Month, state string, session *metrics) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	next := monthMetrics{state: state, since: time.Now(), deadline: m.Session.Deadline, session: session}
+	if terms, err := m.Config.Invitation.Terms(m.Name()); err == nil && terms.Spare() > 0 {
+		next.startBy = m.Session.StartBy
+	}
 	view := b.months[m.Name()].view
 	if state == "failed" && view != nil && (view.Phase.NeedsRepeat() || view.StandingOf(b.party) == month.Absent) {
 		next.view = view
@@ -57,6 +61,7 @@ func (b *board) setView(view month.View) {
 	m := b.months[view.Month]
 	m.view = &view
 	m.deadline = time.Unix(view.Deadline, 0)
+	m.startBy = time.Unix(view.StartBy, 0)
 	b.months[view.Month] = m
 	b.write()
 }
@@ -71,6 +76,9 @@ func (b *board) registry() *prometheus.Registry {
 		register(registry, "riskprop_monthly_deadline_timestamp_seconds",
 			"The deadline of the month's session; 0: none.",
 			prometheus.Labels{"party": b.party, "month": name}, m.deadline)
+		register(registry, "riskprop_monthly_start_by_timestamp_seconds",
+			"From when the month can go on without a bank; 0: never.",
+			prometheus.Labels{"party": b.party, "month": name}, m.startBy)
 		if m.view != nil {
 			views = append(views, *m.view)
 		}
