@@ -89,6 +89,9 @@ func (g *agreement) differences() []string {
 // breach says how the session breaks the terms, or returns "".
 func (g *agreement) breach() string {
 	s := g.attempt
+	if !client.MonthTerms(g.Terms).Owns(s.ID) {
+		return "the terms are those of another session, " + g.Session.ID
+	}
 	if g.absent.Len() > g.Spare() {
 		return fmt.Sprintf("%d of the %d members are absent, and the terms allow %d",
 			g.absent.Len(), len(g.Consortium.Members), g.Spare())

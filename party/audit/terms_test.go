@@ -118,7 +118,7 @@ func (c *club) play(players, members string, threshold, round int) {
 	roster := consortium.Roster()
 	manifest, err := c.terms.Session.PropagateManifest(consortium, [32]byte{})
 	noError(c.T, err)
-	log := partytest.NewLog(roster)
+	log := partytest.NewLog(roster) // no replay: these tests are the audit
 	var readers []*partytest.Reader
 	for _, name := range players {
 		l, err := ledger.Read(propagate.Rules(manifest), string(name), roster.Names(),

@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"riskprop/bus"
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/schema"
 )
@@ -35,9 +34,8 @@ func (f *File) readMonth() (*Month, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(f.Sessions) != 1 || f.Sessions[0].Protocol != schema.Propagate ||
-		!client.MonthTerms(terms).Owns(f.Sessions[0].Session) {
-		return nil, errors.New("they are for another session")
+	if len(f.Sessions) != 1 || f.Sessions[0].Protocol != schema.Propagate {
+		return nil, errors.New("they are for a single propagation")
 	}
 	if n := len(f.Consortium.Members); len(f.Terms.Events) > n || !f.Terms.Absent.Within(n) {
 		return nil, errors.New("they are for more members than the consortium has")
