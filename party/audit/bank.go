@@ -27,6 +27,7 @@ type bank struct {
 	grant  *config.Grant   // nil with an identity
 	config *config.Party   // says where each session's data are; nil if the folder is given
 	folder string          // of the data
+	absent []string        // members that the replayed session leaves out
 }
 
 // covers reports whether the member's side of a session can be replayed.
@@ -128,6 +129,7 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 		return err
 	}
 	a.Hooks.Notify(client.Activity, "replaying %s as %s", s.Session, a.bank.name)
+	a.bank.absent = src.consortium.Absent
 	b := &Bank{Party: a.bank.name, Granted: a.bank.grant != nil}
 	machine, failure, err := a.runBank(ctx, src, b, described, false)
 	if s.Protocol == schema.Propagate {
@@ -320,6 +322,7 @@ func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger,
 	if err != nil {
 		return nil, err
 	}
+	rules.Absent = b.absent
 	l, err := input.Read(rules.Compacted(), b.name, s.Roster.Names())
 	if err != nil {
 		return nil, fmt.Errorf("no session can have begun with these data: %w", err)

@@ -64,6 +64,7 @@ func (a *audit) grant(ctx context.Context, log *source, s *session.Description) 
 	}
 	input := keygen.Input(s.Keygen)
 	if s.Proto == schema.Propagate {
+		a.bank.absent = log.consortium.Absent
 		l, err := a.bank.readLedger(s)
 		if err != nil {
 			return config.Grant{}, err

@@ -257,3 +257,19 @@ func TestResultsAroundAnAbsence(t *testing.T) {
 		clitest.MustRun(t, "compare", l.path("bob/scores/run-"+missed), l.path("bob/scores/run-"+next))
 	})
 }
+
+// The reader of the data refuses an outside bank whose name is a member's but for punctuation.
+func TestAbsentNamesake(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const name = "2025-01"
+	l := foundLeague(t, append(founders(), "a-lice"), sparingTemplate)
+	l.serve()
+	l.export(name, 28, founders()...)
+	session := l.together(name, founders()...).Session
+	l.answer("bob", "report", "--month", name)
+	l.answer("bob", "audit", "--as=bob", "--session", session, "--scores", l.path("bob/scores/"+session+"/scores.csv"))
+	l.write("passphrase", "correct horse battery staple")
+	l.answer("bob", "audit", "grant", "--session", session, "--out", l.path("grant"),
+		"--passphrase-file", l.path("passphrase"))
+}
