@@ -17,6 +17,7 @@ func TestMonthlyEnforcesCeilings(t *testing.T) {
 	t.Parallel()
 	const month = "2025-01"
 	l := newLeague(t)
+	withoutCeilings := l.read("alice/accepted-invitation.txt")
 	agree := func(ceiling int) {
 		terms := fmt.Sprintf("alert_share: 0.02\nmax_accounts: {alice: 99, bob: %d, charlie: 99}\ncovers:", ceiling)
 		l.join(l.amend(month, "covers:", terms), "alice", "bob", "charlie", "auditor")
@@ -44,11 +45,16 @@ func TestMonthlyEnforcesCeilings(t *testing.T) {
 			t.Errorf("%+v", o)
 		}
 	}
-	for _, name := range []string{"alice", "charlie"} {
-		got := l.ask(name, "audit", "--json", "--as", name, "--session=run-"+month)
-		if s := decoded[audit.Report](t, got.Stdout).Sessions[0]; s.Bank.Difference != "" {
-			t.Errorf("%+v", got)
-		}
+	auditAlice := func() *audit.Session {
+		got := l.ask("alice", "audit", "--json", "--as=alice", "--session=run-"+month)
+		return decoded[audit.Report](t, got.Stdout).Sessions[0]
+	}
+	if s := auditAlice(); s.Holds || !strings.HasPrefix(s.Problem, "bob ") {
+		t.Errorf("an audit with the ceilings: %+v", s)
+	}
+	l.write("alice/accepted-invitation.txt", withoutCeilings)
+	if s := auditAlice(); !s.Holds || s.Bank == nil || s.Bank.Difference != "" {
+		t.Errorf("an audit without the ceilings: %+v", s)
 	}
 
 	agree(leagueAccounts)
