@@ -3,7 +3,6 @@ package config
 import (
 	"strings"
 	"testing"
-	"time"
 )
 
 func TestAbsences(t *testing.T) {
@@ -37,15 +36,14 @@ func TestLateStartByOnlyWarns(t *testing.T) {
 	}
 }
 
-func TestRepeatMovesStartBy(t *testing.T) {
-	for value, want := range map[string]string{
-		"": "0001-01-01", "10d after MONTH": "2030-12-16", "18d after MONTH": "2030-12-19",
-	} {
+// Two runs on the same data, with and without a bank, would show that bank's part exactly.
+func TestRepeatWaitsForAllBanks(t *testing.T) {
+	for _, value := range []string{"", "10d after MONTH"} {
 		first := founding(t)
 		first.Session = templateWith(t, "start_by", value)
 		v := amended(t, first)
 		repeated := withRepeat(t, v, Amendment{Repeat: "2030-11"})
-		if got := termsOf(t, repeated, "2030-11").Session.StartBy.Format(time.DateOnly); got != want {
+		if got := termsOf(t, repeated, "2030-11").Session.StartBy; !got.IsZero() {
 			t.Errorf("%q: %s", value, got)
 		}
 		if termsOf(t, repeated, "2030-12").Digest != termsOf(t, v, "2030-12").Digest {

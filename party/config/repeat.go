@@ -16,7 +16,6 @@ import (
 
 const (
 	repeatDays  = 20 // whole days that a repeat has at least, as a month has in the shipped templates
-	joinDays    = 10 // whole days for which a repeat waits at least for every bank, likewise
 	repeatYears = 10 // an older month is taken for a typing error
 )
 
@@ -111,15 +110,12 @@ func (v *Invitation) repeatTemplate(file string, data []byte, month string, now 
 	settings := map[string]string{
 		"session":  quoted(fmt.Sprintf("%s-%d", strings.ReplaceAll(name, month, monthly), number+1)),
 		"max_runs": strconv.Itoa(cmp.Or(limit, number) + 1),
+		"start_by": "", // two runs with and without a bank would show its part, so a repeat waits for all
 	}
-	postpone := func(key string, at time.Time, days int) {
-		due := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, days+1)
-		if !at.IsZero() && at.Before(due) {
-			settings[key] = due.Format(time.RFC3339)
-		}
+	due := now.UTC().Truncate(24*time.Hour).AddDate(0, 0, repeatDays+1)
+	if !next.Deadline.IsZero() && next.Deadline.Before(due) {
+		settings["deadline"] = due.Format(time.RFC3339)
 	}
-	postpone("deadline", next.Deadline, repeatDays)
-	postpone("start_by", next.StartBy, joinDays)
 	return withSettings(file, data, settings)
 }
 
