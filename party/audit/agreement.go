@@ -205,10 +205,32 @@ func (a *audit) checkTerms(ctx context.Context, src *source, s *Session, describ
 	if g != nil && g.absent != 0 {
 		s.Subset = g.subset()
 	}
-	if history := src.history(described); history != nil {
-		s.superseded = g == nil || !sameLimits(g.Terms, history[0])
-	}
+	s.doubts = src.doubts(g, described)
 	return nil
+}
+
+// doubts says why the terms of a session may not be the agreed ones. g may be nil.
+func (s *source) doubts(g *agreement, described *session.Description) (list texts) {
+	switch history := s.history(described); {
+	case history == nil && g != nil:
+		list.addf("The threshold, start_by and ceilings of %s are those that its participants have signed. "+
+			"To verify that all members agreed to them, name the invitation under --consortium.", described.ID)
+		if g.Threshold() < g.Consortium.Threshold {
+			list.addf("These terms lower the consortium's threshold from %d to %d.",
+				g.Consortium.Threshold, g.Threshold())
+		}
+	case history == nil, g != nil && sameLimits(g.Terms, history[0]):
+	case g != nil && g.isSigned():
+		list.addf("%s did not run on the terms that the latest edition of the invitation gives its month. "+
+			"Ask the members whether that edition came later.", described.ID)
+	default:
+		list.addf("%s does not fit the latest edition of the invitation, and no signed event shows that it ran on "+
+			"an earlier one. Audit the log or another member's export, or ask the members.", described.ID)
+		if breach := excess(described, history[0].Session.Ceilings); breach != "" {
+			list.addf("By the latest edition, %s.", breach)
+		}
+	}
+	return list
 }
 
 // sameLimits reports whether two versions of the terms allow the same subsets and announcements.

@@ -89,8 +89,8 @@ type Session struct {
 	// Subset is set if the session left out some members of its month.
 	Subset *Subset `json:"subset,omitempty"`
 
-	breach     string // how it breaks the terms of its month
-	superseded bool   // the latest edition gives its month other members or limits
+	breach string // how it breaks the terms of its month
+	doubts texts  // about those terms
 
 	settings string // see session.Description.Settings
 	manifest schema.PropagateManifest

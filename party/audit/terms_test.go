@@ -239,7 +239,8 @@ func TestSubsetHolds(t *testing.T) {
 			t.Errorf("%+v", sub)
 		}
 		if !maps.Equal(s.Ceilings, map[string]int{"a": 2, "b": 3, "d": 5}) || len(s.Alerts) != 3 ||
-			r.Consortium.Fingerprint != c.terms.Consortium.Fingerprint() || s.superseded != r.Consortium.Compared {
+			r.Consortium.Fingerprint != c.terms.Consortium.Fingerprint() || len(s.doubts) != 1 ||
+			strings.Contains(s.doubts[0], "latest edition") != r.Consortium.Compared {
 			t.Errorf("%v, %v, %+v, %v", s.Ceilings, s.Alerts, r.Consortium, r.Warnings)
 		}
 		for _, text := range []string{r.Text(false), r.Text(true), string(r.HTML())} {
@@ -412,5 +413,39 @@ func TestFollowSubset(t *testing.T) {
 	r, err := a.report(t.Context())
 	if err != nil || !r.Holds || calls != 2 {
 		t.Errorf("%v after %d calls", err, calls)
+	}
+}
+
+// More than t banks can sign any terms. Only the invitation shows that all members agreed to them.
+func TestTermsThatASubsetMadeUp(t *testing.T) {
+	long.NoRace(t)
+	c := newClub(t, "abcde", "")
+	consortium, invitation := c.write(c.terms.Consortium.Marshal()), c.write(c.invitation.Marshal())
+	c.amend("abcde", startBy+"threshold: 1\n")
+	c.propose("abcd", "e")
+	c.begin("abcd", 1)
+	files := []string{c.export()}
+	r, err := Verify(t.Context(), Options{Files: files, Consortium: consortium})
+	noError(t, err)
+	if doubts := r.Sessions[0].doubts; len(doubts) != 2 || !slices.Contains(r.Warnings, doubts[1]) {
+		t.Errorf("%q", r.Warnings)
+	}
+	if _, err := Verify(t.Context(), Options{Files: files, Consortium: invitation}); !errors.Is(err, ErrRefuted) {
+		t.Error(err)
+	}
+}
+
+// A file without its terms could be of an edition before the ceilings.
+func TestStrippedCeilingsAreNamed(t *testing.T) {
+	long.NoRace(t)
+	c := newClub(t, "abcd", startBy)
+	c.amend("abcd", startBy+strings.Replace(ceilings, "2", "1", 1))
+	c.propose("abcd", "")
+	c.begin("abcd", 1)
+	stripped := c.forge(c.export(), func(f *evidence.File) { f.Terms, f.Version = nil, 1 })
+	r, err := Verify(t.Context(), Options{Files: []string{stripped}, Consortium: c.write(c.invitation.Marshal())})
+	noError(t, err)
+	if doubts := r.Sessions[0].doubts; len(doubts) != 2 || !strings.Contains(doubts[1], "ceiling is 1") {
+		t.Errorf("%q", r.Warnings)
 	}
 }

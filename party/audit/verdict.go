@@ -122,10 +122,7 @@ func (r *Report) warnings() []string {
 			r.Consortium.Fingerprint)
 	}
 	for _, s := range r.Sessions {
-		if s.superseded {
-			list.addf("%s did not run on the terms that the latest edition of the invitation gives its month. "+
-				"Ask the members whether that edition came later.", s.Session)
-		}
+		list = append(list, s.doubts...)
 		if s.Holds && len(s.enders) == 1 && !r.live {
 			list.addf("Only %s has signed that %s ended without a result. "+
 				"What followed may be missing in the file: compare it with that of another member (--compare).",
