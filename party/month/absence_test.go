@@ -26,27 +26,29 @@ func sparingTerms() month.Terms {
 
 func TestRoster(t *testing.T) {
 	const fixed = "abc starting -d, "
+	const done = "abc head 0 old, abc head 1, abc done old, d ready"
 	const begins = "waiting 1: starting starting starting absent, may begin"
 	const open = "waiting 1: starting starting starting silent*"
 	for story, want := range map[string]string{
-		"abc starting -d":                                   begins,
-		fixed + "d ready, abcd starting":                    begins,
-		fixed + "d abort":                                   begins,
-		fixed + "d spent":                                   begins,
-		"d head 0, d head 1, d sent, abc starting -d":       begins,
-		"ab starting -d, c starting":                        open,
-		"ab starting -d, a starting, c starting -d":         open,
-		"ab starting -d, c starting -d stale, c starting":   open, // before start_by
-		"ab starting -d, c starting -d forked, c starting":  open,
-		"ab starting -d, c starting -d try2, c starting":    open,
-		"abc starting -cd":                                  open,
-		"abc starting -e":                                   open,
-		"bcd starting, a starting -d":                       "waiting 1: starting starting starting starting",
-		"abc ready, d absent":                               "waiting 1: ready ready ready lapsed*",
-		"abc ready, d alive":                                "waiting 1: ready ready ready silent*",
-		fixed + "abc head":                                  "running 1: running running running absent, may begin",
-		fixed + "d ready try2, a abort, abc ready try2":     "waiting 2: ready* ready* ready* ready*",
-		"abc head 0 old, abc head 1, abc done old, d ready": "done 1: done done done absent",
+		"abc starting -d":                                  begins,
+		fixed + "d ready, abcd starting":                   begins,
+		fixed + "d abort":                                  begins,
+		fixed + "d spent":                                  begins,
+		"d head 0, d head 1, d sent, abc starting -d":      begins,
+		"ab starting -d, c starting":                       open,
+		"ab starting -d, a starting, c starting -d":        open,
+		"ab starting -d, c starting -d stale, c starting":  open, // before start_by
+		"ab starting -d, c starting -d forked, c starting": open,
+		"ab starting -d, c starting -d try2, c starting":   open,
+		"abc starting -cd":                                 open,
+		"abc starting -e":                                  open,
+		"bcd starting, a starting -d":                      "waiting 1: starting starting starting starting",
+		"abc ready, d absent":                              "waiting 1: ready ready ready lapsed*",
+		"abc ready, d alive":                               "waiting 1: ready ready ready silent*",
+		fixed + "abc head":                                 "running 1: running running running absent, may begin",
+		fixed + "d ready try2, a abort, abc ready try2":    "waiting 2: ready* ready* ready* ready*",
+		"abc starting -d old, " + done:                     "done 1: done done done absent",
+		"abc starting old, " + done:                        "done 1: done done done ready", // d was no member then
 	} {
 		if got := outline(sparing(story).View(now)); got != want {
 			t.Errorf("%s: %q, want %q", story, got, want)
@@ -90,7 +92,7 @@ func TestUnheard(t *testing.T) {
 	}
 }
 
-// The figures are those of docs/monthly.md.
+// The figures are those of docs/absence.md.
 func TestHeartbeatsSlowDown(t *testing.T) {
 	fold := sparing("a ready")
 	beats := 0
@@ -104,5 +106,20 @@ func TestHeartbeatsSlowDown(t *testing.T) {
 	}
 	if beats != 351 {
 		t.Errorf("%d heartbeats in ten days", beats)
+	}
+}
+
+// After a long wait, one of the observer's intervals exceeds a newcomer's whole grace.
+func TestOneOutageIsNoSilence(t *testing.T) {
+	fold := sparing("a ready")
+	for i := range int64(50) {
+		beat(fold, "a", now+i*grace)
+	}
+	beat(fold, "d", now+50*grace)
+	for i := range int64(5) {
+		beat(fold, "a", now+(50+9*i)*grace)
+		if unheard := fold.Unheard("a").Has(3); unheard != (i == 4) {
+			t.Errorf("after %d gaps: %t", i, unheard)
+		}
 	}
 }

@@ -51,11 +51,16 @@ func (f *Fold) Scored(v View) bool { return len(v.Names(Sent, Done)) > f.terms.T
 // recallAbsent finds the absent banks of an attempt that has come to its scores on other terms than
 // the reader's, such as those before a later edition.
 func (f *Fold) recallAbsent(v *View) {
-	if v.fixed || !f.Scored(*v) {
+	_, known := f.rosters[v.Session]
+	spared := func(bank string) bool {
+		seat := f.Seat(v.Session, bank)
+		return seat.begun && seat.starting != nil && seat.starting.Absent != 0
+	}
+	if known || !f.Scored(*v) || !slices.ContainsFunc(f.terms.Members, spared) {
 		return
 	}
 	for i, bank := range v.Banks {
-		if !f.Seat(v.Session, bank.Name).begun {
+		if f.Seat(v.Session, bank.Name).Heads == 0 {
 			v.Banks[i].Standing = Absent
 		}
 	}

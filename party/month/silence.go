@@ -64,7 +64,7 @@ func (f *Fold) Unheard(observer string) (unheard schema.Members) {
 	for i, bank := range f.terms.Members {
 		heard := f.presence[bank].heard
 		since := sort.Search(len(beats), func(i int) bool { return beats[i].position > heard })
-		if since == len(beats) {
+		if len(beats)-since <= beatsPerGrace { // so that one outage is never enough
 			continue
 		}
 		grace := beatsPerGrace * f.interval(bank)

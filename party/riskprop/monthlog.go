@@ -39,11 +39,7 @@ func (w *monthWork) connect(ctx context.Context) error {
 	if err := w.open(ctx); err != nil || w.reader != nil {
 		return err
 	}
-	if err := w.dial(ctx, w.party.retryFor()); err != nil {
-		return err
-	}
-	w.startPacemaker(ctx)
-	return nil
+	return w.dial(ctx, w.party.retryFor())
 }
 
 func (w *monthWork) dial(ctx context.Context, retryFor time.Duration) error {
@@ -57,6 +53,7 @@ func (w *monthWork) dial(ctx context.Context, retryFor time.Duration) error {
 		return err
 	}
 	w.reader = reader
+	w.startPacemaker(ctx)
 	return nil
 }
 

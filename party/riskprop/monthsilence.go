@@ -30,15 +30,18 @@ func (p *pacemaker) set(pulse month.Pulse, session string) {
 	p.session = session
 }
 
-// take reports whether a heartbeat is due, and counts it.
-func (p *pacemaker) take(now int64) (session string, due bool) {
+// due reports whether it is time for a heartbeat.
+func (p *pacemaker) due(now int64) (session string, due bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	due = p.pulse.Due(now)
-	if due {
-		p.pulse.Last = now
-	}
-	return p.session, due
+	return p.session, p.pulse.Due(now)
+}
+
+// rest begins the interval before the next heartbeat.
+func (p *pacemaker) rest(now int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.pulse.Last = now
 }
 
 // startPacemaker publishes heartbeats until the call ends, if the month can spare a bank.
@@ -53,8 +56,9 @@ func (w *monthWork) startPacemaker(ctx context.Context) {
 	beating.Go(func() {
 		for sleep(ctx, minPoll) == nil {
 			now := time.Now().Unix()
-			if session, due := w.pacemaker.take(now); due {
+			if session, due := w.pacemaker.due(now); due {
 				_ = w.publish(ctx, terms.Event(schema.MonthAlive, session, now)) // the steps report a broken log
+				w.pacemaker.rest(time.Now().Unix())
 			}
 		}
 	})
@@ -68,6 +72,9 @@ func (w *monthWork) doubtsSilence(ctx context.Context, next step.Step) (bool, er
 		silent = next.Absent
 	}
 	if silent == 0 {
+		return false, nil
+	}
+	if _, fixed := w.reader.Absent(next.Event.Session); fixed { // the event only confirms the roster
 		return false, nil
 	}
 	c := *w.party.Client

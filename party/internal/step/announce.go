@@ -44,6 +44,8 @@ func (s Snapshot) due(event schema.MonthEvent, final bool) bool {
 		return !says(s.Announced)
 	case says(s.Announced) && month.Waits(last.State):
 		return false // a twin has spoken since, and the two would take turns for ever
+	case s.Terms.Spare > 0 && !month.Waits(last.State):
+		return true // or the bank would have no heartbeats, and be left out
 	}
 	return !s.Fold.Throttled(s.Self, s.Now)
 }

@@ -135,3 +135,39 @@ func TestEndedCallIsNoAbsence(t *testing.T) {
 		}
 	}
 }
+
+// A liar provokes a bank's whole allowance of events, and the bank's call is then restarted.
+func TestThrottledBankIsNotLeftOut(t *testing.T) {
+	w, p := quietSparingWorld()
+	c := w.start(w.banks[3], p, step.Run, 0)
+	for attempt := 1; attempt <= 40; attempt++ {
+		p.abort(w.terms(p, 1).SessionOf(attempt), "a", 0, "")
+		w.settle()
+	}
+	c.memory.Stopping = true
+	w.settle()
+	w.timer()
+	for range 24 {
+		w.settle()
+		w.tick(hour / 2)
+	}
+	if view, _ := w.status(p); len(view.Names(month.Done)) != len(w.banks) {
+		t.Errorf("%+v", view.Banks)
+	}
+}
+
+// Loading can take a large bank longer than a grace.
+func TestRestartedBankBeatsWhileItLoads(t *testing.T) {
+	w, p := quietSparingWorld()
+	w.start(w.banks[3], p, step.Run, 0)
+	w.settle()
+	w.calls = nil
+	c := w.start(w.banks[3], p, step.Run, 0)
+	for c.pending == nil || c.pending.Kind != step.Load {
+		c.turn()
+	}
+	w.tick(hour)
+	if !c.beating {
+		t.Error("it has no heartbeats")
+	}
+}

@@ -103,6 +103,8 @@ func (s Snapshot) makeData() (next Step, due bool) {
 		return Step{Kind: Prepare, Inputs: in}, true
 	case s.Record.AwaitsPerson():
 		return s.conclude(schema.MonthAlarm, Step{Kind: Alarm}), true
+	case s.Fold == nil && s.Mode == Run && s.Terms.Spare > 0 && month.Waits(s.Record.Announced.State):
+		return Step{Kind: Connect}, true // for its heartbeats, since loading can outlast a grace
 	}
 	return Step{Kind: Load}, !s.Loaded
 }

@@ -153,7 +153,8 @@ func TestLatecomerNeedsARepeat(t *testing.T) {
 	l.wantPlain(name, "run-"+name+"-2", l.banks...)
 }
 
-// A bank whose round lasts several graces stays in the attempt.
+// A bank whose round lasts several graces stays in the attempt, even if its call had connected only to
+// say that the export was gone.
 func TestLongRoundIsNoSilence(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -161,12 +162,15 @@ func TestLongRoundIsNoSilence(t *testing.T) {
 	l := sparingLeague(t)
 	l.serve()
 	l.export(name, 28, l.banks...)
+	l.start("dora", name).waits("alice").kill()
+	export, away := l.path("dora/exports/"+name), l.path("away")
+	clitest.Check(t, os.Rename(export, away))
 	slow := l.month("dora", name)
 	var calls []*monthCall
 	slow.Trace.Connected = func(*jet.Log) { // so that dora is ready within the grace
-		for _, bank := range founders() {
-			calls = append(calls, l.start(bank, name).waits("dora"))
-		}
+		clitest.Check(t, os.Rename(away, export))
+		calls = l.startAll(name, founders()...)
+		l.stand(name, month.Starting, founders()...)
 	}
 	slow.Trace.Observe = func(e node.Event) {
 		if e.Kind == node.Began && e.Name == "match" {
