@@ -34,8 +34,9 @@ func MonthTerms(t config.Terms) month.Terms {
 }
 
 func attemptManifest(t config.Terms, id string, absent schema.Members) schema.PropagateManifest {
-	consortium, _ := t.Without(absent)                                             // the fold fixes only a roster that the terms allow
-	manifest, _ := t.Session.Renamed(id).PropagateManifest(consortium, [32]byte{}) // ParseInvitation checks it
+	// The fold fixes only a roster that the terms allow, and ParseInvitation checks the manifest.
+	consortium, _ := t.Without(absent)
+	manifest, _ := t.Session.Renamed(id).PropagateManifest(consortium, [32]byte{})
 	return manifest
 }
 

@@ -82,7 +82,8 @@ func TestCheckAccounts(t *testing.T) {
 			t.Fatal(err)
 		}
 		for accounts, want := range map[int]int{44: 0, 45: 1, 50: 1, 51: 0} {
-			if warnings, err := s.CheckAccounts("bob", accounts); len(warnings) != want || (err != nil) != (accounts > 50) {
+			warnings, err := s.CheckAccounts("bob", accounts)
+			if len(warnings) != want || (err != nil) != (accounts > 50) {
 				t.Errorf("%d of %s: %q, %v", accounts, value, warnings, err)
 			}
 		}
@@ -99,7 +100,8 @@ func TestReviewWarnsOfWeakerMonthTerms(t *testing.T) {
 		{"start_by", "", "10d after MONTH"},
 		{"start_by", "10d after MONTH", "9d after MONTH"},
 	} {
-		for want, values := range map[string][2]string{c.key + " 2030-07..": {c.strong, c.weak}, "": {c.weak, c.strong}} {
+		changes := map[string][2]string{c.key + " 2030-07..": {c.strong, c.weak}, "": {c.weak, c.strong}}
+		for want, values := range changes {
 			first := founding(t)
 			first.Consortium = consortiumWith(t, "alice", "bob", "charlie", "dora")
 			first.Session = templateWith(t, c.key, values[0])

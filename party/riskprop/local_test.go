@@ -154,7 +154,7 @@ func TestLocalWarnsOfUnmatchedPayments(t *testing.T) {
 	}
 }
 
-// If nothing else changes, a month without a bank shows that bank's part of a score in the month before.
+// If nothing else changes, a month without a bank shows that bank's part of last month's score.
 func TestTwoMonthsShowAnAbsentBanksPart(t *testing.T) {
 	bank := func(id string, score float64, payments ...riskprop.Payment) riskprop.Data {
 		return riskprop.Records{Accounts: []riskprop.Account{{ID: id, Score: score}}, Payments: payments}

@@ -22,7 +22,7 @@ var (
 // TestSimulation drives the fold and the step function through seeded years with faults.
 func TestSimulation(t *testing.T) { simulate(t, newWorld) }
 
-// TestSimulationOfAbsence adds start_by, banks that die, and servers that show members different events.
+// TestSimulationOfAbsence adds start_by, banks that die, and servers that withhold events.
 func TestSimulationOfAbsence(t *testing.T) { simulate(t, newSparingWorld) }
 
 type worldMaker func(seed int, d defect, counts map[string]int) *world

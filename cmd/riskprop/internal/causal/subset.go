@@ -53,7 +53,8 @@ func (o *Order) narrow() map[roundID][]int {
 	return before
 }
 
-// begunBy returns the first round of a session of some members, and their names if all have a head in it.
+// begunBy returns the first round of a session of some members, and their names if all have a
+// head in it.
 func (o *Order) begunBy(session string, members []schema.Member) (roundID, []string) {
 	roster, err := schema.NewRoster(members)
 	if err != nil {

@@ -41,7 +41,8 @@ func TestMonthlyEnforcesCeilings(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range honest {
-		if o := c.ends(cli.StatusEnded, "failed"); !strings.Contains(o.Reason, "bob announces 16") || o.Run.Culprit != "" {
+		o := c.ends(cli.StatusEnded, "failed")
+		if !strings.Contains(o.Reason, "bob announces 16") || o.Run.Culprit != "" {
 			t.Errorf("%+v", o)
 		}
 	}

@@ -326,6 +326,9 @@ func (c *monthCall) ends(status int, state string) riskprop.MonthOutcome {
 	if o.State != state || (o.Reason == "") != (status == cli.StatusOK) {
 		c.t.Fatalf("%s: want %s: %s%s", c.cmd.Dir, state, &c.stdout, c.said)
 	}
+	if status == cli.StatusEnded && o.Run != nil && o.LocalReport == "" {
+		c.t.Errorf("%s has no local report: %s%s", c.cmd.Dir, &c.stdout, c.said)
+	}
 	return o
 }
 
