@@ -6,9 +6,10 @@ import (
 )
 
 // spared returns the banks without which this one would run the month: all that it has not heard
-// from for a grace, or none if the terms do not allow that.
+// from for a grace, or none if the terms do not allow that. A bank that has sent scores in an
+// earlier run spares none, since the difference of the two runs would show the absent banks' part.
 func (s Snapshot) spared() schema.Members {
-	if unheard := s.Fold.Unheard(s.Self); s.Terms.Allows(unheard, s.Now) {
+	if unheard := s.Fold.Unheard(s.Self); s.Terms.Allows(unheard, s.Now) && len(s.Sent) == 0 {
 		return unheard
 	}
 	return 0

@@ -161,7 +161,7 @@ func (w *world) tick(seconds int64) {
 func (c *call) busy() bool { return c.inSession && c.now < c.bank.busyUntil }
 
 // checkExclusion: unless the servers deceive it, no bank decides to go on without an honest one whose
-// call is alive, and none does so before start_by and a grace.
+// call is alive, and none does so before start_by and a grace, or in its second run.
 func (c *call) checkExclusion(next step.Step) {
 	absent := next.Event.Absent
 	if _, fixed := c.fold.Absent(next.Event.Session); fixed {
@@ -172,6 +172,9 @@ func (c *call) checkExclusion(next step.Step) {
 	}
 	if absent != 0 && c.now < c.deal(c.period, c.edition).startBy+grace {
 		violate("exclusion", "%s leaves out a bank too early: %+v", c.bank.name, next)
+	}
+	if absent != 0 && len(c.disk.sent) > 0 {
+		violate("exclusion", "%s leaves out a bank after %v", c.bank.name, c.disk.sent)
 	}
 	for _, other := range c.calls {
 		alive := other.period == c.period && other.beating && other.terms.Digest == c.terms.Digest
@@ -216,6 +219,12 @@ func (w *world) calmAbsence() {
 	for _, p := range w.open {
 		n := len(w.members(w.latest(p)))
 		spare = min(spare, n-schema.Quorum(n, w.threshold))
+		terms := w.terms(p, len(w.editions))
+		for _, b := range w.banks {
+			if slices.ContainsFunc(b.months[p].disks[0].sent, func(id string) bool { return !terms.Owns(id) }) {
+				spare = 0 // a second run waits for all
+			}
+		}
 	}
 	for _, b := range w.banks {
 		b.busyUntil = 0
