@@ -58,6 +58,9 @@ func (s *Session) described() []string {
 		programs.addf("%s %q", p.Party, p.Version)
 	}
 	for _, p := range s.Parameters {
+		if p.Name == "max_accounts" && s.manifest.MaxAccounts == 0 && len(s.Ceilings) > 0 {
+			p.Value = "by bank"
+		}
 		if !slices.Contains([]string{"version", "session", "roster", "key"}, p.Name) {
 			parameters = append(parameters, p.Name+" "+cmp.Or(p.Value, "none"))
 		}

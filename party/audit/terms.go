@@ -58,6 +58,7 @@ func (s *Session) absence() []string {
 	if s.status.Round > 0 {
 		list.addf("The threshold and all other parameters of %s are those of the terms.", s.Session)
 	}
+	list.addf("No evidence can show whether an absent bank was really not ready.")
 	return list
 }
 
@@ -73,41 +74,42 @@ func (s *Session) setCeilings(own map[string]int) {
 	}
 }
 
-// announced compares the announcements with their ceilings, unless [Session.released] does.
-func (s *Session) announced() texts {
-	var list texts
+// announced has a line for each bank with a ceiling or with alerts. The replay has derived the
+// alerts from the flags, and has checked that the members released their masks for no other positions.
+func (s *Session) announced() (list texts) {
 	for _, name := range s.members {
-		if count, announced := s.Accounts[name]; announced && s.Ceilings[name] > 0 {
-			list.addf("%s %d announced, %d agreed", name, count, s.Ceilings[name])
+		count, announced := s.Accounts[name]
+		if !announced || s.Ceilings[name] == 0 && s.Alerts == nil {
+			continue
 		}
+		line := fmt.Sprintf("%s: %s announced", name, human.Count(count, "account"))
+		if s.Ceilings[name] > 0 {
+			line += fmt.Sprintf(", %d agreed", s.Ceilings[name])
+		}
+		for _, a := range s.Alerts {
+			if a.Bank == name {
+				line += fmt.Sprintf("; %s released, of at most %d; %d near the cut-off, whose rough value it knows",
+					human.Count(a.Released, "score"), a.Budget, a.Crowded)
+			}
+		}
+		list = append(list, line+".")
 	}
-	if list == nil || s.Alerts != nil {
-		return nil
-	}
-	return texts{"Accounts in " + s.Session + ": " + strings.Join(list, "; ") + "."}
+	return list
 }
 
-// released says how many alerts each bank got. The replay has derived the numbers from the flags, and
-// has checked that the members released their masks for no other positions.
+// released says how far the cap of alert_share is verified.
 func (s *Session) released() string {
-	var list texts
 	bound := "No bank announced more accounts than its agreed ceiling."
 	for _, a := range s.Alerts {
-		ceiling, known := s.Ceilings[a.Bank]
-		agreed := fmt.Sprintf(", %d agreed", ceiling)
-		switch {
+		switch ceiling, known := s.Ceilings[a.Bank]; {
 		case !known:
-			agreed = ""
 			bound = "The announcements are not verified, since this audit knows no agreed ceilings (max_accounts): " +
 				"made-up accounts would have raised a bank's budget."
 		case a.Accounts > ceiling:
 			bound = "The cap does not hold, since " + a.Bank + " announced more accounts than agreed."
 		}
-		list.addf("%s %d (budget %d of %d accounts announced%s; %d near the cut-off, whose rough value it knows)",
-			a.Bank, a.Released, a.Budget, a.Accounts, agreed, a.Crowded)
 	}
-	return "No bank got more than alert_share of the accounts that it announced. " + bound +
-		" Scores released: " + strings.Join(list, ", ") + "."
+	return "No bank got more than alert_share of the accounts that it announced. " + bound
 }
 
 // unverifiable says what no evidence shows about the terms.
