@@ -25,6 +25,10 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, nil
 	}
 	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) && !optional {
+		err = fmt.Errorf("%w: restore the labels or, if %s is a copy, remove its monthly.json, which names them",
+			err, dir)
+	}
 	if err != nil {
 		return ledger.Labels{}, err
 	}

@@ -65,6 +65,9 @@ func (s *Session) ceiling(bank string) int {
 func (s *Session) CheckAccounts(bank string, accounts int) (warnings []string, err error) {
 	limit := s.ceiling(bank)
 	text := fmt.Sprintf("%s: accounts are %d, and max_accounts of the session is %d", bank, accounts, limit)
+	if s.Ceilings != nil {
+		text = fmt.Sprintf("%s has %d accounts, and its agreed ceiling in max_accounts is %d", bank, accounts, limit)
+	}
 	switch {
 	case s.Ceilings != nil && s.Ceilings[bank] == 0:
 		return nil, fmt.Errorf("%s: max_accounts lacks %s: add a number for every member", s.file, bank)

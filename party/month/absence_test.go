@@ -123,3 +123,31 @@ func TestOneOutageIsNoSilence(t *testing.T) {
 		}
 	}
 }
+
+// A killed bank is named although it was ready, but not on the word of a single member.
+func TestUnheardBankIsAwaited(t *testing.T) {
+	for observers, want := range map[string]string{"a": "ready", "ab": "ready*"} {
+		fold := sparing("abc ready")
+		for at := int64(now); at <= now+grace; at += 15 {
+			for _, bank := range observers {
+				beat(fold, string(bank), at)
+			}
+		}
+		if got := outline(fold.View(now + grace)); got != "waiting 1: ready ready "+want+" silent*" {
+			t.Errorf("%s: %s", observers, got)
+		}
+	}
+}
+
+// A bank that was left out for its edition would be left out next month too.
+func TestAbsentBankIsToldToJoin(t *testing.T) {
+	for story, want := range map[string]bool{
+		"d ready, abc starting -d": false, "d ready old, abc starting -d": true,
+		"abc starting -d new, abc head 0 new, abc head 1, abc done new": true,
+	} {
+		view := sparing(story).View(now)
+		if d := view.Banks[3]; d.Awaited || (view.Action+d.Action != "") != want {
+			t.Errorf("%s: %+v", story, view)
+		}
+	}
+}

@@ -19,6 +19,10 @@ func (f *Fold) advise(v *View, now int64) {
 	}
 	allReady := v.OthersReady()
 	edition := f.provenEdition(*v)
+	missed := f.missed()
+	if v.Spare > 0 && v.Phase == PhaseRunning && f.Scored(*v) {
+		v.Action = "scores are sent, so a bank that fails now cannot be left out without a repeat"
+	}
 	for i := range v.Banks {
 		b := &v.Banks[i]
 		seat := f.Seat(v.Session, b.Name)
@@ -26,6 +30,10 @@ func (f *Fold) advise(v *View, now int64) {
 		case v.Phase != PhaseWaiting && b.Edition > v.Edition && !f.terms.Owns(f.Last(b.Name).Session):
 			v.Action = fmt.Sprintf("a bank claims edition %d of the invitation, with another run of this month: "+
 				"if the operator has sent it, join it", b.Edition)
+		case b.Standing == Absent && b.Edition != 0 && b.Edition < v.Edition && f.Last(b.Name).Terms != f.terms.Digest:
+			b.Action = fmt.Sprintf("must join edition %d of the invitation, unless it has by now", v.Edition)
+		case b.Standing == Absent && v.HasLaterEdition():
+			v.Action = "a bank claims a later edition of the invitation: if the operator has sent it, join it"
 		case b.Standing == Absent, v.Phase != PhaseWaiting && f.Last(b.Name).State == "":
 		case v.Phase == PhaseDone && seat.Heads == 0:
 			b.Action = "has not taken part: it must join the latest invitation"
@@ -40,6 +48,8 @@ func (f *Fold) advise(v *View, now int64) {
 		case edition > v.Edition && b.Standing == Ahead:
 		case edition > v.Edition:
 			b.Action = mustJoin(edition)
+		case missed.Has(i) && b.Standing.ready():
+			b.Action = "is no longer heard" + ifEnded
 		case f.mayPause(*v, *b, now):
 			v.Action = pauseAction(*v)
 		case b.Standing == Spent:
@@ -51,7 +61,7 @@ func (f *Fold) advise(v *View, now int64) {
 		default:
 			b.Action = action(*b, v.Edition)
 		}
-		b.Awaited = v.Phase == PhaseWaiting && b.Action != ""
+		b.Awaited = v.Phase == PhaseWaiting && b.Action != "" && b.Standing != Absent
 	}
 }
 

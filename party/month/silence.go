@@ -111,3 +111,23 @@ func (f *Fold) Pulse(bank string, v View) Pulse {
 func Waits(state schema.MonthState) bool {
 	return state == schema.MonthReady || state == schema.MonthStarting || state == schema.MonthPaused
 }
+
+// missed returns the banks that are unheard by more members than may lie.
+func (f *Fold) missed() (missed schema.Members) {
+	if f.terms.Spare == 0 {
+		return 0
+	}
+	witnesses := make([]int, len(f.terms.Members))
+	for _, observer := range f.terms.Members {
+		unheard := f.Unheard(observer)
+		for i := range witnesses {
+			if unheard.Has(i) {
+				witnesses[i]++
+			}
+			if witnesses[i] > f.terms.Threshold {
+				missed |= 1 << i
+			}
+		}
+	}
+	return missed
+}

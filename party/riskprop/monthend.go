@@ -59,9 +59,12 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 	case last.Kind == step.OverLimit:
 		return fmt.Errorf("%s has sent scores for %s in %s, and max_runs allows no further run, such as %s: %s",
 			s.Self, w.month, human.List(s.Sent), w.Session.ID, repeat)
+	case last.Kind == step.LeftOut && w.view().HasLaterEdition():
+		return fmt.Errorf("%w, in %s. Another bank claims a later edition of the invitation: "+
+			"join the operator's latest, or %s may be left out next month too", ErrAbsent, last.Session, s.Self)
 	case last.Kind == step.LeftOut:
-		return fmt.Errorf("%w: %s was not ready in time for %s, or fell silent. It has sent no score, keeps its "+
-			"local report, and takes part again next month", ErrAbsent, s.Self, last.Session)
+		return fmt.Errorf("%w, which was not ready in time for %s, or fell silent. It has sent no score, "+
+			"and takes part again next month", ErrAbsent, last.Session)
 	case last.Kind == step.Spent:
 		return fmt.Errorf("%w; %w: %s", w.whySpent(s, last.Session), ErrSpent, repeat)
 	case last.Session == "":

@@ -89,7 +89,10 @@ func (w *monthWork) whyWaiting() string {
 	if view.StandingOf(w.Config.Name) == month.Absent {
 		return fmt.Sprintf("%s goes on without %s, which was not ready in time", view.Session, w.Config.Name)
 	}
-	_, actions := w.awaited(view)
+	names, actions := w.awaited(view)
+	if len(names) > 1 {
+		return view.Session + " is waiting for " + human.List(names)
+	}
 	return strings.Join(append([]string{view.Session + " has not begun"}, actions...), "; ")
 }
 

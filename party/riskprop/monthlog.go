@@ -178,6 +178,7 @@ func (w *monthWork) tellWait(view month.View) {
 	if actions == nil || told == w.told {
 		return
 	}
+	first := w.told == ""
 	w.told = told
 	if names == nil && slices.ContainsFunc(view.Banks, func(b month.Bank) bool { return b.Awaited }) {
 		names = []string{w.Config.Name}
@@ -188,10 +189,9 @@ func (w *monthWork) tellWait(view month.View) {
 	for _, action := range actions {
 		w.Hooks.Notify(Info, "  %s", action)
 	}
-	if view.Spare > 0 {
-		w.Hooks.Notify(Info, "  From %s on, the month goes on without up to %s, after a grace of %s.",
-			w.Session.StartBy.Format(human.Time), human.Count(view.Spare, "bank"),
-			human.Duration(w.Session.Grace.Seconds()))
+	if first && view.Spare > 0 {
+		w.Hooks.Notify(Info, "After start_by (%s) and one grace, %d of the %d banks are enough.",
+			w.Session.StartBy.Format(human.Time), len(view.Banks)-view.Spare, len(view.Banks))
 	}
 }
 

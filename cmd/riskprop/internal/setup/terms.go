@@ -2,6 +2,7 @@ package setup
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"riskprop/cmd/riskprop/internal/ui"
@@ -42,6 +43,10 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	}
 	for _, warning := range t.Session.Warnings {
 		u.Warn("%s", warning)
+	}
+	absences := v.Absences()
+	if last := absences[len(absences)-1]; last.Spare > 0 && !strings.Contains(last.StartBy, "MONTH") {
+		u.Warn("start_by is a fixed time, so later months wait only one grace for a bank: write it as 10d after MONTH")
 	}
 	if t.MaxRuns == 0 {
 		u.Warn("the template has no max_runs, so a month can run any number of times, and each run discloses more: " +

@@ -42,8 +42,8 @@ func monthText(v month.View, allAttempts bool) string {
 	}
 	b.WriteString("\n")
 	if v.Spare > 0 && v.Phase == month.PhaseWaiting {
-		fmt.Fprintf(&b, "From %s on, the month goes on without up to %s.\n",
-			stamp(v.StartBy), human.Count(v.Spare, "bank"))
+		fmt.Fprintf(&b, "After start_by (%s) and one grace, %d of the %d banks are enough.\n",
+			stamp(v.StartBy), len(v.Banks)-v.Spare, len(v.Banks))
 	}
 	if len(v.Names(month.Silent)) == len(v.Banks) && v.Closed == nil {
 		b.WriteString("No bank has said anything about this run on the present log.\n")
