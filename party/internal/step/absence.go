@@ -18,7 +18,8 @@ func (s Snapshot) spared() schema.Members {
 // deserted returns the members of the current attempt that have fallen silent, provided that another
 // attempt can do without them. Otherwise it is better to wait, since a restarted bank resumes.
 func (s Snapshot) deserted(view month.View) schema.Members {
-	if view.Names(month.Sent, month.Done) != nil || s.Sending || s.Late {
+	over := view.Phase == month.PhaseSpent || s.Fold.Attempt(view.Session).Closed()
+	if over || view.Names(month.Sent, month.Done) != nil || s.Sending || s.Late {
 		return 0
 	}
 	absent, _ := s.Fold.Absent(view.Session)

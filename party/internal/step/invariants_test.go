@@ -125,7 +125,8 @@ func (w *world) obstacle(p *period) string {
 	view, fold := w.status(p)
 	claims := func(b *bank) bool {
 		last := fold.Last(b.name)
-		return b.liar && terms.Owns(last.Session) && (last.State == schema.MonthSent || last.State == schema.MonthDone)
+		scores := []schema.MonthState{schema.MonthSent, schema.MonthDone, schema.MonthSpent}
+		return b.liar && terms.Owns(last.Session) && slices.Contains(scores, last.State)
 	}
 	missed := func(b *bank) bool { return b.dead && view.StandingOf(b.name) != month.Absent }
 	if slices.ContainsFunc(members, claims) && slices.ContainsFunc(members, missed) {

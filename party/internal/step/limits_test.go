@@ -171,3 +171,49 @@ func TestRestartedBankBeatsWhileItLoads(t *testing.T) {
 		t.Error("it has no heartbeats")
 	}
 }
+
+// The events of a repeat that was undone do not hide the first run from a latecomer.
+func TestLatecomerAfterAnUndoneRepeat(t *testing.T) {
+	w, p := quietSparingWorld()
+	w.die(w.banks[3])
+	repeat := p.first
+	repeat.run++
+	repeat.maxRuns++
+	for _, d := range []deal{p.first, repeat, p.first} {
+		w.editions = append(w.editions, map[*period]deal{p: d})
+		w.joinAll()
+		w.timer()
+		for range 8 {
+			w.settle()
+			w.tick(hour / 2)
+		}
+	}
+	w.banks[3].dead = false
+	late := w.start(w.banks[3], p, step.Run, 0)
+	w.settle()
+	if late.end != step.LeftOut {
+		t.Errorf("its call ends with %q", late.end)
+	}
+}
+
+// A claim of scores keeps a closed attempt current. Its silent member causes no further abort.
+func TestClosedAttemptGetsNoMoreAborts(t *testing.T) {
+	w, p := quietSparingWorld()
+	terms := w.terms(p, 1)
+	s := p.session(terms.Session)
+	for w.timer(); s.seat("a").heads < acceptRound; {
+		pick(w, w.calls).turn()
+	}
+	w.die(w.banks[3])
+	p.abort(terms.Session, "b", s.seat("b").slots, "")
+	w.settle()
+	for range 8 {
+		w.tick(hour / 2)
+	}
+	claim := terms.Event(schema.MonthSpent, terms.Session, w.now)
+	p.log = append(p.log, entry{Record: month.Record{From: "a", Event: &claim}})
+	w.settle()
+	if len(s.aborts) != 1 {
+		t.Errorf("%+v", s.aborts)
+	}
+}

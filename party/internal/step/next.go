@@ -97,6 +97,11 @@ func (s Snapshot) makeData() (next Step, due bool) {
 		return Step{Kind: Late}, true
 	case in.Export == "":
 		return s.conclude(schema.MonthExport, Step{Kind: NoExport}), true
+	case s.Mode == Run && s.Record.Finished() && s.Record.Announced.State == schema.MonthDone:
+		// The repeat's events replace "done". If these data come back, it must be published again.
+		kept := s.Record
+		kept.Announced.State = schema.MonthSent
+		return Step{Kind: Save, Record: kept}, true
 	case outdated && s.Inputs.Export == "":
 		return Step{Kind: Reuse, Inputs: in}, true
 	case outdated:
@@ -156,7 +161,7 @@ func (s Snapshot) attempt(session string) Step {
 	closed := s.Fold.Attempt(session).Closed()
 	scoresSent := current && s.Fold.Scored(view)
 	switch {
-	case goesOn && current && !closed && s.deserted(view) != 0:
+	case goesOn && current && s.deserted(view) != 0:
 		return Step{Kind: Withdraw, Session: session, Absent: s.deserted(view)}
 	case goesOn:
 		return Step{Kind: TakePart, Session: session, Absent: absent}
