@@ -20,9 +20,6 @@ func (f *Fold) advise(v *View, now int64) {
 	allReady := v.OthersReady()
 	edition := f.provenEdition(*v)
 	missed := f.missed()
-	if v.Spare > 0 && v.Phase == PhaseRunning && f.Scored(*v) {
-		v.Action = "scores are sent, so a bank that fails now cannot be left out without a repeat"
-	}
 	for i := range v.Banks {
 		b := &v.Banks[i]
 		seat := f.Seat(v.Session, b.Name)

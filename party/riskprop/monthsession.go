@@ -175,7 +175,8 @@ func (w *monthWork) followMonth(ctx context.Context) {
 	if view.Phase != month.PhaseWaiting && !listens {
 		return
 	}
-	if err := w.readLog(ctx); err == nil { // the session reports the trouble of the log
+	err := w.readLog(ctx) // the session reports the trouble of the log
+	if err == nil && w.view().Phase == month.PhaseWaiting {
 		w.tellWait(w.view())
 	}
 }

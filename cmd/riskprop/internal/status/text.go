@@ -45,6 +45,9 @@ func monthText(v month.View, allAttempts bool) string {
 		fmt.Fprintf(&b, "After start_by (%s) and one grace, %d of the %d banks are enough.\n",
 			stamp(v.StartBy), len(v.Banks)-v.Spare, len(v.Banks))
 	}
+	if v.Spare > 0 && v.Phase == month.PhaseRunning && v.Names(month.Sent) != nil {
+		b.WriteString("Once scores are sent, it takes a repeat to leave out a bank that fails.\n")
+	}
 	if len(v.Names(month.Silent)) == len(v.Banks) && v.Closed == nil {
 		b.WriteString("No bank has said anything about this run on the present log.\n")
 	}
