@@ -33,7 +33,8 @@ func TestLocalReason(t *testing.T) {
 
 // TestLocalIsNoPreviousRun: not even if somebody has moved it among the runs.
 func TestLocalIsNoPreviousRun(t *testing.T) {
-	earlier, later, dir := sample(t, ""), sample(t, ""), t.TempDir()
+	earlier, later := sample(t, ""), sample(t, "")
+	dir := t.TempDir()
 	earlier.Run.Parameters["covers"] = "2026-01"
 	later.Run.Parameters["covers"] = "2026-02"
 	for _, mark := range []*Local{nil, {}} {

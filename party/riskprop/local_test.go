@@ -162,7 +162,9 @@ func TestTwoMonthsShowAnAbsentBanksPart(t *testing.T) {
 	pays := func(bank, id string) riskprop.Payment {
 		return riskprop.Payment{FromBank: bank, From: id, ToBank: "alice", To: "a", Amount: 100}
 	}
-	b, c, d := pays("bob", "b"), pays("charlie", "c"), pays("dora", "d")
+	b := pays("bob", "b")
+	c := pays("charlie", "c")
+	d := pays("dora", "d")
 	l := riskprop.Local{Plaintext: true, Parameters: riskprop.Parameters{Delta: []float64{0.8}}}
 	l.Banks = map[string]riskprop.Data{
 		"alice": bank("a", 0.1, b, c, d), "bob": bank("b", 0.7, b),

@@ -187,7 +187,8 @@ func (c *call) checkExclusion(next step.Step) {
 // checkSubset: scores go only to a quorum, and only one attempt of a run gets those of all its honest
 // members.
 func (c *call) checkSubset(id string, d deal, absent schema.Members) {
-	n, s, t := len(c.members(d)), len(c.roster(d, absent)), c.threshold
+	n, s := len(c.members(d)), len(c.roster(d, absent))
+	t := c.threshold
 	if c.defect != disjointSubsets && (s < 2*t+1 || 2*s-n <= t) {
 		violate("quorum", "%s sends scores to %d of %d banks, with the threshold %d", c.bank.name, s, n, t)
 	}
