@@ -106,19 +106,12 @@ func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Descript
 
 // runsOf returns the last terms under each name that a month's session has had, oldest first.
 func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) {
-	latest, err := v.Terms(name)
-	if err != nil {
+	if _, err := v.Terms(name); err != nil {
 		return nil, err
 	}
-	for i := range latest.Edition {
-		terms, err := v.AsOf(i + 1).Terms(name)
-		if err != nil {
-			return nil, err
-		}
-		if terms.Consortium != nil {
-			runs = slices.DeleteFunc(runs, func(t config.Terms) bool { return t.Session.ID == terms.Session.ID })
-			runs = append(runs, terms)
-		}
+	for _, terms := range slices.Backward(v.History(name)) {
+		runs = slices.DeleteFunc(runs, func(t config.Terms) bool { return t.Session.ID == terms.Session.ID })
+		runs = append(runs, terms)
 	}
 	return runs, nil
 }
