@@ -204,7 +204,7 @@ func (v View) Names(standings ...Standing) (names []string) {
 	return names
 }
 
-// StandingOf returns the standing of a bank, or "" if it is no member.
+// StandingOf returns the standing of a bank, or "" for a non-member.
 func (v View) StandingOf(name string) Standing {
 	for _, bank := range v.Banks {
 		if bank.Name == name {

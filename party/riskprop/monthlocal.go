@@ -61,8 +61,9 @@ func (w *monthWork) keepLocal(next step.Step) {
 	case next.Kind == step.TakePart:
 		w.local.waitFor(next.Session + " has begun, and has no result yet")
 	case next.Kind == step.Wait:
-		w.local.update(w.whyWaiting(), w.dropLedger)
-		w.local.waitFor(w.whyWaiting())
+		reason := w.whyWaiting()
+		w.local.update(reason, w.dropLedger)
+		w.local.waitFor(reason)
 	case next.Kind == step.Load && w.reader != nil:
 		w.local.update(w.whyWaiting(), w.dropLedger)
 	case next.Kind == step.Load, next.Kind == step.Connect:

@@ -37,7 +37,8 @@ func (o *Order) narrow() map[roundID][]int {
 			var events []int
 			for i, name := range roster.Names() {
 				if event, signed := signers[name]; signed && !p.absent.Has(i) {
-					members, events = append(members, roster.Member(i)), append(events, event)
+					members = append(members, roster.Member(i))
+					events = append(events, event)
 				}
 			}
 			if len(members)+p.absent.Len() != roster.Len() || len(members) <= p.absent.Len() {

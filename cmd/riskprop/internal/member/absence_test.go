@@ -26,10 +26,13 @@ import (
 // sparingTemplate lets every past month go on without a bank, after the shortest grace.
 const sparingTemplate = leagueTemplate + "start_by: 0d after MONTH\ngrace: 4s\n"
 
-// sparingLeague has four banks, of which one may be absent. The server is not running yet.
-func sparingLeague(t *testing.T) *league {
+// sparingLeague has a running server, and four banks with a month's exports. One may be absent.
+func sparingLeague(t *testing.T, name string) *league {
 	t.Helper()
-	return foundLeague(t, append(founders(), "dora"), sparingTemplate)
+	l := foundLeague(t, append(founders(), "dora"), sparingTemplate)
+	l.serve()
+	l.export(name, 28, l.banks...)
+	return l
 }
 
 func without(banks []string, absent string) []string {
@@ -129,9 +132,7 @@ func TestLatecomerNeedsARepeat(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t)
-	l.serve()
-	l.export(name, 28, l.banks...)
+	l := sparingLeague(t, name)
 	l.edit("alice/config.yaml", "scores:", "metrics_folder: metrics\nscores:")
 	clitest.Check(t, os.Mkdir(l.path("alice/metrics"), 0o700))
 	l.together(name, founders()...)
@@ -159,9 +160,7 @@ func TestLongRoundIsNoSilence(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t)
-	l.serve()
-	l.export(name, 28, l.banks...)
+	l := sparingLeague(t, name)
 	l.start("dora", name).waits("alice").kill()
 	export, away := l.path("dora/exports/"+name), l.path("away")
 	clitest.Check(t, os.Rename(export, away))
@@ -214,9 +213,7 @@ func TestLatecomerReplacesASilentBank(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t)
-	l.serve()
-	l.export(name, 28, l.banks...)
+	l := sparingLeague(t, name)
 	calls := l.startAll(name, "alice", "bob")
 	ctx, die := context.WithCancel(t.Context())
 	defer die()
@@ -246,9 +243,7 @@ func TestLaggingBankIsNotLeftOut(t *testing.T) {
 	long.NoRace(t)
 	t.Parallel()
 	const name = "2026-01"
-	l := sparingLeague(t)
-	l.serve()
-	l.export(name, 28, l.banks...)
+	l := sparingLeague(t, name)
 	calls := []*monthCall{l.start("dora", name).waits("alice")}
 	reattach := l.detach("dora")
 	calls = append(calls, l.startAll(name, founders()...)...)
