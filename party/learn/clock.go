@@ -39,6 +39,12 @@ func ordinal(d ledger.Date) float64 {
 	return float64(d/10000*372 + d/100%100*31 + d%100)
 }
 
+// covers reports whether a date is within an extent of ordinals, or in its middle's calendar month.
+func (e extent) covers(d ledger.Date) bool {
+	day := ordinal(d)
+	return e.first <= day && day <= e.last || int(day-1)/31 == int(e.middle()-1)/31
+}
+
 // clock tells the time of a payment, in days or periods since the first.
 type clock struct {
 	column      string // "day", "period", or "" if neither varies: then the time is always 0

@@ -31,6 +31,8 @@ type History struct {
 
 	months   []Month
 	reported []string       // sorted ids, also of those that are unplaced
+	current  []string       // the ids of the reports about the last month
+	more     []string       // further labels that train
 	trained  map[string]int // by label
 	placed   map[example]bool
 	// The other accounts, and the reported ones. A month without a report is in neither class, and a
@@ -95,7 +97,7 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 			}
 		}
 	}
-	h := &History{trained: make(map[string]int), ByMonth: make([]int, len(months)), months: months}
+	h := &History{trained: make(map[string]int), ByMonth: make([]int, len(months)), months: months, more: more}
 	h.placed = make(map[example]bool)
 	h.reported = slices.Sorted(maps.Keys(reports))
 	for _, id := range h.reported {
@@ -133,6 +135,9 @@ func (h *History) place(id string, r report) error {
 			}
 		}
 	}
+	if h.isCurrent(id, r) {
+		h.current = append(h.current, id)
+	}
 	if r.month >= 0 {
 		f := h.months[r.month].Features
 		if i, found := f.Ledger.Index(id); found {
@@ -148,6 +153,16 @@ func (h *History) place(id string, r report) error {
 	}
 	h.Unplaced++
 	return nil
+}
+
+// isCurrent reports whether a placed report is about the last month. Unlike training, it allows no
+// weekend that reaches into another calendar month.
+func (h *History) isCurrent(id string, r report) bool {
+	last := len(h.months) - 1
+	if _, found := h.months[last].Ledger.Index(id); !found || r.month >= 0 && r.month < last {
+		return false
+	}
+	return r.date == 0 || h.months[last].dates.covers(r.date)
 }
 
 // reportedOnce returns one example of each reported account.

@@ -42,14 +42,11 @@ type member struct {
 
 // Score scores the accounts of a month, given the ids of those that are reported, if any.
 func (m *Model) Score(f *Features, reported []string) (*Result, error) {
-	if err := m.fits(f); err != nil {
+	sent, err := m.scores(f, 0)
+	if err != nil {
 		return nil, err
 	}
-	r := &Result{Quality: m.Quality, Importance: m.Importance}
-	for _, z := range m.logOdds(f.examples()) {
-		r.Sent = append(r.Sent, score(z))
-	}
-	r.Scores = slices.Clone(r.Sent)
+	r := &Result{Scores: slices.Clone(sent), Sent: sent, Quality: m.Quality, Importance: m.Importance}
 	for _, id := range reported {
 		i, err := f.index(id)
 		if err != nil {
@@ -58,6 +55,19 @@ func (m *Model) Score(f *Features, reported []string) (*Result, error) {
 		r.Scores[i] = 1
 	}
 	return r, nil
+}
+
+// scores returns those of a month, scaled to a mean unless that is 0.
+func (m *Model) scores(f *Features, mean float64) (scores []float64, err error) {
+	if err := m.fits(f); err != nil {
+		return nil, err
+	}
+	logOdds := m.logOdds(f.examples())
+	shift := meanShift(logOdds, mean)
+	for _, z := range logOdds {
+		scores = append(scores, score(z+shift))
+	}
+	return scores, nil
 }
 
 // logOdds returns the log-odds of a report for each example. The second regressions of all banks

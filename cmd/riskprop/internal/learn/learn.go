@@ -31,7 +31,8 @@ type Options struct {
 	Bank     config.Name  `placeholder:"NAME" help:"The bank's name in its transactions (default: that of the folder)."`
 	Seed     uint64       `default:"1" help:"Random seed; the same seed gives the same scores."`
 
-	HideReports bool `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
+	HideReports bool     `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
+	MeanScore   *float64 `placeholder:"MEAN" help:"Scale the scores to the mean that the banks have agreed on, such as 0.01. Only reports about --data then give 1. With too few reports, its own scores are scaled."`
 
 	History        []param.Folder `xor:"history" placeholder:"DIR,…" help:"Folders of earlier months to train on, the oldest first."`
 	SaveModel      string         `xor:"save" placeholder:"FILE" help:"New file for the model. It discloses who is reported: keep it secret."`
@@ -48,6 +49,10 @@ func (o Options) Validate() error {
 		return errors.New("give --out for the scores, or --save-model, --save-experience or --features")
 	case o.Out == "" && (o.Model != "" || o.HideReports):
 		return errors.New("--model and --hide-reports need --out")
+	case o.Out == "" && o.MeanScore != nil:
+		return errors.New("--mean-score needs --out: a stored model and an experience file have no scale")
+	case o.MeanScore != nil && config.CheckMeanScore(*o.MeanScore) != nil:
+		return fmt.Errorf("--mean-score: %w", config.CheckMeanScore(*o.MeanScore))
 	case !o.learns() && len(o.TrainOn)+len(o.History)+len(o.Experience) > 0:
 		return errors.New("--train-on, --history and --experience need --out, --save-model or --save-experience")
 	}
@@ -162,18 +167,26 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 			r.Months = append(r.Months, month{dir, j.history.ByMonth[k]})
 		}
 	}
-	m, err := j.model(ctx) // also for --save-experience alone: its quality shows misplaced reports
+	j.Show("  learning …")
+	pipeline := j.pipeline()
+	s, err := pipeline.Run(ctx, j.history) // also for --save-experience alone: its quality shows misplaced reports
 	if err != nil {
 		return nil, err
 	}
-	r.Model = j.describe(m, r.Bank)
+	r.MeanScore = pipeline.MeanScore
+	r.Marked = len(s.Reported)
+	r.hidden = j.HideReports
+	j.warnOf(s)
+	if s.Model != nil {
+		r.Model = j.describe(s.Model, r.Bank)
+	}
 	if j.Out != "" {
-		if files, err = j.copy(m); err != nil {
+		if files, err = j.copy(s); err != nil {
 			return nil, err
 		}
 	}
 	if j.SaveModel != "" {
-		files = slices.Insert(files, 0, disk.File{Path: j.SaveModel, Text: m.Encode})
+		files = slices.Insert(files, 0, disk.File{Path: j.SaveModel, Text: s.Model.Encode})
 	}
 	if j.SaveExperience != "" { // last, so that no other error wastes the budget
 		var x *learn.Experience
@@ -184,23 +197,15 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 }
 
 // copy returns the files of the new folder.
-func (j *job) copy(m *learn.Model) ([]disk.File, error) {
-	result, err := m.Score(j.features, j.reported)
+func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
+	accounts, reasons, err := s.Files(j.input.Accounts)
 	if err != nil {
 		return nil, err
 	}
-	sent := result.Scores
-	if j.HideReports {
-		sent = result.Sent
-	} else if j.features.Ledger.HasPrivate() {
-		j.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
+	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)}}
+	if reasons != nil {
+		files = append(files, disk.File{Path: j.path(config.ReasonsFile), Data: reasons})
 	}
-	accounts, err := j.features.Ledger.RescoreSent(j.input.Accounts, result.Scores, sent)
-	if err != nil {
-		return nil, err
-	}
-	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)},
-		{Path: j.path(config.ReasonsFile), Data: m.Reasons(j.features, result.Sent)}}
 	if j.labelled {
 		labels, format, err := config.LabelsOf(string(j.Data)).Read()
 		if err != nil {

@@ -28,6 +28,10 @@ type report struct {
 	Months       []month  `json:"months,omitempty"`
 	Unplaced     int      `json:"reports_unplaced,omitempty"`
 	Release      *release `json:"release,omitempty"`
+	MeanScore    float64  `json:"mean_score,omitempty"`
+	Marked       int      `json:"marked_reported,omitempty"` // accounts with the score 1
+
+	hidden bool
 }
 
 // month is a folder that was offered for training.
@@ -48,14 +52,11 @@ type model struct {
 	Used       []string           `json:"experience_used,omitempty"` // banks
 	LeftOut    []string           `json:"experience_left_out,omitempty"`
 	Checked    bool               `json:"experience_checked,omitempty"`
-
-	marked int // accounts with the score 1
 }
 
 func (j *job) describe(m *learn.Model, bank string) *model {
 	d := &model{Seed: m.Seed, Reported: m.Reported, Trained: m.Trained, HeldBack: j.heldBack,
-		Quality: m.Quality, Importance: m.Importance, Hidden: j.HideReports, Stored: j.Model, Checked: m.Checked,
-		marked: len(j.reported)}
+		Quality: m.Quality, Importance: m.Importance, Hidden: j.HideReports, Stored: j.Model, Checked: m.Checked}
 	for _, x := range m.Experience {
 		d.Used = append(d.Used, x.Bank)
 	}
@@ -91,12 +92,7 @@ func (r *report) say(u *ui.UI) {
 		r.Model.sayExperience(u)
 	}
 	if r.Out != "" {
-		u.Say("Wrote %s: the %d accounts that its labels.csv marks as reported have the score 1, "+
-			"the others that of the model.", r.Out, r.Model.marked)
-		if r.Model.Hidden {
-			u.Say("The 1 is in private_score, and stays in the bank. " +
-				"risk_score, which is sent, is the model's for all.")
-		}
+		r.sayScores(u)
 		if name, _ := folders.Name(r.Out); name != r.Bank {
 			u.Warn("commands with --data take the name of a folder for that of its bank: rename %s to %s for them",
 				r.Out, r.Bank)
@@ -110,6 +106,23 @@ func (r *report) say(u *ui.UI) {
 	}
 	if r.FeaturesFile != "" {
 		u.Say("Wrote %s", r.FeaturesFile)
+	}
+}
+
+func (r *report) sayScores(u *ui.UI) {
+	source := "model's"
+	if r.Model == nil {
+		source = "bank's own"
+	}
+	if r.MeanScore > 0 {
+		u.Say("Wrote %s with the %s scores, scaled to a mean of %v. Reported for this month, with the score 1: %s.",
+			r.Out, source, r.MeanScore, human.Count(r.Marked, "account"))
+	} else {
+		u.Say("Wrote %s: the %d accounts that its labels.csv marks as reported have the score 1, "+
+			"the others that of the model.", r.Out, r.Marked)
+	}
+	if r.hidden && r.Marked > 0 {
+		u.Say("The 1 is in private_score, and stays in the bank. risk_score, which is sent, is the %s for all.", source)
 	}
 }
 

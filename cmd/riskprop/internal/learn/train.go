@@ -29,7 +29,7 @@ type job struct {
 	input    ledger.Files
 	labelled bool // the folder has labels
 	features *learn.Features
-	reported []string
+	dates    map[string]ledger.Date // of the labels
 }
 
 // readHistory reads the earlier months, and the labels of all months.
@@ -47,7 +47,7 @@ func (j *job) readHistory(ctx context.Context) (err error) {
 			return err
 		}
 		s := m.Select(m.Labels.ByID, j.TrainOn...)
-		j.reported = s.Reported
+		j.dates = m.Dates
 		maps.Copy(j.heldBack, s.HeldBack)
 		unused = m.Select(m.Labels.ByID, unused...).Unused
 	}
@@ -82,10 +82,10 @@ func (j *job) readLabels(dir param.Folder, m *learn.Month) error {
 			m.Labels.ByID[id] = word
 		}
 	}
-	if j.Model != "" && len(j.Experience) == 0 { // no report meets a payment
+	if j.Model != "" && len(j.Experience) == 0 && j.MeanScore == nil { // no report meets a payment
 		return nil
 	}
-	if len(j.History)+len(j.Experience) > 0 || j.SaveModel != "" || j.SaveExperience != "" {
+	if len(j.History)+len(j.Experience) > 0 || j.SaveModel != "" || j.SaveExperience != "" || j.MeanScore != nil {
 		m.Dates = m.Labels.Dates
 		return journal.DateErr()
 	}
@@ -97,17 +97,28 @@ func (j *job) readLabels(dir param.Folder, m *learn.Month) error {
 	return nil
 }
 
-// model trains a model unless one is stored, and adds the experience of other banks.
-func (j *job) model(ctx context.Context) (m *learn.Model, err error) {
-	m = j.stored
-	if m == nil {
-		j.Show("  training …")
-		m, err = j.history.Train(ctx, j.Seed)
+func (j *job) pipeline() learn.Pipeline {
+	p := learn.Pipeline{Seed: j.Seed, Model: j.stored, Experience: j.experience, HideReports: j.HideReports}
+	if j.MeanScore != nil {
+		p.MeanScore = *j.MeanScore
+		p.Fallback = j.SaveModel == "" && j.SaveExperience == ""
 	}
-	if len(j.experience) > 0 && (err == nil || errors.Is(err, learn.ErrTooFew)) {
-		return j.history.Consult(m, j.experience)
+	return p
+}
+
+// warnOf says where the scores may not be what the user expects.
+func (j *job) warnOf(s *learn.Scoring) {
+	if s.Model == nil {
+		j.Warn("there is no model, so the scores of %s are scaled: %v", config.AccountsFile, j.advise(s.TooFew))
 	}
-	return m, err
+	replaced := s.Model != nil || len(s.Reported) > 0
+	if j.Out != "" && replaced && !j.HideReports && j.features.Ledger.HasPrivate() {
+		j.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
+	}
+	if j.MeanScore != nil && slices.ContainsFunc(s.Reported, func(id string) bool { return j.dates[id] == 0 }) {
+		j.Warn("reports without a date count for the scored month, and give the score 1: "+
+			"if they are older, give them a date in %s", labelsIn(j.Data))
+	}
 }
 
 // advise adds the remedy to an error about too few reports.
