@@ -61,7 +61,7 @@ func (b book) open(bank, number, score int) account {
 
 // pay adds a payment to the files of both banks, or once if they are the same. The kind is empty
 // unless the book is labelled. More are the values of any more columns.
-func (b book) pay(period int, from, to account, cents int, kind string, more ...int) {
+func (b book) pay(period int, from, to account, cents int, kind string, more ...string) {
 	for i, bank := range [2]int{to.bank, from.bank} {
 		if bank == noBank || bank == len(b) || i == 1 && bank == to.bank {
 			continue
@@ -75,7 +75,7 @@ func (b book) pay(period int, from, to account, cents int, kind string, more ...
 			line = append(append(line, ','), kind...)
 		}
 		for _, value := range more {
-			line = strconv.AppendInt(append(line, ','), int64(value), 10)
+			line = append(append(line, ','), value...)
 		}
 		b[bank].Transactions = append(line, '\n')
 	}

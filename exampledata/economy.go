@@ -44,11 +44,20 @@ type payment struct {
 // economy makes a network.
 type economy struct {
 	parameters
-	*rand.Rand
+	dice
 	Network
 	offices, hubs, firms, savings, people, launderers []int // accounts; offices pay pensions and benefits
 	ranks                                             zipf  // of firms, by size
+
+	// lasting draws the relations that last. It restarts each month, so the number of its draws must
+	// not depend on the other dice. A single network has one source for both.
+	lasting dice
+	dormant []int  // accounts without payments, unless a scheme uses them
+	rings   []ring // the schemes of the current month
 }
+
+// dice make random choices.
+type dice struct{ *rand.Rand }
 
 // Generate returns the accounts and payments of banks with money launderers among their customers,
 // on which a method that finds them can be measured. The error is about the size.
@@ -62,23 +71,38 @@ type economy struct {
 //
 // All numbers are integers, so the same seed gives the same bytes on every 64-bit machine.
 func (w World) Generate(size Size) (*Network, error) {
+	g, err := w.newEconomy(size)
+	if err != nil {
+		return nil, err
+	}
+	g.lasting = g.dice
+	g.ordinary()
+	g.launder()
+	g.finish()
+	return &g.Network, nil
+}
+
+// newEconomy returns an economy with accounts, and without payments.
+func (w World) newEconomy(size Size) (*economy, error) {
 	if size.Accounts < minAccounts {
 		return nil, fmt.Errorf("accounts are %d: choose at least %d for a labelled network", size.Accounts, minAccounts)
 	}
 	if err := (Config{Banks: size.Banks, Accounts: size.Accounts, Periods: 1}).Validate(); err != nil {
 		return nil, err
 	}
-	g := &economy{parameters: base(), Rand: rand.New(rand.NewPCG(size.Seed, 1))}
+	g := &economy{parameters: base(), dice: dice{rand.New(rand.NewPCG(size.Seed, 1))}}
 	if w.change != nil {
 		w.change(&g.parameters)
 	}
 	g.banks = BankNames(size.Banks)
 	g.populate(size.Accounts)
-	g.ordinary()
-	g.launder()
+	return g, nil
+}
+
+// finish scores the accounts, and sorts the payments.
+func (g *economy) finish() {
 	g.rate()
 	slices.SortStableFunc(g.payments, func(a, b payment) int { return cmp.Compare(a.day, b.day) })
-	return &g.Network, nil
 }
 
 // populate opens the accounts and says whose they are. Neither the bank nor the number of an
@@ -132,13 +156,13 @@ func (g *economy) rate() {
 }
 
 // chance reports true in some percent of the cases.
-func (g *economy) chance(percent int) bool { return g.IntN(100) < percent }
+func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
 
 // pick returns one of some accounts.
-func (g *economy) pick(accounts []int) int { return accounts[g.IntN(len(accounts))] }
+func (d dice) pick(accounts []int) int { return accounts[d.IntN(len(accounts))] }
 
 // firm returns a firm. A large one is likelier.
-func (g *economy) firm() int { return g.firms[g.ranks.draw(g.Rand)] }
+func (g *economy) firm(d dice) int { return g.firms[g.ranks.draw(d.Rand)] }
 
 // pay adds a payment, unless somebody would pay himself.
 func (g *economy) pay(kind string, day, from, to, cents int) {

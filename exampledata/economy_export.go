@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"strconv"
 )
 
 // Layout says how a network is written.
@@ -27,19 +28,38 @@ func (n *Network) Folders(periods int) ([]Folder, error) { return n.Export(Layou
 // Export is like [Network.Folders], with more choices. With days, all cash is a payment without a
 // source, so that it has a day too; the ledgers are the same.
 func (n *Network) Export(l Layout) ([]Folder, error) {
+	if err := l.check(); err != nil {
+		return nil, err
+	}
+	return n.export(l, ""), nil
+}
+
+func (l Layout) check() error {
 	if l.Periods < 1 || l.Periods > days {
-		return nil, fmt.Errorf("periods are %d: choose 1 to %d for a labelled network", l.Periods, days)
+		return fmt.Errorf("periods are %d: choose 1 to %d for a labelled network", l.Periods, days)
 	}
 	if !(l.Reported >= 0 && l.Reported <= 1) {
-		return nil, fmt.Errorf("the reported share is %v: choose 0 to 1, such as 0.33", l.Reported)
+		return fmt.Errorf("the reported share is %v: choose 0 to 1, such as 0.33", l.Reported)
 	}
+	return nil
+}
+
+// export writes the files. A month, such as 2026-01, adds the column date to a layout with days.
+func (n *Network) export(l Layout, month string) []Folder {
 	var more []string
 	if l.Days {
 		more = []string{"day", "count"}
 	}
+	if month != "" {
+		more = append(more, "date")
+	}
+	var values [days][]string // of those columns
+	for day := range values {
+		values[day] = []string{strconv.Itoa(day), "1", fmt.Sprintf("%s-%02d", month, day+1)}[:len(more)]
+	}
 	b := newBook(n.banks, true, more...)
 	pay := func(p payment, from, to account, kind string) {
-		b.pay(p.day*l.Periods/days, from, to, p.cents, kind, []int{p.day, 1}[:len(more)]...)
+		b.pay(p.day*l.Periods/days, from, to, p.cents, kind, values[p.day]...)
 	}
 	accounts, funds := n.named(b), make([]int, len(n.accounts))
 	for _, c := range n.cash {
@@ -71,7 +91,7 @@ func (n *Network) Export(l Layout) ([]Folder, error) {
 			f.Labels = fmt.Appendf(f.Labels, "%s,%s\n", accounts[i].id, a.role)
 		}
 	}
-	return b, nil
+	return b
 }
 
 // named returns the accounts with their IDs. Those of each bank are numbered from 1.

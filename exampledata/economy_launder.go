@@ -112,7 +112,7 @@ func (g *economy) forward(day, from, to, cents int) {
 func (g *economy) spend(day, from, cents int) {
 	switch g.IntN(3) {
 	case 0:
-		g.pay(purchase, day, from, g.firm(), cents)
+		g.pay(purchase, day, from, g.firm(g.dice), cents)
 	case 1:
 		g.pay(exchanges, day, from, g.pick(g.hubs), cents)
 	case 2:

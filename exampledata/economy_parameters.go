@@ -33,6 +33,10 @@ type parameters struct {
 	AsWages    int    // of the launderers' payments, declared as wages
 	OneBank    bool   // all accounts of a scheme are at one bank, except for one scheme a bank
 	Dirty      halves // money in a scheme
+
+	// Consecutive months.
+	Repeats int // of schemes, that run again in the next month
+	Dormant int // of accounts, from which launderers without an ordinary life are drawn
 }
 
 // halves is a distribution with a long tail: half of all values lie between the first two numbers,
@@ -64,6 +68,8 @@ func base() parameters {
 
 		Launderers: 10, Ordinary: 70, Placed: 70, AsWages: 10,
 		Dirty: halves{5000, 25000, 60000, 150000, 500000},
+
+		Repeats: 60, Dormant: 3,
 	}
 }
 

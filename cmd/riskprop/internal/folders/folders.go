@@ -218,13 +218,34 @@ func Unused(dir string) error {
 
 // Write writes the banks' folders into dir.
 func Write(dir string, folders []exampledata.Folder) error {
+	return disk.Output{Dir: dir}.Write(files("", folders)...)
+}
+
+// LaunderersFile lies beside the folders of consecutive months, and says who launders in each.
+const LaunderersFile = "launderers.csv"
+
+// WriteMonths writes a folder for each month into dir, and the [LaunderersFile].
+func WriteMonths(dir string, months []exampledata.Month) error {
 	var list []disk.File
-	for _, f := range folders {
-		list = append(list, disk.File{Path: filepath.Join(f.Bank, config.AccountsFile), Data: f.Accounts},
-			disk.File{Path: filepath.Join(f.Bank, config.TransactionsFile), Data: f.Transactions})
-		if f.Labels != nil {
-			list = append(list, disk.File{Path: filepath.Join(f.Bank, config.LabelsFile), Data: f.Labels})
+	launderers := []byte("month,bank,id\n")
+	for _, m := range months {
+		list = append(list, files(m.Name, m.Folders)...)
+		for _, f := range m.Folders {
+			for _, id := range m.Launderers[f.Bank] {
+				launderers = fmt.Appendf(launderers, "%s,%s,%s\n", m.Name, f.Bank, id)
+			}
 		}
 	}
-	return disk.Output{Dir: dir}.Write(list...)
+	return disk.Output{Dir: dir}.Write(append(list, disk.File{Path: LaunderersFile, Data: launderers})...)
+}
+
+func files(parent string, folders []exampledata.Folder) (list []disk.File) {
+	for _, f := range folders {
+		list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, config.AccountsFile), Data: f.Accounts},
+			disk.File{Path: filepath.Join(parent, f.Bank, config.TransactionsFile), Data: f.Transactions})
+		if f.Labels != nil {
+			list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, config.LabelsFile), Data: f.Labels})
+		}
+	}
+	return list
 }
