@@ -25,8 +25,7 @@ var stepNames = []string{"local model", "with experience", "neighbourhood alone"
 type learned struct {
 	features  []*learn.Features
 	histories []*learn.History
-	models    []*learn.Model
-	results   []*learn.Result // of the network itself
+	results   []*learn.Scoring // of the network itself
 }
 
 // train trains each bank's model, which knows only the reported accounts.
@@ -42,17 +41,12 @@ func (d *data) train(ctx context.Context, seed uint64) (l learned, err error) {
 		}
 		l.features, l.histories = append(l.features, f), append(l.histories, h)
 	}
-	for bank, h := range l.histories {
-		m, err := h.Train(ctx, seed)
+	for _, h := range l.histories {
+		result, err := learn.Pipeline{Seed: seed, HideReports: true}.Run(ctx, h)
 		if err != nil {
 			return l, err
 		}
-		f := l.features[bank]
-		result, err := m.Score(f, f.Select(d.labels[bank]).Reported)
-		if err != nil {
-			return l, err
-		}
-		l.models, l.results = append(l.models, m), append(l.results, result)
+		l.results = append(l.results, result)
 	}
 	return l, nil
 }
@@ -70,16 +64,18 @@ func (o Options) ahead(t trial, now []*learn.Features, past learned) (ap []float
 			return nil, err
 		}
 	}
-	t.model = make([]*learn.Result, len(now))
+	t.model = make([]*learn.Scoring, len(now))
 	for _, shared := range [][]*learn.Experience{nil, files} {
 		for bank, h := range past.histories {
-			m, err := h.Consult(past.models[bank], shared)
+			m, err := h.Consult(past.results[bank].Model, shared)
 			if err != nil {
 				return nil, err
 			}
-			if t.model[bank], err = m.Score(now[bank], nil); err != nil {
+			r, err := m.Score(now[bank], nil)
+			if err != nil {
 				return nil, err
 			}
+			t.model[bank] = &learn.Scoring{Scores: r.Scores}
 		}
 		ap = append(ap, t.measure(Row{Method: localModel})[alone])
 	}

@@ -54,7 +54,7 @@ func TestNewMonthKnowsNoReport(t *testing.T) {
 		t.Errorf("%v with reports, and %v without; %v", got.ahead, want, err)
 	}
 	local := tr.precision(func(bank int) []float64 {
-		r, err := past.models[bank].Score(own.features[bank], nil)
+		r, err := past.results[bank].Model.Score(own.features[bank], nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -75,24 +75,40 @@ func export(n *exampledata.Network, layout exampledata.Layout) (*data, error) {
 			return nil, err
 		}
 		d.banks, d.labels = append(d.banks, f.Bank), append(d.labels, own)
-		d.files = append(d.files, ledger.Files{
-			Accounts: ledger.File{Data: f.Accounts}, Transactions: ledger.File{Data: f.Transactions}})
+		d.files = append(d.files, filesOf(f))
 	}
 	d.Ledgers, err = d.read(rules(ownFunds))
 	return d, err
 }
 
-// readBanks reads the banks' folders in dir, with their labels.
-func readBanks(u *ui.UI, dir string) (*data, error) {
+func filesOf(f exampledata.Folder) ledger.Files {
+	return ledger.Files{Accounts: ledger.File{Data: f.Accounts}, Transactions: ledger.File{Data: f.Transactions}}
+}
+
+// readFiles returns the files of the banks' folders in dir, by bank.
+func readFiles(dir string) (map[string]ledger.Files, error) {
 	_, found, err := folders.Find(dir)
 	if err != nil {
 		return nil, err
 	}
-	d := &data{banks: slices.Sorted(maps.Keys(found)), files: make([]ledger.Files, len(found))}
-	for i, bank := range d.banks {
-		if d.files[i], err = config.ReadBank(filepath.Join(dir, bank)); err != nil {
+	files := make(map[string]ledger.Files)
+	for _, bank := range slices.Sorted(maps.Keys(found)) {
+		if files[bank], err = config.ReadBank(filepath.Join(dir, bank)); err != nil {
 			return nil, err
 		}
+	}
+	return files, nil
+}
+
+// readBanks reads the banks' folders in dir, with their labels.
+func readBanks(u *ui.UI, dir string) (*data, error) {
+	files, err := readFiles(dir)
+	if err != nil {
+		return nil, err
+	}
+	d := &data{banks: slices.Sorted(maps.Keys(files))}
+	for _, bank := range d.banks {
+		d.files = append(d.files, files[bank])
 	}
 	if d.Ledgers, err = d.read(rules(ownFunds)); err != nil {
 		return nil, err

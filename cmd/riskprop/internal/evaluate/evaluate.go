@@ -26,21 +26,24 @@ import (
 // Options are those of the command evaluate. The defaults of AlertShare and MinAmount are those of
 // the template, configs/neighbourhood.yaml.
 type Options struct {
-	Seeds        *int         `placeholder:"N" help:"Networks to generate for each scenario: 5, or 10 with --grid. More give narrower confidence intervals."`
+	Months       int          `placeholder:"N" help:"Count the launderers found in so many consecutive months, such as 7, where only investigated accounts get outcomes. With --data that hold months, the default is all."`
+	Launderers   float64      `placeholder:"SHARE" help:"With generated months: share of the accounts that launder in each, such as 0.001, instead of the scenario's."`
+	Capacity     int          `placeholder:"N" help:"With months: accounts that each bank investigates in a month, instead of 1 % of its accounts."`
+	Seeds        *int         `placeholder:"N" help:"Networks to generate for each scenario, or draws of the first reports in your months: 5, or 10 with --grid. More give narrower confidence intervals."`
 	Seed         uint64       `default:"1" help:"Seed of the first network; the others have the next ones."`
 	Accounts     int          `default:"20000" help:"Accounts of all banks together."`
 	Banks        int          `default:"3" help:"Banks, 3 to 31."`
 	Scenario     string       `default:"base" placeholder:"NAME" help:"Kind of the generated networks, such as one-bank. An unknown name lists all."`
 	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With 0, scores come from cash."`
 	WholeSchemes bool         `help:"Report each scheme whole or not at all."`
-	Data         param.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv."`
+	Data         param.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv; or months, as gen --months writes them."`
 	History      param.Folder `placeholder:"DIR" help:"With --data: an earlier month of the same banks, whose reports train the models for the new month."`
 	AlertShare   float64      `default:"0.02" placeholder:"SHARE" help:"Share of the accounts that is released in the rows with alerts; 0 leaves them out."`
 	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with noise."`
 	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts that is opened in those rows."`
 	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in the rows with alerts or noise."`
 	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead."`
-	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs."`
+	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs. With months: also try unscaled scores, visible reports, and a bank without a model."`
 	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the method flow, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
 	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
 	ui.Format
@@ -60,6 +63,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	}
 	if err := o.check(); err != nil {
 		return err
+	}
+	if o.overMonths() {
+		return o.runLoops(ctx, u)
 	}
 	if o.Cases {
 		return o.runGrouping(ctx, u)
@@ -96,6 +102,14 @@ func (o Options) check() error {
 	case !(o.Reported >= 0 && o.Reported < 1):
 		return fmt.Errorf("the reported share is %v: choose 0 to below 1, so that launderers are left to find",
 			o.Reported)
+	case o.Months < 0 || o.Months == 1:
+		return fmt.Errorf("months are %d: choose at least 2, since the first only trains", o.Months)
+	case o.Capacity < 0 || o.Capacity > 0 && !o.overMonths():
+		return errors.New("--capacity needs a positive number, and --months")
+	case o.Launderers != 0 && (o.Months == 0 || o.Data != ""):
+		return errors.New("--launderers needs --months, and does not go with --data")
+	case o.overMonths() && (o.Cases || o.History != "" || o.WholeSchemes || o.Grid != nil && *o.Grid):
+		return errors.New("months have a table of their own: leave out --cases, --history, --whole-schemes and --grid")
 	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
 		return errors.New("--cases has a table of its own: leave out --sweep and --grid")
 	case o.History != "" && (o.Data == "" || o.Cases):
@@ -109,8 +123,11 @@ func (o Options) check() error {
 	return cmp.Or(err, ofAlerts)
 }
 
+// overMonths reports whether consecutive months are evaluated.
+func (o Options) overMonths() bool { return o.Months != 0 || len(o.monthFolders()) > 0 }
+
 // grid reports whether the grid is wanted. Scripts expect it in the JSON, under "cases".
-func (o Options) grid() bool { return !o.Cases && *cmp.Or(o.Grid, &o.JSON) }
+func (o Options) grid() bool { return !o.Cases && !o.overMonths() && *cmp.Or(o.Grid, &o.JSON) }
 
 // seeds returns the number of networks of each scenario.
 func (o Options) seeds() int {

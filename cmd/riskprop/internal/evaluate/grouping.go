@@ -146,7 +146,7 @@ func groupBoth(
 
 // group runs a method with its defaults, and judges the cases of all banks. Model and schemes may
 // be nil.
-func (d *data) group(method string, model []*learn.Result, schemes map[string]int) (sum tallies, err error) {
+func (d *data) group(method string, model []*learn.Scoring, schemes map[string]int) (sum tallies, err error) {
 	p := config.Parameters{Method: method}
 	m, err := p.Propagate(1)
 	if err != nil {

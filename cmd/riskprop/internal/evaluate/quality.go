@@ -66,7 +66,8 @@ func mean(all []Quality) Quality {
 	return sum
 }
 
-// Estimate is a mean with half the width of its 95 % interval, both in percent.
+// Estimate is a mean with half the width of its 95 % interval, both in percent unless they
+// count accounts.
 type Estimate struct {
 	Mean float64 `json:"mean"`
 	Plus float64 `json:"plus_minus,omitempty"` // 0 for a single sample
@@ -82,16 +83,18 @@ func samplesOf[N any](networks []N, figure func(N) (float64, bool)) (samples []f
 	return samples
 }
 
-// estimate returns the mean of some samples, or nil if there are none.
-func estimate(samples []float64) *Estimate {
+// estimate returns the mean of some samples in percent, or nil if there are none.
+func estimate(samples []float64) *Estimate { return estimateIn(100, samples) }
+
+func estimateIn(scale float64, samples []float64) *Estimate {
 	switch len(samples) {
 	case 0:
 		return nil
 	case 1:
-		return &Estimate{Mean: 100 * samples[0]}
+		return &Estimate{Mean: scale * samples[0]}
 	}
 	n := float64(len(samples))
 	mean, deviation := stat.MeanStdDev(samples, nil)
 	student := distuv.StudentsT{Sigma: 1, Nu: n - 1}.Quantile(0.975)
-	return &Estimate{100 * mean, 100 * student * stat.StdErr(deviation, n)}
+	return &Estimate{scale * mean, scale * student * stat.StdErr(deviation, n)}
 }

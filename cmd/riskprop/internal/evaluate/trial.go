@@ -35,7 +35,7 @@ func noOutcome() outcome { return outcome(slices.Repeat([]float64{math.NaN()}, f
 type trial struct {
 	ledgers []*ledger.Ledger // with the default rules, and one period
 	labels  []labels
-	model   []*learn.Result // nil if a bank has none
+	model   []*learn.Scoring // nil if a bank has none
 	seed    uint64
 
 	undisclosed bool // no bank is curious
@@ -83,18 +83,32 @@ func (t *trial) prepared(r Row) []*ledger.Ledger {
 		l = l.AtLeast(r.MinAmount)
 		l.Rules = config.Parameters{Method: r.Method, MinAmount: r.MinAmount}.Rules()
 		if r.Scores == modelScores {
-			l.Accounts = slices.Clone(l.Accounts)
-			for i, score := range t.model[bank].Scores {
-				a := ledger.Account{ID: l.Accounts[i].ID, Score: score}
-				if r.Hidden {
-					a.Score = t.model[bank].Sent[i]
-				}
-				l.Accounts[i] = a.Raised(score)
+			sent := t.model[bank].Scores
+			if r.Hidden {
+				sent = t.model[bank].Sent
 			}
+			l = rescored(l, t.model[bank].Scores, sent)
 		}
 		ledgers[bank] = l
 	}
 	return ledgers
+}
+
+// rescored returns a copy of a ledger with other scores, of which only a part may be sent.
+func rescored(l *ledger.Ledger, scores, sent []float64) *ledger.Ledger {
+	copied := *l
+	copied.Accounts = make([]ledger.Account, len(scores))
+	for i, a := range l.Accounts {
+		copied.Accounts[i] = ledger.Account{ID: a.ID, Score: sent[i]}.Raised(scores[i])
+	}
+	return &copied
+}
+
+func accountIDs(l *ledger.Ledger) (ids []string) {
+	for _, a := range l.Accounts {
+		ids = append(ids, a.ID)
+	}
+	return ids
 }
 
 func finals(r plain.Result) []float64 {
@@ -110,10 +124,7 @@ func finals(r plain.Result) []float64 {
 func (t *trial) precision(values func(bank int) []float64) float64 {
 	sum, sought := 0.0, 0
 	for bank, l := range t.ledgers {
-		ids := make([]string, len(l.Accounts))
-		for i, a := range l.Accounts {
-			ids[i] = a.ID
-		}
+		ids := accountIDs(l)
 		curve := ledger.NewCurve(ledger.Unreported(ranked(ids, values(bank)), t.labels[bank]), t.labels[bank])
 		sum += curve.Average() * float64(len(curve))
 		sought += len(curve)

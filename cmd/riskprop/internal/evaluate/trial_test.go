@@ -148,7 +148,7 @@ func TestAlerts(t *testing.T) {
 	tr := newTrial(generate(t, 2000, 0.7), 1)
 	random := rand.New(rand.NewPCG(1, 1))
 	for bank, l := range tr.ledgers { // a model that tells nothing
-		var m learn.Result
+		var m learn.Scoring
 		for _, a := range l.Accounts {
 			sent := random.Float64() / 100
 			m.Sent = append(m.Sent, sent)

@@ -1,0 +1,184 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+)
+
+const (
+	meanScore = 0.01 // the common scale of the templates
+	delay     = 2    // months from an alert to the first run that knows its outcome
+)
+
+// policy is how the banks rank their accounts, month after month.
+type policy struct {
+	name     string
+	view     View // Initial, AloneIncome or Joint
+	unscaled bool // there is no common scale, and a report gives the score 1 for ever
+	visible  bool // reports are not hidden
+	rated    bool // the last bank has a random rating instead of a model
+}
+
+// policies are indexed by the constants below. The others need --sweep. On the common scale, visible
+// reports would change nothing, since no report concerns the month that is scored.
+var policies = []policy{
+	{name: localModel, view: Initial},
+	{name: "alone", view: AloneIncome},
+	{name: "joint", view: Joint},
+	{name: "joint, unscaled", view: Joint, unscaled: true},
+	{name: "joint, unscaled, reports visible", view: Joint, unscaled: true, visible: true},
+	{name: "joint, one without a model", view: Joint, rated: true},
+	{name: "joint, unscaled, one without a model", view: Joint, unscaled: true, rated: true},
+}
+
+const alonePolicy, jointPolicy = 1, 2
+
+// draw is a series of months with one choice of the first reports.
+type draw struct {
+	options Options
+	months  []*month
+	seed    uint64
+	models  map[string]*learn.Model // by bank and reports, on which alone training depends
+}
+
+// desk is the state of a bank's investigations under one policy.
+type desk struct {
+	taken   map[string]bool // accounts with an outcome, or waiting for one
+	reports [][]string      // by the month that they concern
+
+	investigated, found int
+	untrained           int // months in which the bank had no model
+}
+
+// run returns each bank's desk after the last month.
+func (d *draw) run(ctx context.Context, p policy) ([]*desk, error) {
+	desks := d.firstReports()
+	for k := 1; k < len(d.months); k++ {
+		ledgers := make([]*ledger.Ledger, len(desks))
+		for bank, desk := range desks {
+			s, err := d.score(ctx, p, k, bank, desk.reports[:max(0, k-delay)+1])
+			if err != nil {
+				return nil, err
+			}
+			if s.Model == nil {
+				desk.untrained++
+			}
+			ledgers[bank] = rescored(d.months[k].Ledgers[bank], s.Scores, s.Sent)
+		}
+		for bank, values := range p.rank(ledgers, d.options.AlertShare) {
+			capacity := cmp.Or(d.options.Capacity, (len(values)+99)/100)
+			desks[bank].investigate(d.months[k], bank, ranked(accountIDs(ledgers[bank]), values), capacity)
+		}
+	}
+	return desks, nil
+}
+
+// firstReports returns desks that have reported a share of the first month's launderers.
+func (d *draw) firstReports() (desks []*desk) {
+	first, random := d.months[0], rand.New(rand.NewPCG(d.seed, 4))
+	for _, l := range first.Ledgers {
+		ids := slices.DeleteFunc(accountIDs(l), func(id string) bool {
+			return !first.launders[ledger.Endpoint{Bank: l.Bank, ID: id}]
+		})
+		random.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
+		ids = ids[:int(math.Round(d.options.Reported*float64(len(ids))))]
+		taken := make(map[string]bool)
+		for _, id := range ids {
+			taken[id] = true
+		}
+		desks = append(desks, &desk{taken: taken, reports: [][]string{ids}})
+	}
+	return desks
+}
+
+// score returns a bank's initial scores for month k, given the reports that it knows by then.
+func (d *draw) score(ctx context.Context, p policy, k, bank int, known [][]string) (*learn.Scoring, error) {
+	now := learn.Month{Features: d.months[k].features[bank], Dates: make(map[string]ledger.Date)}
+	if p.rated && bank == len(d.months[k].features)-1 {
+		now.Features, known = withRatings(*now.Features), nil
+	}
+	now.Labels.ByID = make(map[string]string)
+	var past []learn.Month
+	for j, ids := range known {
+		past = append(past, learn.Month{Features: d.months[j].features[bank]})
+		for _, id := range ids {
+			now.Labels.ByID[id], now.Dates[id] = ledger.Reported, d.months[j].middle
+		}
+	}
+	h, err := learn.NewHistory(append(past, now))
+	if err != nil {
+		return nil, err
+	}
+	for j, ids := range known {
+		if h.ByMonth[j] < len(ids) {
+			return nil, fmt.Errorf("the payments of %s in %s do not span the middle of that month: "+
+				"name each folder after the dates in it", now.Ledger.Bank, d.months[j].Name)
+		}
+	}
+	key := fmt.Sprint(bank, now.Dates)
+	pipeline := learn.Pipeline{Seed: d.seed, Model: d.models[key], Fallback: true, HideReports: !p.visible}
+	if !p.unscaled {
+		pipeline.MeanScore = meanScore
+	}
+	s, err := pipeline.Run(ctx, h)
+	if err != nil {
+		return nil, err
+	}
+	d.models[key] = s.Model
+	return s, context.Cause(ctx)
+}
+
+// withRatings gives each account a lasting score that says nothing about it.
+func withRatings(f learn.Features) *learn.Features {
+	var ratings []float64
+	for _, a := range f.Ledger.Accounts {
+		ratings = append(ratings, []float64{0.1, 0.5, 0.9}[crc32.ChecksumIEEE([]byte(a.ID))%3])
+	}
+	f.Ledger = rescored(f.Ledger, ratings, ratings)
+	return &f
+}
+
+// rank returns the values by which each bank orders its accounts.
+func (p policy) rank(ledgers []*ledger.Ledger, alertShare float64) [][]float64 {
+	values := make([][]float64, len(ledgers))
+	switch p.view {
+	case Joint:
+		for bank, r := range plain.Join(ledgers).Run(plain.Options{AlertShare: alertShare}) {
+			values[bank] = finals(r)
+		}
+	case AloneIncome:
+		for bank, l := range ledgers {
+			values[bank] = finals(plain.Alone(l, nil).Run(plain.Options{})[0])
+		}
+	default:
+		for bank := range ledgers {
+			values[bank] = (&trial{ledgers: ledgers}).list(byScore, bank)
+		}
+	}
+	return values
+}
+
+// investigate takes the first accounts of a ranking that are new to the desk, and reports those
+// that launder in the month.
+func (d *desk) investigate(m *month, bank int, ranking []string, capacity int) {
+	ranking = slices.DeleteFunc(ranking, func(id string) bool { return d.taken[id] })
+	var reports []string
+	for _, id := range ranking[:min(capacity, len(ranking))] {
+		d.taken[id] = true
+		d.investigated++
+		if m.launders[ledger.Endpoint{Bank: m.Ledgers[bank].Bank, ID: id}] {
+			reports = append(reports, id)
+		}
+	}
+	d.found += len(reports)
+	d.reports = append(d.reports, reports)
+}

@@ -1,0 +1,90 @@
+package evaluate
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"testing"
+
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+	"riskprop/party/partytest/long"
+)
+
+func newDraw(t *testing.T, o Options) *draw {
+	t.Helper()
+	long.NoRace(t)
+	o.Scenario, o.Banks = base(), 3
+	o.AlertShare, o.MinAmount = 0.02, amount(10)
+	o.Seed = 1
+	months, err := o.generateMonths(t.Context(), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &draw{o, months, o.Seed, make(map[string]*learn.Model)}
+}
+
+func mustRun(t *testing.T, d *draw, p policy) []*desk {
+	t.Helper()
+	desks, err := d.run(t.Context(), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return desks
+}
+
+// With rare launderers, a member without a model harms the others unless scores have a common scale.
+func TestMemberWithoutModel(t *testing.T) {
+	d := newDraw(t, Options{Months: 3, Accounts: 12000, Launderers: 0.003, Reported: 0.6, Capacity: 8})
+	others := func(p policy) int {
+		p.rated = true
+		desks := mustRun(t, d, p)
+		if desks[0].untrained+desks[1].untrained != 0 || desks[2].untrained != 2 {
+			t.Fatalf("the wrong banks have a model: %+v, %+v, %+v", desks[0], desks[1], desks[2])
+		}
+		return desks[0].found + desks[1].found
+	}
+	alone, joint := others(policy{view: AloneIncome}), others(policy{view: Joint})
+	unscaled := others(policy{view: Joint, unscaled: true})
+	t.Logf("the others find %d alone, %d jointly, and %d without the scale", alone, joint, unscaled)
+	if joint < alone || unscaled >= alone {
+		t.Fail()
+	}
+
+	known := d.firstReports()[0].reports
+	i, _ := d.months[2].Ledgers[0].Index(known[0][0])
+	for _, p := range policies {
+		s, err := d.score(t.Context(), p, 2, 0, known)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (s.Scores[i] == 1) != p.unscaled || (s.Sent[i] == 1) != p.visible {
+			t.Errorf("%s: an old report has the score %v, and %v is sent", p.name, s.Scores[i], s.Sent[i])
+		}
+	}
+}
+
+func TestOnlyInvestigationsTeachAndLate(t *testing.T) {
+	d := newDraw(t, Options{Months: 4, Accounts: 150, Capacity: learn.MinReported})
+	for _, m := range d.months {
+		clear(m.launders)
+		for _, id := range accountIDs(m.Ledgers[0]) {
+			m.launders[ledger.Endpoint{Bank: "alice", ID: id}] = true
+		}
+	}
+	desks := mustRun(t, d, policies[jointPolicy])
+	alice, bob := desks[0], desks[1]
+	// The reports of February suffice for a model, and miss the run of March.
+	if alice.untrained != 2 || alice.found != 15 || len(alice.taken) != 15 || bob.found != 0 || bob.investigated != 15 {
+		t.Errorf("alice has %+v, and bob %+v", alice, bob)
+	}
+	for k, m := range d.months {
+		maps.DeleteFunc(m.launders, func(a ledger.Endpoint, _ bool) bool {
+			return !slices.Contains(alice.reports[k], a.ID)
+		})
+	}
+	clear(d.models)
+	if !reflect.DeepEqual(desks, mustRun(t, d, policies[jointPolicy])) {
+		t.Error("launderers that nobody investigated have changed the result")
+	}
+}
