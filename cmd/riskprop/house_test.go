@@ -91,6 +91,7 @@ func arrows() []row {
 		{"party/dates", shell, "", std},
 		{"party/export", shell, "party/config", std},
 		{"party/human", shell, "", std},
+		{"party/internal/behaviour", pure, "", std},
 		{"party/internal/scrypt", shell, "", std},
 		{"party/internal/page", shell, "", std},
 		{"party/internal/page/layered", pure, "", std},
@@ -100,8 +101,8 @@ func arrows() []row {
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/dates party/human " +
 			"party/internal/page party/internal/page/layered party/internal/parallel party/cases party/ledger " +
-			"party/ledger/tabular party/plain", "gonum.org/v1/gonum golang.org/x/text"},
-		{"party/learn", shell, "schema party/internal/parallel party/ledger party/ledger/tabular", "gonum.org/v1/gonum"},
+			"party/ledger/tabular party/plain party/internal/behaviour", "gonum.org/v1/gonum golang.org/x/text"},
+		{"party/learn", shell, "schema party/internal/behaviour party/internal/parallel party/ledger party/ledger/tabular", "gonum.org/v1/gonum"},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
 			"party/node party/session", zerolog + " " + x},
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +

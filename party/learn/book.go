@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"riskprop/party/internal/behaviour"
 	"riskprop/party/ledger"
 )
 
@@ -101,9 +102,8 @@ func (b *book) account(i int) account {
 	return a
 }
 
-// isMass reports whether a counterparty is unnamed, or deals with a tenth of the bank's accounts
-// and at least 100: a card processor, the tax office, or a stand-in for the world outside. Such
-// payments would drown all others.
+// isMass reports whether a counterparty is unnamed or widely used. Its payments would drown all
+// others.
 func (b *book) isMass(other uint32) bool {
-	return other == b.nobody || b.reach[other] >= max(100, b.nobody/10)
+	return other == b.nobody || behaviour.WidelyUsed(b.reach[other], b.nobody)
 }

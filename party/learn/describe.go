@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"riskprop/party/internal/behaviour"
 )
 
 // describer computes the features of one account after another, always in the same order.
@@ -39,7 +41,7 @@ func ln(x float64) float64 { return math.Log1p(x) }
 func (d *describer) describe(a account) {
 	var sums [2]float64
 	var times [2]summary
-	for direction, side := range [2]string{in: "in_", out: "out_"} {
+	for direction, side := range [2]string{in: behaviour.In, out: behaviour.Out} {
 		d.divide(side, direction, a)
 		sums[direction], times[direction] = d.describeEdges(side, d.edges[direction])
 	}
@@ -53,9 +55,9 @@ func (d *describer) describe(a account) {
 			d.rows[in] = append(d.rows[in], f) // cash passes through too
 		}
 	}
-	d.emit("", "own_funds", d.rate(funds))
+	d.emit("", behaviour.OwnFunds, d.rate(funds))
 	d.emit("", "imbalance", (sums[in]-sums[out])/(sums[in]+sums[out]+1))
-	d.emit("", "mutual", d.rate(float64(mutual(d.edges))))
+	d.emit("", behaviour.Mutual, d.rate(float64(mutual(d.edges))))
 	if d.column != "" {
 		d.emit("", "lag", min(1, times[in].n*times[out].n)*(times[out].mean-times[in].mean))
 	}
@@ -106,15 +108,15 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 		times.add(e.time / d.span)
 		d.times = append(d.times, e.time)
 	}
-	d.emit(side, "counterparties", d.rate(amounts.n))
-	d.emit(side, "sum", d.rate(sum))
-	d.emit(side, "payments", d.rate(payments))
-	d.emit(side, "one_off", d.rate(oneOff))
-	d.emit(side, "most_repeats", d.rate(repeats))
+	d.emit(side, behaviour.Counterparties, d.rate(amounts.n))
+	d.emit(side, behaviour.Sum, d.rate(sum))
+	d.emit(side, behaviour.Payments, d.rate(payments))
+	d.emit(side, behaviour.OneOff, d.rate(oneOff))
+	d.emit(side, behaviour.MostRepeats, d.rate(repeats))
 	d.emit(side, "amount_mean", amounts.mean)
 	d.emit(side, "amount_deviation", amounts.deviation())
 	d.emit(side, "amount_min", amounts.min)
-	d.emit(side, "amount_max", amounts.max)
+	d.emit(side, behaviour.AmountMax, amounts.max)
 	d.emit(side, "reach_mean", reach.mean)
 	d.emit(side, "reach_min", reach.min)
 	d.emit(side, "reach_weighted", weightedReach/(sum+1))

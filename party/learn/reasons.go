@@ -9,6 +9,7 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
+	"riskprop/party/internal/behaviour"
 	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
@@ -23,14 +24,14 @@ const (
 // behaviours maps the start of a feature's name, without its side, to the behaviour that the
 // feature shares with others. Any other feature is a behaviour of its own.
 var behaviours = map[string]string{
-	"burst": "counterparties", "amount_mean": "amount_max", "amount_deviation": "amount_max",
-	"reach": "reach", "time": "time", "quick": "quick", "passed": "passed",
+	"burst": behaviour.Counterparties, "amount_mean": behaviour.AmountMax, "amount_deviation": behaviour.AmountMax,
+	"reach": "reach", "time": "time", "quick": behaviour.Quick, "passed": behaviour.Passed,
 }
 
 func behaviourOf(feature string) string {
-	for start, behaviour := range behaviours {
+	for start, name := range behaviours {
 		if side, _, found := strings.Cut(feature, start); found {
-			return side + behaviour
+			return side + name
 		}
 	}
 	return feature
@@ -86,9 +87,9 @@ func (m *Model) contributions(e example, names []string) (list []contribution) {
 				variant.values[j] = float32(e.columns[j].mean)
 			}
 		}
-		c := contribution{behaviour: name, level: "low"}
+		c := contribution{behaviour: name, level: behaviour.Low}
 		if row[first] > variant.values[first] {
-			c.level = "high"
+			c.level = behaviour.High
 		}
 		list = append(list, c)
 		variants = append(variants, example{variant, 0})
