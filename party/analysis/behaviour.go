@@ -1,16 +1,38 @@
 package analysis
 
 import (
-	"cmp"
 	"maps"
-	"math"
 	"slices"
 
+	"riskprop/party/internal/behaviour"
 	"riskprop/party/ledger"
 )
 
-// figures measure an account's payments, by the name of a behaviour. A missing figure is 0.
-type figures map[string]float64
+// Behaviours that the report measures, and the model does not.
+const (
+	withdrawals = "cash"
+	quickPeriod = behaviour.Quick + "_period"
+)
+
+// figure is a measure of an account's payments, with any rows that a sentence about it cites.
+type figure struct {
+	value float64
+	rows  []ledger.Payment
+}
+
+// figures are those of an account, by the name of a behaviour. A missing figure is 0.
+type figures map[string]figure
+
+func (f figures) add(name string, value float64, rows ...ledger.Payment) {
+	f[name] = figure{f[name].value + value, append(f[name].rows, rows...)}
+}
+
+// raise replaces a figure by a larger one.
+func (f figures) raise(name string, value float64, rows ...ledger.Payment) {
+	if value > f[name].value {
+		f[name] = figure{value, rows}
+	}
+}
 
 // figures measures an own account.
 func (b *book) figures(account uint32) figures {
@@ -20,63 +42,53 @@ func (b *book) figures(account uint32) figures {
 	for _, row := range rows {
 		switch {
 		case row.From == row.To:
-			all["own_funds"] += row.Amount
+			all.add(behaviour.OwnFunds, row.Amount, row)
 		case row.To == account:
 			in = append(in, row)
 		case b.flow(row).Withdrawal():
-			all["cash"] += row.Amount
+			all.add(withdrawals, row.Amount, row)
 		default:
 			out = append(out, row)
 		}
 	}
-	payers, payees := b.measure(all, "in_", account, in), b.measure(all, "out_", account, out)
+	payers := b.measure(all, behaviour.In, account, in)
+	payees := b.measure(all, behaviour.Out, account, out)
 	maps.DeleteFunc(payers, func(payer uint32, _ float64) bool { return payees[payer] == 0 })
-	all["mutual"] = float64(len(payers))
-	all["in_sum"], all["out_sum"] = b.In[account].Float(), b.Out[account].Float()
-	if income := all["in_sum"]; income > 0 {
-		all["imbalance"] = all["out_sum"] / income
-		all["quick"] = passedOn(account, rows, b.day, 2) / income
-		all["passed"] = passedOn(account, rows, b.day, 7) / income
+	all.add(behaviour.Mutual, float64(len(payers)))
+	income := b.In[account].Float()
+	all.add(behaviour.In+behaviour.Sum, income)
+	all.add(behaviour.Out+behaviour.Sum, b.Out[account].Float())
+	if income > 0 {
+		all[behaviour.Quick] = b.passedOn(account, rows, b.day, 2)
+		all[behaviour.Passed] = b.passedOn(account, rows, b.day, 7)
 		if b.periods && !b.timed {
 			period := func(row ledger.Payment) float64 { return float64(row.Period) }
-			all["quick_period"] = passedOn(account, rows, period, 0) / income
+			all[quickPeriod] = b.passedOn(account, rows, period, 0)
 		}
 	}
 	return all
 }
 
-// measure adds the figures of an account's rows in one direction, which are in the order of time.
-// It returns the number of payments by named counterparty.
+// measure adds the figures of an account's rows in one direction. It returns the number of payments
+// by named counterparty.
 func (b *book) measure(all figures, side string, account uint32, rows []ledger.Payment) map[uint32]float64 {
 	f, counts := make(figures), make(map[uint32]float64)
 	for _, row := range rows {
-		other, count := otherSide(row, account), float64(row.Count)
-		f["payments"] += count
+		other := otherSide(row, account)
+		f.add(behaviour.Payments, float64(row.Count))
 		if other != b.Nobody() {
-			counts[other] += count
+			counts[other] += float64(row.Count)
 		}
-		if other == b.Nobody() || b.reach[other] >= max(100, int32(b.Nobody()/10)) { // as in package learn
-			f["mass_payments"] += count
-			f["mass_sum"] += row.Amount
-			continue
-		}
-		if b.reach[other] == 1 {
-			f["reach"] += row.Amount
-		}
-		if count == 1 {
-			f["amount_max"] = max(f["amount_max"], row.Amount)
-			f["amount_min"] = min(cmp.Or(f["amount_min"], row.Amount), row.Amount)
+		if row.Count == 1 && other != b.Nobody() && !b.widelyUsed(other) {
+			f.raise(behaviour.AmountMax, row.Amount, row)
 		}
 	}
 	for _, count := range counts {
-		f["counterparties"]++
-		f["most_repeats"] = max(f["most_repeats"], count)
+		f.add(behaviour.Counterparties, 1)
+		f.raise(behaviour.MostRepeats, count)
 		if count == 1 {
-			f["one_off"]++
+			f.add(behaviour.OneOff, 1)
 		}
-	}
-	if len(rows) > 1 && !math.IsNaN(b.day(rows[0])) { // undated rows come first
-		f["time"] = b.day(rows[len(rows)-1]) - b.day(rows[0]) + 1
 	}
 	for name, value := range f {
 		all[side+name] = value
@@ -84,26 +96,33 @@ func (b *book) measure(all figures, side string, account uint32, rows []ledger.P
 	return counts
 }
 
-// passedOn returns how much of an account's income it paid out within a window, given its rows in
-// the order of time. A payment draws on the oldest income that is recent enough, and no income is
-// drawn twice. Of rows with the same time, those that come in count as the earlier ones.
-func passedOn(account uint32, rows []ledger.Payment, when func(ledger.Payment) float64, window float64) (sum float64) {
+// passedOn returns the share of an account's income that it paid out within a window, given its
+// rows in the order of time, and cites the two rows between which most has passed. A payment draws
+// on the oldest income that is recent enough, and no income is drawn twice. Of rows with the same
+// time, those that come in count as the earlier ones.
+func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.Payment) float64,
+	window float64) (share figure) {
 	income := slices.DeleteFunc(slices.Clone(rows), func(row ledger.Payment) bool { return row.To != account })
+	var used, most float64 // of income[0]; between two rows
 	for _, row := range rows {
-		for row.To != account && row.Amount > 0 && len(income) > 0 && byTime(income[0], row) <= 0 {
+		for due := row.Amount; row.To != account && due > 0 && len(income) > 0 && byTime(income[0], row) <= 0; {
 			drawn := 0.0
 			if when(row)-when(income[0]) <= window {
-				drawn = min(row.Amount, income[0].Amount)
+				drawn = min(due, income[0].Amount-used)
 			}
-			sum += drawn
-			row.Amount -= drawn
-			income[0].Amount -= drawn
-			if row.Amount > 0 {
-				income = income[1:]
+			if drawn > most {
+				most, share.rows = drawn, []ledger.Payment{income[0], row}
+			}
+			share.value += drawn
+			due -= drawn
+			used += drawn
+			if due > 0 {
+				income, used = income[1:], 0
 			}
 		}
 	}
-	return sum
+	share.value /= b.In[account].Float()
+	return share
 }
 
 // sampled is about the largest number of accounts from which typical figures are taken.
@@ -118,9 +137,7 @@ func (b *book) distributions() map[string][]float64 {
 		}
 		f := b.figures(uint32(account))
 		for _, k := range factKinds {
-			if f[k.behaviour] > 0 || k.level != low { // without payments there is no smallest one
-				all[k.behaviour] = append(all[k.behaviour], f[k.behaviour])
-			}
+			all[k.behaviour] = append(all[k.behaviour], f[k.behaviour].value)
 		}
 	}
 	for _, values := range all {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"riskprop/party/cases"
+	"riskprop/party/internal/behaviour"
 	"riskprop/party/ledger"
 )
 
@@ -15,7 +16,7 @@ type book struct {
 	*ledger.Payments
 	accounts []*Account // by own account; nil without a score
 	rows     [][]uint32 // by own account: indices in List
-	reach    []int32    // by account: how many own accounts deal with it
+	reach    []uint32   // by account: how many own accounts deal with it
 	dated    bool       // some rows have a date, so the column day does not give the time
 	timed    bool       // some rows have a date or a day
 	periods  bool       // there are several
@@ -24,7 +25,7 @@ type book struct {
 func newBook(r *Result) *book {
 	p := r.ledger.Payments
 	b := &book{Payments: p, accounts: make([]*Account, p.Nobody()), rows: make([][]uint32, p.Nobody()),
-		reach: make([]int32, len(p.Endpoints))}
+		reach: make([]uint32, len(p.Endpoints))}
 	for i, a := range r.Accounts {
 		b.accounts[b.number(a.ID)] = &r.Accounts[i]
 	}
@@ -80,6 +81,8 @@ func (b *book) of(accounts ...uint32) []ledger.Payment {
 	return list
 }
 
+func byAmount(a, b ledger.Payment) int { return cmp.Compare(a.Amount, b.Amount) }
+
 func byTime(a, b ledger.Payment) int {
 	return cmp.Or(cmp.Compare(a.Date, b.Date), cmp.Compare(a.Day, b.Day), cmp.Compare(a.Period, b.Period))
 }
@@ -98,14 +101,27 @@ func (b *book) day(row ledger.Payment) float64 {
 
 func (b *book) flow(row ledger.Payment) cases.Flow { return cases.Single(b.Payments, row, b.periods) }
 
-// between returns what an own account received from some other accounts, and what it paid to them.
-func (b *book) between(account uint32, others endpoints) (received, paid cases.Flow) {
-	for _, i := range b.rows[account] {
-		if row := b.List[i]; others[b.Endpoints[row.From]] {
-			received.Add(b.flow(row))
-		} else if others[b.Endpoints[row.To]] {
-			paid.Add(b.flow(row))
+// during returns the time of some rows as the end of a sentence. It is empty unless all have one.
+func (b *book) during(rows ...ledger.Payment) string {
+	var sum cases.Flow
+	for _, row := range rows {
+		if b.timed && math.IsNaN(b.day(row)) {
+			return ""
 		}
+		sum.Add(b.flow(row))
 	}
-	return received, paid
+	switch first, last := sum.When.First(), sum.When.Last(); {
+	case first == "":
+		return ""
+	case first != last:
+		return " between " + first + " and " + last
+	case b.timed:
+		return " on " + first
+	default:
+		return " in " + first
+	}
+}
+
+func (b *book) widelyUsed(account uint32) bool {
+	return account != b.Nobody() && behaviour.WidelyUsed(b.reach[account], b.Nobody())
 }

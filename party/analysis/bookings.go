@@ -155,7 +155,7 @@ func (c reconciler) marginMayHide(listed, own []booking) bool {
 	return c.covers(own, inner) && c.covers(listed, without(own, c.atEdge))
 }
 
-func without(list []booking, drop func(booking) bool) []booking {
+func without[T any](list []T, drop func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), drop)
 }
 

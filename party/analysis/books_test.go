@@ -218,6 +218,10 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 		}
 	}
 	add(customer("closed"), own(), amount(), day()) // it is not in accounts.csv
+	for i := range size / 20 {                      // money goes both ways
+		add(elsewhere(fmt.Sprint("a", i)), customer("a1"), 100, 1)
+		add(customer("a1"), elsewhere(fmt.Sprint("a", i)), 100, 20)
+	}
 	return b
 }
 

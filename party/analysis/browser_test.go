@@ -272,6 +272,8 @@ func (v visitor) sorts(t *testing.T) {
 }
 
 func (v visitor) follows(t *testing.T) {
+	v.Expect(".case[open]", "e.id")
+	v.press("#case-1 > summary")
 	v.Expect(".graph", `e.closest(".case").id`, "case-1")
 	for _, node := range [][2]string{{"case-1-alert-2", markupID}, {"case-1-contact-1", markupPayer}} {
 		link, row := fmt.Sprintf(".graph [href='#%s']", node[0]), "#"+node[0]
@@ -343,6 +345,7 @@ func TestBrowser(t *testing.T) {
 	})
 	t.Run("names as given", func(t *testing.T) {
 		v := open(t, "screen", "light", true)
+		v.Click("#case-1 > summary")
 		v.Click("#case-1 .payments > summary")
 		for selector, name := range map[string]string{
 			"#case-1-alert-2 th": markupID, "#case-1-contact-1 th": markupPayer, "#case-1-contact-1 td": markupBank,
@@ -357,7 +360,7 @@ func TestBrowser(t *testing.T) {
 		v := open(t, "screen", "light", false)
 		v.Expect("input, select, button", "e.outerHTML")
 		v.Click("#case-4 > summary")
-		v.Expect(".graph", `e.closest(".case").id`, "case-1", "case-4")
+		v.Expect(".graph", `e.closest(".case").id`, "case-4")
 		v.Click(".graph [href='#case-4-contact-1']")
 		v.Expect(":target th", innerText, "friend")
 		v.Expect(":target", uncovered, "true")
@@ -366,7 +369,7 @@ func TestBrowser(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			v := open(t, "screen", scheme, true)
 			v.Expect("body", `getComputedStyle(e).backgroundColor.match(/\d+/)[0] < 128 ? "dark" : "light"`, scheme)
-			for _, number := range []string{"2", "3", "4"} {
+			for _, number := range []string{"1", "2", "3", "4"} {
 				v.Click("#case-" + number + " > summary")
 			}
 			v.Expect(".graph", `e.closest(".case").id`, "case-1", "case-2", "case-3", "case-4")
@@ -395,7 +398,7 @@ func TestBrowser(t *testing.T) {
 	t.Run("print", func(t *testing.T) {
 		v := open(t, "print", "dark", true)
 		v.Expect(".case:not([open]) :is(.graph, [id$='-alert-1'])", `e.closest(".case").id`,
-			"case-2", "case-2", "case-3", "case-3", "case-4", "case-4")
+			"case-1", "case-1", "case-2", "case-2", "case-3", "case-3", "case-4", "case-4")
 		v.Expect("input, select", "e.outerHTML")
 		v.Expect("body", "getComputedStyle(e).backgroundColor", "rgb(255, 255, 255)")
 		if pdf := pagetest.Run(v.Tab, chromedp.PrintToPDF()); !bytes.HasPrefix(pdf, []byte("%PDF-")) {

@@ -16,6 +16,7 @@ type Case struct {
 	Alerts         []Entry        // the open ones first, then by rank
 	Counterparties []Contact      // payers and payees that matter, then links and accounts to ask about
 	Money          cases.Case     // its field Alerts does not refer to the one above
+	Fact           string         // the strongest one of the first alert, such as "withdrew 9,000 in cash"
 	Reason         string         // why the alerts are together, and what has raised the score of the first
 	Ask            []Inquiry      // by bank
 	Statuses       map[Status]int // of the alerts
@@ -171,6 +172,9 @@ func (w *casework) describe(r *Result) {
 			if j < matter || p.Own.linked() || p.Ask {
 				c.Counterparties = append(c.Counterparties, p)
 			}
+		}
+		if facts := r.facts(c.Alerts[0].Account); len(facts) > 0 {
+			c.Fact = facts[0].claim
 		}
 		c.Reason = r.caseReason(c)
 		c.Ask = r.inquiries(c.Counterparties)

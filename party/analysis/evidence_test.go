@@ -91,8 +91,11 @@ func (f caseFile) checkHeading(t *testing.T) {
 	}
 	summary := f.node.find("summary")[0]
 	want := strings.Trim(from+" → "+through+" → "+to, " →")
-	if got := summary.find(".route")[0].text(); got != want {
+	if got := f.node.find(".route")[0].text(); got != want {
 		t.Errorf("%s: the page has %q, want %q", f.name, got, want)
+	}
+	if got := summary.find(".heading")[0].text(); !strings.HasPrefix(got, first+" "+f.Fact) {
+		t.Errorf("%s has the heading %q", f.name, got)
 	}
 	figures := summary.find(".figure")
 	wantFigure(t, f.name+", in", strings.TrimSuffix(figures[0].text(), " in"), f.in.sum())

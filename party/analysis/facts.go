@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,103 +10,137 @@ import (
 	"strings"
 
 	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/internal/behaviour"
+	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
-)
-
-// The levels of a figure, beside the typical one.
-const (
-	high   = "high"
-	low    = "low"
-	either = ""
 )
 
 // factKind is a kind of sentence about one of the [figures].
 type factKind struct {
 	behaviour string
 	topic     string // of which an account gets at most one fact
-	level     string // at which the figure is worth a sentence
 	unit      string // a noun, "%", or empty for an amount
 	text      string // FIGURE and INCOME are filled in
 }
 
-// factKinds has the kinds that tell an investigator most first.
+// factKinds has what an investigator can write into a filing, the most telling kind first. A figure
+// counts only if it is high: a model may weigh few or small payments, but they prove nothing.
 var factKinds = []factKind{
-	{"quick", "passage", high, "%", "passed on FIGURE of INCOME within two days"},
-	{"passed", "passage", high, "%", "passed on FIGURE of INCOME within seven days"},
-	{"quick_period", "passage", high, "%", "passed on FIGURE of INCOME within the same period"},
-	{"own_funds", "funds", high, "", "put in FIGURE of own funds, such as cash"},
-	{"cash", "cash", high, "", "withdrew FIGURE in cash"},
-	{"in_one_off", "payers", either, "one-off payer", "had FIGURE"},
-	{"out_one_off", "payees", either, "one-off payee", "had FIGURE"},
-	{"in_counterparties", "payers", either, "account", "was paid by FIGURE"},
-	{"out_counterparties", "payees", either, "account", "paid FIGURE"},
-	{"in_sum", "amounts", either, "", "received FIGURE in all"},
-	{"out_sum", "amounts", either, "", "paid FIGURE in all"},
-	{"in_amount_max", "amounts", high, "", "received a payment as large as FIGURE"},
-	{"out_amount_max", "amounts", high, "", "made a payment as large as FIGURE"},
-	{"in_most_repeats", "payers", high, "payment", "received FIGURE from one payer"},
-	{"out_most_repeats", "payees", high, "payment", "made FIGURE to one payee"},
-	{"in_payments", "payers", either, "payment", "received FIGURE"},
-	{"out_payments", "payees", either, "payment", "made FIGURE"},
-	{"imbalance", "balance", high, "%", "paid out FIGURE of what came in"},
-	{"mutual", "mutual", high, "account", "both paid and was paid by FIGURE"},
-	{"in_reach", "reach", high, "", "received FIGURE from accounts that deal with no other customer"},
-	{"out_reach", "reach", high, "", "paid FIGURE to accounts that deal with no other customer"},
-	{"in_time", "time", low, "day", "received all its payments within FIGURE"},
-	{"out_time", "time", low, "day", "made all its payments within FIGURE"},
-	{"in_amount_min", "small", low, "", "received a payment as small as FIGURE"},
-	{"out_amount_min", "small", low, "", "made a payment as small as FIGURE"},
-	{"in_mass_payments", "mass", either, "payment", "received FIGURE from widely used or unnamed accounts"},
-	{"out_mass_payments", "mass", either, "payment", "made FIGURE to widely used or unnamed accounts"},
-	{"in_mass_sum", "mass", either, "", "received FIGURE from widely used or unnamed accounts"},
-	{"out_mass_sum", "mass", either, "", "paid FIGURE to widely used or unnamed accounts"},
+	{behaviour.Quick, "passage", "%", "passed on FIGURE of INCOME within two days"},
+	{behaviour.Passed, "passage", "%", "passed on FIGURE of INCOME within seven days"},
+	{quickPeriod, "passage", "%", "passed on FIGURE of INCOME within the same period"},
+	{behaviour.OwnFunds, "funds", "", "put in FIGURE of own funds, such as cash"},
+	{withdrawals, "cash", "", "withdrew FIGURE in cash"},
+	{behaviour.In + behaviour.Counterparties, "payers", "account", "was paid by FIGURE"},
+	{behaviour.Out + behaviour.Counterparties, "payees", "account", "paid FIGURE"},
+	{behaviour.In + behaviour.AmountMax, "amounts", "", "received a payment of FIGURE"},
+	{behaviour.Out + behaviour.AmountMax, "amounts", "", "made a payment of FIGURE"},
+	{behaviour.In + behaviour.OneOff, "payers", "one-off payer", "had FIGURE"},
+	{behaviour.Out + behaviour.OneOff, "payees", "one-off payee", "had FIGURE"},
+	{behaviour.In + behaviour.Sum, "amounts", "", "received FIGURE in all"},
+	{behaviour.Out + behaviour.Sum, "amounts", "", "paid FIGURE in all"},
+	{behaviour.In + behaviour.MostRepeats, "payers", "payment", "received FIGURE from one payer"},
+	{behaviour.Out + behaviour.MostRepeats, "payees", "payment", "made FIGURE to one payee"},
+	{behaviour.In + behaviour.Payments, "payers", "payment", "received FIGURE"},
+	{behaviour.Out + behaviour.Payments, "payees", "payment", "made FIGURE"},
+	{behaviour.Mutual, "both ways", "account", "both paid and was paid by FIGURE"},
 }
 
-// fact is a figure of an account that differs from the typical one.
+// fact is a statement about an account's payments.
 type fact struct {
-	factKind        // with the text filled in
-	found    string // the level of the figure
-	unusual  bool   // the figure is rare, and not merely a low count or sum
+	topic    string
+	claim    string // for a heading: it has no subject
+	sentence string
+	rows     []ledger.Payment // those that the sentence cites
+	strong   bool             // it has much of the account's money, or is a count far above the typical one
+	weighed  bool             // the model has raised the score for it
 }
 
 const (
-	differs = 1.25 // the least factor between a fact's figure and the typical one
+	differs = 1.25 // the least factor between two shares or sums that are not alike
 	rare    = 0.1  // the largest share of accounts that go as far as an unusual fact
 )
 
-// facts returns those of an own account, in the order of [factKinds].
-func (r *Result) facts(account uint32) (list []fact) {
-	f := r.book().figures(account)
+// bars returns the figure from which a fact is stated, and that from which it is strong.
+func (k factKind) bars(typical, income, turnover float64) (least, strong float64) {
+	switch k.unit {
+	case "%":
+		return max(differs*typical, 0.25, significant*turnover/income), max(0.5, 0.25*turnover/income)
+	case "":
+		return max(2*typical, significant*turnover), 0.25 * turnover
+	case "payment":
+		return max(2*typical, 5), max(3*typical, 10)
+	}
+	return max(2*typical, 3), max(3*typical, 5)
+}
+
+// behaviourFacts returns the high figures of an account that the model has weighed or that are
+// rare, in the order of [factKinds].
+func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
+	figures := r.book().figures(account)
+	causes, _ := r.causes() // Warnings has the error
 	for _, k := range factKinds {
-		value, all := f[k.behaviour], r.distributions()[k.behaviour]
-		if all == nil || value == 0 && k.level == low {
+		f, all := figures[k.behaviour], r.distributions()[k.behaviour]
+		if all == nil || f.value == 0 {
 			continue
 		}
 		typical := all[(len(all)-1)/2]
-		level := low
-		beyond, _ := slices.BinarySearch(all, math.Nextafter(value, math.Inf(1))) // accounts that go as far
-		if value > typical {
-			below, _ := slices.BinarySearch(all, value)
-			level, beyond = high, len(all)-below
-		}
-		figure, _ := k.format(value)
-		same, usual := k.format(typical)
-		if level != cmp.Or(k.level, level) || figure == same || max(value, typical) < differs*min(value, typical) {
+		least, strong := k.bars(typical, a.In.Float(), a.Turnover())
+		below, _ := slices.BinarySearch(all, f.value)
+		weighed := slices.Contains(causes[a.ID], cause{strings.TrimSuffix(k.behaviour, "_period"), behaviour.High})
+		if f.value < least || !weighed && float64(len(all)-below) > rare*float64(len(all)) {
 			continue
 		}
-		least := map[string]float64{"%": 0.25, "": significant * max(f["in_sum"], f["out_sum"])}[k.unit]
-		if level == high && value < least { // it would be true, and beside the point
-			continue
+		value, _ := k.format(f.value)
+		_, usual := k.format(typical)
+		claim := strings.NewReplacer("FIGURE", value, "INCOME", roughly(a.In.Float())).Replace(k.text)
+		start := "Unusual: it "
+		if weighed {
+			start = "It "
 		}
-		scarce := level == low && k.level == either
-		if scarce && value > 0 {
-			figure = "only " + figure
-		}
-		k.text = strings.NewReplacer("FIGURE", figure, "INCOME", roughly(f["in_sum"])).Replace(k.text)
-		k.text += " (typical here: " + usual + ")."
-		list = append(list, fact{k, level, !scarce && float64(beyond) <= rare*float64(len(all))})
+		sentence := start + claim + " (typical here: " + usual + ")" + r.cite(k, account, f.rows) + "."
+		wages := k.unit == "%" && r.book().widelyUsed(f.rows[0].From) // spending them is ordinary
+		list = append(list, fact{k.topic, claim, sentence, f.rows, f.value >= strong && !wages, weighed})
 	}
 	return list
+}
+
+// cite returns the end of a fact's sentence, with the counterparties and times of its rows.
+func (r *Result) cite(k factKind, account uint32, rows []ledger.Payment) string {
+	switch {
+	case k.unit == "%":
+		return fmt.Sprintf(". For example, %s came in %s, and %s went out %s",
+			roughly(rows[0].Amount), r.leg(account, rows[0]), roughly(rows[1].Amount), r.leg(account, rows[1]))
+	case k.topic == "amounts" && rows != nil:
+		return ", " + r.leg(account, rows[0])
+	}
+	return r.book().during(rows...)
+}
+
+// leg says where a row of an account came from or went, and when.
+func (r *Result) leg(account uint32, row ledger.Payment) string {
+	f, when := r.book().flow(row), r.book().during(row)
+	switch {
+	case f.OwnFunds():
+		return "from own funds" + when
+	case f.Withdrawal():
+		return "in cash" + when
+	case row.To == account:
+		return "from " + r.name(f.From) + when
+	}
+	return "to " + r.name(f.To) + when
+}
+
+// name returns the id of an account, with its bank if that is another.
+func (r *Result) name(e ledger.Endpoint) string {
+	switch {
+	case e.ID == "":
+		return "an unnamed account"
+	case e.Bank == r.Run.Bank:
+		return human.Printable(e.ID)
+	}
+	return human.Printable(e.ID) + " at " + human.Printable(e.Bank)
 }
 
 // format returns a figure with and without its noun.
@@ -123,13 +156,6 @@ func (k factKind) format(x float64) (long, short string) {
 
 // cause is a behaviour at a level, for which a model has raised a score.
 type cause struct{ behaviour, level string }
-
-// shows reports whether the fact is what the model has reacted to. For three topics the figure does
-// not rise with the model's feature, so the levels cannot be compared.
-func (f fact) shows(c cause) bool {
-	agrees := f.found == c.level || slices.Contains([]string{"balance", "reach", "time"}, f.topic)
-	return agrees && strings.TrimSuffix(f.behaviour, "_period") == c.behaviour
-}
 
 // readCauses returns the causes of the initial scores by id, the strongest first, as far as
 // reasons.csv has them. Lines about another score than the run's are passed over.

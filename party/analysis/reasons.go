@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	mostFacts   = 3
-	significant = 0.05 // the share of a score, or of a case's money, from which a part is named
+	mostFacts   = 3     // about behaviour
+	petty       = 0.005 // the share of a turnover below which a sum is no reason
+	significant = 0.05  // the share of a score, or of a case's money, from which a part is named
 )
 
 // grouping says what holds the alerts of a case together. It is empty for a single alert.
@@ -60,36 +61,60 @@ func (r *Result) caseReason(c *Case) string {
 
 func (r *Result) reason(a Account) string { return strings.Join(r.Reasons(a), " ") }
 
-// Reasons says in sentences what has raised the score of an account: the behaviours that the model
-// has weighed most, the strongest neighbour in the bank, and the other banks. Unusual behaviour
-// fills the places that are left, and is marked as such.
+// Reasons says in sentences why an account deserves a look: the facts of its payments, the
+// strongest first, and what the other banks have added. Behaviour that the model has not weighed is
+// marked as unusual.
 func (r *Result) Reasons(a Account) (list []string) {
-	account := r.book().number(a.ID)
-	facts, neighbour := r.facts(account), r.neighbourReason(a, account)
-	state := func(start string, wanted func(fact) bool) bool {
-		at := slices.IndexFunc(facts, wanted)
-		if at < 0 || len(list)+len(neighbour) == mostFacts {
-			return false
-		}
-		stated := facts[at]
-		list = append(list, start+stated.text)
-		facts = slices.DeleteFunc(facts, func(f fact) bool { return f.topic == stated.topic })
-		return true
+	weighed := false
+	for _, f := range r.facts(a) {
+		list = append(list, f.sentence)
+		weighed = weighed || f.weighed
 	}
 	causes, _ := r.causes() // Warnings has the error
-	for _, c := range causes[a.ID] {
-		state("It ", func(f fact) bool { return f.shows(c) })
-	}
-	list, neighbour = append(list, neighbour...), nil
-	for state("Unusual: it ", func(f fact) bool { return f.unusual }) {
-	}
-	if r.Labels.Outcomes[a.ID] == ledger.Reported {
+	switch {
+	case r.Labels.Outcomes[a.ID] == ledger.Reported:
 		list = slices.Insert(list, 0, "It is reported.")
-	} else if causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4 {
+	case causes[a.ID] != nil && !weighed:
+		list = append(list, "The bank's model weighed other behaviour, which reasons.csv lists.")
+	case causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4:
 		list = append(list,
 			fmt.Sprintf("The bank's data gave it an initial score of %.2f, without a reason.", a.Initial))
 	}
-	return append(list, r.foreignReason(a, account)...)
+	return append(list, r.foreignReason(a, r.book().number(a.ID))...)
+}
+
+// facts returns those of an account, the strong ones first. If nothing stands out, its largest row
+// is the only one.
+func (r *Result) facts(a Account) (list []fact) {
+	account := r.book().number(a.ID)
+	for _, f := range strongFirst(r.behaviourFacts(a, account)) {
+		if len(list) < mostFacts && !slices.ContainsFunc(list, f.repeats) {
+			list = append(list, f)
+		}
+	}
+	list = slices.Insert(list, min(1, len(list)), r.reportedFact(a, account)...)
+	list = append(strongFirst(list), r.neighbourFact(a, account)...)
+	if len(list) > 0 || r.book().rows[account] == nil {
+		return list
+	}
+	row := slices.MaxFunc(r.book().of(account), byAmount)
+	claim := "paid "
+	if row.To == account {
+		claim = "received "
+	}
+	claim += roughly(row.Amount) + " " + r.leg(account, row)
+	return []fact{{claim: claim, sentence: "It " + claim + "."}}
+}
+
+// repeats reports whether a fact adds nothing to an earlier one.
+func (f fact) repeats(earlier fact) bool {
+	return f.topic == earlier.topic || f.topic == "amounts" && f.rows != nil && slices.ContainsFunc(earlier.rows,
+		func(row ledger.Payment) bool { return row.Amount == f.rows[0].Amount })
+}
+
+func strongFirst(list []fact) []fact {
+	return append(without(list, func(f fact) bool { return !f.strong }),
+		without(list, func(f fact) bool { return f.strong })...)
 }
 
 // source is an entry of the ledger along which risk has reached an account.
@@ -131,37 +156,81 @@ func (r *Result) findSources() []sources {
 	return all
 }
 
-// dealings returns the counterparty of a source, and words for its payments with the account.
-func (r *Result) dealings(account uint32, s source) (ledger.Endpoint, string) {
+// origin returns the counterparty of a source.
+func (r *Result) origin(a Account, s source) ledger.Endpoint {
 	e := r.ledger.Entry(s.entry)
-	other := e.Source
-	if other == r.book().Endpoints[account] {
-		other = e.Destination
+	if e.Source == r.endpoint(a.ID) {
+		return e.Destination
 	}
-	received, paid := r.book().between(account, endpoints{other: true})
-	var words []string
-	if received.Amount > 0 {
-		words = append(words, "received "+roughly(received.Amount)+" from")
-	}
-	if paid.Amount > 0 {
-		words = append(words, "paid "+roughly(paid.Amount)+" to")
-	}
-	return other, human.List(words) + " " + human.Printable(other.ID)
+	return e.Source
 }
 
-// neighbourReason returns a sentence on the own account that has added most to a score, or none.
-func (r *Result) neighbourReason(a Account, account uint32) []string {
+// dealings returns the fact of an account's payments with some others, whom who names.
+func (r *Result) dealings(a Account, others endpoints, who string) fact {
+	b, account := r.book(), r.book().number(a.ID)
+	rows := without(b.of(account), func(row ledger.Payment) bool {
+		return !others[b.Endpoints[otherSide(row, account)]]
+	})
+	var received, paid float64
+	for _, row := range rows {
+		if row.To == account {
+			received += row.Amount
+		} else {
+			paid += row.Amount
+		}
+	}
+	var words []string
+	if received > 0 {
+		words = append(words, "received "+roughly(received)+" from")
+	}
+	if paid > 0 {
+		words = append(words, "paid "+roughly(paid)+" to")
+	}
+	claim := human.List(words) + " " + who
+	return fact{claim: claim, sentence: "It " + claim + b.during(rows...) + ".",
+		strong: max(received, paid) >= significant*a.Turnover()}
+}
+
+// neighbour returns the own account that has added most to a score, or the zero value.
+func (r *Result) neighbour(a Account, account uint32) ledger.Endpoint {
 	s := r.sources()[account].own
-	if s.strength <= significant*max(0, cmp.Or(a.G, a.working())) {
+	if s.strength <= significant*max(0, cmp.Or(a.G, a.working())) ||
+		r.ledger.Entry(s.entry).Amount.Float() < petty*a.Turnover() {
+		return ledger.Endpoint{}
+	}
+	return r.origin(a, s)
+}
+
+// reportedFact returns an account's dealings with reported customers, if the sum is significant or
+// one of them has added most to its score.
+func (r *Result) reportedFact(a Account, account uint32) []fact {
+	b, reported := r.book(), make(endpoints)
+	who := ""
+	for _, i := range b.rows[account] {
+		e := b.Endpoints[otherSide(b.List[i], account)]
+		if e.Bank == r.Run.Bank && e.ID != a.ID && r.Labels.Outcomes[e.ID] == ledger.Reported {
+			reported[e] = true
+			who = "the reported customer " + r.name(e)
+		}
+	}
+	if len(reported) > 1 {
+		who = counted(len(reported), "reported customer")
+	}
+	if f := r.dealings(a, reported, who); who != "" && f.strong || reported[r.neighbour(a, account)] {
+		return []fact{f}
+	}
+	return nil
+}
+
+// neighbourFact returns the dealings with the own account that has added most to a score, unless
+// that is reported.
+func (r *Result) neighbourFact(a Account, account uint32) []fact {
+	e := r.neighbour(a, account)
+	if e.ID == "" || r.Labels.Outcomes[e.ID] == ledger.Reported {
 		return nil
 	}
-	other, words := r.dealings(account, s)
-	who := "a reported customer"
-	if r.Labels.Outcomes[other.ID] != ledger.Reported {
-		neighbour := r.book().accounts[r.book().number(other.ID)]
-		who = fmt.Sprintf("a customer with a score of %.2f", neighbour.working())
-	}
-	return []string{"It " + words + ", " + who + "."}
+	score := r.book().accounts[r.book().number(e.ID)].working()
+	return []fact{r.dealings(a, endpoints{e: true}, fmt.Sprintf("the customer %s (score %.2f)", r.name(e), score))}
 }
 
 // foreignReason says what the other banks have added to a score. It is empty without a session.
@@ -187,8 +256,8 @@ func (r *Result) foreignReason(a Account, account uint32) []string {
 		text += " raised its score, but not its rank."
 	}
 	if s := r.sources()[account].foreign; s.strength > significant*a.Turnover() {
-		other, words := r.dealings(account, s)
-		text += " It " + words + " at " + other.Bank + "."
+		other := r.origin(a, s)
+		text += " " + r.dealings(a, endpoints{other: true}, r.name(other)).sentence
 	}
 	return []string{text}
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"riskprop/party/analysis"
 	"riskprop/party/config"
@@ -20,46 +21,34 @@ import (
 // factSentence is the form of a fact. The first # is its figure, and a second one the money in.
 type factSentence struct {
 	behaviour string
-	level     string // at which it is stated; empty for both
 	pattern   *regexp.Regexp
 }
 
-func newFactSentence(behaviour, level, form string) factSentence {
+func newFactSentence(behaviour, form string) factSentence {
 	const figure = `((?:< )?[\d,.]+(?: %)?)`
-	pattern := strings.ReplaceAll(`^(It|Unusual: it) `+form+` \(typical here: #\)\.$`, "#", figure)
-	return factSentence{behaviour, level, regexp.MustCompile(pattern)}
+	pattern := strings.ReplaceAll(`^(It|Unusual: it) `+form+` \(typical here: #\)(.*)\.$`, "#", figure)
+	return factSentence{behaviour, regexp.MustCompile(pattern)}
 }
 
 var factSentences = []factSentence{
-	newFactSentence("quick", "high", "passed on # of # within two days"),
-	newFactSentence("passed", "high", "passed on # of # within seven days"),
-	newFactSentence("quick_period", "high", "passed on # of # within the same period"),
-	newFactSentence("own_funds", "high", "put in # of own funds, such as cash"),
-	newFactSentence("cash", "high", "withdrew # in cash"),
-	newFactSentence("in_one_off", "", "had (?:only )?# one-off payers?"),
-	newFactSentence("out_one_off", "", "had (?:only )?# one-off payees?"),
-	newFactSentence("in_counterparties", "", "was paid by (?:only )?# accounts?"),
-	newFactSentence("out_counterparties", "", "paid (?:only )?# accounts?"),
-	newFactSentence("in_sum", "", "received (?:only )?# in all"),
-	newFactSentence("out_sum", "", "paid (?:only )?# in all"),
-	newFactSentence("in_amount_max", "high", "received a payment as large as #"),
-	newFactSentence("out_amount_max", "high", "made a payment as large as #"),
-	newFactSentence("in_most_repeats", "high", "received # payments? from one payer"),
-	newFactSentence("out_most_repeats", "high", "made # payments? to one payee"),
-	newFactSentence("in_payments", "", "received (?:only )?# payments?"),
-	newFactSentence("out_payments", "", "made (?:only )?# payments?"),
-	newFactSentence("imbalance", "high", "paid out # of what came in"),
-	newFactSentence("mutual", "high", "both paid and was paid by # accounts?"),
-	newFactSentence("in_reach", "high", "received # from accounts that deal with no other customer"),
-	newFactSentence("out_reach", "high", "paid # to accounts that deal with no other customer"),
-	newFactSentence("in_time", "low", "received all its payments within # days?"),
-	newFactSentence("out_time", "low", "made all its payments within # days?"),
-	newFactSentence("in_amount_min", "low", "received a payment as small as #"),
-	newFactSentence("out_amount_min", "low", "made a payment as small as #"),
-	newFactSentence("in_mass_payments", "", "received (?:only )?# payments? from widely used or unnamed accounts"),
-	newFactSentence("out_mass_payments", "", "made (?:only )?# payments? to widely used or unnamed accounts"),
-	newFactSentence("in_mass_sum", "", "received (?:only )?# from widely used or unnamed accounts"),
-	newFactSentence("out_mass_sum", "", "paid (?:only )?# to widely used or unnamed accounts"),
+	newFactSentence("quick", "passed on # of # within two days"),
+	newFactSentence("passed", "passed on # of # within seven days"),
+	newFactSentence("quick_period", "passed on # of # within the same period"),
+	newFactSentence("own_funds", "put in # of own funds, such as cash"),
+	newFactSentence("cash", "withdrew # in cash"),
+	newFactSentence("in_one_off", "had # one-off payers?"),
+	newFactSentence("out_one_off", "had # one-off payees?"),
+	newFactSentence("in_counterparties", "was paid by # accounts?"),
+	newFactSentence("out_counterparties", "paid # accounts?"),
+	newFactSentence("in_sum", "received # in all"),
+	newFactSentence("out_sum", "paid # in all"),
+	newFactSentence("in_amount_max", "received a payment of #"),
+	newFactSentence("out_amount_max", "made a payment of #"),
+	newFactSentence("in_most_repeats", "received # payments? from one payer"),
+	newFactSentence("out_most_repeats", "made # payments? to one payee"),
+	newFactSentence("in_payments", "received # payments?"),
+	newFactSentence("out_payments", "made # payments?"),
+	newFactSentence("mutual", "both paid and was paid by # accounts?"),
 }
 
 // cause is the behaviour in reasons.csv for which the fact is stated.
@@ -84,7 +73,7 @@ func (x trial) measure() map[string]measures {
 		}
 		in, out := rows.to(customer(id)), rows.from(customer(id))
 		m := measures{"own_funds": in.from(cashDesk).sum(), "cash": out.to(cashDesk).sum(),
-			"mutual": 0, "imbalance": 0, "quick": 0, "passed": 0, "quick_period": 0}
+			"mutual": 0, "quick": 0, "passed": 0, "quick_period": 0}
 		m.addSide("in_", in, reaches)
 		m.addSide("out_", out.reversed(), reaches)
 		for payer := range in.byPayer() {
@@ -94,7 +83,6 @@ func (x trial) measure() map[string]measures {
 		}
 		if in != nil {
 			day := func(p booking) float64 { return p.day }
-			m["imbalance"] = out.sum() / in.sum()
 			m["quick"] = sharePassedOn(in, out, day, 2)
 			m["passed"] = sharePassedOn(in, out, day, 7)
 			if periods && !timed {
@@ -112,9 +100,6 @@ func (m measures) addSide(side string, rows bookings, reaches map[ledger.Endpoin
 	rows = rows.where(func(p booking) bool { return p.from != cashDesk })
 	isMass := func(p booking) bool { return p.from == nameless || reaches[p.from] >= 100 }
 	m[side+"payments"] = rows.count()
-	m[side+"mass_payments"] = rows.where(isMass).count()
-	m[side+"mass_sum"] = rows.where(isMass).sum()
-	m[side+"reach"] = rows.where(func(p booking) bool { return reaches[p.from] == 1 }).sum()
 	var oneOff, repeats float64
 	for _, list := range rows.byPayer() {
 		repeats = max(repeats, list.count())
@@ -124,19 +109,15 @@ func (m measures) addSide(side string, rows bookings, reaches map[ledger.Endpoin
 	}
 	m[side+"counterparties"] = float64(len(rows.byPayer()))
 	m[side+"one_off"], m[side+"most_repeats"] = oneOff, repeats
-	var amounts, days []float64
+	var amounts []float64
 	for _, p := range rows {
-		days = append(days, math.Floor(p.day))
 		if p.count == 1 && !isMass(p) {
 			amounts = append(amounts, p.amount)
 		}
 	}
 	m[side+"amount_max"] = 0
 	if amounts != nil {
-		m[side+"amount_min"], m[side+"amount_max"] = slices.Min(amounts), slices.Max(amounts)
-	}
-	if len(days) > 1 && !slices.ContainsFunc(days, math.IsNaN) {
-		m[side+"time"] = slices.Max(days) - slices.Min(days) + 1
+		m[side+"amount_max"] = slices.Max(amounts)
 	}
 }
 
@@ -171,7 +152,7 @@ func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 		stale := x.random.IntN(6) == 0
 		for i, at := range x.random.Perm(len(factSentences))[:3*x.random.IntN(5)] {
 			s := factSentences[at]
-			line := reasonLine{s.cause(), cmp.Or(s.level, []string{"high", "low"}[x.random.IntN(2)])}
+			line := reasonLine{s.cause(), []string{"high", "high", "low"}[x.random.IntN(3)]}
 			score := x.scores[id]
 			if stale {
 				score = math.Abs(score - 0.001)
@@ -192,7 +173,8 @@ func (x trial) writeReasons(t *testing.T) map[string][]reasonLine {
 func TestReasonsAreTrueOfThePayments(t *testing.T) {
 	t.Parallel()
 	things := []string{"unusual", "three facts", "reported", "initial score", "reported neighbour", "scored neighbour",
-		"withheld", "not opened", "added nothing", "raised rank", "raised score", "noise", "foreign account"}
+		"withheld", "not opened", "added nothing", "raised rank", "raised score", "noise", "foreign account",
+		"several reported", "largest row", "other behaviour"}
 	for _, s := range factSentences {
 		things = append(things, s.behaviour)
 	}
@@ -206,6 +188,13 @@ func TestReasonsAreTrueOfThePayments(t *testing.T) {
 		}
 		for _, values := range sorted {
 			slices.Sort(values)
+		}
+		for _, c := range x.Cases() {
+			reasons := strings.Join(x.Reasons(c.Alerts[0].Account), "\n")
+			first, _, _ := strings.Cut(strings.TrimPrefix(reasons, "It is reported.\n"), "\n")
+			if c.Fact == "" || !strings.Contains(first, c.Fact) {
+				t.Errorf("the heading has %q, and the first fact is %q", c.Fact, first)
+			}
 		}
 		for _, a := range x.Accounts {
 			explained{x, a, lines[a.ID], figures[a.ID], sorted}.check(t)
@@ -222,15 +211,19 @@ type explained struct {
 	sorted  map[string][]float64 // the figures of all accounts
 }
 
-const dealingsPattern = `It (?:received (\S+) from)?(?: and )?(?:paid (\S+) to)? (\w+)`
+const dealingsPattern = `It (?:received (\S+) from)?(?: and )?(?:paid (\S+) to)? `
+
+const timePattern = `((?: (?:on|in|between) [^,.]+)?)`
 
 var (
 	initialSentence   = regexp.MustCompile(`^The bank's data gave it an initial score of (\S+), without a reason\.$`)
 	neighbourSentence = regexp.MustCompile(`^` + dealingsPattern +
-		`, a (?:reported customer|customer with a score of (\S+))\.$`)
-	raisedSentence = regexp.MustCompile(`^The other banks(, or their noise,)? raised ` +
+		`(?:the (?:reported )?customer (\w+)(?: \(score (\S+)\))?|(\d+) reported customers)` + timePattern + `\.$`)
+	largestSentence = regexp.MustCompile(`^It (?:received|paid) (\S+) (.*)\.$`)
+	exampleEnding   = regexp.MustCompile(`^\. For example, (\S+) came in (.*), and (\S+) went out (.*)$`)
+	raisedSentence  = regexp.MustCompile(`^The other banks(, or their noise,)? raised ` +
 		`(?:it from (\w+) to (\w+) in the ranking|its score, but not its rank)\.` +
-		`(?: ` + dealingsPattern + ` at (\w+)\.)?$`)
+		`(?: ` + dealingsPattern + `(\w+) at (\w+)` + timePattern + `\.)?$`)
 )
 
 func (e explained) check(t *testing.T) {
@@ -256,27 +249,101 @@ func (e explained) check(t *testing.T) {
 		list = list[:len(list)-1]
 		e.seen["initial score"]++
 	}
-	if len(list) > 3 {
+	if slices.Contains(list, "The bank's model weighed other behaviour, which reasons.csv lists.") && e.lines != nil {
+		list = list[:len(list)-1]
+		e.seen["other behaviour"]++
+	}
+	facts := 0
+	for _, text := range list {
+		dealings, largest := neighbourSentence.FindStringSubmatch(text), largestSentence.FindStringSubmatch(text)
+		switch {
+		case dealings != nil:
+			e.checkNeighbour(t, where, dealings)
+		case largest != nil && len(list) == 1 && !strings.Contains(text, "typical"):
+			e.cited(t, where, largest[1], largest[2])
+			e.seen["largest row"]++
+		default:
+			e.checkFact(t, where, text)
+			facts++
+		}
+	}
+	if facts > 3 {
 		t.Errorf("%s: more than three facts", where)
-	} else if len(list) == 3 {
+	} else if facts == 3 {
 		e.seen["three facts"]++
 	}
-	var weighed []reasonLine // what the facts show that are not marked unusual
-	for i, text := range list {
-		if m := neighbourSentence.FindStringSubmatch(text); m != nil {
-			e.checkNeighbour(t, where, m)
-			continue
+}
+
+// timeOf returns the words for the time of some rows.
+func (e explained) timeOf(rows ...booking) string {
+	var times []float64
+	for _, p := range rows {
+		if e.clock == "" {
+			p.day = float64(p.period)
 		}
-		line := e.checkFact(t, where, text)
-		if strings.HasPrefix(text, "Unusual") {
-			continue
-		}
-		if i != len(weighed) {
-			t.Errorf("%s: the model's facts do not come first", where)
-		}
-		weighed = append(weighed, line)
+		times = append(times, math.Floor(p.day))
 	}
-	e.checkOrder(t, where, weighed)
+	word := func(at float64) string {
+		if e.clock == "date" {
+			return time.Date(2026, 10, 20+int(at), 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
+		}
+		return fmt.Sprint(cmp.Or(e.clock, "period"), " ", at)
+	}
+	switch first, last := slices.Min(times), slices.Max(times); {
+	case math.IsNaN(first), e.clock == "" && e.Run.Periods == 1:
+		return ""
+	case first < last:
+		return " between " + word(first) + " and " + word(last)
+	case e.clock == "":
+		return " in " + word(first)
+	default:
+		return " on " + word(first)
+	}
+}
+
+// cited returns the account's row that has an amount, and words for its counterparty and time.
+func (e explained) cited(t *testing.T, where, amount, words string) booking {
+	t.Helper()
+	names := strings.NewReplacer(" at "+home, "", "N/A at far", "an unnamed account",
+		"from  at ", "from own funds", "to  at ", "in cash")
+	for _, p := range e.payments.with(customer(e.account.ID)) {
+		leg := "to " + p.to.ID + " at " + p.to.Bank
+		if p.to == customer(e.account.ID) {
+			leg = "from " + p.from.ID + " at " + p.from.Bank
+		}
+		if states(amount, p.amount) && words == names.Replace(leg)+e.timeOf(p) {
+			return p
+		}
+	}
+	t.Errorf("%s: the books lack %s %s", where, amount, words)
+	return booking{}
+}
+
+// checkEnding checks the rows and times that a fact cites.
+func (e explained) checkEnding(t *testing.T, where, behaviour, figure, ending string) {
+	t.Helper()
+	rows, want := e.payments.with(customer(e.account.ID)), ""
+	switch behaviour {
+	case "quick", "passed", "quick_period":
+		m := exampleEnding.FindStringSubmatch(ending)
+		in, out := e.cited(t, where, m[1], m[2]), e.cited(t, where, m[3], m[4])
+		days := math.Floor(out.day) - math.Floor(in.day)
+		within := map[string]bool{"quick": days <= 2, "passed": days <= 7, "quick_period": in.period == out.period}
+		if days < 0 || !within[behaviour] {
+			t.Errorf("%s: %v is not passed on by %v", where, in, out)
+		}
+		return
+	case "in_amount_max", "out_amount_max":
+		e.cited(t, where, figure, strings.TrimPrefix(ending, ", "))
+		return
+	case "own_funds":
+		want = e.timeOf(rows.from(cashDesk)...)
+	case "cash":
+		want = e.timeOf(rows.to(cashDesk)...)
+	}
+	if ending != want {
+		t.Errorf("%s: it ends with %q, want %q", where, ending, want)
+	}
 }
 
 // typical returns the median of a figure; of two middle ones the lower.
@@ -288,20 +355,7 @@ func (e explained) typical(behaviour string) float64 {
 	return values[(len(values)-1)/2]
 }
 
-// level returns "high" or "low" if a figure differs by a quarter from the typical one.
-func (e explained) level(behaviour string) string {
-	value, typical := e.figures[behaviour], e.typical(behaviour)
-	switch {
-	case value > typical && value >= 1.25*typical:
-		return "high"
-	case value < typical && 1.25*value <= typical:
-		return "low"
-	}
-	return ""
-}
-
-// checkFact returns the behaviour and the level that a fact shows.
-func (e explained) checkFact(t *testing.T, where, text string) reasonLine {
+func (e explained) checkFact(t *testing.T, where, text string) {
 	t.Helper()
 	at := slices.IndexFunc(factSentences, func(s factSentence) bool { return s.pattern.MatchString(text) })
 	if at < 0 {
@@ -309,81 +363,60 @@ func (e explained) checkFact(t *testing.T, where, text string) reasonLine {
 	}
 	s := factSentences[at]
 	m := s.pattern.FindStringSubmatch(text)
-	value, level := e.figures[s.behaviour], e.level(s.behaviour)
+	value := e.figures[s.behaviour]
 	where += ", " + s.behaviour
 	e.seen[s.behaviour]++
 	wantFigure(t, where, m[2], value)
-	wantFigure(t, where+", typical", m[len(m)-1], e.typical(s.behaviour))
-	if len(m) == 5 {
+	wantFigure(t, where+", typical", m[len(m)-2], e.typical(s.behaviour))
+	if len(m) == 6 {
 		wantFigure(t, where+", money in", m[3], e.figures["in_sum"])
 	}
-	if level == "" || level != cmp.Or(s.level, level) || level == "high" && strings.Contains(text, " only ") {
+	e.checkEnding(t, where, s.behaviour, m[2], m[len(m)-1])
+	if !(value >= 1.25*e.typical(s.behaviour) && value >= e.trivial(s.behaviour)) {
 		t.Errorf("%s: the figure is %v, and the typical one %v", where, value, e.typical(s.behaviour))
 	}
+	if (m[1] == "It") != slices.Contains(e.lines, reasonLine{s.cause(), "high"}) {
+		t.Errorf("%s: the model has weighed %v", where, e.lines)
+	}
 	if m[1] != "It" {
-		asFar := 0
-		for _, other := range e.sorted[s.behaviour] {
-			if level == "high" && other >= value || level == "low" && other <= value {
-				asFar++
-			}
-		}
-		if 10*asFar > len(e.sorted[s.behaviour]) {
-			t.Errorf("%s: %d of %d accounts go as far", where, asFar, len(e.sorted[s.behaviour]))
+		all := e.sorted[s.behaviour]
+		if asFar := len(all) - slices.Index(all, value); 10*asFar > len(all) {
+			t.Errorf("%s: %d of %d accounts go as far", where, asFar, len(all))
 		}
 		e.seen["unusual"]++
 	}
-	return reasonLine{s.cause(), level}
 }
 
-// checkOrder checks that the model's facts follow reasons.csv, from the first line whose figure is
-// clearly not the typical one.
-func (e explained) checkOrder(t *testing.T, where string, facts []reasonLine) {
-	t.Helper()
-	rest := e.lines
-	for _, fact := range facts {
-		at := slices.Index(rest, fact)
-		if at < 0 {
-			t.Fatalf("%s: the facts do not follow %v", where, e.lines)
-		}
-		rest = rest[at+1:]
-	}
-	for _, line := range e.lines {
-		if len(facts) > 0 && line == facts[0] {
-			return
-		}
-		value, measured := e.figures[line.behaviour]
-		if line.level == "high" && value <= e.trivial(line.behaviour) {
-			continue
-		}
-		if measured && e.level(line.behaviour) == line.level && math.Abs(value-e.typical(line.behaviour)) > 0.02 {
-			t.Fatalf("%s: %v is passed over with %v, where %v is typical",
-				where, line, value, e.typical(line.behaviour))
-		}
-	}
-}
-
-// trivial returns the figure up to which a high share or amount gets no sentence.
+// trivial returns the figure below which there is no sentence.
 func (e explained) trivial(behaviour string) float64 {
 	switch {
-	case regexp.MustCompile(`quick|passed|imbalance`).MatchString(behaviour):
-		return 0.2501
-	case regexp.MustCompile(`own_funds|cash|sum|amount|reach`).MatchString(behaviour):
-		return 0.0501 * max(e.figures["in_sum"], e.figures["out_sum"])
+	case regexp.MustCompile(`quick|passed`).MatchString(behaviour):
+		return 0.25
+	case regexp.MustCompile(`own_funds|cash|sum|amount`).MatchString(behaviour):
+		return 0.05 * max(e.figures["in_sum"], e.figures["out_sum"])
 	}
-	return 0
+	return 3
 }
 
-// checkDealings checks the sums that the account received from another one, and paid to it.
-func (e explained) checkDealings(t *testing.T, where, received, paid string, other ledger.Endpoint) {
+// checkDealings checks the sums that the account received from some others and paid to them.
+func (e explained) checkDealings(t *testing.T, where, received, paid, when string, others ...ledger.Endpoint) {
 	t.Helper()
-	rows := e.rows.with(other).with(customer(e.account.ID))
-	if rows == nil || other == customer(e.account.ID) {
-		t.Errorf("%s: it does not deal with %v", where, other)
+	self := customer(e.account.ID)
+	var rows bookings
+	for _, other := range others {
+		rows = append(rows, e.rows.with(other).with(self)...)
 	}
-	wantFigure(t, where, received, rows.from(other).sum())
-	wantFigure(t, where, paid, rows.to(other).sum())
-	if received == "" && !e.Run.Rules.Neighbourhood {
+	if rows == nil || slices.Contains(others, self) || when != e.timeOf(rows...) {
+		t.Errorf("%s: its rows with %v are %v", where, others, rows)
+	}
+	wantFigure(t, where, received, rows.to(self).sum())
+	wantFigure(t, where, paid, rows.from(self).sum())
+	reported := others[0].Bank == home && e.outcomes[others[0].ID] == ledger.Reported
+	if received == "" && !e.Run.Rules.Neighbourhood && !reported {
 		t.Errorf("%s: with flow, a payee adds nothing", where)
+	}
+	if rows.sum() < e.account.Turnover()/200 {
+		t.Errorf("%s: the sum is petty", where)
 	}
 }
 
@@ -399,16 +432,28 @@ func (e explained) shownScore(id string) float64 {
 func (e explained) checkNeighbour(t *testing.T, where string, m []string) {
 	t.Helper()
 	id, score := m[3], m[4]
-	e.checkDealings(t, where, m[1], m[2], customer(id))
-	if (score == "") != (e.outcomes[id] == ledger.Reported) {
+	if score == "" {
+		var reported []ledger.Endpoint
+		for other, outcome := range e.outcomes {
+			rows := e.rows.with(customer(other)).with(customer(e.account.ID))
+			if outcome == ledger.Reported && other != e.account.ID && rows != nil {
+				reported = append(reported, customer(other))
+			}
+		}
+		if cmp.Or(m[5], "1") != strconv.Itoa(len(reported)) || id != "" && reported[0].ID != id {
+			t.Fatalf("%s: it deals with the reported customers %v", where, reported)
+		}
+		e.checkDealings(t, where, m[1], m[2], m[6], reported...)
+		e.seen["reported neighbour"]++
+		e.seen["several reported"] += len(reported) - 1
+		return
+	}
+	e.checkDealings(t, where, m[1], m[2], m[6], customer(id))
+	if e.outcomes[id] == ledger.Reported {
 		t.Errorf("%s: the outcome of %s is %q", where, id, e.outcomes[id])
 	}
 	if e.shownScore(id) < e.shownScore(e.account.ID)/4-1e-9 {
 		t.Errorf("%s: %s has less than a quarter of its score", where, id)
-	}
-	if score == "" {
-		e.seen["reported neighbour"]++
-		return
 	}
 	wantFigure(t, where, score, e.shownScore(id))
 	e.seen["scored neighbour"]++
@@ -452,7 +497,7 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 		e.seen["noise"]++
 	}
 	if other := (ledger.Endpoint{Bank: m[7], ID: m[6]}); other.ID != "" {
-		e.checkDealings(t, where, m[4], m[5], other)
+		e.checkDealings(t, where, m[4], m[5], m[8], other)
 		if !slices.Contains(consortium[1:], other.Bank) {
 			t.Errorf("%s: %s sends no scores", where, other.Bank)
 		}
@@ -528,17 +573,18 @@ func withReasons(t *testing.T, b *books, text string) *analysis.Result {
 
 const reasonsHeader = "id,score,behaviour,level,log_odds\n"
 
-func TestFactsFollowTheModel(t *testing.T) {
+func TestChoiceAndOrderOfFacts(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, lines, want string }{
-		{"first three", "0.8,mutual,high 0.8,cash,high 0.8,in_sum,high 0.8,own_funds,high", "mutual cash in_sum"},
-		{"reversed", "0.8,own_funds,high 0.8,in_sum,high 0.8,cash,high 0.8,mutual,high", "own_funds in_sum cash"},
+		{"strong ones first", "0.8,own_funds,high 0.8,in_sum,high 0.8,cash,high", "cash in_sum own_funds"},
+		{"reversed", "0.8,cash,high 0.8,in_sum,high 0.8,own_funds,high", "cash in_sum own_funds"},
+		{"trivia", "0.8,out_amount_min,low 0.8,mutual,high 0.8,out_amount_max,high 0.8,out_payments,high", ""},
 		{"another score", "0.7,mutual,high 0.8,cash,high 0.800002,in_sum,high", "cash"},
 		{"typical figure", "0.8,in_payments,high 0.8,cash,high", "cash"},
 		{"other level", "0.8,in_sum,low 0.8,cash,high", "cash"},
 		{"other level of a fixed kind", "0.8,own_funds,low 0.8,cash,high", "cash"},
 		{"no sentence", "0.8,lag,high 0.8,cash,high", "cash"},
-		{"one topic", "0.8,in_sum,high 0.8,in_amount_max,high 0.8,cash,high", "in_sum cash"},
+		{"one topic", "0.8,in_sum,high 0.8,in_amount_max,high 0.8,cash,high", "cash in_amount_max"},
 	} {
 		text := reasonsHeader
 		for line := range strings.FieldsSeq(c.lines) {
@@ -551,7 +597,7 @@ func TestFactsFollowTheModel(t *testing.T) {
 	}
 }
 
-// The customer that added most keeps one of the three places. It need have neither the largest
+// The customer that added most is named. It need have neither the largest
 // payment nor the highest score.
 func TestStrongestNeighbourIsNamed(t *testing.T) {
 	t.Parallel()
@@ -563,7 +609,7 @@ func TestStrongestNeighbourIsNamed(t *testing.T) {
 		b.pay(customer(id), customer("m"), n.paid)
 	}
 	r := withReasons(t, b, reasonsHeader+"m,0.8,mutual,high,3\nm,0.8,cash,high,2\nm,0.8,own_funds,high,1\n")
-	if got, want := statedBehaviours(r, "m"), "mutual cash neighbour:strong"; got != want {
+	if got, want := statedBehaviours(r, "m"), "cash neighbour:strong"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
@@ -598,7 +644,7 @@ func TestNegativeRiskNamesNoNeighbour(t *testing.T) {
 	}
 	r := analysis.Joint(m, consortium, l, l.Unmatched(), scores)
 	lone, _ := r.Find("lone")
-	if text := strings.Join(r.Reasons(lone), " "); strings.Contains(text, "a customer") {
+	if text := strings.Join(r.Reasons(lone), " "); strings.Contains(text, "the customer") {
 		t.Error(text)
 	}
 }

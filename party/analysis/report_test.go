@@ -75,7 +75,7 @@ func TestReport(t *testing.T) {
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
 		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from other banks",
-		"c new 10.00 0.00 It received 10 from a, a customer with a score of 0.80.", "Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
+		"c new 10.00 0.00 It received 10 from the customer a (score 0.80).", "Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
 		"withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3",
 		"Payments from outside count with a score of 0",
 	} {

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"riskprop/party/analysis"
 	"riskprop/party/human"
@@ -64,9 +63,10 @@ func (u *UI) Labels(labels ledger.Labels) {
 // Cases shows the headings of the first of some cases.
 func (u *UI) Cases(list []analysis.Case, most int) {
 	for _, c := range list[:min(most, len(list))] {
-		from, through, to := c.Route()
-		parts := slices.DeleteFunc([]string{from, through, to}, func(s string) bool { return s == "" })
-		line := fmt.Sprintf("case %d: %s", c.Number, strings.Join(parts, " → "))
+		line := fmt.Sprintf("case %d: %s %s", c.Number, c.Alerts[0].ID, c.Fact)
+		if len(c.Alerts) > 1 {
+			line += " + " + human.Count(len(c.Alerts)-1, "linked alert")
+		}
 		u.Say("  %s; %.2f in, %.2f out", tabular.Escape(line), c.Money.In.Amount, c.Money.Out.Amount)
 	}
 }
