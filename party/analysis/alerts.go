@@ -49,7 +49,16 @@ type Entry struct {
 	Label        string // in labels.csv, if that is one of suspicion and no outcome
 	PreviousRank int    // 0: it had no rank or no risk, or there is no previous run
 	Case         int    // 0: it is no alert
+
+	// LocalOnly marks an alert that only the local ranking had when the run was frozen.
+	LocalOnly bool
+	// ClearedEarlier is the date of an alert's clearance, or "undated", if that was for an earlier
+	// month. The alert has the status cleared, and is on the work list again.
+	ClearedEarlier string
 }
+
+// due reports whether the account is an alert that awaits a decision for this month.
+func (e Entry) due() bool { return e.Status.Open() || e.ClearedEarlier != "" }
 
 // linked reports whether the account is an alert or reported, so that a case shows any payments
 // with it. E may be nil.
@@ -75,6 +84,20 @@ func (r *Result) entry(a Account) Entry {
 	return e
 }
 
+// alert returns the entry of an account as an alert.
+func (r *Result) alert(a Account) Entry {
+	e := r.entry(a)
+	switch {
+	case e.Status == StatusCleared:
+		e.ClearedEarlier = r.earlierClearance(a.ID)
+	case e.Status == "" && r.previous.of(a.ID).alert:
+		e.Status = StatusRepeated
+	case e.Status == "":
+		e.Status = StatusNew
+	}
+	return e
+}
+
 // ordered yields the accounts by rank, with the withheld ones where their scores alone put them.
 func (r *Result) ordered() iter.Seq[Account] {
 	return func(yield func(Account) bool) {
@@ -96,7 +119,7 @@ func (r *Result) ordered() iter.Seq[Account] {
 // selection is the alerts of a result, and how they were chosen.
 type selection struct {
 	Alerts      []Entry // in the order of [Result.ordered]
-	Most        int     // open alerts; as many more may have an outcome
+	Most        int     // open alerts; as many more may be cleared earlier, and as many decided
 	Least       float64 // score
 	MinTurnover float64
 	Small       int // accounts that were passed over for their turnover
@@ -106,7 +129,7 @@ type selection struct {
 }
 
 // alerts selects the alerts. Accounts with an outcome take no place of an open one, so that the
-// reported ones, which rank first month after month, do not push all others off the list.
+// reported ones, which can rank first month after month, do not push all others off the list.
 func (r *Result) alerts() selection {
 	s := selection{Most: cmp.Or(r.Limits.Alerts, head(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	var highest, median float64
@@ -120,33 +143,56 @@ func (r *Result) alerts() selection {
 	if r.Limits.Alerts == 0 {
 		s.Least = r.Run.standsOut(len(r.Accounts), highest, median)
 	}
-	open, least := 0, s.Least
+	var open, again, decided int
+	least := s.Least
 	for a := range r.ordered() {
 		if !r.Run.hasRisk(a.working()) || a.working() < least {
 			break
 		}
-		switch e := r.entry(a); {
+		switch e := r.alert(a); {
 		case open == s.Most:
 			if at, _ := r.ledger.Index(a.ID); e.Status != StatusCleared && a.Turnover() >= s.MinTurnover {
 				s.Suspects = append(s.Suspects, at)
 			}
 		case a.Turnover() < s.MinTurnover:
 			s.Small++
-		case e.Status == "":
-			e.Status = StatusNew
-			if r.previous.of(a.ID).alert {
-				e.Status = StatusRepeated
-			}
+		case e.Status.Open():
 			s.Alerts = append(s.Alerts, e)
 			open++
 			if open == s.Most { // suspects follow
 				least = max(least, 0.75*a.working(), highest/4, 2*median)
 			}
-		case len(s.Alerts)-open < s.Most:
+		case e.due() && again < s.Most:
+			s.Alerts = append(s.Alerts, e)
+			again++
+		case !e.due() && decided < s.Most:
+			s.Alerts = append(s.Alerts, e)
+			decided++
+		}
+	}
+	r.addLocalOnly(&s)
+	return s
+}
+
+// addLocalOnly marks the alerts that joining has displaced, and adds those that are missing. Unless
+// they are investigated too, the joint ranking can only win.
+func (r *Result) addLocalOnly(s *selection) {
+	by, missing := r.own.listedBy(), make(map[string]bool)
+	for _, id := range r.own.Local[:min(s.Most, len(r.own.Local))] {
+		missing[id] = by[id] == byLocal
+	}
+	for i, e := range s.Alerts {
+		s.Alerts[i].LocalOnly = by[e.ID] == byLocal
+		delete(missing, e.ID)
+	}
+	for a := range r.ordered() {
+		if missing[a.ID] && a.Turnover() >= s.MinTurnover {
+			e := r.alert(a)
+			e.LocalOnly = true
 			s.Alerts = append(s.Alerts, e)
 		}
 	}
-	return s
+	s.Suspects = slices.DeleteFunc(s.Suspects, func(at int) bool { return missing[r.ledger.Accounts[at].ID] })
 }
 
 // standsOut returns the least score of an alert by default. Without it, ordinary accounts would

@@ -38,7 +38,7 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 		account := b.number(a.ID)
 		for _, i := range b.rows[account] {
 			other := otherSide(b.List[i], account)
-			if a.Status.Open() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
+			if a.due() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
 				candidates[other] = &lead{Endpoint: b.Endpoints[other]}
 			}
 		}
@@ -88,7 +88,7 @@ func (r *Result) weigh(leads map[uint32]*lead, alerts map[string]Entry) (mean fl
 			weight := math.Cbrt(s.amount / s.count)
 			e.weight += weight
 			e.risk += weight * score
-			if alerts[a.ID].Status.Open() {
+			if alerts[a.ID].due() {
 				e.most = max(e.most, s.amount)
 			}
 			if alerts[a.ID].Case > 0 {

@@ -242,7 +242,7 @@ func (v visitor) filters(t *testing.T) {
 	v.sees(t, "1 2 3 4", "big", ibanID, markupID, "cash", "small", "shop")
 	v.Type("0")
 	v.sees(t, "1 3", "big", ibanID, markupID)
-	v.choose("o", "new repeated")
+	v.choose("o", "new repeated again")
 	v.sees(t, "1", ibanID, markupID)
 	reset()
 }

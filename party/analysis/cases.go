@@ -21,7 +21,8 @@ type Case struct {
 	Ask            []Inquiry      // by bank
 	Statuses       map[Status]int // of the alerts
 
-	bank string
+	bank  string
+	again int // alerts that were cleared earlier
 }
 
 // Contact is a counterparty of a case. Payer or Payee is zero if it has only the other role.
@@ -62,8 +63,8 @@ type Inquiry struct {
 	Accounts []string `json:"accounts"`
 }
 
-// Open returns the number of alerts without an outcome.
-func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] }
+// Open returns the number of alerts without an outcome, or only with that of [Entry.ClearedEarlier].
+func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] + c.again }
 
 // Cases returns the cases: those with an open alert first, by its rank. The first call computes
 // them, so set Labels, Limits and Folder, and call [Result.Follow], before it.
@@ -112,8 +113,8 @@ type casework struct {
 
 func newCasework(r *Result) *casework {
 	w := &casework{selection: r.alerts(), entries: make(map[string]Entry)}
-	alerts := slices.Concat(slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return !e.Status.Open() }),
-		slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return e.Status.Open() }))
+	alerts := slices.Concat(slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return !e.due() }),
+		slices.DeleteFunc(slices.Clone(w.Alerts), Entry.due))
 	indices := make([]int, len(alerts))
 	for i, a := range alerts {
 		indices[i], _ = r.ledger.Index(a.ID)
@@ -126,6 +127,9 @@ func newCasework(r *Result) *casework {
 			c.Alerts = append(c.Alerts, a)
 			w.entries[a.ID] = a
 			c.Statuses[a.Status]++
+			if a.ClearedEarlier != "" {
+				c.again++
+			}
 		}
 		w.cases = append(w.cases, c)
 	}

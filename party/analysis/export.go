@@ -56,6 +56,9 @@ type Member struct {
 	Ask          bool    `json:"ask"` // its bank; see [Inquiry]
 	Reason       string  `json:"reason,omitempty"`
 	AskRank      int     `json:"ask_rank,omitempty"`
+
+	LocalOnly      bool   `json:"local_only,omitempty"`
+	ClearedEarlier string `json:"cleared_earlier,omitempty"`
 }
 
 // Members returns the accounts of a case: its alerts, and then its counterparties.
@@ -69,6 +72,8 @@ func (r *Result) Members(c *Case) []Member {
 			m.Rank = e.Rank
 			m.PreviousRank = e.PreviousRank
 			m.Score = e.Final
+			m.LocalOnly = e.LocalOnly
+			m.ClearedEarlier = e.ClearedEarlier
 		}
 		list = append(list, m)
 	}
@@ -128,6 +133,7 @@ func (m Member) fields() []field {
 		{"amount_in", "double", plainAmount(m.In)}, {"amount_out", "double", plainAmount(m.Out)},
 		{"first", "string", m.First}, {"last", "string", m.Last}, {"ask", "boolean", strconv.FormatBool(m.Ask)},
 		{"reason", "string", m.Reason}, {"ask_rank", "int", unlessZero(m.AskRank)},
+		{"local_only", "boolean", strconv.FormatBool(m.LocalOnly)}, {"cleared_earlier", "string", m.ClearedEarlier},
 	}
 }
 

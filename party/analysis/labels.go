@@ -52,35 +52,6 @@ func Judge(scores []ledger.Score, labels map[string]string) Quality {
 	return q
 }
 
-// judged is a ranking on the page, with its quality.
-type judged struct {
-	Name string
-	Quality
-}
-
-// quality judges the rankings by the initial, the local and the joint scores. It is empty without
-// labels.
-func (r *Result) quality() (list []judged) {
-	if len(r.Labels.ByID) == 0 {
-		return nil
-	}
-	add := func(name string, score func(Account) float64) {
-		scores := make([]ledger.Score, len(r.Accounts))
-		for i, a := range r.Accounts {
-			scores[i] = ledger.Score{ID: a.ID, Final: score(a)}
-		}
-		if q := Judge(scores, r.Labels.ByID); len(q.Curve) > 0 {
-			list = append(list, judged{name, q})
-		}
-	}
-	add("initial score", func(a Account) float64 { return a.Initial })
-	add("local baseline", func(a Account) float64 { return -float64(a.RankAlone) })
-	if r.Run.Session != "" {
-		add("joint score", Account.working)
-	}
-	return list
-}
-
 // ReadLabels sets the labels of a result from [Read] to those beside its data.
 func (r *Result) ReadLabels() (err error) {
 	r.Labels, err = ReadLabels(r.Folder, r.ledger)

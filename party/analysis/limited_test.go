@@ -17,7 +17,7 @@ import (
 func TestClosedAccountsOweNothingToOthers(t *testing.T) {
 	for _, method := range []string{schema.Flow, schema.Neighbourhood} {
 		r := example(t, config.Parameters{Method: method, AlertShare: 0.1})
-		if r.Run.AlertShare != 0.1 || r.Run.Opened != 4 || r.Run.NotOpened() != 36 || r.unseen() > 4 {
+		if r.Run.AlertShare != 0.1 || r.Run.Opened != 4 || r.Run.NotOpened() != 36 || jointOnly(r) > 4 {
 			t.Errorf("%+v", r.Run)
 		}
 		back, err := ledger.ParseScores(ledger.File{Data: content(t, r.Files("")[0])})

@@ -92,7 +92,7 @@ func caseNodes(t *testing.T, r *Result) (nodes []attributes) {
 				node["label"] = "str " + tabular.Unescape(cell)
 			case name == "case" || name == "rank" || name == "previous_rank" || name == "ask_rank":
 				node[name] = "int " + cell
-			case name == "ask":
+			case name == "ask" || name == "local_only":
 				node[name] = map[string]string{"true": "bool True", "false": "bool False"}[cell]
 			case name == "risk_score" || name == "amount_in" || name == "amount_out":
 				x, err := strconv.ParseFloat(cell, 64)

@@ -21,7 +21,11 @@ type previous struct {
 	Name     string // for people
 	Recorded bool   // its alerts are those of its cases.csv, and not derived from its ranks
 	accounts map[string]standing
+	dir      string // absolute
 }
+
+// folder returns that of the run, or "" if p is nil.
+func (p *previous) folder() string { return cmp.Or(p, new(previous)).dir }
 
 // standing is where an account stood in the previous run.
 type standing struct {
@@ -53,10 +57,7 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 	entries, _ := os.ReadDir(dir) // a first run has no folder yet
 	var best Run
 	for _, entry := range entries {
-		run, err := readRun(filepath.Join(dir, entry.Name()))
-		if err != nil && entry.IsDir() && !errors.Is(err, fs.ErrNotExist) { // Follow reports the damage
-			run = Run{Session: entry.Name(), Bank: r.Run.Bank, Method: r.Run.Method}
-		}
+		run := r.runIn(filepath.Join(dir, entry.Name()))
 		if run.Local != nil || run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
 			continue
 		}
@@ -67,8 +68,20 @@ func (r *Result) FindPrevious(dir string) (folder string) {
 	return folder
 }
 
-// preference orders the runs of one month for FindPrevious.
+// runIn returns the run in a folder, if any. A damaged one has only the folder's name.
+func (r *Result) runIn(dir string) Run {
+	run, err := readRun(dir)
+	if info, _ := os.Stat(dir); err != nil && info != nil && info.IsDir() && !errors.Is(err, fs.ErrNotExist) {
+		return Run{Session: filepath.Base(dir), Bank: r.Run.Bank, Method: r.Run.Method}
+	}
+	return run
+}
+
+// preference orders the runs of one month.
 func (r *Result) preference(run Run) (points int) {
+	if run.Session != "" {
+		points += 4
+	}
 	if run.SupersededBy == "" {
 		points += 2
 	}
@@ -129,7 +142,8 @@ func (r *Result) Follow(path string) error {
 		return fmt.Errorf("%s has %w: name a run with the same ids", path, ErrOtherAccounts)
 	}
 	r.previous = p
-	return nil
+	p.dir, err = filepath.Abs(dir)
+	return err
 }
 
 // firstRanks returns the indices of the scores that were alerts by the default [Limits], as far as

@@ -19,6 +19,8 @@ import (
 var (
 	//go:embed report.html
 	reportText string
+	//go:embed earned.html
+	earnedText string
 	//go:embed report.css
 	reportStyle string
 	//go:embed report.js
@@ -172,7 +174,7 @@ func (r *Result) render(p report) []byte {
 	// The markers keep the page well-formed XML. The hash lets the browser run this script alone.
 	script := "/*<![CDATA[*/\n" + strings.ReplaceAll(reportScript, "\r", "") + "/*]]>*/"
 	hash := sha256.Sum256([]byte(script))
-	return page.Render(reportText, template.FuncMap{
+	return page.Render(earnedText+reportText, template.FuncMap{
 		"otherUnit": Match.otherUnit,
 		"css":       func() template.CSS { return template.CSS(reportStyle) },
 		"script":    func() template.JS { return template.JS(script) },
@@ -186,7 +188,7 @@ func (r *Result) render(p report) []byte {
 
 		"graph": r.graph, "reasons": r.Reasons, "arithmetic": r.explainScore,
 		"linked": (*Entry).linked, "outsider": r.Run.outsider,
-		"unseen": r.unseen, "alone": r.placeAlone, "quality": r.quality,
+		"earned": r.earnedView, "alone": r.placeAlone,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions, "file": r.Run.FileName,
 		"money": money, "roughly": roughly, "percent": percent, "share": human.Percent,

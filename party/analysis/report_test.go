@@ -38,25 +38,11 @@ func sample(t *testing.T, text string) *Result {
 	return r
 }
 
-// TestQualityWithoutReported: accounts that the bank has reported are neither found nor false alarms.
-func TestQualityWithoutReported(t *testing.T) {
-	r := sample(t, "")
-	r.Labels.ByID = map[string]string{"a": ledger.Reported, "b": "layer"}
-	if q := r.quality(); len(q) != 3 || q[0].Curve.AtFifth() != 0.5 || q[2].Curve.AtFifth() != 1 { // b is 2nd, then 1st
-		t.Errorf("%+v", q)
-	}
-	delete(r.Labels.ByID, "b")
-	if q := r.quality(); q != nil {
-		t.Errorf("nobody is sought: %+v", q)
-	}
-}
-
-// TestQualityWithheld: accounts whose scores are withheld are ranked by what the bank knows alone,
-// as riskprop evaluate does it.
-func TestQualityWithheld(t *testing.T) {
-	r := sample(t, "")
-	r.Labels.ByID = map[string]string{"c": "layer"}
-	if q := r.quality(); q[2].Curve.AtFifth() != 1./3 { // before d, whose score is open and lower
+// TestJudgeWithoutReported: accounts that the bank has reported are neither found nor false alarms.
+func TestJudgeWithoutReported(t *testing.T) {
+	scores := []ledger.Score{{ID: "a", Final: 0.8}, {ID: "b", Final: 0.1}, {ID: "c", Final: 0.2}}
+	q := Judge(scores, map[string]string{"a": ledger.Reported, "b": "layer"})
+	if q.Curve.AtFifth() != 0.5 || len(q.Found) != 1 {
 		t.Errorf("%+v", q)
 	}
 }
@@ -75,8 +61,8 @@ func TestReport(t *testing.T) {
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
 		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from other banks",
-		"c new 10.00 0.00 It received 10 from the customer a (score 0.80).", "Its joint score is withheld", "joint score 50 %", "1 only here, 2 only there, 3 with other amounts",
-		"withheld for that reason: 1.", "None 3 One 1 Two 0", "1 of 1", "Reporting period 2026-Q4", "e3cb-f2d3",
+		"c new 10.00 0.00 It received 10 from the customer a (score 0.80).", "Its joint score is withheld", "1 only here, 2 only there, 3 with other amounts",
+		"withheld for that reason: 1.", "None 3 One 1 Two 0", "not recorded", "Reporting period 2026-Q4", "e3cb-f2d3",
 		"Payments from outside count with a score of 0",
 	} {
 		if !strings.Contains(text, want) {
@@ -197,8 +183,8 @@ func thirty(t *testing.T, score func(i int) ledger.Score) *Result {
 // sees none of them.
 func TestUnseenAmongZeros(t *testing.T) {
 	r := thirty(t, func(i int) ledger.Score { return map[int]ledger.Score{0: {Initial: 1, Final: 1}, 29: {Final: 0.5}}[i] })
-	if r.unseen() != 1 || r.Story() != "a29 ranks 2nd of 30 with the others, last alone" {
-		t.Errorf("%d unseen; %s", r.unseen(), r.ranks(r.Accounts[1]))
+	if jointOnly(r) != 1 || r.Story() != "a29 ranks 2nd of 30 with the others, last alone" {
+		t.Errorf("%d unseen; %s", jointOnly(r), r.ranks(r.Accounts[1]))
 	}
 }
 
@@ -214,8 +200,8 @@ func TestUnseenBehindWithheld(t *testing.T) {
 		}
 		return ledger.Score{Initial: x, Final: x}
 	})
-	if r.Limits.MinTurnover = new(0.0); r.unseen() != 1 {
-		t.Errorf("%d unseen", r.unseen())
+	if r.Limits.MinTurnover = new(0.0); jointOnly(r) != 1 {
+		t.Errorf("%d unseen", jointOnly(r))
 	}
 }
 

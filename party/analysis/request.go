@@ -113,7 +113,7 @@ func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]end
 			byCase[number][named] = true
 		case cells[5] != "" && cells[5] != strconv.Itoa(b.accounts[at].Rank):
 			return errors.New("the rank is that of another run")
-		case r.Labels.Outcomes[named.ID] != ledger.Cleared:
+		case r.Labels.Outcomes[named.ID] != ledger.Cleared, r.earlierClearance(named.ID) != "":
 			byAlert[uint32(at)] = byCase[number]
 		}
 		return nil

@@ -64,8 +64,10 @@ type Run struct {
 }
 
 // marshal returns the text of run.json.
-func (r Run) marshal() []byte {
-	text, err := json.MarshalIndent(r, "", "  ")
+func (r Run) marshal() []byte { return marshal(r) }
+
+func marshal[T Run | frozen | Earned](content T) []byte {
+	text, err := json.MarshalIndent(content, "", "  ")
 	if err != nil {
 		panic("analysis: " + err.Error()) // numbers and texts can be encoded
 	}
@@ -224,6 +226,8 @@ type Result struct {
 	ledger    *ledger.Ledger                // compact; its Payments are never nil
 	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint
+	own       storedRun                     // without its run; see Freeze
+	history   []storedRun                   // see ReadHistory
 
 	withheldRanks []int // the ranks alone of the accounts whose scores are withheld, ascending
 
@@ -334,7 +338,7 @@ func Paths(folder string) []string {
 // It is exported for riskprop's own commands.
 func ReportPaths(folder string) []string {
 	return []string{filepath.Join(folder, ReportFile), filepath.Join(folder, CasesFile),
-		filepath.Join(folder, GraphFile)}
+		filepath.Join(folder, GraphFile), filepath.Join(folder, earnedFile)}
 }
 
 // JointPaths is like Paths for a run with other banks, which also writes unmatched.csv.
@@ -360,8 +364,12 @@ func (r *Result) Files(folder string) []disk.File {
 	paths := Paths(folder)
 	paths[0] = filepath.Join(folder, r.Run.FileName(config.ScoresFile))
 	scores := func(to io.Writer) error { return writeScores(to, r.Run, r.Accounts) }
-	list := append([]disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: r.Run.marshal()}},
-		r.ReportFiles(folder)...)
+	list := []disk.File{{Path: paths[0], Text: scores}, {Path: paths[1], Data: r.Run.marshal()}}
+	if r.own.state == stateRecorded { // before the cases, which show that it is too late to freeze
+		path := filepath.Join(folder, r.Run.FileName(FrozenFile))
+		list = append(list, disk.File{Path: path, Data: marshal(r.own.frozen)})
+	}
+	list = append(list, r.ReportFiles(folder)...)
 	if r.unmatched != nil {
 		list = append(list, r.unmatched(folder))
 	}
@@ -372,5 +380,6 @@ func (r *Result) Files(folder string) []disk.File {
 func (r *Result) ReportFiles(folder string) []disk.File {
 	path := func(name string) string { return filepath.Join(folder, r.Run.FileName(name)) }
 	return []disk.File{{Path: path(ReportFile), Data: r.html()},
-		{Path: path(CasesFile), Text: r.writeCases}, {Path: path(GraphFile), Text: r.writeGraph}}
+		{Path: path(CasesFile), Text: r.writeCases}, {Path: path(GraphFile), Text: r.writeGraph},
+		{Path: path(earnedFile), Data: marshal(r.Earned())}}
 }

@@ -84,10 +84,21 @@ func Read(data, scoresFile string) (*Result, error) {
 	r := newResult(run, l, scores)
 	r.Run.Software = run.Software
 	r.Folder = data
+	r.Limits.Alerts = capacityOf(data)
+	r.own = readStoredRun(filepath.Dir(scoresFile), run)
 	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+// capacityOf returns the number of open alerts with which monthly has last built the report of a
+// folder of data, or 0.
+func capacityOf(data string) int {
+	var record struct{ Alerts uint16 }
+	text, _ := os.ReadFile(filepath.Join(data, "monthly.json")) // only monthly writes one
+	_ = json.Unmarshal(text, &record)                           // and reports damage
+	return int(record.Alerts)
 }
 
 // checkColumns returns an error if scores.csv has values that do not follow from the data and the

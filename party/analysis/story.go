@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"riskprop/party/human"
-	"riskprop/party/ledger"
 )
 
 // ranked returns the number of accounts that have a rank.
@@ -23,28 +22,12 @@ func (r *Result) placeAlone(a Account) int {
 	return a.RankAlone - above
 }
 
-// unseen returns the number of open alerts that would not be in the head of the ranking if this
-// bank were alone.
-func (r *Result) unseen() (count int) {
-	last := 0
-	for _, a := range r.work().Alerts {
-		last = max(last, a.Rank)
-	}
-	for _, a := range r.work().Alerts {
-		joint := a.Basis() == ledger.BasisJoint
-		if a.Status.Open() && joint && r.placeAlone(a.Account) > max(last, head(len(r.Accounts))) {
-			count++
-		}
-	}
-	return count
-}
-
 // Story says what the bank would not have seen alone, by the example of the account with the
 // greatest difference. It is empty if there is none.
 func (r *Result) Story() string {
 	var first []Account
 	for _, a := range r.work().Alerts {
-		if a.Status.Open() && a.List == New && !a.Local && len(first) < 10 {
+		if a.Status.Open() && !a.LocalOnly && a.List == New && !a.Local && len(first) < 10 {
 			first = append(first, a.Account)
 		}
 	}

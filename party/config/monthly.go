@@ -12,7 +12,12 @@ type Monthly struct {
 	HideReports bool     // a reported account sends the model's score, not 1
 	TrainOn     []string // more labels that mark reported accounts
 	Experience  string   // folder with other banks' experience files; empty: none
+
+	Alerts int // open alerts in a report; 0: the default
 }
+
+// MaxAlerts is the most open alerts in a report, beyond which a browser is of no use.
+const MaxAlerts = 5000
 
 // monthly reads the fields below monthly of a party.
 func (m *mapping) monthly() *Monthly {
@@ -27,6 +32,9 @@ func (m *mapping) monthly() *Monthly {
 	}
 	if m.has("train_on") {
 		settings.TrainOn = m.texts("train_on", schema.MaxKinds, func(string) error { return nil })
+	}
+	if m.has("alerts") {
+		settings.Alerts = int(m.count("alerts", MaxAlerts))
 	}
 	return settings
 }

@@ -90,7 +90,7 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	p.Log = m.textOr("log", p.Log)
 	if m.has("monthly") {
 		p.Monthly = m.mapping("monthly",
-			"exports", "mapping", "labels", "learn", "reports", "train_on", "experience").monthly()
+			"exports", "mapping", "labels", "learn", "reports", "train_on", "experience", "alerts").monthly()
 	}
 	if p.Data != "" && !filepath.IsAbs(m.text("data")) {
 		p.literalMonths = strings.Count(p.Data, monthly) - strings.Count(filepath.Clean(m.text("data")), monthly)

@@ -13,6 +13,17 @@ type month uint32
 
 func (m month) String() string { return fmt.Sprintf("%04d-%02d", m/100, m%100) }
 
+// name is String, but empty for an unknown month.
+func (m month) name() string {
+	if m == 0 {
+		return ""
+	}
+	return m.String()
+}
+
+// Month returns the month of the transactions, as in 2026-11, or "" if they have no dates.
+func (l *Ledger) Month() string { return l.month().name() }
+
 // monthOf returns the month of a date in ISO form.
 func monthOf(date string) month { return month(parseDate(date) / 100) }
 

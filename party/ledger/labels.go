@@ -43,7 +43,19 @@ type Labels struct {
 	// Reports has a date for each month that an account was reported for, whatever its outcome is
 	// today. The date is 0 for a report without one.
 	Reports map[string][]Date
+
+	// History has all clearings and standing reports in the order of their lines, by [NormalizeID].
+	History map[string][]Outcome
 }
+
+// Outcome is a report or a clearing.
+type Outcome struct {
+	Reported bool `json:"reported"`
+	Date     Date `json:"date,omitempty"` // of the payments
+}
+
+// Month returns the month of the payments, as in 2026-11, or "" if it is unknown.
+func (o Outcome) Month() string { return month(o.Date / 100).name() }
 
 // ReadLabels is like [ParseLabels], and spells each IBAN as the ledger's account does. Both
 // leave a word such as SAR as it is in ByID, where [Journal.Labels] has [Reported].
@@ -94,6 +106,7 @@ func (j *Journal) fold(spell func(id string) string, covered month) Labels {
 	labels := Labels{
 		ByID: make(map[string]string), Reports: make(map[string][]Date), Dates: make(map[string]Date, len(lines)),
 		Outcomes: make(map[string]string, len(lines)), Words: make(map[string]string, len(lines)),
+		History: make(map[string][]Outcome, len(lines)),
 	}
 	var withdrawals []int
 	for _, id := range ids {
@@ -101,6 +114,12 @@ func (j *Journal) fold(spell func(id string) string, covered month) Labels {
 		withdrawals = append(withdrawals, h.withdrawals...)
 		for _, report := range h.reports {
 			labels.Reports[id] = append(labels.Reports[id], report.Date)
+		}
+		normal := NormalizeID(id)
+		for _, i := range lines[id] {
+			if e := j.Events[i]; e.Meaning == Cleared || slices.Contains(h.reports, e) {
+				labels.History[normal] = append(labels.History[normal], Outcome{e.Meaning == Reported, e.Date})
+			}
 		}
 		labels.add(id, h.status(covered), j.Format.OutcomesOnly)
 	}

@@ -77,10 +77,11 @@ func (m *Month) labelsFrom(dir string) string {
 	return filepath.ToSlash(labels)
 }
 
-// pointToLabels makes a record name the configuration's labels file. The link that release 0.3.0
-// has put in the folder, or the copy that a restore has made of it, is then no longer read.
+// pointToLabels makes a record name the configuration's labels file and capacity. The link that
+// release 0.3.0 has put in the folder, or a restored copy of it, is then no longer read.
 func (m *Month) pointToLabels(dir string, record *step.Record) error {
-	if record.LabelsFile == m.labelsFrom(dir) && slices.Equal(record.TrainOn, m.Config.Monthly.TrainOn) {
+	if record.LabelsFile == m.labelsFrom(dir) && slices.Equal(record.TrainOn, m.Config.Monthly.TrainOn) &&
+		record.Alerts == m.Config.Monthly.Alerts {
 		return nil
 	}
 	old := filepath.Join(dir, config.LabelsFile)
@@ -90,6 +91,7 @@ func (m *Month) pointToLabels(dir string, record *step.Record) error {
 	}
 	record.LabelsFile = m.labelsFrom(dir)
 	record.TrainOn = m.Config.Monthly.TrainOn
+	record.Alerts = m.Config.Monthly.Alerts
 	return writeMonthRecord(dir, *record)
 }
 

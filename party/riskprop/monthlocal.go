@@ -171,7 +171,7 @@ func (l *localReport) update(reason string, free func()) {
 	}
 	outcomes := l.labels.read()
 	inputs := digestOf(fmt.Appendln(nil, record.Export, record.Training, prepared.ModTime().UnixNano(),
-		l.terms.Digest, outcomes.digest))
+		l.terms.Digest, l.reportInputs(l.terms.Month, outcomes)))
 	failed := inputs == l.inputs && time.Now().Before(l.retry)
 	l.inputs = inputs
 	if failed || analysis.ReadLocal(l.dir).Inputs == inputs {
@@ -206,6 +206,9 @@ func (l *localReport) compute(record step.Record, outcomes *outcomes, mark analy
 	if err := followPrevious(result, l.Config.Scores, l.Hooks); err != nil {
 		l.Hooks.Notify(Warning, "the local report is compared with no run: %v", err)
 	}
+	result.Limits.Alerts = l.Config.Monthly.Alerts
+	result.ReadHistory(l.dir)
+	result.Freeze()
 	if err := l.replace(result.Files("")...); err != nil {
 		return err
 	}

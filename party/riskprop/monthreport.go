@@ -2,12 +2,15 @@ package riskprop
 
 import (
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/schema"
 )
 
 // report brings the reports of a finished month up to date.
@@ -42,7 +45,21 @@ func (w *monthWork) refreshPrevious() {
 	}
 }
 
-// refresh rebuilds the report and the cases of a finished month, if the labels have changed.
+// reportInputs returns a digest of what can change a month's report after its run: the outcomes, the
+// capacity, and the frozen alerts of earlier months, which can be repeated or restored.
+func (m *Month) reportInputs(month string, o *outcomes) string {
+	text := fmt.Appendln(nil, o.digest, m.Config.Monthly.Alerts)
+	runs, _ := os.ReadDir(m.Config.Scores) // a first month has none
+	for _, run := range runs {
+		info, err := os.Stat(filepath.Join(m.Config.Scores, run.Name(), analysis.FrozenFile))
+		if err == nil && config.Month(schema.PropagateManifest{Session: run.Name()}) < month {
+			text = fmt.Appendln(text, run.Name(), info.Size())
+		}
+	}
+	return digestOf(text)
+}
+
+// refresh rebuilds the report and the cases of a finished month, if their inputs have changed.
 func (w *monthWork) refresh(month string) error {
 	dir := w.dataDir(month)
 	record, err := readMonthRecord(dir)
@@ -51,7 +68,8 @@ func (w *monthWork) refresh(month string) error {
 	}
 	outcomes := w.labels.read()
 	run := disk.Output{Dir: filepath.Join(w.Config.Scores, record.Session), Private: true}
-	if record.Labels == outcomes.digest && exists(run.Path(analysis.ReportFile)) {
+	inputs := w.reportInputs(month, outcomes)
+	if record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts && exists(run.Path(analysis.ReportFile)) {
 		return nil
 	}
 	if err := w.pointToLabels(dir, &record); err != nil {
@@ -69,10 +87,11 @@ func (w *monthWork) refresh(month string) error {
 	if err := followPrevious(result, w.Config.Scores, w.Hooks); err != nil {
 		return err
 	}
+	result.ReadHistory(run.Dir)
 	if err := run.Write(result.ReportFiles("")...); err != nil {
 		return err
 	}
 	w.Hooks.Notify(Info, "Rebuilt %s with today's outcomes. %s", run.Path(analysis.ReportFile), result.Summary())
-	record.Labels = outcomes.digest
+	record.Labels = inputs
 	return writeMonthRecord(dir, record)
 }

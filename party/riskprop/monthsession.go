@@ -33,7 +33,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	r.Consortium = terms.Consortium
 	r.session = terms.Session.Renamed(session)
 	r.data = Dir(dir)
-	r.outcomes = w.labels.read()
+	r.labels = w.labels
 	if r.ledger != nil {
 		return nil
 	}
@@ -114,7 +114,7 @@ func (w *monthWork) recordResults(session string) error {
 		return err
 	}
 	record.Session = session
-	record.Labels = w.party.outcomes.digest
+	record.Labels = w.reportInputs(w.month, w.party.outcomes)
 	return writeMonthRecord(w.dir, record)
 }
 

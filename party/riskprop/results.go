@@ -35,9 +35,17 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	dir, _ := r.data.(Dir)
 	result.Folder = string(dir)
 	r.outcome.Result = result
+	if r.labels != nil {
+		r.outcomes = r.labels.read() // some may have arrived during the session
+		result.Limits.Alerts = r.Config.Monthly.Alerts
+	}
 	result.Labels, err = r.readLabels(l)
 	if err == nil {
 		err = followPrevious(result, r.Config.Scores, r.Hooks)
+		if r.Config.Scores != "" {
+			result.ReadHistory(r.output.Path(r.session.ID))
+		}
+		result.Freeze()
 	}
 	files := result.Files(r.session.ID)
 	if err != nil {

@@ -41,7 +41,8 @@ type run struct {
 	log      *jet.Log   // nil before there is a connection, and in tests without one
 	workers  job.Runner // nil without workers
 	outcome  Outcome
-	outcomes *outcomes // of monthly; nil: the labels of the data
+	labels   *labelReader // of monthly; nil: the labels of the data
+	outcomes *outcomes    // from labels, as the report has them
 
 	logTime func(context.Context) (time.Time, error) // the log's clock; nil like log
 

@@ -37,9 +37,10 @@ type Record struct {
 	Undated  map[string]string `json:"undated,omitempty"`  // by account: the month of a report without a date
 
 	Session    string   `json:"session,omitempty"`     // the session to which the data are bound
-	Labels     string   `json:"labels,omitempty"`      // digest of the labels in its report
+	Labels     string   `json:"labels,omitempty"`      // digest of the labels and other inputs of its report
 	LabelsFile string   `json:"labels_file,omitempty"` // see config.LabelSource
 	TrainOn    []string `json:"train_on,omitempty"`    // likewise
+	Alerts     int      `json:"alerts,omitempty"`      // the capacity, for analysis.Read
 
 	Failed string `json:"failed,omitempty"` // the last attempt that has failed on these data
 	Scored string `json:"scored,omitempty"` // the Export of an earlier run of the month

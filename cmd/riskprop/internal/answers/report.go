@@ -10,6 +10,7 @@ import (
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/config"
 )
 
 // ReportOptions are those of the command report.
@@ -18,7 +19,7 @@ type ReportOptions struct {
 	Previous    param.Folder `placeholder:"RUN" help:"The run before it (default: that of the latest earlier month in a folder beside it, if any)."`
 	Out         param.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: that of the run, replacing them)."`
 	Top         int          `default:"1000" help:"Accounts in the table."`
-	Alerts      *int         `placeholder:"N" help:"Open alerts (default: a tenth of the accounts, from 10 to 100, as far as their scores stand out)."`
+	Alerts      *int         `placeholder:"N" help:"Open alerts (default: monthly.alerts, or else a tenth of the accounts, from 10 to 100, as far as their scores stand out)."`
 	MinTurnover *float64     `placeholder:"AMOUNT" help:"The least that an alert has received or paid (default: a tenth of the median)."`
 	Ask         *int         `placeholder:"N" help:"Accounts to ask other banks about (default: at most 50, as far as they stand out)."`
 	ui.Format
@@ -27,7 +28,7 @@ type ReportOptions struct {
 // Limits of the flags, beyond which a browser is of no use.
 const (
 	maxTop    = 100_000
-	maxAlerts = 5000
+	maxAlerts = config.MaxAlerts
 )
 
 // Validate refuses limits that are out of range.
@@ -66,7 +67,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
-	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover,
+	r.ReadHistory(o.folder())
+	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, &r.Limits.Alerts), MinTurnover: o.MinTurnover,
 		Ask: *cmp.Or(o.Ask, new(0))}
 	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
 	if err := context.Cause(ctx); err != nil {
@@ -81,7 +83,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		Previous string                  `json:"previous,omitempty"`
 		Alerts   map[analysis.Status]int `json:"alerts"`
 		Cases    []caseReport            `json:"cases"`
-	}{Previous: previous, Alerts: r.Statuses(), Cases: []caseReport{}}
+		Earned   analysis.Earned         `json:"earned"`
+	}{Previous: previous, Alerts: r.Statuses(), Cases: []caseReport{}, Earned: r.Earned()}
 	path := func(name string) string { return out.Path(r.Run.FileName(name)) }
 	if r.Run.Local != nil {
 		result.Local = path(analysis.ReportFile)

@@ -64,6 +64,12 @@ func (u *UI) Labels(labels ledger.Labels) {
 func (u *UI) Cases(list []analysis.Case, most int) {
 	for _, c := range list[:min(most, len(list))] {
 		line := fmt.Sprintf("case %d: %s %s", c.Number, c.Alerts[0].ID, c.Fact)
+		switch first := c.Alerts[0]; {
+		case first.ClearedEarlier != "":
+			line += " (cleared earlier: " + first.ClearedEarlier + ")"
+		case first.LocalOnly:
+			line += " (local only)"
+		}
 		if len(c.Alerts) > 1 {
 			line += " + " + human.Count(len(c.Alerts)-1, "linked alert")
 		}

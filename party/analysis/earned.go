@@ -1,0 +1,280 @@
+package analysis
+
+import (
+	"cmp"
+	"encoding/json"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"riskprop/party/ledger"
+)
+
+// earnedFile has [Result.Earned], beside each report.
+const earnedFile = "earned.json"
+
+// The values of [EarnedMonth.State].
+const (
+	stateRecorded   = "recorded"
+	stateUnrecorded = "not recorded"
+	stateDamaged    = "unreadable"
+	stateLocal      = "no joint result"
+)
+
+// Earned has the outcomes of the alerts of the joint and of the local ranking. It names no account.
+// docs/pilot.md has the rules.
+type Earned struct {
+	Months []EarnedMonth `json:"months"` // the oldest first, up to that of the result
+	Total  Tallies       `json:"total"`  // each account counts once
+
+	// Previous is the folder of the previous run, relative to this run's, unless it is a neighbour.
+	Previous string `json:"previous,omitempty"`
+}
+
+// EarnedMonth is a month of [Earned]. It has Tallies only if its State is "recorded".
+type EarnedMonth struct {
+	Month   string `json:"month,omitempty"`
+	Session string `json:"session,omitempty"`
+	State   string `json:"state"`
+	*Tallies
+}
+
+// Tallies divide alerts by the rankings that have listed them.
+type Tallies struct {
+	Both      Tally `json:"both"`
+	JointOnly Tally `json:"joint_only"`
+	LocalOnly Tally `json:"local_only"`
+}
+
+// Tally counts alerts by their outcomes.
+type Tally struct {
+	Reported int `json:"reported"`
+	Cleared  int `json:"cleared"`
+	Pending  int `json:"pending"`
+}
+
+// Sum returns the number of alerts.
+func (t Tally) Sum() int { return t.Reported + t.Cleared + t.Pending }
+
+// storedRun is what Earned needs from the folder of a run.
+type storedRun struct {
+	frozen
+	run     Run
+	dir     string
+	state   string
+	written bool // it is too late to freeze its alerts
+}
+
+func readStoredRun(dir string, run Run) storedRun {
+	s := storedRun{run: run, dir: dir}
+	s.frozen, s.state = readFrozen(dir, run)
+	_, missing := os.Stat(filepath.Join(dir, run.FileName(CasesFile)))
+	s.written = s.state != stateUnrecorded || missing == nil
+	return s
+}
+
+func (s storedRun) month() string { return cmp.Or(s.run.month(), s.Month) }
+
+// ReadHistory reads the frozen alerts in the result's folder, which need not exist, and those of the
+// bank's earlier runs: its neighbours, and the chain that begins with the run of [Result.Follow].
+// A damaged run is no error; [Result.Earned] shows it.
+func (r *Result) ReadHistory(dir string) {
+	dir, _ = filepath.Abs(dir) // after an error, no run is found
+	r.own.dir = dir
+	if old, err := readRun(dir); err != nil || old.Data.Digest == r.Run.Data.Digest {
+		r.own = readStoredRun(dir, r.Run)
+	}
+	chain := []string{dir}
+	for at := r.previous.folder(); at != "" && !slices.Contains(chain, at); at = linkedRun(at) {
+		chain = append(chain, at)
+	}
+	slices.Reverse(chain)
+	folders := slices.Clone(chain)
+	for _, at := range chain {
+		for _, parent := range []string{runsFolder(at), filepath.Join(runsFolder(at), "local")} {
+			entries, _ := os.ReadDir(parent) // a first run has none
+			for _, entry := range entries {
+				folders = append(folders, filepath.Join(parent, entry.Name()))
+			}
+		}
+	}
+	r.history = nil
+	for i, at := range folders {
+		run := r.runIn(at)
+		if run.Bank != r.Run.Bank || at == dir && run.Local == nil || slices.Index(folders, at) < i {
+			continue
+		}
+		if s := readStoredRun(at, run); i < len(chain) || s.month() != "" && s.month() <= r.month() {
+			r.history = append(r.history, s)
+		}
+	}
+}
+
+// runsFolder returns the folder that has a run and its neighbours; see config.Party.LocalFolder.
+func runsFolder(dir string) string {
+	parent := filepath.Dir(dir)
+	if filepath.Base(parent) == "local" && monthNumber(filepath.Base(dir)) != 0 {
+		return filepath.Dir(parent)
+	}
+	return parent
+}
+
+// linkedRun returns the folder that a run's report has as [Earned.Previous], or "".
+func linkedRun(dir string) string {
+	var e Earned
+	text, _ := os.ReadFile(filepath.Join(dir, earnedFile)) // without it, the chain ends
+	if json.Unmarshal(text, &e) != nil || e.Previous == "" {
+		return ""
+	}
+	return filepath.Join(dir, e.Previous)
+}
+
+// Earned counts today's outcomes among the frozen alerts of this run and of those that
+// [Result.ReadHistory] has found.
+func (r *Result) Earned() Earned {
+	var e Earned
+	if at := r.previous.folder(); at != "" && runsFolder(at) != runsFolder(r.own.dir) {
+		e.Previous, _ = filepath.Rel(r.own.dir, at) // without a path, the chain ends
+	}
+	total := make(verdicts)
+	for _, runs := range r.runsByMonth() {
+		s := runs[0]
+		row := EarnedMonth{Month: s.month(), Session: s.run.Session, State: cmp.Or(s.state, stateUnrecorded)}
+		if s.run.Session == "" {
+			row.State = stateLocal
+		}
+		if row.State == stateRecorded {
+			month := r.verdicts(runs...)
+			row.Tallies = new(month.tally())
+			total.merge(month)
+		}
+		e.Months = append(e.Months, row)
+	}
+	e.Total = total.tally()
+	return e
+}
+
+// runsByMonth groups the runs. The first of a month supersedes the others.
+func (r *Result) runsByMonth() (months [][]storedRun) {
+	runs := slices.Clone(r.history)
+	slices.SortStableFunc(runs, func(a, b storedRun) int {
+		return cmp.Or(cmp.Compare(a.month(), b.month()), r.preference(a.run)-r.preference(b.run))
+	})
+	own := r.own
+	own.run, own.Month = r.Run, r.month()
+	runs = append(runs, own)
+	for i, s := range runs {
+		if i == 0 || s.month() == "" || s.month() != runs[i-1].month() {
+			months = append(months, nil)
+		}
+		months[len(months)-1] = slices.Insert(months[len(months)-1], 0, s)
+	}
+	return months
+}
+
+// verdict is what has become of an alert.
+type verdict struct {
+	outcome int
+	by      rankings
+}
+
+// The outcomes of a verdict. Over several months, an account has its highest.
+const (
+	outcomePending = iota
+	outcomeCleared
+	outcomeReported
+)
+
+type verdicts map[string]verdict // by account
+
+// verdicts returns those of a month. A superseded run adds the alerts that were decided, since the
+// repeat no longer lists them.
+func (r *Result) verdicts(runs ...storedRun) verdicts {
+	all := make(verdicts)
+	for i, s := range runs {
+		for id, by := range s.listedBy() {
+			v := verdict{nearestOutcome(r.outcomesSince(s.frozen, id), s.Month), by}
+			id = ledger.NormalizeID(id)
+			if all[id].by == 0 && (i == 0 || v.outcome != outcomePending) {
+				all[id] = v
+			}
+		}
+	}
+	return all
+}
+
+// nearestOutcome returns the outcome that is nearest to a month, so that a later case does not
+// change an earlier one. Of equally near ones, a dated report counts, or else the last.
+func nearestOutcome(outcomes []ledger.Outcome, month string) int {
+	outcome, least := outcomePending, math.Inf(1)
+	for _, o := range outcomes {
+		distance := math.Abs(float64(monthNumber(cmp.Or(o.Month(), month)) - monthNumber(month)))
+		if o.Reported && o.Month() != "" {
+			distance -= 0.5
+		}
+		if distance > least {
+			continue
+		}
+		outcome, least = outcomeCleared, distance
+		if o.Reported {
+			outcome = outcomeReported
+		}
+	}
+	return outcome
+}
+
+// monthNumber numbers months such as 2026-11 consecutively. It returns 0 for any other text.
+func monthNumber(month string) int {
+	t, _ := time.Parse("2006-01", month) // the zero time is in January of the year 1
+	return 12*(t.Year()-1) + int(t.Month()-1)
+}
+
+// merge adds a month. An outcome belongs to both rankings if each has led to it in some month.
+func (all verdicts) merge(month verdicts) {
+	for id, v := range month {
+		if v.outcome == all[id].outcome {
+			v.by |= all[id].by
+		}
+		if v.outcome >= all[id].outcome {
+			all[id] = v
+		}
+	}
+}
+
+func (all verdicts) tally() (t Tallies) {
+	groups := [...]*Tally{byJoint: &t.JointOnly, byLocal: &t.LocalOnly, byJoint | byLocal: &t.Both}
+	for _, v := range all {
+		switch v.outcome {
+		case outcomeReported:
+			groups[v.by].Reported++
+		case outcomeCleared:
+			groups[v.by].Cleared++
+		default:
+			groups[v.by].Pending++
+		}
+	}
+	return t
+}
+
+// earnedView is Earned on the page.
+type earnedView struct {
+	Earned
+	Current *Tallies // of this month, if it is recorded
+	Longest int      // of the bars
+	Chance  bool     // can explain the difference in reports, by a sign test at about 5 %
+}
+
+func (r *Result) earnedView() earnedView {
+	v := earnedView{Earned: r.Earned()}
+	for _, m := range v.Months {
+		v.Current = m.Tallies
+		if m.Tallies != nil {
+			v.Longest = max(v.Longest, m.JointOnly.Sum(), m.LocalOnly.Sum(), 1)
+		}
+	}
+	joint, local := float64(v.Total.JointOnly.Reported), float64(v.Total.LocalOnly.Reported)
+	v.Chance = math.Abs(joint-local)-1 < 2*math.Sqrt(joint+local)
+	return v
+}

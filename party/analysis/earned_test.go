@@ -1,0 +1,217 @@
+package analysis
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/party/internal/page/pagetest"
+	"riskprop/party/ledger"
+)
+
+// pilot is a bank with a capacity of two alerts, whose accounts are letters.
+type pilot struct {
+	*testing.T
+	dir, labels string
+	capacity    int
+}
+
+func newPilot(t *testing.T) *pilot { return &pilot{T: t, dir: t.TempDir(), capacity: 2} }
+
+func (p *pilot) check(err error) {
+	p.Helper()
+	if err != nil {
+		p.Fatal(err)
+	}
+}
+
+// run writes the results of two rankings into a folder, as a party does.
+func (p *pilot) run(folder, joint, local string, previous ...string) *Result {
+	var accounts string
+	var scores []ledger.Score
+	for i, id := range strings.Split(local, "") {
+		s := ledger.Score{ID: id, Initial: float64(40-i) / 100, Final: float64(90-strings.Index(joint, id)) / 100}
+		accounts += fmt.Sprintf("%s,%v,\n", id, s.Initial)
+		scores = append(scores, s)
+	}
+	run := Run{Session: filepath.Base(folder), Banks: banks, Delta: []float64{0.5}, Periods: 1}
+	if month, found := strings.CutPrefix(folder, "local/"); found {
+		run.Session, run.Local = "", &Local{}
+		run.Parameters = map[string]string{"covers": month}
+	}
+	l := read(p.T, ledger.DefaultRules().Itemized(), accounts, "")
+	r := newResult(run, l, scores)
+	text := "id,label,date\n" + strings.Join(strings.Fields(p.labels), "\n") + "\n"
+	r.Labels = ledger.ReadJournal(ledger.File{Data: []byte(text)}, ledger.JournalFormat{}).Labels(l)
+	r.Limits.Alerts = p.capacity
+	for _, dir := range previous {
+		p.check(r.Follow(filepath.Join(p.dir, dir)))
+	}
+	r.ReadHistory(filepath.Join(p.dir, folder))
+	r.Freeze()
+	p.check(r.Write(filepath.Join(p.dir, folder)))
+	return r
+}
+
+// want compares the months and then the total: both, joint only and local only, each with a digit
+// for reported, cleared and pending.
+func (p *pilot) want(r *Result, rows ...string) {
+	p.Helper()
+	digits := strings.NewReplacer("} {", " ", "{", "", "}", "", " ", "")
+	var got []string
+	for _, m := range r.Earned().Months {
+		if m.Tallies != nil {
+			m.State = digits.Replace(fmt.Sprint(*m.Tallies))
+		}
+		got = append(got, m.State)
+	}
+	got = append(got, digits.Replace(fmt.Sprint(r.Earned().Total)))
+	if !slices.Equal(got, rows) {
+		p.Errorf("with %q: got %q, want %q", p.labels, got, rows)
+	}
+	pagetest.Check(p.T, r.html())
+}
+
+// wantWork compares the open cases, with their marks.
+func (p *pilot) wantWork(r *Result, want string) {
+	p.Helper()
+	var got []string
+	for _, c := range r.OpenCases() {
+		m := r.Members(&c)[0]
+		got = append(got, m.ID+m.ClearedEarlier+map[bool]string{true: "*"}[m.LocalOnly])
+	}
+	if strings.Join(got, " ") != want {
+		p.Errorf("with %q: got %q, want %q", p.labels, got, want)
+	}
+}
+
+func (p *pilot) file(name string) []byte {
+	text, err := os.ReadFile(filepath.Join(p.dir, name))
+	p.check(err)
+	return text
+}
+
+// jointOnly freezes a result, and counts the alerts that the bank would not have had alone.
+func jointOnly(r *Result) int {
+	r.Freeze()
+	return r.Earned().Total.JointOnly.Sum()
+}
+
+func TestFrozenAlertsStay(t *testing.T) {
+	p := newPilot(t)
+	p.labels = "k,SAR,2026-01"
+	p.wantWork(p.run("run-2026-01", "kabdc", "kacdb"), "a b c*")
+	first := p.file("run-2026-01/alerts.json")
+	p.labels += " b,SAR d,SAR a,cleared"
+	for _, p.capacity = range []int{1, 4} {
+		p.want(p.run("run-2026-01", "kabdc", "kacdb"), "010 100 001", "010 100 001")
+	}
+	if !bytes.Equal(first, p.file("run-2026-01/alerts.json")) {
+		t.Error("the frozen alerts have changed")
+	}
+}
+
+func TestEarnedOverMonths(t *testing.T) {
+	p := newPilot(t)
+	p.run("run-2026-01", "abcd", "cdab")
+	p.run("run-2026-02", "abcd", "adbc")
+	p.run("local/2026-03", "abcd", "abcd")
+	p.run("run-2026-05", "xy", "xy")
+	p.labels = "a,SAR,2026-01 b,SAR c,cleared,2026-01 c,SAR,2026-04 d,cleared,2026-01 d,SAR,2026-02"
+	p.want(p.run("run-2026-04", "xy", "xy"), // the others have been closed
+		"000 200 020", "100 100 100", stateLocal, "002 000 000", "102 100 110")
+}
+
+func TestEarnedOutcomes(t *testing.T) {
+	for _, c := range []struct{ before, after, want string }{
+		{"", "a,SAR a,cleared", "010"},
+		{"", "a,cleared a,SAR", "100"},
+		{"", "a,SAR,2026-03-01 a,cleared,2026-03-09", "100"},
+		{"", "a,SAR,2025-12", "100"},
+		{"", "a,cleared a,SAR,2026-06", "010"},
+		{"a,cleared,2026-01 a,open,2026-03", "", "001"},
+		{"a,SAR,2025-12 a,cleared,2026-01 a,open,2026-03", "a,cleared", "010"},
+	} {
+		p := newPilot(t)
+		p.labels = c.before
+		p.run("run-2026-03", "a", "a")
+		p.labels += " " + c.after
+		p.want(p.run("run-2026-03", "a", "a"), c.want+" 000 000", c.want+" 000 000")
+	}
+}
+
+func TestEarnedOfRepeatedMonth(t *testing.T) {
+	p := newPilot(t)
+	p.run("z-2026-01", "abcd", "acbd")
+	p.labels = "b,SAR"
+	p.run("run-2026-01", "badc", "badc")
+	p.check(Supersede(filepath.Join(p.dir, "z-2026-01"), "run-2026-01"))
+	p.labels += " a,SAR"
+	p.want(p.run("local/2026-02", "x", "x"), "101 100 000", stateLocal, "101 100 000")
+}
+
+func TestEarnedNeverGuesses(t *testing.T) {
+	p := newPilot(t)
+	p.run("run-2026-01", "a", "a")
+	for _, name := range []string{"run-2026-01/alerts.json", "run-2026-01/run.json"} {
+		good := p.file(name)
+		for _, text := range []string{"", "null", `{"version":2}`, `{"version":1,"joint":["a"]}`} {
+			p.check(os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o600))
+			p.want(p.run("run-2026-02", "b", "b"), stateDamaged, "001 000 000", "001 000 000")
+		}
+		p.check(os.WriteFile(filepath.Join(p.dir, name), good, 0o600))
+	}
+	p.want(p.run("run-2026-02", "b", "b"), "001 000 000", "001 000 000", "002 000 000")
+	path := filepath.Join(p.dir, "run-2026-01", FrozenFile)
+	p.check(os.Truncate(path, 9))
+	p.want(p.run("run-2026-01", "a", "a"), stateDamaged, "000 000 000")
+	p.check(os.Remove(path))
+	p.want(p.run("run-2026-01", "a", "a"), stateUnrecorded, "000 000 000")
+}
+
+func TestEarnedFollowsPreviousRuns(t *testing.T) {
+	p := newPilot(t)
+	p.run("jan/here", "a", "a")
+	p.run("feb/here", "ab", "ab", "jan/here")
+	p.want(p.run("mar/here", "abc", "acb", "feb/here"), "001 000 000", "002 000 000", "001 001 001", "002 000 001")
+	if e := p.run("jan/here", "a", "a", "mar/here").Earned(); len(e.Months) != 3 {
+		t.Errorf("a cycle gives %+v", e)
+	}
+}
+
+func TestTiesAreNoDifference(t *testing.T) {
+	r := thirty(t, func(int) ledger.Score { return ledger.Score{Initial: 0.2, Final: 0.2} })
+	r.Limits.MinTurnover = new(0.0)
+	if jointOnly(r) != 0 || r.Earned().Total.Both.Pending != 10 {
+		t.Errorf("%+v", r.Earned().Total)
+	}
+}
+
+func TestClearedEarlier(t *testing.T) {
+	for _, c := range []struct{ before, after, want string }{
+		{"b,cleared,2026-01-09", "", "a b2026-01-09 c"},
+		{"", "b,cleared,2026-02", "a b2026-02 c"},
+		{"b,cleared", "", "a bundated c"},
+		{"b,cleared,2026-03", "", "a c"},
+		{"b,cleared b,cleared,2026-03", "", "a c"},
+		{"b,cleared,2026-03 b,cleared", "", "a c"},
+		{"", "b,cleared", "a c"},
+		{"b,cleared", "b,cleared", "a c"},
+		{"b,cleared,2026-01", "b,cleared", "a c"},
+		{"b,cleared,2026-01", "b,cleared,2026-04", "a c"},
+		{"b,cleared,2026-01", "b,SAR", "a c"},
+	} {
+		for _, first := range []string{"run-2026-03", "local/2026-03"} {
+			p := newPilot(t)
+			p.labels = c.before + " x,SAR,2026-01 y,SAR,2026-01 d,cleared,2026-01"
+			p.run(first, "xyabcd", "xyabcd")
+			p.labels += " " + c.after
+			p.wantWork(p.run("local/2026-03", "xyabcd", "yxabcd"), c.want) // from corrected data
+			p.wantWork(p.run("run-2026-03", "xyabcd", "xyabcd"), c.want)
+		}
+	}
+}
