@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"riskprop/party/cases"
 	"riskprop/party/ledger"
 )
 
@@ -99,4 +100,39 @@ func (r *Result) weigh(leads map[uint32]*lead, alerts map[string]Entry) (mean fl
 		clear(edges)
 	}
 	return mean / active
+}
+
+// mainParties returns the largest payer and payee of a case at other banks, or zero values. Cleared
+// alerts, petty sums, and businesses that treat many customers alike are no reason to ask.
+func (r *Result) mainParties(c *Case, contacts []Contact) (payer, payee ledger.Endpoint) {
+	b := r.book()
+	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
+	least := math.Inf(1)
+	for _, id := range without(c.scope.alerts, r.cleared) {
+		account := b.number(id)
+		var in, out float64
+		for _, row := range b.of(account) {
+			switch other := otherSide(row, account); {
+			case b.widelyUsed(other):
+			case row.To == account:
+				received[b.Endpoints[other]] += row.Amount
+				in += row.Amount
+			default:
+				paid[b.Endpoints[other]] += row.Amount
+				out += row.Amount
+			}
+		}
+		least = min(least, significant*max(in, out))
+	}
+	mostIn, mostOut := least, least
+	counts := func(p cases.Party) bool { return p.Bank != r.Run.Bank && !(p.Routine && p.Others >= crowd) }
+	for _, p := range contacts {
+		if counts(p.Payer) && received[p.Endpoint] > mostIn {
+			payer, mostIn = p.Endpoint, received[p.Endpoint]
+		}
+		if counts(p.Payee) && paid[p.Endpoint] > mostOut {
+			payee, mostOut = p.Endpoint, paid[p.Endpoint]
+		}
+	}
+	return payer, payee
 }

@@ -315,7 +315,11 @@ func emulate(medium, scheme string, scripts bool) chromedp.Action[chromedp.Void]
 // TestBrowser uses the page in Chromium, with real key and mouse events.
 func TestBrowser(t *testing.T) {
 	long.Test(t)
-	browser, html := pagetest.NewBrowser(t), fourCases(t).html()
+	browser, result := pagetest.NewBrowser(t), fourCases(t)
+	html := result.html()
+	for _, c := range result.Cases() { // for readable selectors
+		html = bytes.ReplaceAll(html, []byte(c.Reference), fmt.Append(nil, "case-", c.Number))
+	}
 	open := func(t *testing.T, medium, scheme string, scripts bool) visitor {
 		t.Helper()
 		v := visitor{Tab: browser.Open(t, html, emulate(medium, scheme, scripts)), t: t}
@@ -342,6 +346,11 @@ func TestBrowser(t *testing.T) {
 				t.Errorf("case %s has the focus, and is covered", number)
 			}
 		}
+	})
+	t.Run("an earlier reference is found", func(t *testing.T) {
+		v := open(t, "screen", "light", true)
+		v.fill("#search", result.reference(scope{alerts: []string{markupID}}))
+		v.Expect(".case", "e.id", "case-1")
 	})
 	t.Run("names as given", func(t *testing.T) {
 		v := open(t, "screen", "light", true)

@@ -1,8 +1,10 @@
 package analysis
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"riskprop/party/cases"
@@ -13,6 +15,7 @@ import (
 // Case is a group of alerts to be investigated together; see [cases.Find].
 type Case struct {
 	Number         int            // from 1, within this result
+	Reference      string         // such as KXQTM-RBDFH; it lasts as long as the case has the same alerts
 	Alerts         []Entry        // the open ones first, then by rank
 	Counterparties []Contact      // payers and payees that matter, then links and accounts to ask about
 	Money          cases.Case     // its field Alerts does not refer to the one above
@@ -23,6 +26,7 @@ type Case struct {
 
 	bank  string
 	again int // alerts that were cleared earlier
+	scope scope
 }
 
 // Contact is a counterparty of a case. Payer or Payee is zero if it has only the other role.
@@ -31,8 +35,8 @@ type Contact struct {
 	Payer, Payee cases.Party
 	Own          *Entry // nil for an account at another bank, or without a score
 	Unconfirmed  bool   // its bank does not list some of the payments
-	Ask          bool   // the case is open, and has a major part in putting it on the bank's list
-	AskRank      int    // its place on that list, from 1
+	Ask          bool   // the case is open, and it is a main payer or payee, or on the bank's list
+	AskRank      int    // its place on that list, from 1, if the case has a major part in that
 }
 
 // Common reports whether the contact is an employer, a shop or the like; see [cases.Party].
@@ -125,12 +129,14 @@ func newCasework(r *Result) *casework {
 			a := alerts[at]
 			a.Case = c.Number
 			c.Alerts = append(c.Alerts, a)
+			c.scope.alerts = append(c.scope.alerts, a.ID)
 			w.entries[a.ID] = a
 			c.Statuses[a.Status]++
 			if a.ClearedEarlier != "" {
 				c.again++
 			}
 		}
+		c.Reference = r.reference(c.scope)
 		w.cases = append(w.cases, c)
 	}
 	w.leads = r.leads(w.entries)
@@ -165,13 +171,18 @@ func (w *casework) describe(r *Result) {
 			}
 		}
 		all, matter := contacts(&c.Money)
+		payer, payee := r.mainParties(c, all)
 		for j, p := range all {
 			p.Own = w.own(r, p.Endpoint)
 			p.Unconfirmed = p.Own == nil && unlisted[p.Endpoint]
+			p.Ask = c.Open() > 0 && (p.Endpoint == payer || p.Endpoint == payee)
 			place := places[p.Endpoint]
 			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].most {
 				p.Ask, p.AskRank = true, place
 				w.leads[place-1].Cases = append(w.leads[place-1].Cases, c.Number)
+			}
+			if p.Ask {
+				c.scope.asked = append(c.scope.asked, p.Endpoint)
 			}
 			if j < matter || p.Own.linked() || p.Ask {
 				c.Counterparties = append(c.Counterparties, p)
@@ -219,7 +230,7 @@ func contacts(c *cases.Case) (list []Contact, matter int) {
 // inquiries returns the counterparties to ask about, by bank.
 func (r *Result) inquiries(contacts []Contact) []Inquiry {
 	byBank := make(map[string][]string)
-	byRank := func(a, b Contact) int { return a.AskRank - b.AskRank }
+	byRank := func(a, b Contact) int { return cmp.Or(a.AskRank, math.MaxInt) - cmp.Or(b.AskRank, math.MaxInt) }
 	for _, c := range slices.SortedFunc(slices.Values(contacts), byRank) {
 		if c.Ask {
 			byBank[c.Bank] = append(byBank[c.Bank], c.ID)

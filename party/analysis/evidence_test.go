@@ -60,7 +60,7 @@ type caseFile struct {
 
 func (x trial) file(t *testing.T, out published, c analysis.Case) caseFile {
 	t.Helper()
-	nodes := out.page.find(fmt.Sprint("#case-", c.Number))
+	nodes := out.page.find("#" + c.Reference)
 	if len(nodes) != 1 {
 		t.Fatalf("case %d is on the page %d times", c.Number, len(nodes))
 	}

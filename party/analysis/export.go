@@ -59,6 +59,7 @@ type Member struct {
 
 	LocalOnly      bool   `json:"local_only,omitempty"`
 	ClearedEarlier string `json:"cleared_earlier,omitempty"`
+	Reference      string `json:"reference"`
 }
 
 // Members returns the accounts of a case: its alerts, and then its counterparties.
@@ -66,7 +67,7 @@ func (r *Result) Members(c *Case) []Member {
 	var list []Member
 	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask int, reason string) {
 		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out,
-			First: when.First(), Last: when.Last(), Ask: ask > 0, AskRank: ask, Reason: reason}
+			First: when.First(), Last: when.Last(), AskRank: ask, Reason: reason, Reference: c.Reference}
 		if e != nil {
 			m.Status = e.Status
 			m.Rank = e.Rank
@@ -88,6 +89,7 @@ func (r *Result) Members(c *Case) []Member {
 	}
 	for _, p := range c.Counterparties {
 		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When, p.AskRank, p.Note())
+		list[len(list)-1].Ask = p.Ask
 	}
 	return list
 }
@@ -134,6 +136,7 @@ func (m Member) fields() []field {
 		{"first", "string", m.First}, {"last", "string", m.Last}, {"ask", "boolean", strconv.FormatBool(m.Ask)},
 		{"reason", "string", m.Reason}, {"ask_rank", "int", unlessZero(m.AskRank)},
 		{"local_only", "boolean", strconv.FormatBool(m.LocalOnly)}, {"cleared_earlier", "string", m.ClearedEarlier},
+		{"reference", "string", m.Reference},
 	}
 }
 

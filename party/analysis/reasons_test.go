@@ -681,7 +681,7 @@ func TestDamagedReasons(t *testing.T) {
 			t.Errorf("%q: the warnings %q lack %s", text, warnings, place)
 		}
 		out := publish(t, r)
-		if len(out.page.find("#case-1")) != 1 || out.members(1)[customer("m")]["role"] != "alert" {
+		if len(out.page.find(".case")) != 1 || out.members(1)[customer("m")]["role"] != "alert" {
 			t.Errorf("%q: the case is missing from the page or from %v", text, out.rows)
 		}
 		if !strings.Contains(out.page.text(), config.ReasonsFile+":") {

@@ -70,7 +70,7 @@ type linkView struct {
 
 // Anchor is the name of a place in the case. Ids of accounts cannot be names.
 func (c caseView) Anchor(what string, i int) string {
-	return fmt.Sprintf("case-%d-%s-%d", c.Number, what, i+1)
+	return fmt.Sprintf("%s-%s-%d", c.Reference, what, i+1)
 }
 
 // Turnover is the largest amount in or out, of the case or of one of its alerts.
@@ -185,7 +185,9 @@ func (r *Result) render(p report) []byte {
 		"sum":       func(a, b int) int { return a + b },
 		"less":      func(a, b int) int { return a - b },
 		"first":     func(ids []string) []string { return ids[:listed(len(ids), listedAccounts)] },
+		"reference": func(number int) string { return p.Cases[number-1].Reference },
 
+		"stem": r.stem, "command": r.requestCommand,
 		"graph": r.graph, "reasons": r.Reasons, "arithmetic": r.explainScore,
 		"linked": (*Entry).linked, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.placeAlone,

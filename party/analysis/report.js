@@ -18,6 +18,7 @@ const fold = (text) => (text ?? "").toLowerCase().replace(/\s/g, "");
 const item = (element) => ({
   element,
   text: [...element.querySelectorAll("bdi")].map((name) => fold(name.textContent)).join("\n"),
+  stems: (element.dataset.stems ?? "").split(" ").filter(Boolean),
   statuses: (element.dataset.status ?? "").split(" "),
   amount: Number(element.dataset.amount),
 });
@@ -25,6 +26,9 @@ const lists = {
   cases: [.../** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll(".case"))].map(item),
   accounts: rows.map(item),
 };
+
+/** The first group of a reference finds a case even after it has changed. */
+const stemOf = (/** @type {string} */ reference) => reference.split("-")[0].toUpperCase();
 
 function filter() {
   const text = fold(valueOf("search"));
@@ -35,7 +39,8 @@ function filter() {
   for (const [name, list] of Object.entries(lists)) {
     for (const it of list) {
       const hasStatus = statuses.length === 0 || statuses.some((status) => it.statuses.includes(status));
-      it.element.hidden = !(hasStatus && it.text.includes(text) && it.amount >= amount);
+      const found = it.text.includes(text) || it.stems.includes(stemOf(text));
+      it.element.hidden = !(hasStatus && found && it.amount >= amount);
     }
     const shown = list.filter((it) => !it.element.hidden).length;
     byId(name + "-shown").textContent = active ? `${shown} of ${list.length} match` : "";

@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"net/url"
+	"os"
 	"slices"
 	"strconv"
 
@@ -41,15 +43,58 @@ func isUnknown(bank string) bool { return bank == config.OutsideBank || tabular.
 
 type endpoints map[ledger.Endpoint]bool
 
-// Requests returns a page and a CSV file for each bank that some cases ask. They list the payments
-// between the alerts of a case that are not cleared, and its accounts with ask or, with all, each
-// of its counterparties at another bank. The numbers are those in a cases.csv of this result, since
-// numbers change with the labels. Each account at an unknown bank gets a request of its own.
+// Requests is [Result.RequestsFor] with the numbers of the cases, which change at each rebuild.
 func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.File, error) {
-	asked, err := r.readAsked(casesFile, numbers, all)
-	if err != nil {
-		return nil, err
+	var names []string
+	for _, number := range numbers {
+		names = append(names, strconv.Itoa(number))
 	}
+	files, _, err := r.RequestsFor(casesFile, names, all)
+	return files, err
+}
+
+// RequestsFor returns a page and a CSV file for each bank that some cases ask. They list the
+// payments between the alerts of a case that are not cleared, and its accounts with ask or, with
+// all, each of its counterparties at another bank. Each account at an unknown bank gets a request
+// of its own. The cases are those in a cases.csv of this result, named by [Case.Reference] or by
+// number. A number gets a warning, which names accounts.
+func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []disk.File, warnings []string, _ error) {
+	text, unread := os.ReadFile(casesFile) // once, since a rebuild may replace it
+	scopes, err := r.readScopes(casesFile, text)
+	if err := cmp.Or(unread, err); err != nil {
+		return nil, nil, fmt.Errorf("%w: riskprop report writes the cases", err)
+	}
+	var numbers []int
+	for _, name := range names {
+		number, err := strconv.Atoi(name)
+		if err != nil {
+			number, err = r.findCase(scopes, name)
+		} else if s, found := scopes[number]; found {
+			warnings = append(warnings, fmt.Sprintf("case %d is now %s; numbers change at each rebuild, "+
+				"so check the accounts, and prefer the reference", number, r.describe(s)))
+		} else {
+			err = fmt.Errorf("there is no case %d: copy the reference from the report", number)
+		}
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", casesFile, err)
+		}
+		numbers = append(numbers, number)
+	}
+	asked, err := r.readAsked(casesFile, text, numbers, all)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := r.requests(asked)
+	return files, warnings, err
+}
+
+// cleared reports whether an outcome keeps an account out of all requests.
+func (r *Result) cleared(id string) bool {
+	return r.Labels.Outcomes[id] == ledger.Cleared && r.earlierClearance(id) == ""
+}
+
+// requests returns the files, given the accounts to ask about by alert.
+func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 	b := r.book()
 	requests := make(map[ledger.Endpoint]request) // by bank, and by account if that is unknown
 	for _, row := range b.of(slices.Collect(maps.Keys(asked))...) {
@@ -87,34 +132,27 @@ func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.Fil
 }
 
 // readAsked returns the accounts to ask about, by alert of some cases in a cases.csv.
-func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]endpoints, error) {
+func (r *Result) readAsked(path string, text []byte, numbers []int, all bool) (map[uint32]endpoints, error) {
 	b := r.book()
 	byCase, byAlert := make(map[int]endpoints), make(map[uint32]endpoints)
 	for _, number := range numbers {
 		byCase[number] = make(endpoints)
 	}
-	columns := []string{"id", "bank", "case", "role", "ask", "rank"}
-	err := eachRow(path, columns, 5, func(cells []string) error {
-		named, ask := ledger.Endpoint{Bank: cells[1], ID: cells[0]}, tabular.ClassifyLabel(cells[4])
-		number, err := strconv.Atoi(cells[2])
-		if err != nil || ask == tabular.Unknown {
-			return errors.New("case is no number, or ask is not true or false")
+	err := eachMember(path, text, func(m listedMember) error {
+		wanted := m.alert || m.Bank != r.Run.Bank && (all || m.ask)
+		if byCase[m.number] == nil || !wanted {
+			return nil
 		}
-		alert, err := isAlert(cells[3])
-		wanted := alert || named.Bank != r.Run.Bank && (all || ask == tabular.Positive)
-		if err != nil || byCase[number] == nil || !wanted {
-			return err
-		}
-		at := slices.Index(b.Endpoints, named)
+		at := slices.Index(b.Endpoints, m.Endpoint)
 		switch {
-		case at < 0 || alert && at >= len(b.accounts):
-			return fmt.Errorf("the run has no account %s", ledger.Quote(named.ID))
-		case !alert:
-			byCase[number][named] = true
-		case cells[5] != "" && cells[5] != strconv.Itoa(b.accounts[at].Rank):
+		case at < 0 || m.alert && at >= len(b.accounts):
+			return fmt.Errorf("the run has no account %s", ledger.Quote(m.ID))
+		case !m.alert:
+			byCase[m.number][m.Endpoint] = true
+		case m.rank != "" && m.rank != strconv.Itoa(b.accounts[at].Rank):
 			return errors.New("the rank is that of another run")
-		case r.Labels.Outcomes[named.ID] != ledger.Cleared, r.earlierClearance(named.ID) != "":
-			byAlert[uint32(at)] = byCase[number]
+		case !r.cleared(m.ID):
+			byAlert[uint32(at)] = byCase[m.number]
 		}
 		return nil
 	})
@@ -123,8 +161,8 @@ func (r *Result) readAsked(path string, numbers []int, all bool) (map[uint32]end
 	}
 	for _, number := range numbers {
 		if len(byCase[number]) == 0 {
-			return nil, fmt.Errorf("%s has no case %d, or the case has no account to ask about: "+
-				"check the number; --all takes any counterparty at another bank", path, number)
+			return nil, fmt.Errorf("%s: case %d has no account to ask about: "+
+				"--all takes any counterparty at another bank", path, number)
 		}
 	}
 	return byAlert, nil

@@ -223,6 +223,10 @@ type Result struct {
 	Limits   Limits
 	Folder   string // of the bank's data, for any reasons.csv; Read sets it
 
+	// For the commands on the page: the folder of the run, which Read sets, and that of the report
+	// if it is another.
+	RunFolder, ReportFolder string
+
 	ledger    *ledger.Ledger                // compact; its Payments are never nil
 	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint

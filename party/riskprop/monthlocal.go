@@ -201,7 +201,7 @@ func (l *localReport) compute(record step.Record, outcomes *outcomes, mark analy
 		return l.redact(err, "the data cannot be read (riskprop check says why)")
 	}
 	result := mark.Result(manifest, banks, own)
-	result.Folder = data
+	result.Folder, result.RunFolder = data, l.dir
 	result.Labels = outcomes.labels(own)
 	if err := followPrevious(result, l.Config.Scores, l.Hooks); err != nil {
 		l.Hooks.Notify(Warning, "the local report is compared with no run: %v", err)

@@ -34,6 +34,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	result.Run.Consortium = r.Consortium.Fingerprint()
 	dir, _ := r.data.(Dir)
 	result.Folder = string(dir)
+	result.RunFolder = r.output.Path(r.session.ID)
 	r.outcome.Result = result
 	if r.labels != nil {
 		r.outcomes = r.labels.read() // some may have arrived during the session

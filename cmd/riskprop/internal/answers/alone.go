@@ -46,6 +46,7 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
+	result.RunFolder = out.Path(bank)
 	if err := out.Write(result.Files(bank)...); err != nil {
 		return err
 	}

@@ -2,8 +2,11 @@ package answers
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"math"
+	"path/filepath"
 
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
@@ -35,6 +38,13 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 	}
 	u.Text(r.Explain(account))
 	report := map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)}
+	reference, err := r.CaseOf(filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)), account.ID)
+	if reference != "" {
+		report["reference"] = reference
+		u.Text("\nIt is an alert of the case " + reference + ".\n")
+	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		u.Warn("%v; its case is not shown until riskprop report writes the cases again", err)
+	}
 	report["reasons"] = r.Reasons(account)
 	report["incoming"], report["outgoing"] = r.Transfers(account.ID)
 	if r.Run.Rules.Neighbourhood {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -50,7 +51,7 @@ func enterBank(t *testing.T) (finish func(session, maxRuns string)) {
 		clitest.Check(t, os.CopyFS("data/"+month+"/bob", os.DirFS("example/bob")))
 		r, err := analysis.Read("example/bob", "plain/bob")
 		clitest.Check(t, err)
-		r.Run.Session = session
+		r.Run.Session, r.Run.Consortium = session, "fingerprint"
 		r.Run.Parameters = map[string]string{"covers": month, "max_runs": maxRuns}
 		clitest.Check(t, r.Write("scores/"+session))
 	}
@@ -95,6 +96,22 @@ func TestMonthNamesTheLatestFinishedRun(t *testing.T) {
 	write(t, "scores/run-2026-11-try2/run.json", "{")
 	run(t, 1, "report --month 2026-11")
 	run(t, 0, "explain NL-BOB-0008 --month 2026-12")
+}
+
+func TestCommandsOfThePageWork(t *testing.T) {
+	finish := enterBank(t)
+	finish("run-2026-11", "1")
+	finish("run-2026-12", "1")
+	run(t, 0, "report --month 2026-11 --alerts 1 --out narrow")
+	run(t, 0, "alone --data example/alice")
+	pasted := func(folder string) string {
+		return regexp.MustCompile(`request --[^<]+`).FindString(read(t, folder, analysis.ReportFile))
+	}
+	run(t, 1, strings.Replace(pasted("scores/run-2026-11"), "2026-11", "2026-12", 1))
+	run(t, 1, strings.ReplaceAll(pasted("plain/bob"), "bob", "charlie"))
+	for _, folder := range []string{"plain/bob", "scores/run-2026-11", "narrow", "alone/alice"} {
+		run(t, 0, pasted(folder))
+	}
 }
 
 func TestSupersede(t *testing.T) {

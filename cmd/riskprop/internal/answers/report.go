@@ -55,6 +55,9 @@ type caseReport struct {
 	Reason   string             `json:"reason"`
 	Ask      []analysis.Inquiry `json:"ask"`
 	Accounts []analysis.Member  `json:"accounts"`
+
+	Reference string `json:"reference"`
+	Fact      string `json:"fact"`
 }
 
 // Run writes the report and the cases of a stored run again, with today's outcomes.
@@ -70,6 +73,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	r.ReadHistory(o.folder())
 	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, &r.Limits.Alerts), MinTurnover: o.MinTurnover,
 		Ask: *cmp.Or(o.Ask, new(0))}
+	r.ReportFolder = string(o.Out)
 	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -92,8 +96,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		result.Report = path(analysis.ReportFile)
 	}
 	for _, c := range r.Cases() {
-		result.Cases = append(result.Cases,
-			caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount, c.Reason, c.Ask, r.Members(&c)})
+		result.Cases = append(result.Cases, caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount,
+			c.Reason, c.Ask, r.Members(&c), c.Reference, c.Fact})
 	}
 	if previous != "" {
 		u.Say("Compared with %s", previous)

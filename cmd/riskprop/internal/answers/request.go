@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/param"
@@ -17,11 +18,21 @@ import (
 // RequestOptions are those of the command request write.
 type RequestOptions struct {
 	storedRun
-	Case  []int        `required:"" placeholder:"N,…" help:"Numbers of the cases, as in report.html and cases.csv."`
+	Case  []string     `required:"" placeholder:"REFERENCE,…" help:"References of the cases, as in report.html and cases.csv. Their numbers work too, but change at each rebuild."`
 	Out   param.Folder `required:"" placeholder:"DIR" help:"New folder for the requests."`
-	All   bool         `help:"Ask about all counterparties that the cases have at other banks, not only those on the list."`
-	Cases string       `placeholder:"FILE" help:"The cases.csv that has the numbers (default: that of the run)."`
+	All   bool         `help:"Ask about all counterparties that the cases have at other banks, not only those that they ask about."`
+	Cases string       `placeholder:"FILE" help:"The cases.csv that has the cases (default: that of the run)."`
 	ui.Format
+}
+
+// Validate refuses a case that can be neither a reference nor a number.
+func (o RequestOptions) Validate() error {
+	for _, name := range o.Case {
+		if _, err := strconv.Atoi(name); err != nil && !strings.Contains(name, "-") {
+			return fmt.Errorf("--case is %.40q: copy a whole reference, such as KXQTM-RBDFH", name)
+		}
+	}
+	return o.storedRun.Validate()
 }
 
 // Run writes a request to each bank that the cases ask.
@@ -31,10 +42,11 @@ func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	cases := cmp.Or(o.Cases, filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)))
-	files, err := r.Requests(cases, o.Case, o.All)
+	files, warnings, err := r.RequestsFor(cases, o.Case, o.All)
 	if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 		return err
 	}
+	u.WarnEach(warnings)
 	out := o.Out.Results("")
 	if err := out.Write(files...); err != nil {
 		return err

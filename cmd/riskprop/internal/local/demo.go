@@ -108,6 +108,7 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	for _, bank := range in.Banks() {
 		report.Matching[bank] = outcome.Results[bank].Run.Matching
 		outcome.Results[bank].Freeze()
+		outcome.Results[bank].RunFolder = out.Path(bank)
 		files = append(files, outcome.Results[bank].Files(bank)...)
 	}
 	if err := context.Cause(ctx); err != nil {

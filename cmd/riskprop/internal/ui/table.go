@@ -63,7 +63,7 @@ func (u *UI) Labels(labels ledger.Labels) {
 // Cases shows the headings of the first of some cases.
 func (u *UI) Cases(list []analysis.Case, most int) {
 	for _, c := range list[:min(most, len(list))] {
-		line := fmt.Sprintf("case %d: %s %s", c.Number, c.Alerts[0].ID, c.Fact)
+		line := fmt.Sprintf("case %s: %s %s", c.Reference, c.Alerts[0].ID, c.Fact)
 		switch first := c.Alerts[0]; {
 		case first.ClearedEarlier != "":
 			line += " (cleared earlier: " + first.ClearedEarlier + ")"

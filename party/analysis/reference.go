@@ -1,0 +1,180 @@
+package analysis
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// code returns five letters that stand for a set of names in this bank's month. The key is the
+// digest of the data, which no other bank has. Consonants spell no word, number, date or formula.
+func (r *Result) code(purpose string, names ...string) string {
+	const letters = "BCDFGHJKLMNPQRSTVWXZ"
+	mac := hmac.New(sha256.New, []byte(r.Run.Data.Digest))
+	for _, text := range append([]string{purpose, r.Run.month()}, slices.Sorted(slices.Values(names))...) {
+		fmt.Fprintf(mac, "%d:%s", len(text), text)
+	}
+	code := mac.Sum(nil)[:5]
+	for i, b := range code {
+		code[i] = letters[int(b)%len(letters)]
+	}
+	return string(code)
+}
+
+// stem returns the first group of the reference of a case that an alert leads.
+func (r *Result) stem(id string) string { return r.code("alert", id) }
+
+// scope is what a request about a case names.
+type scope struct {
+	alerts []string
+	asked  []ledger.Endpoint
+}
+
+// reference names a case. Its stem, from the alert that ranks first, finds the case again after it
+// has changed. Its second group covers all alerts. Neither depends on an outcome.
+func (r *Result) reference(s scope) string {
+	rank := func(id string) int {
+		if at, found := r.ledger.Index(id); found {
+			return r.book().accounts[at].Rank
+		}
+		return 0
+	}
+	first := slices.MinFunc(s.alerts, func(a, b string) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a, b)) })
+	return r.stem(first) + "-" + r.code("case", s.alerts...)
+}
+
+// disclosed returns the accounts that a request about a case can name, in some format.
+func (r *Result) disclosed(s scope, format func(ledger.Endpoint) string) (names []string) {
+	for _, id := range without(s.alerts, r.cleared) {
+		names = append(names, format(r.endpoint(id)))
+	}
+	for _, e := range s.asked {
+		names = append(names, format(e))
+	}
+	return names
+}
+
+// pinned returns a reference with a third group, which covers the disclosed accounts: those to ask
+// about can change while the case stays the same.
+func (r *Result) pinned(s scope) string {
+	exact := func(e ledger.Endpoint) string { return strconv.Quote(e.Bank) + e.ID }
+	return r.reference(s) + "-" + r.code("request", r.disclosed(s, exact)...)
+}
+
+// readScopes returns those of the cases in a cases.csv, by number. References are derived from
+// them, so that an edited or foreign file cannot give one to other accounts.
+func (r *Result) readScopes(path string, text []byte) (map[int]scope, error) {
+	scopes := make(map[int]scope)
+	err := eachMember(path, text, func(m listedMember) error {
+		s := scopes[m.number]
+		if m.alert {
+			s.alerts = append(s.alerts, m.ID)
+		} else if m.ask && m.Bank != r.Run.Bank {
+			s.asked = append(s.asked, m.Endpoint)
+		}
+		scopes[m.number] = s
+		return nil
+	})
+	maps.DeleteFunc(scopes, func(_ int, s scope) bool { return s.alerts == nil })
+	return scopes, err
+}
+
+// listedMember is a row of a cases.csv.
+type listedMember struct {
+	ledger.Endpoint
+	number     int
+	alert, ask bool
+	rank       string
+}
+
+func eachMember(path string, text []byte, do func(listedMember) error) error {
+	columns := []string{"id", "bank", "case", "role", "ask", "rank"}
+	return eachRowOf(path, text, columns, 5, func(_ *tabular.Reader, cells []string) error {
+		named, ask := ledger.Endpoint{Bank: cells[1], ID: cells[0]}, tabular.ClassifyLabel(cells[4])
+		number, err := strconv.Atoi(cells[2])
+		if err != nil || ask == tabular.Unknown {
+			return errors.New("case is no number, or ask is not true or false")
+		}
+		alert, err := isAlert(cells[3])
+		if err != nil {
+			return err
+		}
+		return do(listedMember{named, number, alert, ask == tabular.Positive, cells[5]})
+	})
+}
+
+// findCase returns the number of the case that has a reference, pinned or not.
+func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
+	reference = strings.ToUpper(strings.TrimSpace(reference))
+	stem, _, _ := strings.Cut(reference, "-")
+	err := fmt.Errorf("no case has the reference %s: check the spelling, the month and the bank, "+
+		"or search today's report for the account", ledger.Quote(reference))
+	for _, number := range slices.Sorted(maps.Keys(scopes)) {
+		switch s := scopes[number]; {
+		case !slices.ContainsFunc(s.alerts, func(id string) bool { return r.stem(id) == stem }):
+		case reference == r.reference(s), reference == r.pinned(s):
+			return number, nil
+		default:
+			err = fmt.Errorf("the case %s has changed, or is mistyped: read it again in today's report, where it is %s",
+				ledger.Quote(reference), r.describe(s))
+		}
+	}
+	return 0, err
+}
+
+// describe names a case with its accounts.
+func (r *Result) describe(s scope) string {
+	return r.reference(s) + ", with " + cmp.Or(human.List(r.disclosed(s, r.name)), "only cleared alerts")
+}
+
+// CaseOf returns the reference of the case in which a cases.csv has an account as an alert, or "".
+func (r *Result) CaseOf(casesFile, id string) (string, error) {
+	text, err := os.ReadFile(casesFile)
+	if err != nil {
+		return "", err
+	}
+	scopes, err := r.readScopes(casesFile, text)
+	for _, s := range scopes {
+		if err == nil && slices.Contains(s.alerts, id) {
+			return r.reference(s), nil
+		}
+	}
+	return "", err
+}
+
+// requestCommand returns the command line that writes the requests of a case.
+func (r *Result) requestCommand(c *Case) string {
+	run := "--data " + shellWord(cmp.Or(r.Folder, filepath.Join("exampledata", r.Run.Bank))) +
+		" --scores " + shellWord(cmp.Or(r.RunFolder, "."))
+	if r.Run.Consortium != "" && r.Run.month() != "" {
+		run = "--month " + r.Run.month()
+	}
+	if r.ReportFolder != "" {
+		run += " --cases " + shellWord(filepath.Join(r.ReportFolder, r.Run.FileName(CasesFile)))
+	}
+	return fmt.Sprintf("riskprop request %s --case %s --out request-%s", run, r.pinned(c.scope), c.Reference)
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:-]+$`)
+
+// shellWord quotes a path for a POSIX shell, if necessary.
+func shellWord(path string) string {
+	path = filepath.ToSlash(filepath.Clean(path))
+	if plainWord.MatchString(path) {
+		return path
+	}
+	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+}

@@ -1,0 +1,148 @@
+package analysis_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"strings"
+	"testing"
+
+	"riskprop/party/analysis"
+	"riskprop/party/ledger"
+)
+
+var pastedCase = regexp.MustCompile(`--case ([A-Z-]+) `)
+
+// rebuilt returns the path of a result's cases.csv, and the cases as the page's commands name them.
+func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
+	t.Helper()
+	files := requestTexts(t, r.ReportFiles(""))
+	for _, m := range pastedCase.FindAllStringSubmatch(files[analysis.ReportFile], -1) {
+		pasted = append(pasted, m[1])
+	}
+	return requestFile(t, analysis.CasesFile, files[analysis.CasesFile]), pasted
+}
+
+// While outcomes come and go and the limits change, a command of any earlier page writes the same
+// requests or none, and a reference and a set of alerts always mean each other.
+func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
+	t.Parallel()
+	var lasted, refused int
+	for seed := range 4 {
+		random := rand.New(rand.NewPCG(57, uint64(seed)))
+		b := randomBooks(random, 60, "date", false)
+		seen, meanings := make(map[string]map[string]string), make(map[string]string)
+		for range 6 {
+			r := b.alone(t)
+			r.Limits = analysis.Limits{Alerts: 4 + random.IntN(12), Ask: 1 + random.IntN(20)}
+			path, pasted := rebuilt(t, r)
+			for name, want := range seen {
+				files, _, err := r.RequestsFor(path, []string{name}, false)
+				if err != nil {
+					refused++
+					continue
+				}
+				lasted++
+				if !maps.Equal(requestTexts(t, files), want) {
+					t.Errorf("seed %d: %s gives other requests", seed, name)
+				}
+			}
+			for _, name := range pasted {
+				files, warnings, err := r.RequestsFor(path, []string{name}, false)
+				if err != nil || warnings != nil {
+					t.Fatalf("seed %d: today's %s gives %v and %q", seed, name, err, warnings)
+				}
+				seen[name] = requestTexts(t, files)
+			}
+			for _, c := range r.Cases() {
+				set := make(map[string]bool)
+				for _, a := range c.Alerts {
+					set[a.ID] = true
+				}
+				for key, value := range map[string]string{c.Reference: fmt.Sprint(set), fmt.Sprint(set): c.Reference} {
+					if old := meanings[key]; old != "" && old != value {
+						t.Errorf("seed %d: %s was %s, and is %s", seed, key, old, value)
+					}
+					meanings[key] = value
+				}
+			}
+			c := r.Cases()[random.IntN(len(r.Cases()))]
+			b.outcomes[c.Alerts[0].ID] = []string{ledger.Reported, ledger.Cleared, ""}[random.IntN(3)]
+		}
+	}
+	if lasted < 20 || refused < 20 {
+		t.Errorf("%d commands lasted, and %d were refused", lasted, refused)
+	}
+}
+
+// chains has a case of a and c, and one of b. Some names need escapes in a CSV file.
+func chains() *books {
+	b := newBooks()
+	b.scores = map[string]float64{"a": 1, "=b": 0.9, "c": 0.5}
+	for _, id := range b.ids() {
+		b.pay(elsewhere("+from"+id), customer(id), 7120)
+		b.pay(customer(id), ledger.Endpoint{Bank: "@far", ID: "to" + id}, 6855)
+	}
+	b.pay(customer("a"), customer("c"), 100)
+	return b
+}
+
+func TestReferenceIsChecked(t *testing.T) {
+	t.Parallel()
+	r, small := chains().alone(t), chains().alone(t)
+	small.Limits.Alerts = 1
+	path, pasted := rebuilt(t, r)
+	reference := r.Cases()[0].Reference
+	try := func(r *analysis.Result, name string) error {
+		_, _, err := r.RequestsFor(path, []string{name}, false)
+		return err
+	}
+	for i := range pasted[0] {
+		for _, letter := range []string{"", "B", "C"} {
+			if typo := pasted[0][:i] + letter + pasted[0][i+1:]; typo != pasted[0] && try(r, typo) == nil {
+				t.Errorf("%s passes for %s", typo, pasted[0])
+			}
+		}
+	}
+	if err := try(r, small.Cases()[0].Reference); err == nil || !strings.Contains(err.Error(), reference) {
+		t.Errorf("a case that has grown gives %v, want its new reference", err)
+	}
+	other, later := chains(), chains().alone(t)
+	other.pay(elsewhere("x"), customer("c"), 1)
+	later.Run.Parameters = map[string]string{"covers": "2026-12"}
+	if try(other.alone(t), reference) == nil || try(later, reference) == nil {
+		t.Error("other data or another month accept the reference")
+	}
+	for _, name := range append(pasted, reference, strings.ToLower(reference)) {
+		if err := try(r, name); err != nil {
+			t.Error(err)
+		}
+	}
+	_, warnings, err := r.RequestsFor(path, []string{"1"}, false)
+	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], reference+", with a, c") {
+		t.Errorf("a number gives %q and %v", warnings, err)
+	}
+	if got, err := r.CaseOf(path, "c"); got != reference || publish(t, r).rows[0]["reference"] != reference {
+		t.Errorf("c is in %q (%v), or cases.csv lacks %s", got, err, reference)
+	}
+}
+
+func TestMainPayerAndPayeeAreAskedAbout(t *testing.T) {
+	t.Parallel()
+	b := chains()
+	b.pay(elsewhere("second"), customer("=b"), 3000)
+	b.pay(elsewhere("employer"), customer("=b"), 8000)
+	for i := range 10 {
+		b.scores[fmt.Sprint("worker", i)] = 0
+		b.pay(elsewhere("employer"), customer(fmt.Sprint("worker", i)), 8000)
+	}
+	r := b.alone(t)
+	r.Limits.Ask = 1
+	if got, want := fmt.Sprint(r.Cases()[1].Ask), "[{@far false [to=b]} {there true [+from=b]}]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+	if leads := publish(t, r).page.cells("#leads"); len(leads) != 1 {
+		t.Errorf("the list is %q", leads)
+	}
+}
