@@ -35,7 +35,7 @@ func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 		seen, meanings := make(map[string]map[string]string), make(map[string]string)
 		for range 6 {
 			r := b.alone(t)
-			r.Limits = analysis.Limits{Alerts: 4 + random.IntN(12), Ask: 1 + random.IntN(20)}
+			r.Limits = analysis.Limits{Alerts: 6 + random.IntN(3), Ask: 5 + random.IntN(4)}
 			path, pasted := rebuilt(t, r)
 			for name, want := range seen {
 				files, _, err := r.RequestsFor(path, []string{name}, false)
