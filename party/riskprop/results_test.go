@@ -12,7 +12,10 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-var completeResult = []string{"cases.csv", "cases.graphml", "report.html", "run.json", "scores.csv", "unmatched.csv"}
+var completeResult = []string{
+	"alerts.json", "cases.csv", "cases.graphml", "earned.json", "report.html", "run.json", "scores.csv",
+	"unmatched.csv",
+}
 
 // wantFiles compares the names in a folder with a sorted list.
 func (b *banks) wantFiles(t *testing.T, folder string, want ...string) {
@@ -89,7 +92,11 @@ func TestReportWithoutItsInputs(t *testing.T) {
 		if outcome.Verdict != party.VerdictFailed || strings.Contains(alice.out+outcome.Reason, "acc-a1") {
 			t.Errorf("%s: %v\n%s", file, alice.err, alice.out)
 		}
-		b.wantFiles(t, folder, "run.json", "scores.csv", "unmatched.csv")
+		written := []string{"alerts.json", "run.json", "scores.csv", "unmatched.csv"}
+		if file == "alice/labels.csv" { // nothing is frozen without the outcomes
+			written = written[1:]
+		}
+		b.wantFiles(t, folder, written...)
 
 		b.write(t, file, intact)
 		if a := b.one(t.Context(), "alice", "november.yaml", nil); a.err != nil {
