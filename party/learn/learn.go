@@ -4,7 +4,8 @@
 // [Read] describes each account of a month by its payments. A [History] puts each report into the
 // month that it concerns, and trains a [Model] that scores any month. [History.Release] gives the
 // differentially private [Experience] that may leave the bank, and [History.Consult] uses that of
-// others. The initial scores of the files are never a feature. docs/learning.md has the method.
+// others. [Pipeline] joins these steps, and scales the result. The initial scores of the files are
+// never a feature. docs/learning.md has the method.
 //
 // Except for the noise of a release, results depend on the files and the seed, and not on the
 // number of processors.

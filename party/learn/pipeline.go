@@ -46,7 +46,11 @@ func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 	switch {
 	case p.Fallback && errors.Is(err, ErrTooFew):
 		s.TooFew = err
-		s.Scores, s.unmarked = ScaleOwn(month.Ledger, p.MeanScore, h.reported...)
+		accounts := month.Ledger.Accounts
+		if p.MeanScore > 0 {
+			accounts = withoutMarks(accounts, h.reported)
+		}
+		s.Scores, s.unmarked = scaleOwn(accounts, p.MeanScore)
 	case err != nil:
 		return nil, err
 	default:

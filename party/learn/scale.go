@@ -32,24 +32,75 @@ func meanShift(logOdds []float64, mean float64) float64 {
 	return low
 }
 
-// ScaleOwn scales the scores of a ledger so that those that are sent have a mean, unless that is 0.
-// It is exported for riskprop's own commands.
-func ScaleOwn(l *ledger.Ledger, mean float64, reported ...string) (scores, sent []float64) {
-	for _, a := range l.Accounts {
+// ScaleAccounts returns an accounts.csv with its own scores scaled to a mean. It is a [Pipeline] for
+// a bank that does not learn, and needs no payments. It is exported for riskprop's own commands.
+func ScaleAccounts(accounts ledger.Input, bank string, mean float64) ([]byte, error) {
+	l, err := ledger.ReadAccounts(accounts, bank)
+	if err != nil {
+		return nil, err
+	}
+	scores, sent := scaleOwn(l.Accounts, mean)
+	return l.RescoreSent(accounts, scores, sent)
+}
+
+// scaleOwn scales the accounts' own scores so that the sent ones have a mean, unless that is 0.
+func scaleOwn(accounts []ledger.Account, mean float64) (scores, sent []float64) {
+	for _, a := range accounts {
 		scores = append(scores, a.Score)
 		sent = append(sent, a.Sent())
 	}
 	if mean == 0 {
 		return scores, sent
 	}
-	logOdds := func(score float64) float64 { return math.Log(math.Atanh(min(score, maxScore)) + 1e-9) }
+	floor := oddsFloor(sent)
+	logOdds := make([]float64, len(sent))
 	for i := range sent {
-		sent[i] = logOdds(sent[i])
+		logOdds[i] = math.Log(odds(sent[i]) + floor)
 	}
-	shift := meanShift(sent, mean)
+	shift := meanShift(logOdds, mean)
 	for i := range sent {
-		sent[i] = score(sent[i] + shift)
-		scores[i] = score(logOdds(scores[i]) + shift)
+		sent[i] = score(logOdds[i] + shift)
+		scores[i] = score(math.Log(odds(scores[i])+floor) + shift)
 	}
 	return scores, sent
+}
+
+func odds(score float64) float64 { return math.Atanh(min(score, maxScore)) }
+
+// oddsFloor returns the smoothing that is added to the odds of a bank's own scores. It grows with
+// the share of zeros, up to two thirds of the total. Without it, a rare flag would have to carry the
+// whole mean, and would reach the other banks as near certainty.
+func oddsFloor(scores []float64) float64 {
+	var zeros, sum float64
+	for _, x := range scores {
+		sum += odds(x)
+		if x == 0 {
+			zeros++
+		}
+	}
+	if sum == 0 {
+		return 1e-9 // any value gives all accounts the mean
+	}
+	n := float64(len(scores))
+	return max(2*(zeros/n)*(sum/n), math.SmallestNonzeroFloat64)
+}
+
+// withoutMarks returns the accounts without the score 1 by which a bank has marked its reports. A
+// mark that would be sent becomes the median score. The reported ids are sorted.
+func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account {
+	sent := make([]float64, len(accounts))
+	for i, a := range accounts {
+		sent[i] = a.Sent()
+	}
+	slices.Sort(sent)
+	accounts = slices.Clone(accounts)
+	for i, a := range accounts {
+		switch _, found := slices.BinarySearch(reported, a.ID); {
+		case found && a.Sent() == 1:
+			accounts[i] = ledger.Account{ID: a.ID, Score: sent[(len(sent)-1)/2]}
+		case found && a.Score == 1:
+			accounts[i] = ledger.Account{ID: a.ID, Score: a.Sent()}
+		}
+	}
+	return accounts
 }

@@ -62,6 +62,17 @@ func (f Files) Payments(bank string) (*Payments, error) {
 	return r.list.finish(final), nil
 }
 
+// ReadAccounts returns a ledger with only the accounts. It is exported for riskprop's own commands.
+func ReadAccounts(accounts Input, bank string) (*Ledger, error) {
+	r := newReader(Rules{Reconcile: true}, bank, []string{bank}, firstBatch)
+	r.addList(false)
+	if err := r.accounts(accounts, open); err != nil {
+		return nil, err
+	}
+	_, final := r.orders()
+	return r.list.finish(final).Ledger, nil
+}
+
 // Itemized returns the payments of the ledger. If it was read without [Rules.Itemize], its edges
 // stand in for them, which lack the dates and the accounts at banks that do not take part.
 func (l *Ledger) Itemized() *Payments {
