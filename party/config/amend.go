@@ -128,7 +128,7 @@ func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 
 // fitTemplate checks an amendment's template against the members of its first month, while errors
 // can still name the lines of the given file. For version 1, which release 0.3.0 must be able to
-// read, it removes start_by from the section.
+// read, it removes start_by and mean_score from the section.
 func (v *Invitation) fitTemplate(sections []txtar.File, a Amendment, month string) error {
 	if a.Session == "" {
 		return nil
@@ -143,8 +143,8 @@ func (v *Invitation) fitTemplate(sections []txtar.File, a Amendment, month strin
 	case version == 1 && s.Ceilings != nil:
 		err = errorAt(a.Session, s.ceilingKeys[0], "max_accounts: a number for each member needs version 2 of the "+
 			"invitation: write one number for all, or invite with --format 2 once no party runs riskprop 0.3.0")
-	case version == 1 && !s.StartBy.IsZero():
-		template.Data, err = withSettings(a.Session, template.Data, map[string]string{"start_by": ""})
+	case version == 1 && (!s.StartBy.IsZero() || s.MeanScore > 0):
+		template.Data, err = withSettings(a.Session, template.Data, map[string]string{"start_by": "", "mean_score": ""})
 	case members != nil:
 		err = s.CheckCeilings(members)
 	}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -19,6 +20,8 @@ type Excerpt struct {
 	Codes    []byte         `json:"codes"`    // their digest
 	StartBy  int64          `json:"start_by"` // Unix time, or 0
 	Ceilings map[string]int `json:"ceilings,omitempty"`
+
+	MeanScore uint32 `json:"mean_score,omitempty"` // in units of 1/schema.ShareUnit
 }
 
 // Excerpt returns the excerpt of terms that have a consortium.
@@ -28,6 +31,9 @@ func (e Excerpt) digest() [32]byte {
 	parts := [][]byte{{e.Version}, []byte(e.Log), e.Manifest, e.Codes, strconv.AppendInt(nil, e.StartBy, 10)}
 	for _, name := range slices.Sorted(maps.Keys(e.Ceilings)) {
 		parts = append(parts, []byte(name), []byte(strconv.Itoa(e.Ceilings[name])))
+	}
+	if e.MeanScore > 0 { // a single part, where a ceiling has two
+		parts = append(parts, fmt.Append(nil, e.MeanScore))
 	}
 	return schema.Digest("riskprop/v1 terms", parts...)
 }
@@ -45,7 +51,7 @@ func (e Excerpt) Terms(c *Consortium) (Terms, error) {
 		return Terms{}, errors.New("these are not the terms of a month of this consortium")
 	}
 	s := &Session{Version: m.Version, Kind: schema.Propagate, ID: m.Session, Ceilings: e.Ceilings,
-		Grace: time.Duration(m.Grace) * time.Second, propagate: m}
+		Grace: time.Duration(m.Grace) * time.Second, MeanScore: float64(e.MeanScore) / schema.ShareUnit, propagate: m}
 	if e.StartBy > 0 {
 		s.StartBy = time.Unix(e.StartBy, 0).UTC()
 	}

@@ -1,6 +1,12 @@
 package config
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
 
 // CheckMeanScore returns an error unless banks can scale their initial scores to a mean.
 // It is exported for riskprop's own commands.
@@ -9,4 +15,41 @@ func CheckMeanScore(mean float64) error {
 		return nil
 	}
 	return errors.New("write a number from 0.0001 to 0.5, such as 0.01")
+}
+
+// meanScore reads the field mean_score.
+func (m *mapping) meanScore(s *Session) {
+	if !s.propagate.Neighbourhood {
+		m.refuse("mean_score", "only the method neighbourhood takes scaled scores: remove the line")
+	}
+	s.MeanScore = float64(m.share("mean_score")) / schema.ShareUnit
+	m.check("mean_score", CheckMeanScore(s.MeanScore))
+}
+
+// ScaleWarnings says so if a bank's initial scores are not on the session's scale. An account that
+// sends 1 may have had any score before its report. It is exported for riskprop's own commands.
+func (s *Session) ScaleWarnings(l *ledger.Ledger) []string {
+	var sum, reported float64
+	for _, a := range l.Accounts {
+		sum += a.Sent()
+		if a.Sent() == 1 {
+			reported++
+		}
+	}
+	const tolerance = 1.1
+	agreed := s.MeanScore * float64(len(l.Accounts))
+	if agreed == 0 || sum > reported && sum*tolerance >= agreed && sum-reported <= agreed*tolerance {
+		return nil
+	}
+	return []string{fmt.Sprintf("the initial scores of %s do not have the session's mean_score, which can spoil "+
+		"the ranking at every bank: scale them with riskprop learn --mean-score %v", l.Bank, s.MeanScore)}
+}
+
+// scale warns if the common scale ends.
+func (c *comparison) scale() {
+	before, after := c.firstSession(c.before), c.firstSession(c.after)
+	if before.MeanScore > 0 && after.MeanScore == 0 && after.propagate.Neighbourhood {
+		c.warn("mean_score", "mean_score is removed: one member's high scores can spoil the others' rankings, "+
+			"and under reports: visible every old report is sent as a score of 1")
+	}
 }

@@ -58,8 +58,9 @@ type Session struct {
 	Warnings []string      // about values that may not mean what was intended
 
 	// These terms of a month are not in the manifest. [Terms.Digest] covers them.
-	StartBy  time.Time      // from then on the month may run without some members; zero: never
-	Ceilings map[string]int // by member: the most accounts that it may announce; nil: none are agreed
+	StartBy   time.Time      // from then on the month may run without some members; zero: never
+	Ceilings  map[string]int // by member: the most accounts that it may announce; nil: none are agreed
+	MeanScore float64        // to which each bank scales its initial scores; 0: no scaling
 
 	file      string                   // for errors
 	keygen    schema.KeygenManifest    // if the file has no threshold, it is 0 here, and it has no roster
@@ -75,7 +76,7 @@ func ParseSession(file string, data []byte) (*Session, error) {
 	propagate := []string{"key_session", "periods", "iterations", "delta", "score_bits", "weight_bits", "rules",
 		"leave_out", "outside", "min_sources", "covers", "max_runs", "mismatch", "max_unmatched", "randomizer",
 		"disclosure", "max_accounts", "max_edges", "grace", "start_by",
-		"method", "min_amount", "noise", "open_share", "alert_share"}
+		"method", "min_amount", "noise", "open_share", "alert_share", "mean_score"}
 	m := open(&document{file: file, newest: schema.ManifestVersion3}, data, slices.Concat(common, keygen, propagate))
 	s := &Session{file: file, Version: uint8(m.count("version", math.MaxUint8))}
 	m.require("kind")

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,8 +23,8 @@ type Terms struct {
 	Edition    int         // number of editions in the whole invitation
 	MaxRuns    int         // the template's, or else 1 under version 2; 0: no limit
 
-	// Digest covers the version, the log's name, the manifest, Codes, start_by and the ceilings,
-	// however they are written. It is zero before the first edition.
+	// Digest covers the version, the log's name, the manifest, Codes, start_by, the ceilings and
+	// mean_score, however they are written. It is zero before the first edition.
 	Digest [32]byte
 	Codes  [32]byte // digest of the bank codes, the time zone, the currency and the rates
 
@@ -50,7 +51,7 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	}
 	result.excerpt = &Excerpt{Version: uint8(result.Version), Log: t[serversSection].log,
 		Manifest: schema.Encode(manifest), Codes: result.Codes[:], StartBy: max(0, s.StartBy.Unix()),
-		Ceilings: s.Ceilings}
+		Ceilings: s.Ceilings, MeanScore: uint32(math.Round(s.MeanScore * schema.ShareUnit))}
 	result.Digest = result.excerpt.digest()
 	return result, nil
 }
@@ -65,6 +66,9 @@ func (m *mapping) monthTerms(s *Session) {
 		if s.Ceilings != nil {
 			m.refuse("max_accounts", "a number for each member needs version: 3: write that, or one number for all")
 		}
+	}
+	if m.has("mean_score") {
+		m.meanScore(s)
 	}
 	if m.has("start_by") {
 		s.StartBy = m.deadline("start_by")

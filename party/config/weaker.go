@@ -87,6 +87,7 @@ func (c *comparison) run() []TermWarning {
 	c.parameters(a, b)
 	c.ceilings()
 	c.absence()
+	c.scale()
 	c.weakKey(a, b, c.Accepted == nil || !was)
 	c.repetition(a, b)
 	c.repeated()

@@ -171,7 +171,8 @@ func (r *run) prepare() error {
 		warnOfShortKey(r.Hooks, manifest.Keygen())
 	}
 	r.covers = manifest.Covers
-	warnings := slices.Concat(r.ledger.SessionWarnings(r.covers), r.session.Warnings, nearCeiling)
+	warnings := slices.Concat(r.ledger.SessionWarnings(r.covers), r.session.Warnings, nearCeiling,
+		r.session.ScaleWarnings(l))
 	if dir, ok := r.data.(Dir); ok {
 		warnings = append(warnings, config.IgnoredFiles(string(dir))...)
 	}

@@ -249,7 +249,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	}
 	nearCeiling, overCeiling := t.session.CheckAccounts(b.name, f.Accounts)
 	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.session.Warnings,
-		nearCeiling, f.Cost.warnings(), l.SessionWarnings(t.Covers),
+		nearCeiling, f.Cost.warnings(), l.SessionWarnings(t.Covers), t.session.ScaleWarnings(l),
 		analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
 	r.Banks = append(r.Banks, f)
 	f.say(u, b.folder, t)

@@ -59,6 +59,14 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 		}
 		u.Warn("%s: %s", withoutCeilings, remedy)
 	}
+	if m, _ := t.Session.Propagation(); m.Neighbourhood && t.Session.MeanScore == 0 {
+		remedy := "add mean_score: 0.01 to the template"
+		if t.Version < 2 {
+			remedy = "version 1 of the invitation leaves out mean_score; once no party runs riskprop 0.3.0, " +
+				"invite with --format 2 and a template that has it"
+		}
+		u.Warn("the banks' scores have no common scale, so joining may gain little, or do harm: %s", remedy)
+	}
 	if o.Session == "" || t.Version > 1 {
 		return
 	}

@@ -1,0 +1,60 @@
+package config
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+func TestMeanScoreIsATerm(t *testing.T) {
+	first := founding(t)
+	first.Session = templateWith(t, "mean_score", "1%")
+	v := amended(t, first)
+	terms := termsOf(t, v, "2030-03")
+	e := terms.Excerpt()
+	want := schema.Digest("riskprop/v1 terms", []byte{2}, []byte("RISK"), e.Manifest, e.Codes, []byte("0"),
+		[]byte("10000"))
+	if terms.Digest != want || terms.Session.MeanScore != 0.01 {
+		t.Errorf("%+v", terms)
+	}
+	if got := termsOf(t, withRepeat(t, v, Amendment{Repeat: "last"}), "last").Session.MeanScore; got != 0.01 {
+		t.Errorf("a repeat has the mean %v", got)
+	}
+	removal := Amendment{From: "2030-07", Session: templateWith(t, "mean_score", "")}
+	if got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 0, first, removal); got != "mean_score 2030-07.." {
+		t.Errorf("its removal gives the warnings %q", got)
+	}
+	first.Version = 1
+	if text := amended(t, first).Marshal(); bytes.Contains(text, []byte("mean_score")) {
+		t.Errorf("release 0.3.0 cannot read %s", text)
+	}
+}
+
+func TestBadMeanScore(t *testing.T) {
+	const head = "version: 3\nkind: propagate\nsession: s\nmean_score: "
+	texts := []string{head + "0.01\nperiods: 1\ndelta: [0.8]"}
+	for _, value := range []string{"0", "1", "-0.01", "0,01", ".nan", "true"} {
+		texts = append(texts, head+value+"\nmethod: neighbourhood")
+	}
+	for _, text := range texts {
+		if _, err := ParseSession("f", []byte(text)); !strings.HasPrefix(fmt.Sprint(err), "f:4:") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestScaleWarnings(t *testing.T) {
+	for scores, want := range map[[2]float64]int{
+		{0.005, 0.015}: 0, {0.005, 1}: 0, {0, 0}: 1, {0, 1}: 1, {0.001, 0.002}: 1, {0.1, 0.5}: 1, {0.5, 1}: 1,
+	} {
+		l := &ledger.Ledger{Accounts: []ledger.Account{{Score: scores[0]}, {Score: scores[1]}}}
+		s := Session{MeanScore: 0.01}
+		if got := s.ScaleWarnings(l); len(got) != want || new(Session).ScaleWarnings(l) != nil {
+			t.Errorf("%v: %q", scores, got)
+		}
+	}
+}
