@@ -53,8 +53,8 @@ func (w *monthWork) build(ctx context.Context, month string, next step.Step) err
 	if sameFiles {
 		w.carryOver(month, dir, old, &record)
 	}
-	if month == w.month && w.Config.Monthly.Learn {
-		if err := w.learn(ctx, dir, &record); err != nil {
+	if month == w.month {
+		if err := w.score(ctx, dir, &record); err != nil {
 			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), w.redact(err, seeDetails)))
 		}
 	}
@@ -83,22 +83,30 @@ func copyPrepared(from, to string) error {
 		return err
 	}
 	var files []disk.File
+	skipped := []string{monthRecordFile, config.LabelsFile, config.ReasonsFile}
+	if unscaled := filepath.Join(from, unscaledFile); exists(unscaled) {
+		files = append(files, copyOf(unscaled, config.AccountsFile))
+		skipped = append(skipped, unscaledFile, config.AccountsFile)
+	}
 	for _, entry := range entries {
-		name := entry.Name()
-		if entry.IsDir() || slices.Contains([]string{monthRecordFile, config.LabelsFile, config.ReasonsFile}, name) {
-			continue
+		if name := entry.Name(); !entry.IsDir() && !slices.Contains(skipped, name) {
+			files = append(files, copyOf(filepath.Join(from, name), name))
 		}
-		files = append(files, disk.File{Path: name, Text: func(out io.Writer) error {
-			in, err := os.Open(filepath.Join(from, name))
-			if err != nil {
-				return err
-			}
-			defer in.Close()
-			_, err = io.Copy(out, in)
-			return err
-		}})
 	}
 	return disk.Output{Dir: to, Private: true}.Write(files...)
+}
+
+// copyOf returns the file at a path, to be written under a name.
+func copyOf(path, name string) disk.File {
+	return disk.File{Path: name, Text: func(out io.Writer) error {
+		in, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer in.Close()
+		_, err = io.Copy(out, in)
+		return err
+	}}
 }
 
 // prepare has a child process convert an export, and compare it with the latest usable month before.

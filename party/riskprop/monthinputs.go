@@ -151,6 +151,9 @@ func (w *monthWork) readInputs() (in step.Inputs, err error) {
 			text = append(text, digestOf(file.Data)...)
 		}
 	}
+	if mean := w.Session.MeanScore; mean > 0 {
+		text = fmt.Appendln(text, "mean_score", mean)
+	}
 	in.Training = digestOf(text)
 	return in, nil
 }

@@ -3,7 +3,6 @@ package riskprop
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -18,55 +17,96 @@ import (
 	"riskprop/schema"
 )
 
-// learn replaces the scores in a prepared folder by those of a model, if there is enough to learn
-// from.
-func (w *monthWork) learn(ctx context.Context, dir string, record *step.Record) error {
-	settings := w.Config.Monthly
-	input, current, err := w.readFeatures(ctx, dir)
+// unscaledFile keeps the mapping's scores beside the scaled ones, for a repeat without the export.
+const unscaledFile = "unscaled.csv"
+
+// score gives a prepared folder its initial scores: those of a model, or else of the mapping, on the
+// month's scale.
+func (w *monthWork) score(ctx context.Context, dir string, record *step.Record) error {
+	mean := w.Session.MeanScore
+	if !w.Config.Monthly.Learn && mean == 0 {
+		return nil
+	}
+	input, err := config.ReadBank(dir)
 	if err != nil {
 		return err
 	}
-	if err := w.addLabels(&current, record); err != nil {
+	var accounts, reasons []byte
+	if w.Config.Monthly.Learn {
+		accounts, reasons, err = w.learn(ctx, input, record)
+	} else {
+		accounts, err = learn.ScaleAccounts(input.Accounts, w.Config.Name, mean)
+	}
+	if err != nil || reasons == nil && mean == 0 {
 		return err
+	}
+	out := disk.Output{Dir: dir, Private: true}
+	if reasons == nil {
+		err = out.Write(copyOf(out.Path(config.AccountsFile), unscaledFile))
+	} else {
+		err = out.Write(disk.File{Path: config.ReasonsFile, Data: reasons})
+	}
+	if err != nil {
+		return err
+	}
+	if mean > 0 {
+		w.Hooks.Notify(Info, "Scaled the initial scores of %s to the agreed mean of %v.", w.month, mean)
+	}
+	return out.Write(disk.File{Path: config.AccountsFile, Data: accounts})
+}
+
+// learn runs the pipeline, and returns the files of [learn.Scoring.Files].
+func (w *monthWork) learn(ctx context.Context, input ledger.Files,
+	record *step.Record) (accounts, reasons []byte, err error) {
+	pipeline := learn.Pipeline{Seed: 1, Fallback: true, // the default seed of the command learn
+		HideReports: w.Config.Monthly.HideReports, MeanScore: w.Session.MeanScore}
+	pipeline.Experience, err = w.parseExperience(w.training.experience)
+	if err != nil {
+		return nil, nil, err
+	}
+	current, err := w.readFeatures(ctx, input)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := w.addLabels(&current, record); err != nil {
+		return nil, nil, err
 	}
 	history, err := w.readHistory(ctx, current, record)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	model, err := w.train(ctx, history, record)
-	if errors.Is(err, learn.ErrTooFew) {
-		w.Hooks.Notify(Info, "No model for %s: that takes %d accounts labelled reported, for this month or earlier "+
-			"ones with an export. The initial scores are those of the mapping.", w.month, learn.MinReported)
-		return nil
-	}
+	w.Hooks.Notify(Activity, "training")
+	scoring, err := pipeline.Run(ctx, history)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	result, err := model.Score(current.Features, current.Select(current.Labels.ByID).Reported)
-	if err != nil {
-		return err
+	if scoring.Model == nil || scoring.Model.Reported == 0 {
+		record.Trained = nil
 	}
-	sent, reports := result.Scores, "visible: reported accounts send a score of 1"
-	if settings.HideReports {
-		sent, reports = result.Sent, "hidden"
-	}
-	accounts, err := current.Ledger.RescoreSent(input.Accounts, result.Scores, sent)
-	if err != nil {
-		return err
-	}
-	w.Hooks.Notify(Info, "Scored %s with a model of %s. Reports are %s.",
-		w.month, describeModel(model, record.Trained), reports)
-	return disk.Output{Dir: dir, Private: true}.Write(disk.File{Path: config.AccountsFile, Data: accounts},
-		disk.File{Path: config.ReasonsFile, Data: model.Reasons(current.Features, result.Sent)})
+	w.warnOfUnusedWords()
+	w.sayModel(scoring.Model, record.Trained)
+	return scoring.Files(input.Accounts)
 }
 
-func (w *monthWork) readFeatures(ctx context.Context, dir string) (input ledger.Files, m learn.Month, err error) {
-	w.Hooks.Notify(Activity, "reading %s", dir)
-	input, err = config.ReadBank(dir)
-	if err == nil {
-		m.Features, err = learn.Read(ctx, input, w.Config.Name)
+// warnOfUnusedWords names the words of train_on that no label has. The command learn refuses them,
+// but here that would hold up the other banks.
+func (w *monthWork) warnOfUnusedWords() {
+	journal := w.training.outcomes.journal
+	for _, word := range w.Config.Monthly.TrainOn {
+		folded := ledger.FoldWord(word)
+		uses := func(e ledger.Event) bool { return e.Meaning == ledger.Reported && ledger.FoldWord(e.Word) == folded }
+		if len(journal.Events) > 0 && !slices.ContainsFunc(journal.Events, uses) {
+			w.warnOnce("train_on names %s, but no line of %s has that label: check its spelling in %s",
+				ledger.Quote(word), journal.Name, w.configFile)
+		}
 	}
-	return input, m, err
+}
+
+func (w *monthWork) readFeatures(ctx context.Context, input ledger.Files) (learn.Month, error) {
+	name, _ := input.Transactions.Open()
+	w.Hooks.Notify(Activity, "reading %s", name)
+	features, err := learn.Read(ctx, input, w.Config.Name)
+	return learn.Month{Features: features}, err
 }
 
 // addLabels gives the month its labels, each with a date. A report without one concerns the latest
@@ -141,7 +181,11 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 		if dir == "" {
 			continue
 		}
-		_, month, err := w.readFeatures(ctx, dir)
+		input, err := config.ReadBank(dir)
+		if err != nil {
+			return nil, err
+		}
+		month, err := w.readFeatures(ctx, input)
 		if err != nil {
 			return nil, err
 		}
@@ -165,25 +209,13 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 	return history, nil
 }
 
-// train returns a model of the bank's reports and the other banks' experience.
-func (w *monthWork) train(ctx context.Context, history *learn.History, record *step.Record) (*learn.Model, error) {
-	experience, err := w.parseExperience(w.training.experience)
-	if err != nil {
-		return nil, err
+// sayModel says what a model is made of, or that there is none.
+func (w *monthWork) sayModel(model *learn.Model, trained map[string]int) {
+	if model == nil {
+		w.Hooks.Notify(Info, "No model for %s: that takes %d accounts labelled reported, for this month or earlier "+
+			"ones with an export. The initial scores are those of the mapping.", w.month, learn.MinReported)
+		return
 	}
-	w.Hooks.Notify(Activity, "training")
-	model, err := history.Train(ctx, 1) // the default seed of the command learn
-	if err != nil {
-		record.Trained = nil
-	}
-	if experience != nil && (err == nil || errors.Is(err, learn.ErrTooFew)) {
-		return history.Consult(model, experience)
-	}
-	return model, err
-}
-
-// describeModel says what a model is made of.
-func describeModel(model *learn.Model, trained map[string]int) string {
 	var parts []string
 	for _, month := range slices.Sorted(maps.Keys(trained)) {
 		parts = append(parts, human.Count(trained[month], "report")+" about "+month)
@@ -191,5 +223,11 @@ func describeModel(model *learn.Model, trained map[string]int) string {
 	for _, x := range model.Experience {
 		parts = append(parts, "the experience of "+x.Bank)
 	}
-	return human.List(parts)
+	reports := "visible: reported accounts send a score of 1"
+	if w.Config.Monthly.HideReports {
+		reports = "hidden"
+	} else if w.Session.MeanScore > 0 {
+		reports = "visible: accounts reported for this month send a score of 1"
+	}
+	w.Hooks.Notify(Info, "Scored %s with a model of %s. Reports are %s.", w.month, human.List(parts), reports)
 }
