@@ -91,7 +91,7 @@ func arrows() []row {
 		{"party/dates", shell, "", std},
 		{"party/export", shell, "party/config", std},
 		{"party/human", shell, "", std},
-		{"party/internal/behaviour", pure, "", std},
+		{"party/internal/behaviour", shell, "", std},
 		{"party/internal/scrypt", shell, "", std},
 		{"party/internal/page", shell, "", std},
 		{"party/internal/page/layered", pure, "", std},

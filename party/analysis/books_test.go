@@ -218,7 +218,11 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 		}
 	}
 	add(customer("closed"), own(), amount(), day()) // it is not in accounts.csv
-	for i := range size / 20 {                      // money goes both ways
+	for range size / 10 {                           // many payments with one account
+		add(elsewhere("a0"), customer("a2"), 10, 3)
+		add(customer("a3"), elsewhere("a0"), 10, 3)
+	}
+	for i := range size / 20 { // money goes both ways
 		add(elsewhere(fmt.Sprint("a", i)), customer("a1"), 100, 1)
 		add(customer("a1"), elsewhere(fmt.Sprint("a", i)), 100, 20)
 	}

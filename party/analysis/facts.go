@@ -68,9 +68,9 @@ func (k factKind) bars(typical, income, turnover float64) (least, strong float64
 	case "%":
 		return max(differs*typical, 0.25, significant*turnover/income), max(0.5, 0.25*turnover/income)
 	case "":
-		return max(2*typical, significant*turnover), 0.25 * turnover
+		return max(2*typical, significant*turnover), max(5*typical, 0.25*turnover)
 	case "payment":
-		return max(2*typical, 5), max(3*typical, 10)
+		return max(2*typical, 10), max(3*typical, 10)
 	}
 	return max(2*typical, 3), max(3*typical, 5)
 }
