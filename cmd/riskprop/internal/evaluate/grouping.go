@@ -182,13 +182,13 @@ func (d *data) group(method string, model []*learn.Scoring, schemes map[string]i
 	return sum, nil
 }
 
-// judgeList counts the accounts that the cases of one bank ask about. Those at non-members have no
+// judgeList counts the accounts on one bank's list of whom to ask. Those at non-members have no
 // labels, and count as honest.
 func (d *data) judgeList(t *tally, cases []analysis.Case) {
 	listed := make(map[int]bool) // by place
 	for _, c := range cases {
 		for _, p := range c.Counterparties {
-			if p.Ask && !listed[p.AskRank] {
+			if p.AskRank > 0 && !listed[p.AskRank] {
 				listed[p.AskRank] = true
 				bank := slices.Index(d.banks, p.Bank)
 				t.listedRight += count(bank >= 0 && d.labels[bank][p.ID] != "")

@@ -109,6 +109,7 @@ func TestLocalReport(t *testing.T) {
 		c := l.start("alice", first).waits("bob")
 		l.wantLocal(first, "bob", "charlie")
 		o := l.start("alice", first).ends(cli.StatusOK, "running")
+		l.pasteRequest("alice", l.read("alice/"+o.LocalReport))
 		if o.LocalReport != "scores/local/2025-01/local-report.html" || !l.stat(scores).ModTime().Equal(before) {
 			t.Errorf("%+v: %s", o, c.said)
 		}

@@ -187,7 +187,7 @@ func TestMonthlyMonths(t *testing.T) {
 		if err := os.Remove(l.path("bob/scores/run-2025-01/report.html")); err != nil {
 			t.Fatal(err)
 		}
-		l.read("bob/" + l.together("2025-01", "bob").Report)
+		l.pasteRequest("bob", l.read("bob/"+l.together("2025-01", "bob").Report))
 	})
 }
 
@@ -290,4 +290,13 @@ func TestMonthlyKilled(t *testing.T) {
 		t.Errorf("the folders of the two months are %v", left)
 	}
 	l.wantPlain("2025-02", "run-2025-02", founders()...)
+}
+
+// pasteRequest runs the first command of a report in the bank's folder.
+func (l *league) pasteRequest(bank, page string) {
+	l.t.Helper()
+	args := strings.Fields(regexp.MustCompile(`request --[^<]+`).FindString(page))
+	if said, err := l.command(bank, args...).CombinedOutput(); err != nil || len(args) == 0 {
+		l.t.Errorf("%q: %v: %s", args, err, said)
+	}
 }
