@@ -218,7 +218,7 @@ func randomBooks(random *rand.Rand, size int, times string, periods bool) *books
 		}
 	}
 	add(customer("closed"), own(), amount(), day()) // it is not in accounts.csv
-	for range 12 * (size / 100) {                           // many payments with one account
+	for range 12 * (size / 100) {                   // many payments with one account
 		add(elsewhere("a0"), customer("a2"), 10, 3)
 		add(customer("a3"), elsewhere("a0"), 10, 3)
 	}
