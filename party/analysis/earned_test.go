@@ -215,3 +215,14 @@ func TestClearedEarlier(t *testing.T) {
 		}
 	}
 }
+
+func TestSmallCountsAreChance(t *testing.T) {
+	p := newPilot(t)
+	p.capacity = 6
+	for reports, id := range strings.Split("abcdefg", "") {
+		if v := p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef").earnedView(); v.Chance != (reports < 6) {
+			t.Errorf("%d against 0: %+v", reports, v)
+		}
+		p.labels += " " + id + ",SAR"
+	}
+}

@@ -475,3 +475,13 @@ func TestRequestToUnknownBanks(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestAboutAccountClearedEarlier(t *testing.T) {
+	for month, want := range map[string]bool{"2026-10": true, "2026-11": false} {
+		r, file := requestSample(t), ledger.File{Data: []byte("id,label,date\nH1,cleared," + month + "\n")}
+		r.SetLabels(ledger.ReadJournal(file, ledger.JournalFormat{}).Labels)
+		if got := requestsOf(t, r, requestChoice, false, 71)["here-to-there.csv"]; strings.Contains(got, "H1") != want {
+			t.Errorf("cleared for %s:\n%s", month, got)
+		}
+	}
+}
