@@ -257,16 +257,17 @@ func TestReadmeFigures(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if figure < 10 { // a base rate keeps one decimal
+				figure *= 10
+			}
 			rounded = append(rounded, math.Round(figure))
 		}
 		return rounded
 	}
-	for headline, source := range map[string]string{
-		"Best simple list":      "Best simple list",
-		"Local model":           "The bank's own model",
-		"With the other banks'": "The same, limited to alerts",
+	for _, headline := range []string{
+		"Accounts that launder", "Investigations", "Launderers found by", "Found with propagation", "Found jointly",
 	} {
-		got, want := figures("README.md", headline), figures("docs/evaluation.md", source)
+		got, want := figures("README.md", headline), figures("docs/evaluation.md", headline)
 		if len(got) == 0 || !slices.Equal(got, want) {
 			t.Errorf("%s: the README has %v, and the manual %v", headline, got, want)
 		}
