@@ -67,8 +67,8 @@ func (c *Column) candidates(text string) []string {
 	return layouts
 }
 
-// Day returns a date as the number YYYYMMDD, in the zone in which it is written. A month stands for
-// its 15th, and what databases write for no date, such as 9999-12-31, is 0. If only the other values
+// Day returns a date as the number YYYYMMDD, in the zone in which it is written. A month has the
+// day 0, and what databases write for no date, such as 9999-12-31, is 0. If only the other values
 // have decided the order of day and month, inferred is that layout.
 func (c *Column) Day(text string) (day uint32, inferred string, err error) {
 	readings := make(map[uint32]bool)
@@ -82,11 +82,13 @@ func (c *Column) Day(text string) (day uint32, inferred string, err error) {
 			}
 		}
 	}
+	month := c.layout != "" && c.layout != "unix" && !strings.Contains(c.layout, "D")
 	switch {
 	case sentinel.MatchString(text):
 		return 0, "", nil
 	case len(readings) == 0:
 		day = c.parse("YYYY-MM-DD", midMonth(text))
+		month = midMonth(text) != text
 	case len(readings) > 1 && len(remaining) != 1:
 		return 0, "", errors.New("the order of day and month is ambiguous")
 	case len(readings) > 1:
@@ -99,6 +101,8 @@ func (c *Column) Day(text string) (day uint32, inferred string, err error) {
 		return 0, "", nil
 	case year < 1970 || year > 2099:
 		return 0, "", errors.New("this is no day or month")
+	case month:
+		day -= day % 100
 	}
 	return day, inferred, nil
 }

@@ -37,6 +37,7 @@ type JournalFormat struct {
 }
 
 // DateParser returns a date as the number YYYYMMDD, and its layout if that had to be inferred.
+// A month has the day 0.
 type DateParser func(text string) (day uint32, inferred string, err error)
 
 // FoldWord returns the spelling in which a bank's own words are compared.
@@ -74,6 +75,7 @@ type Event struct {
 	Word    string `json:"word"`
 	Meaning string `json:"meaning"`
 	Date    Date   `json:"date,omitempty"`
+	NoDay   bool   `json:"no_day,omitempty"` // the line gives a month, and Date is its 15th
 	Line    int    `json:"-"`
 }
 
@@ -206,7 +208,7 @@ func (j *Journal) count(meaning, word string, lines int) {
 }
 
 func isoDate(text string) (uint32, string, error) {
-	if date := cmp.Or(parseDate(text), parseDate(text+"-15")); date != 0 {
+	if date := cmp.Or(parseDate(text), parseDate(text+"-01")/100*100); date != 0 {
 		return uint32(date), "", nil
 	}
 	return 0, "", errors.New("this is no day or month")
@@ -251,6 +253,10 @@ func (j *Journal) addDates(t *Table, texts []string) {
 		t.line = e.Line
 		r := readings[text]
 		e.Date = Date(r.day)
+		if e.Dated() && e.Date%100 == 0 {
+			e.Date += 15
+			e.NoDay = true
+		}
 		switch {
 		case twice:
 			e.Date = BadDate

@@ -39,6 +39,7 @@ type Labels struct {
 	// Words and Dates are those of the line that gives each account its label or outcome.
 	Words map[string]string
 	Dates map[string]Date
+	NoDay map[string]bool // see [Event.NoDay]
 
 	// Reports has a date for each month that an account was reported for, whatever its outcome is
 	// today. The date is 0 for a report without one.
@@ -106,7 +107,7 @@ func (j *Journal) fold(spell func(id string) string, covered month) Labels {
 	labels := Labels{
 		ByID: make(map[string]string), Reports: make(map[string][]Date), Dates: make(map[string]Date, len(lines)),
 		Outcomes: make(map[string]string, len(lines)), Words: make(map[string]string, len(lines)),
-		History: make(map[string][]Outcome, len(lines)),
+		History: make(map[string][]Outcome, len(lines)), NoDay: make(map[string]bool),
 	}
 	var withdrawals []int
 	for _, id := range ids {
@@ -130,6 +131,7 @@ func (j *Journal) fold(spell func(id string) string, covered month) Labels {
 func (labels *Labels) add(id string, e Event, outcomesOnly bool) {
 	if e.Date != 0 {
 		labels.Dates[id] = e.Date
+		labels.NoDay[id] = e.NoDay
 	}
 	if e.Meaning != Open {
 		labels.Words[id] = e.Word
