@@ -23,7 +23,13 @@ type Limits struct {
 	// Ask is the number of accounts to ask other banks about. The default is at most 50, as far as
 	// they have a fifth of the first one's value.
 	Ask int
+	// Capacity is like Alerts, and applies if that is 0. As with the default, the alerts of
+	// [Entry.LocalOnly] and [Entry.ClearedEarlier] come on top of it; nothing comes on top of Alerts.
+	Capacity int
 }
+
+// chosen returns the number of open alerts that the bank has asked for, or 0.
+func (l Limits) chosen() int { return cmp.Or(l.Alerts, l.Capacity) }
 
 // DefaultTop is the default of [Limits.Top].
 const DefaultTop = 1000
@@ -53,12 +59,14 @@ type Entry struct {
 	// LocalOnly marks an alert that only the local ranking had when the run was frozen.
 	LocalOnly bool
 	// ClearedEarlier is the date of an alert's clearance, or "undated", if that was for an earlier
-	// month. The alert has the status cleared, and is on the work list again.
+	// month. The alert has the status cleared, and is open again unless [Limits.Alerts] is set.
 	ClearedEarlier string
+
+	reopened bool
 }
 
 // due reports whether the account is an alert that awaits a decision for this month.
-func (e Entry) due() bool { return e.Status.Open() || e.ClearedEarlier != "" }
+func (e Entry) due() bool { return e.Status.Open() || e.reopened }
 
 // linked reports whether the account is an alert or reported, so that a case shows any payments
 // with it. E may be nil.
@@ -90,6 +98,7 @@ func (r *Result) alert(a Account) Entry {
 	switch {
 	case e.Status == StatusCleared:
 		e.ClearedEarlier = r.earlierClearance(a.ID)
+		e.reopened = e.ClearedEarlier != "" && r.Limits.Alerts == 0
 	case e.Status == "" && r.previous.of(a.ID).alert:
 		e.Status = StatusRepeated
 	case e.Status == "":
@@ -131,7 +140,7 @@ type selection struct {
 // alerts selects the alerts. Accounts with an outcome take no place of an open one, so that the
 // reported ones, which can rank first month after month, do not push all others off the list.
 func (r *Result) alerts() selection {
-	s := selection{Most: cmp.Or(r.Limits.Alerts, head(len(r.Accounts))), MinTurnover: r.minTurnover()}
+	s := selection{Most: cmp.Or(r.Limits.chosen(), head(len(r.Accounts))), MinTurnover: r.minTurnover()}
 	var highest, median float64
 	for a := range r.ordered() {
 		if a.limited && a.Initial == 1 { // it would set a bar that hides the scores for which the bank has joined
@@ -140,7 +149,7 @@ func (r *Result) alerts() selection {
 		highest, median = a.working(), r.Accounts[r.ranked()/2].working()
 		break
 	}
-	if r.Limits.Alerts == 0 {
+	if r.Limits.chosen() == 0 {
 		s.Least = r.Run.standsOut(len(r.Accounts), highest, median)
 	}
 	var open, again, decided int
@@ -175,15 +184,23 @@ func (r *Result) alerts() selection {
 }
 
 // addLocalOnly marks the alerts that joining has displaced, and adds those that are missing. Unless
-// they are investigated too, the joint ranking can only win.
+// they are investigated too, the joint ranking can only win. A simulation without a month, such as
+// the demo, is no pilot, and gets none.
 func (r *Result) addLocalOnly(s *selection) {
 	by, missing := r.own.listedBy(), make(map[string]bool)
-	for _, id := range r.own.Local[:min(s.Most, len(r.own.Local))] {
-		missing[id] = by[id] == byLocal
-	}
 	for i, e := range s.Alerts {
 		s.Alerts[i].LocalOnly = by[e.ID] == byLocal
-		delete(missing, e.ID)
+		delete(by, e.ID)
+	}
+	if r.Limits.Alerts != 0 || r.Run.Consortium == "" && r.month() == "" {
+		return
+	}
+	open := 0
+	for _, id := range r.own.Local {
+		missing[id] = by[id] == byLocal && open < s.Most
+		if r.Labels.Outcomes[id] == "" {
+			open++
+		}
 	}
 	for a := range r.ordered() {
 		if missing[a.ID] && a.Turnover() >= s.MinTurnover {

@@ -67,7 +67,7 @@ type Inquiry struct {
 	Accounts []string `json:"accounts"`
 }
 
-// Open returns the number of alerts without an outcome, or only with that of [Entry.ClearedEarlier].
+// Open returns the number of alerts without an outcome, or open again; see [Entry.ClearedEarlier].
 func (c *Case) Open() int { return c.Statuses[StatusNew] + c.Statuses[StatusRepeated] + c.again }
 
 // Cases returns the cases: those with an open alert first, by its rank. The first call computes
@@ -132,7 +132,7 @@ func newCasework(r *Result) *casework {
 			c.scope.alerts = append(c.scope.alerts, a.ID)
 			w.entries[a.ID] = a
 			c.Statuses[a.Status]++
-			if a.ClearedEarlier != "" {
+			if a.reopened {
 				c.again++
 			}
 		}

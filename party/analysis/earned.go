@@ -176,8 +176,9 @@ func (r *Result) runsByMonth() (months [][]storedRun) {
 
 // verdict is what has become of an alert.
 type verdict struct {
-	outcome int
-	by      rankings
+	outcome  int
+	distance float64 // in months, from the alert to the date of the outcome
+	by       rankings
 }
 
 // The outcomes of a verdict. Over several months, an account has its highest.
@@ -195,7 +196,8 @@ func (r *Result) verdicts(runs ...storedRun) verdicts {
 	all := make(verdicts)
 	for i, s := range runs {
 		for id, by := range s.listedBy() {
-			v := verdict{nearestOutcome(r.outcomesSince(s.frozen, id), s.Month), by}
+			v := nearestOutcome(r.outcomesSince(s.frozen, id), s.Month)
+			v.by = by
 			id = ledger.NormalizeID(id)
 			if all[id].by == 0 && (i == 0 || v.outcome != outcomePending) {
 				all[id] = v
@@ -205,24 +207,28 @@ func (r *Result) verdicts(runs ...storedRun) verdicts {
 	return all
 }
 
+// caseMonths is the number of months after an alert's whose payments its investigation may cover.
+const caseMonths = 2
+
 // nearestOutcome returns the outcome that is nearest to a month, so that a later case does not
 // change an earlier one. Of equally near ones, a dated report counts, or else the last.
-func nearestOutcome(outcomes []ledger.Outcome, month string) int {
-	outcome, least := outcomePending, math.Inf(1)
+func nearestOutcome(outcomes []ledger.Outcome, month string) verdict {
+	v := verdict{distance: math.Inf(1)}
 	for _, o := range outcomes {
-		distance := math.Abs(float64(monthNumber(cmp.Or(o.Month(), month)) - monthNumber(month)))
+		later := monthNumber(cmp.Or(o.Month(), month)) - monthNumber(month)
+		distance := math.Abs(float64(later))
 		if o.Reported && o.Month() != "" {
 			distance -= 0.5
 		}
-		if distance > least {
+		if distance > v.distance || month != "" && later > caseMonths {
 			continue
 		}
-		outcome, least = outcomeCleared, distance
+		v = verdict{outcome: outcomeCleared, distance: distance}
 		if o.Reported {
-			outcome = outcomeReported
+			v.outcome = outcomeReported
 		}
 	}
-	return outcome
+	return v
 }
 
 // monthNumber numbers months such as 2026-11 consecutively. It returns 0 for any other text.
@@ -231,13 +237,12 @@ func monthNumber(month string) int {
 	return 12*(t.Year()-1) + int(t.Month()-1)
 }
 
-// merge adds a month. An outcome belongs to both rankings if each has led to it in some month.
+// merge adds a later month. An outcome belongs to the first of the months that are nearest to it,
+// so an alert does not change its group by waiting for an investigator.
 func (all verdicts) merge(month verdicts) {
 	for id, v := range month {
-		if v.outcome == all[id].outcome {
-			v.by |= all[id].by
-		}
-		if v.outcome >= all[id].outcome {
+		old, listed := all[id]
+		if !listed || v.outcome > old.outcome || v.outcome == old.outcome && v.distance < old.distance {
 			all[id] = v
 		}
 	}
@@ -263,7 +268,9 @@ type earnedView struct {
 	Earned
 	Current *Tallies // of this month, if it is recorded
 	Longest int      // of the bars
-	Chance  bool     // can explain the difference in reports, by a sign test at about 5 %
+	Chance  bool     // can explain the difference in hit rates, by a binomial test at about 5 %
+
+	Unlisted []string // this run's pending local-only alerts that are in no case
 }
 
 func (r *Result) earnedView() earnedView {
@@ -274,7 +281,15 @@ func (r *Result) earnedView() earnedView {
 			v.Longest = max(v.Longest, m.JointOnly.Sum(), m.LocalOnly.Sum(), 1)
 		}
 	}
-	joint, local := float64(v.Total.JointOnly.Reported), float64(v.Total.LocalOnly.Reported)
-	v.Chance = math.Abs(joint-local)-1 < 2*math.Sqrt(joint+local)
+	joint, local := v.Total.JointOnly, v.Total.LocalOnly
+	reports := float64(joint.Reported + local.Reported)
+	share := float64(joint.Reported+joint.Cleared) / max(1, reports+float64(joint.Cleared+local.Cleared))
+	v.Chance = math.Abs(float64(joint.Reported)-reports*share)-0.5 < 2*math.Sqrt(reports*share*(1-share))
+	by := r.own.listedBy()
+	for _, id := range r.own.Local {
+		if by[id] == byLocal && r.Labels.Outcomes[id] == "" && r.work().entries[id].Case == 0 {
+			v.Unlisted = append(v.Unlisted, id)
+		}
+	}
 	return v
 }

@@ -18,6 +18,7 @@ type pilot struct {
 	*testing.T
 	dir, labels string
 	capacity    int
+	exactly     int // open alerts, as with report --alerts
 }
 
 func newPilot(t *testing.T) *pilot { return &pilot{T: t, dir: t.TempDir(), capacity: 2} }
@@ -47,7 +48,7 @@ func (p *pilot) run(folder, joint, local string, previous ...string) *Result {
 	r := newResult(run, l, scores)
 	text := "id,label,date\n" + strings.Join(strings.Fields(p.labels), "\n") + "\n"
 	r.Labels = ledger.ReadJournal(ledger.File{Data: []byte(text)}, ledger.JournalFormat{}).Labels(l)
-	r.Limits.Alerts = p.capacity
+	r.Limits = Limits{Capacity: p.capacity, Alerts: p.exactly}
 	for _, dir := range previous {
 		p.check(r.Follow(filepath.Join(p.dir, dir)))
 	}
@@ -123,7 +124,46 @@ func TestEarnedOverMonths(t *testing.T) {
 	p.run("run-2026-05", "xy", "xy")
 	p.labels = "a,SAR,2026-01 b,SAR c,cleared,2026-01 c,SAR,2026-04 d,cleared,2026-01 d,SAR,2026-02"
 	p.want(p.run("run-2026-04", "xy", "xy"), // the others have been closed
-		"000 200 020", "100 100 100", stateLocal, "002 000 000", "102 100 110")
+		"000 200 020", "100 100 100", stateLocal, "002 000 000", "002 200 110")
+}
+
+// Local-only alerts come last, and so are the ones that wait until the next month.
+func TestWaitingChangesNoGroup(t *testing.T) {
+	for date, total := range map[string]string{"2026-01": "000 100 100", "": "000 100 100", "2026-02": "100 100 000"} {
+		p := newPilot(t)
+		p.capacity = 1
+		p.run("run-2026-01", "ab", "ba")
+		p.labels = "a,SAR,2026-01"
+		p.run("run-2026-02", "ab", "ba")
+		p.labels += " b,SAR," + date
+		p.want(p.run("run-2026-02", "ab", "ba"), "000 100 100", "100 000 000", total)
+	}
+}
+
+func TestLocalOnlyAlertsMoveUp(t *testing.T) {
+	p := newPilot(t)
+	p.wantWork(p.run("run-2026-01", "abxcd", "cdxab"), "a b c* d*")
+	p.capacity = 1
+	p.wantWork(p.run("run-2026-01", "abxcd", "cdxab"), "a c*")
+	p.labels = "a,SAR c,cleared"
+	p.wantWork(p.run("run-2026-01", "abxcd", "cdxab"), "b d*")
+}
+
+func TestNothingComesOnTopOfAlerts(t *testing.T) {
+	p := newPilot(t)
+	p.labels = "k,cleared,2025-12-03"
+	p.wantWork(p.run("run-2026-01", "kabc", "kacb"), "k2025-12-03 a b c*")
+	p.exactly = 2
+	r := p.run("run-2026-01", "kabc", "kacb")
+	p.wantWork(r, "a b")
+	if got := r.earnedView().Unlisted; !slices.Equal(got, []string{"c"}) {
+		t.Errorf("the page names %q", got)
+	}
+	for _, text := range []string{string(r.html()), string(p.file("run-2026-01/cases.csv")), r.Explain(r.Accounts[0])} {
+		if !strings.Contains(text, "2025-12-03") {
+			t.Errorf("no date of the clearance in %.200s", text)
+		}
+	}
 }
 
 func TestEarnedOutcomes(t *testing.T) {
@@ -132,7 +172,9 @@ func TestEarnedOutcomes(t *testing.T) {
 		{"", "a,cleared a,SAR", "100"},
 		{"", "a,SAR,2026-03-01 a,cleared,2026-03-09", "100"},
 		{"", "a,SAR,2025-12", "100"},
-		{"", "a,cleared a,SAR,2026-06", "010"},
+		{"", "a,cleared a,SAR,2026-05", "010"},
+		{"", "a,SAR,2026-05-31", "100"},
+		{"", "a,SAR,2026-06-01", "001"},
 		{"a,cleared,2026-01 a,open,2026-03", "", "001"},
 		{"a,SAR,2025-12 a,cleared,2026-01 a,open,2026-03", "a,cleared", "010"},
 	} {
@@ -194,6 +236,7 @@ func TestTiesAreNoDifference(t *testing.T) {
 func TestClearedEarlier(t *testing.T) {
 	for _, c := range []struct{ before, after, want string }{
 		{"b,cleared,2026-01-09", "", "a b2026-01-09 c"},
+		{"b,cleared,2026-01-15", "", "a b2026-01-15 c"},
 		{"", "b,cleared,2026-02", "a b2026-02 c"},
 		{"b,cleared", "", "a bundated c"},
 		{"b,cleared,2026-03", "", "a c"},
@@ -219,6 +262,15 @@ func TestClearedEarlier(t *testing.T) {
 func TestSmallCountsAreChance(t *testing.T) {
 	p := newPilot(t)
 	p.capacity = 6
+	p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef")
+	p.labels = "a,SAR b,SAR c,SAR d,SAR e,SAR f,SAR"
+	if v := p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef").earnedView(); !v.Chance {
+		t.Errorf("6 against a group that nobody has investigated: %+v", v)
+	}
+	p.labels = ""
+	for _, id := range strings.Split("abcdefuvwxyz", "") {
+		p.labels += " " + id + ",cleared"
+	}
 	for reports, id := range strings.Split("abcdefg", "") {
 		if v := p.run("run-2026-01", "abcdefuvwxyz", "uvwxyzabcdef").earnedView(); v.Chance != (reports < 6) {
 			t.Errorf("%d against 0: %+v", reports, v)

@@ -63,6 +63,9 @@ func (r *Result) explainScore(a Account) string {
 
 // remarks say what limits the meaning of an account's score, and what it may reveal.
 func (r *Result) remarks(a Account) (list []string) {
+	if date := r.alert(a).ClearedEarlier; date != "" {
+		list = append(list, "It was cleared earlier ("+date+"), and has no outcome for this month.")
+	}
 	if len(r.Run.Absent) > 0 {
 		list = append(list, fmt.Sprintf("The month ran without %s. Payments with an absent bank count as those "+
 			"with an outside bank.", schema.Printable(human.List(r.Run.Absent))))

@@ -144,8 +144,11 @@ func (r *Result) earlierClearance(id string) string {
 		return ""
 	}
 	date := r.Labels.Dates[id]
-	if date <= ledger.BadDate {
+	switch {
+	case date <= ledger.BadDate:
 		return "undated"
+	case r.Labels.NoDay[id]:
+		return strings.TrimSuffix(date.String(), "-15")
 	}
-	return strings.TrimSuffix(date.String(), "-15") // a month is read as its middle
+	return date.String()
 }

@@ -160,7 +160,7 @@ func (r Run) outsider(bank string) string {
 func (r *Result) html() []byte {
 	p := r.report()
 	text := r.render(p)
-	byDefault := r.Limits.Alerts == 0 && len(p.Table) <= DefaultTop
+	byDefault := r.Limits.chosen() == 0 && len(p.Table) <= DefaultTop
 	for shorten := 2; byDefault && shorten <= 8 && len(text) > maxHTML; shorten *= 2 {
 		for i, c := range p.Cases {
 			p.Cases[i] = r.view(c.Case, shorten)

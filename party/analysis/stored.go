@@ -84,7 +84,7 @@ func Read(data, scoresFile string) (*Result, error) {
 	r := newResult(run, l, scores)
 	r.Run.Software = run.Software
 	r.Folder, r.RunFolder = data, filepath.Dir(scoresFile)
-	r.Limits.Alerts = capacityOf(data)
+	r.Limits.Capacity = capacityOf(data)
 	r.own = readStoredRun(filepath.Dir(scoresFile), run)
 	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err

@@ -206,7 +206,7 @@ func (l *localReport) compute(record step.Record, outcomes *outcomes, mark analy
 	if err := followPrevious(result, l.Config.Scores, l.Hooks); err != nil {
 		l.Hooks.Notify(Warning, "the local report is compared with no run: %v", err)
 	}
-	result.Limits.Alerts = l.Config.Monthly.Alerts
+	result.Limits.Capacity = l.Config.Monthly.Alerts
 	result.ReadHistory(l.dir)
 	result.Freeze()
 	if err := l.replace(result.Files("")...); err != nil {

@@ -38,7 +38,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	r.outcome.Result = result
 	if r.labels != nil {
 		r.outcomes = r.labels.read() // some may have arrived during the session
-		result.Limits.Alerts = r.Config.Monthly.Alerts
+		result.Limits.Capacity = r.Config.Monthly.Alerts
 	}
 	result.Labels, err = r.readLabels(l)
 	if err == nil {

@@ -71,8 +71,8 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	r.ReadHistory(o.folder())
-	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, &r.Limits.Alerts), MinTurnover: o.MinTurnover,
-		Ask: *cmp.Or(o.Ask, new(0))}
+	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover,
+		Ask: *cmp.Or(o.Ask, new(0)), Capacity: r.Limits.Capacity}
 	r.ReportFolder = string(o.Out)
 	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
 	if err := context.Cause(ctx); err != nil {
