@@ -108,7 +108,7 @@ func (r *Result) mainParties(c *Case, contacts []Contact) (payer, payee ledger.E
 	b := r.book()
 	received, paid := make(map[ledger.Endpoint]float64), make(map[ledger.Endpoint]float64)
 	least := math.Inf(1)
-	for _, id := range without(c.scope.alerts, r.cleared) {
+	for _, id := range without(c.ids, r.cleared) {
 		account := b.number(id)
 		var in, out float64
 		for _, row := range b.of(account) {

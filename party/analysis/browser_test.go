@@ -316,7 +316,7 @@ func emulate(medium, scheme string, scripts bool) chromedp.Action[chromedp.Void]
 func TestBrowser(t *testing.T) {
 	long.Test(t)
 	browser, result := pagetest.NewBrowser(t), fourCases(t)
-	html := result.html()
+	html := bytes.ReplaceAll(result.html(), []byte(`id="case-`), []byte(`id="number-`))
 	for _, c := range result.Cases() { // for readable selectors
 		html = bytes.ReplaceAll(html, []byte(c.Reference), fmt.Append(nil, "case-", c.Number))
 	}
@@ -349,7 +349,7 @@ func TestBrowser(t *testing.T) {
 	})
 	t.Run("an earlier reference is found", func(t *testing.T) {
 		v := open(t, "screen", "light", true)
-		v.fill("#search", result.reference(scope{alerts: []string{markupID}}))
+		v.fill("#search", result.reference([]string{markupID}))
 		v.Expect(".case", "e.id", "case-1")
 	})
 	t.Run("names as given", func(t *testing.T) {

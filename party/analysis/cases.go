@@ -25,8 +25,8 @@ type Case struct {
 	Statuses       map[Status]int // of the alerts
 
 	bank  string
-	again int // alerts that were cleared earlier
-	scope scope
+	again int      // alerts that were cleared earlier
+	ids   []string // of the alerts
 }
 
 // Contact is a counterparty of a case. Payer or Payee is zero if it has only the other role.
@@ -129,14 +129,14 @@ func newCasework(r *Result) *casework {
 			a := alerts[at]
 			a.Case = c.Number
 			c.Alerts = append(c.Alerts, a)
-			c.scope.alerts = append(c.scope.alerts, a.ID)
+			c.ids = append(c.ids, a.ID)
 			w.entries[a.ID] = a
 			c.Statuses[a.Status]++
 			if a.reopened {
 				c.again++
 			}
 		}
-		c.Reference = r.reference(c.scope)
+		c.Reference = r.reference(c.ids)
 		w.cases = append(w.cases, c)
 	}
 	w.leads = r.leads(w.entries)
@@ -180,9 +180,6 @@ func (w *casework) describe(r *Result) {
 			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].most {
 				p.Ask, p.AskRank = true, place
 				w.leads[place-1].Cases = append(w.leads[place-1].Cases, c.Number)
-			}
-			if p.Ask {
-				c.scope.asked = append(c.scope.asked, p.Endpoint)
 			}
 			if j < matter || p.Own.linked() || p.Ask {
 				c.Counterparties = append(c.Counterparties, p)

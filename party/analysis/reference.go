@@ -45,44 +45,26 @@ type scope struct {
 
 // reference names a case. Its stem, from the alert that ranks first, finds the case again after it
 // has changed. Its second group covers all alerts. Neither depends on an outcome.
-func (r *Result) reference(s scope) string {
+func (r *Result) reference(alerts []string) string {
 	rank := func(id string) int {
 		if at, found := r.ledger.Index(id); found {
 			return r.book().accounts[at].Rank
 		}
 		return 0
 	}
-	first := slices.MinFunc(s.alerts, func(a, b string) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a, b)) })
-	return r.stem(first) + "-" + r.code("case", s.alerts...)
-}
-
-// disclosed returns the accounts that a request about a case can name, in some format.
-func (r *Result) disclosed(s scope, format func(ledger.Endpoint) string) (names []string) {
-	for _, id := range without(s.alerts, r.cleared) {
-		names = append(names, format(r.endpoint(id)))
-	}
-	for _, e := range s.asked {
-		names = append(names, format(e))
-	}
-	return names
-}
-
-// pinned returns a reference with a third group, which covers the disclosed accounts: those to ask
-// about can change while the case stays the same.
-func (r *Result) pinned(s scope) string {
-	exact := func(e ledger.Endpoint) string { return strconv.Quote(e.Bank) + e.ID }
-	return r.reference(s) + "-" + r.code("request", r.disclosed(s, exact)...)
+	first := slices.MinFunc(alerts, func(a, b string) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a, b)) })
+	return r.stem(first) + "-" + r.code("case", alerts...)
 }
 
 // readScopes returns those of the cases in a cases.csv, by number. References are derived from
 // them, so that an edited or foreign file cannot give one to other accounts.
-func (r *Result) readScopes(path string, text []byte) (map[int]scope, error) {
+func (r *Result) readScopes(path string, text []byte, all bool) (map[int]scope, error) {
 	scopes := make(map[int]scope)
 	err := eachMember(path, text, func(m listedMember) error {
 		s := scopes[m.number]
 		if m.alert {
 			s.alerts = append(s.alerts, m.ID)
-		} else if m.ask && m.Bank != r.Run.Bank {
+		} else if (all || m.ask) && m.Bank != r.Run.Bank {
 			s.asked = append(s.asked, m.Endpoint)
 		}
 		scopes[m.number] = s
@@ -116,7 +98,7 @@ func eachMember(path string, text []byte, do func(listedMember) error) error {
 	})
 }
 
-// findCase returns the number of the case that has a reference, pinned or not.
+// findCase returns the number of the case that has a reference.
 func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
 	reference = strings.ToUpper(strings.TrimSpace(reference))
 	stem, _, _ := strings.Cut(reference, "-")
@@ -125,7 +107,7 @@ func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
 	for _, number := range slices.Sorted(maps.Keys(scopes)) {
 		switch s := scopes[number]; {
 		case !slices.ContainsFunc(s.alerts, func(id string) bool { return r.stem(id) == stem }):
-		case reference == r.reference(s), reference == r.pinned(s):
+		case reference == stem+"-"+r.code("case", s.alerts...): // a repeated run may rank another alert first
 			return number, nil
 		default:
 			err = fmt.Errorf("the case %s has changed, or is mistyped: read it again in today's report, where it is %s",
@@ -135,9 +117,19 @@ func (r *Result) findCase(scopes map[int]scope, reference string) (int, error) {
 	return 0, err
 }
 
-// describe names a case with its accounts.
+// describe names a case with the accounts that its requests can disclose.
 func (r *Result) describe(s scope) string {
-	return r.reference(s) + ", with " + cmp.Or(human.List(r.disclosed(s, r.name)), "only cleared alerts")
+	var names []string
+	for _, id := range without(s.alerts, r.cleared) {
+		names = append(names, human.Printable(id))
+	}
+	for _, e := range s.asked {
+		names = append(names, r.name(e))
+	}
+	if names == nil {
+		names = []string{"only cleared alerts"}
+	}
+	return r.reference(s.alerts) + ", with " + human.List(names)
 }
 
 // CaseOf returns the reference of the case in which a cases.csv has an account as an alert, or "".
@@ -146,10 +138,10 @@ func (r *Result) CaseOf(casesFile, id string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	scopes, err := r.readScopes(casesFile, text)
+	scopes, err := r.readScopes(casesFile, text, false)
 	for _, s := range scopes {
 		if err == nil && slices.Contains(s.alerts, id) {
-			return r.reference(s), nil
+			return r.reference(s.alerts), nil
 		}
 	}
 	return "", err
@@ -165,7 +157,7 @@ func (r *Result) requestCommand(c *Case) string {
 	if r.ReportFolder != "" {
 		run += " --cases " + shellWord(filepath.Join(r.ReportFolder, r.Run.FileName(CasesFile)))
 	}
-	return fmt.Sprintf("riskprop request %s --case %s --out request-%s", run, r.pinned(c.scope), c.Reference)
+	return fmt.Sprintf("riskprop request %s --case %s --out request-%s", run, c.Reference, c.Reference)
 }
 
 var plainWord = regexp.MustCompile(`^[\w./:-]+$`)

@@ -2,7 +2,6 @@ package analysis_test
 
 import (
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"regexp"
 	"strings"
@@ -12,7 +11,10 @@ import (
 	"riskprop/party/ledger"
 )
 
-var pastedCase = regexp.MustCompile(`--case ([A-Z-]+) `)
+var (
+	pastedCase       = regexp.MustCompile(`--case ([A-Z-]+) `)
+	requestedAccount = regexp.MustCompile(`(\w+),(` + home + `|there),`)
+)
 
 // rebuilt returns the path of a result's cases.csv, and the cases as the page's commands name them.
 func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
@@ -24,47 +26,54 @@ func rebuilt(t *testing.T, r *analysis.Result) (path string, pasted []string) {
 	return requestFile(t, analysis.CasesFile, files[analysis.CasesFile]), pasted
 }
 
-// While outcomes come and go and the limits change, a command of any earlier page writes the same
-// requests or none, and a reference and a set of alerts always mean each other.
+// While outcomes come and go and the limits change, a command of any earlier page works exactly if a
+// case still has its alerts, and names no other customer. A reference and a set of alerts always
+// mean each other.
 func TestOldCommandsDiscloseNobodyElse(t *testing.T) {
 	t.Parallel()
 	var lasted, refused int
 	for seed := range 4 {
 		random := rand.New(rand.NewPCG(57, uint64(seed)))
 		b := randomBooks(random, 60, "date", false)
-		seen, meanings := make(map[string]map[string]string), make(map[string]string)
+		seen, meanings := make(map[string]map[string]bool), make(map[string]string)
 		for range 6 {
 			r := b.alone(t)
 			r.Limits = analysis.Limits{Alerts: 6 + random.IntN(3), Ask: 5 + random.IntN(4)}
 			path, pasted := rebuilt(t, r)
-			for name, want := range seen {
-				files, _, err := r.RequestsFor(path, []string{name}, false)
-				if err != nil {
-					refused++
-					continue
-				}
-				lasted++
-				if !maps.Equal(requestTexts(t, files), want) {
-					t.Errorf("seed %d: %s gives other requests", seed, name)
-				}
-			}
-			for _, name := range pasted {
-				files, warnings, err := r.RequestsFor(path, []string{name}, false)
-				if err != nil || warnings != nil {
-					t.Fatalf("seed %d: today's %s gives %v and %q", seed, name, err, warnings)
-				}
-				seen[name] = requestTexts(t, files)
-			}
+			today := make(map[string]bool) // the alerts of the cases that ask
 			for _, c := range r.Cases() {
 				set := make(map[string]bool)
 				for _, a := range c.Alerts {
 					set[a.ID] = true
+				}
+				if len(c.Ask) > 0 {
+					seen[pasted[len(today)]] = set
+					today[fmt.Sprint(set)] = true
 				}
 				for key, value := range map[string]string{c.Reference: fmt.Sprint(set), fmt.Sprint(set): c.Reference} {
 					if old := meanings[key]; old != "" && old != value {
 						t.Errorf("seed %d: %s was %s, and is %s", seed, key, old, value)
 					}
 					meanings[key] = value
+				}
+			}
+			for name, alerts := range seen {
+				files, notes, err := r.RequestsFor(path, []string{name}, false)
+				if (err == nil) != today[fmt.Sprint(alerts)] {
+					t.Fatalf("seed %d: %s gives %v", seed, name, err)
+				}
+				if err != nil {
+					refused++
+					continue
+				}
+				lasted++
+				for _, m := range requestedAccount.FindAllStringSubmatch(fmt.Sprint(requestTexts(t, files)), -1) {
+					if m[2] == home && (!alerts[m[1]] || b.outcomes[m[1]] == ledger.Cleared) {
+						t.Errorf("seed %d: %s discloses %s", seed, name, m[1])
+					}
+					if !strings.Contains(fmt.Sprint(notes), m[1]) {
+						t.Fatalf("seed %d: %q lacks %s", seed, notes, m[1])
+					}
 				}
 			}
 			c := r.Cases()[random.IntN(len(r.Cases()))]
@@ -108,6 +117,9 @@ func TestReferenceIsChecked(t *testing.T) {
 	if err := try(r, small.Cases()[0].Reference); err == nil || !strings.Contains(err.Error(), reference) {
 		t.Errorf("a case that has grown gives %v, want its new reference", err)
 	}
+	if page := requestTexts(t, r.ReportFiles(""))[analysis.ReportFile]; !strings.Contains(page, `id="case-2"`) {
+		t.Error("the anchors of released pages are gone")
+	}
 	other, later := chains(), chains().alone(t)
 	other.pay(elsewhere("x"), customer("c"), 1)
 	later.Run.Parameters = map[string]string{"covers": "2026-12"}
@@ -119,9 +131,9 @@ func TestReferenceIsChecked(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	_, warnings, err := r.RequestsFor(path, []string{"1"}, false)
-	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], reference+", with a, c") {
-		t.Errorf("a number gives %q and %v", warnings, err)
+	_, notes, err := r.RequestsFor(path, []string{"1"}, false)
+	if err != nil || len(notes) != 1 || !strings.Contains(notes[0], reference+", with a, c") {
+		t.Errorf("a number gives %q and %v", notes, err)
 	}
 	if got, err := r.CaseOf(path, "c"); got != reference || publish(t, r).rows[0]["reference"] != reference {
 		t.Errorf("c is in %q (%v), or cases.csv lacks %s", got, err, reference)
@@ -141,6 +153,12 @@ func TestMainPayerAndPayeeAreAskedAbout(t *testing.T) {
 	r.Limits.Ask = 1
 	if got, want := fmt.Sprint(r.Cases()[1].Ask), "[{@far false [to=b]} {there true [+from=b]}]"; got != want {
 		t.Errorf("%s, want %s", got, want)
+	}
+	path, pasted := rebuilt(t, r)
+	for _, all := range []bool{false, true} {
+		if _, notes, err := r.RequestsFor(path, pasted[1:], all); strings.Contains(fmt.Sprint(notes), "second") != all {
+			t.Errorf("all = %v gives %q and %v", all, notes, err)
+		}
 	}
 	if leads := publish(t, r).page.cells("#leads"); len(leads) != 1 {
 		t.Errorf("the list is %q", leads)

@@ -57,10 +57,10 @@ func (r *Result) Requests(casesFile string, numbers []int, all bool) ([]disk.Fil
 // payments between the alerts of a case that are not cleared, and its accounts with ask or, with
 // all, each of its counterparties at another bank. Each account at an unknown bank gets a request
 // of its own. The cases are those in a cases.csv of this result, named by [Case.Reference] or by
-// number. A number gets a warning, which names accounts.
-func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []disk.File, warnings []string, _ error) {
+// number. Each name gets a note with the accounts, which may have changed since it was copied.
+func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []disk.File, notes []string, _ error) {
 	text, unread := os.ReadFile(casesFile) // once, since a rebuild may replace it
-	scopes, err := r.readScopes(casesFile, text)
+	scopes, err := r.readScopes(casesFile, text, all)
 	if err := cmp.Or(unread, err); err != nil {
 		return nil, nil, fmt.Errorf("%w: riskprop report writes the cases", err)
 	}
@@ -69,23 +69,21 @@ func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []di
 		number, err := strconv.Atoi(name)
 		if err != nil {
 			number, err = r.findCase(scopes, name)
-		} else if s, found := scopes[number]; found {
-			warnings = append(warnings, fmt.Sprintf("case %d is now %s; numbers change at each rebuild, "+
-				"so check the accounts, and prefer the reference", number, r.describe(s)))
-		} else {
+		} else if scopes[number].alerts == nil {
 			err = fmt.Errorf("there is no case %d: copy the reference from the report", number)
 		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", casesFile, err)
 		}
 		numbers = append(numbers, number)
+		notes = append(notes, fmt.Sprintf("case %d is now %s", number, r.describe(scopes[number])))
 	}
 	asked, err := r.readAsked(casesFile, text, numbers, all)
 	if err != nil {
 		return nil, nil, err
 	}
 	files, err := r.requests(asked)
-	return files, warnings, err
+	return files, notes, err
 }
 
 // cleared reports whether an outcome keeps an account out of all requests.
@@ -161,7 +159,7 @@ func (r *Result) readAsked(path string, text []byte, numbers []int, all bool) (m
 	}
 	for _, number := range numbers {
 		if len(byCase[number]) == 0 {
-			return nil, fmt.Errorf("%s: case %d has no account to ask about: "+
+			return nil, fmt.Errorf("%s: case %d is closed, or has no account to ask about: "+
 				"--all takes any counterparty at another bank", path, number)
 		}
 	}

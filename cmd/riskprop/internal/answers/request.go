@@ -28,11 +28,21 @@ type RequestOptions struct {
 // Validate refuses a case that can be neither a reference nor a number.
 func (o RequestOptions) Validate() error {
 	for _, name := range o.Case {
-		if _, err := strconv.Atoi(name); err != nil && !strings.Contains(name, "-") {
+		if caseNumber(name) == "" && !strings.Contains(name, "-") {
 			return fmt.Errorf("--case is %.40q: copy a whole reference, such as KXQTM-RBDFH", name)
 		}
 	}
 	return o.storedRun.Validate()
+}
+
+// caseNumber returns a number in decimal, or "" if the name is none. A leading zero is not octal.
+func caseNumber(name string) string {
+	for _, base := range []int{10, 0} {
+		if number, err := strconv.ParseInt(name, base, 0); err == nil {
+			return fmt.Sprint(number)
+		}
+	}
+	return ""
 }
 
 // Run writes a request to each bank that the cases ask.
@@ -42,11 +52,21 @@ func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	cases := cmp.Or(o.Cases, filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)))
-	files, warnings, err := r.RequestsFor(cases, o.Case, o.All)
+	var names []string
+	for _, name := range o.Case {
+		names = append(names, cmp.Or(caseNumber(name), name))
+	}
+	files, notes, err := r.RequestsFor(cases, names, o.All)
 	if err := cmp.Or(err, context.Cause(ctx)); err != nil {
 		return err
 	}
-	u.WarnEach(warnings)
+	for i, note := range notes {
+		if caseNumber(names[i]) == "" {
+			u.Say("%s.", human.Capitalize(note))
+		} else {
+			u.Warn("%s; numbers change at each rebuild, so check the accounts, and prefer the reference", note)
+		}
+	}
 	out := o.Out.Results("")
 	if err := out.Write(files...); err != nil {
 		return err
