@@ -99,6 +99,9 @@ func (b *book) day(row ledger.Payment) float64 {
 	return float64(date.Unix() / 86400)
 }
 
+// maybeSum reports whether a row can stand for several payments, as undated own funds do.
+func (b *book) maybeSum(row ledger.Payment) bool { return row.Count != 1 || math.IsNaN(b.day(row)) }
+
 func (b *book) flow(row ledger.Payment) cases.Flow { return cases.Single(b.Payments, row, b.periods) }
 
 // during returns the time of some rows as the end of a sentence. It is empty unless all have one.

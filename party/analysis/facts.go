@@ -34,12 +34,12 @@ var factKinds = []factKind{
 	{withdrawals, "cash", "", "withdrew FIGURE in cash"},
 	{behaviour.In + behaviour.Counterparties, "payers", "account", "was paid by FIGURE"},
 	{behaviour.Out + behaviour.Counterparties, "payees", "account", "paid FIGURE"},
-	{behaviour.In + behaviour.AmountMax, "amounts", "", "received a payment of FIGURE"},
-	{behaviour.Out + behaviour.AmountMax, "amounts", "", "made a payment of FIGURE"},
+	{behaviour.In + behaviour.AmountMax, "in", "", "received a payment of FIGURE"},
+	{behaviour.Out + behaviour.AmountMax, "out", "", "made a payment of FIGURE"},
 	{behaviour.In + behaviour.OneOff, "payers", "one-off payer", "had FIGURE"},
 	{behaviour.Out + behaviour.OneOff, "payees", "one-off payee", "had FIGURE"},
-	{behaviour.In + behaviour.Sum, "amounts", "", "received FIGURE in all"},
-	{behaviour.Out + behaviour.Sum, "amounts", "", "paid FIGURE in all"},
+	{behaviour.In + behaviour.Sum, "in", "", "received FIGURE in all"},
+	{behaviour.Out + behaviour.Sum, "out", "", "paid FIGURE in all"},
 	{behaviour.In + behaviour.MostRepeats, "payers", "payment", "received FIGURE from one payer"},
 	{behaviour.Out + behaviour.MostRepeats, "payees", "payment", "made FIGURE to one payee"},
 	{behaviour.In + behaviour.Payments, "payers", "payment", "received FIGURE"},
@@ -47,9 +47,12 @@ var factKinds = []factKind{
 	{behaviour.Mutual, "both ways", "account", "both paid and was paid by FIGURE"},
 }
 
+// plainAmount reports whether the kind says only how much came in or went out.
+func (k factKind) plainAmount() bool { return k.topic == "in" || k.topic == "out" }
+
 // fact is a statement about an account's payments.
 type fact struct {
-	topic    string
+	factKind
 	claim    string // for a heading: it has no subject
 	sentence string
 	rows     []ledger.Payment // those that the sentence cites
@@ -76,10 +79,16 @@ func (k factKind) bars(typical, income, turnover float64) (least, strong float64
 }
 
 // behaviourFacts returns the high figures of an account that the model has weighed or that are
-// rare, in the order of [factKinds].
+// rare, in the order of [factKinds], but with the larger of fan-in and fan-out first.
 func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 	figures := r.book().figures(account)
 	causes, _ := r.causes() // Warnings has the error
+	isRare := func(name string) bool {
+		all := r.distributions()[name]
+		below, _ := slices.BinarySearch(all, figures[name].value)
+		return float64(len(all)-below) <= rare*float64(len(all))
+	}
+	var stated, fanIn float64 // the largest sum in a fact so far; the payers, in multiples of a strong count
 	for _, k := range factKinds {
 		f, all := figures[k.behaviour], r.distributions()[k.behaviour]
 		if all == nil || f.value == 0 {
@@ -87,10 +96,24 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 		}
 		typical := all[(len(all)-1)/2]
 		least, strong := k.bars(typical, a.In.Float(), a.Turnover())
-		below, _ := slices.BinarySearch(all, f.value)
 		weighed := slices.Contains(causes[a.ID], cause{strings.TrimSuffix(k.behaviour, "_period"), behaviour.High})
-		if f.value < least || !weighed && float64(len(all)-below) > rare*float64(len(all)) {
+		wages := k.unit == "%" && r.book().widelyUsed(f.rows[0].From) // spending them is ordinary
+		isStrong := f.value >= strong && !wages
+		unusual := isRare(k.behaviour) || k.unit == "%" && isStrong && isRare(behaviour.In+behaviour.Sum)
+		knownTotal := k.plainAmount() && f.rows == nil && f.value <= differs*stated
+		if f.value < least || !weighed && !unusual || knownTotal {
 			continue
+		}
+		at := len(list)
+		switch {
+		case k.unit == "%":
+			stated = a.In.Float()
+		case k.unit == "":
+			stated = max(stated, f.value)
+		case k.behaviour == behaviour.In+behaviour.Counterparties:
+			fanIn = f.value / strong
+		case k.behaviour == behaviour.Out+behaviour.Counterparties && fanIn > 0 && f.value/strong > fanIn:
+			at--
 		}
 		value, _ := k.format(f.value)
 		_, usual := k.format(typical)
@@ -100,8 +123,7 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 			start = "It "
 		}
 		sentence := start + claim + " (typical here: " + usual + ")" + r.cite(k, account, f.rows) + "."
-		wages := k.unit == "%" && r.book().widelyUsed(f.rows[0].From) // spending them is ordinary
-		list = append(list, fact{k.topic, claim, sentence, f.rows, f.value >= strong && !wages, weighed})
+		list = slices.Insert(list, at, fact{k, claim, sentence, f.rows, isStrong, weighed})
 	}
 	return list
 }
@@ -112,8 +134,12 @@ func (r *Result) cite(k factKind, account uint32, rows []ledger.Payment) string 
 	case k.unit == "%":
 		return fmt.Sprintf(". For example, %s came in %s, and %s went out %s",
 			roughly(rows[0].Amount), r.leg(account, rows[0]), roughly(rows[1].Amount), r.leg(account, rows[1]))
-	case k.topic == "amounts" && rows != nil:
+	case k.plainAmount() && rows != nil:
 		return ", " + r.leg(account, rows[0])
+	case len(rows) > 2 && !slices.ContainsFunc(rows, r.book().maybeSum): // cash, perhaps structured
+		least, most := slices.MinFunc(rows, byAmount), slices.MaxFunc(rows, byAmount)
+		sizes := strings.Join(slices.Compact([]string{roughly(least.Amount), roughly(most.Amount)}), " to ")
+		return r.book().during(rows...) + ", in " + counted(len(rows), "payment") + " of " + sizes
 	}
 	return r.book().during(rows...)
 }

@@ -65,8 +65,8 @@ func (r *Result) reason(a Account) string { return strings.Join(r.Reasons(a), " 
 // strongest first, and what the other banks have added. Behaviour that the model has not weighed is
 // marked as unusual.
 func (r *Result) Reasons(a Account) (list []string) {
-	weighed := false
-	for _, f := range r.facts(a) {
+	facts, weighed := r.facts(a), false
+	for _, f := range facts {
 		list = append(list, f.sentence)
 		weighed = weighed || f.weighed
 	}
@@ -80,7 +80,7 @@ func (r *Result) Reasons(a Account) (list []string) {
 		list = append(list,
 			fmt.Sprintf("The bank's data gave it an initial score of %.2f, without a reason.", a.Initial))
 	}
-	return append(list, r.foreignReason(a, r.book().number(a.ID))...)
+	return append(list, r.foreignReason(a, facts)...)
 }
 
 // facts returns those of an account, the strong ones first. If nothing stands out, its largest row
@@ -92,7 +92,11 @@ func (r *Result) facts(a Account) (list []fact) {
 			list = append(list, f)
 		}
 	}
-	list = slices.Insert(list, min(1, len(list)), r.reportedFact(a, account)...)
+	at := 0
+	if len(list) > 0 && !list[0].plainAmount() {
+		at = 1
+	}
+	list = slices.Insert(list, at, r.reportedFact(a, account)...)
 	list = append(strongFirst(list), r.neighbourFact(a, account)...)
 	if len(list) > 0 || r.book().rows[account] == nil {
 		return list
@@ -103,13 +107,19 @@ func (r *Result) facts(a Account) (list []fact) {
 		claim = "received "
 	}
 	claim += roughly(row.Amount) + " " + r.leg(account, row)
-	return []fact{{claim: claim, sentence: "It " + claim + "."}}
+	return []fact{{claim: claim, sentence: "It " + claim + ".", rows: []ledger.Payment{row}}}
 }
 
 // repeats reports whether a fact adds nothing to an earlier one.
 func (f fact) repeats(earlier fact) bool {
-	return f.topic == earlier.topic || f.topic == "amounts" && f.rows != nil && slices.ContainsFunc(earlier.rows,
-		func(row ledger.Payment) bool { return row.Amount == f.rows[0].Amount })
+	return f.topic == earlier.topic || f.plainAmount() && f.citedBy(earlier)
+}
+
+// citedBy reports whether a fact is about a single row, which another fact cites.
+func (f fact) citedBy(other fact) bool {
+	return len(f.rows) == 1 && slices.ContainsFunc(other.rows, func(row ledger.Payment) bool {
+		return row.From == f.rows[0].From && row.To == f.rows[0].To && row.Amount == f.rows[0].Amount
+	})
 }
 
 func strongFirst(list []fact) []fact {
@@ -187,7 +197,7 @@ func (r *Result) dealings(a Account, others endpoints, who string) fact {
 		words = append(words, "paid "+roughly(paid)+" to")
 	}
 	claim := human.List(words) + " " + who
-	return fact{claim: claim, sentence: "It " + claim + b.during(rows...) + ".",
+	return fact{claim: claim, sentence: "It " + claim + b.during(rows...) + ".", rows: rows,
 		strong: max(received, paid) >= significant*a.Turnover()}
 }
 
@@ -234,7 +244,7 @@ func (r *Result) neighbourFact(a Account, account uint32) []fact {
 }
 
 // foreignReason says what the other banks have added to a score. It is empty without a session.
-func (r *Result) foreignReason(a Account, account uint32) []string {
+func (r *Result) foreignReason(a Account, stated []fact) []string {
 	switch {
 	case r.Run.Session == "":
 		return nil
@@ -255,9 +265,11 @@ func (r *Result) foreignReason(a Account, account uint32) []string {
 	} else {
 		text += " raised its score, but not its rank."
 	}
-	if s := r.sources()[account].foreign; s.strength > significant*a.Turnover() {
+	if s := r.sources()[r.book().number(a.ID)].foreign; s.strength > significant*a.Turnover() {
 		other := r.origin(a, s)
-		text += " " + r.dealings(a, endpoints{other: true}, r.name(other)).sentence
+		if f := r.dealings(a, endpoints{other: true}, r.name(other)); !slices.ContainsFunc(stated, f.citedBy) {
+			text += " " + f.sentence
+		}
 	}
 	return []string{text}
 }

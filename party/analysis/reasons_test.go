@@ -337,13 +337,29 @@ func (e explained) checkEnding(t *testing.T, where, behaviour, figure, ending st
 		e.cited(t, where, figure, strings.TrimPrefix(ending, ", "))
 		return
 	case "own_funds":
-		want = e.timeOf(rows.from(cashDesk)...)
+		want = e.instalments(t, ending, rows.from(cashDesk))
 	case "cash":
-		want = e.timeOf(rows.to(cashDesk)...)
+		want = e.instalments(t, ending, rows.to(cashDesk))
 	}
 	if ending != want {
 		t.Errorf("%s: it ends with %q, want %q", where, ending, want)
 	}
+}
+
+var instalmentsEnding = regexp.MustCompile(`, in (\d+) payments of (\S+)(?: to (\S+))?$`)
+
+// instalments checks the figures in the ending of a fact about cash, and returns the right ending.
+func (e explained) instalments(t *testing.T, ending string, rows bookings) string {
+	t.Helper()
+	m := instalmentsEnding.FindStringSubmatch(ending)
+	if m == nil {
+		return e.timeOf(rows...)
+	}
+	byAmount := func(a, b booking) int { return cmp.Compare(a.amount, b.amount) }
+	wantFigure(t, ending, m[1], rows.count())
+	wantFigure(t, ending, m[2], slices.MinFunc(rows, byAmount).amount)
+	wantFigure(t, ending, cmp.Or(m[3], m[2]), slices.MaxFunc(rows, byAmount).amount)
+	return e.timeOf(rows...) + m[0]
 }
 
 // typical returns the median of a figure; of two middle ones the lower.
@@ -380,7 +396,11 @@ func (e explained) checkFact(t *testing.T, where, text string) {
 	}
 	if m[1] != "It" {
 		all := e.sorted[s.behaviour]
-		if asFar := len(all) - slices.Index(all, value); 10*asFar > len(all) {
+		asFar := len(all) - slices.Index(all, value)
+		if len(m) == 6 && value >= 0.5 { // the sentence also states the income
+			asFar = min(asFar, len(all)-slices.Index(e.sorted["in_sum"], e.figures["in_sum"]))
+		}
+		if 10*asFar > len(all) {
 			t.Errorf("%s: %d of %d accounts go as far", where, asFar, len(all))
 		}
 		e.seen["unusual"]++
@@ -501,6 +521,11 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 		if !slices.Contains(consortium[1:], other.Bank) {
 			t.Errorf("%s: %s sends no scores", where, other.Bank)
 		}
+		if rows := e.rows.with(other).with(customer(a.ID)); len(rows) == 1 {
+			if leg := " " + other.ID + " at " + other.Bank; strings.Count(where, leg) > 1 {
+				t.Errorf("%s: the payment is cited twice", where)
+			}
+		}
 		e.seen["foreign account"]++
 	}
 }
@@ -594,6 +619,48 @@ func TestChoiceAndOrderOfFacts(t *testing.T) {
 		if got := statedBehaviours(r, "m"); got != c.want || len(r.Warnings()) > 0 {
 			t.Errorf("%s: %q, want %q; warnings %q", c.name, got, c.want, r.Warnings())
 		}
+	}
+}
+
+// Each scheme leads with what marks it, and no fact repeats the sum of another.
+func TestFactsOfSchemes(t *testing.T) {
+	t.Parallel()
+	b := newBooks()
+	b.clock = "date"
+	pay := func(from, to ledger.Endpoint, amount, day float64) {
+		b.rows = append(b.rows, booking{from: from, to: to, amount: amount, count: 1, day: day})
+	}
+	for i := range 80 { // a third of them spend everything at once
+		c := customer(fmt.Sprint("c", i))
+		b.scores[c.ID] = 0
+		pay(elsewhere("employer"), c, 100, 1)
+		pay(c, elsewhere("shop"), 100, float64(1+i%3*10))
+	}
+	for id, day := range map[string]float64{"chain": 2, "slow": 20} {
+		pay(elsewhere("x"), customer(id), 7120, 1)
+		pay(customer(id), elsewhere("y"), 7120, day)
+	}
+	for i := range 30 {
+		pay(cashDesk, customer("smurf"), float64(9500+i), float64(i))
+		pay(customer("fan"), elsewhere(fmt.Sprint("to", i)), 3, 1)
+		pay(elsewhere(fmt.Sprint("from", i%6)), customer("fan"), 3, 20)
+	}
+	pay(customer("c0"), customer("friend"), 5000, 1)
+	b.outcomes["c0"] = ledger.Reported
+	wanted := map[string]string{"chain": "quick", "slow": "in_amount_max out_amount_max", "smurf": "own_funds",
+		"fan": "out_counterparties in_counterparties", "friend": "neighbour:c0 in_amount_max"}
+	for id := range wanted {
+		b.scores[id] = 0.8
+	}
+	r := b.alone(t)
+	for id, want := range wanted {
+		if got := statedBehaviours(r, id); got != want {
+			t.Errorf("%s: %q, want %q", id, got, want)
+		}
+	}
+	smurf, _ := r.Find("smurf")
+	if got := r.Reasons(smurf)[0]; !strings.Contains(got, "30 payments of 9,500 to 9,529") {
+		t.Errorf("%q hides the structuring", got)
 	}
 }
 
