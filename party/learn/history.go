@@ -32,6 +32,7 @@ type History struct {
 	months   []Month
 	reported []string       // sorted ids, also of those that are unplaced
 	current  []string       // the ids of the reports about the last month
+	undated  bool           // one of those has no date
 	more     []string       // further labels that train
 	trained  map[string]int // by label
 	placed   map[example]bool
@@ -90,8 +91,14 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 		if k > 0 && m.dates.last != 0 && m.dates.last < months[k-1].dates.last {
 			return nil, fmt.Errorf("%s is older than %s: give the oldest month first", m.source, months[k-1].source)
 		}
+		lists := m.reports(k, more)
+		for id, listed := range lists {
+			if old := reports[id]; old != nil && old[0].date == 0 && listed[0].date == 0 {
+				listed[0].month = old[0].month // it is carried forward
+			}
+		}
 		maps.DeleteFunc(reports, func(id string, _ []report) bool { return m.Labels.Outcomes[id] == ledger.Cleared })
-		for id, listed := range m.reports(k, more) {
+		for id, listed := range lists {
 			if reports[id] == nil || slices.ContainsFunc(listed, func(r report) bool { return r.date != 0 }) {
 				reports[id] = listed
 			}
@@ -137,6 +144,7 @@ func (h *History) place(id string, r report) error {
 	}
 	if h.isCurrent(id, r) {
 		h.current = append(h.current, id)
+		h.undated = h.undated || r.date == 0
 	}
 	if r.month >= 0 {
 		f := h.months[r.month].Features
@@ -159,10 +167,15 @@ func (h *History) place(id string, r report) error {
 // weekend that reaches into another calendar month.
 func (h *History) isCurrent(id string, r report) bool {
 	last := len(h.months) - 1
-	if _, found := h.months[last].Ledger.Index(id); !found || r.month >= 0 && r.month < last {
+	m := h.months[last]
+	if _, found := m.Ledger.Index(id); !found {
 		return false
 	}
-	return r.date == 0 || h.months[last].dates.covers(r.date)
+	if r.date == 0 {
+		return r.month == last && m.Labels.Outcomes[id] != ledger.Cleared
+	}
+	earlier := r.month >= 0 && r.month < last && h.months[r.month].dates.covers(r.date)
+	return !earlier && m.dates.covers(r.date)
 }
 
 // reportedOnce returns one example of each reported account.

@@ -47,6 +47,7 @@ func TestNewHistory(t *testing.T) {
 	}{
 		"no report":              {"", "", "", "", 0},
 		"undated":                {"c,reported,", "n,reported,", "c0 n1", "m0 x0 m1 x1", 0},
+		"carried, then cleared":  {"m,reported,", "m,reported, m,cleared,2026-11", "m0", "c0 x0", 0},
 		"carried forward":        {"m,reported,", "m,reported, n,reported,", "m0 n1", "c0 x0 x1", 0},
 		"not carried forward":    {"m,reported,", "n,reported,", "m0 n1", "c0 x0 x1", 0},
 		"dated":                  {"", "m,reported,2026-10-20", "m0", "c0 x0", 0},

@@ -33,6 +33,7 @@ type Scoring struct {
 	// Scores count in the bank, and Sent at the others. Both are in the order of Ledger.Accounts.
 	Scores, Sent []float64
 	Reported     []string // the accounts to which a report has given the score 1
+	Undated      bool     // with a mean, such a report has no date, and may be older
 
 	features *Features
 	unmarked []float64 // the scores that would be sent without those reports
@@ -62,6 +63,7 @@ func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 	}
 	if p.MeanScore > 0 {
 		s.Reported = slices.Compact(slices.Clone(h.current))
+		s.Undated = h.undated
 	} else if model != nil {
 		s.Reported = month.Select(month.Labels.ByID, h.more...).Reported
 	}

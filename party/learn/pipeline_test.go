@@ -90,16 +90,19 @@ func TestPipelineScalesTheModel(t *testing.T) {
 }
 
 func TestOnlyCurrentReportsGiveOne(t *testing.T) {
-	october, november := dated("2026-10-01", "2026-10-28", "c", "m"), dated("2026-11-01", "2026-11-25", "m", "n")
+	october, november := dated("2026-10-01", "2026-10-31", "c", "m"), dated("2026-11-02", "2026-11-25", "m", "n")
 	for name, c := range map[string]struct{ october, november, want string }{
-		"dated":                  {"", "m,reported,2026-10-20 n,reported,2026-11-02", "n"},
-		"carried forward":        {"m,reported,", "m,reported, n,reported,", "n"},
-		"before the history":     {"", "m,reported,2026-01-20", ""},
-		"the days around":        {"", "m,reported,2026-10-31 n,reported,2026-12-01", ""},
-		"after the last payment": {"", "m,reported,2026-11-30", "m"},
-		"in several months":      {"", "m,reported,2026-10 m,reported,2026-11 m,reported,2026-12", "m"},
-		"withdrawn":              {"", "m,reported,2026-11-02 m,cleared,2026-11-02", ""},
-		"closed":                 {"", "c,reported,2026-11-02", ""},
+		"dated":                    {"", "m,reported,2026-10-20 n,reported,2026-11-02", "n"},
+		"carried forward":          {"m,reported,", "m,reported, n,reported,", "n"},
+		"before the history":       {"", "m,reported,2026-01-20", ""},
+		"the days around":          {"", "m,reported,2026-10-31 n,reported,2026-12-01", ""},
+		"after the last payment":   {"", "m,reported,2026-11-30", "m"},
+		"in several months":        {"", "m,reported,2026-10 m,reported,2026-11 m,reported,2026-12", "m"},
+		"withdrawn":                {"", "m,reported,2026-11-02 m,cleared,2026-11-02", ""},
+		"before the first payment": {"", "m,reported,2026-11-01", "m"},
+		"undated, then cleared":    {"", "m,reported, m,cleared,2026-10", ""},
+		"carried with a dated one": {"m,reported,2026-09 m,reported,", "m,reported,2026-09 m,reported,", ""},
+		"closed":                   {"", "c,reported,2026-11-02", ""},
 	} {
 		h := history(labelled(october, c.october), labelled(november, c.november))
 		s := must(Pipeline{Fallback: true, MeanScore: 0.01}.Run(t.Context(), h))
@@ -112,6 +115,22 @@ func TestOnlyCurrentReportsGiveOne(t *testing.T) {
 		if strings.Join(ones, " ") != c.want || !slices.Equal(ones, s.Reported) {
 			t.Errorf("%s: %v have the score 1, and %v are listed; want %q", name, ones, s.Reported, c.want)
 		}
+	}
+}
+
+// The days of grace around an export let a report train, but do not make it current.
+func TestReportOfTheDayBefore(t *testing.T) {
+	h := history(labelled(dated("2026-11-01", "2026-11-25", "m"), "m,reported,2026-10-31"))
+	if s := must(Pipeline{Fallback: true, MeanScore: 0.01}.Run(t.Context(), h)); len(s.Reported) > 0 {
+		t.Error(s.Reported)
+	}
+}
+
+func TestMarksOfMostAccountsAreNotSent(t *testing.T) {
+	h := history(labelled(read("id,risk_score\nm,1\nn,1\nx,0\n", columns+"\n"), "m,reported, n,reported,"))
+	s := must(Pipeline{Fallback: true, HideReports: true, MeanScore: 0.01}.Run(t.Context(), h))
+	if !slices.Equal(s.Sent, []float64{0.01, 0.01, 0.01}) {
+		t.Error(s.Sent)
 	}
 }
 

@@ -86,11 +86,16 @@ func oddsFloor(scores []float64) float64 {
 }
 
 // withoutMarks returns the accounts without the score 1 by which a bank has marked its reports. A
-// mark that would be sent becomes the median score. The reported ids are sorted.
+// mark that would be sent becomes the median of the other scores. The reported ids are sorted.
 func withoutMarks(accounts []ledger.Account, reported []string) []ledger.Account {
-	sent := make([]float64, len(accounts))
-	for i, a := range accounts {
-		sent[i] = a.Sent()
+	var sent []float64
+	for _, a := range accounts {
+		if _, found := slices.BinarySearch(reported, a.ID); !found || a.Sent() < 1 {
+			sent = append(sent, a.Sent())
+		}
+	}
+	if sent == nil { // equal scores show nothing
+		return accounts
 	}
 	slices.Sort(sent)
 	accounts = slices.Clone(accounts)

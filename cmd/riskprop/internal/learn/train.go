@@ -29,7 +29,6 @@ type job struct {
 	input    ledger.Files
 	labelled bool // the folder has labels
 	features *learn.Features
-	dates    map[string]ledger.Date // of the labels
 }
 
 // readHistory reads the earlier months, and the labels of all months.
@@ -47,7 +46,6 @@ func (j *job) readHistory(ctx context.Context) (err error) {
 			return err
 		}
 		s := m.Select(m.Labels.ByID, j.TrainOn...)
-		j.dates = m.Dates
 		maps.Copy(j.heldBack, s.HeldBack)
 		unused = m.Select(m.Labels.ByID, unused...).Unused
 	}
@@ -115,7 +113,7 @@ func (j *job) warnOf(s *learn.Scoring) {
 	if j.Out != "" && replaced && !j.HideReports && j.features.Ledger.HasPrivate() {
 		j.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
 	}
-	if j.MeanScore != nil && slices.ContainsFunc(s.Reported, func(id string) bool { return j.dates[id] == 0 }) {
+	if s.Undated {
 		j.Warn("reports without a date count for the scored month, and give the score 1: "+
 			"if they are older, give them a date in %s", labelsIn(j.Data))
 	}
