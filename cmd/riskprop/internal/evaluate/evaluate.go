@@ -34,7 +34,7 @@ type Options struct {
 	Accounts     int          `default:"20000" help:"Accounts of all banks together."`
 	Banks        int          `default:"3" help:"Banks, 3 to 31."`
 	Scenario     string       `default:"base" placeholder:"NAME" help:"Kind of the generated networks, such as one-bank. An unknown name lists all."`
-	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With 0, scores come from cash."`
+	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With months, those of the first, which only train. With 0, scores come from cash."`
 	WholeSchemes bool         `help:"Report each scheme whole or not at all."`
 	Data         param.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv; or months, as gen --months writes them."`
 	History      param.Folder `placeholder:"DIR" help:"With --data: an earlier month of the same banks, whose reports train the models for the new month."`
@@ -42,11 +42,13 @@ type Options struct {
 	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with noise."`
 	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts that is opened in those rows."`
 	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in the rows with alerts or noise."`
-	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead."`
+	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead; with months, also mean_score."`
 	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs. With months: also try unscaled scores, visible reports, and a bank without a model."`
 	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the method flow, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
 	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
 	ui.Format
+
+	meanScore float64 // of the loop over months
 }
 
 const (
@@ -56,6 +58,7 @@ const (
 
 // Run measures, and shows the tables.
 func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	o.meanScore = defaultMeanScore
 	if o.Session != "" {
 		if err := o.readSession(); err != nil {
 			return err
@@ -92,6 +95,10 @@ func (o *Options) readSession() error {
 	}
 	m, err := s.Propagation()
 	o.AlertShare, o.MinAmount = float64(m.AlertShare)/schema.ShareUnit, fixed.Units(m.MinAmount)
+	o.meanScore = s.MeanScore
+	if err == nil && o.overMonths() && (!m.Neighbourhood || m.Noise > 0 || m.OpenShare > 0) {
+		return fmt.Errorf("%s: months need the method neighbourhood, without noise and open_share", o.Session)
+	}
 	return err
 }
 
@@ -110,6 +117,10 @@ func (o Options) check() error {
 		return errors.New("--launderers needs --months, and does not go with --data")
 	case o.overMonths() && (o.Cases || o.History != "" || o.WholeSchemes || o.Grid != nil && *o.Grid):
 		return errors.New("months have a table of their own: leave out --cases, --history, --whole-schemes and --grid")
+	case o.overMonths() && (o.Noise != 0.05 || o.OpenShare != 0.25): // the flags' defaults, as below
+		return errors.New("months are limited only by alerts: leave out --noise and --open-share")
+	case o.overMonths() && o.Data != "" && (o.Accounts != 20000 || o.Banks != 3 || o.Scenario != "base"):
+		return errors.New("--accounts, --banks and --scenario describe generated months, and do not go with --data")
 	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
 		return errors.New("--cases has a table of its own: leave out --sweep and --grid")
 	case o.History != "" && (o.Data == "" || o.Cases):

@@ -15,8 +15,9 @@ import (
 )
 
 const (
-	meanScore = 0.01 // the common scale of the templates
-	delay     = 2    // months from an alert to the first run that knows its outcome
+	defaultMeanScore = 0.01 // the common scale of the templates
+	delay            = 2    // months from an alert to the first run that knows its outcome
+	lookBack         = 12   // earlier months that train, as in monthly
 )
 
 // policy is how the banks rank their accounts, month after month.
@@ -47,7 +48,7 @@ type draw struct {
 	options Options
 	months  []*month
 	seed    uint64
-	models  map[string]*learn.Model // by bank and reports, on which alone training depends
+	models  map[string]*learn.Model // by bank, months and reports, on which alone training depends
 }
 
 // desk is the state of a bank's investigations under one policy.
@@ -108,8 +109,11 @@ func (d *draw) score(ctx context.Context, p policy, k, bank int, known [][]strin
 	}
 	now.Labels.ByID = make(map[string]string)
 	var past []learn.Month
+	first := max(0, k-lookBack)
 	for j, ids := range known {
-		past = append(past, learn.Month{Features: d.months[j].features[bank]})
+		if j >= first {
+			past = append(past, learn.Month{Features: d.months[j].features[bank]})
+		}
 		for _, id := range ids {
 			now.Labels.ByID[id], now.Dates[id] = ledger.Reported, d.months[j].middle
 		}
@@ -119,15 +123,15 @@ func (d *draw) score(ctx context.Context, p policy, k, bank int, known [][]strin
 		return nil, err
 	}
 	for j, ids := range known {
-		if h.ByMonth[j] < len(ids) {
+		if j >= first && h.ByMonth[j-first] < len(ids) {
 			return nil, fmt.Errorf("the payments of %s in %s do not span the middle of that month: "+
 				"name each folder after the dates in it", now.Ledger.Bank, d.months[j].Name)
 		}
 	}
-	key := fmt.Sprint(bank, now.Dates)
+	key := fmt.Sprint(bank, first, now.Dates)
 	pipeline := learn.Pipeline{Seed: d.seed, Model: d.models[key], Fallback: true, HideReports: !p.visible}
 	if !p.unscaled {
-		pipeline.MeanScore = meanScore
+		pipeline.MeanScore = d.options.meanScore
 	}
 	s, err := pipeline.Run(ctx, h)
 	if err != nil {

@@ -17,6 +17,7 @@ func newDraw(t *testing.T, o Options) *draw {
 	o.Scenario, o.Banks = base(), 3
 	o.AlertShare, o.MinAmount = 0.02, amount(10)
 	o.Seed = 1
+	o.meanScore = defaultMeanScore
 	months, err := o.generateMonths(t.Context(), 0)
 	if err != nil {
 		t.Fatal(err)
@@ -35,7 +36,7 @@ func mustRun(t *testing.T, d *draw, p policy) []*desk {
 
 // With rare launderers, a member without a model harms the others unless scores have a common scale.
 func TestMemberWithoutModel(t *testing.T) {
-	d := newDraw(t, Options{Months: 3, Accounts: 12000, Launderers: 0.003, Reported: 0.6, Capacity: 8})
+	d := newDraw(t, Options{Months: 3, Accounts: 12000, Launderers: 0.003, Reported: 0.6, Capacity: 20})
 	others := func(p policy) int {
 		p.rated = true
 		desks := mustRun(t, d, p)
@@ -60,6 +61,17 @@ func TestMemberWithoutModel(t *testing.T) {
 		}
 		if (s.Scores[i] == 1) != p.unscaled || (s.Sent[i] == 1) != p.visible {
 			t.Errorf("%s: an old report has the score %v, and %v is sent", p.name, s.Scores[i], s.Sent[i])
+		}
+	}
+}
+
+func TestReportsTrainForTwelveMonths(t *testing.T) {
+	d := newDraw(t, Options{Months: 14, Accounts: 100})
+	known := [][]string{accountIDs(d.months[0].Ledgers[0])[:learn.MinReported]}
+	for _, k := range []int{12, 13} {
+		s, err := d.score(t.Context(), policies[jointPolicy], k, 0, known)
+		if err != nil || (s.Model != nil) != (k == 12) {
+			t.Errorf("after %d months, the wrong scores are used: %v", k, err)
 		}
 	}
 }

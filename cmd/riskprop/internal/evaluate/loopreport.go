@@ -22,6 +22,7 @@ type loopReport struct {
 	Data           string    `json:"data,omitempty"`
 	Seeds          int       `json:"seeds"`
 	Seed           uint64    `json:"seed"`
+	MeanScore      float64   `json:"mean_score"` // 0: unscaled
 	Months         int       `json:"months"`
 	Accounts       int       `json:"accounts"` // in the first month
 	Banks          int       `json:"banks"`
@@ -54,7 +55,7 @@ func (o Options) runLoops(ctx context.Context, u *ui.UI) (err error) {
 		last := months[len(months)-1].Ledgers
 		u.Matching(folders.Matches(last, ledger.Match(last)), true)
 	}
-	r := &loopReport{Data: string(o.Data), Seeds: o.seeds(), Seed: o.Seed}
+	r := &loopReport{Data: string(o.Data), Seeds: o.seeds(), Seed: o.Seed, MeanScore: o.meanScore}
 	for i, p := range policies {
 		if i <= jointPolicy || o.Sweep {
 			r.Loops = append(r.Loops,
@@ -143,8 +144,8 @@ func (r *loopReport) average() {
 func (r *loopReport) show(u *ui.UI) {
 	u.Say("%d months of %d accounts at %d banks; %.2f %% of the accounts launder in a month.",
 		r.Months, r.Accounts, r.Banks, r.BaseRate)
-	u.Say("Launderers found in %.0f investigations, of %.0f that were not reported at the start:",
-		r.Investigations, r.Launderers)
+	u.Say("Of %.0f launderers not reported at the start, each ranking finds these in %.0f investigations:",
+		r.Launderers, r.Investigations)
 	t := &human.Table{Left: []int{0}}
 	t.Add(append([]string{"ranking", "found", "gain over alone"}, r.banks...)...)
 	for _, row := range r.Loops {
@@ -157,6 +158,13 @@ func (r *loopReport) show(u *ui.UI) {
 	u.Table(t)
 	u.Say("Figures are means of %d draws; ± is a 95 %% confidence interval. "+
 		"Each row learns only from its own investigations.", r.Seeds)
+	u.Say("Alone, a bank propagates its model's scores over its own payments; jointly, with the other banks' scores.")
+	if r.Data != "" {
+		u.Say("All draws share one network, so the intervals cover only the first reports and the model's seed.")
+	}
+	if r.MeanScore == 0 {
+		u.Note("the session has no mean_score, so all rows are unscaled")
+	}
 	if len(r.Loops) == len(policies) {
 		u.Say("The bank without a model is %s, which rates its accounts at random.", r.banks[r.Banks-1])
 	}

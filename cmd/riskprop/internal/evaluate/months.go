@@ -26,6 +26,7 @@ import (
 type month struct {
 	folders.Input // named as in 2026-01, with the rules of the session
 	middle        ledger.Date
+	next          string // the name of the month after it
 	features      []*learn.Features
 	launders      map[ledger.Endpoint]bool
 }
@@ -38,6 +39,7 @@ func (o Options) newMonth(ctx context.Context, name string, files map[string]led
 	}
 	m := &month{Input: folders.Input{Name: name}, launders: make(map[ledger.Endpoint]bool)}
 	m.middle = ledger.Date(start.Year()*10_000 + int(start.Month())*100 + 15)
+	m.next = start.AddDate(0, 1, 0).Format("2006-01")
 	rules := config.Parameters{Method: neighbourhood, MinAmount: o.MinAmount}.Rules()
 	rules.Compact = true
 	banks := slices.Sorted(maps.Keys(files))
@@ -105,7 +107,7 @@ func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err
 		return nil, fmt.Errorf("%w: list the launderers in it, with the columns month, bank and id", err)
 	}
 	defer launderers.Close()
-	for _, name := range names {
+	for k, name := range names {
 		u.Show("  reading %s …", name)
 		dir := filepath.Join(string(o.Data), name)
 		files, err := readFiles(dir)
@@ -115,6 +117,9 @@ func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err
 		m, err := o.newMonth(ctx, name, files)
 		if err != nil {
 			return nil, err
+		}
+		if k > 0 && name != months[k-1].next {
+			return nil, fmt.Errorf("%s has no banks for %s: give consecutive months", o.Data, months[k-1].next)
 		}
 		months = append(months, m)
 		if !slices.Equal(m.Banks(), months[0].Banks()) {
