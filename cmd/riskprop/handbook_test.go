@@ -62,7 +62,8 @@ func checkStory(t *testing.T, root string, files ...string) {
 	for file, want := range map[string]string{
 		"alice/scores/neighbourhood-2026-10/cases.csv": "reported", // rebuilt with the outcomes
 		"alice/data/2026-11/alice/monthly.json":        `"2026-10": 5`,
-		"alice/data/2026-11/alice/accounts.csv":        "private_score",
+		"alice/data/2026-11/alice/accounts.csv":        "id,risk_score\n", // October's reports give no private 1
+		"alice/config.yaml":                            "reports: hidden",
 		"bob/scores/neighbourhood-2026-12/run.json":    `"dave"`,
 		"dave/scores/neighbourhood-2026-12/scores.csv": "NL13DAVE0000000001",
 	} {
