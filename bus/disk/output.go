@@ -42,6 +42,7 @@ func (o Output) Check(paths ...string) error {
 			return errors.Join(err, s.discard())
 		}
 	}
+	s.Shared = true // a writer of other files may have begun to use the new folders
 	return s.discard()
 }
 
@@ -83,18 +84,13 @@ type rename struct {
 // add writes a file under a temporary name in its final folder, which it makes if it is missing.
 func (s *staged) add(f File) error {
 	path := s.Path(f.Path)
-	if err := s.makeFolder(filepath.Dir(path)); err != nil {
-		return err
+	w, err := s.create(path)
+	const retries = 10 // another writer's Check removes the empty folders that it has made
+	for i := 0; i < retries && errors.Is(err, fs.ErrNotExist); i++ {
+		w, err = s.create(path)
 	}
-	_, _ = sweepBeside(path) // first, since leftovers may have filled the disk
-	if info, err := os.Lstat(path); err == nil && info.IsDir() {
-		return fmt.Errorf("cannot write %s: a folder of that name is in the way", path)
-	} else if err == nil && s.New {
-		return errExists(path)
-	}
-	w, err := s.temporary(path)
 	if err != nil {
-		return fmt.Errorf("cannot write %s: %w", path, err)
+		return err
 	}
 	if f.Text == nil {
 		_, err = w.Write(f.Data)
@@ -109,6 +105,24 @@ func (s *staged) add(f File) error {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
+}
+
+// create makes the folder of a path, and opens its temporary file.
+func (s *staged) create(path string) (*os.File, error) {
+	if err := s.makeFolder(filepath.Dir(path)); err != nil {
+		return nil, err
+	}
+	_, _ = sweepBeside(path) // first, since leftovers may have filled the disk
+	if info, err := os.Lstat(path); err == nil && info.IsDir() {
+		return nil, fmt.Errorf("cannot write %s: a folder of that name is in the way", path)
+	} else if err == nil && s.New {
+		return nil, errExists(path)
+	}
+	w, err := s.temporary(path)
+	if err != nil {
+		return nil, fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	return w, nil
 }
 
 // temporary makes the file that a result is written to first.
@@ -144,6 +158,9 @@ func (s *staged) makeFolder(path string) error {
 		if err := os.Mkdir(path, s.mode(0o777)); err == nil {
 			s.made = append(s.made, path)
 		} else if info, missing := os.Stat(path); missing != nil || !info.IsDir() { // unless another writer was first
+			if errors.Is(err, fs.ErrExist) && missing != nil { // and has removed it again
+				err = missing
+			}
 			return fmt.Errorf("cannot make the folder: %w", err)
 		}
 		err := SyncFolder(filepath.Dir(path))
@@ -198,7 +215,7 @@ func (s *staged) discard() error {
 	for _, path := range slices.Backward(s.made) {
 		err := os.Remove(path)
 		if s.Shared && (errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist)) {
-			continue // another copy writes into this folder, or has removed it
+			continue // another writer uses this folder, or has removed it
 		}
 		errs = append(errs, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -182,4 +183,20 @@ func TestNewOutputLosesARace(t *testing.T) {
 		t.Errorf("%q, %v", text, err)
 	}
 	alone(t, o.Dir, "b")
+}
+
+// Writers of different files make and remove their common parent at the same time.
+func TestWritersShareAMissingParent(t *testing.T) {
+	for range 30 {
+		out := Output{Dir: filepath.Join(t.TempDir(), "parent"), New: true}
+		var writers sync.WaitGroup
+		for _, path := range []string{"a/file", "b/file", "c/file", "file"} {
+			writers.Go(func() {
+				if err := errors.Join(out.Check(path), out.Write(File{Path: path})); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		writers.Wait()
+	}
 }
