@@ -102,7 +102,8 @@ func arrows() []row {
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/dates party/human " +
 			"party/internal/page party/internal/page/layered party/internal/parallel party/cases party/ledger " +
 			"party/ledger/tabular party/plain party/internal/behaviour", "gonum.org/v1/gonum golang.org/x/text"},
-		{"party/learn", shell, "schema party/internal/behaviour party/internal/parallel party/ledger party/ledger/tabular", "gonum.org/v1/gonum"},
+		{"party/learn", shell, "schema party/internal/behaviour party/internal/parallel party/ledger " +
+			"party/ledger/tabular", "gonum.org/v1/gonum"},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
 			"party/node party/session", zerolog + " " + x},
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +

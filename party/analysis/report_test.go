@@ -61,7 +61,8 @@ func TestReport(t *testing.T) {
 	for _, want := range []string{
 		"Most payments with yonder did not count: 4 of 7", "2 open cases 3 new alerts 0 repeated",
 		"x at there → b", "Ask there about x", "x there 45.00", "0.4450 from other banks",
-		"c new 10.00 0.00 It received 10 from the customer a (score 0.80).", "Its joint score is withheld", "1 only here, 2 only there, 3 with other amounts",
+		"c new 10.00 0.00 It received 10 from the customer a (score 0.80).", "Its joint score is withheld",
+		"1 only here, 2 only there, 3 with other amounts",
 		"withheld for that reason: 1.", "None 3 One 1 Two 0", "not recorded", "Reporting period 2026-Q4", "e3cb-f2d3",
 		"Payments from outside count with a score of 0",
 	} {
@@ -98,7 +99,8 @@ func TestShort(t *testing.T) {
 func TestReasonThroughOwnBank(t *testing.T) {
 	r := sample(t, "")
 	a := Account{Score: ledger.Score{ID: "c", Final: 0.5}, Rank: 1, OtherBanks: 0.5, Income: 10, List: New}
-	if got := r.reason(a); !strings.Contains(got, "10 from the customer a ") || !strings.Contains(got, "other banks raised") {
+	if got := r.reason(a); !strings.Contains(got, "10 from the customer a ") ||
+		!strings.Contains(got, "other banks raised") {
 		t.Error(got)
 	}
 }

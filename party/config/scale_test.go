@@ -25,7 +25,8 @@ func TestMeanScoreIsATerm(t *testing.T) {
 		t.Errorf("a repeat has the mean %v", got)
 	}
 	removal := Amendment{From: "2030-07", Session: templateWith(t, "mean_score", "")}
-	if got := reviewed(t, Review{Self: testPublic(t, "alice", Member)}, 0, first, removal); got != "mean_score 2030-07.." {
+	review := Review{Self: testPublic(t, "alice", Member)}
+	if got := reviewed(t, review, 0, first, removal); got != "mean_score 2030-07.." {
 		t.Errorf("its removal gives the warnings %q", got)
 	}
 	first.Version = 1

@@ -17,7 +17,8 @@ func (l *league) wantCapacity(file string, want int, rebuild func()) {
 	l.t.Helper()
 	text, open := l.read(file), 0
 	for line := range strings.Lines(text) {
-		if strings.Contains(line, ",alert,") && !strings.Contains(line, ",reported,") && !strings.Contains(line, ",true,") {
+		if strings.Contains(line, ",alert,") && !strings.Contains(line, ",reported,") &&
+			!strings.Contains(line, ",true,") {
 			open++
 		}
 	}
