@@ -155,12 +155,7 @@ func (s *staged) makeFolder(path string) error {
 		if err := s.makeFolder(filepath.Dir(path)); err != nil {
 			return err
 		}
-		if err := os.Mkdir(path, s.mode(0o777)); err == nil {
-			s.made = append(s.made, path)
-		} else if info, missing := os.Stat(path); missing != nil || !info.IsDir() { // unless another writer was first
-			if errors.Is(err, fs.ErrExist) && missing != nil { // and has removed it again
-				err = missing
-			}
+		if err := s.mkdir(path); err != nil {
 			return fmt.Errorf("cannot make the folder: %w", err)
 		}
 		err := SyncFolder(filepath.Dir(path))
@@ -170,6 +165,24 @@ func (s *staged) makeFolder(path string) error {
 		return nil
 	}
 	return fmt.Errorf("cannot write into %s: %w", path, err)
+}
+
+// mkdir makes one folder, unless another writer was first. If that writer has removed the folder
+// again, the error is fs.ErrNotExist.
+func (s *staged) mkdir(path string) error {
+	err := os.Mkdir(path, s.mode(0o777))
+	if err == nil {
+		s.made = append(s.made, path)
+		return nil
+	}
+	info, statErr := os.Lstat(path) // Stat would report a dangling link as missing
+	switch {
+	case statErr == nil && info.IsDir():
+		return nil
+	case statErr != nil && errors.Is(err, fs.ErrExist):
+		return statErr
+	}
+	return err
 }
 
 // mode returns the mode for a new file or folder. The user's umask applies as well.

@@ -200,3 +200,18 @@ func TestWritersShareAMissingParent(t *testing.T) {
 		writers.Wait()
 	}
 }
+
+// A dangling link is in the way, unlike a folder that another writer has just removed.
+func TestDanglingLinkIsNoMissingFolder(t *testing.T) {
+	out := Output{Dir: filepath.Join(t.TempDir(), "link")}
+	if err := os.Symlink("nowhere", out.Dir); err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{"file", "below/file"} {
+		for _, err := range []error{out.Check(path), out.Write(File{Path: path})} {
+			if !errors.Is(err, fs.ErrExist) {
+				t.Errorf("%s: got %v, want %v", path, err, fs.ErrExist)
+			}
+		}
+	}
+}
