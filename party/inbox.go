@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 

@@ -59,20 +59,20 @@ func arrows() []row {
 		{"party/ledger/tabular", pure, "", x},
 
 		// Loops and sorts on all processors.
-		{"party/internal/parallel", pure, "", std},
+		{"party/parallel", pure, "", std},
 
 		// What lies on the log.
 		{"schema", pure, "", "github.com/vmihailenco/msgpack/v5"},
 
 		// The fold over the log, and the rounds.
-		{"party", pure, "schema crypto/sample crypto/seal party/internal/parallel", std},
+		{"party", pure, "schema crypto/sample crypto/seal party/parallel", std},
 		{"party/internal/job", pure, "crypto/*", std},
 		{"party/keygen", pure, "party schema crypto/*", std},
 		{"party/propagate", pure, "party schema crypto/* party/internal/job party/keygen party/ledger party/plain " +
-			"party/internal/parallel", std},
-		{"party/ledger", pure, "crypto/fixed party/ledger/tabular party/internal/parallel", x},
-		{"party/cases", pure, "party/ledger party/internal/parallel", std},
-		{"party/plain", pure, "party/internal/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample",
+			"party/parallel", std},
+		{"party/ledger", pure, "crypto/fixed party/ledger/tabular party/parallel", x},
+		{"party/cases", pure, "party/ledger party/parallel", std},
+		{"party/plain", pure, "party/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample",
 			std},
 		{"party/partytest", pure, "party schema crypto/seal", std},
 
@@ -100,14 +100,14 @@ func arrows() []row {
 			"party/dates party/human party/internal/scrypt",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/dates party/human " +
-			"party/internal/page party/internal/page/layered party/internal/parallel party/cases party/ledger " +
+			"party/internal/page party/internal/page/layered party/parallel party/cases party/ledger " +
 			"party/ledger/tabular party/plain party/internal/behaviour", "gonum.org/v1/gonum golang.org/x/text"},
-		{"party/learn", shell, "schema party/internal/behaviour party/internal/parallel party/ledger " +
+		{"party/learn", shell, "schema party/internal/behaviour party/parallel party/ledger " +
 			"party/ledger/tabular", "gonum.org/v1/gonum"},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
 			"party/node party/session", zerolog + " " + x},
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
-			"party/internal/parallel", "github.com/nats-io/nats.go"},
+			"party/parallel", "github.com/nats-io/nats.go"},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
 		{"party/audit", shell, "bus bus/archive bus/jet schema crypto/fixed party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
@@ -375,7 +375,7 @@ func TestArrowsRefuse(t *testing.T) {
 	for folder, r := range rows {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
-				"party/cases party/internal/job party/internal/page/layered party/internal/parallel "+
+				"party/cases party/internal/job party/internal/page/layered party/parallel "+
 				"party/month party/internal/step"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // income is what an account has received.

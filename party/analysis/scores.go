@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strconv"
 
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // decimals are those of a score in scores.csv.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/party/plain"
 )
 

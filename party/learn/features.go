@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // batch is the number of accounts that one goroutine handles at a time.

@@ -6,7 +6,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 const treeShare = 0.6 // of the detailed log-odds; the first regression has the rest

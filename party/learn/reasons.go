@@ -10,9 +10,9 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"riskprop/party/internal/behaviour"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // Limits of what [Model.Reasons] lists.

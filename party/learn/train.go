@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 const (

@@ -3,7 +3,7 @@ package ledger
 import (
 	"iter"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // Arc is an entry of the ledger in a direction in which a score travels along it: from its Source

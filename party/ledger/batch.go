@@ -3,7 +3,7 @@ package ledger
 import (
 	"bytes"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // Parsing a row changes nothing but the state of the text, such as its decimal mark. Few rows do,

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // stride is the number of entries that a processor takes at a time.

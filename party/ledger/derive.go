@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // Without returns a ledger in which the edges with these indexes are left out.

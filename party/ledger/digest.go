@@ -7,7 +7,7 @@ import (
 	"math"
 	"sync"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // cachedDigest is the digest of a compact ledger. A copy of the ledger may have been changed, so it

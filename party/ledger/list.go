@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // list keeps the payments one by one, with all banks.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // Status says how the other bank lists the pair of accounts of an edge.

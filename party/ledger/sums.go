@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // This file turns the rows of a reader into the entries of a ledger. A reader numbers endpoints as

@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // Network is the joint network of some banks. It can be used for any number of propagations.

@@ -28,8 +28,8 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/ladder"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 

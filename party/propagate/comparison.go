@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"riskprop/party"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // comparison collects the tags that other members send in agree, and compares them with the party's

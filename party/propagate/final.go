@@ -6,7 +6,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/party"
 	"riskprop/party/internal/job"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // final is the round in which every party packs its final scores, several into one ciphertext c,

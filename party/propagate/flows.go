@@ -5,8 +5,8 @@ import (
 	"math"
 
 	"riskprop/crypto/fixed"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // agreed is what the rounds after agree have in common.

@@ -7,7 +7,7 @@ import (
 
 	"riskprop/crypto/fixed"
 	"riskprop/crypto/modular"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 

@@ -3,8 +3,8 @@ package propagate
 import (
 	"fmt"
 
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 

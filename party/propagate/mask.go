@@ -8,7 +8,7 @@ import (
 	"riskprop/crypto/modular"
 	"riskprop/crypto/sample"
 	"riskprop/party"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // mask is the round in which the t members after each owner, its helpers, encrypt a mask for each of

@@ -14,7 +14,7 @@ import (
 	"riskprop/crypto/sample"
 	"riskprop/crypto/seal"
 	"riskprop/party"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // ErrNoShare is wrapped if a replay without the share of the key cannot open the party's scores.

@@ -3,7 +3,7 @@ package propagate
 import (
 	"iter"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 

@@ -12,9 +12,9 @@ import (
 	"riskprop/crypto/paillier"
 	"riskprop/party"
 	"riskprop/party/internal/job"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 

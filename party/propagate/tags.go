@@ -8,8 +8,8 @@ import (
 
 	"riskprop/crypto/seal"
 	"riskprop/party"
-	"riskprop/party/internal/parallel"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // tagWidth is the size of the tags of one edge in bytes: 16 for a keyed tag of period, source and

@@ -20,7 +20,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/job"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 const (

@@ -16,7 +16,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/job"
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // maxQueued bounds the jobs that a worker holds, and so its memory.

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 // TestOrdered lets later calls finish first, and stops the loop at every position. The bubble fails

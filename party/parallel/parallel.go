@@ -1,5 +1,8 @@
 // Package parallel spreads loops and sorts over all processors. How work is divided depends on its
 // size alone, so a result that follows from the division is the same on every machine.
+//
+// This package is exported for riskprop's own commands. Programs should use
+// [riskprop/party/riskprop].
 package parallel
 
 import (

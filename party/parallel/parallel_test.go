@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"riskprop/party/internal/parallel"
+	"riskprop/party/parallel"
 )
 
 func TestMapKeepsTheOrder(t *testing.T) {
