@@ -24,6 +24,36 @@ type Amount struct{ hi, lo uint64 }
 // four more digits. The number can be at most 2^63, and the text can have at most 40 characters.
 // Signs, exponents and spaces are not allowed. Errors say what is wrong without repeating the text.
 func ParseAmount(s string) (Amount, error) {
+	if units := shortUnits(s); units > 0 {
+		return Units(units), nil
+	}
+	return parseAmount(s)
+}
+
+// shortUnits is the fast path for a valid amount that is too short to overflow. It returns 0 for any
+// other text.
+func shortUnits(s string) (units uint64) {
+	if len(s) > 15 {
+		return 0
+	}
+	decimals := 0
+	for i, c := range []byte(s) {
+		switch rest := len(s) - 1 - i; {
+		case c >= '0' && c <= '9':
+			units = 10*units + uint64(c-'0')
+		case c == '.' && decimals == 0 && i > 0 && rest > 0 && rest <= fractionDigits:
+			decimals = rest
+		default:
+			return 0
+		}
+	}
+	for range fractionDigits - decimals {
+		units *= 10
+	}
+	return units
+}
+
+func parseAmount(s string) (Amount, error) {
 	switch {
 	case s == "":
 		return Amount{}, errors.New("an amount is missing")
@@ -53,9 +83,6 @@ func ParseAmount(s string) (Amount, error) {
 // unitsOf converts a string of digits, which counts ten-thousandths. It returns an error unless
 // 0 < amount <= 2^63.
 func unitsOf(digits string) (Amount, error) {
-	if small, err := strconv.ParseUint(digits, 10, 64); err == nil && small > 0 {
-		return Units(small), nil
-	}
 	units, ok := new(big.Int).SetString(digits, 10)
 	if !ok {
 		panic("fixed: not a string of digits")
@@ -126,12 +153,20 @@ func (a Amount) Bytes() [16]byte {
 // String returns the canonical decimal notation, without superfluous zeros or a trailing point.
 // [ParseAmount] parses it, up to the largest amount that it accepts.
 func (a Amount) String() string {
-	whole, part := new(big.Int).QuoRem(a.Big(), big.NewInt(unitsPerOne), new(big.Int))
-	if part.Sign() == 0 {
-		return whole.String()
+	text := make([]byte, 0, maxAmountText)
+	if a.hi == 0 {
+		text = strconv.AppendUint(text, a.lo/unitsPerOne, 10)
+	} else {
+		text = new(big.Int).Quo(a.Big(), big.NewInt(unitsPerOne)).Append(text, 10)
 	}
-	digits := strconv.FormatUint(unitsPerOne+part.Uint64(), 10)[1:]
-	return whole.String() + "." + strings.TrimRight(digits, "0")
+	part := bits.Rem64(a.hi, a.lo, unitsPerOne)
+	if part > 0 {
+		text = append(text, '.')
+	}
+	for ; part > 0; part = 10 * part % unitsPerOne {
+		text = append(text, '0'+byte(10*part/unitsPerOne))
+	}
+	return string(text)
 }
 
 // MarshalText returns the text of [Amount.String].

@@ -149,3 +149,14 @@ func FuzzParseAmount(f *testing.F) {
 		}
 	})
 }
+
+func TestShortAmountsAgreeWithTheGeneralPath(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		for _, s := range rapid.SliceOfN(rapid.StringMatching(`[09]{0,17}[.,]?[05.]{0,6}`), 20, 20).Draw(t, "texts") {
+			got, err := ParseAmount(s)
+			if want, refused := parseAmount(s); got != want || (err == nil) != (refused == nil) {
+				t.Fatalf("%q gives %v, %v; want %v, %v", s, got, err, want, refused)
+			}
+		}
+	})
+}

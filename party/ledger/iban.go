@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -22,13 +23,46 @@ const ibanLengths = "AD24 AE23 AL28 AT20 AZ28 BA20 BE16 BG22 BH22 BI27 BR29 BY28
 // checksum, and a typical look (spaces, the prefix, or only digits after the bank code). So test data
 // with made-up check digits is normalised too.
 func NormalizeID(id string) string {
-	if len(id) < 15 ||
-		!strings.ContainsFunc(id, func(c rune) bool { return !isUpper(c) && !isDigit(c) }) && id[:4] != "IBAN" {
+	if len(id) < 15 || !mayChange(id) {
 		return id
 	}
+	return compactIBAN(id)
+}
+
+// mayChange rules out the usual ids: those that begin unlike an IBAN, and those in electronic form.
+func mayChange(id string) bool {
+	if strings.EqualFold(id[:4], "IBAN") {
+		return true
+	}
+	seen := 0 // letters and digits
+	for _, c := range id {
+		letter := isUpper(c) || isLowerASCII(c)
+		if seen == 4 || c > unicode.MaxASCII || seen == 1 && (c == 'B' || c == 'b') { // perhaps I.B.A.N.
+			break
+		}
+		if letter && seen >= 2 || isDigit(c) && seen < 2 {
+			return false
+		}
+		if letter || isDigit(c) {
+			seen++
+		}
+	}
+	for _, c := range id {
+		if !isUpper(c) && !isDigit(c) {
+			return true
+		}
+	}
+	return false
+}
+
+// compactIBAN is the general path of NormalizeID.
+func compactIBAN(id string) string {
 	compact := make([]byte, 0, 40)
 	spaced, punctuated := false, false
-	for _, c := range width.Fold.String(id) {
+	for _, c := range id {
+		if c > unicode.MaxASCII {
+			c = cmp.Or(width.LookupRune(c).Folded(), c)
+		}
 		switch {
 		case isUpper(c), isDigit(c), isLowerASCII(c):
 			compact = append(compact, byte(unicode.ToUpper(c)))

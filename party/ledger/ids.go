@@ -33,7 +33,7 @@ func isRefused(id string) bool {
 // IsRounded reports whether an id is a number with an exponent, such as 1.23457E+15, 4.1e+17 or
 // 8.8041277E7. An id with neither a decimal mark nor a plus, such as 12e45678, may be hexadecimal.
 func IsRounded(id string) bool {
-	if !strings.ContainsAny(id, ".,+") {
+	if !strings.Contains(id, ".") && !strings.Contains(id, ",") && !strings.Contains(id, "+") {
 		return false
 	}
 	id = strings.ToUpper(id)

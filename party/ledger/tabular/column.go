@@ -43,6 +43,7 @@ func (r *Reader) Number(field int) (Number, error) {
 				c.mark = '.'
 				c.line = r.Line
 				c.assumed = true
+				r.learned = true
 			}
 		}
 		n, err = ParseNumber(text, c.mark)
@@ -54,12 +55,14 @@ func (r *Reader) Number(field int) (Number, error) {
 		c.mark = n.Mark
 		c.line = r.Line
 		c.assumed = false
+		r.learned = true
 	}
 	if err != nil || n.Currency == "" || r.options.MixedCurrencies {
 		return n, err
 	}
 	if c.currency == "" {
 		c.currency = n.Currency
+		r.learned = true
 	}
 	if !SameCurrency(n.Currency, c.currency) {
 		return n, fmt.Errorf("amounts in %s and %s cannot be added up: put the currency in a column of its own",
@@ -85,6 +88,7 @@ func (r *Reader) searchMark(field int) {
 		return
 	}
 	c.searched = true
+	r.learned = true
 	r.readAhead(10_000)
 	for _, record := range r.ahead {
 		typed := field < len(record.Kinds) && record.Kinds[field] != Text

@@ -38,6 +38,7 @@ func (r *Reader) Fork() *Fork {
 	f.ahead = nil
 	f.notes = nil
 	f.ended = true
+	f.learned = false
 	f.columns = slices.Clone(r.columns)
 	f.text = &scanner{delimiter: r.text.delimiter, width: r.text.width, sawUTF8: r.text.sawUTF8, notes: &f.notes}
 	f.text.ahead, f.text.err = []string{""}, io.EOF
@@ -47,7 +48,10 @@ func (r *Reader) Fork() *Fork {
 // Parse makes a line the current row. It fails unless the line is a whole row of data, with no
 // error and no note.
 func (f *Fork) Parse(line string) bool {
-	copy(f.columns, f.parent.columns)
+	if f.learned {
+		copy(f.columns, f.parent.columns)
+		f.learned = false
+	}
 	f.notes = nil
 	f.text.sawUTF8 = f.parent.text.sawUTF8
 	f.text.wasted = 0
@@ -63,5 +67,5 @@ func (f *Fork) Parse(line string) bool {
 // Neutral reports whether the current row, and the numbers that were taken from it, would have
 // left the reader as it is. If not, the reader has to read the line itself.
 func (f *Fork) Neutral() bool {
-	return f.text.sawUTF8 == f.parent.text.sawUTF8 && slices.Equal(f.columns, f.parent.columns)
+	return f.text.sawUTF8 == f.parent.text.sawUTF8 && !f.learned
 }

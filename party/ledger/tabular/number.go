@@ -15,6 +15,9 @@ import (
 
 const digits = "0123456789"
 
+// maxNumber limits the characters of a number, and its exponent. It is enough for any float64.
+const maxNumber = 400
+
 // Errors about numbers. None quotes the text.
 var (
 	errMissing   = errors.New("a number is missing")
@@ -66,7 +69,29 @@ func SameCurrency(a, b string) bool { return Number{Currency: a}.In(b) || Number
 // ParseNumber parses an amount such as +9000.00, .50, 9 000, 1'000, 1.234,50, 9e3, 12-, (12), 12 DR
 // or € 12. The decimal mark is '.', ',' or, if it is unknown, 0: then 9.000 and 1,234 give
 // [ErrAmbiguous]. For a cell of a table, use [Reader.Number].
-func ParseNumber(text string, mark rune) (Number, error) { return parseNumber(text, mark, 0) }
+func ParseNumber(text string, mark rune) (Number, error) {
+	if whole, fraction, found, ok := cutPlain(text); ok && (found == mark || found == 0 || mark == 0) {
+		return Number{Whole: whole, Fraction: fraction, Mark: found}, nil
+	}
+	return parseNumber(text, mark, 0)
+}
+
+// cutPlain is the fast path for digits with at most one mark, which cannot separate thousands.
+func cutPlain(text string) (whole, fraction string, mark rune, ok bool) {
+	end := 0
+	for end < len(text) && isDigit(text[end]) {
+		end++
+	}
+	if end == 0 || end > 1 && text[0] == '0' || len(text) > maxNumber {
+		return "", "", 0, false
+	}
+	if end == len(text) {
+		return text, "", 0, true
+	}
+	fraction = text[end+1:]
+	ok = isMark(text[end]) && len(fraction) != 3 && allDigits(fraction)
+	return text[:end], strings.TrimRight(fraction, "0"), rune(text[end]), ok
+}
 
 // ParseScore parses a fraction such as 0.25, 0,25, 2.5E-01 or 25 %. Scores have no thousands, so
 // either mark is a decimal mark. The caller checks the range.
@@ -99,11 +124,10 @@ func isNumber(text string) bool {
 
 // parseNumber parses a number and multiplies it by a power of ten.
 func parseNumber(text string, mark rune, exponent int) (n Number, err error) {
-	const limit = 400 // characters, and of an exponent: enough for any float64
 	switch {
 	case text == "":
 		return n, errMissing
-	case len(text) > limit:
+	case len(text) > maxNumber:
 		return n, errRange
 	case !isASCII(text):
 		text = strings.Map(plainRune, width.Fold.String(text))
@@ -119,7 +143,7 @@ func parseNumber(text string, mark rune, exponent int) (n Number, err error) {
 		if err != nil {
 			return n, errSyntax
 		}
-		if power < -limit || power > limit {
+		if power < -maxNumber || power > maxNumber {
 			return n, errRange
 		}
 		text, exponent = text[:at], exponent+power

@@ -147,6 +147,7 @@ type Reader struct {
 	widthText        string // that row's line
 	malformed        int
 	columns          []numberColumn
+	learned          bool // a number has changed columns
 	notes            notes
 }
 

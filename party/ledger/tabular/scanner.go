@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -233,14 +234,10 @@ func endsOpen(line, delimiter string, open bool) (stillOpen, ok bool) {
 // split appends the fields of a record to cells, and lists those with stray quotes. A malformed
 // quoted field ends at the next delimiter or, if lazy, at the next quote before a delimiter.
 func split(cells []string, text, delimiter string, lazy bool) (_ []string, stray []int) {
-	quotes := strings.Contains(text, `"`)
+	if len(delimiter) == 1 && strings.IndexByte(text, '"') < 0 {
+		return splitUnquoted(cells, text, delimiter[0]), nil
+	}
 	for more := true; more && len(cells) <= MaxColumns; {
-		var cell string
-		if !quotes {
-			cell, text, more = strings.Cut(text, delimiter)
-			cells = append(cells, cell)
-			continue
-		}
 		from := 0 // where to look for the delimiter
 		if inner, quoted := cutQuote(text, delimiter); quoted {
 			if end := closingQuote(inner); end >= 0 && atBoundary(inner[end+1:], delimiter) {
@@ -260,7 +257,7 @@ func split(cells []string, text, delimiter string, lazy bool) (_ []string, stray
 			}
 		}
 		tail, rest, found := strings.Cut(text[from:], delimiter)
-		cell = text[:from+len(tail)]
+		cell := text[:from+len(tail)]
 		text, more = rest, found
 		if strings.Contains(cell, `"`) {
 			stray = append(stray, len(cells))
@@ -268,6 +265,19 @@ func split(cells []string, text, delimiter string, lazy bool) (_ []string, stray
 		cells = append(cells, cell)
 	}
 	return cells, stray
+}
+
+// splitUnquoted is the fast path of split.
+func splitUnquoted(cells []string, text string, delimiter byte) []string {
+	for len(cells) <= MaxColumns {
+		end := strings.IndexByte(text, delimiter)
+		if end < 0 {
+			return append(cells, text)
+		}
+		cells = append(cells, text[:end])
+		text = text[end+1:]
+	}
+	return cells
 }
 
 // cutQuote removes the opening quote of a field, also that of ="0012", with which exports keep
@@ -349,9 +359,12 @@ func isPadding(c rune) bool {
 }
 
 func isASCII(text string) bool {
-	var all byte
-	for _, c := range []byte(text) {
-		all |= c
+	var all uint64
+	for ; len(text) >= 8; text = text[8:] {
+		all |= binary.LittleEndian.Uint64([]byte(text[:8]))
 	}
-	return all < utf8.RuneSelf
+	for _, c := range []byte(text) {
+		all |= uint64(c)
+	}
+	return all&0x8080808080808080 == 0
 }

@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"bufio"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -13,7 +14,8 @@ import (
 
 // Writer is a [csv.Writer] that applies [Escape] to every cell, so callers pass unescaped text.
 type Writer struct {
-	csv     *csv.Writer
+	out     *bufio.Writer
+	csv     *csv.Writer // shares that buffer
 	numbers []int
 	row     []string
 }
@@ -21,11 +23,16 @@ type Writer struct {
 // NewWriter returns a writer of comma-delimited text. The columns listed in numbers hold the
 // program's own numbers, and are not escaped: list those that can be negative.
 func NewWriter(to io.Writer, numbers ...int) *Writer {
-	return &Writer{csv: csv.NewWriter(to), numbers: numbers}
+	out := bufio.NewWriter(to)
+	return &Writer{out: out, csv: csv.NewWriter(out), numbers: numbers}
 }
 
 // Write writes a row. [Writer.Flush] reports any error.
 func (w *Writer) Write(row ...string) {
+	if line, ok := appendPlain(w.out.AvailableBuffer(), row); ok {
+		_, _ = w.out.Write(line)
+		return
+	}
 	w.row = append(w.row[:0], row...)
 	for i, cell := range row {
 		if !slices.Contains(w.numbers, i) {
@@ -33,6 +40,33 @@ func (w *Writer) Write(row ...string) {
 		}
 	}
 	_ = w.csv.Write(w.row)
+}
+
+// plainBytes need neither quotes nor escapes within a cell.
+var plainBytes = func() (plain [256]bool) {
+	for c := ' '; c <= '~'; c++ {
+		plain[c] = !strings.ContainsRune(`",;\`, c)
+	}
+	return plain
+}()
+
+// appendPlain is the fast path for a row whose cells are written as they are.
+func appendPlain(line []byte, row []string) (_ []byte, ok bool) {
+	for i, cell := range row {
+		if i > 0 {
+			line = append(line, ',')
+		}
+		if cell != "" && (cell[0] < 'A' && !isDigit(cell[0]) || cell[len(cell)-1] == ' ') {
+			return nil, false
+		}
+		for _, c := range []byte(cell) {
+			if !plainBytes[c] {
+				return nil, false
+			}
+		}
+		line = append(line, cell...)
+	}
+	return append(line, '\n'), true
 }
 
 // Flush writes what is buffered, and returns the first error of any write.
