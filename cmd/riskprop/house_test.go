@@ -61,6 +61,9 @@ func arrows() []row {
 		// Loops and sorts on all processors.
 		{"party/parallel", pure, "", std},
 
+		// The encoding of cached values.
+		{"party/internal/snapshot", pure, "party/parallel", std},
+
 		// What lies on the log.
 		{"schema", pure, "", "github.com/vmihailenco/msgpack/v5"},
 
@@ -70,7 +73,7 @@ func arrows() []row {
 		{"party/keygen", pure, "party schema crypto/*", std},
 		{"party/propagate", pure, "party schema crypto/* party/internal/job party/keygen party/ledger party/plain " +
 			"party/parallel", std},
-		{"party/ledger", pure, "crypto/fixed party/ledger/tabular party/parallel", x},
+		{"party/ledger", pure, "crypto/fixed party/internal/snapshot party/ledger/tabular party/parallel", x},
 		{"party/cases", pure, "party/ledger party/parallel", std},
 		{"party/plain", pure, "party/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample",
 			std},
@@ -99,11 +102,13 @@ func arrows() []row {
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
 			"party/dates party/human party/internal/scrypt",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
-		{"party/analysis", shell, "bus/disk schema crypto/fixed party/config party/dates party/human " +
+		{"party/analysis", shell, "bus/disk schema crypto/fixed party/cache party/config party/dates party/human " +
 			"party/internal/page party/internal/page/layered party/parallel party/cases party/ledger " +
 			"party/ledger/tabular party/plain party/internal/behaviour", "gonum.org/v1/gonum golang.org/x/text"},
 		{"party/learn", shell, "schema party/internal/behaviour party/parallel party/ledger " +
-			"party/ledger/tabular", "gonum.org/v1/gonum"},
+			"party/ledger/tabular party/internal/snapshot", "gonum.org/v1/gonum"},
+		{"party/cache", shell, "bus/disk party/config party/internal/snapshot party/learn party/ledger party/parallel",
+			std},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
 			"party/node party/session", zerolog + " " + x},
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +

@@ -101,6 +101,11 @@ func unitsOf(digits string) (Amount, error) {
 func amountOf(units *big.Int) Amount {
 	var b [16]byte
 	units.FillBytes(b[:])
+	return FromBytes(b)
+}
+
+// FromBytes is the inverse of [Amount.Bytes].
+func FromBytes(b [16]byte) Amount {
 	return Amount{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])}
 }
 

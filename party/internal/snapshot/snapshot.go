@@ -1,0 +1,121 @@
+// Package snapshot is the binary encoding of cached values. One function describes a value for both
+// writing and reading, and long lists are coded on all processors.
+//
+// A snapshot is a sequence of blocks, each with its length and a CRC-32C of the snapshot's key, the
+// block's offset and its content. The first block is the key. The checksums detect damage, not
+// forgery: a snapshot must never come from another party.
+package snapshot
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"encoding/gob"
+	"errors"
+	"hash/crc32"
+	"io"
+	"slices"
+)
+
+// Key identifies all that the content of a snapshot depends on.
+type Key [32]byte
+
+// Codec writes or reads a snapshot. After an error it does nothing.
+type Codec struct {
+	key    Key
+	to     io.Writer
+	from   *io.SectionReader
+	offset int64
+	err    error
+}
+
+const headerSize = 12
+
+var (
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+	errInvalid = errors.New("the snapshot is damaged, or has another key")
+)
+
+// Write writes the value that describe passes to the codec.
+func Write(to io.Writer, key Key, describe func(*Codec)) error {
+	c := &Codec{key: key, to: to}
+	c.write(key[:])
+	describe(c)
+	return c.err
+}
+
+// Read reads a snapshot, or its beginning. After an error, the value must be discarded.
+func Read(from *io.SectionReader, key Key, describe func(*Codec)) error {
+	c := &Codec{key: key, from: from}
+	if stored, _ := c.read(c.next(), nil); !bytes.Equal(stored, key[:]) {
+		return errInvalid
+	}
+	describe(c)
+	return c.err
+}
+
+// Reading reports whether the codec is reading, and has had no error.
+func (c *Codec) Reading() bool { return c.from != nil && c.err == nil }
+
+// Values codes values that [gob] can encode, given by pointers.
+func (c *Codec) Values(pointers ...any) {
+	if c.Reading() {
+		var data []byte
+		data, c.err = c.read(c.next(), nil)
+		decoder := gob.NewDecoder(bytes.NewReader(data))
+		for _, p := range pointers {
+			c.err = cmp.Or(c.err, decoder.Decode(p))
+		}
+	} else if c.err == nil {
+		var data bytes.Buffer
+		encoder := gob.NewEncoder(&data)
+		for _, p := range pointers {
+			c.err = cmp.Or(c.err, encoder.Encode(p))
+		}
+		c.write(data.Bytes())
+	}
+}
+
+func (c *Codec) checksum(offset int64, data []byte) uint32 {
+	prefix := binary.LittleEndian.AppendUint64(c.key[:], uint64(offset))
+	return crc32.Update(crc32.Checksum(prefix, castagnoli), castagnoli, data)
+}
+
+func (c *Codec) write(data []byte) {
+	header := binary.LittleEndian.AppendUint64(nil, uint64(len(data)))
+	header = binary.LittleEndian.AppendUint32(header, c.checksum(c.offset, data))
+	for _, part := range [][]byte{header, data} {
+		if c.err == nil {
+			_, c.err = c.to.Write(part)
+		}
+		c.offset += int64(len(part))
+	}
+}
+
+// block locates a block. The zero value is one that is not there.
+type block struct {
+	content, size int64
+	checksum      uint32
+}
+
+// next passes over the next block.
+func (c *Codec) next() block {
+	var header [headerSize]byte
+	_, err := c.from.ReadAt(header[:], c.offset)
+	size, content := binary.LittleEndian.Uint64(header[:]), c.offset+headerSize
+	if err != nil || size > uint64(c.from.Size()-content) {
+		return block{}
+	}
+	c.offset = content + int64(size)
+	return block{content, int64(size), binary.LittleEndian.Uint32(header[8:])}
+}
+
+// read returns the content of a block, in the buffer if it fits. It may be called concurrently.
+func (c *Codec) read(b block, buffer []byte) ([]byte, error) {
+	data := slices.Grow(buffer[:0], int(b.size))[:b.size]
+	_, err := c.from.ReadAt(data, b.content)
+	if err != nil || b == (block{}) || c.checksum(b.content-headerSize, data) != b.checksum {
+		return nil, errInvalid
+	}
+	return data, nil
+}

@@ -1,0 +1,126 @@
+package ledger
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+	"strings"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/internal/snapshot"
+	"riskprop/party/parallel"
+)
+
+// Snapshot writes a compact, itemized ledger of some files, or reads it into a ledger that has only
+// its Rules. Without [Rules.Itemize], it reads no payments. The files may have moved in between.
+// It is exported for riskprop's own commands.
+func (l *Ledger) Snapshot(c *snapshot.Codec, f Files) {
+	if c.Reading() {
+		l.graph = &graph{digest: &cachedDigest{owner: l}}
+		l.Payments = new(Payments)
+	}
+	p, names := l.Payments, f.names()
+	c.Values(&names, &l.Bank, &l.Counts, &l.Warnings, &l.idWarnings, &l.months, &p.Warnings, &p.Kinds, &p.Currency)
+	snapshot.Strings(c, &l.Accounts, func(a *Account) *string { return &a.ID })
+	snapshot.Records(c, &l.Accounts, encodeScores, decodeScores)
+	l.graph.snapshot(c)
+	if l.Rules.Itemize {
+		snapshot.Records(c, &p.List, encodePayment, decodePayment)
+		snapshot.Records(c, &p.In, encodeAmount, decodeAmount)
+		snapshot.Records(c, &p.Out, encodeAmount, decodeAmount)
+	}
+	if c.Reading() {
+		l.restore(f, names)
+	}
+}
+
+// restore completes a ledger from a snapshot, given the names that its files had then.
+func (l *Ledger) restore(f Files, formerNames []string) {
+	p := l.Payments
+	for _, warnings := range [][]string{l.Warnings, l.idWarnings, p.Warnings} {
+		renameFiles(warnings, formerNames, f.names())
+	}
+	l.datedFile, _ = f.Transactions.Open()
+	warnings := slices.Clip(l.Warnings[:len(l.Warnings)-len(p.Warnings)])
+	if !l.Rules.Itemize {
+		l.Warnings, l.Payments = warnings, nil
+		return
+	}
+	p.Ledger = new(*l)
+	p.Ledger.graph, p.Ledger.Payments = nil, nil
+	p.Ledger.Warnings = warnings
+	p.Endpoints = make([]Endpoint, l.Endpoints())
+	parallel.Each(len(p.Endpoints), stride, func(i int) { p.Endpoints[i] = l.endpoint(uint32(i)) })
+}
+
+func (f Files) names() (names []string) {
+	for _, file := range []Input{f.Accounts, f.Transactions, f.Margin} {
+		if file != nil {
+			name, _ := file.Open()
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// renameFiles replaces the name with which each warning begins.
+func renameFiles(warnings, from, to []string) {
+	for i, warning := range warnings {
+		for k, name := range from {
+			if rest, found := strings.CutPrefix(warning, name); found {
+				warnings[i] = to[k] + rest
+			}
+		}
+	}
+}
+
+func (g *graph) snapshot(c *snapshot.Codec) {
+	c.Values(&g.edges, &g.others.banks, &g.others.ends)
+	c.Text(&g.others.ids)
+	snapshot.Records(c, &g.others.offsets,
+		func(b []byte, offset *int) []byte { return little.AppendUint64(b, uint64(*offset)) },
+		func(b []byte, offset *int) { *offset = int(little.Uint64(b)) })
+	snapshot.Records(c, &g.pairs,
+		func(b []byte, p *[2]uint32) []byte { return little.AppendUint32(little.AppendUint32(b, p[0]), p[1]) },
+		func(b []byte, p *[2]uint32) { *p = [2]uint32{little.Uint32(b), little.Uint32(b[4:])} })
+	snapshot.Numbers(c, &g.amounts)
+	snapshot.Records(c, &g.large, encodeAmount, decodeAmount)
+	snapshot.Numbers(c, &g.periods)
+	snapshot.Numbers(c, &g.leftOut)
+}
+
+var little = binary.LittleEndian
+
+func appendFloat(b []byte, x float64) []byte { return little.AppendUint64(b, math.Float64bits(x)) }
+
+func floatAt(b []byte) float64 { return math.Float64frombits(little.Uint64(b)) }
+
+func encodeScores(b []byte, a *Account) []byte {
+	return appendFloat(appendFloat(appendFloat(b, a.Score), a.Private), a.sent)
+}
+
+func decodeScores(b []byte, a *Account) {
+	*a = Account{a.ID, floatAt(b), floatAt(b[8:]), floatAt(b[16:])}
+}
+
+func encodeAmount(b []byte, a *fixed.Amount) []byte {
+	units := a.Bytes()
+	return append(b, units[:]...)
+}
+
+func decodeAmount(b []byte, a *fixed.Amount) { *a = fixed.FromBytes([16]byte(b)) }
+
+func encodePayment(b []byte, p *Payment) []byte {
+	b = little.AppendUint32(b, p.From)
+	b = little.AppendUint32(b, p.To)
+	b = little.AppendUint32(b, p.Count)
+	b = little.AppendUint32(b, uint32(p.Date))
+	b = little.AppendUint16(b, p.Period)
+	b = little.AppendUint16(b, p.Kind)
+	return appendFloat(appendFloat(b, p.Day), p.Amount)
+}
+
+func decodePayment(b []byte, p *Payment) {
+	*p = Payment{little.Uint32(b), little.Uint32(b[4:]), little.Uint32(b[8:]), Date(little.Uint32(b[12:])),
+		little.Uint16(b[16:]), little.Uint16(b[18:]), floatAt(b[20:]), floatAt(b[28:])}
+}

@@ -1,0 +1,75 @@
+package ledger
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/internal/snapshot"
+)
+
+// A snapshot gives what the files give under their new names, with and without the payments.
+func TestSnapshot(t *testing.T) {
+	const accounts = "id,risk_score,own_funds,private_score,x\na0,0.1,5,0.3,\na1,0.2,,,\na2,0,,,\nä3,1,,,\n" +
+		"NL91ABNA0417164300,0.5,,,\n7.0,0,,,\n"
+	describe := func(l *Ledger) string {
+		text := fmt.Sprintln(*l.inForm(false).withoutPayments(), l.Digest())
+		if l.Payments != nil {
+			p := *l.Payments
+			p.Ledger = nil
+			text += fmt.Sprintln(p, *l.Payments.Ledger, l.graph.pairs)
+		}
+		return text
+	}
+	random := rand.New(rand.NewPCG(58, 1))
+	rules := Rules{Reconcile: true, Compact: true, OwnFunds: true, Outside: true, LeaveOut: []string{"wages"},
+		MinAmount: fixed.Units(20_000)}
+	for read := 0; read < 30; {
+		transactions, margin := oddTransactions(random), oddTransactions(random)
+		in := func(dir string) Files {
+			return Files{File{dir + "A.csv", []byte(accounts)}, File{dir + "T.csv", transactions},
+				File{dir + "M.csv", margin}}
+		}
+		l, err := in("old/").Read(rules.Itemized(), "alice", banks)
+		if err != nil {
+			continue
+		}
+		read++
+		var data bytes.Buffer
+		if err := snapshot.Write(&data, snapshot.Key{}, func(c *snapshot.Codec) { l.Snapshot(c, in("old/")) }); err != nil {
+			t.Fatal(err)
+		}
+		for _, rules := range []Rules{rules, rules.Itemized()} {
+			got := &Ledger{Rules: rules}
+			content := io.NewSectionReader(bytes.NewReader(data.Bytes()), 0, int64(data.Len()))
+			if err := snapshot.Read(content, snapshot.Key{}, func(c *snapshot.Codec) { got.Snapshot(c, in("")) }); err != nil {
+				t.Fatal(err)
+			}
+			want, _ := in("").Read(rules, "alice", banks)
+			if describe(got) != describe(want) {
+				t.Fatalf("itemize %v: got\n%swant\n%s", rules.Itemize, describe(got), describe(want))
+			}
+		}
+	}
+}
+
+func (l Ledger) withoutPayments() *Ledger {
+	l.Payments = nil
+	return &l
+}
+
+// A new field needs a place in the snapshot, and a new version in package cache.
+func TestSnapshotKnowsAllFields(t *testing.T) {
+	for kind, want := range map[reflect.Type]int{
+		reflect.TypeFor[Ledger](): 12, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
+		reflect.TypeFor[directory](): 4, reflect.TypeFor[Payments](): 8, reflect.TypeFor[Payment](): 8,
+	} {
+		if kind.NumField() != want {
+			t.Errorf("%v has %d fields, and its snapshot was written for %d", kind, kind.NumField(), want)
+		}
+	}
+}
