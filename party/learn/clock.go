@@ -1,10 +1,12 @@
 package learn
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // extent is the time that a month's payments cover.
@@ -16,19 +18,51 @@ func (e extent) middle() float64 { return (e.first + e.last) / 2 }
 // extentOf returns the extent of a column, in which NaN is no value. It leaves out strays: values
 // that lie outside the middle 98 % by more than a quarter of that range.
 func extentOf(list []ledger.Payment, column func(ledger.Payment) float64) extent {
-	var values []float64
-	for _, p := range list {
-		if x := column(p); !math.IsNaN(x) {
-			values = append(values, x)
-		}
-	}
-	if len(values) == 0 {
+	const stride = 1 << 14
+	runs := slices.Concat(parallel.Map(len(list), stride, func(from, to int) []run {
+		return runsOf(list[from:to], column)
+	})...)
+	if len(runs) == 0 {
 		return extent{}
 	}
-	slices.Sort(values)
-	middle := extent{values[len(values)/100], values[len(values)-1-len(values)/100]}
-	values = slices.DeleteFunc(values, func(x float64) bool { return math.Abs(x-middle.middle()) > 0.75*middle.span() })
-	return extent{values[0], values[len(values)-1]}
+	parallel.Sort(runs, func(a, b run) int { return cmp.Compare(a.value, b.value) })
+	n := 0
+	for _, r := range runs {
+		n += r.count
+	}
+	middle := extent{valueAt(runs, n/100), valueAt(runs, n-1-n/100)}
+	runs = slices.DeleteFunc(runs, func(r run) bool { return math.Abs(r.value-middle.middle()) > 0.75*middle.span() })
+	return extent{runs[0].value, runs[len(runs)-1].value}
+}
+
+// run is a value with the number of its occurrences.
+type run struct {
+	value float64
+	count int
+}
+
+// runsOf counts the values of a column, of which a month has few, and returns them in any order.
+func runsOf(list []ledger.Payment, column func(ledger.Payment) float64) []run {
+	counts := make(map[float64]int)
+	for _, p := range list {
+		if x := column(p); !math.IsNaN(x) {
+			counts[x]++
+		}
+	}
+	runs := make([]run, 0, len(counts))
+	for value, count := range counts {
+		runs = append(runs, run{value, count})
+	}
+	return runs
+}
+
+// valueAt returns the value with a rank, counted from 0, in sorted runs.
+func valueAt(runs []run, rank int) float64 {
+	for rank >= runs[0].count {
+		rank -= runs[0].count
+		runs = runs[1:]
+	}
+	return runs[0].value
 }
 
 // ordinal numbers the dates as if all months had 31 days. It is NaN for no date.

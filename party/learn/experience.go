@@ -48,9 +48,15 @@ func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) 
 	if err := h.enough(); err != nil {
 		return nil, err
 	}
+	all := h.starts[len(h.months)]
+	examples, err := h.fetch(h.once, spaced(all, mostAccounts))
+	if err != nil {
+		return nil, err
+	}
+	reported, sampled := examples[0], examples[1]
 	head := h.months[0].header(experienceFormat, "")
 	sums := make([]int64, head.profileWidth())
-	for _, e := range h.reportedOnce() { // the sensitivity is that of one example
+	for _, e := range reported { // the sensitivity is that of one example
 		for j, x := range e.profile() {
 			sums[j] += int64(x * resolution)
 		}
@@ -63,18 +69,14 @@ func (h *History) Release(addNoise func(sum, sensitivity int64) (int64, error)) 
 		}
 		noisy = append(noisy, float64(x)/resolution)
 	}
-	return fitExperience(head, h.months, noisy), nil
+	return fitExperience(head, sampled, int(all), noisy), nil
 }
 
 // fitExperience must use no label: all that it knows of the reports is the noisy sum.
-func fitExperience(head header, months []Month, noisy []float64) *Experience {
+func fitExperience(head header, sampled []example, all int, noisy []float64) *Experience {
 	x := &Experience{header: head, Reports: max(1, int(math.Round(noisy[len(noisy)-1]/profileBias)))}
-	var all []example
-	for _, m := range months {
-		all = append(all, m.examples()...)
-	}
-	rows := view(thinned(all, mostAccounts), example.profile)
-	floats.Scale(float64(len(rows))/float64(len(all)), noisy)
+	rows := view(sampled, example.profile)
+	floats.Scale(float64(len(rows))/float64(all), noisy)
 	weights := regress(rows, noisy, experiencePrior, experienceRidge)
 	floats.Scale(min(1, mostNorm/floats.Norm(weights, 2)), weights)
 	for _, w := range weights {
@@ -98,11 +100,17 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 	if err := m.fits(h.months[0].Features); err != nil {
 		return nil, err
 	}
+	examples, err := h.fetch(spaced(h.starts[1], 4*mostReported),
+		h.classes[0].thinned(4*mostReported), h.classes[1].thinned(mostReported))
+	if err != nil {
+		return nil, err
+	}
+	firstMonth, others, reported := examples[0], examples[1], examples[2]
 	alone := *m
 	alone.Experience = nil
 	alone.Checked = m.Reported > 0 && h.enough() == nil
 	advised := alone
-	allowance := 1 + 0.01*float64(min(len(h.classes[1]), mostReported)) // for what chance does to the loss
+	allowance := 1 + 0.01*float64(min(h.classes[1].size(), mostReported)) // for what chance does to the loss
 	var banks []string
 	for i, x := range files {
 		if x.Bank == h.months[0].Ledger.Bank || slices.ContainsFunc(files[:i], x.equal) {
@@ -116,10 +124,10 @@ func (h *History) Consult(m *Model, files []*Experience) (*Model, error) {
 		if err := x.fits(h.months[0].Features); err != nil {
 			return nil, err
 		}
-		x = x.levelled(h.months[0].Features)
+		x = x.levelled(firstMonth)
 		trial := alone
 		trial.Experience = []*Experience{x}
-		if !alone.Checked || h.rankLoss(&trial) <= h.rankLoss(&alone)+allowance {
+		if !alone.Checked || trial.rankLoss(others, reported) <= alone.rankLoss(others, reported)+allowance {
 			advised.Experience = append(advised.Experience, x)
 		}
 	}
@@ -135,10 +143,10 @@ func (x *Experience) equal(y *Experience) bool {
 
 // levelled returns a copy whose log-odds at the 98th percentile of a month are in the range of
 // honest files. No check of ranks sees a shift, but it could make all scores 0 or 1.
-func (x Experience) levelled(f *Features) *Experience {
+func (x Experience) levelled(month []example) *Experience {
 	const lowest, highest = -4.5, -1
 	only := Model{header: x.header, Experience: []*Experience{&x}}
-	z := only.logOdds(thinned(f.examples(), 4*mostReported))
+	z := only.logOddsOf(month)
 	slices.Sort(z)
 	x.Weights = slices.Clone(x.Weights)
 	if len(z) > 0 {
@@ -149,10 +157,10 @@ func (x Experience) levelled(f *Features) *Experience {
 }
 
 // rankLoss adds up ln(0.03 + the share of other accounts that rank higher) over the reports.
-func (h *History) rankLoss(m *Model) (loss float64) {
-	others := m.logOdds(thinned(h.classes[0], 4*mostReported))
+func (m *Model) rankLoss(unreported, reported []example) (loss float64) {
+	others := m.logOddsOf(unreported)
 	slices.Sort(others)
-	for _, z := range m.logOdds(thinned(h.classes[1], mostReported)) {
+	for _, z := range m.logOddsOf(reported) {
 		below, _ := slices.BinarySearch(others, z)
 		loss += math.Log(1.03 - float64(below)/float64(len(others)))
 	}

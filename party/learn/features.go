@@ -13,7 +13,7 @@ import (
 )
 
 // batch is the number of accounts that one goroutine handles at a time.
-const batch = 4096
+const batch = 1024
 
 // Features describe each account of a bank by numbers. They never change.
 type Features struct {
@@ -22,11 +22,16 @@ type Features struct {
 	Payments int    // rows that were read, own funds included
 	Time     string // the column that gave the time: "day", "period" or, if neither varies, ""
 
-	source  string    // the name of the transactions, for errors
-	dates   extent    // in ordinals; zero without dates
-	values  []float32 // by account and feature
-	columns []summary // by feature, over all accounts
+	source   string    // the name of the transactions, for errors
+	dates    extent    // in ordinals; zero without dates
+	values   []float32 // by account and feature
+	columns  []column  // by feature
+	accounts int
+	reload   func() (*Features, error) // nil unless the month is unloaded
 }
+
+// column has the moments of a feature over all accounts. The deviation is positive.
+type column struct{ Mean, Deviation float64 }
 
 // Read computes the features from a bank's accounts and transactions, in O(n log n) time. They are
 // the same whichever other banks take part.
@@ -43,9 +48,9 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	namer := describer{book: b, emit: func(side, name string, _ float64) { f.Names = append(f.Names, side+name) }}
 	namer.describe(account{})
 
-	accounts := len(f.Ledger.Accounts)
-	f.values = make([]float32, accounts*len(f.Names))
-	parallel.Ranges(accounts, batch, func(from, to int) {
+	f.accounts = len(f.Ledger.Accounts)
+	f.values = make([]float32, f.accounts*len(f.Names))
+	parallel.Ranges(f.accounts, batch, func(from, to int) {
 		at := from * len(f.Names)
 		d := describer{book: b, emit: func(_, _ string, x float64) { f.values[at], at = float32(x), at+1 }}
 		for i := from; i < to && ctx.Err() == nil; i++ {
@@ -55,13 +60,25 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	f.columns = make([]summary, len(f.Names))
-	for i := range f.Ledger.Accounts {
-		for j, x := range f.Row(i) {
-			f.columns[j].add(float64(x))
-		}
-	}
+	f.summarise()
 	return f, nil
+}
+
+// summarise computes the columns.
+func (f *Features) summarise() {
+	const width = 4 // features that a processor takes at a time
+	f.columns = make([]column, len(f.Names))
+	parallel.Ranges(len(f.Names), width, func(from, to int) {
+		var sums [width]summary
+		for i := range f.accounts {
+			for j, x := range f.Row(i)[from:to] {
+				sums[j].add(float64(x))
+			}
+		}
+		for j, s := range sums[:to-from] {
+			f.columns[from+j] = column{s.mean, max(1e-6, s.deviation())}
+		}
+	})
 }
 
 func (f *Features) index(id string) (int, error) {
@@ -70,14 +87,6 @@ func (f *Features) index(id string) (int, error) {
 		return 0, fmt.Errorf("%s has no account %s", f.Ledger.Bank, ledger.Quote(id))
 	}
 	return i, nil
-}
-
-func (f *Features) examples() []example {
-	list := make([]example, len(f.Ledger.Accounts))
-	for i := range list {
-		list[i] = example{f, i}
-	}
-	return list
 }
 
 // Row returns the features of the account with an index in Ledger.Accounts. Do not change them.

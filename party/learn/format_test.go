@@ -108,7 +108,8 @@ func TestParseExperience(t *testing.T) {
 func tinyMonth() *Features {
 	f := &Features{Names: []string{"x"}, values: []float32{0, 1, 5},
 		Ledger: &ledger.Ledger{Bank: "a", Accounts: []ledger.Account{{ID: "1"}, {ID: "2"}, {ID: "3"}}}}
-	f.columns = make([]summary, len(f.Names))
+	f.accounts = 3
+	f.summarise()
 	return f
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // MinReported is the least number of reported accounts, and of other accounts, to train on.
@@ -35,19 +36,14 @@ type History struct {
 	undated  bool           // one of those has no date
 	more     []string       // further labels that train
 	trained  map[string]int // by label
-	placed   map[example]bool
+	starts   []position     // by month, and one more
+
 	// The other accounts, and the reported ones. A month without a report is in neither class, and a
 	// reported account is left out of the months that its report does not concern.
-	classes [2][]example
+	// The others are in the order of their positions, and the reported ones in that of their ids.
+	classes [2]class
+	once    []position // one example of each reported account
 }
-
-// example is an account in one month.
-type example struct {
-	*Features
-	account int
-}
-
-func (e example) id() string { return e.Ledger.Accounts[e.account].ID }
 
 // report is a label that trains.
 type report struct {
@@ -82,6 +78,7 @@ func (m Month) reports(k int, more []string) map[string][]report {
 // NewHistory takes one or more months, the oldest first, and labels to train on as in
 // [Features.Select]. A report concerns the month that has payments of its date or, without a date,
 // the first month that lists it. A later month can give it a date, or clear the account.
+// All months but the last may be [Features.Unloaded].
 func NewHistory(months []Month, more ...string) (*History, error) {
 	reports := make(map[string][]report)
 	for k, m := range months {
@@ -105,28 +102,41 @@ func NewHistory(months []Month, more ...string) (*History, error) {
 		}
 	}
 	h := &History{trained: make(map[string]int), ByMonth: make([]int, len(months)), months: months, more: more}
-	h.placed = make(map[example]bool)
 	h.reported = slices.Sorted(maps.Keys(reports))
+	h.starts = make([]position, len(months)+1)
+	for k, m := range months {
+		h.starts[k+1] = h.starts[k] + position(m.accounts)
+	}
+	var placed []placement
 	for _, id := range h.reported {
 		for _, r := range reports[id] {
-			if err := h.place(id, r); err != nil {
+			if err := h.assignMonth(id, &r); err != nil {
 				return nil, err
 			}
+			placed = append(placed, placement{report: r, id: id})
 		}
 	}
-	for k, m := range months {
-		for _, e := range m.examples() {
-			if _, reported := reports[e.id()]; !reported && h.ByMonth[k] > 0 {
-				h.classes[0] = append(h.classes[0], e)
-			}
+	for k := range months {
+		if err := h.addMonth(k, placed); err != nil {
+			return nil, err
 		}
 	}
+	h.addReports(placed)
 	return h, nil
 }
 
-// place adds a report to its month. Of two months that cover its date, the one in which it
-// lies deeper gets it.
-func (h *History) place(id string, r report) error {
+// placement is a report with its example, if the month that it concerns has the account.
+type placement struct {
+	report
+	id       string
+	found    bool
+	position position
+	hash     idHash
+}
+
+// assignMonth gives a dated report its month, or -1. Of two months that cover its date, the one in
+// which it lies deeper gets it.
+func (h *History) assignMonth(id string, r *report) error {
 	if r.date != 0 {
 		const weekend = 3 // days without payments at either end of a month
 		r.month = -1
@@ -142,25 +152,77 @@ func (h *History) place(id string, r report) error {
 			}
 		}
 	}
-	if h.isCurrent(id, r) {
+	if h.isCurrent(id, *r) {
 		h.current = append(h.current, id)
 		h.undated = h.undated || r.date == 0
 	}
-	if r.month >= 0 {
-		f := h.months[r.month].Features
-		if i, found := f.Ledger.Index(id); found {
-			if h.placed[example{f, i}] {
-				return nil
-			}
-			h.placed[example{f, i}] = true
-			h.classes[1] = append(h.classes[1], example{f, i})
-			h.trained[r.label]++
-			h.ByMonth[r.month]++
-			return nil
+	return nil
+}
+
+// addMonth finds the accounts of the reports about the k-th month. If there is one, the accounts
+// without any report join their class.
+func (h *History) addMonth(k int, reports []placement) error {
+	if !slices.ContainsFunc(reports, func(r placement) bool { return r.month == k }) {
+		return nil
+	}
+	f, err := h.months[k].loaded()
+	if err != nil {
+		return err
+	}
+	reported, concerned := make([]bool, f.accounts), false
+	for i := range reports {
+		r := &reports[i]
+		account, found := f.Ledger.Index(r.id)
+		if !found {
+			continue
+		}
+		reported[account] = true
+		if r.month == k {
+			concerned = true
+			r.found = true
+			r.position = h.starts[k] + position(account)
+			r.hash = f.example(account).hash
 		}
 	}
-	h.Unplaced++
+	if !concerned {
+		return nil
+	}
+	others := &h.classes[0]
+	first, rest := others.size(), int(h.starts[len(h.months)]-h.starts[k])
+	others.positions = slices.Grow(others.positions, rest)
+	for account := range f.accounts {
+		if !reported[account] {
+			others.positions = append(others.positions, h.starts[k]+position(account))
+		}
+	}
+	others.hashes = slices.Grow(others.hashes, rest)[:others.size()]
+	parallel.Each(others.size()-first, batch, func(i int) {
+		others.hashes[first+i] = f.example(int(others.positions[first+i] - h.starts[k])).hash
+	})
 	return nil
+}
+
+// addReports makes the class of the reported accounts, from reports that are sorted by id.
+func (h *History) addReports(reports []placement) {
+	class, seen := &h.classes[1], make(map[position]bool)
+	var lastID string
+	for _, r := range reports {
+		if !r.found {
+			h.Unplaced++
+		}
+		if !r.found || seen[r.position] {
+			continue
+		}
+		seen[r.position] = true
+		class.positions = append(class.positions, r.position)
+		class.hashes = append(class.hashes, r.hash)
+		h.trained[r.label]++
+		h.ByMonth[r.month]++
+		if r.id != lastID {
+			h.once = append(h.once, r.position)
+		}
+		lastID = r.id
+	}
 }
 
 // isCurrent reports whether a placed report is about the last month. Unlike training, it allows no
@@ -178,27 +240,13 @@ func (h *History) isCurrent(id string, r report) bool {
 	return !earlier && m.dates.covers(r.date)
 }
 
-// reportedOnce returns one example of each reported account.
-func (h *History) reportedOnce() []example {
-	return slices.CompactFunc(slices.Clone(h.classes[1]), func(a, b example) bool { return a.id() == b.id() })
-}
-
 // enough returns an error that wraps ErrTooFew if a class is too small.
 func (h *History) enough() error {
-	reported := len(h.reportedOnce())
-	if min(len(h.classes[0]), reported) >= MinReported {
+	reported := len(h.once)
+	if min(h.classes[0].size(), reported) >= MinReported {
 		return nil
 	}
 	l := h.months[len(h.months)-1].Ledger
 	return fmt.Errorf("%w: %d of the %d accounts of %s are reported; training needs %d that are, and %[5]d others",
 		ErrTooFew, reported, len(l.Accounts), l.Bank, MinReported)
-}
-
-// thinned returns at most some examples, evenly spaced in the list.
-func thinned(list []example, most int) []example {
-	kept := make([]example, min(most, len(list)))
-	for i := range kept {
-		kept[i] = list[i*len(list)/len(kept)]
-	}
-	return kept
 }

@@ -27,12 +27,12 @@ func labelled(f *Features, rows string) Month {
 	return Month{f, must(f.Ledger.ReadLabels(file)), must(f.Ledger.ReadLabelDates(file))}
 }
 
-// class lists the examples of a class, each as its id and the number of its month.
-func class(h *History, class int) string {
+// listClass lists the examples of a class, each as its id and the number of its month.
+func listClass(h *History, class int) string {
 	var list []string
-	for _, e := range h.classes[class] {
-		month := slices.IndexFunc(h.months, func(m Month) bool { return m.Features == e.Features })
-		list = append(list, fmt.Sprint(e.id(), month))
+	for _, p := range h.classes[class].positions {
+		month := slices.IndexFunc(h.starts, func(start position) bool { return start > p }) - 1
+		list = append(list, fmt.Sprint(h.months[month].Ledger.Accounts[p-h.starts[month]].ID, month))
 	}
 	return strings.Join(list, " ")
 }
@@ -68,7 +68,7 @@ func TestNewHistory(t *testing.T) {
 		"named and held back":    {"c,SAR, m,mule,", "", "c0", "m0 x0", 0},
 	} {
 		h := must(NewHistory([]Month{labelled(october, c.october), labelled(november, c.november)}, "sar"))
-		others, reported := class(h, 0), class(h, 1)
+		others, reported := listClass(h, 0), listClass(h, 1)
 		if reported != c.reported || others != c.others || h.Unplaced != c.unplaced {
 			t.Errorf("%s: reported %q, others %q, %d unplaced; want %+v", name, reported, others, h.Unplaced, c)
 		}
@@ -89,7 +89,7 @@ func TestReportAtTheEdgeOfAMonth(t *testing.T) {
 		{"2026-10-01", "2026-10-31", "2026-11-01", "2026-12-31", "2026-11-02", "x1"},
 	} {
 		h := history(labelled(dated(c.from, c.to), ""), labelled(dated(c.nextFrom, c.nextTo), "x,reported,"+c.date))
-		if got := class(h, 1); got != c.want {
+		if got := listClass(h, 1); got != c.want {
 			t.Errorf("%+v: the report is %s", c, got)
 		}
 	}

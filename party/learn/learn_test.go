@@ -213,3 +213,14 @@ func TestRegressionConverges(t *testing.T) {
 		}
 	}
 }
+
+// judge measures a ranking.
+func judge(values []float64, reported []bool) Quality {
+	classes := make(map[bool][]float64)
+	for i, x := range values {
+		classes[reported[i]] = append(classes[reported[i]], x)
+	}
+	r := newRanking(classes[true])
+	r.addOthers(classes[false])
+	return r.quality()
+}

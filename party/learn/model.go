@@ -62,18 +62,21 @@ func (m *Model) scores(f *Features, mean float64) (scores []float64, err error) 
 	if err := m.fits(f); err != nil {
 		return nil, err
 	}
-	logOdds := m.logOdds(f.examples())
+	logOdds := m.logOdds(f.accounts, f.example)
 	shift := meanShift(logOdds, mean)
-	for _, z := range logOdds {
-		scores = append(scores, score(z+shift))
-	}
+	scores = make([]float64, len(logOdds))
+	parallel.Each(len(scores), batch, func(i int) { scores[i] = score(logOdds[i] + shift) })
 	return scores, nil
 }
 
-// logOdds returns the log-odds of a report for each example. The second regressions of all banks
+func (m *Model) logOddsOf(list []example) []float64 {
+	return m.logOdds(len(list), func(i int) example { return list[i] })
+}
+
+// logOdds returns the log-odds of a report for n examples. The second regressions of all banks
 // are averaged by their numbers of reports. Trees and first regression get half of the whole if
 // all reports are the bank's own, and a quarter if hardly any is.
-func (m *Model) logOdds(examples []example) []float64 {
+func (m *Model) logOdds(n int, at func(i int) example) []float64 {
 	total, pooled := float64(m.Reported), make([]float64, m.profileWidth())
 	for _, x := range m.Experience {
 		total += x.weight()
@@ -83,23 +86,27 @@ func (m *Model) logOdds(examples []example) []float64 {
 	if m.Reported > 0 {
 		detailedShare = (1 + own) / 4
 	}
-	z := make([]float64, len(examples))
-	parallel.Each(len(z), batch, func(i int) {
-		profile := examples[i].profile()
-		detailed, second := m.ownLogOdds(examples[i], profile)
-		second = own*second + (1-own)*experiencePrior + floats.Dot(pooled, profile)/total
-		z[i] = detailedShare*detailed + (1-detailedShare)*second
+	z := make([]float64, n)
+	parallel.Ranges(n, batch, func(from, to int) {
+		standardised, profile := make([]float64, len(m.Features)+1), make([]float64, m.profileWidth())
+		for i := from; i < to; i++ {
+			e := at(i)
+			standardised = e.appendStandardised(standardised[:0])
+			profile = toProfile(append(profile[:0], standardised...))
+			detailed, second := m.ownLogOdds(e, standardised, profile)
+			second = own*second + (1-own)*experiencePrior + floats.Dot(pooled, profile)/total
+			z[i] = detailedShare*detailed + (1-detailedShare)*second
+		}
 	})
 	return z
 }
 
 // ownLogOdds returns the means of the members that were trained without an account: of trees and
 // first regression, and of the second regression.
-func (m *Model) ownLogOdds(e example, profile []float64) (detailed, second float64) {
-	row, standardised := e.Row(e.account), e.standardised()
+func (m *Model) ownLogOdds(e example, standardised, profile []float64) (detailed, second float64) {
 	for r := range m.repeats {
-		unseen := &m.repeats[r].Members[e.fold(m.repeats[r].Salt)]
-		trees, linear := unseen.Trees.logOdds(row), floats.Dot(unseen.Linear, standardised)
+		unseen := &m.repeats[r].Members[e.hash.fold(m.repeats[r].Salt)]
+		trees, linear := unseen.Trees.logOdds(e.row), floats.Dot(unseen.Linear, standardised)
 		detailed += unseen.Prior + treeShare*trees + (1-treeShare)*linear
 		second += unseen.Prior + floats.Dot(unseen.Profile, profile)
 	}

@@ -15,6 +15,8 @@ type Pipeline struct {
 	Model      *Model // used instead of training
 	Experience []*Experience
 
+	// Judge measures the [Quality] of a new model, which scores every account of the history.
+	Judge bool
 	// Fallback uses the accounts' own scores if there is too little to learn from. Otherwise that is
 	// an error, which wraps [ErrTooFew].
 	Fallback bool
@@ -23,6 +25,15 @@ type Pipeline struct {
 	// MeanScore is the mean to which the scores are scaled. Only a report about the scored month then
 	// gives the score 1. If it is 0, nothing is scaled, and any report gives 1.
 	MeanScore float64
+
+	// Progress, if set, is told what is being done, with its steps if they are known.
+	Progress func(activity string, step, steps int)
+}
+
+func (p Pipeline) show(activity string, step, steps int) {
+	if p.Progress != nil {
+		p.Progress(activity, step, steps)
+	}
 }
 
 // Scoring is the result of a [Pipeline]. It is exported for riskprop's own commands.
@@ -43,6 +54,7 @@ type Scoring struct {
 func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 	month := h.months[len(h.months)-1]
 	model, err := p.model(ctx, h)
+	p.show("scoring", 0, 0)
 	s := &Scoring{Model: model, features: month.Features}
 	switch {
 	case p.Fallback && errors.Is(err, ErrTooFew):
@@ -81,7 +93,7 @@ func (p Pipeline) Run(ctx context.Context, h *History) (*Scoring, error) {
 func (p Pipeline) model(ctx context.Context, h *History) (m *Model, err error) {
 	m = p.Model
 	if m == nil {
-		m, err = h.Train(ctx, p.Seed)
+		m, err = h.train(ctx, p)
 	}
 	if len(p.Experience) > 0 && (err == nil || errors.Is(err, ErrTooFew)) {
 		return h.Consult(m, p.Experience)

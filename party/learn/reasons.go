@@ -10,7 +10,6 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"riskprop/party/internal/behaviour"
-	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/parallel"
 )
@@ -37,6 +36,25 @@ func behaviourOf(feature string) string {
 	return feature
 }
 
+// featureGroup has the indices of the features of a behaviour.
+type featureGroup struct {
+	behaviour string
+	features  []int
+}
+
+func groupFeatures(names []string) (groups []featureGroup) {
+	for j, feature := range names {
+		name := behaviourOf(feature)
+		at := slices.IndexFunc(groups, func(g featureGroup) bool { return g.behaviour == name })
+		if at < 0 {
+			at = len(groups)
+			groups = append(groups, featureGroup{behaviour: name})
+		}
+		groups[at].features = append(groups[at].features, j)
+	}
+	return groups
+}
+
 // contribution is how far an account's log-odds fall if the features of a behaviour are at the
 // means of their month.
 type contribution struct {
@@ -49,55 +67,49 @@ type contribution struct {
 // scores, the strongest first. The scores are [Result.Sent]. docs/learning.md has the format.
 func (m *Model) Reasons(f *Features, scores []float64) []byte {
 	mean := stat.Mean(scores, nil)
-	raised := slices.DeleteFunc(f.examples(), func(e example) bool { return scores[e.account] <= mean })
-	slices.SortStableFunc(raised, func(a, b example) int { return cmp.Compare(scores[b.account], scores[a.account]) })
-	raised = raised[:min(len(raised), explainedAccounts)]
-	names := make([]string, len(f.Names))
-	for j, feature := range f.Names {
-		names[j] = behaviourOf(feature)
+	var raised []int
+	for account, score := range scores {
+		if score > mean {
+			raised = append(raised, account)
+		}
 	}
+	parallel.Sort(raised, func(a, b int) int { return cmp.Or(cmp.Compare(scores[b], scores[a]), a-b) })
+	raised = raised[:min(len(raised), explainedAccounts)]
+	groups := groupFeatures(f.Names)
 	lists := make([][]contribution, len(raised))
-	parallel.For(len(raised), func(i int) { lists[i] = m.contributions(raised[i], names) })
+	parallel.For(len(raised), func(i int) { lists[i] = m.contributions(f.example(raised[i]), groups) })
 	var text bytes.Buffer
 	w := tabular.NewWriter(&text)
 	w.Write("id", "score", "behaviour", "level", "log_odds")
-	for i, e := range raised {
+	for i, account := range raised {
+		id, score := f.Ledger.Accounts[account].ID, strconv.FormatFloat(scores[account], 'f', 6, 64)
 		for _, c := range lists[i] {
-			w.Write(e.id(), strconv.FormatFloat(scores[e.account], 'f', 6, 64), c.behaviour, c.level,
-				strconv.FormatFloat(c.logOdds, 'f', 2, 64))
+			w.Write(id, score, c.behaviour, c.level, strconv.FormatFloat(c.logOdds, 'f', 2, 64))
 		}
 	}
 	_ = w.Flush() // a buffer takes all
 	return text.Bytes()
 }
 
-// contributions returns those that raise an account's score, the largest first. Names has the
-// behaviour of each feature.
-func (m *Model) contributions(e example, names []string) (list []contribution) {
-	row := e.Row(e.account)
-	variants := []example{e}
-	for first, name := range names {
-		if slices.Index(names, name) < first {
-			continue
+// contributions returns those that raise an account's score, the largest first.
+func (m *Model) contributions(e example, groups []featureGroup) (list []contribution) {
+	variants := slices.Repeat([]example{e}, len(groups)+1) // the last is the account as it is
+	for i, g := range groups {
+		variants[i] = e.detached()
+		for _, j := range g.features {
+			variants[i].row[j] = float32(e.columns[j].Mean)
 		}
-		variant := &Features{Ledger: &ledger.Ledger{Accounts: e.Ledger.Accounts[e.account:]}, Names: e.Names,
-			values: slices.Clone(row), columns: e.columns}
-		for j := range names {
-			if names[j] == name {
-				variant.values[j] = float32(e.columns[j].mean)
-			}
-		}
-		c := contribution{behaviour: name, level: behaviour.Low}
-		if row[first] > variant.values[first] {
+	}
+	z := m.logOddsOf(variants)
+	for i, g := range groups {
+		c := contribution{g.behaviour, behaviour.Low, z[len(groups)] - z[i]}
+		if first := g.features[0]; e.row[first] > variants[i].row[first] {
 			c.level = behaviour.High
 		}
-		list = append(list, c)
-		variants = append(variants, example{variant, 0})
-	}
-	z := m.logOdds(variants)
-	for i := range list {
-		list[i].logOdds = z[0] - z[i+1]
+		if c.logOdds >= leastContribution {
+			list = append(list, c)
+		}
 	}
 	slices.SortStableFunc(list, func(a, b contribution) int { return cmp.Compare(b.logOdds, a.logOdds) })
-	return slices.DeleteFunc(list, func(c contribution) bool { return c.logOdds < leastContribution })
+	return list
 }

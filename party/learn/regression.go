@@ -19,10 +19,16 @@ const (
 // standardised returns what the first regression sees of an account: its features in standard
 // deviations of its month, and a constant so large that the penalty hardly holds the intercept.
 func (e example) standardised() []float64 {
-	x := make([]float64, len(e.Names), 2*len(e.Names)+1)
-	for j, value := range e.Row(e.account) {
-		column := &e.columns[j]
-		x[j] = max(-clip, min(clip, (float64(value)-column.mean)/max(1e-6, column.deviation())))
+	return e.appendStandardised(make([]float64, 0, len(e.row)+1))
+}
+
+func (e example) appendStandardised(x []float64) []float64 {
+	for j, value := range e.row {
+		z := (float64(value) - e.columns[j].Mean) / e.columns[j].Deviation
+		if math.Abs(z) > clip {
+			z = math.Copysign(clip, z)
+		}
+		x = append(x, z)
 	}
 	return append(x, 10)
 }
@@ -31,7 +37,12 @@ func (e example) standardised() []float64 {
 // mean, with and without its sign. All profiles have the same length, so that no account weighs
 // more than another.
 func (e example) profile() []float64 {
-	x := e.standardised()[:len(e.Names)]
+	return toProfile(e.appendStandardised(make([]float64, 0, 2*len(e.row)+1)))
+}
+
+// toProfile turns standardised features into the profile, in place if they have the capacity.
+func toProfile(standardised []float64) []float64 {
+	x := standardised[:len(standardised)-1]
 	for _, s := range x {
 		x = append(x, math.Abs(s)-0.75)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // maxScore is the highest score of an account that is not reported.
@@ -18,10 +19,12 @@ func meanShift(logOdds []float64, mean float64) float64 {
 	}
 	target := math.Log(math.Atanh(mean))
 	low, high := target-slices.Max(logOdds), target-slices.Min(logOdds)
+	scores := make([]float64, len(logOdds))
 	for range 40 { // bisection, which converges even where most of the sum is saturated
 		middle, sum := (low+high)/2, 0.0
-		for _, z := range logOdds {
-			sum += math.Tanh(math.Exp(z + middle))
+		parallel.Each(len(scores), batch, func(i int) { scores[i] = math.Tanh(math.Exp(logOdds[i] + middle)) })
+		for _, score := range scores {
+			sum += score
 		}
 		if sum < mean*float64(len(logOdds)) {
 			low = middle

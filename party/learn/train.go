@@ -2,7 +2,6 @@ package learn
 
 import (
 	"context"
-	"hash/fnv"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -19,47 +18,57 @@ const (
 	leastOthers  = 3600 // or 4 for each reported account
 )
 
-// fold returns the fold of the account. It depends on the id alone, so that the members that score
-// an account have seen it in no month.
-func (e example) fold(salt uint64) int {
-	hash := fnv.New64a()
-	hash.Write([]byte(e.id()))
-	return int(rand.NewPCG(hash.Sum64(), salt).Uint64() % folds)
-}
-
 // Train fits a model to the reports. It may be called concurrently.
 func (h *History) Train(ctx context.Context, seed uint64) (*Model, error) {
+	return h.train(ctx, Pipeline{Seed: seed, Judge: true})
+}
+
+func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
 	if err := h.enough(); err != nil {
 		return nil, err
 	}
+	p.show("training", 0, 0)
 	m := h.newModel()
-	m.Seed = seed
-	m.Reported = len(h.classes[1])
+	m.Seed = p.Seed
+	m.Reported = h.classes[1].size()
 	m.Trained = h.trained
 	m.repeats = make([]repeat, repeats)
-	gains := make([][]float64, repeats*folds)
-	var seeds []uint64 // by member
+	samples := make([]sample, repeats*folds) // by member
 	for r := range repeats {
-		dealer := rand.New(rand.NewPCG(seed, uint64(r)))
+		dealer := rand.New(rand.NewPCG(p.Seed, uint64(r)))
 		m.repeats[r].Salt = h.evenSalt(dealer)
-		for range folds {
-			seeds = append(seeds, dealer.Uint64())
+		for fold := range folds {
+			samples[r*folds+fold].random = rand.New(rand.NewPCG(dealer.Uint64(), 0))
 		}
+		parallel.For(folds, func(fold int) { h.draw(&samples[r*folds+fold], m.repeats[r].Salt, fold) })
 	}
-	parallel.For(len(seeds), func(i int) {
-		r, fold := &m.repeats[i/folds], i%folds
-		random := rand.New(rand.NewPCG(seeds[i], 0))
-		s := h.sample(r.Salt, fold, random)
-		trees, gain := boost(s, random)
+	lists := [][]position{h.classes[1].positions}
+	for _, s := range samples {
+		lists = append(lists, s.positions)
+	}
+	examples, err := h.fetch(lists...)
+	if err != nil {
+		return nil, err
+	}
+	reported := examples[0]
+	gains := make([][]float64, len(samples))
+	parallel.For(len(samples), func(i int) {
+		s := samples[i]
+		s.examples = examples[1+i]
+		trees, gain := boost(s)
 		gains[i] = gain
-		r.Members[fold] = member{s.prior + s.offset, trees,
+		m.repeats[i/folds].Members[i%folds] = member{s.prior + s.offset, trees,
 			s.regress(example.standardised, linearRidge), s.regress(example.profile, profileRidge)}
 	})
 	if err := context.Cause(ctx); err != nil { // members are bounded in size, so they are not interrupted
 		return nil, err
 	}
-	m.Importance = h.importance(gains)
-	m.Quality = h.judge(m)
+	m.Importance = importance(m.Features, gains, reported)
+	if p.Judge {
+		if m.Quality, err = h.judge(m, reported, p); err != nil {
+			return nil, err
+		}
+	}
 	return m, nil
 }
 
@@ -76,12 +85,12 @@ func (h *History) evenSalt(random *rand.Rand) (best uint64) {
 	for range tries {
 		salt, crowding := random.Uint64(), 0.0
 		for _, class := range h.classes {
-			class = class[:min(counted, len(class))]
+			hashes := class.hashes[:min(counted, class.size())]
 			var sizes [folds]float64
-			for _, e := range class {
-				sizes[e.fold(salt)]++
+			for _, hash := range hashes {
+				sizes[hash.fold(salt)]++
 			}
-			crowding += slices.Max(sizes[:]) / float64(len(class))
+			crowding += slices.Max(sizes[:]) / float64(len(hashes))
 		}
 		if crowding < least {
 			best, least = salt, crowding
@@ -92,24 +101,31 @@ func (h *History) evenSalt(random *rand.Rand) (best uint64) {
 
 // sample is what one member is trained on.
 type sample struct {
-	examples []example
-	y        []float64 // 1 if reported, else 0
-	prior    float64   // log-odds of a report in the sample
-	offset   float64   // makes log-odds in the sample those among all accounts
+	random    *rand.Rand
+	positions []position
+	examples  []example
+	y         []float64 // 1 if reported, else 0
+	prior     float64   // log-odds of a report in the sample
+	offset    float64   // makes log-odds in the sample those among all accounts
 }
 
-// sample draws from the accounts outside a fold.
-func (h *History) sample(salt uint64, fold int, random *rand.Rand) (s sample) {
-	reported := min(len(h.classes[1]), mostReported)
+// draw draws the positions of a sample from the accounts outside a fold.
+func (h *History) draw(s *sample, salt uint64, fold int) {
+	reported := min(h.classes[1].size(), mostReported)
 	for class, most := range [2]int{max(leastOthers, 4*reported), reported} {
-		seen := slices.DeleteFunc(slices.Clone(h.classes[class]), func(e example) bool { return e.fold(salt) == fold })
-		random.Shuffle(len(seen), func(i, j int) { seen[i], seen[j] = seen[j], seen[i] })
+		c := &h.classes[class]
+		seen := make([]position, 0, c.size())
+		for i, hash := range c.hashes {
+			if hash.fold(salt) != fold {
+				seen = append(seen, c.positions[i])
+			}
+		}
+		s.random.Shuffle(len(seen), func(i, j int) { seen[i], seen[j] = seen[j], seen[i] })
 		taken := seen[:min(most, len(seen))]
-		s.examples = append(s.examples, taken...)
+		s.positions = append(s.positions, taken...)
 		s.y = append(s.y, slices.Repeat([]float64{float64(class)}, len(taken))...)
 		sign, size := float64(2*class-1), float64(max(1, len(taken)))
 		s.prior += sign * math.Log(size)
 		s.offset += sign * math.Log(max(1, float64(len(seen))/size))
 	}
-	return s
 }

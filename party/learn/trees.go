@@ -2,7 +2,6 @@ package learn
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
 )
 
@@ -99,7 +98,7 @@ type leaf struct {
 }
 
 // boost grows a forest, and returns the gain of its splits by feature.
-func boost(s sample, random *rand.Rand) (f forest, gains []float64) {
+func boost(s sample) (f forest, gains []float64) {
 	g := newGrower(s.examples)
 	width := len(g.cuts)
 	gains = make([]float64, width)
@@ -109,7 +108,7 @@ func boost(s sample, random *rand.Rand) (f forest, gains []float64) {
 			p := sigmoid(z[i])
 			g.byRow[i], rows[i] = moments{p - y, p * (1 - p), 1}, int32(i)
 		}
-		g.columns = random.Perm(width)[:1+int(treeColumns*float64(width-1))]
+		g.columns = s.random.Perm(width)[:1+int(treeColumns*float64(width-1))]
 		tree, ends := g.grow(rows, gains)
 		for _, l := range ends {
 			tree[l.node].Value = -rate * l.total.gradient / (l.total.hessian + leafRidge)
@@ -161,9 +160,9 @@ func (g *grower) grow(rows []int32, gains []float64) (tree []node, ends []leaf) 
 // count stays on its side in a month of another length.
 func newGrower(examples []example) *grower {
 	g, column := &grower{byRow: make([]moments, len(examples))}, make([]float32, len(examples))
-	for j := range examples[0].Names {
+	for j := range examples[0].row {
 		for i, e := range examples {
-			column[i] = e.Row(e.account)[j]
+			column[i] = e.row[j]
 		}
 		slices.Sort(column)
 		var cuts []float32
@@ -176,7 +175,7 @@ func newGrower(examples []example) *grower {
 		cuts = slices.Compact(cuts)
 		binned := make([]uint8, len(examples))
 		for i, e := range examples {
-			bin, _ := slices.BinarySearch(cuts, e.Row(e.account)[j])
+			bin, _ := slices.BinarySearch(cuts, e.row[j])
 			binned[i] = uint8(bin)
 		}
 		g.cuts = append(g.cuts, cuts)

@@ -1,0 +1,107 @@
+package learn
+
+import (
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+
+	"riskprop/party/parallel"
+)
+
+// example is an account in one month.
+type example struct {
+	row     []float32
+	columns []column // of its month
+	hash    idHash
+}
+
+// idHash is the hash of an account's id.
+type idHash uint64
+
+// fold returns the fold of the account. It depends on the id alone, so that the members that score
+// an account have seen it in no month.
+func (h idHash) fold(salt uint64) int { return int(rand.NewPCG(uint64(h), salt).Uint64() % folds) }
+
+func (f *Features) example(account int) example {
+	hash := fnv.New64a()
+	hash.Write([]byte(f.Ledger.Accounts[account].ID))
+	return example{f.Row(account), f.columns, idHash(hash.Sum64())}
+}
+
+// detached returns a copy that does not keep its month in memory.
+func (e example) detached() example {
+	e.row = slices.Clone(e.row)
+	return e
+}
+
+// position locates an example in a [History]: the accounts of all months are numbered in sequence.
+type position uint32
+
+// class lists examples without their features, in 12 bytes each.
+type class struct {
+	positions []position
+	hashes    []idHash
+}
+
+func (c *class) size() int { return len(c.positions) }
+
+// within returns the part of some ascending positions that is in the k-th month.
+func (h *History) within(positions []position, k int) (from, to int) {
+	from, _ = slices.BinarySearch(positions, h.starts[k])
+	to, _ = slices.BinarySearch(positions, h.starts[k+1])
+	return from, to
+}
+
+// eachMonth loads the months of some ascending positions, one at a time. It calls do with the part
+// of the positions that is in the month, and a function that gives the example for an index.
+func (h *History) eachMonth(positions []position, do func(from, to int, at func(i int) example)) error {
+	for k, m := range h.months {
+		from, to := h.within(positions, k)
+		if from == to {
+			continue
+		}
+		f, err := m.loaded()
+		if err != nil {
+			return err
+		}
+		do(from, to, func(i int) example { return f.example(int(positions[i] - h.starts[k])) })
+	}
+	return nil
+}
+
+// fetch returns the examples for each list of positions. It loads each month at most once.
+func (h *History) fetch(lists ...[]position) ([][]example, error) {
+	positions := slices.Concat(lists...)
+	slices.Sort(positions)
+	positions = slices.Compact(positions)
+	found := make([]example, len(positions))
+	err := h.eachMonth(positions, func(from, to int, at func(int) example) {
+		parallel.Each(to-from, batch, func(i int) { found[from+i] = at(from + i).detached() })
+	})
+	examples := make([][]example, len(lists))
+	parallel.For(len(lists), func(k int) {
+		for _, p := range lists[k] {
+			i, _ := slices.BinarySearch(positions, p)
+			examples[k] = append(examples[k], found[i])
+		}
+	})
+	return examples, err
+}
+
+// spaced returns at most limit of the positions below end, evenly spaced.
+func spaced(end position, limit int) []position {
+	kept := make([]position, min(limit, int(end)))
+	for i := range kept {
+		kept[i] = position(i * int(end) / len(kept))
+	}
+	return kept
+}
+
+// thinned returns at most limit positions of the class, evenly spaced.
+func (c *class) thinned(limit int) []position {
+	kept := spaced(position(c.size()), limit)
+	for i, index := range kept {
+		kept[i] = c.positions[index]
+	}
+	return kept
+}
