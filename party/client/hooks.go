@@ -27,7 +27,7 @@ type Hooks struct {
 type Event struct {
 	Kind        EventKind
 	Text        string
-	Step, Steps int // of an Activity: rounds done and rounds in all; Steps is 0 if that is unknown
+	Step, Steps int // of an Activity: done and in all, such as rounds; Steps is 0 if that is unknown
 }
 
 // EventKind says how to present an event.

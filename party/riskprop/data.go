@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
@@ -28,11 +29,26 @@ type Dir string
 
 // Read implements [Data].
 func (d Dir) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
+	return d.read(cache.Reader{}, rules, bank, banks)
+}
+
+func (d Dir) read(r cache.Reader, rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
 	files, err := config.ReadBank(string(d))
 	if err != nil {
 		return nil, err
 	}
-	return files.Read(rules, bank, banks)
+	return r.Ledger(files, rules, bank, banks)
+}
+
+// uncached returns a reader that only shows its progress.
+func uncached(hooks Hooks) cache.Reader {
+	return cache.Reader{Progress: func(file string, percent int) { showSteps(hooks, "reading "+file, percent, 100) }}
+}
+
+func showSteps(hooks Hooks, text string, step, steps int) {
+	if hooks.Progress != nil {
+		hooks.Progress(Event{Kind: Activity, Text: text, Step: step, Steps: steps})
+	}
 }
 
 // Records are a bank's data in memory. They pass through the same reader as its files, so they give

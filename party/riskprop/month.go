@@ -38,6 +38,8 @@ type Month struct {
 
 	configFile string
 	loaded     *settings // to tell later changes of the files, and those of a program
+
+	warnedOfCache bool // in the copy that Run makes
 }
 
 // MonthOutcome is where a month stands. The command monthly prints it as JSON.

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"riskprop/bus/disk"
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
 	"riskprop/schema"
@@ -165,6 +166,7 @@ func (m *Month) completeReplace(month string) error {
 		target = dir
 	case record.Finished(), session != "" && !exists(kept): // a session has begun with the first to be kept
 		target = kept
+		_ = os.RemoveAll(cache.Dir(old)) // no audit reads it, and it is in nobody's way
 		m.Hooks.Notify(Info, "The data of %s move to %s.", session, target)
 	}
 	if err := os.Rename(old, target); err != nil {
@@ -199,6 +201,7 @@ func (w *monthWork) sweep() error {
 			errs = append(errs, disk.Sweep(local))
 		}
 		errs = append(errs, disk.Sweep(filepath.Dir(w.dataDir(month))), disk.Sweep(w.dataDir(month)))
+		errs = append(errs, w.sweepCache(month))
 		if !exists(w.beside(month, replacedFolder)) && !exists(w.beside(month, discardedFolder)) {
 			continue
 		}

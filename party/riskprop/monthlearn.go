@@ -31,14 +31,42 @@ func (w *monthWork) score(ctx context.Context, dir string, record *step.Record) 
 	if err != nil {
 		return err
 	}
-	var accounts, reasons []byte
-	if w.Config.Monthly.Learn {
-		accounts, reasons, err = w.learn(ctx, input, record)
-	} else {
-		accounts, err = learn.ScaleAccounts(input.Accounts, w.Config.Name, mean)
+	if !w.Config.Monthly.Learn {
+		accounts, err := learn.ScaleAccounts(input.Accounts, w.Config.Name, mean)
+		if err != nil {
+			return err
+		}
+		return w.writeScores(dir, accounts, nil)
 	}
-	if err != nil || reasons == nil && mean == 0 {
+	reader := w.cacheOf(dir)
+	reader.Progress = func(_ string, percent int) { showSteps(w.Hooks, "reading "+w.month, percent, 100) }
+	features, err := reader.Features(ctx, input, w.Config.Name)
+	if err != nil {
 		return err
+	}
+	scoring, err := w.learn(ctx, learn.Month{Features: features}, record)
+	if err != nil {
+		return err
+	}
+	accounts, reasons, err := scoring.Files(input.Accounts)
+	if err != nil {
+		return err
+	}
+	if err := w.writeScores(dir, accounts, reasons); err != nil {
+		return err
+	}
+	scored, err := config.ReadBank(dir)
+	if err == nil {
+		reader.Keep(ctx, scored, features) // for the training of later months
+	}
+	return err
+}
+
+// writeScores writes accounts.csv and, if there is a model, reasons.csv.
+func (w *monthWork) writeScores(dir string, accounts, reasons []byte) (err error) {
+	mean := w.Session.MeanScore
+	if reasons == nil && mean == 0 {
+		return nil
 	}
 	out := disk.Output{Dir: dir, Private: true}
 	if reasons == nil {
@@ -55,37 +83,32 @@ func (w *monthWork) score(ctx context.Context, dir string, record *step.Record) 
 	return out.Write(disk.File{Path: config.AccountsFile, Data: accounts})
 }
 
-// learn runs the pipeline, and returns the files of [learn.Scoring.Files].
-func (w *monthWork) learn(ctx context.Context, input ledger.Files,
-	record *step.Record) (accounts, reasons []byte, err error) {
+// learn runs the pipeline.
+func (w *monthWork) learn(ctx context.Context, current learn.Month, record *step.Record) (_ *learn.Scoring, err error) {
 	pipeline := learn.Pipeline{Seed: 1, Fallback: true, // the default seed of the command learn
 		HideReports: w.Config.Monthly.HideReports, MeanScore: w.Session.MeanScore}
 	pipeline.Experience, err = w.parseExperience(w.training.experience)
 	if err != nil {
-		return nil, nil, err
-	}
-	current, err := w.readFeatures(ctx, input)
-	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if err := w.addLabels(&current, record); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	history, err := w.readHistory(ctx, current, record)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	w.Hooks.Notify(Activity, "training")
+	pipeline.Progress = func(text string, step, steps int) { showSteps(w.Hooks, text, step, steps) }
 	scoring, err := pipeline.Run(ctx, history)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if scoring.Model == nil || scoring.Model.Reported == 0 {
 		record.Trained = nil
 	}
 	w.warnOfUnusedWords()
 	w.sayModel(scoring.Model, record.Trained)
-	return scoring.Files(input.Accounts)
+	return scoring, nil
 }
 
 // warnOfUnusedWords names the words of train_on that no label has. The command learn refuses them,
@@ -100,13 +123,6 @@ func (w *monthWork) warnOfUnusedWords() {
 				ledger.Quote(word), journal.Name, w.configFile)
 		}
 	}
-}
-
-func (w *monthWork) readFeatures(ctx context.Context, input ledger.Files) (learn.Month, error) {
-	name, _ := input.Transactions.Open()
-	w.Hooks.Notify(Activity, "reading %s", name)
-	features, err := learn.Read(ctx, input, w.Config.Name)
-	return learn.Month{Features: features}, err
 }
 
 // addLabels gives the month its labels, each with a date. A report without one concerns the latest
@@ -185,12 +201,15 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 		if err != nil {
 			return nil, err
 		}
-		month, err := w.readFeatures(ctx, input)
+		w.Hooks.Notify(Activity, "reading %s", name)
+		reader := w.cacheOf(dir)
+		reader.Write = reader.Write || w.staged[name] != ""
+		features, err := reader.EarlierMonth(ctx, input, w.Config.Name)
 		if err != nil {
 			return nil, err
 		}
 		names = append(names, name)
-		months = append(months, month)
+		months = append(months, learn.Month{Features: features})
 	}
 	history, err := learn.NewHistory(append(months, current))
 	if err != nil {

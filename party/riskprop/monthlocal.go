@@ -190,16 +190,16 @@ func (l *localReport) compute(record step.Record, outcomes *outcomes, mark analy
 	if err := l.pointToLabels(data, &record); err != nil {
 		return err
 	}
-	l.Hooks.Notify(Activity, "writing the local report")
 	manifest, _ := l.terms.Session.Propagation() // an invitation has no other sessions
 	banks := l.terms.Consortium.Roster().Names()
-	own, err := Dir(data).Read(propagate.Rules(manifest).Itemized().Compacted(), l.Config.Name, banks)
+	own, err := Dir(data).read(l.cacheOf(data), propagate.Rules(manifest).Itemized().Compacted(), l.Config.Name, banks)
 	if err == nil {
 		err = own.CheckPeriods()
 	}
 	if err != nil {
 		return l.redact(err, "the data cannot be read (riskprop check says why)")
 	}
+	l.Hooks.Notify(Activity, "writing the local report")
 	result := mark.Result(manifest, banks, own)
 	result.Folder, result.RunFolder = data, l.dir
 	result.Labels = outcomes.labels(own)

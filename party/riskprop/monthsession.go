@@ -33,6 +33,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	r.Consortium = terms.Consortium
 	r.session = terms.Session.Renamed(session)
 	r.data = Dir(dir)
+	r.cache = w.cacheOf(dir)
 	r.labels = w.labels
 	if r.ledger != nil {
 		return nil

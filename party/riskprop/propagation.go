@@ -77,7 +77,7 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 		r.data = Dir(dir)
 	}
 	rules.Absent = r.Consortium.Absent
-	l, err := r.data.Read(rules.Compacted(), r.Config.Name, r.roster().Names())
+	l, err := r.readData(rules.Compacted())
 	// its text names accounts and scores, and may go to a log
 	if value, ok := errors.AsType[*ledger.ValueError](err); ok {
 		return nil, fmt.Errorf("%s: this value cannot be used: "+
@@ -85,6 +85,16 @@ func (r *run) loadLedger(rules ledger.Rules) (*ledger.Ledger, error) {
 			value.Where)
 	}
 	return l, err
+}
+
+func (r *run) readData(rules ledger.Rules) (*ledger.Ledger, error) {
+	dir, ok := r.data.(Dir)
+	if !ok {
+		return r.data.Read(rules, r.Config.Name, r.roster().Names())
+	}
+	reader := r.cache
+	reader.Progress = uncached(r.Hooks).Progress
+	return dir.read(reader, rules, r.Config.Name, r.roster().Names())
 }
 
 // dataName says where the member's data are.

@@ -30,6 +30,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 		unranked := disk.File{Path: filepath.Join(r.session.ID, unrankedFile), Data: ledger.FormatScores(done.Scores)}
 		return []disk.File{unranked}, fmt.Errorf("no ranks and no report were written: %w. Restore the data", err)
 	}
+	r.Notify(Activity, "writing the report")
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
 	result.Run.Consortium = r.Consortium.Fingerprint()
 	dir, _ := r.data.(Dir)

@@ -14,6 +14,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/analysis"
+	"riskprop/party/cache"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/job"
@@ -29,7 +30,8 @@ type run struct {
 	*client.Client
 	session  *config.Session
 	identity *party.Identity
-	data     Data // nil: the configuration's folder
+	data     Data         // nil: the configuration's folder
+	cache    cache.Reader // of monthly, for data that are a Dir
 	trace    Trace
 	patience time.Duration // see rollbackPatience, which is the default
 	dry      bool

@@ -17,6 +17,7 @@ import (
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
@@ -89,7 +90,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
 		Features: f.Names, FeaturesFile: o.Features, Out: string(o.Out), ModelFile: o.SaveModel}
 	var files []disk.File
 	if o.learns() {
-		if err := j.readHistory(ctx); err != nil {
+		spill, remove := o.spillFolder()
+		defer remove()
+		if err := j.readHistory(ctx, spill); err != nil {
 			return err
 		}
 		if files, err = j.run(ctx, r); err != nil {
@@ -150,7 +153,7 @@ func read(ctx context.Context, u *ui.UI, dir param.Folder, bank string) (ledger.
 	if _, content := input.Transactions.Open(); content.Size() >= largeFile {
 		debug.SetGCPercent(20)
 	}
-	features, err := learn.Read(ctx, input, bank)
+	features, err := cache.Reader{Progress: u.ShowReading}.Features(ctx, input, bank)
 	if err != nil {
 		return input, nil, err
 	}
@@ -167,7 +170,6 @@ func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error)
 			r.Months = append(r.Months, month{dir, j.history.ByMonth[k]})
 		}
 	}
-	j.Show("  learning …")
 	pipeline := j.pipeline()
 	s, err := pipeline.Run(ctx, j.history) // also for --save-experience alone: its quality shows misplaced reports
 	if err != nil {

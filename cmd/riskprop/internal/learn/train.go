@@ -6,11 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
+	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
@@ -31,14 +36,32 @@ type job struct {
 	features *learn.Features
 }
 
+// spillFolder returns a temporary folder for the features of the earlier months, in the nearest
+// existing folder above the output. It returns "" if they stay in memory.
+func (o Options) spillFolder() (dir string, remove func()) {
+	if len(o.History) == 0 {
+		return "", func() {}
+	}
+	parent := filepath.Dir(filepath.Clean(cmp.Or(string(o.Out), o.SaveModel, o.SaveExperience)))
+	for _, err := os.Stat(parent); err != nil && parent != filepath.Dir(parent); _, err = os.Stat(parent) {
+		parent = filepath.Dir(parent)
+	}
+	dir, remove, err := disk.Stage(parent)
+	if err != nil {
+		return "", func() {}
+	}
+	return dir, remove
+}
+
 // readHistory reads the earlier months, and the labels of all months.
-func (j *job) readHistory(ctx context.Context) (err error) {
+func (j *job) readHistory(ctx context.Context, spill string) (err error) {
 	months, unused := make([]learn.Month, len(j.History)+1), j.TrainOn
 	for k, dir := range j.folders() {
 		m := &months[k]
 		m.Features = j.features
+		var input ledger.Files
 		if k < len(j.History) {
-			if _, m.Features, err = read(ctx, j.UI, dir, m.Ledger.Bank); err != nil {
+			if input, m.Features, err = read(ctx, j.UI, dir, m.Ledger.Bank); err != nil {
 				return err
 			}
 		}
@@ -48,6 +71,10 @@ func (j *job) readHistory(ctx context.Context) (err error) {
 		s := m.Select(m.Labels.ByID, j.TrainOn...)
 		maps.Copy(j.heldBack, s.HeldBack)
 		unused = m.Select(m.Labels.ByID, unused...).Unused
+		if k < len(j.History) && spill != "" {
+			reader := cache.Reader{Dir: filepath.Join(spill, strconv.Itoa(k)), Write: true, Progress: j.ShowReading}
+			m.Features = reader.Keep(ctx, input, m.Features)
+		}
 	}
 	if len(unused) > 0 && j.Model == "" {
 		return fmt.Errorf("--train-on names %s, but no account has that as a label of suspicion; %s",
@@ -96,7 +123,8 @@ func (j *job) readLabels(dir param.Folder, m *learn.Month) error {
 }
 
 func (j *job) pipeline() learn.Pipeline {
-	p := learn.Pipeline{Seed: j.Seed, Model: j.stored, Experience: j.experience, HideReports: j.HideReports}
+	p := learn.Pipeline{Seed: j.Seed, Model: j.stored, Experience: j.experience, HideReports: j.HideReports,
+		Judge: true, Progress: j.ShowSteps}
 	if j.MeanScore != nil {
 		p.MeanScore = *j.MeanScore
 		p.Fallback = j.SaveModel == "" && j.SaveExperience == ""

@@ -30,9 +30,19 @@ func (u *UI) progress(e client.Event) {
 		u.Note("%s", e.Text)
 	case e.Kind == client.Info:
 		u.Say("%s", e.Text)
-	case e.Steps > 0:
-		u.Show("  %s  %s", e.Text, Bar(e.Step, e.Steps))
 	default:
-		u.Show("  %s …", e.Text)
+		u.ShowSteps(e.Text, e.Step, e.Steps)
 	}
 }
+
+// ShowSteps shows an activity, with a bar if the number of its steps is known.
+func (u *UI) ShowSteps(activity string, step, steps int) {
+	if steps > 0 {
+		u.Show("  %s  %s", activity, Bar(step, steps))
+	} else {
+		u.Show("  %s …", activity)
+	}
+}
+
+// ShowReading shows how much of a file has been read.
+func (u *UI) ShowReading(file string, percent int) { u.ShowSteps("reading "+file, percent, 100) }

@@ -1,0 +1,163 @@
+package cache
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+	"time"
+
+	"riskprop/crypto/fixed"
+	"riskprop/party/config"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+// folder is a month's data, with a reader that notices whether it has parsed them.
+type folder struct {
+	Reader
+	data     string
+	parsed   bool
+	failures int
+}
+
+func newFolder(t *testing.T, month int) *folder {
+	const size = 60
+	f := &folder{data: t.TempDir()}
+	f.Reader = Reader{Dir(f.data), true, func(string, int) { f.parsed = true }, func(error) { f.failures++ }}
+	random := rand.New(rand.NewPCG(uint64(month), 0))
+	accounts := []byte("id,risk_score,own_funds\n")
+	for i := range size {
+		accounts = fmt.Appendf(accounts, "a%d,0.25,7\n", i)
+	}
+	rows := []byte("id_source,bank_source,id_destination,bank_destination,amount,day,date\n")
+	for i := range 2000 {
+		rows = fmt.Appendf(rows, "b%d,bob,a%d,alice,%d.5,%d,2026-%02d-%02d\n",
+			random.IntN(900), random.IntN(size), random.IntN(99), i%28, month, 1+i%28)
+	}
+	f.write(config.AccountsFile, accounts)
+	f.write(config.TransactionsFile, rows)
+	return f
+}
+
+// write gives all files the same time, so that only their content tells them apart.
+func (f *folder) write(name string, data []byte) {
+	check(os.WriteFile(filepath.Join(f.data, name), data, 0o600))
+	check(os.Chtimes(filepath.Join(f.data, name), time.Time{}, time.Unix(1e9, 0)))
+}
+
+func (f *folder) edit(name, old, with string) {
+	f.write(name, bytes.Replace(must(os.ReadFile(filepath.Join(f.data, name))), []byte(old), []byte(with), 1))
+}
+
+func (f *folder) files() ledger.Files {
+	f.parsed = false
+	return must(config.ReadBank(f.data))
+}
+
+func TestLedgerFollowsItsSources(t *testing.T) {
+	f := newFolder(t, 1)
+	rules, banks := ledger.Rules{Reconcile: true}.Itemized().Compacted(), []string{"alice", "bob"}
+	margin := []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,a1,alice,1\n")
+	for _, step := range []struct {
+		name   string
+		change func()
+	}{
+		{"at first", func() {}},
+		{"an amount", func() { f.edit(config.TransactionsFile, ".5,", ".6,") }},
+		{"a score", func() { f.edit(config.AccountsFile, "0.25", "0.35") }},
+		{"a margin", func() { f.write(config.MarginFile, margin) }},
+		{"the margin", func() { f.edit(config.MarginFile, "x,", "y,") }},
+		{"a rule", func() { rules.MinAmount = fixed.Units(100_000) }},
+		{"the banks", func() { banks = banks[:1] }},
+		{"damage", func() { f.edit(filepath.Join(Dir(""), "ledger"), "a59", "a60") }},
+		{"deletion", func() { check(os.RemoveAll(f.Dir)) }},
+	} {
+		step.change()
+		want := must(f.files().Read(rules, "alice", banks)).Digest()
+		for _, parses := range []bool{true, false} {
+			if got := must(f.Ledger(f.files(), rules, "alice", banks)).Digest(); got != want || f.parsed != parses {
+				t.Errorf("%s: digest %x, want %x; parsed %v, want %v", step.name, got, want, f.parsed, parses)
+			}
+		}
+	}
+	rules.Itemize = false
+	if l := must(f.Ledger(f.files(), rules, "alice", banks)); f.parsed || l.Payments != nil {
+		t.Errorf("without Itemize: parsed %v, with payments %v", f.parsed, l.Payments != nil)
+	}
+	for _, path := range []string{f.Dir, filepath.Join(f.Dir, "ledger")} {
+		if mode := must(os.Stat(path)).Mode(); mode&0o077 != 0 && runtime.GOOS != "windows" {
+			t.Errorf("%s has the mode %v", path, mode)
+		}
+	}
+}
+
+func TestWritingIsOptional(t *testing.T) {
+	f := newFolder(t, 1)
+	read := func() {
+		must(f.Ledger(f.files(), ledger.Rules{Reconcile: true}.Itemized().Compacted(), "alice", []string{"alice"}))
+	}
+	f.Write = false
+	read()
+	if _, err := os.Stat(f.Dir); err == nil {
+		t.Error("a reader without Write has made the folder")
+	}
+	f.Write = true
+	f.write(Dir(""), nil)
+	read()
+	check(os.Remove(f.Dir))
+	read()
+	read()
+	if f.failures != 1 || f.parsed {
+		t.Errorf("%d failures; parsed after the obstacle was gone: %v", f.failures, f.parsed)
+	}
+}
+
+func TestTrainingIsTheSameFromTheCache(t *testing.T) {
+	earlier := []*folder{newFolder(t, 1), newFolder(t, 2)}
+	now := learn.Month{Features: must(learn.Read(t.Context(), newFolder(t, 3).files(), "alice"))}
+	labels := []byte("id,label,date\n")
+	for i := range 12 {
+		labels = fmt.Appendf(labels, "a%d,reported,2026-%02d\n", i, 1+i%3)
+	}
+	now.Labels = must(now.Ledger.ReadLabels(ledger.File{Data: labels}))
+	now.Dates = now.Labels.Dates
+	train := func(read func(*folder) *learn.Features) string {
+		h := must(learn.NewHistory([]learn.Month{{Features: read(earlier[0])}, {Features: read(earlier[1])}, now}))
+		var files bytes.Buffer
+		check(must(h.Train(t.Context(), 1)).Encode(&files))
+		check(must(h.Release(func(sum, _ int64) (int64, error) { return sum, nil })).Encode(&files))
+		return files.String()
+	}
+	inMemory := func(f *folder) *learn.Features { return must(learn.Read(t.Context(), f.files(), "alice")) }
+	cached := func(f *folder) *learn.Features { return must(f.EarlierMonth(t.Context(), f.files(), "alice")) }
+	for _, f := range earlier {
+		f.Keep(t.Context(), f.files(), inMemory(f))
+	}
+	earlier[0].edit(config.AccountsFile, ",7\n", ",9\n")
+	want := train(inMemory)
+	if got := train(cached); got != want || !earlier[0].parsed || earlier[1].parsed {
+		t.Errorf("the same model: %v; parsed: %v and %v", got == want, earlier[0].parsed, earlier[1].parsed)
+	}
+	deletedMeanwhile := func(f *folder) *learn.Features {
+		defer os.RemoveAll(f.Dir)
+		return cached(f)
+	}
+	if train(deletedMeanwhile) != want {
+		t.Error("deleting the cache has changed the model")
+	}
+}

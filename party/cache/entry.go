@@ -1,0 +1,119 @@
+package cache
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"sync"
+
+	"riskprop/bus/disk"
+	"riskprop/party/config"
+	"riskprop/party/internal/snapshot"
+	"riskprop/party/ledger"
+	"riskprop/party/parallel"
+)
+
+// version changes with the layout or the meaning of an entry. It matters for the builds that do
+// not know their commit.
+const version = 1
+
+// headroom is the free space that writing needs, in multiples of the sources. It leaves room for
+// the results.
+const headroom = 4
+
+// entry is one file of a cache.
+type entry struct {
+	Reader
+	name string
+	size int64                        // of the sources
+	key  func() (snapshot.Key, error) // computed once, if it is needed
+}
+
+// entry returns the entry for some terms and source files. A nil source is one that is missing.
+func (r Reader) entry(name, terms string, sources ...ledger.Input) entry {
+	var size int64
+	for _, source := range sources {
+		if source != nil {
+			_, content := source.Open()
+			size += content.Size()
+		}
+	}
+	return entry{r, name, size, sync.OnceValues(func() (snapshot.Key, error) {
+		key := sha256.New()
+		fmt.Fprintf(key, "%s %d %q %s %q\n", name, version, config.Build(), runtime.GOARCH, terms)
+		for _, source := range sources {
+			if err := hashFile(key, source); err != nil {
+				return snapshot.Key{}, err
+			}
+		}
+		return snapshot.Key(key.Sum(nil)), nil
+	})}
+}
+
+// hashFile writes a line with the SHA-256 of each piece of a file, which it reads on all processors.
+func hashFile(to io.Writer, file ledger.Input) error {
+	const piece = 4 << 20
+	if file == nil {
+		_, err := fmt.Fprintln(to, "missing")
+		return err
+	}
+	_, content := file.Open()
+	n := int(content.Size()/piece + 1)
+	sums, errs := make([][]byte, n), make([]error, n)
+	parallel.For(n, func(i int) {
+		sum := sha256.New()
+		_, errs[i] = io.CopyBuffer(sum, io.NewSectionReader(content, int64(i)*piece, piece), make([]byte, 256<<10))
+		sums[i] = sum.Sum(nil)
+	})
+	_, err := fmt.Fprintf(to, "%x\n", sums)
+	return errors.Join(append(errs, err)...)
+}
+
+// load reads the entry, and reports whether it is there, whole and up to date.
+func (e entry) load(describe func(*snapshot.Codec)) bool {
+	path := filepath.Join(e.Dir, e.name)
+	info, err := os.Stat(path)
+	if e.Dir == "" || err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	key, err := e.key()
+	return err == nil && snapshot.Read(io.NewSectionReader(file, 0, info.Size()), key, describe) == nil
+}
+
+// store writes the entry, if the reader may.
+func (e entry) store(describe func(*snapshot.Codec)) {
+	if e.Dir == "" || !e.Write {
+		return
+	}
+	if err := e.write(describe); err != nil && e.Failed != nil {
+		e.Failed(err)
+	}
+}
+
+func (e entry) write(describe func(*snapshot.Codec)) error {
+	key, err := e.key()
+	if err != nil {
+		return err
+	}
+	// Output would also make the folder of the data again, if that has just been removed.
+	if err := os.Mkdir(e.Dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if free, err := disk.Free(e.Dir); err == nil && free < headroom*e.size {
+		return fmt.Errorf("the disk of %s is nearly full", e.Dir)
+	}
+	out := disk.Output{Dir: e.Dir, Private: true, Shared: true}
+	return out.Write(disk.File{Path: e.name, Text: func(to io.Writer) error {
+		return snapshot.Write(to, key, describe)
+	}})
+}
