@@ -42,8 +42,9 @@ func (f Files) Banks(own string) ([]string, error) {
 // bank is a bank that the files name.
 type bank struct {
 	name     string
-	member   bool              // it takes part
-	accounts map[string]uint32 // by id, the index in reader.endpoints
+	member   bool    // it takes part
+	accounts idTable // by id, the index in reader.endpoints
+	hasLower bool    // one of those ids may have a letter in lower case
 }
 
 // parseBank returns the bank that a column of the current row names.
@@ -71,7 +72,6 @@ func (r *reader) addBank(t *Table, b *bank) *bank {
 		return known
 	}
 	b.name = strings.Clone(b.name)
-	b.accounts = make(map[string]uint32)
 	r.banks[b.name] = b
 	folded, others := tabular.Fold(b.name), r.names
 	if b.member { // the members may have been taken from this file by Banks, with its typing errors

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"slices"
 
 	"riskprop/party/parallel"
 )
@@ -23,7 +24,6 @@ const (
 // draft is what a fork makes of a line.
 type draft struct {
 	row
-	line  []byte // with its end
 	valid bool
 }
 
@@ -33,6 +33,8 @@ type batch struct {
 	parse  func(*Table, *row) error
 	size   int // of the next batch
 	first  int // the line of drafts[0]
+	text   []byte
+	starts []int // of each line in text, and one more
 	drafts []draft
 }
 
@@ -69,26 +71,25 @@ func (b *batch) next() *draft {
 		return nil
 	}
 	d := &b.drafts[line-b.first]
-	t.text.Skip(1, len(d.line))
+	t.text.Skip(1, b.starts[line-b.first+1]-b.starts[line-b.first])
 	t.line, t.idLine = line, line
 	return d
 }
 
 // fill replaces the drafts by those of the first lines of a text.
 func (b *batch) fill(text []byte) {
-	b.drafts = b.drafts[:0]
-	size := 1
-	for line := range bytes.Lines(text) {
-		if len(b.drafts) == maxDrafts {
-			break
-		}
-		b.drafts = append(b.drafts, draft{line: line})
-		size += len(line)
+	b.text, b.starts = text, append(b.starts[:0], 0)
+	size := 0
+	for size < len(text) && len(b.starts) <= maxDrafts {
+		size += bytes.IndexByte(text[size:], '\n') + 1
+		b.starts = append(b.starts, size)
 	}
+	lines := len(b.starts) - 1
+	b.drafts = slices.Grow(b.drafts[:0], lines)[:lines]
 	parallel.Ranges(len(b.drafts), pieceSize, b.draft)
 	b.size = min(2*b.size, maxBatch)
 	t := b.table
-	t.likely = t.size * int64(len(b.drafts)) / int64(size) * 21 / 20
+	t.likely = t.size * int64(len(b.drafts)) / int64(size+1) * 21 / 20
 	for t.likely > 64*int64(b.first+len(b.drafts)) { // the rest may be no table at all
 		t.likely /= 8
 	}
@@ -99,9 +100,12 @@ func (b *batch) draft(from, to int) {
 	t := new(*b.table)
 	var d *draft
 	parse := t.text.fork(t, func() { d.err = b.parse(t, &d.row) })
+	lines := string(b.text[b.starts[from]:b.starts[to]])
 	for i := from; i < to; i++ {
+		line := lines[b.starts[i]-b.starts[from] : b.starts[i+1]-b.starts[from]-1]
 		d = &b.drafts[i]
-		d.valid = parse(string(d.line[:len(d.line)-1])) && d.err == nil && d.item.flaw == ""
+		d.row = row{}
+		d.valid = parse(line) && d.err == nil && d.item.flaw == ""
 	}
 }
 

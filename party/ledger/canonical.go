@@ -39,16 +39,19 @@ func twin(id string) string {
 func isLowerASCII(r rune) bool { return 'a' <= r && r <= 'z' }
 
 // mergeTwin makes a new id an alias of its twin, if the reader knows that. A foreign account with
-// both spellings gets the canonical one, whatever the order of the rows.
-func (r *reader) mergeTwin(bank *bank, id string) (number uint32, found bool) {
-	number, found = bank.accounts[twin(id)]
-	if !found {
-		return 0, false
+// both spellings gets the canonical one, whatever the order of the rows. It returns the number, or 0.
+func (r *reader) mergeTwin(bank *bank, id string) uint32 {
+	bank.hasLower = bank.hasLower || strings.ContainsFunc(id, isLowerASCII)
+	if !bank.hasLower {
+		return 0
 	}
-	id = strings.Clone(id)
-	bank.accounts[id] = number
+	number := bank.accounts.get(twin(id))
+	if number == 0 {
+		return 0
+	}
+	bank.accounts.add(id, number)
 	if bank.name != r.ledger.Bank && !r.inMargin {
-		r.endpoints[number].ID = canonical(id)
+		r.endpoints[number].ID = strings.Clone(canonical(id))
 	}
-	return number, true
+	return number
 }

@@ -146,6 +146,9 @@ func (p *list) add(t *Table, w *row) {
 
 // kind returns the index of a kind, and adds it if it is new.
 func (p *list) kind(name string) uint16 {
+	if name == "" {
+		return 0
+	}
 	if _, found := p.kinds[name]; !found && len(p.kinds) < maxKinds {
 		name = strings.Clone(name)
 		p.kinds[name] = uint16(len(p.Kinds))

@@ -102,7 +102,9 @@ func (p *Payments) grow() {
 }
 
 func (p *Payments) append(row Payment, amount fixed.Amount) {
-	p.grow()
+	if len(p.In) <= len(p.Ledger.Accounts) {
+		p.grow()
+	}
 	if int(row.To) < len(p.In) {
 		p.In[row.To] = p.In[row.To].Add(amount)
 	}

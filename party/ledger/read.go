@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // Columns of the accounts file.
@@ -102,7 +103,7 @@ type sink func(t *Table, w *row)
 
 func newReader(rules Rules, own string, banks []string, batch int) *reader {
 	r := &reader{ledger: &Ledger{Bank: own, Rules: rules}, names: banks, members: make(map[string][]string),
-		banks:     map[string]*bank{own: {name: own, member: true, accounts: make(map[string]uint32)}},
+		banks:     map[string]*bank{own: {name: own, member: true}},
 		endpoints: []Endpoint{{}}, batch: batch, unscored: make(map[string]bool)}
 	for _, name := range banks {
 		folded := tabular.Fold(name)
@@ -110,7 +111,7 @@ func newReader(rules Rules, own string, banks []string, batch int) *reader {
 	}
 	for _, name := range rules.Absent {
 		if !slices.Contains(banks, name) {
-			r.banks[name] = &bank{name: name, accounts: make(map[string]uint32)}
+			r.banks[name] = &bank{name: name}
 		}
 	}
 	return r
@@ -138,18 +139,18 @@ func (r *reader) admit(t *Table, s *side) {
 
 // number returns the index of an account in endpoints, and adds it if it is new.
 func (r *reader) number(t *Table, bank *bank, id string) uint32 {
-	number, found := bank.accounts[id]
-	if !found && r.ledger.Rules.Reconcile {
-		number, found = r.mergeTwin(bank, id)
+	number := bank.accounts.get(id)
+	if number == 0 && r.ledger.Rules.Reconcile {
+		number = r.mergeTwin(bank, id)
 	}
-	if !found {
+	if number == 0 {
 		if r.inMargin {
 			id = canonical(id)
 		}
 		// or the whole row would stay in memory
 		id = strings.Clone(id)
 		number = uint32(len(r.endpoints))
-		bank.accounts[id] = number
+		bank.accounts.add(id, number)
 		r.endpoints = append(r.endpoints, Endpoint{bank.name, id})
 		if bank.member {
 			r.warnOfID(t, id)
@@ -204,7 +205,7 @@ func (r *reader) accounts(f Input, open opener) error {
 		return nil
 	})
 	l.Warnings = append(l.Warnings, t.warnings()...)
-	slices.SortFunc(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
+	parallel.Sort(l.Accounts, func(a, b Account) int { return strings.Compare(a.ID, b.ID) })
 	return err
 }
 

@@ -34,11 +34,14 @@ func (l *Ledger) RescoreSent(accounts Input, scores, sent []float64) ([]byte, er
 		header = append(slices.Clip(header), t.Columns[accountPrivate])
 	}
 	w.Write(header...)
+	row := make([]string, len(header))
 	err = t.each(func() error {
-		i, found := l.Index(spell(t.Text(accountID)))
+		i, found := l.Index(t.Text(accountID))
+		if !found {
+			i, found = l.Index(spell(t.Text(accountID)))
+		}
 		switch {
 		case found:
-			row := make([]string, len(header))
 			copy(row, t.Row)
 			row[t.Field[accountScore]] = short(sent[i])
 			if scores[i] > sent[i] {

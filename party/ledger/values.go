@@ -63,7 +63,17 @@ func (t *Table) plainAmount(column int, currency string, aside bool) (string, er
 		exact, _ := new(big.Rat).SetString(n.String())
 		return exact.FloatString(4), nil
 	}
-	return n.String(), nil
+	return plainText(n, t.Text(column)), nil
+}
+
+// plainText returns n.String(), without an allocation if the number's cell begins with it.
+func plainText(n tabular.Number, cell string) string {
+	point, end := len(n.Whole), len(n.Whole)+1+len(n.Fraction)
+	if n.Fraction != "" && !n.Negative && len(cell) >= end &&
+		cell[:point] == n.Whole && cell[point] == '.' && cell[point+1:end] == n.Fraction {
+		return cell[:end]
+	}
+	return n.String()
 }
 
 // isZero reports whether an optional amount is missing or 0.

@@ -20,7 +20,13 @@ func parseDate(text string) Date {
 	if len(text) < 10 || text[4] != '-' || text[7] != '-' || len(text) > 10 && text[10] != 'T' && text[10] != ' ' {
 		return 0
 	}
-	n, err := strconv.ParseUint(text[:4]+text[5:7]+text[8:10], 10, 32)
+	var n uint64
+	for _, at := range [...]int{0, 1, 2, 3, 5, 6, 8, 9} {
+		if !isDigit(rune(text[at])) {
+			return 0
+		}
+		n = 10*n + uint64(text[at]-'0')
+	}
 	year := n / 10000
 	month := n / 100 % 100
 	day := n % 100
@@ -28,7 +34,7 @@ func parseDate(text string) Date {
 	if year%4 == 0 && (year%100 != 0 || year%400 == 0) {
 		days[2]++
 	}
-	if err != nil || month > 12 || day < 1 || day > days[month] {
+	if month > 12 || day < 1 || day > days[month] {
 		return 0
 	}
 	return Date(n)
@@ -69,5 +75,5 @@ func (t *Table) float(column int) (float64, error) {
 	if n.Currency != "" {
 		return 0, strconv.ErrSyntax
 	}
-	return strconv.ParseFloat(n.String(), 64)
+	return strconv.ParseFloat(plainText(n, t.Text(column)), 64)
 }
