@@ -24,10 +24,10 @@ func (c *Cluster) writeFiles(ctx context.Context) error {
 		if name == operator {
 			role = operator
 		}
-		if _, err := c.Run(ctx, "init", name, "--role", role, "--dir", c.Path("identities", name)); err != nil {
+		if _, err := c.Run(ctx, "init", name, "--role", role, "--dir", c.Home(name)); err != nil {
 			return err
 		}
-		consortium = append(consortium, c.Path("identities", name, name+".pub.yaml"))
+		consortium = append(consortium, c.Home(name, name+".pub.yaml"))
 	}
 	text, err := c.Run(ctx, consortium...)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Process is a program that can be killed and started again. Its fields must not change while it
@@ -19,6 +20,7 @@ import (
 type Process struct {
 	Path  string       // of the program
 	Args  []string     // with the name of the program
+	Env   []string     // added to the environment of this process
 	Dir   string       // working directory: made at every start, removed at every end
 	Log   string       // file to which all output is appended
 	Line  func(string) // called with every line of output; may be nil
@@ -31,10 +33,11 @@ type Process struct {
 
 // run is one run of the program.
 type run struct {
-	cmd     *exec.Cmd
-	claimed atomic.Bool   // by a kill, or by an end without one: the first counts
-	done    chan struct{} // closed after the end, when all lines were passed on
-	well    bool          // it ended without a kill, and with status 0
+	cmd        *exec.Cmd
+	start, end time.Time
+	claimed    atomic.Bool   // by a kill, or by an end without one: the first counts
+	done       chan struct{} // closed after the end, when all lines were passed on
+	well       bool          // it ended without a kill, and with status 0
 }
 
 // Start starts the program, unless it is running, was stopped, or has ended well.
@@ -62,10 +65,11 @@ func (p *Process) start() error {
 		return errors.Join(err, log.Close())
 	}
 	cmd := &exec.Cmd{Path: p.Path, Args: p.Args, Dir: p.Dir, Stdout: writer, Stderr: writer, SysProcAttr: attributes()}
+	cmd.Env = append(cmd.Environ(), p.Env...)
 	if err := errors.Join(cmd.Start(), writer.Close()); err != nil {
 		return errors.Join(err, reader.Close(), log.Close())
 	}
-	p.run = &run{cmd: cmd, done: make(chan struct{})}
+	p.run = &run{cmd: cmd, start: time.Now(), done: make(chan struct{})}
 	go p.attend(p.run, reader, log)
 	return nil
 }
@@ -106,6 +110,7 @@ func (p *Process) attend(r *run, output io.ReadCloser, log *os.File) {
 	_, _ = io.Copy(log, output) // what follows a line that is too long for the scanner
 	_, _ = output.Close(), log.Close()
 	err := r.cmd.Wait()
+	r.end = time.Now()
 	_ = os.RemoveAll(p.Dir) // the next start makes it, or returns the error
 	killed := !r.claimed.CompareAndSwap(false, true)
 	r.well = err == nil && !killed
@@ -151,6 +156,9 @@ func (p *Process) Stop() {
 	p.mu.Unlock()
 	p.Kill()
 }
+
+// Elapsed returns the duration of the last run. It must have ended.
+func (p *Process) Elapsed() time.Duration { return p.run.end.Sub(p.run.start) }
 
 // State returns how the last run has ended, and what it has used. It must have ended.
 func (p *Process) State() *os.ProcessState { return p.run.cmd.ProcessState }
