@@ -1,4 +1,4 @@
-// Package bench measures the time, memory and traffic of key generations and propagations.
+// Package bench measures the time, memory and traffic of key generations, propagations and months.
 package bench
 
 import (
@@ -71,7 +71,7 @@ func (o *Options) folder() (dir string, remove func() error, err error) {
 			dir = string(o.Keep)
 			err = os.MkdirAll(dir, 0o700)
 		}
-	case o.Processes:
+	case o.Processes, o.Only == onlyMonth:
 		dir, err = os.MkdirTemp("", "riskprop-bench-*")
 		remove = func() error { return os.RemoveAll(dir) }
 	}
@@ -80,6 +80,9 @@ func (o *Options) folder() (dir string, remove func() error, err error) {
 
 // measure runs all sessions and completes the report.
 func (b *bench) measure(ctx context.Context, logger zerolog.Logger) error {
+	if b.Only == onlyMonth {
+		return b.measureMonth(ctx)
+	}
 	r, err := b.runner(ctx, logger)
 	if err != nil {
 		return err
@@ -114,16 +117,21 @@ func (b *bench) runner(ctx context.Context, logger zerolog.Logger) (runner, erro
 	if !b.Processes {
 		return newInProcess(ctx, b.ui, logger, b.plan)
 	}
-	binary, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("where is this program: %w", err)
-	}
-	c, err := cluster.New(ctx, cluster.Config{
-		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: b.plan.quota})
+	c, err := b.startCluster(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return &processes{bench: b, logger: logger, cluster: c}, nil
+}
+
+// startCluster starts a server as a process of this program.
+func (b *bench) startCluster(ctx context.Context) (*cluster.Cluster, error) {
+	binary, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("where is this program: %w", err)
+	}
+	return cluster.New(ctx, cluster.Config{
+		Binary: binary, Dir: b.dir, Banks: b.banks, ServerCount: 1, Quota: b.plan.quota})
 }
 
 // generateKeys generates all keys. The last one is used.

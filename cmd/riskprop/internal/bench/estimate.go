@@ -24,6 +24,9 @@ var samples = [2]int{6_000, 29_000}
 // nats-server's own.
 const otherAccounts = 4
 
+// shortKey is the length of the key in samples whose rounds do not count.
+const shortKey = 512
+
 // defaultLine is the speed of a bank's line in Mbit/s.
 const defaultLine = 1000
 
@@ -53,9 +56,13 @@ type estimateReport struct {
 	Session    float64 `json:"session_seconds"`         // from start to end, with a machine, a line and workers for each bank
 	Overlapped float64 `json:"overlapped_seconds"`      // the same if memory does not limit reading ahead
 	Limit      int64   `json:"overlapped_memory_limit"` // the GOMEMLIMIT with which it does
+
+	Month *monthEstimate `json:"month"`
+
+	around, aroundSerial float64 // the parts of CPU and Serial before and after the rounds
 }
 
-// estimate measures the samples, and shows what they say about the propagation.
+// estimate measures the samples, and shows what they say about the propagation and the month.
 func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	if err := o.checkEstimate(); err != nil {
 		return err
@@ -74,6 +81,7 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		b.report.meanKey, _ = memory.Key(b.terms.Keygen, o.Banks)
 		// A party that runs again would repeat its search for the key, which hides the work on its data.
 		sample.AlertShare = 0
+		sample.KeyBits = min(o.KeyBits, shortKey)
 		shared, err := sample.run(ctx, u, logger)
 		if err != nil {
 			return err
@@ -82,14 +90,19 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 			b.report.Runs[i].restart = run.restart
 		}
 	}
+	local, err := o.sampleMonths(ctx, u, logger)
+	if err != nil {
+		return err
+	}
 	u.Show("  measuring how the cost of a row grows …")
 	exponent, err := o.rowExponent(ctx)
 	if err != nil {
 		return err
 	}
 	e := o.extrapolate(b.report, exponent)
+	e.Month = o.extrapolateMonth(e, local, b.report.Processors, exponent)
 	e.show(u)
-	if wasBusy(b.report) {
+	if wasBusy(b.report.Runs[0].restart, b.report.Runs[1].restart) || wasBusy(local[0], local[1]) {
 		u.Warn("this machine was busy, so too much counts as work for one processor: estimate again when it is idle")
 	}
 	return u.Report(e)
@@ -147,17 +160,19 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 		e.Key = int64(bytes)
 	}
 	data := w[propagate.Setup]
-	data.cpu = e.Growth * (data.cpu + at(small.Around.CPU, large.Around.CPU)/parties)
+	e.around = e.Growth * at(small.Around.CPU, large.Around.CPU) / parties
+	data.cpu = e.Growth*data.cpu + e.around
 	w[propagate.Setup] = data
 	e.Serial = data.cpu
 	if n := measured.Processors; n > 1 { // one processor cannot tell what runs in parallel
 		e.Serial = min(e.Serial, e.Growth*at(serial(small.restart, n), serial(large.restart, n)))
 	}
+	e.aroundSerial = e.Serial * e.around / data.cpu
 	total := w.total()
 	e.CPU = total.cpu
 	e.Log = int64(total.up * parties)
 	e.Read = int64(total.down)
-	e.Alone = e.Serial + (e.CPU-e.Serial)/float64(e.Processors)
+	e.Alone = e.computing(e.CPU, e.Serial)
 	server, here := measured.Server.CPU*float64(e.Log)/float64(sampled.Bytes), float64(measured.Processors)
 	e.Seconds = e.Serial*max(1, parties/here) + (parties*(e.CPU-e.Serial)+server)/here
 	e.Transfer = (total.up + total.down) / e.rate()
@@ -166,17 +181,27 @@ func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateRe
 	return e
 }
 
+// computing returns the seconds that a bank's machine takes for CPU time of which a part is serial.
+func (e *estimateReport) computing(cpu, serial float64) float64 {
+	return serial + (cpu-serial)/float64(e.Processors)
+}
+
+// bankSize returns what one bank has of a random network. Most transactions concern two banks.
+func (o *Options) bankSize() (accounts, transactions int) {
+	return o.Accounts / o.Banks, o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks)
+}
+
 // partyMemory returns the peak memory of a party in a random network.
 func (o *Options) partyMemory() int64 {
-	accounts := o.Accounts / o.Banks
-	edges := o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks) // few are within the bank
+	accounts, edges := o.bankSize()
 	// the chance that an account pays into the bank
 	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
 	return memory.Party(accounts, edges, int(pays*float64(o.Accounts-accounts)), int(o.KeyBits))
 }
 
 // serial returns the seconds that a process with several processors to itself spent on one of them,
-// by Amdahl's law.
+// by Amdahl's law. The CPU time must be that of a run on one processor: with more, idle ones spin
+// and collect garbage, which would count as parallel work.
 func serial(c cost, processors int) float64 {
 	p := float64(processors)
 	return min(c.CPU, max(0, (p*c.Seconds-c.CPU)/(p-1)))
@@ -184,8 +209,7 @@ func serial(c cost, processors int) float64 {
 
 // wasBusy reports whether a party that should have had the machine to itself got less than one
 // processor. The difference between the samples leaves out the waits that every run has.
-func wasBusy(measured *Report) bool {
-	small, large := measured.Runs[0].restart, measured.Runs[1].restart
+func wasBusy(small, large cost) bool {
 	return large.Seconds-small.Seconds > 1.1*(large.CPU-small.CPU)
 }
 
@@ -221,6 +245,7 @@ func (e *estimateReport) show(u *ui.UI) {
 	}
 	t.Add("written to the log by all, for each server", human.Size(e.Log))
 	u.Table(t)
+	e.Month.show(u)
 	u.Say(
 		"The largest or slowest bank sets the pace. The servers and the workers' network must keep up with all banks.")
 }

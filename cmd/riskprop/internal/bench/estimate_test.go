@@ -45,6 +45,8 @@ func TestExtrapolate(t *testing.T) {
 	e := o.extrapolate(measuredSamples(), 0)
 	near(t, "CPU", e.CPU, 851)
 	near(t, "serial", e.Serial, 20)
+	near(t, "around the rounds", e.around, 26)
+	near(t, "serial around the rounds", e.aroundSerial, 20*26/51.)
 	near(t, "alone", e.Alone, 20+83.1)
 	near(t, "on this machine", e.Seconds, (4*851+100)/2)
 	near(t, "log", float64(e.Log), 4*3650e6)
@@ -103,6 +105,29 @@ func TestEstimateOfAKey(t *testing.T) {
 	}
 }
 
+// The samples have 3 s of fixed, serial work, and 1 ms for each account, of which a fifth is serial.
+func TestEstimateOfAMonth(t *testing.T) {
+	var local [2]cost
+	for i, accounts := range monthSamples {
+		local[i] = cost{Seconds: 3 + 0.0006*float64(accounts), CPU: 3 + 0.001*float64(accounts)}
+	}
+	o := &Options{Banks: 4, Accounts: 4_000_000, Transactions: 16_000_000}
+	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, around: 140, aroundSerial: 40}
+	m := o.extrapolateMonth(e, local, 2, 0)
+	near(t, "local serial", m.LocalSerial, 3+200)
+	near(t, "local", m.Local, 3+200+80)
+	near(t, "month", m.Seconds, 283+500-50)
+	near(t, "CPU", m.CPU, 1003+4000-140)
+	near(t, "serial", m.Serial, 203+60-40)
+	near(t, "memory", float64(m.Memory), float64(memory.Month(1_000_000, 7_000_000)))
+
+	twice := math.Log(2) / math.Log(1e6/float64(monthSamples[1]))
+	near(t, "local, with rows twice as dear", o.extrapolateMonth(e, local, 2, twice).Local, 3+2*280)
+	near(t, "local, measured on one processor", o.extrapolateMonth(e, local, 1, 0).Local, 1003)
+	e.Memory = 1e12
+	near(t, "memory of a larger session", float64(o.extrapolateMonth(e, local, 2, 0).Memory), 1e12)
+}
+
 // Short messages are not read ahead, so on a slow line upload and download add up.
 func TestShortMessagesDoNotOverlap(t *testing.T) {
 	o := &Options{Banks: 4, Accounts: 256, Processors: 10, Line: 0.008}
@@ -113,9 +138,9 @@ func TestShortMessagesDoNotOverlap(t *testing.T) {
 }
 
 func TestBusyMachineIsNoticed(t *testing.T) {
-	idle, busy := measuredSamples(), measuredSamples()
-	busy.Runs[1].restart.Seconds *= 2
-	if wasBusy(idle) || !wasBusy(busy) {
-		t.Errorf("idle: %t, busy: %t", wasBusy(idle), wasBusy(busy))
+	small := cost{Seconds: 2, CPU: 1}
+	idle, busy := wasBusy(small, cost{Seconds: 4, CPU: 4}), wasBusy(small, cost{Seconds: 6, CPU: 4})
+	if idle || !busy {
+		t.Errorf("idle: %t, busy: %t", idle, busy)
 	}
 }

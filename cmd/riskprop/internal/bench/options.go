@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -32,8 +33,9 @@ type Options struct {
 	Scale        Sizes         `placeholder:"N,N,…" help:"Propagate once for each number of accounts (1k, 10k, 1M), with transactions in proportion."`
 	Against      string        `enum:",naive" default:"" placeholder:"naive" help:"Compare with the straightforward computation, which is measured on a sample."`
 	Repeat       int           `default:"1" placeholder:"N" help:"Generate N keys, and show the quartiles of their seconds."`
-	Only         string        `enum:",keygen,propagate" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted."`
-	Estimate     bool          `help:"Measure two small propagations with the same proportions, and estimate this one from them."`
+	Only         string        `enum:",keygen,propagate,month" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted. Or month: monthly from export to report, at one bank that has all accounts and transactions."`
+	History      int           `placeholder:"MONTHS" help:"With --only month or --estimate: the earlier months that train the model. Without it 12."`
+	Estimate     bool          `help:"Measure small propagations and months with the same proportions, and estimate this propagation and a bank's month."`
 	Processors   int           `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
 	Workers      int           `placeholder:"N" help:"With --estimate: the workers of a bank, each with as many processors."`
 	Line         float64       `placeholder:"MBIT" help:"With --estimate: the Mbit/s of a bank's line to the servers, in each direction. Without it 1000."`
@@ -46,6 +48,7 @@ type Options struct {
 const (
 	onlyKeygen    = "keygen"
 	onlyPropagate = "propagate"
+	onlyMonth     = "month"
 )
 
 const (
@@ -100,6 +103,14 @@ func (o *Options) Validate() error {
 		return errors.New("--against is about propagation: leave out --only keygen")
 	case o.Only == onlyPropagate && o.Repeat != 1:
 		return errors.New("--repeat is about the key generation: leave out --only propagate")
+	case o.Only == onlyMonth && (o.Scale != nil || o.Against != "" || o.Repeat != 1):
+		return errors.New("--only month measures one month: leave out --scale, --against and --repeat")
+	case o.Only == onlyMonth && (o.Accounts < minMonthAccounts || o.Transactions < o.Accounts):
+		return fmt.Errorf("--only month needs at least %d accounts, and a transaction for each", minMonthAccounts)
+	case o.History != 0 && o.Only != onlyMonth && !o.Estimate:
+		return errors.New("--history needs --only month or --estimate")
+	case o.History < 0 || o.History > maxHistory:
+		return fmt.Errorf("--history is %d: choose 1 to %d months", o.History, maxHistory)
 	case o.Estimate && (o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""):
 		return errors.New(
 			"--estimate is about one propagation: leave out --only, --scale, --against, --repeat and --keep")
@@ -120,6 +131,8 @@ func (o *Options) Validate() error {
 	}
 	return nil
 }
+
+func (o *Options) history() int { return cmp.Or(o.History, maxHistory) }
 
 // plan is the work that follows from the options.
 type plan struct {
@@ -207,6 +220,9 @@ func (o *Options) quota(p *plan) int {
 		bytes += float64(memory.Comparison(p.terms.Propagate, o.Banks, d.Accounts/o.Banks))
 		scores, opening := (d.Accounts+d.Transactions)*int(o.Iterations), d.Accounts*o.Banks
 		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
+	}
+	if o.Only == onlyMonth {
+		bytes *= 3 * banks // up to three sessions, in which one bank has all accounts
 	}
 	return 1 + int(math.Round(bytes/1e9))
 }

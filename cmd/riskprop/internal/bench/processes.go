@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"encoding/json"
+	"math"
 	"slices"
 	"time"
 
@@ -15,6 +16,11 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/plain"
 	"riskprop/party/riskprop"
+)
+
+const (
+	grace        = 24 * time.Hour // slow parties are waited for
+	oneProcessor = "GOMAXPROCS=1"
 )
 
 // processes runs a server and every party as processes of the riskprop binary.
@@ -58,7 +64,7 @@ type outcome struct {
 func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*measurement, []outcome, error) {
 	var rounds rounds
 	outcomes := make([]outcome, len(r.cluster.Banks))
-	config.Data, config.Grace = "data", 24*time.Hour // slow parties are waited for
+	config.Data, config.Grace = "data", grace
 	config.KeyBits = int(r.terms.Keygen.KeyBits)
 	config.Line = func(bank, line string) {
 		if round, ok := cluster.ParseRound([]byte(line)); ok {
@@ -89,44 +95,47 @@ func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*mea
 	sum := m.rounds()
 	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
 	if r.plan.restart && config.KeySession != "" {
-		m.restart, err = fastestRestart(ctx, session.Parties[r.cluster.Banks[0]])
+		m.restart, err = r.fastestRestart(ctx, session.Parties[r.cluster.Banks[0]])
 	}
 	return m, outcomes, err
 }
 
-// fastestRestart returns the best of several calls of runAgain. An estimate multiplies the time by
-// thousands, so one delay of a second would add most of an hour.
-func fastestRestart(ctx context.Context, party *cluster.Process) (best cost, err error) {
-	for i := range 3 {
-		c, err := runAgain(ctx, party)
+// fastestRestart runs a party again whose session has ended, and returns the argument of serial. It
+// takes the best of three: an estimate multiplies by thousands, so a second's delay would add an hour.
+func (r *processes) fastestRestart(ctx context.Context, party *cluster.Process) (cost, error) {
+	again := func(env ...string) (commandCost, error) {
+		return timed(ctx, r.cluster,
+			&cluster.Process{Path: party.Path, Args: party.Args, Env: env, Dir: party.Dir, Log: party.Log})
+	}
+	best := cost{Seconds: math.Inf(1), CPU: math.Inf(1)}
+	for range 3 {
+		all, err := again()
 		if err != nil {
 			return cost{}, err
 		}
-		if i == 0 || c.Seconds < best.Seconds {
-			best = c
+		single, err := again(oneProcessor)
+		if err != nil {
+			return cost{}, err
 		}
+		best = cost{Seconds: min(best.Seconds, all.Seconds), CPU: min(best.CPU, single.CPU)}
 	}
 	return best, nil
 }
 
-// runAgain runs a party whose session has ended, and returns its cost.
-func runAgain(ctx context.Context, party *cluster.Process) (cost, error) {
-	ended := make(chan error, 1)
-	again := &cluster.Process{Path: party.Path, Args: party.Args, Dir: party.Dir, Log: party.Log,
-		Ended: func(err error) { ended <- err }}
-	defer again.Stop()
-	start := time.Now()
-	again.Start()
-	select {
-	case <-ctx.Done():
-		return cost{}, context.Cause(ctx)
-	case err := <-ended:
-		if err != nil {
-			return cost{}, err
-		}
+// commandCost is what a process has used, with its children.
+type commandCost struct {
+	Seconds float64 `json:"seconds"`
+	CPU     float64 `json:"cpu_seconds"`
+	Peak    int64   `json:"peak_bytes"` // of the largest single process
+}
+
+// timed runs processes side by side, and returns the cost of the first.
+func timed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (commandCost, error) {
+	if err := c.RunAll(ctx, all...); err != nil {
+		return commandCost{}, err
 	}
-	cpu, _ := usage.Of(again.State())
-	return cost{Seconds: time.Since(start).Seconds(), CPU: cpu}, nil
+	cpu, peak := usage.Of(all[0].State())
+	return commandCost{all[0].Elapsed().Seconds(), cpu, peak}, nil
 }
 
 // sharedKey reads the share of every bank from the log.

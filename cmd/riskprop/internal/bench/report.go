@@ -25,6 +25,7 @@ type Report struct {
 	Seed       uint64        `json:"seed"`
 	Keygen     *keygenReport `json:"key_generation,omitempty"`
 	Runs       []runReport   `json:"propagations,omitempty"`
+	Month      *monthReport  `json:"month,omitempty"`  // of one bank
 	Server     *serverUsage  `json:"server,omitempty"` // if it is a process
 	Naive      *naiveReport  `json:"naive,omitempty"`  // against the last propagation
 	Seconds    float64       `json:"seconds"`          // of the whole benchmark
@@ -98,8 +99,9 @@ func quartilesOf(numbers []float64) quartiles {
 // newReport returns a report of what is known before the first session.
 func newReport(o *Options, p *plan) *Report {
 	return &Report{
-		Arithmetic: modular.Path(), Processors: runtime.GOMAXPROCS(0), Processes: o.Processes,
-		KeyBits: o.KeyBits, Parties: len(p.banks), Threshold: p.terms.Keygen.Threshold,
+		Arithmetic: modular.Path(), Processors: runtime.GOMAXPROCS(0),
+		Processes: o.Processes || o.Only == onlyMonth,
+		KeyBits:   o.KeyBits, Parties: len(p.banks), Threshold: p.terms.Keygen.Threshold,
 		Iterations: len(p.terms.Delta), Seed: o.Seed,
 	}
 }

@@ -11,6 +11,10 @@ import (
 // show shows the report to people.
 func (b *bench) show() {
 	r := b.report
+	if r.Month != nil {
+		b.showMonth()
+		return
+	}
 	where := "the server and all parties in this process"
 	if r.Processes {
 		where = "the server and each party in a process of its own"
@@ -38,6 +42,27 @@ func (b *bench) show() {
 	if r.Naive != nil {
 		b.showNaive()
 	}
+}
+
+// showMonth shows what a month costs one bank.
+func (b *bench) showMonth() {
+	r, m := b.report, b.report.Month
+	b.ui.Say("\nA bank with %d accounts, %d transactions a month and %s of history, beside %d tiny banks; "+
+		"a key of %d bits, seed %d, on %s. Arithmetic: %s.", m.Accounts, m.Transactions,
+		human.Count(m.History, "month"), r.Parties-1, r.KeyBits, r.Seed,
+		human.Count(r.Processors, "processor"), r.Arithmetic)
+	t := new(human.Table)
+	t.Add("command", "seconds", "CPU s", "peak memory")
+	add := func(label string, c commandCost) {
+		t.Add(label, seconds(c.Seconds), seconds(c.CPU), human.Size(c.Peak))
+	}
+	add("the first monthly, which prepares the history", m.First)
+	add("monthly, from the export to the report", m.Month)
+	t.Add("of that, the rounds of the session", seconds(m.Rounds.Seconds), seconds(m.Rounds.CPU), human.Unknown)
+	add("prepare --days", m.Prepare)
+	add("monthly after one new label", m.Label)
+	add("explain", m.Explain)
+	b.ui.Table(t)
 }
 
 // showPhases shows the cost of a key and of one propagation.

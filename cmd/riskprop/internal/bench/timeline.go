@@ -61,7 +61,7 @@ func (e *estimateReport) session(w work, ahead float64) float64 {
 		rounds += memory.AlertRounds
 	}
 	rest := w[propagate.Opening].plus(1, w[propagate.Comparison]).plus(1, w[schema.Keygen]) // workers take no part
-	return e.Serial + (data.cpu-e.Serial)/processors + (data.up+data.down)/rate +
+	return e.computing(data.cpu, e.Serial) + (data.up+data.down)/rate +
 		(1+later)*seconds(encryption, e.Workers) + seconds(sums, e.Workers) + seconds(w[propagate.Packing], e.Workers) +
 		seconds(rest, 0) + rounds*memory.RoundTrips*e.RoundTrip
 }

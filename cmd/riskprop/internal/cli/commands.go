@@ -42,7 +42,7 @@ type commandLine struct {
 	Demo     local.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
 	Plain    local.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`
 	Gen      gen.Options        `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
-	Bench    bench.Options      `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of the protocols."`
+	Bench    bench.Options      `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of the protocols, or of a month."`
 	Evaluate evaluate.Options   `cmd:"" group:"try" answer:"" help:"Measure detection and disclosure on labelled data."`
 
 	Prepare prepare.Options        `cmd:"" group:"analyst" help:"Convert a bank's tables or a public data set to input files."`

@@ -42,6 +42,13 @@ func Party(accounts, edges, received, keyBits int) int64 {
 	return baseBytes + accountBytes*int64(accounts) + max(rowBytes*int64(edges), int64(scores))
 }
 
+// Month returns the peak memory of monthly outside the rounds, for the accounts of a bank and the
+// payments in its export. The constants are the slopes of peak_bytes in bench --only month --json.
+func Month(accounts, payments int) int64 {
+	const perAccount, perPayment = 600, 130
+	return baseBytes + perAccount*int64(accounts) + perPayment*int64(payments)
+}
+
 // Server returns the size that a server with so many accounts keeps to. That is enough for what is
 // read and written at the same time: with less, it reads blocks of the log from disk repeatedly.
 func Server(accounts int) int64 { return int64(accounts) * (64 << 20) }

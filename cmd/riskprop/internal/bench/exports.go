@@ -1,0 +1,86 @@
+package bench
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"time"
+)
+
+const (
+	peerAccounts    = 100  // of each other member
+	peerPayments    = 2000 // in a month, between each of them and the measured bank
+	reportsPerMonth = 20
+	// minMonthAccounts is enough for the reports of all months to name different accounts.
+	minMonthAccounts = (maxHistory + 3) * reportsPerMonth
+
+	outside = 99 // number of the bank that is no member
+
+	mapping = `version: 1
+transactions:
+  {source: payer, source_bank: payer_bic, destination: payee, destination_bank: payee_bic, amount: amount, time: date}
+time: {layout: YYYY-MM-DD, period: month}
+`
+)
+
+// monthName returns the name of a month, counted from 0.
+func monthName(month int) string {
+	return time.Date(2024, time.Month(month+1), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
+}
+
+// bankCode returns the code of a bank in the exports. Bank 0 is the one that is measured.
+func bankCode(bank int) string { return fmt.Sprintf("BANKNL%02d", bank) }
+
+// account is an account in the exports.
+type account struct{ bank, number int }
+
+func (a account) id() string { return fmt.Sprintf("BK%02d-%012d", a.bank, a.number) }
+
+// writeExport writes a bank's payments of a month. It streams them, because the peak memory of a
+// child process includes that of its parent.
+func (o *Options) writeExport(file io.Writer, bank, month int) error {
+	out, name := bufio.NewWriter(file), monthName(month)
+	random := func(bank int) *rand.Rand { return rand.New(rand.NewPCG(o.Seed, uint64(month*o.Banks+bank))) }
+	pay := func(r *rand.Rand, from, to account) {
+		if r.IntN(2) == 0 {
+			from, to = to, from
+		}
+		_, _ = fmt.Fprintf(out, "%s-%02d,%s,%s,%s,%s,%.2f\n", name, 1+r.IntN(28), // Flush returns the error
+			from.id(), bankCode(from.bank), to.id(), bankCode(to.bank), math.Exp(4+r.NormFloat64()))
+	}
+	_, _ = out.WriteString("date,payer,payer_bic,payee,payee_bic,amount\n")
+	if bank == 0 {
+		r := random(0)
+		for i := range o.Transactions {
+			own := account{0, i} // so that every account occurs
+			if i >= o.Accounts {
+				own.number = r.IntN(o.Accounts)
+			}
+			other := account{outside, r.IntN(3 * o.Accounts)}
+			if r.IntN(4) == 0 {
+				other = account{0, r.IntN(o.Accounts)}
+			}
+			pay(r, own, other)
+		}
+	}
+	for peer := 1; peer < o.Banks; peer++ {
+		if bank == 0 || bank == peer {
+			r := random(peer) // the same at both banks
+			for range peerPayments {
+				pay(r, account{0, r.IntN(o.Accounts)}, account{peer, r.IntN(peerAccounts)})
+			}
+		}
+	}
+	return out.Flush()
+}
+
+// labels returns a labels.csv with reports about the history of a month, and some about the month.
+func (o *Options) labels(month, current int) []byte {
+	text := []byte("id,label,date\n")
+	for i := (month - o.history()) * reportsPerMonth; i < month*reportsPerMonth+current; i++ {
+		text = fmt.Appendf(text, "%s,reported,%s\n", account{0, i}.id(), monthName(i/reportsPerMonth))
+	}
+	return text
+}

@@ -1,0 +1,162 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/internal/cluster"
+	"riskprop/party/config"
+	"riskprop/party/riskprop"
+)
+
+const (
+	maxHistory      = 12 // months from which monthly trains
+	monthAlertShare = 0.02
+)
+
+// monthReport is what a month costs one bank.
+type monthReport struct {
+	Accounts     int         `json:"accounts"`
+	Transactions int         `json:"transactions"`
+	History      int         `json:"history_months"`
+	First        commandCost `json:"first_month"` // also prepares the history
+	Month        commandCost `json:"monthly"`     // the next month, from the export to the report
+	Rounds       cost        `json:"rounds"`      // the part of Month in the session's rounds, with the key
+	Prepare      commandCost `json:"prepare"`
+	Label        commandCost `json:"new_label"`
+	Explain      commandCost `json:"explain"`
+
+	// local is Month without Rounds, with the CPU time of a run on one processor. Only an estimate
+	// measures it, in place of the single commands.
+	local cost
+}
+
+// months runs monthly in a consortium whose first bank is measured. The others are tiny, so that
+// this bank has the machine to itself outside the rounds.
+type months struct {
+	*bench
+	cluster  *cluster.Cluster
+	exported int // months
+}
+
+// measureMonth runs a first month, which fills what monthly keeps, and measures the next.
+func (b *bench) measureMonth(ctx context.Context) error {
+	c, err := b.startCluster(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Stop()
+	m := &months{bench: b, cluster: c}
+	if err := m.invite(ctx); err != nil {
+		return err
+	}
+	r := &monthReport{Accounts: b.Accounts, Transactions: b.Transactions, History: b.history()}
+	b.report.Month = r
+	month := r.History + 1
+	if r.First, _, err = m.monthly(ctx, month-1); err != nil {
+		return err
+	}
+	if r.Month, r.Rounds, err = m.monthly(ctx, month); err != nil {
+		return err
+	}
+	if !b.Estimate {
+		return m.commands(ctx, month, r)
+	}
+	single, rounds, err := m.monthly(ctx, month+1, oneProcessor)
+	r.local = cost{Seconds: r.Month.Seconds - r.Rounds.Seconds, CPU: single.CPU - rounds.CPU}
+	return err
+}
+
+// invite gives every bank its mapping, and the terms of the monthly session.
+func (m *months) invite(ctx context.Context) error {
+	codes := "version: 1\nzone: UTC\nbanks:\n"
+	for i, bank := range m.banks {
+		codes += fmt.Sprintf("  %s: %s\n", bankCode(i), bank)
+		if err := os.WriteFile(m.cluster.Home(bank, "mapping.yaml"), []byte(mapping), 0o600); err != nil {
+			return err
+		}
+	}
+	session := fmt.Sprintf("version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nmethod: neighbourhood\n"+
+		"key_bits: %d\nalert_share: %f\ngrace: %v\n", m.KeyBits, cmp.Or(m.AlertShare, monthAlertShare), grace)
+	return m.cluster.Invite(ctx, session, codes)
+}
+
+// path returns a path in the folder of the measured bank.
+func (m *months) path(parts ...string) string { return m.cluster.Home(m.banks[0], parts...) }
+
+// deliver writes the exports up to a month, and the labels with which it begins.
+func (m *months) deliver(ctx context.Context, month int) error {
+	for ; m.exported <= month; m.exported++ {
+		m.ui.Show("  generating the exports of %s …", monthName(m.exported))
+		for i, bank := range m.banks {
+			err := disk.Output{Dir: m.cluster.Home(bank, "exports")}.Write(disk.File{
+				Path: filepath.Join(monthName(m.exported), "payments.csv"),
+				Text: func(out io.Writer) error { return m.writeExport(out, i, m.exported) },
+			})
+			if err := cmp.Or(context.Cause(ctx), err); err != nil {
+				return err
+			}
+		}
+	}
+	return os.WriteFile(m.path(config.LabelsFile), m.labels(month, 0), 0o600)
+}
+
+// monthly runs a month at all banks. The environment and the costs are those of the measured bank.
+func (m *months) monthly(ctx context.Context, month int, env ...string) (all commandCost, rounds cost, err error) {
+	if err := m.deliver(ctx, month); err != nil {
+		return all, rounds, err
+	}
+	name := monthName(month)
+	var calls []*cluster.Process
+	for _, bank := range m.banks {
+		calls = append(calls, m.cluster.Command(bank, "monthly", "--month", name, "--json", "--json-logs"))
+	}
+	var outcome riskprop.MonthOutcome
+	calls[0].Env = append(calls[0].Env, env...)
+	calls[0].Line = func(line string) {
+		if round, ok := cluster.ParseRound([]byte(line)); ok {
+			rounds = cost{rounds.Seconds + round.Seconds, round.CPU, rounds.Bytes + round.Bytes}
+		}
+		var o riskprop.MonthOutcome
+		if json.Unmarshal([]byte(line), &o) == nil && o.State != "" {
+			outcome = o
+		}
+	}
+	m.ui.Show("  running monthly for %s …", name)
+	if all, err = timed(ctx, m.cluster, calls...); err != nil {
+		return all, rounds, err
+	}
+	if outcome.State != "done" || len(outcome.Trained) != m.history() {
+		return all, rounds, fmt.Errorf("%s has ended as %q, with a model of %d months: the measurement is worthless",
+			name, outcome.State, len(outcome.Trained))
+	}
+	m.ui.Say("  month %s of %d accounts: %.2f s", name, m.Accounts, all.Seconds)
+	return all, rounds, nil
+}
+
+// commands measures single commands on a finished month.
+func (m *months) commands(ctx context.Context, month int, r *monthReport) (err error) {
+	run := func(args ...string) (commandCost, error) {
+		m.ui.Show("  running %s …", args[0])
+		return timed(ctx, m.cluster, m.cluster.Command(m.banks[0], append(args, "--month", monthName(month))...))
+	}
+	r.Prepare, err = run("prepare", m.path("exports", monthName(month)), "--days", "--map", m.path("mapping.yaml"),
+		"--invitation", m.path("accepted-invitation.txt"), "--bank", m.banks[0], "--out", m.path("prepared"))
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(m.path(config.LabelsFile), m.labels(month, 1), 0o600); err != nil {
+		return err
+	}
+	if r.Label, err = run("monthly"); err != nil {
+		return err
+	}
+	r.Explain, err = run("explain", account{}.id())
+	return err
+}
