@@ -40,6 +40,9 @@ func For(n int, do func(i int)) {
 	}
 }
 
+// Do runs tasks as [For] does.
+func Do(tasks ...func()) { For(len(tasks), func(i int) { tasks[i]() }) }
+
 // Ranges divides the numbers below n into ranges of the given size, and calls do for each as [For]
 // does.
 func Ranges(n, size int, do func(from, to int)) {
