@@ -3,6 +3,7 @@ package ledger
 import (
 	"iter"
 
+	"riskprop/crypto/fixed"
 	"riskprop/party/parallel"
 )
 
@@ -64,6 +65,17 @@ func (l *Ledger) ArcsOf(m Matching, from, to int) iter.Seq[Arc] {
 			}
 		}
 	}
+}
+
+// Amount returns that of entry i of a compact ledger, and whether it counts: it is not left out.
+// With [Ledger.Numbers], it reads an entry without looking up any name.
+// It is exported for riskprop's own commands.
+func (l *Ledger) Amount(i int) (amount float64, counts bool) {
+	exact := fixed.Units(l.graph.amounts[i])
+	if l.graph.amounts[i] >= isLarge {
+		exact = l.graph.link(i).amount
+	}
+	return exact.Float(), !l.graph.leftOut[i]
 }
 
 // effect returns the effect of an arc of entry i that ends at this bank, or at the other.

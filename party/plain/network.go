@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 
-	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )
@@ -28,6 +27,9 @@ type arc struct {
 }
 
 const outside = -1
+
+// stride is the number of edges that a processor takes at a time.
+const stride = 1 << 12
 
 // newNetwork returns a network without arcs.
 func newNetwork(ledgers []*ledger.Ledger, matched []ledger.Matching) *Network {
@@ -87,23 +89,55 @@ func local(l *ledger.Ledger, muted func(ledger.Edge) bool, throughOthers bool) *
 	if throughOthers {
 		n.initial = append(n.initial, make([]float64, l.Endpoints()-len(n.initial))...)
 	}
-	n.add(l, l.Unmatched(), func(a ledger.Arc) (from, to int, counts bool) {
-		if a.From >= len(n.initial) || muted != nil && muted(a.Edge) {
-			a.From = outside
-		}
-		return a.From, a.To, a.To < len(n.initial)
-	})
+	for period := range l.Periods() {
+		first, end := l.Period(period)
+		n.periods = append(n.periods, parallel.Collect(end-first, stride, func(from, to int, add func(arc)) {
+			for i := first + from; i < first+to; i++ {
+				n.localArcs(l, i, muted, add)
+			}
+		}))
+	}
 	return n
+}
+
+// localArcs adds the arcs of an edge that end in the network. They are those of [ledger.Ledger.Arcs]
+// with [ledger.Ledger.Unmatched], found by the numbers of the accounts alone.
+func (n *Network) localArcs(l *ledger.Ledger, edge int, muted func(ledger.Edge) bool, add func(arc)) {
+	from, to := l.Numbers(edge)
+	amount, counts := l.Amount(edge)
+	if !counts || l.Rules.Neighbourhood && (from == to || from == len(l.Accounts)) {
+		return
+	}
+	var mutedForth, mutedBack bool
+	if muted != nil {
+		e := l.Entry(edge)
+		mutedForth = muted(e)
+		e.Source, e.Destination = e.Destination, e.Source
+		mutedBack = l.Rules.Neighbourhood && muted(e)
+	}
+	weight := n.weight(amount)
+	direct := func(from, to int, muted bool) {
+		if muted || from >= len(n.initial) {
+			from = outside
+		}
+		if to < len(n.initial) {
+			add(arc{int32(from), int32(to), weight})
+		}
+	}
+	direct(from, to, mutedForth)
+	if l.Rules.Neighbourhood {
+		direct(to, from, mutedBack)
+	}
 }
 
 // add adds those arcs of a ledger's edges that count, between the accounts that place returns.
 func (n *Network) add(l *ledger.Ledger, m ledger.Matching, place func(ledger.Arc) (from, to int, counts bool)) {
 	for period := range l.Periods() {
 		first, end := l.Period(period)
-		arcs := parallel.Collect(end-first, 1<<12, func(from, to int, add func(arc)) {
+		arcs := parallel.Collect(end-first, stride, func(from, to int, add func(arc)) {
 			for a := range l.ArcsOf(m, first+from, first+to) {
 				if from, to, counts := place(a); counts {
-					add(arc{int32(from), int32(to), n.weight(a.Amount)})
+					add(arc{int32(from), int32(to), n.weight(a.Amount.Float())})
 				}
 			}
 		})
@@ -115,11 +149,11 @@ func (n *Network) add(l *ledger.Ledger, m ledger.Matching, place func(ledger.Arc
 	}
 }
 
-func (n *Network) weight(amount fixed.Amount) float64 {
+func (n *Network) weight(amount float64) float64 {
 	if n.rules.Neighbourhood {
-		return math.Sqrt(amount.Float())
+		return math.Sqrt(amount)
 	}
-	return amount.Float()
+	return amount
 }
 
 // arcs returns those of a period.

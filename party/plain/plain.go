@@ -105,10 +105,12 @@ func (n *Network) Run(o Options) []Result {
 }
 
 // last returns the values after the last iteration, in a new slice.
-func (n *Network) last(o Options) []float64 {
-	values := slices.Clone(n.initial)
+func (n *Network) last(o Options) (values []float64) {
 	for step := range n.Values(o) {
 		values = step
+	}
+	if values == nil {
+		return slices.Clone(n.initial)
 	}
 	return values
 }
