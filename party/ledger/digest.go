@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"hash"
 	"math"
+	"slices"
 	"sync"
 
 	"riskprop/party/parallel"
@@ -48,22 +49,22 @@ func (l *Ledger) digest() [32]byte {
 	return [32]byte(h.Sum(nil))
 }
 
-// hashList hashes the length of a list and its elements, which it encodes on all processors.
+// hashList hashes the length of a list and its elements, which it encodes concurrently.
 func hashList(h hash.Hash, n int, encode func(b []byte, i int) []byte) {
-	const piece, batch = 512, 32 * 512
+	const piece, ahead = 1024, 8
 	h.Write(binary.BigEndian.AppendUint64(nil, uint64(n)))
-	var buffers [batch / piece][]byte
-	for first := 0; first < n; first += batch {
-		for _, encoded := range parallel.Map(min(batch, n-first), piece, func(from, to int) []byte {
-			b := buffers[from/piece][:0]
-			for i := from; i < to; i++ {
-				b = encode(b, first+i)
-			}
-			buffers[from/piece] = b
-			return b
-		}) {
-			h.Write(encoded)
+	var buffers [ahead + 1][]byte // one is hashed while the others are filled
+	for _, encoded := range parallel.Ordered((n+piece-1)/piece, ahead, func(k int) []byte {
+		from, to := k*piece, min(n, (k+1)*piece)
+		b := encode(buffers[k%len(buffers)][:0], from)
+		b = slices.Grow(b, len(b)*(to-from))
+		for i := from + 1; i < to; i++ {
+			b = encode(b, i)
 		}
+		buffers[k%len(buffers)] = b
+		return b
+	}) {
+		h.Write(encoded)
 	}
 }
 
