@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 const (
@@ -129,12 +130,12 @@ func Find(p *ledger.Payments, alerts []int, suspects ...int) []Case {
 			}
 		}
 	}
-	for i := range list {
+	parallel.For(len(list), func(i int) {
 		inside := func(account uint32) bool { return n.alert(account) >= 0 && numbers[n.alert(account)] == i }
 		c := &list[i]
 		c.Payers, c.MinorPayers = n.parties(c, pays, inside)
 		c.Payees, c.MinorPayees = n.parties(c, isPaid, inside)
-	}
+	})
 	return list
 }
 

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // Flow is the sum of payments. Between two accounts, From and To are set, except for a side
@@ -130,26 +132,36 @@ func Flows(p *ledger.Payments, account int) []Flow {
 
 // flows adds up the payments from and to some accounts by payer and payee, the largest sum first.
 func flows(p *ledger.Payments, wanted func(uint32) bool) []Flow {
-	periods := slices.ContainsFunc(p.List, func(row ledger.Payment) bool { return row.Period > 0 })
+	var periods atomic.Bool
+	rows := parallel.Map(len(p.List), 1<<14, func(from, to int) (indices []uint32) {
+		for i := from; i < to; i++ {
+			row := &p.List[i]
+			if row.Period > 0 && !periods.Load() {
+				periods.Store(true)
+			}
+			if wanted(row.From) || wanted(row.To) {
+				indices = append(indices, uint32(i))
+			}
+		}
+		return indices
+	})
 	var list []Flow
 	type key struct {
 		from, to uint32
 		cash     bool // withdrawals are kept apart from payments to unnamed accounts
 	}
 	places := make(map[key]int)
-	for _, row := range p.List {
-		if !wanted(row.From) && !wanted(row.To) {
-			continue
-		}
+	for _, i := range slices.Concat(rows...) {
+		row := p.List[i]
 		k := key{row.From, row.To, row.To == p.Nobody() && strings.EqualFold(p.Kinds[row.Kind], ledger.Withdrawal)}
 		at, found := places[k]
 		if !found {
 			at, places[k] = len(list), len(list)
 			list = append(list, Flow{From: p.Endpoints[row.From], To: p.Endpoints[row.To], from: row.From, to: row.To})
 		}
-		list[at].Add(Single(p, row, periods))
+		list[at].Add(Single(p, row, periods.Load()))
 	}
-	slices.SortFunc(list, func(a, b Flow) int {
+	parallel.Sort(list, func(a, b Flow) int {
 		return cmp.Or(cmp.Compare(b.Amount, a.Amount), cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to),
 			slices.Compare(a.Kinds, b.Kinds))
 	})

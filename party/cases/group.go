@@ -1,6 +1,12 @@
 package cases
 
-import "riskprop/party/ledger"
+import (
+	"maps"
+	"slices"
+
+	"riskprop/party/ledger"
+	"riskprop/party/parallel"
+)
 
 // role is what a counterparty is to an account of the bank.
 type role int
@@ -70,20 +76,34 @@ func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 
 // countOthers adds the accounts that are no alerts to the circles.
 func (n *network) countOthers(rows []ledger.Payment) {
-	sums := make(map[[2]uint32][roles]float64) // by counterparty and account
-	for _, row := range rows {
+	centres := slices.Collect(maps.Keys(n.circles))
+	none := uint32(len(centres))
+	keys := slices.Repeat([]uint32{none}, len(n.endpoints)) // by account: its index in centres
+	for i, centre := range centres {
+		keys[centre] = uint32(i)
+	}
+	groups := parallel.Group(len(rows), none, func(i int) (from, to uint32) {
+		return keys[rows[i].From], keys[rows[i].To]
+	})
+	parallel.Each(len(centres), 8, func(i int) { n.countAround(centres[i], rows, groups.Of(uint32(i))) })
+}
+
+// countAround does so for one counterparty, given the indices of its rows.
+func (n *network) countAround(centre uint32, rows []ledger.Payment, indices []uint32) {
+	sums := make(map[uint32][roles]float64) // by account
+	for _, i := range indices {
 		for r := range roles {
-			other, account := r.sides(row.From, row.To)
-			if account < n.nobody && other != account && n.alert(account) < 0 && n.circles[other] != nil {
-				sum := sums[[2]uint32{other, account}]
-				sum[r] += row.Amount
-				sums[[2]uint32{other, account}] = sum
+			_, account := r.sides(rows[i].From, rows[i].To)
+			if account < n.nobody && account != centre && n.alert(account) < 0 {
+				sum := sums[account]
+				sum[r] += rows[i].Amount
+				sums[account] = sum
 			}
 		}
 	}
-	for pair, sum := range sums {
-		c := n.circles[pair[0]]
-		if n.places[pair[1]] < 0 {
+	c := n.circles[centre]
+	for account, sum := range sums {
+		if n.places[account] < 0 {
 			c.suspects++
 			continue
 		}
