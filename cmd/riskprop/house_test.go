@@ -96,7 +96,7 @@ func arrows() []row {
 		{"party/human", shell, "", std},
 		{"party/internal/behaviour", shell, "", std},
 		{"party/internal/scrypt", shell, "", std},
-		{"party/internal/page", shell, "", std},
+		{"party/internal/page", shell, "party/parallel", std},
 		{"party/internal/page/layered", pure, "", std},
 		{"party/internal/page/pagetest", shell, "party/partytest/long", "github.com/chromedp"},
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +

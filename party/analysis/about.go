@@ -2,8 +2,10 @@ package analysis
 
 import (
 	"fmt"
+	"slices"
 
 	"riskprop/party/human"
+	"riskprop/party/parallel"
 )
 
 // row is a line of a table: what, and how much.
@@ -50,20 +52,26 @@ func (r *Result) rows() []row {
 
 // idle says how many accounts get no score from others in a period.
 func (r *Result) idle() string {
-	l, paid := r.ledger, make([]bool, len(r.ledger.Accounts))
-	least, most := len(r.Accounts), 0
-	all := l.Unmatched()
-	for period := range r.Run.Periods {
-		clear(paid)
-		idle := len(r.Accounts)
-		first, end := l.Period(period)
-		for arc := range l.ArcsOf(all, first, end) {
-			if arc.To < len(paid) && !paid[arc.To] {
-				paid[arc.To] = true
-				idle--
+	n := r.network
+	idle := slices.Repeat([]int{len(r.Accounts)}, r.Run.Periods)
+	parallel.For(len(idle), func(period int) {
+		first, end := n.Period(period)
+		if n.Rules.Neighbourhood && first < end { // which has one period
+			idle[period] -= len(without(n.degree, func(degree float64) bool { return degree == 0 }))
+			return
+		}
+		last := -1 // the edges of a period are sorted by destination
+		for i := first; i < end; i++ {
+			_, to := n.Numbers(i)
+			if _, counts := n.Amount(i); counts && to < len(n.Accounts) && to != last {
+				last = to
+				idle[period]--
 			}
 		}
-		least, most = min(least, idle), max(most, idle)
+	})
+	least, most := len(r.Accounts), 0
+	for _, count := range idle {
+		least, most = min(least, count), max(most, count)
 	}
 	if least == most {
 		return fmt.Sprint(least)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // Limits say which accounts are alerts, and how many the report lists. The zero value has the
@@ -230,16 +231,16 @@ func (r *Result) minTurnover() float64 {
 	if r.Limits.MinTurnover != nil {
 		return *r.Limits.MinTurnover
 	}
-	var active []float64
+	active := make([]float64, 0, len(r.Accounts))
 	for _, a := range r.Accounts {
 		if turnover := a.Turnover(); turnover > 0 {
 			active = append(active, turnover)
 		}
 	}
-	if active == nil {
+	if len(active) == 0 {
 		return 0
 	}
-	slices.Sort(active)
+	parallel.Sort(active, cmp.Compare)
 	return active[(len(active)-1)/2] / 10
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/cases"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 const (
@@ -23,6 +24,7 @@ type lead struct {
 	Cases []int // those that ask about it
 
 	weight, risk float64 // over all own accounts that deal with it: Σ weight, and Σ weight · score
+	reach        int     // the number of these accounts
 	most         float64 // the largest amount of an edge with an open alert
 	tied         bool    // it has an edge with an alert
 	founded      bool    // it has a second one, or one with a significant share of the alert's turnover
@@ -37,16 +39,22 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 	candidates := make(map[uint32]*lead)
 	for _, a := range alerts {
 		account := b.number(a.ID)
-		for _, i := range b.rows[account] {
+		for _, i := range b.rows.Of(account) {
 			other := otherSide(b.List[i], account)
 			if a.due() && b.Endpoints[other].ID != "" && b.Endpoints[other].Bank != r.Run.Bank {
 				candidates[other] = &lead{Endpoint: b.Endpoints[other]}
 			}
 		}
 	}
-	mean := r.weigh(candidates, alerts)
-	maps.DeleteFunc(candidates, func(number uint32, l *lead) bool {
-		business := b.reach[number] >= crowd && l.risk <= differs*mean*l.weight // its value is from its size
+	risks, mean := r.risks()
+	due := make(map[uint32]bool) // by alert
+	for _, a := range alerts {
+		due[a.number] = a.due()
+	}
+	numbers := slices.Collect(maps.Keys(candidates))
+	parallel.Each(len(numbers), 8, func(i int) { candidates[numbers[i]].weigh(b, numbers[i], risks, due) })
+	maps.DeleteFunc(candidates, func(_ uint32, l *lead) bool {
+		business := l.reach >= crowd && l.risk <= differs*mean*l.weight // its value is from its size
 		return business || !l.founded
 	})
 	list := slices.SortedFunc(maps.Values(candidates), func(a, b *lead) int {
@@ -58,48 +66,60 @@ func (r *Result) leads(alerts map[string]Entry) []*lead {
 	return list[:min(len(list), cmp.Or(r.Limits.Ask, defaultAsk))]
 }
 
-// weigh fills in the weight and the risk of the leads, and returns the mean score of the accounts
-// with payments. An edge weighs the cube root of its mean payment, so that neither one large sum
-// nor a standing order outweighs several risky customers. A cleared account has no risk.
-func (r *Result) weigh(leads map[uint32]*lead, alerts map[string]Entry) (mean float64) {
-	type edge struct {
-		*lead
-		paid bool
-	}
-	type sum struct{ amount, count float64 }
-	b := r.book()
-	edges, active := make(map[edge]sum), 0.0
+// risks returns the scores of the own accounts with payments, and their mean. A cleared account has
+// no risk.
+func (r *Result) risks() (scores []float64, mean float64) {
+	b, active := r.book(), 0.0
+	scores = make([]float64, len(b.accounts))
 	for account, a := range b.accounts {
-		if a == nil || b.rows[account] == nil {
+		if a == nil || !b.active(uint32(account)) {
 			continue
 		}
-		score := a.working()
-		if r.Labels.Outcomes[a.ID] == ledger.Cleared {
-			score = 0
+		if r.Labels.Outcomes[a.ID] != ledger.Cleared {
+			scores[account] = a.working()
 		}
-		mean += score
+		mean += scores[account]
 		active++
-		for _, i := range b.rows[account] {
-			row := b.List[i]
-			if e := (edge{leads[otherSide(row, uint32(account))], row.From == uint32(account)}); e.lead != nil {
-				edges[e] = sum{edges[e].amount + row.Amount, edges[e].count + float64(row.Count)}
-			}
-		}
-		for e, s := range edges {
-			weight := math.Cbrt(s.amount / s.count)
-			e.weight += weight
-			e.risk += weight * score
-			if alerts[a.ID].due() {
-				e.most = max(e.most, s.amount)
-			}
-			if alerts[a.ID].Case > 0 {
-				e.founded = e.tied || s.amount >= significant*a.Turnover() || e.founded
-				e.tied = true
-			}
-		}
-		clear(edges)
 	}
-	return mean / active
+	return scores, mean / active
+}
+
+// weigh fills in the weight and the risk of the lead with a number. An edge weighs the cube root of
+// its mean payment, so that neither one large sum nor a standing order outweighs several risky
+// customers.
+func (l *lead) weigh(b *book, number uint32, risks []float64, due map[uint32]bool) {
+	type sum struct{ amount, count float64 }
+	edges := make(map[uint32][2]sum) // by own account: to it, and from it
+	for _, i := range b.rows.Of(number) {
+		row := b.List[i]
+		for direction, account := range [2]uint32{row.To, row.From} {
+			if account < b.Nobody() {
+				sums := edges[account]
+				sums[direction].amount += row.Amount
+				sums[direction].count += float64(row.Count)
+				edges[account] = sums
+			}
+		}
+	}
+	l.reach = len(edges)
+	for _, account := range slices.Sorted(maps.Keys(edges)) {
+		isDue, isAlert := due[account]
+		for _, s := range edges[account] {
+			if s.count == 0 || b.accounts[account] == nil {
+				continue
+			}
+			weight := math.Cbrt(s.amount / s.count)
+			l.weight += weight
+			l.risk += weight * risks[account]
+			if isDue {
+				l.most = max(l.most, s.amount)
+			}
+			if isAlert {
+				l.founded = l.tied || s.amount >= significant*b.accounts[account].Turnover() || l.founded
+				l.tied = true
+			}
+		}
+	}
 }
 
 // mainParties returns the largest payer and payee of a case at other banks, or zero values. Cleared

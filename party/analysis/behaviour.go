@@ -1,11 +1,12 @@
 package analysis
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 
 	"riskprop/party/internal/behaviour"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // Behaviours that the report measures, and the model does not.
@@ -27,34 +28,30 @@ func (f figures) add(name string, value float64, rows ...ledger.Payment) {
 	f[name] = figure{f[name].value + value, append(f[name].rows, rows...)}
 }
 
-// raise replaces a figure by a larger one.
-func (f figures) raise(name string, value float64, rows ...ledger.Payment) {
-	if value > f[name].value {
-		f[name] = figure{value, rows}
-	}
-}
-
-// figures measures an own account.
-func (b *book) figures(account uint32) figures {
-	rows := b.of(account)
-	all := make(figures)
-	var in, out []ledger.Payment
-	for _, row := range rows {
+// figures measures an own account. The result overwrites all.
+func (b *book) figures(account uint32, all figures) figures {
+	clear(all)
+	rows := b.inOrder(b.rows.Of(account))
+	in, out := make([]leg, 0, 64), make([]leg, 0, 64)
+	for i, row := range rows {
 		switch {
 		case row.From == row.To:
 			all.add(behaviour.OwnFunds, row.Amount, row)
 		case row.To == account:
-			in = append(in, row)
-		case b.flow(row).Withdrawal():
+			in = append(in, leg{row.From, uint32(i)})
+		case row.To == b.Nobody() && b.flow(row).Withdrawal():
 			all.add(withdrawals, row.Amount, row)
 		default:
-			out = append(out, row)
+			out = append(out, leg{row.To, uint32(i)})
 		}
 	}
-	payers := b.measure(all, behaviour.In, account, in)
-	payees := b.measure(all, behaviour.Out, account, out)
-	maps.DeleteFunc(payers, func(payer uint32, _ float64) bool { return payees[payer] == 0 })
-	all.add(behaviour.Mutual, float64(len(payers)))
+	payers := b.measure(all, behaviour.In, rows, in)
+	payees := b.measure(all, behaviour.Out, rows, out)
+	for _, payer := range payers {
+		if _, found := slices.BinarySearchFunc(payees, payer, byOther); found {
+			all.add(behaviour.Mutual, 1)
+		}
+	}
 	income := b.In[account].Float()
 	all.add(behaviour.In+behaviour.Sum, income)
 	all.add(behaviour.Out+behaviour.Sum, b.Out[account].Float())
@@ -69,31 +66,44 @@ func (b *book) figures(account uint32) figures {
 	return all
 }
 
-// measure adds the figures of an account's rows in one direction. It returns the number of payments
-// by named counterparty.
-func (b *book) measure(all figures, side string, account uint32, rows []ledger.Payment) map[uint32]float64 {
-	f, counts := make(figures), make(map[uint32]float64)
-	for _, row := range rows {
-		other := otherSide(row, account)
-		f.add(behaviour.Payments, float64(row.Count))
-		if other != b.Nobody() {
-			counts[other] += float64(row.Count)
-		}
-		if row.Count == 1 && other != b.Nobody() && !b.widelyUsed(other) {
-			f.raise(behaviour.AmountMax, row.Amount, row)
-		}
-	}
-	for _, count := range counts {
-		f.add(behaviour.Counterparties, 1)
-		f.raise(behaviour.MostRepeats, count)
-		if count == 1 {
-			f.add(behaviour.OneOff, 1)
+// leg is a counterparty, and the index of a row with it.
+type leg struct{ other, row uint32 }
+
+func byOther(a, b leg) int { return cmp.Compare(a.other, b.other) }
+
+// measure adds the figures of an account's legs in one direction. It reduces them to one for each
+// named counterparty, in ascending order.
+func (b *book) measure(all figures, side string, rows []ledger.Payment, legs []leg) []leg {
+	var largest figure
+	var payments, repeats, mostRepeats, oneOff float64
+	for _, l := range legs {
+		row := rows[l.row]
+		payments += float64(row.Count)
+		if row.Amount > largest.value && row.Count == 1 && l.other != b.Nobody() && !b.widelyUsed(l.other) {
+			largest = figure{row.Amount, rows[l.row : l.row+1]}
 		}
 	}
-	for name, value := range f {
-		all[side+name] = value
+	legs = slices.DeleteFunc(legs, func(l leg) bool { return l.other == b.Nobody() })
+	slices.SortFunc(legs, byOther)
+	named := legs[:0]
+	for i, l := range legs {
+		repeats += float64(rows[l.row].Count)
+		if i+1 < len(legs) && legs[i+1].other == l.other {
+			continue
+		}
+		named = append(named, l)
+		mostRepeats = max(mostRepeats, repeats)
+		if repeats == 1 {
+			oneOff++
+		}
+		repeats = 0
 	}
-	return counts
+	all[side+behaviour.AmountMax] = largest
+	all[side+behaviour.Payments] = figure{value: payments}
+	all[side+behaviour.Counterparties] = figure{value: float64(len(named))}
+	all[side+behaviour.MostRepeats] = figure{value: mostRepeats}
+	all[side+behaviour.OneOff] = figure{value: oneOff}
+	return named
 }
 
 // passedOn returns the share of an account's income that it paid out within a window, given its
@@ -102,7 +112,13 @@ func (b *book) measure(all figures, side string, account uint32, rows []ledger.P
 // time, those that come in count as the earlier ones.
 func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.Payment) float64,
 	window float64) (share figure) {
-	income := slices.DeleteFunc(slices.Clone(rows), func(row ledger.Payment) bool { return row.To != account })
+	nextIncome := func(rows []ledger.Payment) []ledger.Payment {
+		for len(rows) > 0 && rows[0].To != account {
+			rows = rows[1:]
+		}
+		return rows
+	}
+	income := nextIncome(rows)
 	var used, most float64 // of income[0]; between two rows
 	for _, row := range rows {
 		for due := row.Amount; row.To != account && due > 0 && len(income) > 0 && byTime(income[0], row) <= 0; {
@@ -111,13 +127,13 @@ func (b *book) passedOn(account uint32, rows []ledger.Payment, when func(ledger.
 				drawn = min(due, income[0].Amount-used)
 			}
 			if drawn > most {
-				most, share.rows = drawn, []ledger.Payment{income[0], row}
+				most, share.rows = drawn, append(share.rows[:0], income[0], row)
 			}
 			share.value += drawn
 			due -= drawn
 			used += drawn
 			if due > 0 {
-				income, used = income[1:], 0
+				income, used = nextIncome(income[1:]), 0
 			}
 		}
 	}
@@ -130,18 +146,27 @@ const sampled = 10_000
 
 // distributions returns the figures of accounts with payments, by behaviour and ascending.
 func (b *book) distributions() map[string][]float64 {
+	var sample []uint32
+	for account := uint32(0); account < b.Nobody(); account += 1 + b.Nobody()/sampled {
+		if b.active(account) {
+			sample = append(sample, account)
+		}
+	}
+	if sample == nil {
+		return nil
+	}
 	all := make(map[string][]float64)
-	for account := 0; account < len(b.rows); account += 1 + len(b.rows)/sampled {
-		if b.rows[account] == nil {
-			continue
-		}
-		f := b.figures(uint32(account))
-		for _, k := range factKinds {
-			all[k.behaviour] = append(all[k.behaviour], f[k.behaviour].value)
-		}
+	for _, k := range factKinds {
+		all[k.behaviour] = make([]float64, len(sample))
 	}
-	for _, values := range all {
-		slices.Sort(values)
-	}
+	parallel.Ranges(len(sample), 64, func(from, to int) {
+		f := make(figures)
+		for i := from; i < to; i++ {
+			for name, figure := range b.figures(sample[i], f) {
+				all[name][i] = figure.value
+			}
+		}
+	})
+	parallel.For(len(factKinds), func(i int) { slices.Sort(all[factKinds[i].behaviour]) })
 	return all
 }

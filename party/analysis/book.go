@@ -9,48 +9,69 @@ import (
 	"riskprop/party/cases"
 	"riskprop/party/internal/behaviour"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // book has the bank's single payments by account. Accounts are numbers of [ledger.Payments].
 type book struct {
 	*ledger.Payments
-	accounts []*Account // by own account; nil without a score
-	rows     [][]uint32 // by own account: indices in List
-	reach    []uint32   // by account: how many own accounts deal with it
-	dated    bool       // some rows have a date, so the column day does not give the time
-	timed    bool       // some rows have a date or a day
-	periods  bool       // there are several
+	accounts []*Account      // by own account; nil without a score
+	rows     parallel.Groups // by account: indices in List
+	wide     []uint32        // the widely used accounts, ascending
+	dated    bool            // some rows have a date, so the column day does not give the time
+	timed    bool            // some rows have a date or a day
+	periods  bool            // there are several
 }
 
 func newBook(r *Result) *book {
 	p := r.ledger.Payments
-	b := &book{Payments: p, accounts: make([]*Account, p.Nobody()), rows: make([][]uint32, p.Nobody()),
-		reach: make([]uint32, len(p.Endpoints))}
-	for i, a := range r.Accounts {
-		b.accounts[b.number(a.ID)] = &r.Accounts[i]
+	b := &book{Payments: p, accounts: make([]*Account, p.Nobody())}
+	for i := range r.Accounts {
+		b.accounts[r.Accounts[i].number] = &r.Accounts[i]
 	}
-	for i, row := range p.List {
-		if row.From < p.Nobody() {
-			b.rows[row.From] = append(b.rows[row.From], uint32(i))
-		}
-		if row.To < p.Nobody() && row.To != row.From {
-			b.rows[row.To] = append(b.rows[row.To], uint32(i))
-		}
-		b.dated = b.dated || row.Date != 0
-		b.timed = b.timed || !math.IsNaN(b.day(row))
-		b.periods = b.periods || row.Period > 0
-	}
-	counted := make([]uint32, len(p.Endpoints)) // by account: the last own account in its reach, plus 1
-	for account := range p.Nobody() {
-		for _, i := range b.rows[account] {
-			if other := otherSide(p.List[i], account); other != account && counted[other] != account+1 {
-				counted[other] = account + 1
-				b.reach[other]++
-			}
+	b.rows = parallel.Group(len(p.List), uint32(len(p.Endpoints)), func(i int) (from, to uint32) {
+		return p.List[i].From, p.List[i].To
+	})
+	b.dated = b.some(func(row ledger.Payment) bool { return row.Date != 0 })
+	b.timed = b.dated || b.some(func(row ledger.Payment) bool { return !math.IsNaN(row.Day) })
+	b.periods = b.some(func(row ledger.Payment) bool { return row.Period > 0 })
+	var busy []uint32
+	for account := range uint32(len(p.Endpoints)) {
+		if account != p.Nobody() && behaviour.WidelyUsed(uint32(len(b.rows.Of(account))), p.Nobody()) {
+			busy = append(busy, account)
 		}
 	}
+	b.wide = slices.Concat(parallel.Map(len(busy), 1, func(from, to int) []uint32 {
+		return without(busy[from:to], b.hasSmallReach)
+	})...)
 	return b
 }
+
+// some reports whether any row has a property.
+func (b *book) some(has func(ledger.Payment) bool) bool {
+	found := parallel.Map(len(b.List), 16*stride, func(from, to int) bool {
+		return slices.ContainsFunc(b.List[from:to], has)
+	})
+	return slices.Contains(found, true)
+}
+
+// hasSmallReach reports whether too few own accounts deal with an account to make it widely used.
+func (b *book) hasSmallReach(account uint32) bool {
+	reach, seen := uint32(0), make([]bool, b.Nobody())
+	for _, i := range b.rows.Of(account) {
+		if other := otherSide(b.List[i], account); other < b.Nobody() && other != account && !seen[other] {
+			seen[other] = true
+			reach++
+		}
+		if behaviour.WidelyUsed(reach, b.Nobody()) {
+			return false
+		}
+	}
+	return true
+}
+
+// active reports whether an account has any row.
+func (b *book) active(account uint32) bool { return len(b.rows.Of(account)) > 0 }
 
 // number returns that of an account that the bank has.
 func (b *book) number(id string) uint32 {
@@ -70,11 +91,16 @@ func otherSide(row ledger.Payment, account uint32) uint32 {
 func (b *book) of(accounts ...uint32) []ledger.Payment {
 	var indices []uint32
 	for _, account := range accounts {
-		indices = append(indices, b.rows[account]...)
+		indices = append(indices, b.rows.Of(account)...)
 	}
 	slices.Sort(indices)
-	var list []ledger.Payment
-	for _, i := range slices.Compact(indices) {
+	return b.inOrder(slices.Compact(indices))
+}
+
+// inOrder returns the rows at some ascending indices, in the order of time.
+func (b *book) inOrder(indices []uint32) []ledger.Payment {
+	list := slices.Grow([]ledger.Payment(nil), len(indices))
+	for _, i := range indices {
 		list = append(list, b.List[i])
 	}
 	slices.SortStableFunc(list, byTime)
@@ -84,7 +110,10 @@ func (b *book) of(accounts ...uint32) []ledger.Payment {
 func byAmount(a, b ledger.Payment) int { return cmp.Compare(a.Amount, b.Amount) }
 
 func byTime(a, b ledger.Payment) int {
-	return cmp.Or(cmp.Compare(a.Date, b.Date), cmp.Compare(a.Day, b.Day), cmp.Compare(a.Period, b.Period))
+	if a.Date != b.Date {
+		return cmp.Compare(a.Date, b.Date)
+	}
+	return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.Period, b.Period))
 }
 
 // day returns the whole day of a row, counted from any start, or NaN.
@@ -126,5 +155,6 @@ func (b *book) during(rows ...ledger.Payment) string {
 }
 
 func (b *book) widelyUsed(account uint32) bool {
-	return account != b.Nobody() && behaviour.WidelyUsed(b.reach[account], b.Nobody())
+	_, found := slices.BinarySearch(b.wide, account)
+	return found
 }

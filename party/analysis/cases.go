@@ -10,6 +10,7 @@ import (
 	"riskprop/party/cases"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // Case is a group of alerts to be investigated together; see [cases.Find].
@@ -101,6 +102,7 @@ func (r *Result) Summary() string {
 
 // Warnings name the lines of the data that the cases show only in part.
 func (r *Result) Warnings() []string {
+	r.prepareFacts()
 	if _, err := r.causes(); err != nil {
 		return append(slices.Clip(r.ledger.Payments.Warnings), err.Error())
 	}
@@ -112,18 +114,24 @@ type casework struct {
 	selection
 	cases   []Case
 	leads   []*lead
-	entries map[string]Entry // the alerts, by id
+	entries map[string]Entry    // the alerts, by id
+	grounds map[string]*grounds // likewise
 }
 
 func newCasework(r *Result) *casework {
-	w := &casework{selection: r.alerts(), entries: make(map[string]Entry)}
+	w := &casework{selection: r.alerts(), entries: make(map[string]Entry), grounds: make(map[string]*grounds)}
 	alerts := slices.Concat(slices.DeleteFunc(slices.Clone(w.Alerts), func(e Entry) bool { return !e.due() }),
 		slices.DeleteFunc(slices.Clone(w.Alerts), Entry.due))
 	indices := make([]int, len(alerts))
 	for i, a := range alerts {
 		indices[i], _ = r.ledger.Index(a.ID)
 	}
-	for i, found := range cases.Find(r.ledger.Payments, indices, w.Suspects...) {
+	var groups []cases.Case
+	all := make([]*grounds, len(alerts))
+	parallel.Do(
+		func() { parallel.For(len(alerts), func(i int) { all[i] = r.grounds(alerts[i].Account) }) },
+		func() { groups = cases.Find(r.ledger.Payments, indices, w.Suspects...) })
+	for i, found := range groups {
 		c := Case{Number: i + 1, Money: found, Statuses: make(map[Status]int), bank: r.Run.Bank}
 		for _, at := range found.Alerts {
 			a := alerts[at]
@@ -131,6 +139,7 @@ func newCasework(r *Result) *casework {
 			c.Alerts = append(c.Alerts, a)
 			c.ids = append(c.ids, a.ID)
 			w.entries[a.ID] = a
+			w.grounds[a.ID] = all[at]
 			c.Statuses[a.Status]++
 			if a.reopened {
 				c.again++
@@ -160,10 +169,11 @@ func (w *casework) describe(r *Result) {
 	}
 	unconfirmed := make(map[[2]ledger.Endpoint]bool)
 	for _, at := range r.Run.Unconfirmed {
-		e := r.ledger.Entry(at)
-		unconfirmed[[2]ledger.Endpoint{e.Source, e.Destination}] = true
+		if e := r.ledger.Entry(at); w.grounds[e.Source.ID] != nil || w.grounds[e.Destination.ID] != nil {
+			unconfirmed[[2]ledger.Endpoint{e.Source, e.Destination}] = true
+		}
 	}
-	for i := range w.cases {
+	parallel.For(len(w.cases), func(i int) {
 		c, unlisted := &w.cases[i], make(map[ledger.Endpoint]bool)
 		for _, f := range c.Money.Flows {
 			if unconfirmed[[2]ledger.Endpoint{f.From, f.To}] {
@@ -179,24 +189,31 @@ func (w *casework) describe(r *Result) {
 			place := places[p.Endpoint]
 			if place > 0 && c.Open() > 0 && p.Flow().Amount >= minorCase*w.leads[place-1].most {
 				p.Ask, p.AskRank = true, place
-				w.leads[place-1].Cases = append(w.leads[place-1].Cases, c.Number)
 			}
 			if j < matter || p.Own.linked() || p.Ask {
 				c.Counterparties = append(c.Counterparties, p)
 			}
 		}
-		if facts := r.facts(c.Alerts[0].Account); len(facts) > 0 {
-			c.Fact = facts[0].claim
-		}
-		c.Reason = r.caseReason(c)
+		c.Fact = w.grounds[c.Alerts[0].ID].claim
+		c.Reason = w.caseReason(c)
 		c.Ask = r.inquiries(c.Counterparties)
+	})
+	for _, c := range w.cases {
+		for _, p := range c.Counterparties {
+			if p.AskRank > 0 {
+				w.leads[p.AskRank-1].Cases = append(w.leads[p.AskRank-1].Cases, c.Number)
+			}
+		}
 	}
 }
 
 // own returns the entry of an account of the bank, and nil for any other.
 func (w *casework) own(r *Result, e ledger.Endpoint) *Entry {
+	if e.Bank != r.Run.Bank {
+		return nil
+	}
 	at, found := r.ledger.Index(e.ID)
-	if !found || e.Bank != r.Run.Bank {
+	if !found {
 		return nil
 	}
 	return new(w.entry(r, *r.book().accounts[at]))
@@ -204,7 +221,9 @@ func (w *casework) own(r *Result, e ledger.Endpoint) *Entry {
 
 // contacts merges the payers and payees of a case. The first ones matter in one of their roles.
 func contacts(c *cases.Case) (list []Contact, matter int) {
-	places := make(map[ledger.Endpoint]int)
+	most := len(c.Payers) + len(c.Payees) + len(c.MinorPayers) + len(c.MinorPayees)
+	list = make([]Contact, 0, most)
+	places := make(map[ledger.Endpoint]int, most)
 	for i, parties := range [][]cases.Party{c.Payers, c.Payees, c.MinorPayers, c.MinorPayees} {
 		for _, p := range parties {
 			if _, found := places[p.Endpoint]; !found {

@@ -76,9 +76,12 @@ func Compare(run1, run2 string) (*Comparison, error) {
 // alignIDs gives an IBAN in the second run the spelling that it has in the first. It refuses ids
 // that a spreadsheet has changed, which would count as different accounts.
 func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
+	var next [2]int // the ids come in ascending order
 	missing := func(run int, id string) bool {
-		_, found := slices.BinarySearchFunc(scores[run], id, compareID)
-		return !found
+		for next[run] < len(scores[run]) && scores[run][next[run]].ID < id {
+			next[run]++
+		}
+		return next[run] == len(scores[run]) || scores[run][next[run]].ID != id
 	}
 	onlyFirst := make(map[string]string)
 	for _, s := range scores[0] {
@@ -87,8 +90,10 @@ func alignIDs(paths [2]string, scores [2][]ledger.Score, sameData bool) error {
 		}
 	}
 	for i, s := range scores[1] {
+		if !missing(0, s.ID) {
+			continue
+		}
 		switch first, similar := onlyFirst[strings.TrimLeft(ledger.NormalizeID(s.ID), "0")]; {
-		case !missing(0, s.ID):
 		case similar && ledger.NormalizeID(first) == ledger.NormalizeID(s.ID):
 			scores[1][i].ID = first
 		case similar:

@@ -10,7 +10,6 @@ import (
 
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/plain"
 )
 
 // Counterparty is an account in the neighbourhood of another: it has paid that, or was paid by it.
@@ -29,26 +28,6 @@ type Counterparty struct {
 	Contribution *float64 `json:"contribution,omitempty"`
 }
 
-// neighbours holds what the neighbourhood method needs to know of each own account as a neighbour.
-type neighbours struct {
-	degree []float64 // the sum of its weights
-	sends  []float64 // q + Uq, if all scores at other banks are 0
-}
-
-func neighboursOf(l *ledger.Ledger) neighbours {
-	n := neighbours{degree: make([]float64, len(l.Accounts))}
-	for arc := range l.Arcs(l.Unmatched()) {
-		if arc.To < len(l.Accounts) {
-			n.degree[arc.To] += math.Sqrt(arc.Amount.Float())
-		}
-	}
-	for values := range plain.Inside(l, nil).Values(plain.Options{}) {
-		n.sends = values
-		break
-	}
-	return n
-}
-
 // Counterparties returns the neighbourhood of an account, the largest weight first. Where there
 // are several more than most, these are added up in one. It is nil for the method flow.
 func (r *Result) Counterparties(id string, most int) []Counterparty {
@@ -56,12 +35,12 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 	if !known || !r.ledger.Rules.Neighbourhood {
 		return nil
 	}
-	n, list := r.neighbours(), r.counterparties(r.endpoint(id))
+	n, list := r.network, r.counterparties(self)
 	for i := range list {
 		c := &list[i]
 		c.Share = c.Weight / n.degree[self]
 		if at, known := r.ledger.Index(c.Name); known && c.Bank == r.Run.Bank {
-			c.Contribution = new(c.Weight * n.sends[at] / math.Sqrt(n.degree[self]*n.degree[at]))
+			c.Contribution = new(c.Weight * n.baselines.Sends[at] / math.Sqrt(n.degree[self]*n.degree[at]))
 		}
 	}
 	shown := listed(len(list), most)
@@ -72,23 +51,20 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 }
 
 // counterparties returns those of an account with their amounts and weights, the largest first.
-func (r *Result) counterparties(account ledger.Endpoint) []Counterparty {
+func (r *Result) counterparties(account int) []Counterparty {
 	all := make(map[ledger.Endpoint]Counterparty)
-	for i, e := range r.ledger.All() {
-		if e.LeftOut || e.Source != account && e.Destination != account || !r.ledger.Feeds(e) {
-			continue
-		}
+	for t := range r.network.ties(account) {
+		e := r.ledger.Entry(t.edge)
 		other := e.Source
-		received, paid := e.Amount.Float(), 0.0
-		if other == account {
+		received, paid := t.amount, 0.0
+		if t.paid {
 			other = e.Destination
 			received, paid = paid, received
 		}
-		_, unconfirmed := slices.BinarySearch(r.Run.Unconfirmed, i)
 		c := all[other]
 		all[other] = Counterparty{Kind: "account", Name: other.ID, Bank: other.Bank,
-			Received: c.Received + received, Paid: c.Paid + paid, Weight: c.Weight + math.Sqrt(e.Amount.Float()),
-			Unconfirmed: c.Unconfirmed || unconfirmed}
+			Received: c.Received + received, Paid: c.Paid + paid, Weight: c.Weight + math.Sqrt(t.amount),
+			Unconfirmed: c.Unconfirmed || r.network.isUnconfirmed(t.edge)}
 	}
 	return slices.SortedFunc(maps.Values(all), func(a, b Counterparty) int {
 		return cmp.Or(cmp.Compare(b.Weight, a.Weight), strings.Compare(a.Bank, b.Bank), strings.Compare(a.Name, b.Name))

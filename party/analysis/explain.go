@@ -134,12 +134,13 @@ func (r *Result) Payers(id string, most int) [][]Payer {
 		return byPeriod
 	}
 	edges := make([][]uint32, r.Run.Periods)
-	for _, i := range r.inbound().of(account) {
-		period := r.ledger.Entry(int(i)).Period
-		edges[period] = append(edges[period], i)
+	for _, i := range r.network.edges.Of(uint32(account)) {
+		if period := r.ledger.Entry(int(i)).Period; period < len(edges) {
+			edges[period] = append(edges[period], i)
+		}
 	}
 	for period := range byPeriod {
-		byPeriod[period] = r.payers(edges[period], most)
+		byPeriod[period] = r.payers(account, edges[period], most)
 	}
 	return byPeriod
 }

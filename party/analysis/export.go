@@ -1,7 +1,6 @@
 package analysis
 
 import (
-	"encoding/xml"
 	"fmt"
 	"io"
 	"slices"
@@ -64,7 +63,7 @@ type Member struct {
 
 // Members returns the accounts of a case: its alerts, and then its counterparties.
 func (r *Result) Members(c *Case) []Member {
-	var list []Member
+	list := make([]Member, 0, len(c.Alerts)+len(c.Counterparties))
 	add := func(role string, at ledger.Endpoint, e *Entry, in, out float64, when cases.Span, ask int, reason string) {
 		m := Member{Case: c.Number, Role: role, ID: at.ID, Bank: at.Bank, In: in, Out: out,
 			First: when.First(), Last: when.Last(), AskRank: ask, Reason: reason, Reference: c.Reference}
@@ -78,14 +77,12 @@ func (r *Result) Members(c *Case) []Member {
 		}
 		list = append(list, m)
 	}
-	b := r.book()
 	for _, a := range c.Alerts {
-		var all cases.Flow
-		for _, row := range b.of(b.number(a.ID)) {
-			all.Add(b.flow(row))
+		g := r.work().grounds[a.ID]
+		if g == nil { // the caller has made the case
+			g = r.grounds(a.Account)
 		}
-		at := r.endpoint(a.ID)
-		add(roleAlert, at, &a, a.In.Float(), a.Out.Float(), all.When, 0, r.reason(a.Account))
+		add(roleAlert, r.endpoint(a.ID), &a, a.In.Float(), a.Out.Float(), g.when, 0, strings.Join(g.reasons, " "))
 	}
 	for _, p := range c.Counterparties {
 		add(p.role(), p.Endpoint, p.Own, p.Payee.Flow.Amount, p.Payer.Flow.Amount, p.Flow().When, p.AskRank, p.Note())
@@ -173,9 +170,10 @@ func CaseColumns() (names []string) {
 func (r *Result) writeCases(to io.Writer) error {
 	w := tabular.NewWriter(to)
 	w.Write(CaseColumns()...)
+	var row []string
 	for _, c := range r.Cases() {
 		for _, m := range r.Members(&c) {
-			var row []string
+			row = row[:0]
 			for _, f := range m.fields() {
 				row = append(row, f.value)
 			}
@@ -183,85 +181,4 @@ func (r *Result) writeCases(to io.Writer) error {
 		}
 	}
 	return w.Flush()
-}
-
-// graphML is a document of that format: https://graphml.graphdrawing.org.
-type graphML struct {
-	XMLName xml.Name   `xml:"http://graphml.graphdrawing.org/xmlns graphml"`
-	Keys    []graphKey `xml:"key"`
-	Graph   struct {
-		Default string         `xml:"edgedefault,attr"`
-		Nodes   []graphElement `xml:"node"`
-		Edges   []graphElement `xml:"edge"`
-	} `xml:"graph"`
-}
-
-type graphKey struct {
-	ID   string `xml:"id,attr"`
-	For  string `xml:"for,attr"`
-	Name string `xml:"attr.name,attr"`
-	Type string `xml:"attr.type,attr"`
-}
-
-type graphElement struct {
-	ID     string      `xml:"id,attr,omitempty"`
-	Source string      `xml:"source,attr,omitempty"`
-	Target string      `xml:"target,attr,omitempty"`
-	Data   []graphData `xml:"data"`
-}
-
-type graphData struct {
-	Key   string `xml:"key,attr"`
-	Value string `xml:",chardata"`
-}
-
-// declare adds the keys of the nodes or of the edges.
-func (g *graphML) declare(domain string, fields []field) {
-	for _, f := range fields {
-		g.Keys = append(g.Keys, graphKey{domain + "-" + f.name, domain, f.name, f.kind})
-	}
-}
-
-func graphValues(domain string, fields []field) (data []graphData) {
-	for _, f := range fields {
-		if f.value != "" {
-			data = append(data, graphData{domain + "-" + f.name, f.value})
-		}
-	}
-	return data
-}
-
-// nodeFields are those of cases.csv, with the id as the label that graph tools show.
-func (m Member) nodeFields() []field {
-	fields := m.fields()
-	fields[slices.IndexFunc(fields, func(f field) bool { return f.name == "id" })].name = "label"
-	return fields
-}
-
-// writeGraph writes cases.graphml. It has a node for each row of cases.csv, so that each case is a
-// connected component, and an edge for the payments between two of them. Own funds are a loop.
-func (r *Result) writeGraph(to io.Writer) error {
-	var g graphML
-	g.declare("node", Member{}.nodeFields())
-	g.declare("edge", flowFields(0, cases.Flow{}))
-	g.Graph.Default = "directed"
-	for _, c := range r.Cases() {
-		nodes := make(map[ledger.Endpoint]string)
-		for _, m := range r.Members(&c) {
-			id := fmt.Sprintf("n%d", len(g.Graph.Nodes)+1)
-			nodes[ledger.Endpoint{Bank: m.Bank, ID: m.ID}] = id
-			g.Graph.Nodes = append(g.Graph.Nodes, graphElement{ID: id, Data: graphValues("node", m.nodeFields())})
-		}
-		for _, f := range c.Money.Flows {
-			if from, to := nodes[f.From], nodes[f.To]; from != "" && to != "" {
-				data := graphValues("edge", flowFields(c.Number, f))
-				g.Graph.Edges = append(g.Graph.Edges, graphElement{Source: from, Target: to, Data: data})
-			}
-		}
-	}
-	text, err := xml.MarshalIndent(g, "", " ")
-	if err == nil {
-		_, err = fmt.Fprintf(to, "%s%s\n", xml.Header, text)
-	}
-	return err
 }

@@ -81,7 +81,7 @@ func (k factKind) bars(typical, income, turnover float64) (least, strong float64
 // behaviourFacts returns the high figures of an account that the model has weighed or that are
 // rare, in the order of [factKinds], but with the larger of fan-in and fan-out first.
 func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
-	figures := r.book().figures(account)
+	figures := r.book().figures(account, make(figures))
 	causes, _ := r.causes() // Warnings has the error
 	isRare := func(name string) bool {
 		all := r.distributions()[name]
@@ -190,13 +190,20 @@ func (r *Result) readCauses() (map[string][]cause, error) {
 		return nil, nil
 	}
 	path, causes := filepath.Join(r.Folder, config.ReasonsFile), make(map[string][]cause)
+	at, found := 0, false
+	shared := make(map[cause]cause) // a cell would keep its whole row in memory
 	err := eachRow(path, []string{"id", "score", "behaviour", "level"}, 4, func(cells []string) error {
 		score, err := tabular.ParseScore(cells[1])
 		if err != nil {
 			return err
 		}
-		if at, found := r.ledger.Index(cells[0]); found && math.Abs(r.ledger.Accounts[at].Score-score) < 1e-6 {
-			causes[cells[0]] = append(causes[cells[0]], cause{cells[2], cells[3]})
+		at, found = indexOf(r.ledger, cells[0], at)
+		if found && math.Abs(r.ledger.Accounts[at].Score-score) < 1e-6 {
+			id, c := r.ledger.Accounts[at].ID, cause{cells[2], cells[3]}
+			if _, known := shared[c]; !known {
+				shared[c] = c
+			}
+			causes[id] = append(causes[id], shared[c])
 		}
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // FrozenFile has the alerts of a run as they were when its results were first written.
@@ -87,7 +88,9 @@ func (r *Result) heads() (joint, local []string) {
 			open = append(open, &r.Accounts[i])
 		}
 	}
-	slices.SortFunc(open, func(a, b *Account) int { return cmp.Or(a.RankAlone-b.RankAlone, cmp.Compare(a.ID, b.ID)) })
+	parallel.Sort(open, func(a, b *Account) int {
+		return cmp.Or(a.RankAlone-b.RankAlone, cmp.Compare(a.number, b.number))
+	})
 	for _, a := range open[:min(len(open), len(joint))] {
 		local = append(local, a.ID)
 	}

@@ -4,9 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-
-	"riskprop/party/ledger"
-	"riskprop/party/parallel"
 )
 
 // income is what an account has received.
@@ -14,34 +11,38 @@ type income struct {
 	total   float64
 	own     float64 // of it, from the account itself
 	outside float64 // from banks that do not take part
-	payers  []payer // all others, the largest first
+	payers  []payer // all others, by number
 
 	unconfirmed float64 // of what the payers have paid
 }
 
 // payer is an account that has paid another one.
 type payer struct {
-	ledger.Endpoint
-	amount      float64
-	unconfirmed bool // its bank does not list the payments
+	number, edge int // see [ledger.Ledger.Numbers]; one of its edges
+	amount       float64
+	unconfirmed  bool // its bank does not list the payments
 }
 
-// incomeOf returns the income from some edges that end at one account. For unconfirmed, see [Run].
-func incomeOf(l *ledger.Ledger, unconfirmed []int, edges []uint32) *income {
-	in := &income{payers: make([]payer, 0, len(edges))}
+// income returns what an own account has received by those of some edges that end at it. The payers
+// overwrite buffer.
+func (n *network) income(account int, edges []uint32, buffer []payer) income {
+	in := income{payers: buffer[:0]}
 	for _, i := range edges {
-		e := l.Entry(int(i))
-		amount := e.Amount.Float()
+		from, to := n.Numbers(int(i))
+		if to != account || int(i) >= n.end {
+			continue
+		}
+		amount, _ := n.Amount(int(i))
 		in.total += amount
-		switch {
-		case e.Source == e.Destination:
+		switch from {
+		case account:
 			in.own += amount
-		case e.FromOutside():
+		case len(n.Accounts):
 			in.outside += amount
 		default:
-			_, found := slices.BinarySearch(unconfirmed, int(i))
-			in.payers = append(in.payers, payer{e.Source, amount, found})
-			if found {
+			p := payer{from, int(i), amount, n.isUnconfirmed(int(i))}
+			in.payers = append(in.payers, p)
+			if p.unconfirmed {
 				in.unconfirmed += amount
 			}
 		}
@@ -50,82 +51,43 @@ func incomeOf(l *ledger.Ledger, unconfirmed []int, edges []uint32) *income {
 	return in
 }
 
-// inbound lists, for each account of a compact ledger, the edges that count as its income.
-type inbound struct {
-	offsets []uint32
-	edges   []uint32
-}
-
-// inboundOf takes the edges of so many periods.
-func inboundOf(l *ledger.Ledger, periods int) inbound {
-	end, _ := l.Period(periods)
-	counted := parallel.Collect(end, stride, func(from, to int, add func(uint32)) {
-		for i := from; i < to; i++ {
-			if e := l.Entry(i); e.Destination.Bank == l.Bank && !e.LeftOut {
-				add(uint32(i))
-			}
-		}
-	})
-	in := inbound{make([]uint32, len(l.Accounts)+2), make([]uint32, len(counted))}
-	for _, i := range counted {
-		_, account := l.Numbers(int(i))
-		in.offsets[account+2]++
-	}
-	for i := range len(l.Accounts) {
-		in.offsets[i+2] += in.offsets[i+1]
-	}
-	for _, i := range counted { // moves the start of each account to its end
-		_, account := l.Numbers(int(i))
-		in.edges[in.offsets[account+1]] = i
-		in.offsets[account+1]++
-	}
-	return in
-}
-
-// of returns those of an account, ascending.
-func (in inbound) of(account int) []uint32 {
-	return in.edges[in.offsets[account]:in.offsets[account+1]]
-}
-
-// addUp adds up what each payer has paid in several periods, and puts the largest first.
+// addUp adds up what each payer has paid in several periods.
 func addUp(payers []payer) []payer {
-	slices.SortStableFunc(payers, func(a, b payer) int { return a.Compare(b.Endpoint) })
+	slices.SortFunc(payers, func(a, b payer) int { return cmp.Or(a.number-b.number, a.edge-b.edge) })
 	sums := payers[:0]
 	for _, p := range payers {
-		if last := len(sums) - 1; last >= 0 && sums[last].Endpoint == p.Endpoint {
+		if last := len(sums) - 1; last >= 0 && sums[last].number == p.number {
 			sums[last].amount += p.amount
 			sums[last].unconfirmed = sums[last].unconfirmed && p.unconfirmed
 			continue
 		}
 		sums = append(sums, p)
 	}
-	slices.SortStableFunc(sums, func(a, b payer) int { return cmp.Compare(b.amount, a.amount) })
 	return sums
 }
 
-// foreignPayees counts, by own account, the accounts at other banks that send it their scores
-// though they have not paid it. Only the neighbourhood method has any, and it has one period.
-func foreignPayees(l *ledger.Ledger, unconfirmed []int) []int {
-	counts := make([]int, len(l.Accounts))
-	if !l.Rules.Neighbourhood {
-		return counts
+// largestFirst orders payers by amount, then by bank and id.
+func (n *network) largestFirst(a, b payer) int {
+	if a.amount != b.amount {
+		return cmp.Compare(b.amount, a.amount)
 	}
-	l = l.Without(unconfirmed)
-	in := inboundOf(l, 1)
-	payer := func(edge uint32, payee ledger.Endpoint) int { return l.Entry(int(edge)).Source.Compare(payee) }
-	for _, account := range parallel.Collect(l.Len(), stride, func(from, to int, add func(uint32)) {
-		for i := from; i < to; i++ {
-			if e := l.Entry(i); e.Destination.Bank != l.Bank && !e.LeftOut {
-				account, _ := l.Numbers(i)
-				if _, pays := slices.BinarySearchFunc(in.of(account), e.Destination, payer); !pays {
-					add(uint32(account))
-				}
-			}
+	return n.Entry(a.edge).Source.Compare(n.Entry(b.edge).Source)
+}
+
+// foreignPayees counts the accounts at other banks that send an account their scores though they are
+// not among its confirmed payers. Only the neighbourhood method has any, and it has one period.
+func (n *network) foreignPayees(account int, payers []payer) (count int) {
+	for _, i := range n.edges.Of(uint32(account)) {
+		_, to := n.Numbers(int(i))
+		if to < len(n.Accounts) || n.isUnconfirmed(int(i)) {
+			continue
 		}
-	}) {
-		counts[account]++
+		at, pays := slices.BinarySearchFunc(payers, to, func(p payer, number int) int { return p.number - number })
+		if !pays || payers[at].unconfirmed {
+			count++
+		}
 	}
-	return counts
+	return count
 }
 
 // unconfirmedText says how much of the account's income the paying banks do not list.
@@ -136,8 +98,9 @@ func (a Account) unconfirmedText() string {
 
 // payers returns who has paid an account by some edges, with amounts: the largest, up to a number,
 // and all others together.
-func (r *Result) payers(edges []uint32, most int) []Payer {
-	in := incomeOf(r.ledger, r.Run.Unconfirmed, edges)
+func (r *Result) payers(account int, edges []uint32, most int) []Payer {
+	in := r.network.income(account, edges, nil)
+	slices.SortFunc(in.payers, r.network.largestFirst)
 	shown := listed(len(in.payers), most)
 	var list []Payer
 	rest := 0.0
@@ -146,8 +109,9 @@ func (r *Result) payers(edges []uint32, most int) []Payer {
 			rest += p.amount
 			continue
 		}
+		e := r.ledger.Entry(p.edge).Source
 		list = append(list,
-			Payer{Kind: "account", Name: p.ID, Bank: p.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed})
+			Payer{Kind: "account", Name: e.ID, Bank: e.Bank, Amount: p.amount, Unconfirmed: p.unconfirmed})
 	}
 	sums := []Payer{
 		{Kind: "others", Name: fmt.Sprintf("%d more", len(in.payers)-shown), Bank: "various", Amount: rest},

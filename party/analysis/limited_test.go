@@ -33,7 +33,7 @@ func TestClosedAccountsOweNothingToOthers(t *testing.T) {
 				t.Errorf("%s: %+v is written as %v", method, a, a.Row())
 			}
 			alone, _ := baseline.Find(a.ID)
-			credited := strings.Contains(r.reason(a)+r.Explain(a), "from other banks")
+			credited := strings.Contains(strings.Join(r.Reasons(a), " ")+r.Explain(a), "from other banks")
 			if a.Local && (credited || a.OtherBanks != 0 || !(math.Abs(a.Final-alone.Final) <= 1e-8)) {
 				t.Errorf("%s: %+v, and alone %+v", method, a, alone)
 			}

@@ -12,6 +12,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 
@@ -20,8 +21,9 @@ type previous struct {
 	Run      Run
 	Name     string // for people
 	Recorded bool   // its alerts are those of its cases.csv, and not derived from its ranks
-	accounts map[string]standing
-	dir      string // absolute
+	current  *ledger.Ledger
+	accounts []standing // by account of the current ledger
+	dir      string     // absolute
 }
 
 // folder returns that of the run, or "" if p is nil.
@@ -38,7 +40,10 @@ func (p *previous) of(id string) standing {
 	if p == nil {
 		return standing{}
 	}
-	return p.accounts[id]
+	if at, found := p.current.Index(id); found {
+		return p.accounts[at]
+	}
+	return standing{}
 }
 
 // period returns what a run's month follows from.
@@ -114,7 +119,7 @@ func (r *Result) Follow(path string) error {
 		return err
 	}
 	p := &previous{Run: run, Name: cmp.Or(run.Parameters["covers"], run.month(), dir), Recorded: alerts != nil,
-		accounts: make(map[string]standing, len(scores))}
+		current: r.ledger, accounts: make([]standing, len(r.ledger.Accounts))}
 	current := make([]ledger.Score, len(r.ledger.Accounts))
 	for i, a := range r.ledger.Accounts {
 		current[i].ID = a.ID
@@ -123,19 +128,23 @@ func (r *Result) Follow(path string) error {
 	if err := alignIDs([2]string{"this run", path}, both, run.Data == r.Run.Data); err != nil {
 		return err
 	}
-	ranks, shared := openRanking(scores), 0
+	joint, ranks := openRanking(scores), make([]int, len(scores))
+	parallel.Each(len(scores), stride, func(i int) { ranks[i], _ = joint.of(scores[i].Final) })
+	shared, next := 0, 0
 	if alerts == nil {
 		alerts = firstRanks(run, scores)
 	}
 	for i, s := range scores {
-		if _, found := r.ledger.Index(s.ID); !found {
+		at, found := indexOf(r.ledger, s.ID, next)
+		if !found {
 			continue
 		}
 		then := standing{alert: alerts[i]}
 		if !s.Withheld && run.hasRisk(s.Final) { // the rank that all others share can be high
-			then.rank, _ = ranks.of(s.Final)
+			then.rank = ranks[i]
 		}
-		p.accounts[s.ID] = then
+		p.accounts[at] = then
+		next = at + 1
 		shared++
 	}
 	if shared == 0 && len(scores) > 0 && len(current) > 0 {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/cases"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 )
@@ -51,21 +52,41 @@ func (c *Case) shortfall() string {
 }
 
 // caseReason says what holds a case together, and why its first account is an alert.
-func (r *Result) caseReason(c *Case) string {
-	text := r.reason(c.Alerts[0].Account)
+func (w *casework) caseReason(c *Case) string {
+	text := strings.Join(w.grounds[c.Alerts[0].ID].reasons, " ")
 	if len(c.Alerts) > 1 {
 		text = c.grouping() + " " + c.Alerts[0].ID + ": " + text
 	}
 	return strings.TrimSpace(text + " " + c.shortfall())
 }
 
-func (r *Result) reason(a Account) string { return strings.Join(r.Reasons(a), " ") }
+// grounds are what all files say about an alert.
+type grounds struct {
+	claim   string // of its strongest fact
+	reasons []string
+	when    cases.Span // of its payments
+}
+
+func (r *Result) grounds(a Account) *grounds {
+	b, facts := r.book(), r.facts(a)
+	var all cases.Flow
+	for _, i := range b.rows.Of(b.number(a.ID)) {
+		all.Add(b.flow(b.List[i]))
+	}
+	g := &grounds{reasons: r.reasons(a, facts), when: all.When}
+	if len(facts) > 0 {
+		g.claim = facts[0].claim
+	}
+	return g
+}
 
 // Reasons says in sentences why an account deserves a look: the facts of its payments, the
 // strongest first, and what the other banks have added. Behaviour that the model has not weighed is
 // marked as unusual.
-func (r *Result) Reasons(a Account) (list []string) {
-	facts, weighed := r.facts(a), false
+func (r *Result) Reasons(a Account) []string { return r.reasons(a, r.facts(a)) }
+
+func (r *Result) reasons(a Account, facts []fact) (list []string) {
+	weighed := false
 	for _, f := range facts {
 		list = append(list, f.sentence)
 		weighed = weighed || f.weighed
@@ -86,6 +107,7 @@ func (r *Result) Reasons(a Account) (list []string) {
 // facts returns those of an account, the strong ones first. If nothing stands out, its largest row
 // is the only one.
 func (r *Result) facts(a Account) (list []fact) {
+	r.prepareFacts()
 	account := r.book().number(a.ID)
 	for _, f := range strongFirst(r.behaviourFacts(a, account)) {
 		if len(list) < mostFacts && !slices.ContainsFunc(list, f.repeats) {
@@ -98,7 +120,7 @@ func (r *Result) facts(a Account) (list []fact) {
 	}
 	list = slices.Insert(list, at, r.reportedFact(a, account)...)
 	list = append(strongFirst(list), r.neighbourFact(a, account)...)
-	if len(list) > 0 || r.book().rows[account] == nil {
+	if len(list) > 0 || !r.book().active(account) {
 		return list
 	}
 	row := slices.MaxFunc(r.book().of(account), byAmount)
@@ -138,32 +160,29 @@ type source struct {
 // there it is the amount.
 type sources struct{ own, foreign source }
 
-// findSources returns the sources by own account. It passes over an own account with less than a
-// quarter of the score, which would explain nothing to a reader.
-func (r *Result) findSources() []sources {
-	l, accounts := r.ledger.Without(r.Run.Unconfirmed), r.book().accounts
-	all := make([]sources, len(accounts))
-	for arc := range l.Arcs(l.Unmatched()) {
-		if arc.To >= len(all) || arc.From == arc.To || arc.FromOutside() {
-			continue
-		}
-		best, strength := &all[arc.To].own, arc.Amount.Float()
+// sources returns those of an own account. It passes over an own account with less than a quarter of
+// the score, which would explain nothing to a reader.
+func (r *Result) sources(account uint32) (found sources) {
+	n, accounts := r.network, r.book().accounts
+	for t := range n.ties(int(account)) {
+		best, strength := &found.own, t.amount
 		switch {
-		case arc.From >= len(all):
-			best = &all[arc.To].foreign
-		case accounts[arc.From].working() < accounts[arc.To].working()/4:
+		case n.isUnconfirmed(t.edge):
 			continue
-		case l.Rules.Neighbourhood:
-			n := r.neighbours()
-			strength = n.sends[arc.From] * math.Sqrt(strength/n.degree[arc.From]/n.degree[arc.To])
+		case t.other >= len(accounts):
+			best = &found.foreign
+		case accounts[t.other].working() < accounts[account].working()/4:
+			continue
+		case n.Rules.Neighbourhood:
+			strength = n.baselines.Sends[t.other] * math.Sqrt(strength/n.degree[t.other]/n.degree[account])
 		default:
-			strength *= accounts[arc.From].working() / accounts[arc.To].Income
+			strength *= accounts[t.other].working() / accounts[account].Income
 		}
 		if strength > best.strength {
-			*best = source{arc.Entry, strength}
+			*best = source{t.edge, strength}
 		}
 	}
-	return all
+	return found
 }
 
 // origin returns the counterparty of a source.
@@ -178,9 +197,9 @@ func (r *Result) origin(a Account, s source) ledger.Endpoint {
 // dealings returns the fact of an account's payments with some others, whom who names.
 func (r *Result) dealings(a Account, others endpoints, who string) fact {
 	b, account := r.book(), r.book().number(a.ID)
-	rows := without(b.of(account), func(row ledger.Payment) bool {
-		return !others[b.Endpoints[otherSide(row, account)]]
-	})
+	rows := b.inOrder(without(b.rows.Of(account), func(i uint32) bool {
+		return !others[b.Endpoints[otherSide(b.List[i], account)]]
+	}))
 	var received, paid float64
 	for _, row := range rows {
 		if row.To == account {
@@ -203,7 +222,7 @@ func (r *Result) dealings(a Account, others endpoints, who string) fact {
 
 // neighbour returns the own account that has added most to a score, or the zero value.
 func (r *Result) neighbour(a Account, account uint32) ledger.Endpoint {
-	s := r.sources()[account].own
+	s := r.sources(account).own
 	if s.strength <= significant*max(0, cmp.Or(a.G, a.working())) ||
 		r.ledger.Entry(s.entry).Amount.Float() < petty*a.Turnover() {
 		return ledger.Endpoint{}
@@ -216,7 +235,7 @@ func (r *Result) neighbour(a Account, account uint32) ledger.Endpoint {
 func (r *Result) reportedFact(a Account, account uint32) []fact {
 	b, reported := r.book(), make(endpoints)
 	who := ""
-	for _, i := range b.rows[account] {
+	for _, i := range b.rows.Of(account) {
 		e := b.Endpoints[otherSide(b.List[i], account)]
 		if e.Bank == r.Run.Bank && e.ID != a.ID && r.Labels.Outcomes[e.ID] == ledger.Reported {
 			reported[e] = true
@@ -265,7 +284,7 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 	} else {
 		text += " raised its score, but not its rank."
 	}
-	if s := r.sources()[r.book().number(a.ID)].foreign; s.strength > significant*a.Turnover() {
+	if s := r.sources(r.book().number(a.ID)).foreign; s.strength > significant*a.Turnover() {
 		other := r.origin(a, s)
 		if f := r.dealings(a, endpoints{other: true}, r.name(other)); !slices.ContainsFunc(stated, f.citedBy) {
 			text += " " + f.sentence

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/internal/page"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 var (
@@ -82,7 +83,12 @@ func (c caseView) Turnover() float64 {
 	return most
 }
 
-// view returns a case with its lists shortened by a factor.
+// views returns the cases with their lists shortened by a factor.
+func (r *Result) views(shorten int) []caseView {
+	all := r.Cases()
+	return parallel.Map(len(all), 1, func(i, _ int) caseView { return r.view(&all[i], shorten) })
+}
+
 func (r *Result) view(c *Case, shorten int) caseView {
 	v := caseView{Case: c, Contacts: slices.Clone(c.Counterparties), Grouping: c.grouping(), Shortfall: c.shortfall()}
 	v.From, v.Through, v.To = c.Route()
@@ -127,10 +133,7 @@ func (c caseView) order(p Contact) int {
 
 func (r *Result) report() report {
 	w := r.work()
-	p := report{Result: r, Selection: w.selection, Previous: r.previous, Leads: w.leads}
-	for i := range w.cases {
-		p.Cases = append(p.Cases, r.view(&w.cases[i], 1))
-	}
+	p := report{Result: r, Selection: w.selection, Previous: r.previous, Leads: w.leads, Cases: r.views(1)}
 	for _, c := range r.OpenCases() {
 		p.Open++
 		p.In += c.Money.In.Amount
@@ -162,10 +165,11 @@ func (r *Result) html() []byte {
 	text := r.render(p)
 	byDefault := r.Limits.chosen() == 0 && len(p.Table) <= DefaultTop
 	for shorten := 2; byDefault && shorten <= 8 && len(text) > maxHTML; shorten *= 2 {
-		for i, c := range p.Cases {
-			p.Cases[i] = r.view(c.Case, shorten)
-		}
+		p.Cases = r.views(shorten)
 		text = r.render(p)
+	}
+	if r.Run.SupersededBy == "" {
+		return text
 	}
 	return markSuperseded(text, r.Run.SupersededBy)
 }
@@ -185,10 +189,12 @@ func (r *Result) render(p report) []byte {
 		"sum":       func(a, b int) int { return a + b },
 		"less":      func(a, b int) int { return a - b },
 		"first":     func(ids []string) []string { return ids[:listed(len(ids), listedAccounts)] },
+		"page":      func() *report { return &p },
+		"reasons":   func(id string) []string { return r.work().grounds[id].reasons },
 		"reference": func(number int) string { return p.Cases[number-1].Reference },
 
 		"stem": r.stem, "command": r.requestCommand,
-		"graph": r.graph, "reasons": r.Reasons, "arithmetic": r.explainScore,
+		"graph": r.graph, "arithmetic": r.explainScore,
 		"linked": (*Entry).linked, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.placeAlone,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,

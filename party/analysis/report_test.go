@@ -99,7 +99,7 @@ func TestShort(t *testing.T) {
 func TestReasonThroughOwnBank(t *testing.T) {
 	r := sample(t, "")
 	a := Account{Score: ledger.Score{ID: "c", Final: 0.5}, Rank: 1, OtherBanks: 0.5, Income: 10, List: New}
-	if got := r.reason(a); !strings.Contains(got, "10 from the customer a ") ||
+	if got := strings.Join(r.Reasons(a), " "); !strings.Contains(got, "10 from the customer a ") ||
 		!strings.Contains(got, "other banks raised") {
 		t.Error(got)
 	}

@@ -16,6 +16,7 @@ import (
 	"riskprop/crypto/fixed"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/party/plain"
 	"riskprop/schema"
 )
@@ -210,11 +211,6 @@ func (r Run) hasBasis() bool { return r.Rules.Neighbourhood || r.AlertShare > 0 
 // floor returns the lowest score: that of an account without any risk in or around it.
 func (r Run) floor() float64 { return ledger.Rules(r.Rules).Score(ledger.Account{}, 0).Final }
 
-// alone returns the scores that a bank computes by itself with these parameters; see [plain.Alone].
-func (r Run) alone(l *ledger.Ledger, muted func(ledger.Edge) bool) []ledger.Score {
-	return plain.Alone(l, muted).Propagate(r.Delta, r.Periods)[0].Scores
-}
-
 // Result is what a bank gets from a run.
 type Result struct {
 	Run      Run
@@ -228,6 +224,7 @@ type Result struct {
 	RunFolder, ReportFolder string
 
 	ledger    *ledger.Ledger                // compact; its Payments are never nil
+	network   *network                      // of the ledger
 	previous  *previous                     // nil unless Follow was called
 	unmatched func(folder string) disk.File // nil unless the result is from Joint
 	own       storedRun                     // without its run; see Freeze
@@ -236,12 +233,10 @@ type Result struct {
 	withheldRanks []int // the ranks alone of the accounts whose scores are withheld, ascending
 
 	// Each of these computes its value once.
-	neighbours    func() neighbours
-	inbound       func() inbound
 	book          func() *book
 	distributions func() map[string][]float64
-	sources       func() []sources
 	causes        func() (map[string][]cause, error)
+	prepareFacts  func() // causes and distributions, concurrently
 	work          func() *casework
 }
 
@@ -290,13 +285,12 @@ func newResult(run Run, l *ledger.Ledger, scores []ledger.Score) *Result {
 	run.Absent = l.Rules.Absent
 	l = new(*l.Compact().Without(run.LeftOut.Dropped))
 	l.Payments = l.Itemized()
-	r := &Result{Run: run, Accounts: table(l, scores, run), ledger: l,
-		inbound:    sync.OnceValue(func() inbound { return inboundOf(l, run.Periods) }),
-		neighbours: sync.OnceValue(func() neighbours { return neighboursOf(l) })}
+	r := &Result{Run: run, ledger: l, network: newNetwork(l, run)}
+	r.Accounts = table(r.network, scores, run)
 	r.book = sync.OnceValue(func() *book { return newBook(r) })
 	r.distributions = sync.OnceValue(func() map[string][]float64 { return r.book().distributions() })
-	r.sources = sync.OnceValue(r.findSources)
 	r.causes = sync.OnceValues(r.readCauses)
+	r.prepareFacts = sync.OnceFunc(func() { parallel.Do(func() { r.causes() }, func() { r.distributions() }) })
 	r.work = sync.OnceValue(func() *casework { return newCasework(r) })
 	for _, a := range r.Accounts[r.ranked():] {
 		r.withheldRanks = append(r.withheldRanks, a.RankAlone)
@@ -324,7 +318,7 @@ func Alone(l *ledger.Ledger, banks []string, delta []float64) *Result {
 }
 
 func (r Run) resultAlone(l *ledger.Ledger) *Result {
-	scores := r.alone(l, nil)
+	scores := plain.Alone(l, nil).Propagate(r.Delta, r.Periods)[0].Scores
 	for i := range scores {
 		scores[i].Local = l.Rules.Neighbourhood
 	}

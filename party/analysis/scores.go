@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/csv"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 
@@ -18,55 +17,55 @@ const decimals = 12
 // column is a column of scores.csv.
 type column struct {
 	name string
-	cell func(Account) string
+	cell func(*Account) string
 }
 
 // firstColumns are those of both methods.
 var firstColumns = []column{
-	{"id", func(a Account) string { return ledger.Escape(a.ID) }},
-	{"initial_score", func(a Account) string { return number(a.Initial, decimals) }},
-	{"risk_score", func(a Account) string { return a.unlessWithheld(a.Final, decimals) }},
-	{"rise", func(a Account) string { return a.unlessWithheld(a.Rise(), decimals) }},
-	{"rank", func(a Account) string { return a.unlessWithheld(float64(a.Rank), 0) }},
-	{"rank_alone", func(a Account) string { return strconv.Itoa(a.RankAlone) }},
-	{"percentile", func(a Account) string { return a.unlessWithheld(a.Percentile, 2) }},
-	{"part_self", func(a Account) string { return number(a.Self, decimals) }},
-	{"part_own_bank", func(a Account) string { return number(a.OwnBank, decimals) }},
-	{"part_other_banks", func(a Account) string { return a.unlessWithheld(a.OtherBanks, decimals) }},
-	{"foreign_payers", func(a Account) string { return strconv.Itoa(a.ForeignPayers) }},
-	{"main_payer_bank", func(a Account) string { return ledger.Escape(a.MainBank) }},
-	{"main_payer_share", func(a Account) string {
+	{"id", func(a *Account) string { return ledger.Escape(a.ID) }},
+	{"initial_score", func(a *Account) string { return number(a.Initial, decimals) }},
+	{"risk_score", func(a *Account) string { return a.unlessWithheld(a.Final, decimals) }},
+	{"rise", func(a *Account) string { return a.unlessWithheld(a.Rise(), decimals) }},
+	{"rank", func(a *Account) string { return a.unlessWithheld(float64(a.Rank), 0) }},
+	{"rank_alone", func(a *Account) string { return strconv.Itoa(a.RankAlone) }},
+	{"percentile", func(a *Account) string { return a.unlessWithheld(a.Percentile, 2) }},
+	{"part_self", func(a *Account) string { return number(a.Self, decimals) }},
+	{"part_own_bank", func(a *Account) string { return number(a.OwnBank, decimals) }},
+	{"part_other_banks", func(a *Account) string { return a.unlessWithheld(a.OtherBanks, decimals) }},
+	{"foreign_payers", func(a *Account) string { return strconv.Itoa(a.ForeignPayers) }},
+	{"main_payer_bank", func(a *Account) string { return ledger.Escape(a.MainBank) }},
+	{"main_payer_share", func(a *Account) string {
 		if a.MainBank == "" {
 			return ""
 		}
 		return number(a.MainShare, 4)
 	}},
-	{"list", func(a Account) string { return string(a.List) }},
+	{"list", func(a *Account) string { return string(a.List) }},
 }
 
 // amountColumns come last with both methods.
 var amountColumns = []column{
-	{"amount_in", func(a Account) string { return a.In.String() }},
-	{"amount_out", func(a Account) string { return a.Out.String() }},
+	{"amount_in", func(a *Account) string { return a.In.String() }},
+	{"amount_out", func(a *Account) string { return a.Out.String() }},
 }
 
 var flowColumns = slices.Concat(firstColumns, amountColumns)
 
-var basisColumn = column{"basis", func(a Account) string { return string(a.Basis()) }}
+var basisColumn = column{"basis", func(a *Account) string { return string(a.Basis()) }}
 
 // limitedColumns are those of the method flow with alert_share.
 var limitedColumns = slices.Concat(firstColumns, []column{basisColumn}, amountColumns)
 
 var neighbourhoodColumns = slices.Concat(firstColumns, []column{
-	{"g", func(a Account) string { return a.unlessWithheld(a.G, decimals) }},
-	{"priority", func(a Account) string { return a.unlessWithheld(a.Priority(), decimals) }},
+	{"g", func(a *Account) string { return a.unlessWithheld(a.G, decimals) }},
+	{"priority", func(a *Account) string { return a.unlessWithheld(a.Priority(), decimals) }},
 	basisColumn,
 }, amountColumns)
 
 func number(x float64, decimals int) string { return strconv.FormatFloat(x, 'f', decimals, 64) }
 
 // unlessWithheld returns the cell of a number that would tell a withheld score.
-func (a Account) unlessWithheld(x float64, decimals int) string {
+func (a *Account) unlessWithheld(x float64, decimals int) string {
 	if a.Withheld {
 		return ""
 	}
@@ -96,10 +95,11 @@ func (a Account) Header() []string {
 }
 
 // Row returns the line of the account in scores.csv. What would tell a withheld score is empty.
-func (a Account) Row() []string {
-	row := make([]string, len(a.columns()))
-	for i, c := range a.columns() {
-		row[i] = c.cell(a)
+func (a Account) Row() []string { return a.appendRow(nil) }
+
+func (a *Account) appendRow(row []string) []string {
+	for _, c := range a.columns() {
+		row = append(row, c.cell(a))
 	}
 	return row
 }
@@ -123,19 +123,13 @@ func writeScores(to io.Writer, run Run, accounts []Account) error {
 
 func formatRows(accounts []Account) []byte {
 	var out bytes.Buffer
+	out.Grow(220 * len(accounts))
 	w := csv.NewWriter(&out) // writing to a bytes.Buffer never fails
-	for _, a := range accounts {
-		w.Write(a.Row())
+	var row []string
+	for i := range accounts {
+		row = accounts[i].appendRow(row[:0])
+		w.Write(row)
 	}
 	w.Flush()
 	return out.Bytes()
-}
-
-// ReadScores reads the results of one bank.
-func ReadScores(path string) ([]ledger.Score, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	return ledger.ParseScores(ledger.File{Name: path, Data: text})
 }

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // findScores returns the path of scores.csv, given that or its folder.
@@ -38,31 +40,15 @@ func Read(data, scoresFile string) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	scores, err := ReadScores(scoresFile)
-	if err != nil {
+	var l *ledger.Ledger
+	var scores []ledger.Score
+	var rows [][]writtenRow
+	var dataErr error
+	parallel.Do(
+		func() { scores, rows, err = readScores(scoresFile) },
+		func() { l, data, dataErr = readData(data, filepath.Dir(scoresFile), run) })
+	if err := cmp.Or(err, dataErr); err != nil {
 		return nil, err
-	}
-	folder := config.Party{Data: data}
-	if data, err = folder.DataDir(run.period()); err != nil {
-		return nil, fmt.Errorf("the run in %s has no month for %s: name the folder in full",
-			filepath.Dir(scoresFile), folder.Data)
-	}
-	input, err := config.ReadBank(data)
-	if err != nil {
-		return nil, err
-	}
-	run.Rules.Absent = run.Absent
-	l, err := input.Read(ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
-	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
-		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s does not hold the data that %s used in the run: %w",
-			data, human.Printable(run.Bank), err)
-	}
-	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
-		return nil, fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then; "+
-			"after learn, those that it wrote", data, filepath.Dir(scoresFile))
 	}
 	outside := func(at int) bool { return at < 0 || at >= l.Len() }
 	if slices.ContainsFunc(slices.Concat(run.LeftOut.Dropped, run.Unconfirmed), outside) {
@@ -86,10 +72,38 @@ func Read(data, scoresFile string) (*Result, error) {
 	r.Folder, r.RunFolder = data, filepath.Dir(scoresFile)
 	r.Limits.Capacity = capacityOf(data)
 	r.own = readStoredRun(filepath.Dir(scoresFile), run)
-	if err := r.checkColumns(scoresFile); err != nil {
+	if err := r.checkColumns(scoresFile, rows); err != nil {
 		return nil, err
 	}
 	return r, nil
+}
+
+// readData returns the ledger of the run in dir, and the folder of its data with MONTH filled in.
+func readData(data, dir string, run Run) (*ledger.Ledger, string, error) {
+	folder := config.Party{Data: data}
+	data, err := folder.DataDir(run.period())
+	if err != nil {
+		return nil, "", fmt.Errorf("the run in %s has no month for %s: name the folder in full",
+			dir, folder.Data)
+	}
+	input, err := config.ReadBank(data)
+	if err != nil {
+		return nil, "", err
+	}
+	run.Rules.Absent = run.Absent
+	l, err := input.Read(ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
+	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
+		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
+	}
+	if err != nil {
+		return nil, "", fmt.Errorf("%s does not hold the data that %s used in the run: %w",
+			data, human.Printable(run.Bank), err)
+	}
+	if digest := fmt.Sprintf("%x", l.Digest()); digest != run.Data.Digest {
+		return nil, "", fmt.Errorf("%s differs from the data of the run in %s: use the files as they were then; "+
+			"after learn, those that it wrote", data, dir)
+	}
+	return l, data, nil
 }
 
 // capacityOf returns the number of open alerts with which monthly has last built the report of a
@@ -101,46 +115,62 @@ func capacityOf(data string) int {
 	return int(record.Alerts)
 }
 
-// checkColumns returns an error if scores.csv has values that do not follow from the data and the
-// run. The digest covers neither the payments to non-members nor the file beside run.json.
-func (r *Result) checkColumns(path string) error {
-	// The tolerances are for a spreadsheet that has saved fewer decimals.
-	type check struct {
-		column         string
-		tolerance, due float64
+// checkedColumns are those of scores.csv that must follow from the data and the run. The digest
+// covers neither the payments to non-members nor the file beside run.json.
+var checkedColumns = [...]string{"part_self", "foreign_payers", "main_payer_share", "amount_in", "amount_out"}
+
+// check is the value that such a column must have. The tolerance is for a spreadsheet that has saved
+// fewer decimals.
+type check struct{ due, tolerance float64 }
+
+func (a *Account) checks() [len(checkedColumns)]check {
+	return [...]check{{a.Self, 0.011}, {float64(a.ForeignPayers), 0}, {a.MainShare, 0.011},
+		{a.In.Float(), 0.51}, {a.Out.Float(), 0.51}}
+}
+
+func (c check) fails(x float64) bool { return math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) }
+
+// checkColumns returns an error for the first wrong value in these columns. It reads the file again
+// unless the rows of [readWritten] show that there is none.
+func (r *Result) checkColumns(path string, rows [][]writtenRow) error {
+	if r.agreesWith(rows) {
+		return nil
 	}
-	checks := func(a *Account) []check {
-		return []check{
-			{"part_self", 0.011, a.Self},
-			{"foreign_payers", 0, float64(a.ForeignPayers)},
-			{"main_payer_share", 0.011, a.MainShare},
-			{"amount_in", 0.51, a.In.Float()},
-			{"amount_out", 0.51, a.Out.Float()},
-		}
-	}
-	columns, accounts := []string{"id"}, make(map[string]*Account, len(r.Accounts))
-	for _, c := range checks(new(Account)) {
-		columns = append(columns, c.column)
-	}
-	for i := range r.Accounts {
-		accounts[r.Accounts[i].ID] = &r.Accounts[i]
-	}
-	return eachRow(path, columns, 1, func(cells []string) error {
-		a := accounts[cells[0]]
-		if a == nil { // a total
+	return eachRow(path, append([]string{"id"}, checkedColumns[:]...), 1, func(cells []string) error {
+		at, found := r.ledger.Index(cells[0])
+		if !found { // a total
 			return nil
 		}
-		for i, c := range checks(a) {
+		for i, c := range r.book().accounts[at].checks() {
 			if n, err := tabular.ParseNumber(cells[1+i], 0); err == nil { // no ambiguous number
-				if x, _ := strconv.ParseFloat(n.String(), 64); math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) {
+				if x, _ := strconv.ParseFloat(n.String(), 64); c.fails(x) {
 					return fmt.Errorf("%s of account %s is %s, and by %s and %s it is %s: use the files of one run",
-						c.column, ledger.Quote(a.ID), ledger.Quote(cells[1+i]),
+						checkedColumns[i], ledger.Quote(cells[0]), ledger.Quote(cells[1+i]),
 						r.Folder, RunFile, plainAmount(c.due))
 				}
 			}
 		}
 		return nil
 	})
+}
+
+// agreesWith reports whether there is a row for each account, in their order, that passes its checks.
+func (r *Result) agreesWith(pieces [][]writtenRow) bool {
+	rest := r.Accounts
+	for _, rows := range pieces {
+		for _, row := range rows {
+			if len(rest) == 0 || rest[0].ID != row.ID {
+				return false
+			}
+			for i, c := range rest[0].checks() {
+				if c.fails(row.checked[i]) {
+					return false
+				}
+			}
+			rest = rest[1:]
+		}
+	}
+	return len(rest) == 0
 }
 
 // readStored reads a scores.csv, and the run.json beside it.
@@ -180,8 +210,8 @@ func checkBasis(run Run, scores []ledger.Score) error {
 
 // checkAccounts returns an error unless the scores are those of exactly the ledger's accounts.
 func checkAccounts(l *ledger.Ledger, scores []ledger.Score) error {
-	for _, s := range scores {
-		at, known := l.Index(s.ID)
+	for i, s := range scores {
+		at, known := indexOf(l, s.ID, i)
 		if !known {
 			return fmt.Errorf("the run has no account %s; a spreadsheet may have dropped leading zeros",
 				ledger.Quote(s.ID))

@@ -5,12 +5,10 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"riskprop/crypto/fixed"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-	"riskprop/party/plain"
 )
 
 // Account is what a bank can say about one of its accounts after a propagation.
@@ -40,6 +38,7 @@ type Account struct {
 	// All that it received, own funds included, and paid: with all banks, and of all kinds.
 	In, Out fixed.Amount
 
+	number        uint32  // its index in the ledger
 	neighbourhood bool    // the method
 	limited       bool    // by alert_share
 	aloneRest     float64 // by which the score alone exceeds Self and OwnBank
@@ -66,40 +65,39 @@ func (a Account) Priority() float64 { return ledger.Priority(a.Initial, a.G) }
 
 // table returns the accounts of a bank, sorted by rank, then id. Accounts with a withheld score
 // come last.
-func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
-	l = l.Compact()
-	self, inside, alone := run.baselines(l)
-	in, payees := inboundOf(l, run.Periods), foreignPayees(l, run.Unconfirmed)
-	payments := l.Itemized()
-	list, aloneScores := make([]Account, len(scores)), make([]float64, len(scores))
-	parallel.Each(len(scores), stride, func(i int) {
-		s := scores[i]
-		at, _ := l.Index(s.ID)
-		s.Initial = round(s.Initial)
-		s.Final = round(s.Final)
-		s.G = round(s.G)
-		a := &list[i]
-		a.Score = s
-		a.neighbourhood = l.Rules.Neighbourhood
-		aloneScores[i] = alone[at].Final
-		a.limited = run.AlertShare > 0
-		a.In, a.Out = payments.In[at], payments.Out[at]
-		a.split(round(self[at].Final), round(inside[at].Final))
-		if run.hasBasis() || run.Noise > 0 {
-			a.confine(round(self[at].Final), round(inside[at].Final))
-			a.aloneRest = round(alone[at].Final) - a.Self - a.OwnBank
+func table(n *network, scores []ledger.Score, run Run) []Account {
+	places, ranked := placesOf(n.Ledger, scores)
+	final := func(values []float64, at int) float64 { return n.Rules.Score(n.Accounts[at], values[at]).Final }
+	aloneScores := make([]float64, len(scores))
+	parallel.Each(len(scores), stride, func(i int) { aloneScores[i] = final(n.baselines.Alone, places[i].account) })
+	single, payments := newRanking(aloneScores), n.Itemized()
+	list := make([]Account, len(scores))
+	parallel.Ranges(len(scores), stride, func(from, to int) {
+		var in income
+		for i := from; i < to; i++ {
+			a, at := &list[places[i].row], places[i].account
+			*a = Account{Score: scores[i], Rank: places[i].rank, In: payments.In[at], Out: payments.Out[at],
+				number: uint32(at), neighbourhood: n.Rules.Neighbourhood, limited: run.AlertShare > 0}
+			a.Initial = round(a.Initial)
+			a.Final = round(a.Final)
+			a.G = round(a.G)
+			self, inside := round(final(n.baselines.Self, at)), round(final(n.baselines.Inside, at))
+			a.split(self, inside)
+			if run.hasBasis() || run.Noise > 0 {
+				a.confine(self, inside)
+				a.aloneRest = round(aloneScores[i]) - a.Self - a.OwnBank
+			}
+			in = n.income(at, n.edges.Of(a.number), in.payers)
+			if in.total > 0 {
+				a.paid(n, in)
+			}
+			a.ForeignSources = a.ForeignPayers + n.foreignPayees(at, in.payers)
+			a.RankAlone, _ = single.of(aloneScores[i])
+			if !a.Withheld {
+				a.Percentile = 100 * float64(places[i].lower) / float64(ranked)
+				a.List = a.list()
+			}
 		}
-		if edges := in.of(at); len(edges) > 0 {
-			a.paid(l.Bank, incomeOf(l, run.Unconfirmed, edges))
-		}
-		a.ForeignSources = a.ForeignPayers + payees[at]
-	})
-	rank(list, scores, aloneScores)
-	parallel.Sort(list, func(a, b Account) int {
-		if a.Rank != b.Rank {
-			return cmp.Compare(uint(a.Rank-1), uint(b.Rank-1)) // rank 0 comes last
-		}
-		return strings.Compare(a.ID, b.ID)
 	})
 	return list
 }
@@ -107,41 +105,53 @@ func table(l *ledger.Ledger, scores []ledger.Score, run Run) []Account {
 // stride is the number of accounts or edges that a processor takes at a time.
 const stride = 1 << 10
 
-// baselines returns three scores for each of the ledger's accounts: without any other account,
-// from the scores that never leave the bank, and alone. What leaves the bank and comes back is in
-// the last only, and only with the neighbourhood method.
-func (r Run) baselines(l *ledger.Ledger) (self, inside, alone []ledger.Score) {
-	alone = r.alone(l, nil)
-	if !l.Rules.Neighbourhood { // scores are linear, so a part is a run in which other payers are muted
-		return r.alone(l, func(e ledger.Edge) bool { return e.Source != e.Destination }), alone, alone
-	}
-	for _, a := range l.Accounts {
-		self = append(self, l.Rules.Score(a, 0))
-	}
-	return self, plain.Inside(l, nil).Run(plain.Options{})[0].Scores, alone
+// place says where a score belongs.
+type place struct {
+	account, row int // in the ledger, and in the table
+	rank, lower  int // see [ranking.of]; 0 if the score is withheld
 }
 
-// rank fills in the ranks, and what follows from them.
-func rank(list []Account, scores []ledger.Score, alone []float64) {
-	joint, single := openRanking(scores), newRanking(alone)
-	parallel.Each(len(list), stride, func(i int) {
-		a := &list[i]
-		a.RankAlone, _ = single.of(alone[i])
-		if a.Withheld {
-			return
+// placesOf returns the places of scores, and how many have a rank.
+func placesOf(l *ledger.Ledger, scores []ledger.Score) (places []place, ranked int) {
+	joint := openRanking(scores)
+	places = make([]place, len(scores))
+	byID := make([]int, len(scores))
+	parallel.Each(len(scores), stride, func(i int) {
+		p := &places[i]
+		p.account, _ = indexOf(l, scores[i].ID, i)
+		if !scores[i].Withheld {
+			p.rank, p.lower = joint.of(round(scores[i].Final))
 		}
-		var lower int
-		a.Rank, lower = joint.of(a.Final)
-		a.Percentile = 100 * float64(lower) / float64(len(joint))
-		before := a.Initial
-		if a.neighbourhood { // which lifts even a score of 0 a little
-			before = max(before, a.Self)
-		}
-		a.List = Known
-		if a.Rise() > 0 && a.Final >= 2*before {
-			a.List = New
-		}
+		byID[i] = i
 	})
+	slices.SortFunc(byID, func(a, b int) int { return places[a].account - places[b].account })
+	taken := make([]int, len(joint)+1) // by the first row of a rank; withheld scores come last
+	for _, i := range byID {
+		first := cmp.Or(places[i].rank, len(joint)+1) - 1
+		places[i].row = first + taken[first]
+		taken[first]++
+	}
+	return places, len(joint)
+}
+
+// indexOf is [ledger.Ledger.Index], without a search if the account is at the likely index.
+func indexOf(l *ledger.Ledger, id string, likely int) (int, bool) {
+	if likely < len(l.Accounts) && l.Accounts[likely].ID == id {
+		return likely, true
+	}
+	return l.Index(id)
+}
+
+// list returns that of an account whose score is not withheld.
+func (a *Account) list() List {
+	before := a.Initial
+	if a.neighbourhood { // which lifts even a score of 0 a little
+		before = max(before, a.Self)
+	}
+	if a.Rise() > 0 && a.Final >= 2*before {
+		return New
+	}
+	return Known
 }
 
 // split divides the score into its parts, given what has stayed in the account, and what its bank
@@ -179,17 +189,18 @@ func (a *Account) confine(self, inside float64) {
 }
 
 // paid fills in who has paid the account.
-func (a *Account) paid(bank string, in *income) {
+func (a *Account) paid(n *network, in income) {
 	a.Income = in.total
 	a.OwnFunds = in.own / in.total
 	a.Unconfirmed = in.unconfirmed
 	for _, p := range in.payers {
-		if p.Bank != bank && !p.unconfirmed {
+		if p.number > len(n.Accounts) && !p.unconfirmed {
 			a.ForeignPayers++
 		}
 	}
 	if len(in.payers) > 0 {
-		a.MainBank, a.MainShare = in.payers[0].Bank, in.payers[0].amount/in.total
+		main := slices.MinFunc(in.payers, n.largestFirst)
+		a.MainBank, a.MainShare = n.Entry(main.edge).Source.Bank, main.amount/in.total
 	}
 }
 
@@ -214,7 +225,7 @@ func newRanking(scores []float64) ranking {
 
 // openRanking ranks the scores that are not withheld, as scores.csv has them.
 func openRanking(scores []ledger.Score) ranking {
-	var open []float64
+	open := make([]float64, 0, len(scores))
 	for _, s := range scores {
 		if !s.Withheld {
 			open = append(open, s.Final)
@@ -228,15 +239,25 @@ func openRanking(scores []ledger.Score) ranking {
 func (r ranking) of(score float64) (rank, lower int) {
 	x := coarse(score)
 	lower, _ = slices.BinarySearch(r, x)
-	higher, _ := slices.BinarySearch(r, math.Nextafter(x, math.Inf(1)))
-	return len(r) - higher + 1, lower
+	rest := r[lower:]
+	if len(rest) > 1 && rest[1] > x { // no tie
+		rest = rest[:1]
+	}
+	equal, _ := slices.BinarySearch(rest, math.Nextafter(x, math.Inf(1)))
+	return len(r) - lower - equal + 1, lower
 }
 
 func coarse(x float64) float64 { return math.Round(x / exactness) }
 
 // round rounds to the decimals of scores.csv, so that the sums in the file are exact.
 func round(x float64) float64 {
-	x, _ = strconv.ParseFloat(strconv.FormatFloat(x, 'f', decimals, 64), 64) // which is a number
+	// Below 4, the product is off by less than 0.001, which matters only near a tie.
+	const scale = 1e12
+	if units := math.RoundToEven(x * scale); math.Abs(x) < 4 && math.Abs(x*scale-units) < 0.499 {
+		x = units / scale
+	} else {
+		x, _ = strconv.ParseFloat(number(x, decimals), 64) // which is a number
+	}
 	if x == 0 {
 		return 0 // and not -0
 	}

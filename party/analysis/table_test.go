@@ -55,7 +55,8 @@ func TestParts(t *testing.T) {
 		"a,here,b,here,25,0,\nx,there,b,here,25,0,\nx,there,c,here,10,0,\na,here,d,here,5,0,wages\n")
 	scores := []ledger.Score{{ID: "a", Initial: 0.8, Final: 0.8}, {ID: "b", Initial: 0.4, Final: 0.525},
 		{ID: "c", Final: 0.25}, {ID: "d", Initial: 0.6, Withheld: true}}
-	table := table(l, scores, Run{Delta: []float64{0.5}, Periods: 1})
+	run := Run{Delta: []float64{0.5}, Periods: 1}
+	table := table(newNetwork(l.Compact(), run), scores, run)
 	for i, want := range []struct {
 		id                     string
 		rank, alone            int
@@ -99,7 +100,8 @@ func TestFormat(t *testing.T) {
 	l := read(t, ledger.Rules{}, "=1+2,0.3,\n'a,0.1,\nw,0.2,\n", "secret,there,=1+2,here,3,0,\n'a,here,=1+2,here,7,0,\n")
 	scores := []ledger.Score{{ID: "'a", Initial: 0.1, Final: 0.05}, {ID: "=1+2", Initial: 0.3, Final: 1. / 3}, {ID: "w", Initial: 0.2, Withheld: true}}
 	var written bytes.Buffer
-	if err := writeScores(&written, Run{}, table(l, scores, Run{Delta: []float64{0.5}, Periods: 1})); err != nil {
+	run := Run{Delta: []float64{0.5}, Periods: 1}
+	if err := writeScores(&written, Run{}, table(newNetwork(l.Compact(), run), scores, run)); err != nil {
 		t.Fatal(err)
 	}
 	text := written.Bytes()

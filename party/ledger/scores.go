@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // Score is an account of the bank with its scores before and after a propagation.
@@ -118,6 +119,7 @@ func EachScore(f File, do func(line int, s Score) error) error {
 	if err != nil {
 		return err
 	}
+	t.respell = strings.Clone // or else an id keeps its whole row in memory
 	neighbourhood := t.Has(scoreG) && t.Has(scoreBasis)
 	// An account may be called Total. Its row has the numbers as they were written, and a basis.
 	t.reader.IsData = func(row []string) bool {
@@ -148,7 +150,7 @@ func EachScore(f File, do func(line int, s Score) error) error {
 		if err != nil {
 			return err
 		}
-		return do(lines[s.ID], s)
+		return do(t.line, s)
 	})
 }
 
@@ -167,7 +169,7 @@ func (s *Score) readNeighbourhood(t *Table) (err error) {
 }
 
 func sortScores(scores []Score) []Score {
-	slices.SortFunc(scores, func(a, b Score) int { return strings.Compare(a.ID, b.ID) })
+	parallel.Sort(scores, func(a, b Score) int { return strings.Compare(a.ID, b.ID) })
 	return scores
 }
 

@@ -1,0 +1,88 @@
+package analysis
+
+import (
+	"bytes"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"slices"
+
+	"riskprop/party/cases"
+	"riskprop/party/ledger"
+	"riskprop/party/parallel"
+)
+
+// nodeFields are those of cases.csv, with the id as the label that graph tools show.
+func (m Member) nodeFields() []field {
+	fields := m.fields()
+	fields[slices.IndexFunc(fields, func(f field) bool { return f.name == "id" })].name = "label"
+	return fields
+}
+
+// writeGraph writes cases.graphml. It has a node for each row of cases.csv, so that each case is a
+// connected component, and an edge for the payments between two of them. Own funds are a loop.
+// The format: https://graphml.graphdrawing.org.
+func (r *Result) writeGraph(to io.Writer) error {
+	all := r.Cases()
+	before := make([]int, len(all)+1) // by case: the nodes of the earlier ones
+	for i, c := range all {
+		before[i+1] = before[i] + len(c.Alerts) + len(c.Counterparties)
+	}
+	nodes, edges := make([][]byte, len(all)), make([][]byte, len(all))
+	parallel.For(len(all), func(i int) { nodes[i], edges[i] = r.component(&all[i], before[i]) })
+
+	head := []byte(xml.Header + `<graphml xmlns="http://graphml.graphdrawing.org/xmlns">`)
+	head = appendKeys(head, "node", Member{}.nodeFields())
+	head = appendKeys(head, "edge", flowFields(0, cases.Flow{}))
+	head = append(head, "\n <graph edgedefault=\"directed\">"...)
+	tail := "</graph>\n</graphml>\n"
+	if len(all) > 0 {
+		tail = "\n " + tail
+	}
+	for _, text := range slices.Concat([][]byte{head}, nodes, edges) {
+		if _, err := to.Write(text); err != nil {
+			return err
+		}
+	}
+	_, err := io.WriteString(to, tail)
+	return err
+}
+
+// appendKeys declares the attributes of the nodes or of the edges.
+func appendKeys(text []byte, domain string, fields []field) []byte {
+	const key = "\n " + `<key id="%[1]s-%[2]s" for="%[1]s" attr.name="%[2]s" attr.type="%[3]s"></key>`
+	for _, f := range fields {
+		text = fmt.Appendf(text, key, domain, f.name, f.kind)
+	}
+	return text
+}
+
+// component returns the elements of a case, given the number of nodes before it.
+func (r *Result) component(c *Case, before int) (nodes, edges []byte) {
+	var out bytes.Buffer
+	numbers := make(map[ledger.Endpoint]int)
+	for i, m := range r.Members(c) {
+		numbers[ledger.Endpoint{Bank: m.Bank, ID: m.ID}] = before + i + 1
+		writeElement(&out, "node", fmt.Sprintf(`id="n%d"`, before+i+1), m.nodeFields())
+	}
+	split := out.Len()
+	for _, f := range c.Money.Flows {
+		if from, to := numbers[f.From], numbers[f.To]; from > 0 && to > 0 {
+			writeElement(&out, "edge", fmt.Sprintf(`source="n%d" target="n%d"`, from, to), flowFields(c.Number, f))
+		}
+	}
+	return out.Bytes()[:split], out.Bytes()[split:]
+}
+
+// writeElement writes a node or an edge, without its empty fields.
+func writeElement(out *bytes.Buffer, domain, attributes string, fields []field) {
+	fmt.Fprintf(out, "\n  <%s %s>", domain, attributes)
+	for _, f := range fields {
+		if f.value != "" {
+			out.WriteString("\n   <data key=\"" + domain + "-" + f.name + `">`)
+			xml.EscapeText(out, []byte(f.value)) // writing to a bytes.Buffer never fails
+			out.WriteString("</data>")
+		}
+	}
+	fmt.Fprintf(out, "\n  </%s>", domain)
+}

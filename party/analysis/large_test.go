@@ -1,0 +1,118 @@
+package analysis
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"strconv"
+	"testing"
+
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+)
+
+// randomResult returns that of a bank with a hub of its own and one at each other bank.
+func randomResult(t *testing.T, rules ledger.Rules, size int) *Result {
+	random, banks := rand.New(rand.NewPCG(1, 2)), []string{"alice", "bob", "outside"}
+	accounts := []byte("id,risk_score\n")
+	for i := range size {
+		accounts = fmt.Appendf(accounts, "a%d,%.3f\n", i, math.Pow(random.Float64(), 20))
+	}
+	payments := []byte("id_source,bank_source,id_destination,bank_destination,amount,day\n")
+	for i := range 8 * size {
+		sides := [2]string{fmt.Sprintf("a%d,alice", random.IntN(size)),
+			fmt.Sprintf("a%d,%s", min(i%5, 1)*random.IntN(size), banks[i%3])}
+		payments = fmt.Appendf(payments, "%s,%s,%d.3,%d\n", sides[i%2], sides[1-i%2], random.IntN(99), random.IntN(28))
+	}
+	files := ledger.Files{Accounts: ledger.File{Data: accounts}, Transactions: ledger.File{Data: payments}}
+	l, err := files.Read(rules.Itemized().Compacted(), "alice", banks[:2])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Alone(l, banks[:2], []float64{0.5, 0.4})
+}
+
+var bothMethods = []ledger.Rules{{Reconcile: true, OwnFunds: true, Outside: true},
+	{Reconcile: true, Neighbourhood: true}}
+
+func TestFilesDoNotDependOnProcessors(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	for _, rules := range bothMethods {
+		var texts [2]bytes.Buffer
+		for i, processors := range []int{1, 5} {
+			runtime.GOMAXPROCS(processors)
+			r := randomResult(t, rules, 4200)
+			r.Limits = Limits{Alerts: 8, Top: 20}
+			for _, f := range r.Files("") {
+				if f.Text == nil {
+					texts[i].Write(f.Data)
+				} else if err := f.Text(&texts[i]); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		if !bytes.Equal(texts[0].Bytes(), texts[1].Bytes()) {
+			t.Errorf("%+v: the files differ", rules)
+		}
+	}
+}
+
+func TestBaselinesAreThoseOfSeparateNetworks(t *testing.T) {
+	for _, rules := range bothMethods {
+		r := randomResult(t, rules, 50)
+		l, b := r.ledger, r.network.baselines
+		others := func(e ledger.Edge) bool { return e.Source != e.Destination }
+		for network, values := range map[*plain.Network][]float64{
+			plain.Alone(l, others): b.Self, plain.Inside(l, nil): b.Inside, plain.Alone(l, nil): b.Alone,
+		} {
+			for i, want := range network.Propagate(r.Run.Delta, 1)[0].Scores {
+				if got := rules.Score(l.Accounts[i], values[i]); got != want {
+					t.Fatalf("%+v: got %v, want %v", rules, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestReadWrittenAgreesWithParseScores(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	edits := []string{"", "", "0", "1", "9", ".", "-", ",", "\n", "\r", `"`, "'", " ", "e", "E+1", "\xff", "Total"}
+	for _, rules := range bothMethods {
+		r := randomResult(t, rules, 4)
+		r.Accounts[2].G = -0.25
+		r.Accounts[3].Withheld = true
+		var written bytes.Buffer
+		if err := writeScores(&written, r.Run, r.Accounts); err != nil {
+			t.Fatal(err)
+		}
+		for i := range 1500 {
+			text, edited := bytes.Clone(written.Bytes()), i >= 200
+			if at := random.IntN(len(text) - 1); edited {
+				text = slices.Replace(text, at, at+random.IntN(3), []byte(edits[i%len(edits)])...)
+			}
+			got, rows := readWritten(bytes.NewReader(text), len(text), 100+i)
+			if edited && got == nil {
+				continue
+			}
+			want, err := ledger.ParseScores(ledger.File{Data: text})
+			if err != nil || !slices.Equal(got, want) || !edited && !r.agreesWith(rows) {
+				t.Fatalf("%s: got %v, want %v, %v", text, got, want, err)
+			}
+		}
+	}
+}
+
+func TestRoundAgreesWithText(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	for range 10_000 {
+		tie := (float64(random.Int64N(1e13)-5e12) + 0.5) / 1e12
+		for _, x := range []float64{tie, math.Nextafter(tie, 0), tie + 2e-15, random.NormFloat64()} {
+			if want, _ := strconv.ParseFloat(number(x, decimals), 64); round(x) != want {
+				t.Fatalf("round(%v) = %v, want %v", x, round(x), want)
+			}
+		}
+	}
+}

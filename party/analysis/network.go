@@ -1,0 +1,91 @@
+package analysis
+
+import (
+	"iter"
+	"math"
+	"slices"
+
+	"riskprop/party/ledger"
+	"riskprop/party/parallel"
+	"riskprop/party/plain"
+)
+
+// network has the edges of a compact ledger by own account.
+type network struct {
+	*ledger.Ledger
+	// edges are those that are not left out and end at the account or, with the neighbourhood method,
+	// begin there.
+	edges       parallel.Groups
+	end         int   // of the edges in the periods of the run
+	unconfirmed []int // see [Run]
+
+	baselines plain.Baselines
+	degree    []float64 // by own account, with the neighbourhood method: the sum of its weights
+}
+
+func newNetwork(l *ledger.Ledger, run Run) *network {
+	n := &network{Ledger: l, unconfirmed: run.Unconfirmed}
+	n.end, _ = l.Period(run.Periods)
+	parallel.Do(
+		func() { n.baselines = plain.BaselinesOf(l, plain.Options{Delta: run.Delta, Periods: run.Periods}) },
+		func() { n.edges = parallel.Group(l.Len(), uint32(len(l.Accounts)), n.receivers) },
+		func() { n.degree = degrees(l) })
+	return n
+}
+
+// receivers returns the accounts to which an edge brings a score, or the zero endpoint.
+func (n *network) receivers(edge int) (a, b uint32) {
+	none := uint32(len(n.Accounts))
+	from, to := n.Numbers(edge)
+	switch _, counts := n.Amount(edge); {
+	case !counts:
+		return none, none
+	case n.Rules.Neighbourhood:
+		return uint32(from), uint32(to)
+	}
+	return none, uint32(to)
+}
+
+func degrees(l *ledger.Ledger) []float64 {
+	if !l.Rules.Neighbourhood {
+		return nil
+	}
+	sums := make([]float64, len(l.Accounts)+1) // the last is for all other accounts
+	for i := range l.Len() {
+		from, to := l.Numbers(i)
+		if amount, counts := l.Amount(i); counts && from != to && from != len(l.Accounts) {
+			sums[min(from, len(l.Accounts))] += math.Sqrt(amount)
+			sums[min(to, len(l.Accounts))] += math.Sqrt(amount)
+		}
+	}
+	return sums[:len(l.Accounts)]
+}
+
+func (n *network) isUnconfirmed(edge int) bool {
+	_, found := slices.BinarySearch(n.unconfirmed, edge)
+	return found
+}
+
+// tie is an edge that brings the score of another account, as the receiving account sees it.
+type tie struct {
+	edge, other int
+	amount      float64
+	paid        bool // to the other
+}
+
+// ties yields those of an own account, in the order of the edges.
+func (n *network) ties(account int) iter.Seq[tie] {
+	return func(yield func(tie) bool) {
+		for _, i := range n.edges.Of(uint32(account)) {
+			from, to := n.Numbers(int(i))
+			t := tie{edge: int(i), other: from, paid: from == account}
+			t.amount, _ = n.Amount(t.edge)
+			if t.paid {
+				t.other = to
+			}
+			if from != to && from != len(n.Accounts) && !yield(t) {
+				return
+			}
+		}
+	}
+}
