@@ -47,6 +47,7 @@ func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	result.RunFolder = out.Path(bank)
+	showCases(u, result)
 	if err := out.Write(result.Files(bank)...); err != nil {
 		return err
 	}
@@ -128,7 +129,7 @@ func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []ana
 
 // compute reads the data of a bank, and computes its scores.
 func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*analysis.Result, error) {
-	u.Show("  reading %s, and computing …", o.Data)
+	u.Show("  reading %s …", o.Data)
 	input, err := config.ReadBank(string(o.Data))
 	if err != nil {
 		return nil, err
@@ -151,6 +152,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 		return nil, err
 	}
 	u.Labels(labels)
+	u.Show("  computing the scores of %s …", human.Count(len(l.Accounts), "account"))
 	result := analysis.Alone(l, banks, p.Delta)
 	result.Labels, result.Folder = labels, string(o.Data)
 	return result, nil
@@ -158,13 +160,15 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 
 // warnEmptyPeriods warns if most periods have no payment, as when a date was taken for a period.
 func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
-	used := make(map[int]bool)
-	for _, e := range l.All() {
-		used[e.Period] = true
+	used := 0
+	for period := range l.Periods() {
+		if first, end := l.Period(period); first < end {
+			used++
+		}
 	}
-	if l.Periods() > 2*len(used)+1 {
+	if l.Periods() > 2*used+1 {
 		u.Warn("%s: the last period is %d, but only %d periods have payments: number the periods 0, 1, 2, …",
-			config.TransactionsFile, l.Periods()-1, len(used))
+			config.TransactionsFile, l.Periods()-1, used)
 	}
 }
 

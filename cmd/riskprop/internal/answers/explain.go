@@ -30,6 +30,7 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 	if err := r.ReadLabels(); err != nil {
 		u.Warn("%v; until then, no customer is shown as reported", err)
 	}
+	u.Show("  measuring what is typical of the accounts …")
 	u.WarnEach(r.Warnings())
 	account, ok := r.Find(o.ID)
 	if !ok {

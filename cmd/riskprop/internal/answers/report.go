@@ -11,6 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/human"
 )
 
 // ReportOptions are those of the command report.
@@ -66,6 +67,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	if err != nil {
 		return err
 	}
+	u.Show("  reading earlier runs …")
 	previous, err := o.follow(r, o.Previous)
 	if err != nil {
 		return err
@@ -74,6 +76,7 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover,
 		Ask: *cmp.Or(o.Ask, new(0)), Capacity: r.Limits.Capacity}
 	r.ReportFolder = string(o.Out)
+	showCases(u, r)
 	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -107,4 +110,10 @@ func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
 	u.Say("Wrote %s and %s", path(analysis.CasesFile), path(analysis.GraphFile))
 	u.Say("Wrote %s: open it in a browser", path(analysis.ReportFile))
 	return u.Report(result)
+}
+
+// showCases computes the cases, and says on a terminal that writing is next.
+func showCases(u *ui.UI, r *analysis.Result) {
+	u.Show("  grouping the alerts into cases …")
+	u.Show("  writing the report of %s …", human.Count(len(r.Cases()), "case"))
 }
