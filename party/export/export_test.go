@@ -53,12 +53,14 @@ func TestFailingChild(t *testing.T) {
 	for script, want := range map[string]string{
 		`echo ACCOUNT; echo ACCOUNT >&2; kill -9 $$`: "killed",
 		`exit 2`: "another release",
-		`echo '{"version":2,"body":["ACCOUNT"]}'; exit 1`: "another release",
-		`echo '{"version":1,"body":{}}'; exit 1`:          "status 1",
-		`echo '{"version":1,"body":{"read":"ACCOUNT"}}'`:  "no valid reply",
-		`echo '{"version":1,"body":{"kept":1}}'`:          "no valid reply",
-		`yes ' '; exit 0`:                                 "no valid reply",
-		`exit 0`:                                          "no valid reply",
+		`echo '{"version":2,"body":["ACCOUNT"]}'; exit 1`:           "another release",
+		`echo '{"version":1,"body":{}}'; exit 1`:                    "status 1",
+		`echo '{"version":1,"body":{"read":"ACCOUNT"}}'`:            "no valid reply",
+		`echo '{"version":1,"body":{"kept":1}}'`:                    "no valid reply",
+		`yes ' '; exit 0`:                                           "no valid reply",
+		`yes '{"version":1,"percent":1}'; exit 0`:                   "no valid reply",
+		`echo '{"version":1,"percent":101}{"version":1,"body":{}}'`: "no valid reply",
+		`exit 0`: "no valid reply",
 	} {
 		program := filepath.Join(t.TempDir(), "child")
 		must(t, os.WriteFile(program, []byte("#!/bin/sh\n"+script), 0o700))
@@ -84,7 +86,7 @@ func TestServeEndsWithItsInput(t *testing.T) {
 func TestServeRefusesAnotherVersion(t *testing.T) {
 	var out bytes.Buffer
 	err := Serve(t.Context(), strings.NewReader(`{"version":2,"body":7}`), &out, nil)
-	reply, unread := receive[Reply](&out)
+	reply, unread := receive[Reply](&out, nil)
 	if !errors.Is(err, errVersion) || unread != nil || reply.Error == "" {
 		t.Errorf("%v, %v, %v", reply, err, unread)
 	}
@@ -99,7 +101,7 @@ func TestLongestReplyFits(t *testing.T) {
 	must(t, Serve(t.Context(), in, &out, func(_ context.Context, r Request) Reply {
 		return Reply{Warnings: append(slices.Repeat([]string{long}, 1000), r.Bank), Error: long}
 	}))
-	reply, err := receive[Reply](&out)
+	reply, err := receive[Reply](&out, nil)
 	if err != nil || slices.Index(reply.Warnings, "bob") != maxWarnings {
 		t.Errorf("%d warnings, %v", len(reply.Warnings), err)
 	}

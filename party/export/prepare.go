@@ -31,6 +31,10 @@ type Request struct {
 	Invitation string `json:"invitation"`         // file
 	Previous   string `json:"previous,omitempty"` // data of an earlier month, to compare with
 	Out        string `json:"out"`
+
+	// Progress is told what percentage of the work is done. It is optional for [Prepare], and [Serve]
+	// sets it.
+	Progress func(percent int) `json:"-"`
 }
 
 // Reply is the outcome of a [Request]. Warnings and Error may name accounts.
@@ -45,25 +49,38 @@ type Reply struct {
 // envelope is the same in all versions of the contract.
 type envelope[T any] struct {
 	Version int `json:"version"`
-	Body    T   `json:"body"`
+	Percent int `json:"percent,omitempty"` // if set, the message only reports progress
+	Body    T   `json:"body,omitempty"`
 }
 
 var errVersion = errors.New("another version of the contract")
 
 func send[T any](w io.Writer, body T) error {
-	return json.NewEncoder(w).Encode(envelope[T]{version, body})
+	return json.NewEncoder(w).Encode(envelope[T]{Version: version, Body: body})
 }
 
-func receive[T any](r io.Reader) (body T, err error) {
-	var message envelope[json.RawMessage]
-	if err := json.NewDecoder(io.LimitReader(r, maxMessage)).Decode(&message); err != nil {
-		return body, err
+// receive returns the body of the next message that has one. Percentages before it must rise, and go
+// to progress unless that is nil.
+func receive[T any](r io.Reader, progress func(percent int)) (body T, err error) {
+	decoder := json.NewDecoder(io.LimitReader(r, maxMessage))
+	for done := 0; ; {
+		var message envelope[json.RawMessage]
+		switch err := decoder.Decode(&message); {
+		case err != nil:
+			return body, err
+		case message.Version != version:
+			return body, errVersion
+		case message.Percent == 0:
+			err = json.Unmarshal(message.Body, &body)
+			return body, err
+		case message.Percent <= done || message.Percent > 100:
+			return body, errors.New("a percentage is out of order")
+		}
+		done = message.Percent
+		if progress != nil {
+			progress(done)
+		}
 	}
-	if message.Version != version {
-		return body, errVersion
-	}
-	err = json.Unmarshal(message.Body, &body)
-	return body, err
 }
 
 // Prepare converts an export in a child process, which is given neither the configuration nor the
@@ -91,7 +108,7 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 	stop := context.AfterFunc(ctx, func() { _ = output.Close() }) // a wrapper's child outlives the kill
 	defer stop()
 	_ = send(input, r) // a child that does not read gives no reply
-	reply, unread := receive[Reply](output)
+	reply, unread := receive[Reply](output, r.Progress)
 	_ = input.Close()
 	_ = output.Close()
 	err = child.Wait()
@@ -113,7 +130,7 @@ func Prepare(ctx context.Context, program string, r Request) (Reply, error) {
 // Serve is the child's side of [Prepare]: it answers one request with convert. If ctx or the input
 // ends, as when the parent dies, it returns without waiting for convert, and the process must exit.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(context.Context, Request) Reply) error {
-	request, err := receive[Request](in)
+	request, err := receive[Request](in, nil)
 	if err != nil {
 		err = fmt.Errorf("this is not a request of version %d: %w", version, err)
 		return errors.Join(err, send(out, Reply{Error: err.Error()}))
@@ -124,13 +141,30 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, convert func(contex
 		_, _ = io.Copy(io.Discard, in)
 		cancel(errors.New("standard input was closed before the reply"))
 	}()
+	percentages := make(chan int)
+	request.Progress = func(percent int) {
+		select {
+		case percentages <- min(percent, 100):
+		case <-ctx.Done():
+		}
+	}
 	replies := make(chan Reply, 1)
 	go func() { replies <- convert(ctx, request) }()
-	select {
-	case <-ctx.Done():
-	case reply := <-replies:
-		if ctx.Err() == nil { // an interruption is no fault of the export
-			return send(out, reply.shortened())
+	for done := 0; ctx.Err() == nil; {
+		select {
+		case <-ctx.Done():
+		case percent := <-percentages:
+			if percent <= done {
+				continue
+			}
+			done = percent
+			if err := json.NewEncoder(out).Encode(envelope[*Reply]{Version: version, Percent: done}); err != nil {
+				return err
+			}
+		case reply := <-replies:
+			if ctx.Err() == nil { // an interruption is no fault of the export
+				return send(out, reply.shortened())
+			}
 		}
 	}
 	return context.Cause(ctx)

@@ -118,10 +118,15 @@ func (w *monthWork) prepare(ctx context.Context, month, out string) (alarms []st
 	}
 	c := w.Config
 	w.warnOfStrayMappings(month)
-	w.Hooks.Notify(Activity, "preparing %s", w.exportDir(month))
+	progress := func(percent int) {
+		if w.Hooks.Progress != nil {
+			w.Hooks.Progress(Event{Kind: Activity, Text: "preparing " + w.exportDir(month), Step: percent, Steps: 100})
+		}
+	}
+	progress(0)
 	reply, err := export.Prepare(ctx, cmp.Or(w.Program, "riskprop"), export.Request{
 		Bank: c.Name, Month: month, Export: w.exportDir(month), Mapping: c.Monthly.Mapping,
-		Invitation: c.Consortium, Previous: previous, Out: out,
+		Invitation: c.Consortium, Previous: previous, Out: out, Progress: progress,
 	})
 	w.warn(w.exportDir(month), reply.Warnings)
 	if err == nil && reply.Error != "" {

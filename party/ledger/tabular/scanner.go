@@ -147,7 +147,7 @@ func (s *scanner) record(at int) (Record, int) {
 // clean decodes and trims the cells of a record.
 func (s *scanner) clean(r *Record, ascii bool) {
 	for i, cell := range r.Cells {
-		if ascii && (cell == "" || cell[0] > '\'' && cell[len(cell)-1] > '"') {
+		if cell == "" || cell[0] > '\'' && cell[len(cell)-1] > '"' && (ascii || isASCII(cell)) {
 			continue
 		}
 		if !utf8.ValidString(cell) {

@@ -163,6 +163,14 @@ func (n *network) name(bank string) uint32 {
 	return i
 }
 
+// ownBank returns the index of the bank whose tables these are.
+func (t *table) ownBank() uint32 {
+	if bank, there := t.named[t.own]; there || t.givesUp() {
+		return bank
+	}
+	return t.name(t.own)
+}
+
 // bankInColumn returns the bank that a column of the current row names.
 func (t *table) bankInColumn(column int) uint32 {
 	if bank, there := t.bankOf[t.text(column)]; there {
@@ -172,7 +180,7 @@ func (t *table) bankInColumn(column int) uint32 {
 	if len(t.bankOf) >= maxBanks {
 		t.fail(column, fmt.Sprintf("there are more than %d banks: is this the right column?", maxBanks))
 	}
-	if t.failed {
+	if t.failed || t.givesUp() {
 		return 0
 	}
 	name := text
@@ -187,23 +195,23 @@ func (t *table) bankInColumn(column int) uint32 {
 }
 
 // bankWithCode returns the member with a bank code, or else a stand-in that placeAccounts resolves.
-func (n *network) bankWithCode(c bankCode) uint32 {
-	bank, there := n.coded[c]
-	if there {
+func (t *table) bankWithCode(c bankCode) uint32 {
+	bank, there := t.coded[c]
+	if there || t.givesUp() {
 		return bank
 	}
 	c = bankCode{strings.Clone(c.country), strings.Clone(c.code)}
-	switch member := n.directory.byIBAN(c); {
+	switch member := t.directory.byIBAN(c); {
 	case c == bankCode{}:
-		bank = n.name(config.OutsideBank)
-		n.standIn[bank] = true
+		bank = t.name(config.OutsideBank)
+		t.standIn[bank] = true
 	case member == "":
-		bank = n.name(c.String())
-		n.standIn[bank] = true
+		bank = t.name(c.String())
+		t.standIn[bank] = true
 	default:
-		bank = n.name(member)
+		bank = t.name(member)
 	}
-	n.coded[c] = bank
+	t.coded[c] = bank
 	return bank
 }
 

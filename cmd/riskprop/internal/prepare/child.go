@@ -41,7 +41,7 @@ func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply
 	if err != nil {
 		return reply, err
 	}
-	n, banks, err := o.convert(ctx, u, files)
+	n, banks, err := o.convert(ctx, u, files, func(_ string, percent int) { r.Progress(percent) })
 	if err != nil {
 		return reply, err
 	}

@@ -34,12 +34,17 @@ func TestChild(t *testing.T) {
 		"{source: from, source_bank: fb, destination: to, destination_bank: tb, amount: amount, time: date}\n")
 	prepare := func(month, previous, rows string) export.Reply {
 		table := write("export/p.csv", "date,from,fb,to,tb,amount\n"+rows)
+		var percentages []int
 		reply, err := export.Prepare(t.Context(), "", export.Request{
 			Bank: "bob", Month: month, Export: filepath.Dir(table), Mapping: mapping, Previous: previous,
 			Invitation: "../../testdata/releases/v0.3.0/invited/operator/invitation.txt",
 			Out:        filepath.Join(dir, month),
+			Progress:   func(percent int) { percentages = append(percentages, percent) },
 		})
 		clitest.Check(t, err)
+		if reply.Error == "" && !slices.Equal(percentages, []int{70, 100}) {
+			t.Errorf("progress: %v", percentages)
+		}
 		return reply
 	}
 	r := prepare("2026-10", "", "2026-10-01,a,alice,b,bob,x\n2026-10-01,a,alice,b,bob,y\n")

@@ -41,14 +41,23 @@ type denomination struct {
 	cell, sign string // in the column of currencies, and beside the digits
 }
 
+type rated struct {
+	denomination
+	rate config.Rate
+}
+
 // rate returns what the currency of an amount in the current row is worth, or 0 after a problem.
 func (t *table) rate(column int, number tabular.Number) config.Rate {
 	d := denomination{column, t.text(currency), number.Currency}
 	if t.has(currency) && t.Kind(t.field[column]) != tabular.Text {
 		d.sign = "" // a currency column counts for more than the format of a typed number
 	}
+	if t.lastRate.rate != 0 && t.lastRate.denomination == d {
+		return t.lastRate.rate
+	}
 	rate, cached := t.worth[d]
-	if cached {
+	t.lastRate = rated{d, rate}
+	if cached || t.givesUp() {
 		return rate
 	}
 	d.cell, d.sign = strings.Clone(d.cell), strings.Clone(d.sign)

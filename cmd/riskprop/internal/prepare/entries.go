@@ -11,7 +11,7 @@ func (t *table) namesHolder(column, bankColumn int) bool {
 	if t.blank(column) || t.blank(holder) || normalID(t.text(column)) != normalID(t.text(holder)) {
 		return false
 	}
-	return t.blank(bankColumn) || isIBAN(t.text(column)) || t.bankInColumn(bankColumn) == t.name(t.own)
+	return t.blank(bankColumn) || isIBAN(t.text(column)) || t.bankInColumn(bankColumn) == t.ownBank()
 }
 
 func (t *table) namesOther(column, bankColumn int) bool {
@@ -36,7 +36,7 @@ func (t *table) otherParty(f flags) uint32 {
 		if t.blank(source) || t.blank(destination) {
 			return 0
 		}
-		return t.accountAt(key{t.name(t.own), t.id(holder)}) // it pays itself
+		return t.accountAt(key{t.ownBank(), t.id(holder)}) // it pays itself
 	case payer == debit && f&reverses == 0: // a return keeps the parties of its original
 		t.left.returns.add(t)
 	}

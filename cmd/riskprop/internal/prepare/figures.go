@@ -71,7 +71,7 @@ func (n *network) measure(bank uint32, known *index) *record {
 		r.Daily[max(0, min(p.day, period.last)-period.first)] += rows
 		byAccount[p.source] += p.rows
 		byAccount[p.destination] += p.rows
-		switch from, to := n.accounts[p.source].bank, n.accounts[p.destination].bank; {
+		switch from, to := n.bankAt[p.source], n.bankAt[p.destination]; {
 		case p.source == 0:
 			in.add(p)
 			if p.flags&notCash == 0 {

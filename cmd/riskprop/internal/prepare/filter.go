@@ -1,8 +1,6 @@
 package prepare
 
 import (
-	"hash/maphash"
-	"maps"
 	"slices"
 	"strings"
 
@@ -78,40 +76,6 @@ func isPending(status string) bool {
 	switch strings.ToLower(status) {
 	case "pending", "pdng", "vorgemerkt", "umsatz vorgemerkt", "en attente":
 		return true
-	}
-	return false
-}
-
-// maxHashes bounds the memory for finding repeated rows.
-const maxHashes = 1 << 20
-
-// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a sample,
-// which still reveals a day or a file that was exported twice.
-type repeats struct {
-	seed    maphash.Seed
-	text    []byte // of the current row
-	seen    map[uint64]struct{}
-	mask    uint64 // the bits that are 0 in the hashes of the sample
-	partial bool   // rows have only the mapped columns
-}
-
-func (r *repeats) add(row []string) (repeated bool) {
-	r.text = r.text[:0]
-	for _, text := range row {
-		r.text = append(append(r.text, text...), 0)
-	}
-	sum := maphash.Bytes(r.seed, r.text)
-	if sum&r.mask != 0 {
-		return false
-	}
-	_, repeated = r.seen[sum]
-	if repeated {
-		return true
-	}
-	r.seen[sum] = struct{}{}
-	if len(r.seen) > maxHashes {
-		r.mask = r.mask<<1 | 1
-		maps.DeleteFunc(r.seen, func(sum uint64, _ struct{}) bool { return sum&r.mask != 0 })
 	}
 	return false
 }

@@ -44,7 +44,7 @@ func (t *table) checkID(id string) {
 		}
 	case asWhole(id) != id:
 		t.left.floats.addValue(t, id)
-	case fraction != "":
+	case fraction != "" && !t.subaccounts && !t.givesUp():
 		t.subaccounts = true
 	}
 }

@@ -1,10 +1,11 @@
 package prepare
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"sort"
+
+	"riskprop/party/parallel"
 )
 
 // booking is what rows must share to be added up. Account 0 is nobody.
@@ -34,50 +35,39 @@ type payment struct {
 }
 
 // pair identifies the two accounts, in either direction.
-func (b booking) pair() uint64 {
+func (b *booking) pair() uint64 {
 	return uint64(min(b.source, b.destination))<<32 | uint64(max(b.source, b.destination))
 }
 
-func byPair(a, b payment) int {
-	if order := cmp.Compare(a.pair(), b.pair()); order != 0 {
-		return order
-	}
-	return byPeriod(a, b)
-}
+// rangeSize is the number of payments that one processor takes at a time.
+const rangeSize = 1 << 12
 
-func byPeriod(a, b payment) int {
-	switch {
-	case a.day != b.day:
-		return cmp.Compare(a.day, b.day)
-	case a.destination != b.destination:
-		return cmp.Compare(a.destination, b.destination)
+// closeGaps moves parts of a list, which are in its order, to its front.
+func closeGaps(payments []payment, parts [][]payment) []payment {
+	payments = payments[:0]
+	for _, part := range parts {
+		payments = append(payments, part...)
 	}
-	return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.kind, b.kind), cmp.Compare(a.flags, b.flags))
-}
-
-// resort sorts payments. If most are in order already, it sorts only the rest and merges it in.
-func resort(payments []payment, order func(a, b payment) int) {
-	sorted := min(1, len(payments))
-	for sorted < len(payments) && order(payments[sorted-1], payments[sorted]) <= 0 {
-		sorted++
-	}
-	if sorted < len(payments)/2 {
-		slices.SortFunc(payments, order)
-		return
-	}
-	rest := slices.Clone(payments[sorted:])
-	slices.SortFunc(rest, order)
-	for i, p := range slices.Backward(rest) {
-		for ; sorted > 0 && order(payments[sorted-1], p) > 0; sorted-- {
-			payments[sorted+i] = payments[sorted-1]
-		}
-		payments[sorted+i] = p
-	}
+	return payments
 }
 
 // addUp sorts payments and adds up those of the same booking, in place.
-func addUp(payments []payment, order func(a, b payment) int) []payment {
-	resort(payments, order)
+func addUp(payments []payment, o order) []payment {
+	o.resort(payments)
+	var parts [][]payment
+	for rest := payments; len(rest) > 0; {
+		end := min(rangeSize, len(rest))
+		for end < len(rest) && rest[end].booking == rest[end-1].booking {
+			end++
+		}
+		parts = append(parts, rest[:end])
+		rest = rest[end:]
+	}
+	parallel.For(len(parts), func(i int) { parts[i] = addUpSorted(parts[i]) })
+	return closeGaps(payments, parts)
+}
+
+func addUpSorted(payments []payment) []payment {
 	sums := payments[:0]
 	for _, p := range payments {
 		if last := len(sums) - 1; last >= 0 && sums[last].booking == p.booking &&
@@ -97,9 +87,30 @@ func addUp(payments []payment, order func(a, b payment) int) []payment {
 func collect(payments []payment, p payment) []payment {
 	if len(payments) == cap(payments) {
 		payments = addUp(payments, byPair)
-		payments = slices.Grow(payments, max(1024, len(payments)/2))
+		if needed := len(payments) + max(1024, len(payments)/2); needed > cap(payments) {
+			payments = withCapacity(payments, nextCapacity(cap(payments), needed))
+		}
 	}
 	return append(payments, p)
+}
+
+// nextCapacity returns the capacity to which append grows a list of payments. It decides which of
+// them are sorted when learnCodes reads them, and so the order of the codes in a warning.
+func nextCapacity(size, needed int) int {
+	if needed > 2*size {
+		size = needed
+	}
+	for size < needed {
+		size += size/4 + 192
+	}
+	return (size + 255) / 256 * 256
+}
+
+// withCapacity copies a list on all processors, since touching new memory is slow.
+func withCapacity[T any](list []T, capacity int) []T {
+	copied := make([]T, len(list), capacity)
+	parallel.Ranges(len(list), rangeSize, func(from, to int) { copy(copied[from:to], list[from:to]) })
+	return copied
 }
 
 const (
@@ -130,7 +141,7 @@ func (n *network) net() {
 	n.drop(fateNetted, func(p payment) bool { return p.amount == 0 || p.flags&reverses != 0 })
 	n.drop(fateUnused, func(p payment) bool { return p.source == p.destination })
 	for _, p := range n.payments {
-		if k := n.kinds[p.kind]; n.days && p.destination == 0 && (k.cashIn || k.cashOut) {
+		if k := &n.kinds[p.kind]; n.days && p.destination == 0 && (k.cashIn || k.cashOut) {
 			n.withdrawals = append(n.withdrawals, p)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // network is what the tables say, in as little memory as possible.
@@ -24,11 +25,13 @@ type network struct {
 	own       string // the one bank whose tables these are; empty: they are those of several
 	dealt     int    // if the tables name no banks: the number of banks that accounts are dealt out to
 	days      bool   // write a row for each day, with the columns day, count and date
+	serial    bool   // see Options
 
 	banks    []string          // names in the result
 	bankOf   map[string]uint32 // by the name in the tables
 	named    map[string]uint32 // by the name in the result
 	accounts []account         // the first one stands for no account
+	bankAt   []uint32          // their banks after settle, close together for the CPU cache
 	known    *index            // by bank and id
 	listed   map[uint32]listed // accounts that are in a table of accounts
 	labelled map[uint32]bool   // accounts with a label, or with a transaction that has one
@@ -94,7 +97,8 @@ func newNetwork(described *config.Map, own string, banks int) *network {
 		layouts: layoutsIn(described), accounts: make([]account, 1), known: newIndex(), listed: make(map[uint32]listed),
 		labelled: make(map[uint32]bool), origins: make(map[uint64]*origin),
 		business: map[string]int32{"": 0}, kinds: make([]kind, 1), kindOf: map[kind]uint16{{}: 0},
-		clock: newClock(described.Time), repeats: repeats{seed: maphash.MakeSeed(), seen: make(map[uint64]struct{})},
+		clock: newClock(described.Time), repeats: repeats{seed: maphash.MakeSeed()},
+		versions:  versions{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}},
 		directory: newDirectory(described, own), coded: make(map[bankCode]uint32), standIn: make(map[uint32]bool),
 		reversalAt: make(map[booking]string), rates: make(map[string]config.Rate), records: make(map[string]*record),
 	}
@@ -133,12 +137,12 @@ func (t *table) account(idColumn, bankColumn int) uint32 {
 	}
 	switch code := bankCodeOf(k.id); {
 	case t.own != "" && t.customers:
-		k.bank = t.name(t.own)
+		k.bank = t.ownBank()
 	case code != bankCode{} && (t.dealt == 0 || t.described.Banks != nil),
 		t.text(bankColumn) != "", !t.customers && t.has(holder):
 		k.bank = t.bankWithCode(code)
 	case t.own != "":
-		k.bank = t.name(t.own)
+		k.bank = t.ownBank()
 	case t.dealt > 0:
 		hash := fnv.New32a()
 		_, _ = hash.Write([]byte(k.id)) // never fails
@@ -151,16 +155,48 @@ func (t *table) account(idColumn, bankColumn int) uint32 {
 
 // accountAt returns the index of an account, and adds it if it is new.
 func (t *table) accountAt(k key) uint32 {
-	if i := t.known.get(k); i != 0 || t.failed {
+	m := mention{k, t.known.entry(k, 0)}
+	if t.forked {
+		t.mentions = append(t.mentions, m)
+		return firstMention + uint32(len(t.mentions)-1)
+	}
+	if i := t.known.find(m.entry).account; i != 0 || t.failed {
 		return i
 	}
-	t.checkBank(k)
-	t.checkID(k.id)
-	i := uint32(len(t.accounts))
-	k.id = strings.Clone(k.id) // or else it would keep the whole row
-	t.accounts = append(t.accounts, account{id: k.id, bank: k.bank})
-	t.known.add(k, i)
-	return i
+	t.admit(&m)
+	return t.insert(m)
+}
+
+// mention is an account that a row names, with its entry for the index.
+type mention struct {
+	key
+	entry slot
+}
+
+// admit checks a new account, and readies it for insert.
+func (t *table) admit(m *mention) {
+	t.checkBank(m.key)
+	t.checkID(m.id)
+	m.id = strings.Clone(m.id) // or else it would keep the whole row
+}
+
+// insert adds an account, and returns its index.
+func (n *network) insert(a mention) uint32 {
+	a.entry.account = uint32(len(n.accounts))
+	if len(n.accounts) == cap(n.accounts) {
+		n.accounts = withCapacity(n.accounts, 64+len(n.accounts)/3*4)
+	}
+	n.accounts = append(n.accounts, account{id: a.id, bank: a.bank})
+	n.known.put(a.entry)
+	return a.entry.account
+}
+
+// keyOf returns the key of an account of the current row.
+func (t *table) keyOf(account uint32) key {
+	if account >= firstMention {
+		return t.mentions[account-firstMention].key
+	}
+	return key{t.accounts[account].bank, t.accounts[account].id}
 }
 
 // merge moves what is known of an account to its other entry, and leaves the first without an id.
@@ -223,7 +259,7 @@ func (t *table) addAccount() {
 		t.business[strings.Clone(business)] = int32(len(t.business))
 	}
 	l.business = t.business[business]
-	l.labelled = t.flag(accountLabel)
+	l.labelled = t.flag(accountLabel, t.labelIn(accountLabel))
 	if twice && l != first {
 		t.fail(accountID, "this account is there twice, with different values: keep one row, or make them agree")
 		return
@@ -242,9 +278,12 @@ func (n *network) settle(problems *ledger.Problems) {
 			"export them as text (in pandas: dtype=str)", n.left.floats.first)
 	}
 	n.versions = versions{}
+	n.left.twice = n.repeats.finish()
 	n.findPadded()
 	n.placeAccounts()
-	n.known, n.repeats.seen = nil, nil // no longer needed, and large
+	n.known = nil // no longer needed, and large
+	n.bankAt = make([]uint32, len(n.accounts))
+	parallel.Each(len(n.accounts), rangeSize, func(i int) { n.bankAt[i] = n.accounts[i].bank })
 	n.net()
 	for _, p := range n.payments {
 		switch a := &n.accounts[p.destination]; {

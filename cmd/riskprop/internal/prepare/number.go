@@ -5,7 +5,6 @@ import (
 	"math"
 	"math/bits"
 	"strconv"
-	"strings"
 
 	"riskprop/party/config"
 	"riskprop/party/ledger/tabular"
@@ -21,9 +20,12 @@ const unit money = 10_000
 func convert(n tabular.Number, rate config.Rate) (money, error) {
 	const maxDigits = 19 // that fit into 64 bits; those that are cut off are far below what is kept
 	whole, fraction := n.Whole, n.Fraction[:max(0, min(len(n.Fraction), 12, maxDigits-len(n.Whole)))]
-	digits, err := strconv.ParseUint(whole+fraction, 10, 64)
+	digits, err := strconv.ParseUint(whole, 10, 64)
 	if err != nil {
 		return 0, errTooLarge
+	}
+	for _, c := range []byte(fraction) {
+		digits = 10*digits + uint64(c-'0')
 	}
 	divisor := uint64(math.Pow10(len(fraction) + 4)) // 8 digits of the rate, and 4 that stay
 	high, low := bits.Mul64(digits, uint64(rate))
@@ -44,9 +46,11 @@ var errTooLarge = errors.New("an amount is at most 900 trillion")
 // append adds the amount as a decimal number without superfluous zeros.
 func (m money) append(text []byte) []byte {
 	text = strconv.AppendUint(text, uint64(m/unit), 10)
-	if rest := uint64(m % unit); rest > 0 {
-		digits := strconv.FormatUint(uint64(unit)+rest, 10)[1:]
-		text = append(append(text, '.'), strings.TrimRight(digits, "0")...)
+	if m%unit > 0 {
+		text = append(text, '.')
+	}
+	for rest := m % unit; rest > 0; rest = 10 * rest % unit {
+		text = append(text, '0'+byte(10*rest/unit))
 	}
 	return text
 }

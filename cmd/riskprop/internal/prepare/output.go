@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +19,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 	"riskprop/schema"
 )
 
@@ -73,7 +76,7 @@ func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	}
 	before := len(n.payments)
 	n.drop(fateUnused, func(p payment) bool {
-		return !chosen[n.accounts[p.destination].bank] && (p.source == 0 || !chosen[n.accounts[p.source].bank])
+		return !chosen[n.bankAt[p.destination]] && (p.source == 0 || !chosen[n.bankAt[p.source]])
 	})
 	if n.own != "" {
 		n.left.others = before - len(n.payments)
@@ -118,10 +121,11 @@ func (n *network) largest(count int) []uint32 {
 }
 
 // write writes the folders of the banks, or none.
-func (n *network) write(dir string, banks []uint32) error {
+func (n *network) write(dir string, banks []uint32, all progress) error {
 	var list []disk.File
-	for _, bank := range banks {
+	for i, bank := range banks {
 		name := n.banks[bank]
+		step := all.part(all.activity, i, len(banks))
 		_ = disk.Sweep(filepath.Join(dir, name)) // what stays is reported below
 		entries, err := os.ReadDir(filepath.Join(dir, name))
 		if len(entries) > 0 || err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -133,11 +137,13 @@ func (n *network) write(dir string, banks []uint32) error {
 			list = append(list, disk.File{Path: filepath.Join(name, file), Text: text})
 		}
 		add(config.AccountsFile, func(w io.Writer) error { return n.writeAccounts(w, bank) })
-		add(config.TransactionsFile, func(w io.Writer) error { return n.writePayments(w, bank, n.payments, n.days) })
+		add(config.TransactionsFile, func(w io.Writer) error {
+			return n.writePayments(w, bank, n.payments, n.days, step.report)
+		})
 		n.records[name].Currency = n.resultCurrency()
 		add(totalsFile, func(w io.Writer) error { return json.NewEncoder(w).Encode(n.records[name]) })
 		if slices.ContainsFunc(n.margin, func(p payment) bool { return n.involves(p, bank) }) {
-			add(config.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin, false) })
+			add(config.MarginFile, func(w io.Writer) error { return n.writePayments(w, bank, n.margin, false, nil) })
 		}
 		if n.totals.fates[fateOutside].rows > 0 { // even if it is empty, for request read
 			add(config.AdjacentFile, func(w io.Writer) error { return n.writeAdjacent(w, bank) })
@@ -149,39 +155,61 @@ func (n *network) write(dir string, banks []uint32) error {
 	return disk.Output{Dir: dir, Private: true}.Write(list...)
 }
 
+// writeTable writes a header, and then in order the rows that format gives concurrently for ranges
+// of so many items. It calls report, unless that is nil, with the number of items that are done.
+func writeTable(to io.Writer, header []string, items int, report func(done, all int),
+	format func(w *tabular.Writer, from, to int)) error {
+	w := tabular.NewWriter(to)
+	w.Write(header...)
+	if err := w.Flush(); err != nil {
+		return err
+	}
+	ahead := min(4*runtime.GOMAXPROCS(0), 32)
+	buffers := make([]bytes.Buffer, ahead+1)
+	for i, text := range parallel.Ordered((items+rangeSize-1)/rangeSize, ahead, func(i int) []byte {
+		buffer := &buffers[i%len(buffers)]
+		buffer.Reset()
+		w := tabular.NewWriter(buffer)
+		format(w, i*rangeSize, min(items, (i+1)*rangeSize))
+		_ = w.Flush() // a buffer never fails
+		return buffer.Bytes()
+	}) {
+		if _, err := to.Write(text); err != nil {
+			return err
+		}
+		if report != nil && i%16 == 0 {
+			report((i+1)*rangeSize, items)
+		}
+	}
+	return nil
+}
+
 // writeAccounts writes the accounts of a bank with their initial scores.
 func (n *network) writeAccounts(to io.Writer, bank uint32) error {
-	funds := n.described.Accounts.OwnFunds != ""
-	w, row := tabular.NewWriter(to), []string{"id", "risk_score", "own_funds"}
-	if !funds {
-		row = row[:2]
+	header := []string{"id", "risk_score"}
+	if n.described.Accounts.OwnFunds != "" {
+		header = append(header, "own_funds")
 	}
-	w.Write(row...)
 	usual := n.usual(bank)
-	for i, a := range n.all {
-		if a.bank != bank {
-			continue
-		}
-		l, known := n.listed[i]
-		if n.described.Accounts.Score != "" {
-			if !known {
+	return writeTable(to, header, len(n.accounts), nil, func(w *tabular.Writer, from, to int) {
+		for i, a := range n.accounts[from:to] {
+			if a.id == "" || a.bank != bank {
+				continue
+			}
+			l, known := n.listed[uint32(from+i)]
+			if n.described.Accounts.Score == "" {
+				score := 0.0
+				if m := usual[l.business]; m < 1 { // it is 1 if the constant is too small to matter
+					score = max(0, (n.cashRatio(a)-m)/(1-m))
+				}
+				l.score = strconv.FormatFloat(score, 'f', 6, 64)
+			} else if !known {
 				continue // it only pays, and the ledger says so
 			}
-			row[1] = l.score
-		} else {
-			score := 0.0
-			if m := usual[l.business]; m < 1 { // it is 1 if the constant is too small to matter
-				score = max(0, (n.cashRatio(a)-m)/(1-m))
-			}
-			row[1] = strconv.FormatFloat(score, 'f', 6, 64)
+			row := []string{a.id, l.score, l.funds}
+			w.Write(row[:len(header)]...)
 		}
-		row[0] = a.id
-		if funds {
-			row[2] = l.funds
-		}
-		w.Write(row...)
-	}
-	return w.Flush()
+	})
 }
 
 // cashRatio returns the part of an account's money that was paid in as cash.
@@ -211,14 +239,14 @@ func (n *network) usual(bank uint32) map[int32]float64 {
 
 // involves reports whether a payment has an account of a bank on at least one side.
 func (n *network) involves(p payment, bank uint32) bool {
-	return p.destination > 0 && n.accounts[p.destination].bank == bank ||
-		p.source > 0 && n.accounts[p.source].bank == bank
+	return p.destination > 0 && n.bankAt[p.destination] == bank ||
+		p.source > 0 && n.bankAt[p.source] == bank
 }
 
 // writePayments writes the payments with an account of a bank on at least one side. They are by
 // period, unless they are daily.
-func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, daily bool) error {
-	w, c := tabular.NewWriter(to), n.calendar()
+func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, daily bool, report func(int, int)) error {
+	c := n.calendar()
 	row := []string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "kind"}
 	if daily && c.hasDays() {
 		row = append(row, "day")
@@ -226,60 +254,71 @@ func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, d
 	if daily {
 		row = append(row, "count")
 	}
-	dated := daily && c.Layout != ""
-	if dated {
+	if daily && c.Layout != "" {
 		row = append(row, "date")
 	}
-	w.Write(row...)
+	return writeTable(to, row, len(payments), report, func(w *tabular.Writer, from, to int) {
+		n.formatPayments(w, bank, payments[from:to], daily)
+	})
+}
+
+// formatPayments writes some rows for writePayments.
+func (n *network) formatPayments(w *tabular.Writer, bank uint32, payments []payment, daily bool) {
+	c := n.calendar()
+	row := make([]string, 7, 10)
 	var number []byte
-	date, dateOf := "", day(0) // the payments are sorted by day
+	var period, offset, date string
 	for i, p := range payments {
 		if i%prefetched == 0 {
 			n.prefetch(payments[i:min(i+prefetched, len(payments))])
 		}
-		from, into := n.accounts[p.source], n.accounts[p.destination]
+		if i == 0 || p.day != payments[i-1].day { // the payments are sorted by day
+			period = strconv.Itoa(int(p.day))
+			if daily {
+				period = strconv.Itoa(c.period(p.day))
+				offset = strconv.Itoa(int(p.day - c.first))
+				date = p.day.date().Format(time.DateOnly)
+			}
+		}
+		from, into := &n.accounts[p.source], &n.accounts[p.destination]
 		if !n.involves(p, bank) {
 			continue
 		}
 		row[0], row[1] = "", ""
 		if p.source > 0 {
-			row[0], row[1] = from.id, n.banks[from.bank]
+			row[0], row[1] = from.id, n.banks[n.bankAt[p.source]]
 		} else if p.flags&notCash != 0 {
 			row[0], row[1] = noPayer, config.OutsideBank
 		}
 		number = p.amount.append(number[:0])
 		row[2] = into.id
-		row[3] = n.banks[into.bank]
+		row[3] = n.banks[n.bankAt[p.destination]]
 		row[4] = string(number)
-		row[5], row[6] = strconv.Itoa(int(p.day)), n.kinds[p.kind].name
+		row[5], row[6] = period, n.kinds[p.kind].name
 		if p.destination == 0 {
 			row[2] = ""
 			row[3] = ""
 			row[6] = ledger.Withdrawal
 		}
 		if daily {
-			row[5], row = strconv.Itoa(c.period(p.day)), row[:7]
+			row = row[:7]
 			if c.hasDays() {
-				row = append(row, strconv.Itoa(int(p.day-c.first)))
+				row = append(row, offset)
 			}
 			row = append(row, strconv.Itoa(int(max(1, p.count))))
 		}
-		if dated {
-			if date == "" || p.day != dateOf {
-				date, dateOf = p.day.date().Format(time.DateOnly), p.day
-			}
+		if daily && c.Layout != "" {
 			row = append(row, date)
 		}
 		w.Write(row...)
 	}
-	return w.Flush()
 }
 
 // writeAdjacent writes the payments of a bank that requests may list although no period has them.
 func (n *network) writeAdjacent(to io.Writer, bank uint32) error {
-	w := tabular.NewWriter(to)
-	w.Write("id_source", "bank_source", "id_destination", "bank_destination", "amount", "count", "date")
-	for batch := range slices.Chunk(n.adjacent, prefetched) {
+	header := []string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "count", "date"}
+	return writeTable(to, header, len(n.adjacent), nil, func(w *tabular.Writer, from, to int) {
+		batch := n.adjacent[from:to]
 		n.prefetch(batch)
 		for _, p := range batch {
 			if from, into := n.accounts[p.source], n.accounts[p.destination]; n.involves(p, bank) {
@@ -287,21 +326,22 @@ func (n *network) writeAdjacent(to io.Writer, bank uint32) error {
 					strconv.Itoa(int(max(1, p.count))), n.when(p.day))
 			}
 		}
-	}
-	return w.Flush()
+	})
 }
 
 // prefetched is the number of payments for one call of prefetch.
 const prefetched = 128
 
-// prefetch loads the payers' ids into the CPU cache. They are scattered in memory, and only in a
+// prefetch loads the accounts' ids into the CPU cache. They are scattered in memory, and only in a
 // loop as short as this do the cache misses overlap. The result keeps the loads from being removed.
 //
 //go:noinline
 func (n *network) prefetch(payments []payment) (sum byte) {
 	for _, p := range payments {
-		if id := n.accounts[p.source].id; id != "" {
-			sum += id[0] + id[len(id)-1]
+		for _, account := range [...]uint32{p.source, p.destination} {
+			if id := n.accounts[account].id; id != "" {
+				sum += id[0] + id[len(id)-1]
+			}
 		}
 	}
 	return sum

@@ -3,6 +3,7 @@ package prepare
 import (
 	"cmp"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -11,35 +12,63 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
+// row is what a row of transactions says, apart from all others.
+type row struct {
+	payment
+	written  total // see totals.control
+	identity identity
+	label    tabular.Label
+	filtered bool // by only and skip; the payment has only an amount
+	paidOut  bool
+}
+
 // addPayment adds a row of a table of transactions.
 func (t *table) addPayment() {
+	t.parsePayment()
+	if !t.failed {
+		t.book(&t.parsed)
+	}
+}
+
+// parsePayment sets t.parsed. Forks run it too: see [table.givesUp].
+func (t *table) parsePayment() {
+	t.parsed = row{identity: t.identify()}
+	r := &t.parsed
 	counts, marked := t.classify()
 	if !counts {
-		t.totals.addRow(fateFiltered, t.filteredAmount())
-		t.noteFiltered()
+		r.filtered = true
+		r.amount = t.filteredAmount()
 		return
 	}
-	p := payment{booking: booking{kind: t.kind()}, count: t.count(), rows: 1}
-	p.amount, p.flags = t.entry(&t.kinds[p.kind], marked)
-	p.day = t.day()
-	paidOut := false
+	r.payment = payment{booking: booking{kind: t.kind()}, count: t.count(), rows: 1}
+	r.amount, r.flags = t.entry(&t.kinds[r.kind], marked)
+	r.day = t.day()
+	r.label = t.labelIn(label)
 	if t.has(holder) {
-		paidOut = t.statementSides(&p)
+		r.paidOut = t.statementSides(&r.payment)
 	} else {
-		paidOut = t.paymentSides(&p)
+		r.paidOut = t.paymentSides(&r.payment)
 	}
-	if t.failed {
+}
+
+// book adds a parsed row to the network.
+func (t *table) book(r *row) {
+	p := r.payment
+	t.totals.control.addTotal(r.written)
+	if r.filtered {
+		t.totals.addRow(fateFiltered, p.amount)
+		t.noteFiltered(r)
 		return
 	}
-	if t.isRepeat(p) {
+	if t.isRepeat(r) {
 		t.totals.addRow(fateRepeated, p.amount)
 		return
 	}
-	if t.flag(label) {
+	if t.flag(label, r.label) {
 		t.labelled[p.source], t.labelled[p.destination] = true, true
 	}
 	t.exported.add(p.day)
-	t.countRow(p, paidOut)
+	t.countRow(p, r.paidOut)
 	if t.clock.covers(p.day) {
 		t.totals.source.inPeriod.add(p)
 	}
@@ -52,12 +81,16 @@ func (t *table) addPayment() {
 	if p.flags&reverses != 0 && t.reversalAt[p.booking] == "" {
 		t.reversalAt[p.booking] = t.place()
 	}
+	capacity := cap(t.payments)
 	t.payments = collect(t.payments, p) // also if it does not count: a reversal may belong to it
+	if cap(t.payments) > capacity && capacity > 1<<18 {
+		runtime.GC() // the last collection has seen both lists, and would let the heap grow accordingly
+	}
 }
 
 // countRow records for the report what becomes of a row.
 func (t *table) countRow(p payment, paidOut bool) {
-	if c := &t.clock; c.before(p.day+day(c.Margin)) || !c.End.IsZero() && p.day > dayOf(c.End)+day(c.Margin) {
+	if c := &t.clock; c.before(p.day+day(c.Margin)) || c.after(p.day-day(c.Margin)) {
 		t.left.far++
 	}
 	switch {
@@ -97,15 +130,15 @@ func (t *table) countRow(p payment, paidOut bool) {
 // statementSides sets the accounts of a row of a statement. Cash has one account, whatever the row
 // says of the other side, and the row's direction tells whether it is paid in or out.
 func (t *table) statementSides(p *payment) (paidOut bool) {
-	k := t.kinds[p.kind]
+	k := &t.kinds[p.kind]
 	debit := p.flags&debited != 0
 	if p.flags&reverses == 0 {
-		t.layout.sides[p.flags&debited]++
+		t.increment(&t.layout.sides[p.flags&debited])
 	}
-	p.destination = t.accountAt(key{t.name(t.own), t.id(holder)})
+	p.destination = t.accountAt(key{t.ownBank(), t.id(holder)})
 	if !k.cashIn && !k.cashOut {
 		p.source = t.otherParty(p.flags)
-	} else if t.layout.oneSided() && !isIBAN(t.accounts[p.destination].id) {
+	} else if t.layout.oneSided() && !isIBAN(t.keyOf(p.destination).id) {
 		t.left.domestic.add(t)
 	}
 	if debit {
@@ -118,7 +151,7 @@ func (t *table) statementSides(p *payment) (paidOut bool) {
 
 // paymentSides sets the accounts of a row that names payer and payee.
 func (t *table) paymentSides(p *payment) (paidOut bool) {
-	k := t.kinds[p.kind]
+	k := &t.kinds[p.kind]
 	paidOut = k.cashOut && !(k.cashIn && t.blank(source)) // a kind may be listed for both
 	if !t.blank(source) || k.cashIn && t.layout.CashFromSource && t.text(sourceBank) != "" {
 		p.source = t.account(source, sourceBank)
@@ -147,9 +180,9 @@ func (t *table) paymentSides(p *payment) (paidOut bool) {
 }
 
 // isForeign reports whether an account is known to be at another bank than the one of the tables.
-func (n *network) isForeign(account uint32) bool {
-	bank := n.accounts[account].bank
-	return account != 0 && n.own != "" && n.banks[bank] != n.own && !n.standIn[bank]
+func (t *table) isForeign(account uint32) bool {
+	bank := t.keyOf(account).bank
+	return account != 0 && t.own != "" && t.banks[bank] != t.own && !t.standIn[bank]
 }
 
 // entry returns the amount of the current row and how it is booked. The flags of a reversal give
@@ -288,7 +321,7 @@ func (t *table) kind() uint16 {
 	if all := dataSets[t.preset].kinds; all != nil && !slices.Contains(all, config.FoldValue(text)) {
 		t.fail(kindColumn, "--from "+t.preset+" has no such kind: "+notOfPreset)
 	}
-	if t.failed {
+	if t.failed || t.givesUp() {
 		return 0
 	}
 	k := kind{
@@ -310,7 +343,7 @@ func (t *table) amount(column int) (m money, negative bool) {
 		rate := config.OneRate
 		if !t.customers {
 			rate = t.rate(column, number)
-			t.totals.addWritten(number)
+			t.parsed.written.addWritten(number)
 		} else if t.described.Currency != "" {
 			rate = cmp.Or(t.listedRate(t.described.Currency), rate)
 		}
@@ -329,11 +362,9 @@ func (t *table) day() day {
 	if !t.has(timeColumn) {
 		return t.clock.day
 	}
-	c := &t.layout.clock
+	c := t.times
 	kind := t.Kind(t.field[timeColumn])
-	c.dates.Typed = kind >= tabular.Date
-	column := timeColumn
-	text := t.text(column)
+	text := t.text(timeColumn)
 	if c.swappable {
 		form := 0
 		if len(text) >= len(time.DateOnly) && text[4] == '-' && text[7] == '-' {
@@ -341,11 +372,7 @@ func (t *table) day() day {
 		}
 		t.dateForms[form].add(t)
 	}
-	d, err := c.read(text)
-	if err == nil && !t.blank(timeOfDayColumn) {
-		column = timeOfDayColumn
-		d, err = c.readAt(text, t.text(column))
-	}
+	d, column, err := t.readTime()
 	switch {
 	case err != nil:
 		t.fail(column, err.Error())
@@ -355,4 +382,15 @@ func (t *table) day() day {
 		t.left.movedToUTC.add(t)
 	}
 	return d
+}
+
+// readTime returns the day of the current row, or an error with its column.
+func (t *table) readTime() (d day, column int, err error) {
+	t.times.dates.Typed = t.Kind(t.field[timeColumn]) >= tabular.Date
+	d, err = t.times.read(t.text(timeColumn))
+	if err != nil || t.blank(timeOfDayColumn) {
+		return d, timeColumn, err
+	}
+	d, err = t.times.readAt(t.text(timeColumn), t.text(timeOfDayColumn))
+	return d, timeOfDayColumn, err
 }

@@ -2,9 +2,11 @@ package prepare
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // calendar divides days into periods.
@@ -46,14 +48,34 @@ func (c calendar) lastDay(period int) day {
 
 // near returns the range of periods that have a day within the margin of d. It may be empty.
 func (c calendar) near(d day) (first, last int) {
-	from, to := max(d-day(c.Margin), c.first), d+day(c.Margin)
-	if !c.End.IsZero() {
-		to = min(to, dayOf(c.End))
-	}
+	from, to := max(d-day(c.Margin), c.first), min(d+day(c.Margin), c.end)
 	if from > to {
 		return 0, -1
 	}
 	return c.period(from), min(c.period(to), ledger.MaxPeriod)
+}
+
+// placement is where the payments of a day belong.
+type placement struct {
+	day         day
+	set         bool
+	period      int // -1: none
+	first, last int // see near
+}
+
+// placements caches them, modulo 512 days.
+type placements [512]placement
+
+func (cache *placements) of(c calendar, d day) *placement {
+	p := &cache[uint(d)%uint(len(cache))]
+	if !p.set || p.day != d {
+		*p = placement{day: d, set: true, period: -1}
+		if c.covers(d) {
+			p.period = c.period(d)
+		}
+		p.first, p.last = c.near(d)
+	}
+	return p
 }
 
 // withinMargin reports whether there are payments, and none is beyond the margin. That tells a bank
@@ -84,15 +106,14 @@ func (n *network) finish() {
 	c := n.calendar()
 	n.separateAdjacent()
 	kept := n.payments[len(n.adjacent):][:0]
+	var days placements
 	for _, p := range n.payments {
 		p.flags &= notCash
-		period := -1
-		if c.covers(p.day) {
-			period = c.period(p.day)
-		}
+		at := days.of(c, p.day)
+		period := at.period
 		if c.Margin > 0 && p.source != 0 {
-			for other, last := c.near(p.day); other <= last; other++ {
-				if other != period && n.accounts[p.source].bank != n.accounts[p.destination].bank {
+			for other := at.first; other <= at.last; other++ {
+				if other != period && n.bankAt[p.source] != n.bankAt[p.destination] {
 					n.margin = collect(n.margin, payment{booking{p.source, p.destination, day(other), p.kind, 0},
 						p.amount, p.count, 0})
 				}
@@ -106,15 +127,29 @@ func (n *network) finish() {
 		}
 	}
 	for _, p := range n.withdrawals {
-		if c.covers(p.day) && c.period(p.day) >= 0 && c.period(p.day) <= ledger.MaxPeriod {
+		if period := days.of(c, p.day).period; period >= 0 && period <= ledger.MaxPeriod {
 			p.flags, p.kind = 0, 0
 			kept = append(kept, p)
 		}
 	}
 	n.payments, n.margin = addUp(kept, byPeriod), addUp(n.margin, byPeriod)
-	for _, p := range n.payments { // the margin need not repeat what a period has
+	if len(n.margin) > 0 {
+		n.trimMargin()
+	}
+}
+
+// trimMargin removes from the margin what its period has.
+func (n *network) trimMargin() {
+	repeated := make([]atomic.Bool, len(n.margin))
+	parallel.Each(len(n.payments), rangeSize, func(i int) {
+		p := n.payments[i]
 		p.day = day(n.periodOf(p))
-		if i, listed := slices.BinarySearchFunc(n.margin, p, byPeriod); listed {
+		if at, listed := slices.BinarySearchFunc(n.margin, p, compareBookings); listed {
+			repeated[at].Store(true)
+		}
+	})
+	for i := range repeated {
+		if repeated[i].Load() {
 			n.margin[i].amount = 0
 		}
 	}
@@ -129,7 +164,7 @@ func (n *network) separateAdjacent() {
 		if c.Layout == "" || c.covers(p.day) || p.source == 0 {
 			continue
 		}
-		from, to := n.accounts[p.source].bank, n.accounts[p.destination].bank
+		from, to := n.bankAt[p.source], n.bankAt[p.destination]
 		if first, last := c.near(p.day); first <= last && from != to && !n.standIn[from] && !n.standIn[to] {
 			next := len(n.adjacent)
 			n.payments[i], n.payments[next] = n.payments[next], p

@@ -8,13 +8,15 @@
 //   - customers.go tells a customer list from a table of transactions.
 //   - header.go finds the columns of a table, table.go reads its rows, and filter.go selects them.
 //   - payments.go turns a row into a payment, with currency.go, number.go and times.go.
+//   - batch.go parses rows on all processors, and repeats.go finds those that are there twice.
 //   - entries.go finds the other party in a statement, and versions.go the rows with the same id.
 //   - network.go keeps accounts and payments, index.go finds an account, and banks.go its bank.
 //   - ids.go notices ids that were mangled on their way.
 //   - netting.go adds up payments and nets reversals; periods.go assigns periods and the margin.
+//   - order.go sorts payments.
 //   - totals.go accounts for all rows and money; figures.go and previous.go compare two months.
 //   - output.go chooses the banks, scores their accounts and writes their folders.
-//   - child.go answers the requests of monthly.
+//   - child.go answers the requests of monthly, and progress.go says how far a run is.
 //
 // # Rules
 //
@@ -69,6 +71,8 @@ type Options struct {
 	ControlSum  controlTotal `placeholder:"AMOUNT" help:"Fail unless their amounts, signed and not converted, add up to this."`
 	Files       []string     `arg:"" help:"Tables of transactions and of accounts, as CSV (also gzip or zstd), Parquet or xlsx, or folders of them. The header tells which is which."`
 	ui.Format
+
+	serial bool // parse without forks, for tests to compare with
 }
 
 // Run reads the tables and writes the folders of the banks.
@@ -83,7 +87,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	for _, path := range o.Files {
 		u.WarnEach(export.StrayMappings(path, o.Map))
 	}
-	n, banks, err := o.convert(ctx, u, files)
+	n, banks, err := o.convert(ctx, u, files, func(activity string, percent int) {
+		u.Show("  %s  %s", activity, ui.Bar(percent, 100))
+	})
 	if err != nil {
 		return err
 	}
@@ -91,7 +97,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 }
 
 // convert writes the folders of the banks, and returns what there is to report on.
-func (o Options) convert(ctx context.Context, u *ui.UI, files []string) (*network, []uint32, error) {
+func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
+	show func(activity string, percent int)) (*network, []uint32, error) {
 	described, err := preset(o.From)
 	if o.Map != "" {
 		described, err = config.LoadMap(o.Map)
@@ -108,12 +115,15 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string) (*networ
 	defer debug.SetGCPercent(debug.SetGCPercent(50)) // the payments have no pointers, so collecting is cheap
 	n := newNetwork(described, string(o.Bank), o.Banks)
 	n.preset, n.days = o.From, o.Days
+	n.serial = o.serial
 	problems := new(ledger.Problems)
-	for _, path := range files {
-		if err := read(ctx, u, n, path, problems); err != nil {
+	reading := progress{show: show, to: readingShare}
+	for i, path := range files {
+		if err := read(ctx, u, n, path, problems, reading.part("reading "+path, i, len(files))); err != nil {
 			return nil, nil, err
 		}
 	}
+	show("adding up", readingShare)
 	if problems.Count == 0 {
 		if err := n.totals.check(o.ControlRows.value, o.ControlSum.value); err != nil {
 			return nil, nil, err
@@ -130,12 +140,11 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string) (*networ
 			return nil, nil, err
 		}
 	}
-	u.Show("  writing %s …", o.Out)
 	n.finish()
 	if err := context.Cause(ctx); err != nil {
 		return nil, nil, err
 	}
-	if err := n.write(string(o.Out), banks); err != nil {
+	if err := n.write(string(o.Out), banks, progress{show, "writing " + string(o.Out), readingShare, 100}); err != nil {
 		return nil, nil, err
 	}
 	if o.Days && !n.clock.hasDays() {

@@ -128,16 +128,17 @@ func TestFormulas(t *testing.T) {
 	}
 }
 
-// TestProgress: a terminal shows how much of a large file was read.
+// TestProgress: a terminal shows how much of a large file was read and written.
 func TestProgress(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "map.yaml", plainMap)
-	write(t, "t.csv", header+strings.Repeat("1,a,2,a,5,2026-10-01\n", 1<<18))
+	write(t, "t.csv", header+strings.Repeat("1,a,2,a,5,2026-10-01\n", 1<<15))
 	stdout := new(bytes.Buffer)
 	u := ui.New(stdout, io.Discard, nil)
 	u.SetLive(true)
 	err := Options{Map: "map.yaml", Out: "out", Bank: "a", Banks: 3, Files: []string{"t.csv"}}.Run(t.Context(), u)
-	if err != nil || !strings.Contains(stdout.String(), "131072 rows  [##########..........]") {
+	if err != nil || !strings.Contains(stdout.String(), "32768 rows  [##############......]") ||
+		!strings.Contains(stdout.String(), "writing out  [####################]") {
 		t.Errorf("%v\n%q", err, stdout)
 	}
 }

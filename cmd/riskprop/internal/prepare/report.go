@@ -11,6 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // counts are rows that were read, and those that are left out or noteworthy.
@@ -34,11 +35,12 @@ type tally struct {
 
 // add counts the current row, and reports whether it is the first.
 func (c *tally) add(t *table) bool {
-	c.count++
-	if c.count == 1 {
+	first := c.count == 0 && !t.givesUp()
+	if first {
 		c.first = t.place()
 	}
-	return c.count == 1
+	t.increment(&c.count)
+	return first
 }
 
 // addValue is add for a row of which a value is shown too.
@@ -231,10 +233,15 @@ func (n *network) count(bank uint32) (accounts, payments int) {
 			accounts++
 		}
 	}
-	for _, p := range n.payments {
-		if n.involves(p, bank) {
-			payments++
+	for _, count := range parallel.Map(len(n.payments), rangeSize, func(from, to int) (count int) {
+		for _, p := range n.payments[from:to] {
+			if n.involves(p, bank) {
+				count++
+			}
 		}
+		return count
+	}) {
+		payments += count
 	}
 	return accounts, payments
 }

@@ -28,27 +28,37 @@ type table struct {
 	field    []int    // of each column; -1: not wanted
 	problems *ledger.Problems
 	failed   bool // something is wrong with the row
+	parsed   row
+	times    *clock // that of the layout, except in a fork
+
+	forked   bool      // see batch.go
+	counters []*int    // that a fork's row increments
+	mentions []mention // of that row
 
 	blanks    map[string]bool                      // a cache for blank
 	worth     map[denomination]config.Rate         // a cache for rate
+	lastRate  rated                                // the latest of these
+	joined    []byte                               // a buffer for identify
 	customers bool                                 // this is a table of accounts
 	list      *sample                              // its first rows
 	joint     bool                                 // it repeats an account
 	status    []int                                // the fields that may have the status of a payment
 	used      []int                                // the fields of the mapping and of status
-	dateForms [2]tally                             // dates in the layout, and in ISO form
+	dateForms *[2]tally                            // dates in the layout, and in ISO form
 	signs     [2]struct{ positive, negative bool } // seen on credits and on debits
 	sums      daySums
 }
 
 // read adds the rows of a file to the network. It returns an error only if the run is stopped.
-func read(ctx context.Context, u *ui.UI, n *network, path string, p *ledger.Problems) error {
+func read(ctx context.Context, u *ui.UI, n *network, path string, p *ledger.Problems, step progress) error {
 	t, err := n.match(path)
 	if err != nil {
 		p.Add(err)
 		return nil
 	}
 	t.problems = p
+	t.times = &t.layout.clock
+	t.dateForms = new([2]tally)
 	t.worth = make(map[denomination]config.Rate)
 	add, err := t.open(u)
 	if err != nil {
@@ -62,7 +72,7 @@ func read(ctx context.Context, u *ui.UI, n *network, path string, p *ledger.Prob
 		t.layout.used = true
 		defer t.compareDays()
 	}
-	err = t.each(ctx, u, add)
+	err = t.each(ctx, u, add, step)
 	u.WarnEach(t.Notes())
 	if text, iso := t.dateForms[0], t.dateForms[1]; text.count > 0 && iso.count > 0 {
 		u.Warn("date cells or ISO dates, as in %s, stand beside text dates, as in %s: a spreadsheet may have swapped "+
@@ -131,8 +141,10 @@ func (t *table) open(u *ui.UI) (add func(), err error) {
 const maxProblems = 10_000
 
 // each calls add for every row below the header.
-func (t *table) each(ctx context.Context, u *ui.UI, add func()) error {
-	const often = 1 << 17
+func (t *table) each(ctx context.Context, u *ui.UI, add func(), step progress) error {
+	const often = 1 << 15
+	ahead := &batch{table: t, size: firstBatch}
+	step.report(0, 1)
 	for count := 1; ; count++ {
 		if t.problems.Count >= maxProblems {
 			u.Detail("%s: reading stops here, after %d problems", t.place(), t.problems.Count)
@@ -142,21 +154,31 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func()) error {
 			if err := context.Cause(ctx); err != nil {
 				return err
 			}
-			u.Show("  reading %s: %d rows  %s", t.Name, count, ui.Bar(t.Progress()))
+			step.activity = fmt.Sprintf("reading %s: %d rows", t.Name, count)
+			step.report(t.Progress())
+		}
+		if d := ahead.next(); d != nil {
+			t.addDraft(d)
+			continue
 		}
 		switch err := t.Next(); err {
 		case nil:
-			t.failed = false
-			for i, text := range t.Row { // an unused partition, such as the date of a load, would hide repeats
-				if isNull(text) || i >= len(t.Reader.Header) && !slices.Contains(t.used, i) {
-					t.Row[i] = ""
-				}
-			}
+			t.beginRow()
 			add()
 		case io.EOF:
 			return nil
 		default:
 			t.problems.Add(withRemedy(err))
+		}
+	}
+}
+
+// beginRow empties the cells of a new row that have no value.
+func (t *table) beginRow() {
+	t.failed = false
+	for i, text := range t.Row { // an unused partition, such as the date of a load, would hide repeats
+		if isNull(text) || i >= len(t.Reader.Header) && !slices.Contains(t.used, i) {
+			t.Row[i] = ""
 		}
 	}
 }
@@ -219,6 +241,7 @@ func (t *table) fail(column int, why string) {
 func (t *table) clean(column int) string {
 	text := t.text(column)
 	switch {
+	case len(text) <= ledger.MaxID && isPrintableASCII(text):
 	case !utf8.ValidString(text):
 		t.fail(column, withRemedy(tabular.ErrEncoding).Error())
 	case len(text) > ledger.MaxID && utf8.RuneCountInString(text) > ledger.MaxID:
@@ -227,6 +250,15 @@ func (t *table) clean(column int) string {
 		t.fail(column, "this has control characters: remove them")
 	}
 	return text
+}
+
+func isPrintableASCII(text string) bool {
+	for _, c := range []byte(text) {
+		if c < ' ' || c > '~' {
+			return false
+		}
+	}
+	return true
 }
 
 // id returns the value of a column with the id of an account.
@@ -266,17 +298,18 @@ func (t *table) count() uint32 {
 	return uint32(count)
 }
 
-// flag returns the value of a column that says yes or no.
-func (t *table) flag(column int) bool {
+// labelIn returns the meaning of a column that says yes or no.
+func (t *table) labelIn(column int) tabular.Label {
 	if text := t.text(column); text == "" || text == "0" { // nearly all rows
-		return false
+		return tabular.Negative
 	}
-	switch tabular.ClassifyLabel(t.text(column)) {
-	case tabular.Negative:
-		return false
-	case tabular.Positive:
-		return true
+	return tabular.ClassifyLabel(t.text(column))
+}
+
+// flag reports whether the label in a column says yes. It must say that or no.
+func (t *table) flag(column int, l tabular.Label) bool {
+	if l != tabular.Negative && l != tabular.Positive {
+		t.fail(column, "a label is 0 or 1, or true or false")
 	}
-	t.fail(column, "a label is 0 or 1, or true or false")
-	return false
+	return l == tabular.Positive
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -21,6 +22,8 @@ const secondsPerDay = 24 * 60 * 60
 // clock reads the times of a table.
 type clock struct {
 	config.Time
+	start, end day // those of Time, or the extremes
+
 	day    day  // of all rows, if there is no column with times
 	unread bool // the last time ends in text that is no known zone
 	moved  bool // it is on another day in UTC, and the mapping names no zone
@@ -33,19 +36,28 @@ type clock struct {
 }
 
 func newClock(t config.Time) clock {
-	return clock{
+	c := clock{
+		start: math.MinInt32, end: math.MaxInt32,
 		Time: t, dates: dates.NewParser(t.Layout), cache: make(map[string]day),
 		swappable: strings.HasSuffix(t.Layout, "Y") && !strings.Contains(t.Layout, "MMM"),
 	}
+	if !t.Start.IsZero() {
+		c.start = dayOf(t.Start)
+	}
+	if !t.End.IsZero() {
+		c.end = dayOf(t.End)
+	}
+	return c
 }
 
 // hasDays reports whether the tables have days, and not just periods.
 func (c *clock) hasDays() bool { return c.Layout != "" || c.Unit > 0 }
 
-func (c *clock) before(d day) bool { return !c.Start.IsZero() && d < dayOf(c.Start) }
+func (c *clock) before(d day) bool { return d < c.start }
+func (c *clock) after(d day) bool  { return d > c.end }
 
 // covers reports whether a day is from time.start to time.end.
-func (c *clock) covers(d day) bool { return !c.before(d) && (c.End.IsZero() || d <= dayOf(c.End)) }
+func (c *clock) covers(d day) bool { return !c.before(d) && !c.after(d) }
 
 // read parses a time. Many rows have the same.
 func (c *clock) read(text string) (day, error) {
@@ -143,6 +155,12 @@ func (c *clock) inZone(s dates.Stamp) (day, error) {
 func (c *clock) atMidnight() bool {
 	first, last := c.minutes.first, c.minutes.last
 	return first >= 11*60 && first%15 == 0 && (last == first || last == first+60)
+}
+
+// mayBeMidnight reports whether atMidnight depends on the times to come.
+func (c *clock) mayBeMidnight() bool {
+	m := c.minutes
+	return c.Zone == nil && c.Layout != "" && (!m.set || m.first >= 11*60 && m.last <= m.first+60)
 }
 
 // ofFile returns the period that the name of a file tells.

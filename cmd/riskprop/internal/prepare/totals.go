@@ -5,27 +5,41 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
+	"math/bits"
 	"slices"
 	"strconv"
 
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // total is a number of rows with their money, which may exceed 64 bits.
 type total struct {
-	rows  int
-	money big.Int
+	rows int
+	high int64 // the money has 128 bits, in two's complement
+	low  uint64
 }
 
-func (t *total) add(rows int, m int64) {
-	t.rows += rows
-	t.money.Add(&t.money, big.NewInt(m))
+func (t *total) add(rows int, m int64) { t.addTotal(total{rows, m >> 63, uint64(m)}) }
+
+func (t *total) addTotal(other total) {
+	low, carry := bits.Add64(t.low, other.low, 0)
+	*t = total{t.rows + other.rows, t.high + other.high + int64(carry), low}
+}
+
+func (t *total) subtract(other total) {
+	low, borrow := bits.Sub64(t.low, other.low, 0)
+	*t = total{t.rows - other.rows, t.high - other.high - int64(borrow), low}
 }
 
 // amount returns the money in the currency of the result.
-func (t *total) amount() *big.Rat { return new(big.Rat).SetFrac(&t.money, big.NewInt(int64(unit))) }
+func (t *total) amount() *big.Rat {
+	sum := new(big.Int).Lsh(big.NewInt(t.high), 64)
+	sum.Add(sum, new(big.Int).SetUint64(t.low))
+	return new(big.Rat).SetFrac(sum, big.NewInt(int64(unit)))
+}
 
 // What becomes of a row of transactions. The total of fateRead is the sum of the others.
 const (
@@ -51,8 +65,8 @@ type totals struct {
 	source  *sourceTotal // of the current file
 }
 
-// addWritten adds an amount to the control sum.
-func (t *totals) addWritten(number tabular.Number) {
+// addWritten adds an amount to a control sum.
+func (t *total) addWritten(number tabular.Number) {
 	m, _ := convert(number, config.OneRate) // 0 if it is too large, and then the sums differ
 	signed, rounded := int64(m), 0
 	if number.Negative {
@@ -61,7 +75,7 @@ func (t *totals) addWritten(number tabular.Number) {
 	if len(number.Fraction) > 4 {
 		rounded = 1
 	}
-	t.control.add(rounded, signed)
+	t.add(rounded, signed)
 }
 
 // addRow accounts for a row that becomes no payment.
@@ -79,13 +93,24 @@ func (t *totals) move(fate int, rows uint32, m money) {
 
 // drop removes the payments that meet a condition, and accounts for them.
 func (n *network) drop(fate int, condition func(payment) bool) {
-	n.payments = slices.DeleteFunc(n.payments, func(p payment) bool {
-		met := condition(p)
-		if met {
-			n.totals.move(fate, p.rows, p.amount)
-		}
-		return met
+	dropped := make([]total, len(n.payments)/rangeSize+1)
+	parts := parallel.Map(len(n.payments), rangeSize, func(from, to int) []payment {
+		var sum total
+		kept := slices.DeleteFunc(n.payments[from:to], func(p payment) bool {
+			met := condition(p)
+			if met {
+				sum.add(int(p.rows), int64(p.amount))
+			}
+			return met
+		})
+		dropped[from/rangeSize] = sum
+		return kept
 	})
+	n.payments = closeGaps(n.payments, parts)
+	for _, sum := range dropped {
+		n.totals.fates[fateKept].subtract(sum)
+		n.totals.fates[fate].addTotal(sum)
+	}
 }
 
 // filteredAmount returns the money of a row that does not count. Such a row may have an unreadable
@@ -95,9 +120,12 @@ func (t *table) filteredAmount() (sum money) {
 		number, err := tabular.ParseNumber(t.text(column), 0)
 		if err == tabular.ErrAmbiguous { // only then may the row affect how the column is read
 			number, err = t.Number(t.field[column])
+			if err != nil { // an earlier row of the batch may show the decimal mark
+				t.givesUp()
+			}
 		}
 		if err == nil {
-			t.totals.addWritten(number)
+			t.parsed.written.addWritten(number)
 			name := cmp.Or(t.text(currency), t.layout.Currency, t.described.Currency)
 			m, _ := convert(number, cmp.Or(t.listedRate(name), config.OneRate))
 			sum = max(sum, m)

@@ -1,11 +1,9 @@
 package prepare
 
 import (
-	"fmt"
 	"hash/maphash"
 	"math"
 	"slices"
-	"sort"
 	"strings"
 
 	"riskprop/party/ledger"
@@ -26,63 +24,16 @@ const (
 	legBits     = uint64(bookedLegs | filteredLeg)
 )
 
-// versions finds earlier rows by id, in about 22 bytes a row. It has many open-addressing tables,
-// so that growing copies only a small part. A randomly seeded 69-bit hash stands for an id: among
-// 100 million ids, the chance of a false conflict is 1e-5.
+// versions finds earlier rows by id. A randomly seeded 69-bit hash stands for an id: among 100
+// million ids, the chance of a false conflict is 1e-5.
 type versions struct {
 	seeds  [2]maphash.Seed
-	shards [256]shard
-	files  []versionFile
-	last   uint32 // the latest line
-}
-
-type versionFile struct {
-	name   string
-	before uint32 // the lines of earlier files
-}
-
-type shard struct {
-	slots []version
-	used  int
-}
-
-// find returns the slot with a key, or the free one where it belongs. All legs of an id begin their
-// search at the same slot, so looking for another costs no cache miss.
-func (s *shard) find(key uint64) *version {
-	for i := int((key >> 32) * uint64(len(s.slots)) >> 32); ; i++ {
-		if i == len(s.slots) {
-			i = 0
-		}
-		if v := &s.slots[i]; v.line == 0 || v.key == key {
-			return v
-		}
-	}
-}
-
-// add stores a version, unless there is one with its key. It returns the one that is stored.
-func (s *shard) add(v version) version {
-	if s.used >= len(s.slots)/5*4 {
-		old := s.slots
-		s.slots = make([]version, 16+len(old)/4*5)
-		for _, moved := range old {
-			if moved.line != 0 {
-				*s.find(moved.key) = moved
-			}
-		}
-	}
-	slot := s.find(v.key)
-	if slot.line == 0 {
-		*slot = v
-		s.used++
-	}
-	return *slot
+	shards shards
+	lines  lineCount
 }
 
 // place returns the file and line of a version.
-func (x *versions) place(v version) string {
-	file := x.files[sort.Search(len(x.files), func(i int) bool { return x.files[i].before >= v.line })-1]
-	return fmt.Sprintf("%s:%d", file.name, v.line-file.before)
-}
+func (x *versions) place(v version) string { return x.lines.place(int(v.line)) }
 
 // paymentID returns the id of the current row, or "" if it has none. Leading zeros and the ending
 // .0 do not count, since one of two extracts may have passed through a spreadsheet or a data frame.
@@ -95,31 +46,51 @@ func (t *table) paymentID() string {
 
 func plainID(text string) string { return strings.TrimLeft(asWhole(text), "'0") }
 
+// identity is the hash by which a row is recognised if it comes again.
+type identity struct {
+	hash  uint64
+	shard uint8
+	named bool // the hash is of a transaction id, and not of the whole row
+	lost  bool // see isLostID
+}
+
+// identify returns the identity of the current row.
+func (t *table) identify() identity {
+	if id := t.paymentID(); id != "" {
+		seeds := &t.versions.seeds
+		return identity{
+			hash:  maphash.Comparable(seeds[0], [2]string{plainID(t.text(idPartColumn)), id}) &^ legBits,
+			shard: uint8(maphash.String(seeds[1], id)),
+			named: true,
+			lost:  isLostID(t.text(paymentIDColumn)) || isLostID(t.text(idPartColumn)),
+		}
+	}
+	joined := t.joined[:0]
+	for _, text := range t.Row {
+		joined = append(append(joined, text...), 0)
+	}
+	t.joined = joined
+	hash := maphash.Bytes(t.repeats.seed, joined)
+	return identity{hash: hash, shard: uint8(hash >> 24)} // neither the slot nor the sample uses these bits
+}
+
 // addVersion records the current row, and returns it with the first row of the same id and leg. It
 // notes an id that has a row that counts and one that is filtered, or a twin in another source.
-func (t *table) addVersion(id string, leg flags, p payment) (v, first version) {
+func (t *table) addVersion(r *row, leg flags, p payment) (v, first version) {
 	x := &t.versions
-	if x.files == nil {
-		x.seeds = [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
-	}
-	if x.files == nil || x.files[len(x.files)-1].name != t.Name {
-		x.files = append(x.files, versionFile{t.Name, x.last})
-	}
-	line := uint64(x.files[len(x.files)-1].before) + uint64(t.Line)
+	line := uint64(x.lines.of(t))
 	if line > math.MaxUint32 {
 		t.fail(paymentIDColumn, "ids are compared in at most 4 billion lines: split the export by month")
 		return v, first
 	}
-	x.last = uint32(line)
-	ofID := maphash.Comparable(x.seeds[0], [2]string{plainID(t.text(idPartColumn)), id}) &^ legBits
-	inSystem := func(system int) uint64 { return ofID ^ uint64(system)*(legBits+1) }
+	inSystem := func(system int) uint64 { return r.identity.hash ^ uint64(system)*(legBits+1) }
 	hash := inSystem(t.layout.system)
-	s := &x.shards[uint8(maphash.String(x.seeds[1], id))]
-	v = version{hash | uint64(leg), uint32(maphash.Comparable(x.seeds[1], p)), x.last}
-	if leg != filteredLeg && t.flag(label) {
+	s := &x.shards[r.identity.shard]
+	v = version{hash | uint64(leg), uint32(maphash.Comparable(x.seeds[1], p)), uint32(line)}
+	if leg != filteredLeg && t.flag(label, r.label) {
 		v.content++
 	}
-	first = s.add(v)
+	first = x.shards.add(r.identity.shard, v)
 	for _, l := range t.layouts {
 		if !l.used || l.system == t.layout.system || first != v || leg == filteredLeg {
 			continue
@@ -144,24 +115,21 @@ func (t *table) addVersion(id string, leg flags, p payment) (v, first version) {
 }
 
 // isRepeat reports whether an earlier row has the same id and leg. It is a problem if they differ.
-func (t *table) isRepeat(p payment) bool {
-	id := t.paymentID()
-	if id == "" {
+func (t *table) isRepeat(r *row) bool {
+	if !r.identity.named {
 		if t.has(paymentIDColumn) {
 			t.left.nameless.add(t)
 		}
-		if t.repeats.add(t.Row) {
-			t.left.twice.add(t)
-		}
+		t.repeats.add(t, r.identity)
 		return false
 	}
 	for _, column := range []int{paymentIDColumn, idPartColumn} {
-		if isLostID(t.text(column)) {
+		if r.identity.lost && isLostID(t.text(column)) {
 			t.fail(column, "a spreadsheet or data frame has rounded or lost this id: export the ids again, as text")
 			return false
 		}
 	}
-	v, first := t.addVersion(id, p.flags&bookedLegs, p)
+	v, first := t.addVersion(r, r.flags&bookedLegs, r.payment)
 	if v.content != first.content {
 		t.problems.Addf("%s: the payment with the id %s is also in %s, with another account, amount, day, kind, count "+
 			"or label: remove the outdated row, or leave it out with skip; if these are two payments, give "+
@@ -175,9 +143,8 @@ func isLostID(text string) bool { return ledger.IsRounded(text) || isFailedLooku
 
 // noteFiltered records the id of a row that does not count, since it may cancel one that does. A
 // pending row can only be the earlier one.
-func (t *table) noteFiltered() {
-	id := t.paymentID()
-	if id != "" && !slices.ContainsFunc(t.status, func(field int) bool { return isPending(t.Row[field]) }) {
-		t.addVersion(id, filteredLeg, payment{})
+func (t *table) noteFiltered(r *row) {
+	if r.identity.named && !slices.ContainsFunc(t.status, func(field int) bool { return isPending(t.Row[field]) }) {
+		t.addVersion(r, filteredLeg, payment{})
 	}
 }
