@@ -3,9 +3,11 @@ package learn
 import (
 	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"riskprop/party/internal/behaviour"
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // The directions of a payment, as an account sees it.
@@ -35,54 +37,28 @@ type account struct {
 // book has the payments of all accounts of a bank.
 type book struct {
 	clock
-	flows  [2][]flow
-	starts [2][]int // by account, and one more
+	list   []ledger.Payment
+	rows   parallel.Groups // by account: indices in list
 	nobody uint32
 	reach  []uint32 // by counterparty: how many accounts of the bank pay it or are paid by it
 }
 
-// newBook uses up the list of payments.
 func newBook(p *ledger.Payments) *book {
-	accounts := len(p.Ledger.Accounts)
-	b := &book{clock: newClock(p.List), nobody: p.Nobody(), reach: make([]uint32, len(p.Endpoints))}
-	for direction := range b.flows {
-		sides := func(p ledger.Payment) (own, other uint32, counts bool) {
-			if direction == in {
-				return p.To, p.From, p.To < b.nobody
+	b := &book{clock: newClock(p.List), list: p.List, nobody: p.Nobody(), reach: make([]uint32, len(p.Endpoints))}
+	b.rows = parallel.Group(len(b.list), b.nobody, func(i int) (uint32, uint32) { return b.list[i].From, b.list[i].To })
+	parallel.Ranges(int(b.nobody), batch, func(from, to int) {
+		var others []uint32
+		for number := uint32(from); number < uint32(to); number++ {
+			others = others[:0]
+			for _, i := range b.rows.Of(number) {
+				others = append(others, b.list[i].From+b.list[i].To-number)
 			}
-			return p.From, p.To, p.From < b.nobody && p.From != p.To
-		}
-		starts := make([]int, accounts+1)
-		for _, p := range p.List {
-			if own, _, counts := sides(p); counts {
-				starts[own]++
-			}
-		}
-		for i := range accounts {
-			starts[i+1] += starts[i]
-		}
-		flows := make([]flow, starts[accounts])
-		for _, p := range p.List {
-			if own, other, counts := sides(p); counts {
-				starts[own]--
-				flows[starts[own]] = flow{other, float32(p.Count), p.Amount, b.when(p)}
+			slices.Sort(others)
+			for _, other := range slices.Compact(others) {
+				atomic.AddUint32(&b.reach[other], 1)
 			}
 		}
-		b.flows[direction], b.starts[direction] = flows, starts
-	}
-	p.List = nil
-	counted := make([]int, len(p.Endpoints)) // by counterparty: the last account in its reach, plus 1
-	for i := range accounts {
-		for _, flows := range b.account(i).flows {
-			slices.SortFunc(flows, byCounterparty)
-			for _, f := range flows {
-				if counted[f.other] != i+1 {
-					counted[f.other] = i + 1
-					b.reach[f.other]++
-				}
-			}
-		}
-	}
+	})
 	return b
 }
 
@@ -94,12 +70,21 @@ func byCounterparty(a, b flow) int {
 	return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.amount, b.amount), cmp.Compare(a.count, b.count))
 }
 
-func (b *book) account(i int) account {
-	a := account{number: uint32(i)}
-	for direction, starts := range b.starts {
-		a.flows[direction] = b.flows[direction][starts[i]:starts[i+1]]
+// load fills an account, and reuses its memory.
+func (b *book) load(a *account, number uint32) {
+	a.number = number
+	a.flows = [2][]flow{a.flows[in][:0], a.flows[out][:0]}
+	for _, i := range b.rows.Of(number) {
+		p := b.list[i]
+		direction, other := in, p.From
+		if p.To != number {
+			direction, other = out, p.To
+		}
+		a.flows[direction] = append(a.flows[direction], flow{other, float32(p.Count), p.Amount, b.when(p)})
 	}
-	return a
+	for _, flows := range a.flows {
+		slices.SortFunc(flows, byCounterparty)
+	}
 }
 
 // isMass reports whether a counterparty is unnamed or widely used. Its payments would drown all

@@ -103,8 +103,9 @@ func (d *describer) describeEdges(side string, edges []flow) (sum float64, times
 			oneOff++
 		}
 		amounts.add(ln(e.each()))
-		reach.add(ln(float64(d.reach[e.other])))
-		weightedReach += e.amount * ln(float64(d.reach[e.other]))
+		logReach := ln(float64(d.reach[e.other]))
+		reach.add(logReach)
+		weightedReach += e.amount * logReach
 		times.add(e.time / d.span)
 		d.times = append(d.times, e.time)
 	}

@@ -53,8 +53,10 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	parallel.Ranges(f.accounts, batch, func(from, to int) {
 		at := from * len(f.Names)
 		d := describer{book: b, emit: func(_, _ string, x float64) { f.values[at], at = float32(x), at+1 }}
+		var a account
 		for i := from; i < to && ctx.Err() == nil; i++ {
-			d.describe(b.account(i))
+			b.load(&a, uint32(i))
+			d.describe(a)
 		}
 	})
 	if err := context.Cause(ctx); err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 )
 
 // Pipeline gives the last month of a history its initial scores. The commands learn, monthly and
@@ -104,9 +105,12 @@ func (p Pipeline) model(ctx context.Context, h *History) (m *Model, err error) {
 // Files returns the month's accounts.csv with the new scores, and reasons.csv, which is nil without
 // a model.
 func (s *Scoring) Files(original ledger.Input) (accounts, reasons []byte, err error) {
-	accounts, err = s.features.Ledger.RescoreSent(original, s.Scores, s.Sent)
-	if err == nil && s.Model != nil {
-		reasons = s.Model.Reasons(s.features, s.unmarked)
-	}
+	parallel.Do(func() {
+		accounts, err = s.features.Ledger.RescoreSent(original, s.Scores, s.Sent)
+	}, func() {
+		if s.Model != nil {
+			reasons = s.Model.Reasons(s.features, s.unmarked)
+		}
+	})
 	return accounts, reasons, err
 }
