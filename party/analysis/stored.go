@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
@@ -35,6 +36,12 @@ func Folder(path string) string { return filepath.Dir(findScores(path)) }
 // scores.csv or its folder. run.json must be beside it. MONTH in data stands for the run's month.
 // Labels are not read: see [Result.ReadLabels].
 func Read(data, scoresFile string) (*Result, error) {
+	return ReadWith(cache.Reader{}, data, scoresFile)
+}
+
+// ReadWith is [Read] with a reader for the data, whose Dir it sets.
+// It is exported for riskprop's own commands.
+func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	scoresFile = findScores(scoresFile)
 	run, err := readRun(filepath.Dir(scoresFile))
 	if err != nil {
@@ -46,7 +53,7 @@ func Read(data, scoresFile string) (*Result, error) {
 	var dataErr error
 	parallel.Do(
 		func() { scores, rows, err = readScores(scoresFile) },
-		func() { l, data, dataErr = readData(data, filepath.Dir(scoresFile), run) })
+		func() { l, data, dataErr = readData(reader, data, filepath.Dir(scoresFile), run) })
 	if err := cmp.Or(err, dataErr); err != nil {
 		return nil, err
 	}
@@ -79,7 +86,7 @@ func Read(data, scoresFile string) (*Result, error) {
 }
 
 // readData returns the ledger of the run in dir, and the folder of its data with MONTH filled in.
-func readData(data, dir string, run Run) (*ledger.Ledger, string, error) {
+func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, string, error) {
 	folder := config.Party{Data: data}
 	data, err := folder.DataDir(run.period())
 	if err != nil {
@@ -91,7 +98,8 @@ func readData(data, dir string, run Run) (*ledger.Ledger, string, error) {
 		return nil, "", err
 	}
 	run.Rules.Absent = run.Absent
-	l, err := input.Read(ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
+	reader.Dir = cache.Dir(data)
+	l, err := reader.Ledger(input, ledger.Rules(run.Rules).Itemized().Compacted(), run.Bank, run.Banks)
 	if err == nil && l.CheckPeriods() != nil { // the demo adds up the periods of the built-in example
 		l, err = input.ReadOnePeriod(l.Rules, run.Bank, run.Banks)
 	}

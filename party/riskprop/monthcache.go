@@ -26,6 +26,9 @@ func (m *Month) cacheOf(dir string) cache.Reader {
 // month is too old to train.
 func (w *monthWork) sweepCache(month string) error {
 	dir := cache.Dir(w.dataDir(month))
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return nil
+	}
 	if w.DryRun || month == w.month || slices.Contains(w.earlierMonths(), month) {
 		return disk.Sweep(dir)
 	}

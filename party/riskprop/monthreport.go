@@ -75,10 +75,12 @@ func (w *monthWork) refresh(month string) error {
 	if err := w.pointToLabels(dir, &record); err != nil {
 		return err
 	}
-	result, err := analysis.Read(dir, run.Dir)
+	w.Hooks.Notify(Activity, "reading the run of %s", month)
+	result, err := analysis.ReadWith(w.cacheOf(dir), dir, run.Dir)
 	if err != nil {
 		return w.redact(err, "the run cannot be read (riskprop report says why)")
 	}
+	w.Hooks.Notify(Activity, "writing the report of %s", month)
 	result.SetLabels(func(l *ledger.Ledger) ledger.Labels {
 		labels := outcomes.labels(l)
 		w.warn(outcomes.journal.Name, outcomes.journal.Strangers(l, labels))

@@ -11,6 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/human"
 )
@@ -59,7 +60,7 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 		return nil, err
 	}
 	u.Show("  reading %s …", s.Data)
-	r, err := analysis.Read(string(s.Data), string(s.Scores))
+	r, err := analysis.ReadWith(cache.Reader{Progress: u.ShowReading}, string(s.Data), string(s.Scores))
 	if err == nil && r.Run.SupersededBy != "" {
 		u.Warn("the run in %s is superseded, since its month was run again: use the results of %s",
 			s.folder(), human.Printable(r.Run.SupersededBy))

@@ -1,0 +1,57 @@
+package member_test
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/cache"
+	"riskprop/party/partytest/long"
+)
+
+// TestMonthlyCache: the cache spares later months the work, changes no result, and expires.
+func TestMonthlyCache(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	l := newLeague(t)
+	data := func(month string) string { return "alice/data/" + month + "/alice" }
+	january := cache.Dir(data("2025-01"))
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	l.export("2025-01", 28, "alice")
+	l.export("2025-02", 28, "alice")
+	l.label(reportsOf(0, 5, "2025-01-20"))
+	l.untilSession("2025-01")
+	kept := l.files(january)
+	february := func() string {
+		clitest.Check(t, os.RemoveAll(l.path(data("2025-02"))))
+		l.wantTrained(l.untilSession("2025-02"), map[string]int{"2025-01": 6})
+		return l.read(data("2025-02")+"/accounts.csv") + l.read("alice/scores/local/2025-02/local-cases.csv")
+	}
+	want := february()
+	if len(kept) != 2 || !maps.Equal(kept, l.files(january)) {
+		t.Errorf("January has kept %d entries, or February has replaced one", len(kept))
+	}
+	clitest.Check(t, os.RemoveAll(l.path(january)))
+	l.write(january, "a file in the way")
+	if february() != want {
+		t.Error("the results differ without the cache")
+	}
+
+	explain := func() string {
+		return fmt.Sprint(clitest.MustRun(t, "explain", accountOf("alice", 7), "--all", "--json",
+			"--data", l.path(data("2025-02")), "--scores", l.path("alice/scores/local/2025-02")))
+	}
+	want = explain()
+	for _, step := range []struct {
+		month   string
+		entries int
+	}{{"2026-02", 2}, {"2026-03", 0}} {
+		l.start("alice", step.month).ends(cli.StatusOK, "export")
+		if got, n := explain(), len(l.files(cache.Dir(data("2025-02")))); got != want || n != step.entries {
+			t.Errorf("in %s, February has %d entries, and explain says\n%s\nwant\n%s", step.month, n, got, want)
+		}
+	}
+}
