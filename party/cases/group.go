@@ -76,7 +76,7 @@ func newNetwork(p *ledger.Payments, alerts, suspects []int) *network {
 
 // countOthers adds the accounts that are no alerts to the circles.
 func (n *network) countOthers(rows []ledger.Payment) {
-	centres := slices.Collect(maps.Keys(n.circles))
+	centres := slices.Sorted(maps.Keys(n.circles))
 	none := uint32(len(centres))
 	keys := slices.Repeat([]uint32{none}, len(n.endpoints)) // by account: its index in centres
 	for i, centre := range centres {
