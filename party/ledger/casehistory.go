@@ -18,7 +18,7 @@ func (e Event) month() month { return month(e.Date / 100) }
 // follows reports whether an event supersedes one above it.
 func (e Event) follows(above Event) bool { return !e.Dated() || e.Date >= above.Date }
 
-func newCaseHistory(events []Event, own []int32) (h caseHistory) {
+func newCaseHistory(events []Event, own []uint32) (h caseHistory) {
 	reports := make(map[Date]Event)
 	for _, i := range own {
 		switch e := events[i]; e.Meaning {

@@ -115,17 +115,17 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 		return j
 	}
 	j.HasDates = t.Has(journalDate)
-	meanings := make(map[string]string)
+	meanings, texts := make(map[string]string), make(interned)
 	var dates []string // of the events
 	for err := t.text.next(t); err != io.EOF && j.BadLines.Count < maxBadLines; err = t.text.next(t) {
 		var e Event
 		if err == nil {
-			e, err = j.event(t, meanings)
+			e, err = j.event(t, texts.of(t.Text(journalLabel)), meanings)
 		}
 		j.BadLines.Add(err)
 		if e.Meaning != "" {
 			j.Events = append(j.Events, e)
-			dates = append(dates, strings.Clone(withoutTime(t.Text(journalDate))))
+			dates = append(dates, texts.of(withoutTime(t.Text(journalDate))))
 		}
 		if len(j.Events) > maxEvents || len(meanings) > maxWords {
 			j = &Journal{Name: f.Name, Format: format}
@@ -137,6 +137,18 @@ func ReadJournal(f File, format JournalFormat) *Journal {
 	j.addDates(t, dates)
 	j.Warnings = t.warnings()
 	return j
+}
+
+// interned holds one copy of each word and date, so that a line allocates neither.
+type interned map[string]string
+
+func (texts interned) of(text string) string {
+	kept, known := texts[text]
+	if !known {
+		kept = strings.Clone(text)
+		texts[kept] = kept
+	}
+	return kept
 }
 
 // Err returns the problems of the lines that give no event, or nil.
@@ -175,8 +187,7 @@ func (f JournalFormat) open(file File) (*Table, error) {
 }
 
 // event returns the current row without its date. It has no meaning if the row says nothing.
-func (j *Journal) event(t *Table, meanings map[string]string) (Event, error) {
-	word := strings.Clone(t.Text(journalLabel))
+func (j *Journal) event(t *Table, word string, meanings map[string]string) (Event, error) {
 	meaning, seen := meanings[word]
 	if !seen {
 		meaning = j.Format.meaning(word)

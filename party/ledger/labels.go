@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
 )
 
 // Reported is the label of an account that its bank has reported already. Its initial score may say
@@ -94,33 +95,52 @@ func (j *Journal) Labels(l *Ledger) Labels {
 	return labels
 }
 
-func (j *Journal) fold(spell func(id string) string, covered month) Labels {
-	var ids []string
-	lines := make(map[string][]int32) // indices of the events, by account
+// byAccount returns the accounts as spell has them, in the order of their first lines, and the indices
+// of the events of each.
+func (j *Journal) byAccount(spell func(id string) string) (ids []string, lines parallel.Groups) {
+	numbers := make(map[string]uint32) // by any spelling; spell leaves its own results as they are
+	accounts := make([]uint32, len(j.Events))
 	for i, e := range j.Events {
-		id := spell(e.ID)
-		if lines[id] == nil {
-			ids = append(ids, id)
+		number, known := numbers[e.ID]
+		if !known {
+			id := spell(e.ID)
+			if number, known = numbers[id]; !known {
+				number = uint32(len(ids))
+				numbers[id] = number
+				ids = append(ids, id)
+			}
+			numbers[e.ID] = number
 		}
-		lines[id] = append(lines[id], int32(i))
+		accounts[i] = number
 	}
+	account := func(i int) (a, b uint32) { return accounts[i], accounts[i] }
+	return ids, parallel.Group(len(accounts), uint32(len(ids)), account)
+}
+
+func (j *Journal) fold(spell func(id string) string, covered month) Labels {
+	ids, lines := j.byAccount(spell)
 	labels := Labels{
-		ByID: make(map[string]string), Reports: make(map[string][]Date), Dates: make(map[string]Date, len(lines)),
-		Outcomes: make(map[string]string, len(lines)), Words: make(map[string]string, len(lines)),
-		History: make(map[string][]Outcome, len(lines)), NoDay: make(map[string]bool),
+		ByID: make(map[string]string), Reports: make(map[string][]Date), Dates: make(map[string]Date, len(ids)),
+		Outcomes: make(map[string]string, len(ids)), Words: make(map[string]string, len(ids)),
+		History: make(map[string][]Outcome, len(ids)), NoDay: make(map[string]bool, len(ids)),
 	}
 	var withdrawals []int
-	for _, id := range ids {
-		h := newCaseHistory(j.Events, lines[id])
+	for account, id := range ids {
+		own := lines.Of(uint32(account))
+		h := newCaseHistory(j.Events, own)
 		withdrawals = append(withdrawals, h.withdrawals...)
 		for _, report := range h.reports {
 			labels.Reports[id] = append(labels.Reports[id], report.Date)
 		}
 		normal := NormalizeID(id)
-		for _, i := range lines[id] {
+		history := slices.Grow(labels.History[normal], len(own))
+		for _, i := range own {
 			if e := j.Events[i]; e.Meaning == Cleared || slices.Contains(h.reports, e) {
-				labels.History[normal] = append(labels.History[normal], Outcome{e.Meaning == Reported, e.Date})
+				history = append(history, Outcome{e.Meaning == Reported, e.Date})
 			}
+		}
+		if len(history) > 0 {
+			labels.History[normal] = history
 		}
 		labels.add(id, h.status(covered), j.Format.OutcomesOnly)
 	}
@@ -196,11 +216,12 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 	covered := l.month()
 	warnings := j.wrongIDs(l, labels)
-	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(labels.Words)), l.hasAccount)
-	ids = slices.DeleteFunc(ids, func(id string) bool {
+	strangers := maps.Clone(labels.Words)
+	maps.DeleteFunc(strangers, func(id, _ string) bool {
 		dated := month(labels.Dates[id] / 100)
-		return dated != covered && dated != 0 && covered != 0
+		return dated != covered && dated != 0 && covered != 0 || l.hasAccount(id)
 	})
+	ids := slices.Sorted(maps.Keys(strangers))
 	for _, id := range ids[:min(maxKept, len(ids))] {
 		warnings = append(warnings, fmt.Sprintf("accounts.csv has no account %s, which is in labels.csv: "+
 			"fix the id, or give the date of its month", Quote(id)))
@@ -221,7 +242,7 @@ func (l *Ledger) speller() func(id string) string {
 	}
 	return func(id string) string {
 		switch normal := NormalizeID(id); {
-		case l.hasAccount(id):
+		case normal == id && spelled[id] == "", l.hasAccount(id):
 			return id
 		case l.hasAccount(normal):
 			return normal
