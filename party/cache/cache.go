@@ -34,11 +34,7 @@ func Dir(data string) string { return filepath.Join(data, ".riskprop-cache") }
 // Ledger returns the result of [ledger.Files.Read]. It keeps itemized ledgers, which also serve for
 // rules without Itemize. Protocol 4 has no cache.
 func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
-	if !rules.Compact || !rules.Reconcile {
-		r.Dir = ""
-	}
-	terms := fmt.Sprintf("%q %q %q %v", bank, banks, rules.LeaveOut, rules.Itemized())
-	e := r.entry("ledger", terms, f.Accounts, f.Transactions, f.Margin)
+	e := r.ledgerEntry(f, terms{rules, bank, banks})
 	l := &ledger.Ledger{Rules: rules}
 	if e.load(func(c *snapshot.Codec) { l.Snapshot(c, f) }) {
 		return l, nil
@@ -48,6 +44,21 @@ func (r Reader) Ledger(f ledger.Files, rules ledger.Rules, bank string, banks []
 		e.store(func(c *snapshot.Codec) { l.Snapshot(c, f) })
 	}
 	return l, err
+}
+
+// terms are the arguments of [ledger.Files.Read].
+type terms struct {
+	rules ledger.Rules
+	bank  string
+	banks []string
+}
+
+func (r Reader) ledgerEntry(f ledger.Files, t terms) entry {
+	if !t.rules.Compact || !t.rules.Reconcile {
+		r.Dir = ""
+	}
+	text := fmt.Sprintf("%q %q %q %v", t.bank, t.banks, t.rules.LeaveOut, t.rules.Itemized())
+	return r.entry("ledger", text, f.Accounts, f.Transactions, f.Margin)
 }
 
 // Features returns the result of [learn.Read], without the cache.

@@ -16,6 +16,8 @@ import (
 	"riskprop/party/ledger"
 )
 
+const margin = "id_source,bank_source,id_destination,bank_destination,amount\nb1x,bob,a1,alice,1\n"
+
 func check(err error) {
 	if err != nil {
 		panic(err)
@@ -44,9 +46,9 @@ func newFolder(t *testing.T, month int) *folder {
 	for i := range size {
 		accounts = fmt.Appendf(accounts, "a%d,0.25,7\n", i)
 	}
-	rows := []byte("id_source,bank_source,id_destination,bank_destination,amount,day,date\n")
-	for i := range 2000 {
-		rows = fmt.Appendf(rows, "b%d,bob,a%d,alice,%d.5,%d,2026-%02d-%02d\n",
+	rows := []byte("id_source,bank_source,id_destination,bank_destination,amount,day,date,kind\n")
+	for i := range 3000 {
+		rows = fmt.Appendf(rows, "b%d,bob,a%d,alice,%d.5,%d,2026-%02d-%02d,\n",
 			random.IntN(900), random.IntN(size), random.IntN(99), i%28, month, 1+i%28)
 	}
 	f.write(config.AccountsFile, accounts)
@@ -72,7 +74,6 @@ func (f *folder) files() ledger.Files {
 func TestLedgerFollowsItsSources(t *testing.T) {
 	f := newFolder(t, 1)
 	rules, banks := ledger.Rules{Reconcile: true}.Itemized().Compacted(), []string{"alice", "bob"}
-	margin := []byte("id_source,bank_source,id_destination,bank_destination,amount\nx,bob,a1,alice,1\n")
 	for _, step := range []struct {
 		name   string
 		change func()
@@ -80,7 +81,7 @@ func TestLedgerFollowsItsSources(t *testing.T) {
 		{"at first", func() {}},
 		{"an amount", func() { f.edit(config.TransactionsFile, ".5,", ".6,") }},
 		{"a score", func() { f.edit(config.AccountsFile, "0.25", "0.35") }},
-		{"a margin", func() { f.write(config.MarginFile, margin) }},
+		{"a margin", func() { f.write(config.MarginFile, []byte(margin)) }},
 		{"the margin", func() { f.edit(config.MarginFile, "x,", "y,") }},
 		{"a rule", func() { rules.MinAmount = fixed.Units(100_000) }},
 		{"the banks", func() { banks = banks[:1] }},
@@ -159,5 +160,50 @@ func TestTrainingIsTheSameFromTheCache(t *testing.T) {
 	}
 	if train(deletedMeanwhile) != want {
 		t.Error("deleting the cache has changed the model")
+	}
+}
+
+// One pass gives what two would, also with the rows that learning and the ledger read differently.
+func TestPreparedIsParsedOnce(t *testing.T) {
+	rules, banks := ledger.Rules{Reconcile: true, OwnFunds: true}.Itemized().Compacted(), []string{"alice", "bob"}
+	table := func(features *learn.Features, err error) string {
+		if err != nil {
+			return err.Error()
+		}
+		var text bytes.Buffer
+		check(features.WriteCSV(&text))
+		return fmt.Sprint(features.Payments, &text)
+	}
+	for row, want := range map[string]int{
+		"a1,alice,x,outside,5,3,,": 1, "a1,alice,,,5,3,,withdrawal": 1, ",,a1,alice,5,3,,cash": 1,
+		"a1,alice,,outside,5,3,,": 1, "N/A,bob,a1,alice,5,3,,": 1, "a1,alice,B1,bob,5,3,,withdrawal": 1,
+		"a1,alice,,outside,5,3,,withdrawal": 2, "closed,alice,a1,alice,5,3,,": 2, "B1,bob,N/A,alice,5,3,,": 2,
+		"a1,alice,1.2E+15,outside,5,3,,": 2, "a1,alice,x,outside,5,Monday,,": 2, "a1,alice,x,BOB,5,3,,": 2,
+	} {
+		f := newFolder(t, 1)
+		f.edit(config.TransactionsFile, "kind\n", "kind\n"+row+"\n")
+		f.write(config.MarginFile, []byte(margin))
+		passes, last := 0, 100
+		f.Progress = func(_ string, percent int) {
+			if percent <= last {
+				passes++
+			}
+			last = percent
+		}
+		p, err := f.Prepared(t.Context(), f.files(), rules, "alice", banks)
+		if table(p.Features, err) != table(learn.Read(t.Context(), f.files(), "alice")) || passes != want {
+			t.Errorf("%s: other features, or %d passes in place of %d", row, passes, want)
+		}
+		if want > 1 {
+			continue
+		}
+		scores := make([]float64, len(p.Features.Ledger.Accounts))
+		f.write(config.AccountsFile, must(p.Features.Ledger.Rescore(f.files().Accounts, scores)))
+		p.Rescored(t.Context(), f.files())
+		must(f.EarlierMonth(t.Context(), f.files(), "alice"))
+		got, fresh := must(f.Ledger(f.files(), rules, "alice", banks)), must(f.files().Read(rules, "alice", banks))
+		if got.Digest() != fresh.Digest() || len(got.Payments.List) != len(fresh.Payments.List) || passes != 1 {
+			t.Errorf("%s: another ledger after rescoring, or %d passes", row, passes)
+		}
 	}
 }

@@ -30,7 +30,9 @@ func (w *watchedFile) Open() (string, *io.SectionReader) {
 
 // ReadAt implements [io.ReaderAt].
 func (w *watchedFile) ReadAt(p []byte, offset int64) (int, error) {
-	if percent := int(100 * offset / w.content.Size()); percent != w.percent {
+	const sniffed = 1 << 16 // the bytes that the parser looks at before it begins
+	end := offset + int64(len(p))
+	if percent := int(100 * end / w.content.Size()); percent != w.percent && end > sniffed {
 		w.percent = percent
 		w.progress(w.name, percent)
 	}

@@ -40,6 +40,12 @@ func Read(ctx context.Context, files ledger.Files, bank string) (*Features, erro
 	if err != nil {
 		return nil, err
 	}
+	return Describe(ctx, files, payments)
+}
+
+// Describe is [Read] for files whose payments have been read. It is exported for riskprop's own
+// commands.
+func Describe(ctx context.Context, files ledger.Files, payments *ledger.Payments) (*Features, error) {
 	f := &Features{Ledger: payments.Ledger, Payments: len(payments.List)}
 	f.source, _ = files.Transactions.Open()
 	f.dates = extentOf(payments.List, func(p ledger.Payment) float64 { return ordinal(p.Date) })

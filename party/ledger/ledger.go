@@ -138,6 +138,8 @@ type Ledger struct {
 
 	Payments *Payments // nil without Rules.Itemize; not part of the digest
 
+	learnable bool // see TakePayments
+
 	graph *graph // in a compact ledger, in place of Edges and Margin
 
 	idWarnings []string      // see SessionWarnings

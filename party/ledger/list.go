@@ -20,6 +20,8 @@ type list struct {
 	// report is set if the payments go with a ledger. They then include withdrawals and all that its
 	// accounts have received, and nothing that the ledger accepts is an error.
 	report bool
+	// differs is set by a row that a list without report would refuse or take in another way.
+	differs bool
 }
 
 // item is what a list needs of a row, beyond what the ledger does.
@@ -35,7 +37,8 @@ type item struct {
 
 // addList adds a list to the sinks.
 func (r *reader) addList(report bool) {
-	r.list = &list{r, &Payments{Ledger: r.ledger, Kinds: []string{""}}, map[string]uint16{"": 0}, report}
+	r.list = &list{reader: r, Payments: &Payments{Ledger: r.ledger, Kinds: []string{""}},
+		kinds: map[string]uint16{"": 0}, report: report}
 	r.sinks = append(r.sinks, r.list.add)
 }
 
@@ -134,6 +137,10 @@ func (p *list) add(t *Table, w *row) {
 	}
 	if it.badDate {
 		t.warnOnce(&p.Warnings, "a date in another form than 2026-11-03 is not shown in the report: write it so")
+	}
+	likeWithdrawal := w.form != withdrawal && w.destination.number == 0 && strings.EqualFold(w.kind, Withdrawal)
+	if !it.listed || w.source.own && !w.source.scored || w.source.badID || w.destination.badID || likeWithdrawal {
+		p.differs = true
 	}
 	if it.listed {
 		p.List = room(p.List, t)

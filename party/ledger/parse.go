@@ -63,6 +63,7 @@ type side struct {
 	own, scored bool   // an account of the bank itself, and one with a score
 	member      bool   // its bank takes part
 	placeholder bool
+	badID       bool // at an outside bank, which a report passes over
 }
 
 // openTransactions opens a file of transactions, or the margin.
@@ -169,6 +170,7 @@ func (r *reader) parseSide(t *Table, idColumn, bankColumn int) (side, error) {
 	s.number = b.accounts.get(id)
 	if s.number == 0 {
 		if _, err := t.id(idColumn); err != nil && !s.member && r.list.report {
+			s.badID = true
 			return s, nil
 		} else if err != nil {
 			return s, err

@@ -2,6 +2,8 @@ package ledger
 
 import (
 	"math"
+	"slices"
+	"strings"
 
 	"riskprop/crypto/fixed"
 )
@@ -60,6 +62,22 @@ func (f Files) Payments(bank string) (*Payments, error) {
 	}
 	_, final := r.orders()
 	return r.list.finish(final), nil
+}
+
+// TakePayments removes the payments from an itemized ledger, whose files are as prepare writes them.
+// It returns the rows that [Files.Payments] gives, between accounts in the same order, or nil if the
+// files must be read for that. It is exported for riskprop's own commands.
+func (l *Ledger) TakePayments() *Payments {
+	p := l.Payments
+	l.Payments = nil
+	if !l.learnable {
+		return nil
+	}
+	p.List = slices.DeleteFunc(p.List, func(row Payment) bool {
+		return row.To == p.Nobody() && strings.EqualFold(p.Kinds[row.Kind], Withdrawal)
+	})
+	p.In, p.Out = nil, nil // the sums include the withdrawals
+	return p
 }
 
 // ReadAccounts returns a ledger with only the accounts. It is exported for riskprop's own commands.

@@ -58,14 +58,14 @@ func TestSnapshot(t *testing.T) {
 }
 
 func (l Ledger) withoutPayments() *Ledger {
-	l.Payments = nil
+	l.Payments, l.learnable = nil, false
 	return &l
 }
 
 // A new field needs a place in the snapshot, and a new version in package cache.
 func TestSnapshotKnowsAllFields(t *testing.T) {
 	for kind, want := range map[reflect.Type]int{
-		reflect.TypeFor[Ledger](): 12, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
+		reflect.TypeFor[Ledger](): 13, reflect.TypeFor[Account](): 4, reflect.TypeFor[graph](): 8,
 		reflect.TypeFor[directory](): 4, reflect.TypeFor[Payments](): 8, reflect.TypeFor[Payment](): 8,
 	} {
 		if kind.NumField() != want {

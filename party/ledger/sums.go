@@ -67,6 +67,8 @@ func (r *reader) finish() *Ledger {
 	l = l.with(newGraph(rows, margin, newDirectory(r.endpoints[len(l.Accounts):])))
 	if r.list != nil {
 		l.Payments = r.list.finish(final)
+		l.learnable = l.Rules.Reconcile && !r.list.differs && l.Payments.Warnings == nil &&
+			len(l.Payments.Kinds) < maxKinds
 		l.Warnings = slices.Concat(l.Warnings, l.Payments.Warnings)
 	}
 	return l

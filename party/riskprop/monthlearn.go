@@ -14,6 +14,7 @@ import (
 	"riskprop/party/internal/step"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
+	"riskprop/party/propagate"
 	"riskprop/schema"
 )
 
@@ -40,11 +41,13 @@ func (w *monthWork) score(ctx context.Context, dir string, record *step.Record) 
 	}
 	reader := w.cacheOf(dir)
 	reader.Progress = func(_ string, percent int) { showSteps(w.Hooks, "reading "+w.month, percent, 100) }
-	features, err := reader.Features(ctx, input, w.Config.Name)
+	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
+	banks := w.terms.Consortium.Roster().Names()
+	prepared, err := reader.Prepared(ctx, input, propagate.Rules(manifest), w.Config.Name, banks)
 	if err != nil {
 		return err
 	}
-	scoring, err := w.learn(ctx, learn.Month{Features: features}, record)
+	scoring, err := w.learn(ctx, learn.Month{Features: prepared.Features}, record)
 	if err != nil {
 		return err
 	}
@@ -57,7 +60,7 @@ func (w *monthWork) score(ctx context.Context, dir string, record *step.Record) 
 	}
 	scored, err := config.ReadBank(dir)
 	if err == nil {
-		reader.Keep(ctx, scored, features) // for the training of later months
+		prepared.Rescored(ctx, scored)
 	}
 	return err
 }
