@@ -131,8 +131,8 @@ func (b *batch) draft(old piece) piece {
 			continue
 		}
 		p.drafts = append(p.drafts, rowDraft{
-			row: f.parsed, line: p.lines - 1, size: len(line),
-			cells: store(&p.cells, f.Row), counters: store(&p.counters, f.counters), mentions: store(&p.mentions, f.mentions),
+			row: f.parsed, line: p.lines - 1, size: len(line), cells: store(&p.cells, f.Row),
+			counters: store(&p.counters, f.counters), mentions: store(&p.mentions, f.mentions),
 		})
 	}
 	t.known.prefetch(p.mentions)

@@ -245,7 +245,8 @@ func (n *network) involves(p payment, bank uint32) bool {
 
 // writePayments writes the payments with an account of a bank on at least one side. They are by
 // period, unless they are daily.
-func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, daily bool, report func(int, int)) error {
+func (n *network) writePayments(to io.Writer, bank uint32, payments []payment, daily bool,
+	report func(done, all int)) error {
 	c := n.calendar()
 	row := []string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "period", "kind"}
 	if daily && c.hasDays() {
@@ -286,13 +287,13 @@ func (n *network) formatPayments(w *tabular.Writer, bank uint32, payments []paym
 		}
 		row[0], row[1] = "", ""
 		if p.source > 0 {
-			row[0], row[1] = from.id, n.banks[n.bankAt[p.source]]
+			row[0], row[1] = from.id, n.banks[from.bank]
 		} else if p.flags&notCash != 0 {
 			row[0], row[1] = noPayer, config.OutsideBank
 		}
 		number = p.amount.append(number[:0])
 		row[2] = into.id
-		row[3] = n.banks[n.bankAt[p.destination]]
+		row[3] = n.banks[into.bank]
 		row[4] = string(number)
 		row[5], row[6] = period, n.kinds[p.kind].name
 		if p.destination == 0 {
@@ -332,7 +333,7 @@ func (n *network) writeAdjacent(to io.Writer, bank uint32) error {
 // prefetched is the number of payments for one call of prefetch.
 const prefetched = 128
 
-// prefetch loads the accounts' ids into the CPU cache. They are scattered in memory, and only in a
+// prefetch loads ids and banks into the CPU cache. They are scattered in memory, and only in a
 // loop as short as this do the cache misses overlap. The result keeps the loads from being removed.
 //
 //go:noinline
@@ -340,7 +341,7 @@ func (n *network) prefetch(payments []payment) (sum byte) {
 	for _, p := range payments {
 		for _, account := range [...]uint32{p.source, p.destination} {
 			if id := n.accounts[account].id; id != "" {
-				sum += id[0] + id[len(id)-1]
+				sum += id[0] + id[len(id)-1] + byte(n.bankAt[account]+n.accounts[account].bank)
 			}
 		}
 	}
