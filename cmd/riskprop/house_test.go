@@ -61,7 +61,8 @@ func arrows() []row {
 		// Loops and sorts on all processors.
 		{"party/parallel", pure, "", std},
 
-		// The encoding of cached values.
+		// A hash table, and the encoding of cached values.
+		{"party/internal/idtable", pure, "", std},
 		{"party/internal/snapshot", pure, "party/parallel", std},
 
 		// What lies on the log.
@@ -73,7 +74,8 @@ func arrows() []row {
 		{"party/keygen", pure, "party schema crypto/*", std},
 		{"party/propagate", pure, "party schema crypto/* party/internal/job party/keygen party/ledger party/plain " +
 			"party/parallel", std},
-		{"party/ledger", pure, "crypto/fixed party/internal/snapshot party/ledger/tabular party/parallel", x},
+		{"party/ledger", pure, "crypto/fixed party/internal/idtable party/internal/snapshot " +
+			"party/ledger/tabular party/parallel", x},
 		{"party/cases", pure, "party/ledger party/parallel", std},
 		{"party/plain", pure, "party/parallel party/ledger schema crypto/fixed crypto/ladder crypto/sample",
 			std},
@@ -381,7 +383,7 @@ func TestArrowsRefuse(t *testing.T) {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
 				"party/cases party/internal/job party/internal/page/layered party/parallel "+
-				"party/month party/internal/step"), folder)
+				"party/internal/idtable party/internal/snapshot party/month party/internal/step"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/internal/idtable"
 	"riskprop/party/ledger/tabular"
 )
 
@@ -42,9 +43,9 @@ func (f Files) Banks(own string) ([]string, error) {
 // bank is a bank that the files name.
 type bank struct {
 	name     string
-	member   bool    // it takes part
-	accounts idTable // by id, the index in reader.endpoints
-	hasLower bool    // one of those ids may have a letter in lower case
+	member   bool          // it takes part
+	accounts idtable.Table // by id, the index in reader.endpoints
+	hasLower bool          // one of those ids may have a letter in lower case
 }
 
 // parseBank returns the bank that a column of the current row names.

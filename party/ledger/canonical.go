@@ -45,11 +45,11 @@ func (r *reader) mergeTwin(bank *bank, id string) uint32 {
 	if !bank.hasLower {
 		return 0
 	}
-	number := bank.accounts.get(twin(id))
+	number := bank.accounts.Get(twin(id))
 	if number == 0 {
 		return 0
 	}
-	bank.accounts.add(id, number)
+	bank.accounts.Add(id, number)
 	if bank.name != r.ledger.Bank && !r.inMargin {
 		r.endpoints[number].ID = strings.Clone(canonical(id))
 	}

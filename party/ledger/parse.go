@@ -167,7 +167,7 @@ func (r *reader) parseSide(t *Table, idColumn, bankColumn int) (side, error) {
 	if !s.member && (r.list == nil || id == "") { // only a list has the accounts at other banks
 		return s, nil
 	}
-	s.number = b.accounts.get(id)
+	s.number = b.accounts.Get(id)
 	if s.number == 0 {
 		if _, err := t.id(idColumn); err != nil && !s.member && r.list.report {
 			s.badID = true
@@ -179,7 +179,7 @@ func (r *reader) parseSide(t *Table, idColumn, bankColumn int) (side, error) {
 			id = NormalizeID(id)
 		}
 		if reconcile && s.own {
-			s.number = cmp.Or(b.accounts.get(id), b.accounts.get(twin(id)))
+			s.number = cmp.Or(b.accounts.Get(id), b.accounts.Get(twin(id)))
 		}
 	}
 	s.id, s.scored = id, r.isScored(s.number)

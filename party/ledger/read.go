@@ -139,7 +139,7 @@ func (r *reader) admit(t *Table, s *side) {
 
 // number returns the index of an account in endpoints, and adds it if it is new.
 func (r *reader) number(t *Table, bank *bank, id string) uint32 {
-	number := bank.accounts.get(id)
+	number := bank.accounts.Get(id)
 	if number == 0 && r.ledger.Rules.Reconcile {
 		number = r.mergeTwin(bank, id)
 	}
@@ -150,7 +150,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 		// or the whole row would stay in memory
 		id = strings.Clone(id)
 		number = uint32(len(r.endpoints))
-		bank.accounts.add(id, number)
+		bank.accounts.Add(id, number)
 		r.endpoints = append(r.endpoints, Endpoint{bank.name, id})
 		if bank.member {
 			r.warnOfID(t, id)

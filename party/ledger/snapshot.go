@@ -75,6 +75,7 @@ func renameFiles(warnings, from, to []string) {
 }
 
 func (g *graph) snapshot(c *snapshot.Codec) {
+	little := binary.LittleEndian
 	c.Values(&g.edges, &g.others.banks, &g.others.ends)
 	c.Text(&g.others.ids)
 	snapshot.Records(c, &g.others.offsets,
@@ -89,11 +90,11 @@ func (g *graph) snapshot(c *snapshot.Codec) {
 	snapshot.Numbers(c, &g.leftOut)
 }
 
-var little = binary.LittleEndian
+func appendFloat(b []byte, x float64) []byte {
+	return binary.LittleEndian.AppendUint64(b, math.Float64bits(x))
+}
 
-func appendFloat(b []byte, x float64) []byte { return little.AppendUint64(b, math.Float64bits(x)) }
-
-func floatAt(b []byte) float64 { return math.Float64frombits(little.Uint64(b)) }
+func floatAt(b []byte) float64 { return math.Float64frombits(binary.LittleEndian.Uint64(b)) }
 
 func encodeScores(b []byte, a *Account) []byte {
 	return appendFloat(appendFloat(appendFloat(b, a.Score), a.Private), a.sent)
@@ -111,6 +112,7 @@ func encodeAmount(b []byte, a *fixed.Amount) []byte {
 func decodeAmount(b []byte, a *fixed.Amount) { *a = fixed.FromBytes([16]byte(b)) }
 
 func encodePayment(b []byte, p *Payment) []byte {
+	little := binary.LittleEndian
 	b = little.AppendUint32(b, p.From)
 	b = little.AppendUint32(b, p.To)
 	b = little.AppendUint32(b, p.Count)
@@ -121,6 +123,7 @@ func encodePayment(b []byte, p *Payment) []byte {
 }
 
 func decodePayment(b []byte, p *Payment) {
+	little := binary.LittleEndian
 	*p = Payment{little.Uint32(b), little.Uint32(b[4:]), little.Uint32(b[8:]), Date(little.Uint32(b[12:])),
 		little.Uint16(b[16:]), little.Uint16(b[18:]), floatAt(b[20:]), floatAt(b[28:])}
 }

@@ -11,8 +11,6 @@ import (
 // blockItems is the number of a list's items in one block.
 const blockItems = 1 << 13
 
-var buffers = sync.Pool{New: func() any { return new([]byte) }}
-
 // blocks codes a list, given the functions that append some of its items to a block and fill them
 // from one. A list can be coded several times, for different fields.
 func blocks[T any](c *Codec, list *[]T, encode func([]byte, []T) []byte, decode func([]byte, []T)) {
@@ -21,6 +19,7 @@ func blocks[T any](c *Codec, list *[]T, encode func([]byte, []T) []byte, decode 
 	if c.err != nil || n == 0 {
 		return
 	}
+	buffers := &sync.Pool{New: func() any { return new([]byte) }}
 	count := (n + blockItems - 1) / blockItems
 	items := func(i int) []T { return (*list)[i*blockItems : min(n, (i+1)*blockItems)] }
 	if !c.Reading() {

@@ -31,10 +31,7 @@ type Codec struct {
 
 const headerSize = 12
 
-var (
-	castagnoli = crc32.MakeTable(crc32.Castagnoli)
-	errInvalid = errors.New("the snapshot is damaged, or has another key")
-)
+var errInvalid = errors.New("the snapshot is damaged, or has another key")
 
 // Write writes the value that describe passes to the codec.
 func Write(to io.Writer, key Key, describe func(*Codec)) error {
@@ -77,6 +74,7 @@ func (c *Codec) Values(pointers ...any) {
 }
 
 func (c *Codec) checksum(offset int64, data []byte) uint32 {
+	castagnoli := crc32.MakeTable(crc32.Castagnoli) // which is computed only once
 	prefix := binary.LittleEndian.AppendUint64(c.key[:], uint64(offset))
 	return crc32.Update(crc32.Checksum(prefix, castagnoli), castagnoli, data)
 }

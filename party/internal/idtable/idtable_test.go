@@ -1,4 +1,4 @@
-package ledger
+package idtable
 
 import (
 	"fmt"
@@ -7,17 +7,17 @@ import (
 	"testing"
 )
 
-func TestIDTableIsAMap(t *testing.T) {
-	var table idTable
+func TestTableIsAMap(t *testing.T) {
+	var table Table
 	want, random := make(map[string]uint32), rand.New(rand.NewPCG(58, 2))
 	for number := range uint32(20_000) {
-		id := fmt.Sprint(strings.Repeat("𝔸", random.IntN(MaxID-2)), random.IntN(100))
-		if got := table.get(id); got != want[id] {
+		id := fmt.Sprint(strings.Repeat("𝔸", random.IntN(98)), random.IntN(100))
+		if got := table.Get(id); got != want[id] {
 			t.Fatalf("%s has the number %d, want %d", id, got, want[id])
 		}
 		if want[id] == 0 {
 			want[id] = number + 1
-			table.add(id, number+1)
+			table.Add(id, number+1)
 		}
 	}
 }
