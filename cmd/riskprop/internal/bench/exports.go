@@ -25,10 +25,12 @@ time: {layout: YYYY-MM-DD, period: month}
 `
 )
 
-// monthName returns the name of a month, counted from 0.
-func monthName(month int) string {
-	return time.Date(2024, time.Month(month+1), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
+// lastDay returns the last day of a month, counted from 0.
+func lastDay(month int) time.Time {
+	return time.Date(2024, time.Month(month+2), 0, 0, 0, 0, 0, time.UTC)
 }
+
+func monthName(month int) string { return lastDay(month).Format("2006-01") }
 
 // bankCode returns the code of a bank in the exports. Bank 0 is the one that is measured.
 func bankCode(bank int) string { return fmt.Sprintf("BANKNL%02d", bank) }
@@ -41,13 +43,14 @@ func (a account) id() string { return fmt.Sprintf("BK%02d-%012d", a.bank, a.numb
 // writeExport writes a bank's payments of a month. It streams them, because the peak memory of a
 // child process includes that of its parent.
 func (o *Options) writeExport(file io.Writer, bank, month int) error {
-	out, name := bufio.NewWriter(file), monthName(month)
+	out := bufio.NewWriter(file)
+	name, days := monthName(month), lastDay(month).Day()
 	random := func(bank int) *rand.Rand { return rand.New(rand.NewPCG(o.Seed, uint64(month*o.Banks+bank))) }
 	pay := func(r *rand.Rand, from, to account) {
 		if r.IntN(2) == 0 {
 			from, to = to, from
 		}
-		_, _ = fmt.Fprintf(out, "%s-%02d,%s,%s,%s,%s,%.2f\n", name, 1+r.IntN(28), // Flush returns the error
+		_, _ = fmt.Fprintf(out, "%s-%02d,%s,%s,%s,%s,%.2f\n", name, 1+r.IntN(days), // Flush returns the error
 			from.id(), bankCode(from.bank), to.id(), bankCode(to.bank), math.Exp(4+r.NormFloat64()))
 	}
 	_, _ = out.WriteString("date,payer,payer_bic,payee,payee_bic,amount\n")

@@ -20,6 +20,9 @@ func TestExportsAgree(t *testing.T) {
 	if count := strings.Count(own, "\n"); !shared || count != o.Transactions {
 		t.Errorf("has the payments of its peers: %t; and %d others", shared, count)
 	}
+	if !strings.Contains(own, "\n-31,") {
+		t.Error("January ends early: days without payments raise an alarm")
+	}
 	if rows(0, 12) == rows(0, 13) {
 		t.Error("two months are the same")
 	}
