@@ -24,9 +24,6 @@ var samples = [2]int{6_000, 29_000}
 // nats-server's own.
 const otherAccounts = 4
 
-// shortKey is the length of the key in samples whose rounds do not count.
-const shortKey = 512
-
 // defaultLine is the speed of a bank's line in Mbit/s.
 const defaultLine = 1000
 
@@ -81,7 +78,9 @@ func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		b.report.meanKey, _ = memory.Key(b.terms.Keygen, o.Banks)
 		// A party that runs again would repeat its search for the key, which hides the work on its data.
 		sample.AlertShare = 0
-		sample.KeyBits = min(o.KeyBits, shortKey)
+		// The rounds of this run do not count, so they get a short key, and iterations that fit it.
+		sample.KeyBits = min(o.KeyBits, 512)
+		sample.Iterations = min(o.Iterations, 2)
 		shared, err := sample.run(ctx, u, logger)
 		if err != nil {
 			return err

@@ -33,13 +33,11 @@ type monthEstimate struct {
 func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Logger) (local [2]cost, err error) {
 	accounts, transactions := o.bankSize()
 	for i, size := range monthSamples {
-		sample := *o
-		sample.Only = onlyMonth
-		sample.Accounts = size
-		sample.Transactions = int(float64(size) * max(1, float64(transactions)/float64(accounts)))
-		sample.Banks = 3
-		sample.KeyBits = shortKey
-		sample.AlertShare = monthAlertShare
+		sample := Options{
+			Only: onlyMonth, Estimate: true, History: o.History, Seed: o.Seed, Repeat: 1,
+			Accounts: size, Transactions: int(float64(size) * max(1, float64(transactions)/float64(accounts))),
+			Banks: 3, KeyBits: 256, Iterations: 1, // the rounds do not count
+		}
 		b, err := sample.run(ctx, u, logger)
 		if err != nil {
 			return local, err
