@@ -105,25 +105,27 @@ func TestEstimateOfAKey(t *testing.T) {
 	}
 }
 
-// The samples have 3 s of fixed, serial work, and 1 ms for each account, of which a fifth is serial.
+// The samples have 5 s of fixed work, and 1 ms for each account. A fifth of both is serial.
 func TestEstimateOfAMonth(t *testing.T) {
 	var local [2]cost
 	for i, accounts := range monthSamples {
-		local[i] = cost{Seconds: 3 + 0.0006*float64(accounts), CPU: 3 + 0.001*float64(accounts)}
+		local[i] = cost{Seconds: 3 + 0.0006*float64(accounts), CPU: 5 + 0.001*float64(accounts)}
 	}
 	o := &Options{Banks: 4, Accounts: 4_000_000, Transactions: 16_000_000}
 	e := &estimateReport{Processors: 10, Session: 500, CPU: 4000, Serial: 60, around: 140, aroundSerial: 40}
 	m := o.extrapolateMonth(e, local, 2, 0)
-	near(t, "local serial", m.LocalSerial, 3+200)
-	near(t, "local", m.Local, 3+200+80)
-	near(t, "month", m.Seconds, 283+500-50)
-	near(t, "CPU", m.CPU, 1003+4000-140)
-	near(t, "serial", m.Serial, 203+60-40)
+	near(t, "local serial", m.LocalSerial, 201)
+	near(t, "local", m.Local, 201+80.4)
+	near(t, "month", m.Seconds, 281.4+500-50)
+	near(t, "CPU", m.CPU, 1005+4000-140)
+	near(t, "serial", m.Serial, 201+60-40)
 	near(t, "memory", float64(m.Memory), float64(memory.Month(1_000_000, 7_000_000)))
 
 	twice := math.Log(2) / math.Log(1e6/float64(monthSamples[1]))
-	near(t, "local, with rows twice as dear", o.extrapolateMonth(e, local, 2, twice).Local, 3+2*280)
-	near(t, "local, measured on one processor", o.extrapolateMonth(e, local, 1, 0).Local, 1003)
+	near(t, "local, with rows twice as dear", o.extrapolateMonth(e, local, 2, twice).Local, 1.4+2*280)
+	near(t, "local, measured on one processor", o.extrapolateMonth(e, local, 1, 0).Local, 1005)
+	noisy := [2]cost{{Seconds: 9, CPU: 10}, {Seconds: 4, CPU: 9}}
+	near(t, "month from noisy samples", o.extrapolateMonth(e, noisy, 2, 0).Seconds, e.Session)
 	e.Memory = 1e12
 	near(t, "memory of a larger session", float64(o.extrapolateMonth(e, local, 2, 0).Memory), 1e12)
 }

@@ -53,15 +53,14 @@ func (o *Options) extrapolateMonth(e *estimateReport, local [2]cost, measuredOn 
 	small, large := local[0], local[1]
 	growth := math.Pow(float64(accounts)/float64(monthSamples[1]), exponent)
 	steps := (growth*float64(accounts) - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
-	at := func(ofSmall, ofLarge float64) float64 { return max(0, ofLarge+steps*max(0, ofLarge-ofSmall)) }
-	cpu := at(small.CPU, large.CPU)
+	// The local work includes what the session's estimate has around the rounds, so it is never less.
+	cpu := max(e.around, large.CPU+steps*max(0, large.CPU-small.CPU))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
 		LocalSerial: cpu, Memory: max(e.Memory, memory.Month(accounts, transactions))}
-	if measuredOn > 1 {
-		m.LocalSerial = serial(cost{Seconds: at(small.Seconds, large.Seconds), CPU: cpu}, measuredOn)
+	if measuredOn > 1 { // the difference between the samples is too noisy for the serial share
+		m.LocalSerial = max(e.aroundSerial, cpu*serial(large, measuredOn)/large.CPU)
 	}
 	m.Local = e.computing(cpu, m.LocalSerial)
-	// The session's estimate also reads the data and writes the report.
 	m.Seconds = m.Local + e.Session - e.computing(e.around, e.aroundSerial)
 	m.CPU = cpu + e.CPU - e.around
 	m.Serial = m.LocalSerial + e.Serial - e.aroundSerial
