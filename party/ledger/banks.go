@@ -29,9 +29,13 @@ func (f Files) Banks(own string) ([]string, error) {
 	}
 	t.reader.Keys(tabular.Column(t.reader.Header, "id_source"), tabular.Column(t.reader.Header, "id_destination"))
 	banks := map[string]bool{own: true}
-	_ = t.each(func() error {
-		for column := range t.Columns {
-			if name := t.Text(column); name != "" && !banks[name] && tabular.Fold(name) != tabular.Fold(own) {
+	parse := func(t *Table, w *row) error { // the ids carry the names
+		w.source.id, w.destination.id = t.Text(0), t.Text(1)
+		return nil
+	}
+	_ = (&reader{batch: firstBatch}).each(t, parse, func(w *row) error {
+		for _, name := range [2]string{w.source.id, w.destination.id} {
+			if name != "" && !banks[name] && tabular.Fold(name) != tabular.Fold(own) {
 				banks[strings.Clone(name)] = true
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
@@ -138,7 +139,7 @@ func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*anal
 	if err != nil {
 		return nil, err
 	}
-	l, err := input.Read(p.Rules().Itemized().Compacted(), bank, banks)
+	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(input, p.Rules().Itemized().Compacted(), bank, banks)
 	if err == nil {
 		err = l.CheckPeriods()
 	}

@@ -21,6 +21,7 @@ import (
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
@@ -233,7 +234,7 @@ func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledg
 	// All that can count is read, so that it can be said how much of it does.
 	all := propagate.Rules(t.PropagateManifest)
 	all.OwnFunds, all.Outside = true, true
-	l, err := input.Read(all.Compacted(), b.name, members)
+	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(input, all.Compacted(), b.name, members)
 	if err != nil {
 		r.add(u, err)
 		return nil, nil

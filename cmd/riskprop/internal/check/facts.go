@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"riskprop/party/ledger"
+	"riskprop/party/parallel"
 	"riskprop/party/plain"
 )
 
@@ -53,6 +54,14 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 			f.Scored++
 		}
 	}
+	parallel.Do(func() { f.countPayers(l, t) }, func() { f.countIncome(l, t) }, func() { f.countArcs(l) })
+	f.Budget = t.Budget(f.Accounts)
+	f.Cost = f.cost(t, t.keyBits())
+	return f
+}
+
+// countIncome adds up the money and the edges by their origin.
+func (f *facts) countIncome(l *ledger.Ledger, t terms) {
 	peers, income := make(map[string]*peer), make([]bool, len(l.Accounts))
 	for i, e := range l.All() {
 		other := l.Peer(e)
@@ -96,11 +105,6 @@ func factsOf(l *ledger.Ledger, t terms) *facts {
 	slices.SortFunc(f.Peers, func(a, b peer) int {
 		return cmp.Or(cmp.Compare(b.Income, a.Income), cmp.Compare(a.Name, b.Name))
 	})
-	f.countArcs(l)
-	f.countPayers(l, t)
-	f.Budget = t.Budget(f.Accounts)
-	f.Cost = f.cost(t, t.keyBits())
-	return f
 }
 
 // countArcs counts the scores that the bank sends and adds up, if the other banks list the same.
