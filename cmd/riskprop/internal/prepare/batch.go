@@ -10,15 +10,18 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Forks of a table parse the lines ahead concurrently, while the table rests, and the table takes
-// their drafts in order. A fork only reads the network. It lists accounts and counts in the draft,
-// and leaves a line to the table if it has a problem or would change anything else, as a new bank or
-// kind does. The result is the same as if the table had parsed all lines.
+// Forks of a table parse the lines ahead concurrently, and the table takes their drafts in order. A
+// fork only reads the network. It lists accounts and counts in the draft, and leaves a line to the
+// table if it has a problem or would change anything else, as a new bank or kind does. The result is
+// the same as if the table had parsed all lines.
+//
+// If every line of a batch has a draft, the forks parse the next batch while the table takes these.
+// So parsePayment must read nothing that addDraft writes. Accounts are looked up while the table rests.
 
 // Sizes in bytes. The first batches are small, since most of their rows bring something new.
 const (
 	firstBatch = 1 << 12
-	maxBatch   = 1 << 20
+	maxBatch   = 1 << 19
 	pieceSize  = 1 << 14 // for one fork
 )
 
@@ -51,33 +54,45 @@ type piece struct {
 type batch struct {
 	table  *table
 	forks  sync.Pool
-	size   int // of the next batch
-	pieces [maxBatch / pieceSize]piece
+	size   int     // of the next batch
+	pieces []piece // of this batch
+	spare  []piece // the memory of the one before
 	rest   []piece // not yet passed
 	first  int     // the line on which rest begins
 	taken  int     // drafts of rest[0] that are passed
 }
 
-// next passes over the next line and returns its draft, or nil if the table has to read it.
-func (b *batch) next() *rowDraft {
+// drafts passes over lines and yields their drafts, up to a line that the table has to read. The
+// loop's body may run on another goroutine, beside the forks.
+func (b *batch) drafts(yield func(*rowDraft) bool) {
 	t := b.table
-	text, line := t.Unread()
-	if text == nil || t.customers || t.serial {
-		return nil
+	for more := !t.customers && !t.serial; more; {
+		text, line := t.Unread()
+		if text == nil {
+			return
+		}
+		for len(b.rest) > 0 && line >= b.first+b.rest[0].lines {
+			b.first += b.rest[0].lines
+			b.rest = b.rest[1:]
+			b.taken = 0
+		}
+		if len(b.rest) == 0 {
+			b.fill(func() {})
+		}
+		switch {
+		case len(b.rest) == 0:
+			return
+		case line == b.first && !slices.ContainsFunc(b.rest, func(p piece) bool { return len(p.drafts) < p.lines }):
+			more = b.yieldRest(yield)
+		default:
+			more = b.yieldLine(line, yield)
+		}
 	}
-	for len(b.rest) > 0 && line >= b.first+b.rest[0].lines {
-		b.first += b.rest[0].lines
-		b.rest = b.rest[1:]
-		b.taken = 0
-	}
-	if len(b.rest) == 0 {
-		b.first = line
-		b.fill(text.Peek(b.size))
-	}
-	if len(b.rest) == 0 {
-		return nil
-	}
-	drafts := b.rest[0].drafts
+}
+
+// yieldLine yields the draft of the next line. It fails if there is none.
+func (b *batch) yieldLine(line int, yield func(*rowDraft) bool) bool {
+	t, drafts := b.table, b.rest[0].drafts
 	if line == b.first {
 		t.prefetchSlots(&b.rest[0])
 	}
@@ -85,65 +100,109 @@ func (b *batch) next() *rowDraft {
 		b.taken++
 	}
 	if b.taken == len(drafts) || b.first+drafts[b.taken].line > line {
-		return nil
+		return false
 	}
 	t.Skip(1, drafts[b.taken].size)
 	t.Line = line
-	return &drafts[b.taken]
+	return yield(&drafts[b.taken])
 }
 
-// fill replaces the drafts by those of a text.
-func (b *batch) fill(text []byte) {
-	count := 0
-	for ; len(text) > 0; count++ {
+// yieldRest yields the remaining drafts, which have no gaps, while it fills the batch again.
+func (b *batch) yieldRest(yield func(*rowDraft) bool) (more bool) {
+	t, rest := b.table, b.rest
+	for _, p := range rest {
+		t.Skip(p.lines, len(p.text))
+	}
+	t.Line = b.first - 1
+	b.fill(func() {
+		for k := range rest {
+			t.prefetchSlots(&rest[k])
+			for i := range rest[k].drafts {
+				t.Line++
+				if !yield(&rest[k].drafts[i]) {
+					return
+				}
+			}
+		}
+		more = true
+	})
+	return more
+}
+
+// fill replaces the drafts by those of the unread text, and calls meanwhile beside the parsing.
+func (b *batch) fill(meanwhile func()) {
+	t := b.table
+	unread, line := t.Unread()
+	b.pieces, b.spare = b.spare[:0], b.pieces
+	for text := unread.Peek(b.size); len(text) > 0; {
 		end := min(pieceSize, len(text))
 		end += bytes.IndexByte(text[end-1:], '\n')
-		b.pieces[count].text = text[:end]
+		b.pieces = slices.Grow(b.pieces, 1)[:len(b.pieces)+1]
+		b.pieces[len(b.pieces)-1].text = text[:end]
 		text = text[end:]
 	}
-	b.rest = b.pieces[:count]
-	parallel.For(count, func(i int) { b.pieces[i] = b.draft(b.pieces[i]) })
+	frozen := new(*t) // meanwhile changes the table's current row
+	frozen.Table = &t.Fork().Table
+	withFork := func(i int, do func(*table, piece) piece) {
+		f, pooled := b.forks.Get().(*table)
+		if !pooled {
+			f = frozen.fork()
+		}
+		defer b.forks.Put(f)
+		f.Table, f.signs = frozen.Table, frozen.signs
+		b.pieces[i] = do(f, b.pieces[i])
+	}
+	parallel.For(1+len(b.pieces), func(i int) {
+		if i == 0 {
+			meanwhile()
+		} else {
+			withFork(i-1, (*table).draft)
+		}
+	})
+	parallel.For(len(b.pieces), func(i int) { withFork(i, (*table).lookUpAll) })
+	b.rest, b.first = b.pieces, line
+	b.taken = 0
 	b.size = min(2*b.size, maxBatch)
 }
 
-// draft parses the text of a piece with a fork, and reuses its memory.
-func (b *batch) draft(old piece) piece {
-	t := b.table
-	f, pooled := b.forks.Get().(*table)
-	if !pooled {
-		f = t.fork()
-	}
-	defer b.forks.Put(f)
-	text := t.Fork()
-	f.Table = &text.Table
-	p := &piece{drafts: old.drafts[:0], cells: old.cells[:0], counters: old.counters[:0], mentions: old.mentions[:0]}
+// draft parses the text of a piece in a fork, and reuses its memory.
+func (t *table) draft(old piece) piece {
+	text, signs := t.Fork(), t.signs
+	t.Table = &text.Table
+	p := &piece{text: old.text, drafts: old.drafts[:0],
+		cells: old.cells[:0], counters: old.counters[:0], mentions: old.mentions[:0]}
 	for line := range strings.Lines(string(old.text)) {
 		p.lines++
 		if !text.Parse(line[:len(line)-1]) {
 			continue
 		}
-		f.signs = t.signs
-		f.counters = f.counters[:0]
-		f.mentions = f.mentions[:0]
-		f.beginRow()
-		f.parsePayment()
-		if f.failed || f.signs != t.signs || !text.Neutral() {
+		t.signs = signs
+		t.counters = t.counters[:0]
+		t.mentions = t.mentions[:0]
+		t.beginRow()
+		t.parsePayment()
+		if t.failed || t.signs != signs || !text.Neutral() {
 			continue
 		}
 		p.drafts = append(p.drafts, rowDraft{
-			row: f.parsed, line: p.lines - 1, size: len(line), cells: store(&p.cells, f.Row),
-			counters: store(&p.counters, f.counters), mentions: store(&p.mentions, f.mentions),
+			row: t.parsed, line: p.lines - 1, size: len(line), cells: store(&p.cells, t.Row),
+			counters: store(&p.counters, t.counters), mentions: store(&p.mentions, t.mentions),
 		})
 	}
+	return *p
+}
+
+// lookUpAll keeps the drafts of a piece for which lookUp succeeds.
+func (t *table) lookUpAll(p piece) piece {
 	t.known.prefetch(p.mentions)
 	accepted := p.drafts[:0]
 	for i := range p.drafts {
-		if f.lookUp(&p.drafts[i]) {
+		if t.lookUp(&p.drafts[i]) {
 			accepted = append(accepted, p.drafts[i])
 		}
 	}
 	p.drafts = accepted
-	return *p
+	return p
 }
 
 // lookUp finds the accounts of a draft that are known, in a fork. It fails if there is something to

@@ -45,6 +45,12 @@ func unusualTable(seed uint64, flaws ...string) string {
 	return text.String()
 }
 
+// withoutGaps returns a table without the lines that forks leave to the table, so that the parsing of
+// one batch overlaps the booking of another.
+func withoutGaps(table string) string {
+	return strings.NewReplacer("\n\n", "\n", "\n# comment", "", "two\nlines", "", `5" disk`, "", "\xe9", "").Replace(table)
+}
+
 func TestForksChangeNothing(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
 	const (
@@ -76,6 +82,7 @@ func TestForksChangeNothing(t *testing.T) {
 			}
 			write(t, "owner=7/1.csv", unusualTable(1, c.flaws...))
 			write(t, "owner=7/2.csv", unusualTable(2, c.flaws...))
+			write(t, "owner=7/3.csv", withoutGaps(unusualTable(3)))
 			run := func(serial bool) string {
 				defer os.RemoveAll("out")
 				o := runWith(t, Options{

@@ -30,8 +30,7 @@ type network struct {
 	banks    []string          // names in the result
 	bankOf   map[string]uint32 // by the name in the tables
 	named    map[string]uint32 // by the name in the result
-	accounts []account         // the first one stands for no account
-	bankAt   []uint32          // their banks after settle, close together for the CPU cache
+	bankAt   []uint32          // the banks of the accounts after settle, close together for the CPU cache
 	known    *index            // by bank and id
 	listed   map[uint32]listed // accounts that are in a table of accounts
 	labelled map[uint32]bool   // accounts with a label, or with a transaction that has one
@@ -44,7 +43,6 @@ type network struct {
 	standIn   map[uint32]bool     // banks that stand for an unlisted code, or for none
 	inferred  []string            // codes that are taken for those of the own bank
 
-	payments    []payment // by day; after finish, by period unless days is set
 	margin      []payment
 	adjacent    []payment          // see separateAdjacent
 	withdrawals []payment          // of cash, with days: they count in no score, and the report shows them
@@ -53,9 +51,6 @@ type network struct {
 	kindOf      map[kind]uint16 // without its counts
 
 	clock    clock
-	exported span                   // the days of all rows
-	counted  span                   // the days of those that count
-	latest   string                 // file and line of the last of these
 	idle     bool                   // all payments are in the margin
 	rates    map[string]config.Rate // by currency in upper case
 	currency *string                // of the first payment, if there are no rates
@@ -67,6 +62,13 @@ type network struct {
 	left     counts
 	totals   totals
 	records  map[string]*record // by bank
+
+	// Each row changes these, so they share no cache line with what forks read.
+	accounts []account // the first one stands for no account
+	payments []payment // by day; after finish, by period unless days is set
+	exported span      // the days of all rows
+	counted  span      // the days of those that count
+	latest   string    // file and line of the last of these
 }
 
 // key is the key of an account: an id is unique only within its bank.

@@ -181,8 +181,11 @@ func (t *table) paymentSides(p *payment) (paidOut bool) {
 
 // isForeign reports whether an account is known to be at another bank than the one of the tables.
 func (t *table) isForeign(account uint32) bool {
+	if account == 0 {
+		return false
+	}
 	bank := t.keyOf(account).bank
-	return account != 0 && t.own != "" && t.banks[bank] != t.own && !t.standIn[bank]
+	return t.own != "" && t.banks[bank] != t.own && !t.standIn[bank]
 }
 
 // entry returns the amount of the current row and how it is booked. The flags of a reversal give

@@ -35,7 +35,7 @@ type tally struct {
 
 // add counts the current row, and reports whether it is the first.
 func (c *tally) add(t *table) bool {
-	first := c.count == 0 && !t.givesUp()
+	first := c.first == "" && !t.givesUp() // a fork must not read the count
 	if first {
 		c.first = t.place()
 	}

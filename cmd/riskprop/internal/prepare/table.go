@@ -145,21 +145,26 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(), step progress) e
 	const often = 1 << 15
 	ahead := &batch{table: t, size: firstBatch}
 	step.report(0, 1)
-	for count := 1; ; count++ {
+	count := 0
+	goesOn := func() bool {
+		count++
 		if t.problems.Count >= maxProblems {
 			u.Detail("%s: reading stops here, after %d problems", t.place(), t.problems.Count)
-			return nil
+			return false
 		}
-		if count%often == 0 {
-			if err := context.Cause(ctx); err != nil {
-				return err
-			}
-			step.activity = fmt.Sprintf("reading %s: %d rows", t.Name, count)
-			step.report(t.Progress())
+		if count%often != 0 {
+			return true
 		}
-		if d := ahead.next(); d != nil {
+		step.activity = fmt.Sprintf("reading %s: %d rows", t.Name, count)
+		step.report(t.Progress())
+		return ctx.Err() == nil
+	}
+	for goesOn() {
+		for d := range ahead.drafts {
 			t.addDraft(d)
-			continue
+			if !goesOn() {
+				return context.Cause(ctx)
+			}
 		}
 		switch err := t.Next(); err {
 		case nil:
@@ -171,6 +176,7 @@ func (t *table) each(ctx context.Context, u *ui.UI, add func(), step progress) e
 			t.problems.Add(withRemedy(err))
 		}
 	}
+	return context.Cause(ctx)
 }
 
 // beginRow empties the cells of a new row that have no value.
