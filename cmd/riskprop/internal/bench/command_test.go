@@ -45,7 +45,8 @@ func TestBenchJSON(t *testing.T) {
 		if r.Processes {
 			peaks = 3
 		}
-		if len(run.Peaks) != peaks || slices.Min(run.Peaks) < 1<<20 || run.PerAccount < float64(slices.Max(run.Peaks))/30 {
+		if len(run.Peaks) != peaks || slices.Min(run.Peaks) < 1<<20 ||
+			run.PerAccount < float64(slices.Max(run.Peaks))/30 {
 			t.Errorf("peaks %v, %v an account", run.Peaks, run.PerAccount)
 		}
 		if r.Naive.Accounts != 16 || len(r.Naive.Phases) != 4 || r.Naive.Total.Naive <= 0 || r.Naive.Operations.Partial <= 0 {

@@ -29,13 +29,17 @@ type monthEstimate struct {
 	Memory       int64   `json:"peak_bytes"`
 }
 
+// maxDensity limits the payments of a sampled account, and so the samples' files to about 2 GB.
+const maxDensity = 40
+
 // sampleMonths returns the cost of the local work in each of monthSamples.
 func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Logger) (local [2]cost, err error) {
 	accounts, transactions := o.bankSize()
+	density := min(maxDensity, max(1, float64(transactions)/float64(accounts)))
 	for i, size := range monthSamples {
 		sample := Options{
 			Only: onlyMonth, Estimate: true, History: o.History, Seed: o.Seed, Repeat: 1,
-			Accounts: size, Transactions: int(float64(size) * max(1, float64(transactions)/float64(accounts))),
+			Accounts: size, Transactions: int(float64(size) * density),
 			Banks: 3, KeyBits: 256, Iterations: 1, // the rounds do not count
 		}
 		b, err := sample.run(ctx, u, logger)
@@ -51,8 +55,9 @@ func (o *Options) sampleMonths(ctx context.Context, u *ui.UI, logger zerolog.Log
 func (o *Options) extrapolateMonth(e *estimateReport, local [2]cost, measuredOn int, exponent float64) *monthEstimate {
 	accounts, transactions := o.bankSize()
 	small, large := local[0], local[1]
-	growth := math.Pow(float64(accounts)/float64(monthSamples[1]), exponent)
-	steps := (growth*float64(accounts) - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
+	size := float64(max(accounts, transactions/maxDensity)) // in sampled accounts
+	growth := math.Pow(size/float64(monthSamples[1]), exponent)
+	steps := (growth*size - float64(monthSamples[1])) / float64(monthSamples[1]-monthSamples[0])
 	// The local work includes what the session's estimate has around the rounds, so it is never less.
 	cpu := max(e.around, large.CPU+steps*max(0, large.CPU-small.CPU))
 	m := &monthEstimate{Transactions: transactions, History: o.history(), Samples: monthSamples,
