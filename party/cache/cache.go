@@ -1,7 +1,7 @@
 // Package cache reads a bank's data, and keeps what it has derived from them: the ledger, and the
 // features for training. An entry is used only if the same build has made it from files with the
 // same content and under the same rules. Any other entry, and any failure to read or write one,
-// costs only time. docs/formats.md describes the files.
+// changes no result. docs/formats.md describes the files.
 //
 // This package is exported for riskprop's own commands. Programs should use
 // [riskprop/party/riskprop].
@@ -66,21 +66,23 @@ func (r Reader) Features(ctx context.Context, f ledger.Files, bank string) (*lea
 	return learn.Read(ctx, r.watched(f), bank)
 }
 
-// Keep stores the features of some files, and returns them as [Reader.EarlierMonth] does. They may
-// have been read before the accounts got their present scores.
+// Keep stores the features of some files, which may have been read before the accounts got their
+// present scores. If that succeeds, it returns them [learn.Features.Unloaded], to be loaded until
+// ctx ends. Otherwise they stay in memory, since training would parse the files several times.
 func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Features) *learn.Features {
 	m := r.month(f, features.Ledger.Bank)
-	m.store(func(c *snapshot.Codec) { features.Snapshot(c, f) })
+	if !m.store(func(c *snapshot.Codec) { features.Snapshot(c, f) }) {
+		return features
+	}
 	return m.unloaded(ctx, features)
 }
 
-// EarlierMonth returns the features of a month that only trains. They are
-// [learn.Features.Unloaded], and can be loaded until ctx ends.
+// EarlierMonth returns the features of a month that only trains, as [Reader.Keep] does.
 func (r Reader) EarlierMonth(ctx context.Context, f ledger.Files, bank string) (*learn.Features, error) {
 	m := r.month(f, bank)
-	features, err := m.features(ctx)
-	if err != nil {
-		return nil, err
+	features, stored, err := m.features(ctx)
+	if err != nil || !stored {
+		return features, err
 	}
 	return m.unloaded(ctx, features), nil
 }
@@ -97,17 +99,20 @@ func (r Reader) month(f ledger.Files, bank string) month {
 }
 
 func (m month) unloaded(ctx context.Context, features *learn.Features) *learn.Features {
-	return features.Unloaded(func() (*learn.Features, error) { return m.features(ctx) })
+	return features.Unloaded(func() (*learn.Features, error) {
+		features, _, err := m.features(ctx)
+		return features, err
+	})
 }
 
-func (m month) features(ctx context.Context) (*learn.Features, error) {
-	features := new(learn.Features)
-	if m.load(func(c *snapshot.Codec) { features.Snapshot(c, m.files) }) {
-		return features, context.Cause(ctx)
+func (m month) features(ctx context.Context) (features *learn.Features, stored bool, err error) {
+	features = new(learn.Features)
+	describe := func(c *snapshot.Codec) { features.Snapshot(c, m.files) }
+	if m.load(describe) {
+		return features, true, context.Cause(ctx)
 	}
-	features, err := m.Features(ctx, m.files, m.bank)
-	if err == nil {
-		m.store(func(c *snapshot.Codec) { features.Snapshot(c, m.files) })
+	if features, err = m.Features(ctx, m.files, m.bank); err != nil {
+		return nil, false, err
 	}
-	return features, err
+	return features, m.store(describe), nil
 }

@@ -161,6 +161,16 @@ func TestTrainingIsTheSameFromTheCache(t *testing.T) {
 	if train(deletedMeanwhile) != want {
 		t.Error("deleting the cache has changed the model")
 	}
+	unwritten := func(f *folder) *learn.Features {
+		f.Write = false
+		check(os.RemoveAll(f.Dir))
+		features := cached(f)
+		f.parsed = false
+		return features
+	}
+	if got := train(unwritten); got != want || earlier[0].parsed {
+		t.Errorf("without entries, the same model: %v; parsed again: %v", got == want, earlier[0].parsed)
+	}
 }
 
 // One pass gives what two would, also with the rows that learning and the ledger read differently.

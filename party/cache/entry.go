@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"sync"
 
 	"riskprop/bus/disk"
@@ -18,9 +20,22 @@ import (
 	"riskprop/party/parallel"
 )
 
-// version changes with the layout or the meaning of an entry. It matters for the builds that do
-// not know their commit.
+// version changes with the layout or the meaning of an entry.
 const version = 1
+
+// build identifies this program's code. One without a version of its own is known by its file.
+var build = sync.OnceValue(func() string {
+	name := config.Build()
+	if !strings.HasPrefix(name, "(") && !strings.HasSuffix(name, "dirty") {
+		return name
+	}
+	path, _ := os.Executable() // after an error, Stat fails
+	info, err := os.Stat(path)
+	if err != nil {
+		return rand.Text()
+	}
+	return fmt.Sprintln(name, info.Size(), info.ModTime().UnixNano())
+})
 
 // headroom is the free space that writing needs, in multiples of the sources. It leaves room for
 // the results.
@@ -45,7 +60,7 @@ func (r Reader) entry(name, terms string, sources ...ledger.Input) entry {
 	}
 	return entry{r, name, size, sync.OnceValues(func() (snapshot.Key, error) {
 		key := sha256.New()
-		fmt.Fprintf(key, "%s %d %q %s %q\n", name, version, config.Build(), runtime.GOARCH, terms)
+		fmt.Fprintf(key, "%s %d %q %s %q\n", name, version, build(), runtime.GOARCH, terms)
 		for _, source := range sources {
 			if err := hashFile(key, source); err != nil {
 				return snapshot.Key{}, err
@@ -90,14 +105,16 @@ func (e entry) load(describe func(*snapshot.Codec)) bool {
 	return err == nil && snapshot.Read(io.NewSectionReader(file, 0, info.Size()), key, describe) == nil
 }
 
-// store writes the entry, if the reader may.
-func (e entry) store(describe func(*snapshot.Codec)) {
+// store writes the entry if the reader may, and reports whether it has.
+func (e entry) store(describe func(*snapshot.Codec)) bool {
 	if e.Dir == "" || !e.Write {
-		return
+		return false
 	}
-	if err := e.write(describe); err != nil && e.Failed != nil {
+	err := e.write(describe)
+	if err != nil && e.Failed != nil {
 		e.Failed(err)
 	}
+	return err == nil
 }
 
 func (e entry) write(describe func(*snapshot.Codec)) error {

@@ -44,6 +44,7 @@ func (l *Ledger) restore(f Files, formerNames []string) {
 	warnings := slices.Clip(l.Warnings[:len(l.Warnings)-len(p.Warnings)])
 	if !l.Rules.Itemize {
 		l.Warnings, l.Payments = warnings, nil
+		l.graph.dropUnused(uint32(len(l.Accounts)))
 		return
 	}
 	p.Ledger = new(*l)
@@ -51,6 +52,25 @@ func (l *Ledger) restore(f Files, formerNames []string) {
 	p.Ledger.Warnings = warnings
 	p.Endpoints = make([]Endpoint, l.Endpoints())
 	parallel.Each(len(p.Endpoints), stride, func(i int) { p.Endpoints[i] = l.endpoint(uint32(i)) })
+}
+
+// dropUnused removes the endpoints that only the payments have, given the number of the zero one.
+func (g *graph) dropUnused(nobody uint32) {
+	numbers := append(identity(int(nobody)+1), make([]uint32, len(g.others.offsets)-2)...)
+	for _, pair := range g.pairs {
+		numbers[pair[0]], numbers[pair[1]] = pair[0], pair[1]
+	}
+	kept := []Endpoint{{}}
+	for old := nobody + 1; int(old) < len(numbers); old++ {
+		if numbers[old] != 0 {
+			numbers[old] = nobody + uint32(len(kept))
+			kept = append(kept, g.others.at(int(old-nobody)))
+		}
+	}
+	g.others = newDirectory(kept)
+	parallel.Each(len(g.pairs), stride, func(i int) {
+		g.pairs[i] = [2]uint32{numbers[g.pairs[i][0]], numbers[g.pairs[i][1]]}
+	})
 }
 
 func (f Files) names() (names []string) {

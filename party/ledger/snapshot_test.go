@@ -40,17 +40,19 @@ func TestSnapshot(t *testing.T) {
 		}
 		read++
 		var data bytes.Buffer
-		if err := snapshot.Write(&data, snapshot.Key{}, func(c *snapshot.Codec) { l.Snapshot(c, in("old/")) }); err != nil {
+		err = snapshot.Write(&data, snapshot.Key{}, func(c *snapshot.Codec) { l.Snapshot(c, in("old/")) })
+		if err != nil {
 			t.Fatal(err)
 		}
 		for _, rules := range []Rules{rules, rules.Itemized()} {
 			got := &Ledger{Rules: rules}
 			content := io.NewSectionReader(bytes.NewReader(data.Bytes()), 0, int64(data.Len()))
-			if err := snapshot.Read(content, snapshot.Key{}, func(c *snapshot.Codec) { got.Snapshot(c, in("")) }); err != nil {
+			err := snapshot.Read(content, snapshot.Key{}, func(c *snapshot.Codec) { got.Snapshot(c, in("")) })
+			if err != nil {
 				t.Fatal(err)
 			}
 			want, _ := in("").Read(rules, "alice", banks)
-			if describe(got) != describe(want) {
+			if describe(got) != describe(want) || got.Endpoints() > want.Endpoints() {
 				t.Fatalf("itemize %v: got\n%swant\n%s", rules.Itemize, describe(got), describe(want))
 			}
 		}

@@ -15,7 +15,7 @@ func (m *Month) cacheOf(dir string) cache.Reader {
 	r.Write = !m.DryRun
 	r.Failed = func(err error) {
 		if !m.warnedOfCache {
-			m.Hooks.Notify(Warning, "the cache is not updated, which costs only time: %v", err)
+			m.Hooks.Notify(Warning, "the cache is not updated, which costs time and memory: %v", err)
 		}
 		m.warnedOfCache = true
 	}

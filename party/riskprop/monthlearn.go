@@ -3,6 +3,7 @@ package riskprop
 import (
 	"cmp"
 	"context"
+	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -97,12 +98,8 @@ func (w *monthWork) learn(ctx context.Context, current learn.Month, record *step
 	if err := w.addLabels(&current, record); err != nil {
 		return nil, err
 	}
-	history, err := w.readHistory(ctx, current, record)
-	if err != nil {
-		return nil, err
-	}
 	pipeline.Progress = func(text string, step, steps int) { showSteps(w.Hooks, text, step, steps) }
-	scoring, err := pipeline.Run(ctx, history)
+	scoring, err := w.runPipeline(ctx, pipeline, current, record)
 	if err != nil {
 		return nil, err
 	}
@@ -112,6 +109,32 @@ func (w *monthWork) learn(ctx context.Context, current learn.Month, record *step
 	w.warnOfUnusedWords()
 	w.sayModel(scoring.Model, record.Trained)
 	return scoring, nil
+}
+
+// runPipeline runs a pipeline on the history. It begins again if it has failed because the call for
+// an earlier month has replaced that month's data.
+func (w *monthWork) runPipeline(ctx context.Context, pipeline learn.Pipeline, current learn.Month,
+	record *step.Record) (scoring *learn.Scoring, err error) {
+	const attempts = 3
+	for range attempts {
+		var history *learn.History
+		var sources []ledger.Input
+		history, err = w.readHistory(ctx, current, record, &sources)
+		if err == nil {
+			scoring, err = pipeline.Run(ctx, history)
+		}
+		if err == nil || !slices.ContainsFunc(sources, hasChanged) {
+			break
+		}
+	}
+	return scoring, err
+}
+
+// hasChanged reports whether a file of [config.ReadBank] can no longer be read.
+func hasChanged(file ledger.Input) bool {
+	_, content := file.Open()
+	_, err := content.Read(make([]byte, 1))
+	return err != nil && err != io.EOF
 }
 
 // warnOfUnusedWords names the words of train_on that no label has. The command learn refuses them,
@@ -179,8 +202,10 @@ func (w *monthWork) withFall(month string, alarms []string) (all []string) {
 	return all
 }
 
-// readHistory reads the earlier months that the reports concern.
-func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record *step.Record) (*learn.History, error) {
+// readHistory reads the earlier months that the reports concern, and lists their accounts files in
+// sources.
+func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record *step.Record,
+	sources *[]ledger.Input) (*learn.History, error) {
 	concerned := make(map[string]bool)
 	for _, dates := range current.Labels.Reports {
 		for _, date := range dates {
@@ -204,6 +229,7 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 		if err != nil {
 			return nil, err
 		}
+		*sources = append(*sources, input.Accounts)
 		w.Hooks.Notify(Activity, "reading %s", name)
 		reader := w.cacheOf(dir)
 		reader.Write = reader.Write || w.staged[name] != ""

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"sync"
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/cache"
 	"riskprop/party/partytest/long"
+	"riskprop/party/riskprop"
 )
 
 // TestMonthlyCache: the cache spares later months the work, changes no result, and expires.
@@ -25,14 +27,30 @@ func TestMonthlyCache(t *testing.T) {
 	l.label(reportsOf(0, 5, "2025-01-20"))
 	l.untilSession("2025-01")
 	kept := l.files(january)
-	february := func() string {
+	february := func(options ...func(*riskprop.Month)) string {
 		clitest.Check(t, os.RemoveAll(l.path(data("2025-02"))))
-		l.wantTrained(l.untilSession("2025-02"), map[string]int{"2025-01": 6})
+		l.wantTrained(l.untilSession("2025-02", options...), map[string]int{"2025-01": 6})
 		return l.read(data("2025-02")+"/accounts.csv") + l.read("alice/scores/local/2025-02/local-cases.csv")
 	}
 	want := february()
 	if len(kept) != 2 || !maps.Equal(kept, l.files(january)) {
 		t.Errorf("January has kept %d entries, or February has replaced one", len(kept))
+	}
+	// January's own call replaces its folder while February trains.
+	replace := sync.OnceFunc(func() {
+		clitest.Check(t, os.RemoveAll(l.path(january)))
+		clitest.Check(t, os.Rename(l.path(data("2025-01")), l.path("replaced")))
+		clitest.Check(t, os.CopyFS(l.path(data("2025-01")), os.DirFS(l.path("replaced"))))
+	})
+	got := february(func(m *riskprop.Month) {
+		m.Hooks.Progress = func(e riskprop.Event) {
+			if e.Text == "training" {
+				replace()
+			}
+		}
+	})
+	if got != want || len(l.files("replaced")) == 0 {
+		t.Error("the results differ after January was replaced, or it was not")
 	}
 	clitest.Check(t, os.RemoveAll(l.path(january)))
 	l.write(january, "a file in the way")

@@ -19,7 +19,7 @@ import (
 )
 
 // untilSession runs alice's month through the library until its data are ready for the session.
-func (l *league) untilSession(month string) *riskprop.MonthOutcome {
+func (l *league) untilSession(month string, options ...func(*riskprop.Month)) *riskprop.MonthOutcome {
 	l.t.Helper()
 	ctx, cancel := context.WithCancelCause(l.t.Context())
 	defer cancel(nil)
@@ -27,6 +27,9 @@ func (l *league) untilSession(month string) *riskprop.MonthOutcome {
 	m := l.month("alice", month)
 	m.Detailed = true
 	m.Trace.Loaded = func(*ledger.Ledger) { cancel(ready) }
+	for _, option := range options {
+		option(m)
+	}
 	o, err := m.Run(ctx)
 	if !errors.Is(err, ready) {
 		l.t.Fatalf("%s: %v: %+v", month, err, o)

@@ -48,7 +48,8 @@ func unusualTable(seed uint64, flaws ...string) string {
 // withoutGaps returns a table without the lines that forks leave to the table, so that the parsing of
 // one batch overlaps the booking of another.
 func withoutGaps(table string) string {
-	return strings.NewReplacer("\n\n", "\n", "\n# comment", "", "two\nlines", "", `5" disk`, "", "\xe9", "").Replace(table)
+	gaps := strings.NewReplacer("\n\n", "\n", "\n# comment", "", "two\nlines", "", `5" disk`, "", "\xe9", "")
+	return gaps.Replace(table)
 }
 
 func TestForksChangeNothing(t *testing.T) {
