@@ -186,11 +186,11 @@ func (u *UI) print(aside bool, format string, args ...any) {
 func (u *UI) Show(format string, args ...any) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if !u.inPlace || u.quiet {
+	if !u.inPlace || u.quiet || u.log.Load() != nil {
 		return
 	}
 	u.clear()
-	u.write(u.story, fmt.Sprintf(format, args...))
+	u.write(u.story, elide(fmt.Sprintf(format, args...), u.columns()))
 	u.status = true
 }
 

@@ -1,0 +1,40 @@
+package ui
+
+import (
+	"os"
+
+	"golang.org/x/term"
+	"golang.org/x/text/width"
+)
+
+// columns returns the width of the terminal, or 0 if it is unknown.
+func (u *UI) columns() int {
+	if file, ok := u.story.(*os.File); ok {
+		columns, _, _ := term.GetSize(int(file.Fd()))
+		return columns
+	}
+	return 0
+}
+
+// elide cuts the middle out of a status line that would wrap, since only one row can be replaced.
+func elide(line string, columns int) string {
+	runes := []rune(line)
+	if columns < 2 || displayWidth(runes) < columns {
+		return line
+	}
+	head, tail := runes[:min(len(runes), columns/4)], runes
+	for len(tail) > 0 && displayWidth(head)+1+displayWidth(tail) >= columns {
+		tail = tail[1:]
+	}
+	return string(head) + "…" + string(tail)
+}
+
+func displayWidth(runes []rune) int {
+	n := len(runes)
+	for _, c := range runes {
+		if kind := width.LookupRune(c).Kind(); kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
+			n++
+		}
+	}
+	return n
+}
