@@ -34,7 +34,7 @@ type Options struct {
 	Against      string        `enum:",naive" default:"" placeholder:"naive" help:"Compare with the straightforward computation, which is measured on a sample."`
 	Repeat       int           `default:"1" placeholder:"N" help:"Generate N keys, and show the quartiles of their seconds."`
 	Only         string        `enum:",keygen,propagate,month" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted. Or month: monthly from export to report, at one bank that has all accounts and transactions."`
-	History      int           `placeholder:"MONTHS" help:"With --only month or --estimate: the earlier months that train the model. Without it 12."`
+	History      *int          `placeholder:"MONTHS" help:"With --only month or --estimate: the earlier months that train the model. Without it 12."`
 	Estimate     bool          `help:"Measure small propagations and months with the same proportions, and estimate this propagation and a bank's month."`
 	Processors   int           `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
 	Workers      int           `placeholder:"N" help:"With --estimate: the workers of a bank, each with as many processors."`
@@ -107,10 +107,10 @@ func (o *Options) Validate() error {
 		return errors.New("--only month measures one month: leave out --scale, --against and --repeat")
 	case o.Only == onlyMonth && (o.Accounts < minMonthAccounts || o.Transactions < o.Accounts):
 		return fmt.Errorf("--only month needs at least %d accounts, and a transaction for each", minMonthAccounts)
-	case o.History != 0 && o.Only != onlyMonth && !o.Estimate:
+	case o.History != nil && o.Only != onlyMonth && !o.Estimate:
 		return errors.New("--history needs --only month or --estimate")
-	case o.History < 0 || o.History > maxHistory:
-		return fmt.Errorf("--history is %d: choose 1 to %d months", o.History, maxHistory)
+	case o.history() < 1 || o.history() > maxHistory:
+		return fmt.Errorf("--history is %d: choose 1 to %d months", o.history(), maxHistory)
 	case o.Estimate && (o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""):
 		return errors.New(
 			"--estimate is about one propagation: leave out --only, --scale, --against, --repeat and --keep")
@@ -132,7 +132,7 @@ func (o *Options) Validate() error {
 	return nil
 }
 
-func (o *Options) history() int { return cmp.Or(o.History, maxHistory) }
+func (o *Options) history() int { return *cmp.Or(o.History, new(maxHistory)) }
 
 // plan is the work that follows from the options.
 type plan struct {
