@@ -37,29 +37,72 @@ type account struct {
 // book has the payments of all accounts of a bank.
 type book struct {
 	clock
-	list   []ledger.Payment
-	rows   parallel.Groups // by account: indices in list
+	pages  []page
 	nobody uint32
 	reach  []uint32 // by counterparty: how many accounts of the bank pay it or are paid by it
 }
 
+// page has the payments of a batch of accounts.
+type page struct {
+	flows  []flow
+	starts []int // by account and direction, and one more
+}
+
+// newBook uses up the list of payments.
 func newBook(p *ledger.Payments) *book {
-	b := &book{clock: newClock(p.List), list: p.List, nobody: p.Nobody(), reach: make([]uint32, len(p.Endpoints))}
-	b.rows = parallel.Group(len(b.list), b.nobody, func(i int) (uint32, uint32) { return b.list[i].From, b.list[i].To })
-	parallel.Ranges(int(b.nobody), batch, func(from, to int) {
-		var others []uint32
-		for number := uint32(from); number < uint32(to); number++ {
-			others = others[:0]
-			for _, i := range b.rows.Of(number) {
-				others = append(others, b.list[i].From+b.list[i].To-number)
-			}
-			slices.Sort(others)
-			for _, other := range slices.Compact(others) {
-				atomic.AddUint32(&b.reach[other], 1)
+	b := &book{clock: newClock(p.List), nobody: p.Nobody(), reach: make([]uint32, len(p.Endpoints))}
+	list := p.List
+	p.List = nil
+	rows := parallel.Group(len(list), b.nobody, func(i int) (uint32, uint32) { return list[i].From, list[i].To })
+	b.pages = parallel.Map(int(b.nobody), batch, func(from, to int) page {
+		return b.newPage(list, rows, uint32(from), uint32(to))
+	})
+	parallel.Ranges(int(b.nobody), batch, b.addReach)
+	return b
+}
+
+// newPage returns the page of a range of accounts, given the rows of each in a list.
+func (b *book) newPage(list []ledger.Payment, rows parallel.Groups, from, to uint32) page {
+	size := 0
+	for number := from; number < to; number++ {
+		size += len(rows.Of(number))
+	}
+	flows, starts := make([]flow, size), make([]int, 1, 2*(to-from)+1)
+	for number := from; number < to; number++ {
+		start := starts[len(starts)-1]
+		end := start + len(rows.Of(number))
+		incoming, outgoing := start, end // they grow towards each other
+		for _, i := range rows.Of(number) {
+			if p := list[i]; p.To == number {
+				flows[incoming] = flow{p.From, float32(p.Count), p.Amount, b.when(p)}
+				incoming++
+			} else {
+				outgoing--
+				flows[outgoing] = flow{p.To, float32(p.Count), p.Amount, b.when(p)}
 			}
 		}
-	})
-	return b
+		parallel.Sort(flows[start:incoming], byCounterparty)
+		parallel.Sort(flows[outgoing:end], byCounterparty)
+		starts = append(starts, incoming, end)
+	}
+	return page{flows, starts}
+}
+
+// addReach counts a range of accounts in the reach of their counterparties.
+func (b *book) addReach(from, to int) {
+	var others []uint32
+	for i := from; i < to; i++ {
+		others = others[:0]
+		for _, flows := range b.account(i).flows {
+			for _, f := range flows {
+				others = append(others, f.other)
+			}
+		}
+		slices.Sort(others)
+		for _, other := range slices.Compact(others) {
+			atomic.AddUint32(&b.reach[other], 1)
+		}
+	}
 }
 
 // byCounterparty is a total order, so that no sum depends on the order of the rows.
@@ -70,21 +113,10 @@ func byCounterparty(a, b flow) int {
 	return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(a.amount, b.amount), cmp.Compare(a.count, b.count))
 }
 
-// load fills an account, and reuses its memory.
-func (b *book) load(a *account, number uint32) {
-	a.number = number
-	a.flows = [2][]flow{a.flows[in][:0], a.flows[out][:0]}
-	for _, i := range b.rows.Of(number) {
-		p := b.list[i]
-		direction, other := in, p.From
-		if p.To != number {
-			direction, other = out, p.To
-		}
-		a.flows[direction] = append(a.flows[direction], flow{other, float32(p.Count), p.Amount, b.when(p)})
-	}
-	for _, flows := range a.flows {
-		slices.SortFunc(flows, byCounterparty)
-	}
+func (b *book) account(i int) account {
+	p := b.pages[i/batch]
+	at := p.starts[2*(i%batch):]
+	return account{uint32(i), [2][]flow{in: p.flows[at[0]:at[1]], out: p.flows[at[1]:at[2]]}}
 }
 
 // isMass reports whether a counterparty is unnamed or widely used. Its payments would drown all

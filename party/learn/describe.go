@@ -67,7 +67,8 @@ func (d *describer) describe(a account) {
 // divide sets the rows and edges of a direction, and describes the rest.
 func (d *describer) divide(side string, direction int, a account) {
 	var mass, massCount float64
-	rows, edges := d.rows[direction][:0], d.edges[direction][:0]
+	size := len(a.flows[direction]) // growing by steps would hold the payments of a hub several times
+	rows, edges := slices.Grow(d.rows[direction][:0], size), d.edges[direction][:0]
 	for _, f := range a.flows[direction] {
 		switch last := len(edges) - 1; {
 		case f.other == a.number:

@@ -59,10 +59,8 @@ func Describe(ctx context.Context, files ledger.Files, payments *ledger.Payments
 	parallel.Ranges(f.accounts, batch, func(from, to int) {
 		at := from * len(f.Names)
 		d := describer{book: b, emit: func(_, _ string, x float64) { f.values[at], at = float32(x), at+1 }}
-		var a account
 		for i := from; i < to && ctx.Err() == nil; i++ {
-			b.load(&a, uint32(i))
-			d.describe(a)
+			d.describe(b.account(i))
 		}
 	})
 	if err := context.Cause(ctx); err != nil {

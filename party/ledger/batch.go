@@ -122,13 +122,12 @@ func room[T any](rows []T, t *Table) []T {
 	return rows
 }
 
-// doubled returns a list with room for one more element. Growing by append's quarters would copy
-// each element four times, on one processor.
-func doubled[T any](list []T) []T {
+// grown returns a list with room for one more element. Unlike append, it copies on all processors.
+func grown[T any](list []T) []T {
 	if len(list) < cap(list) {
 		return list
 	}
-	grown := make([]T, len(list), 2*len(list)+1)
-	parallel.Ranges(len(list), stride, func(from, to int) { copy(grown[from:to], list[from:to]) })
-	return grown
+	larger := make([]T, len(list), len(list)+len(list)/4+64)
+	parallel.Ranges(len(list), stride, func(from, to int) { copy(larger[from:to], list[from:to]) })
+	return larger
 }

@@ -151,7 +151,7 @@ func (r *reader) number(t *Table, bank *bank, id string) uint32 {
 		id = strings.Clone(id)
 		number = uint32(len(r.endpoints))
 		bank.accounts.Add(id, number)
-		r.endpoints = append(doubled(r.endpoints), Endpoint{bank.name, id})
+		r.endpoints = append(grown(r.endpoints), Endpoint{bank.name, id})
 		if bank.member {
 			r.warnOfID(t, id)
 		}
@@ -191,7 +191,7 @@ func (r *reader) accounts(f Input, open opener) error {
 				Quote(id), Quote(other), lines[other])
 		}
 		scores.ID = r.endpoints[number].ID
-		l.Accounts = append(doubled(l.Accounts), scores)
+		l.Accounts = append(grown(l.Accounts), scores)
 		if t.isZero(accountFunds) {
 			return nil
 		}
