@@ -105,6 +105,9 @@ func TestEstimateOfAKey(t *testing.T) {
 	}
 }
 
+// Small months take the same path as large ones. The scripts run this binary too.
+func init() { monthSamples = [2]int{400, 1000} }
+
 // The samples have 5 s of fixed work, and 1 ms for each account. A fifth of both is serial.
 func TestEstimateOfAMonth(t *testing.T) {
 	var local [2]cost
