@@ -110,7 +110,7 @@ func arrows() []row {
 		{"party/learn", shell, "schema party/internal/behaviour party/parallel party/ledger " +
 			"party/ledger/tabular party/internal/snapshot", "gonum.org/v1/gonum"},
 		{"party/cache", shell, "bus/disk party/config party/internal/snapshot party/learn party/ledger party/parallel",
-			std},
+			"github.com/minio/highwayhash"},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
 			"party/node party/session", zerolog + " " + x},
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +

@@ -71,7 +71,7 @@ func (r Reader) Features(ctx context.Context, f ledger.Files, bank string) (*lea
 // ctx ends. Otherwise they stay in memory, since training would parse the files several times.
 func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Features) *learn.Features {
 	m := r.month(f, features.Ledger.Bank)
-	if !m.store(func(c *snapshot.Codec) { features.Snapshot(c, f) }) {
+	if !m.keep(features) {
 		return features
 	}
 	return m.unloaded(ctx, features)
@@ -80,7 +80,7 @@ func (r Reader) Keep(ctx context.Context, f ledger.Files, features *learn.Featur
 // EarlierMonth returns the features of a month that only trains, as [Reader.Keep] does.
 func (r Reader) EarlierMonth(ctx context.Context, f ledger.Files, bank string) (*learn.Features, error) {
 	m := r.month(f, bank)
-	features, stored, err := m.features(ctx)
+	features, stored, err := m.features(ctx, false)
 	if err != nil || !stored {
 		return features, err
 	}
@@ -99,20 +99,23 @@ func (r Reader) month(f ledger.Files, bank string) month {
 }
 
 func (m month) unloaded(ctx context.Context, features *learn.Features) *learn.Features {
-	return features.Unloaded(func() (*learn.Features, error) {
-		features, _, err := m.features(ctx)
+	return features.Unloaded(func(withValues bool) (*learn.Features, error) {
+		features, _, err := m.features(ctx, withValues)
 		return features, err
 	})
 }
 
-func (m month) features(ctx context.Context) (features *learn.Features, stored bool, err error) {
+func (m month) features(ctx context.Context, withValues bool) (features *learn.Features, stored bool, err error) {
 	features = new(learn.Features)
-	describe := func(c *snapshot.Codec) { features.Snapshot(c, m.files) }
-	if m.load(describe) {
+	if m.load(func(c *snapshot.Codec) { features.Snapshot(c, m.files, withValues) }) {
 		return features, true, context.Cause(ctx)
 	}
 	if features, err = m.Features(ctx, m.files, m.bank); err != nil {
 		return nil, false, err
 	}
-	return features, m.store(describe), nil
+	return features, m.keep(features), nil
+}
+
+func (m month) keep(features *learn.Features) bool {
+	return m.store(func(c *snapshot.Codec) { features.Snapshot(c, m.files, true) })
 }

@@ -154,6 +154,11 @@ func TestTrainingIsTheSameFromTheCache(t *testing.T) {
 	if got := train(cached); got != want || !earlier[0].parsed || earlier[1].parsed {
 		t.Errorf("the same model: %v; parsed: %v and %v", got == want, earlier[0].parsed, earlier[1].parsed)
 	}
+	entry := filepath.Join(earlier[1].Dir, "features")
+	check(os.Truncate(entry, must(os.Stat(entry)).Size()-1))
+	if train(cached) != want {
+		t.Error("damaged values have changed the model")
+	}
 	deletedMeanwhile := func(f *folder) *learn.Features {
 		defer os.RemoveAll(f.Dir)
 		return cached(f)

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/minio/highwayhash"
+
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/internal/snapshot"
@@ -70,7 +72,8 @@ func (r Reader) entry(name, terms string, sources ...ledger.Input) entry {
 	})}
 }
 
-// hashFile writes a line with the SHA-256 of each piece of a file, which it reads on all processors.
+// hashFile writes a line with the HighwayHash of each piece of a file, which it reads on all
+// processors. SHA-256 would be the largest cost of an earlier month.
 func hashFile(to io.Writer, file ledger.Input) error {
 	const piece = 4 << 20
 	if file == nil {
@@ -81,7 +84,7 @@ func hashFile(to io.Writer, file ledger.Input) error {
 	n := int(content.Size()/piece + 1)
 	sums, errs := make([][]byte, n), make([]error, n)
 	parallel.For(n, func(i int) {
-		sum := sha256.New()
+		sum, _ := highwayhash.New(make([]byte, highwayhash.Size)) // the key has the right size
 		_, errs[i] = io.CopyBuffer(sum, io.NewSectionReader(content, int64(i)*piece, piece), make([]byte, 256<<10))
 		sums[i] = sum.Sum(nil)
 	})

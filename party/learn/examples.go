@@ -23,9 +23,13 @@ type idHash uint64
 func (h idHash) fold(salt uint64) int { return int(rand.NewPCG(uint64(h), salt).Uint64() % folds) }
 
 func (f *Features) example(account int) example {
+	return example{f.Row(account), f.columns, f.hash(account)}
+}
+
+func (f *Features) hash(account int) idHash {
 	hash := fnv.New64a()
 	hash.Write([]byte(f.Ledger.Accounts[account].ID))
-	return example{f.Row(account), f.columns, idHash(hash.Sum64())}
+	return idHash(hash.Sum64())
 }
 
 // detached returns a copy that does not keep its month in memory.
@@ -60,7 +64,7 @@ func (h *History) eachMonth(positions []position, do func(from, to int, at func(
 		if from == to {
 			continue
 		}
-		f, err := m.loaded()
+		f, err := m.loaded(true)
 		if err != nil {
 			return err
 		}

@@ -27,7 +27,7 @@ type Features struct {
 	values   []float32 // by account and feature
 	columns  []column  // by feature
 	accounts int
-	reload   func() (*Features, error) // nil unless the month is unloaded
+	reload   func(withValues bool) (*Features, error) // nil unless the month is unloaded
 }
 
 // column has the moments of a feature over all accounts. The deviation is positive.

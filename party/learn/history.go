@@ -165,7 +165,7 @@ func (h *History) addMonth(k int, reports []placement) error {
 	if !slices.ContainsFunc(reports, func(r placement) bool { return r.month == k }) {
 		return nil
 	}
-	f, err := h.months[k].loaded()
+	f, err := h.months[k].loaded(false)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (h *History) addMonth(k int, reports []placement) error {
 			concerned = true
 			r.found = true
 			r.position = h.starts[k] + position(account)
-			r.hash = f.example(account).hash
+			r.hash = f.hash(account)
 		}
 	}
 	if !concerned {
@@ -197,7 +197,7 @@ func (h *History) addMonth(k int, reports []placement) error {
 	}
 	others.hashes = slices.Grow(others.hashes, rest)[:others.size()]
 	parallel.Each(others.size()-first, batch, func(i int) {
-		others.hashes[first+i] = f.example(int(others.positions[first+i] - h.starts[k])).hash
+		others.hashes[first+i] = f.hash(int(others.positions[first+i] - h.starts[k]))
 	})
 	return nil
 }

@@ -29,8 +29,10 @@ func (f Files) Banks(own string) ([]string, error) {
 	}
 	t.reader.Keys(tabular.Column(t.reader.Header, "id_source"), tabular.Column(t.reader.Header, "id_destination"))
 	banks := map[string]bool{own: true}
-	parse := func(t *Table, w *row) error { // the ids carry the names
-		w.source.id, w.destination.id = t.Text(0), t.Text(1)
+	parse := func(t *Table, w *row) error { // the ids carry new names
+		if !banks[t.Text(0)] || !banks[t.Text(1)] {
+			w.source.id, w.destination.id = t.Text(0), t.Text(1)
+		}
 		return nil
 	}
 	_ = (&reader{batch: firstBatch}).each(t, parse, func(w *row) error {
