@@ -43,7 +43,8 @@ func Party(accounts, edges, received, keyBits int) int64 {
 }
 
 // Month returns the peak memory of monthly outside the rounds, for the accounts of a bank and the
-// payments in its export. The constants are the slopes of peak_bytes in bench --only month --json.
+// payments in its export. The constants are the slopes of peak_bytes in bench --only month --json
+// for small banks, and give a fifth too much for ten million payments.
 func Month(accounts, payments int) int64 {
 	const perAccount, perPayment = 700, 100
 	return baseBytes + perAccount*int64(accounts) + perPayment*int64(payments)
