@@ -127,7 +127,5 @@ func grown[T any](list []T) []T {
 	if len(list) < cap(list) {
 		return list
 	}
-	larger := make([]T, len(list), len(list)+len(list)/4+64)
-	parallel.Ranges(len(list), stride, func(from, to int) { copy(larger[from:to], list[from:to]) })
-	return larger
+	return parallel.Clone(list, len(list)+len(list)/4+64)
 }

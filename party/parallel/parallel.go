@@ -66,6 +66,14 @@ func Map[T any](n, size int, do func(from, to int) T) []T {
 	return results
 }
 
+// Clone returns a copy of a list with a capacity. It copies on all processors, since touching new
+// memory is slow.
+func Clone[T any](list []T, capacity int) []T {
+	copied := make([]T, len(list), capacity)
+	Ranges(len(list), 1<<12, func(from, to int) { copy(copied[from:to], list[from:to]) })
+	return copied
+}
+
 // Collect returns what items adds for all ranges, in their order. It calls items twice for each
 // range, first to count, so that the list takes no more memory than it needs.
 func Collect[T any](n, size int, items func(from, to int, add func(T))) []T {

@@ -88,7 +88,7 @@ func collect(payments []payment, p payment) []payment {
 	if len(payments) == cap(payments) {
 		payments = addUp(payments, byPair)
 		if needed := len(payments) + max(1024, len(payments)/2); needed > cap(payments) {
-			payments = withCapacity(payments, nextCapacity(cap(payments), needed))
+			payments = parallel.Clone(payments, nextCapacity(cap(payments), needed))
 		}
 	}
 	return append(payments, p)
@@ -104,13 +104,6 @@ func nextCapacity(size, needed int) int {
 		size += size/4 + 192
 	}
 	return (size + 255) / 256 * 256
-}
-
-// withCapacity copies a list on all processors, since touching new memory is slow.
-func withCapacity[T any](list []T, capacity int) []T {
-	copied := make([]T, len(list), capacity)
-	parallel.Ranges(len(list), rangeSize, func(from, to int) { copy(copied[from:to], list[from:to]) })
-	return copied
 }
 
 const (

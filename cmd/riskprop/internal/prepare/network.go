@@ -186,7 +186,7 @@ func (t *table) admit(m *mention) {
 func (n *network) insert(a mention) uint32 {
 	a.entry.account = uint32(len(n.accounts))
 	if len(n.accounts) == cap(n.accounts) {
-		n.accounts = withCapacity(n.accounts, 64+len(n.accounts)/3*4)
+		n.accounts = parallel.Clone(n.accounts, 64+len(n.accounts)/3*4)
 	}
 	n.accounts = append(n.accounts, account{id: a.id, bank: a.bank})
 	n.known.put(a.entry)

@@ -55,7 +55,7 @@ func (o order) resort(payments []payment) {
 		o.sort(payments)
 		return
 	}
-	rest := withCapacity(payments[sorted:], len(payments)-sorted)
+	rest := parallel.Clone(payments[sorted:], len(payments)-sorted)
 	o.sort(rest)
 	for i := len(rest) - 1; i >= 0; i-- {
 		for ; sorted > 0 && o.less(&rest[i], &payments[sorted-1]); sorted-- {
