@@ -118,11 +118,7 @@ func (w *monthWork) prepare(ctx context.Context, month, out string) (alarms []st
 	}
 	c := w.Config
 	w.warnOfStrayMappings(month)
-	progress := func(percent int) {
-		if w.Hooks.Progress != nil {
-			w.Hooks.Progress(Event{Kind: Activity, Text: "preparing " + w.exportDir(month), Step: percent, Steps: 100})
-		}
-	}
+	progress := func(percent int) { showSteps(w.Hooks, "preparing "+w.exportDir(month), percent, 100) }
 	progress(0)
 	reply, err := export.Prepare(ctx, cmp.Or(w.Program, "riskprop"), export.Request{
 		Bank: c.Name, Month: month, Export: w.exportDir(month), Mapping: c.Monthly.Mapping,

@@ -335,9 +335,8 @@ func (r *run) show(e node.Event) {
 	}
 	switch e.Kind {
 	case node.Began:
-		if !e.Plan.Final && r.Progress != nil {
-			r.Progress(Event{Kind: client.Activity, Text: fmt.Sprintf("round %d: %s", e.Round, e.Name),
-				Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
+		if !e.Plan.Final {
+			showSteps(r.Hooks, fmt.Sprintf("round %d: %s", e.Round, e.Name), e.Round, e.Plan.Rounds(e.Round))
 		}
 	case node.Voted:
 		if len(e.Awaited) > 0 {

@@ -88,7 +88,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 		u.WarnEach(export.StrayMappings(path, o.Map))
 	}
 	n, banks, err := o.convert(ctx, u, files, func(activity string, percent int) {
-		u.Show("  %s  %s", activity, ui.Bar(percent, 100))
+		u.ShowSteps(activity, percent, 100)
 	})
 	if err != nil {
 		return err
