@@ -94,9 +94,12 @@ func hashFile(to io.Writer, file ledger.Input) error {
 
 // load reads the entry, and reports whether it is there, whole and up to date.
 func (e entry) load(describe func(*snapshot.Codec)) bool {
+	if e.Dir == "" {
+		return false
+	}
 	path := filepath.Join(e.Dir, e.name)
 	info, err := os.Stat(path)
-	if e.Dir == "" || err != nil || !info.Mode().IsRegular() {
+	if err != nil || !info.Mode().IsRegular() {
 		return false
 	}
 	file, err := os.Open(path)
