@@ -65,7 +65,8 @@ func (h *History) train(ctx context.Context, p Pipeline) (*Model, error) {
 	}
 	m.Importance = importance(m.Features, gains, reported)
 	if p.Judge {
-		if m.Quality, err = h.judge(m, reported, p); err != nil {
+		m.Quality, err = h.judge(m, reported, p)
+		if err != nil {
 			return nil, err
 		}
 	}

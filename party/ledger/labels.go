@@ -104,7 +104,8 @@ func (j *Journal) byAccount(spell func(id string) string) (ids []string, lines p
 		number, known := numbers[e.ID]
 		if !known {
 			id := spell(e.ID)
-			if number, known = numbers[id]; !known {
+			number, known = numbers[id]
+			if !known {
 				number = uint32(len(ids))
 				numbers[id] = number
 				ids = append(ids, id)

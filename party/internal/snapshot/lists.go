@@ -43,7 +43,8 @@ func blocks[T any](c *Codec, list *[]T, encode func([]byte, []T) []byte, decode 
 	parallel.For(count, func(i int) {
 		buffer := buffers.Get().(*[]byte)
 		defer buffers.Put(buffer)
-		if *buffer, errs[i] = c.read(found[i], *buffer); errs[i] == nil {
+		*buffer, errs[i] = c.read(found[i], *buffer)
+		if errs[i] == nil {
 			decode(*buffer, items(i))
 		}
 	})

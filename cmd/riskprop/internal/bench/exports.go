@@ -16,7 +16,7 @@ const (
 	// minMonthAccounts is enough for the reports of all months to name different accounts.
 	minMonthAccounts = (maxHistory + 3) * reportsPerMonth
 
-	outside = 99 // number of the bank that is no member
+	outside = 99 // number of the non-member bank
 
 	mapping = `version: 1
 transactions:
