@@ -191,16 +191,19 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("use the API prefix %s: %w", cfg.APIPrefix, err)
 	}
-	l := &Log{
+	return newLog(nc, js, cfg, newGuard(nc)), nil
+}
+
+func newLog(nc *nats.Conn, js jetstream.JetStream, cfg Config, g *guard) *Log {
+	return &Log{
 		nc:       nc,
 		js:       js,
 		cfg:      cfg,
-		guard:    newGuard(nc),
+		guard:    g,
 		inFlight: make(chan struct{}, maxInFlight),
 		reads:    newWindow(),
 		writes:   newWindow(),
 	}
-	return l, nil
 }
 
 // Stats returns the counters.
