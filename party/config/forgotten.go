@@ -1,0 +1,75 @@
+package config
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+)
+
+// Forgotten are the months that a bank has deleted, or begun to delete, with riskprop forget.
+// It is exported for riskprop's own commands.
+type Forgotten struct {
+	Before string   `json:"before"`
+	Except []string `json:"except,omitempty"`
+}
+
+// Has reports whether a text names a forgotten month.
+func (f Forgotten) Has(month string) bool {
+	return IsMonth(month) && month < f.Before && !slices.Contains(f.Except, month)
+}
+
+// Covers reports whether all months of a range are forgotten.
+func (f Forgotten) Covers(m Months) bool {
+	within := func(month string) bool { return m.From <= month && month <= m.Until }
+	return f.Has(m.Until) && !slices.ContainsFunc(f.Except, within)
+}
+
+// Union returns the months that either has.
+func (f Forgotten) Union(other Forgotten) Forgotten {
+	union := Forgotten{Before: max(f.Before, other.Before)}
+	for _, month := range slices.Concat(f.Except, other.Except) {
+		if union.Has(month) && !f.Has(month) && !other.Has(month) {
+			union.Except = append(union.Except, month)
+		}
+	}
+	slices.Sort(union.Except)
+	return union
+}
+
+type forgottenFile struct {
+	Version int `json:"version"`
+	Forgotten
+}
+
+// Marshal returns the content of [Party.ForgottenFile].
+func (f Forgotten) Marshal() []byte {
+	text, _ := json.Marshal(forgottenFile{fileVersion, f}) // strings and a number
+	return append(text, '\n')
+}
+
+// ForgottenFile returns the path of the record of the forgotten months.
+// It is exported for riskprop's own commands.
+func (p *Party) ForgottenFile() string { return filepath.Join(p.State, p.Name+".forgotten.json") }
+
+// Forgotten reads the record of the forgotten months. Without one there are none.
+// It is exported for riskprop's own commands.
+func (p *Party) Forgotten() (Forgotten, error) {
+	text, err := ReadFile(p.ForgottenFile(), fileLimits.bytes)
+	if errors.Is(err, fs.ErrNotExist) {
+		return Forgotten{}, nil
+	}
+	if err != nil {
+		return Forgotten{}, err
+	}
+	var f forgottenFile
+	err = json.Unmarshal(text, &f)
+	invalid := func(month string) bool { return !IsMonth(month) }
+	if err != nil || f.Version != fileVersion || invalid(f.Before) || slices.ContainsFunc(f.Except, invalid) {
+		return Forgotten{}, fmt.Errorf("%s is damaged, or from a later release: restore it from a backup, "+
+			"or remove it and repeat the last riskprop forget", p.ForgottenFile())
+	}
+	return f.Forgotten, nil
+}
