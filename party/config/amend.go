@@ -23,7 +23,7 @@ type Amendment struct {
 	Consortium *Consortium
 	Earlier    []*Consortium // that used the log before there was an invitation
 	Servers    []string
-	Log        string
+	Log        string // with the ending -YEAR or -MONTH, one for each period; under version 1, for all months
 
 	// Paths of files. The CA none stands for the system's roots.
 	CA, Session, Codes string
@@ -56,10 +56,18 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 		text = v.Marshal()
 		from = cmp.Or(from, max(monthOf(time.Now()), v.months[0]))
 	}
+	if from == "" && isPeriodic(a.Log) {
+		from = monthBefore(monthOf(time.Now()))
+	}
+	log, err := v.logTerm(&a, from)
+	if err != nil {
+		return nil, err
+	}
 	sections, err := a.sections(v.terms(lastMonth)[serversSection])
 	if err != nil {
 		return nil, err
 	}
+	sections = append(sections, log...)
 	if err := cmp.Or(v.fitTemplate(sections, a, from), v.fitCodes(sections, a)); err != nil {
 		return nil, err
 	}
@@ -78,6 +86,7 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	text = txtar.Format(&txtar.Archive{Comment: text, Files: sections})
 	sources := map[string]string{
 		serversSection: "--server and --log", caSection: a.CA, sessionSection: a.Session, codesSection: a.Codes,
+		logSection: "--log",
 	}
 	return parseInvitation("the invitation", text, sources)
 }

@@ -40,7 +40,8 @@ const (
 	consortiumSection = "consortium.yaml"
 	earlierSection    = "earlier.yaml" // a consortium from before the first invitation; may be repeated
 	serversSection    = "servers.yaml"
-	caSection         = "ca.pem" // empty: the system's roots
+	logSection        = "log.yaml" // overrides the log in serversSection, which applies to all months
+	caSection         = "ca.pem"   // empty: the system's roots
 	sessionSection    = "session.yaml"
 	codesSection      = "codes.yaml"
 	version2Section   = "version 2" // empty; upgrades an invitation that began with version 1
@@ -212,6 +213,8 @@ func (s *section) parse(source string) (err error) {
 		m.check("log", checkLog(s.log))
 		s.summary = append([]string{"log " + s.log}, s.servers...)
 		err = m.verdict(nil)
+	case logSection:
+		err = s.parseLog(source)
 	case caSection:
 		s.from = ""
 		s.summary, err = summarizeCA(source, s.data)

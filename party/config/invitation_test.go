@@ -381,7 +381,8 @@ func TestInvitationConnection(t *testing.T) {
 		server, log, roots string
 	}{
 		{Amendment{}, invitedServer, DefaultLog, old},
-		{Amendment{From: "2090-01", Log: "OTHER"}, invitedServer, "OTHER", old},
+		{Amendment{From: "2090-01", Log: "OTHER"}, invitedServer, DefaultLog, old},
+		{Amendment{Log: "OTHER"}, invitedServer, "OTHER", old},
 		{Amendment{Servers: []string{moved}}, moved, "OTHER", old},
 		{Amendment{CA: bundle}, moved, "OTHER", old + current},
 		{Amendment{CA: fileWith(t, key+current)}, moved, "OTHER", current},

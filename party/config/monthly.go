@@ -1,6 +1,10 @@
 package config
 
-import "riskprop/schema"
+import (
+	"time"
+
+	"riskprop/schema"
+)
 
 // Monthly says how a bank gets from its exports to the data of a month.
 type Monthly struct {
@@ -54,7 +58,11 @@ func (m *mapping) invited(p *Party) {
 	}
 	t := v.terms(lastMonth)
 	p.Invitation = v
-	p.Servers, p.Log = t[serversSection].servers, t[serversSection].log
+	p.Servers = t[serversSection].servers
+	p.Log = v.logOf(monthOf(time.Now()))
+	if !m.has("log") {
+		p.invitedLog = p.Log
+	}
 	if p.CA == "" && len(t[caSection].data) > 0 {
 		p.CA = p.Consortium
 	}

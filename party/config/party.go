@@ -23,7 +23,7 @@ type Party struct {
 	Passphrase    Passphrase // of the identity and of key shares, where these are encrypted
 	Consortium    string     // file, or that of Invitation
 	Servers       []string
-	Log           string   // its name
+	Log           string   // its name; with an invitation, by default that of the current month
 	JWT           string   // file with the party's JWT, for servers that want one; empty: none
 	Creds         string   // a provider's file with a JWT and its seed, in place of JWT
 	Proxy         Proxy    // through which the servers are reached
@@ -40,7 +40,8 @@ type Party struct {
 	Invitation *Invitation // nil unless the party has joined with one
 	Monthly    *Monthly    // nil: the bank prepares its data itself
 
-	literalMonths int // how often MONTH is in the part of Data that is the file's own folder
+	literalMonths int    // how often MONTH is in the part of Data that is the file's own folder
+	invitedLog    string // Log, if the invitation has supplied it
 }
 
 // ShareFile returns the path of the member's backup of its share of a session's key, or "" if the

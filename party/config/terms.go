@@ -49,7 +49,7 @@ func (v *Invitation) Terms(month string) (Terms, error) {
 	if err != nil {
 		return Terms{}, err
 	}
-	result.excerpt = &Excerpt{Version: uint8(result.Version), Log: t[serversSection].log,
+	result.excerpt = &Excerpt{Version: uint8(result.Version), Log: t.log(month),
 		Manifest: schema.Encode(manifest), Codes: result.Codes[:], StartBy: max(0, s.StartBy.Unix()),
 		Ceilings: s.Ceilings, MeanScore: uint32(math.Round(s.MeanScore * schema.ShareUnit))}
 	result.Digest = result.excerpt.digest()

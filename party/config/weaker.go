@@ -138,7 +138,8 @@ func (c *comparison) repetition(a, b schema.PropagateManifest) {
 		c.warn("session", "the session has another name: a month that has run can run again and disclose more, "+
 			"or go back to an earlier result")
 	}
-	if old, log := c.before[serversSection].log, c.after[serversSection].log; old != log {
+	old, log := c.before.logName(), c.after.logName()
+	if c.Accepted != nil && old != log && (c.span.From < monthOf(c.Now) || c.after[logSection].log == "") {
 		c.warn("log", "the log changes from %s to %s: max_runs counts the runs on the old one only by each bank's "+
 			"own files, and under riskprop 0.3.0 not at all", old, log)
 	}

@@ -98,6 +98,7 @@ func LoadMonth(configFile, month string) (*Month, error) {
 		return nil, fmt.Errorf("%s: data must have MONTH and end in the bank's name: write data/MONTH/%s",
 			configFile, c.Name)
 	}
+	m.Config = c.OnLog(c.LogOf(m.Name()))
 	m.loaded = m.settings()
 	return m, nil
 }

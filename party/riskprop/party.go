@@ -80,7 +80,12 @@ func (p *Party) open(ctx context.Context, consortium *config.Consortium) (*run, 
 	if p.Config == nil || p.Session == nil {
 		return nil, errors.New("a party needs a configuration and a session: use LoadParty")
 	}
-	c, err := client.Open(ctx, p.Config, p.Hooks)
+	manifest, _ := p.Session.Propagation()
+	log := p.Config.Log
+	if manifest.OwnKey() { // any other session needs the log of its key
+		log = p.Config.LogOf(config.Month(manifest))
+	}
+	c, err := client.Open(ctx, p.Config.OnLog(log), p.Hooks)
 	if err != nil {
 		return nil, err
 	}
