@@ -197,5 +197,5 @@ func (p *Party) OnLog(name string) *Party {
 // HeadsFile returns the path at which riskprop forget saves the signed heads and manifests of a log.
 // It is exported for riskprop's own commands.
 func (p *Party) HeadsFile(log string) string {
-	return filepath.Join(p.State, "retired", log+".rpheads")
+	return filepath.Join(p.State, p.Name+".retired", log+".rpheads")
 }

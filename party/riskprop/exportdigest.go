@@ -29,6 +29,9 @@ func (m *Month) exportDigest(month string) (string, error) {
 
 // earlierDigest is exportDigest for an earlier month, whose unfinished export counts as none.
 func (w *monthWork) earlierDigest(month string) (string, error) {
+	if err := checkKept(w.Config, month); err != nil {
+		return "", err
+	}
 	digest, err := w.exportDigest(month)
 	if errors.Is(err, export.ErrUnfinished) {
 		w.warnOnce("%v. Until then, %s serves only if it was prepared before", err, month)

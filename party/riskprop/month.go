@@ -57,6 +57,7 @@ type MonthOutcome struct {
 	//	ready     a dry run has passed
 	//	running   another call is at work
 	//	idle      the bank is not a member in this month
+	//	forgotten the bank has deleted the month
 	//	failed    see Reason
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"` // the error

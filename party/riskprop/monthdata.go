@@ -187,6 +187,9 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 
 // earlierStep returns the next step for an earlier month.
 func (w *monthWork) earlierStep(month string) (step.Step, error) {
+	if err := checkKept(w.Config, month); errors.Is(err, errForgotten) {
+		return step.Step{Kind: step.NoExport}, nil
+	}
 	record, err := w.readRecord(month)
 	if err != nil || !record.Exists() && exists(w.folder(month)) { // made by hand
 		return step.Step{Kind: step.Usable}, err

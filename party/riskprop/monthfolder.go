@@ -103,22 +103,38 @@ func (m *Month) locked(month string, work func() error) error {
 	if m.DryRun {
 		return work()
 	}
-	if err := disk.MakeFolder(m.Config.State); err != nil {
+	lock, err := m.lock(month)
+	if err != nil {
 		return err
 	}
-	path := filepath.Join(m.Config.State, fmt.Sprintf(".%s-%s.lock", m.Config.Name, month))
-	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, disk.Secret)
-	if err != nil {
-		return fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
-	}
-	defer file.Close()
-	if alone, err := disk.Lock(file); !alone {
-		return cmp.Or(err, errLocked)
+	defer lock.Close()
+	if err := checkKept(m.Config, month); err != nil {
+		return err
 	}
 	if err := m.completeReplace(month); err != nil {
 		return err
 	}
 	return work()
+}
+
+func (m *Month) lockFile(month string) string {
+	return filepath.Join(m.Config.State, fmt.Sprintf(".%s-%s.lock", m.Config.Name, month))
+}
+
+// lock takes a month's lock, until the file is closed.
+func (m *Month) lock(month string) (*os.File, error) {
+	if err := disk.MakeFolder(m.Config.State); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(m.lockFile(month), os.O_RDWR|os.O_CREATE, disk.Secret)
+	if err != nil {
+		return nil, fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
+	}
+	if alone, err := disk.Lock(file); !alone {
+		_ = file.Close() // nothing was written
+		return nil, cmp.Or(err, errLocked)
+	}
+	return file, nil
 }
 
 // beside returns a hidden folder of the bank next to a month's.

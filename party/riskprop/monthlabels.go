@@ -40,9 +40,10 @@ type keptOutcomes struct {
 type outcomes struct {
 	journal *ledger.Journal
 	state   LabelState
-	listed  int      // reported accounts, without those that only the kept events have
-	fall    string   // the alarm, if there is one
-	notices []string // for the report
+	toKeep  []ledger.Event // the journal's events, without those of forgotten months
+	listed  int            // reported accounts in toKeep, without those that only the kept events have
+	fall    string         // the alarm, if there is one
+	notices []string       // for the report
 
 	summary  string
 	warnings []string
@@ -111,10 +112,12 @@ func (r *labelReader) read() *outcomes {
 	if kept.Version == 0 && journal.Err() == nil {
 		kept.Peak = r.formerPeak()
 	}
-	next := newOutcomes(journal, kept)
-	same := slices.EqualFunc(journal.Events, kept.Events, func(a, b ledger.Event) bool { return withoutLine(a) == b })
+	forgotten, _ := r.Config.Forgotten() // the month reports the error
+	kept.Peak -= forgottenReports(kept.Events, forgotten)
+	next := newOutcomes(journal, kept, forgotten)
+	same := slices.EqualFunc(next.toKeep, kept.Events, func(a, b ledger.Event) bool { return withoutLine(a) == b })
 	if peak := max(kept.Peak, next.listed); !same || peak != storedPeak {
-		if err := r.keep(journal, peak); err != nil {
+		if err := r.keep(next.toKeep, peak); err != nil {
 			r.Hooks.Notify(Warning, "no copy of the outcomes is kept: %v", err)
 		}
 	}
@@ -161,18 +164,18 @@ func (r *labelReader) readKept() (kept keptOutcomes) {
 	return kept
 }
 
-func (r *labelReader) keep(journal *ledger.Journal, peak int) error {
+func (r *labelReader) keep(events []ledger.Event, peak int) error {
 	if r.DryRun {
 		return nil
 	}
-	data, _ := json.Marshal(keptOutcomes{1, peak, journal.Events}) // texts and numbers can be encoded
+	data, _ := json.Marshal(keptOutcomes{1, peak, events}) // texts and numbers can be encoded
 	out := disk.Output{Dir: r.Config.State, Private: true, Shared: true}
 	return out.Write(disk.File{Path: filepath.Base(r.keptPath()), Data: data})
 }
 
 // acceptFall makes the present number of reports the one with which later numbers are compared.
 func (r *labelReader) acceptFall(o *outcomes) error {
-	if err := r.keep(o.journal, o.listed); err != nil {
+	if err := r.keep(o.toKeep, o.listed); err != nil {
 		return err
 	}
 	r.inputs = ""
@@ -188,8 +191,9 @@ const (
 
 func isFall(alarm string) bool { return strings.HasPrefix(alarm, fallPrefix) }
 
-// newOutcomes completes a journal that has problems with the kept events.
-func newOutcomes(j *ledger.Journal, kept keptOutcomes) *outcomes {
+// newOutcomes completes a journal that has problems with the kept events. The lines of forgotten
+// months count as long as they are there, but their removal is no fall.
+func newOutcomes(j *ledger.Journal, kept keptOutcomes, forgotten config.Forgotten) *outcomes {
 	o := &outcomes{journal: j}
 	o.state.Unreadable = j.BadLines.Count + j.BadDates.Count
 	labels := j.Labels(new(ledger.Ledger))
@@ -206,10 +210,13 @@ func newOutcomes(j *ledger.Journal, kept keptOutcomes) *outcomes {
 	o.summary, o.warnings = labels.Summary, labels.Warnings
 	reports := labels.Reports
 	o.state.Reported = len(reports)
-	if lost := kept.Peak - len(reports); lost >= minFall && 4*lost > kept.Peak {
+	old := forgottenReports(j.Events, forgotten)
+	o.listed -= old
+	o.toKeep = withoutForgotten(j.Events, forgotten)
+	if lost := kept.Peak - (len(reports) - old); lost >= minFall && 4*lost > kept.Peak {
 		o.state.Lost = lost
 		o.fall = fmt.Sprintf("%s from %d to %d: lines are missing, or the word for a report has changed",
-			fallPrefix, kept.Peak, len(reports))
+			fallPrefix, kept.Peak, kept.Peak-lost)
 		o.notices = append(o.notices, o.fall+". If that is right, call riskprop monthly --accept")
 	}
 	status := make(map[string]string)

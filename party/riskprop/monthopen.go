@@ -19,10 +19,20 @@ const recoveryTime = 31 * 24 * time.Hour
 // OpenBefore returns the earlier months that the bank has yet to finish, oldest first. A month
 // without a deadline counts only from the first one for which Run has prepared data, since the
 // exports before that are history to train on.
-func (m *Month) OpenBefore() (open []string) {
+func (m *Month) OpenBefore() (open []string) { return m.openBefore(m.Name(), false) }
+
+// openBefore is OpenBefore for any month. With awaited, it includes the months whose export has not
+// arrived, from the bank's first on.
+func (m *Month) openBefore(month string, awaited bool) (open []string) {
+	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false
-	for _, name := range slices.Backward(monthsBefore(m.Name(), oldestMonth)) {
-		if !exists(filepath.Dir(m.dataDir(name))) && !exists(m.exportDir(name)) {
+	for age, name := range slices.Backward(monthsBefore(month, oldestMonth)) {
+		if forgotten.Has(name) {
+			started = started || exists(filepath.Join(m.Config.State, sentPrefix(m.Config, name)+"1"+sentSuffix))
+			continue
+		}
+		started = started || awaited && age == 0
+		if !exists(filepath.Dir(m.dataDir(name))) && !exists(m.exportDir(name)) && !(awaited && started) {
 			continue
 		}
 		all, _ := m.Config.Invitation.Terms(name) // the name is a month

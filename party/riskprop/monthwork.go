@@ -67,6 +67,10 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 	if w.terms, err = w.Config.Invitation.Terms(w.month); err != nil {
 		return "", err
 	}
+	if err := checkKept(w.Config, w.month); errors.Is(err, errForgotten) {
+		w.Hooks.Notify(Info, "Nothing to do: %v.", err)
+		return "forgotten", nil
+	}
 	w.terms.Session = w.Session
 	w.local = w.newLocalReport(w.terms)
 	err = w.locked(w.month, func() (err error) {

@@ -157,6 +157,9 @@ func (r *run) prepare() error {
 	if err != nil {
 		return err
 	}
+	if err := checkKept(r.Config, config.Month(manifest)); err != nil {
+		return err
+	}
 	if err := r.session.CheckCeilings(r.Consortium); err != nil {
 		return err
 	}

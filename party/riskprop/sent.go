@@ -98,12 +98,17 @@ func readSent(c *config.Party, covers string, logged []sentRun) (sentHistory, er
 	return h, nil
 }
 
+// sentPrefix returns how the names BANK-COVERS-N.sent begin.
+func sentPrefix(c *config.Party, covers string) string {
+	if !config.IsMonth(covers) { // any text
+		return fmt.Sprintf("%s-%.8x-", c.Name, sha256.Sum256([]byte(covers)))
+	}
+	return fmt.Sprintf("%s-%s-", c.Name, covers)
+}
+
 // readSentRecords reads the files BANK-COVERS-N.sent.
 func readSentRecords(c *config.Party, covers string) (h sentHistory, err error) {
-	prefix := fmt.Sprintf("%s-%s-", c.Name, covers)
-	if !config.IsMonth(covers) { // any text
-		prefix = fmt.Sprintf("%s-%.8x-", c.Name, sha256.Sum256([]byte(covers)))
-	}
+	prefix := sentPrefix(c, covers)
 	name := func(number int) string { return prefix + strconv.Itoa(number) + sentSuffix }
 	entries, err := os.ReadDir(filepath.Clean(c.State))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
