@@ -1,0 +1,237 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/disk"
+	"riskprop/bus/jet"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/keygen"
+	"riskprop/schema"
+)
+
+const headsSuffix = ".rpheads"
+
+// SaveHeads writes the heads and manifests of a log to p.HeadsFile(name), with the result of
+// replaying each session. The handle may be that of any role. If the common stream lags, the error
+// wraps [client.ErrLagging].
+//
+// A file that has all records of the log stays as it is. If each has records that the other lacks,
+// as after a restore, the old file is kept beside the new one as NAME.DIGEST.rpheads.
+func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, hooks client.Hooks) error {
+	known, err := config.Load(p.Consortium, config.ParseConsortium)
+	if err != nil {
+		return err
+	}
+	a := newAudit(Options{Hooks: hooks})
+	a.partTimeout = partTimeout
+	a.sources = []*source{{name: "the log " + name, reader: p.Name, known: known, log: client.Reader(log)}}
+	for _, c := range known.All() {
+		reader := client.Client{Hooks: hooks, Config: p, Consortium: c}
+		lags, err := reader.Lags(ctx, log, membersOn(known, c, name))
+		if err != nil {
+			return err
+		}
+		if lags {
+			return fmt.Errorf("the heads of %s were not saved, since %w: "+
+				"ask the operator to run riskprop log watch and log check", name, client.ErrLagging)
+		}
+	}
+	return a.saveHeads(ctx, p.HeadsFile(name), name)
+}
+
+// membersOn returns those members of one of the known consortia that a log has streams for.
+func membersOn(known, c *config.Consortium, name string) []string {
+	members := slices.Clone(c.Roster().Names())
+	if known.Invitation == nil {
+		return members
+	}
+	for _, log := range known.Invitation.Logs(time.Now()) {
+		if log.Name == name {
+			return slices.DeleteFunc(members, func(member string) bool { return !slices.Contains(log.Members, member) })
+		}
+	}
+	return members
+}
+
+func (a *audit) saveHeads(ctx context.Context, path, name string) error {
+	log := a.sources[0]
+	records, err := headsAndManifests(ctx, log.log)
+	if err != nil {
+		return err
+	}
+	saved := make(map[string]schema.Ref)
+	old, err := evidence.OpenHeads(path, func(r bus.Record) error {
+		saved[r.Subject] = schema.NewRef("", r.Data)
+		return nil
+	})
+	if err == nil {
+		err = old.Records.Close()
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w (move it away to save the heads anew)", err)
+	}
+	added := slices.DeleteFunc(slices.Clone(records), func(r bus.Record) bool {
+		return saved[r.Subject] == schema.NewRef("", r.Data)
+	})
+	var reusable []evidence.Replay
+	switch {
+	case old == nil:
+	case len(added) == 0:
+		return disk.SyncFolder(filepath.Dir(path)) // an earlier call may have died after its rename
+	case len(records)-len(added) == len(saved):
+		reusable = slices.DeleteFunc(old.Replays, func(r evidence.Replay) bool { return isOutdated(r, added) })
+	default:
+		if err := a.keepCopy(path, old.Digest); err != nil {
+			return err
+		}
+	}
+	summary := evidence.Summary{Software: config.Build(), Saver: log.reader, Log: name}
+	if len(records) > 0 {
+		log.log = prefix{log.log, records[len(records)-1].Seq}
+		summary.Replays, err = a.replayAll(ctx, log, reusable)
+		if err != nil {
+			return err
+		}
+	}
+	return replaceHeads(path, summary, records)
+}
+
+func isOutdated(replay evidence.Replay, added []bus.Record) bool {
+	return replay.Status == statusUnverified || slices.ContainsFunc(added, func(r bus.Record) bool {
+		return strings.HasPrefix(r.Subject, schema.Prefix(replay.Session, replay.Protocol))
+	})
+}
+
+// headsAndManifests returns the heads of a log, and before each first head its manifest. It verifies
+// no signature, so that the sessions of an earlier consortium are kept too.
+func headsAndManifests(ctx context.Context, log bus.Log) (records []bus.Record, err error) {
+	err = bus.ReadAll(ctx, log, 0, bus.Heads, func(r bus.Record) error {
+		slot, invalid := schema.ParseSubject(r.Subject)
+		head, _ := schema.DecodeHead(r.Data) // a malformed one lists no parts
+		if invalid == nil && slot.Round == 0 && slot.Page == 0 && len(head.Parts) > 0 {
+			slot.Part = 0
+			data, err := log.Get(ctx, slot.Subject())
+			if err != nil && !errors.Is(err, bus.ErrNone) {
+				return err
+			}
+			if isManifest(slot.Proto, data) {
+				records = append(records, bus.Record{Subject: slot.Subject(), Data: data})
+			}
+		}
+		records = append(records, r)
+		return nil
+	})
+	return records, err
+}
+
+func isManifest(proto string, part []byte) bool {
+	body, err := schema.Decode[schema.PartBody](part, schema.MaxHead)
+	switch {
+	case err != nil:
+	case proto == schema.Keygen:
+		_, err = keygen.ReadManifest(body.Data)
+	default:
+		_, err = schema.Decode[schema.Announcement](body.Data, schema.MaxHead)
+	}
+	return err == nil
+}
+
+// replayAll replays the sessions that all their members have begun. The heads say all about the
+// others, of which a single member can write any number.
+func (a *audit) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
+	sessions, _, err := allSessions(ctx, log.log, log.known, time.Time{})
+	if err != nil {
+		return nil, err
+	}
+	var replays []evidence.Replay
+	for _, named := range sessions {
+		if replay, found := findReplay(reusable, named); found {
+			replays = append(replays, replay)
+			continue
+		}
+		heads, err := readHeads(ctx, log.log, named)
+		if err != nil {
+			return nil, err
+		}
+		if !heads.allBegan() {
+			continue
+		}
+		a.Hooks.Notify(client.Activity, "replaying %s", named.ID)
+		s, err := a.outcome(ctx, log, named)
+		if err != nil {
+			return nil, err
+		}
+		replays = append(replays, s.summary())
+	}
+	return replays, nil
+}
+
+// keepCopy copies a file of heads that the log no longer has in full.
+func (a *audit) keepCopy(path, digest string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close() // it is only read
+	name := fmt.Sprintf("%s.%.12s%s", strings.TrimSuffix(filepath.Base(path), headsSuffix), digest, headsSuffix)
+	a.Hooks.Notify(client.Warning, "the log has lost records that %s has: keeping them beside it in %s", path, name)
+	text := func(w io.Writer) error {
+		_, err := io.Copy(w, file)
+		return err
+	}
+	return disk.Output{Dir: filepath.Dir(path), Private: true}.Write(disk.File{Path: name, Text: text})
+}
+
+func replaceHeads(path string, summary evidence.Summary, records []bus.Record) error {
+	folder := filepath.Dir(path)
+	if err := errors.Join(disk.MakeFolder(folder), disk.Sweep(folder)); err != nil {
+		return err
+	}
+	stage, remove, err := disk.Stage(folder)
+	if err != nil {
+		return err
+	}
+	defer remove()
+	staged := filepath.Join(stage, "heads")
+	if err := evidence.WriteHeads(staged, summary, records); err != nil {
+		return err
+	}
+	if err := os.Rename(staged, path); err != nil {
+		return err
+	}
+	return disk.SyncFolder(folder)
+}
+
+// prefix is a log whose Tail delivers no head after last, so that a replay fits the saved heads.
+type prefix struct {
+	bus.Log
+	last uint64
+}
+
+// Window implements bus.Remote.
+func (p prefix) Window() (reads, writes int) { return bus.Window(p.Log) }
+
+// Tail implements bus.Log.
+func (p prefix) Tail(ctx context.Context, after uint64, filter string,
+	record func(bus.Record) error, caughtUp func() error,
+) error {
+	return p.Log.Tail(ctx, after, filter, func(r bus.Record) error {
+		if r.Seq > p.last {
+			return nil
+		}
+		return record(r)
+	}, caughtUp)
+}
