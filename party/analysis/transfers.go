@@ -111,3 +111,7 @@ func TransferTable(list []Transfer) string {
 	}
 	return t.String()
 }
+
+// Payments returns all payments of the run's data. The caller must not change them.
+// It is exported for riskprop's own commands.
+func (r *Result) Payments() *ledger.Payments { return r.ledger.Payments }

@@ -1,12 +1,15 @@
 package answers
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"math"
 	"path/filepath"
+	"strings"
+	"unicode/utf8"
 
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/analysis"
@@ -16,13 +19,30 @@ import (
 // ExplainOptions are those of the command explain.
 type ExplainOptions struct {
 	storedRun
-	ID  string `arg:"" help:"Id of the account."`
+	ID  string `arg:"" help:"Id of the account. With --month all, it is searched in all kept months."`
 	All bool   `help:"Also list every payment of the account, in the order of time."`
 	ui.Format
 }
 
+const allMonths = "all"
+
+// Validate also refuses what a search of all months cannot answer.
+func (o ExplainOptions) Validate() error {
+	switch {
+	case o.Month != allMonths:
+	case o.All:
+		return errors.New("--all lists the payments of one month: name that month, or leave --all out")
+	case strings.TrimSpace(o.ID) == "" || !utf8.ValidString(o.ID):
+		return errors.New("the id is empty, or not UTF-8: name an account")
+	}
+	return o.storedRun.Validate()
+}
+
 // Run says where the score of an account comes from. It needs only what the bank has at home.
-func (o ExplainOptions) Run(u *ui.UI) error {
+func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
+	if o.Month == allMonths {
+		return o.showHistory(ctx, u)
+	}
 	r, err := o.open(u)
 	if err != nil {
 		return err
@@ -63,6 +83,26 @@ func (o ExplainOptions) Run(u *ui.UI) error {
 		report["noise"] = r.Run.Noise
 	}
 	return u.Report(report)
+}
+
+// showHistory shows the account in all kept months.
+func (o ExplainOptions) showHistory(ctx context.Context, u *ui.UI) error {
+	p, err := o.party()
+	if err != nil {
+		return err
+	}
+	h, err := readHistory(ctx, u, p, o.ID)
+	if err != nil {
+		return err
+	}
+	h.show(u)
+	if err := u.Report(h); err != nil {
+		return err
+	}
+	if len(h.Unreadable) > 0 {
+		return errors.New("the answer is incomplete: restore or correct the files named above, and ask again")
+	}
+	return nil
 }
 
 // fields returns an account for JSON: its row of scores.csv, without the empty cells.

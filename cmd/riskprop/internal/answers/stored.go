@@ -37,15 +37,20 @@ func (s storedRun) Validate() error {
 
 func (s storedRun) folder() string { return analysis.Folder(string(s.Scores)) }
 
+func (s storedRun) party() (*config.Party, error) {
+	p, err := config.Load(cmp.Or(s.Config, "config.yaml"), config.ParseParty)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: work in the bank's folder, or name its configuration with --config", err)
+	}
+	return p, err
+}
+
 // resolve sets Data and Scores if a month is named.
 func (s *storedRun) resolve() error {
 	if s.Month == "" {
 		return nil
 	}
-	p, err := config.Load(cmp.Or(s.Config, "config.yaml"), config.ParseParty)
-	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w: work in the bank's folder, or name its configuration with --config", err)
-	}
+	p, err := s.party()
 	if err != nil {
 		return err
 	}
