@@ -1,6 +1,7 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -136,8 +137,8 @@ func isParked(c jetstream.StreamConfig) bool {
 }
 
 // Save writes a snapshot of a stream, as the server makes it, and returns what it has and the
-// stream's quota. The snapshot has what the stream had at the beginning. Meanwhile Save reads the
-// snapshot, and calls each as [ReadSnapshot] does.
+// stream's full quota. The snapshot has what the stream had at the beginning. Meanwhile Save reads
+// the snapshot, and calls each as [ReadSnapshot] does.
 func Save(
 	ctx context.Context, nc *Conn, cfg LogConfig, stream string, w io.Writer, each func(bus.Record) error,
 ) (contents Contents, quota int64, err error) {
@@ -185,7 +186,8 @@ func (o *operator) requestSnapshot(ctx context.Context, stream string, window in
 	}
 	var answer struct {
 		Config struct {
-			MaxBytes int64 `json:"max_bytes"`
+			MaxBytes int64             `json:"max_bytes"`
+			Metadata map[string]string `json:"metadata"`
 		} `json:"config"`
 		State struct{ Bytes uint64 }
 	}
@@ -198,7 +200,7 @@ func (o *operator) requestSnapshot(ctx context.Context, stream string, window in
 	if err := o.call(ctx, "STREAM.SNAPSHOT."+stream, request, &answer); err != nil {
 		return nil, 0, 0, errors.Join(err, chunks.Unsubscribe())
 	}
-	return chunks, answer.Config.MaxBytes, answer.State.Bytes, nil
+	return chunks, cmp.Or(formerQuota(answer.Config.Metadata), answer.Config.MaxBytes), answer.State.Bytes, nil
 }
 
 // receiveSnapshot writes the chunks of a snapshot.

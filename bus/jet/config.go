@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -157,7 +158,12 @@ func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamIn
 	}
 	want.Description = have.Description
 	want.Placement = have.Placement
-	want.Metadata = have.Metadata
+	want.Metadata = maps.Clone(have.Metadata)
+	if o.want.Quota > 0 {
+		delete(want.Metadata, formerQuotaKey)
+	} else if formerQuota(have.Metadata) > 0 {
+		want.MaxBytes = have.MaxBytes
+	}
 	want.Compression = have.Compression
 	return want
 }

@@ -20,37 +20,49 @@ var ErrIncomplete = errors.New("the log is incomplete")
 // client library discards that report, and a cluster omits such a stream or lists it as empty.
 func (o *operator) streams(ctx context.Context) (all []*jetstream.StreamInfo, err error) {
 	err = o.persist(ctx, func(ctx context.Context) error {
-		all = nil
-		for offset := 0; ; {
-			var list struct {
-				Total, Limit int
-				Streams      []*jetstream.StreamInfo
-				Missing      []string // includes offline streams
-			}
-			if err := o.call(ctx, "STREAM.LIST", map[string]int{"offset": offset}, &list); err != nil {
-				return err
-			}
-			for _, name := range list.Missing {
-				if belongs(name, o.want.Name) {
-					return o.advise(name, fmt.Errorf("%w: the stream %s is unavailable: "+
-						"start all servers, and check their output", errAgain, name))
-				}
-			}
-			for _, s := range list.Streams {
-				if s != nil && belongs(s.Config.Name, o.want.Name) && find(all, s.Config.Name) == nil {
-					all = append(all, s)
-				}
-			}
-			offset += max(list.Limit, 1)
-			if offset >= list.Total {
-				return nil
+		listed, unavailable, err := o.listStreams(ctx)
+		for _, name := range unavailable {
+			if belongs(name, o.want.Name) {
+				return o.advise(name, errUnavailable(name))
 			}
 		}
+		all = slices.DeleteFunc(listed, func(s *jetstream.StreamInfo) bool {
+			return !belongs(s.Config.Name, o.want.Name)
+		})
+		return err
 	}, o.api("STREAM.LIST"))
 	if err != nil {
 		return nil, fmt.Errorf("list the streams: %w", err)
 	}
 	return all, nil
+}
+
+// listStreams makes one attempt to list the streams of the account.
+func (l *Log) listStreams(ctx context.Context) (all []*jetstream.StreamInfo, unavailable []string, err error) {
+	for offset := 0; ; {
+		var list struct {
+			Total, Limit int
+			Streams      []*jetstream.StreamInfo
+			Missing      []string // includes offline streams
+		}
+		if err := l.call(ctx, "STREAM.LIST", map[string]int{"offset": offset}, &list); err != nil {
+			return nil, nil, err
+		}
+		unavailable = append(unavailable, list.Missing...)
+		for _, s := range list.Streams {
+			if s != nil && find(all, s.Config.Name) == nil {
+				all = append(all, s)
+			}
+		}
+		offset += max(list.Limit, 1)
+		if offset >= list.Total {
+			return all, unavailable, nil
+		}
+	}
+}
+
+func errUnavailable(stream string) error {
+	return fmt.Errorf("%w: the stream %s is unavailable: start all servers, and check their output", errAgain, stream)
 }
 
 // find returns the named stream, or nil.

@@ -147,8 +147,10 @@ func translate(err error) error {
 			"or it lacks a stream or consumer: check the log's name, and ask the operator to run riskprop doctor "+
 			"and riskprop log create", err)
 	case noRoom(api):
-		return fmt.Errorf("the servers' disks are too small for the quotas of all members: choose a smaller one "+
-			"(riskprop log create --quota), or free disk space and restart the servers: %w", err)
+		return fmt.Errorf("the servers' disks are too small for the quotas of all members, which each open log "+
+			"reserves in full: choose a smaller one (riskprop log create --quota), or delete old logs "+
+			"(riskprop forget), or restart the servers with a higher --max-store or max_file_store, "+
+			"or with more free disk space if they have neither: %w", err)
 	case api.ErrorCode == codeNoPeers:
 		return fmt.Errorf("fewer than %d servers of the cluster are running: %w", clusterReplicas, err)
 	case api.ErrorCode == codeNoQuorum:

@@ -73,11 +73,17 @@ type StreamState struct {
 
 	Created time.Time
 	First   time.Time // when the first message was stored; before Created if it was recovered
+	Last    time.Time // when the last one was
+
+	FormerQuota int64 // the quota before Shrink; 0 unless the stream is shrunk
 }
 
-// AlmostFull reports whether a member has used most of the quota of a stream.
+// Reserves reports whether the servers keep room for a stream that [Shrink] would give back.
+func (s StreamState) Reserves() bool { return s.Quota > 0 && s.FormerQuota == 0 }
+
+// AlmostFull reports whether a member has used most of the quota of a stream that is not shrunk.
 func (s StreamState) AlmostFull() bool {
-	return s.Quota > 0 && float64(s.Bytes) >= 0.8*float64(s.Quota)
+	return s.Reserves() && float64(s.Bytes) >= 0.8*float64(s.Quota)
 }
 
 // Prepare creates what is missing of a log's streams and consumers, and corrects what is different.
@@ -317,7 +323,11 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 	if len(want.Subjects) == 0 && len(info.Config.Subjects) > 0 {
 		return nil, ErrOld
 	}
-	if d := differences(o.adapted(want, info), info.Config); len(d) > 0 {
+	d := differences(o.adapted(want, info), info.Config)
+	if former := info.Config.Metadata[formerQuotaKey]; former != "" && o.want.Quota > 0 {
+		d = append(d, Difference{Field: "Metadata." + formerQuotaKey, Want: "null", Have: former})
+	}
+	if len(d) > 0 {
 		return info, &ConfigError{Name: want.Name, Differences: d}
 	}
 	if info.Cluster != nil && info.Cluster.Leader == "" {
@@ -353,6 +363,9 @@ func stateOf(member string, info *jetstream.StreamInfo) StreamState {
 		Quota:    info.Config.MaxBytes,
 		Created:  info.Created,
 		First:    info.State.FirstTime,
+		Last:     info.State.LastTime,
+
+		FormerQuota: formerQuota(info.Config.Metadata),
 	}
 	if info.Cluster != nil {
 		s.Leader = info.Cluster.Leader

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,7 +31,7 @@ type Operator struct {
 // Settings are the options of the commands that create the log.
 type Settings struct {
 	Operator
-	Quota    int           `placeholder:"GB" help:"What each member may store on the log (default: as it is, and 1 GB on a new log)."`
+	Quota    int           `placeholder:"GB" help:"What each member may store on each open log (default: as it is; a new log inherits that of the invitation's latest, or gets 1 GB)."`
 	Patience time.Duration `default:"30s" help:"How long to wait for servers that are starting."`
 }
 
@@ -77,7 +78,20 @@ func (c *Settings) prepare(ctx context.Context, s *site, repair bool) error {
 	if err := s.dial(ctx, c.Patience); err != nil {
 		return err
 	}
-	return s.prepare(ctx, repair)
+	for _, problem := range jet.CheckServer(s.connection, schema.MaxRecord) {
+		s.Warn("%v", problem)
+	}
+	plan, err := s.plan(ctx)
+	if err != nil {
+		return err
+	}
+	logs, err := s.live(plan)
+	if !repair && !slices.ContainsFunc(logs, func(log logspec.Log) bool { return log.Stored != nil }) {
+		for i := range logs {
+			logs[i].MaybeLost = true
+		}
+	}
+	return errors.Join(err, s.apply(ctx, logs, repair))
 }
 
 // site is the configuration of a party, with the consortium and the log that it names, and
@@ -93,6 +107,8 @@ type site struct {
 	report     report
 
 	connection  *jet.Conn // of the operator, between dial and done
+	handle      *jet.Log  // over that connection
+	planner     *logspec.Planner
 	credentials jet.Credentials
 	done        func()
 }
@@ -105,6 +121,18 @@ type report struct {
 	Backup   string       `json:"backup,omitempty"` // the folder that was written or read
 	Streams  []streamSize `json:"streams,omitempty"`
 	Problems []string     `json:"problems,omitempty"` // the first maxProblems
+
+	State logspec.State `json:"state,omitempty"` // only within Logs
+	Logs  []report      `json:"logs,omitempty"`  // if there are several; Log is then the current month's
+}
+
+// fail records an error, unless it is nil.
+func (r *report) fail(err error) {
+	if errors.Is(err, ErrDamaged) {
+		r.Result, r.Error = "damaged", err.Error()
+	} else if err != nil {
+		r.Result, r.Error = "failed", err.Error()
+	}
 }
 
 // streamSize says how much a stream has.
@@ -127,11 +155,8 @@ func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) er
 	s := &site{UI: u, logger: logger, file: file, party: p, consortium: consortium,
 		log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}
 	defer func() { s.done() }()
-	if err = command(s); errors.Is(err, ErrDamaged) {
-		s.report.Result, s.report.Error = "damaged", err.Error()
-	} else if err != nil {
-		s.report.Result, s.report.Error = "failed", err.Error()
-	}
+	err = command(s)
+	s.report.fail(err)
 	return cmp.Or(err, u.Report(s.report))
 }
 
@@ -172,7 +197,10 @@ func (s *site) dial(ctx context.Context, patience time.Duration) error {
 		s.connection.Close()
 		id.Wipe() // it signs whenever the connection is made anew
 	}
-	return nil
+	s.handle, err = jet.New(ctx, s.connection,
+		jet.Config{Stream: p.Log, Party: p.Name, Operator: true, RetryFor: s.log.RetryFor})
+	s.planner = logspec.NewPlanner(s.handle)
+	return err
 }
 
 // prepare prepares the log and says what it has done. Lost streams are an error unless repair is
@@ -192,9 +220,6 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		did = "Corrected"
 	case err != nil:
 		return err
-	}
-	for _, problem := range jet.CheckServer(s.connection, schema.MaxRecord) {
-		s.Warn("%v", problem)
 	}
 	lost := false
 	if errors.Is(err, bus.ErrNone) {
@@ -240,16 +265,16 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 			return fmt.Errorf("%w: the settings are right, but %w", ErrDamaged, err)
 		}
 	}
-	if did == "Created" && !repair {
-		s.Warn("the servers had no log %s, so an empty one was created: "+
-			"if a store was lost, run riskprop log restore before any session", log.Name)
-	}
 	s.Say("%s the log %s; its settings are right.", did, log.Name)
-	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), nil
-	for _, state := range states {
-		s.report.Streams = append(s.report.Streams, streamSize{state.Name, state.Messages, int64(state.Bytes)})
-	}
+	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), sizesOf(states)
 	return nil
+}
+
+func sizesOf(states []jet.StreamState) (sizes []streamSize) {
+	for _, state := range states {
+		sizes = append(sizes, streamSize{state.Name, state.Messages, int64(state.Bytes)})
+	}
+	return sizes
 }
 
 // partsReplaced reports whether a member's parts were recreated after it had written heads, and
@@ -267,18 +292,12 @@ func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
 }
 
 // quotaOf returns the quota for new streams: the largest that a member has, where 0 is none, or the
-// first one on a new log.
-func quotaOf(log jet.LogConfig, states []jet.StreamState) (quota int64) {
-	known := false
-	for _, s := range states {
-		if s.Name == jet.PartsStream(log.Name, s.Member) {
-			quota, known = max(quota, s.Quota), true
-		}
+// inherited one on a new log.
+func quotaOf(log jet.LogConfig, states []jet.StreamState) int64 {
+	if quota, known := logspec.Quota(log.Name, states); known {
+		return quota
 	}
-	if !known {
-		return logspec.FirstQuota
-	}
-	return quota
+	return log.NewQuota
 }
 
 // describe says how much each member has written, and who leads the log.

@@ -8,7 +8,7 @@ import (
 
 // TestQuotaOf: a member that joins gets what the others have.
 func TestQuotaOf(t *testing.T) {
-	log := jet.LogConfig{Name: "RISK"}
+	log := jet.LogConfig{Name: "RISK", NewQuota: 1e9}
 	parts := func(member string, quota int64) jet.StreamState {
 		return jet.StreamState{Name: jet.PartsStream("RISK", member), Member: member, Quota: quota}
 	}

@@ -22,3 +22,15 @@ func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {
 	}
 	return log
 }
+
+// Quota returns the largest full quota that a member has on a log, where 0 is none, and whether any
+// member has a stream for parts.
+func Quota(log string, states []jet.StreamState) (quota int64, known bool) {
+	for _, s := range states {
+		if s.Name == jet.PartsStream(log, s.Member) {
+			quota = max(quota, s.Quota, s.FormerQuota)
+			known = true
+		}
+	}
+	return quota, known
+}

@@ -1,0 +1,112 @@
+package jet
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// Stored is what the servers have of a log.
+type Stored struct {
+	Bytes   int64         // on each replica
+	Streams []StreamState // without copies of heads
+	Members []string      // those that have a stream or have lost theirs, sorted
+
+	// Err is not nil if Streams lacks some. It wraps ErrRestoring or ErrIncomplete, unless a stream
+	// is only unavailable.
+	Err error
+}
+
+// Logs returns the logs that have any stream on the servers, by name. Another application's stream
+// in the account appears as a log without members. Only the operator can call Logs.
+func (l *Log) Logs(ctx context.Context) (map[string]Stored, error) {
+	var all []*jetstream.StreamInfo
+	var unavailable []string
+	err := l.persist(ctx, func(ctx context.Context) (err error) {
+		all, unavailable, err = l.listStreams(ctx)
+		return err
+	}, l.api("STREAM.LIST"))
+	if err != nil {
+		return nil, fmt.Errorf("list the streams: %w", err)
+	}
+	byLog := make(map[string][]*jetstream.StreamInfo)
+	for _, s := range all {
+		log := logOf(s.Config.Name)
+		byLog[log] = append(byLog[log], s)
+	}
+	logs := make(map[string]Stored)
+	for name, streams := range byLog {
+		logs[name] = storedOf(name, streams)
+	}
+	for _, stream := range unavailable {
+		log := logs[logOf(stream)]
+		log.Err = errUnavailable(stream)
+		logs[logOf(stream)] = log
+	}
+	return logs, nil
+}
+
+// logOf returns the log to which a stream belongs.
+func logOf(stream string) string {
+	for i := range stream {
+		if belongs(stream, stream[:i]) {
+			return stream[:i]
+		}
+	}
+	return stream
+}
+
+// ownerOf returns the member whose heads or parts a stream holds, or "".
+func ownerOf(log, stream string) string {
+	for _, prefix := range []string{HeadsStream(log, ""), PartsStream(log, "")} {
+		if member, ok := strings.CutPrefix(stream, prefix); ok {
+			return member
+		}
+	}
+	return ""
+}
+
+func storedOf(log string, streams []*jetstream.StreamInfo) Stored {
+	stored := Stored{Err: checkComplete(log, streams)}
+	for _, s := range streams {
+		member := ownerOf(log, s.Config.Name)
+		stored.Bytes += int64(s.State.Bytes)
+		stored.Members = append(stored.Members, member)
+		for _, source := range s.Config.Sources {
+			stored.Members = append(stored.Members, ownerOf(log, source.Name))
+		}
+		if member != "" || s.Config.Name == log {
+			stored.Streams = append(stored.Streams, stateOf(member, s))
+		}
+		if isParked(s.Config) {
+			stored.Err = ErrRestoring
+		}
+	}
+	slices.Sort(stored.Members)
+	stored.Members = slices.DeleteFunc(slices.Compact(stored.Members), func(name string) bool { return name == "" })
+	return stored
+}
+
+// Stream returns the state of a stream, or the zero value.
+func (s Stored) Stream(name string) StreamState {
+	for _, state := range s.Streams {
+		if state.Name == name {
+			return state
+		}
+	}
+	return StreamState{}
+}
+
+// LastWrite returns when the latest message was stored, by the servers' clocks.
+func (s Stored) LastWrite() (last time.Time) {
+	for _, state := range s.Streams {
+		if state.Messages > 0 && state.Last.After(last) {
+			last = state.Last
+		}
+	}
+	return last
+}

@@ -1,0 +1,61 @@
+package jet
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// formerQuotaKey is the key in a shrunk stream's metadata under which it keeps its former quota.
+const formerQuotaKey = "riskprop.quota"
+
+// lateRoom is what a member can still write to a shrunk stream, in bytes: some thousand events.
+const lateRoom = 2 << 20
+
+// formerQuota returns the quota that a stream had before Shrink, or 0.
+func formerQuota(metadata map[string]string) int64 {
+	quota, _ := strconv.ParseInt(metadata[formerQuotaKey], 10, 64)
+	return max(0, quota)
+}
+
+// Shrink lowers the quotas of a log's streams to little more than they hold, since the servers
+// reserve each quota in full. It skips streams that are shrunk or have no quota. [Prepare] with a
+// Quota undoes it. Only the operator can call Shrink.
+func Shrink(ctx context.Context, nc *Conn, cfg LogConfig, streams []StreamState) error {
+	o, err := newOperator(ctx, nc, cfg)
+	if err != nil {
+		return err
+	}
+	for _, state := range streams {
+		err := o.each(ctx, state.Name, func(ctx context.Context) error {
+			s, err := o.js.Stream(ctx, state.Name)
+			if err != nil {
+				return err
+			}
+			return o.shrink(ctx, s.CachedInfo())
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *operator) shrink(ctx context.Context, info *jetstream.StreamInfo) error {
+	config := info.Config
+	if !stateOf("", info).Reserves() {
+		return nil
+	}
+	if info.Cluster != nil && info.Cluster.Leader == "" { // only the leader's size is current
+		return errAgain
+	}
+	if config.Metadata == nil {
+		config.Metadata = make(map[string]string)
+	}
+	config.Metadata[formerQuotaKey] = strconv.FormatInt(config.MaxBytes, 10)
+	room := lateRoom * int64(max(1, commonShare*len(config.Sources)))
+	config.MaxBytes = min(config.MaxBytes, int64(info.State.Bytes)+room)
+	_, err := o.js.UpdateStream(ctx, config)
+	return err
+}

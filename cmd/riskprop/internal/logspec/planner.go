@@ -1,0 +1,144 @@
+package logspec
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/month"
+)
+
+// Planner gathers the facts about the logs. It reads a log again only if that or the invitation has
+// changed. It is not safe for concurrent use.
+type Planner struct {
+	handle *jet.Log
+	read   map[revision]map[string]progress
+}
+
+// revision identifies the heads of a log, and the invitation with which they were read.
+type revision struct {
+	log, invitation string
+	heads           uint64
+	last            int64
+}
+
+// NewPlanner returns a planner that uses the operator's handle on any log.
+func NewPlanner(handle *jet.Log) *Planner { return &Planner{handle: handle} }
+
+// Several reports whether a configuration stands for more than one fixed log.
+func Several(p *config.Party, now time.Time) bool {
+	logs := p.Logs(now)
+	return len(logs) > 1 || len(logs) == 1 && logs[0].Until != ""
+}
+
+// Names returns the logs of a configuration that can exist, oldest first.
+func Names(p *config.Party, now time.Time) (names []string) {
+	for _, log := range p.Logs(now.Add(lead)) {
+		names = append(names, log.Name)
+	}
+	if names == nil {
+		return []string{p.Log}
+	}
+	return names
+}
+
+// IsRetired reports whether the operator has deleted a log, or begun to.
+func IsRetired(p *config.Party, log string) (bool, error) {
+	_, err := os.Stat(p.HeadsFile(log))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// Plan returns the logs of the operator's configuration, oldest first. If that stands for a single
+// one, it is due unless it is retired, and Stored is nil.
+func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) ([]Log, error) {
+	if !Several(p, now) {
+		log, err := r.single(ctx, p, c, now)
+		return []Log{log}, err
+	}
+	stored, err := r.handle.Logs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	f := facts{stored, make(map[string]bool), make(map[string]map[string]progress)}
+	v := p.Invitation
+	digest, repeated := v.Digest(), v.Repeated()
+	read := make(map[revision]map[string]progress)
+	for _, log := range v.Logs(now.Add(lead)) {
+		// The record precedes the deletion, so it is read after the list.
+		f.retired[log.Name], err = IsRetired(p, log.Name)
+		if err != nil {
+			return nil, err
+		}
+		if !f.exists(log) || f.retired[log.Name] || stored[log.Name].Err != nil || !endsBefore(log, monthOf(now)) {
+			continue
+		}
+		common := stored[log.Name].Stream(log.Name)
+		at := revision{log.Name, digest, common.Messages, common.Last.UnixNano()}
+		read[at] = r.read[at]
+		if read[at] == nil {
+			read[at] = readMonths(ctx, client.Reader(r.handle.Sibling(log.Name)), runnable(v, log, now, repeated), now)
+		}
+		f.months[log.Name] = read[at]
+	}
+	r.read = read
+	return decide(v, now, f), ctx.Err()
+}
+
+// single returns the only log of a configuration. One that is picked from several of an invitation
+// has its own members, and inherits the quota.
+func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) (Log, error) {
+	log := Log{LogConfig: Describe(p, c), State: Due}
+	log.NewQuota = FirstQuota
+	retired, err := IsRetired(p, p.Log)
+	if retired {
+		log.State = Retired
+	}
+	if err != nil || p.Invitation == nil {
+		return log, err
+	}
+	logs := p.Invitation.Logs(now.Add(lead))
+	for _, named := range logs {
+		if named.Name == p.Log && !named.Replaced && len(logs) > 1 {
+			stored, err := r.handle.Logs(ctx)
+			log.LogConfig = describe(p.Invitation, named, monthOf(now))
+			log.NewQuota = inherited(logs, stored)
+			return log, err
+		}
+	}
+	return log, nil
+}
+
+// readMonths returns the progress of some months, or nil if the log cannot be read. Such a log keeps
+// its state, and the command that then works on it reports the cause.
+func readMonths(ctx context.Context, log bus.Log, months []config.Terms, now time.Time) map[string]progress {
+	all := make(map[string]progress)
+	for _, terms := range months {
+		fold := client.NewMonthReader(terms)
+		if fold.Read(ctx, log) != nil {
+			return nil
+		}
+		all[terms.Month] = progressOf(fold.View(now.Unix()))
+	}
+	return all
+}
+
+func progressOf(v month.View) progress {
+	switch {
+	case v.Phase == month.PhaseDone && len(v.Names(month.Done)) > 1:
+		return done
+	case len(v.Names(month.Running, month.Aborted, month.Sent, month.Spent, month.Done)) > 1:
+		return begun
+	case len(v.Names(month.Silent, month.Checked)) < len(v.Banks):
+		return mentioned
+	}
+	return untouched
+}
