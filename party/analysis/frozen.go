@@ -62,7 +62,8 @@ func (r *Result) Freeze() {
 	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.Labels.Outcomes {
-		if outcome != ledger.Cleared || !slices.ContainsFunc(r.outcomes(id), undated) {
+		_, own := r.ledger.Index(id) // a former customer must not outlast its months here
+		if !own || outcome != ledger.Cleared || !slices.ContainsFunc(r.outcomes(id), undated) {
 			continue
 		}
 		f.Known[id] = r.outcomes(id)

@@ -21,10 +21,14 @@ func (f Forgotten) Has(month string) bool {
 	return IsMonth(month) && month < f.Before && !slices.Contains(f.Except, month)
 }
 
-// Covers reports whether all months of a range are forgotten.
-func (f Forgotten) Covers(m Months) bool {
-	within := func(month string) bool { return m.From <= month && month <= m.Until }
-	return f.Has(m.Until) && !slices.ContainsFunc(f.Except, within)
+// FirstKept returns the first month of a range that is not forgotten, or "".
+func (f Forgotten) FirstKept(m Months) string {
+	kept := append(slices.Clone(f.Except), max(f.Before, m.From))
+	slices.Sort(kept)
+	if at := slices.IndexFunc(kept, m.Contains); at >= 0 {
+		return kept[at]
+	}
+	return ""
 }
 
 // Union returns the months that either has.

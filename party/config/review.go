@@ -28,6 +28,11 @@ func (m Months) Phrase() string {
 	return "from " + m.From + " to " + m.Until
 }
 
+// Contains reports whether a month is in the range.
+func (m Months) Contains(month string) bool {
+	return m.From <= month && (m.Until == "" || month <= m.Until)
+}
+
 // Over reports whether the last of the months has ended.
 func (m Months) Over(now time.Time) bool { return m.Until != "" && m.Until < monthOf(now) }
 

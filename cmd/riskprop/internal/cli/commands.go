@@ -33,11 +33,12 @@ type commandLine struct {
 	Verbose bool             `help:"Log every detail to standard error, as JSON lines. Secrets, account ids and scores are never logged."`
 	Version kong.VersionFlag `help:"Print the version."`
 
-	Init    setup.IdentityOptions `cmd:"" group:"path" help:"Create a party's identity, public file and configuration."`
-	Invite  setup.InviteOptions   `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
-	Join    setup.JoinOptions     `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
-	Monthly member.MonthlyOptions `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
-	Status  status.Options        `cmd:"" group:"path" answer:"" help:"Show the open months or a session, and who must do what."`
+	Init    setup.IdentityOptions  `cmd:"" group:"path" help:"Create a party's identity, public file and configuration."`
+	Invite  setup.InviteOptions    `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
+	Join    setup.JoinOptions      `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
+	Monthly member.MonthlyOptions  `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
+	Status  status.Options         `cmd:"" group:"path" answer:"" help:"Show the open months or a session, and who must do what."`
+	Forget  logadmin.ForgetOptions `cmd:"" group:"path" answer:"" help:"List the data and logs of old months; with --yes, delete them."`
 
 	Demo     local.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
 	Plain    local.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`

@@ -142,18 +142,26 @@ type streamSize struct {
 	Bytes    int64  `json:"bytes"`
 }
 
-// onSite reads a party's configuration and its consortium, runs a command, and reports the result.
-func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) error) error {
+// loadSite reads a party's configuration and its consortium.
+func loadSite(u *ui.UI, logger zerolog.Logger, file string) (*site, error) {
 	p, err := config.Load(file, config.ParseParty)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
 	if err != nil {
+		return nil, err
+	}
+	return &site{UI: u, logger: logger, file: file, party: p, consortium: consortium,
+		log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}, nil
+}
+
+// onSite runs a command on the site of a configuration, and reports the result.
+func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) error) error {
+	s, err := loadSite(u, logger, file)
+	if err != nil {
 		return err
 	}
-	s := &site{UI: u, logger: logger, file: file, party: p, consortium: consortium,
-		log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}
 	defer func() { s.done() }()
 	err = command(s)
 	s.report.fail(err)

@@ -30,6 +30,12 @@ type recordID [sha256.Size]byte
 
 // walk calls each for the records of a backup.
 func (h history) walk(ctx context.Context, folder string, each func(recordID) error) error {
+	return h.records(ctx, folder, func(stream string, r bus.Record) error {
+		return each(sha256.Sum256(fmt.Appendf(nil, "%s %d %s %x", stream, r.Seq, r.Subject, sha256.Sum256(r.Data))))
+	})
+}
+
+func (h history) records(ctx context.Context, folder string, each func(stream string, r bus.Record) error) error {
 	b, err := h.readBackup(folder)
 	if err != nil {
 		return err
@@ -39,9 +45,7 @@ func (h history) walk(ctx context.Context, folder string, each func(recordID) er
 		if h.headsOnly && strings.HasPrefix(s.Name, jet.PartsStream(b.Log, "")) {
 			continue
 		}
-		_, err := b.read(ctx, s, func(r bus.Record) error {
-			return each(sha256.Sum256(fmt.Appendf(nil, "%s %d %s %x", s.Name, r.Seq, r.Subject, sha256.Sum256(r.Data))))
-		})
+		_, err := b.read(ctx, s, func(r bus.Record) error { return each(s.Name, r) })
 		if err != nil {
 			return err
 		}

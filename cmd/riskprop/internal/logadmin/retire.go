@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/audit"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -33,6 +35,11 @@ func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		if c.Log == s.log.Name {
 			return fmt.Errorf("%s names %s as the present log: "+
 				"begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
+		}
+		last := time.Now().UTC().AddDate(0, 0, -time.Now().UTC().Day()).Format("2006-01")
+		if s.party.LogOf(last) == c.Log {
+			s.Warn("%s is the log of %s: unless that month is done, the operator must move it with "+
+				"riskprop invite --log NAME --from %[2]s", c.Log, last)
 		}
 		if s.party.Name == s.consortium.Operator.Name {
 			s.report = report{Log: c.Log, Result: "deleted"}
@@ -116,6 +123,9 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 			"nothing was deleted: %s wrote to the log %s after consenting: export those sessions, then add --force",
 			strings.Join(active, ", "), old)
 	}
+	if err := s.keepHeads(ctx, old); err != nil {
+		s.Warn("the register will lack the sessions of %s: %v", old, err)
+	}
 	size, err := jet.Delete(ctx, s.connection, old)
 	if errors.Is(err, jet.ErrIncomplete) {
 		return fmt.Errorf("nothing was deleted: %w, with a configuration that names the log %s", err, old)
@@ -129,4 +139,13 @@ func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 	s.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.",
 		old, human.Size(size), s.log.Name)
 	return nil
+}
+
+// keepHeads saves the heads of a complete log for the register, which needs an invitation.
+func (s *site) keepHeads(ctx context.Context, name string) error {
+	stored, err := s.handle.Logs(ctx)
+	if log := stored[name]; err != nil || log.Err != nil || log.Members == nil || s.party.Invitation == nil {
+		return err
+	}
+	return audit.SaveHeads(ctx, s.party, s.handle.Sibling(name), name, s.Hooks(s.logger))
 }

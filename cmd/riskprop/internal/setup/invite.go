@@ -20,7 +20,7 @@ type InviteOptions struct {
 	Codes    string   `placeholder:"FILE" help:"The members' bank codes, time zone and currency, such as codes.yaml."`
 	Server   []string `placeholder:"URL" help:"Address of each server, such as tls://nats.example.com:4222."`
 	CA       string   `name:"ca" placeholder:"FILE" help:"The servers' CA; none, as at first, for a public one."`
-	Log      string   `placeholder:"NAME" help:"Name of the log; at first RISK."`
+	Log      string   `placeholder:"NAME" help:"The log from --from on; at first RISK. RISK-YEAR or RISK-MONTH: one for each period."`
 	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
 	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
 	Repeat   string   `placeholder:"2026-11" help:"Let this month run once more; files that are given apply to it alone."`
@@ -55,6 +55,9 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	}
 	if operator := v.Consortium().Operator.Name; operator != p.Name {
 		return fmt.Errorf("%s is the configuration of %s: only the operator, %s, invites", o.Config, p.Name, operator)
+	}
+	if err := o.checkLog(u, p, v); err != nil {
+		return err
 	}
 	j := joining{UI: u, file: o.Config, party: p, invitation: v}
 	for _, earlier := range a.Earlier { // the operator has chosen these files itself

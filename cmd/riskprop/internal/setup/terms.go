@@ -2,9 +2,11 @@ package setup
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
+	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
 	"riskprop/party/human"
@@ -74,4 +76,23 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 		u.Warn("version 1 of the invitation leaves out start_by, so a month waits for every bank: " +
 			"once no party runs riskprop 0.3.0, invite with --format 2 and this --session")
 	}
+}
+
+// checkLog refuses to send a month to a retired log, and says if a new log applies to all months.
+func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation) error {
+	t, err := v.Terms(cmp.Or(o.From, o.Repeat, time.Now().UTC().Format("2006-01")))
+	if o.Log+o.Repeat == "" || p.Invitation == nil || err != nil || t.Consortium == nil {
+		return nil
+	}
+	log := t.Excerpt().Log
+	retired, err := logspec.IsRetired(p, log)
+	if retired {
+		return fmt.Errorf("%s cannot run on the log %s, which was retired, as %s records: name another month or log",
+			t.Month, log, p.HeadsFile(log))
+	}
+	if o.Log != "" && t.Version == 1 && log != p.Log {
+		u.Warn("under version 1 of the invitation, a new log applies to open months too, whatever --from says: " +
+			"have everybody join between two sessions, or first upgrade with --format 2")
+	}
+	return err
 }

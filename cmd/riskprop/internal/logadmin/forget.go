@@ -1,0 +1,179 @@
+package logadmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/party/config"
+	"riskprop/party/riskprop"
+)
+
+// ForgetOptions are those of the command forget.
+type ForgetOptions struct {
+	Config  string         `required:"" placeholder:"FILE" help:"Configuration of a member, the operator or the auditor."`
+	Before  param.Month    `required:"" placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
+	Except  []param.Month  `placeholder:"MONTH" help:"Keep these months too, as for a legal hold. Name them in every call."`
+	Backups []param.Folder `sep:"none" placeholder:"DIR" help:"As the operator: a folder from log backup --out."`
+	Yes     bool           `help:"Delete. Without it, the command only lists."`
+	ui.Format
+}
+
+// Validate refuses months that are most likely typing errors.
+func (o ForgetOptions) Validate() error {
+	if string(o.Before) > currentMonth() {
+		return fmt.Errorf("--before %s includes a month that has not ended: name %s or an earlier one",
+			o.Before, currentMonth())
+	}
+	return nil
+}
+
+func currentMonth() string { return time.Now().UTC().Format("2006-01") }
+
+// forgetReport is what forget --json writes.
+type forgetReport struct {
+	Party  string `json:"party"`
+	DryRun bool   `json:"dry_run"`
+	*riskprop.Erasure
+	Logs  []logFate `json:"logs"`
+	Error string    `json:"error,omitempty"`
+}
+
+// logFate says what becomes of a log, or would without a dry run.
+type logFate struct {
+	Log     string   `json:"log"`
+	Result  string   `json:"result"`
+	Month   string   `json:"month,omitempty"`   // for which it is kept
+	Awaited []string `json:"awaited,omitempty"` // members that have not released it
+	Left    []string `json:"left,omitempty"`    // former members that have not, and are not awaited
+	Heads   string   `json:"heads,omitempty"`   // the file
+	Bytes   int64    `json:"bytes,omitempty"`   // on each replica
+	Backups []string `json:"backups,omitempty"`
+}
+
+// The results of a logFate.
+const (
+	fateKept     = "kept"
+	fateMissing  = "missing"
+	fateSaved    = "saved"
+	fateReleased = "released"
+	fateAwaited  = "awaited"
+	fateRetired  = "retired"
+	fateFailed   = "failed"
+)
+
+// forgetting is one call of forget.
+type forgetting struct {
+	*site
+	ForgetOptions
+	months config.Forgotten
+	result forgetReport
+}
+
+// Run deletes a bank's files of old months and releases their logs, or retires released logs for the
+// operator. For the auditor it only saves their heads.
+func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	s, err := loadSite(u, logger, o.Config)
+	if err != nil {
+		return err
+	}
+	defer func() { s.done() }()
+	f := forgetting{site: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
+		result: forgetReport{Party: s.party.Name, DryRun: !o.Yes, Logs: []logFate{}}}
+	for _, month := range o.Except {
+		f.months.Except = append(f.months.Except, string(month))
+	}
+	if err := f.run(ctx); err != nil {
+		f.result.Error = err.Error()
+		return errors.Join(err, u.Report(f.result))
+	}
+	if !o.Yes {
+		u.Say("Nothing was changed. Add --yes to do what is listed, which cannot be undone.")
+	}
+	return u.Report(f.result)
+}
+
+func (f *forgetting) run(ctx context.Context) error {
+	if f.party.Logs(time.Now()) == nil {
+		f.Warn("%s follows no invitation's logs, so the log %s keeps all its months: see riskprop log retire",
+			f.file, f.party.Log)
+	}
+	if f.party.Name == f.consortium.Operator.Name {
+		return f.retireLogs(ctx)
+	}
+	if f.Backups != nil {
+		return fmt.Errorf("--backups is for the operator's backups of the log: %s expires its own backups itself",
+			f.party.Name)
+	}
+	if f.party.Data != "" || f.party.Scores != "" || f.isMember(f.party.Name) {
+		if err := f.erase(); err != nil {
+			return err
+		}
+	}
+	return f.releaseLogs(ctx)
+}
+
+func (f *forgetting) erase() (err error) {
+	f.result.Erasure, err = riskprop.Forget(f.party, f.months, !f.Yes)
+	if e := f.result.Erasure; e != nil {
+		f.months = e.Forgotten
+		f.sayErasure(e)
+	}
+	return err
+}
+
+// isMember reports whether a bank is a member in the current month.
+func (s *site) isMember(name string) bool {
+	members := s.consortium.Invited(currentMonth())
+	return members != nil && slices.Contains(members.Roster().Names(), name)
+}
+
+// candidates returns the logs whose terms have only forgotten months, and reports those that have
+// both forgotten and kept ones.
+func (f *forgetting) candidates() (logs []config.Log) {
+	for _, log := range f.party.Logs(time.Now()) {
+		switch kept := f.months.FirstKept(log.Months); {
+		case log.From >= f.months.Before:
+		case kept == "" || log.Replaced:
+			logs = append(logs, log)
+		default:
+			f.add(logFate{Log: log.Name, Result: fateKept, Month: kept})
+			if log.Until == "" {
+				f.Say("  It has no last month, until the operator begins a new log with riskprop invite --log.")
+			}
+		}
+	}
+	return logs
+}
+
+// eachLog reports what a step does with each log, unless its result is empty. A failure stops no
+// other log.
+func (f *forgetting) eachLog(ctx context.Context, logs []config.Log, step func(config.Log, *logFate) error) error {
+	var errs []error
+	for _, log := range logs {
+		fate := logFate{Log: log.Name}
+		err := step(log, &fate)
+		if ctx.Err() != nil { // not wrapped: it would be reported as if nothing had been changed
+			return errors.New("interrupted: the same command goes on")
+		}
+		if err != nil {
+			fate.Result = fateFailed
+			errs = append(errs, fmt.Errorf("%s: %w", log.Name, err))
+		}
+		if fate.Result != "" {
+			f.add(fate)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (f *forgetting) add(fate logFate) {
+	f.result.Logs = append(f.result.Logs, fate)
+	f.sayFate(fate)
+}

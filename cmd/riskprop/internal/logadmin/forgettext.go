@@ -1,0 +1,114 @@
+package logadmin
+
+import (
+	"fmt"
+	"strings"
+
+	"riskprop/party/human"
+	"riskprop/party/riskprop"
+)
+
+// did returns a verb that ends in e as "Deleted", or in a dry run as "Would delete".
+func (f *forgetting) did(verb string) string {
+	if f.Yes {
+		return human.Capitalize(verb) + "d"
+	}
+	return "Would " + verb
+}
+
+func (f *forgetting) sayErasure(e *riskprop.Erasure) {
+	months := "the months before " + e.Forgotten.Before
+	if e.Forgotten.Except != nil {
+		months += ", except " + human.List(e.Forgotten.Except)
+	}
+	table := &human.Table{Left: []int{0, 2}}
+	table.Add("month", "size", "path")
+	for _, path := range e.Deleted {
+		table.Add(path.Month, human.Size(path.Bytes), human.Printable(path.Path))
+	}
+	if len(e.Deleted) == 0 {
+		f.Say("riskprop has no files of %s.", months)
+	} else {
+		f.Say("%s riskprop's files of %s:", f.did("delete"), months)
+		f.Table(table)
+	}
+	for _, path := range e.Rewritten {
+		f.Say("%s old outcomes from %s.", f.did("remove"), human.Printable(path))
+	}
+	if len(e.Remaining) == 0 {
+		return
+	}
+	table = &human.Table{Left: []int{0, 1}}
+	table.Add("path", "what it is")
+	for _, path := range e.Remaining {
+		table.Add(human.Printable(path.Path), describeRemaining(path))
+	}
+	f.Say("These stay, as do the bank's backups, requests, evidence files and grants:")
+	f.Table(table)
+}
+
+func describeRemaining(path riskprop.RemainingPath) string {
+	switch path.Kind {
+	case "export":
+		return "the bank's own export: delete it yourself"
+	case "labels":
+		if path.Lines == nil {
+			return "the bank's own outcomes: no line is known to concern these months"
+		}
+		return "the bank's own outcomes: remove " + lineRanges(path.Lines) + " yourself"
+	case "undated":
+		return "results that name no month: judge their age yourself"
+	case "margin":
+		return "a kept month's input from the days around it: it goes with that month"
+	}
+	return "not written by monthly, or a link: review it yourself"
+}
+
+// lineRanges returns a text such as "lines 2-7, 9" for sorted numbers.
+func lineRanges(lines []int) string {
+	const maxRanges = 10
+	if len(lines) == 1 {
+		return fmt.Sprint("line ", lines[0])
+	}
+	var ranges []string
+	for first, last := 0, 0; last < len(lines); last++ {
+		switch {
+		case last+1 < len(lines) && lines[last+1] == lines[last]+1:
+			continue
+		case first == last:
+			ranges = append(ranges, fmt.Sprint(lines[first]))
+		default:
+			ranges = append(ranges, fmt.Sprint(lines[first], "-", lines[last]))
+		}
+		first = last + 1
+	}
+	if len(ranges) > maxRanges {
+		return fmt.Sprintf("the %d lines that --json lists", len(lines))
+	}
+	return "lines " + strings.Join(ranges, ", ")
+}
+
+func (f *forgetting) sayFate(fate logFate) {
+	if fate.Heads != "" {
+		f.Say("%s the heads of %s to %s.", f.did("save"), fate.Log, fate.Heads)
+	}
+	switch fate.Result {
+	case fateKept:
+		f.Say("The log %s is left as it is, since %s is kept.", fate.Log, fate.Month)
+	case fateMissing:
+		f.Say("The log %s is not on the servers, and its heads are not saved here.", fate.Log)
+	case fateReleased:
+		f.Say("%s the log %s, which the operator can retire once all members have.", f.did("release"), fate.Log)
+	case fateAwaited:
+		f.Say("The log %s stays until it is released, with riskprop forget, by %s.", fate.Log, human.List(fate.Awaited))
+	}
+	if fate.Bytes > 0 {
+		f.Say("%s the log %s (%s on each replica).", f.did("delete"), fate.Log, human.Size(fate.Bytes))
+	}
+	if fate.Left != nil {
+		f.Say("  No consent is needed from %s, no longer in the consortium.", human.List(fate.Left))
+	}
+	for _, folder := range fate.Backups {
+		f.Say("%s the backup %s.", f.did("delete"), folder)
+	}
+}

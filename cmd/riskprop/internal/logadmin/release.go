@@ -1,0 +1,156 @@
+package logadmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/logspec"
+	"riskprop/party"
+	"riskprop/party/audit"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// releaseLogs saves the heads of the logs whose months are all forgotten. A member then writes its
+// consent on each such log, where the operator's copy of the heads preserves it.
+func (f *forgetting) releaseLogs(ctx context.Context) error {
+	logs := f.candidates()
+	if logs == nil {
+		return nil
+	}
+	id, err := f.Hooks(f.logger).ReadIdentity(ctx, f.party)
+	if err != nil {
+		return err
+	}
+	defer id.Wipe()
+	if id.Role == config.Member && !f.isMember(id.Name) {
+		f.Say("%s is not a member this month, so no log waits for its consent.", id.Name)
+		return nil
+	}
+	connected, done, err := client.Dial(ctx, f.party, id, f.logger)
+	if err != nil {
+		return fmt.Errorf("no log is released, until the same command reaches the servers: %w", err)
+	}
+	defer done()
+	live, err := client.OpenLogs(ctx, connected, logs)
+	if err != nil {
+		return err
+	}
+	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
+		if live[log.Name] != nil {
+			return f.release(ctx, id, live[log.Name], log, fate)
+		}
+		saved, err := logspec.IsRetired(f.party, log.Name)
+		if !saved && !log.Replaced {
+			fate.Result = fateMissing
+		}
+		return err
+	})
+}
+
+func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet.Log, log config.Log,
+	fate *logFate,
+) error {
+	found, err := f.readFirstHeads(ctx, live, log.Name, []string{id.Name})
+	if err != nil || found.kept != "" {
+		fate.Result, fate.Month = fateKept, found.kept
+		return err
+	}
+	if err := f.saveHeads(ctx, live, fate); err != nil {
+		return err
+	}
+	fate.Result = fateSaved
+	writes := slices.Contains(log.Members, id.Name)
+	if writes { // a replaced log may be older than the member
+		writes, err = live.Answers(ctx, []string{id.Name})
+	}
+	if !writes {
+		return err
+	}
+	fate.Result = fateReleased
+	if found.hasKey {
+		f.Warn("the log %s has a key generation, whose share is lost with it unless riskprop key export has saved it",
+			log.Name)
+	}
+	if !f.Yes || slices.Contains(found.released, id.Name) {
+		return nil
+	}
+	_, note := consentTo(log.Name)
+	slot, data, err := client.TypedNote(id, f.consortium.Invited(currentMonth()).Roster(), client.NoteSession(), note)
+	if err != nil {
+		return err
+	}
+	return live.Append(ctx, slot.Subject(), data)
+}
+
+func (f *forgetting) saveHeads(ctx context.Context, live *jet.Log, fate *logFate) error {
+	if f.Yes {
+		if err := audit.SaveHeads(ctx, f.party, live, fate.Log, f.Hooks(f.logger)); err != nil {
+			return err
+		}
+	}
+	fate.Heads = f.party.HeadsFile(fate.Log)
+	return nil
+}
+
+// firstHeads is what the signed first heads on a log say about its deletion.
+type firstHeads struct {
+	released []string // the members that have consented, and begun no session since
+	kept     string   // a kept month with a session
+	hasKey   bool     // there is a key generation
+}
+
+// readFirstHeads reads the consents of all banks, and the sessions of some. A session that names no
+// month counts for the one in which it began.
+func (f *forgetting) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
+) (found firstHeads, err error) {
+	_, consent := consentTo(name)
+	var rosters []*schema.Roster
+	for _, c := range f.consortium.All() {
+		rosters = append(rosters, c.Roster())
+	}
+	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
+		event, unsigned := schema.OpenAny(r.Subject, r.Data, rosters)
+		slot := event.Slot
+		switch {
+		case unsigned != nil:
+			return nil
+		case event.Head.Note != nil && *event.Head.Note == consent:
+			found.released = append(found.released, slot.From)
+			return nil
+		case len(event.Head.Parts) == 0 || !slices.Contains(banks, slot.From):
+			return nil
+		}
+		found.released = slices.DeleteFunc(found.released, func(bank string) bool { return bank == slot.From })
+		found.hasKey = found.hasKey || slot.Proto == schema.Keygen
+		month, err := coveredMonth(ctx, log, slot, rosters)
+		month = cmp.Or(month, r.Time.UTC().Format("2006-01"))
+		if !f.months.Has(month) {
+			found.kept = month
+		}
+		return err
+	})
+	return found, err
+}
+
+// coveredMonth returns the month of the session that a member begins in a slot, or "".
+func coveredMonth(ctx context.Context, log bus.Log, slot schema.Slot, rosters []*schema.Roster) (string, error) {
+	for _, roster := range rosters {
+		named := party.Session{Proto: slot.Proto, ID: slot.Session, Roster: roster.WithFormer()}
+		signed, err := session.SignedBy(ctx, log, named, slot.From)
+		switch {
+		case err == nil:
+			return config.Month(signed.Propagate), nil
+		case !errors.Is(err, bus.ErrNone) && !errors.Is(err, party.ErrMissing) && !errors.Is(err, schema.ErrUntrusted):
+			return "", err
+		}
+	}
+	return config.Month(schema.PropagateManifest{Session: slot.Session}), nil
+}

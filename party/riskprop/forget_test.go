@@ -1,0 +1,105 @@
+package riskprop
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/fstest"
+
+	"riskprop/party/config"
+)
+
+// bankToForget returns a bank's folder, and the files that remain without 2020-01 and 2020-03.
+func bankToForget(t *testing.T) (c *config.Party, kept []string) {
+	files := fstest.MapFS{
+		"scores/trial/run.json": {Data: []byte(`{"bank":"a","session":"trial","parameters":{"covers":"2020-01"}}`)},
+	}
+	kept = []string{"a-2020-01-1.sent", "a-b-propagate-run-2020-01.watermark", "data/2020-01/a/notes.txt",
+		"data/2020-01/b/accounts.csv", "data/2020-02/a/monthly.json", "data/2020-03/a/accounts.csv",
+		"scores/run-2020-02/scores.csv", "scores/run-2020-04/scores.csv"}
+	for _, name := range append([]string{
+		"a-propagate-run-2020-01.watermark", "data/2020-01/a/monthly.json", "data/2020-01/a/transactions.csv",
+		"data/2020-01/a/.riskprop-cache/ledger", "data/2020-01/a.run-2020-01/monthly.json",
+		"data/2020-01/.a.replaced/accounts.csv", "scores/trial/scores.csv", "scores/trial/.report.html.tmp",
+		"scores/local/2020-03/local-cases.csv", "scores/run-2020-03/scores-unranked.csv",
+	}, kept...) {
+		files[name] = new(fstest.MapFile)
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	kept = append(kept, "a.forgotten.json")
+	slices.Sort(kept)
+	return &config.Party{Name: "a", State: dir, Data: filepath.Join(dir, "data/MONTH/a"),
+		Scores: filepath.Join(dir, "scores")}, kept
+}
+
+func filesBelow(dir string) (names []string) {
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			names = append(names, name)
+		}
+		return err
+	})
+	slices.Sort(names)
+	return names
+}
+
+// After a kill at any file, even a call for fewer months completes the work.
+func TestForgetResumes(t *testing.T) {
+	t.Parallel()
+	months := config.Forgotten{Before: "2020-04", Except: []string{"2020-02"}}
+	for deleted := 0; ; deleted++ {
+		c, kept := bankToForget(t)
+		plan, err := Forget(c, months, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var order []string
+		for _, path := range plan.Deleted {
+			order = append(order, path.files...)
+		}
+		err = (&Month{Party: Party{Config: c}}).markForgotten(plan)
+		for _, file := range order[:deleted] {
+			err = errors.Join(err, os.RemoveAll(file))
+		}
+		_, resumed := Forget(c, config.Forgotten{Before: "2019-01"}, false)
+		if got := filesBelow(c.State); err != nil || resumed != nil || !slices.Equal(got, kept) {
+			t.Fatalf("after %d files: %q, %v, %v", deleted, got, err, resumed)
+		}
+		if deleted == len(order) {
+			return
+		}
+	}
+}
+
+func TestForgetRefuses(t *testing.T) {
+	t.Parallel()
+	c, _ := bankToForget(t)
+	m := &Month{Party: Party{Config: c}}
+	months := config.Forgotten{Before: "2020-02"}
+	forget := func() error {
+		_, err := Forget(c, months, false)
+		return err
+	}
+	if err := m.locked("2020-01", forget); !errors.Is(err, errLocked) || checkKept(c, "2020-01") != nil {
+		t.Errorf("while monthly is at work: %v", err)
+	}
+	if err := forget(); err != nil {
+		t.Fatal(err)
+	}
+	if err := m.locked("2020-01", nil); !errors.Is(err, errForgotten) {
+		t.Errorf("work on a forgotten month: %v", err)
+	}
+	months.Except = []string{"2020-01"}
+	if forget() == nil {
+		t.Error("a forgotten month is excepted")
+	}
+	if err := os.WriteFile(c.ForgottenFile(), []byte("{}"), 0o600); err != nil || checkKept(c, "2020-01") == nil {
+		t.Errorf("a damaged record lets a month run: %v", err)
+	}
+}
