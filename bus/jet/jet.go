@@ -160,6 +160,9 @@ type Log struct {
 	single   atomic.Bool               // see Log.Unreplicated
 	heard    atomic.Pointer[time.Time] // when Tail last received something; nil if it has not
 	behind   atomic.Pointer[time.Time] // since when the common stream lacks a head of this handle; nil if it does not
+
+	origin   *Log        // the handle from New, if this is a sibling
+	answered atomic.Bool // Answers has found this log or a sibling
 }
 
 var _ bus.Log = (*Log)(nil)

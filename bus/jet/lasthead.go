@@ -14,7 +14,7 @@ import (
 // member's own stream, so the head may not have reached Tail yet. The member can forge the subject:
 // verify the signature. The error wraps bus.ErrNone if there is no head.
 //
-// LastHead gives up early, because a stream that does not exist never answers.
+// LastHead gives up early, because a stream that does not exist may stay silent.
 func (l *Log) LastHead(ctx context.Context, member, session string) (subject string, data []byte, err error) {
 	filter := "risk." + session + ".*.*.all." + member + ".head"
 	if err := bus.CheckFilter(filter); err != nil {

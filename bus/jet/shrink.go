@@ -22,6 +22,8 @@ func formerQuota(metadata map[string]string) int64 {
 // Shrink lowers the quotas of a log's streams to little more than they hold, since the servers
 // reserve each quota in full. It skips streams that are shrunk or have no quota. [Prepare] with a
 // Quota undoes it. Only the operator can call Shrink.
+//
+// A concurrent write is safe: under DiscardNew, a server removes nothing to meet a lower limit.
 func Shrink(ctx context.Context, nc *Conn, cfg LogConfig, streams []StreamState) error {
 	o, err := newOperator(ctx, nc, cfg)
 	if err != nil {

@@ -67,7 +67,7 @@ func (o *operator) look(ctx context.Context) (map[string]Progress, error) {
 			return err
 		})
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
-			lost = problem("the servers no longer have the log "+o.want.Name+", or one of its streams",
+			lost = problem("the servers do not have the log "+o.want.Name+", or one of its streams",
 				"if their stores were lost, run riskprop log restore before any session; otherwise riskprop log check",
 				ErrIncomplete, err)
 		} else if err != nil {
