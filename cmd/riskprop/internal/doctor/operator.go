@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
@@ -12,12 +13,53 @@ import (
 	"riskprop/party/human"
 )
 
-// checkStream checks the streams and consumers of the log, which only the operator can see.
+// checkStream checks the streams and consumers of the logs, which only the operator can see.
 func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	p := c.party
-	log := logspec.Describe(p, c.consortium)
-	log.RetryFor, log.NewQuota = c.timeout, logspec.FirstQuota
-	switch err := jet.CheckAccount(ctx, connection, log); {
+	var plan []logspec.Log
+	handle, err := jet.New(ctx, connection,
+		jet.Config{Stream: p.Log, Party: p.Name, Operator: true, RetryFor: c.timeout})
+	if err == nil {
+		plan, err = logspec.NewPlanner(handle).Plan(ctx, p, c.consortium, time.Now())
+	}
+	if err != nil {
+		c.report("log", readServerLog, err)
+		return
+	}
+	for i := range plan {
+		plan[i].RetryFor = c.timeout
+	}
+	c.checkLimits(ctx, connection, plan)
+	var skipped []string
+	for _, log := range plan {
+		switch {
+		case log.State == logspec.Skipped:
+			skipped = append(skipped, log.Name)
+		case log.State == logspec.Retired && log.Name == p.Log:
+			c.fail("log", "use another log", "the log %s was retired, as %s records", log.Name, p.HeadsFile(log.Name))
+		case log.State == logspec.Due && log.Ahead && log.Stored == nil:
+			c.warn("log", createOrWatch, "the log %s will be needed, and does not exist yet", log.Name)
+		case log.Live():
+			c.checkLive(ctx, connection, log)
+		}
+	}
+	if skipped != nil {
+		c.warn("log", logspec.RestoreSkipped,
+			"logs that are neither on the servers nor retired: %s", human.List(skipped))
+	}
+}
+
+const createOrWatch = "run riskprop log create, or keep riskprop log watch running"
+
+// checkLimits compares the account's limits with what each due log needs.
+func (c *checker) checkLimits(ctx context.Context, connection *jet.Conn, plan []logspec.Log) {
+	var err error
+	for _, log := range plan {
+		if log.State == logspec.Due && err == nil {
+			err = jet.CheckAccount(ctx, connection, log.LogConfig)
+		}
+	}
+	switch {
 	case errors.Is(err, jet.ErrLimit):
 		c.report("limits", readServerLog, err)
 	case err != nil:
@@ -25,13 +67,18 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 	default:
 		c.ok("limits", "the limits of the NATS account are sufficient")
 	}
+}
+
+// checkLive checks a log that exists or must exist. The stores of a finished one are left to log check.
+func (c *checker) checkLive(ctx context.Context, connection *jet.Conn, planned logspec.Log) {
+	log := planned.LogConfig
 	states, err := jet.Check(ctx, connection, log)
 	var wrong *jet.ConfigError
 	switch {
 	case errors.Is(err, bus.ErrNone) && len(states) == 0:
 		c.fail("log", "if a store was lost, run riskprop log restore; otherwise "+
 			"create it with riskprop log create, or correct its name in the configuration",
-			"there is no log %s on these servers", p.Log)
+			"there is no log %s on these servers", log.Name)
 		return
 	case errors.Is(err, bus.ErrNone), errors.As(err, &wrong):
 		c.fail("log", "run riskprop log create: it creates what is missing, and corrects the rest",
@@ -44,12 +91,28 @@ func (c *checker) checkStream(ctx context.Context, connection *jet.Conn) {
 		c.report("log", readServerLog, err)
 		return
 	}
+	if planned.State == logspec.Finished {
+		c.checkFinished(planned, states)
+		return
+	}
+	if planned.Shrunk() {
+		c.fail("log", createOrWatch, "the log %s has an open month again, and lacks its quota", log.Name)
+	}
 	for _, s := range states {
 		c.checkQuota(s)
 	}
 	c.checkReplicas(states)
 	c.checkStores(ctx, connection, log, states)
 	c.checkOrder(ctx, connection, log)
+}
+
+func (c *checker) checkFinished(log logspec.Log, states []jet.StreamState) {
+	if slices.ContainsFunc(states, jet.StreamState.Reserves) {
+		c.warn("log", createOrWatch, "the log %s is finished, and still reserves its whole quota", log.Name)
+	} else {
+		c.ok("log", "the log %s is finished, and has the right settings (%s)", log.Name, human.Size(log.Stored.Bytes))
+	}
+	c.checkReplicas(states)
 }
 
 // checkStores looks for damaged replicas, for a limited time.

@@ -17,6 +17,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/disk"
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/human"
@@ -26,7 +27,7 @@ import (
 type BackupOptions struct {
 	Operator
 	Out  param.Folder `required:"" placeholder:"DIR" help:"Folder of all backups. Each is a new folder in it, named after the log and the time."`
-	Keep int          `placeholder:"N" help:"Delete the oldest backups of this log after that, so that N remain (default: keep all). A backup with records that the new one lacks is never deleted."`
+	Keep int          `placeholder:"N" help:"Delete the oldest backups of each log after that, so that N remain, or one of a finished log (default: keep all). A backup with records that the new one lacks is never deleted."`
 
 	WithoutCommon bool `help:"Leave out the common stream, because no server can read it. The restore rebuilds it from the members' streams."`
 	ui.Format
@@ -43,35 +44,51 @@ func (o *BackupOptions) Validate() error {
 	return nil
 }
 
-// RestoreOptions are those of the command log restore.
-type RestoreOptions struct {
-	Operator
-	From    param.Folder `required:"" placeholder:"DIR" help:"The backup, or the folder of all backups: the latest one."`
-	Damaged bool         `help:"Restore the backup as it is, although records are missing or changed."`
-	Earlier
-	ui.Format
-}
-
 // backupPatience is how long to wait for servers that are starting.
 const backupPatience = 30 * time.Second
 
-// Run saves the log to a new folder, which is complete or not there.
+// Run saves each log to a new folder, which is complete or not there.
 func (o BackupOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, o.Config, func(s *site) error { return o.backup(ctx, s) })
+	return onSite(u, logger, o.Config, func(s *site) error { return o.backupAll(ctx, s) })
 }
 
-func (o BackupOptions) backup(ctx context.Context, s *site) error {
+func (o BackupOptions) backupAll(ctx context.Context, s *site) error {
 	if err := s.dial(ctx, backupPatience); err != nil {
 		return err
 	}
 	if err := jet.CheckSnapshots(s.connection); err != nil {
 		return err
 	}
+	logs, err := s.expected(ctx)
+	err = errors.Join(err, s.each(ctx, logs, func(s *site, log logspec.Log) error {
+		if o.WithoutCommon && log.Stored != nil && log.Stored.Err == nil { // only where it is necessary
+			err := BackupOptions{Out: o.Out}.backup(ctx, s, log)
+			if s.report.Backup != "" {
+				return err
+			}
+			s.Warn("leaving out the common stream of %s: %v", log.Name, err)
+			s.report = report{Log: log.Name}
+		}
+		return o.backup(ctx, s, log)
+	}))
+	s.nameOrphans(ctx, string(o.Out))
+	return err
+}
+
+func (o BackupOptions) backup(ctx context.Context, s *site, log logspec.Log) error {
 	partial, release, err := beginBackup(string(o.Out), s.log.Name)
 	if err != nil {
 		return err
 	}
 	defer release()
+	if log.State == logspec.Finished {
+		o.Keep = min(o.Keep, 1)
+		if folder := s.currentBackup(ctx, string(o.Out), log.Stored); folder != "" {
+			s.report.Result, s.report.Backup = "unchanged", folder
+			s.Say("The finished log %s is unchanged since %s, which is sound.", log.Name, folder)
+			return o.compare(ctx, s, folder, partial)
+		}
+	}
 	x := s.inspector()
 	m, err := s.save(ctx, x, partial, o.WithoutCommon)
 	if err != nil {
@@ -92,8 +109,13 @@ func (o BackupOptions) backup(ctx context.Context, s *site) error {
 		return fmt.Errorf(
 			"the backup does not pass riskprop log check, so keep the earlier ones (none was deleted): %w", err)
 	}
+	return o.compare(ctx, s, folder, partial)
+}
+
+// compare checks that the latest backup continues the earlier ones, and deletes the expired ones.
+func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash string) (err error) {
 	if o.Keep > 0 {
-		err = s.prune(ctx, folder, partial, o.Keep)
+		err = s.prune(ctx, folder, trash, o.Keep)
 	}
 	err = cmp.Or(s.checkLatest(ctx, folder), err)
 	if errors.Is(err, context.Canceled) { // not wrapped: it would be reported as if nothing had been written
@@ -193,68 +215,4 @@ func (m *meter) Write(p []byte) (int, error) {
 	m.n += int64(n)
 	m.progress(m.n)
 	return n, err
-}
-
-// Run makes the log again from a backup, on servers that have none of that name. It writes nothing
-// before the whole backup was checked as by log check.
-func (o RestoreOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, o.Config, func(s *site) error { return o.restore(ctx, s) })
-}
-
-func (o RestoreOptions) restore(ctx context.Context, s *site) error {
-	b, err := s.openBackup(ctx, string(o.From))
-	if err != nil {
-		return err
-	}
-	defer b.close()
-	s.report.Result, s.report.Backup = "restored", b.folder.Name()
-	x, err := o.inspector(s)
-	if err != nil {
-		return err
-	}
-	if err := s.dial(ctx, backupPatience); err != nil {
-		return err
-	}
-	if err := jet.CheckSnapshots(s.connection); err != nil {
-		return unchanged(err)
-	}
-	if err := jet.CheckUnused(ctx, s.connection, s.log); err != nil { // before a large backup is read
-		return unchanged(err)
-	}
-	if err := b.inspect(ctx, x); errors.Is(err, ErrDamaged) {
-		return fmt.Errorf("nothing was restored: %w: take an earlier backup", err)
-	} else if err != nil {
-		return fmt.Errorf("nothing was restored: %w", err)
-	}
-	if err := x.conclude("the backup " + b.folder.Name()); err != nil && x.problems > x.harmless && !o.Damaged {
-		return fmt.Errorf(
-			"nothing was restored: %w: take an earlier backup, or restore this one as it is with --damaged", err)
-	} else if err != nil && (x.problems == 0 || x.problems > x.harmless) { // the restore repairs the harmless ones
-		s.Warn("restoring it as it is: %v", err)
-	}
-	saved, err := b.restorable(ctx, x.rosters)
-	if err != nil {
-		return fmt.Errorf("nothing was restored: %w", err)
-	}
-	states, _ := jet.Check(ctx, s.connection, s.log) // of an empty log, if there is one
-	s.log.NewQuota = quotaOf(s.log, append(states, b.states()...))
-	err = jet.Restore(ctx, s.connection, s.log, saved, func(name string, n int64) {
-		s.Show("  restoring %s: %s …", name, human.Size(n))
-	})
-	if errors.Is(err, jet.ErrInUse) {
-		return unchanged(err)
-	}
-	if err != nil { // not wrapped: an interrupt would be reported as if nothing had been written
-		return fmt.Errorf("the log %s was not restored to the end: run this command again: %v", s.log.Name, err)
-	}
-	s.Say("Restored the log %s as it was on %s.", s.log.Name, b.Time.Format(human.Time))
-	return s.prepare(ctx, false)
-}
-
-// unchanged adds what to do to an error before anything was written.
-func unchanged(err error) error {
-	if errors.Is(err, jet.ErrInUse) {
-		err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
-	}
-	return fmt.Errorf("nothing was changed: %w", err)
 }

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
@@ -21,7 +23,7 @@ import (
 // CheckOptions are those of the command log check.
 type CheckOptions struct {
 	Operator
-	From param.Folder `placeholder:"DIR" help:"Check a backup in place of the log, or the latest one in the folder of all backups."`
+	From param.Folder `placeholder:"DIR" help:"Check a backup in place of the logs, or the latest one of each log in the folder of all backups."`
 	Earlier
 	ui.Format
 }
@@ -44,10 +46,34 @@ func (e Earlier) inspector(s *site) (*inspector, error) {
 	return newInspector(s.UI, &s.report, rosters), nil
 }
 
-// Run reads a whole log or backup, and checks it as an [inspector] does. The error wraps
+// Run reads whole logs or backups, and checks them as an [inspector] does. The error wraps
 // [ErrDamaged] if something is wrong.
 func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, o.Config, func(s *site) error { return o.check(ctx, s) })
+	return onSite(u, logger, o.Config, func(s *site) error { return o.checkAll(ctx, s) })
+}
+
+func (o CheckOptions) checkAll(ctx context.Context, s *site) error {
+	s.report.Result = "verified"
+	if _, err := o.inspector(s); err != nil { // once, and before any wait for the servers
+		return err
+	}
+	logs, err := o.logs(ctx, s)
+	return errors.Join(err, s.each(ctx, logs, func(s *site, _ logspec.Log) error { return o.check(ctx, s) }))
+}
+
+// logs returns the logs to check. Backups need no connection.
+func (o CheckOptions) logs(ctx context.Context, s *site) ([]logspec.Log, error) {
+	if o.From == "" {
+		if err := s.dial(ctx, backupPatience); err != nil {
+			return nil, err
+		}
+		return s.expected(ctx)
+	}
+	plan, err := logspec.Offline(s.party, s.consortium, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	return s.backedUp(string(o.From), plan)
 }
 
 func (o CheckOptions) check(ctx context.Context, s *site) error {
@@ -67,9 +93,6 @@ func (o CheckOptions) check(ctx context.Context, s *site) error {
 			return err
 		}
 		return x.conclude("the backup " + b.folder.Name())
-	}
-	if err := s.dial(ctx, backupPatience); err != nil {
-		return err
 	}
 	return s.check(ctx, x)
 }
@@ -97,6 +120,9 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 	names, err := jet.SavedStreams(ctx, s.connection, s.log)
 	if errors.Is(err, jet.ErrIncomplete) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	if errors.Is(err, bus.ErrNone) {
+		return fmt.Errorf("%w: if it was lost, run riskprop log restore, and otherwise riskprop log create", err)
 	}
 	if err != nil {
 		return err

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -56,42 +55,48 @@ type WatchOptions struct {
 	ui.LogOptions
 }
 
-// Run creates what is missing of the log, and corrects what differs from the operator's
+// Run creates what is missing of the logs, and corrects what differs from the operator's
 // configuration and the consortium.
 func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
-	return onSite(u, logger, c.Config, func(s *site) error { return c.prepare(ctx, s, true) })
+	return onSite(u, logger, c.Config, func(s *site) error {
+		if err := c.connect(ctx, s); err != nil {
+			return err
+		}
+		plan, err := s.plan(ctx)
+		if err != nil {
+			return err
+		}
+		logs, retired := s.live(plan)
+		return errors.Join(retired, s.each(ctx, byNeed(logs), func(s *site, log logspec.Log) error {
+			return s.apply(ctx, log, true)
+		}))
+	})
 }
 
 // Run does what log create does, and then watches the log until ctx ends.
 func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	return onSite(u, u.LogWith(logger, c.LogOptions), c.Config, func(s *site) error {
-		if err := c.prepare(ctx, s, false); err != nil {
+		if err := c.connect(ctx, s); err != nil {
 			return err
 		}
 		return s.watch(ctx)
 	})
 }
 
-// prepare connects to the servers, and prepares the log with these settings.
-func (c *Settings) prepare(ctx context.Context, s *site, repair bool) error {
+// connect connects to the servers with these settings.
+func (c *Settings) connect(ctx context.Context, s *site) error {
 	s.log.Quota, s.log.RetryFor = int64(c.Quota)*1e9, c.Patience
 	if err := s.dial(ctx, c.Patience); err != nil {
 		return err
 	}
+	s.checkServer()
+	return nil
+}
+
+func (s *site) checkServer() {
 	for _, problem := range jet.CheckServer(s.connection, schema.MaxRecord) {
 		s.Warn("%v", problem)
 	}
-	plan, err := s.plan(ctx)
-	if err != nil {
-		return err
-	}
-	logs, err := s.live(plan)
-	if !repair && !slices.ContainsFunc(logs, func(log logspec.Log) bool { return log.Stored != nil }) {
-		for i := range logs {
-			logs[i].MaybeLost = true
-		}
-	}
-	return errors.Join(err, s.apply(ctx, logs, repair))
 }
 
 // site is the configuration of a party, with the consortium and the log that it names, and
@@ -122,8 +127,16 @@ type report struct {
 	Streams  []streamSize `json:"streams,omitempty"`
 	Problems []string     `json:"problems,omitempty"` // the first maxProblems
 
-	State logspec.State `json:"state,omitempty"` // only within Logs
-	Logs  []report      `json:"logs,omitempty"`  // if there are several; Log is then the current month's
+	Finished bool `json:"finished,omitempty"`
+	overall
+}
+
+// overall is the part of a report that is about all logs.
+type overall struct {
+	Logs     []report `json:"logs,omitempty"` // if there are several; the rest is then about the current one
+	Missing  []string `json:"missing_logs,omitempty"`
+	NoBackup []string `json:"logs_without_backup,omitempty"`
+	Orphans  []string `json:"backups_without_log,omitempty"`
 }
 
 // fail records an error, unless it is nil.

@@ -26,7 +26,7 @@ func (s *site) on(log logspec.Log) *site {
 	other := *s
 	other.log = log.LogConfig
 	other.log.Quota, other.log.RetryFor = s.log.Quota, s.log.RetryFor
-	other.report = report{Log: log.Name}
+	other.report = report{Log: log.Name, Finished: log.State == logspec.Finished}
 	return &other
 }
 
@@ -42,12 +42,12 @@ func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site,
 			s.report = one.report
 			return err
 		}
-		reports := s.report.Logs
 		if log.Name == s.report.Log {
+			all := s.report.overall
 			s.report = one.report
+			s.report.overall = all
 		}
-		one.report.State = log.State
-		s.report.Logs = append(reports, one.report)
+		s.report.Logs = append(s.report.Logs, one.report)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", log.Name, err))
 		}
@@ -76,33 +76,69 @@ func (s *site) errRetired(log string) error {
 		"or move that file away if all members want this one back", log, s.party.HeadsFile(log))
 }
 
-// apply prepares live logs. Finished ones come first and new ones last, since these may need the
-// room that the others give back.
-func (s *site) apply(ctx context.Context, logs []logspec.Log, repair bool) error {
+// expected returns the logs that exist, and those whose absence is a failure. It warns of the others
+// that the servers lack.
+func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
+	plan, err := s.plan(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var skipped []string
+	for _, log := range plan {
+		switch {
+		case log.State == logspec.Skipped:
+			skipped = append(skipped, log.Name)
+		case log.State != logspec.Due || log.Stored != nil || !s.several():
+			continue
+		case log.Ahead:
+			s.Warn("the log %s will be needed, and does not exist yet: run riskprop log create", log.Name)
+		}
+		s.report.Missing = append(s.report.Missing, log.Name)
+	}
+	if skipped != nil {
+		s.Warn("logs that are neither on the servers nor retired: %s: %s", human.List(skipped), logspec.RestoreSkipped)
+	}
+	logs, err := s.live(plan)
+	return slices.DeleteFunc(logs, func(log logspec.Log) bool { return log.Ahead && log.Stored == nil }), err
+}
+
+// byNeed puts finished logs first and new ones last, since these may need the room that the others
+// give back.
+func byNeed(logs []logspec.Log) []logspec.Log {
 	rank := func(log logspec.Log) int {
-		return slices.Index([]bool{log.State == logspec.Finished, log.Stored != nil, true}, true)
+		switch {
+		case log.State == logspec.Finished:
+			return 0
+		case log.Stored != nil:
+			return 1
+		}
+		return 2
 	}
 	logs = slices.Clone(logs)
 	slices.SortStableFunc(logs, func(a, b logspec.Log) int { return cmp.Compare(rank(a), rank(b)) })
-	return s.each(ctx, logs, func(s *site, log logspec.Log) error {
-		if log.State == logspec.Finished {
-			return s.finish(ctx, log, repair)
-		}
-		if log.Shrunk() {
-			s.log.Quota = cmp.Or(s.log.Quota, max(log.NewQuota, quotaOf(s.log, log.Stored.Streams)))
-		}
-		err := s.prepare(ctx, repair)
-		if s.report.Result == "created" && log.MaybeLost {
-			s.Warn("the servers had no log %s, so an empty one was created: "+
-				"if a store was lost, run riskprop log restore before any session", log.Name)
-		}
-		return err
-	})
+	return logs
+}
+
+// apply gives a live log what its state requires.
+func (s *site) apply(ctx context.Context, log logspec.Log, repair bool) error {
+	if log.State == logspec.Finished {
+		return s.finish(ctx, log, repair)
+	}
+	if log.Shrunk() {
+		s.log.Quota = cmp.Or(s.log.Quota, max(log.NewQuota, quotaOf(s.log, log.Stored.Streams)))
+	}
+	err := s.prepare(ctx, repair)
+	if s.report.Result == "created" && log.MaybeLost {
+		s.Warn("the servers had no log %s, so an empty one was created: "+
+			"if a store was lost, run riskprop log restore before any session", log.Name)
+	}
+	return err
 }
 
 // finish makes a finished log give back its unused reservation, and lets new parties read it.
 func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
 	s.log.Quota = 0
+	s.report.Finished = true
 	if log.Stored.Err == nil && slices.ContainsFunc(log.Stored.Streams, jet.StreamState.Reserves) {
 		if err := jet.Shrink(ctx, s.connection, s.log, log.Stored.Streams); err != nil {
 			return err
@@ -114,6 +150,6 @@ func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
 	if err != nil || repair && partsReplaced(s.log, states) {
 		return s.prepare(ctx, repair)
 	}
-	s.report.Result, s.report.Streams = "found", sizesOf(states)
+	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, "found"), sizesOf(states)
 	return nil
 }

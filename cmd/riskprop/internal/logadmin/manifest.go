@@ -60,22 +60,6 @@ func (m *manifest) size() (sum int64) {
 	return sum
 }
 
-// backups returns the folders of all backups of a log, the oldest first.
-func backups(folder, log string) ([]string, error) {
-	entries, err := os.ReadDir(folder)
-	if err != nil {
-		return nil, err
-	}
-	var list []string
-	for _, e := range entries { // sorted by name
-		at, ok := strings.CutPrefix(e.Name(), log+"-")
-		if _, err := time.Parse(backupTime, at); ok && err == nil && e.IsDir() {
-			list = append(list, filepath.Join(folder, e.Name()))
-		}
-	}
-	return list, nil
-}
-
 // backup is an open backup. Nothing outside its folder can be read through it.
 type backup struct {
 	manifest
@@ -85,7 +69,7 @@ type backup struct {
 
 // openBackup opens a backup of a log, or the latest one in a folder if it continues the others.
 func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
-	if _, err := os.Lstat(filepath.Join(path, manifestFile)); errors.Is(err, fs.ErrNotExist) {
+	if !isBackup(path) {
 		all, err := backups(path, s.log.Name)
 		if err != nil {
 			return nil, err

@@ -6,9 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/monitor"
-	"riskprop/party/client"
 	"riskprop/party/human"
 	"riskprop/party/month"
 )
@@ -28,11 +26,11 @@ func (o *openMonths) views() []month.View {
 }
 
 // follow reads the months now and at every tick, until ctx ends.
-func (o *openMonths) follow(ctx context.Context, s *site, log *jet.Log, ticks <-chan time.Time) {
-	board := monitor.NewBoard(client.Reader(log))
-	defer board.Close()
+func (o *openMonths) follow(ctx context.Context, s *site, ticks <-chan time.Time) {
+	boards := monitor.NewBoards(s.handle, s.log.Name)
+	defer boards.Close()
 	for failed := false; ; {
-		err := o.update(ctx, s, board)
+		err := o.update(ctx, s, boards)
 		if err != nil && !failed && ctx.Err() == nil {
 			s.Warn("the metrics of the months are out of date: %s", human.OneLine(err))
 		}
@@ -45,17 +43,17 @@ func (o *openMonths) follow(ctx context.Context, s *site, log *jet.Log, ticks <-
 	}
 }
 
-func (o *openMonths) update(ctx context.Context, s *site, board *monitor.Board) error {
-	invitation, err := monitor.Invitation(s.file, s.log.Name)
+func (o *openMonths) update(ctx context.Context, s *site, boards *monitor.Boards) error {
+	p, invitation, err := monitor.Invitation(s.file)
 	if errors.Is(err, monitor.ErrNoInvitation) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	months, err := board.Read(ctx, invitation, time.Now())
+	all, err := boards.Read(ctx, p, invitation, time.Now())
 	if err == nil {
-		o.latest.Store(new(monitor.Views(months)))
+		o.latest.Store(new(monitor.Views(all.Months)))
 	}
 	return err
 }

@@ -3,8 +3,11 @@ package logadmin
 import (
 	"testing"
 
+	"github.com/rs/zerolog"
+
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/monitor"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/month"
 	"riskprop/party/partytest/testbed"
@@ -13,15 +16,25 @@ import (
 
 // TestWatchFollowsTheInvitation: a new edition shows who is behind, also after an unreadable file.
 func TestWatchFollowsTheInvitation(t *testing.T) {
-	c, sessions := testbed.NewSiteIn(t, t.TempDir()), testbed.NewSessions(t)
-	c.Configure("oscar", "consortium: invitation.txt", "servers: [tls://127.0.0.1:1]")
+	c, sessions := testbed.NewSiteIn(t, t.TempDir()).Start(true), testbed.NewSessions(t)
+	c.Configure("oscar", "consortium: invitation.txt")
 	first := sessions.Invite("")
 	second, err := first.Amend(config.Amendment{Repeat: "last"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	sessions.Announce(sessions.Terms(first, "last"), schema.MonthReady, "alice")
-	board := monitor.NewBoard(sessions.Store().Open(nil))
+	c.Publish(sessions)
+	p, err := config.Load(c.Path("oscar.yaml"), config.ParseParty)
+	if err != nil {
+		t.Fatal(err)
+	}
+	log, done, err := client.Dial(t.Context(), p, c.IDs["oscar"], zerolog.Nop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer done()
+	board := monitor.NewBoards(log, p.Log)
 	defer board.Close()
 	s := &site{file: c.Path("oscar.yaml"), log: jet.LogConfig{Name: config.DefaultLog}}
 	var months openMonths

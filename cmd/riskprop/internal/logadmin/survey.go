@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/logspec"
 )
 
 // surveyEvery is the time between two surveys.
@@ -35,12 +36,12 @@ func newSurvey() *survey {
 }
 
 // repeat makes a survey every minute, until ctx ends.
-func (s *survey) repeat(ctx context.Context, of *site) {
+func (s *survey) repeat(ctx context.Context, of *site, plan func() []logspec.Log) {
 	ticks := time.Tick(surveyEvery)
 	for {
 		select {
 		case <-ticks:
-			s.take(ctx, of)
+			s.take(ctx, of, plan())
 		case <-ctx.Done():
 			return
 		}
@@ -48,7 +49,7 @@ func (s *survey) repeat(ctx context.Context, of *site) {
 }
 
 // take makes a survey.
-func (s *survey) take(ctx context.Context, of *site) {
+func (s *survey) take(ctx context.Context, of *site, plan []logspec.Log) {
 	for _, server := range of.party.Servers {
 		if end, err := jet.CertificateEnd(ctx, server, of.credentials); err == nil {
 			s.ends.WithLabelValues(server).Set(float64(end.Unix()))
@@ -59,17 +60,30 @@ func (s *survey) take(ctx context.Context, of *site) {
 		return
 	}
 	defer connection.Close()
-	states, _ := jet.Check(ctx, connection, of.log)
-	for _, state := range states {
-		s.measure(of.log.Name, state)
+	for _, log := range plan {
+		switch log.State {
+		case logspec.Due:
+			states, _ := jet.Check(ctx, connection, log.LogConfig)
+			s.measure(log, states)
+		case logspec.Finished:
+			s.measure(log, log.Stored.Streams)
+		default:
+			for _, series := range []*prometheus.GaugeVec{s.stored, s.quota, s.behind} {
+				series.DeletePartialMatch(prometheus.Labels{"log": log.Name})
+			}
+		}
 	}
 }
 
-// measure notes the state of a stream.
-func (s *survey) measure(log string, state jet.StreamState) {
-	s.stored.WithLabelValues(log, state.Name, state.Member).Set(float64(state.Bytes))
-	s.behind.WithLabelValues(log, state.Name).Set(float64(state.Behind))
-	if state.Quota > 0 {
-		s.quota.WithLabelValues(log, state.Name, state.Member).Set(float64(state.Quota))
+// measure notes the states of streams. A finished log is full by design, so it has no quota here.
+func (s *survey) measure(log logspec.Log, states []jet.StreamState) {
+	for _, state := range states {
+		s.stored.WithLabelValues(log.Name, state.Name, state.Member).Set(float64(state.Bytes))
+		s.behind.WithLabelValues(log.Name, state.Name).Set(float64(state.Behind))
+		if state.Quota > 0 && log.State == logspec.Due {
+			s.quota.WithLabelValues(log.Name, state.Name, state.Member).Set(float64(state.Quota))
+		} else {
+			s.quota.DeleteLabelValues(log.Name, state.Name, state.Member)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/cmd/riskprop/internal/service"
 	"riskprop/cmd/riskprop/internal/ui"
@@ -28,6 +29,13 @@ type watcher struct {
 	answers prometheus.Gauge
 	refuses *prometheus.GaugeVec
 
+	mu   sync.Mutex
+	logs map[string]*watched
+}
+
+// watched is what a watcher has reported of a log.
+type watched struct {
+	prefix   string               // of its messages
 	since    map[string]time.Time // by member: when heads were first found missing
 	reported map[string]bool
 	failed   bool
@@ -35,7 +43,7 @@ type watcher struct {
 }
 
 func newWatcher(u *ui.UI) *watcher {
-	return &watcher{ui: u, since: make(map[string]time.Time), reported: make(map[string]bool),
+	return &watcher{ui: u, logs: make(map[string]*watched),
 		missing: gauges("riskprop_missing_heads",
 			"Heads that a member has written and that the common stream does not have.", "log", "member"),
 		mended: prometheus.NewCounter(prometheus.CounterOpts{Name: "riskprop_log_mended_total",
@@ -47,21 +55,26 @@ func newWatcher(u *ui.UI) *watcher {
 	}
 }
 
-// watch watches a log until ctx ends, which is not an error. If the configuration has an address for
-// metrics, it serves them.
+// watch prepares and watches the logs until ctx ends, which is not an error. If the configuration
+// has an address for metrics, it serves them.
 func (s *site) watch(ctx context.Context) error {
-	w := newWatcher(s.UI)
+	k := newKeeper(s)
+	failed := k.pass(ctx)
+	if failed != nil && (!s.several() || k.latest.Load() == nil) {
+		return failed
+	}
+	if failed == nil {
+		k.log.Quota = 0 // later logs inherit, also what log create sets meanwhile
+	}
+	s.report = k.report
+	w := k.watcher
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer cancel()
 	if s.party.Metrics != "" {
-		log, err := jet.New(ctx, s.connection, jet.Config{Stream: s.log.Name, Party: s.party.Name, Operator: true})
-		if err != nil {
-			return err
-		}
 		surveys, months := newSurvey(), new(openMonths)
-		surveys.take(ctx, s)
+		surveys.take(ctx, s, k.logs())
 		registry := registryOf(w, surveys)
 		registry.MustRegister(monitor.Months(s.party.Name, months.views))
 		mux := http.NewServeMux()
@@ -71,8 +84,8 @@ func (s *site) watch(ctx context.Context) error {
 			return err
 		}
 		defer stop()
-		running.Go(func() { surveys.repeat(ctx, s) })
-		running.Go(func() { months.follow(ctx, s, log, time.Tick(monthsEvery)) })
+		running.Go(func() { surveys.repeat(ctx, s, k.logs) })
+		running.Go(func() { months.follow(ctx, s, time.Tick(monthsEvery)) })
 	}
 	if len(s.party.Monitor) == 0 {
 		s.Warn("%s has no monitor, so a server that refuses writes goes unnoticed", s.file)
@@ -81,14 +94,9 @@ func (s *site) watch(ctx context.Context) error {
 	for _, address := range s.party.Monitor {
 		running.Go(func() { w.watchWrites(ctx, address) })
 	}
-	running.Go(func() { s.patrol(ctx) })
-	err := jet.Watch(ctx, s.connection, s.log, func(all map[string]jet.Progress, mended bool, err error) {
-		w.report(time.Now(), s.log.Name, all, mended, err)
-	})
-	if errors.Is(err, context.Canceled) {
-		return nil
-	}
-	return err
+	running.Go(func() { s.patrol(ctx, k.logs) })
+	k.run(ctx, failed)
+	return nil
 }
 
 // patrolEvery is the time between two rounds of patrol.
@@ -96,13 +104,22 @@ const patrolEvery = 5 * time.Minute
 
 // patrol warns of what stops all members: a full account, or a damaged replica of the common
 // stream. Outages are left to the watcher.
-func (s *site) patrol(ctx context.Context) {
+func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
 	for {
-		if err := jet.CheckAccount(ctx, s.connection, s.log); errors.Is(err, jet.ErrLimit) {
-			s.Warn("%s", human.OneLine(err))
+		var full error
+		for _, log := range plan() {
+			if log.State != logspec.Due {
+				continue
+			}
+			if err := jet.CheckAccount(ctx, s.connection, log.LogConfig); errors.Is(err, jet.ErrLimit) {
+				full = err
+			}
+			if err := jet.Verify(ctx, s.connection, log.LogConfig, log.Name); errors.Is(err, jet.ErrDamaged) {
+				s.Warn("%v (first run riskprop log check, which covers all streams)", err)
+			}
 		}
-		if err := jet.Verify(ctx, s.connection, s.log, s.log.Name); errors.Is(err, jet.ErrDamaged) {
-			s.Warn("%v (first run riskprop log check, which covers all streams)", err)
+		if full != nil {
+			s.Warn("%s", human.OneLine(full))
 		}
 		select {
 		case <-time.After(patrolEvery):
@@ -119,44 +136,69 @@ func registryOf(w *watcher, s *survey) *prometheus.Registry {
 	return registry
 }
 
+// add prepares for reports about a log. If there are several, its messages begin with its name.
+func (w *watcher) add(log string, several bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.logs[log] = &watched{since: make(map[string]time.Time), reported: make(map[string]bool)}
+	if several {
+		w.logs[log].prefix = log + ": "
+	}
+}
+
+// forget drops a log that is not watched any more.
+func (w *watcher) forget(log string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.logs, log)
+	w.missing.DeletePartialMatch(prometheus.Labels{"log": log})
+}
+
 // report says what has changed since the last report. With an error, it has what could be seen.
 func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress, mended bool, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.logs[log]
 	lost := errors.Is(err, jet.ErrIncomplete)
 	switch {
-	case err != nil && !w.failed, lost && !w.lost:
-		w.ui.Warn("cannot look at the whole log: %s", human.OneLine(err))
-	case err == nil && w.failed:
-		w.ui.Say("The log answers again.")
+	case err != nil && !l.failed, lost && !l.lost:
+		w.ui.Warn("%scannot look at the whole log: %s", l.prefix, human.OneLine(err))
+	case err == nil && l.failed:
+		w.ui.Say("%sThe log answers again.", l.prefix)
 	}
-	w.failed, w.lost = err != nil, err != nil && (lost || w.lost)
-	w.answers.Set(0)
-	if err == nil {
-		w.answers.Set(1)
+	l.failed, l.lost = err != nil, err != nil && (lost || l.lost)
+	answers := 1.0
+	for _, other := range w.logs {
+		if other.failed {
+			answers = 0
+		}
 	}
+	w.answers.Set(answers)
 	for name, p := range all {
 		w.missing.WithLabelValues(log, name).Set(float64(p.Missing()))
-		w.compare(now, name, p.Missing())
+		w.compare(l, now, name, p.Missing())
 	}
 	if mended {
 		w.mended.Inc()
-		w.ui.Say("The common stream was made to take the missing heads: they are there in a few seconds.")
+		w.ui.Say("%sThe common stream was made to take the missing heads: they are there in a few seconds.", l.prefix)
 	}
 }
 
 // compare reports that heads of a member are missing for some time, or that they are there.
-func (w *watcher) compare(now time.Time, name string, missing uint64) {
-	since, known := w.since[name]
+func (w *watcher) compare(l *watched, now time.Time, name string, missing uint64) {
+	since, known := l.since[name]
 	switch {
 	case missing == 0:
-		if w.reported[name] {
-			w.ui.Say("Everybody gets what %s writes again, after %s.", name, human.Duration(now.Sub(since).Seconds()))
+		if l.reported[name] {
+			w.ui.Say("%sEverybody gets what %s writes again, after %s.",
+				l.prefix, name, human.Duration(now.Sub(since).Seconds()))
 		}
-		delete(w.since, name)
-		delete(w.reported, name)
+		delete(l.since, name)
+		delete(l.reported, name)
 	case !known:
-		w.since[name] = now
-	case !w.reported[name] && now.Sub(since) >= late:
-		w.reported[name] = true
-		w.ui.Warn("the log does not pass on what %s writes (heads that are missing: %d)", name, missing)
+		l.since[name] = now
+	case !l.reported[name] && now.Sub(since) >= late:
+		l.reported[name] = true
+		w.ui.Warn("%sthe log does not pass on what %s writes (heads that are missing: %d)", l.prefix, name, missing)
 	}
 }

@@ -15,6 +15,7 @@ import (
 func TestPartialReport(t *testing.T) {
 	var out bytes.Buffer
 	w := newWatcher(ui.New(&out, &out, func(error) {}))
+	w.add("RISK", false)
 	begun := time.Now()
 	for _, later := range []time.Duration{0, late} {
 		w.report(begun.Add(later), "RISK", map[string]jet.Progress{"alice": {Written: 2, Taken: 1}}, later > 0, errors.New("bob's stream has no leader"))
@@ -30,6 +31,7 @@ func TestPartialReport(t *testing.T) {
 func TestLossAfterOutage(t *testing.T) {
 	var out bytes.Buffer
 	w := newWatcher(ui.New(&out, &out, func(error) {}))
+	w.add("RISK", false)
 	for _, err := range []error{jet.ErrUnreachable, jet.ErrIncomplete, jet.ErrIncomplete} {
 		w.report(time.Now(), "RISK", nil, false, err)
 	}

@@ -14,6 +14,9 @@ const FirstQuota = 1e9
 const EnlargeCommon = "have the account's disk_max_stream_bytes raised and run riskprop log create --quota, " +
 	"or begin a new log"
 
+// RestoreSkipped is the remedy for logs in the state Skipped.
+const RestoreSkipped = "if a month ran on one of them, run riskprop log restore"
+
 // Describe describes the log of a consortium, as the operator's configuration wants it.
 func Describe(p *config.Party, c *config.Consortium) jet.LogConfig {
 	log := jet.LogConfig{Name: p.Log, Members: c.Roster().Names()}

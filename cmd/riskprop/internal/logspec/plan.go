@@ -40,6 +40,8 @@ type Log struct {
 	State     State
 	Stored    *jet.Stored // nil if the servers have none of it, or were not asked
 	Past      bool        // all its months are over
+	Ahead     bool        // its period has not begun, or it waits for its turn in a backlog
+	Replaced  bool        // see config.Log
 	MaybeLost bool        // it is due and absent, and no new period explains that
 }
 
@@ -100,7 +102,8 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 			unused++
 		}
 		l := Log{LogConfig: describe(v, log, current), State: Due, Past: endsBefore(log, current)}
-		l.NewQuota = quota
+		l.NewQuota, l.Replaced = quota, log.Replaced
+		l.Ahead = log.From > current && i > 0
 		if f.exists(log) {
 			l.Stored = new(f.stored[log.Name])
 		}
@@ -128,6 +131,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 			l.State = Unneeded
 		default:
 			l.MaybeLost = slices.ContainsFunc(later, f.used)
+			l.Ahead = !l.MaybeLost
 		}
 		if l.Stored != nil && (l.State == Finished || log.Replaced) {
 			l.LogConfig = withWriters(l.LogConfig, l.Stored.Members)

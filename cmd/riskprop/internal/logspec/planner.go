@@ -37,15 +37,24 @@ func Several(p *config.Party, now time.Time) bool {
 	return len(logs) > 1 || len(logs) == 1 && logs[0].Until != ""
 }
 
-// Names returns the logs of a configuration that can exist, oldest first.
-func Names(p *config.Party, now time.Time) (names []string) {
+// Offline is [Planner.Plan] without the servers, as if they had no log.
+func Offline(p *config.Party, c *config.Consortium, now time.Time) ([]Log, error) {
+	if !Several(p, now) {
+		return []Log{{LogConfig: Describe(p, c), State: Due}}, nil
+	}
+	retired, err := retiredLogs(p, now)
+	return decide(p.Invitation, now, facts{retired: retired}), err
+}
+
+func retiredLogs(p *config.Party, now time.Time) (retired map[string]bool, err error) {
+	retired = make(map[string]bool)
 	for _, log := range p.Logs(now.Add(lead)) {
-		names = append(names, log.Name)
+		retired[log.Name], err = IsRetired(p, log.Name)
+		if err != nil {
+			return nil, err
+		}
 	}
-	if names == nil {
-		return []string{p.Log}
-	}
-	return names
+	return retired, nil
 }
 
 // IsRetired reports whether the operator has deleted a log, or begun to.
@@ -68,16 +77,15 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	if err != nil {
 		return nil, err
 	}
-	f := facts{stored, make(map[string]bool), make(map[string]map[string]progress)}
+	retired, err := retiredLogs(p, now) // after the list, since the record precedes the deletion
+	if err != nil {
+		return nil, err
+	}
+	f := facts{stored, retired, make(map[string]map[string]progress)}
 	v := p.Invitation
 	digest, repeated := v.Digest(), v.Repeated()
 	read := make(map[revision]map[string]progress)
 	for _, log := range v.Logs(now.Add(lead)) {
-		// The record precedes the deletion, so it is read after the list.
-		f.retired[log.Name], err = IsRetired(p, log.Name)
-		if err != nil {
-			return nil, err
-		}
 		if !f.exists(log) || f.retired[log.Name] || stored[log.Name].Err != nil || !endsBefore(log, monthOf(now)) {
 			continue
 		}

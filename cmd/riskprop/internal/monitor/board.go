@@ -65,6 +65,7 @@ func Views(months []Month) (views []month.View) {
 // stays the same. The caller calls Close.
 type Board struct {
 	log        bus.Log
+	only       string // the log's name, if months with another are to be left out
 	invitation *config.Invitation
 	after      uint64            // the last head that was scanned
 	latest     map[string]uint64 // by month: the last head that claims to concern it
@@ -126,6 +127,9 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 	for _, name := range slices.Compact(names) {
 		terms, err := b.invitation.Terms(name)
 		if err != nil || terms.Consortium == nil || name > now.Format(layout) { // a head can name any month
+			continue
+		}
+		if b.only != "" && terms.Excerpt().Log != b.only {
 			continue
 		}
 		if deadline := terms.Session.Deadline; name != last && !deadline.IsZero() && now.After(deadline) {

@@ -10,22 +10,21 @@ import (
 // ErrNoInvitation means that a party knows sessions, but no months.
 var ErrNoInvitation = errors.New("names no invitation, and so no months")
 
-// Invitation reads the present invitation of a configuration, for a command that is connected to a
-// log.
-func Invitation(configFile, log string) (*config.Invitation, error) {
+// Invitation reads a configuration again, with its present invitation.
+func Invitation(configFile string) (*config.Party, *config.Invitation, error) {
 	p, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if p.Log != log {
-		return nil, fmt.Errorf("%s now names the log %s: start this command again", configFile, p.Log)
+	if p.Invitation != nil {
+		return p, p.Invitation, nil
 	}
 	c, err := config.Load(p.Consortium, config.ParseConsortium)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if c.Invitation == nil {
-		return nil, fmt.Errorf("%s %w", configFile, ErrNoInvitation)
+		return nil, nil, fmt.Errorf("%s %w", configFile, ErrNoInvitation)
 	}
-	return c.Invitation, nil
+	return p, c.Invitation, nil
 }

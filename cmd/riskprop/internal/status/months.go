@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -24,42 +24,61 @@ const lookEvery = 3 * time.Second
 
 // showMonths shows last month and the open ones. With Watch it goes on until ctx ends.
 func (r *run) showMonths(ctx context.Context) error {
-	lag := r.checkLag(ctx, client.AnySession)
-	if lag != nil && !errors.Is(lag, client.ErrLagging) {
-		return lag
+	boards := monitor.NewBoards(r.live.Load(), r.client.Config.Log)
+	defer boards.Close()
+	all, err := r.readBoards(ctx, boards)
+	if err != nil {
+		return err
 	}
-	board := monitor.NewBoard(r.log)
-	defer board.Close()
-	err := r.showBoard(ctx, board)
+	incomplete := r.checkLogs(ctx, boards, all)
+	err = r.showBoards(ctx, boards) // with the heads for which the check has waited
 	if err != nil || !r.Watch {
-		return cmp.Or(err, lag)
+		return cmp.Or(err, incomplete)
 	}
 	for r.pause(ctx) == nil {
-		if err := r.showBoard(ctx, board); err != nil && ctx.Err() == nil {
+		if err := r.showBoards(ctx, boards); err != nil && ctx.Err() == nil {
 			r.screen.Update("The months cannot be read: " + human.OneLine(err) + "\n")
 		}
 	}
 	return nil
 }
 
-func (r *run) showBoard(ctx context.Context, board *monitor.Board) error {
-	invitation, err := monitor.Invitation(r.Config, r.client.Config.Log)
+// invitation reads the configuration again, and returns its invitation.
+func (r *run) invitation() (*config.Invitation, error) {
+	p, invitation, err := monitor.Invitation(r.Config)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	months, err := board.Read(ctx, invitation, r.screen.Now())
+	if p.Log != r.party.Log && !logspec.Several(p, r.screen.Now()) {
+		return nil, fmt.Errorf("%s now names the log %s: start this command again", r.Config, p.Log)
+	}
+	r.party = p
+	return invitation, nil
+}
+
+func (r *run) readBoards(ctx context.Context, boards *monitor.Boards) (monitor.Overview, error) {
+	invitation, err := r.invitation()
+	if err != nil {
+		return monitor.Overview{}, err
+	}
+	r.use(boards.Log(r.party.Log)) // whose outages are reported
+	return boards.Read(ctx, r.party, invitation, r.screen.Now())
+}
+
+func (r *run) showBoards(ctx context.Context, boards *monitor.Boards) error {
+	all, err := r.readBoards(ctx, boards)
 	if err != nil {
 		return err
 	}
 	switch {
 	case r.JSON:
-		err = r.screen.UI.JSON(map[string][]monitor.Month{"months": months})
+		err = r.screen.UI.JSON(all)
 	case r.Watch:
-		r.screen.Update(overview(months))
+		r.screen.Update(overview(all))
 	default:
-		r.screen.UI.Text(overview(months))
+		r.screen.UI.Text(overview(all))
 	}
-	return cmp.Or(err, r.writeMetrics(months))
+	return cmp.Or(err, r.writeMetrics(all.Months))
 }
 
 // writeMetrics writes the months to the auditor's metrics folder. The other roles have these series
@@ -81,6 +100,9 @@ func (r *run) writeMetrics(months []monitor.Month) error {
 // showMonth shows a month with its current attempt. With Watch it goes on until an attempt has
 // ended that no other one follows.
 func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
+	if err := r.useMonth(ctx, terms.Month); err != nil {
+		return err
+	}
 	fold := client.NewMonthReader(terms)
 	for followed := ""; ; {
 		if err := fold.Read(ctx, r.log); err != nil {
@@ -126,7 +148,7 @@ func (r *run) terms(name string) (*config.Terms, error) {
 	if r.Session != "" {
 		return r.Session.Terms(), nil
 	}
-	invitation, err := monitor.Invitation(r.Config, r.client.Config.Log)
+	invitation, err := r.invitation()
 	if err != nil {
 		return nil, err
 	}

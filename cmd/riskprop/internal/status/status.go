@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -69,11 +70,11 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		return err
 	}
 	defer closeLog()
-	r := &run{Options: o, client: c, known: c.Consortium, live: log, log: client.Reader(log),
-		partTimeout: monitor.PartTimeout,
-		screen:      watch.Screen{UI: u, Logger: logger, All: o.All, Outage: log.Outage, Now: time.Now}}
+	r := &run{Options: o, client: c, party: c.Config, known: c.Consortium, partTimeout: monitor.PartTimeout}
+	r.screen = watch.Screen{UI: u, Logger: logger, All: o.All, Outage: r.outage, Now: time.Now}
+	r.use(log)
 	if !o.Watch || !u.Live() || id == "" || o.Session.Terms() != nil { // otherwise the table reports outages
-		defer c.ReportOutages(ctx, log.Outage)()
+		defer c.ReportOutages(ctx, r.outage)()
 	}
 	if o.Session == "" && o.Month == "" {
 		return r.showMonths(ctx)
@@ -84,6 +85,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	}
 	if terms != nil {
 		return r.showMonth(ctx, *terms)
+	}
+	if err := r.useSession(ctx, id, file); err != nil {
+		return err
 	}
 	return r.showNamed(ctx, id, file)
 }
@@ -129,16 +133,17 @@ func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (e
 type run struct {
 	Options
 	client      *client.Client
+	party       *config.Party // as last read
 	screen      watch.Screen
 	log         bus.Log
-	live        *jet.Log           // under log
-	known       *config.Consortium // with all its rosters
-	month       *month.View        // whose current attempt is shown; may be nil
+	live        atomic.Pointer[jet.Log] // under log
+	known       *config.Consortium      // with all its rosters
+	month       *month.View             // whose current attempt is shown; may be nil
 	partTimeout time.Duration
 }
 
 func (r *run) checkLag(ctx context.Context, sessions ...string) error {
-	return r.client.CheckLag(ctx, r.live, r.IgnoreLag, sessions...)
+	return r.client.CheckLag(ctx, r.live.Load(), r.IgnoreLag, sessions...)
 }
 
 // describe returns a session as its file describes it. A propagation lacks the key's id.

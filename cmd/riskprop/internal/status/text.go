@@ -12,12 +12,18 @@ import (
 )
 
 // overview describes some months. One that asks nothing of anybody takes a line.
-func overview(months []monitor.Month) string {
-	if len(months) == 0 {
-		return "No month is open.\n"
-	}
+func overview(all monitor.Overview) string {
 	var blocks []string
-	for _, m := range months {
+	for _, log := range all.Retired {
+		blocks = append(blocks, "The log "+log+" is retired.\n")
+	}
+	for _, log := range all.Missing {
+		blocks = append(blocks, "The log "+log+" is missing: its months wait for the operator.\n")
+	}
+	if len(all.Months) == 0 && all.Missing == nil {
+		blocks = append(blocks, "No month is open.\n")
+	}
+	for _, m := range all.Months {
 		text := monthText(m.View, false)
 		if m.Phase == month.PhaseDone && m.Action == "" && !slices.ContainsFunc(m.Banks, hasAction) {
 			text = fmt.Sprintf("%s %s, in the session %s.\n", m.Month, headline(m.View), m.Session)

@@ -1,0 +1,37 @@
+package logspec
+
+import (
+	"slices"
+	"time"
+
+	"riskprop/party/config"
+)
+
+// Readable returns the logs on which a party may find last month or an open one. Those of last
+// month, the current month and repeats are needed: the others may never have been created.
+func Readable(p *config.Party, now time.Time) (logs []config.Log, needed map[string]bool) {
+	v, current := p.Invitation, monthOf(now)
+	repeated := v.Repeated()
+	needed = make(map[string]bool)
+	for _, log := range p.Logs(now) {
+		if log.Replaced || log.From > current || !MayRead(p, log, now) {
+			continue
+		}
+		months := runnable(v, log, now, repeated)
+		needed[log.Name] = !endsBefore(log, addMonths(current, -1)) ||
+			slices.ContainsFunc(months, func(t config.Terms) bool { return slices.Contains(repeated, t.Month) })
+		if needed[log.Name] || len(months) > 0 {
+			logs = append(logs, log)
+		}
+	}
+	return logs, needed
+}
+
+// MayRead reports whether the operator lets a party read one of its invitation's logs.
+func MayRead(p *config.Party, log config.Log, now time.Time) bool {
+	c := p.Invitation.Consortium()
+	if p.Name == c.Operator.Name || slices.Contains(log.Members, p.Name) {
+		return true
+	}
+	return slices.Contains(describe(p.Invitation, log, monthOf(now)).Auditors, p.Name)
+}
