@@ -1,14 +1,16 @@
 # The three servers with the log, nats-1 to nats-3, for the operator. Their files are one Secret:
 #
 #     riskprop server-config --consortium consortium.yaml --out nats --servers 3 --host nats-1.example.com,nats-2.example.com,nats-3.example.com \
-#       --home /etc/riskprop --tls-cert /tls/tls.crt --tls-key /tls/tls.key --max-store 135GB
+#       --home /etc/riskprop --tls-cert /tls/tls.crt --tls-key /tls/tls.key --max-store 270GB
 #     sed -i 's|/etc/riskprop/store-|/store/|; s|http: "127.0.0.1|http: "0.0.0.0|' nats/*.conf
 #     kubectl create secret generic riskprop-servers --from-file=nats
 #
 # The names are those that the banks use, and the servers among one another. Point each at the load balancer of the same
 # name below, and restrict port 6222 to the servers. The certificate is the Secret riskprop-tls.
 #
-# The sizes suit three banks with a quota of 40 GB. For each further one, add 45GB to --max-store and 50Gi to the volume.
+# The sizes suit three banks with two open logs and a quota of 40 GB, as at the turn of a year, or with monthly logs, a quota
+# of 4 GB and two years kept. For each further bank, add 90GB to --max-store and 100Gi to the volume. Every open log reserves
+# all its quotas, and a finished one what it holds: see "Sizing" in docs/deployment.md.
 #
 # After a certificate was renewed, or accounts.conf has changed in the Secret, one server after the other reads it anew:
 #
@@ -106,7 +108,7 @@ spec:
         name: store
       spec:
         accessModes: [ReadWriteOnce]
-        resources: {requests: {storage: 150Gi}}
+        resources: {requests: {storage: 300Gi}}
 ---
 # At most one server is away while the nodes of the cluster are renewed.
 apiVersion: policy/v1
