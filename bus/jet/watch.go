@@ -165,7 +165,7 @@ func Watch(
 		if len(all) > 0 {
 			here = stay{}
 			err = errors.Join(err, o.once(ctx, o.grow))
-		} else if err != nil {
+		} else if err != nil && !errors.Is(err, ErrIncomplete) { // a loss is an answer
 			o.noAnswer(&here, err)
 		}
 		mended, failed := o.mend(ctx, w.due(time.Now(), all))

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -263,6 +264,11 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		}
 	}
 	states, err = jet.Check(ctx, s.connection, log)
+	behind := func(state jet.StreamState) bool { return state.Behind > 0 }
+	for try := 0; did == "Created" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
+		time.Sleep(dialPause) // new replicas take a moment to report, which is worth no warning
+		states, err = jet.Check(ctx, s.connection, log)
+	}
 	describe(s.UI, log, states)
 	if err != nil {
 		return err

@@ -55,7 +55,7 @@ func monthText(v month.View, allAttempts bool) string {
 		b.WriteString("Once scores are sent, it takes a repeat to leave out a bank that fails.\n")
 	}
 	if len(v.Names(month.Silent)) == len(v.Banks) && v.Closed == nil {
-		b.WriteString("No bank has said anything about this run on the present log.\n")
+		b.WriteString("No bank has said anything about this run on its log.\n")
 	}
 	for i, attempt := range v.Closed {
 		if allAttempts || i == len(v.Closed)-1 {

@@ -1,0 +1,230 @@
+package logadmin_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
+	"riskprop/schema"
+)
+
+// periods is a consortium with a log for each month, from two months ago on.
+type periods struct {
+	folder
+	site       *testbed.Site
+	sessions   *testbed.Sessions
+	invitation *config.Invitation
+	published  int
+	month, log string // the first
+}
+
+func newPeriods(t *testing.T) *periods {
+	p := &periods{folder: folder{t, t.TempDir()}, sessions: testbed.NewSessions(t)}
+	p.site = testbed.NewSiteIn(t, p.dir).Start(false)
+	now := time.Now().UTC()
+	p.month = now.AddDate(0, -2, 1-now.Day()).Format("2006-01")
+	p.log = "RISK-" + p.month
+	p.invitation = p.sessions.Invite("deadline: 900d after MONTH\n")
+	p.amend(config.Amendment{From: p.month, Log: "RISK-MONTH"})
+	for name := range p.site.IDs {
+		p.site.Configure(name, "consortium:", "invitation: invitation.txt")
+	}
+	p.operate(cli.StatusOK, "create", "--quota=2")
+	return p
+}
+
+func (p *periods) amend(a config.Amendment) {
+	var err error
+	p.invitation, err = p.invitation.Amend(a)
+	p.must(err)
+	p.write("invitation.txt", string(p.invitation.Marshal()))
+}
+
+type logsReport struct {
+	Log, Result, Backup string
+	Logs                []logsReport
+	Missing             []string `json:"missing_logs"`
+	NoBackup            []string `json:"logs_without_backup"`
+	Orphans             []string `json:"backups_without_log"`
+}
+
+func (r logsReport) of(log string) logsReport {
+	for _, one := range r.Logs {
+		if one.Log == log {
+			return one
+		}
+	}
+	return logsReport{}
+}
+
+func (p *periods) operate(status int, args ...string) (r logsReport) {
+	p.t.Helper()
+	got := p.run(slices.Concat([]string{"log"}, args, []string{"--config=oscar.yaml", "--json"})...)
+	if json.Unmarshal([]byte(got.Stdout), &r) != nil || got.Status != status {
+		p.t.Fatalf("%v: %+v", args, got)
+	}
+	return r
+}
+
+// claimResults lets banks say that the first month is done, after its first rounds.
+func (p *periods) claimResults(names ...string) {
+	s := p.sessions
+	terms := s.Terms(p.invitation, p.month)
+	if p.published == 0 {
+		s.BeginAttempt(terms, 1)
+		s.Play(map[string]int{"bob": 2})
+	}
+	s.Announce(terms, schema.MonthDone, names...)
+	for _, subject := range s.Log.Order[p.published:] {
+		slot, err := schema.ParseSubject(subject)
+		p.must(err)
+		party, id := p.partyOf(slot.From)
+		log, done, err := client.Dial(p.t.Context(), party.OnLog(p.log), id, zerolog.Nop())
+		p.must(err)
+		p.must(log.Append(p.t.Context(), subject, s.Log.Records[subject]))
+		done()
+		p.site.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
+			log.Name = p.log
+			return jet.Settle(p.t.Context(), nc, log)
+		})
+	}
+	p.published = len(s.Log.Order)
+}
+
+func (p *periods) stored() map[string]jet.Stored {
+	logs, err := p.openAs("oscar").Logs(p.t.Context())
+	p.must(err)
+	return logs
+}
+
+// wantQuota compares alice's quota on a log, in units of 100 MB.
+func (p *periods) wantQuota(log string, want int64) {
+	p.t.Helper()
+	if got := p.stored()[log].Stream(jet.PartsStream(log, "alice")).Quota; got <= 0 || got/1e8 != want {
+		p.t.Errorf("%s has the quota %d, want %d × 100 MB", log, got, want)
+	}
+}
+
+func (p *periods) delete(log string) {
+	p.site.AsOperator(func(nc *jet.Conn, _ jet.LogConfig) error {
+		_, err := jet.Delete(p.t.Context(), nc, log)
+		return err
+	})
+}
+
+func (p *periods) retire(log string) {
+	operator, _ := p.partyOf("oscar")
+	p.must(os.MkdirAll(filepath.Dir(operator.HeadsFile(log)), 0o700))
+	p.write(operator.HeadsFile(log), "")
+	p.delete(log)
+}
+
+func TestWatchKeepsThePeriods(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	p.claimResults("alice")
+	watch := p.speak("log", "watch", "--config=oscar.yaml")
+	watch.until("Watching the log.")
+	p.wantQuota(p.log, 20) // one bank may lie
+	p.claimResults("bob", "charlie")
+	watch.until(p.log + " is finished")
+	p.wantQuota(p.log, 0)
+
+	p.amend(config.Amendment{Repeat: p.month})
+	watch.until("Corrected the log " + p.log)
+	p.wantQuota(p.log, 20)
+	for flag, want := range map[string]string{
+		"--all":                    `"session":"run-` + p.month + `-2"`,
+		"--month=" + p.month:       `"state":"behind"`,
+		"--session=run-" + p.month: `"awaited":["bob"]`,
+	} {
+		if got := p.mustRun("status", "--config=audrey.yaml", "--json", flag); !strings.Contains(got, want) {
+			t.Errorf("status %s: %s", flag, got)
+		}
+	}
+
+	operator, _ := p.partyOf("oscar")
+	p.retire(p.log)
+	p.delete(operator.Log)
+	watch.until(operator.Log + ": cannot look")
+	p.amend(config.Amendment{From: "2200-01", Log: "NEXT"})
+	watch.until("Created the log NEXT")
+	p.wantQuota("NEXT", 20)
+	if logs := p.stored(); logs[p.log].Streams != nil || logs[operator.Log].Streams != nil {
+		t.Error("a retired or lost log was created again")
+	}
+	got := p.run("status", "--config=oscar.yaml", "--json")
+	want := `"missing_logs":["` + operator.Log + `"],"retired_logs":["` + p.log + `"]`
+	if got.Status != cli.StatusFailed || !strings.Contains(got.Stdout, want) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestBackupsOfThePeriods(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	backup := func(want string) logsReport {
+		t.Helper()
+		r := p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=2")
+		if got := r.of(p.log).Result; got != want || r.Result != "saved" {
+			t.Fatalf("want %q: %+v", want, r)
+		}
+		return r
+	}
+	p.claimResults("alice", "bob", "charlie")
+	p.operate(cli.StatusOK, "create")
+	backup("saved")
+	p.claimResults("alice") // a late event
+	backup("saved")
+	saved := backup("unchanged")
+	if copies, _ := filepath.Glob(p.path("backups/" + p.log + "-*")); len(copies) != 1 {
+		t.Errorf("copies of the finished log: %v", copies)
+	}
+	rotten := saved.of(p.log).Backup
+	p.write(filepath.Join(rotten, jet.PartsStream(p.log, "bob")+".snapshot"), "rot")
+	if r := p.operate(cli.StatusOK, "backup", "--out=backups"); r.of(p.log).Result != "saved" {
+		t.Errorf("after damage to the only backup: %+v", r)
+	}
+	p.must(os.RemoveAll(rotten))
+
+	p.retire("RISK") // whose name is a prefix of the others
+	p.delete(saved.Log)
+	if r := p.operate(cli.StatusFailed, "check"); !slices.Contains(r.Missing, saved.Log) {
+		t.Errorf("check: %+v", r)
+	}
+	r := p.operate(cli.StatusFailed, "backup", "--out=backups")
+	if r.of(p.log).Result != "unchanged" || len(r.Orphans) != 3 {
+		t.Errorf("backup: %+v", r)
+	}
+
+	for log := range p.stored() {
+		p.delete(log)
+	}
+	p.operate(cli.StatusOK, "create") // empty logs with the default quota
+	current, _ := filepath.Glob(p.path("backups/" + saved.Log + "-*"))
+	for _, folder := range current {
+		p.must(os.RemoveAll(folder))
+	}
+	p.operate(cli.StatusFailed, "restore", "--from="+saved.of("RISK").Backup)
+	for _, want := range []string{"restored", "found"} {
+		r := p.operate(cli.StatusOK, "restore", "--from=backups")
+		if r.of(p.log).Result != want || r.of("RISK").Result != "" || !slices.Equal(r.NoBackup, []string{saved.Log}) {
+			t.Errorf("want %s: %+v", want, r)
+		}
+	}
+	p.wantQuota(p.log, 0)
+	p.wantQuota(saved.Log, 20)
+	backup("unchanged")
+	p.operate(cli.StatusOK, "check", "--from=backups")
+}

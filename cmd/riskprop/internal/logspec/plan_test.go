@@ -1,0 +1,130 @@
+package logspec
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/bus/jet"
+	"riskprop/party/config"
+	"riskprop/party/month"
+	"riskprop/party/partytest/testbed"
+)
+
+func amended(t *testing.T, v *config.Invitation, a config.Amendment) *config.Invitation {
+	t.Helper()
+	v, err := v.Amend(a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// factsOf reads a letter for each monthly log of 2020: - absent, e empty, m mentioned, b begun,
+// d done, s done and shrunk, u unreadable, U unreadable and shrunk, r retired.
+func factsOf(letters string) facts {
+	f := facts{map[string]jet.Stored{}, map[string]bool{}, map[string]map[string]progress{}}
+	for i, letter := range letters {
+		month := addMonths("2020-01", i)
+		log := "L-" + month
+		f.retired[log] = letter == 'r'
+		if letter == '-' || letter == 'r' {
+			continue
+		}
+		parts := jet.StreamState{Name: jet.PartsStream(log, "alice"), Member: "alice", Quota: int64(100 - i)}
+		if letter == 's' || letter == 'U' {
+			parts.Quota, parts.FormerQuota = 1, parts.Quota
+		}
+		f.stored[log] = jet.Stored{Streams: []jet.StreamState{parts}, Members: []string{"alice"}}
+		if letter != 'u' && letter != 'U' {
+			reached := map[rune]progress{'m': mentioned, 'b': begun, 'd': done, 's': done}
+			f.months[log] = map[string]progress{month: reached[letter]}
+		}
+	}
+	return f
+}
+
+// lettersOf writes the initials of the states, and ! for a log that may be lost.
+func lettersOf(plan []Log) (letters string) {
+	for _, log := range plan {
+		if log.MaybeLost {
+			letters += "!"
+		} else {
+			letters += string(log.State[0])
+		}
+	}
+	return letters
+}
+
+func TestDecide(t *testing.T) {
+	s := testbed.NewSessions(t)
+	monthly := config.Amendment{From: "2020-01", Log: "L-MONTH"}
+	endless := amended(t, s.Invite(""), monthly)
+	limited := amended(t, s.Invite("deadline: 50d after MONTH\n"), monthly)
+	for name, c := range map[string]struct {
+		v           *config.Invitation
+		day         int // of August 2020
+		facts, want string
+		quota       int64
+	}{
+		"a new backlog":            {endless, 15, "--------", "ddduuudd", FirstQuota},
+		"the backlog moves on":     {endless, 15, "dbe---ee", "fddddudd", 93},
+		"one bank cannot move it":  {endless, 15, "mmm---ee", "ddduuudd", 93},
+		"last month does not":      {endless, 15, "eee---de", "ddduuufd", 93},
+		"after retirement":         {endless, 15, "rr----ee", "rrdddudd", 93},
+		"a gap is not filled":      {endless, 15, "s-ssssee", "fsffffdd", 93},
+		"a lost recent log":        {endless, 15, "sssss-se", "fffff!fd", 93},
+		"last month's log is lost": {endless, 15, "ssssss-e", "ffffff!d", 93},
+		"all others are finished":  {endless, 1, "sssssss-", "fffffffd", 94},
+		"next month is near":       {endless, 29, "ssssssse", "fffffffdd", 93},
+		"this month is not over":   {endless, 28, "sssssssd", "fffffffd", 93},
+		"unreadable logs stay":     {endless, 15, "Uussssse", "fdfffffd", 93},
+		"deadlines":                {limited, 15, "-e--beee", "sfssfddd", 93},
+		"another deadline passes":  {limited, 25, "-e--beee", "sfssffdd", 93},
+		"a name for later": {amended(t, limited, config.Amendment{From: "2021-01", Log: "NEXT"}),
+			15, "rrrrrsse", "rrrrrffdud", 93},
+		"periods for later": {amended(t, limited, config.Amendment{From: "2021-01", Log: "L-YEAR"}),
+			15, "rrrrrsse", "rrrrrffduu", 93},
+	} {
+		plan := decide(c.v, time.Date(2020, 8, c.day, 12, 0, 0, 0, time.UTC), factsOf(c.facts))
+		// The first edition's log is replaced, like one that release 0.3.0 has retired.
+		if got := lettersOf(plan); got != "u"+c.want || plan[0].NewQuota != c.quota {
+			t.Errorf("%s: %s with the quota %d, want u%s with %d", name, got, plan[0].NewQuota, c.want, c.quota)
+		}
+	}
+}
+
+func TestReplacedLogFinishesWhenQuiet(t *testing.T) {
+	v := amended(t, testbed.NewSessions(t).Invite(""), config.Amendment{From: "2020-01", Log: "NEXT"})
+	now := time.Date(2020, 8, 1, 0, 0, 0, 0, time.UTC)
+	for idle, want := range map[time.Duration]string{time.Hour: "dd", quiet: "fd"} {
+		stored := jet.Stored{Members: []string{"bob"}, Streams: []jet.StreamState{{Messages: 1, Last: now.Add(-idle)}}}
+		plan := decide(v, now, facts{stored: map[string]jet.Stored{"RISK": stored}})
+		got := fmt.Sprint(lettersOf(plan), plan[0].Members, plan[0].Auditors)
+		if got != want+"[bob] [alice audrey charlie]" {
+			t.Errorf("after %v: %s", idle, got)
+		}
+	}
+}
+
+// A first edition without --from does not keep its log open for months that nobody means to run.
+func TestOpenMonthsOfAllHistory(t *testing.T) {
+	v := testbed.NewSessions(t).Invite("")
+	now := time.Date(2020, 8, 1, 0, 0, 0, 0, time.UTC)
+	months := map[string]progress{"2020-02": mentioned, "2020-03": done}
+	for from, want := range map[string]string{"": "2020-02 2020-04", "2020-01": "2020-01 2020-02 2020-04"} {
+		log := config.Log{Name: "RISK", Months: config.Months{From: from, Until: "2020-04"}}
+		if got := openMonths(v, log, now, nil, months); !slices.Equal(got, strings.Fields(want)) {
+			t.Errorf("from %q: %v", from, got)
+		}
+	}
+}
+
+func TestOneBankCannotFinishAMonth(t *testing.T) {
+	v := month.View{Phase: month.PhaseDone, Banks: []month.Bank{{Standing: month.Done}, {Standing: month.Silent}}}
+	if got := progressOf(v); got != mentioned {
+		t.Errorf("progress %d", got)
+	}
+}
