@@ -116,7 +116,7 @@ func arrows() []row {
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
 			"party/parallel", "github.com/nats-io/nats.go"},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
-		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed party party/*", zerolog},
+		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed crypto/ladder party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", std},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},

@@ -58,6 +58,8 @@ type Run struct {
 
 	AlertShare float64 `json:"alert_share,omitempty"` // of the accounts that can have a joint score; 0: no such limit
 
+	Transcript string `json:"transcript,omitempty"` // hash of the session's heads, as an audit shows it
+
 	SupersededBy string `json:"superseded_by,omitempty"` // the session that has repeated the month: see Supersede
 
 	Absent []string `json:"absent,omitempty"` // members without which the month has run

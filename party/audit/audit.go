@@ -10,8 +10,8 @@
 //     party runs again on a [witness], which compares everything that it sends with what it sent then.
 //
 // [Verify] reads a log or files, [Export] writes such a file, [Compare] compares two, [List] lists
-// the sessions of a log, and [Grant] derives the keys for a supervisor. None of them prints
-// anything.
+// sessions and makes the [Register], [SaveHeads] keeps what that needs of a log, and [Grant] derives
+// the keys for a supervisor. None of them prints anything.
 //
 // # What is verified
 //
@@ -74,6 +74,9 @@ type Options struct {
 
 	// Identity is the file of the identity that the member had in the session; empty: that of Config.
 	Identity string
+
+	// Evidence names folders of exports and saved heads, which only [List] reads.
+	Evidence []string
 
 	Follow  bool // wait for a session on the log to begin and end
 	Digests bool // fill in Report.Files, which reads each file once more
@@ -243,8 +246,11 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 	if r.Files, err = a.identifyFiles(r); err != nil {
 		return nil, err
 	}
+	if err := a.addDeviations(ctx, r.Sessions); err != nil {
+		r.Sessions[0].doubts.addf("The comparison with the invitation and with other runs is incomplete: %v.", err)
+	}
 	r.conclude()
-	return r, nil
+	return r, context.Cause(ctx)
 }
 
 // checkAgreed returns an error if a session is not the one that its file describes.

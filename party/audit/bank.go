@@ -60,7 +60,20 @@ func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
 	if a.Data == "" {
 		a.bank.config = p
 	}
-	return a.checkReaders()
+	return cmp.Or(a.bank.checkKept(a.wantedMonth()), a.checkReaders())
+}
+
+// checkKept returns an error if the bank has deleted the data that its configuration has for a month.
+func (b *bank) checkKept(month string) error {
+	if b.config == nil {
+		return nil
+	}
+	forgotten, err := b.config.Forgotten()
+	if forgotten.Has(month) {
+		return fmt.Errorf("%s has forgotten %s (riskprop forget), so it has no data to replay its side: "+
+			"name an archived copy under --data, or audit without --as", b.name, month)
+	}
+	return err
 }
 
 // checkIdentity returns an error unless a session's roster has the member with the loaded keys.
@@ -311,6 +324,9 @@ func (b *bank) readLedger(s *session.Description) (*ledger.Ledger, error) {
 }
 
 func (b *bank) read(s *session.Description, rules ledger.Rules) (*ledger.Ledger, error) {
+	if err := b.checkKept(config.Month(s.Propagate)); err != nil {
+		return nil, err
+	}
 	if b.config != nil {
 		var err error
 		if b.folder, err = b.config.DataDir(s.Propagate); err != nil {

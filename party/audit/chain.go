@@ -2,27 +2,194 @@ package audit
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/human"
 	"riskprop/schema"
 )
 
-// heads are the validly signed heads of a session.
-type heads struct {
+// chain is what the heads of a session show without their parts.
+type chain struct {
 	party.Session
-	began schema.Members
+	senders map[string]bool        // under whose names there are heads, valid or not
+	rounds  map[int][]schema.Event // the valid heads, without votes and aborts
+	pages   map[[32]byte][32]byte  // by the digest of each page, that of the page before
+	votes   []schema.Event
+	aborts  []schema.Event
+
+	// trail has the initial transcript, and each that follows from it and that a majority has signed.
+	trail []position
 }
 
-func readHeads(ctx context.Context, log bus.Log, named party.Session) (*heads, error) {
-	h := &heads{Session: named}
-	return h, bus.ReadAll(ctx, log, 0, schema.HeadFilter(named.ID, named.Proto), func(r bus.Record) error {
-		event, err := schema.Open(r.Subject, r.Data, named.Roster)
-		if err == nil && event.Slot.Round == 0 && len(event.Head.Parts) > 0 {
-			h.began |= 1 << event.Sender
+// position is a round and the transcript before it.
+type position struct {
+	round      int
+	transcript [32]byte
+}
+
+func readChain(ctx context.Context, log bus.Log, named party.Session) (*chain, error) {
+	c := &chain{Session: named, senders: make(map[string]bool), rounds: make(map[int][]schema.Event),
+		pages: make(map[[32]byte][32]byte)}
+	if err := bus.ReadAll(ctx, log, 0, schema.HeadFilter(named.ID, named.Proto), c.add); err != nil {
+		return nil, err
+	}
+	at := position{0, schema.InitialTranscript(named.Proto, named.ID, named.Roster)}
+	for more := true; more; at, more = c.next(at) {
+		c.trail = append(c.trail, at)
+	}
+	return c, nil
+}
+
+func (c *chain) add(r bus.Record) error {
+	if slot, err := schema.ParseSubject(r.Subject); err == nil {
+		c.senders[slot.From] = true
+	}
+	switch event, err := schema.Open(r.Subject, r.Data, c.Roster); {
+	case err != nil:
+	case event.Head.Abort != nil:
+		c.aborts = append(c.aborts, event)
+	case event.Head.Kind == schema.Vote:
+		c.votes = append(c.votes, event)
+	case event.Slot.Page > 0:
+		c.pages[sha256.Sum256(r.Data)] = event.Head.Before
+	default:
+		c.rounds[event.Slot.Round] = append(c.rounds[event.Slot.Round], event)
+	}
+	return nil
+}
+
+// next returns the position that a majority has signed after a round.
+func (c *chain) next(at position) (position, bool) {
+	next := position{at.round + 1, c.after(at, 0)}
+	if c.isMajority(sendersOf(c.headsAt(next))) {
+		return next, true
+	}
+	next.round += c.Roster.Len() // the numbers of the votes
+	for _, next.transcript = range c.endings(at, ^sendersOf(c.rounds[next.round])) {
+		if c.isMajority(sendersOf(c.headsAt(next))) {
+			return next, true
 		}
-		return nil
+	}
+	return position{}, false
+}
+
+// headsAt returns the heads that continue a transcript, and have all their pages.
+func (c *chain) headsAt(at position) []schema.Event {
+	return slices.DeleteFunc(slices.Clone(c.rounds[at.round]), func(e schema.Event) bool {
+		found := true
+		for page := e.Head.Before; found && page != [32]byte{}; {
+			page, found = c.pages[page]
+		}
+		return !found || e.Head.Transcript != at.transcript
 	})
 }
 
-func (h *heads) allBegan() bool { return h.began.Len() == h.Roster.Len() }
+func (c *chain) votesAt(at position) []schema.Event {
+	other := func(e schema.Event) bool { return e.Head.Transcript != at.transcript }
+	return slices.DeleteFunc(slices.Clone(c.votes), other)
+}
+
+// after returns the transcript after a round that has gone on without some members.
+func (c *chain) after(at position, absent schema.Members) [32]byte {
+	digests := make([][32]byte, c.Roster.Len())
+	for _, e := range c.headsAt(at) {
+		if !absent.Has(e.Sender) {
+			digests[e.Sender] = sha256.Sum256(e.Raw)
+		}
+	}
+	return schema.NextTranscript(at.transcript, at.round, digests)
+}
+
+// endings returns the transcripts that a round decided by votes may lead to. No head says whose
+// parts were wrong, so it tries the suspects together, and each member alone.
+func (c *chain) endings(at position, suspects schema.Members) (list [][32]byte) {
+	choices := map[schema.Members]bool{0: true}
+	for _, vote := range c.votesAt(at) {
+		choices[c.setOf(vote.Head.Absent)] = true
+	}
+	for absent := range choices {
+		list = append(list, c.after(at, absent), c.after(at, absent|suspects))
+		for member := range c.Roster.Len() {
+			list = append(list, c.after(at, absent|1<<member))
+		}
+	}
+	return list
+}
+
+func (c *chain) last() position { return c.trail[len(c.trail)-1] }
+
+// endsIn reports whether a transcript, in hexadecimal, follows from the last round.
+func (c *chain) endsIn(transcript string, without []string) bool {
+	same := func(t [32]byte) bool { return fmt.Sprintf("%x", t) == transcript }
+	return slices.ContainsFunc(c.endings(c.last(), c.setOf(without)), same)
+}
+
+// leadsTo is endsIn for any round.
+func (c *chain) leadsTo(transcript string, without []string) bool {
+	same := func(at position) bool { return fmt.Sprintf("%x", at.transcript) == transcript }
+	return slices.ContainsFunc(c.trail, same) || c.endsIn(transcript, without)
+}
+
+// overlaps reports whether one of two chains is the beginning of the other.
+func (c *chain) overlaps(other *chain) bool {
+	return slices.Contains(c.trail, other.last()) || slices.Contains(other.trail, c.last())
+}
+
+// sendersAfter returns the members with a head in any later round.
+func (c *chain) sendersAfter(round int) (senders schema.Members) {
+	for number, heads := range c.rounds {
+		if number > round {
+			senders |= sendersOf(heads)
+		}
+	}
+	return senders
+}
+
+// isJoint reports whether all members have begun the session, or several have gone on in it. A
+// single member can write any number of other sessions.
+func (c *chain) isJoint() bool {
+	return len(c.rounds[0]) == c.Roster.Len() || c.sendersAfter(0).Len() > 1
+}
+
+// isVoted reports whether a majority has voted on the last round, as it does when it opens scores.
+func (c *chain) isVoted() bool { return c.isMajority(sendersOf(c.votesAt(c.last()))) }
+
+// gap says which heads are missing by the signatures of a majority, or returns "".
+func (c *chain) gap() string {
+	last := c.last()
+	onTrail := func(vote schema.Event) bool {
+		return slices.ContainsFunc(c.trail, func(at position) bool { return at.transcript == vote.Head.Transcript })
+	}
+	if c.isMajority(c.sendersAfter(last.round) | sendersOf(slices.DeleteFunc(slices.Clone(c.votes), onTrail))) {
+		return fmt.Sprintf("the transcript chain breaks after round %d", last.round)
+	}
+	missing := sendersOf(c.votesAt(last)) &^ sendersOf(c.rounds[last.round])
+	if missing != 0 && c.isVoted() {
+		return fmt.Sprintf("round %d has the vote of %s without its head", last.round, human.List(c.names(missing)))
+	}
+	return ""
+}
+
+func (c *chain) isMajority(m schema.Members) bool { return 2*m.Len() > c.Roster.Len() }
+
+func (c *chain) names(m schema.Members) []string { return m.Names(c.Roster.Names()) }
+
+func (c *chain) setOf(names []string) (set schema.Members) {
+	for _, name := range names {
+		if i, found := c.Roster.Index(name); found {
+			set |= 1 << i
+		}
+	}
+	return set
+}
+
+func sendersOf(events []schema.Event) (set schema.Members) {
+	for _, e := range events {
+		set |= 1 << e.Sender
+	}
+	return set
+}

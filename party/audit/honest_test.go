@@ -236,7 +236,7 @@ func TestHostileBeginning(t *testing.T) {
 		a := newAudit(Options{})
 		a.partTimeout, a.sources = time.Millisecond, []*source{log}
 		list, _, err := a.list(t.Context(), log, time.Time{})
-		if text := sessionTable("RISK", nil, list); err != nil || !strings.Contains(text, "a key was generated") || strings.Contains(text, hostile) {
+		if text := sessionTable(nil, list); err != nil || !strings.Contains(text, "a key was generated") || strings.Contains(text, hostile) {
 			t.Errorf("%s: %v in %q", name, err, text)
 		}
 	}

@@ -22,9 +22,23 @@ import (
 type Listing struct {
 	Sessions []*Session // in the order in which they began
 	Others   []string   // ids of the sessions of an earlier consortium
+	Register *Register  // nil without an invitation
 
-	log     string
-	members []string
+	sources []string
+}
+
+// add lists a session, unless it is an export's copy of a listed one.
+func (l *Listing) add(s *Session, from *source) {
+	same := func(other *Session) bool {
+		return other.Session == s.Session && other.History == s.History && other.Holds == s.Holds
+	}
+	if from.isExport() && slices.ContainsFunc(l.Sessions, same) {
+		return
+	}
+	l.Sessions = append(l.Sessions, s)
+	if !slices.Contains(l.sources, from.name) {
+		l.sources = append(l.sources, from.name)
+	}
 }
 
 // forLog returns only the options that say how the log is read.
@@ -32,12 +46,21 @@ func (o Options) forLog() Options {
 	return Options{Config: o.Config, Consortium: o.Consortium, IgnoreLag: o.IgnoreLag, Hooks: o.Hooks, Trace: o.Trace}
 }
 
-// List replays the sessions on the log of o.Config that began at or after since.
+// List replays the sessions on the log of o.Config that began at or after since. With an invitation
+// it reads all its logs, the party's saved heads and o.Evidence, and adds the register. With
+// o.Evidence and o.Consortium it needs no configuration.
 func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	a := newAudit(o.forLog())
 	defer a.close()
-	if err := a.open(ctx); err != nil {
+	a.Evidence = o.Evidence
+	known, err := a.openForList(ctx)
+	switch {
+	case err != nil:
 		return nil, err
+	case known.Invitation != nil:
+		return a.listMonths(ctx, known, since)
+	case len(a.Evidence) > 0:
+		return nil, fmt.Errorf("%s is no invitation, which --evidence needs: name one under --consortium", a.Consortium)
 	}
 	if err := a.checkLag(ctx, client.AnySession); err != nil {
 		return nil, err
@@ -47,12 +70,26 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Listing{sessions, others, log.name, log.consortium.Roster().Names()}, nil
+	return &Listing{Sessions: sessions, Others: others, sources: []string{log.name}}, nil
+}
+
+// openForList returns the trusted consortium, and connects if there is a configuration.
+func (a *audit) openForList(ctx context.Context) (*config.Consortium, error) {
+	if a.Config == "" && len(a.Evidence) > 0 {
+		return config.Load(a.Consortium, config.ParseConsortium)
+	}
+	if err := a.open(ctx); err != nil {
+		return nil, err
+	}
+	return a.sources[0].known, nil
 }
 
 // Text returns a table of the sessions, and with all the parameters, programs and waits of each.
 func (l *Listing) Text(all bool) string {
-	text := sessionTable(l.log, l.members, l.Sessions)
+	text := sessionTable(l.sources, l.Sessions)
+	if len(l.Sessions) == 0 && l.Register != nil { // saved heads may have some
+		text = "There are no sessions to replay.\n"
+	}
 	if len(l.Others) > 0 {
 		text += "\nSessions of an earlier consortium, which --consortium lists with its file: " +
 			shorten(l.Others) + "\n"
@@ -88,10 +125,7 @@ func (a *audit) list(ctx context.Context, log *source, since time.Time) (list []
 func allSessions(
 	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
 ) (sessions []party.Session, others []string, err error) {
-	var rosters []*schema.Roster
-	for _, one := range c.All() {
-		rosters = append(rosters, one.Roster())
-	}
+	rosters := rostersOf(c)
 	known := make(map[party.Session]bool)
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		if r.Time.Before(since) {
@@ -128,6 +162,13 @@ func allSessions(
 	return sessions, others, nil
 }
 
+func rostersOf(c *config.Consortium) (rosters []*schema.Roster) {
+	for _, one := range c.All() {
+		rosters = append(rosters, one.Roster())
+	}
+	return rosters
+}
+
 // shorten lists the first of some names.
 func shorten(names []string) string {
 	const most = 20
@@ -150,9 +191,8 @@ func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (
 	}
 	one := newSession(described)
 	end, err := a.replay(ctx, log.log, one, described)
-	if _, unfit := errors.AsType[unreplayable](err); unfit {
-		one.Outcome = fmt.Sprintf("cannot be replayed: %v", err)
-		return one, nil
+	if isUnreplayable(err) {
+		return one.withoutReplay(err), nil
 	}
 	if err == nil {
 		err = one.inspect(ctx, log.log, named, nil, "")
@@ -165,7 +205,7 @@ func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (
 }
 
 // sessionTable shows sessions, one in a row.
-func sessionTable(log string, members []string, list []*Session) string {
+func sessionTable(sources []string, list []*Session) string {
 	if len(list) == 0 {
 		return "There are no sessions.\n"
 	}
@@ -193,5 +233,9 @@ func sessionTable(log string, members []string, list []*Session) string {
 		key := cmp.Or(s.manifest.KeySession, human.Unknown)
 		table.Add(s.Session, kind(s.Protocol), began, took, key, software, outcome)
 	}
-	return fmt.Sprintf("Sessions of %s on %s:\n\n%s", human.List(members), log, table.String())
+	where := human.List(sources)
+	if len(sources) > 3 {
+		where = fmt.Sprintf("%d logs or files", len(sources))
+	}
+	return fmt.Sprintf("Sessions in %s:\n\n%s", where, table.String())
 }

@@ -24,6 +24,7 @@ func (r *Report) HTML() []byte {
 		"members": func(s *Session) []string { return s.members },
 		"brief":   r.brief, "lanes": (*Session).lanes, "turns": turns, "title": (*Session).title,
 		"capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
+		"deviations": r.deviations,
 	}, r)
 }
 
@@ -44,6 +45,9 @@ func (r *Report) headline() string {
 			without = append(without, s.Session+" has no common end")
 		case s.State != session.Ended:
 			without = append(without, s.Session+" gave no result")
+		}
+		if s.Deviations != nil {
+			without = append(without, s.Session+" deviates from the invitation")
 		}
 	}
 	if len(without) > 0 {

@@ -83,7 +83,7 @@ func TestListWithoutManifests(t *testing.T) {
 	a := s.connected("audrey", nil)
 	list, _, err := a.list(t.Context(), a.sources[0], time.Time{})
 	if err != nil || len(list) != 2 || !list[0].Holds || list[1].Holds || list[1].Session != "run-2026" {
-		t.Errorf("%v:\n%s", err, sessionTable("the log", nil, list))
+		t.Errorf("%v:\n%s", err, sessionTable(nil, list))
 	}
 }
 

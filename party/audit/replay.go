@@ -49,6 +49,17 @@ type unreplayable struct{ error }
 
 func (e unreplayable) Unwrap() error { return e.error }
 
+func isUnreplayable(err error) bool {
+	_, found := errors.AsType[unreplayable](err)
+	return found
+}
+
+// withoutReplay makes it the session's outcome that it cannot be replayed.
+func (s *Session) withoutReplay(reason error) *Session {
+	s.Outcome = fmt.Sprintf("cannot be replayed: %v", reason)
+	return s
+}
+
 // auditor returns the machine of an auditor for a session. For a propagation it first replays the key
 // generation.
 func (a *audit) auditor(ctx context.Context, s *session.Description) (*party.Machine, error) {

@@ -89,6 +89,11 @@ type Session struct {
 	// Subset is set if the session left out some members of its month.
 	Subset *Subset `json:"subset,omitempty"`
 
+	// With an invitation, Deviations say how the session departs from the terms of its month, and
+	// OtherRuns names the month's further sessions in which scores were sent. Neither affects Holds.
+	Deviations []string `json:"deviations,omitempty"`
+	OtherRuns  []string `json:"other_runs,omitempty"`
+
 	breach string // how it breaks the terms of its month
 	doubts texts  // about those terms
 

@@ -37,7 +37,7 @@ func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, 
 	}
 	a := newAudit(Options{Hooks: hooks})
 	a.partTimeout = partTimeout
-	a.sources = []*source{{name: "the log " + name, reader: p.Name, known: known, log: client.Reader(log)}}
+	a.sources = []*source{liveSource(p, known, log, name)}
 	for _, c := range known.All() {
 		reader := client.Client{Hooks: hooks, Config: p, Consortium: c}
 		lags, err := reader.Lags(ctx, log, membersOn(known, c, name))
@@ -54,7 +54,7 @@ func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, 
 
 // membersOn returns those members of one of the known consortia that a log has streams for.
 func membersOn(known, c *config.Consortium, name string) []string {
-	members := slices.Clone(c.Roster().Names())
+	members := c.Roster().Names()
 	if known.Invitation == nil {
 		return members
 	}
@@ -149,8 +149,7 @@ func isManifest(proto string, part []byte) bool {
 	return err == nil
 }
 
-// replayAll replays the sessions that all their members have begun. The heads say all about the
-// others, of which a single member can write any number.
+// replayAll replays the joint sessions. The heads say all about the others.
 func (a *audit) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
 	sessions, _, err := allSessions(ctx, log.log, log.known, time.Time{})
 	if err != nil {
@@ -162,11 +161,11 @@ func (a *audit) replayAll(ctx context.Context, log *source, reusable []evidence.
 			replays = append(replays, replay)
 			continue
 		}
-		heads, err := readHeads(ctx, log.log, named)
+		heads, err := readChain(ctx, log.log, named)
 		if err != nil {
 			return nil, err
 		}
-		if !heads.allBegan() {
+		if !heads.isJoint() {
 			continue
 		}
 		a.Hooks.Notify(client.Activity, "replaying %s", named.ID)

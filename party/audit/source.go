@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -40,7 +41,14 @@ type source struct {
 	outage     func() (jet.Outage, bool) // of a log on servers
 	sessions   []party.Session           // nil: any
 	index      *index                    // of a file; a log is read for each session
+
+	logName string            // empty if a file does not tell it
+	saved   *evidence.Summary // of saved heads
+	begun   map[string]bool   // the ids with a first head, after a survey
+	others  []string          // those of them that no known roster can read
 }
+
+func (s *source) isExport() bool { return s.index != nil }
 
 // has reports whether a file has a session.
 func (s *source) has(session party.Session) bool {
@@ -147,6 +155,9 @@ func openFile(ctx context.Context, path string) (*source, error) {
 	}
 	s := &source{name: path, reader: f.Reader, consortium: f.Consortium, stated: f.Consortium, month: f.Month,
 		log: f.Log, index: x}
+	if f.Terms != nil {
+		s.logName = f.Terms.Log
+	}
 	if f.Month != nil && f.Month.Present.Absent != nil {
 		s.consortium = f.Month.Present
 	}
@@ -163,16 +174,20 @@ func openFile(ctx context.Context, path string) (*source, error) {
 
 // dial connects to the log of a configuration.
 func (a *audit) dial(ctx context.Context, p *config.Party, known *config.Consortium) error {
+	p = p.OnLog(p.LogOf(a.wantedMonth()))
 	log, done, err := a.connect(ctx, p)
 	if err != nil {
 		return err
 	}
 	a.closers = append(a.closers, done)
-	if !a.Follow || a.Trace.Follow == nil {
-		a.closers = append(a.closers, a.Hooks.ReportOutages(ctx, log.Outage))
+	s, err := a.findLog(ctx, p, liveSource(p, known, log, p.Log))
+	if err != nil {
+		return err
 	}
-	s := &source{name: "the log " + p.Log, reader: p.Name, known: known, compared: true,
-		live: log, log: client.Reader(log), outage: log.Outage}
+	if !a.Follow || a.Trace.Follow == nil {
+		a.closers = append(a.closers, a.Hooks.ReportOutages(ctx, s.outage))
+	}
+	a.client.Consortium = s.consortium
 	a.sources = []*source{s}
 	if err := a.findMonth(ctx); err != nil {
 		return err
@@ -195,6 +210,7 @@ func (a *audit) checkLag(ctx context.Context, session string) error {
 func (a *audit) connect(ctx context.Context, p *config.Party) (*jet.Log, func(), error) {
 	if a.bank != nil && a.Identity == "" {
 		a.client = a.bank.client
+		a.client.Config = p
 		return a.client.Connect(ctx, jet.Config{RetryFor: client.KeyTimeout, Auditor: true})
 	}
 	var err error
@@ -224,8 +240,8 @@ func (a *audit) source(session party.Session) (*source, error) {
 			return s, nil
 		}
 	}
-	return nil, fmt.Errorf("the session %s is not in %s: name a file that has it as well",
-		session.ID, strings.Join(a.Files, ", "))
+	return nil, unreplayable{fmt.Errorf("the session %s is not in %s: name a file that has it as well",
+		session.ID, cmp.Or(strings.Join(a.Files, ", "), "the evidence"))}
 }
 
 // checkCopy compares a session that was audited with the copy in a second file.

@@ -5,6 +5,7 @@ import (
 
 	"riskprop/party"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -15,12 +16,14 @@ const (
 	statusFailed     = "failed"
 	statusUnfinished = "unfinished"
 	statusUnverified = "unverified" // refuted, or impossible to replay
+	statusLost       = "lost"
 )
 
 // summary returns what the register needs of a replay.
 func (s *Session) summary() evidence.Replay {
 	r := evidence.Replay{Name: evidence.Name{Protocol: s.Protocol, Session: s.Session}, Status: statusFailed,
-		Outcome: s.Outcome, Transcript: s.History}
+		Outcome: s.Outcome, Transcript: s.History, Without: s.Without,
+		Run: s.status.Senders(propagate.Encryption) > s.Threshold}
 	switch {
 	case s.Unfinished:
 		r.Status = statusUnfinished

@@ -15,6 +15,9 @@ import (
 func (r *Report) Text(all bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(r.Verdict, "."))
+	for _, line := range r.deviations() {
+		fmt.Fprintln(&b, line)
+	}
 	for _, warning := range r.Warnings {
 		fmt.Fprintf(&b, "Note: %s\n", warning)
 	}

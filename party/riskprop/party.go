@@ -113,6 +113,8 @@ type Outcome struct {
 	Bytes    int64         `json:"bytes_written"`
 	Noise    int           `json:"noise"`
 
+	Transcript string `json:"transcript,omitempty"` // hash of the heads of a session with a result
+
 	KeyBits  int           `json:"key_bits,omitempty"`
 	Keygen   *keygen.Stats `json:"keygen,omitempty"`
 	Scores   string        `json:"scores,omitempty"` // path of the file

@@ -33,6 +33,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	r.Notify(Activity, "writing the report")
 	result := analysis.Joint(manifest, r.roster().Names(), l, done.Report.Matching, done.Scores)
 	result.Run.Consortium = r.Consortium.Fingerprint()
+	result.Run.Transcript = r.outcome.Transcript
 	dir, _ := r.data.(Dir)
 	result.Folder = string(dir)
 	result.RunFolder = r.output.Path(r.session.ID)

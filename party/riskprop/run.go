@@ -307,6 +307,10 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	r.outcome.Records = stats.Records
 	r.outcome.Bytes = stats.Bytes
 	r.outcome.Noise = stats.Noise
+	if machine.Done() {
+		_, transcript := machine.Position()
+		r.outcome.Transcript = fmt.Sprintf("%x", transcript)
+	}
 	if guarded.refused != nil {
 		// The node wraps this error with "started again, the party goes on", which is wrong here.
 		return guarded.refused

@@ -90,6 +90,17 @@ func NewStatus(session party.Session, deadline uint64, now time.Time) Status {
 	return s
 }
 
+// Senders returns how many members have contributed to the first round of a phase.
+// It is exported for riskprop's own commands.
+func (s Status) Senders(phase string) int {
+	for _, r := range s.Rounds {
+		if r.plan.Phase == phase {
+			return len(slices.DeleteFunc(slices.Clone(r.Heads), func(h Head) bool { return h.Abort }))
+		}
+	}
+	return 0
+}
+
 // Status returns where the session stands.
 func (t *Tracker) Status(now time.Time) Status {
 	t.mu.Lock()

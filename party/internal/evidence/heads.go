@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 
 	"riskprop/bus"
 	"riskprop/bus/archive"
@@ -15,6 +16,8 @@ const (
 	headsFile    = "heads.json"
 	headsVersion = 1
 )
+
+var logName = regexp.MustCompile(`^[\w-]{1,100}$`)
 
 // Summary is what the saver of a log's heads says about them. Nobody has signed it.
 type Summary struct {
@@ -31,6 +34,8 @@ type Replay struct {
 	Name
 	Status     string         `json:"status"`
 	Outcome    string         `json:"outcome"`
+	Run        bool           `json:"run"`               // scores were sent
+	Without    []string       `json:"without,omitempty"` // members without which they were opened
 	Transcript string         `json:"transcript,omitempty"`
 	Released   map[string]int `json:"released,omitempty"`
 }
@@ -68,7 +73,7 @@ func parseSummary(text []byte) (Summary, error) {
 		return Summary{}, fmt.Errorf("%w: it has version %d: use riskprop %s, which has written it",
 			ErrOther, s.Version, schema.Version(s.Software))
 	}
-	if err != nil || s.Version != headsVersion || s.Log == "" || schema.ValidateName(s.Saver) != nil {
+	if err != nil || s.Version != headsVersion || !logName.MatchString(s.Log) || schema.ValidateName(s.Saver) != nil {
 		return Summary{}, fmt.Errorf("it has no valid %s; %w", headsFile, archive.ErrDamaged)
 	}
 	return s, nil

@@ -17,9 +17,13 @@ import (
 
 // ListOptions say which sessions to list.
 type ListOptions struct {
-	Config     string    `required:"" placeholder:"FILE" help:"Configuration of a member or of the auditor."`
-	Consortium oneFile   `placeholder:"FILE" help:"The consortium's public file, to list the sessions of an earlier one (default: that of --config)."`
-	Since      time.Time `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day."`
+	Config     string    `placeholder:"FILE" help:"Configuration of a member or of the auditor."`
+	Consortium oneFile   `placeholder:"FILE" help:"The invitation, or the public file of an earlier consortium (default: that of --config)."`
+	Since      time.Time `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day, and earlier months."`
+	Evidence   []string  `sep:"none" placeholder:"DIR" help:"Also read the exports (.rplog) and saved heads (.rpheads) in this folder. With --consortium and no --config, read nothing else."`
+	Register   bool      `help:"Show only the register of the months. With --json, write it in place of the array of sessions."`
+	HTML       string    `name:"html" placeholder:"FILE" help:"Write the register as a page, too, to be filed or printed."`
+	Strict     bool      `help:"Exit with status 3 if the register has a deviation."`
 	All        bool      `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
 	ui.Format
 	param.Lag
@@ -37,18 +41,49 @@ func (f *oneFile) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Run replays the sessions of a log, and shows what they were and how they ended.
+// Validate returns an error if there is nothing to read.
+func (o *ListOptions) Validate() error {
+	if o.Config == "" && (len(o.Evidence) == 0 || o.Consortium == "") {
+		return errors.New("name a configuration under --config, " +
+			"or a folder under --evidence and the invitation under --consortium")
+	}
+	return nil
+}
+
+// Run replays sessions, and shows how they ended and, with an invitation, the register.
 func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	options, err := Options{Config: o.Config, Consortium: string(o.Consortium), Lag: o.Lag}.connect(u, logger)
-	if err != nil {
+	if err := cmp.Or(err, disk.CheckNew(o.HTML)); err != nil {
 		return err
 	}
+	options.Evidence = o.Evidence
 	list, err := verify.List(ctx, options, o.Since)
 	if err != nil {
 		return err
 	}
-	u.Text(list.Text(o.All || verbose(logger)))
-	return u.Report(list.Sessions)
+	if list.Register == nil && (o.Register || o.Strict || o.HTML != "") {
+		return errors.New("--register, --html and --strict need an invitation: name one under --consortium")
+	}
+	if o.HTML != "" {
+		if err := disk.Create(o.HTML, list.Register.HTML(), disk.Secret); err != nil {
+			return err
+		}
+	}
+	if err := o.show(u, list, o.All || verbose(logger)); err != nil || !o.Strict {
+		return err
+	}
+	return list.Register.Err()
+}
+
+func (o ListOptions) show(u *ui.UI, list *verify.Listing, all bool) error {
+	if o.Register {
+		return show(u, o.JSON, list.Register, list.Register.Text(all))
+	}
+	text := list.Text(all)
+	if list.Register != nil {
+		text += "\n" + list.Register.Text(all)
+	}
+	return show(u, o.JSON, list.Sessions, text)
 }
 
 // ExportOptions say which session to write to which file.

@@ -103,7 +103,7 @@ type keyCommand struct {
 // auditCommand is the subcommand audit.
 type auditCommand struct {
 	Replay   audit.Options       `cmd:"" default:"withargs" answer:"" help:"Replay and verify sessions. The word replay is optional."`
-	Sessions audit.ListOptions   `cmd:"" answer:"" help:"List the sessions on a log, with their outcomes."`
+	Sessions audit.ListOptions   `cmd:"" answer:"" help:"List the sessions, and compare each month with the invitation."`
 	Export   audit.ExportOptions `cmd:"" help:"Export a session to an evidence file, for an offline audit."`
 	Grant    audit.GrantOptions  `cmd:"" help:"Let a supervisor replay a member's side of one session."`
 }

@@ -43,6 +43,7 @@ func configFromEnvironment(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any,
 	switch command := c.Selected().Path(); {
 	case command == "server",
 		command == "check" && given("data"),
+		command == "audit sessions" && given("evidence") && given("consortium"),
 		command == "audit replay" && given("file") && !given("as"):
 		return nil, nil
 	}

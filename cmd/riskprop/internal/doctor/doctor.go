@@ -8,6 +8,7 @@
 //   - workers.go checks the workers and their server.
 //   - server.go checks address, TLS and account at each server, and the servers' monitoring.
 //   - log.go checks the log: what the party may write and read there, and its clock.
+//   - months.go chooses that log, and checks last month's and the bank's past sessions.
 //   - line.go times the line, and reads the latest records.
 //   - operator.go checks what only the operator sees: account limits, streams and replicas.
 //

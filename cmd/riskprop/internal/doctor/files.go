@@ -81,7 +81,9 @@ func (c *checker) checkKnown(id *config.Identity) bool {
 			c.party.Identity)
 		return false
 	}
-	if public, found := c.consortium.Find(id.Name); !found || public != id.Public() {
+	listing := c.consortiumWith(id.Name)
+	c.roster = listing.Roster()
+	if public, found := listing.Find(id.Name); !found || public != id.Public() {
 		c.fail("identity", "use the identity from which the consortium file was made, "+
 			"or make that file again from the current public files",
 			"the consortium does not list the %s %s with the keys of %s", id.Role, id.Name, c.party.Identity)

@@ -26,6 +26,7 @@ type logCheck struct {
 	slot   schema.Slot // of the record
 	data   []byte      // the record, a note; nil for an auditor, who signs nothing
 
+	members       []string        // that must have streams
 	before, after time.Time       // the local time before the record was written, and after it was read
 	own           bus.Record      // the record as the log delivers it
 	peers         map[string]peer // the latest valid head of every other member
@@ -62,9 +63,13 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 		c.checkStream(ctx, connection)
 		return
 	}
+	chosen := c.chooseLog()
 	log, err := c.openLine(ctx, connection)
 	if err != nil {
 		c.report("log", readServerLog, err)
+		return
+	}
+	if c.isPending(ctx, log.Log, chosen) {
 		return
 	}
 	l, err := newLogCheck(c, log, func(ctx context.Context) (rights, error) { return log.Rights(ctx) })
@@ -73,11 +78,16 @@ func (c *checker) checkLog(ctx context.Context, servers []string) {
 			"%v", err)
 		return
 	}
+	l.members = slices.DeleteFunc(l.members, func(name string) bool { return !slices.Contains(chosen.Members, name) })
 	failed := c.Failed
 	l.checkAll(ctx)
 	if c.Failed == failed {
 		c.checkLine(ctx, log)
 		l.checkLatest(ctx)
+	}
+	if c.Failed == failed && c.id.Role == config.Member {
+		c.checkLastMonth(ctx, log.Log)
+		c.checkSessions(ctx, log.reader)
 	}
 	if log.reader.Unreplicated() {
 		c.warn("log", "ask the operator to run riskprop log create, which makes copies on the other servers",
@@ -92,6 +102,7 @@ func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, erro
 		checker: c,
 		log:     log,
 		rights:  of,
+		members: c.roster.Names(),
 		slot:    client.NoteSlot(session, c.id.Name),
 		peers:   make(map[string]peer),
 	}
@@ -122,7 +133,7 @@ func (l *logCheck) checkAnswers(ctx context.Context) bool {
 	const remedy = "check the name of the log in the configuration, " +
 		"and ask the operator whether the servers are running, " +
 		"and the log was created (riskprop log create)"
-	for _, name := range l.roster.Names() {
+	for _, name := range l.members {
 		head := client.NoteSlot(l.slot.Session, name)
 		part := head
 		part.Part = 0

@@ -1,0 +1,111 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+
+	"riskprop/bus/jet"
+	"riskprop/party/audit"
+	"riskprop/party/config"
+)
+
+const createLog = "ask the operator to run riskprop log create, and to keep riskprop log watch running"
+
+// months returns the last month and the current one.
+func (c *checker) months() (last, current string) {
+	const layout = "2006-01"
+	now := c.now().UTC()
+	return now.AddDate(0, 0, -now.Day()).Format(layout), now.Format(layout)
+}
+
+// consortiumWith returns the latest consortium, or for a bank that is leaving that of a month which
+// it may still have to run.
+func (c *checker) consortiumWith(name string) *config.Consortium {
+	last, current := c.months()
+	for _, one := range []*config.Consortium{c.consortium, c.consortium.Invited(current), c.consortium.Invited(last)} {
+		if one == nil {
+			continue
+		}
+		if _, found := one.Find(name); found {
+			return one
+		}
+	}
+	return c.consortium
+}
+
+// ownLogs returns the logs of the party's months.
+func (c *checker) ownLogs() []config.Log {
+	return slices.DeleteFunc(c.party.Logs(c.now()), func(l config.Log) bool {
+		return l.Replaced || c.id.Role == config.Member && !slices.Contains(l.Members, c.id.Name)
+	})
+}
+
+// chooseLog turns to the current month's log, or for a bank that is no member of it to its next or
+// else its last one. The result lists the members that must have streams there.
+func (c *checker) chooseLog() config.Log {
+	logs := c.ownLogs()
+	if len(logs) == 0 {
+		return config.Log{Name: c.party.Log, Members: c.roster.Names()}
+	}
+	at := slices.IndexFunc(logs, func(l config.Log) bool { return l.Name == c.party.Log })
+	if at < 0 {
+		at = slices.IndexFunc(logs, func(l config.Log) bool { return !l.Over(c.now()) })
+	}
+	if at < 0 {
+		at = len(logs) - 1
+	}
+	c.party = c.party.OnLog(logs[at].Name)
+	return logs[at]
+}
+
+// isPending reports whether a log is for later months, and does not exist yet.
+func (c *checker) isPending(ctx context.Context, handle *jet.Log, log config.Log) bool {
+	if _, current := c.months(); log.From <= current || len(c.party.Logs(c.now())) < 2 {
+		return false
+	}
+	if answers, err := handle.Answers(ctx, log.Members); answers || err != nil {
+		return false
+	}
+	c.warn("log", "run this again when that month has begun",
+		"%s is a member from %s on, and the log %s does not answer yet", c.id.Name, log.From, log.Name)
+	return true
+}
+
+// checkLastMonth checks the log on which monthly runs next, if that is another.
+func (c *checker) checkLastMonth(ctx context.Context, handle *jet.Log) {
+	last, _ := c.months()
+	name, invited := c.party.LogOf(last), c.consortium.Invited(last)
+	forgotten, _ := c.party.Forgotten() // checkSessions reports the error
+	if name == c.party.Log || invited == nil || forgotten.Has(last) ||
+		!slices.Contains(invited.Roster().Names(), c.id.Name) {
+		return
+	}
+	switch answers, err := handle.Sibling(name).Answers(ctx, []string{c.id.Name}); {
+	case err != nil:
+		c.report("log", readServerLog, err)
+	case !answers:
+		c.fail("log", createLog, "the log %s, on which %s runs, does not answer", name, last)
+	default:
+		c.ok("log", "the log %s, on which %s runs, answers", name, last)
+	}
+}
+
+// checkSessions compares the bank's records of its sessions with the logs. A loss is no failure,
+// since it does not keep the next month from running.
+func (c *checker) checkSessions(ctx context.Context, handle *jet.Log) {
+	losses, err := audit.Losses(ctx, c.party, c.consortium, handle)
+	if err != nil {
+		c.unknown("sessions", "the bank's sessions cannot be compared with the logs: %v", err)
+		return
+	}
+	for i, loss := range losses {
+		remedy := ""
+		if i == len(losses)-1 {
+			remedy = "keep these files and any exports, tell the auditor, and ask the operator for a later backup"
+		}
+		c.warn("sessions", remedy, "%s", loss)
+	}
+	if len(losses) == 0 {
+		c.ok("sessions", "no session that the files of %s record is missing from its log", c.id.Name)
+	}
+}

@@ -1,0 +1,219 @@
+package audit
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"html/template"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"riskprop/party/human"
+	"riskprop/party/internal/page"
+)
+
+//go:embed register.html
+var registerText string
+
+const (
+	lineWidth = 100
+	legend    = "Under each bank are the scores released to it over all runs. ≤ marks an upper bound, " +
+		"and ? a run whose numbers are unknown."
+)
+
+// Text returns a table of the months, the deviations, and the sessions of each month that has more
+// to say than its row. With all, it has those of every month.
+func (r *Register) Text(all bool) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "Register of the invitation %s: %s.\n\n", r.Invitation, r.headline())
+	banks := r.banks()
+	table := human.Table{Left: []int{0, 1, 2, 3, 4, 5}}
+	table.Add(append([]string{"month", "state", "runs", "terms", "basis", "transcript"}, banks...)...)
+	for _, m := range r.Months {
+		name := m.Month
+		if m.Deviations != nil {
+			name += " !"
+		}
+		cells := []string{name, m.State, m.runs(), m.terms(), m.Basis, m.transcript()}
+		for _, bank := range banks {
+			cells = append(cells, m.released(bank))
+		}
+		table.Add(cells...)
+	}
+	b.WriteString(table.String())
+	section := func(title string, lines []string) {
+		if len(lines) > 0 {
+			fmt.Fprintf(&b, "\n%s:\n", title)
+		}
+		for _, line := range lines {
+			b.WriteString(wrap(line))
+		}
+	}
+	section("Deviations (!)", r.Deviations)
+	for _, m := range r.Months {
+		if all || !m.isPlain() {
+			section(m.Month, append(m.readiness(), linesOf(m.Sessions, all)...))
+		}
+	}
+	section("Sessions of no month", linesOf(r.Outside, all))
+	section("Notes", append(texts{legend}, r.Notes...))
+	return b.String()
+}
+
+// HTML returns the register as a page.
+func (r *Register) HTML() []byte {
+	const banksPerTable = 6
+	return page.Render(registerText, template.FuncMap{
+		"headline": r.headline, "runs": (*row).runs, "terms": (*row).terms, "released": (*row).released,
+		"readiness": (*row).readiness, "describe": (*entry).describe, "time": stamp, "join": strings.Join,
+		"legend": func() string { return legend },
+		"banks":  func() [][]string { return slices.Collect(slices.Chunk(r.banks(), banksPerTable)) },
+	}, r)
+}
+
+func (r *Register) headline() string {
+	count := "no deviation"
+	if len(r.Deviations) > 0 {
+		count = human.Count(len(r.Deviations), "deviation")
+	}
+	done := slices.DeleteFunc(slices.Clone(r.Months), func(m *row) bool { return m.State != stateDone })
+	return fmt.Sprintf("%d of %s done, %s", len(done), human.Count(len(r.Months), "month"), count)
+}
+
+func (r *Register) banks() (names []string) {
+	for _, m := range r.Months {
+		names = slices.AppendSeq(append(names, m.Members...), maps.Keys(m.Released))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// isPlain reports whether the table says all about a month.
+func (r *row) isPlain() bool {
+	if len(r.Sessions) == 0 {
+		return r.Ready == nil
+	}
+	return r.State == stateDone && len(r.Sessions) == 1 && r.Sessions[0].Notes == nil && r.Sessions[0].Without == nil
+}
+
+func (r *row) runs() string {
+	switch {
+	case r.State == stateUnknown:
+		return "?"
+	case r.MaxRuns == 0:
+		return strconv.Itoa(r.Runs)
+	}
+	return fmt.Sprintf("%d of %d", r.Runs, r.MaxRuns)
+}
+
+// terms returns the worst relation of a session to the terms.
+func (r *row) terms() string {
+	for _, terms := range []string{termsOther, termsEarlier, termsAgreed} {
+		if slices.ContainsFunc(r.Sessions, func(e *entry) bool { return e.Terms == terms }) {
+			return terms
+		}
+	}
+	return human.Unknown
+}
+
+// transcript returns the beginning of the last result's hash.
+func (r *row) transcript() string {
+	for _, e := range slices.Backward(r.Sessions) {
+		if e.Status == statusResult {
+			return fmt.Sprintf("%.10s", e.Transcript)
+		}
+	}
+	return human.Unknown
+}
+
+func (r *row) released(bank string) string {
+	count, found := r.Released[bank]
+	unknown := r.State == stateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
+		return e.Released == nil && e.Deviations != nil && (e.Status == statusLost || e.Status == statusUnverified)
+	})
+	switch {
+	case slices.Contains(r.Absent, bank):
+		return "absent"
+	case !found && !slices.Contains(r.Members, bank):
+		return human.Unknown
+	case unknown && !found:
+		return "?"
+	case unknown:
+		return countText(count, r.AtMost) + "+?"
+	}
+	return countText(count, r.AtMost)
+}
+
+func countText(count int, atMost bool) string {
+	if atMost {
+		return "≤" + strconv.Itoa(count)
+	}
+	return strconv.Itoa(count)
+}
+
+// readiness says who has offered to run a month that has had no run.
+func (r *row) readiness() (list texts) {
+	if r.State != stateOpen && r.State != stateMissed || r.Runs > 0 || r.Basis == basisExports {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Clone(r.Members), func(name string) bool {
+		return slices.Contains(r.Ready, name)
+	})
+	list.addf("Reported ready: %s. No such report: %s.",
+		cmp.Or(strings.Join(r.Ready, ", "), "nobody"), cmp.Or(strings.Join(others, ", "), "nobody"))
+	return list
+}
+
+// describe says who took part in a session, and what came of it.
+func (e *entry) describe() string {
+	sentences := texts{human.Capitalize(e.Outcome)}
+	if e.Members != nil {
+		sentences.addf("Begun on %s by %s", e.Began.Format(time.DateOnly), human.List(e.Members))
+	}
+	if len(e.Absent) > 0 {
+		sentences.addf("Absent: %s", human.List(e.Absent))
+	}
+	var counts texts
+	for _, name := range slices.Sorted(maps.Keys(e.Released)) {
+		counts.addf("%s %s", name, countText(e.Released[name], e.AtMost))
+	}
+	if counts != nil {
+		sentences.addf("Released: %s", strings.Join(counts, ", "))
+	} else if e.Run {
+		sentences.addf("Scores were sent, so it counts as a run")
+	}
+	if e.RecordedBy != "" {
+		sentences.addf("From heads saved by %s", e.RecordedBy)
+	}
+	for _, note := range e.Notes {
+		sentences = append(sentences, human.Capitalize(note))
+	}
+	return strings.Join(sentences, ". ") + "."
+}
+
+func linesOf(entries []*entry, all bool) (lines []string) {
+	for _, e := range entries {
+		line := e.Session + ": " + e.describe()
+		if all && e.Transcript != "" {
+			line += " Transcript: " + e.Transcript
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// wrap returns a paragraph with a hanging indent.
+func wrap(text string) (wrapped string) {
+	line := " "
+	for i, word := range strings.Fields(human.Printable(text)) {
+		if i > 0 && len(line)+len(word) >= lineWidth {
+			wrapped += line + "\n"
+			line = "     "
+		}
+		line += " " + word
+	}
+	return wrapped + line + "\n"
+}
