@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"riskprop/party/human"
 	"riskprop/party/internal/page"
@@ -208,7 +209,8 @@ func linesOf(entries []*entry, all bool) (lines []string) {
 // wrap returns a paragraph with a hanging indent.
 func wrap(text string) (wrapped string) {
 	line := " "
-	for i, word := range strings.Fields(human.Printable(text)) {
+	separates := func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }
+	for i, word := range strings.FieldsFunc(text, separates) {
 		if i > 0 && len(line)+len(word) >= lineWidth {
 			wrapped += line + "\n"
 			line = "     "

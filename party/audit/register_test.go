@@ -1,0 +1,251 @@
+package audit
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/bus/mem"
+	"riskprop/party/config"
+	"riskprop/party/partytest/long"
+	"riskprop/party/partytest/testbed"
+	"riskprop/schema"
+)
+
+const registerTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\ncovers: MONTH\nkey_bits: 256\n" +
+	"method: neighbourhood\nmin_amount: 1\nalert_share: 0.5\ndeadline: 20d after MONTH\n"
+
+// toTheEnd is a round that no session reaches.
+const toTheEnd = 1 << 20
+
+func newRegisterClub(t *testing.T, members string) *club {
+	c := newClub(t, members, "")
+	c.invitation = new(config.Invitation)
+	c.invite(config.Amendment{From: "2026-01", Consortium: c.consortium(members, 0),
+		Servers: []string{"nats://127.0.0.1:1"}, Session: c.template()})
+	c.follow()
+	return c
+}
+
+func (c *club) template(changes ...string) string {
+	return c.write([]byte(strings.NewReplacer(changes...).Replace(registerTemplate)))
+}
+
+// invite adds an edition, which the members ignore until follow.
+func (c *club) invite(a config.Amendment) {
+	var err error
+	c.invitation, err = c.invitation.Amend(a)
+	noError(c.T, err)
+}
+
+func (c *club) follow() {
+	var err error
+	c.terms, err = c.invitation.Terms("2026-01")
+	noError(c.T, err)
+}
+
+// depart gives the members a session file of their own.
+func (c *club) depart(changes ...string) {
+	var err error
+	c.terms.Session, err = config.LoadSession(c.template(append(changes, "MONTH", "2026-01")...))
+	noError(c.T, err)
+}
+
+// on returns an audit of the log RISK on the first day of a month.
+func (c *club) on(month time.Month) *audit {
+	a := c.onLog()
+	a.now = func() time.Time { return time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC) }
+	a.sources[0].logName, a.sources[0].log = "RISK", testbed.Timed(c.log)
+	return a
+}
+
+func (c *club) register(month time.Month, folders ...string) *Register {
+	a := c.on(month)
+	defer a.close()
+	a.Evidence = folders
+	list, err := a.listMonths(c.Context(), a.sources[0].known, time.Time{})
+	noError(c.T, err)
+	return list.Register
+}
+
+// offline returns the register of some folders in February.
+func (c *club) offline(folders ...string) *Register {
+	a := c.on(2)
+	defer a.close()
+	known := a.sources[0].known
+	a.sources, a.Evidence = nil, folders
+	list, err := a.listMonths(c.Context(), known, time.Time{})
+	noError(c.T, err)
+	return list.Register
+}
+
+func (c *club) audited() *Session {
+	r, err := c.on(2).report(c.Context())
+	noError(c.T, err)
+	for _, text := range r.Sessions[0].Deviations {
+		if !strings.Contains(r.Text(false), text) || !strings.Contains(string(r.HTML()), text) {
+			c.Errorf("the report does not show %q", text)
+		}
+	}
+	return r.Sessions[0]
+}
+
+func inState(state schema.MonthState) func(*schema.MonthEvent) {
+	return func(e *schema.MonthEvent) { e.State = state }
+}
+
+// expectTexts requires one text for each of some fragments.
+func expectTexts(t *testing.T, got []string, fragments ...string) {
+	t.Helper()
+	if !slices.EqualFunc(got, fragments, strings.Contains) {
+		t.Errorf("got %q, want %q", got, fragments)
+	}
+}
+
+func TestRegisterComparesTerms(t *testing.T) {
+	later := func(informed string, a func(*club) config.Amendment) func(*club) {
+		return func(c *club) {
+			c.invite(a(c))
+			c.propose(informed, "", inState(schema.MonthChecked), func(e *schema.MonthEvent) { e.Edition = 2 })
+		}
+	}
+	share := func(c *club) config.Amendment {
+		return config.Amendment{From: "2026-01", Session: c.template("0.5", "0.1")}
+	}
+	log := func(*club) config.Amendment { return config.Amendment{From: "2026-01", Log: "NEXT"} }
+	key := func(c *club) config.Amendment {
+		old := c.ids['b']
+		defer func() { c.ids['b'] = old }()
+		c.ids['b'], _ = config.NewIdentity("b", config.Member, rand.NewChaCha8([32]byte{2}))
+		return config.Amendment{From: "2026-01", Consortium: c.consortium("abc", 0)}
+	}
+	for name, test := range map[string]struct {
+		before     func(*club)
+		terms      string
+		deviations []string
+	}{
+		"agreed": {func(*club) {}, termsAgreed, nil},
+		"other parameters": {func(c *club) { c.depart("0.5", "0.9", "min_amount: 1", "min_amount: 2") }, termsOther,
+			[]string{"min_amount is 2, and the terms have 1", "alert_share is 0.9, and the terms have 0.5"}},
+		"a later edition":             {later("", share), termsEarlier, nil},
+		"which one liar claims":       {later("c", share), termsEarlier, nil},
+		"which the members knew":      {later("ab", share), termsOther, []string{"alert_share is 0.5"}},
+		"a log replaced afterwards":   {later("", log), termsEarlier, nil},
+		"a log that was known as old": {later("ab", log), termsOther, []string{"log RISK, and the terms have NEXT"}},
+		"a retired key":               {later("", key), termsOther, []string{"b signed with a retired key"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, folder := newRegisterClub(t, "abc"), t.TempDir()
+			test.before(c)
+			c.begin("abc", 1)
+			noError(t, c.on(2).saveHeads(t.Context(), filepath.Join(folder, "RISK.rpheads"), "RISK"))
+			for _, r := range []*Register{c.register(2), c.offline(folder)} {
+				expectTexts(t, r.Deviations, test.deviations...)
+				if m := r.Months[0]; m.terms() != test.terms || m.Runs != 0 || m.Sessions[0].Status != statusFailed {
+					t.Error(r.Text(true))
+				}
+			}
+			s := c.audited()
+			expectTexts(t, s.Deviations, test.deviations...)
+			if !s.Holds {
+				t.Error(s.Problem)
+			}
+		})
+	}
+}
+
+func TestRegisterCountsRuns(t *testing.T) {
+	long.NoRace(t)
+	c := newRegisterClub(t, "abc")
+	c.play("abc", "abc", 1, toTheEnd)
+	c.invite(config.Amendment{Repeat: "2026-01"})
+	c.follow()
+	c.play("abc", "abc", 1, toTheEnd)
+	r := c.register(2)
+	if m := r.Months[0]; r.Err() != nil || m.runs() != "2 of 2" || m.terms() != termsAgreed || m.released("a") != "2" {
+		t.Error(r.Text(true))
+	}
+	c.depart("run-MONTH", "connectivity-test", "alert_share: 0.5\n", "")
+	c.play("abc", "abc", 1, toTheEnd)
+	folder := t.TempDir()
+	c.save(folder)
+	for _, r := range []*Register{c.register(2, folder), c.offline(folder)} {
+		m := r.Months[0]
+		if r.Err() == nil || m.runs() != "3 of 2" || m.released("a") != "≤4" || m.Sessions[2].Status != statusResult ||
+			!strings.Contains(fmt.Sprint(m.Sessions[2].Deviations), "alert_share") {
+			t.Error(r.Text(true))
+		}
+	}
+	s := c.audited()
+	expectTexts(t, s.OtherRuns, "run-2026-01-2", "connectivity-test")
+	expectTexts(t, s.Deviations, "3 times")
+}
+
+// Nothing that one member writes is a deviation, or adds months.
+func TestRegisterOfEmptyMonths(t *testing.T) {
+	c := newRegisterClub(t, "abc")
+	c.propose("ab", "", inState(schema.MonthReady))
+	c.propose("c", "", inState(schema.MonthDone))
+	c.propose("c", "", func(e *schema.MonthEvent) { e.Month = "9999-01" })
+	c.depart("run-MONTH", "mine", "0.5", "0.9")
+	c.play("c", "abc", 1, 1)
+	noError(t, c.log.Append(t.Context(), "risk.junk.propagate.0.all.c.head", []byte("junk")))
+	r := c.register(2)
+	if m := r.Months[0]; r.Err() != nil || len(r.Months) != 1 || m.State != stateOpen || fmt.Sprint(m.Ready) != "[a b]" {
+		t.Error(r.Text(true))
+	}
+	c.invite(config.Amendment{From: "2026-03", Log: "NEXT"})
+	c.propose("b", "", inState(schema.MonthDone))
+	r = c.register(5)
+	var states []string
+	for _, m := range r.Months {
+		states = append(states, m.State)
+	}
+	expectTexts(t, states, statusLost, stateMissed, stateUnknown, stateUnknown)
+	expectTexts(t, r.Deviations, attemptID, "2026-02", "2026-03")
+}
+
+func TestRegisterOfOtherRosters(t *testing.T) {
+	c := newClub(t, "abcd", startBy)
+	c.propose("abc", "d")
+	c.begin("abc", 1)
+	r := c.register(2)
+	if e := r.Months[0].Sessions[0]; r.Err() != nil || e.Terms != termsAgreed || fmt.Sprint(e.Absent) != "[d]" {
+		t.Error(r.Text(true))
+	}
+	c = newRegisterClub(t, "abcd")
+	c.play("abc", "abc", 1, 2)
+	expectTexts(t, c.register(2).Deviations, "other members or keys", "leaves out d")
+}
+
+func TestRegisterOfAFolder(t *testing.T) {
+	c, folder := newRegisterClub(t, "abc"), t.TempDir()
+	c.begin("abc", 1)
+	for _, name := range []string{"one.rplog", "COPY.RPLOG", "run.zip"} {
+		noError(t, os.Rename(c.export(), filepath.Join(folder, name)))
+	}
+	r := c.offline(folder)
+	if m := r.Months[0]; r.Err() != nil || m.Basis != basisExports || len(m.Sessions) != 1 || len(r.Sources) != 2 {
+		t.Error(r.Text(true))
+	}
+	expectTexts(t, r.Notes, "run.zip", "Exports")
+	expectTexts(t, c.register(2, folder).Deviations)
+
+	c.log = mem.NewStore().Open(nil)
+	c.depart("run-MONTH", "trial", "covers: MONTH", "covers: <b>")
+	c.play("abc", "abc", 1, 1)
+	noError(t, os.WriteFile(filepath.Join(folder, "R&D.rpheads"), nil, 0o600))
+	r = c.register(2, folder)
+	expectTexts(t, r.Deviations, "R&D.rpheads", "RISK has lost", "trial: it covers no month")
+	if text := strings.Join(strings.Fields(r.Text(false)), " "); !strings.Contains(text, r.Deviations[0]) {
+		t.Error(text)
+	}
+	if !strings.Contains(string(r.HTML()), "R&amp;D") {
+		t.Error("a file's name is not escaped")
+	}
+}
