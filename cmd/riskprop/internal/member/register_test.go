@@ -27,7 +27,8 @@ func TestRegisterAcrossLogs(t *testing.T) {
 		l.export(name, 4, founders()...)
 		l.together(name, founders()...)
 	}
-	fingerprint := l.invite(append(l.roster("alice", "bob", "dora"), "--from", month(0), "--accounts", l.path("nats"))...)
+	l.invite(append(l.roster(l.banks...), "--from", month(0), "--accounts", l.path("nats"))...)
+	fingerprint := l.invite(append(l.roster("alice", "bob", "dora"), "--from", month(0))...)
 	l.join(fingerprint, "auditor", "alice", "bob", "charlie", "dora")
 	stop()
 	stop = l.serve()
@@ -79,8 +80,8 @@ func TestRegisterAcrossLogs(t *testing.T) {
 	}
 	expectLoss("bob", false)
 	register(cli.StatusOK, "bob", "", "done heads", "done log")
-	register(3, "auditor", "", "unknown none", "done log")
-	register(cli.StatusOK, "auditor", "--evidence "+l.path("operator/retired"), "done heads", "done log")
+	register(cli.StatusEnded, "auditor", "", "unknown none", "done log")
+	register(cli.StatusOK, "auditor", "--evidence "+l.path("operator/operator.retired"), "done heads", "done log")
 	for flag, want := range map[string]string{"": "was retired:", "--as=bob": "has forgotten"} {
 		if got := run(cli.StatusFailed, "bob", "audit --month "+month(2)+" "+flag); !strings.Contains(got.Stderr, want) {
 			t.Errorf("%+v", got)
@@ -93,6 +94,6 @@ func TestRegisterAcrossLogs(t *testing.T) {
 	clitest.Check(t, os.RemoveAll(l.path("bob/scores")))
 	clitest.Check(t, os.Remove(l.path("bob/bob-"+month(1)+"-1.sent"))) // the watermark remains, as in release 0.3.0
 	expectLoss("bob", true)
-	register(3, "bob", "", "done heads", "lost log")
+	register(cli.StatusEnded, "bob", "", "done heads", "lost log")
 	run(cli.StatusOK, "bob", "audit sessions")
 }
