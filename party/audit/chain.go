@@ -167,9 +167,14 @@ func (c *chain) gap() string {
 	if c.isMajority(c.sendersAfter(last.round) | sendersOf(slices.DeleteFunc(slices.Clone(c.votes), onTrail))) {
 		return fmt.Sprintf("the transcript chain breaks after round %d", last.round)
 	}
-	missing := sendersOf(c.votesAt(last)) &^ sendersOf(c.rounds[last.round])
+	// A member is absent from the first voted round only if a vote lists it, or it has left.
+	missing := sendersOf(c.rounds[last.round-1]) &^ c.sendersAfter(last.round-1) &^ sendersOf(c.aborts)
+	for _, vote := range c.votesAt(last) {
+		missing &^= c.setOf(vote.Head.Absent)
+	}
 	if missing != 0 && c.isVoted() {
-		return fmt.Sprintf("round %d has the vote of %s without its head", last.round, human.List(c.names(missing)))
+		return fmt.Sprintf("round %d lacks the head of %s, which its votes count",
+			last.round, human.List(c.names(missing)))
 	}
 	return ""
 }

@@ -88,12 +88,13 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 		}
 	}
 	var best *source
-	most := 0
+	most, unread := 0, len(logs)
 	for _, group := range [][]config.Log{first, others} {
 		sources, err := openLogs(ctx, p, own, group)
 		if err != nil {
 			return nil, err
 		}
+		unread -= len(sources)
 		for _, s := range sources {
 			senders, err := a.countSenders(ctx, s)
 			if err != nil || 2*senders > len(s.consortium.Members) {
@@ -105,6 +106,9 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 		}
 	}
 	switch {
+	case most == 0 && unread > 0 && a.wantedMonth() == "" && !a.Follow:
+		return nil, fmt.Errorf("no live log has a session %q, and %d of the invitation's logs were retired or "+
+			"do not answer: riskprop audit sessions also lists the sessions in saved heads", a.Session, unread)
 	case best != nil:
 		return best, nil
 	case first == nil:

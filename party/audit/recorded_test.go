@@ -50,6 +50,10 @@ func TestAlteredHeads(t *testing.T) {
 	for _, fragment := range []string{parts[0], "propagate.0.all.b.head", "propagate.7.all.c", last + "a", last} {
 		expectRefuted(fragment, summary.Replays, without(fragment))
 	}
+	framed := summary.Replays[0]
+	framed.Without = []string{"a"}
+	framed.Transcript = fmt.Sprintf("%x", e.chain.after(e.chain.last(), 1))
+	expectRefuted("an invented absence", []evidence.Replay{framed}, without(last+"a"))
 	expectRefuted("no record", nil, records)
 	expectRefuted("no heads", summary.Replays, nil)
 	expectRefuted("only events", nil, without(attemptID))

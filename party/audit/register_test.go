@@ -208,6 +208,13 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	}
 	expectTexts(t, states, statusLost, stateMissed, stateUnknown, stateUnknown)
 	expectTexts(t, r.Deviations, attemptID, "2026-02", "2026-03")
+
+	a := c.on(5)
+	list, err := a.listMonths(t.Context(), a.sources[0].known, time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC))
+	noError(t, err)
+	if slices.ContainsFunc(list.Register.Months, func(m *row) bool { return m.Month == "2026-02" }) {
+		t.Error(list.Register.Text(true))
+	}
 }
 
 func TestRegisterOfOtherRosters(t *testing.T) {

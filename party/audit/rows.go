@@ -192,7 +192,7 @@ func (b *builder) setState(r *row, t config.Terms) {
 	case b.client != nil:
 		r.Deviations.addf("%s is on the log %s, which neither answers nor has saved heads", r.Month, r.Log)
 		b.Hooks.Notify(client.Warning, "the log %s of %s does not answer", r.Log, r.Month)
-	case r.State == stateUnknown && (expired || deadline.IsZero() && r.Month < b.lastMonth()):
+	case r.State == stateUnknown && (expired || r.Month < b.lastMonth()):
 		r.Deviations.addf("%s has neither an export nor saved heads of its log %s", r.Month, r.Log)
 	}
 }
