@@ -56,7 +56,10 @@ func (o *operator) shrink(ctx context.Context, info *jetstream.StreamInfo) error
 		config.Metadata = make(map[string]string)
 	}
 	config.Metadata[formerQuotaKey] = strconv.FormatInt(config.MaxBytes, 10)
-	room := lateRoom * int64(max(1, commonShare*len(config.Sources)))
+	room := int64(lateRoom)
+	if sources := int64(len(config.Sources)); sources > 0 { // after a restore, it can take all heads again
+		room = room*commonShare*sources + int64(info.State.Bytes)
+	}
 	config.MaxBytes = min(config.MaxBytes, int64(info.State.Bytes)+room)
 	_, err := o.js.UpdateStream(ctx, config)
 	return err

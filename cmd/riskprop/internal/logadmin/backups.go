@@ -136,7 +136,7 @@ func (s *site) currentBackup(ctx context.Context, folder string, stored *jet.Sto
 		return ""
 	}
 	defer b.close()
-	if !b.matches(stored) {
+	if len(b.Streams) != len(stored.Streams) || !sameCounts(b.Streams, stored) {
 		return ""
 	}
 	x := newInspector(ui.Collect(new([]string)), &report{Log: s.log.Name}, s.rosters())
@@ -160,9 +160,9 @@ func (s *site) currentBackup(ctx context.Context, folder string, stored *jet.Sto
 	return latest
 }
 
-// matches reports whether a log has the streams of a backup, with as many messages.
-func (m *manifest) matches(stored *jet.Stored) bool {
-	return len(m.Streams) == len(stored.Streams) && !slices.ContainsFunc(m.Streams, func(saved savedStream) bool {
+// sameCounts reports whether a log has some saved streams, with as many messages.
+func sameCounts(streams []savedStream, stored *jet.Stored) bool {
+	return !slices.ContainsFunc(streams, func(saved savedStream) bool {
 		state := stored.Stream(saved.Name)
 		return state.Name == "" || state.Messages != saved.Messages
 	})

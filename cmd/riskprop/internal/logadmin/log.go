@@ -265,7 +265,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	}
 	states, err = jet.Check(ctx, s.connection, log)
 	behind := func(state jet.StreamState) bool { return state.Behind > 0 }
-	for try := 0; did == "Created" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
+	for try := 0; did != "Found" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
 		time.Sleep(dialPause) // new replicas take a moment to report, which is worth no warning
 		states, err = jet.Check(ctx, s.connection, log)
 	}

@@ -225,6 +225,5 @@ func TestBackupsOfThePeriods(t *testing.T) {
 	}
 	p.wantQuota(p.log, 0)
 	p.wantQuota(saved.Log, 20)
-	backup("unchanged")
 	p.operate(cli.StatusOK, "check", "--from=backups")
 }

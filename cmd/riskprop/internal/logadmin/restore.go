@@ -89,7 +89,7 @@ func (o RestoreOptions) restoreAll(ctx context.Context, s *site) error {
 			restored = true
 			return o.restore(ctx, s, log, b)
 		}
-		newer = newer || !b.matches(log.Stored)
+		newer = newer || !sameCounts(b.Streams[1:], log.Stored)
 		s.Say("The log %s has all records of %s, and stays as it is.", log.Name, b.folder.Name())
 		return s.apply(ctx, log, false)
 	})
