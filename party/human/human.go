@@ -70,6 +70,11 @@ func Printable(text string) string {
 	if runes := []rune(text); len(runes) > limit {
 		text = string(runes[:limit-1]) + "…"
 	}
+	return Uncut(text)
+}
+
+// Uncut is like [Printable] without the limit, for text that is of use only in full, such as a path.
+func Uncut(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return strconv.Quote(text)
 	}

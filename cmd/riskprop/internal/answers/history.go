@@ -175,7 +175,7 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 func (h *history) addRun(month, dir string) (string, error) {
 	data, err := h.party.DataDir(manifestOf(dir))
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", dir, err)
+		data = h.party.Data // Read says whether run.json is damaged, or has no month
 	}
 	r, err := analysis.Read(data, dir)
 	if err != nil {

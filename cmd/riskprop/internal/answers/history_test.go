@@ -197,3 +197,14 @@ func TestHistoryWithOtherLayouts(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryCutsNoPath(t *testing.T) {
+	enterYears(t)
+	dir := "scores/" + strings.Repeat("long", 15)
+	create(t, dir+"/note.txt", iban)
+	create(t, dir+"/run.json", "{")
+	got := run(t, 1, "explain --month all "+iban)
+	if !strings.Contains(got.Stdout, dir) || !strings.Contains(got.Stderr, dir+"/run.json") {
+		t.Errorf("%+v", got)
+	}
+}

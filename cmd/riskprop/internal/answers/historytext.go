@@ -37,17 +37,17 @@ func (row *historyRow) cells() []string {
 	cells := []string{row.Month, run, row.Bank, row.score, row.rank, row.Reference, strings.Join(row.Outcomes, ", "),
 		money(row.In), money(row.Out)}
 	for i, cell := range cells {
-		cells[i] = human.Printable(cmp.Or(cell, human.Unknown))
+		cells[i] = human.Uncut(cmp.Or(cell, human.Unknown))
 	}
 	return cells
 }
 
 func (h *history) show(u *ui.UI) {
 	if len(h.Rows)+len(h.Files) == 0 {
-		u.Say("No file that was read names %s.\n", human.Printable(h.ID))
+		u.Say("No file that was read names %s.\n", human.Uncut(h.ID))
 	} else {
 		u.Say("%s in the files of %s. This can show suspicions: do not hand it to a customer as it is.",
-			human.Printable(h.ID), h.party.Name)
+			human.Uncut(h.ID), h.party.Name)
 		h.showRows(u)
 		h.showFiles(u)
 	}
@@ -58,7 +58,7 @@ func (h *history) show(u *ui.UI) {
 		u.Say("Forgotten: the months before %s.", f.Before)
 	}
 	for _, dir := range h.NotSearched {
-		u.Say("Not searched: the bank's own files in %s.", human.Printable(dir))
+		u.Say("Not searched: the bank's own files in %s.", human.Uncut(dir))
 	}
 	for _, month := range h.Searched {
 		if h.Forgotten.Has(month) {
@@ -66,7 +66,7 @@ func (h *history) show(u *ui.UI) {
 		}
 	}
 	for _, p := range h.Unreadable {
-		u.Warn("%s", strings.TrimPrefix(p.Month+": "+human.Printable(p.Error), ": "))
+		u.Warn("%s", strings.TrimPrefix(p.Month+": "+human.Uncut(p.Error), ": "))
 	}
 }
 
@@ -83,8 +83,8 @@ func (h *history) showRows(u *ui.UI) {
 		t := &human.Table{Left: []int{0, 1, 2}}
 		t.Add("label", "date", "line")
 		for _, l := range h.Labels {
-			t.Add(human.Printable(l.Label), cmp.Or(l.Date, human.Unknown),
-				fmt.Sprintf("%s:%d", human.Printable(l.File), l.Line))
+			t.Add(human.Uncut(l.Label), cmp.Or(l.Date, human.Unknown),
+				fmt.Sprintf("%s:%d", human.Uncut(l.File), l.Line))
 		}
 		u.Text("\n" + t.String())
 	}
@@ -94,12 +94,12 @@ func (h *history) showFiles(u *ui.UI) {
 	names := make(map[string][]string)
 	for _, path := range h.Files {
 		dir := filepath.Dir(path)
-		names[dir] = append(names[dir], human.Printable(filepath.Base(path)))
+		names[dir] = append(names[dir], human.Uncut(filepath.Base(path)))
 	}
 	t := &human.Table{Left: []int{0, 1}}
 	t.Add("stored in", "files")
 	for _, dir := range slices.Sorted(maps.Keys(names)) {
-		t.Add(human.Printable(dir), strings.Join(names[dir], ", "))
+		t.Add(human.Uncut(dir), strings.Join(names[dir], ", "))
 	}
 	u.Table(t)
 }
