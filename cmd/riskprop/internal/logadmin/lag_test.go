@@ -1,6 +1,7 @@
 package logadmin_test
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +13,8 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/party/audit"
+	"riskprop/party/client"
 	"riskprop/party/partytest/testbed"
 )
 
@@ -82,6 +85,14 @@ func TestLaggingCommonStream(t *testing.T) {
 				}
 			}
 		})
+	}
+	operator, err := client.Load(t.Context(), s.Path("oscar.yaml"), client.Hooks{})
+	clitest.Check(t, err)
+	log, done, err := client.Dial(t.Context(), operator.Config, operator.Identity, operator.Logger)
+	clitest.Check(t, err)
+	defer done()
+	if err := audit.SaveHeads(t.Context(), operator.Config, log, "RISK", client.Hooks{}); !errors.Is(err, client.ErrLagging) {
+		t.Errorf("saving the heads: %v", err)
 	}
 	readers.Wait()
 	if got := s.run("audit", "--config=bob.yaml", "--as=bob", "--session=keys-2026"); got.Status != cli.StatusOK {
