@@ -24,7 +24,7 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 	table := &human.Table{Left: []int{0, 2}}
 	table.Add("month", "size", "path")
 	for _, path := range e.Deleted {
-		table.Add(path.Month, human.Size(path.Bytes), human.Printable(path.Path))
+		table.Add(path.Month, human.Size(path.Bytes), human.Uncut(path.Path))
 	}
 	if len(e.Deleted) == 0 {
 		f.Say("riskprop has no files of %s.", months)
@@ -33,7 +33,7 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 		f.Table(table)
 	}
 	for _, path := range e.Rewritten {
-		f.Say("%s old outcomes from %s.", f.did("remove"), human.Printable(path))
+		f.Say("%s old outcomes from %s.", f.did("remove"), human.Uncut(path))
 	}
 	if len(e.Remaining) == 0 {
 		return
@@ -41,7 +41,7 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 	table = &human.Table{Left: []int{0, 1}}
 	table.Add("path", "what it is")
 	for _, path := range e.Remaining {
-		table.Add(human.Printable(path.Path), describeRemaining(path))
+		table.Add(human.Uncut(path.Path), describeRemaining(path))
 	}
 	f.Say("These stay, as do the bank's backups, requests, evidence files and grants:")
 	f.Table(table)
