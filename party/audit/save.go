@@ -196,7 +196,7 @@ func (a *audit) keepCopy(path, digest string) error {
 
 func replaceHeads(path string, summary evidence.Summary, records []bus.Record) error {
 	folder := filepath.Dir(path)
-	if err := errors.Join(disk.MakeFolder(folder), disk.Sweep(folder)); err != nil {
+	if err := disk.Sweep(folder); err != nil {
 		return err
 	}
 	stage, remove, err := disk.Stage(folder)

@@ -9,7 +9,8 @@ import (
 )
 
 // OpenLogs returns handles on the logs that answer, by name. They share the connection of any other
-// handle. It takes some seconds if a log is silent: see [jet.Log.Answers].
+// handle. A missing log can take seconds, and is an error on a cluster if no other answers: see
+// [jet.Log.Answers].
 func OpenLogs(ctx context.Context, connected *jet.Log, logs []config.Log) (map[string]*jet.Log, error) {
 	answers, errs := make([]bool, len(logs)), make([]error, len(logs))
 	var running sync.WaitGroup

@@ -11,12 +11,7 @@ import (
 )
 
 // eventMonth returns the month of an outcome's date, or "".
-func eventMonth(e ledger.Event) string {
-	if !e.Dated() {
-		return ""
-	}
-	return e.Date.String()[:len("2006-01")]
-}
+func eventMonth(e ledger.Event) string { return ledger.Outcome{Date: e.Date}.Month() }
 
 // withoutForgotten returns the outcomes that are not dated in a forgotten month.
 func withoutForgotten(events []ledger.Event, forgotten config.Forgotten) []ledger.Event {

@@ -227,7 +227,7 @@ func (w *monthWork) sweep() error {
 	}
 	runs, _ := os.ReadDir(w.Config.Scores) // a first month has none
 	for _, run := range runs {
-		if run.IsDir() && config.Month(schema.PropagateManifest{Session: run.Name()}) != "" {
+		if run.IsDir() && monthIn(run.Name()) != "" {
 			errs = append(errs, disk.Sweep(filepath.Join(w.Config.Scores, run.Name())))
 		}
 	}

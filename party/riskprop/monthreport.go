@@ -10,7 +10,6 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
-	"riskprop/schema"
 )
 
 // report brings the reports of a finished month up to date.
@@ -52,7 +51,7 @@ func (m *Month) reportInputs(month string, o *outcomes) string {
 	runs, _ := os.ReadDir(m.Config.Scores) // a first month has none
 	for _, run := range runs {
 		info, err := os.Stat(filepath.Join(m.Config.Scores, run.Name(), analysis.FrozenFile))
-		if err == nil && config.Month(schema.PropagateManifest{Session: run.Name()}) < month {
+		if err == nil && monthIn(run.Name()) < month {
 			text = fmt.Appendln(text, run.Name(), info.Size())
 		}
 	}

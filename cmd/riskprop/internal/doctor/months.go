@@ -40,8 +40,8 @@ func (c *checker) ownLogs() []config.Log {
 	})
 }
 
-// chooseLog turns to the current month's log, or for a bank that is no member of it to its next or
-// else its last one. The result lists the members that must have streams there.
+// chooseLog selects the current month's log. A bank that is not a member of it gets its next log, or
+// else its last. The result lists the members that must have streams there.
 func (c *checker) chooseLog() config.Log {
 	logs := c.ownLogs()
 	if len(logs) == 0 {

@@ -13,7 +13,6 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/logspec"
-	"riskprop/party/config"
 	"riskprop/party/human"
 )
 
@@ -90,15 +89,11 @@ func (k *keeper) await(ctx context.Context, known []byte) []byte {
 }
 
 func (k *keeper) reload() error {
-	p, err := config.Load(k.file, config.ParseParty)
+	s, err := loadSite(k.UI, k.logger, k.file)
 	if err != nil {
 		return err
 	}
-	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
-	if err != nil {
-		return err
-	}
-	k.party, k.consortium = p, consortium
+	k.party, k.consortium = s.party, s.consortium
 	return nil
 }
 

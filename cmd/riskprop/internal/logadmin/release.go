@@ -112,10 +112,7 @@ type firstHeads struct {
 func (f *forgetting) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
 ) (found firstHeads, err error) {
 	_, consent := consentTo(name)
-	var rosters []*schema.Roster
-	for _, c := range f.consortium.All() {
-		rosters = append(rosters, c.Roster())
-	}
+	rosters := f.rosters()
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		event, unsigned := schema.OpenAny(r.Subject, r.Data, rosters)
 		slot := event.Slot

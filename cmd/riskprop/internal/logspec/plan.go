@@ -101,7 +101,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 		if waits {
 			unused++
 		}
-		l := Log{LogConfig: describe(v, log, current), State: Due, Past: endsBefore(log, current)}
+		l := Log{LogConfig: describe(v, log, current), State: Due, Past: log.Over(now)}
 		l.NewQuota, l.Replaced = quota, log.Replaced
 		l.Ahead = log.From > current && i > 0
 		if f.exists(log) {
@@ -143,7 +143,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 
 // runnable returns the terms of a past log's months whose deadlines have not passed.
 func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []string) (list []config.Terms) {
-	if log.Replaced || !endsBefore(log, monthOf(now)) {
+	if log.Replaced || !log.Over(now) {
 		return nil
 	}
 	months := slices.Clone(repeated)
@@ -152,7 +152,7 @@ func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []st
 	}
 	slices.Sort(months)
 	for _, month := range slices.Compact(months) {
-		if month < log.From || month > log.Until {
+		if !log.Contains(month) {
 			continue
 		}
 		terms, err := v.Terms(month)

@@ -86,7 +86,7 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 	digest, repeated := v.Digest(), v.Repeated()
 	read := make(map[revision]map[string]progress)
 	for _, log := range v.Logs(now.Add(lead)) {
-		if !f.exists(log) || f.retired[log.Name] || stored[log.Name].Err != nil || !endsBefore(log, monthOf(now)) {
+		if !f.exists(log) || f.retired[log.Name] || stored[log.Name].Err != nil || !log.Over(now) {
 			continue
 		}
 		common := stored[log.Name].Stream(log.Name)

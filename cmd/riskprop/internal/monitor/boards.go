@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -125,8 +124,8 @@ func (f *followed) look(ctx context.Context, v *config.Invitation, log config.Lo
 
 // released reports whether a party has saved the heads of a log, so that it can be retired.
 func released(p *config.Party, log string) bool {
-	_, err := os.Stat(p.HeadsFile(log))
-	return err == nil
+	saved, _ := logspec.IsRetired(p, log) // in case of doubt, the log is looked for
+	return saved
 }
 
 // Absence explains why a party does not find a log on the servers.
