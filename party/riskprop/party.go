@@ -101,19 +101,18 @@ func (p *Party) open(ctx context.Context, consortium *config.Consortium) (*run, 
 
 // Outcome is how a party's session ended. The command party prints it as JSON.
 type Outcome struct {
-	Party    string        `json:"party"`
-	Session  string        `json:"session"`
-	Protocol string        `json:"protocol"`
-	Verdict  party.Verdict `json:"verdict"`
-	Culprit  string        `json:"culprit,omitempty"` // the member that is blamed
-	Reason   string        `json:"reason,omitempty"`  // the error, if there is no result
-	Key      string        `json:"key,omitempty"`     // id
-	Seconds  float64       `json:"seconds"`
-	Records  int           `json:"records_written"`
-	Bytes    int64         `json:"bytes_written"`
-	Noise    int           `json:"noise"`
-
-	Transcript string `json:"transcript,omitempty"` // hash of the heads of a session with a result
+	Party      string        `json:"party"`
+	Session    string        `json:"session"`
+	Protocol   string        `json:"protocol"`
+	Verdict    party.Verdict `json:"verdict"`
+	Culprit    string        `json:"culprit,omitempty"` // the member that is blamed
+	Reason     string        `json:"reason,omitempty"`  // the error, if there is no result
+	Key        string        `json:"key,omitempty"`     // id
+	Seconds    float64       `json:"seconds"`
+	Transcript string        `json:"transcript,omitempty"` // hash of the heads of a session with a result
+	Records    int           `json:"records_written"`
+	Bytes      int64         `json:"bytes_written"`
+	Noise      int           `json:"noise"`
 
 	KeyBits  int           `json:"key_bits,omitempty"`
 	Keygen   *keygen.Stats `json:"keygen,omitempty"`
