@@ -60,6 +60,8 @@ type Invitation struct {
 	text     []byte
 	sections []section
 	months   []string // with which editions begin, sorted; the first is "" if it applies to any
+
+	suppliedLog string // the Log that it has given the Party that holds it, if any
 }
 
 // section is a part of an edition. Its name says which of the last four fields are set.

@@ -163,7 +163,9 @@ func (v *Invitation) logOf(month string) string {
 }
 
 // followsInvitation reports whether neither the file nor a program has chosen a log.
-func (p *Party) followsInvitation() bool { return p.Invitation != nil && p.Log == p.invitedLog }
+func (p *Party) followsInvitation() bool {
+	return p.Invitation != nil && p.Log == p.Invitation.suppliedLog
+}
 
 // Logs returns those of the invitation. It returns nil if the party has no invitation, or names a
 // log itself: Log is then the only one. It is exported for riskprop's own commands.
@@ -189,7 +191,8 @@ func (p *Party) OnLog(name string) *Party {
 	other := *p
 	other.Log = name
 	if p.followsInvitation() {
-		other.invitedLog = name
+		other.Invitation = new(*p.Invitation)
+		other.Invitation.suppliedLog = name
 	}
 	return &other
 }

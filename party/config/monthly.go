@@ -61,7 +61,7 @@ func (m *mapping) invited(p *Party) {
 	p.Servers = t[serversSection].servers
 	p.Log = v.logOf(monthOf(time.Now()))
 	if !m.has("log") {
-		p.invitedLog = p.Log
+		v.suppliedLog = p.Log
 	}
 	if p.CA == "" && len(t[caSection].data) > 0 {
 		p.CA = p.Consortium

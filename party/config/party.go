@@ -40,8 +40,7 @@ type Party struct {
 	Invitation *Invitation // nil unless the party has joined with one
 	Monthly    *Monthly    // nil: the bank prepares its data itself
 
-	literalMonths int    // how often MONTH is in the part of Data that is the file's own folder
-	invitedLog    string // Log, if the invitation has supplied it
+	literalMonths int // how often MONTH is in the part of Data that is the file's own folder
 }
 
 // ShareFile returns the path of the member's backup of its share of a session's key, or "" if the
