@@ -229,6 +229,8 @@ func TestOldSessionOnANewLog(t *testing.T) {
 	h := newHistory(t, append(founders(), "dora")...)
 	h.memberLeaves()
 	h.newLog()
+	h.answer("auditor", "audit", "--session", h.runs[0].id) // the invitation leads to the old log
+	h.edit("auditor/config.yaml", "\ninvitation:", "\nlog: "+h.log+"\ninvitation:")
 	got := h.ask("auditor", "audit", "--session", h.runs[0].id)
 	if got.Status != cli.StatusFailed || strings.Contains(got.Stderr, "charlie") {
 		t.Errorf("%+v", got)

@@ -128,7 +128,7 @@ func TestStoryOfInputs(t *testing.T) {
 		l.join(l.amend("2025-01", "run-MONTH", "again-MONTH"), "alice", "auditor")
 		refused()
 		l.wantNoRecords(refused)
-		l.join(l.invite("--log=RISK2"), "alice", "auditor")
+		l.join(l.invite("--log=RISK2", "--from=2025-01"), "alice", "auditor")
 		l.answer("operator", "log", "create")
 		refused()
 		if !maps.Equal(before, l.files("alice/scores/run-2025-01")) {
@@ -279,11 +279,12 @@ func TestStoryOfRepairs(t *testing.T) {
 		const name = "2025-03"
 		l.export(name, 28, founders()...)
 		calls := l.stall(name, "charlie", "alice", "bob")
-		fingerprint := l.invite("--log=RISK2")
+		fingerprint := l.invite("--log=RISK2", "--from", name)
 		l.answer("operator", "log", "create")
 		l.join(fingerprint, everybody...)
 		l.finish("run-2025-03-try2", append(calls, l.start("charlie", name))...)
 		l.wantPlain(name, "run-2025-03-try2", founders()...)
+		l.edit("auditor/config.yaml", "\ninvitation:", "\nlog: RISK2\ninvitation:")
 		l.wantSessions("*", "run-2025-03-try2")
 		l.wantSent(name, "run-2025-03-try2")
 	})
