@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/schema"
 )
@@ -70,7 +71,7 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 
 // wants reports whether the register covers a month. It then has all its sessions, however old.
 func (b *builder) wants(month string) bool {
-	return b.since.IsZero() || month != "" && (b.recent[month] || month >= b.since.Format(monthLayout))
+	return b.since.IsZero() || month != "" && (b.recent[month] || month >= b.since.Format(dates.MonthLayout))
 }
 
 // examineAll returns the wanted sessions, each once, in the order in which they began.
@@ -237,7 +238,7 @@ func (b *builder) addNotes() {
 	}
 	if !b.since.IsZero() {
 		notes.addf("Months before %s are left out, unless a session of theirs began on %s or later.",
-			b.since.Format(monthLayout), b.since.Format(time.DateOnly))
+			b.since.Format(dates.MonthLayout), b.since.Format(time.DateOnly))
 	}
 }
 

@@ -4,17 +4,15 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/month"
 )
 
-const (
-	monthLayout = "2006-01"
-	firstRow    = "2000-01" // bounds the number of empty rows
-)
+// firstRow bounds the number of empty rows.
+const firstRow = "2000-01"
 
 // The states of a month, besides statusFailed, statusUnverified and statusLost.
 const (
@@ -100,17 +98,13 @@ func (b *builder) dueMonths(entries []*entry) []string {
 			months = append(months, name)
 		}
 	}
-	at, _ := time.Parse(monthLayout, max(slices.Min(months), firstRow)) // all are months
-	for ; at.Format(monthLayout) < last; at = at.AddDate(0, 1, 0) {
-		months = append(months, at.Format(monthLayout))
+	for name := max(slices.Min(months), firstRow); name < last; name = dates.AddMonths(name, 1) {
+		months = append(months, name)
 	}
 	return slices.DeleteFunc(months, func(name string) bool { return !b.wants(name) })
 }
 
-func (b *builder) lastMonth() string {
-	now := b.now().UTC()
-	return now.AddDate(0, 0, -now.Day()).Format(monthLayout)
-}
+func (b *builder) lastMonth() string { return dates.LastMonth(b.now()) }
 
 // ready returns the banks that have offered to run a month.
 func (v *survey) ready(name string) (banks []string, credible bool) {

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/dates"
+
 	"golang.org/x/tools/txtar"
 )
 
@@ -54,10 +56,10 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	text, from := []byte(invitationHead(cmp.Or(a.Version, newestInvitation))), a.From
 	if v.text != nil {
 		text = v.Marshal()
-		from = cmp.Or(from, max(monthOf(time.Now()), v.months[0]))
+		from = cmp.Or(from, max(dates.Month(time.Now()), v.months[0]))
 	}
 	if from == "" && isPeriodic(a.Log) {
-		from = monthBefore(monthOf(time.Now()))
+		from = dates.LastMonth(time.Now())
 	}
 	log, err := v.logTerm(&a, from)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -70,7 +71,7 @@ func SplitCodes(banks map[string]string) map[string]string {
 // zone, currency and rates for that month. For a month before the bank joined, they are those of its
 // first month.
 func (v *Invitation) Complete(m *Map, bank, month string) error {
-	start, err := time.Parse(monthLayout, month)
+	start, err := time.Parse(dates.MonthLayout, month)
 	if err != nil || m.Time.Layout == "" {
 		return fmt.Errorf("no rows can be chosen for the month %.40q: write it as in 2026-11, "+
 			"and map a column of dates with transactions.time and time.layout", month)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -43,7 +44,7 @@ func (p *Party) LatestDataDir() (string, error) {
 	}
 	for _, entry := range slices.Backward(entries) {
 		rest := strings.TrimPrefix(entry.Name(), prefix)
-		month := rest[:min(len(rest), len(monthLayout))]
+		month := rest[:min(len(rest), len(dates.MonthLayout))]
 		if dir := strings.Join(parts, month); IsMonth(month) && exists(dir) {
 			return dir, nil
 		}
@@ -68,7 +69,7 @@ func Month(m schema.PropagateManifest) (month string) {
 	}
 	id := m.Session
 	digitAt := func(i int) bool { return i >= 0 && i < len(id) && id[i] >= '0' && id[i] <= '9' }
-	for from, to := 0, len(monthLayout); to <= len(id); from, to = from+1, to+1 {
+	for from, to := 0, len(dates.MonthLayout); to <= len(id); from, to = from+1, to+1 {
 		if !IsMonth(id[from:to]) || digitAt(from-1) || digitAt(to) {
 			continue
 		}
@@ -82,6 +83,6 @@ func Month(m schema.PropagateManifest) (month string) {
 
 // IsMonth reports whether a text names a month, as 2026-11 does.
 func IsMonth(text string) bool {
-	_, err := time.Parse(monthLayout, text)
+	_, err := time.Parse(dates.MonthLayout, text)
 	return err == nil
 }

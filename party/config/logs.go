@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/dates"
+
 	"golang.org/x/tools/txtar"
 )
 
@@ -121,7 +123,7 @@ func (v *Invitation) assignedLogs(now time.Time) (logs []Log) {
 		if t.consortium() == nil || t.logName() == "" {
 			continue
 		}
-		for _, period := range periods(t[logSection].log, span, monthOf(now)) {
+		for _, period := range periods(t[logSection].log, span, dates.Month(now)) {
 			name := t.log(period.From)
 			at := slices.IndexFunc(logs, func(log Log) bool { return log.Name == name })
 			if at < 0 {

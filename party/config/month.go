@@ -11,14 +11,13 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
 // monthly stands for the month in the file of a session that is repeated every month, and in a
 // party's data.
 const monthly = "MONTH"
-
-const monthLayout = "2006-01"
 
 // LoadSession reads the file of a session. If the path ends in @2026-11, the word MONTH in the file
 // stands for 2026-11, and after @last for the month before this one. So the members of a consortium agree
@@ -79,8 +78,7 @@ func cutMonth(path string, now time.Time) (file, month string) {
 	}
 	file, month = path[:at], path[at+1:]
 	if month == "last" {
-		year, m, _ := now.UTC().Date()
-		return file, time.Date(year, m-1, 1, 0, 0, 0, 0, time.UTC).Format(monthLayout)
+		return file, dates.LastMonth(now)
 	}
 	if !IsMonth(month) {
 		return path, ""
@@ -98,7 +96,7 @@ func (m *mapping) deadline(key string) time.Time {
 		return m.instant(key)
 	}
 	days, _ := strconv.Atoi(found[1]) // digits
-	month, err := time.Parse(monthLayout, found[2])
+	month, err := time.Parse(dates.MonthLayout, found[2])
 	at := month.AddDate(0, 1, days)
 	if err == nil && (at.Unix() < 1 || at.Unix() > schema.MaxDeadline) {
 		err = errors.New("this is out of range")

@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -59,7 +60,7 @@ func (m *mapping) invited(p *Party) {
 	t := v.terms(lastMonth)
 	p.Invitation = v
 	p.Servers = t[serversSection].servers
-	p.Log = v.logOf(monthOf(time.Now()))
+	p.Log = v.logOf(dates.Month(time.Now()))
 	if !m.has("log") {
 		v.suppliedLog = p.Log
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"riskprop/party/dates"
 )
 
 // checkKeys returns an error if an invitation lets somebody else act under the party's name.
@@ -62,7 +64,7 @@ func (r Review) checkMonths(v *Invitation) error {
 			continue
 		}
 		allowed := span.Over(r.Now)
-		from := max(span.From, monthOf(r.Now))
+		from := max(span.From, dates.Month(r.Now))
 		if r.Accepted != nil {
 			accepted, _ := r.Accepted.terms(span.From).find(name)
 			allowed = listed == accepted || listed == r.Accepted.latest(name)

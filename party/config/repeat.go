@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"riskprop/party/dates"
+
 	"golang.org/x/tools/txtar"
 )
 
@@ -57,8 +59,8 @@ func (v *Invitation) repeatable(text string, now time.Time) (string, error) {
 	if v.text == nil {
 		return "", errors.New("there is no invitation yet, and so no month to repeat: leave out --repeat")
 	}
-	first := max(v.months[0], monthOf(now.AddDate(-repeatYears, 0, 0)))
-	if rest != "" || month < first || month > monthOf(now) {
+	first := max(v.months[0], dates.Month(now.AddDate(-repeatYears, 0, 0)))
+	if rest != "" || month < first || month > dates.Month(now) {
 		return "", fmt.Errorf("--repeat %.40q: name a month that has begun, from %s on", text, first)
 	}
 	return month, nil

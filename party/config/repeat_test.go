@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"riskprop/party/dates"
 )
 
 var repeatDay = time.Date(2030, 12, 5, 13, 0, 0, 0, time.UTC)
@@ -45,7 +47,7 @@ func TestRepeatTouchesNoOtherMonth(t *testing.T) {
 		v := amended(t, first)
 		used := make(map[string]bool)
 		for step := range 8 {
-			month := addMonths("2030-01", random.IntN(5))
+			month := dates.AddMonths("2030-01", random.IntN(5))
 			a := []Amendment{
 				{},
 				{Session: fileWith(t, invitedTemplate+fmt.Sprintf("max_runs: 1\nmin_sources: %d\n", step))},

@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"slices"
 	"time"
+
+	"riskprop/party/dates"
 )
 
 // Months is a range of months that includes both ends. An empty end is open.
@@ -34,21 +36,14 @@ func (m Months) Contains(month string) bool {
 }
 
 // Over reports whether the last of the months has ended.
-func (m Months) Over(now time.Time) bool { return m.Until != "" && m.Until < monthOf(now) }
+func (m Months) Over(now time.Time) bool { return m.Until != "" && m.Until < dates.Month(now) }
 
 // adjoins reports whether the next range begins directly after this one.
 func (m Months) adjoins(next Months) bool { return m.Until == monthBefore(next.From) }
 
-func monthOf(t time.Time) string { return t.UTC().Format(monthLayout) }
+func monthBefore(month string) string { return dates.AddMonths(month, -1) }
 
-func monthBefore(month string) string { return addMonths(month, -1) }
-
-func monthAfter(month string) string { return addMonths(month, 1) }
-
-func addMonths(month string, n int) string {
-	start, _ := time.Parse(monthLayout, month) // parseInvitation has checked it
-	return monthOf(start.AddDate(0, n, 0))
-}
+func monthAfter(month string) string { return dates.AddMonths(month, 1) }
 
 // spans divides the invitation's months wherever an edition begins.
 func (v *Invitation) spans() (spans []Months) {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/schema"
 )
@@ -134,12 +135,12 @@ func (c *comparison) repetition(a, b schema.PropagateManifest) {
 	if raised(c.firstSession(c.before).propagate.Deadline, c.firstSession(c.after).propagate.Deadline) {
 		c.warn("deadline", "the deadline is later, or removed: a month's session stays open for longer")
 	}
-	if c.Accepted != nil && a.Session != b.Session && c.span.From < monthOf(c.Now) {
+	if c.Accepted != nil && a.Session != b.Session && c.span.From < dates.Month(c.Now) {
 		c.warn("session", "the session has another name: a month that has run can run again and disclose more, "+
 			"or go back to an earlier result")
 	}
 	old, log := c.before.logName(), c.after.logName()
-	if c.Accepted != nil && old != log && (c.span.From < monthOf(c.Now) || c.after[logSection].log == "") {
+	if c.Accepted != nil && old != log && (c.span.From < dates.Month(c.Now) || c.after[logSection].log == "") {
 		c.warn("log", "the log changes from %s to %s: max_runs counts the runs on the old one only by each bank's "+
 			"own files, and under riskprop 0.3.0 not at all", old, log)
 	}
@@ -164,7 +165,7 @@ func (c *comparison) repeated() {
 
 // firstSession returns that of the span's first month, or of the current month if there is no first.
 func (c *comparison) firstSession(t terms) *Session {
-	s, err := t.session(cmp.Or(c.span.From, monthOf(c.Now)))
+	s, err := t.session(cmp.Or(c.span.From, dates.Month(c.Now)))
 	if err != nil { // out of range
 		return new(Session)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/human"
 )
 
@@ -81,7 +82,7 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 		return nil
 	}
 	var refused []string
-	for _, name := range m.openBefore(time.Now().UTC().Format("2006-01"), true) {
+	for _, name := range m.openBefore(dates.Month(time.Now()), true) {
 		record, _ := readMonthRecord(m.dataDir(name)) // monthly reports the error
 		terms, _ := m.Config.Invitation.Terms(name)   // the name is a month
 		goes := func(month string) bool { return months.Has(month) && exists(m.dataDir(month)) }

@@ -14,6 +14,7 @@ import (
 
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -68,7 +69,7 @@ func monthIn(name string) string { return config.Month(schema.PropagateManifest{
 // dataMonths returns the months that can have a folder of data, oldest first.
 func (m *Month) dataMonths() (months []string) {
 	const century = 1200
-	for _, month := range slices.Backward(monthsBefore(time.Now().AddDate(1, 0, 0).Format("2006-01"), century)) {
+	for _, month := range slices.Backward(monthsBefore(dates.Month(time.Now().AddDate(1, 0, 0)), century)) {
 		dir := m.dataDir(month)
 		_, err := os.Stat(filepath.Dir(dir))
 		if dir != filepath.Clean(m.Config.Data) && !errors.Is(err, fs.ErrNotExist) {
@@ -167,7 +168,7 @@ func (s *surveyor) data(month string) {
 
 // margins names the files of a kept month that can have payments of a forgotten neighbour.
 func (s *surveyor) margins(month string) {
-	if !s.Forgotten.Has(monthsBefore(month, 1)[0]) && !slices.Contains(s.Forgotten.Except, month) {
+	if !s.Forgotten.Has(dates.AddMonths(month, -1)) && !slices.Contains(s.Forgotten.Except, month) {
 		return
 	}
 	dirs, _ := s.dataFolders(month) // nothing is deleted there

@@ -13,6 +13,7 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/internal/step"
 	"riskprop/party/ledger"
 )
@@ -22,10 +23,8 @@ const historyMonths = 12
 
 // monthsBefore returns n months, the latest first.
 func monthsBefore(month string, n int) (months []string) {
-	const layout = "2006-01"
-	start, _ := time.Parse(layout, month) // LoadMonth has checked it
 	for i := range n {
-		months = append(months, start.AddDate(0, -1-i, 0).Format(layout))
+		months = append(months, dates.AddMonths(month, -1-i))
 	}
 	return months
 }

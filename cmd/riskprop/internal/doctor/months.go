@@ -7,15 +7,14 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/party/audit"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 )
 
 const createLog = "ask the operator to run riskprop log create, and to keep riskprop log watch running"
 
 // months returns the last month and the current one.
 func (c *checker) months() (last, current string) {
-	const layout = "2006-01"
-	now := c.now().UTC()
-	return now.AddDate(0, 0, -now.Day()).Format(layout), now.Format(layout)
+	return dates.LastMonth(c.now()), dates.Month(c.now())
 }
 
 // consortiumWith returns the latest consortium, or for a bank that is leaving that of a month which

@@ -12,6 +12,7 @@ import (
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/riskprop"
 )
 
@@ -34,7 +35,7 @@ func (o ForgetOptions) Validate() error {
 	return nil
 }
 
-func currentMonth() string { return time.Now().UTC().Format("2006-01") }
+func currentMonth() string { return dates.Month(time.Now()) }
 
 // forgetReport is what forget --json writes.
 type forgetReport struct {

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/audit"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -128,7 +129,7 @@ func (f *forgetting) readFirstHeads(ctx context.Context, log bus.Log, name strin
 		found.released = slices.DeleteFunc(found.released, func(bank string) bool { return bank == slot.From })
 		found.hasKey = found.hasKey || slot.Proto == schema.Keygen
 		month, err := coveredMonth(ctx, log, slot, rosters)
-		month = cmp.Or(month, r.Time.UTC().Format("2006-01"))
+		month = cmp.Or(month, dates.Month(r.Time))
 		if !f.months.Has(month) {
 			found.kept = month
 		}

@@ -16,6 +16,7 @@ import (
 	"riskprop/party/audit"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/schema"
 )
@@ -36,7 +37,7 @@ func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 			return fmt.Errorf("%s names %s as the present log: "+
 				"begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
 		}
-		last := time.Now().UTC().AddDate(0, 0, -time.Now().UTC().Day()).Format("2006-01")
+		last := dates.LastMonth(time.Now())
 		if s.party.LogOf(last) == c.Log {
 			s.Warn("%s is the log of %s: unless that month is done, the operator must move it with "+
 				"riskprop invite --log NAME --from %[2]s", c.Log, last)

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 )
 
 const (
@@ -89,8 +90,8 @@ func (f facts) exists(log config.Log) bool {
 // decide returns the logs of an invitation with their states, oldest first. It is pure.
 func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 	logs := v.Logs(now.Add(lead))
-	current := monthOf(now)
-	old := func(log config.Log) bool { return endsBefore(log, addMonths(current, -1)) }
+	current := dates.Month(now)
+	old := func(log config.Log) bool { return endsBefore(log, dates.AddMonths(current, -1)) }
 	quota, repeated := inherited(logs, f.stored), v.Repeated()
 	unused := 0
 	for i, log := range logs {
@@ -119,7 +120,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 			if l.Past && (len(open) == 0 || unknown && l.Shrunk()) {
 				l.State = Finished
 			}
-		case log.Replaced, log.From > monthOf(now.Add(lead)) && isPeriod(log) && i > 0:
+		case log.Replaced, log.From > dates.Month(now.Add(lead)) && isPeriod(log) && i > 0:
 			l.State = Unneeded
 		case !old(log), slices.ContainsFunc(open, func(m string) bool { return slices.Contains(repeated, m) }):
 			l.MaybeLost = slices.ContainsFunc(later, func(l config.Log) bool {
@@ -148,7 +149,7 @@ func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []st
 	}
 	months := slices.Clone(repeated)
 	for i := range lookBack {
-		months = append(months, addMonths(log.Until, -i))
+		months = append(months, dates.AddMonths(log.Until, -i))
 	}
 	slices.Sort(months)
 	for _, month := range slices.Compact(months) {
@@ -172,7 +173,7 @@ func runnable(v *config.Invitation, log config.Log, now time.Time, repeated []st
 func openMonths(
 	v *config.Invitation, log config.Log, now time.Time, repeated []string, months map[string]progress,
 ) (open []string) {
-	unbounded := log.From <= addMonths(log.Until, -lookBack)
+	unbounded := log.From <= dates.AddMonths(log.Until, -lookBack)
 	for _, terms := range runnable(v, log, now, repeated) {
 		month := terms.Month
 		agreed := !unbounded || !terms.Session.Deadline.IsZero() || month == log.Until ||
@@ -198,7 +199,7 @@ func inherited(logs []config.Log, stored map[string]jet.Stored) int64 {
 // the current month. All present and announced parties can read it.
 func describe(v *config.Invitation, log config.Log, current string) jet.LogConfig {
 	described := jet.LogConfig{Name: log.Name, Members: log.Members}
-	since := addMonths(min(cmp.Or(log.Until, current), current), -12)
+	since := dates.AddMonths(min(cmp.Or(log.Until, current), current), -12)
 	var recent []string
 	for _, span := range v.Thresholds() {
 		if span.Until == "" || span.Until >= since {
@@ -238,12 +239,3 @@ func isPeriod(log config.Log) bool {
 }
 
 func endsBefore(log config.Log, month string) bool { return log.Until != "" && log.Until < month }
-
-const monthLayout = "2006-01"
-
-func monthOf(t time.Time) string { return t.UTC().Format(monthLayout) }
-
-func addMonths(month string, n int) string {
-	start, _ := time.Parse(monthLayout, month) // the invitation has checked it
-	return monthOf(start.AddDate(0, n, 0))
-}

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/bus/jet"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/month"
 	"riskprop/party/partytest/testbed"
 )
@@ -27,7 +28,7 @@ func amended(t *testing.T, v *config.Invitation, a config.Amendment) *config.Inv
 func factsOf(letters string) facts {
 	f := facts{map[string]jet.Stored{}, map[string]bool{}, map[string]map[string]progress{}}
 	for i, letter := range letters {
-		month := addMonths("2020-01", i)
+		month := dates.AddMonths("2020-01", i)
 		log := "L-" + month
 		f.retired[log] = letter == 'r'
 		if letter == '-' || letter == 'r' {

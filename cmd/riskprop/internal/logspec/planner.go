@@ -11,6 +11,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/month"
 )
 
@@ -117,7 +118,7 @@ func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consort
 	for _, named := range logs {
 		if named.Name == p.Log && !named.Replaced && len(logs) > 1 {
 			stored, err := r.handle.Logs(ctx)
-			log.LogConfig = describe(p.Invitation, named, monthOf(now))
+			log.LogConfig = describe(p.Invitation, named, dates.Month(now))
 			log.NewQuota = inherited(logs, stored)
 			return log, err
 		}

@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"riskprop/party/config"
+	"riskprop/party/dates"
 )
 
 // Readable returns the logs on which a party may find last month or an open one. Those of last
 // month, the current month and repeats are needed: the others may never have been created.
 func Readable(p *config.Party, now time.Time) (logs []config.Log, needed map[string]bool) {
-	v, current := p.Invitation, monthOf(now)
+	v, current := p.Invitation, dates.Month(now)
 	repeated := v.Repeated()
 	needed = make(map[string]bool)
 	for _, log := range p.Logs(now) {
@@ -18,7 +19,7 @@ func Readable(p *config.Party, now time.Time) (logs []config.Log, needed map[str
 			continue
 		}
 		months := runnable(v, log, now, repeated)
-		needed[log.Name] = !endsBefore(log, addMonths(current, -1)) ||
+		needed[log.Name] = !endsBefore(log, dates.AddMonths(current, -1)) ||
 			slices.ContainsFunc(months, func(t config.Terms) bool { return slices.Contains(repeated, t.Month) })
 		if needed[log.Name] || len(months) > 0 {
 			logs = append(logs, log)
@@ -33,5 +34,5 @@ func MayRead(p *config.Party, log config.Log, now time.Time) bool {
 	if p.Name == c.Operator.Name || slices.Contains(log.Members, p.Name) {
 		return true
 	}
-	return slices.Contains(describe(p.Invitation, log, monthOf(now)).Auditors, p.Name)
+	return slices.Contains(describe(p.Invitation, log, dates.Month(now)).Auditors, p.Name)
 }

@@ -12,6 +12,7 @@ import (
 	"riskprop/bus"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/month"
 	"riskprop/party/session"
 	"riskprop/schema"
@@ -119,14 +120,13 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 	if err := bus.ReadAll(ctx, b.log, b.after, bus.Heads, b.scan); err != nil {
 		return nil, err
 	}
-	const layout = "2006-01"
-	last, repeated := now.AddDate(0, 0, -now.Day()).Format(layout), b.invitation.Repeated()
+	last, repeated := dates.LastMonth(now), b.invitation.Repeated()
 	names := slices.Concat([]string{last}, repeated, slices.Collect(maps.Keys(b.latest)))
 	slices.Sort(names)
 	months := []Month{}
 	for _, name := range slices.Compact(names) {
 		terms, err := b.invitation.Terms(name)
-		if err != nil || terms.Consortium == nil || name > now.Format(layout) { // a head can name any month
+		if err != nil || terms.Consortium == nil || name > dates.Month(now) { // a head can name any month
 			continue
 		}
 		if b.only != "" && terms.Excerpt().Log != b.only {

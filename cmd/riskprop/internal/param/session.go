@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -53,8 +54,8 @@ type Month string
 // UnmarshalText also takes the word last, for the month before this one in UTC.
 func (m *Month) UnmarshalText(text []byte) error {
 	*m = Month(text)
-	if now := time.Now().UTC(); *m == "last" {
-		*m = Month(now.AddDate(0, 0, -now.Day()).Format("2006-01"))
+	if *m == "last" {
+		*m = Month(dates.LastMonth(time.Now()))
 	}
 	if !config.IsMonth(string(*m)) {
 		return fmt.Errorf("%.40q is no month: write it as in 2026-11, or write last", text)

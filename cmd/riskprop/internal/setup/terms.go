@@ -9,6 +9,7 @@ import (
 	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/human"
 )
 
@@ -39,7 +40,7 @@ func (r joinReport) sayTerms(u *ui.UI) {
 
 // warnOfTemplate tells the operator what the template lacks in the first month of a change.
 func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
-	t, err := v.Terms(cmp.Or(o.From, o.Repeat, time.Now().UTC().Format("2006-01")))
+	t, err := v.Terms(cmp.Or(o.From, o.Repeat, dates.Month(time.Now())))
 	if err != nil { // the month is out of range
 		return
 	}
@@ -80,7 +81,7 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 
 // checkLog refuses to send a month to a retired log, and says if a new log applies to all months.
 func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation) error {
-	t, err := v.Terms(cmp.Or(o.From, o.Repeat, time.Now().UTC().Format("2006-01")))
+	t, err := v.Terms(cmp.Or(o.From, o.Repeat, dates.Month(time.Now())))
 	if o.Log+o.Repeat == "" || p.Invitation == nil || err != nil || t.Consortium == nil {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
@@ -112,7 +113,7 @@ func (r *run) checkLogs(ctx context.Context, boards *monitor.Boards, all monitor
 		errs = append(errs, monitor.Absence(p, name))
 	}
 	checked := slices.Concat(all.Missing, all.Retired)
-	months := []string{r.screen.Now().UTC().Format("2006-01")}
+	months := []string{dates.Month(r.screen.Now())}
 	for _, m := range slices.Backward(all.Months) {
 		months = append(months, m.Month)
 	}
