@@ -25,7 +25,7 @@ type Amendment struct {
 	Consortium *Consortium
 	Earlier    []*Consortium // that used the log before there was an invitation
 	Servers    []string
-	Log        string // with the ending -YEAR or -MONTH, one for each period; under version 1, for all months
+	Log        string // with the ending -YEAR or -MONTH, one for each period; see docs/operations.md
 
 	// Paths of files. The CA none stands for the system's roots.
 	CA, Session, Codes string

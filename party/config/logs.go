@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -59,15 +61,17 @@ func (s *section) parseLog(source string) error {
 	return m.verdict(nil)
 }
 
-// logTerm moves an amendment's log to a section that applies from a month on. It leaves a
-// consortium's first log, and any under version 1, to the servers' section.
+// logTerm moves an amendment's log to a section that applies from a month on. The servers' section,
+// which applies to all months, keeps a consortium's first log, any under version 1, and, as in release
+// 0.3.0, a fixed one without a month, unless some months have their own log already.
 func (v *Invitation) logTerm(a *Amendment, from string) ([]txtar.File, error) {
 	name := a.Log
 	if v.versionAfter(*a) == 1 && isPeriodic(name) {
 		return nil, errors.New("a log for each period needs version 2 of the invitation: " +
 			"add --format 2 once no party runs riskprop 0.3.0")
 	}
-	if name == "" || v.versionAfter(*a) == 1 || v.text == nil && !isPeriodic(name) {
+	allMonths := v.text == nil || a.From == "" && v.terms(lastMonth)[logSection].log == ""
+	if name == "" || v.versionAfter(*a) == 1 || allMonths && !isPeriodic(name) {
 		return nil, nil
 	}
 	a.Log = ""
@@ -203,4 +207,14 @@ func (p *Party) OnLog(name string) *Party {
 // It is exported for riskprop's own commands.
 func (p *Party) HeadsFile(log string) string {
 	return filepath.Join(p.State, p.Name+".retired", log+".rpheads")
+}
+
+// HasHeads reports whether [Party.HeadsFile] exists. At the operator, the log is then retired: deleted,
+// or about to be. It is exported for riskprop's own commands.
+func (p *Party) HasHeads(log string) (bool, error) {
+	_, err := os.Stat(p.HeadsFile(log))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
 }

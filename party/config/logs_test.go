@@ -65,3 +65,18 @@ func TestNewLogLeavesEarlierMonths(t *testing.T) {
 		}
 	}
 }
+
+// A script for release 0.3.0 names a new log without a month, retires the old one, and runs last month.
+func TestNewLogWithoutAMonth(t *testing.T) {
+	first, next := founding(t), Amendment{Log: "NEXT"}
+	for want, editions := range map[string][]Amendment{
+		"NEXT NEXT":   {first, next},
+		"RISK R-2200": {first, {Log: "R-YEAR"}},
+		"R-2020 NEXT": {first, {From: "2020-01", Log: "R-YEAR"}, next},
+	} {
+		v := amended(t, editions...)
+		if got := v.logOf("2020-02") + " " + v.logOf("2200-01"); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}

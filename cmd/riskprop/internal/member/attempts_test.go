@@ -128,7 +128,7 @@ func TestStoryOfInputs(t *testing.T) {
 		l.join(l.amend("2025-01", "run-MONTH", "again-MONTH"), "alice", "auditor")
 		refused()
 		l.wantNoRecords(refused)
-		l.join(l.invite("--log=RISK2", "--from=2025-01"), "alice", "auditor")
+		l.join(l.invite("--log=RISK2"), "alice", "auditor")
 		l.answer("operator", "log", "create")
 		refused()
 		if !maps.Equal(before, l.files("alice/scores/run-2025-01")) {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/ui"
 	"riskprop/party/config"
 	"riskprop/party/dates"
@@ -86,14 +85,21 @@ func (o InviteOptions) checkLog(u *ui.UI, p *config.Party, v *config.Invitation)
 		return nil
 	}
 	log := t.Excerpt().Log
-	retired, err := logspec.IsRetired(p, log)
+	retired, err := p.HasHeads(log)
 	if retired {
 		return fmt.Errorf("%s cannot run on the log %s, which was retired, as %s records: name another month or log",
 			t.Month, log, p.HeadsFile(log))
 	}
-	if o.Log != "" && t.Version == 1 && log != p.Log {
+	last := dates.LastMonth(time.Now())
+	before, _ := p.Invitation.Terms(last) // a month without terms has no consortium
+	after, _ := v.Terms(last)
+	switch {
+	case o.Log != "" && t.Version == 1 && log != p.Log:
 		u.Warn("under version 1 of the invitation, a new log applies to open months too, whatever --from says: " +
 			"have everybody join between two sessions, or first upgrade with --format 2")
+	case o.From == "" && before.Consortium != nil && after.Consortium != nil &&
+		before.Excerpt().Log != after.Excerpt().Log:
+		u.Warn("without --from, a new log applies to open months too: have everybody join between two sessions")
 	}
 	return err
 }
