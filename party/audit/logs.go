@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -50,8 +49,8 @@ func openLogs(ctx context.Context, p *config.Party, connected *source, logs []co
 }
 
 func hasSavedHeads(p *config.Party, log string) bool {
-	_, err := os.Stat(p.HeadsFile(log))
-	return err == nil
+	saved, _ := p.HasHeads(log) // in case of doubt, the log is looked for
+	return saved
 }
 
 // monthOf returns the month in a session's id, or "".

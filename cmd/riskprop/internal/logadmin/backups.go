@@ -72,7 +72,7 @@ func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, er
 	}
 	if len(all) > 0 {
 		s.Warn("left out the backups of logs that are retired, or not in the invitation: %s",
-			human.Printable(human.List(slices.Sorted(maps.Keys(all)))))
+			human.Uncut(human.List(slices.Sorted(maps.Keys(all)))))
 	}
 	if logs == nil {
 		return nil, fmt.Errorf("%s is no backup of a log of %s, and has none", from, s.party.Consortium)
@@ -114,12 +114,16 @@ func (s *site) nameOrphans(ctx context.Context, folder string) {
 		return
 	}
 	for _, log := range slices.Sorted(maps.Keys(all)) {
-		if _, exists := stored[log]; !exists {
-			s.report.Orphans = append(s.report.Orphans, all[log]...)
-			s.Warn("the servers have no log %s, but %s has backups of it (%d), which --keep does not delete: "+
-				"if it was retired, use riskprop forget --backups; if it was lost, riskprop log restore",
-				human.Printable(log), folder, len(all[log]))
+		if _, exists := stored[log]; exists {
+			continue
 		}
+		remedy := "if it was lost, run riskprop log restore; if it was retired, delete them yourself"
+		if retired, _ := s.party.HasHeads(log); retired { // the other remedy is safe in case of doubt
+			remedy = "it was retired, so riskprop forget --backups deletes them"
+		}
+		s.report.Orphans = append(s.report.Orphans, all[log]...)
+		s.Warn("the servers have no log %s, but %s has backups of it (%d), which --keep does not delete: %s",
+			human.Uncut(log), folder, len(all[log]), remedy)
 	}
 }
 

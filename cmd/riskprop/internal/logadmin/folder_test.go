@@ -163,15 +163,15 @@ func (s *speaker) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// until waits until the command says something.
-func (s *speaker) until(text string) {
+// until waits until the command says something, and returns what came before.
+func (s *speaker) until(text string) string {
 	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for {
-		if _, rest, found := strings.Cut(s.text, text); found {
+		if before, rest, found := strings.Cut(s.text, text); found {
 			s.text = rest
-			return
+			return before
 		}
 		if s.ended {
 			s.t.Fatalf("it ended without %q: %s", text, s.text)

@@ -94,7 +94,9 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		f.result.Error = err.Error()
 		return errors.Join(err, u.Report(f.result))
 	}
-	if !o.Yes {
+	if f.result.Erasure == nil && len(f.result.Logs) == 0 && s.party.Logs(time.Now()) != nil {
+		u.Say("No log is left with a month before %s.", o.Before)
+	} else if !o.Yes {
 		u.Say("Nothing was changed. Add --yes to do what is listed, which cannot be undone.")
 	}
 	return u.Report(f.result)

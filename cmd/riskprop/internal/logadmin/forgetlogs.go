@@ -34,17 +34,13 @@ func (f *forgetting) retireLogs(ctx context.Context) error {
 	if f.Backups == nil && logs != nil {
 		f.Warn("the backups of a retired log keep its data: name their folder with --backups")
 	}
-	err = f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
+	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
 		return f.retire(ctx, log, stored[log.Name], fate)
 	})
-	if len(f.result.Logs) == 0 && err == nil {
-		f.Say("No log has a month before %s.", f.Before)
-	}
-	return err
 }
 
 func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
-	retired, err := logspec.IsRetired(f.party, log.Name)
+	retired, err := f.party.HasHeads(log.Name)
 	hasCommon := stored.Stream(log.Name).Name != "" // it is deleted first
 	switch {
 	case err != nil:

@@ -163,7 +163,7 @@ func (x *inspector) inspect(stream string, read func(each func(bus.Record) error
 	complete(member)
 	x.report.Streams = append(x.report.Streams, streamSize{stream, contents.Messages, contents.Bytes})
 	if !x.quiet {
-		x.ui.Say("%-20s %d messages, %s", stream, contents.Messages, human.Size(contents.Bytes))
+		x.ui.Say("%-*s %d messages, %s", len(x.report.Log)+16, stream, contents.Messages, human.Size(contents.Bytes))
 	}
 	return nil
 }

@@ -114,7 +114,7 @@ func (k *keeper) pass(ctx context.Context) error {
 	logs = slices.DeleteFunc(logs, func(log logspec.Log) bool { return restoring && log.Past || !k.differs(log) })
 	k.report = report{Log: k.party.Log}
 	return errors.Join(retired, k.each(ctx, byNeed(logs), func(s *site, log logspec.Log) error {
-		log.MaybeLost = log.MaybeLost || empty
+		log.MaybeLost = log.MaybeLost || empty && log.Name == k.party.Log // one warning is enough
 		if err := s.apply(ctx, log, false); err != nil {
 			return err
 		}
@@ -187,7 +187,7 @@ func (k *keeper) start(ctx context.Context, log logspec.Log) follower {
 			k.stirred.Store(true)
 		}
 		before = all
-		if retired, _ := logspec.IsRetired(s.party, log.Name); !retired && ctx.Err() == nil {
+		if retired, _ := s.party.HasHeads(log.Name); !retired && ctx.Err() == nil {
 			k.watcher.report(time.Now(), log.Name, all, mended, err)
 		}
 	}

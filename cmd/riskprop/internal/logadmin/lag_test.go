@@ -91,7 +91,8 @@ func TestLaggingCommonStream(t *testing.T) {
 	log, done, err := client.Dial(t.Context(), operator.Config, operator.Identity, operator.Logger)
 	clitest.Check(t, err)
 	defer done()
-	if err := audit.SaveHeads(t.Context(), operator.Config, log, "RISK", client.Hooks{}); !errors.Is(err, client.ErrLagging) {
+	err = audit.SaveHeads(t.Context(), operator.Config, log, "RISK", client.Hooks{})
+	if !errors.Is(err, client.ErrLagging) {
 		t.Errorf("saving the heads: %v", err)
 	}
 	readers.Wait()

@@ -15,6 +15,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
 )
@@ -226,4 +227,58 @@ func TestBackupsOfThePeriods(t *testing.T) {
 	p.wantQuota(p.log, 0)
 	p.wantQuota(saved.Log, 20)
 	p.operate(cli.StatusOK, "check", "--from=backups")
+}
+
+func TestAllLeftOutBackupsAreNamed(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	backup := p.backUp("backups")
+	others := []string{"OTHER-2020-01", "OTHER-2020-02", "OTHER-2020-03", "OTHER-2020-04"}
+	for _, log := range others {
+		p.must(os.Mkdir(strings.Replace(backup, p.log, log, 1), 0o700))
+	}
+	if got := p.run("log", "check", "--config=oscar.yaml", "--from=backups"); !strings.Contains(got.Stderr, others[3]) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestWatchOfEmptyServersWarnsOnce(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	for log := range p.stored() {
+		p.delete(log)
+	}
+	said := p.speak("log", "watch", "--config=oscar.yaml").until("Watching the log.")
+	if strings.Count(said, "log restore") != 1 {
+		t.Error(said)
+	}
+}
+
+func TestDoctorOfThePeriods(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	last := "RISK-" + dates.AddMonths(p.month, 1)
+	want := func(name, log, verdict string) {
+		t.Helper()
+		var r struct {
+			Findings []struct{ Check, Verdict, Detail string }
+		}
+		p.must(json.Unmarshal([]byte(p.run("doctor", "--config="+name+".yaml", "--json").Stdout), &r))
+		var got []string
+		for _, f := range r.Findings {
+			if f.Check == "log" && strings.Contains(f.Detail, log) {
+				got = append(got, f.Verdict)
+			}
+		}
+		if strings.Join(slices.Compact(got), " ") != verdict {
+			t.Errorf("%s finds %s %q, want %q", name, log, got, verdict)
+		}
+	}
+	want("oscar", p.log, "ok")
+	want("alice", last, "ok")
+	p.retire(p.log)
+	p.delete(last)
+	want("oscar", p.log, "")
+	want("oscar", last, "FAILED")
+	want("alice", last, "FAILED")
 }

@@ -9,7 +9,6 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
-	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/party"
 	"riskprop/party/audit"
 	"riskprop/party/client"
@@ -48,7 +47,7 @@ func (f *forgetting) releaseLogs(ctx context.Context) error {
 		if live[log.Name] != nil {
 			return f.release(ctx, id, live[log.Name], log, fate)
 		}
-		saved, err := logspec.IsRetired(f.party, log.Name)
+		saved, err := f.party.HasHeads(log.Name)
 		if !saved && !log.Replaced {
 			fate.Result = fateMissing
 		}

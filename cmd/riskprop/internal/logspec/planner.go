@@ -2,9 +2,6 @@ package logspec
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
 	"time"
 
 	"riskprop/bus"
@@ -50,21 +47,12 @@ func Offline(p *config.Party, c *config.Consortium, now time.Time) ([]Log, error
 func retiredLogs(p *config.Party, now time.Time) (retired map[string]bool, err error) {
 	retired = make(map[string]bool)
 	for _, log := range p.Logs(now.Add(lead)) {
-		retired[log.Name], err = IsRetired(p, log.Name)
+		retired[log.Name], err = p.HasHeads(log.Name)
 		if err != nil {
 			return nil, err
 		}
 	}
 	return retired, nil
-}
-
-// IsRetired reports whether the operator has deleted a log, or begun to.
-func IsRetired(p *config.Party, log string) (bool, error) {
-	_, err := os.Stat(p.HeadsFile(log))
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
-	}
-	return err == nil, err
 }
 
 // Plan returns the logs of the operator's configuration, oldest first. If that stands for a single
@@ -107,7 +95,7 @@ func (r *Planner) Plan(ctx context.Context, p *config.Party, c *config.Consortiu
 func (r *Planner) single(ctx context.Context, p *config.Party, c *config.Consortium, now time.Time) (Log, error) {
 	log := Log{LogConfig: Describe(p, c), State: Due}
 	log.NewQuota = FirstQuota
-	retired, err := IsRetired(p, p.Log)
+	retired, err := p.HasHeads(p.Log)
 	if retired {
 		log.State = Retired
 	}

@@ -124,7 +124,7 @@ func (f *followed) look(ctx context.Context, v *config.Invitation, log config.Lo
 
 // released reports whether a party has saved the heads of a log, so that it can be retired.
 func released(p *config.Party, log string) bool {
-	saved, _ := logspec.IsRetired(p, log) // in case of doubt, the log is looked for
+	saved, _ := p.HasHeads(log) // in case of doubt, the log is looked for
 	return saved
 }
 

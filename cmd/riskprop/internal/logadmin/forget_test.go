@@ -1,0 +1,114 @@
+package logadmin_test
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/audit"
+	"riskprop/party/client"
+	"riskprop/party/dates"
+)
+
+// forget forgets the first month, whose log must get a result.
+func (p *periods) forget(name string, status int, want string, flags ...string) {
+	p.t.Helper()
+	args := []string{"forget", "--config=" + name + ".yaml", "--json", "--before", dates.AddMonths(p.month, 1)}
+	got := p.run(append(args, flags...)...)
+	var r struct {
+		Logs []struct{ Log, Result string }
+	}
+	p.must(json.Unmarshal([]byte(got.Stdout), &r))
+	if got.Status != status || !slices.Contains(r.Logs, struct{ Log, Result string }{p.log, want}) {
+		p.t.Fatalf("%s %q: want %s: %+v", name, flags, want, got)
+	}
+}
+
+func (p *periods) release() {
+	for _, bank := range []string{"alice", "bob", "charlie"} {
+		p.forget(bank, cli.StatusOK, "released", "--yes")
+	}
+}
+
+func (p *periods) backUp(folder string) string {
+	return p.operate(cli.StatusOK, "backup", "--out="+folder).of(p.log).Backup
+}
+
+// A kill leaves the saved heads, and the streams that were not deleted yet.
+func TestOperatorsForgetResumes(t *testing.T) {
+	t.Parallel()
+	for deleted := range 3 {
+		p := newPeriods(t)
+		p.release()
+		backup := p.backUp("backups")
+		operator, _ := p.partyOf("oscar")
+		p.must(audit.SaveHeads(t.Context(), operator, p.openAs("oscar").Sibling(p.log), p.log, client.Hooks{}))
+		for _, stream := range []string{p.log, jet.HeadsStream(p.log, "alice")}[:deleted] {
+			p.site.AsOperator(func(nc *jet.Conn, _ jet.LogConfig) error {
+				js, err := jetstream.New(nc)
+				p.must(err)
+				return js.DeleteStream(t.Context(), stream)
+			})
+		}
+		p.operate(cli.StatusOK, "create")
+		p.backUp("backups")
+		p.forget("oscar", cli.StatusOK, "retired", "--yes", "--backups", p.path("backups"))
+		if _, err := os.Stat(backup); err == nil || p.stored()[p.log].Streams != nil {
+			t.Errorf("the log or its backup remains if %d streams were deleted", deleted)
+		}
+	}
+}
+
+func TestForgetKeepsADivergedBackup(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	early := p.backUp("early")
+	p.claimResults("alice")
+	late := p.backUp("late")
+	p.delete(p.log)
+	flags := []string{"--yes", "--backups", p.path("late"), "--backups", p.path("early")}
+	p.forget("oscar", cli.StatusOK, "missing", flags...)
+	p.operate(cli.StatusOK, "restore", "--from="+early)
+	p.release()
+	for range 2 {
+		p.forget("oscar", cli.StatusFailed, "failed", flags...)
+		for backup, stays := range map[string]bool{early: false, late: true} {
+			if _, err := os.Stat(backup); (err == nil) != stays {
+				t.Errorf("%s: %v", backup, err)
+			}
+		}
+	}
+}
+
+func TestForgetOfNothing(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	for _, name := range []string{"audrey", "oscar"} {
+		if got := p.mustRun("forget", "--config="+name+".yaml", "--before=2019-01", "--yes"); got == "" {
+			t.Errorf("%s is told nothing", name)
+		}
+	}
+}
+
+// forget deletes only the backups of a log whose heads are saved.
+func TestAdviceForBackupsWithoutALog(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	p.backUp("backups")
+	advised := func() bool {
+		got := p.run("log", "backup", "--config=oscar.yaml", "--out=backups")
+		return strings.Contains(got.Stderr, "forget --backups")
+	}
+	p.retire(p.log)
+	withHeads := advised()
+	p.must(os.RemoveAll(p.path("oscar/oscar.retired")))
+	if without := advised(); !withHeads || without {
+		t.Errorf("forget is advised with heads: %t, and without: %t", withHeads, without)
+	}
+}
