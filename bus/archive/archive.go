@@ -54,7 +54,7 @@ const (
 
 // ErrDamaged means that a file was read and is not sound: it is incomplete, damaged, or no archive
 // of a log at all.
-var ErrDamaged = errors.New("use another copy of the file, or export it again")
+var ErrDamaged = errors.New("use another copy of the file, or export it again if its log still exists")
 
 // Document is a file that goes with the records, such as the consortium's configuration.
 type Document struct {

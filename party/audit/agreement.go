@@ -224,8 +224,12 @@ func (s *source) doubts(g *agreement, described *session.Description) (list text
 		list.addf("%s did not run on the terms that the latest edition of the invitation gives its month. "+
 			"Ask the members whether that edition came later.", described.ID)
 	default:
+		remedy := "Ask the members"
+		if s.isExport() {
+			remedy = "Audit the log or another member's export, or ask the members"
+		}
 		list.addf("%s does not fit the latest edition of the invitation, and no signed event shows that it ran on "+
-			"an earlier one. Audit the log or another member's export, or ask the members.", described.ID)
+			"an earlier one. %s.", described.ID, remedy)
 		if breach := excess(described, history[0].Session.Ceilings); breach != "" {
 			list.addf("By the latest edition, %s.", breach)
 		}

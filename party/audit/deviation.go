@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -33,7 +34,7 @@ func (v *survey) compareTerms(e *entry) {
 		return
 	}
 	owns := func(t config.Terms) bool { return client.MonthTerms(t).Owns(e.Session) }
-	if slices.Contains(v.known.Invitation.Repeated(), e.month) { // each run has its own terms
+	if v.isRepeated(e.month) { // each run has its own terms
 		history = history[max(0, slices.IndexFunc(history, owns)):]
 	}
 	agreed := history[0]
@@ -57,13 +58,17 @@ func (v *survey) compareTerms(e *entry) {
 		default:
 			e.Terms, e.maxRuns = termsEarlier, followed.MaxRuns
 			e.Absent = e.absentFrom(followed)
-			e.Notes.addf("%s, and nothing shows that the members had a later one by then. By edition %d, %s",
-				text, agreed.Edition, strings.Join(e.departures(agreed), "; "))
+			e.Notes.addf("%s, and nothing shows that the members had a later one by then. "+
+				"It differs from edition %d in that %s", text, agreed.Edition, strings.Join(e.departures(agreed), "; "))
 			return
 		}
 	}
 	e.Terms = termsOther
 	e.Deviations = append(e.Deviations, e.departures(agreed)...)
+}
+
+func (v *survey) isRepeated(month string) bool {
+	return slices.Contains(v.known.Invitation.Repeated(), month)
 }
 
 // history returns the terms of a month in all editions that have it, the newest first.
@@ -86,7 +91,11 @@ func (e *entry) departures(t config.Terms) (list texts) {
 	manifest, _ := template.PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation has checked it
 	signed := e.described.Fields()
 	for _, name := range template.Differences(t.Consortium, signed) {
-		list.addf("%s is %s, and the terms have %s", name, valueOf(signed, name), valueOf(manifest.Fields(), name))
+		got, want := valueOf(signed, name), valueOf(manifest.Fields(), name)
+		if name == "deadline" {
+			got, want = deadlineOf(e.described.Propagate), deadlineOf(manifest)
+		}
+		list.addf("%s is %s, and the terms have %s", name, got, want)
 	}
 	if log := t.Excerpt().Log; e.Log != "" && e.Log != log {
 		list.addf("it is on the log %s, and the terms have %s", e.Log, log)
@@ -112,6 +121,23 @@ func valueOf(fields []schema.Field, name string) string {
 		}
 	}
 	return "not set"
+}
+
+func deadlineOf(m schema.PropagateManifest) string {
+	if m.Deadline == 0 {
+		return "none"
+	}
+	return stamp(time.Unix(int64(m.Deadline), 0))
+}
+
+// noteLateness adds a note, and no deviation: nobody signs the log's times, and a repair can renew them.
+func (e *entry) noteLateness() {
+	if e.described == nil || !e.isJoint() {
+		return
+	}
+	if m := e.described.Propagate; m.Deadline != 0 && e.Began.Unix() > int64(m.Deadline) {
+		e.Notes.addf("by the log's time, it began after its deadline, %s", deadlineOf(m))
+	}
 }
 
 // absentFrom returns the members of some terms that the session's roster lacks. Of an unknown

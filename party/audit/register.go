@@ -24,7 +24,7 @@ type Register struct {
 	Deviations texts     `json:"deviations"` // all: of files, months and sessions
 	Notes      texts     `json:"notes"`
 	Months     []*row    `json:"months"`
-	Outside    []*entry  `json:"outside"` // the sessions of no month
+	Outside    []*entry  `json:"outside"` // the sessions of no month that has a row
 }
 
 // Err returns an error that wraps [ErrRefuted] if there is a deviation.
@@ -65,6 +65,7 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 		return nil, err
 	}
 	b.addRows(entries)
+	b.addDoubts()
 	b.addNotes()
 	return b.listing, nil
 }
@@ -99,6 +100,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*entry, error) {
 		e.Run = e.Run || e.isJoint() && b.confirmsRun(e.month, e.Session)
 		b.compareTerms(e)
 		b.checkKept(e, copies)
+		e.noteLateness()
 		if e.Status == statusResult && e.Run && !e.chain.isVoted() {
 			e.Notes.addf("no majority has signed its end in %s", e.Source)
 		}
@@ -205,41 +207,6 @@ func (b *builder) addLost(ctx context.Context, entries []*entry) ([]*entry, erro
 	marks = slices.DeleteFunc(marks, func(m mark) bool { return !b.wants(m.month()) })
 	err := b.findLosses(ctx, b.client.Config.Name, marks, lost)
 	return entries, err
-}
-
-// addNotes says what the register rests on, and what it leaves out.
-func (b *builder) addNotes() {
-	notes := &b.register.Notes
-	if slices.ContainsFunc(b.logs, func(s *source) bool { return s.saved != nil }) {
-		notes.addf("In saved heads, the signatures, transcript chains and manifests are verified. The outcomes, " +
-			"the exact numbers of scores, the log's name, and that no whole session was removed, are only the " +
-			"saver's record: add another party's copy to compare.")
-	}
-	if slices.ContainsFunc(b.register.Months, func(r *row) bool { return r.Basis == basisExports }) {
-		notes.addf("Exports cannot show that their month had no further session. Its log or saved heads can.")
-	}
-	var unread, replaced []string
-	for _, log := range b.known.Invitation.Logs(b.now()) {
-		switch {
-		case b.hasLog(log.Name):
-		case b.isClosed(log.Name):
-			unread = append(unread, log.Name)
-		case log.Replaced && b.client != nil:
-			replaced = append(replaced, log.Name)
-		}
-	}
-	if unread != nil {
-		notes.addf("The months of these logs are left out, since the configuration names another log, "+
-			"or the bank is no member of them: %s.", shorten(unread))
-	}
-	if replaced != nil {
-		notes.addf("Earlier editions name logs that neither answer nor have saved heads, "+
-			"and may never have existed: %s.", shorten(replaced))
-	}
-	if !b.since.IsZero() {
-		notes.addf("Months before %s are left out, unless a session of theirs began on %s or later.",
-			b.since.Format(dates.MonthLayout), b.since.Format(time.DateOnly))
-	}
 }
 
 // isClosed reports whether the party has no way to read a log.

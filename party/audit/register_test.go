@@ -256,3 +256,48 @@ func TestRegisterOfAFolder(t *testing.T) {
 		t.Error("a file's name is not escaped")
 	}
 }
+
+func TestOneBankAddsNoMissedMonth(t *testing.T) {
+	c := newClub(t, "abc", "")
+	c.invitation = new(config.Invitation)
+	c.invite(config.Amendment{Consortium: c.consortium("abc", 0), Servers: []string{"nats://127.0.0.1:1"},
+		Session: c.template()})
+	c.follow()
+	c.depart("run-MONTH", "mine", "covers: MONTH", "covers: 2019-03")
+	c.play("c", "abc", 1, 1)
+	if r := c.register(2); r.Err() != nil || len(r.Months) != 1 || len(r.Outside) != 1 {
+		t.Error(r.Text(true))
+	}
+}
+
+func TestRegisterOfARepeat(t *testing.T) {
+	long.NoRace(t)
+	c, folder := newRegisterClub(t, "abc"), t.TempDir()
+	c.play("abc", "abc", 1, toTheEnd)
+	c.invite(config.Amendment{Repeat: "2026-01"})
+	c.follow()
+	if r := c.register(2); r.Err() != nil || r.Months[0].State != stateOpen {
+		t.Error(r.Text(true))
+	}
+	expired := time.Month(12*(time.Now().Year()-2025) + 3)
+	expectTexts(t, c.register(expired).Months[0].Deviations, "run-2026-01-2")
+
+	c.play("abc", "abc", 1, toTheEnd)
+	noError(t, c.onLog().export(t.Context(), "run-2026-01-2", filepath.Join(folder, "repeat.rplog"), false))
+	expectTexts(t, c.offline(folder).Notes, "2026-01 was repeated", "Exports")
+}
+
+func TestRegisterNotesDoubts(t *testing.T) {
+	c := newRegisterClub(t, "abc")
+	c.depart("20d", "21d")
+	c.play("abc", "abc", 1, 1)
+	e := c.register(2).Months[0].Sessions[0]
+	expectTexts(t, e.Deviations, "deadline is 2026-02-22")
+	expectTexts(t, e.Notes, "after its deadline")
+
+	later := func(e *schema.MonthEvent) { e.Edition = 2 }
+	c.propose("c", "", inState(schema.MonthChecked), later)
+	expectTexts(t, c.register(2).Notes)
+	c.propose("b", "", inState(schema.MonthChecked), later)
+	expectTexts(t, c.register(3).Notes, "later edition", "restore")
+}

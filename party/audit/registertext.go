@@ -59,7 +59,7 @@ func (r *Register) Text(all bool) string {
 			section(m.Month, append(m.readiness(), linesOf(m.Sessions, all)...))
 		}
 	}
-	section("Sessions of no month", linesOf(r.Outside, all))
+	section("Sessions outside these months", linesOf(r.Outside, all))
 	section("Notes", append(texts{legend}, r.Notes...))
 	return b.String()
 }

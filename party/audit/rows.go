@@ -54,7 +54,7 @@ func (b *builder) addRows(entries []*entry) {
 		byMonth[name] = []*entry{}
 	}
 	for _, e := range entries {
-		if len(b.history(e.month)) == 0 {
+		if len(b.history(e.month)) == 0 || byMonth[e.month] == nil { // one bank can name any month
 			r.Outside = append(r.Outside, e)
 		} else {
 			byMonth[e.month] = append(byMonth[e.month], e)
@@ -154,13 +154,22 @@ func (b *builder) basisOf(r *row) string {
 	return basisLog
 }
 
-// setState says where a month stands. One without a result deviates unless it may still get one.
+// setState says where a month stands, or its repeat if there is one. Without a result it deviates,
+// unless it may still get one.
 func (b *builder) setState(r *row, t config.Terms) {
+	subject, sessions := r.Month, r.Sessions
+	if b.isRepeated(r.Month) {
+		subject = "the repeat " + t.Session.ID
+		sessions = slices.DeleteFunc(slices.Clone(sessions), func(e *entry) bool {
+			return !client.MonthTerms(t).Owns(e.Session)
+		})
+	}
 	has := func(status string) bool {
-		return slices.ContainsFunc(r.Sessions, func(e *entry) bool {
+		return slices.ContainsFunc(sessions, func(e *entry) bool {
 			return e.Status == status && (e.Run || e.Deviations != nil)
 		})
 	}
+	ran := slices.ContainsFunc(sessions, func(e *entry) bool { return e.Run })
 	deadline := t.Session.Deadline
 	expired := !deadline.IsZero() && b.now().After(deadline)
 	switch {
@@ -172,12 +181,12 @@ func (b *builder) setState(r *row, t config.Terms) {
 		r.State = statusLost
 	case r.Basis == basisNone:
 		r.State = stateUnknown
-	case r.Runs > 0 && (expired || r.MaxRuns > 0 && r.Runs >= r.MaxRuns && !has(statusUnfinished)):
+	case ran && (expired || r.MaxRuns > 0 && r.Runs >= r.MaxRuns && !has(statusUnfinished)):
 		r.State = statusFailed
-		r.Deviations.addf("%s has no result, although scores were sent", r.Month)
+		r.Deviations.addf("%s has no result, although scores were sent", subject)
 	case expired:
 		r.State = stateMissed
-		r.Deviations.addf("%s has no result, and its deadline was %s", r.Month, stamp(deadline))
+		r.Deviations.addf("%s has no result, and its deadline was %s", subject, stamp(deadline))
 	default:
 		r.State = stateOpen
 	}
@@ -185,7 +194,8 @@ func (b *builder) setState(r *row, t config.Terms) {
 	case r.Basis != basisNone || b.isClosed(r.Log):
 	case b.client != nil:
 		r.Deviations.addf("%s is on the log %s, which neither answers nor has saved heads", r.Month, r.Log)
-		b.Hooks.Notify(client.Warning, "the log %s of %s does not answer", r.Log, r.Month)
+		b.Hooks.Notify(client.Warning, "the log %s of %s does not answer: "+
+			"if it was retired, name a copy of the operator's saved heads under --evidence", r.Log, r.Month)
 	case r.State == stateUnknown && (expired || r.Month < b.lastMonth()):
 		r.Deviations.addf("%s has neither an export nor saved heads of its log %s", r.Month, r.Log)
 	}

@@ -1,0 +1,68 @@
+package audit
+
+import (
+	"slices"
+	"time"
+
+	"riskprop/party/client"
+	"riskprop/party/dates"
+)
+
+// addDoubts says why some rows may be wrong.
+func (b *builder) addDoubts() {
+	notes := &b.register.Notes
+	outdated, missed := false, false
+	for _, r := range b.register.Months {
+		terms, _ := b.known.Invitation.Terms(r.Month) // each row has terms
+		_, later := b.stated(r.Month, func(s statement) bool { return int(s.Edition) > terms.Edition })
+		outdated = outdated || later
+		missed = missed || r.State == stateMissed
+		if r.Basis == basisExports && b.isRepeated(r.Month) && r.Runs < r.MaxRuns {
+			notes.addf("%s was repeated, and its row counts only the exported runs: export each with --session.",
+				r.Month)
+		}
+	}
+	if outdated {
+		notes.addf("The members have accepted a later edition of the invitation, which may change any row.")
+		b.Hooks.Notify(client.Warning, "the members have a later edition of the invitation: ask the operator for it")
+	}
+	if missed {
+		notes.addf("A month also appears as missed if a restore has lost its session. " +
+			"The banks' own registers tell the two apart.")
+	}
+}
+
+// addNotes says what the register rests on, and what it leaves out.
+func (b *builder) addNotes() {
+	notes := &b.register.Notes
+	if slices.ContainsFunc(b.logs, func(s *source) bool { return s.saved != nil }) {
+		notes.addf("In saved heads, the signatures, transcript chains and manifests are verified. The outcomes, " +
+			"the exact numbers of scores, the log's name, and that no whole session was removed, are only the " +
+			"saver's record: add another party's copy to compare.")
+	}
+	if slices.ContainsFunc(b.register.Months, func(r *row) bool { return r.Basis == basisExports }) {
+		notes.addf("Exports cannot show that their month had no further session. Its log or saved heads can.")
+	}
+	var unread, replaced []string
+	for _, log := range b.known.Invitation.Logs(b.now()) {
+		switch {
+		case b.hasLog(log.Name):
+		case b.isClosed(log.Name):
+			unread = append(unread, log.Name)
+		case log.Replaced && b.client != nil:
+			replaced = append(replaced, log.Name)
+		}
+	}
+	if unread != nil {
+		notes.addf("The months of these logs are left out, since the configuration names another log, "+
+			"or the bank is no member of them: %s.", shorten(unread))
+	}
+	if replaced != nil {
+		notes.addf("Earlier editions name logs that neither answer nor have saved heads, "+
+			"and may never have existed: %s.", shorten(replaced))
+	}
+	if !b.since.IsZero() {
+		notes.addf("Months before %s are left out, unless a session of theirs began on %s or later.",
+			b.since.Format(dates.MonthLayout), b.since.Format(time.DateOnly))
+	}
+}
