@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/party/dates"
-
 	"golang.org/x/tools/txtar"
+
+	"riskprop/party/dates"
 )
 
 // Amendment is a change to an invitation. What is empty stays as it is.

@@ -28,6 +28,8 @@ type LabelSource struct {
 	Path    string   `json:"labels_file"`
 	TrainOn []string `json:"train_on"` // more words for reported
 	Monthly bool     `json:"-"`        // it is the one file for all months
+
+	EveryLine bool `json:"-"` // see [ledger.JournalFormat]
 }
 
 // LabelsOf returns the source of the labels of a bank's folder: the file that its monthly.json
@@ -88,7 +90,7 @@ func (s LabelSource) Read() (labels, format ledger.File, err error) {
 
 // Parse returns the journal in the files of [LabelSource.Read]. The error is about the format.
 func (s LabelSource) Parse(labels, format ledger.File) (*ledger.Journal, error) {
-	f := ledger.JournalFormat{Words: make(map[string]string), OutcomesOnly: s.Monthly}
+	f := ledger.JournalFormat{Words: make(map[string]string), OutcomesOnly: s.Monthly, EveryLine: s.EveryLine}
 	for _, word := range s.TrainOn {
 		f.Words[ledger.FoldWord(word)] = ledger.Reported
 	}

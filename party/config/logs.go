@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/party/dates"
-
 	"golang.org/x/tools/txtar"
+
+	"riskprop/party/dates"
 )
 
 // The endings of a name that stands for one log in each period.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/party/dates"
-
 	"golang.org/x/tools/txtar"
+
+	"riskprop/party/dates"
 )
 
 const (

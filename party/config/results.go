@@ -25,6 +25,9 @@ func (p *Party) Results(month string) (data, scores string, err error) {
 	if p.Data == "" || p.Scores == "" {
 		return "", "", fmt.Errorf("the configuration of %s lacks data or scores: use that of a member", p.Name)
 	}
+	if forgotten, _ := p.Forgotten(); forgotten.Has(named) { // a damaged record hides no result
+		return "", "", fmt.Errorf("%s has deleted %s with riskprop forget: name a kept month", p.Name, named)
+	}
 	runs, err := p.finishedRuns(named)
 	if err != nil {
 		return "", "", err

@@ -32,6 +32,9 @@ type JournalFormat struct {
 	// known launderers. Other words than outcomes then count nowhere.
 	OutcomesOnly bool
 
+	// EveryLine gives a word such as 0 or "no" an event too, as if it were unknown.
+	EveryLine bool
+
 	// Dates, if set, is given the distinct values of the date column, and returns their parser.
 	Dates func(values []string) DateParser
 }
@@ -61,7 +64,7 @@ func (f JournalFormat) meaning(word string) string {
 		return Cleared
 	case class == tabular.Undecided:
 		return Open
-	case class == tabular.Negative:
+	case class == tabular.Negative && !f.EveryLine:
 		return ""
 	case class == tabular.Positive && !f.OutcomesOnly:
 		return positive

@@ -45,6 +45,10 @@ type RemainingPath struct {
 	//	margin   an input of a kept month, with payments from the days around that month
 	Kind  string `json:"kind"`
 	Lines []int  `json:"lines,omitempty"`
+
+	// Further labels may be as old: the Undated ones, and those at the first 20 Problems.
+	Undated  int      `json:"undated,omitempty"`
+	Problems []string `json:"problems,omitempty"`
 }
 
 // Forget deletes what riskprop has written at a bank about some months, or with dryRun only lists
@@ -78,7 +82,7 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 // checkClosed returns an error if one of the months is open, or if a session that cannot start
 // again has begun with their data as its history.
 func (m *Month) checkClosed(months config.Forgotten) error {
-	if m.Config.Invitation == nil || m.Config.Monthly == nil {
+	if m.Config.Invitation == nil {
 		return nil
 	}
 	var refused []string

@@ -2,10 +2,12 @@ package riskprop
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -101,5 +103,29 @@ func TestForgetRefuses(t *testing.T) {
 	}
 	if err := os.WriteFile(c.ForgottenFile(), []byte("{}"), 0o600); err != nil || checkKept(c, "2020-01") == nil {
 		t.Errorf("a damaged record lets a month run: %v", err)
+	}
+}
+
+func TestForgetAccountsForEveryLabel(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"id,label,date\nA,reported,2020-01\nB,no,2020-01-15\nC,0,2020-01\nD,,2020-01\nE,no,2020-02\n": "[2 3 4 5] 0 0",
+		"id,label,date\nA,reported,03/01/2020\nB,no,43835\nC,cleared,\nD,cleared,2020-01\n":           "[5] 2 1",
+		"Konto,Ausgang,date\nA,reported,2020-01\n":                                                    "[] 1 0",
+	} {
+		c, _ := bankToForget(t)
+		c.Monthly = &config.Monthly{Labels: filepath.Join(c.State, "labels.csv")}
+		written := os.WriteFile(c.Monthly.Labels, []byte(text), 0o600)
+		e, err := Forget(c, config.Forgotten{Before: "2020-02"}, false)
+		if err != nil || written != nil {
+			t.Fatal(err, written)
+		}
+		labels := e.Remaining[len(e.Remaining)-1]
+		if got := fmt.Sprint(labels.Lines, len(labels.Problems), labels.Undated); got != want {
+			t.Errorf("%q: %s, want %s", text, got, want)
+		}
+		if _, _, err := c.Results("2020-01"); !strings.Contains(fmt.Sprint(err), "riskprop forget") {
+			t.Error(err)
+		}
 	}
 }

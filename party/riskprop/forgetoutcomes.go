@@ -39,7 +39,8 @@ func (m *Month) forgetOutcomes(e *Erasure) error {
 	if m.Config.Monthly == nil {
 		return nil
 	}
-	dry := &labelReader{Month: &Month{Party: Party{Config: m.Config, DryRun: true}}, month: e.Forgotten.Before}
+	dry := &labelReader{Month: &Month{Party: Party{Config: m.Config, DryRun: true}}, month: e.Forgotten.Before,
+		everyLine: true}
 	outcomes := dry.read()
 	events := outcomes.journal.Events
 	listed := make(map[string]bool)
@@ -50,14 +51,18 @@ func (m *Month) forgetOutcomes(e *Erasure) error {
 		return err
 	}
 	concerned, err := m.trimUndated(e, listed)
-	labels := RemainingPath{Path: m.Config.Monthly.Labels, Kind: "labels"}
+	labels := RemainingPath{Path: m.Config.Monthly.Labels, Kind: "labels", Problems: outcomes.state.Problems}
 	for _, event := range events {
 		month := eventMonth(event)
 		if event.Date == 0 {
 			month = concerned[ledger.NormalizeID(event.ID)]
 		}
-		if e.Forgotten.Has(month) && event.Line > 0 {
+		switch {
+		case event.Line == 0: // only the copy has it
+		case e.Forgotten.Has(month):
 			labels.Lines = append(labels.Lines, event.Line)
+		case event.Date == 0 && month == "":
+			labels.Undated++
 		}
 	}
 	slices.Sort(labels.Lines)

@@ -62,7 +62,8 @@ func (o *outcomes) labels(l *ledger.Ledger) ledger.Labels {
 // the other banks.
 type labelReader struct {
 	*Month
-	month string
+	month     string
+	everyLine bool // see ledger.JournalFormat
 
 	mu     sync.Mutex
 	inputs string // of last
@@ -86,7 +87,8 @@ func (r *labelReader) keptVersion() string {
 func (r *labelReader) read() *outcomes {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	source := config.LabelSource{Path: r.Config.Monthly.Labels, TrainOn: r.Config.Monthly.TrainOn, Monthly: true}
+	source := config.LabelSource{Path: r.Config.Monthly.Labels, TrainOn: r.Config.Monthly.TrainOn, Monthly: true,
+		EveryLine: r.everyLine}
 	labels, format, err := source.Read()
 	inputs := fmt.Sprint(digestOf(labels.Data), digestOf(format.Data), format.Data == nil, err)
 	if inputs+r.keptVersion() == r.inputs {

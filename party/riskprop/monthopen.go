@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"riskprop/party/client"
+	"riskprop/party/dates"
+	"riskprop/party/month"
 	"riskprop/schema"
 )
 
@@ -22,17 +24,21 @@ const recoveryTime = 31 * 24 * time.Hour
 func (m *Month) OpenBefore() (open []string) { return m.openBefore(m.Name(), false) }
 
 // openBefore is OpenBefore for any month. With awaited, it includes the months whose export has not
-// arrived, from the bank's first on.
+// arrived, from the bank's first on, and takes account of the sessions of the command party.
 func (m *Month) openBefore(month string, awaited bool) (open []string) {
 	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false
+	// An invitation without a first month also gives deadlines to the months before the consortium.
+	oldest, _ := m.Config.Invitation.Terms(dates.AddMonths(month, -oldestMonth))
+	bounded := !slices.Contains(client.MonthTerms(oldest).Members, m.Config.Name)
 	for age, name := range slices.Backward(monthsBefore(month, oldestMonth)) {
 		if forgotten.Has(name) {
 			started = started || exists(filepath.Join(m.Config.State, sentPrefix(m.Config, name)+"1"+sentSuffix))
 			continue
 		}
 		started = started || awaited && age == 0
-		if !exists(filepath.Dir(m.dataDir(name))) && !exists(m.exportDir(name)) && !(awaited && started) {
+		touched := exists(filepath.Dir(m.dataDir(name))) || m.Config.Monthly != nil && exists(m.exportDir(name))
+		if !touched && !(awaited && (started || bounded)) {
 			continue
 		}
 		all, _ := m.Config.Invitation.Terms(name) // the name is a month
@@ -56,8 +62,15 @@ func (m *Month) openBefore(month string, awaited bool) (open []string) {
 		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sent, terms.Owns):
 			// The bank has removed the data of a month that has run.
 		case terms.Deadline == 0 && started, time.Now().Before(end):
-			open = append(open, name)
+			if !awaited || begun || !m.hasResults(terms) {
+				open = append(open, name)
+			}
 		}
 	}
 	return open
+}
+
+func (m *Month) hasResults(terms month.Terms) bool {
+	_, scores, err := m.Config.Results(terms.Month)
+	return err == nil && terms.Owns(filepath.Base(scores))
 }

@@ -140,6 +140,7 @@ func TestHistoryNamesEveryFile(t *testing.T) {
 	for _, path := range append(want, "data/2026-01/bobby/transactions.csv") {
 		create(t, path, paymentsHeader+"de89 3704 0044 0532 0130 00,alice,twin,bob,987654,0\n")
 	}
+	clitest.Check(t, os.Symlink("../../../labels.csv", "data/2026-03/bob/labels.csv"))
 	write(t, "bob.outcomes.json", `{"events":[{"id":"gone"},{"id":"=\u003ca\u0026b\u003e"}]}`)
 	for id, want := range map[string][]string{"DE89370400440532013000": want, "987654": nil, iban[:17]: nil,
 		" gone ": {"bob.outcomes.json", "labels.csv"}, "blank": {"labels.csv"}, "\x1b[2J": nil} {

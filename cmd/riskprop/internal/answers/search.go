@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"riskprop/party/cache"
+	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -57,7 +58,9 @@ func (s search) files(path string) (found []string, errs []error) {
 	entries, err := os.ReadDir(path)
 	errs = append(errs, err)
 	for _, entry := range entries {
-		if below := filepath.Join(path, entry.Name()); below != cache.Dir(path) {
+		// Release 0.3.0 has linked each month to the bank's labels, which are searched once.
+		linked := entry.Name() == config.LabelsFile && entry.Type() == os.ModeSymlink && config.LabelsOf(path).Monthly
+		if below := filepath.Join(path, entry.Name()); below != cache.Dir(path) && !linked {
 			more, failures := s.files(below)
 			found = append(found, more...)
 			errs = append(errs, failures...)
