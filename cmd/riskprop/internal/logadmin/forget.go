@@ -107,6 +107,7 @@ func (f *forgetting) run(ctx context.Context) error {
 		f.Warn("%s follows no invitation's logs, so the log %s keeps all its months: see riskprop log retire",
 			f.file, f.party.Log)
 	}
+	f.warnOfHolds()
 	if f.party.Name == f.consortium.Operator.Name {
 		return f.retireLogs(ctx)
 	}
@@ -120,6 +121,23 @@ func (f *forgetting) run(ctx context.Context) error {
 		}
 	}
 	return f.releaseLogs(ctx)
+}
+
+// warnOfHolds names the exceptions that may be typing errors, and a bank's that this call ends.
+func (f *forgetting) warnOfHolds() {
+	for _, month := range f.months.Except {
+		if month >= f.months.Before {
+			f.Warn("--except %s is not before %s: check that you mean this month", month, f.Before)
+		} else if f.party.Invitation != nil && f.consortium.Invited(month) == nil {
+			f.Warn("--except %s is no month of the invitation: check that you mean this month", month)
+		}
+	}
+	earlier, _ := f.party.Forgotten() // erase reports the error
+	for _, month := range earlier.Except {
+		if f.months.Has(month) {
+			f.Warn("an earlier call has excepted %s, and this one does not: with --yes, it ends that hold", month)
+		}
+	}
 }
 
 func (f *forgetting) erase() (err error) {

@@ -2,7 +2,9 @@ package logadmin_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/audit"
 	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/dates"
 )
 
@@ -30,8 +33,11 @@ func (p *periods) forget(name string, status int, want string, flags ...string) 
 	}
 }
 
+// release skips the banks' check for open months.
 func (p *periods) release() {
 	for _, bank := range []string{"alice", "bob", "charlie"} {
+		c, _ := p.partyOf(bank)
+		p.write(c.ForgottenFile(), string(config.Forgotten{Before: dates.AddMonths(p.month, 1)}.Marshal()))
 		p.forget(bank, cli.StatusOK, "released", "--yes")
 	}
 }
@@ -110,5 +116,63 @@ func TestAdviceForBackupsWithoutALog(t *testing.T) {
 	p.must(os.RemoveAll(p.path("oscar/oscar.retired")))
 	if without := advised(); !withHeads || without {
 		t.Errorf("forget is advised with heads: %t, and without: %t", withHeads, without)
+	}
+}
+
+// log retire deletes a log whatever its age, so its backups may have recent months.
+func TestForgetKeepsRecentBackupsOfAReplacedLog(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	p.log = "RISK"
+	p.claimResults("alice")
+	backup := p.backUp("backups")
+	p.amend(config.Amendment{From: "2020-01", Log: "NEXT"})
+	p.operate(cli.StatusOK, "create")
+	for _, name := range []string{"alice", "bob", "charlie", "oscar"} {
+		p.mustRun("log", "retire", p.log, "--config="+name+".yaml")
+	}
+	flags := []string{"--yes", "--backups", p.path("backups")}
+	p.mustRun(append([]string{"forget", "--config=oscar.yaml", "--before", p.month}, flags...)...)
+	p.forget("oscar", cli.StatusOK, "kept", append(flags, "--except", p.month)...)
+	_, err := os.Stat(backup)
+	p.must(err)
+	p.forget("oscar", cli.StatusOK, "retired", flags...)
+}
+
+// A month is open also at a bank that has no export yet, or prepares its data itself.
+func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	for bank, setting := range map[string]string{
+		"alice": "monthly:",
+		"bob":   "monthly: {exports: exports, mapping: mapping.yaml, labels: labels.csv}",
+	} {
+		p.site.Configure(bank, "consortium:", "invitation: invitation.txt", "data: data/MONTH/"+bank, setting)
+		c, _ := p.partyOf(bank)
+		p.write(c.ForgottenFile(), string(config.Forgotten{Before: p.month}.Marshal()))
+		got := p.run("forget", "--config="+bank+".yaml", "--before", dates.AddMonths(p.month, 1))
+		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, p.month) {
+			t.Errorf("%s: %+v", bank, got)
+		}
+		results := filepath.Join(c.Scores, "run-"+p.month)
+		p.must(os.MkdirAll(results, 0o700))
+		p.write(results+"/scores.csv", "")
+		p.write(results+"/run.json", fmt.Sprintf(`{"bank": %q, "session": "run-%s"}`, bank, p.month))
+		p.forget(bank, cli.StatusOK, "released")
+	}
+}
+
+func TestForgetWarnsOfHolds(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	args := []string{"forget", "--config=alice.yaml", "--before=2021-01"}
+	p.mustRun(append(args, "--except=2020-05", "--yes")...)
+	for except, want := range map[string]string{
+		"2020-05": "", "": "2020-05", "2020-05,2019-05": "2019-05", "2020-05,2021-05": "2021-05",
+	} {
+		got := p.run(append(args, "--except="+except)...)
+		if !strings.Contains(got.Stderr, want) || want == "" && got.Stderr != "" {
+			t.Errorf("with %q: %+v", except, got)
+		}
 	}
 }

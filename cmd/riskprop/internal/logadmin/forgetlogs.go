@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"riskprop/bus"
 	"riskprop/bus/archive"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/logspec"
+	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/party/config"
 )
 
@@ -53,10 +55,13 @@ func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stor
 		}
 	case !retired:
 		return f.nameOrphans(log, fate)
-	case log.Replaced: // its months are not known any more
-		if at := slices.IndexFunc(f.months.Except, log.Contains); at >= 0 {
-			fate.Result, fate.Month = fateKept, f.months.Except[at]
-			return nil
+	case stored.Streams == nil && !f.hasBackups(log.Name):
+		return nil
+	default:
+		fate.Month, err = f.keptInHeads(ctx, log)
+		if err != nil || fate.Month != "" {
+			fate.Result = fateKept
+			return err
 		}
 	}
 	if stored.Streams != nil && f.Yes {
@@ -74,20 +79,44 @@ func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stor
 	return err
 }
 
+// hasBackups reports whether any folder may have a finished or unfinished backup of a log.
+func (f *forgetting) hasBackups(log string) bool {
+	return slices.ContainsFunc(f.Backups, func(folder param.Folder) bool {
+		entries, err := os.ReadDir(string(folder))
+		named := func(entry os.DirEntry) bool { return strings.Contains(entry.Name(), log) }
+		return err != nil || slices.ContainsFunc(entries, named)
+	})
+}
+
+// keptInHeads returns a kept month that has a session in a log's saved heads, or "". The command
+// log retire deletes a log of any age.
+func (f *forgetting) keptInHeads(ctx context.Context, log config.Log) (string, error) {
+	saved, err := archive.Open(f.party.HeadsFile(log.Name), nil)
+	if err != nil {
+		return "", err
+	}
+	defer saved.Close() // it is only read
+	found, err := f.readFirstHeads(ctx, saved, log.Name, f.stillMembers(log.Members))
+	return found.kept, err
+}
+
+func (f *forgetting) stillMembers(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !f.isMember(name) })
+}
+
 // saveIfReleased saves the heads of a log that all its remaining members have released. Otherwise it
 // sets the result.
 func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
 	members := slices.DeleteFunc(slices.Clone(log.Members), func(name string) bool {
 		return !slices.Contains(stored.Members, name)
 	})
-	remaining := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return !f.isMember(name) })
 	settle, cancel := context.WithTimeout(ctx, backupPatience)
 	defer cancel()
 	if err := jet.Settle(settle, f.connection, jet.LogConfig{Name: log.Name, Members: members}); err != nil {
 		return fmt.Errorf("its common stream lacks heads: run riskprop log watch and log check: %w", err)
 	}
 	live := f.handle.Sibling(log.Name)
-	found, err := f.readFirstHeads(ctx, live, log.Name, remaining)
+	found, err := f.readFirstHeads(ctx, live, log.Name, f.stillMembers(members))
 	if err != nil || found.kept != "" {
 		fate.Result, fate.Month = fateKept, found.kept
 		return err

@@ -42,6 +42,9 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 	table.Add("path", "what it is")
 	for _, path := range e.Remaining {
 		table.Add(human.Uncut(path.Path), describeRemaining(path))
+		for _, problem := range path.Problems {
+			f.Warn("labels of unknown age: correct them, and run forget again: %s", human.Uncut(problem))
+		}
 	}
 	f.Say("These stay, as do the bank's backups, requests, evidence files and grants:")
 	f.Table(table)
@@ -52,16 +55,27 @@ func describeRemaining(path riskprop.RemainingPath) string {
 	case "export":
 		return "the bank's own export: delete it yourself"
 	case "labels":
-		if path.Lines == nil {
-			return "the bank's own outcomes: no line is known to concern these months"
-		}
-		return "the bank's own outcomes: remove " + lineRanges(path.Lines) + " yourself"
+		return "the bank's own outcomes: " + describeLabels(path)
 	case "undated":
 		return "results that name no month: judge their age yourself"
 	case "margin":
 		return "a kept month's input from the days around it: it goes with that month"
 	}
 	return "not written by monthly, or a link: review it yourself"
+}
+
+func describeLabels(labels riskprop.RemainingPath) string {
+	text := "no line is known to concern these months"
+	if labels.Lines != nil {
+		text = "remove " + lineRanges(labels.Lines) + " yourself"
+	}
+	if labels.Undated > 0 {
+		text += "; review " + human.Count(labels.Undated, "undated line")
+	}
+	if labels.Problems != nil {
+		text += "; not all lines can be read"
+	}
+	return text
 }
 
 // lineRanges returns a text such as "lines 2-7, 9" for sorted numbers.
@@ -94,7 +108,7 @@ func (f *forgetting) sayFate(fate logFate) {
 	}
 	switch fate.Result {
 	case fateKept:
-		f.Say("The log %s is left as it is, since %s is kept.", fate.Log, fate.Month)
+		f.Say("The log %s and its backups are left as they are, since %s is kept.", fate.Log, fate.Month)
 	case fateMissing:
 		f.Say("The log %s is not on the servers, and its heads are not saved here.", fate.Log)
 	case fateReleased:

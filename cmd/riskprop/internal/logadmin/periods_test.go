@@ -282,3 +282,11 @@ func TestDoctorOfThePeriods(t *testing.T) {
 	want("oscar", last, "FAILED")
 	want("alice", last, "FAILED")
 }
+
+func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	if got := p.mustRun("log", "create", "--config=oscar.yaml"); !strings.Contains(got, "until "+p.month) {
+		t.Error(got)
+	}
+}

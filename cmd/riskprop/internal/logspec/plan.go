@@ -40,6 +40,7 @@ type Log struct {
 	jet.LogConfig
 	State     State
 	Stored    *jet.Stored // nil if the servers have none of it, or were not asked
+	Open      []string    // the months that keep a past log from being finished
 	Past      bool        // all its months are over
 	Ahead     bool        // its period has not begun, or it waits for its turn in a backlog
 	Replaced  bool        // see config.Log
@@ -102,7 +103,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 		if waits {
 			unused++
 		}
-		l := Log{LogConfig: describe(v, log, current), State: Due, Past: log.Over(now)}
+		l := Log{LogConfig: describe(v, log, current), State: Due, Open: open, Past: log.Over(now)}
 		l.NewQuota, l.Replaced = quota, log.Replaced
 		l.Ahead = log.From > current && i > 0
 		if f.exists(log) {
