@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"riskprop/bus/mem"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
@@ -300,4 +301,10 @@ func TestRegisterNotesDoubts(t *testing.T) {
 	expectTexts(t, c.register(2).Notes)
 	c.propose("b", "", inState(schema.MonthChecked), later)
 	expectTexts(t, c.register(3).Notes, "later edition", "restore")
+
+	consent := schema.Note{Topic: schema.NoteRetire, Name: "RISK"}
+	slot, data, err := client.TypedNote(c.ids['a'], c.terms.Consortium.Roster(), client.NoteSession(), consent)
+	noError(t, err)
+	noError(t, c.log.Append(t.Context(), slot.Subject(), data))
+	expectTexts(t, c.register(2).Notes, "later edition", "2026-01")
 }

@@ -11,12 +11,16 @@ import (
 // addDoubts says why some rows may be wrong.
 func (b *builder) addDoubts() {
 	notes := &b.register.Notes
+	var released []string
 	outdated, missed := false, false
 	for _, r := range b.register.Months {
 		terms, _ := b.known.Invitation.Terms(r.Month) // each row has terms
 		_, later := b.stated(r.Month, func(s statement) bool { return int(s.Edition) > terms.Edition })
 		outdated = outdated || later
 		missed = missed || r.State == stateMissed
+		if r.State == stateOpen && b.consents[r.Log] != nil {
+			released = append(released, r.Month)
+		}
 		if r.Basis == basisExports && b.isRepeated(r.Month) && r.Runs < r.MaxRuns {
 			notes.addf("%s was repeated, and its row counts only the exported runs: export each with --session.",
 				r.Month)
@@ -25,6 +29,10 @@ func (b *builder) addDoubts() {
 	if outdated {
 		notes.addf("The members have accepted a later edition of the invitation, which may change any row.")
 		b.Hooks.Notify(client.Warning, "the members have a later edition of the invitation: ask the operator for it")
+	}
+	if released != nil {
+		notes.addf("A bank has released the log of these open months, so a later edition of the invitation "+
+			"may have closed or moved them: %s.", shorten(released))
 	}
 	if missed {
 		notes.addf("A month also appears as missed if a restore has lost its session. " +
