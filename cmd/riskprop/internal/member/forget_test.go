@@ -141,8 +141,8 @@ func TestForget(t *testing.T) {
 	if c := l.launch("operator", "invite", "--repeat=2026-01"); c.wait() == nil {
 		t.Error("a month on a retired log is repeated")
 	}
-	want := "[{scores/run-2026-01/notes.txt foreign []} {exports/2026-01 export []} " +
-		"{labels.csv labels [2 3 5 6 7 8 9]}]"
+	want := "[{scores/run-2026-01/notes.txt foreign [] 0 []} {exports/2026-01 export [] 0 []} " +
+		"{labels.csv labels [2 3 5 6 7 8 9] 1 []}]"
 	if got := filepath.ToSlash(fmt.Sprint(listed.Remaining)); got != want {
 		t.Errorf("%s remain, want %s", got, want)
 	}
