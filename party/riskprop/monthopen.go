@@ -29,8 +29,7 @@ func (m *Month) openBefore(month string, awaited bool) (open []string) {
 	forgotten, _ := m.Config.Forgotten() // Run reports the error
 	started := false
 	// An invitation without a first month also gives deadlines to the months before the consortium.
-	oldest, _ := m.Config.Invitation.Terms(dates.AddMonths(month, -oldestMonth))
-	bounded := !slices.Contains(client.MonthTerms(oldest).Members, m.Config.Name)
+	bounded := awaited && !m.isMemberIn(dates.AddMonths(month, -oldestMonth))
 	for age, name := range slices.Backward(monthsBefore(month, oldestMonth)) {
 		if forgotten.Has(name) {
 			started = started || exists(filepath.Join(m.Config.State, sentPrefix(m.Config, name)+"1"+sentSuffix))
@@ -38,7 +37,7 @@ func (m *Month) openBefore(month string, awaited bool) (open []string) {
 		}
 		started = started || awaited && age == 0
 		touched := exists(filepath.Dir(m.dataDir(name))) || m.Config.Monthly != nil && exists(m.exportDir(name))
-		if !touched && !(awaited && (started || bounded)) {
+		if !touched && !bounded && !(awaited && started) {
 			continue
 		}
 		all, _ := m.Config.Invitation.Terms(name) // the name is a month
@@ -68,6 +67,11 @@ func (m *Month) openBefore(month string, awaited bool) (open []string) {
 		}
 	}
 	return open
+}
+
+func (m *Month) isMemberIn(name string) bool {
+	terms, _ := m.Config.Invitation.Terms(name) // the name is a month
+	return slices.Contains(client.MonthTerms(terms).Members, m.Config.Name)
 }
 
 func (m *Month) hasResults(terms month.Terms) bool {

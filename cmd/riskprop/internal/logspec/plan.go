@@ -92,7 +92,7 @@ func (f facts) exists(log config.Log) bool {
 func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 	logs := v.Logs(now.Add(lead))
 	current := dates.Month(now)
-	old := func(log config.Log) bool { return endsBefore(log, dates.AddMonths(current, -1)) }
+	old := func(log config.Log) bool { return endsBefore(log, dates.LastMonth(now)) }
 	quota, repeated := inherited(logs, f.stored), v.Repeated()
 	unused := 0
 	for i, log := range logs {

@@ -19,7 +19,7 @@ func Readable(p *config.Party, now time.Time) (logs []config.Log, needed map[str
 			continue
 		}
 		months := runnable(v, log, now, repeated)
-		needed[log.Name] = !endsBefore(log, dates.AddMonths(current, -1)) ||
+		needed[log.Name] = !endsBefore(log, dates.LastMonth(now)) ||
 			slices.ContainsFunc(months, func(t config.Terms) bool { return slices.Contains(repeated, t.Month) })
 		if needed[log.Name] || len(months) > 0 {
 			logs = append(logs, log)
