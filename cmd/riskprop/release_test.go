@@ -19,13 +19,13 @@ import (
 	"riskprop/party/partytest/long"
 )
 
-var release = flag.String("release", "", "make the files of a release, such as v0.3.0, in testdata/releases")
+var release = flag.String("release", "", "make the files of a release, such as v0.4.0, in testdata/releases")
 
 // TestReleases: this version reads what each release has written, and comes to the same results.
 // The files of a release are made by
 //
-//	go test ./cmd/riskprop -run Releases -release v0.3.0 \
-//		-ldflags "-X riskprop/party/config.version=0.3.0"
+//	go test ./cmd/riskprop -run Releases -release v0.4.0 \
+//		-ldflags "-X riskprop/party/config.version=0.4.0"
 //
 // immediately before it, and stay as they are from then on.
 func TestReleases(t *testing.T) {
@@ -42,6 +42,7 @@ func TestReleases(t *testing.T) {
 		}
 		makeRelease(t, releases+"/make.txtar", folder, folder, 1_200_000)
 		makeRelease(t, releases+"/make6.txtar", folder, folder+"/invited", 2_400_000)
+		makeRelease(t, releases+"/makemonths.txtar", folder, folder+"/months", 4_000_000)
 	}
 	folders, err := filepath.Glob(releases + "/v*")
 	if err != nil || len(folders) == 0 {
@@ -57,12 +58,16 @@ func TestReleases(t *testing.T) {
 			if _, err := os.Stat(folder + "/invited"); err == nil { // from 0.3.0 on
 				scripts = append(scripts, releases+"/read6.txtar")
 			}
+			if _, err := os.Stat(folder + "/months"); err == nil { // from 0.4.0 on
+				scripts = append(scripts, releases+"/readmonths.txtar")
+			}
 			runScripts(t, testscript.Params{Files: scripts}, func(env *testscript.Env) error {
 				port, err := linktest.FreePorts(1)
 				if err != nil {
 					return err
 				}
 				env.Setenv("PORT", strconv.Itoa(port))
+				env.Setenv("VERSION", filepath.Base(folder))
 				return copyRelease(env.WorkDir, folder, port)
 			})
 		})
