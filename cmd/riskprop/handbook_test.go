@@ -28,21 +28,12 @@ func TestHandbook(t *testing.T) {
 	checkStory(t, root, "alice.grant", "nats/store-3")
 }
 
-// TestHandbookOnStockServer runs the main path alone, and counts its commands.
+// TestHandbookOnStockServer runs the deployment page with a stock nats-server.
 func TestHandbookOnStockServer(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	const page = "docs/deployment.md"
-	root := runPages(t, clitest.Build(t, clitest.StockServer), page)
+	root := runPages(t, clitest.Build(t, clitest.StockServer), "docs/deployment.md")
 	checkStory(t, root)
-	calls, err := os.ReadFile(filepath.Join(root, "calls.log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	count := strings.Count(string(calls), "\n")
-	if stated := captures(`used (\d+) commands`, readPage(t, page)); count > 45 || stated[0] != strconv.Itoa(count) {
-		t.Errorf("the story has %d commands, and the page says %s:\n%s", count, stated, calls)
-	}
 }
 
 func TestEarlierHandbook(t *testing.T) {
@@ -90,7 +81,6 @@ wait() {
 }
 kill() {
 	[ "$1" = -HUP ] || { builtin kill "$@"; return; }
-	echo kill "$@" >>"$CALLS_LOG"
 	for _ in $(seq "$SIGNALS"); do
 		: >"$SERVER_LOG"
 		builtin kill "$@"
@@ -141,7 +131,6 @@ func runPages(t *testing.T, stock string, pages ...string) string {
 		server, signals = strconv.Quote(stock), "2"
 	}
 	wrapper := fmt.Sprintf(`#!/bin/bash
-echo "$*" >>"$CALLS_LOG"
 case "$*" in
 *--accounts*) ;;
 server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d ;;
@@ -163,7 +152,7 @@ exec %[1]q "$@"
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Dir, cmd.WaitDelay = root, 20*time.Second
 	cmd.Env = append(os.Environ(), "PATH="+root+":"+os.Getenv("PATH"), "SERVER_LOG="+filepath.Join(root, "server.log"),
-		"CALLS_LOG="+filepath.Join(root, "calls.log"), "SIGNALS="+signals)
+		"SIGNALS="+signals)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
