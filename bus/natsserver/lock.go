@@ -11,7 +11,7 @@ import (
 // server has the lock, the error wraps ErrLocked. The lock ends when the file is closed or the
 // process dies.
 func lockFile(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_RDONLY|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600) // NFS needs write access for the lock
 	if err != nil {
 		return nil, err
 	}
