@@ -2,6 +2,8 @@ package schema
 
 import (
 	"crypto/ecdh"
+	"crypto/fips140"
+	"errors"
 	"fmt"
 	"math/big"
 	"slices"
@@ -62,6 +64,9 @@ func NewRoster(members []Member) (*Roster, error) {
 func (m Member) validate() error {
 	if err := ValidateName(m.Name); err != nil {
 		return err
+	}
+	if fips140.Enforced() {
+		return errors.New("GODEBUG=fips140=only forbids X25519, which riskprop needs: use fips140=on")
 	}
 	if lowOrder(m.Seal) {
 		return fmt.Errorf("sealing key %x is of low order", m.Seal)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/fips140"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -55,10 +56,13 @@ func (id *Identity) Renew() {
 }
 
 // checkSeed returns an error if the seed was wiped or never drawn. Everybody knows the keys of a
-// zero seed.
+// zero seed. It also fails if Go would refuse to derive the keys.
 func (id *Identity) checkSeed() error {
 	if id.seed == nil || *id.seed == [32]byte{} {
 		return errors.New("the identity has no seed: it was wiped, or was never drawn")
+	}
+	if id.Role == Member && fips140.Enforced() {
+		return errors.New("GODEBUG=fips140=only forbids X25519, which riskprop needs: use fips140=on")
 	}
 	return nil
 }
