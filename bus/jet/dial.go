@@ -148,6 +148,13 @@ func CertificateEnd(ctx context.Context, server string, c Credentials) (time.Tim
 // read only once.
 func (c Credentials) roots() (*x509.CertPool, error) { return readRoots(c.CA) }
 
+// noSystemRoots reports whether the system trusts no CA. On macOS and Windows, which verify
+// certificates themselves, the system's pool never equals an empty one.
+func noSystemRoots() bool {
+	roots, err := x509.SystemCertPool()
+	return err == nil && roots.Equal(x509.NewCertPool())
+}
+
 // readRoots parses the certificates that read returns. Without read, it returns nil.
 func readRoots(read func() ([]byte, error)) (*x509.CertPool, error) {
 	if read == nil {
@@ -203,6 +210,10 @@ func (d *dialer) explain(err error) error {
 		}
 	case errors.As(err, &certificate):
 		meaning = ErrCertificate
+		if d.credentials.CA == nil && noSystemRoots() {
+			return fmt.Errorf("no CA is configured, and the system's trust store is empty: "+
+				"install CA certificates, or set ca in the configuration (%w: %w)", meaning, err)
+		}
 	case errors.Is(err, nats.ErrSecureConnWanted), errors.Is(err, nats.ErrNoInfoReceived), errors.As(err, &header),
 		errors.As(err, &op) && (op.Op == "remote error" || op.Op == "local error"): // TLS alerts
 		if d.verified.Load() {
