@@ -16,9 +16,9 @@ import (
 type Output struct {
 	Dir     string
 	New     bool // no file is there yet: none is overwritten
-	Private bool // new files and folders are for the user alone
+	Private bool // new files and folders are for the user alone, but see GroupReadable
 	// Shared is set if several copies of the writer may run at once. Otherwise a file that another
-	// live writer is at is refused. Shared files are for the user alone.
+	// live writer is at is refused. Shared files are always private.
 	Shared bool
 	// KeepMode gives a file the permissions of the one that it replaces.
 	KeepMode bool
@@ -132,9 +132,9 @@ func (s *staged) temporary(path string) (*os.File, error) {
 		return nil, err
 	}
 	s.pending = append(s.pending, rename{t, path})
-	mode := Secret
+	mode := 0o666 & privateMode(path)
 	if !s.Shared {
-		mode = s.mode(0o666)
+		mode = s.mode(path, 0o666)
 		writers, _ := sweepBeside(path)
 		if writers > 1 {
 			return nil, errors.New("another run is writing it: wait until that has ended")
@@ -170,7 +170,7 @@ func (s *staged) makeFolder(path string) error {
 // mkdir makes one folder, unless another writer was first. If that writer has removed the folder
 // again, the error is fs.ErrNotExist.
 func (s *staged) mkdir(path string) error {
-	err := os.Mkdir(path, s.mode(0o777))
+	err := os.Mkdir(path, s.mode(path, 0o777))
 	if err == nil {
 		s.made = append(s.made, path)
 		return nil
@@ -186,9 +186,9 @@ func (s *staged) mkdir(path string) error {
 }
 
 // mode returns the mode for a new file or folder. The user's umask applies as well.
-func (s *staged) mode(mode fs.FileMode) fs.FileMode {
+func (s *staged) mode(path string, mode fs.FileMode) fs.FileMode {
 	if s.Private {
-		return mode & 0o700
+		return mode & privateMode(path)
 	}
 	return mode
 }

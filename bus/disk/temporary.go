@@ -80,7 +80,7 @@ func Stage(parent string) (dir string, remove func(), err error) {
 	if err != nil {
 		return "", nil, fmt.Errorf("cannot write into %s: %w", parent, err)
 	}
-	if err := os.Mkdir(t.path, 0o700); err != nil {
+	if err := os.Mkdir(t.path, privateMode(t.path)); err != nil {
 		t.release()
 		return "", nil, fmt.Errorf("cannot write into %s: %w", parent, err)
 	}

@@ -207,7 +207,7 @@ func TestFiles(t *testing.T) {
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	check(err)
 	defer busy.Close()
-	for _, folder := range []string{"private", "junk", "locked", "writable", "open", "bad"} {
+	for _, folder := range []string{"private", "junk", "locked", "writable", "open", "bad", "group"} {
 		s.Mkdir(folder)
 	}
 	for path, text := range map[string]string{
@@ -219,6 +219,8 @@ func TestFiles(t *testing.T) {
 	}
 	check(os.Chmod("writable", 0o777))
 	check(os.Chmod("open", 0o755))
+	check(os.Chmod("group", os.ModeSetgid|0o750))
+	s.Write("group/.riskprop-group-readable", "")
 	check(os.Chmod("file", 0o644))
 	const peers = "peers warning"
 	for field, want := range map[string][]string{
@@ -236,6 +238,8 @@ func TestFiles(t *testing.T) {
 		"scores: file":                     {"scores FAILED not a folder", peers},
 		"scores: open":                     {"scores warning mode 0755", peers},
 		"scores: private":                  {"scores ok only its owner can open private", peers},
+		"scores: group":                    {"scores ok", peers},
+		"keys: group":                      {"keys warning mode 0750", peers},
 		"state: file":                      {"state FAILED file", peers},
 		"keys:":                            {"keys ok none is needed", peers},
 		"keys: file":                       {"keys FAILED not a folder", peers},

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -50,7 +51,7 @@ func (c *checker) checkIdentity(ctx context.Context) {
 	if err != nil {
 		c.report("identity", "name the right file in the configuration, "+
 			"and where its passphrase is (passphrase_file) if it has one; "+
-			"the file must belong to this user (chown), and to nobody else (chmod 600); if the identity is lost, "+
+			"the file must belong to this user, and be readable by nobody else; if the identity is lost, "+
 			"make a new one and a new consortium file", err)
 		return
 	}
@@ -60,6 +61,10 @@ func (c *checker) checkIdentity(ctx context.Context) {
 		return
 	}
 	c.id = id
+	if !hasModes {
+		c.ok("identity", "the consortium lists the keys of %s; its access list is not checked", c.party.Identity)
+		return
+	}
 	if folder := filepath.Dir(c.party.Identity); writableByOthers(folder) {
 		c.warn("identity", "chmod 700 "+folder,
 			"other users of this machine can write into %s, and so replace %s", folder, c.party.Identity)
@@ -215,7 +220,11 @@ func (c *checker) checkScores() {
 		c.report("scores", "make the folder writable for this user, or name another one", err)
 		return
 	}
-	c.checkPrivate("scores", c.party.Scores)
+	if disk.GroupReadable(c.party.Scores) {
+		c.ok("scores", "its owner has opened %s to its group, for reading", c.party.Scores)
+	} else {
+		c.checkPrivate("scores", c.party.Scores)
+	}
 	at := c.party.Scores
 	free, err := c.free(at)
 	for errors.Is(err, fs.ErrNotExist) && at != filepath.Dir(at) { // it will be made
@@ -297,6 +306,9 @@ func (c *checker) checkMetrics() {
 	c.ok("metrics", "%s is free", c.party.Metrics)
 }
 
+// hasModes is false where a file's mode does not say who has access to it.
+const hasModes = runtime.GOOS != "windows"
+
 // checkPrivate checks that only its owner can open a folder. The folder need not exist yet.
 func (c *checker) checkPrivate(check, folder string) {
 	info, err := os.Stat(folder)
@@ -309,6 +321,9 @@ func (c *checker) checkPrivate(check, folder string) {
 		return
 	case !info.IsDir():
 		c.fail(check, "name a folder in the configuration", "%s is not a folder", folder)
+		return
+	case !hasModes:
+		c.ok(check, "%s is a folder; its access list is not checked", folder)
 		return
 	case info.Mode().Perm()&0o077 != 0:
 		c.warn(check, "chmod 700 "+folder,
