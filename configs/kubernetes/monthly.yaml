@@ -38,11 +38,16 @@ spec:
             onExitCodes: {operator: In, values: [2, 3]}
       template:
         metadata:
-          labels: {app: riskprop-monthly}
+          labels: {app: riskprop-monthly, volume: riskprop-monthly}
         spec:
           restartPolicy: Never
           shareProcessNamespace: true # as process 1, a crash would exit with 2
           automountServiceAccountToken: false
+          affinity: # all pods that mount the volume must be on one node
+            podAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - topologyKey: kubernetes.io/hostname
+                  labelSelector: {matchLabels: {volume: riskprop-monthly}}
           securityContext:
             runAsNonRoot: true
             runAsUser: 65532
@@ -51,7 +56,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: monthly
-              image: riskprop:0.3.0
+              image: riskprop:0.4.0
               args: [monthly, --config, /var/lib/riskprop/config.yaml, --json-logs, --metrics, "0.0.0.0:9101"]
               env: [{name: GOTRACEBACK, value: crash}]
               ports: [{name: metrics, containerPort: 9101}]
@@ -73,8 +78,8 @@ spec:
             - name: state
               persistentVolumeClaim: {claimName: riskprop-monthly}
 ---
-# The bank's own jobs put labels.csv there, and each month's export into a folder such as
-# exports/2026-11.
+# It needs labels.csv, and each month's export in a folder such as exports/2026-11. The pods of
+# access.yaml make an empty labels.csv, and let people deliver exports and fetch reports.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

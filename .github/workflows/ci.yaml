@@ -1,0 +1,57 @@
+# Runs each stage of .ci/run as a job, and looks for known vulnerabilities.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 5 * * 1" # vulnerabilities are also found in code that has not changed
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [examples, release, test, configs, compat, fuzz, race, lint, arithmetic, platforms]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    # .ci/tools installs Debian's packages as root; on Ubuntu, Chromium would be a snap.
+    # Only buildah needs privileges, to mount.
+    container:
+      image: buildpack-deps:bookworm
+      options: --init --shm-size 1g ${{ matrix.stage == 'configs' && '--privileged' || '' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # compat builds earlier releases
+          persist-credentials: false
+      - run: git config --global --add safe.directory '*'
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v2
+        if: matrix.stage == 'release' || matrix.stage == 'configs'
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/run ${{ matrix.stage }}
+
+  govulncheck:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./...
