@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto/fips140"
 	"crypto/rand"
 	"encoding/hex"
@@ -180,10 +181,10 @@ func parseIdentity(file string, data []byte) (*Identity, error) {
 		id.Access = m.access("access")
 	}
 	*id.seed = m.hex32("seed")
-	if id.checkSeed() != nil {
+	if *id.seed == [32]byte{} {
 		m.refuse("seed", "these are only zeros: a seed must be secret")
 	}
-	if err := m.verdict(nil); err != nil {
+	if err := cmp.Or(m.verdict(nil), id.checkSeed()); err != nil {
 		id.Wipe()
 		return nil, err
 	}
