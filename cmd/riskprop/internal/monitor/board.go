@@ -70,6 +70,7 @@ type Board struct {
 	invitation *config.Invitation
 	after      uint64            // the last head that was scanned
 	latest     map[string]uint64 // by month: the last head that claims to concern it
+	editions   map[string]int    // by month: the latest edition that a head claims
 	entries    map[string]*entry // by month
 }
 
@@ -82,7 +83,9 @@ type entry struct {
 
 // NewBoard returns a board at the start of a log.
 func NewBoard(log bus.Log) *Board {
-	return &Board{log: log, latest: make(map[string]uint64), entries: make(map[string]*entry)}
+	return &Board{
+		log: log, latest: make(map[string]uint64), editions: make(map[string]int), entries: make(map[string]*entry),
+	}
 }
 
 // Close ends all replays, and forgets what was read.
@@ -92,6 +95,7 @@ func (b *Board) Close() {
 	}
 	b.after = 0
 	clear(b.latest)
+	clear(b.editions)
 }
 
 func (b *Board) drop(name string) {
@@ -103,7 +107,8 @@ func (b *Board) drop(name string) {
 
 // Read returns last month and all open months, oldest first. A month up to the current one is open
 // if it has no result, its deadline has not passed, and a bank has said something about it or it is
-// repeated. Running sessions are followed until ctx ends.
+// repeated. So is a month whose repeat the reader has not joined.
+// Running sessions are followed until ctx ends.
 func (b *Board) Read(ctx context.Context, v *config.Invitation, now time.Time) ([]Month, error) {
 	if b.invitation != nil && b.invitation.Digest() != v.Digest() {
 		b.Close()
@@ -132,7 +137,8 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 		if b.only != "" && terms.Excerpt().Log != b.only {
 			continue
 		}
-		if deadline := terms.Session.Deadline; name != last && !deadline.IsZero() && now.After(deadline) {
+		expired := name != last && !terms.Session.Deadline.IsZero() && now.After(terms.Session.Deadline)
+		if expired && b.editions[name] <= terms.Edition {
 			b.drop(name)
 			continue
 		}
@@ -141,11 +147,23 @@ func (b *Board) read(ctx context.Context, now time.Time) ([]Month, error) {
 			return nil, fmt.Errorf("read the month %s: %w", name, err)
 		}
 		touched := len(m.Names(month.Silent)) < len(m.Banks) || m.Closed != nil || slices.Contains(repeated, name)
-		if name == last || touched && m.Phase != month.PhaseDone {
+		if name == last || touched && !expired && m.Phase != month.PhaseDone || b.hasUnknownRepeat(terms) {
 			months = append(months, m)
 		}
 	}
 	return months, nil
+}
+
+// hasUnknownRepeat reports whether more banks than may lie have announced a session of the month
+// that only a later edition has.
+func (b *Board) hasUnknownRepeat(terms config.Terms) bool {
+	t, claims := client.MonthTerms(terms), 0
+	for _, bank := range t.Members {
+		if last := b.entries[t.Month].fold.Last(bank); last.Edition > t.Edition && !t.Owns(last.Session) {
+			claims++
+		}
+	}
+	return claims > t.Threshold
 }
 
 // scan notes which month a head names. That month's reader verifies it.
@@ -160,6 +178,9 @@ func (b *Board) scan(head bus.Record) error {
 		claimed, _ := schema.DecodeHead(head.Data) // an invalid one names no month
 		if claimed.Month != nil {
 			name = claimed.Month.Month
+			if config.IsMonth(name) {
+				b.editions[name] = max(b.editions[name], int(claimed.Month.Edition))
+			}
 		} else if claimed.Note != nil {
 			name = claimed.Note.Name
 		}

@@ -90,6 +90,35 @@ func TestOpenMonths(t *testing.T) {
 	}
 }
 
+// A bank that has not joined a repeat sees its month, unless only a possible liar claims the repeat.
+func TestUnknownRepeat(t *testing.T) {
+	s := testbed.NewSessions(t)
+	v := s.Invite("deadline: 200d after MONTH\n")
+	s.BeginAttempt(s.Terms(v, "2025-10"), 1)
+	s.Play(nil)
+	s.Announce(s.Terms(v, "2025-10"), schema.MonthDone, "alice", "bob", "charlie")
+	for _, step := range []struct {
+		bank string
+		want []string
+	}{
+		{"alice", []string{"2026-02"}},
+		{"bob", []string{"2024-01", "2025-10", "2026-02"}},
+	} {
+		for _, name := range []string{"2024-01", "2025-10"} {
+			repeated, err := v.Amend(config.Amendment{Repeat: name})
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.Announce(s.Terms(repeated, name), schema.MonthReady, step.bank)
+		}
+		b := NewBoard(s.Store().Open(nil))
+		if got := summary(t, b, v); !slices.EqualFunc(got, step.want, strings.HasPrefix) {
+			t.Errorf("after the claim of %s: got %q, want %q", step.bank, got, step.want)
+		}
+		b.Close()
+	}
+}
+
 // TestSessionWithoutEvents: one replay names the awaited bank, and later finds the result.
 func TestSessionWithoutEvents(t *testing.T) {
 	s := testbed.NewSessions(t)
