@@ -51,6 +51,10 @@ func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Message)
 	}
+	if r.Previous == "" && n.exportedTwice(reply.Read) { // otherwise the comparison shows it
+		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
+			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
+	}
 	totals.Alarms = nil // or the report repeats them as warnings
 	return reply, reporter{n, u}.report(r.Out, banks)
 }

@@ -32,6 +32,7 @@ func TestChild(t *testing.T) {
 	}
 	mapping := write("mapping.yaml", "version: 1\ntime: {layout: YYYY-MM-DD, period: month}\ntransactions: "+
 		"{source: from, source_bank: fb, destination: to, destination_bank: tb, amount: amount, time: date}\n")
+	progress := []int{70, 100}
 	prepare := func(month, previous, rows string) export.Reply {
 		table := write("export/p.csv", "date,from,fb,to,tb,amount\n"+rows)
 		var percentages []int
@@ -42,7 +43,7 @@ func TestChild(t *testing.T) {
 			Progress:   func(percent int) { percentages = append(percentages, percent) },
 		})
 		clitest.Check(t, err)
-		if reply.Error == "" && !slices.Equal(percentages, []int{70, 100}) {
+		if reply.Error == "" && !slices.Equal(percentages, progress) {
 			t.Errorf("progress: %v", percentages)
 		}
 		return reply
@@ -60,5 +61,15 @@ func TestChild(t *testing.T) {
 	repeated := func(alarm string) bool { return strings.Contains(strings.Join(r.Warnings, ""), alarm) }
 	if r.Error != "" || r.Alarms == nil || slices.ContainsFunc(r.Alarms, repeated) {
 		t.Errorf("amounts in cents: %+v", r)
+	}
+	r = prepare("2026-12", "", payments("2026-12", 5)+payments("2026-12", 5))
+	if r.Error != "" || r.Alarms != nil {
+		t.Errorf("a first month with equal payments in one file: %+v", r)
+	}
+	progress = []int{35, 70, 100}
+	write("export/old.csv", "date,from,fb,to,tb,amount\n"+payments("2027-01", 5))
+	r = prepare("2027-01", "", payments("2027-01", 5)+"2027-01-02,a,alice,b,bob,5\n")
+	if r.Error != "" || len(r.Alarms) != 1 {
+		t.Errorf("a first month with a corrected file beside the old one: %+v", r)
 	}
 }

@@ -40,3 +40,9 @@ func (t *table) compareDays() {
 		t.left.overlaps.addAt(t.Name + ", also in " + twin)
 	}
 }
+
+// exportedTwice reports whether files overlap, and at least a quarter of the rows are repeats.
+func (n *network) exportedTwice(rows int) bool {
+	repeated := n.left.twice.count * int(n.repeats.mask+1) // the count is that of a sample
+	return n.left.overlaps.count > 0 && 4*repeated >= rows
+}
