@@ -143,6 +143,16 @@ func (w *monthWork) prepare(ctx context.Context, month, out string) (alarms []st
 	return append(alarms, reply.Alarms...), nil // nil if there are none
 }
 
+// tryExport prepares the month's export, and discards the data.
+func (w *monthWork) tryExport(ctx context.Context) (alarms []string, err error) {
+	stage, remove, err := disk.Stage(filepath.Dir(w.dir))
+	if err != nil {
+		return nil, err
+	}
+	defer remove()
+	return w.prepare(ctx, w.month, stage)
+}
+
 // baseline returns the folder with which a month is compared, or "".
 func (w *monthWork) baseline(ctx context.Context, month string) (string, error) {
 	for _, earlier := range monthsBefore(month, historyMonths) {

@@ -115,7 +115,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 			w.refreshPrevious()
 		}
 		w.session = cmp.Or(next.Session, w.session)
-		w.warnIfFrozen(s, next)
+		w.warnIfFrozen(ctx, s, next)
 		w.keepLocal(next)
 		if next.Kind.Ends() {
 			return w.end(s, next)
@@ -166,12 +166,24 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 	return context.Cause(ctx)
 }
 
-// warnIfFrozen says that a changed export comes too late for a session.
-func (w *monthWork) warnIfFrozen(s step.Snapshot, next step.Step) {
+// warnIfFrozen says that a changed export comes too late for a session. A dry run also says what a
+// repeat would make of the export.
+func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step.Step) {
 	frozen := next.Kind == step.TakePart && !s.Terms.Retries || next.Kind == step.Done
-	if frozen && s.Inputs.Export != "" && s.Inputs.Export != s.Record.Export {
-		w.warnOnce("the export or its mapping was written anew since %s began, and is not read again: "+
-			"if it was wrong, %s", next.Session, w.askForRepeat())
+	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
+		return
+	}
+	w.warnOnce("the export or its mapping was written anew since %s began, which changes no result: "+
+		"if it was wrong, %s", next.Session, w.askForRepeat())
+	if !w.DryRun {
+		return
+	}
+	alarms, err := w.tryExport(ctx)
+	if err != nil {
+		w.warnOnce("a repeat would fail: %v", err)
+	}
+	for _, alarm := range alarms {
+		w.warnOnce("a repeat would raise an alarm: %s", alarm)
 	}
 }
 
