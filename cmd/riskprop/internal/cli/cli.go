@@ -98,7 +98,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	command.BindTo(ctx, (*context.Context)(nil))
 	if err := command.Run(u, ui.NewLogger(u.Logs(), line.Verbose)); err != nil {
-		u.Error(stopped(ctx, err))
+		u.Error(stopped(ctx, adviseConfig(err)))
 		return statusOf(err)
 	}
 	if err := context.Cause(ctx); err != nil && u.Broken() {

@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 
@@ -48,4 +51,13 @@ func configFromEnvironment(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any,
 		return nil, nil
 	}
 	return file, nil
+}
+
+// adviseConfig adds the remedy to an error about a missing default configuration.
+func adviseConfig(err error) error {
+	failed, ok := errors.AsType[*fs.PathError](err)
+	if !ok || failed.Path != defaultConfig || !errors.Is(failed, fs.ErrNotExist) {
+		return err
+	}
+	return fmt.Errorf("%w: change to the folder that riskprop init has written, or name the file with --config", err)
 }

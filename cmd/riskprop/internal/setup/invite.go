@@ -69,6 +69,8 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	o.warnOfTemplate(u, v)
+	o.warnOfRepeat(u, p.Invitation)
+	o.sayIfExpired(u, v)
 	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
 	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
 		return err

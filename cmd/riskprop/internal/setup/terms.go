@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -75,6 +76,34 @@ func (o InviteOptions) warnOfTemplate(u *ui.UI, v *config.Invitation) {
 	if given, err := config.LoadSession(o.Session + "@" + t.Month); err == nil && !given.StartBy.IsZero() {
 		u.Warn("version 1 of the invitation leaves out start_by, so a month waits for every bank: " +
 			"once no party runs riskprop 0.3.0, invite with --format 2 and this --session")
+	}
+}
+
+// warnOfRepeat names the repeats that are likely slips. Only the log shows whether a month has run.
+func (o InviteOptions) warnOfRepeat(u *ui.UI, before *config.Invitation) {
+	if o.Repeat == "" {
+		return
+	}
+	t, _ := before.Terms(o.Repeat) // Amend has checked the month
+	switch {
+	case t.Month == dates.Month(time.Now()):
+		u.Warn("%s is not over, so it has probably not run: if you meant another month, undo this repeat with "+
+			"riskprop invite --session TEMPLATE --from %[1]s", t.Month)
+	case slices.Contains(before.Repeated(), t.Month):
+		u.Warn("%s was already repeated as %s: if that session has not run, this repeat takes its place, "+
+			"and every party must join again", t.Month, t.Session.ID)
+	}
+}
+
+// sayIfExpired tells the operator if a new template leaves last month, or its own first, no time.
+func (o InviteOptions) sayIfExpired(u *ui.UI, v *config.Invitation) {
+	t, err := v.Terms(cmp.Or(o.From, dates.LastMonth(time.Now())))
+	if err != nil || t.Consortium == nil || o.Session == "" || o.Repeat != "" {
+		return
+	}
+	if deadline := t.Session.Deadline; !deadline.IsZero() && time.Now().After(deadline) {
+		u.Say("The deadline of %s has passed. If that month is still to run, invite with a later deadline in the "+
+			"template, and with --from %[1]s.", t.Month)
 	}
 }
 
