@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
+	"sync"
 
 	"riskprop/party"
 	"riskprop/schema"
@@ -16,6 +18,7 @@ type Log struct {
 	Order   []string          // subjects of all records, in order
 	Records map[string][]byte // by subject
 	roster  *schema.Roster
+	opened  *sync.Map // by subject: the schema.Event of a verified head
 
 	// Started, if not nil, is called with every new reader of the log, unless it is a [Cheat]'s.
 	Started func(*Reader)
@@ -23,7 +26,7 @@ type Log struct {
 
 // NewLog returns an empty log.
 func NewLog(roster *schema.Roster) *Log {
-	return &Log{Records: make(map[string][]byte), roster: roster}
+	return &Log{Records: make(map[string][]byte), roster: roster, opened: new(sync.Map)}
 }
 
 // ErrTaken is returned by Append for a subject that holds other bytes.
@@ -48,9 +51,25 @@ func (l *Log) Put(subject string, data []byte) error {
 // Append performs an effect of kind Append.
 func (l *Log) Append(effect party.Effect) error { return l.Put(effect.Slot.Subject(), effect.Data) }
 
-// Event opens the record under a subject.
+// Event opens the record under a subject. It verifies a head once for all readers.
 func (l *Log) Event(subject string) (schema.Event, error) {
-	return schema.Open(subject, l.Records[subject], l.roster)
+	raw := l.Records[subject]
+	stored, _ := l.opened.Load(subject)
+	event, known := stored.(schema.Event)
+	if !known || !bytes.Equal(event.Raw, raw) { // a test may change a record
+		var err error
+		event, err = schema.Open(subject, raw, l.roster)
+		if err != nil || event.Head == nil {
+			return event, err
+		}
+		event.Raw = slices.Clone(raw)
+		l.opened.Store(subject, event)
+	}
+	head := *event.Head
+	head.Parts = slices.Clone(head.Parts)
+	event.Head = &head
+	event.Raw = raw
+	return event, nil
 }
 
 // Equal reports whether two logs hold the same records under the same subjects, in any order.

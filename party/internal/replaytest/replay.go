@@ -140,15 +140,11 @@ func (s *scenario) fetch(m *party.Machine) error {
 	return nil
 }
 
-// apply applies the record under a subject. It verifies each signature once for all replays.
+// apply applies the record under a subject.
 func (s *scenario) apply(m *party.Machine, subject string) error {
-	event, known := s.events[subject]
-	if !known {
-		var err error
-		if event, err = s.log.Event(subject); err != nil {
-			return err
-		}
-		s.events[subject] = event
+	event, err := s.log.Event(subject)
+	if err != nil {
+		return err
 	}
 	event.Raw = slices.Clone(event.Raw)
 	return m.Apply(event)

@@ -79,7 +79,6 @@ type scenario struct {
 	log    *partytest.Log
 	keygen []*partytest.Log
 	runs   []run
-	events map[string]schema.Event // the records that have been opened, by subject
 }
 
 // run is a machine as it started, and as it stopped. A copy of a machine that has applied nothing is
@@ -95,7 +94,6 @@ func (s *scenario) check(t TB) {
 	if len(s.runs) == 0 {
 		return
 	}
-	s.events = make(map[string]schema.Event)
 	public, err := s.audit()
 	if err != nil {
 		t.Errorf("audit: %v", err)
