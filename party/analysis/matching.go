@@ -91,7 +91,7 @@ func (p Match) otherUnit() string {
 		return ""
 	}
 	return fmt.Sprintf("the amounts of %d of the %d edges shared with %s differ: check together whether either "+
-		"export is in another currency or in cents, uses other rates, or includes fees",
+		"export is in another currency or in cents, lists payments twice, uses other rates, or includes fees",
 		p.AmountsDiffer, shared, p.Bank)
 }
 

@@ -76,9 +76,9 @@ func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []di
 			return nil, nil, fmt.Errorf("%s: %w", casesFile, err)
 		}
 		numbers = append(numbers, number)
-		notes = append(notes, fmt.Sprintf("case %d is now %s", number, r.describe(scopes[number])))
+		notes = append(notes, fmt.Sprintf("case %d is %s", number, r.describe(scopes[number])))
 	}
-	asked, err := r.readAsked(casesFile, text, numbers, all)
+	asked, err := r.readAsked(casesFile, text, names, numbers, all)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -130,7 +130,9 @@ func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 }
 
 // readAsked returns the accounts to ask about, by alert of some cases in a cases.csv.
-func (r *Result) readAsked(path string, text []byte, numbers []int, all bool) (map[uint32]endpoints, error) {
+func (r *Result) readAsked(
+	path string, text []byte, names []string, numbers []int, all bool,
+) (map[uint32]endpoints, error) {
 	b := r.book()
 	byCase, byAlert := make(map[int]endpoints), make(map[uint32]endpoints)
 	for _, number := range numbers {
@@ -157,10 +159,10 @@ func (r *Result) readAsked(path string, text []byte, numbers []int, all bool) (m
 	if err != nil {
 		return nil, fmt.Errorf("%w: riskprop report writes the cases", err)
 	}
-	for _, number := range numbers {
+	for i, number := range numbers {
 		if len(byCase[number]) == 0 {
-			return nil, fmt.Errorf("%s: case %d is closed, or has no account to ask about: "+
-				"--all takes any counterparty at another bank", path, number)
+			return nil, fmt.Errorf("%s: case %s is closed, or has no account to ask about: "+
+				"--all takes any counterparty at another bank", path, names[i])
 		}
 	}
 	return byAlert, nil

@@ -80,13 +80,13 @@ func (t terms) setting(key string) (text string) {
 func (a MonthlyAbsence) Describe() string {
 	rule := "no bank may be missing"
 	if a.Spare > 0 {
-		rule = fmt.Sprintf("%s may be missing once start_by (%s) and one grace have passed",
+		rule = fmt.Sprintf("%s may be missing once start_by (%s) and the grace period have passed",
 			human.Count(a.Spare, "bank"), a.StartBy)
 	}
 	if a.PossibleSpare == 0 {
-		return fmt.Sprintf("%s, %s; no other threshold allows more", a.Phrase(), rule)
+		return fmt.Sprintf("%s, %s; a consortium of this size can spare no more", a.Phrase(), rule)
 	}
-	return fmt.Sprintf("%s, %s; %d could be with %s", a.Phrase(), rule, a.PossibleSpare, a.needs)
+	return fmt.Sprintf("%s, %s; %d could be missing if the terms had %s", a.Phrase(), rule, a.PossibleSpare, a.needs)
 }
 
 // absence warns if more members can be left out, or sooner.

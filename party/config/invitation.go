@@ -119,8 +119,9 @@ func LoadInvitation(path, fingerprint string) (*Invitation, error) {
 		}
 	}
 	// The error does not show the right one, which would only be copied.
-	return nil, fmt.Errorf("%s does not have this fingerprint: check its %d digits with the operator, "+
-		"and if they are right, do not use the file, but get it again as an attachment", path, 2*len(want))
+	return nil, fmt.Errorf("%s does not have this fingerprint: check its %d digits with the operator. "+
+		"If they are right, the file is an older edition or was changed: get it again as an attachment",
+		path, 2*len(want))
 }
 
 // trailingSpace matches what copying may add to lines. The digest covers it, so plainText keeps it.

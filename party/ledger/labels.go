@@ -225,7 +225,7 @@ func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 	ids := slices.Sorted(maps.Keys(strangers))
 	for _, id := range ids[:min(maxKept, len(ids))] {
 		warnings = append(warnings, fmt.Sprintf("accounts.csv has no account %s, which is in labels.csv: "+
-			"fix the id, or give the date of its month", Quote(id)))
+			"fix the id, or, if the account is closed, give a date in a month in which it was active", Quote(id)))
 	}
 	if len(ids) > maxKept {
 		warnings = append(warnings, fmt.Sprintf("%s has %d more unknown accounts", j.Name, len(ids)-maxKept))

@@ -190,7 +190,7 @@ func (w *monthWork) tellWait(view month.View) {
 		w.Hooks.Notify(Info, "  %s", action)
 	}
 	if first && view.Spare > 0 {
-		w.Hooks.Notify(Info, "After start_by (%s) and one grace, %d of the %d banks are enough.",
+		w.Hooks.Notify(Info, "After start_by (%s) and the grace period, %d of the %d banks are enough.",
 			w.Session.StartBy.Format(human.Time), len(view.Banks)-view.Spare, len(view.Banks))
 	}
 }

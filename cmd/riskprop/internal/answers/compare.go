@@ -24,7 +24,7 @@ func (o CompareOptions) Run(u *ui.UI) error {
 	}
 	u.Say("Run 1: %s\nRun 2: %s", o.Run1, o.Run2)
 	showDifferences(u, "Parameters", c.Parameters)
-	showDifferences(u, "Data", c.Data)
+	showDifferences(u, "Data of this bank", c.Data)
 	if c.Recounted {
 		u.Say("The files may be the same: with other banks or rules, other payments count.")
 	}

@@ -67,6 +67,9 @@ func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger
 	for _, result := range results[:len(results)-1] {
 		report.Earlier = append(report.Earlier, result.outcome)
 	}
+	if last.err != nil && report.Earlier != nil {
+		last.err = fmt.Errorf("%s: %w", last.outcome.Month, last.err)
+	}
 	return errors.Join(last.err, u.Report(report))
 }
 

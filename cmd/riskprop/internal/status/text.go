@@ -48,7 +48,7 @@ func monthText(v month.View, allAttempts bool) string {
 	}
 	b.WriteString("\n")
 	if v.Spare > 0 && v.Phase == month.PhaseWaiting {
-		fmt.Fprintf(&b, "After start_by (%s) and one grace, %d of the %d banks are enough.\n",
+		fmt.Fprintf(&b, "After start_by (%s) and the grace period, %d of the %d banks are enough.\n",
 			stamp(v.StartBy), len(v.Banks)-v.Spare, len(v.Banks))
 	}
 	if v.Spare > 0 && v.Phase == month.PhaseRunning && v.Names(month.Sent) != nil {
