@@ -151,9 +151,6 @@ func (f *Fold) Attempt(session string) Attempt {
 // Seat returns what a bank has written in a session.
 func (f *Fold) Seat(session, bank string) Seat { return f.seats[seatKey{session, bank}] }
 
-// Events returns a bank's events, oldest first. The caller must not change them.
-func (f *Fold) Events(bank string) []schema.MonthEvent { return f.events[bank] }
-
 // Last returns the event of a bank that counts, or the zero value. Under version 1 of the
 // invitation a later note replaces it, since the bank may have gone back to release 0.3.0.
 func (f *Fold) Last(bank string) schema.MonthEvent {

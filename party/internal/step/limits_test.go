@@ -51,8 +51,13 @@ func TestLastingFaultsDoNotFillTheLog(t *testing.T) {
 					}
 				}
 			}
-			view, fold := w.status(p)
-			if events := len(fold.Events("b")); len(view.Closed) != c.attempts || events > c.events {
+			events := 0
+			for _, e := range p.log {
+				if e.From == "b" && e.Event != nil {
+					events++
+				}
+			}
+			if view, _ := w.status(p); len(view.Closed) != c.attempts || events > c.events {
 				t.Errorf("%d attempts, and %d events of a bank", len(view.Closed), events)
 			}
 		})
