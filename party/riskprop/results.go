@@ -90,8 +90,7 @@ func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	case err != nil:
 		return ledger.Labels{}, fmt.Errorf("%s in %s cannot be read (riskprop check says why)", config.LabelsFile, dir)
 	case labels.Warnings != nil:
-		r.Notify(Warning, "%s in %s has unknown labels or doubtful lines: riskprop alone names them",
-			config.LabelsFile, dir)
+		r.Notify(Warning, "%s has unknown labels or doubtful lines: riskprop check names them", config.LabelsFile)
 	case labels.ByID != nil:
 		r.Notify(Remark, "%s", labels.Summary)
 	}

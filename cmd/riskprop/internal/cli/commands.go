@@ -55,7 +55,7 @@ type commandLine struct {
 	Request requestCommand         `cmd:"" group:"analyst" help:"Write requests to other banks about cases, or read one."`
 	Compare answers.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
-	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Combine the parties' public files; print the fingerprint."`
+	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Without an invitation: combine the parties' public files."`
 	Doctor     doctor.Options          `cmd:"" group:"party" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
 
 	Party member.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
@@ -95,7 +95,7 @@ type logCommand struct {
 
 // keyCommand is the subcommand key.
 type keyCommand struct {
-	Show   member.KeyOptions    `cmd:"" answer:"" help:"Show a key's id, size and threshold."`
+	Show   member.KeyOptions    `cmd:"" answer:"" help:"Show the key that sessions of version 1 or 2 share."`
 	Export member.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
 	Import member.ImportOptions `cmd:"" help:"Import a key share from such a file."`
 }

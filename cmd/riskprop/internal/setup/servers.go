@@ -134,7 +134,6 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 	switch {
 	case c.DevCA:
 		u.Say("  ca: %s", filepath.Join(string(c.Out), "ca.pem"))
-		u.Warn("certificates made with --dev-ca are for development: they expire in a year and cannot be renewed")
 	case c.CA != "":
 		u.Say("  ca: %s", c.CA)
 	}
@@ -148,7 +147,9 @@ func (c *ServerOptions) sayNext(u *ui.UI) {
 	}
 	u.Say("When the servers are running, the operator creates the log with riskprop log create, " +
 		"or moves one with log restore.")
-	if !c.DevCA {
+	if c.DevCA {
+		u.Warn("certificates made with --dev-ca are for development: they expire in a year and cannot be renewed")
+	} else {
 		u.Say("To renew a certificate, replace its file and send SIGHUP to the server.")
 	}
 }
