@@ -100,16 +100,24 @@ func checkKind(path string) error {
 	}
 	defer file.Close() // it is only read
 	begin := make([]byte, 2)
-	if _, err := io.ReadFull(file, begin); err != nil || begin[0] != 0x1f || begin[1] != 0x8b { // gzip
+	_, err = io.ReadFull(file, begin)
+	if errors.Is(err, io.EOF) {
+		return fmt.Errorf("%w: %s is empty: use another copy, or export it again", ErrOther, path)
+	}
+	if err != nil || begin[0] != 0x1f || begin[1] != 0x8b { // gzip
 		return fmt.Errorf("%w: %s is no file from riskprop audit export", ErrOther, path)
 	}
 	return nil
 }
 
-// readDocuments reads what the file says of itself. Unless the file is of another version,
+// readDocuments reads what the file says of itself. Unless the file is of another kind or version,
 // an error wraps [archive.ErrDamaged].
 func (f *File) readDocuments() error {
 	text, consortium := f.Log.Document(contentsFile), f.Log.Document(consortiumFile)
+	if text == nil && f.Log.Document(headsFile) != nil {
+		return fmt.Errorf("%w: it has saved heads, which cannot be replayed: "+
+			"check its folder with riskprop audit sessions --evidence", ErrOther)
+	}
 	if text == nil || consortium == nil {
 		return fmt.Errorf("it has no %s or no %s; %w", contentsFile, consortiumFile, archive.ErrDamaged)
 	}

@@ -22,6 +22,9 @@ func TestRepackedHeadsAreDamaged(t *testing.T) {
 	f, err := OpenHeads(whole, ignore)
 	must(err)
 	defer f.Records.Close()
+	if _, err := Open(whole, nil); !errors.Is(err, ErrOther) {
+		t.Errorf("sound heads in place of an export: %v", err)
+	}
 	w, err := archive.Create(cut, []archive.Document{{Name: headsFile, Data: f.Records.Document(headsFile)}})
 	must(err)
 	must(w.Finish())
