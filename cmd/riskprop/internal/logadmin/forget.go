@@ -22,7 +22,7 @@ type ForgetOptions struct {
 	Before  param.Month    `required:"" placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
 	Except  []param.Month  `placeholder:"MONTH" help:"Keep these months too, as for a legal hold. Name them in every call."`
 	Backups []param.Folder `sep:"none" placeholder:"DIR" help:"As the operator: a folder from log backup --out."`
-	Yes     bool           `help:"Delete. Without it, the command only lists."`
+	Yes     bool           `help:"Save the logs' heads, and delete. The auditor only saves the heads. Without it, the command only lists."`
 	ui.Format
 }
 
@@ -96,6 +96,8 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	if f.result.Erasure == nil && len(f.result.Logs) == 0 && s.party.Logs(time.Now()) != nil {
 		u.Say("No log is left with a month before %s.", o.Before)
+	} else if !o.Yes && f.result.Erasure == nil && s.party.Name != s.consortium.Operator.Name {
+		u.Say("Nothing was changed. Add --yes to save the heads, which deletes nothing.")
 	} else if !o.Yes {
 		u.Say("Nothing was changed. Add --yes to do what is listed, which cannot be undone.")
 	}

@@ -110,7 +110,8 @@ func (f *forgetting) sayFate(fate logFate) {
 	case fateKept:
 		f.Say("The log %s and its backups are left as they are, since %s is kept.", fate.Log, fate.Month)
 	case fateMissing:
-		f.Say("The log %s is not on the servers, and its heads are not saved here.", fate.Log)
+		f.Say("The log %s is not on the servers, and its heads are not saved here. "+
+			"If it was retired, ask another party for a copy of its saved heads.", fate.Log)
 	case fateReleased:
 		f.Say("%s the log %s, which the operator can retire once all members have.", f.did("release"), fate.Log)
 	case fateAwaited:

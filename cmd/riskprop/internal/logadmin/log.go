@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,8 +32,20 @@ type Operator struct {
 // Settings are the options of the commands that create the log.
 type Settings struct {
 	Operator
-	Quota    int           `placeholder:"GB" help:"What each member may store on each open log (default: as it is; a new log inherits that of the invitation's latest, or gets 1 GB)."`
+	Quota    gigabytes     `placeholder:"GB" help:"What each member may store on each open log, in whole GB (default: as it is; a new log inherits that of the invitation's latest, or gets 1 GB)."`
 	Patience time.Duration `default:"30s" help:"How long to wait for servers that are starting."`
+}
+
+// gigabytes is a flag that says so when it refuses a fraction or a unit.
+type gigabytes int
+
+func (g *gigabytes) UnmarshalText(text []byte) error {
+	n, err := strconv.ParseInt(string(text), 0, strconv.IntSize)
+	if err != nil {
+		return fmt.Errorf("%q is not a whole number of GB, such as 10", text)
+	}
+	*g = gigabytes(n)
+	return nil
 }
 
 // Validate returns an error for a quota that is out of range.
