@@ -19,16 +19,17 @@ import (
 // entry is a session in the register.
 type entry struct {
 	evidence.Replay
-	Log        string    `json:"log,omitempty"`
-	Source     string    `json:"source,omitempty"`
-	RecordedBy string    `json:"recorded_by,omitempty"` // the saver, if the replay is only its record
-	Began      time.Time `json:"began,omitzero"`
-	Members    []string  `json:"members,omitempty"` // that have signed a first head
-	Absent     []string  `json:"absent,omitempty"`
-	Terms      string    `json:"terms,omitempty"`
-	AtMost     bool      `json:"at_most,omitempty"` // Released has upper bounds
-	Deviations texts     `json:"deviations,omitempty"`
-	Notes      texts     `json:"notes,omitempty"`
+	Log         string    `json:"log,omitempty"`
+	Source      string    `json:"source,omitempty"`
+	RecordedBy  string    `json:"recorded_by,omitempty"`  // the saver, if the replay is only its record
+	ConfirmedBy []string  `json:"confirmed_by,omitempty"` // other savers with the same record
+	Began       time.Time `json:"began,omitzero"`
+	Members     []string  `json:"members,omitempty"` // that have signed a first head
+	Absent      []string  `json:"absent,omitempty"`
+	Terms       string    `json:"terms,omitempty"`
+	AtMost      bool      `json:"at_most,omitempty"` // Released has upper bounds
+	Deviations  texts     `json:"deviations,omitempty"`
+	Notes       texts     `json:"notes,omitempty"`
 
 	month     string
 	maxRuns   int       // of the terms that it has followed
@@ -116,9 +117,19 @@ func merge(copies []*entry) (entries []*entry) {
 		if best.hasEnded() && other.hasEnded() && !other.AtMost && !maps.Equal(best.Released, other.Released) {
 			best.Deviations.addf("%s and %s disagree on the released scores", best.Source, other.Source)
 		}
+		if other.confirms(best) && !slices.Contains(best.ConfirmedBy, other.RecordedBy) {
+			best.ConfirmedBy = append(best.ConfirmedBy, other.RecordedBy)
+		}
 		entries[at] = best
 	}
 	return entries
+}
+
+// confirms reports whether two parties have saved the same record of a session.
+func (e *entry) confirms(other *entry) bool {
+	return e.RecordedBy != "" && other.RecordedBy != "" && e.RecordedBy != other.RecordedBy &&
+		e.Status == other.Status && e.Run == other.Run && e.Transcript == other.Transcript &&
+		maps.Equal(e.Released, other.Released)
 }
 
 func (e *entry) isCopyOf(other *entry) bool {

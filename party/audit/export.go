@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"strings"
 	"time"
 
 	"riskprop/bus"
@@ -82,7 +83,21 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 		text += fmt.Sprintf(" --file KEYS, where KEYS is a file that has the key generation %s", first.KeySession().ID)
 	}
 	a.Hooks.Notify(client.Info, "%s", text)
+	if a.Month != "" {
+		a.warnOfOtherRuns(ctx, newSession(found[len(found)-1]))
+	}
 	return nil
+}
+
+// warnOfOtherRuns names the runs of a.Month, agreed or not, that the export of a session lacks.
+func (a *audit) warnOfOtherRuns(ctx context.Context, exported *Session) {
+	switch err := a.addDeviations(ctx, []*Session{exported}); {
+	case err != nil:
+		a.Hooks.Notify(client.Warning, "cannot tell whether %s had further runs: %v", a.Month, err)
+	case exported.OtherRuns != nil:
+		a.Hooks.Notify(client.Warning, "the file has only %s: export the further runs of %s with --session: %s",
+			exported.Session, a.Month, strings.Join(exported.OtherRuns, ", "))
+	}
 }
 
 // checkExport audits a file that lacks signed parts. Only a replay tells a loss from a part that
@@ -94,6 +109,8 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 	}
 	defer file.log.(io.Closer).Close() // it is only read
 
+	sources := a.sources
+	defer func() { a.sources = sources }()
 	a.sources = []*source{file, a.sources[0]} // the log has the key of a session exported alone
 	a.partTimeout = time.Nanosecond
 	a.Session = "" // the key generation too

@@ -18,6 +18,7 @@ import (
 
 // findMonth sets a.Session to the attempt that stands for a.Month: the latest that all members have
 // begun, or else the latest that any has. So a repeat that is still waiting hides no result.
+// A session that the invitation does not name counts only in files that have no other.
 func (a *audit) findMonth(ctx context.Context) error {
 	if a.Month == "" {
 		return nil
@@ -33,6 +34,8 @@ func (a *audit) findMonth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	isInvited := func(s *session.Description) bool { return a.runOf(s) >= 0 }
+	anyInvited := a.Agreed == nil && slices.ContainsFunc(attempts, isInvited)
 	var ids []string
 	var latest, complete string
 	for _, s := range attempts {
@@ -40,6 +43,9 @@ func (a *audit) findMonth(ctx context.Context) error {
 			continue
 		}
 		ids = append(ids, s.ID)
+		if anyInvited && !isInvited(s) {
+			continue
+		}
 		latest = s.ID
 		if s.Signers == s.Roster.Len() {
 			complete = s.ID
@@ -116,8 +122,19 @@ func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) 
 	return runs, nil
 }
 
+// runOf returns the place of a session's run among the agreed runs of a.Month, or -1.
+func (a *audit) runOf(s *session.Description) int {
+	known := a.sources[0].known
+	if known == nil || known.Invitation == nil {
+		return -1
+	}
+	runs, _ := runsOf(known.Invitation, a.Month) // a month without terms has none
+	return slices.IndexFunc(runs, func(t config.Terms) bool { return client.MonthTerms(t).Owns(s.ID) })
+}
+
 // attemptsInFiles returns the sessions that cover the month. Evidence has no events to fold, so the
-// order comes from the manifests: a repeat raises max_runs, and attempts are numbered.
+// order comes from any invitation, and then from the manifests: a repeat raises max_runs, and
+// attempts are numbered.
 func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Description, err error) {
 	for _, s := range a.sources {
 		sessions, err := a.sessionsOf(ctx, s)
@@ -131,7 +148,7 @@ func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Descri
 		}
 	}
 	slices.SortFunc(attempts, func(x, y *session.Description) int {
-		return cmp.Or(cmp.Compare(x.Propagate.MaxRuns, y.Propagate.MaxRuns),
+		return cmp.Or(a.runOf(x)-a.runOf(y), cmp.Compare(x.Propagate.MaxRuns, y.Propagate.MaxRuns),
 			len(x.ID)-len(y.ID), cmp.Compare(x.ID, y.ID))
 	})
 	return attempts, nil

@@ -33,6 +33,16 @@ func TestAlteredHeads(t *testing.T) {
 	if r.Err() != nil || e.RecordedBy != "audrey" || e.Transcript != c.audited().History || e.Released["a"] != 1 {
 		t.Fatal(r.Text(true))
 	}
+	for saver, want := range map[string][]string{"audrey": nil, "a": {"a"}} {
+		folder, second := t.TempDir(), summary
+		second.Saver = saver
+		noError(t, evidence.WriteHeads(filepath.Join(folder, "RISK.rpheads"), second, records))
+		both := c.offline(honest, folder)
+		expectTexts(t, both.Months[0].Sessions[0].ConfirmedBy, want...)
+		if len(both.Notes) != len(r.Notes)-len(want) { // it asks for no further copy
+			t.Error(both.Notes)
+		}
+	}
 	expectRefuted := func(name string, replays []evidence.Replay, records []bus.Record) {
 		folder, forged := t.TempDir(), summary
 		forged.Replays = replays

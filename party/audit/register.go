@@ -20,10 +20,14 @@ type Register struct {
 	Software   string    `json:"software"`
 	Now        time.Time `json:"now"`
 	Invitation string    `json:"invitation"` // its fingerprint
+	From       string    `json:"from,omitempty"`
+	Until      string    `json:"until,omitempty"`
+	Omitted    []string  `json:"omitted,omitempty"` // the months between them that --since leaves out
 	Sources    []string  `json:"sources"`
 	Deviations texts     `json:"deviations"` // all: of files, months and sessions
 	Notes      texts     `json:"notes"`
 	Months     []*row    `json:"months"`
+	Total      total     `json:"total"`
 	Outside    []*entry  `json:"outside"` // the sessions of no month that has a row
 }
 
@@ -65,7 +69,9 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 		return nil, err
 	}
 	b.addRows(entries)
+	b.setPeriod()
 	b.addDoubts()
+	b.addSessionNotes(entries)
 	b.addNotes()
 	return b.listing, nil
 }

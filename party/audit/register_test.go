@@ -171,7 +171,7 @@ func TestRegisterCountsRuns(t *testing.T) {
 	if m := r.Months[0]; r.Err() != nil || m.runs() != "2 of 2" || m.terms() != termsAgreed || m.released("a") != "2" {
 		t.Error(r.Text(true))
 	}
-	c.depart("run-MONTH", "connectivity-test", "alert_share: 0.5\n", "")
+	c.depart("run-MONTH", "connectivity-test", "alert_share: 0.5", "max_runs: 3")
 	c.play("abc", "abc", 1, toTheEnd)
 	folder := t.TempDir()
 	c.save(folder)
@@ -181,10 +181,32 @@ func TestRegisterCountsRuns(t *testing.T) {
 			!strings.Contains(fmt.Sprint(m.Sessions[2].Deviations), "alert_share") {
 			t.Error(r.Text(true))
 		}
+		if !strings.HasPrefix(m.Sessions[1].Transcript, m.transcript()) {
+			t.Error("the row lacks the transcript of the agreed run")
+		}
 	}
 	s := c.audited()
 	expectTexts(t, s.OtherRuns, "run-2026-01-2", "connectivity-test")
 	expectTexts(t, s.Deviations, "3 times")
+
+	a := c.on(2)
+	var said []string
+	a.Hooks.Progress = func(e client.Event) { said = append(said, e.Text) }
+	files := []string{filepath.Join(folder, "agreed.rplog"), filepath.Join(folder, "other.rplog")}
+	a.Month = "2026-01"
+	noError(t, a.export(t.Context(), "run-2026-01-2", files[0], false))
+	expectTexts(t, said[len(said)-1:], "run-2026-01, connectivity-test")
+	noError(t, c.onLog().export(t.Context(), "connectivity-test", files[1], false))
+	for trusted, want := range map[string]string{
+		c.write(c.invitation.Marshal()): "run-2026-01-2",
+		"":                              "connectivity-test",
+	} {
+		a := newAudit(Options{Files: files, Consortium: trusted, Month: "2026-01"})
+		noError(t, a.open(t.Context()))
+		a.close()
+		expectTexts(t, []string{a.Session}, want)
+	}
+	expectTexts(t, c.offline(folder).Notes, "for tests", ": run-2026-01.", "saved heads", "RISK")
 }
 
 // Nothing that one member writes is a deviation, or adds months.
@@ -213,8 +235,25 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	a := c.on(5)
 	list, err := a.listMonths(t.Context(), a.sources[0].known, time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC))
 	noError(t, err)
-	if slices.ContainsFunc(list.Register.Months, func(m *row) bool { return m.Month == "2026-02" }) {
-		t.Error(list.Register.Text(true))
+	r = list.Register
+	if slices.ContainsFunc(r.Months, func(m *row) bool { return m.Month == "2026-02" }) {
+		t.Error(r.Text(true))
+	}
+	expectTexts(t, append(r.Omitted, r.From, r.Until), "2026-02", "2026-03", "2026-01", "2026-04")
+	expectTexts(t, []string{r.headline(), string(r.HTML())}, "2026-02, 2026-03", "alert_share 0.5")
+}
+
+func TestRegisterTotals(t *testing.T) {
+	months := []*row{
+		{Released: map[string]int{"a": 2, "b": 3}},
+		{Released: map[string]int{"a": 4}, Absent: []string{"b"}},
+		{Released: map[string]int{"a": 10}, AtMost: true},
+		{State: stateUnknown},
+	}
+	for i, want := range []string{"2", "6", "≤16", "≤16+?"} {
+		if got := totalOf(months[:i+1]).released("a"); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }
 
@@ -285,7 +324,7 @@ func TestRegisterOfARepeat(t *testing.T) {
 
 	c.play("abc", "abc", 1, toTheEnd)
 	noError(t, c.onLog().export(t.Context(), "run-2026-01-2", filepath.Join(folder, "repeat.rplog"), false))
-	expectTexts(t, c.offline(folder).Notes, "2026-01 was repeated", "Exports")
+	expectTexts(t, c.offline(folder).Notes, "2026-01 was repeated", "for tests", "Exports")
 }
 
 func TestRegisterNotesDoubts(t *testing.T) {

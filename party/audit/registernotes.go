@@ -2,9 +2,11 @@ package audit
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/dates"
 )
 
@@ -40,13 +42,62 @@ func (b *builder) addDoubts() {
 	}
 }
 
+// addSessionNotes names the sessions with weak keys, and the runs that an archive cannot replay.
+func (b *builder) addSessionNotes(entries []*entry) {
+	var weak, unexported []string
+	for _, e := range entries {
+		if e.hasTestKey() {
+			weak = append(weak, e.Session)
+		}
+		if e.Run && e.RecordedBy != "" {
+			unexported = append(unexported, e.Session)
+		}
+	}
+	notes := &b.register.Notes
+	if weak != nil {
+		notes.addf("Keys of fewer than %d bits are for tests, so whoever has the log or an export "+
+			"may be able to read all scores of: %s.", config.SecureKeyBits, shorten(weak))
+	}
+	if unexported != nil && len(b.Evidence) > 0 {
+		notes.addf("These runs are known only from saved heads, and have no sound and complete export to replay: %s.",
+			strings.Join(unexported, ", "))
+	}
+}
+
+// hasTestKey reports whether a session has generated a weak key, and scores may have been sent under it.
+func (e *entry) hasTestKey() bool {
+	if e.described == nil || !e.Run && e.Status != statusResult {
+		return false
+	}
+	bits := max(e.described.Propagate.KeyBits, e.described.Keygen.KeyBits)
+	return bits > 0 && bits < config.SecureKeyBits
+}
+
+// uncomparedLogs returns the logs that are known only from the saved heads of one party.
+func (b *builder) uncomparedLogs() (names []string) {
+	for _, s := range b.logs {
+		isSecond := func(other *source) bool {
+			return other.logName == s.logName && (other.saved == nil || other.saved.Saver != s.saved.Saver)
+		}
+		if s.saved != nil && !slices.ContainsFunc(b.logs, isSecond) {
+			names = append(names, s.logName)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // addNotes says what the register rests on, and what it leaves out.
 func (b *builder) addNotes() {
 	notes := &b.register.Notes
 	if slices.ContainsFunc(b.logs, func(s *source) bool { return s.saved != nil }) {
 		notes.addf("In saved heads, the signatures, transcript chains and manifests are verified. The outcomes, " +
 			"the exact numbers of scores, the log's name, and that no whole session was removed, are only the " +
-			"saver's record: add another party's copy to compare.")
+			"record of the parties that saved them.")
+	}
+	if logs := b.uncomparedLogs(); logs != nil {
+		notes.addf("The heads of these logs come from one party, so add another party's copy to compare: %s.",
+			shorten(logs))
 	}
 	if slices.ContainsFunc(b.register.Months, func(r *row) bool { return r.Basis == basisExports }) {
 		notes.addf("Exports cannot show that their month had no further session. Its log or saved heads can.")

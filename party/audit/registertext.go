@@ -12,6 +12,8 @@ import (
 	"time"
 	"unicode"
 
+	"riskprop/party/config"
+	"riskprop/party/dates"
 	"riskprop/party/human"
 	"riskprop/party/internal/page"
 )
@@ -22,7 +24,7 @@ var registerText string
 const (
 	lineWidth = 100
 	legend    = "Under each bank are the scores released to it over all runs. ≤ marks an upper bound, " +
-		"and ? a run whose numbers are unknown."
+		"and ? a run whose numbers are unknown. A month with ! has a deviation."
 )
 
 // Text returns a table of the months, the deviations, and the sessions of each month that has more
@@ -44,6 +46,11 @@ func (r *Register) Text(all bool) string {
 		}
 		table.Add(cells...)
 	}
+	totals := []string{"total", "", "", "", "", ""}
+	for _, bank := range banks {
+		totals = append(totals, r.Total.released(bank))
+	}
+	table.Add(totals...)
 	b.WriteString(table.String())
 	section := func(title string, lines []string) {
 		if len(lines) > 0 {
@@ -53,7 +60,7 @@ func (r *Register) Text(all bool) string {
 			b.WriteString(wrap(line))
 		}
 	}
-	section("Deviations (!)", r.Deviations)
+	section("Deviations", r.Deviations)
 	for _, m := range r.Months {
 		if all || !m.isPlain() {
 			section(m.Month, append(m.readiness(), linesOf(m.Sessions, all)...))
@@ -70,6 +77,7 @@ func (r *Register) HTML() []byte {
 	return page.Render(registerText, template.FuncMap{
 		"headline": r.headline, "runs": (*row).runs, "terms": (*row).terms, "released": (*row).released,
 		"readiness": (*row).readiness, "describe": (*entry).describe, "time": stamp, "join": strings.Join,
+		"total": r.Total.released, "agreed": r.agreedTerms,
 		"legend": func() string { return legend },
 		"banks":  func() [][]string { return slices.Collect(slices.Chunk(r.banks(), banksPerTable)) },
 	}, r)
@@ -81,7 +89,55 @@ func (r *Register) headline() string {
 		count = human.Count(len(r.Deviations), "deviation")
 	}
 	done := slices.DeleteFunc(slices.Clone(r.Months), func(m *row) bool { return m.State != stateDone })
-	return fmt.Sprintf("%d of %s done, %s", len(done), human.Count(len(r.Months), "month"), count)
+	text := fmt.Sprintf("%d of %s done, %s", len(done), human.Count(len(r.Months), "month"), count)
+	if r.From != "" {
+		text = periodText(r.From, r.Until) + ", " + text
+	}
+	if r.Omitted != nil {
+		text += ". Not checked, because of --since: " + shorten(r.Omitted)
+	}
+	return text
+}
+
+func periodText(from, until string) string {
+	if from == until {
+		return from
+	}
+	return from + " to " + until
+}
+
+// agreedTerms has a line for each stretch of months with the same main terms.
+func (r *Register) agreedTerms() (lines texts) {
+	from := ""
+	for i, m := range r.Months {
+		from = cmp.Or(from, m.Month)
+		terms, rest := mainTerms(m.agreed), r.Months[i+1:]
+		if len(rest) == 0 || rest[0].Month != dates.AddMonths(m.Month, 1) || mainTerms(rest[0].agreed) != terms {
+			lines.addf("%s: %s.", periodText(from, m.Month), terms)
+			from = ""
+		}
+	}
+	return lines
+}
+
+func mainTerms(t config.Terms) string {
+	m, _ := t.Session.PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation has checked it
+	var ceilings texts
+	for _, name := range t.Consortium.Roster().Names() {
+		if ceiling := cmp.Or(t.Session.Ceilings[name], int(m.MaxAccounts)); ceiling > 0 {
+			ceilings.addf("%s %d", name, ceiling)
+		}
+	}
+	return fmt.Sprintf("method %s, alert_share %s, threshold %d; ceilings on accounts: %s", m.Method(),
+		valueOf(m.Fields(), "alert_share"), t.Threshold(), cmp.Or(strings.Join(ceilings, ", "), "none"))
+}
+
+func (t total) released(bank string) string {
+	text := countText(t.Released[bank], t.AtMost)
+	if t.Incomplete {
+		text += "+?"
+	}
+	return text
 }
 
 func (r *Register) banks() (names []string) {
@@ -120,21 +176,24 @@ func (r *row) terms() string {
 	return human.Unknown
 }
 
-// transcript returns the beginning of the last result's hash.
+// transcript returns the beginning of the last result's hash. It prefers the agreed sessions.
 func (r *row) transcript() string {
-	for _, e := range slices.Backward(r.Sessions) {
-		if e.Status == statusResult {
-			return fmt.Sprintf("%.10s", e.Transcript)
+	var agreed, other string
+	for _, e := range r.Sessions {
+		switch {
+		case e.Status != statusResult:
+		case e.Terms == termsOther:
+			other = e.Transcript
+		default:
+			agreed = e.Transcript
 		}
 	}
-	return human.Unknown
+	return fmt.Sprintf("%.10s", cmp.Or(agreed, other, human.Unknown))
 }
 
 func (r *row) released(bank string) string {
 	count, found := r.Released[bank]
-	unknown := r.State == stateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
-		return e.Released == nil && e.Deviations != nil && (e.Status == statusLost || e.Status == statusUnverified)
-	})
+	unknown := r.isIncomplete()
 	switch {
 	case slices.Contains(r.Absent, bank):
 		return "absent"
@@ -187,7 +246,7 @@ func (e *entry) describe() string {
 		sentences.addf("Scores were sent, so it counts as a run")
 	}
 	if e.RecordedBy != "" {
-		sentences.addf("From heads saved by %s", e.RecordedBy)
+		sentences.addf("From heads saved by %s", human.List(append([]string{e.RecordedBy}, e.ConfirmedBy...)))
 	}
 	for _, note := range e.Notes {
 		sentences = append(sentences, human.Capitalize(note))

@@ -149,6 +149,6 @@ func (r *Report) consortia() []Consortium {
 // Two fingerprints have the same form. These texts tell them apart.
 const (
 	ofInvitation  = "This is the one that the members compare when they join."
-	notInvitation = "The consortium's fingerprint is not the invitation's, which the members compare when they join. " +
-		"Name the invitation under --consortium, or ask a member for the fingerprint in its own audit of this session."
+	notInvitation = "To confirm the consortium's fingerprint, name the invitation under --consortium, or ask a " +
+		"member for the one in its own audit of this session. An invitation has a separate fingerprint of its own."
 )

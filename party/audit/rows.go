@@ -45,6 +45,34 @@ type row struct {
 	AtMost     bool           `json:"at_most,omitempty"`
 	Deviations texts          `json:"deviations,omitempty"` // with those of its sessions
 	Sessions   []*entry       `json:"sessions"`
+
+	agreed config.Terms
+}
+
+// isIncomplete reports whether the month may have released scores that nobody has counted.
+func (r *row) isIncomplete() bool {
+	return r.State == stateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
+		return e.Released == nil && e.Deviations != nil && (e.Status == statusLost || e.Status == statusUnverified)
+	})
+}
+
+// total is the sum of the rows.
+type total struct {
+	Released   map[string]int `json:"released"`
+	AtMost     bool           `json:"at_most,omitempty"`
+	Incomplete bool           `json:"incomplete,omitempty"`
+}
+
+func totalOf(months []*row) total {
+	t := total{Released: make(map[string]int)}
+	for _, m := range months {
+		t.AtMost = t.AtMost || m.AtMost
+		t.Incomplete = t.Incomplete || m.isIncomplete()
+		for bank, count := range m.Released {
+			t.Released[bank] += count
+		}
+	}
+	return t
 }
 
 func (b *builder) addRows(entries []*entry) {
@@ -70,6 +98,20 @@ func (b *builder) addRows(entries []*entry) {
 		r.Deviations = append(r.Deviations, one.Deviations...)
 	}
 	r.Deviations = append(r.Deviations, deviationsOf(r.Outside)...)
+	r.Total = totalOf(r.Months)
+}
+
+func (b *builder) setPeriod() {
+	r := b.register
+	if len(r.Months) == 0 {
+		return
+	}
+	r.From, r.Until = r.Months[0].Month, r.Months[len(r.Months)-1].Month
+	for name := r.From; name < r.Until; name = dates.AddMonths(name, 1) {
+		if !b.wants(name) {
+			r.Omitted = append(r.Omitted, name)
+		}
+	}
 }
 
 // dueMonths returns the months from the first to the last complete one, and later ones that banks
@@ -114,7 +156,7 @@ func (v *survey) ready(name string) (banks []string, credible bool) {
 func (b *builder) newRow(t config.Terms, entries []*entry) *row {
 	runs, limit, deviations := countRuns(t, entries)
 	r := &row{Month: t.Month, Log: t.Excerpt().Log, Members: t.Consortium.Roster().Names(), Runs: len(runs),
-		MaxRuns: limit, Released: make(map[string]int), Sessions: entries,
+		MaxRuns: limit, Released: make(map[string]int), Sessions: entries, agreed: t,
 		Deviations: append(deviations, deviationsOf(entries)...)}
 	absences := make(map[string]int)
 	for _, e := range entries {
