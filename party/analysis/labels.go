@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -21,7 +22,9 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 	if err := journal.DateErr(); err != nil {
 		labels.Warnings = append(labels.Warnings, err.Error())
 	}
-	labels.Warnings = append(labels.Warnings, journal.Strangers(l, labels)...)
+	doubts := journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+	labels.Warnings = append(labels.Warnings, doubts...)
+	labels.Notices = append(labels.Notices, doubts...)
 	return labels, err
 }
 

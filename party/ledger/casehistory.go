@@ -10,8 +10,12 @@ type caseHistory struct {
 	reports     []Event // those that stand, one for each month, by date
 	clearing    Event   // the latest, unless an undated report follows it
 	other       Event   // the latest event that is no outcome
-	withdrawals []int   // the lines of clearings that have withdrawn a report
+	withdrawals []int   // the lines of undated clearings that have withdrawn a report
+	conflicts   []conflict
 }
+
+// conflict is a clearing below a report that stands, and is of the same month or undated.
+type conflict struct{ report, clearing Event }
 
 func (e Event) month() month { return month(e.Date / 100) }
 
@@ -31,14 +35,18 @@ func newCaseHistory(events []Event, own []uint32) (h caseHistory) {
 			}
 			reports[e.Date] = e
 		case Cleared:
-			standing := len(reports)
-			if e.Date == 0 {
+			switch {
+			case e.Date == 0:
+				if len(reports) > 0 && e.Line > 0 { // otherwise the file has lost the line
+					h.withdrawals = append(h.withdrawals, e.Line)
+				}
 				reports = make(map[Date]Event)
-			} else if e.Dated() {
+			case e.NoDay:
+				for day := range Date(31) {
+					delete(reports, Date(e.month())*100+day+1)
+				}
+			case e.Dated():
 				delete(reports, e.Date)
-			}
-			if len(reports) < standing && e.Line > 0 { // otherwise the file has lost the line
-				h.withdrawals = append(h.withdrawals, e.Line)
 			}
 			if e.follows(h.clearing) {
 				h.clearing = e
@@ -49,9 +57,16 @@ func newCaseHistory(events []Event, own []uint32) (h caseHistory) {
 			}
 		}
 	}
+	above := make(map[month]Event) // standing reports
 	for _, i := range own {
-		if e := events[i]; reports[e.Date] == e {
+		switch e := events[i]; {
+		case reports[e.Date] == e:
 			h.reports = append(h.reports, e)
+			above[e.month()] = e
+		case e.Meaning == Cleared && e.Dated() && e.Line > 0:
+			if report := cmp.Or(above[e.month()], above[0]); report.Line > 0 {
+				h.conflicts = append(h.conflicts, conflict{report, e})
+			}
 		}
 	}
 	slices.SortFunc(h.reports, func(a, b Event) int { return cmp.Compare(a.Date, b.Date) })

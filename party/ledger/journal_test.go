@@ -31,6 +31,8 @@ func TestHistoryOfAnAccount(t *testing.T) {
 		{"open,2026-10 cleared,2026-10", true, Cleared, nil},
 		{"cleared,2026-09 open,2026-11", true, "", nil},
 		{"reported,2026-10 cleared,2026-10", false, Cleared, nil},
+		{"reported,2026-09-30 SAR,2026-10-01 SAR,2026-10-24 cleared,2026-10", false, Cleared, []Date{20260930}},
+		{"cleared,2026-10 reported,2026-10-24", false, Reported, []Date{20261024}},
 		{"cleared,2026-10 reported,2026-10", false, Reported, []Date{20261015}},
 		{"reported,2026-10 cleared", false, Cleared, nil},
 		{"cleared,2026-10 reported", false, Reported, []Date{0}},
@@ -113,9 +115,6 @@ func TestStrangers(t *testing.T) {
 		j := journalOf(strings.Fields(lines)...)
 		if got := j.Strangers(l, j.Labels(l)); len(got) != want {
 			t.Errorf("%s: %q", lines, got)
-		}
-		if got := j.Labels(l).Notices; (got != nil) != (len(j.Events) == 5) {
-			t.Errorf("%s: the report shows %q", lines, got)
 		}
 	}
 }

@@ -89,11 +89,7 @@ func (l *Ledger) ReadLabelDates(f File) (map[string]Date, error) {
 }
 
 // Labels returns what the events say of each account, spelled as in a ledger.
-func (j *Journal) Labels(l *Ledger) Labels {
-	labels := j.fold(l.speller(), l.month())
-	labels.Notices = append(labels.Notices, j.wrongIDs(l, labels)...)
-	return labels
-}
+func (j *Journal) Labels(l *Ledger) Labels { return j.fold(l.speller(), l.month()) }
 
 // byAccount returns the accounts as spell has them, in the order of their first lines, and the indices
 // of the events of each.
@@ -126,10 +122,12 @@ func (j *Journal) fold(spell func(id string) string, covered month) Labels {
 		History: make(map[string][]Outcome, len(ids)), NoDay: make(map[string]bool, len(ids)),
 	}
 	var withdrawals []int
+	var conflicts []conflict
 	for account, id := range ids {
 		own := lines.Of(uint32(account))
 		h := newCaseHistory(j.Events, own)
 		withdrawals = append(withdrawals, h.withdrawals...)
+		conflicts = append(conflicts, h.conflicts...)
 		for _, report := range h.reports {
 			labels.Reports[id] = append(labels.Reports[id], report.Date)
 		}
@@ -146,7 +144,23 @@ func (j *Journal) fold(spell func(id string) string, covered month) Labels {
 		labels.add(id, h.status(covered), j.Format.OutcomesOnly)
 	}
 	j.describe(&labels, withdrawals)
+	j.describeConflicts(&labels, conflicts, covered)
 	return labels
+}
+
+// describeConflicts warns of the conflicts of a month, or of all if the month is unknown.
+func (j *Journal) describeConflicts(labels *Labels, conflicts []conflict, covered month) {
+	var lines []string
+	for _, c := range conflicts {
+		if covered == 0 || c.clearing.month() == covered {
+			lines = append(lines, fmt.Sprintf("%s:%d: this clearance leaves the report on line %d standing: "+
+				"to withdraw the report, give both lines the same date; to keep it, repeat it with its date at the end",
+				j.Name, c.clearing.Line, c.report.Line))
+		}
+	}
+	lines = j.firstFew(lines, "clearances that leave a report standing")
+	labels.Notices = append(labels.Notices, lines...)
+	labels.Warnings = append(labels.Warnings, lines...)
 }
 
 func (labels *Labels) add(id string, e Event, outcomesOnly bool) {
@@ -168,7 +182,7 @@ func (labels *Labels) add(id string, e Event, outcomesOnly bool) {
 	}
 }
 
-// describe says how the words were understood. withdrawals are the lines that withdraw a report.
+// describe says how the words were understood. For withdrawals, see [caseHistory].
 func (j *Journal) describe(labels *Labels, withdrawals []int) {
 	counts := func(meanings ...string) string {
 		lines := make(map[string]int)
@@ -185,15 +199,19 @@ func (j *Journal) describe(labels *Labels, withdrawals []int) {
 	}
 	labels.Warnings = slices.Clone(j.Warnings)
 	if len(withdrawals) > 0 {
-		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s:%d: a clearing without a date of its own withdraws "+
-			"a report above it (%d in all): if it is of another case, give it that case's date",
+		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s:%d: a clearance without a date withdraws "+
+			"every report of its account above it (%d in all): give it the date of the payments that it clears",
 			j.Name, slices.Max(withdrawals), len(withdrawals)))
 	}
 	switch {
 	case j.words[unknown] == nil:
 	case j.Format.OutcomesOnly:
+		words := counts(unknown)
+		if at := slices.IndexFunc(j.Events, func(e Event) bool { return e.Meaning == unknown && e.Line > 0 }); at >= 0 {
+			words += fmt.Sprintf(", first on line %d", j.Events[at].Line)
+		}
 		labels.Notices = []string{fmt.Sprintf("%s: unknown words give no status, and do not train: %s; "+
-			"list them under reported, cleared or open in labels.yaml", j.Name, counts(unknown))}
+			"list them under reported, cleared or open in labels.yaml", j.Name, words)}
 		labels.Warnings = append(labels.Warnings, labels.Notices...)
 	default:
 		labels.Warnings = append(labels.Warnings, fmt.Sprintf("%s: unknown labels count as launderers: %s; that is "+
@@ -222,15 +240,40 @@ func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 		dated := month(labels.Dates[id] / 100)
 		return dated != covered && dated != 0 && covered != 0 || l.hasAccount(id)
 	})
-	ids := slices.Sorted(maps.Keys(strangers))
-	for _, id := range ids[:min(maxKept, len(ids))] {
-		warnings = append(warnings, fmt.Sprintf("accounts.csv has no account %s, which is in labels.csv: "+
-			"fix the id, or, if the account is closed, give a date in a month in which it was active", Quote(id)))
+	var lines []string
+	for _, e := range j.Events {
+		if id := NormalizeID(e.ID); strangers[id] != "" && e.Date == labels.Dates[id] && e.Line > 0 {
+			delete(strangers, id)
+			lines = append(lines, fmt.Sprintf("%s:%d: accounts.csv has no account %s: fix the id, or, if the account "+
+				"is closed, give a date in a month in which it was active", j.Name, e.Line, Quote(id)))
+		}
 	}
-	if len(ids) > maxKept {
-		warnings = append(warnings, fmt.Sprintf("%s has %d more unknown accounts", j.Name, len(ids)-maxKept))
+	return append(warnings, j.firstFew(lines, "unknown accounts")...)
+}
+
+// Doubts returns [Journal.Strangers], and warns of dates after both the ledger's month and now,
+// which is a day such as 2026-11-03.
+// It is exported for riskprop's own commands.
+func (j *Journal) Doubts(l *Ledger, labels Labels, now string) []string {
+	covered, today := l.month(), parseDate(now)
+	var lines []string
+	for _, e := range j.Events {
+		begun := e.Date <= today || e.NoDay && e.month() == month(today/100)
+		if !begun && e.month() > covered && e.Line > 0 {
+			lines = append(lines, fmt.Sprintf("%s:%d: the date is in the future: give that of the payments",
+				j.Name, e.Line))
+		}
 	}
-	return warnings
+	return append(j.Strangers(l, labels), j.firstFew(lines, "dates in the future")...)
+}
+
+// firstFew shortens a list of warnings of one kind, so that they hide no others.
+func (j *Journal) firstFew(warnings []string, kind string) []string {
+	const shown = 5
+	if len(warnings) <= shown+1 {
+		return warnings
+	}
+	return append(warnings[:shown:shown], fmt.Sprintf("%s has %d more %s", j.Name, len(warnings)-shown, kind))
 }
 
 // speller returns a function that maps any spelling of an account's id to the ledger's.

@@ -7,9 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/party/config"
@@ -54,7 +56,8 @@ type outcomes struct {
 
 func (o *outcomes) labels(l *ledger.Ledger) ledger.Labels {
 	labels := o.journal.Labels(l)
-	labels.Notices = append(slices.Clone(o.notices), labels.Notices...)
+	doubts := o.journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+	labels.Notices = slices.Concat(o.notices, labels.Notices, doubts)
 	return labels
 }
 
@@ -266,16 +269,33 @@ func (o *outcomes) describeProblems() {
 	problems := slices.Concat(o.journal.BadLines.First, o.journal.BadDates.First)
 	o.notices = append(o.notices, fmt.Sprintf("%s has %s. Its readable lines count, beside the outcomes that were "+
 		"last read from it", o.journal.Name, human.Count(o.state.Unreadable, "problem")))
-	for i, problem := range problems[:min(listed, len(problems))] {
+	for _, problem := range problems[:min(listed, len(problems))] {
 		where := problem.Error()
 		if value, ok := errors.AsType[*ledger.ValueError](problem); ok {
 			where = value.Where
 		}
 		o.state.Problems = append(o.state.Problems, where)
-		if i < shown {
-			o.notices = append(o.notices, problem.Error())
-		}
 	}
+	o.notices = append(o.notices, repeatsLast(problems)[:min(shown, len(problems))]...)
+}
+
+// particulars are the values and numbers by which messages about one kind of problem differ.
+var particulars = regexp.MustCompile(`".*"|\d+`)
+
+// repeatsLast returns the message of the first problem of each kind, and then those of the others.
+func repeatsLast(problems []error) []string {
+	var first, repeats []string
+	seen := make(map[string]bool)
+	for _, problem := range problems {
+		kind := particulars.ReplaceAllString(problem.Error(), "")
+		if seen[kind] {
+			repeats = append(repeats, problem.Error())
+		} else {
+			first = append(first, problem.Error())
+		}
+		seen[kind] = true
+	}
+	return append(first, repeats...)
 }
 
 // tell reports on new outcomes. A word may be free text, so a log gets only places and numbers.

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
+	"riskprop/party/ledger"
 )
 
 // TestVersionsOfTheLabels has one call read each version of a file. A line ? is damaged.
@@ -47,6 +48,17 @@ func TestVersionsOfTheLabels(t *testing.T) {
 			if s.Reported != c.reported || s.Lost != c.lost {
 				t.Errorf("%s: %+v", name, s)
 			}
+		}
+	}
+}
+
+func TestRepeatedProblemHidesNoOther(t *testing.T) {
+	text := "id,label,date\n" + strings.Repeat("short\n", 30) + "a,SAR,never\nb,SAR,2062-10\nc,reproted,\n"
+	j := ledger.ReadJournal(ledger.File{Name: "L", Data: []byte(text)}, ledger.JournalFormat{OutcomesOnly: true})
+	notices := newOutcomes(j, keptOutcomes{}, config.Forgotten{}).labels(new(ledger.Ledger)).Notices
+	for _, place := range []string{"L:2:", "L:32:", "L:33:", "line 34"} {
+		if !strings.Contains(strings.Join(notices, "\n"), place) {
+			t.Errorf("no %s in %q", place, notices)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
@@ -82,7 +83,7 @@ func (w *monthWork) refresh(month string) error {
 	w.Hooks.Notify(Activity, "writing the report of %s", month)
 	result.SetLabels(func(l *ledger.Ledger) ledger.Labels {
 		labels := outcomes.labels(l)
-		w.warn(outcomes.journal.Name, outcomes.journal.Strangers(l, labels))
+		w.warn(outcomes.journal.Name, outcomes.journal.Doubts(l, labels, time.Now().Format(time.DateOnly)))
 		return labels
 	})
 	if err := followPrevious(result, w.Config.Scores, w.Hooks); err != nil {
