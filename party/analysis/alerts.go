@@ -98,7 +98,7 @@ func (r *Result) alert(a Account) Entry {
 	e := r.entry(a)
 	switch {
 	case e.Status == StatusCleared:
-		e.ClearedEarlier = r.earlierClearance(a.ID)
+		e.ClearedEarlier = r.earlierOutcome(a.ID)
 		e.reopened = e.ClearedEarlier != "" && r.Limits.Alerts == 0
 	case e.Status == "" && r.previous.of(a.ID).alert:
 		e.Status = StatusRepeated

@@ -38,6 +38,8 @@ type Asked struct {
 	// What differs, and what could not be compared: "amount", "count" or "date".
 	Differs   []string `json:"differs,omitempty"`
 	Unchecked []string `json:"unchecked,omitempty"`
+
+	Unmatched []string `json:"-"` // for people: the rows that only one side has, where something differs
 }
 
 // ReadRequest reads the CSV file of another bank's request, and returns the accounts that it names,
@@ -60,6 +62,9 @@ func (r *Result) ReadRequest(path string) ([]*Asked, error) {
 		return nil, err
 	}
 	r.reconcile(asked, rows, byPair(append(own, margin...)))
+	for _, a := range list {
+		slices.Sort(a.Unmatched)
+	}
 	return list, nil
 }
 
@@ -102,6 +107,9 @@ func (r *Result) reconcile(asked map[pair]*Asked, rows []booking, own map[pair][
 			if f.differs == "" {
 				break
 			}
+		}
+		if f.differs != "" {
+			a.Unmatched = append(a.Unmatched, c.unmatched(listed[0][p], own[p])...)
 		}
 		a.InMargin = math.Round((a.InMargin+f.inMargin)*1e4) / 1e4
 		a.NearEdge = math.Round((a.NearEdge+f.nearEdge)*1e4) / 1e4

@@ -89,3 +89,12 @@ func TestAskedComparesTheSides(t *testing.T) {
 		}
 	}
 }
+
+func TestAskedNamesTheRowThatDiffers(t *testing.T) {
+	t.Parallel()
+	rows := strings.NewReplacer(",there\n", ",here\n", "1100.", "1010.").Replace(requestT1)
+	got := askedAbout(t, requestSample(t), requestHeader+rows)[0].Unmatched
+	if len(got) != 2 || !strings.Contains(got[0], "1010.00") || !strings.Contains(got[1], "1100.00") {
+		t.Errorf("%q", got)
+	}
+}

@@ -2,10 +2,12 @@ package analysis
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 	"time"
 
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 )
 
@@ -13,6 +15,8 @@ const (
 	settlement  = 3  // weekdays by which two banks may date a payment apart
 	edgeDays    = 2  // weekdays at each end of the month, which the other bank may count to the adjacent one
 	maxDoubtful = 12 // bookings of two accounts of which every subset is tried
+
+	halfCent = 0.00501 // by which rounding to two decimals can change an amount
 
 	aspectAmount = "amount"
 	aspectCount  = "count"
@@ -105,7 +109,7 @@ func (c reconciler) compare(listed, own []booking) finding {
 	slices.SortStableFunc(doubtful, func(i, j int) int { return cmp.Compare(c.fromEdge(own[i]), c.fromEdge(own[j])) })
 	doubtful = doubtful[:min(len(doubtful), maxDoubtful)]
 	wanted := totalOf(listed)
-	c.rounding = min(0.5, 0.00501*float64(len(listed)))
+	c.rounding = min(0.5, halfCent*float64(len(listed)))
 	result, closest := finding{differs: c.aspect}, math.Inf(1)
 	for subset := range 1 << len(doubtful) {
 		booked, f := move(own, doubtful, subset)
@@ -133,6 +137,32 @@ func (c reconciler) compare(listed, own []booking) finding {
 		return finding{unchecked: c.aspect, inMargin: result.inMargin}
 	}
 	return result
+}
+
+// unmatched describes the rows for which the other side has none of the same size and time.
+func (c reconciler) unmatched(listed, own []booking) (rows []string) {
+	own = slices.Clone(own)
+	for _, l := range listed {
+		at := slices.IndexFunc(own, func(b booking) bool {
+			return math.Abs(c.size(b)-c.size(l)) <= halfCent && !(math.Abs(b.day-l.day) > settlement) // true for NaN
+		})
+		if at < 0 {
+			rows = append(rows, l.describe()+" is only in the request")
+		} else {
+			own = slices.Delete(own, at, at+1)
+		}
+	}
+	for _, b := range own {
+		if !b.margin {
+			rows = append(rows, b.describe()+" is only in our books")
+		}
+	}
+	return rows
+}
+
+func (b booking) describe() string {
+	return fmt.Sprintf("%s, %s to %s: %.2f", human.Printable(cmp.Or(b.when, "undated")),
+		human.Printable(b.from.ID), human.Printable(b.to.ID), b.amount)
 }
 
 // splits reports whether the books fit the request without some payments of their sums at the

@@ -97,7 +97,8 @@ func (r *Result) remarks(a Account) (list []string) {
 		list = append(list, "Only one account at another bank has paid it, whose score this one may reveal.")
 	}
 	if a.neighbourhood && a.Basis() == ledger.BasisJoint && r.Run.Noise == 0 && a.aloneRest >= 0.00005 {
-		list = append(list, fmt.Sprintf("Alone it is %.4f: scores of %s also return through accounts at other banks.",
+		list = append(list, fmt.Sprintf("Alone it is %.4f. Scores of %s also return through accounts at other banks: "+
+			"the part from other banks includes them, and the score alone has an estimate, which can be too high.",
 			a.Alone(), r.Run.Bank))
 	}
 	if r.Run.Noise > 0 && a.Basis() == ledger.BasisJoint {

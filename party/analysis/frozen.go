@@ -138,11 +138,13 @@ func (r *Result) outcomesSince(f frozen, id string) []ledger.Outcome {
 	return list
 }
 
-// earlierClearance returns [Entry.ClearedEarlier] for a cleared account.
-func (r *Result) earlierClearance(id string) string {
+// earlierOutcome returns the date of an account's outcome, or "undated", if that is for an earlier
+// month, as in [Entry.ClearedEarlier].
+func (r *Result) earlierOutcome(id string) string {
 	month, all := r.month(), r.outcomes(id)
 	forMonth := func(o ledger.Outcome) bool { return month != "" && o.Month() >= month }
-	undated := func(o ledger.Outcome) bool { return !o.Reported && (o.Month() == "" || month == "") }
+	reported := r.Labels.Outcomes[id] == ledger.Reported
+	undated := func(o ledger.Outcome) bool { return o.Reported == reported && (o.Month() == "" || month == "") }
 	if all == nil || slices.ContainsFunc(all, forMonth) ||
 		slices.ContainsFunc(r.outcomesSince(r.own.frozen, id), undated) {
 		return ""

@@ -98,8 +98,11 @@ func (r *Result) reasons(a Account, facts []fact) (list []string) {
 	case causes[a.ID] != nil && !weighed:
 		list = append(list, "The bank's model weighed other behaviour, which reasons.csv lists.")
 	case causes[a.ID] == nil && a.Initial > 0 && a.Self >= a.working()/4:
-		list = append(list,
-			fmt.Sprintf("The bank's data gave it an initial score of %.2f, without a reason.", a.Initial))
+		origin := "without a reason"
+		if len(causes) == 0 {
+			origin = "which reflects its share of cash unless the bank or a model supplied it"
+		}
+		list = append(list, fmt.Sprintf("The bank's data gave it an initial score of %.2f, %s.", a.Initial, origin))
 	}
 	return append(list, r.foreignReason(a, facts)...)
 }
@@ -272,7 +275,11 @@ func (r *Result) foreignReason(a Account, stated []fact) []string {
 	case a.Local:
 		return []string{"Its joint score was not opened, so other banks added nothing."}
 	case a.Final-a.Alone() <= alertExactness*a.Final:
-		return []string{"The other banks did not raise its score."}
+		text := "Its joint score is no higher than its score alone"
+		if r.placeAlone(a) > a.Rank {
+			text += ", but other accounts fell below it"
+		}
+		return []string{text + "."}
 	}
 	text := "The other banks"
 	if r.Run.Noise > 0 {

@@ -216,7 +216,7 @@ const dealingsPattern = `It (?:received (\S+) from)?(?: and )?(?:paid (\S+) to)?
 const timePattern = `((?: (?:on|in|between) [^,.]+)?)`
 
 var (
-	initialSentence   = regexp.MustCompile(`^The bank's data gave it an initial score of (\S+), without a reason\.$`)
+	initialSentence   = regexp.MustCompile(`^The bank's data gave it an initial score of (\S+), (?:without|which) .*\.$`)
 	neighbourSentence = regexp.MustCompile(`^` + dealingsPattern +
 		`(?:the (?:reported )?customer (\w+)(?: \(score (\S+)\))?|(\d+) reported customers)` + timePattern + `\.$`)
 	largestSentence = regexp.MustCompile(`^It (?:received|paid) (\S+) (.*)\.$`)
@@ -493,8 +493,11 @@ func (e explained) checkOtherBanks(t *testing.T, where, text string) {
 		thing, holds = "withheld", a.Withheld
 	case strings.HasPrefix(text, "Its joint score was not opened"):
 		thing, holds = "not opened", a.Local && math.Abs(rise) < 1e-8
-	case text == "The other banks did not raise its score.":
+	case strings.HasPrefix(text, "Its joint score is no higher"):
 		thing, holds = "added nothing", !a.Withheld && !a.Local && rise < 1e-4
+		if a.Final > 0 { // the others share the last rank
+			holds = holds && strings.Contains(text, "fell below") == (e.placeAlone(alone) > a.Rank)
+		}
 	case m == nil:
 		t.Fatalf("%s: %q is of no known kind", where, text)
 	case m[2] == "":

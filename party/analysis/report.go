@@ -148,6 +148,24 @@ func (r *Result) report() report {
 	return p
 }
 
+// earlierReport returns [Result.earlierOutcome] for a reported alert, and "" for any other account.
+func (r *Result) earlierReport(e Entry) string {
+	if e.Case == 0 || e.Status != StatusReported || r.month() == "" {
+		return ""
+	}
+	return r.earlierOutcome(e.ID)
+}
+
+// reportedEarlier returns those of some alerts that have an earlier report, with their cases.
+func (r *Result) reportedEarlier(alerts []Entry) (list []Entry) {
+	for _, a := range alerts {
+		if e := r.work().entries[a.ID]; r.earlierReport(e) != "" {
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
 // outsider says why a bank has not taken part. It is empty if it has.
 func (r Run) outsider(bank string) string {
 	switch {
@@ -194,6 +212,7 @@ func (r *Result) render(p report) []byte {
 		"reference": func(number int) string { return p.Cases[number-1].Reference },
 
 		"stem": r.stem, "command": r.requestCommand,
+		"earlierReport": r.earlierReport, "reportedEarlier": r.reportedEarlier,
 		"graph": r.graph, "arithmetic": r.explainScore,
 		"linked": (*Entry).linked, "outsider": r.Run.outsider,
 		"earned": r.earnedView, "alone": r.placeAlone,

@@ -88,7 +88,7 @@ func (r *Result) RequestsFor(casesFile string, names []string, all bool) (_ []di
 
 // cleared reports whether an outcome keeps an account out of all requests.
 func (r *Result) cleared(id string) bool {
-	return r.Labels.Outcomes[id] == ledger.Cleared && r.earlierClearance(id) == ""
+	return r.Labels.Outcomes[id] == ledger.Cleared && r.earlierOutcome(id) == ""
 }
 
 // requests returns the files, given the accounts to ask about by alert.

@@ -485,3 +485,10 @@ func TestRequestAboutAccountClearedEarlier(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestCanBeFilledIn(t *testing.T) {
+	page := requestsOf(t, requestSample(t), requestChoice, false, 71)["here-to-there.html"]
+	if got := strings.Count(page, `contenteditable="true" spellcheck="false"`); got != 4 {
+		t.Errorf("%d fields", got)
+	}
+}

@@ -154,10 +154,15 @@ func sayBooks(u *ui.UI, a *analysis.Asked) {
 		u.Say("The %ss are not compared: %s.", aspect, causes[aspect])
 	}
 	if a.Differs != nil {
-		u.Say("The %ss differ. First payment: %s in the request, %s here. Check the month and the days around it, the "+
-			"direction, the currency, and that no spreadsheet has changed the ids.",
-			strings.Join(a.Differs, "s and the "),
-			human.Printable(cmp.Or(a.ListedFrom, "?")), cmp.Or(a.BookedFrom, "?"))
+		u.Say("The %ss differ. Check the month and the days around it, the direction, the currency, "+
+			"and that no spreadsheet has changed the ids.", strings.Join(a.Differs, "s and the "))
+		const shown = 10
+		for _, row := range a.Unmatched[:min(shown, len(a.Unmatched))] {
+			u.Say("  %s", row)
+		}
+		if len(a.Unmatched) > shown {
+			u.Say("  and %d more", len(a.Unmatched)-shown)
+		}
 	} else if len(a.Unchecked) == 0 {
 		u.Say("Our books have the listed payments.")
 	}

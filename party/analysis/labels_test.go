@@ -1,0 +1,62 @@
+package analysis_test
+
+import (
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+)
+
+// labelledPage returns the report of November 2026 with some lines of labels, and their warnings.
+func labelledPage(t *testing.T, lines string) (page, warnings string) {
+	t.Helper()
+	r := requestSample(t)
+	r.Limits.Capacity = 4
+	r.Folder = filepath.Dir(requestFile(t, config.LabelsFile, "id,label,date\n"+strings.ReplaceAll(lines, " ", "\n")))
+	if err := r.ReadLabels(); err != nil {
+		t.Fatal(err)
+	}
+	return requestTexts(t, r.ReportFiles(""))[analysis.ReportFile], strings.Join(r.Labels.Warnings, "\n")
+}
+
+func TestDoubtfulLabelsAreNamedByLine(t *testing.T) {
+	t.Parallel()
+	place := regexp.MustCompile(`csv:\d+`)
+	for lines, want := range map[string]string{
+		"H1,SAR,2026-11-02 H1,cleared,2026-11-02":                    "",
+		"H1,SAR,2026-11-02 H1,cleared,2026-11":                       "",
+		"H1,SAR,2026-10-02 H1,cleared,2026-11-05":                    "",
+		"H1,SAR,2026-11-02 H1,cleared,2026-11-05":                    "csv:3",
+		"H1,SAR,2026-11 H1,cleared,2026-11-05":                       "csv:3",
+		"H1,SAR, H1,cleared,2026-11":                                 "csv:3",
+		"H1,SAR,2026-11-02 H1,cleared,2026-11-05 H1,cleared,2026-11": "",
+		"H1,SAR,2026-11-02 H1,cleared,2026-11-05 H1,SAR,2026-11-02":  "",
+		"H1,SAR,2026-11 typo,SAR,2026-11 closed,SAR,2026-10":         "csv:3",
+		"H1,SAR,2062-11-02 H2,cleared,2062-11":                       "csv:2 csv:3",
+	} {
+		page, warnings := labelledPage(t, lines)
+		for _, text := range []string{page, warnings} {
+			if got := strings.Join(place.FindAllString(text, -1), " "); got != want {
+				t.Errorf("%s: %q, want %q", lines, got, want)
+			}
+		}
+	}
+}
+
+func TestEarlierReportIsAtTheTop(t *testing.T) {
+	t.Parallel()
+	const closed = "H1,SAR,2026-11 H2,SAR,2026-11 H4,SAR,2026-11 H3,SAR,2026-10-08 "
+	for line, want := range map[string]bool{"": true, "H3,SAR,2026-11": false, "H3,cleared,2026-11": false} {
+		page, _ := labelledPage(t, closed+line)
+		top, rest, _ := strings.Cut(page, "</header>")
+		if strings.Contains(top, ">H3<") != want || strings.Contains(top, ">H1<") {
+			t.Errorf("%q: the top names the wrong accounts", line)
+		}
+		if strings.Contains(rest, "2026-10-08") != want || strings.Contains(rest, " --all</code>") != want {
+			t.Errorf("%q: the case has the wrong mark or command", line)
+		}
+	}
+}
