@@ -49,8 +49,8 @@ type group struct {
 	rounds []Round
 }
 
-// keySearch is the kind of the rounds of failed attempts at a modulus.
-const keySearch = "key search"
+// failedAttempt is the kind of the rounds of failed attempts at a modulus.
+const failedAttempt = "failed attempt"
 
 // groups gathers successive completed rounds of one kind: those of scores, and those of failed
 // attempts. With all, every round is a group of its own.
@@ -61,7 +61,7 @@ func (s Status) groups(all bool) []group {
 		attempt = max(attempt, r.plan.Attempt)
 		kind, _, _ := strings.Cut(r.Name, ".")
 		if attempt > 0 && attempt <= failed {
-			kind = keySearch
+			kind = failedAttempt
 		}
 		last := len(groups) - 1
 		if all || last < 0 || groups[last].kind != kind || r.Round >= s.Round || len(r.Absent) > 0 {
@@ -79,16 +79,21 @@ func (g group) cells() []string {
 	number, name := fmt.Sprint(first.Round), first.Name
 	var bytes int64
 	var took, spread float64
+	var attempt, attempts int
 	for _, r := range g.rounds {
 		bytes += r.Bytes
 		took += r.Took
 		spread = max(spread, r.Spread)
+		if r.plan.Attempt > attempt {
+			attempt = r.plan.Attempt
+			attempts++
+		}
 	}
 	if len(g.rounds) > 1 {
 		number = fmt.Sprintf("%d-%d", first.Round, last.Round)
 		name = fmt.Sprintf("%s to %s", first.Name, last.Name)
-		if g.kind == keySearch {
-			name = keySearch
+		if g.kind == failedAttempt {
+			name = human.Count(attempts, failedAttempt)
 		}
 		name += ": " + human.Count(len(g.rounds), "round")
 	}
