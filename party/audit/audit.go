@@ -78,6 +78,9 @@ type Options struct {
 	// Evidence names folders of exports and saved heads, which only [List] reads.
 	Evidence []string
 
+	// Until is the last month that [List] covers; empty: no limit. It needs an invitation.
+	Until string
+
 	Follow  bool // wait for a session on the log to begin and end
 	Digests bool // fill in Report.Files, which reads each file once more
 

@@ -53,6 +53,7 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	a := newAudit(o.forLog())
 	defer a.close()
 	a.Evidence = o.Evidence
+	a.Until = o.Until
 	known, err := a.openForList(ctx)
 	switch {
 	case err != nil:

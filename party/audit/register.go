@@ -78,8 +78,13 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 
 // wants reports whether the register covers a month. It then has all its sessions, however old.
 func (b *builder) wants(month string) bool {
+	if b.isAfterPeriod(month) {
+		return false
+	}
 	return b.since.IsZero() || month != "" && (b.recent[month] || month >= b.since.Format(dates.MonthLayout))
 }
+
+func (b *builder) isAfterPeriod(month string) bool { return b.Until != "" && month > b.Until }
 
 // examineAll returns the wanted sessions, each once, in the order in which they began.
 func (b *builder) examineAll(ctx context.Context) ([]*entry, error) {
@@ -88,7 +93,7 @@ func (b *builder) examineAll(ctx context.Context) ([]*entry, error) {
 	}
 	var copies []*entry
 	for _, e := range b.entries {
-		if !b.wants(e.month) && e.joined.Before(b.since) {
+		if b.isAfterPeriod(e.month) || !b.wants(e.month) && e.joined.Before(b.since) {
 			continue
 		}
 		if err := b.examine(ctx, e); err != nil {

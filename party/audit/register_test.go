@@ -241,6 +241,20 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	}
 	expectTexts(t, append(r.Omitted, r.From, r.Until), "2026-02", "2026-03", "2026-01", "2026-04")
 	expectTexts(t, []string{r.headline(), string(r.HTML())}, "2026-02, 2026-03", "alert_share 0.5")
+
+	// Later months are no deviations of a period that has ended, and their sessions are still named.
+	until := func(month string) *Register {
+		a := c.on(5)
+		a.Until = month
+		list, err := a.listMonths(t.Context(), a.sources[0].known, time.Time{})
+		noError(t, err)
+		return list.Register
+	}
+	r = until("2026-02")
+	expectTexts(t, append(r.Deviations, r.From, r.Until), attemptID, "2026-02", "2026-01", "2026-02")
+	if r = until("2025-12"); len(r.Months) > 0 || !strings.Contains(fmt.Sprint(r.Notes), "mine") {
+		t.Error(r.Text(true))
+	}
 }
 
 func TestRegisterTotals(t *testing.T) {

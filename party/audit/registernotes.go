@@ -93,7 +93,7 @@ func (b *builder) addNotes() {
 	if slices.ContainsFunc(b.logs, func(s *source) bool { return s.saved != nil }) {
 		notes.addf("In saved heads, the signatures, transcript chains and manifests are verified. The outcomes, " +
 			"the exact numbers of scores, the log's name, and that no whole session was removed, are only the " +
-			"record of the parties that saved them.")
+			"record of the parties that saved them. An export confirms the outcome and the numbers of its session.")
 	}
 	if logs := b.uncomparedLogs(); logs != nil {
 		notes.addf("The heads of these logs come from one party, so add another party's copy to compare: %s.",
@@ -123,5 +123,14 @@ func (b *builder) addNotes() {
 	if !b.since.IsZero() {
 		notes.addf("Months before %s are left out, unless a session of theirs began on %s or later.",
 			b.since.Format(dates.MonthLayout), b.since.Format(time.DateOnly))
+	}
+	var later []string
+	for _, e := range b.entries {
+		if b.isAfterPeriod(e.month) && !slices.Contains(later, e.Session) {
+			later = append(later, e.Session)
+		}
+	}
+	if later != nil {
+		notes.addf("These sessions name a month after %s, and are not checked: %s.", b.Until, shorten(later))
 	}
 }

@@ -17,14 +17,15 @@ import (
 
 // ListOptions say which sessions to list.
 type ListOptions struct {
-	Config     string    `placeholder:"FILE" help:"Configuration of a member or of the auditor."`
-	Consortium oneFile   `placeholder:"FILE" help:"The invitation, or the public file of an earlier consortium (default: that of --config)."`
-	Since      time.Time `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day, and earlier months."`
-	Evidence   []string  `sep:"none" placeholder:"DIR" help:"Also read the exports (.rplog) and saved heads (.rpheads) in this folder. With --consortium and no --config, read nothing else."`
-	Register   bool      `help:"Show only the register of the months. With --json, write it in place of the array of sessions."`
-	HTML       string    `name:"html" placeholder:"FILE" help:"Write the register as a page, too, to be filed or printed."`
-	Strict     bool      `help:"Exit with status 3 if the register has a deviation."`
-	All        bool      `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
+	Config     string      `placeholder:"FILE" help:"Configuration of a member or of the auditor."`
+	Consortium oneFile     `placeholder:"FILE" help:"The invitation, or the public file of an earlier consortium (default: that of --config)."`
+	Since      time.Time   `format:"2006-01-02" placeholder:"2026-01-31" help:"Leave out sessions that began before this day, and earlier months."`
+	Until      param.Month `placeholder:"MONTH" help:"Leave out the months after this one, such as 2026-12."`
+	Evidence   []string    `sep:"none" placeholder:"DIR" help:"Also read the exports (.rplog) and saved heads (.rpheads) in this folder. With --consortium and no --config, read nothing else."`
+	Register   bool        `help:"Show only the register of the months. With --json, write it in place of the array of sessions."`
+	HTML       string      `name:"html" placeholder:"FILE" help:"Write the register as a page, too, to be filed or printed."`
+	Strict     bool        `help:"Exit with status 3 if the register has a deviation."`
+	All        bool        `help:"Show the parameters, programs and waits of every session, as --verbose does, too."`
 	ui.Format
 	param.Lag
 }
@@ -57,12 +58,13 @@ func (o ListOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) e
 		return err
 	}
 	options.Evidence = o.Evidence
+	options.Until = string(o.Until)
 	list, err := verify.List(ctx, options, o.Since)
 	if err != nil {
 		return err
 	}
-	if list.Register == nil && (o.Register || o.Strict || o.HTML != "") {
-		return errors.New("--register, --html and --strict need an invitation: name one under --consortium")
+	if list.Register == nil && (o.Register || o.Strict || o.HTML != "" || o.Until != "") {
+		return errors.New("--register, --html, --strict and --until need an invitation: name one under --consortium")
 	}
 	if o.HTML != "" {
 		if err := disk.Create(o.HTML, list.Register.HTML(), disk.Secret); err != nil {
