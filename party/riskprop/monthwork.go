@@ -181,6 +181,8 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 	alarms, err := w.tryExport(ctx)
 	if err != nil {
 		w.warnOnce("a repeat would fail: %v", err)
+	} else if alarms == nil {
+		w.Hooks.Notify(Info, "A repeat can read the new export, and would raise no alarm.")
 	}
 	for _, alarm := range alarms {
 		w.warnOnce("a repeat would raise an alarm: %s", alarm)

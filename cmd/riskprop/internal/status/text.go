@@ -42,6 +42,9 @@ func hasAction(b month.Bank) bool { return b.Action != "" }
 func monthText(v month.View, allAttempts bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s.\n", v.Month, headline(v))
+	if v.Phase != month.PhaseWaiting && v.Action != "" && v.HasLaterEdition() {
+		b.WriteString("This may be out of date: a bank claims a later edition of the invitation than yours.\n")
+	}
 	fmt.Fprintf(&b, "Session %s, edition %d of the invitation", v.Session, v.Edition)
 	if v.Deadline != 0 {
 		b.WriteString(", deadline " + stamp(v.Deadline))
