@@ -25,7 +25,7 @@ type frozen struct {
 	Joint   []string `json:"joint,omitempty"` // the open alerts, by rank
 	Local   []string `json:"local,omitempty"` // as many open accounts, by rank alone
 
-	// Known has the outcomes that these accounts had before the run, and those of cleared accounts
+	// Known has the outcomes that these accounts had before the run, and those of other accounts
 	// whose dates do not show that.
 	Known map[string][]ledger.Outcome `json:"known,omitempty"`
 }
@@ -58,12 +58,12 @@ func (r *Result) Freeze() {
 			f.Known[id] = outcomes
 		}
 	}
-	// What was cleared since the month's first report, which may be a local one, stays done.
+	// What was decided since the month's first report, which may be a local one, stays done.
 	first := slices.IndexFunc(r.history, func(s storedRun) bool { return f.Month != "" && s.Month == f.Month })
 	undated := func(o ledger.Outcome) bool { return o.Month() == "" || f.Month == "" }
 	for id, outcome := range r.Labels.Outcomes {
 		_, own := r.ledger.Index(id) // a former customer must not outlast its months here
-		if !own || outcome != ledger.Cleared || !slices.ContainsFunc(r.outcomes(id), undated) {
+		if !own || outcome == "" || !slices.ContainsFunc(r.outcomes(id), undated) {
 			continue
 		}
 		f.Known[id] = r.outcomes(id)

@@ -19,10 +19,10 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, err
 	}
 	labels := journal.Labels(l)
-	if err := journal.DateErr(); err != nil {
-		labels.Warnings = append(labels.Warnings, err.Error())
-	}
 	doubts := journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+	if err := journal.DateErr(); err != nil {
+		doubts = slices.Insert(doubts, 0, err.Error())
+	}
 	labels.Warnings = append(labels.Warnings, doubts...)
 	labels.Notices = append(labels.Notices, doubts...)
 	return labels, err

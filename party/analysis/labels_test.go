@@ -13,13 +13,19 @@ import (
 // labelledPage returns the report of November 2026 with some lines of labels, and their warnings.
 func labelledPage(t *testing.T, lines string) (page, warnings string) {
 	t.Helper()
+	r := labelledResult(t, lines)
+	return requestTexts(t, r.ReportFiles(""))[analysis.ReportFile], strings.Join(r.Labels.Warnings, "\n")
+}
+
+func labelledResult(t *testing.T, lines string) *analysis.Result {
+	t.Helper()
 	r := requestSample(t)
 	r.Limits.Capacity = 4
 	r.Folder = filepath.Dir(requestFile(t, config.LabelsFile, "id,label,date\n"+strings.ReplaceAll(lines, " ", "\n")))
 	if err := r.ReadLabels(); err != nil {
 		t.Fatal(err)
 	}
-	return requestTexts(t, r.ReportFiles(""))[analysis.ReportFile], strings.Join(r.Labels.Warnings, "\n")
+	return r
 }
 
 func TestDoubtfulLabelsAreNamedByLine(t *testing.T) {
@@ -35,6 +41,7 @@ func TestDoubtfulLabelsAreNamedByLine(t *testing.T) {
 		"H1,SAR,2026-11-02 H1,cleared,2026-11-05 H1,cleared,2026-11": "",
 		"H1,SAR,2026-11-02 H1,cleared,2026-11-05 H1,SAR,2026-11-02":  "",
 		"H1,SAR,2026-11 typo,SAR,2026-11 closed,SAR,2026-10":         "csv:3",
+		"H1,SAR,2026-11 H2,SAR,Oct-26":                               "csv:3",
 		"H1,SAR,2062-11-02 H2,cleared,2062-11":                       "csv:2 csv:3",
 	} {
 		page, warnings := labelledPage(t, lines)
@@ -57,6 +64,21 @@ func TestEarlierReportIsAtTheTop(t *testing.T) {
 		}
 		if strings.Contains(rest, "2026-10-08") != want || strings.Contains(rest, " --all</code>") != want {
 			t.Errorf("%q: the case has the wrong mark or command", line)
+		}
+	}
+}
+
+// A report without a date is an earlier one if it was known before the run.
+func TestUndatedReportIsAtTheTop(t *testing.T) {
+	t.Parallel()
+	for _, known := range []bool{true, false} {
+		r := labelledResult(t, "H3,SAR,")
+		if known {
+			r.Freeze()
+		}
+		top, _, _ := strings.Cut(requestTexts(t, r.ReportFiles(""))[analysis.ReportFile], "</header>")
+		if strings.Contains(top, ">H3<") != known {
+			t.Errorf("known before the run: %t, but the top says otherwise", known)
 		}
 	}
 }
