@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UCLXBESX5JLYL2HWMHN6VSOYJSLIR4FKSO7HDCBDX3R2GUDDANWJE3Y7

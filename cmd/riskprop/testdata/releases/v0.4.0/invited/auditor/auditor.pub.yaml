@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UA7MK6LYTBRISSGXOMVWRXVA55XYG3SQ66KLV7SG4UQIUEZ2PVOQFHFB

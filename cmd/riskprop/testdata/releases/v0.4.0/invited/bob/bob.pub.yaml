@@ -1,0 +1,6 @@
+version: 1
+name: bob
+role: member
+sign: 3578e1e4adf1ca886ac8f7e1f59409d8a98cb1ceecb6afbfef631bc4c4045ef8
+seal: b23f6da9dc6fee97b20c2e09062d759846ca6f955069709efbdbbdd90b0e654c
+nkey: UAZJCER37ZKODMDU4I72HYT5J47CL4YNELOQMGRI2O76RESDE7XEQM7X

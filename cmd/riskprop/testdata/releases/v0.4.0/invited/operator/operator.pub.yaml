@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UBQMVEYL6L4T7QMJCSVTKGHDNT77A7KJ35755SOAS27WFXNPN3AEBCPI

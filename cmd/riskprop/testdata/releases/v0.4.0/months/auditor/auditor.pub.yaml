@@ -1,0 +1,4 @@
+version: 1
+name: auditor
+role: auditor
+nkey: UDN5NWGBAAQ2X7G63DKSSSYB4ZWGYP76DZ3IQFAZPBYKZFEV75KED6X6

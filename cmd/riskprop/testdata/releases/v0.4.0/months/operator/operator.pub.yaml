@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UAR4NB3AKZP3Y5NEQGRBZRYWYABHBTZUERFUDT44YVIUYI7EE6JBFZ7X

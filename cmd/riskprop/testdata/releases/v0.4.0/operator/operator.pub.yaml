@@ -1,0 +1,4 @@
+version: 1
+name: operator
+role: operator
+nkey: UBFKLNMDZ4VW6CWHUPR5WMI5WG7SS5RQQKBXVGJSNGGDO6Q5SSXDEVIA
