@@ -219,7 +219,7 @@ func TestDeployedCommands(t *testing.T) {
 		for _, path := range glob(t, files) {
 			text, err := os.ReadFile(path)
 			commands := captures(pattern, flat.Replace(string(text)))
-			if len(commands) == 0 {
+			if len(commands) == 0 && filepath.Base(path) != "access.yaml" { // its pods only wait for people
 				t.Errorf("%s has no command: %v", path, err)
 			}
 			for _, command := range commands {
