@@ -53,5 +53,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
-      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./...
+          go-version: stable # as for a release
+      - run: CGO_ENABLED=0 go build ./cmd/riskprop
+      - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 -mode binary riskprop
