@@ -131,7 +131,7 @@ func TestLostShareGivesNoResult(t *testing.T) {
 			damaged := *p.log
 			damaged.Records = maps.Clone(p.log.Records)
 			delete(damaged.Records, subject)
-			lost := scenario{log: &damaged, events: make(map[string]schema.Event)}
+			lost := scenario{log: &damaged}
 			if got := lost.restart(start, false); got.verdict == party.VerdictDone || got.culprit != "" {
 				t.Errorf("without %s: %v", subject, got)
 			}
