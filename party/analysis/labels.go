@@ -19,12 +19,13 @@ func ReadLabels(dir string, l *ledger.Ledger) (ledger.Labels, error) {
 		return ledger.Labels{}, err
 	}
 	labels := journal.Labels(l)
-	doubts := journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
 	if err := journal.DateErr(); err != nil {
-		doubts = slices.Insert(doubts, 0, err.Error())
+		labels.Warnings = append(labels.Warnings, err.Error())
+		labels.Notices = append(labels.Notices, err.Error())
 	}
-	labels.Warnings = append(labels.Warnings, doubts...)
-	labels.Notices = append(labels.Notices, doubts...)
+	warnings, notices := journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+	labels.Warnings = append(labels.Warnings, warnings...)
+	labels.Notices = append(labels.Notices, notices...)
 	return labels, err
 }
 

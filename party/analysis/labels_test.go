@@ -45,6 +45,9 @@ func TestDoubtfulLabelsAreNamedByLine(t *testing.T) {
 		"H1,SAR,2062-11-02 H2,cleared,2062-11":                       "csv:2 csv:3",
 	} {
 		page, warnings := labelledPage(t, lines)
+		if strings.Contains(page, "typo") {
+			t.Errorf("%s: the page stores an account that the month lacks", lines)
+		}
 		for _, text := range []string{page, warnings} {
 			if got := strings.Join(place.FindAllString(text, -1), " "); got != want {
 				t.Errorf("%s: %q, want %q", lines, got, want)

@@ -232,7 +232,10 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 
 // Strangers warns of labelled accounts that a ledger lacks, unless their labels are of another
 // month.
-func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
+func (j *Journal) Strangers(l *Ledger, labels Labels) []string { return j.strangers(l, labels, Quote) }
+
+// strangers is Strangers with a function that says how to name an account.
+func (j *Journal) strangers(l *Ledger, labels Labels, name func(id string) string) []string {
 	covered := l.month()
 	warnings := j.wrongIDs(l, labels)
 	strangers := maps.Clone(labels.Words)
@@ -245,16 +248,17 @@ func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
 		if id := NormalizeID(e.ID); strangers[id] != "" && e.Date == labels.Dates[id] && e.Line > 0 {
 			delete(strangers, id)
 			lines = append(lines, fmt.Sprintf("%s:%d: accounts.csv has no account %s: fix the id, or, if the account "+
-				"is closed, give a date in a month in which it was active", j.Name, e.Line, Quote(id)))
+				"is closed, give a date in a month in which it was active", j.Name, e.Line, name(id)))
 		}
 	}
 	return append(warnings, j.firstFew(lines, "unknown accounts")...)
 }
 
 // Doubts returns [Journal.Strangers], and warns of dates after both the ledger's month and now,
-// which is a day such as 2026-11-03.
+// which is a day such as 2026-11-03. The notices say the same for a stored page, without the ids:
+// a former customer must not outlast its months there.
 // It is exported for riskprop's own commands.
-func (j *Journal) Doubts(l *Ledger, labels Labels, now string) []string {
+func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notices []string) {
 	covered, today := l.month(), parseDate(now)
 	var lines []string
 	for _, e := range j.Events {
@@ -264,7 +268,9 @@ func (j *Journal) Doubts(l *Ledger, labels Labels, now string) []string {
 				j.Name, e.Line))
 		}
 	}
-	return append(j.Strangers(l, labels), j.firstFew(lines, "dates in the future")...)
+	lines = j.firstFew(lines, "dates in the future")
+	redacted := j.strangers(l, labels, func(string) string { return "with this id" })
+	return append(j.Strangers(l, labels), lines...), append(redacted, lines...)
 }
 
 // firstFew shortens a list of warnings of one kind, so that they hide no others.

@@ -56,7 +56,7 @@ type outcomes struct {
 
 func (o *outcomes) labels(l *ledger.Ledger) ledger.Labels {
 	labels := o.journal.Labels(l)
-	doubts := o.journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+	_, doubts := o.journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
 	labels.Notices = slices.Concat(o.notices, labels.Notices, doubts)
 	return labels
 }

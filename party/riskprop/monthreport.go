@@ -83,7 +83,8 @@ func (w *monthWork) refresh(month string) error {
 	w.Hooks.Notify(Activity, "writing the report of %s", month)
 	result.SetLabels(func(l *ledger.Ledger) ledger.Labels {
 		labels := outcomes.labels(l)
-		w.warn(outcomes.journal.Name, outcomes.journal.Doubts(l, labels, time.Now().Format(time.DateOnly)))
+		doubts, _ := outcomes.journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+		w.warn(outcomes.journal.Name, doubts)
 		return labels
 	})
 	if err := followPrevious(result, w.Config.Scores, w.Hooks); err != nil {
