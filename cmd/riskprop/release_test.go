@@ -67,7 +67,6 @@ func TestReleases(t *testing.T) {
 					return err
 				}
 				env.Setenv("PORT", strconv.Itoa(port))
-				env.Setenv("VERSION", filepath.Base(folder))
 				return copyRelease(env.WorkDir, folder, port)
 			})
 		})
