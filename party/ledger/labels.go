@@ -232,26 +232,31 @@ func (j *Journal) wrongIDs(l *Ledger, labels Labels) []string {
 
 // Strangers warns of labelled accounts that a ledger lacks, unless their labels are of another
 // month.
-func (j *Journal) Strangers(l *Ledger, labels Labels) []string { return j.strangers(l, labels, Quote) }
+func (j *Journal) Strangers(l *Ledger, labels Labels) []string {
+	warnings, _ := j.strangers(l, labels)
+	return warnings
+}
 
-// strangers is Strangers with a function that says how to name an account.
-func (j *Journal) strangers(l *Ledger, labels Labels, name func(id string) string) []string {
+// strangers returns the warnings of Strangers, and the same without the ids.
+func (j *Journal) strangers(l *Ledger, labels Labels) (warnings, redacted []string) {
+	const kind = "unknown accounts"
+	const text = "%s:%d: accounts.csv has no account %s: fix the id, or, if the account is closed, " +
+		"give a date in a month in which it was active"
 	covered := l.month()
-	warnings := j.wrongIDs(l, labels)
 	strangers := maps.Clone(labels.Words)
 	maps.DeleteFunc(strangers, func(id, _ string) bool {
 		dated := month(labels.Dates[id] / 100)
 		return dated != covered && dated != 0 && covered != 0 || l.hasAccount(id)
 	})
-	var lines []string
 	for _, e := range j.Events {
 		if id := NormalizeID(e.ID); strangers[id] != "" && e.Date == labels.Dates[id] && e.Line > 0 {
 			delete(strangers, id)
-			lines = append(lines, fmt.Sprintf("%s:%d: accounts.csv has no account %s: fix the id, or, if the account "+
-				"is closed, give a date in a month in which it was active", j.Name, e.Line, name(id)))
+			warnings = append(warnings, fmt.Sprintf(text, j.Name, e.Line, Quote(id)))
+			redacted = append(redacted, fmt.Sprintf(text, j.Name, e.Line, "with this id"))
 		}
 	}
-	return append(warnings, j.firstFew(lines, "unknown accounts")...)
+	wrong := j.wrongIDs(l, labels)
+	return slices.Concat(wrong, j.firstFew(warnings, kind)), slices.Concat(wrong, j.firstFew(redacted, kind))
 }
 
 // Doubts returns [Journal.Strangers], and warns of dates after both the ledger's month and now,
@@ -269,8 +274,8 @@ func (j *Journal) Doubts(l *Ledger, labels Labels, now string) (warnings, notice
 		}
 	}
 	lines = j.firstFew(lines, "dates in the future")
-	redacted := j.strangers(l, labels, func(string) string { return "with this id" })
-	return append(j.Strangers(l, labels), lines...), append(redacted, lines...)
+	warnings, notices = j.strangers(l, labels)
+	return append(warnings, lines...), append(notices, lines...)
 }
 
 // firstFew shortens a list of warnings of one kind, so that they hide no others.
