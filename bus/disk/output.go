@@ -132,8 +132,10 @@ func (s *staged) temporary(path string) (*os.File, error) {
 		return nil, err
 	}
 	s.pending = append(s.pending, rename{t, path})
-	mode := 0o666 & privateMode(path)
-	if !s.Shared {
+	var mode fs.FileMode
+	if s.Shared {
+		mode = 0o666 & privateMode(path)
+	} else {
 		mode = s.mode(path, 0o666)
 		writers, _ := sweepBeside(path)
 		if writers > 1 {
