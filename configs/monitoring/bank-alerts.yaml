@@ -91,7 +91,7 @@ groups:
           )
           unless on (party, month) riskprop_monthly_state_timestamp_seconds{state!~"failed|running"}
           unless on (party, month) # RiskpropBankAbsent reports a bank that was left out
-            label_replace(riskprop_month_bank_state{state="absent"}, "party", "$1", "bank", "(.+)")
+            label_replace(max by (month, bank) (riskprop_month_bank_state{state="absent"}), "party", "$1", "bank", "(.+)")
         for: 15m
         annotations:
           summary: 'monthly keeps failing for {{ $labels.month }} at {{ $labels.party }}'

@@ -73,6 +73,7 @@ tests:
     input_series:
       - {series: 'riskprop_monthly_state_timestamp_seconds{party="out", month="m", state="failed"}', values: '0x60'}
       - {series: 'riskprop_month_bank_state{party="out", month="m", bank="out", state="absent"}', values: '1x60'}
+      - {series: 'riskprop_month_bank_state{party="late", month="m", bank="out", state="absent"}', values: '1x60'}
       - {series: 'riskprop_monthly_state_timestamp_seconds{party="late", month="m", state="export"}', values: '0x60'}
       - {series: 'riskprop_monthly_start_by_timestamp_seconds{party="late", month="m"}', values: '86400x60'}
       - {series: 'riskprop_monthly_state_timestamp_seconds{party="never", month="m", state="export"}', values: '0x60'}
@@ -82,4 +83,5 @@ tests:
         eval_time: 1h
         exp_samples:
           - {labels: '{alertname="RiskpropBankAbsent", party="out"}', value: 1}
+          - {labels: '{alertname="RiskpropBankAbsent", party="late"}', value: 1}
           - {labels: '{alertname="RiskpropStartByNear", party="late"}', value: 1}
