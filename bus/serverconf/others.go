@@ -109,7 +109,8 @@ unfinished=
 trap 'rm -f "$token"; test -z "$unfinished" || nsc delete account --name "$unfinished"' EXIT
 trap 'exit 1' HUP INT TERM
 
-# account ACCOUNT SETTING... makes an account if it is missing, and reads it for has.
+# account ACCOUNT SETTING... makes an account if it is missing, and reads it for has. It adds a signing key, without
+# which an operator that requires them issues no users.
 account() {
 	if ! nsc describe account --name "$1" >/dev/null 2>&1; then
 		nsc add account --name "$1"
@@ -118,6 +119,7 @@ account() {
 		unfinished=
 	fi
 	claims=$(nsc describe account --name "$1" --json)
+	has signing_keys || nsc edit account --name "$1" --sk generate
 }
 
 # has SUBJECT tests whether that account names a subject.

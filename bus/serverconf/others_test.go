@@ -112,7 +112,8 @@ type operatorMode struct {
 	env []string
 }
 
-// newOperatorMode makes an operator. It uses the nsc that is installed, and otherwise installs one.
+// newOperatorMode makes an operator that requires signing keys. It uses the nsc that is installed,
+// and otherwise installs one.
 func newOperatorMode(t *testing.T) *operatorMode {
 	t.Helper()
 	o := &operatorMode{t, t.TempDir(), os.Environ()}
@@ -122,7 +123,7 @@ func newOperatorMode(t *testing.T) *operatorMode {
 	}
 	o.env = append(o.env, "PATH="+os.Getenv("PATH")+":"+o.dir,
 		"HOME="+o.dir, "NSC_HOME="+o.dir, "NKEYS_PATH="+o.dir, "XDG_CONFIG_HOME="+o.dir, "XDG_DATA_HOME="+o.dir)
-	o.run("nsc add operator --name THEIRS --sys")
+	o.run("nsc add operator --name THEIRS --sys --generate-signing-key && nsc edit operator --require-signing-keys")
 	return o
 }
 
@@ -194,6 +195,7 @@ func TestAccountsMadeByScript(t *testing.T) {
 	o.run(`set -e
 		nsc delete export --account RISKPROP --subject '$JS.FC.*.*.*.*.*'
 		nsc add account --name RISKPROP-alice
+		nsc edit account --name RISKPROP-alice --sk generate
 		nsc generate activation --account RISKPROP --target-account RISKPROP-alice --output-file token \
 			--subject '$JS.API.DIRECT.GET.*.parts.*.risk.*.*.*.*.alice.*'
 		nsc add import --account RISKPROP-alice --token token \
@@ -202,6 +204,7 @@ func TestAccountsMadeByScript(t *testing.T) {
 	o.run("nsc delete user --revoke --account RISKPROP-bob --name bob")
 	s.JWTs = o.jwts(s.Config)
 	o.run(`nsc add account --name SHOP
+		nsc edit account --name SHOP --sk generate
 		owner=$(nsc describe account --name RISKPROP --field sub | tr -d '"')
 		nsc add import --account SHOP --src-account "$owner" --service --remote-subject 'heads.*.risk.*.*.*.all.alice.head'`)
 	bob, shop := o.intruder("RISKPROP-bob"), o.intruder("SHOP")
