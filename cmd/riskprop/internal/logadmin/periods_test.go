@@ -290,3 +290,24 @@ func TestCreateNamesTheMonthThatKeepsAQuota(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A generated account allows 16 subscriptions, and status reads more logs than that.
+func TestStatusOfManyLogs(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	first := dates.AddMonths(p.month, -24)
+	p.amend(config.Amendment{From: first, Log: "RISK-MONTH"})
+	p.site.AsOperator(func(nc *jet.Conn, log jet.LogConfig) error {
+		for month := first; month < p.month; month = dates.AddMonths(month, 1) {
+			log.Name = "RISK-" + month
+			if err := jet.Prepare(t.Context(), nc, log); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	got := p.run("status", "--config=alice.yaml", "--verbose")
+	if got.Status != cli.StatusOK || strings.Contains(got.Stderr, "maximum subscriptions") {
+		t.Errorf("%+v", got)
+	}
+}

@@ -6,8 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/logspec"
@@ -17,6 +18,10 @@ import (
 
 // idleEvery is the time between two looks at an old log that has no open month.
 const idleEvery = time.Minute
+
+// maxReaders is the number of logs that are read at once. Each takes a subscription, of which a
+// generated account allows 16.
+const maxReaders = 8
 
 // Overview has the months of all logs.
 type Overview struct {
@@ -82,16 +87,20 @@ func (b *Boards) Read(ctx context.Context, p *config.Party, v *config.Invitation
 		}
 	}
 	digest := v.Digest()
-	var running sync.WaitGroup
+	var running errgroup.Group
+	running.SetLimit(maxReaders)
 	for _, log := range logs {
 		f := b.follow(log.Name)
 		idle := f.digest == digest && now.Sub(f.looked) < idleEvery || released(p, log.Name)
 		if !idle || needed[log.Name] || len(f.months) > 0 || f.err != nil {
 			f.digest, f.looked = digest, now
-			running.Go(func() { f.err = f.look(ctx, v, log, now) })
+			running.Go(func() error {
+				f.err = f.look(ctx, v, log, now)
+				return nil
+			})
 		}
 	}
-	running.Wait()
+	_ = running.Wait() // each log keeps its own error
 	all := Overview{Months: []Month{}}
 	var errs []error
 	for _, log := range logs {
