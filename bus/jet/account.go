@@ -17,7 +17,25 @@ const commonShare = 4
 // account holds the limits and the usage of the log's account. The zero value has no limits.
 type account struct {
 	jetstream.Tier
-	weight int64 // how often a byte of a stream counts: once in a tier, otherwise for each replica
+	tiered bool // a byte of a stream counts once, and not for each replica
+}
+
+// reservation returns what the size of a stream takes of the account's storage.
+func (a account) reservation(c jetstream.StreamConfig) int64 {
+	if a.tiered {
+		return max(0, c.MaxBytes)
+	}
+	return max(0, c.MaxBytes) * int64(max(1, c.Replicas))
+}
+
+// addReplicas corrects ReservedStore, given all streams of the account. The server reports each
+// stream once, but enforces the limit for each replica.
+func (a *account) addReplicas(all []*jetstream.StreamInfo) {
+	for _, s := range all {
+		if s.Config.Storage == jetstream.FileStorage {
+			a.ReservedStore += uint64(a.reservation(s.Config) - max(0, s.Config.MaxBytes))
+		}
+	}
 }
 
 // readAccount makes one attempt to read the account.
@@ -30,10 +48,10 @@ func (o *operator) readAccount(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o.account = account{info.Tier, int64(o.replicas)}
+	o.account = account{Tier: info.Tier}
 	if tier, ok := info.Tiers[fmt.Sprint("R", o.replicas)]; ok {
 		tier.Store /= uint64(o.replicas)
-		o.account = account{tier, 1}
+		o.account = account{Tier: tier, tiered: true}
 	}
 	return nil
 }
@@ -69,7 +87,7 @@ func (o *operator) grow(ctx context.Context) error {
 	}
 	info := common.CachedInfo()
 	config := info.Config
-	if isParked(config) || !stateOf("", info).AlmostFull() {
+	if isParked(config) || isForeign(config) || !stateOf("", info).AlmostFull() {
 		return nil
 	}
 	if err := o.readAccount(ctx); err != nil {
@@ -79,10 +97,11 @@ func (o *operator) grow(ctx context.Context) error {
 	if config.MaxBytes <= info.Config.MaxBytes {
 		return nil
 	}
-	if err := o.account.checkStorage(0, config.MaxBytes-info.Config.MaxBytes); err != nil {
-		return err
-	}
 	_, err = o.js.UpdateStream(ctx, config)
+	if noRoom(apiError(err)) && o.account.Limits.MaxStore > 0 {
+		return problem("the common stream cannot grow within the storage limit of the log's NATS account, "+
+			"or on the servers' disks", raiseStorage, ErrLimit, err)
+	}
 	return err
 }
 
@@ -114,38 +133,39 @@ func (o *operator) admit(ctx context.Context) error {
 	if max(limits.MaxStore, limits.StoreMaxStreamBytes) <= 0 && max(limits.MaxStreams, limits.MaxConsumers) <= 0 {
 		return nil
 	}
-	have, err := o.streams(ctx)
+	all, err := o.accountStreams(ctx)
 	if errors.Is(err, ErrDenied) {
 		return nil
 	} else if err != nil {
 		return err
 	}
+	o.account.addReplicas(all)
+	have := o.own(all)
 	wanted := []jetstream.StreamConfig{o.common()}
 	for _, member := range o.want.Members {
 		wanted = append(wanted, o.heads(member), o.parts(member))
 	}
-	var reserved, added, largest int64
+	var added, largest int64
 	streams, consumers := o.account.Streams, 0
 	for _, want := range wanted {
-		var before int64
+		var before jetstream.StreamConfig
 		if info := find(have, want.Name); info != nil {
-			want, before = o.adapted(want, info), max(0, info.Config.MaxBytes)
+			want, before = o.adapted(want, info), info.Config
 		} else {
 			streams++
 			if want.Name == o.want.Name && want.MaxBytes < 0 {
 				want.MaxBytes = 1 // as the server counts it
 			}
 		}
-		reserved += before
-		if after := max(0, want.MaxBytes); after != before {
-			added += after - before
-			largest = max(largest, after)
+		added += o.account.reservation(want) - o.account.reservation(before)
+		if want.MaxBytes != before.MaxBytes {
+			largest = max(largest, want.MaxBytes)
 		}
 	}
 	if common := find(have, o.want.Name); common != nil {
 		consumers = common.State.Consumers
 	}
-	errs := []error{o.account.checkStorage(reserved, added)}
+	errs := []error{o.account.checkStorage(added)}
 	if limits.MaxStreams > 0 && streams > max(limits.MaxStreams, o.account.Streams) {
 		errs = append(errs, exceeded(codeMaxStreams, "%d streams, and needs %d", limits.MaxStreams, streams))
 	}
@@ -163,10 +183,9 @@ func exceeded[N int | int64](code jetstream.ErrorCode, format string, limit, nee
 		accountLimits[code].remedy, ErrLimit)
 }
 
-// checkStorage fails if a log that has reserved some bytes cannot add more. The replicas of other
-// streams are unknown, so those count once.
-func (a account) checkStorage(reserved, added int64) error {
-	need := max(0, int64(a.ReservedStore)-reserved) + (reserved+added)*a.weight
+// checkStorage fails if the account cannot reserve some more bytes.
+func (a account) checkStorage(added int64) error {
+	need := int64(a.ReservedStore) + added
 	if added <= 0 || a.Limits.MaxStore <= 0 || need <= a.Limits.MaxStore {
 		return nil
 	}
@@ -186,7 +205,9 @@ func CheckAccount(ctx context.Context, nc *Conn, cfg LogConfig) error {
 		return err
 	}
 	limits, used := o.account.Limits, int64(o.account.Store)
-	switch most := limits.MaxStore; {
+	switch most, reserved := limits.MaxStore, int64(o.account.ReservedStore); {
+	case most > 0 && reserved > most: // the limit was lowered, and no stream can even shrink
+		return exceeded(codeAccountFull, "%d bytes of storage, and has reserved %d", most, reserved)
 	case most > 0 && used > min(most-MaxPartMessage, most/5*4):
 		p := exceeded(codeAccountFull, "%d bytes of storage, and has used %d", most, used)
 		p.Warning = used <= most-MaxPartMessage

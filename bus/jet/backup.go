@@ -94,6 +94,9 @@ func MemberStreams(ctx context.Context, nc *Conn, cfg LogConfig) ([]string, erro
 	if err != nil {
 		return nil, fmt.Errorf("list the streams: %w", err)
 	}
+	all = slices.DeleteFunc(all, func(name string) bool {
+		return related(cfg.Name, name) != nil && o.checkNames(ctx, name) != nil
+	})
 	var needed []string
 	for _, member := range cfg.Members {
 		needed = append(needed, HeadsStream(cfg.Name, member))

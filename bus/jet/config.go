@@ -3,7 +3,9 @@ package jet
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -166,6 +168,22 @@ func (o *operator) adapted(want jetstream.StreamConfig, info *jetstream.StreamIn
 	}
 	want.Compression = have.Compression
 	return want
+}
+
+// placement returns where a new stream goes: where a provider has put the common stream of its log,
+// or, in a new log, the previous log.
+func (o *operator) placement(ctx context.Context) (*jetstream.Placement, error) {
+	if o.replicas == 1 {
+		return nil, nil
+	}
+	common, err := o.js.Stream(ctx, o.want.Name)
+	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		return o.want.Previous.placement, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return common.CachedInfo().Config.Placement, nil
 }
 
 // same reports whether a stream is that of a member's heads, or a copy of it.

@@ -1,6 +1,7 @@
 package jet
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,49 +17,68 @@ import (
 // ErrIncomplete means that the servers have lost, or cannot load, part of a log.
 var ErrIncomplete = errors.New("the log is incomplete")
 
+// listTimeout is how long a page of the list of streams may take. A cluster waits four seconds for
+// the streams that do not answer, whichever application they belong to.
+const listTimeout = 4*time.Second + tryTimeout
+
 // streams lists the streams of the log, and fails if the servers report one as unavailable. The
 // client library discards that report, and a cluster omits such a stream or lists it as empty.
-func (o *operator) streams(ctx context.Context) (all []*jetstream.StreamInfo, err error) {
-	err = o.persist(ctx, func(ctx context.Context) error {
-		listed, unavailable, err := o.listStreams(ctx)
-		for _, name := range unavailable {
-			if belongs(name, o.want.Name) {
-				return o.advise(name, errUnavailable(name))
-			}
-		}
-		all = slices.DeleteFunc(listed, func(s *jetstream.StreamInfo) bool {
-			return !belongs(s.Config.Name, o.want.Name)
-		})
-		return err
-	}, o.api("STREAM.LIST"))
-	if err != nil {
-		return nil, fmt.Errorf("list the streams: %w", err)
-	}
-	return all, nil
+func (o *operator) streams(ctx context.Context) ([]*jetstream.StreamInfo, error) {
+	all, err := o.accountStreams(ctx)
+	return o.own(all), err
 }
 
-// listStreams makes one attempt to list the streams of the account.
-func (l *Log) listStreams(ctx context.Context) (all []*jetstream.StreamInfo, unavailable []string, err error) {
+// accountStreams is streams without the filter: it also lists other logs and other applications.
+func (o *operator) accountStreams(ctx context.Context) ([]*jetstream.StreamInfo, error) {
+	return o.listStreams(ctx, func(name string) error {
+		if belongs(name, o.want.Name) {
+			return o.advise(name, errUnavailable(name))
+		}
+		return nil
+	})
+}
+
+// own returns those of some streams that belong to the log.
+func (o *operator) own(all []*jetstream.StreamInfo) []*jetstream.StreamInfo {
+	return slices.DeleteFunc(slices.Clone(all), func(s *jetstream.StreamInfo) bool {
+		return !belongs(s.Config.Name, o.want.Name) || isForeign(s.Config)
+	})
+}
+
+// listStreams lists the streams of the account. It calls unavailable for each stream that does not
+// answer, and asks for the page again if that returns a transient error.
+func (l *Log) listStreams(ctx context.Context, unavailable func(name string) error) ([]*jetstream.StreamInfo, error) {
+	var all []*jetstream.StreamInfo
 	for offset := 0; ; {
-		var list struct {
-			Total, Limit int
-			Streams      []*jetstream.StreamInfo
-			Missing      []string // includes offline streams
+		var page streamPage
+		err := l.retry(ctx, nil, listTimeout, func(ctx context.Context) (int, error) {
+			page = streamPage{}
+			err := l.call(ctx, "STREAM.LIST", map[string]int{"offset": offset}, &page)
+			for _, name := range page.Missing {
+				err = cmp.Or(err, unavailable(name))
+			}
+			return 0, err
+		}, l.api("STREAM.LIST"))
+		if err != nil {
+			return nil, fmt.Errorf("list the streams: %w", err)
 		}
-		if err := l.call(ctx, "STREAM.LIST", map[string]int{"offset": offset}, &list); err != nil {
-			return nil, nil, err
-		}
-		unavailable = append(unavailable, list.Missing...)
-		for _, s := range list.Streams {
+		for _, s := range page.Streams {
 			if s != nil && find(all, s.Config.Name) == nil {
 				all = append(all, s)
 			}
 		}
-		offset += max(list.Limit, 1)
-		if offset >= list.Total {
-			return all, unavailable, nil
+		offset += max(page.Limit, 1)
+		if offset >= page.Total {
+			return all, nil
 		}
 	}
+}
+
+// streamPage is an answer to STREAM.LIST.
+type streamPage struct {
+	Total, Limit int
+	Streams      []*jetstream.StreamInfo
+	Missing      []string // includes offline streams
 }
 
 func errUnavailable(stream string) error {

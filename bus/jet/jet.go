@@ -179,15 +179,16 @@ func New(ctx context.Context, nc *nats.Conn, cfg Config) (*Log, error) {
 	cfg = cfg.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, cfg.RetryFor)
 	defer cancel()
-	var version, cluster string
+	var version string
+	var cluster bool
 	// If the connection drops, a flush fails as if it were closed, and the version is empty.
 	for try := 0; version == "" && try < 3; try++ {
 		if err := nc.FlushWithContext(ctx); err != nil && (nc.IsClosed() || !errors.Is(err, nats.ErrConnectionClosed)) {
 			return nil, fmt.Errorf("reach the NATS server: %w", translate(err))
 		}
-		cluster, version = nc.ConnectedClusterName(), nc.ConnectedServerVersion()
+		cluster, version = InCluster(nc), nc.ConnectedServerVersion()
 	}
-	if old := oldServer(version, cfg.APIPrefix == MemberAPIPrefix, cluster != ""); old != nil && !old.Warning {
+	if old := oldServer(version, cfg.APIPrefix == MemberAPIPrefix, cluster); old != nil && !old.Warning {
 		return nil, old
 	}
 	js, err := jetstream.NewWithAPIPrefix(nc, cfg.APIPrefix)

@@ -2,7 +2,6 @@ package jet
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -17,28 +16,33 @@ type Stored struct {
 	Members []string      // those that have a stream or have lost theirs, sorted
 
 	// Err is not nil if Streams lacks some. It wraps ErrRestoring or ErrIncomplete, unless a stream
-	// is only unavailable.
+	// is only unavailable, or another application's.
 	Err error
+
+	placement *jetstream.Placement // of the common stream, or else of any other
 }
 
 // Logs returns the logs that have any stream on the servers, by name. Another application's stream
 // in the account appears as a log without members. Only the operator can call Logs.
 func (l *Log) Logs(ctx context.Context) (map[string]Stored, error) {
-	var all []*jetstream.StreamInfo
 	var unavailable []string
-	err := l.persist(ctx, func(ctx context.Context) (err error) {
-		all, unavailable, err = l.listStreams(ctx)
-		return err
-	}, l.api("STREAM.LIST"))
+	all, err := l.listStreams(ctx, func(name string) error {
+		unavailable = append(unavailable, name)
+		return nil
+	})
 	if err != nil {
-		return nil, fmt.Errorf("list the streams: %w", err)
-	}
-	byLog := make(map[string][]*jetstream.StreamInfo)
-	for _, s := range all {
-		log := logOf(s.Config.Name)
-		byLog[log] = append(byLog[log], s)
+		return nil, err
 	}
 	logs := make(map[string]Stored)
+	byLog := make(map[string][]*jetstream.StreamInfo)
+	for _, s := range all {
+		name := s.Config.Name
+		if isForeign(s.Config) {
+			logs[name] = Stored{Bytes: int64(s.State.Bytes), Err: errForeign(name)}
+			continue
+		}
+		byLog[logOf(name)] = append(byLog[logOf(name)], s)
+	}
 	for name, streams := range byLog {
 		logs[name] = storedOf(name, streams)
 	}
@@ -81,6 +85,9 @@ func storedOf(log string, streams []*jetstream.StreamInfo) Stored {
 		}
 		if member != "" || s.Config.Name == log {
 			stored.Streams = append(stored.Streams, stateOf(member, s))
+		}
+		if s.Config.Placement != nil && (stored.placement == nil || s.Config.Name == log) {
+			stored.placement = s.Config.Placement
 		}
 		if isParked(s.Config) {
 			stored.Err = ErrRestoring

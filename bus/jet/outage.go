@@ -119,7 +119,7 @@ func (l *Log) Outage() (Outage, bool) {
 		present.Err = err
 	}
 	if version := l.nc.ConnectedServerVersion(); out && version != "" { // New has checked only the first server
-		if old := oldServer(version, l.cfg.APIPrefix == MemberAPIPrefix, l.nc.ConnectedClusterName() != ""); old != nil {
+		if old := oldServer(version, l.cfg.APIPrefix == MemberAPIPrefix, InCluster(l.nc)); old != nil {
 			present.Err = fmt.Errorf("%w (%w)", old, present.Err)
 		}
 	}

@@ -150,7 +150,12 @@ func translate(err error) error {
 		return fmt.Errorf("the servers' disks are too small for the quotas of all members, which each open log "+
 			"reserves in full: choose a smaller one (riskprop log create --quota), or delete old logs "+
 			"(riskprop forget), or restart the servers with a higher --max-store or max_file_store, "+
-			"or with more free disk space if they have neither: %w", err)
+			"or with more free disk space if they have neither; an account's max_file has the same effect: %w", err)
+	case api.ErrorCode == codeNoPeers && strings.Contains(api.Description, "miscellaneous issue"):
+		return errHAAssets(err)
+	case api.ErrorCode == codeNoPeers && strings.Contains(api.Description, "tag"):
+		return problem(fmt.Sprintf("too few servers match the placement of the log (%s)", api.Description),
+			askAdmin+"correct the servers' tags, or the placement of the latest log, which a new one inherits", err)
 	case api.ErrorCode == codeNoPeers:
 		return fmt.Errorf("fewer than %d servers of the cluster are running: %w", clusterReplicas, err)
 	case api.ErrorCode == codeNoQuorum:
@@ -163,6 +168,14 @@ func translate(err error) error {
 		return fmt.Errorf("the log is overloaded: %w", err)
 	}
 	return err
+}
+
+// errHAAssets explains the refusal of a replicated stream or consumer for max_ha_assets. The server
+// has no error code for that limit, and names it only in its own log.
+func errHAAssets(err error) error {
+	return problem(fmt.Sprintf("the servers have reached max_ha_assets, their limit of replicated streams and "+
+		"consumers (error %d)", apiError(err).ErrorCode),
+		askAdmin+"raise it, or delete old logs (riskprop forget); then run riskprop log create", ErrLimit, err)
 }
 
 // noRoom reports whether a stream does not fit the disks. A cluster says so with codeNoPeers.

@@ -23,11 +23,7 @@ func (o *operator) rewriteStreams(ctx context.Context) error {
 	if o.replicas > 1 {
 		return nil
 	}
-	names := []string{o.want.Name}
-	for _, member := range o.want.Members {
-		names = append(names, HeadsStream(o.want.Name, member), PartsStream(o.want.Name, member))
-	}
-	for _, name := range names {
+	for _, name := range o.want.streamNames() {
 		if err := o.each(ctx, name, func(ctx context.Context) error { return o.rewriteStream(ctx, name) }); err != nil {
 			return err
 		}
@@ -39,7 +35,7 @@ func (o *operator) rewriteStreams(ctx context.Context) error {
 // settings that the server refuses, to prepareStream.
 func (o *operator) rewriteStream(ctx context.Context, name string) error {
 	s, err := o.js.Stream(ctx, name)
-	if err == nil {
+	if err == nil && !isForeign(s.CachedInfo().Config) {
 		_, err = o.js.UpdateStream(ctx, s.CachedInfo().Config)
 	}
 	switch api := apiError(err); {
@@ -57,6 +53,9 @@ func (o *operator) prepareConsumer(ctx context.Context, reader string) error {
 	_, err := o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumer(reader))
 	if o.cannotOpen(err) {
 		err = o.removeConsumerFiles(ctx, reader)
+	}
+	if o.replicas > 1 && apiError(err).ErrorCode == codeStorageFull { // a cluster's consumer reserves no storage
+		return errHAAssets(err)
 	}
 	if err == nil && o.replicas == 1 { // only an update replaces damaged metadata
 		_, err = o.js.CreateOrUpdatePushConsumer(ctx, o.want.Name, o.consumer(reader))

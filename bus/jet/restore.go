@@ -42,6 +42,9 @@ func Restore(
 	if err := o.admitBackup(ctx, streams[0]); err != nil {
 		return err
 	}
+	if err := o.checkNames(ctx, cfg.streamNames()...); err != nil {
+		return err
+	}
 	if err := o.clear(ctx); err != nil {
 		return err
 	}

@@ -73,6 +73,14 @@ func (l *Log) persist(ctx context.Context, try func(context.Context) error, subj
 func (l *Log) transfer(
 	ctx context.Context, w *partWindow, try func(context.Context) (int, error), subjects ...string,
 ) error {
+	return l.retry(ctx, w, tryTimeout, try, subjects...)
+}
+
+// retry is transfer with the timeout of its first attempt.
+func (l *Log) retry(
+	ctx context.Context, w *partWindow, timeout time.Duration, try func(context.Context) (int, error),
+	subjects ...string,
+) error {
 	release, err := w.acquire(ctx)
 	if err != nil {
 		return err
@@ -81,7 +89,7 @@ func (l *Log) transfer(
 	var b backoff
 	var here stay
 	var last error // the last answer; a timeout only if there is none
-	for timeout := tryTimeout; ; l.retries.Add(1) {
+	for ; ; l.retries.Add(1) {
 		var size int
 		begun, allowed := time.Now(), min(timeout, time.Until(deadline))
 		err := l.attempt(ctx, allowed, func(ctx context.Context) (err error) {
@@ -129,7 +137,7 @@ func (l *Log) transfer(
 // store has failed gives no answer to a write.
 func (l *Log) explainTimeout(err error, subjects []string) error {
 	write := len(subjects) > 0 && !strings.HasPrefix(subjects[0], l.api(""))
-	if write && l.nc.IsConnected() && l.nc.ConnectedClusterName() == "" {
+	if write && l.nc.IsConnected() && !InCluster(l.nc) {
 		const cause = "the server %q does not acknowledge writes, so its disk is full, failing or overloaded"
 		return problem(fmt.Sprintf(cause, l.nc.ConnectedServerName()), "if that lasts, "+diskAdvice, err)
 	}

@@ -15,6 +15,13 @@ var ErrVersion = errors.New("this needs a newer nats-server")
 // headerRoom bounds the headers of an Append, which count towards max_payload.
 const headerRoom = 64
 
+// InCluster reports whether the connected server belongs to a cluster. A single server with a leaf
+// connection announces its own name as that of a cluster.
+func InCluster(nc *Conn) bool {
+	cluster := nc.ConnectedClusterName()
+	return cluster != "" && cluster != nc.ConnectedServerName()
+}
+
 // needVersion returns a problem if version is older than 2.minor.patch, or malformed.
 func needVersion(version string, minor, patch int, purpose string) *Problem {
 	have := make([]int, 3)
@@ -61,7 +68,7 @@ func CheckServer(nc *Conn, size int) (problems []*Problem) {
 	if err != nil || version == "" {
 		return nil // the next request reports the outage
 	}
-	if p := oldServer(version, true, nc.ConnectedClusterName() != ""); p != nil {
+	if p := oldServer(version, true, InCluster(nc)); p != nil {
 		problems = append(problems, p)
 	}
 	if have := nc.MaxPayload(); have < int64(size+headerRoom) {

@@ -13,11 +13,14 @@ import (
 // greeter is a server that only sends its greeting and answers pings.
 type greeter struct{ version, cluster string }
 
+const greeterName = "n1"
+
 func (g greeter) InProcessConn() (net.Conn, error) {
 	client, server := net.Pipe()
 	go func() {
 		defer server.Close()
-		fmt.Fprintf(server, "INFO {\"version\":%q,\"cluster\":%q,\"max_payload\":1048576}\r\n", g.version, g.cluster)
+		fmt.Fprintf(server, `INFO {"server_name":%q,"version":%q,"cluster":%q,"max_payload":1048576}`+"\r\n",
+			greeterName, g.version, g.cluster)
 		for lines := bufio.NewScanner(server); lines.Scan(); {
 			if lines.Text() == "PING" {
 				fmt.Fprint(server, "PONG\r\n")
@@ -57,6 +60,20 @@ func TestVersionByUse(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%v: %+v, want %+v", server, got, want)
+		}
+	}
+}
+
+// A leaf node announces its own name as that of a cluster, and can keep only one replica.
+func TestReplicasOnALeafNode(t *testing.T) {
+	for cluster, want := range map[string]int{"": 1, greeterName: 1, "east": clusterReplicas} {
+		nc, err := ConnectInProcess(greeter{"2.15.2", cluster}, "operator")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer nc.Close()
+		if o, err := newOperator(t.Context(), nc, LogConfig{Name: "R"}); err != nil || o.replicas != want {
+			t.Errorf("cluster %q: %+v, %v", cluster, o, err)
 		}
 	}
 }

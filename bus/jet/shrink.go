@@ -46,7 +46,7 @@ func Shrink(ctx context.Context, nc *Conn, cfg LogConfig, streams []StreamState)
 
 func (o *operator) shrink(ctx context.Context, info *jetstream.StreamInfo) error {
 	config := info.Config
-	if !stateOf("", info).Reserves() {
+	if isForeign(config) || !stateOf("", info).Reserves() {
 		return nil
 	}
 	if info.Cluster != nil && info.Cluster.Leader == "" { // only the leader's size is current

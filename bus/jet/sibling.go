@@ -39,7 +39,7 @@ func (l *Log) Answers(ctx context.Context, members []string) (bool, error) {
 	if l.cfg.Operator {
 		return l.exists(ctx)
 	}
-	if l.nc.ConnectedClusterName() == "" && l.nc.IsConnected() {
+	if !InCluster(l.nc) && l.nc.IsConnected() {
 		return false, nil
 	}
 	origin, patience := cmp.Or(l.origin, l), electionTime

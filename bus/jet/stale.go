@@ -33,7 +33,7 @@ func (a *absences) lasting(subject string) bool {
 // is cut off from its cluster keeps answering direct gets from its stale replica.
 func (l *Log) needsQuorum(subject string) bool {
 	hasConsumer := l.heard.Load() != nil
-	return hasConsumer && l.nc.ConnectedClusterName() != "" && l.absences.lasting(subject)
+	return hasConsumer && InCluster(l.nc) && l.absences.lasting(subject)
 }
 
 // awaitQuorum returns when the connected server is part of a quorum, and tries other servers

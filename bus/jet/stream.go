@@ -28,6 +28,7 @@ type LogConfig struct {
 	Auditors []string // they read like members
 	Quota    int64    // bytes that the parts of a member may take; 0: what its stream has, and NewQuota for a new one
 	NewQuota int64    // 0: no limit
+	Previous Stored   // the log whose placement a new one inherits, if any
 
 	// RetryFor is how long to retry, because a cluster may not answer while it starts. The default
 	// is 30 seconds.
@@ -97,6 +98,9 @@ func Prepare(ctx context.Context, nc *Conn, cfg LogConfig) error {
 		return err
 	}
 	if err := o.admit(ctx); err != nil {
+		return err
+	}
+	if err := o.checkNames(ctx, cfg.streamNames()...); err != nil {
 		return err
 	}
 	// This fails first on a full disk, where creating a lost stream again would delete its files.
@@ -247,7 +251,7 @@ func newOperator(ctx context.Context, nc *Conn, cfg LogConfig) (*operator, error
 		return nil, err
 	}
 	o := &operator{Log: l, want: cfg, replicas: 1}
-	if nc.ConnectedClusterName() != "" {
+	if InCluster(nc) {
 		o.replicas = clusterReplicas
 	}
 	return o, nil
@@ -288,6 +292,9 @@ func (o *operator) prepareStream(ctx context.Context, want jetstream.StreamConfi
 	var wrong *ConfigError
 	switch {
 	case errors.Is(err, bus.ErrNone):
+		if want.Placement, err = o.placement(ctx); err != nil {
+			return err
+		}
 		_, err = o.js.CreateStream(ctx, want)
 		if errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) { // a cluster's servers learn of a new stream one by one
 			return fmt.Errorf("%w: %w", errAgain, err)
@@ -317,6 +324,9 @@ func (o *operator) inspect(ctx context.Context, want jetstream.StreamConfig) (*j
 		return nil, err
 	}
 	info := s.CachedInfo()
+	if isForeign(info.Config) {
+		return nil, errForeign(want.Name)
+	}
 	if isParked(info.Config) {
 		return nil, ErrRestoring
 	}

@@ -69,7 +69,7 @@ func TestPrepareNamesEveryField(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = js.CreateStream(t.Context(), jetstream.StreamConfig{
-		Name: jet.HeadsStream("LOOSE", "a"), Subjects: []string{"loose.>"}, Storage: jetstream.MemoryStorage,
+		Name: jet.HeadsStream("LOOSE", "a"), Subjects: []string{"loose.risk.*.*.*.>"}, Storage: jetstream.MemoryStorage,
 		Retention:         jetstream.InterestPolicy,
 		MaxMsgsPerSubject: 2, MaxMsgs: 10, MaxConsumers: 5, MaxAge: time.Hour,
 		Duplicates: time.Minute,
@@ -253,10 +253,10 @@ func TestPrepareWaitsForTheCluster(t *testing.T) {
 		return refused(400, int(jetstream.JSErrCodeStreamNameInUse))
 	})
 	answer("$JS.API.STREAM.INFO.R", func(*nats.Msg) any {
-		if asked++; asked < 3 {
+		if asked++; asked < 4 {
 			return refused(404, int(jetstream.JSErrCodeStreamNotFound))
 		}
-		return map[string]any{"config": map[string]any{"name": "R", "subjects": []string{"old"}}}
+		return map[string]any{"config": map[string]any{"name": "R", "subjects": []string{"risk.*.*.*.all.*.*"}}}
 	})
 	if err := jet.Prepare(t.Context(), nc, jet.LogConfig{Name: "R"}); !errors.Is(err, jet.ErrOld) || !created {
 		t.Errorf("Prepare = %v after %d questions", err, asked)

@@ -6,13 +6,17 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 )
 
 const (
-	lookEvery = time.Second
+	// Watch looks every second while heads are missing or something fails, and otherwise less and less
+	// often: a look takes three or four requests for each member.
+	lookEvery     = time.Second
+	idleLookEvery = 10 * time.Second
 	// patience is how long heads may be missing in the common stream before Watch mends that. After
 	// that it waits at least for recovery, since leaders that change often make the stream take heads
 	// twice.
@@ -159,8 +163,10 @@ func Watch(
 	}
 	w := make(watcher)
 	var here stay
-	ticks := time.Tick(lookEvery)
+	var pause time.Duration
+	var before map[string]Progress
 	for {
+		begun := time.Now()
 		all, err := o.look(ctx)
 		if len(all) > 0 {
 			here = stay{}
@@ -173,12 +179,25 @@ func Watch(
 			return ctx.Err()
 		}
 		report(all, mended, errors.Join(err, failed))
-		select {
-		case <-ticks:
-		case <-ctx.Done():
+		pause = nextLook(pause, before, all, err)
+		before = all
+		if !sleep(ctx, pause-time.Since(begun)) {
 			return ctx.Err()
 		}
 	}
+}
+
+// nextLook returns the time from one look to the next, given the previous one. It doubles while the
+// log is complete and nobody writes.
+func nextLook(pause time.Duration, before, now map[string]Progress, err error) time.Duration {
+	idle := err == nil && maps.Equal(before, now)
+	for _, p := range now {
+		idle = idle && p.Missing() == 0
+	}
+	if !idle {
+		return lookEvery
+	}
+	return min(max(2*pause, lookEvery), idleLookEvery)
 }
 
 // mend does what is due for members, by the number of the attempt, from 1.
@@ -222,6 +241,9 @@ func Retake(ctx context.Context, nc *Conn, cfg LogConfig, member string) error {
 }
 
 func (o *operator) retake(ctx context.Context, member string) error {
+	if err := o.checkNames(ctx, o.want.Name, HeadsStream(o.want.Name, member)); err != nil {
+		return err
+	}
 	random := make([]byte, markLength/2)
 	rand.Read(random) // never fails
 	mark := hex.EncodeToString(random)

@@ -33,6 +33,30 @@ func TestDue(t *testing.T) {
 	}
 }
 
+// An idle log is looked at every ten seconds, and one that changes, lags or fails every second.
+func TestNextLook(t *testing.T) {
+	t.Parallel()
+	idle := map[string]Progress{"a": {Written: 3, Taken: 3}}
+	var pauses []time.Duration
+	for pause := lookEvery; len(pauses) < 5; pauses = append(pauses, pause/time.Second) {
+		pause = nextLook(pause, idle, idle, nil)
+	}
+	if !slices.Equal(pauses, []time.Duration{2, 4, 8, 10, 10}) {
+		t.Errorf("an idle log: %d", pauses)
+	}
+	busy := map[string]Progress{"a": {Written: 4, Taken: 4}}
+	stuck := map[string]Progress{"a": {Written: 4, Taken: 3}}
+	for name, pause := range map[string]time.Duration{
+		"busy":    nextLook(idleLookEvery, idle, busy, nil),
+		"stuck":   nextLook(idleLookEvery, stuck, stuck, nil),
+		"failing": nextLook(idleLookEvery, idle, idle, errAgain),
+	} {
+		if pause != lookEvery {
+			t.Errorf("%s: %v", name, pause)
+		}
+	}
+}
+
 // A cluster that refuses to let another server lead has not mended anything.
 func TestRefusedStepDown(t *testing.T) {
 	nc := ConnectBare(t)

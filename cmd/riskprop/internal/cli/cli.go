@@ -62,7 +62,7 @@ func Main() {
 }
 
 // thousands matches a flag with an amount such as 1.500, which may be meant as 1500.
-var thousands = regexp.MustCompile(`--min-(amount|turnover)[ =][1-9]\d{0,2}\.\d{3}\b`)
+var thousands = regexp.MustCompile(`--(min-amount|min-turnover|quota)[ =][1-9]\d{0,2}\.\d{3}\b`)
 
 // Run runs a command line until it is done or ctx ends, and returns the exit status.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {

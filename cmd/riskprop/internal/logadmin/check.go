@@ -129,7 +129,7 @@ func (s *site) check(ctx context.Context, x *inspector) error {
 	}
 	s.Show("  verifying the replicas …")
 	scope, unverified := coverage(s.UI, jet.Verify(ctx, s.connection, s.log, names...),
-		s.connection.ConnectedClusterName() != "")
+		jet.InCluster(s.connection))
 	if errors.Is(unverified, ErrDamaged) {
 		return unverified
 	}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,17 +33,17 @@ type Operator struct {
 // Settings are the options of the commands that create the log.
 type Settings struct {
 	Operator
-	Quota    gigabytes     `placeholder:"GB" help:"What each member may store on each open log, in whole GB (default: as it is; a new log inherits that of the invitation's latest, or gets 1 GB)."`
+	Quota    gigabytes     `placeholder:"GB" help:"What each member may store on each open log, in GB, such as 10 or 0.25 (default: as it is; a new log inherits that of the invitation's latest, or gets 1 GB)."`
 	Patience time.Duration `default:"30s" help:"How long to wait for servers that are starting."`
 }
 
-// gigabytes is a flag that says so when it refuses a fraction or a unit.
-type gigabytes int
+// gigabytes is a flag that says so when it refuses a unit.
+type gigabytes float64
 
 func (g *gigabytes) UnmarshalText(text []byte) error {
-	n, err := strconv.ParseInt(string(text), 0, strconv.IntSize)
+	n, err := strconv.ParseFloat(string(text), 64)
 	if err != nil {
-		return fmt.Errorf("%q is not a whole number of GB, such as 10", text)
+		return fmt.Errorf("%q is not a number of GB, such as 10 or 0.25", text)
 	}
 	*g = gigabytes(n)
 	return nil
@@ -50,9 +51,9 @@ func (g *gigabytes) UnmarshalText(text []byte) error {
 
 // Validate returns an error for a quota that is out of range.
 func (c *Settings) Validate() error {
-	const most = 1_000_000
-	if c.Quota < 0 || c.Quota > most {
-		return fmt.Errorf("--quota: %d GB, want 1 to %d", c.Quota, most)
+	const least, most = 0.01, 1_000_000
+	if c.Quota != 0 && !(c.Quota >= least && c.Quota <= most) {
+		return fmt.Errorf("--quota: %g GB, want %g to %d", c.Quota, least, most)
 	}
 	return nil
 }
@@ -99,7 +100,7 @@ func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) 
 
 // connect connects to the servers with these settings.
 func (c *Settings) connect(ctx context.Context, s *site) error {
-	s.log.Quota, s.log.RetryFor = int64(c.Quota)*1e9, c.Patience
+	s.log.Quota, s.log.RetryFor = int64(math.Round(float64(c.Quota)*1e9)), c.Patience
 	if err := s.dial(ctx, c.Patience); err != nil {
 		return err
 	}
@@ -270,7 +271,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 		}
 	}
 	// A single server may hold damaged metadata of a stream that works, which Prepare replaces.
-	if did != "Found" || repair && s.connection.ConnectedClusterName() == "" {
+	if did != "Found" || repair && !jet.InCluster(s.connection) {
 		log.NewQuota = quotaOf(log, states)
 		if err := jet.Prepare(ctx, s.connection, log); err != nil {
 			return err

@@ -35,7 +35,7 @@ const (
 	Unneeded State = "unneeded" // it does not exist, and is replaced or not due yet
 )
 
-// Log is a log with what the operator wants of it. NewQuota is the quota that it inherits.
+// Log is a log with what the operator wants of it. It inherits NewQuota from the log Previous.
 type Log struct {
 	jet.LogConfig
 	State     State
@@ -93,7 +93,8 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 	logs := v.Logs(now.Add(lead))
 	current := dates.Month(now)
 	old := func(log config.Log) bool { return endsBefore(log, dates.LastMonth(now)) }
-	quota, repeated := inherited(logs, f.stored), v.Repeated()
+	previous, quota := inherited(logs, f.stored)
+	repeated := v.Repeated()
 	unused := 0
 	for i, log := range logs {
 		later := logs[i+1:]
@@ -104,7 +105,7 @@ func decide(v *config.Invitation, now time.Time, f facts) (plan []Log) {
 			unused++
 		}
 		l := Log{LogConfig: describe(v, log, current), State: Due, Open: open, Past: log.Over(now)}
-		l.NewQuota, l.Replaced = quota, log.Replaced
+		l.Previous, l.NewQuota, l.Replaced = previous, quota, log.Replaced
 		l.Ahead = log.From > current && i > 0
 		if f.exists(log) {
 			l.Stored = new(f.stored[log.Name])
@@ -186,14 +187,14 @@ func openMonths(
 	return open
 }
 
-// inherited returns the quota of the latest log that has one.
-func inherited(logs []config.Log, stored map[string]jet.Stored) int64 {
+// inherited returns the latest log that has a quota, and that quota.
+func inherited(logs []config.Log, stored map[string]jet.Stored) (previous jet.Stored, quota int64) {
 	for _, log := range slices.Backward(logs) {
 		if quota, known := Quota(log.Name, stored[log.Name].Streams); known {
-			return quota
+			return stored[log.Name], quota
 		}
 	}
-	return FirstQuota
+	return jet.Stored{}, FirstQuota
 }
 
 // describe gives streams to a log's members, unless they left more than a year before its end or

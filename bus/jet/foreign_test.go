@@ -1,0 +1,67 @@
+package jet_test
+
+import (
+	"errors"
+	"reflect"
+	"testing"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+)
+
+// Whatever the operator does with a log, another application's stream with a name like that of the
+// log's streams keeps its settings, its messages and its consumers.
+func TestForeignStreamsAreLeftAlone(t *testing.T) {
+	t.Parallel()
+	source := &jetstream.StreamSource{Name: "ORDERS"}
+	for name, c := range map[string]struct {
+		stream jetstream.StreamConfig
+		needed bool // the log needs its name
+	}{
+		"common":      {jetstream.StreamConfig{Name: "APP", Subjects: []string{"risk.>"}}, true},
+		"sourcing":    {jetstream.StreamConfig{Name: "APP", Sources: []*jetstream.StreamSource{source}}, true},
+		"mirror":      {jetstream.StreamConfig{Name: "APP", Mirror: source}, true},
+		"heads":       {jetstream.StreamConfig{Name: "APP-HEADS-a"}, true},
+		"no member's": {jetstream.StreamConfig{Name: "APP-PARTS-2026"}, false},
+		"copy":        {jetstream.StreamConfig{Name: "APP-COPY-of-orders-eu"}, false},
+		"private":     {jetstream.StreamConfig{Name: "APP-PRIVATE"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, ctx := newSite(t), t.Context()
+			nc := s.connect(t, "operator")
+			js, err := jetstream.New(nc)
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.stream.MaxBytes = 1 << 30
+			foreign, err := js.CreateStream(ctx, c.stream)
+			if err != nil {
+				t.Fatal(err)
+			}
+			before := *foreign.CachedInfo()
+			log := jet.LogConfig{Name: "APP", Members: []string{"a"}, Quota: 1 << 20}
+			err = jet.Prepare(ctx, nc, log)
+			if _, explained := errors.AsType[*jet.Problem](err); explained != c.needed || err != nil && !explained {
+				t.Errorf("Prepare = %v", err)
+			}
+			logs, err := s.handle(t, nc, jet.Config{Stream: "APP", Party: "operator", Operator: true}).Logs(ctx)
+			if err != nil || (len(logs["APP"].Streams) == 3) == c.needed || logs[c.stream.Name].Members != nil {
+				t.Errorf("Logs = %+v, %v", logs, err)
+			}
+			if names, err := jet.MemberStreams(ctx, nc, log); !c.needed && (err != nil || len(names) != 3) {
+				t.Errorf("MemberStreams = %v, %v", names, err)
+			}
+			_ = jet.Shrink(ctx, nc, log, []jet.StreamState{{Name: c.stream.Name}})
+			_ = jet.Retake(ctx, nc, log, "a")
+			if _, err := jet.Delete(ctx, nc, "APP"); errors.Is(err, bus.ErrNone) != c.needed {
+				t.Errorf("Delete = %v", err)
+			}
+			after, err := foreign.Info(ctx)
+			if err != nil || !reflect.DeepEqual(after.Config, before.Config) || after.State.Consumers != 0 {
+				t.Errorf("the stream has become %+v: %v", after, err)
+			}
+		})
+	}
+}

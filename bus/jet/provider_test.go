@@ -1,0 +1,135 @@
+package jet_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+
+	"riskprop/bus/jet"
+	"riskprop/bus/serverconf/servertest"
+	"riskprop/party/partytest/long"
+)
+
+// newCluster starts three servers without a log, with replacements in their configuration.
+func newCluster(t *testing.T, replacements ...string) hosted {
+	h := hosted{servertest.New(t, 3, false, "alice", "bob"), t}
+	h.Edit = strings.NewReplacer(replacements...).Replace
+	for i := range 3 {
+		h.Start(t, i)
+	}
+	return h
+}
+
+func (h hosted) jetStream() jetstream.JetStream {
+	js, err := jetstream.New(h.operator())
+	h.must(err)
+	return js
+}
+
+// wantLimit checks that an error is due to a limit, and names its setting.
+func wantLimit(t *testing.T, err error, setting string) {
+	t.Helper()
+	if p, _ := errors.AsType[*jet.Problem](err); !errors.Is(err, jet.ErrLimit) || !strings.Contains(p.Error(), setting) {
+		t.Errorf("got %v, want the limit %s", err, setting)
+	}
+}
+
+// In an account without tiers, every stream counts once for each of its own replicas.
+func TestStorageLimitCountsReplicas(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const perLog = 3 * 2 * (1e8 + 64<<20)
+	h := newCluster(t, "jetstream: enabled", "jetstream: {max_file: 2500000000}")
+	ctx, next := t.Context(), h.Log()
+	next.Name, next.Quota = "NEXT", 1e8
+	h.must(h.prepare(1e8))
+	other := jetstream.StreamConfig{Name: "APP", MaxBytes: 2500000000 - 2*perLog}
+	_, err := h.jetStream().CreateStream(ctx, other)
+	h.must(err)
+	wantLimit(t, jet.Prepare(ctx, h.operator(), next), "max_file")
+	if states, _ := jet.Check(ctx, h.operator(), next); len(states) > 0 {
+		t.Errorf("half a log was made: %+v", states)
+	}
+	other.MaxBytes -= 3 // the server counts a stream without a size as one byte
+	_, err = h.jetStream().UpdateStream(ctx, other)
+	h.must(err)
+	h.must(jet.Prepare(ctx, h.operator(), next))
+}
+
+// A provider can lower the limit below what is reserved. Then no stream can be changed.
+func TestLoweredStorageLimit(t *testing.T) {
+	t.Parallel()
+	nc := jet.ConnectBare(t)
+	respond(t, nc, "$JS.API.INFO", `{"tiers":{"R1":{"reserved_storage":12000000,"limits":{"max_storage":5000000}}}}`, 0)
+	respond(t, nc, "$JS.API.STREAM.LIST", `{"total":1,"limit":256,"streams":[{"config":{"name":"R"}}]}`, 0)
+	wantLimit(t, jet.CheckAccount(t.Context(), nc, jet.LogConfig{Name: "R"}), "max_file")
+}
+
+// A cluster answers only after four seconds if any stream in the account is silent.
+func TestSilentStreamOfAnotherApplication(t *testing.T) {
+	t.Parallel()
+	nc := jet.ConnectBare(t)
+	respond(t, nc, "$JS.API.STREAM.LIST",
+		`{"total":2,"limit":256,"streams":[{"config":{"name":"R"}}],"missing":["APP"]}`, 4*time.Second)
+	log, err := jet.New(t.Context(), nc, jet.Config{Stream: "R", Party: "operator", RetryFor: 8 * time.Second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if logs, err := log.Logs(t.Context()); err != nil || len(logs["R"].Streams) != 1 || logs["APP"].Err == nil {
+		t.Errorf("Logs = %+v, %v", logs, err)
+	}
+}
+
+// A log of two members takes five streams and three consumers. The limit can stop either.
+func TestMaxHAAssets(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	h := newCluster(t, "jetstream: {", "jetstream: { limits {max_ha_assets: 7}")
+	wantLimit(t, h.prepare(0), "max_ha_assets")
+	next := h.Log()
+	next.Name, next.RetryFor = "NEXT", time.Second
+	wantLimit(t, jet.Prepare(t.Context(), h.operator(), next), "max_ha_assets")
+}
+
+// The streams of a new log, and of a new member, go where the provider has put the others.
+func TestPlacementIsInherited(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	h := newCluster(t, "jetstream: {", "server_tags: [eu]\njetstream: {")
+	ctx, nc, js := t.Context(), h.operator(), h.jetStream()
+	h.must(h.prepare(0))
+	common, err := js.Stream(ctx, servertest.Stream)
+	h.must(err)
+	placed := common.CachedInfo().Config
+	placed.Placement = &jetstream.Placement{Tags: []string{"eu"}}
+	_, err = js.UpdateStream(ctx, placed)
+	h.must(err)
+	log, err := jet.New(ctx, nc, jet.Config{Stream: servertest.Stream, Party: servertest.Operator, Operator: true})
+	h.must(err)
+	logs, err := log.Logs(ctx)
+	h.must(err)
+	h.must(jet.Prepare(ctx, nc, jet.LogConfig{Name: "NEXT", Members: []string{"a"}, Previous: logs[servertest.Stream]}))
+	h.must(jet.Prepare(ctx, nc, jet.LogConfig{Name: "NEXT", Members: []string{"a", "b"}}))
+	for _, name := range []string{"NEXT", "NEXT-PARTS-a", "NEXT-HEADS-b"} {
+		s, err := js.Stream(ctx, name)
+		h.must(err)
+		if got := s.CachedInfo().Config.Placement; got == nil || len(got.Tags) != 1 {
+			t.Errorf("%s has the placement %+v", name, got)
+		}
+	}
+}
+
+// respond answers the requests to a subject, after a delay.
+func respond(t *testing.T, nc *jet.Conn, subject, answer string, delay time.Duration) {
+	t.Helper()
+	_, err := nc.Subscribe(subject, func(m *nats.Msg) {
+		time.AfterFunc(delay, func() { _ = m.Respond([]byte(answer)) })
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
