@@ -44,7 +44,9 @@ func TestCompat(t *testing.T) {
 	// Protocol 5 came with the neighbourhood method, and with further columns in scores.csv.
 	five := bytes.Contains(help, []byte("neighbourhood"))
 	scripts := testscript.Params{Files: []string{"testdata/compat/release.txtar"}}
-	scripts.Condition = clitest.Conditions(map[string]bool{"protocol5": five})
+	// The month's events came with forget. Release 0.3.0 has neither.
+	events := exec.Command(link, "forget", "--help").Run() == nil
+	scripts.Condition = clitest.Conditions(map[string]bool{"protocol5": five, "events": events})
 	same := "extends"
 	if five {
 		scripts.Files = append(scripts.Files, "testdata/compat/protocol5.txtar")
