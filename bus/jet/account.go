@@ -45,6 +45,9 @@ func (o *operator) readAccount(ctx context.Context) error {
 	if err == nil {
 		err = readAnswer(m.Data, &info)
 	}
+	if limit := accountLimits[codeNoJetStream]; apiError(err).ErrorCode == codeNoJetStream { // waiting does not help
+		return problem("the log's NATS account "+limit.cause, limit.remedy, ErrLimit)
+	}
 	if err != nil {
 		return err
 	}

@@ -11,14 +11,17 @@ import (
 )
 
 // checkServers verifies the addresses and returns their common scheme.
-func checkServers(servers []string) (scheme string, err error) {
+func checkServers(servers []string, allowNonTLS bool) (scheme string, err error) {
 	if len(servers) == 0 {
 		return "", fmt.Errorf("%w: no servers", bus.ErrInvalid)
 	}
 	for _, server := range servers {
-		next, _, err := parseServer(server)
+		next, address, err := parseServer(server)
 		if err != nil {
 			return "", err
+		}
+		if next == "nats" && !loopback(address) && !allowNonTLS {
+			return "", fmt.Errorf("%w: server %q is on another machine, and needs tls://", bus.ErrInvalid, server)
 		}
 		if scheme != "" && next != scheme {
 			return "", fmt.Errorf("%w: servers with %s:// and with %s://, want the same for all",
@@ -37,11 +40,11 @@ func parseServer(server string) (scheme, address string, err error) {
 	case u.Scheme == "wss":
 		return u.Scheme, hostPort(u), nil
 	case u.Port() == "" || u.Path != "":
-	case u.Scheme == "tls", u.Scheme == "nats" && loopback(u.Hostname()):
+	case u.Scheme == "tls", u.Scheme == "nats":
 		return u.Scheme, u.Host, nil
 	}
-	return "", "", fmt.Errorf("%w: server %q, want tls://host:port, wss://host[:port][/path], "+
-		"or nats:// on the loopback interface", bus.ErrInvalid, server)
+	return "", "", fmt.Errorf("%w: server %q, want tls://host:port, wss://host[:port][/path] or nats://host:port",
+		bus.ErrInvalid, server)
 }
 
 // hostPort returns the host:port of an http, https or wss URL.
@@ -53,8 +56,9 @@ func hostPort(u *url.URL) string {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
 }
 
-// loopback reports whether host is an address of the loopback interface, or localhost.
-func loopback(host string) bool {
+// loopback reports whether host:port is on the loopback interface.
+func loopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
 	addr, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && addr.IsLoopback()
 }

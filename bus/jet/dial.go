@@ -33,7 +33,7 @@ var (
 	// ErrNoTLS means that the server does not speak the NATS protocol, or not with TLS 1.3.
 	ErrNoTLS = errors.New("the server does not speak the NATS protocol with TLS 1.3: " +
 		"check that this is its address for clients")
-	// ErrNotAdmitted means that the server does not know the party's key.
+	// ErrNotAdmitted means that the server refuses the party's login.
 	ErrNotAdmitted = errors.New("not admitted: " +
 		"check that the server's configuration was generated from this consortium")
 	// ErrCrowded means that the party has reached its maximum number of connections.
@@ -48,8 +48,17 @@ type Credentials struct {
 	Sign func([]byte) ([]byte, error) // signs the server's challenge with the private key
 
 	// These are called for each connection, so that what they read can be renewed meanwhile.
-	JWT func() (string, error) // returns a document about the key, for servers in operator mode; otherwise nil
-	CA  func() ([]byte, error) // returns root certificates in PEM; if nil, the system's count
+	JWT    func() (string, error) // returns a document about the key, for servers in operator mode; otherwise nil
+	Secret func() (string, error) // returns a password or a token, which replaces the key; otherwise nil
+	CA     func() ([]byte, error) // returns root certificates in PEM; if nil, the system's count
+
+	User   string // whose password Secret returns; empty for a token
+	Source string // names the file or the variables with the login; empty if that is the party's own key
+
+	// SharedAccount means that all parties use the account that has the streams. Without a Source,
+	// the party then connects anonymously to servers that do not take its key.
+	SharedAccount bool
+	AllowNonTLS   bool // nats:// may name another machine
 
 	Proxy Proxy // through which the servers are reached
 }
@@ -59,8 +68,8 @@ type Credentials struct {
 // handlers are called for asynchronous errors.
 //
 // Servers all have the form tls://host:port, or all wss://host[:port][/path], and must support TLS
-// 1.3. Those that expect the TLS handshake first are detected. On the loopback interface,
-// nats://host:port is also allowed, without TLS.
+// 1.3. Those that expect the TLS handshake first are detected. On the loopback interface, or
+// with AllowNonTLS, nats://host:port is also allowed, without TLS.
 //
 // The error says for each server why it cannot be used and what to do. Where the reason is known,
 // the error wraps ErrUnreachable, ErrCertificate, ErrNoTLS, ErrNotAdmitted, ErrCrowded or ErrProxy.
@@ -69,20 +78,15 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 	if err := checkToken("party", c.Name); err != nil {
 		return nil, err
 	}
-	scheme, err := checkServers(servers)
+	scheme, err := checkServers(servers, c.AllowNonTLS)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := c.roots(); err != nil {
 		return nil, err
 	}
-	login := nats.Nkey(c.NKey, c.Sign)
-	if c.JWT != nil {
-		login = nats.UserJWT(c.JWT, c.Sign)
-	}
 	d := &dialer{ctx: ctx, scheme: scheme, credentials: c}
 	options := append(Options(c.Name, handlers...),
-		login,
 		nats.Timeout(dialTimeout),
 		nats.SetCustomDialer(d),
 		closeWhenIdle,
@@ -102,7 +106,7 @@ func Dial(ctx context.Context, servers []string, c Credentials, handlers ...func
 	)
 	var errs []error
 	for _, server := range servers {
-		nc, err := nats.Connect(server, options...)
+		nc, err := c.connect(server, options)
 		if err == nil {
 			d.established()
 			if err := nc.SetServerPool(servers); err != nil {
@@ -199,15 +203,10 @@ func (d *dialer) explain(err error) error {
 		return err
 	case strings.Contains(err.Error(), "invalid websocket connection"): // also if a reverse proxy's server is down
 		err = fmt.Errorf("%w: check the path, and that proxies pass WebSocket upgrades", err)
-	case d.credentials.JWT != nil && (errors.Is(err, nats.ErrAuthorization) || errors.Is(err, nats.ErrAuthExpired)):
-		return refusedJWT(d.credentials.JWT, err)
+	case refusesLogin(err):
+		return d.credentials.refused(d.scheme, err)
 	case d.scheme == "tls" && d.verified.Load() && !d.heard.Load() && interrupted(err):
 		err = fmt.Errorf("%w: TLS works, but NATS does not answer: write wss:// if this is the WebSocket port", err)
-	case errors.Is(err, nats.ErrAuthorization):
-		meaning = ErrNotAdmitted
-		if d.scheme == "wss" {
-			err = fmt.Errorf("%w; wss:// needs the connection type WEBSOCKET: regenerate accounts that lack it", err)
-		}
 	case errors.As(err, &certificate):
 		meaning = ErrCertificate
 		if d.credentials.CA == nil && noSystemRoots() {

@@ -115,7 +115,7 @@ func refusedJWT(read func() (string, error), err error) error {
 	var claims struct{ Exp int64 }
 	if json.Unmarshal(data, &claims) == nil && claims.Exp > 0 && claims.Exp <= time.Now().Unix() {
 		return problem("not admitted: the JWT expired at "+time.Unix(claims.Exp, 0).UTC().Format(time.RFC3339),
-			"replace the file under jwt or creds with a new one from the servers' provider", ErrNotAdmitted, err)
+			"replace the file under jwt, creds or NATS_CREDS with a new one from the servers' provider", ErrNotAdmitted, err)
 	}
 	return problem("not admitted: the server refuses the JWT",
 		"ask the servers' provider whether it was revoked, or forbids this connection type (wss:// needs WEBSOCKET)",
@@ -142,7 +142,7 @@ func translate(err error) error {
 		return errDisconnected
 	case errors.Is(err, nats.ErrMaxPayload):
 		return problem("the message is larger than the server's max_payload", raisePayload, ErrLimit, err)
-	case errors.Is(err, nats.ErrNoResponders), errors.Is(err, jetstream.ErrNoStreamResponse):
+	case noResponders(err):
 		return fmt.Errorf("%w: too few servers are running, or their disks are full, or there is no such log, "+
 			"or it lacks a stream or consumer: check the log's name, and ask the operator to run riskprop doctor "+
 			"and riskprop log create", err)
@@ -168,6 +168,11 @@ func translate(err error) error {
 		return fmt.Errorf("the log is overloaded: %w", err)
 	}
 	return err
+}
+
+// noResponders reports whether no server has taken a request or a record.
+func noResponders(err error) bool {
+	return errors.Is(err, nats.ErrNoResponders) || errors.Is(err, jetstream.ErrNoStreamResponse)
 }
 
 // errHAAssets explains the refusal of a replicated stream or consumer for max_ha_assets. The server

@@ -123,6 +123,25 @@ func TestPlacementIsInherited(t *testing.T) {
 	}
 }
 
+// A server without JetStream is named at once, and a party that waits for ever is told why.
+func TestNoJetStream(t *testing.T) {
+	t.Parallel()
+	nc := jet.ConnectBare(t)
+	err := jet.Prepare(t.Context(), nc, jet.LogConfig{Name: "R", RetryFor: time.Hour})
+	if p, ok := errors.AsType[*jet.Problem](err); !ok || !strings.Contains(p.Remedy, "-js") {
+		t.Errorf("Prepare = %v", err)
+	}
+	log, err := jet.New(t.Context(), nc, jet.Config{Stream: "R", Party: "a", RetryFor: jet.Forever})
+	if err != nil {
+		t.Fatal(err)
+	}
+	go log.Get(t.Context(), "risk.s.keygen.0.all.a.head")
+	hosted{t: t}.eventually(func() bool {
+		outage, _ := log.Outage()
+		return errors.As(outage.Err, new(*jet.Problem))
+	})
+}
+
 // respond answers the requests to a subject, after a delay.
 func respond(t *testing.T, nc *jet.Conn, subject, answer string, delay time.Duration) {
 	t.Helper()

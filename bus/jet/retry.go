@@ -163,7 +163,7 @@ func (l *Log) attempt(
 	if err != nil && ctx.Err() != nil {
 		return ended(ctx)
 	}
-	return translate(err)
+	return l.explain(ctx, err)
 }
 
 // ended returns why ctx has ended. If it comes from guard.watch and ended because of a permission

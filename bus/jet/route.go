@@ -43,7 +43,7 @@ func (l link) close() {
 func (t target) reach(ctx context.Context) link {
 	t.config.ServerName, _, _ = net.SplitHostPort(t.address)
 	direct := func(ctx context.Context) link { return t.open(ctx, nil) }
-	if t.proxy.URL == nil || t.scheme == "nats" {
+	if t.proxy.URL == nil || t.scheme == "nats" && loopback(t.address) {
 		return direct(ctx)
 	}
 	proxy, err := t.proxy.URL(t.address)

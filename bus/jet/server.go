@@ -60,15 +60,15 @@ func CheckSnapshots(nc *Conn) error {
 	return nil
 }
 
-// CheckServer returns the problems that the connected server poses for members that have their own
-// accounts and write records of up to size bytes.
+// CheckServer returns the problems that the connected server poses for members that write records of
+// up to size bytes.
 func CheckServer(nc *Conn, size int) (problems []*Problem) {
 	err := nc.Flush() // the account's max_payload arrives after the login
 	version := nc.ConnectedServerVersion()
 	if err != nil || version == "" {
 		return nil // the next request reports the outage
 	}
-	if p := oldServer(version, true, InCluster(nc)); p != nil {
+	if p := oldServer(version, !inSharedAccount(nc), InCluster(nc)); p != nil {
 		problems = append(problems, p)
 	}
 	if have := nc.MaxPayload(); have < int64(size+headerRoom) {

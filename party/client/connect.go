@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -37,7 +38,7 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	handle.Party = id.Name
 	handle.Operator = id.Role == config.Operator
 	if !handle.Operator {
-		handle.APIPrefix = jet.MemberAPIPrefix
+		handle.APIPrefix = APIPrefix(p)
 	}
 	handle.Auditor = handle.Auditor || id.Role == config.Auditor
 	log, err := jet.New(ctx, connection, handle)
@@ -48,8 +49,16 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	return log, connection.Close, nil
 }
 
+// APIPrefix returns the prefix under which a member or the auditor reaches the JetStream API.
+func APIPrefix(p *config.Party) string {
+	if p.SharedAccount {
+		return jet.DefaultAPIPrefix
+	}
+	return jet.MemberAPIPrefix
+}
+
 // Credentials returns what a party needs to log in to a server, and to recognise it. The files with
-// the JWT, the seed, the proxy's password and the CAs are read again for each connection.
+// the login, the proxy's password and the CAs are read again for each connection.
 func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) {
 	if p.Name != id.Name {
 		return jet.Credentials{}, errOtherIdentity(p, id)
@@ -58,13 +67,17 @@ func Credentials(p *config.Party, id *config.Identity) (jet.Credentials, error) 
 	if err != nil {
 		return jet.Credentials{}, err
 	}
-	c := jet.Credentials{Name: id.Name, NKey: nkey, Sign: sign, Proxy: Proxy(p)}
-	var credsSign func([]byte) ([]byte, error)
-	if c.JWT, credsSign, err = p.Login(nkey); err != nil {
-		return c, err
+	login, err := p.ServerLogin(nkey)
+	if err != nil {
+		return jet.Credentials{}, err
 	}
-	if credsSign != nil {
-		c.Sign = credsSign
+	c := jet.Credentials{
+		Name: id.Name, NKey: cmp.Or(login.NKey, nkey), Sign: sign,
+		JWT: login.JWT, User: login.User, Secret: login.Secret, Source: login.Source,
+		SharedAccount: p.SharedAccount, AllowNonTLS: p.AllowNonTLS, Proxy: Proxy(p),
+	}
+	if login.Sign != nil {
+		c.Sign = login.Sign
 	}
 	if p.CA != "" {
 		c.CA = func() ([]byte, error) { return ReadRoots(p.CA) }

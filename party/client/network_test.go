@@ -99,7 +99,8 @@ func TestCredsLogIn(t *testing.T) {
 		return nc
 	}
 	issue()
-	for _, p := range []config.Party{{Creds: file}, {JWT: file}} {
+	for _, p := range []config.Party{{Creds: file}, {JWT: file}, {SharedAccount: true}} {
+		t.Setenv("NATS_CREDS", file)
 		nc := dial(p)
 		user, again := issue(), nc.StatusChanged(nats.CONNECTED)
 		check(nc.ForceReconnect())

@@ -27,6 +27,9 @@ type Amendment struct {
 	Servers    []string
 	Log        string // with the ending -YEAR or -MONTH, one for each period; see docs/operations.md
 
+	SharedAccount *bool // all parties use one NATS account
+	AllowNonTLS   bool  // Servers may have nats:// on other machines
+
 	// Paths of files. The CA none stands for the system's roots.
 	CA, Session, Codes string
 
@@ -52,6 +55,13 @@ func (v *Invitation) Amend(a Amendment) (*Invitation, error) {
 	if a.Version == 1 && v.terms(lastMonth).version() > 1 {
 		return nil, errors.New("the invitation has version 2, and cannot go back: leave out --format, " +
 			"and have every party upgrade riskprop")
+	}
+	if a.AllowNonTLS && a.Servers == nil {
+		return nil, errors.New("--allow-non-tls applies to the addresses of --server: name them too")
+	}
+	if v.versionAfter(a) == 1 && (a.AllowNonTLS || a.SharedAccount != nil && *a.SharedAccount) {
+		return nil, errors.New("--shared-account and --allow-non-tls need version 2 of the invitation: " +
+			"add --format 2 once every party runs this release")
 	}
 	text, from := []byte(invitationHead(cmp.Or(a.Version, newestInvitation))), a.From
 	if v.text != nil {
@@ -103,12 +113,15 @@ func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 		add(consortiumSection, a.Consortium.Marshal())
 	}
 	if a.Servers == nil {
-		a.Servers = last.servers
+		a.Servers, a.AllowNonTLS = last.servers, last.allowNonTLS
 	}
 	if a.Servers != nil {
 		text := fmt.Appendf(nil, "version: %d\nlog: %q\nservers:\n", fileVersion, cmp.Or(a.Log, last.log, DefaultLog))
 		for _, server := range a.Servers {
 			text = fmt.Appendf(text, "  - %s\n", strconv.Quote(server))
+		}
+		for _, line := range serverSettings(*cmp.Or(a.SharedAccount, &last.sharedAccount), a.AllowNonTLS) {
+			text = fmt.Appendln(text, line)
 		}
 		add(serversSection, text)
 	}
@@ -135,6 +148,18 @@ func (a Amendment) sections(last section) (sections []txtar.File, err error) {
 		add(name, data)
 	}
 	return sections, nil
+}
+
+// serverSettings returns the lines of the servers' section that differ from their defaults. Release
+// 0.4.0 refuses an invitation that has one, and must go on reading all others.
+func serverSettings(sharedAccount, allowNonTLS bool) (lines []string) {
+	if sharedAccount {
+		lines = append(lines, "shared_account: true")
+	}
+	if allowNonTLS {
+		lines = append(lines, "allow_non_tls: true")
+	}
+	return lines
 }
 
 // fitTemplate checks an amendment's template against the members of its first month, while errors

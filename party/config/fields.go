@@ -227,6 +227,9 @@ func (m *mapping) choice(key string, values ...string) string {
 	return text
 }
 
+// flag is a field with true or false. If it is missing, it is false.
+func (m *mapping) flag(key string) bool { return m.choice(key, "false", "true") == "true" }
+
 // name is a field with the name of a party.
 func (m *mapping) name(key string) string {
 	name := m.text(key)

@@ -64,7 +64,7 @@ type Invitation struct {
 	suppliedLog string // the Log that it has given the Party that holds it, if any
 }
 
-// section is a part of an edition. Its name says which of the last four fields are set.
+// section is a part of an edition. Its name says which of the fields after summary are set.
 type section struct {
 	name    string
 	from    string // "" for any month: servers, CA and earlier consortia have no first month
@@ -72,10 +72,12 @@ type section struct {
 	data    []byte
 	summary []string // what it says, for people
 
-	consortium *Consortium
-	servers    []string
-	log        string
-	codes      codes
+	consortium    *Consortium
+	servers       []string
+	sharedAccount bool
+	allowNonTLS   bool
+	log           string
+	codes         codes
 }
 
 // terms are the sections that apply to a month, by name.
@@ -209,12 +211,13 @@ func (s *section) parse(source string) (err error) {
 			s.from = ""
 		}
 	case serversSection:
-		m := parse(source, s.data, "servers", "log")
+		m := parse(source, s.data, "servers", "log", "shared_account", "allow_non_tls")
 		s.from = ""
-		s.servers = m.servers()
+		s.servers, s.allowNonTLS = m.servers()
+		s.sharedAccount = m.flag("shared_account")
 		s.log = m.text("log")
 		m.check("log", checkLog(s.log))
-		s.summary = append([]string{"log " + s.log}, s.servers...)
+		s.summary = slices.Concat([]string{"log " + s.log}, s.servers, serverSettings(s.sharedAccount, s.allowNonTLS))
 		err = m.verdict(nil)
 	case logSection:
 		err = s.parseLog(source)

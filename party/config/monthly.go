@@ -28,7 +28,7 @@ const MaxAlerts = 5000
 func (m *mapping) monthly() *Monthly {
 	settings := &Monthly{
 		Exports: m.path("exports"), Mapping: m.path("mapping"), Labels: m.path("labels"),
-		Learn:       m.choice("learn", "false", "true") == "true",
+		Learn:       m.flag("learn"),
 		HideReports: m.choice("reports", "hidden", "visible") == "hidden",
 		Experience:  m.pathOr("experience"),
 	}
@@ -48,6 +48,7 @@ func (m *mapping) monthly() *Monthly {
 // of servers, log and ca.
 func (m *mapping) invited(p *Party) {
 	m.exclude("the invitation has the consortium: remove the line", "consortium")
+	m.exclude("the invitation decides this for all parties: remove the line", "shared_account")
 	p.Consortium = m.path("invitation")
 	if m.doc.err != nil {
 		return
@@ -60,6 +61,8 @@ func (m *mapping) invited(p *Party) {
 	t := v.terms(lastMonth)
 	p.Invitation = v
 	p.Servers = t[serversSection].servers
+	p.SharedAccount = t[serversSection].sharedAccount
+	p.AllowNonTLS = t[serversSection].allowNonTLS
 	p.Log = v.logOf(dates.Month(time.Now()))
 	if !m.has("log") {
 		v.suppliedLog = p.Log

@@ -18,6 +18,7 @@ import (
 // Party is the configuration of one party. Paths are absolute, or relative to the working
 // directory.
 type Party struct {
+	File          string // from which it was read
 	Name          string
 	Identity      string     // file
 	Passphrase    Passphrase // of the identity and of key shares, where these are encrypted
@@ -36,6 +37,15 @@ type Party struct {
 	Metrics       string   // host:port to serve metrics at; empty: none
 	MetricsFolder string   // folder for files that node_exporter reads; empty: none
 	Workers       *Workers // nil: the party computes everything itself
+
+	Session       string // file of the session that commands use unless they are given one; may be empty
+	SharedAccount bool   // all parties use one NATS account, and not one each
+	AllowNonTLS   bool   // Servers may have nats:// on other machines
+
+	// Other logins than JWT and Creds. At most one is set.
+	User, PasswordFile string
+	TokenFile          string
+	NKeyFile           string // with a user's seed
 
 	Invitation *Invitation // nil unless the party has joined with one
 	Monthly    *Monthly    // nil: the bank prepares its data itself
@@ -71,21 +81,26 @@ const (
 func ParseParty(file string, data []byte) (*Party, error) {
 	m := parse(file, data, "name", "identity", "passphrase_file", "passphrase_command", "consortium", "servers",
 		"ca", "monitor", "data", "scores", "keys", "state", "log", "jwt", "metrics", "metrics_folder",
-		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers", "invitation", "monthly")
+		"creds", "proxy", "proxy_user", "proxy_password_file", "proxy_ca", "workers", "invitation", "monthly",
+		"session", "shared_account", "allow_non_tls", "user", "password_file", "token_file", "nkey_file")
 	p := &Party{
-		Name: m.name("name"), Identity: m.path("identity"), Passphrase: m.passphrase(),
-		Log: DefaultLog, JWT: m.pathOr("jwt"), CA: m.pathOr("ca"),
+		File: file, Name: m.name("name"), Identity: m.path("identity"), Passphrase: m.passphrase(),
+		Log: DefaultLog, CA: m.pathOr("ca"), Session: m.pathOr("session"),
 		Data: m.pathOr("data"), Scores: m.pathOr("scores"), Keys: m.pathOr("keys"),
 		Metrics: m.textOr("metrics", ""), MetricsFolder: m.pathOr("metrics_folder"),
-		Creds: m.pathOr("creds"), Proxy: m.proxy(),
+		Proxy: m.proxy(),
 	}
+	m.login(p)
 	if m.has("invitation") {
 		m.invited(p)
 	} else {
 		p.Consortium = m.path("consortium")
+		p.SharedAccount = m.flag("shared_account")
 	}
 	if p.Servers == nil || m.has("servers") {
-		p.Servers = m.servers()
+		p.Servers, p.AllowNonTLS = m.servers()
+	} else {
+		m.exclude("this applies to the servers in this file: list them, or remove the line", "allow_non_tls")
 	}
 	p.Log = m.textOr("log", p.Log)
 	if m.has("monthly") {
@@ -94,9 +109,6 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	}
 	if p.Data != "" && !filepath.IsAbs(m.text("data")) {
 		p.literalMonths = strings.Count(p.Data, monthly) - strings.Count(filepath.Clean(m.text("data")), monthly)
-	}
-	if p.Creds != "" && p.JWT != "" {
-		m.refuse("creds", "there is jwt as well: remove one")
 	}
 	if m.has("monitor") {
 		p.Monitor = m.texts("monitor", maxServers, checkMonitor)
@@ -115,13 +127,27 @@ func ParseParty(file string, data []byte) (*Party, error) {
 	return p, nil
 }
 
-// servers is the field with the addresses of the servers.
-func (m *mapping) servers() []string {
-	servers := m.texts("servers", maxServers, checkServer)
+// servers is the field with the addresses of the servers, and whether they may do without TLS.
+func (m *mapping) servers() (servers []string, allowNonTLS bool) {
+	allowNonTLS = m.flag("allow_non_tls")
+	servers = m.texts("servers", maxServers, func(text string) error { return CheckServer(text, allowNonTLS) })
 	if slices.ContainsFunc(servers, func(s string) bool { return websocket(s) != websocket(servers[0]) }) {
 		m.refuse("servers", "write wss:// for all servers or for none")
 	}
-	return servers
+	return servers, allowNonTLS
+}
+
+// CheckServer returns an error if a party cannot have a server's address in its configuration.
+// It is exported for riskprop's own commands.
+func CheckServer(address string, allowNonTLS bool) error {
+	err := checkServer(address)
+	switch {
+	case err != errNeedsTLS:
+		return err
+	case allowNonTLS:
+		return nil
+	}
+	return fmt.Errorf("%w, or on a private network set allow_non_tls: true (--allow-non-tls)", err)
 }
 
 // passphrase is the fields that say where the passphrase comes from. Both may be missing.
@@ -165,6 +191,8 @@ func checkLog(name string) error {
 	return nil
 }
 
+var errNeedsTLS = errors.New("a connection to another machine needs TLS: write tls:// instead of nats://")
+
 // checkServer returns an error if a text is not the address of a NATS server. Only a server on this
 // machine may do without TLS.
 func checkServer(text string) error {
@@ -173,12 +201,14 @@ func checkServer(text string) error {
 	switch {
 	case err == nil && address.Scheme == "wss":
 		return nil
+	case strings.Contains(text, "@"):
+		return errors.New("an address is not secret: remove the login from it, and see docs/nats.md for logins")
 	case err != nil || address.Path != "":
 		return errors.New(form)
 	case address.Scheme == "tls", address.Scheme == "nats" && loopback(address.Hostname()):
 		return nil
 	case address.Scheme == "nats":
-		return errors.New("a connection to another machine needs TLS: write tls:// instead of nats://")
+		return errNeedsTLS
 	}
 	return errors.New(form)
 }

@@ -53,7 +53,8 @@ func TestParseParty(t *testing.T) {
 			Log:     DefaultLog, State: "etc",
 		},
 	} {
-		got, err := ParseParty("etc/party.yaml", []byte(text))
+		want.File = "etc/party.yaml"
+		got, err := ParseParty(want.File, []byte(text))
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s\nis read as %+v, %v, want %+v", text, got, err, want)
 		}
@@ -80,7 +81,7 @@ func TestParsePartyErrors(t *testing.T) {
 		{"servers: [tls://127.0.0.1:4222", "servers: [tls://127.0.0.1:4222/", "p.yaml:6:11: servers[0]: this must be"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [tls://:4222", "p.yaml:6:11: servers[0]: this must be"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [tls://a:70000", "p.yaml:6:11: servers[0]: this must be"},
-		{"servers: [tls://127.0.0.1:4222", "servers: [tls://a:b@h:4222", "p.yaml:6:11: servers[0]: this must be"},
+		{"servers: [tls://127.0.0.1:4222", "servers: [tls://a:b@h:4222", "p.yaml:6:11: servers[0]: an address is not secret"},
 		{"servers: [tls://127.0.0.1:4222", "servers: ['tls://h:4222?a=b'", "p.yaml:6:11: servers[0]: this must be"},
 		{"servers: [tls://127.0.0.1:4222", "servers: [http://h:4222", "p.yaml:6:11: servers[0]: this must be"},
 		{"nats://localhost:4222", "nats://example.com:4222",
@@ -89,7 +90,7 @@ func TestParsePartyErrors(t *testing.T) {
 		{"nats://localhost:4222", "wss://h", "servers: write wss:// for all"},
 		{"nats://localhost:4222", "ws://h:80", "servers[3]: this must be"},
 		{"nats://localhost:4222", "wss://h:70000", "servers[3]: this must be"},
-		{"nats://localhost:4222", "wss://a:b@h", "servers[3]: this must be"},
+		{"nats://localhost:4222", "wss://a:b@h", "servers[3]: an address is not secret"},
 		{"nats://localhost:4222", "{a: b}", "servers[3]: this must be a single value"},
 		{"ca: ca.pem", "ca: ''", "p.yaml:7:5: ca: the value is empty"},
 		{"  - http://127.0.0.1:8222", "  - http://127.0.0.1:8222/jsz",

@@ -1,10 +1,7 @@
 package config
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
-	"io/fs"
 	"net/url"
 	"strings"
 )
@@ -71,24 +68,11 @@ func (p Proxy) Login() (*url.URL, error) {
 	if p.User == "" {
 		return p.URL, nil
 	}
-	data, err := readFile(p.PasswordFile, checkPrivate)
-	if errors.Is(err, fs.ErrNotExist) { // the path may be the password itself
-		return nil, errors.New("proxy_password_file names no existing file: " +
-			"write the path of a file with the password, absolute or relative to the configuration")
-	}
+	password, err := readSecret("proxy_password_file", p.PasswordFile)
 	if err != nil {
 		return nil, err
 	}
-	defer clear(data)
-	line := bytes.TrimPrefix(data, []byte("\ufeff"))
-	if end := bytes.IndexAny(line, "\r\n"); end >= 0 {
-		line = line[:end]
-	}
-	if len(line) == 0 || bytes.ContainsFunc(line, isControl) {
-		return nil, fmt.Errorf("%s:1: write the proxy's password in the first line, and save the file as UTF-8",
-			p.PasswordFile)
-	}
 	u := *p.URL
-	u.User = url.UserPassword(p.User, string(line))
+	u.User = url.UserPassword(p.User, password)
 	return &u, nil
 }

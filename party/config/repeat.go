@@ -24,7 +24,8 @@ const (
 // repeat returns the invitation with an edition that repeats a month, and with further ones that
 // give the later months their terms back.
 func (v *Invitation) repeat(a Amendment, now time.Time) (*Invitation, error) {
-	if a.From != "" || a.Version != 0 || a.Earlier != nil || a.Servers != nil || a.Log != "" || a.CA != "" {
+	if a.From != "" || a.Version != 0 || a.Earlier != nil || a.Servers != nil || a.Log != "" || a.CA != "" ||
+		a.SharedAccount != nil || a.AllowNonTLS {
 		return nil, errors.New("--repeat changes one month alone, and takes only public files, --session and " +
 			"--codes for it: make the other changes in another call")
 	}

@@ -95,6 +95,7 @@ func (c *comparison) run() []TermWarning {
 	c.parties(int(b.Threshold))
 	c.codes()
 	c.authorities()
+	c.servers()
 	return c.warnings
 }
 
@@ -223,5 +224,22 @@ func (c *comparison) authorities() {
 		c.warn("ca", "any CA that this system trusts can vouch for the servers")
 	} else if len(without(after, before)) > 0 {
 		c.warn("ca", "a new CA can vouch for the servers")
+	}
+}
+
+// SharedAccountRisk says what a consortium gives up when its parties share one NATS account.
+// It is exported for riskprop's own commands.
+const SharedAccountRisk = "all parties share one NATS account: messages stay signed and sealed, but anyone with a " +
+	"login to it can block a bank, make it look absent, delete or roll back the log, and copy every record"
+
+// servers warns of a shared account and of connections without TLS, for as long as they last.
+func (c *comparison) servers() {
+	s := c.after[serversSection]
+	if s.sharedAccount {
+		c.warn("shared_account", "%s; for real data, give each party an account", SharedAccountRisk)
+	}
+	if s.allowNonTLS {
+		c.warn("allow_non_tls", "connections need no TLS: anyone on the network can read a password or token, "+
+			"copy the records, and act as the server")
 	}
 }

@@ -43,13 +43,14 @@ type Trace struct {
 	Jobs      func(count func() Jobs) // a propagation with workers begins; count may be called from any goroutine
 }
 
-// LoadParty reads the files that the command party takes as --config and --session.
+// LoadParty reads the files that the command party takes as --config and --session. If sessionFile
+// is empty, it reads the one that the configuration names.
 func LoadParty(configFile, sessionFile string) (*Party, error) {
 	c, err := config.Load(configFile, config.ParseParty)
 	if err != nil {
 		return nil, err
 	}
-	s, err := config.LoadSession(sessionFile)
+	s, err := config.LoadSession(cmp.Or(sessionFile, c.Session))
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/schema"
@@ -58,7 +59,7 @@ func (c *checker) openLine(ctx context.Context, connection *jet.Conn) (l *line, 
 	defer cancel()
 	l = &line{connection: connection, idle: 3 * c.timeout}
 	handle := jet.Config{Stream: c.party.Log, Party: c.id.Name, Auditor: c.id.Role == config.Auditor,
-		APIPrefix: jet.MemberAPIPrefix, RetryFor: c.timeout}
+		APIPrefix: client.APIPrefix(c.party), RetryFor: c.timeout}
 	if l.Log, err = jet.New(ctx, connection, handle); err != nil {
 		return nil, err
 	}

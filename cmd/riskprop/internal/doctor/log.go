@@ -120,7 +120,9 @@ func (l *logCheck) checkAll(ctx context.Context) {
 	if !l.checkAnswers(ctx) || !l.readHeads(ctx, false) {
 		return
 	}
-	l.checkRights(ctx)
+	if !l.party.SharedAccount { // checkServers has said what that gives up
+		l.checkRights(ctx)
+	}
 	if l.id.Role == config.Member && l.checkPublish(ctx) && l.readHeads(ctx, true) {
 		l.checkRead(ctx)
 		l.checkSkew()

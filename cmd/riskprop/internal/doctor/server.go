@@ -13,6 +13,7 @@ import (
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/monitor"
 	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/human"
 )
 
@@ -30,6 +31,9 @@ const (
 
 // checkServers checks the way to every server. It returns the servers that admit the party.
 func (c *checker) checkServers(ctx context.Context) []string {
+	if c.party.SharedAccount {
+		c.warn("rights", "for real data, give each party an account: see docs/nats.md", "%s", config.SharedAccountRisk)
+	}
 	roots, err := c.readRoots()
 	if err != nil {
 		c.fail("ca", "get the certificate of the servers' authority from the operator", "%v", err)
@@ -81,7 +85,7 @@ func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509
 			"that the server has TLS, "+
 			"and that nothing on the way changes the traffic", "%v", err)
 	case route.TLS == nil:
-		c.warn("tls", "write tls://, except for a test on one machine", "%s does not use TLS", server)
+		c.warn("tls", "write tls://, except on one machine or a private network", "%s does not use TLS", server)
 		return true
 	case route.TLSOptional:
 		c.fail("tls", reconfigure, "the server does not require TLS")
@@ -173,8 +177,8 @@ func (c *checker) checkAccount(ctx context.Context, server string) bool {
 		return false
 	}
 	connection, err := jet.Dial(ctx, []string{server}, credentials, c.logError)
-	switch {
-	case errors.Is(err, jet.ErrNotAdmitted) && credentials.JWT == nil:
+	switch _, explained := errors.AsType[*jet.Problem](err); {
+	case errors.Is(err, jet.ErrNotAdmitted) && !explained:
 		remedy := reconfigure + " from the current consortium.yaml, and to load it"
 		if strings.HasPrefix(server, "wss:") {
 			remedy += " (wss:// needs accounts with the connection type WEBSOCKET)"

@@ -26,6 +26,9 @@ type InviteOptions struct {
 	Repeat   string   `placeholder:"2026-11" help:"Let this month run once more; files that are given apply to it alone."`
 	Version  int      `name:"format" placeholder:"N" help:"Version of the invitation: at first 2, or 1 for riskprop 0.3.0."`
 	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
+
+	SharedAccount *bool `negatable:"" help:"All parties use one NATS account, in which each can block or delete the log."`
+	AllowNonTLS   bool  `name:"allow-non-tls" help:"Accept nats:// for the other machines of --server, on a private network."`
 	ui.Format
 }
 
@@ -36,7 +39,7 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		return err
 	}
 	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes,
-		Version: o.Version, Repeat: o.Repeat}
+		Version: o.Version, Repeat: o.Repeat, SharedAccount: o.SharedAccount, AllowNonTLS: o.AllowNonTLS}
 	if o.Files != nil {
 		if a.Consortium, err = combine(o.Files, 0); err != nil {
 			return err
@@ -93,8 +96,12 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 		"fingerprint another way, such as by telephone:", j.report.Invitation)
 	u.Answer("%s", v.Fingerprint())
 	if p.Invitation != nil && p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint() {
-		u.Say("The parties have changed: give the servers the accounts.conf that --accounts writes, " +
-			"send them SIGHUP, and run riskprop log create. If a bank leaves, wait until its last month is done.")
+		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
+		if *cmp.Or(o.SharedAccount, &p.SharedAccount) {
+			admit = "give new ones a login to the shared account, replace any that a former one knows,"
+		}
+		u.Say("The parties have changed: %s and run riskprop log create. "+
+			"If a bank leaves, wait until its last month is done.", admit)
 	}
 	return u.Report(j.report)
 }

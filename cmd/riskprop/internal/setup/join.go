@@ -181,8 +181,8 @@ var joinedTemplate string
 
 // replaced matches the entries of a configuration that an invitation replaces, with their further
 // lines, and the draft's request for edits.
-var replaced = regexp.MustCompile(`(?m)^(?:consortium|servers|ca|log|data) *:.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*` +
-	`|^#.* marked EDIT\b.*\n`)
+var replaced = regexp.MustCompile(`(?m)^(?:consortium|servers|shared_account|allow_non_tls|ca|log|session|data) *:` +
+	`.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*|^#.* marked EDIT\b.*\n`)
 
 // complete returns a configuration with the invitation, and the lines that it no longer has.
 func (j *joining) complete(old []byte) (text, removed []byte) {

@@ -1,0 +1,73 @@
+package jet
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/nats-io/nats.go"
+)
+
+// chooseAccounts is the remedy for a consortium that expects accounts which the servers do not have.
+const chooseAccounts = "have the servers load the accounts from riskprop server-config, or let the consortium " +
+	"choose one shared account (riskprop invite --shared-account; see docs/nats.md)"
+
+// connect connects to one server with the party's login.
+func (c Credentials) connect(server string, options []nats.Option) (*nats.Conn, error) {
+	nc, err := nats.Connect(server, append(slices.Clip(options), c.login())...)
+	if c.SharedAccount && c.Source == "" && refusesLogin(err) {
+		return nats.Connect(server, options...)
+	}
+	return nc, err
+}
+
+// login returns the option that authenticates the party. The library takes no error from the
+// handler of a secret, so one that cannot be read any more is refused by the server.
+func (c Credentials) login() nats.Option {
+	secret := func() string {
+		text, _ := c.Secret()
+		return text
+	}
+	switch {
+	case c.JWT != nil:
+		return nats.UserJWT(c.JWT, c.Sign)
+	case c.Secret == nil:
+		return nats.Nkey(c.NKey, c.Sign)
+	case c.User == "":
+		return nats.TokenHandler(secret)
+	}
+	return nats.UserInfoHandler(func() (string, string) { return c.User, secret() })
+}
+
+// refusesLogin reports whether a server has refused a login, or does not take its kind.
+func refusesLogin(err error) bool {
+	return errors.Is(err, nats.ErrAuthorization) || errors.Is(err, nats.ErrAuthExpired) ||
+		errors.Is(err, nats.ErrNkeysNotSupported)
+}
+
+// refused explains an error for which refusesLogin holds. The server itself gives no reason.
+func (c Credentials) refused(scheme string, err error) error {
+	switch {
+	case c.JWT != nil:
+		return refusedJWT(c.JWT, err)
+	case c.Source != "":
+		return problem("not admitted: the server refuses the login from "+c.Source,
+			"correct it, or ask the servers' administrator which kind of login they take", ErrNotAdmitted, err)
+	case c.SharedAccount:
+		return problem("not admitted: the server requires a login",
+			"set NATS_USER and NATS_PASSWORD, or NATS_TOKEN, NATS_NKEY or NATS_CREDS, "+
+				"or name a login in the configuration (docs/nats.md)", ErrNotAdmitted, err)
+	case errors.Is(err, nats.ErrNkeysNotSupported):
+		return problem("not admitted: the server has no accounts for the parties' keys", chooseAccounts,
+			ErrNotAdmitted, err)
+	case scheme == "wss":
+		err = fmt.Errorf("%w; wss:// needs the connection type WEBSOCKET: regenerate accounts that lack it", err)
+	}
+	return fmt.Errorf("%w (%w)", ErrNotAdmitted, err)
+}
+
+// inSharedAccount reports whether a connection from Dial is in the account of all parties.
+func inSharedAccount(nc *Conn) bool {
+	d, dialed := nc.Opts.CustomDialer.(securingDialer)
+	return dialed && d.inner.credentials.SharedAccount
+}

@@ -1,0 +1,60 @@
+package jet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// explain is translate with the causes that a request without responders can have. The server gives
+// that one answer for a missing stream, a missing import and a lack of JetStream.
+func (l *Log) explain(ctx context.Context, err error) error {
+	if !noResponders(err) {
+		return translate(err)
+	}
+	if enabled, _ := l.nc.ConnectedServerJetStream(); !enabled && l.nc.IsConnected() {
+		p := problem("the server has no JetStream, and reaches no server that has",
+			"start it with nats-server -js, or connect to the servers that store the log; "+
+				"for a leaf node, see docs/nats.md")
+		if l.cfg.RetryFor == Forever || InCluster(l.nc) { // its JetStream servers may come back
+			p.wraps = []error{err}
+		}
+		return p
+	}
+	if l.cfg.APIPrefix != MemberAPIPrefix {
+		return translate(err)
+	}
+	if cause := l.checkImports(ctx); cause != nil {
+		return cause
+	}
+	return fmt.Errorf("%w; if that finds no fault, the account of %s lacks the imports of riskprop server-config, "+
+		"which a stock server activates only at its second reload", translate(err), l.cfg.Party)
+}
+
+// checkImports finds out why a member's request had no responders. It returns an error if the member
+// is in the log's own account, which has no imports. It requests nothing that the server forbids,
+// since that would be logged as an attack.
+func (l *Log) checkImports(ctx context.Context) error {
+	m, err := l.nc.RequestWithContext(ctx, AskServer, nil)
+	if err != nil {
+		return nil
+	}
+	info, err := readServerInfo(m.Data)
+	call := "STREAM.INFO." + l.cfg.Stream
+	direct := DefaultAPIPrefix + "." + call
+	if err != nil || !l.rights(info).mayPublish(direct) || !l.rights(info).mayPublish(l.api(call)) {
+		return nil
+	}
+	if _, err := l.nc.RequestWithContext(ctx, l.api(call), nil); !errors.Is(err, nats.ErrNoResponders) {
+		return nil // a subject mapping stands in for the imports
+	}
+	var stream jetstream.StreamInfo
+	if m, err = l.nc.RequestWithContext(ctx, direct, nil); err != nil || readAnswer(m.Data, &stream) != nil {
+		return nil
+	}
+	return problem(l.cfg.Party+" is in the account that has the log, and so lacks the imports of "+MemberAPIPrefix,
+		chooseAccounts)
+}
