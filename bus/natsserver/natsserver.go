@@ -1,8 +1,8 @@
 // Package natsserver runs a NATS server with JetStream in this process.
 //
-// [Start] runs a server for a party that hosts the log of a session itself, and for tests. Such a
-// server does not listen on the network. Clients reach it through [Server.InProcessConn], which
-// jet.ConnectInProcess uses.
+// [Start] runs a server for a party that hosts the log of a session itself, and for tests. Clients
+// reach it through [Server.InProcessConn], which jet.ConnectInProcess uses. For a trial it can also
+// listen on the loopback interface, without any login.
 //
 // [StartFile] runs one server of a consortium from a configuration file. Package bus/serverconf
 // writes these files.
@@ -70,6 +70,7 @@ type Config struct {
 	StoreDir string         // directory for the streams; created if it does not exist
 	Name     string         // name of the server, which appears in its log
 	Logger   zerolog.Logger // receives the server's log; the zero value discards it
+	Port     int            // on 127.0.0.1; 0: the server does not listen
 }
 
 // Validate returns an error if StoreDir or Name is missing.
@@ -281,7 +282,9 @@ func options(cfg Config) *server.Options {
 		StoreDir:               cfg.StoreDir,
 		JetStream:              true,
 		SyncAlways:             true,
-		DontListen:             true,
+		Host:                   "127.0.0.1",
+		Port:                   cfg.Port,
+		DontListen:             cfg.Port == 0,
 		NoSigs:                 true, // otherwise the server takes over this process's signals
 		DisableJetStreamBanner: true,
 		MaxPayload:             maxPayload,

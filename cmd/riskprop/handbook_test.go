@@ -135,6 +135,8 @@ case "$*" in
 *--accounts*) ;;
 server-config*--servers*) set -- "$@" --port %[2]d --monitor-port %[5]d --route-port %[6]d ;;
 server-config*) set -- "$@" --port %[2]d --monitor-port %[3]d --route-port %[4]d ;;
+server) set -- server --port %[2]d ;;
+demo*) set -- "$@" --key-bits 512 ;;
 server*) exec %[7]s "${@:2}" &>>"$SERVER_LOG" ;;
 esac
 exec %[1]q "$@"
@@ -152,7 +154,7 @@ exec %[1]q "$@"
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Dir, cmd.WaitDelay = root, 20*time.Second
 	cmd.Env = append(os.Environ(), "PATH="+root+":"+os.Getenv("PATH"), "SERVER_LOG="+filepath.Join(root, "server.log"),
-		"SIGNALS="+signals)
+		"SIGNALS="+signals, "XDG_CACHE_HOME="+t.TempDir())
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -156,7 +156,7 @@ func arrows() []row {
 func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
-		shared   = "causal cost folders infer logspec metricstest monitor naive param service tables ui usage watch"
+		shared   = "causal cost folders infer logspec metricstest monitor naive param service tables trial ui usage watch"
 		commands = "answers audit bench check doctor evaluate gen learn local logadmin member prepare server setup status worker"
 	)
 	ours := "bus bus/* crypto/* schema party party/* exampledata exampledata/* cmd/internal/cluster"
@@ -197,7 +197,7 @@ func topLevel() []string {
 	return []string{
 		"bus", "cmd", "configs", "crypto", "docs", "exampledata", "party", "schema",
 		"go.mod", "go.sum", "CHANGELOG.md", "LICENSE", "README.md",
-		"scores", "riskprop", // written by the demo and by go build; see .gitignore
+		"scores", "trial", "riskprop", // written by the demo and by go build; see .gitignore
 	}
 }
 

@@ -29,7 +29,7 @@ func TestWalkthrough(t *testing.T) {
 		t.Errorf("the highest scores are not those of the page: %v\n%s", err, top)
 	}
 	for _, bank := range []string{"alice", "bob", "charlie"} {
-		got, err := analysis.ReadScores(filepath.Join(work, "scores", bank, "run-2026-q4", config.ScoresFile))
+		got, err := analysis.ReadScores(filepath.Join(work, "banks", bank, "scores", "trial", config.ScoresFile))
 		clean, other := analysis.ReadScores(filepath.Join("../../exampledata", bank, "expected.csv"))
 		if err := errors.Join(err, other); err != nil || len(got) != len(clean) {
 			t.Fatalf("%s: %d scores, %v", bank, len(got), err)

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -149,24 +148,23 @@ func (r *Result) CaseOf(casesFile, id string) (string, error) {
 
 // requestCommand returns the command line that writes the requests of a case.
 func (r *Result) requestCommand(c *Case) string {
-	run := "--data " + shellWord(cmp.Or(r.Folder, filepath.Join("exampledata", r.Run.Bank))) +
-		" --scores " + shellWord(cmp.Or(r.RunFolder, "."))
+	run := "--data " + human.ShellWord(cmp.Or(r.Folder, filepath.Join("data", r.Run.Bank))) +
+		" --scores " + human.ShellWord(cmp.Or(r.RunFolder, "."))
 	if r.Run.Consortium != "" && r.Run.month() != "" {
-		run = "--month " + r.Run.month()
+		run = "--month " + r.Run.month() + configFlag(r.Config)
 	}
 	if r.ReportFolder != "" {
-		run += " --cases " + shellWord(filepath.Join(r.ReportFolder, r.Run.FileName(CasesFile)))
+		run += " --cases " + human.ShellWord(filepath.Join(r.ReportFolder, r.Run.FileName(CasesFile)))
 	}
 	return fmt.Sprintf("riskprop request %s --case %s --out request-%s", run, c.Reference, c.Reference)
 }
 
-var plainWord = regexp.MustCompile(`^[\w./:-]+$`)
-
-// shellWord quotes a path for a POSIX shell, if necessary.
-func shellWord(path string) string {
-	path = filepath.ToSlash(filepath.Clean(path))
-	if plainWord.MatchString(path) {
-		return path
+// configFlag returns the flag that names a configuration from any folder. It is empty for the one that
+// commands find by themselves in the current folder.
+func configFlag(file string) string {
+	path, err := filepath.Abs(file)
+	if file == "" || filepath.Clean(file) == "config.yaml" || err != nil {
+		return ""
 	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
+	return " -c " + human.ShellWord(path)
 }

@@ -22,6 +22,8 @@ type storedRun struct {
 	Config string       `placeholder:"FILE" help:"With --month: the bank's configuration (default: config.yaml)."`
 	Data   param.Folder `placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far."`
 	Scores param.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
+
+	loaded *config.Party // with --month, once it is resolved
 }
 
 // Validate refuses flags that do not name exactly one run.
@@ -56,6 +58,7 @@ func (s *storedRun) resolve() error {
 	}
 	data, scores, err := p.Results(s.Month)
 	s.Data, s.Scores = param.Folder(data), param.Folder(scores)
+	s.loaded = p
 	return err
 }
 
@@ -66,6 +69,9 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 	}
 	u.Show("  reading %s …", s.Data)
 	r, err := analysis.ReadWith(cache.Reader{Progress: u.ShowReading}, string(s.Data), string(s.Scores))
+	if err == nil && s.loaded != nil && s.loaded.Invitation == nil {
+		r.Config = s.loaded.File
+	}
 	if err == nil && r.Run.SupersededBy != "" {
 		u.Warn("the run in %s is superseded, since its month was run again: use the results of %s",
 			s.folder(), human.Printable(r.Run.SupersededBy))

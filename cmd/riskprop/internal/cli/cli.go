@@ -82,6 +82,10 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	if printed {
 		return StatusOK
 	}
+	if unread, ok := errors.AsType[configError](err); ok {
+		u.Error(adviseConfig(unread.error))
+		return StatusFailed
+	}
 	if err != nil {
 		u.Error(fmt.Errorf("%w (see %s --help)", err, misused(err)))
 		return StatusUsage
@@ -111,6 +115,9 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // Parse checks a command line without running it, for the tests of the manual.
 func Parse(args []string) error {
 	_, err := newParser(new(commandLine)).Parse(args)
+	if _, unread := errors.AsType[configError](err); unread {
+		return nil
+	}
 	return err
 }
 
@@ -136,7 +143,7 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 100}),
 		kong.Help(printHelp),
 		kong.PostBuild(describeConfig),
-		kong.Resolvers(kong.ResolverFunc(configFromEnvironment)),
+		kong.Resolvers(kong.ResolverFunc(resolveFlag)),
 	}, options...)...)
 }
 

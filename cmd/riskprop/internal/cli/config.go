@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"reflect"
 	"slices"
 
 	"github.com/alecthomas/kong"
+
+	"riskprop/party/config"
 )
 
 // configVariable stands in for --config, except for server, whose configuration is no party's.
@@ -16,42 +20,113 @@ const configVariable = "RISKPROP_CONFIG"
 // defaultConfig, as init writes it, stands in for the variable if the current folder has it.
 const defaultConfig = "config.yaml"
 
-// describeConfig gives every --config its short form, and names the variable in its help.
+// describeConfig gives every --config its short form. That of a party also takes the party's folder,
+// and its help names the variable.
 func describeConfig(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {
-			if flag.Name == "config" {
-				flag.Short = 'c'
-				if command.Name != "server" {
-					flag.Help += " Environment: " + configVariable + "."
-				}
+			if flag.Name != "config" {
+				continue
+			}
+			flag.Short = 'c'
+			if command.Name != "server" {
+				flag.Help += " A folder stands for its " + defaultConfig + ". Environment: " + configVariable + "."
+				flag.Mapper = kong.MapperFunc(decodeConfig)
 			}
 		}
 	}
 	return nil
 }
 
-// configFromEnvironment supplies --config, but only to a call that would fail without it.
-func configFromEnvironment(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
-	file := os.Getenv(configVariable)
-	if _, err := os.Stat(defaultConfig); file == "" && err == nil {
-		file = defaultConfig
+func decodeConfig(c *kong.DecodeContext, target reflect.Value) error {
+	var path string
+	err := c.Scan.PopValueInto("string", &path)
+	target.SetString(configIn(path))
+	return err
+}
+
+// configIn returns the configuration in a folder, and any other path as it is.
+func configIn(path string) string {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return filepath.Join(path, defaultConfig)
 	}
-	if flag.Name != "config" || file == "" {
-		return nil, nil
+	return path
+}
+
+// givenFlag returns a flag if the command line has it, and otherwise nil.
+func givenFlag(c *kong.Context, name string) *kong.Flag {
+	for _, p := range c.Path {
+		if p.Flag != nil && p.Flag.Name == name {
+			return p.Flag
+		}
 	}
-	given := func(name string) bool {
-		return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == name })
+	return nil
+}
+
+// resolveFlag supplies --config and --session if the command line lacks them.
+func resolveFlag(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
+	var value string
+	var err error
+	switch flag.Name {
+	case "config":
+		value = impliedConfig(c)
+	case "session":
+		value, err = impliedSession(c)
 	}
+	if value == "" {
+		return nil, err
+	}
+	return value, nil
+}
+
+// impliedConfig returns the configuration of the environment or the current folder, but only to a
+// call that would fail without it.
+func impliedConfig(c *kong.Context) string {
+	given := func(name string) bool { return givenFlag(c, name) != nil }
 	switch command := c.Selected().Path(); {
 	case command == "server",
 		command == "check" && given("data"),
 		command == "audit sessions" && given("evidence") && given("consortium"),
 		command == "audit replay" && given("file") && !given("as"):
-		return nil, nil
+		return ""
 	}
-	return file, nil
+	file := os.Getenv(configVariable)
+	if _, err := os.Stat(defaultConfig); file == "" && err == nil {
+		file = defaultConfig
+	}
+	return file
 }
+
+// impliedSession returns the session that the configuration names, unless the call selects sessions
+// in another way. A configuration that cannot be read is an error only if the command needs a session:
+// any other command reports it itself.
+func impliedSession(c *kong.Context) (string, error) {
+	command := c.Selected().Path()
+	needed := slices.Contains([]string{"party", "audit replay", "audit export", "audit grant"}, command)
+	optional := slices.Contains([]string{"status", "check", "doctor"}, command)
+	offline := command == "audit replay" && givenFlag(c, "file") != nil
+	if !needed && !optional || offline || givenFlag(c, "month") != nil {
+		return "", nil
+	}
+	file := configIn(impliedConfig(c))
+	if flag := givenFlag(c, "config"); flag != nil {
+		file = c.FlagValue(flag).(string)
+	}
+	if info, err := os.Stat(file); file == "" || err == nil && !info.Mode().IsRegular() { // a pipe is read only once
+		return "", nil
+	}
+	p, err := config.Load(file, config.ParseParty)
+	switch {
+	case err == nil:
+		return p.Session, nil
+	case needed:
+		return "", configError{err}
+	}
+	return "", nil
+}
+
+// configError is a configuration that could not be read for its session. The command line may be right.
+type configError struct{ error }
 
 // adviseConfig adds the remedy to an error about a missing default configuration.
 func adviseConfig(err error) error {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -59,6 +60,7 @@ func TestConfigVariable(t *testing.T) {
 		"audit export --session s --file f":   "env.yaml",
 		"audit grant --session s --file f":    "env.yaml",
 		"audit --file f --config flag.yaml":   "flag.yaml",
+		"server":                              "",
 		"server -c nats.conf":                 "nats.conf",
 		"key import --in f --config flag.yml": "flag.yml",
 	} {
@@ -69,8 +71,8 @@ func TestConfigVariable(t *testing.T) {
 			t.Errorf("%s: --config is %q, want %q", line, got, want)
 		}
 	}
-	if got := Run(t.Context(), []string{"server"}, io.Discard, io.Discard); got != StatusUsage {
-		t.Errorf("server took the variable: %+v", got)
+	if got := Run(t.Context(), []string{"server", "--config="}, io.Discard, io.Discard); got != StatusUsage {
+		t.Errorf("server takes an empty path for none: %+v", got)
 	}
 	t.Setenv(configVariable, "")
 	if got := Run(t.Context(), []string{"doctor"}, io.Discard, io.Discard); got != StatusUsage {
@@ -140,5 +142,38 @@ func TestCompletionScripts(t *testing.T) {
 				t.Errorf("%v: %s", err, out)
 			}
 		})
+	}
+}
+
+// A folder stands for its configuration, and that names the session unless the call selects another.
+func TestFolderAndItsSession(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const text = "version: 1\nname: a\nidentity: i\nconsortium: c\nservers: [tls://h:1]\nsession: s.yaml\n"
+	if err := errors.Join(os.Mkdir("a", 0o700), os.WriteFile("a/config.yaml", []byte(text), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(configVariable, "a")
+	for line, want := range map[string]string{
+		"party":                          "a/s.yaml",
+		"party -c a":                     "a/s.yaml",
+		"party -c a --session x":         "x",
+		"status -c a/":                   "a/s.yaml",
+		"status --month 2026-11":         "",
+		"audit export --file f":          "a/s.yaml",
+		"audit -c a --file f --as alice": "",
+		"invite -c a":                    "",
+	} {
+		c, err := newParser(new(commandLine)).Parse(strings.Fields(line))
+		if err != nil {
+			t.Fatalf("%s: %v", line, err)
+		}
+		flags := c.Selected().Target
+		config, session := flags.FieldByName("Config").String(), flags.FieldByName("Session").String()
+		if config != "a/config.yaml" || session != want {
+			t.Errorf("%s: --config %q, --session %q", line, config, session)
+		}
+	}
+	if got := Run(t.Context(), []string{"party", "-c", "missing"}, io.Discard, io.Discard); got != StatusFailed {
+		t.Errorf("a missing folder has the status %d", got)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -12,7 +14,9 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/folders"
 	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/trial"
 	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/exampledata"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
@@ -23,9 +27,14 @@ import (
 
 // DemoOptions are those of the command demo.
 type DemoOptions struct {
-	Data     param.Folder `placeholder:"DIR" help:"Folder with a folder for each bank (default: an example that is built in)."`
-	Out      param.Folder `placeholder:"DIR" help:"New folder for the results (default: scores, where they replace those before)."`
-	Evidence string       `placeholder:"FILE" help:"Write the log to this new file, too, for riskprop audit."`
+	Data     param.Folder `placeholder:"DIR" help:"Folder with a folder for each bank (default: an example that is built in, or with --setup a generated month)."`
+	Out      param.Folder `xor:"out" placeholder:"DIR" help:"New folder for the results (default: scores, where they replace those before)."`
+	Evidence string       `xor:"evidence" placeholder:"FILE" help:"Write the log to this new file, too, for riskprop audit."`
+
+	Setup    param.Folder `xor:"out,evidence" placeholder:"DIR" help:"Run nothing, but write a folder for each party into this new one, and create their log on a NATS server. --alert-share is then 0.02 by default."`
+	Teardown param.Folder `xor:"out,evidence" placeholder:"DIR" help:"Delete the log of the trial in this folder from its server."`
+	trial.Servers
+
 	Shared
 }
 
@@ -47,8 +56,43 @@ type Shared struct {
 	ui.Format
 }
 
-// Run generates a key, propagates the banks' scores under encryption, and writes them.
+// Validate is called by the parser of the command line.
+func (o DemoOptions) Validate() error {
+	if o.Servers.Given() && o.Setup == "" {
+		return errors.New("--server, --ca and --allow-non-tls need --setup DIR")
+	}
+	return nil
+}
+
+// trialAlertShare is that of the templates for a consortium.
+const trialAlertShare = 0.02
+
+// setUp sets up a trial with the parameters of the flags.
+func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
+	_, banks, err := folders.Find(string(o.Data)) // the example has as many banks as the generated month
+	if err != nil {
+		return err
+	}
+	if o.AlertShare == nil && o.Noise == 0 && o.OpenShare == 1 {
+		o.AlertShare = new(trialAlertShare)
+	}
+	job := riskprop.Local{Banks: banks}
+	if _, err := o.setParameters(&job); err != nil {
+		return err
+	}
+	t := trial.Trial{Dir: string(o.Setup), Data: string(o.Data), Parameters: job.Parameters, Servers: o.Servers}
+	return t.Setup(ctx, u)
+}
+
+// Run generates a key, propagates the banks' scores under encryption, and writes them. With --setup
+// or --teardown, it manages a trial in separate processes instead.
 func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	switch {
+	case o.Setup != "":
+		return o.setUp(ctx, u)
+	case o.Teardown != "":
+		return trial.Teardown(ctx, u, string(o.Teardown))
+	}
 	defer context.AfterFunc(ctx, func() { u.Note("stopping; a second interrupt ends the process at once") })()
 	return o.run(ctx, u, riskprop.Local{Evidence: o.Evidence, Hooks: u.Hooks(logger)},
 		string(o.Data), o.Out.Results("scores"))
@@ -109,6 +153,10 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 		report.Matching[bank] = outcome.Results[bank].Run.Matching
 		outcome.Results[bank].Freeze()
 		outcome.Results[bank].RunFolder = out.Path(bank)
+		if data == "" { // the commands in the report need the data as files
+			outcome.Results[bank].Folder = out.Path(bank, exampleFolder)
+			files = append(files, exampleFiles(bank)...)
+		}
 		files = append(files, outcome.Results[bank].Files(bank)...)
 	}
 	if err := context.Cause(ctx); err != nil {
@@ -165,4 +213,16 @@ type onePeriod ledger.Files
 
 func (d onePeriod) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
 	return ledger.Files(d).ReadOnePeriod(rules, bank, banks)
+}
+
+// exampleFolder is where a bank's results get a copy of its part of the built-in example.
+const exampleFolder = "data"
+
+func exampleFiles(bank string) []disk.File {
+	all := exampledata.Folders()
+	f := all[slices.IndexFunc(all, func(f exampledata.Folder) bool { return f.Bank == bank })]
+	return []disk.File{
+		{Path: filepath.Join(bank, exampleFolder, config.AccountsFile), Data: f.Accounts},
+		{Path: filepath.Join(bank, exampleFolder, config.TransactionsFile), Data: f.Transactions},
+	}
 }

@@ -196,9 +196,6 @@ func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) er
 	return cmp.Or(err, u.Report(s.report))
 }
 
-// dialPause is the time between two attempts to reach the servers.
-const dialPause = 200 * time.Millisecond
-
 // dial connects with a configuration that must be the operator's, until done is called. It waits
 // for servers that cannot be reached.
 func (s *site) dial(ctx context.Context, patience time.Duration) error {
@@ -212,18 +209,8 @@ func (s *site) dial(ctx context.Context, patience time.Duration) error {
 		return err
 	}
 	s.credentials, err = client.Credentials(p, id)
-	for begun := time.Now(); err == nil; {
-		s.connection, err = jet.Dial(ctx, p.Servers, s.credentials, func(err error) {
-			s.logger.Debug().Err(err).Msg("nats")
-		})
-		if !errors.Is(err, jet.ErrUnreachable) || time.Since(begun) >= patience {
-			break
-		}
-		select {
-		case <-time.After(dialPause):
-			err = nil
-		case <-ctx.Done():
-		}
+	if err == nil {
+		s.connection, err = logspec.Dial(ctx, p.Servers, s.credentials, patience, s.logger)
 	}
 	if err != nil {
 		id.Wipe()
@@ -280,7 +267,7 @@ func (s *site) prepare(ctx context.Context, repair bool) error {
 	states, err = jet.Check(ctx, s.connection, log)
 	behind := func(state jet.StreamState) bool { return state.Behind > 0 }
 	for try := 0; did != "Found" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
-		time.Sleep(dialPause) // new replicas take a moment to report, which is worth no warning
+		time.Sleep(200 * time.Millisecond) // new replicas take a moment to report, which is worth no warning
 		states, err = jet.Check(ctx, s.connection, log)
 	}
 	describe(s.UI, log, states)

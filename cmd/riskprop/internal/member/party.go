@@ -15,7 +15,7 @@ import (
 // Options are those of the command party.
 type Options struct {
 	Config  string `required:"" placeholder:"FILE" help:"Configuration of the member."`
-	Session string `required:"" placeholder:"FILE" help:"File that describes the session: the same at all members. FILE@2026-11 and FILE@last name the month of one that is repeated."`
+	Session string `required:"" placeholder:"FILE" help:"File that describes the session, the same at all members (default: that of --config). FILE@2026-11 and FILE@last name the month of one that is repeated."`
 	DryRun  bool   `help:"Check everything that the session needs, and whether the other members have the same file, and do not begin it."`
 	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz there, in place of the address in the configuration."`
 	ui.Format

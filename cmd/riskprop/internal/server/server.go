@@ -2,9 +2,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime/debug"
 	"syscall"
 	"time"
@@ -21,17 +25,67 @@ import (
 // Options are those of the command server.
 type Options struct {
 	ui.LogOptions
-	Config string `required:"" placeholder:"FILE" help:"Configuration of this server, as server-config or worker-config writes it. At SIGHUP the server reads it again, with the certificates."`
+	Config configFile `xor:"port" placeholder:"FILE" help:"Configuration of this server, as server-config or worker-config writes it. At SIGHUP the server reads it again, with the certificates. Without it, the server is for trials: it listens on 127.0.0.1, and needs no login."`
+	Port   uint16     `xor:"port" help:"Port of a server without --config (default: 4222)."`
+}
+
+// configFile is a flag that refuses an empty path: a variable that is not set must not start a
+// server without a login.
+type configFile string
+
+func (f *configFile) UnmarshalText(text []byte) error {
+	if len(text) == 0 {
+		return errors.New("the path is empty")
+	}
+	*f = configFile(text)
+	return nil
 }
 
 // Run runs a server until ctx ends, which is not an error. At SIGHUP the server reads its
 // configuration and its certificates again. If they will not do, it goes on with those that it has.
 func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
 	logger = u.LogWith(logger, o.LogOptions)
-	if err := check(u, o.Config); err != nil {
+	if o.Config == "" {
+		return serveTrials(ctx, u, logger, int(cmp.Or(o.Port, defaultPort)))
+	}
+	return serve(ctx, u, logger, string(o.Config))
+}
+
+const defaultPort = 4222
+
+// serveTrials runs a server without a configuration. Its store is in the user's cache, so that a trial
+// goes on after a restart in any folder.
+func serveTrials(ctx context.Context, u *ui.UI, logger zerolog.Logger, port int) error {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return fmt.Errorf("there is no folder for the store (%w): set HOME, or name a configuration with --config", err)
+	}
+	store := filepath.Join(cache, "riskprop", fmt.Sprint("nats-", port))
+	server, err := natsserver.Start(natsserver.Config{StoreDir: store, Name: "riskprop", Logger: logger, Port: port})
+	if errors.Is(err, natsserver.ErrLocked) {
+		return fmt.Errorf("riskprop server runs on port %d already: use that one, or choose another --port", port)
+	}
+	if errors.Is(err, natsserver.ErrStart) {
+		return fmt.Errorf("%w; if another server has port %d, use that one, or choose another --port", err, port)
+	}
+	if err != nil {
 		return err
 	}
-	server, err := natsserver.StartFile(o.Config, logger)
+	defer server.Shutdown()
+	u.Say("This server is for trials: anyone on this machine can use it without a login. Its store is %s.", store)
+	u.Say("Ready on %s. Interrupt the server to stop it.", server.URL())
+	<-ctx.Done()
+	server.Shutdown()
+	u.Say("Stopped.")
+	return nil
+}
+
+// serve runs a server from a configuration file.
+func serve(ctx context.Context, u *ui.UI, logger zerolog.Logger, file string) error {
+	if err := check(u, file); err != nil {
+		return err
+	}
+	server, err := natsserver.StartFile(file, logger)
 	if err != nil {
 		return err
 	}
@@ -49,9 +103,9 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	for {
 		select {
 		case <-reload:
-			err := check(u, o.Config)
+			err := check(u, file)
 			if err == nil {
-				err = server.Reload(o.Config)
+				err = server.Reload(file)
 			}
 			if err != nil {
 				u.Warn("the server goes on as before: %v", err)
@@ -60,7 +114,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 			if server.HasStore() {
 				limitMemory(server.Accounts())
 			}
-			u.Say("Read %s and the certificates again.", o.Config)
+			u.Say("Read %s and the certificates again.", file)
 		case <-ctx.Done():
 			server.Shutdown()
 			u.Say("Stopped.")

@@ -1,0 +1,212 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"html"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/cmd/internal/cluster"
+	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/exampledata"
+	"riskprop/party/analysis"
+	"riskprop/party/partytest/long"
+)
+
+// terminal runs command lines as a user types them, in a folder outside the clone that has the
+// program and a stock nats-server.
+type terminal struct {
+	*testing.T
+	dir string
+	env []string
+}
+
+func newTerminal(t *testing.T, env ...string) *terminal {
+	dir := t.TempDir()
+	clitest.Check(t, os.Symlink(build(t), filepath.Join(dir, "riskprop")))
+	clitest.Check(t, os.Symlink(clitest.Build(t, clitest.StockServer), filepath.Join(dir, "nats-server")))
+	return &terminal{t, dir, append(env, "PATH="+dir+":"+os.Getenv("PATH"), "TMPDIR="+dir, "HOME="+dir)}
+}
+
+// command returns a process for a command line. It is killed at the end of the test.
+func (s *terminal) command(line string) *exec.Cmd {
+	ctx, cancel := context.WithTimeout(s.Context(), 4*time.Minute)
+	cmd := exec.CommandContext(ctx, "bash", "-c", "exec "+line)
+	cmd.Dir, cmd.Env = s.dir, s.env
+	s.Cleanup(func() {
+		cancel()
+		_ = cmd.Wait() // it may have ended, or never begun
+	})
+	return cmd
+}
+
+func (s *terminal) start(line string) *exec.Cmd {
+	cmd := s.command(line)
+	cmd.Stderr = s.Output()
+	clitest.Check(s, cmd.Start())
+	return cmd
+}
+
+// run returns the output of a command line that must succeed.
+func (s *terminal) run(line string) string {
+	s.Helper()
+	out, err := s.command(line).CombinedOutput()
+	if err != nil {
+		s.Fatalf("%s: %v\n%s", line, err, out)
+	}
+	return string(out)
+}
+
+// startParty starts a party, and returns when it has completed a few rounds.
+func (s *terminal) startParty(line string) *exec.Cmd {
+	cmd := s.command(line + " --verbose")
+	logs, writer, err := os.Pipe()
+	clitest.Check(s, err)
+	cmd.Stderr = writer
+	clitest.Check(s, cmd.Start())
+	clitest.Check(s, writer.Close())
+	lines := bufio.NewScanner(logs)
+	for rounds := 0; rounds < 5; {
+		if !lines.Scan() {
+			s.Fatalf("%s has ended after %d rounds", line, rounds)
+		}
+		if _, ok := cluster.ParseRound(lines.Bytes()); ok {
+			rounds++
+		}
+	}
+	go func() {
+		defer logs.Close()
+		for lines.Scan() {
+		}
+	}()
+	return cmd
+}
+
+func (s *terminal) wait(processes ...*exec.Cmd) {
+	s.Helper()
+	for _, cmd := range processes {
+		if err := cmd.Wait(); err != nil {
+			s.Fatalf("%v: %v", cmd.Args, err)
+		}
+	}
+}
+
+// runReportCommand runs the first command that a report shows.
+func (s *terminal) runReportCommand(report string) {
+	s.Helper()
+	page, err := os.ReadFile(filepath.Join(s.dir, report))
+	clitest.Check(s, err)
+	commands := captures(`<code class="command">(riskprop request [^<]*)</code>`, string(page))
+	if len(commands) == 0 {
+		s.Fatalf("%s has no command", report)
+	}
+	s.run(html.UnescapeString(commands[0]))
+}
+
+// TestTrialOfTheReadme runs the README's lines on a stock server without a login. One bank is killed,
+// and goes on in another place.
+func TestTrialOfTheReadme(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	block := codeBlocks(pageSection(t, "README.md", "### Three parties on your NATS server"), "sh")[0]
+	lines := captures(`(?m)^([^#\n]*[^#\s])`, block)
+	if len(lines) != 4 {
+		t.Fatalf("the README has the commands %q", lines)
+	}
+	server, setup, alice, audit := lines[0], lines[1], lines[2], lines[3]
+	port := clitest.FreePorts(t, 1)
+	s := newTerminal(t, fmt.Sprint("NATS_URL=127.0.0.1:", port))
+	s.start(fmt.Sprint(server, " -a 127.0.0.1 -p ", port))
+	next := s.run(setup)
+	s.run("riskprop demo --setup second")
+
+	bob, charlie := s.start(strings.Replace(alice, "alice", "bob", 1)), s.start(strings.Replace(alice, "alice", "charlie", 1))
+	clitest.Check(t, s.startParty(alice).Process.Kill())
+	s.run("cp -r trial/alice 'other place'")
+	s.run("rm -r trial/alice")
+	s.run("riskprop party -c 'other place'")
+	s.wait(bob, charlie)
+	if got := s.run(audit + " --json"); !strings.Contains(got, `"protocol":6,`) || !strings.Contains(got, `"holds":true`) {
+		t.Errorf("the audit says %s", got)
+	}
+	for bank, folder := range map[string]string{"alice": "other place", "bob": "trial/bob", "charlie": "trial/charlie"} {
+		checkJointFind(t, bank, filepath.Join(s.dir, folder))
+		s.runReportCommand(folder + "/scores/trial/report.html")
+	}
+	for _, command := range []string{"status", "doctor", "check", "audit --as bob", "audit export --file bob.rplog"} {
+		s.run("riskprop " + command + " -c trial/bob")
+	}
+	teardown := captures(`(?m)^  (riskprop demo --teardown .*)`, next)[0] + " --json"
+	for _, deleted := range []string{`"deleted":true`, `"deleted":false`} {
+		if got := s.run(teardown); !strings.Contains(got, deleted) {
+			t.Errorf("%s: %s", teardown, got)
+		}
+	}
+	s.run("riskprop doctor -c second/operator")
+}
+
+// checkJointFind checks that a bank has a case about a launderer whom it ranks low alone.
+func checkJointFind(t *testing.T, bank, folder string) {
+	t.Helper()
+	r, err := analysis.Read(filepath.Join(folder, "data", bank), filepath.Join(folder, "scores", "trial"))
+	clitest.Check(t, err)
+	launderers := exampledata.TrialMonth("2026-01").Launderers[bank]
+	for _, c := range r.Cases() {
+		if first := c.Alerts[0]; first.RankAlone > 50 && slices.Contains(launderers, first.ID) {
+			return
+		}
+	}
+	t.Errorf("%s finds no launderer that it would miss alone", bank)
+}
+
+func TestCommandOfTheDemosReport(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s := newTerminal(t)
+	s.run("riskprop demo --key-bits 512")
+	s.runReportCommand("scores/bob/report.html")
+}
+
+// TestTrialOnACluster runs a trial on three stock servers with a password, and kills the one that
+// leads the log in the middle of the session.
+func TestTrialOnACluster(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const password = "pass-4711"
+	port := clitest.FreePorts(t, 6)
+	s := newTerminal(t, "NATS_USER=team", "NATS_PASSWORD="+password,
+		fmt.Sprintf("NATS_URL=127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", port, port+1, port+2))
+	var servers []*exec.Cmd
+	for i := range 3 {
+		servers = append(servers, s.start(fmt.Sprintf("nats-server -js -sd store%d -n n%[1]d -a 127.0.0.1 -p %d "+
+			"--user team --pass %s --cluster_name c --cluster nats://127.0.0.1:%d "+
+			"--routes nats://127.0.0.1:%d,nats://127.0.0.1:%d",
+			i, port+i, password, port+3+i, port+3+(i+1)%3, port+3+(i+2)%3)))
+	}
+	said := s.run("riskprop demo --setup trial --key-bits 512")
+	leader, err := strconv.Atoi(captures(`replicas: 3, led by n(\d)`, s.run("riskprop log create -c trial/operator"))[0])
+	clitest.Check(t, err)
+	s.start(captures(`(?m)^  (riskprop log watch .*)`, said)[0])
+
+	bob, charlie := s.start("riskprop party -c trial/bob"), s.start("riskprop party -c trial/charlie")
+	alice := s.startParty("riskprop party -c trial/alice")
+	clitest.Check(t, servers[leader].Process.Kill())
+	if _, err := os.Stat(filepath.Join(s.dir, "trial/alice/scores/trial")); err == nil {
+		t.Fatal("the session has ended before the kill")
+	}
+	s.wait(alice, bob, charlie)
+	said += s.run("riskprop audit -c trial/auditor --verbose")
+	said += s.run("riskprop demo --teardown trial")
+	checkJointFind(t, "alice", filepath.Join(s.dir, "trial/alice"))
+	if s.command("grep -r "+password+" trial").Run() == nil || strings.Contains(said, password) {
+		t.Error("the password is in the trial's folder or in the output")
+	}
+}

@@ -1,0 +1,52 @@
+package exampledata
+
+import (
+	"math/rand/v2"
+	"slices"
+)
+
+// TrialMonth returns a month of three banks for a first trial, with dates in the named month, such
+// as 2026-11. No account pays more than it has received by that day. It is a showcase and no
+// benchmark: honest customers pay in little cash, and the seed is chosen so that every bank has
+// launderers that it would miss alone.
+func TrialMonth(name string) Month {
+	const seed = 12
+	w := World{change: func(p *parameters) {
+		p.CashFirms, p.Cash = 0, halves{20, 100, 250, 600}
+		p.Launderers, p.Ordinary = 20, 30
+	}}
+	g, err := w.newEconomy(Size{Banks: 3, Accounts: 2400, Seed: seed})
+	must(err)
+	g.lasting = dice{rand.New(rand.NewPCG(seed, 3))}
+	g.ordinary()
+	g.launder()
+	g.coverOverdrafts()
+	g.finish()
+	m, err := g.exportMonth(name, Layout{Periods: 1, Days: true})
+	must(err)
+	return m
+}
+
+// coverOverdrafts gives each account what it lacks for its payments, by a transfer from a bank that
+// does not take part. That arrives on the day on which the account would first be overdrawn.
+func (g *economy) coverOverdrafts() {
+	change := make([][days]int, len(g.accounts))
+	for _, c := range g.cash {
+		change[c.to][c.day] += c.cents
+	}
+	for _, p := range g.payments {
+		change[p.from][p.day] -= p.cents
+		change[p.to][p.day] += p.cents
+	}
+	for i, a := range g.accounts {
+		balances := change[i][:]
+		for day := 1; day < days; day++ {
+			balances[day] += balances[day-1]
+		}
+		first := slices.IndexFunc(balances, func(cents int) bool { return cents < 0 })
+		if first >= 0 && a.bank < len(g.banks) {
+			const round = 100_00
+			g.pay(private, first, g.outsider(), i, (round-1-slices.Min(balances))/round*round)
+		}
+	}
+}
