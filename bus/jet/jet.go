@@ -59,8 +59,8 @@
 //
 // Package bus/serverconf lists what the members, the auditor and the operator must be permitted to
 // do, and generates a server configuration with it. In a shared account all parties use
-// [DefaultAPIPrefix], and the server restricts none of them. No function changes or deletes a stream
-// of another application, whatever its name.
+// [DefaultAPIPrefix], and the server restricts none of them. No function changes or deletes a
+// stream of another application, whatever its name.
 //
 // A program needs only [Log], to monitor a party's connection. The rest is exported for riskprop's
 // own commands. Programs should start at [riskprop/party/riskprop].

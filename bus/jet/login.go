@@ -8,7 +8,8 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// chooseAccounts is the remedy for a consortium that expects accounts which the servers do not have.
+// chooseAccounts is the remedy for a consortium that expects accounts which the servers do not
+// have.
 const chooseAccounts = "have the servers load the accounts from riskprop server-config, or let the consortium " +
 	"choose one shared account (riskprop invite --shared-account; see docs/nats.md)"
 

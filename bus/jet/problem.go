@@ -115,7 +115,8 @@ func refusedJWT(read func() (string, error), err error) error {
 	var claims struct{ Exp int64 }
 	if json.Unmarshal(data, &claims) == nil && claims.Exp > 0 && claims.Exp <= time.Now().Unix() {
 		return problem("not admitted: the JWT expired at "+time.Unix(claims.Exp, 0).UTC().Format(time.RFC3339),
-			"replace the file under jwt, creds or NATS_CREDS with a new one from the servers' provider", ErrNotAdmitted, err)
+			"replace the file under jwt, creds or NATS_CREDS with a new one from the servers' provider",
+			ErrNotAdmitted, err)
 	}
 	return problem("not admitted: the server refuses the JWT",
 		"ask the servers' provider whether it was revoked, or forbids this connection type (wss:// needs WEBSOCKET)",

@@ -34,9 +34,9 @@ func (l *Log) explain(ctx context.Context, err error) error {
 		"which a stock server activates only at its second reload", translate(err), l.cfg.Party)
 }
 
-// checkImports finds out why a member's request had no responders. It returns an error if the member
-// is in the log's own account, which has no imports. It requests nothing that the server forbids,
-// since that would be logged as an attack.
+// checkImports finds out why a member's request had no responders. It returns an error if the
+// member is in the log's own account, which has no imports. It requests nothing that the server
+// forbids, since that would be logged as an attack.
 func (l *Log) checkImports(ctx context.Context) error {
 	m, err := l.nc.RequestWithContext(ctx, AskServer, nil)
 	if err != nil {

@@ -60,8 +60,8 @@ func CheckSnapshots(nc *Conn) error {
 	return nil
 }
 
-// CheckServer returns the problems that the connected server poses for members that write records of
-// up to size bytes.
+// CheckServer returns the problems that the connected server poses for members that write records
+// of up to size bytes.
 func CheckServer(nc *Conn, size int) (problems []*Problem) {
 	err := nc.Flush() // the account's max_payload arrives after the login
 	version := nc.ConnectedServerVersion()

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// Watch looks every second while heads are missing or something fails, and otherwise less and less
-	// often: a look takes three or four requests for each member.
+	// Watch looks every second while heads are missing or something fails, and otherwise less and
+	// less often: a look takes three or four requests for each member.
 	lookEvery     = time.Second
 	idleLookEvery = 10 * time.Second
 	// patience is how long heads may be missing in the common stream before Watch mends that. After

@@ -111,8 +111,8 @@ func (s *terminal) runReportCommand(report string) {
 	s.run(html.UnescapeString(commands[0]))
 }
 
-// TestTrialOfTheReadme runs the README's lines on a stock server without a login. One bank is killed,
-// and goes on in another place.
+// TestTrialOfTheReadme runs the README's lines on a stock server without a login. One bank is
+// killed, and goes on in another place.
 func TestTrialOfTheReadme(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

@@ -159,8 +159,8 @@ func (r *Result) requestCommand(c *Case) string {
 	return fmt.Sprintf("riskprop request %s --case %s --out request-%s", run, c.Reference, c.Reference)
 }
 
-// configFlag returns the flag that names a configuration from any folder. It is empty for the one that
-// commands find by themselves in the current folder.
+// configFlag returns the flag that names a configuration from any folder. It is empty for the one
+// that commands find by themselves in the current folder.
 func configFlag(file string) string {
 	path, err := filepath.Abs(file)
 	if file == "" || filepath.Clean(file) == "config.yaml" || err != nil {

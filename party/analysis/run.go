@@ -221,8 +221,8 @@ type Result struct {
 	Limits   Limits
 	Folder   string // of the bank's data, for any reasons.csv; Read sets it
 
-	// For the commands on the page: the folder of the run, which Read sets, that of the report if it
-	// is another, and the bank's configuration if they are not run in its folder.
+	// For the commands on the page: the folder of the run, which Read sets, that of the report if
+	// it is another, and the bank's configuration if they are not run in its folder.
 	RunFolder, ReportFolder, Config string
 
 	ledger    *ledger.Ledger                // compact; its Payments are never nil

@@ -108,8 +108,8 @@ func TestLogins(t *testing.T) {
 	}
 }
 
-// A consortium that expects an account for each party is told if all their keys are in one, unless a
-// subject mapping stands in for the imports.
+// A consortium that expects an account for each party is told if all their keys are in one, unless
+// a subject mapping stands in for the imports.
 func TestOneAccountWithoutTheChoice(t *testing.T) {
 	id, err := config.NewIdentity("alice", config.Member, rand.Reader)
 	check(t, err)

@@ -20,8 +20,8 @@ const configVariable = "RISKPROP_CONFIG"
 // defaultConfig, as init writes it, stands in for the variable if the current folder has it.
 const defaultConfig = "config.yaml"
 
-// describeConfig gives every --config its short form. That of a party also takes the party's folder,
-// and its help names the variable.
+// describeConfig gives every --config its short form. That of a party also takes the party's
+// folder, and its help names the variable.
 func describeConfig(k *kong.Kong) error {
 	for _, command := range k.Model.Leaves(false) {
 		for _, flag := range command.Flags {
@@ -98,8 +98,8 @@ func impliedConfig(c *kong.Context) string {
 }
 
 // impliedSession returns the session that the configuration names, unless the call selects sessions
-// in another way. A configuration that cannot be read is an error only if the command needs a session:
-// any other command reports it itself.
+// in another way. A configuration that cannot be read is an error only if the command needs a
+// session: any other command reports it itself.
 func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "audit replay", "audit export", "audit grant"}, command)
@@ -125,7 +125,8 @@ func impliedSession(c *kong.Context) (string, error) {
 	return "", nil
 }
 
-// configError is a configuration that could not be read for its session. The command line may be right.
+// configError is a configuration that could not be read for its session. The command line may be
+// right.
 type configError struct{ error }
 
 // adviseConfig adds the remedy to an error about a missing default configuration.

@@ -145,7 +145,8 @@ func TestCompletionScripts(t *testing.T) {
 	}
 }
 
-// A folder stands for its configuration, and that names the session unless the call selects another.
+// A folder stands for its configuration, and that names the session unless the call selects
+// another.
 func TestFolderAndItsSession(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const text = "version: 1\nname: a\nidentity: i\nconsortium: c\nservers: [tls://h:1]\nsession: s.yaml\n"

@@ -53,8 +53,8 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 
 const defaultPort = 4222
 
-// serveTrials runs a server without a configuration. Its store is in the user's cache, so that a trial
-// goes on after a restart in any folder.
+// serveTrials runs a server without a configuration. Its store is in the user's cache, so that a
+// trial goes on after a restart in any folder.
 func serveTrials(ctx context.Context, u *ui.UI, logger zerolog.Logger, port int) error {
 	cache, err := os.UserCacheDir()
 	if err != nil {

@@ -14,7 +14,6 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/cmd/riskprop/internal/cost"
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/schema"
@@ -36,7 +35,8 @@ type plan struct {
 	quota   int64
 }
 
-// plan checks the flags and the data, and makes the files of a trial on a log. The caller calls wipe.
+// plan checks the flags and the data, and makes the files of a trial on a log. The caller calls
+// wipe.
 func (t Trial) plan(log string) (*plan, error) {
 	servers, err := t.Servers.addresses()
 	if err != nil {
@@ -52,7 +52,7 @@ func (t Trial) plan(log string) (*plan, error) {
 	}
 	shared := []disk.File{{Path: "session.yaml", Data: sessionText}}
 	if file := t.Servers.ca(); file != "" {
-		roots, err := client.ReadRoots(file)
+		roots, err := readCertificates(file)
 		if err != nil {
 			return nil, err
 		}

@@ -2,11 +2,13 @@ package trial
 
 import (
 	"cmp"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
 
+	"riskprop/party/client"
 	"riskprop/party/config"
 )
 
@@ -45,4 +47,15 @@ func (s Servers) addresses() ([]string, error) {
 		addresses = append(addresses, address.String())
 	}
 	return addresses, nil
+}
+
+// readCertificates returns the certificates of a CA's file, without any private key beside them.
+func readCertificates(file string) (certificates []byte, err error) {
+	data, err := client.ReadRoots(file)
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			certificates = append(certificates, pem.EncodeToMemory(block)...)
+		}
+	}
+	return certificates, err
 }

@@ -6,11 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
+	"riskprop/bus/certificate"
 	"riskprop/bus/jet"
 	"riskprop/bus/natsserver"
 	"riskprop/cmd/riskprop/internal/cli"
@@ -96,7 +99,8 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 	}
 }
 
-// A refusal names its cause and no secret, and leaves neither files nor streams: the next call works.
+// A refusal names its cause and no secret, and leaves neither files nor streams: the next call
+// works.
 func TestRefusals(t *testing.T) {
 	const secret = "pass-4711"
 	address := serveWith(t, strings.ReplaceAll(`accounts {
@@ -148,6 +152,35 @@ func TestLoginInTheURL(t *testing.T) {
 	clitest.MustRun(t, "party", "-c", "trial/alice", "--dry-run")
 }
 
+// The address 0.0.0.0 reaches this machine, and is not that of the loopback interface.
+func TestPrivateNetwork(t *testing.T) {
+	serve(t)
+	t.Setenv("NATS_URL", strings.Replace(os.Getenv("NATS_URL"), "127.0.0.1", "0.0.0.0", 1))
+	if got := setUp(t, "trial"); got.Status != cli.StatusFailed {
+		t.Fatalf("without the flag: %+v", got)
+	}
+	setUp(t, "trial", "--allow-non-tls")
+	clitest.MustRun(t, "party", "-c", "trial/alice", "--dry-run")
+}
+
+// The folders are handed to others, so they get a CA's certificate and not its key.
+func TestPrivateCA(t *testing.T) {
+	ca, pairs, err := certificate.Development([]string{"127.0.0.1"}, time.Now())
+	clitest.Check(t, err)
+	bundle, own := filepath.Join(t.TempDir(), "ca.pem"), filepath.Join(t.TempDir(), "server.pem")
+	clitest.Check(t, os.WriteFile(bundle, slices.Concat(ca, pairs[0].Key), 0o600))
+	clitest.Check(t, os.WriteFile(own, slices.Concat(pairs[0].Cert, pairs[0].Key), 0o600))
+	serveWith(t, fmt.Sprintf("authorization {token: t}\ntls {cert_file: %q, key_file: %[1]q}", own))
+	t.Setenv("NATS_TOKEN", "t")
+	t.Setenv("NATS_CA", bundle)
+	setUp(t, "trial")
+	clitest.Check(t, os.Remove(bundle))
+	clitest.MustRun(t, "party", "-c", "trial/alice", "--dry-run")
+	if copied, err := os.ReadFile("trial/alice/ca.pem"); string(copied) != string(ca) {
+		t.Errorf("the folder has %s, %v", copied, err)
+	}
+}
+
 func TestTeardownIsOnlyForTrials(t *testing.T) {
 	serve(t)
 	setUp(t, "trial")
@@ -175,7 +208,8 @@ func party(t *testing.T, bank string) (status int, o outcome) {
 	return got.Status, o
 }
 
-// In a shared account bob can take alice's slot. She cannot go on, and the record does not count as hers.
+// In a shared account bob can take alice's slot. She cannot go on, and the record does not count as
+// hers.
 func TestSharedAccountLetsAMemberBlockAnother(t *testing.T) {
 	serve(t)
 	setUp(t, "trial")
