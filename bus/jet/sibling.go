@@ -29,14 +29,15 @@ func (l *Log) Sibling(name string) *Log {
 
 // Answers reports whether a log exists, by asking the streams of some members. Most servers answer
 // "no responders" at once for a missing stream, and some stay silent. A cluster that is starting
-// does the same, and only the operator can ask it for the cause. So another party keeps asking a
-// cluster for some seconds, and gets an error if no log at all has answered on this connection.
+// does the same, and only a party in the log's account can ask it for the cause. So another one
+// keeps asking a cluster for some seconds, and gets an error if no log at all has answered on this
+// connection.
 func (l *Log) Answers(ctx context.Context, members []string) (bool, error) {
 	begun := time.Now()
 	if found, err := l.probe(ctx, members); found || err != nil {
 		return found, err
 	}
-	if l.cfg.Operator {
+	if l.cfg.Operator || inSharedAccount(l.nc) {
 		return l.exists(ctx)
 	}
 	if !InCluster(l.nc) && l.nc.IsConnected() {

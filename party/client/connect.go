@@ -42,11 +42,26 @@ func dial(ctx context.Context, p *config.Party, id *config.Identity, handle jet.
 	}
 	handle.Auditor = handle.Auditor || id.Role == config.Auditor
 	log, err := jet.New(ctx, connection, handle)
+	if err == nil && p.SharedAccount && p.Invitation == nil && !handle.Operator {
+		err = checkExists(ctx, log, p.Log)
+	}
 	if err != nil {
 		connection.Close()
 		return nil, nil, err
 	}
 	return log, connection.Close, nil
+}
+
+// checkExists fails if the servers say that a party's only log is missing, which they tell only
+// parties in its account. The caller waits out any other failure.
+func checkExists(ctx context.Context, log *jet.Log, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	if exists, err := log.Answers(ctx, nil); exists || err != nil {
+		return nil
+	}
+	return fmt.Errorf("the servers have no log %s: if it was a trial's, set up a new one with riskprop demo --setup; "+
+		"otherwise the operator runs riskprop log create, or log restore if it was lost", name)
 }
 
 // APIPrefix returns the prefix under which a member or the auditor reaches the JetStream API.

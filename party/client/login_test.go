@@ -95,9 +95,11 @@ func TestLogins(t *testing.T) {
 			p, err := config.ParseParty("config.yaml", fmt.Appendf(nil,
 				"version: 1\nname: alice\nidentity: i\nconsortium: c\nservers: [%q]\n%s\n", c.server, c.settings))
 			check(t, err)
-			_, done, err := Dial(t.Context(), p, id, zerolog.Nop())
+			credentials, err := Credentials(p, id)
 			if err == nil {
-				done()
+				var nc *jet.Conn
+				nc, err = jet.Dial(t.Context(), p.Servers, credentials)
+				nc.Close()
 			}
 			text := fmt.Sprint(err)
 			if (err == nil) != (c.want == "") || !strings.Contains(text, c.want) ||

@@ -132,8 +132,11 @@ type configError struct{ error }
 // adviseConfig adds the remedy to an error about a missing default configuration.
 func adviseConfig(err error) error {
 	failed, ok := errors.AsType[*fs.PathError](err)
-	if !ok || failed.Path != defaultConfig || !errors.Is(failed, fs.ErrNotExist) {
+	if !ok || filepath.Base(failed.Path) != defaultConfig || !errors.Is(failed, fs.ErrNotExist) {
 		return err
+	}
+	if failed.Path != defaultConfig {
+		return fmt.Errorf("%w: name the folder of one party, or its configuration", err)
 	}
 	return fmt.Errorf("%w: change to the folder that riskprop init has written, or name the file with --config", err)
 }

@@ -35,7 +35,7 @@ func connect(ctx context.Context, u *ui.UI, dir string) (*operator, error) {
 	file := filepath.Join(dir, operatorName, configFile)
 	c, err := client.Load(ctx, file, u.Hooks(zerolog.Nop()))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: name the folder that riskprop demo --setup has written", err)
+		return nil, fmt.Errorf("%v: name the folder that riskprop demo --setup has written", err)
 	}
 	if err != nil {
 		return nil, err
@@ -52,6 +52,9 @@ func connect(ctx context.Context, u *ui.UI, dir string) (*operator, error) {
 	}
 	if errors.Is(err, jet.ErrUnreachable) {
 		err = fmt.Errorf("%w; to start one on this machine, run nats-server -js or riskprop server", err)
+	}
+	if errors.Is(err, jet.ErrCertificate) && o.party.CA == "" {
+		err = fmt.Errorf("%w; no CA is configured: name a private one with --ca or NATS_CA", err)
 	}
 	if err != nil {
 		c.Wipe()

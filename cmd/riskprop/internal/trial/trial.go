@@ -97,7 +97,8 @@ func (o *operator) createLog(ctx context.Context, u *ui.UI, quota int64) error {
 	case errors.Is(err, jet.ErrDenied):
 		return fmt.Errorf("%w; docs/nats.md lists the subjects that the login needs", err)
 	case errors.Is(err, jet.ErrLimit):
-		return fmt.Errorf("%w; docs/nats.md says what a trial needs, and --teardown removes an earlier one", err)
+		return fmt.Errorf("%w. For a trial, only --key-bits 512 lowers the quota, and --teardown deletes an "+
+			"earlier log: docs/nats.md says what it needs", err)
 	case errors.Is(failed, context.DeadlineExceeded):
 		u.Warn("empty streams named %s and %[1]s-… may be left: nats stream rm removes them", log.Name)
 	}

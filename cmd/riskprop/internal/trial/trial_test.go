@@ -181,6 +181,19 @@ func TestPrivateCA(t *testing.T) {
 	}
 }
 
+// After the teardown, no command waits for the log.
+func TestLogIsGone(t *testing.T) {
+	serve(t)
+	setUp(t, "trial")
+	clitest.MustRun(t, "demo", "--teardown", "trial")
+	for _, command := range []string{"party", "status", "audit"} {
+		got := clitest.Run(t, command, "-c", "trial/alice")
+		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, "have no log TRIAL-") {
+			t.Errorf("%s: %+v", command, got)
+		}
+	}
+}
+
 func TestTeardownIsOnlyForTrials(t *testing.T) {
 	serve(t)
 	setUp(t, "trial")
