@@ -27,6 +27,9 @@ func TestExamples(t *testing.T) {
 	shown := map[string]bool{"version": true, "completion": true}
 	for _, example := range regexp.MustCompile(`(?m)^  riskprop ([^>\n]*)`).FindAllStringSubmatch(helpText, -1) {
 		c, err := newParser(new(commandLine)).Parse(strings.Fields(example[1]))
+		if _, unread := errors.AsType[configError](err); unread { // it takes its session from a file
+			continue
+		}
 		if err != nil {
 			t.Errorf("%s: %v", example[0], err)
 		} else if command := c.Selected(); command.Name == "help" || strings.Contains(epilogue(command), example[0]) {
