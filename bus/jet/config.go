@@ -23,6 +23,9 @@ const (
 	headsShare = 1 << 13
 )
 
+// duplicateWindow is the shortest that the server allows: the subjects make a record write-once.
+const duplicateWindow = 100 * time.Millisecond
+
 // Difference is a field of a stream's or a consumer's configuration that does not have the value
 // that a log needs.
 type Difference struct {
@@ -118,7 +121,7 @@ func stream(name string, replicas int, quota int64) jetstream.StreamConfig {
 		MaxConsumers:      -1,
 		DenyDelete:        true,
 		DenyPurge:         true,
-		Duplicates:        100 * time.Millisecond,
+		Duplicates:        duplicateWindow,
 	}
 }
 

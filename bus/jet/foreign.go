@@ -14,6 +14,9 @@ const recordTokens = "risk.*.*.*."
 // isForeign reports whether a stream is another application's. A name such as RISK does not prove
 // that a stream belongs to a log, so this goes by where it gets its messages from.
 func isForeign(c jetstream.StreamConfig) bool {
+	if slices.Equal(c.Subjects, []string{c.Name}) { // the server's default, also once all sources are removed
+		return c.Duplicates != duplicateWindow || !c.DenyDelete || !c.DenyPurge
+	}
 	if len(c.Subjects) > 0 {
 		takesRecords := func(subject string) bool { return strings.Contains(subject, recordTokens) }
 		return !isParked(c) && !slices.ContainsFunc(c.Subjects, takesRecords)

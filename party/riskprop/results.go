@@ -41,7 +41,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	if r.labels != nil {
 		r.outcomes = r.labels.read() // some may have arrived during the session
 		result.Limits.Capacity = r.Config.Monthly.Alerts
-	} else if r.Config.Invitation == nil {
+	} else if r.Config.Session != "" { // as in a trial, which is run from outside the banks' folders
 		result.Config = r.Config.File
 	}
 	result.Labels, err = r.readLabels(l)

@@ -69,7 +69,7 @@ func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
 	}
 	u.Show("  reading %s …", s.Data)
 	r, err := analysis.ReadWith(cache.Reader{Progress: u.ShowReading}, string(s.Data), string(s.Scores))
-	if err == nil && s.loaded != nil && s.loaded.Invitation == nil {
+	if err == nil && s.loaded != nil && s.loaded.Session != "" {
 		r.Config = s.loaded.File
 	}
 	if err == nil && r.Run.SupersededBy != "" {

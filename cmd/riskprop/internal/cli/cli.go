@@ -84,7 +84,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	if unread, ok := errors.AsType[configError](err); ok {
 		u.Error(adviseConfig(unread.error))
-		return StatusFailed
+		return StatusUsage // --session is missing
 	}
 	if err != nil {
 		u.Error(fmt.Errorf("%w (see %s --help)", err, misused(err)))

@@ -177,7 +177,7 @@ func TestFolderAndItsSession(t *testing.T) {
 			t.Errorf("%s: --config %q, --session %q", line, config, session)
 		}
 	}
-	if got := Run(t.Context(), []string{"party", "-c", "missing"}, io.Discard, io.Discard); got != StatusFailed {
+	if got := Run(t.Context(), []string{"party", "-c", "missing"}, io.Discard, io.Discard); got != StatusUsage {
 		t.Errorf("a missing folder has the status %d", got)
 	}
 }
