@@ -142,6 +142,25 @@ func TestNoJetStream(t *testing.T) {
 	})
 }
 
+// A leaf node has no JetStream of its own, but reaches that of its hub. A missing log is then only
+// missing, in a party's own account and in a shared one.
+func TestMissingLogBehindALeafNode(t *testing.T) {
+	t.Parallel()
+	for _, prefix := range []string{jet.MemberAPIPrefix, jet.DefaultAPIPrefix} {
+		nc := jet.ConnectBare(t)
+		if prefix == jet.DefaultAPIPrefix {
+			respond(t, nc, "$JS.API.INFO", "{}", 0)
+		}
+		log, err := jet.New(t.Context(), nc, jet.Config{Stream: "R", Party: "a", APIPrefix: prefix})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if exists, err := log.Answers(t.Context(), []string{"a"}); exists || err != nil {
+			t.Errorf("%s: %t, %v", prefix, exists, err)
+		}
+	}
+}
+
 // respond answers the requests to a subject, after a delay.
 func respond(t *testing.T, nc *jet.Conn, subject, answer string, delay time.Duration) {
 	t.Helper()

@@ -15,7 +15,7 @@ func (l *Log) explain(ctx context.Context, err error) error {
 	if !noResponders(err) {
 		return translate(err)
 	}
-	if enabled, _ := l.nc.ConnectedServerJetStream(); !enabled && l.nc.IsConnected() {
+	if l.lacksJetStream(ctx) {
 		p := problem("the server has no JetStream, and reaches no server that has",
 			"start it with nats-server -js, or connect to the servers that store the log; "+
 				"for a leaf node, see docs/nats.md")
@@ -32,6 +32,16 @@ func (l *Log) explain(ctx context.Context, err error) error {
 	}
 	return fmt.Errorf("%w; if that finds no fault, the account of %s lacks the imports of riskprop server-config, "+
 		"which a stock server activates only at its second reload", translate(err), l.cfg.Party)
+}
+
+// lacksJetStream reports whether no JetStream answers. A leaf node can have none of its own, and
+// reach that of its hub. A member with its own account may not ask, and so cannot tell.
+func (l *Log) lacksJetStream(ctx context.Context) bool {
+	if enabled, _ := l.nc.ConnectedServerJetStream(); enabled || l.cfg.APIPrefix == MemberAPIPrefix {
+		return false
+	}
+	_, err := l.nc.RequestWithContext(ctx, l.api("INFO"), nil)
+	return errors.Is(err, nats.ErrNoResponders)
 }
 
 // checkImports finds out why a member's request had no responders. It returns an error if the
