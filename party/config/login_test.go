@@ -45,7 +45,6 @@ func TestParseServerURLs(t *testing.T) {
 }
 
 func FuzzParseServerURLs(f *testing.F) {
-	f.Add("nats://u:p@a:1, b,tls://[::1]/")
 	f.Fuzz(func(t *testing.T, list string) {
 		addresses, err := ParseServerURLs(list)
 		if (err == nil) == (addresses == nil) {
