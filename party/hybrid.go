@@ -31,13 +31,19 @@ type sealKeys struct {
 }
 
 // plan returns the plan of one of the two rounds, which is part of the phase of next.
-func (r *sealKeys) plan(name string, messages []Message) Plan {
+func (r *sealKeys) plan(name string, about About, messages []Message) Plan {
 	next := r.next.Plan()
-	return Plan{Name: name, Messages: messages, Phase: next.Phase, Search: true, Rest: next.Rest}
+	return Plan{Name: name, About: about, Messages: messages, Phase: next.Phase, Search: true, Rest: next.Rest}
+}
+
+var aboutSealKeys = About{
+	Summary: "post-quantum public keys",
+	Purpose: "Each bank publishes an ML-KEM key, for post-quantum seals on its private messages.",
+	Public:  "an ML-KEM public key",
 }
 
 func (r *sealKeys) Plan() Plan {
-	return r.plan("seal-keys", EachToAll(r.members, mlkem.EncapsulationKeySize768, 1))
+	return r.plan("seal-keys", aboutSealKeys, EachToAll(r.members, mlkem.EncapsulationKeySize768, 1))
 }
 
 // decapsulationKey returns a member's private ML-KEM key for the session.
@@ -77,6 +83,13 @@ type sealSecrets struct {
 // encapsulationSize is that of a secret and its ciphertext.
 const encapsulationSize = mlkem.SharedKeySize + mlkem.CiphertextSize768
 
+var aboutSealSecrets = About{
+	Summary: "secrets for sealing messages",
+	Purpose: "Every two banks exchange secrets, from which they derive the key that seals their messages.",
+	Sealed:  "an encapsulated secret",
+	Own:     "a copy of its secrets",
+}
+
 func (r *sealSecrets) Plan() Plan {
 	var messages []Message
 	for from := range r.members {
@@ -85,7 +98,7 @@ func (r *sealSecrets) Plan() Plan {
 	}
 	others := EachToEach(r.members, r.members, mlkem.CiphertextSize768, 1)
 	others = slices.DeleteFunc(others, func(m Message) bool { return m.From == m.To })
-	plan := r.plan("seal-secrets", append(messages, others...))
+	plan := r.plan("seal-secrets", aboutSealSecrets, append(messages, others...))
 	plan.hybrid = true
 	return plan
 }

@@ -57,12 +57,33 @@ type Plan struct {
 	Protocol uint8
 
 	// For people who follow or measure a session.
+	About   About
 	Phase   string   // what the round is part of
 	Attempt int      // the attempt that the round belongs to, from 1; 0 if it belongs to none
 	Search  bool     // more attempts may be needed: it is not known how many rounds come before Rest
 	Rest    []string // names of the rounds that follow, if all goes well
 
 	hybrid bool // the keys of a party change after this round; see Hybrid
+}
+
+// About describes a kind of round in plain words. The text may change between releases.
+type About struct {
+	Summary string // what is sent, in a few words; successive rounds with the same one are shown folded
+	Purpose string // what the round does, in a sentence
+
+	// What the messages hold: broadcasts, those to other members, and those of a party to itself.
+	Public, Sealed, Own string
+}
+
+// Content says what a message holds, by the names of its sender and its recipient.
+func (a About) Content(from, to string) string {
+	switch to {
+	case schema.All:
+		return a.Public
+	case from:
+		return a.Own
+	}
+	return a.Sealed
 }
 
 // Rounds returns how many rounds the session will have if this is the plan of round number n, or 0 if

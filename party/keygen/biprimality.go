@@ -34,12 +34,24 @@ func (r *biprimality) bases() int {
 
 func (r *biprimality) width() int { return (r.form.Bits + 7) / 8 }
 
+var aboutBiprime = party.About{
+	Summary: searchSummary,
+	Purpose: "The banks test which of the remaining moduli is the product of two primes.",
+	Public:  "shares of a biprimality test",
+}
+
+var aboutConfirm = party.About{
+	Summary: searchSummary,
+	Purpose: "The banks repeat the biprimality test on the moduli that passed, until an error is negligible.",
+	Public:  "shares of further biprimality tests",
+}
+
 func (r *biprimality) Plan() party.Plan {
-	name := "biprime"
+	name, about := "biprime", aboutBiprime
 	if r.confirm {
-		name = "confirm"
+		name, about = "confirm", aboutConfirm
 	}
-	return r.plan(name, r.stats, party.EachToAll(r.n, r.width(), len(r.survivors)*r.bases()))
+	return r.plan(name, about, r.stats, party.EachToAll(r.n, r.width(), len(r.survivors)*r.bases()))
 }
 
 func (r *biprimality) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

@@ -36,7 +36,15 @@ func newProve(d *derivation, published []*big.Int, sum *big.Int, in party.Inbox)
 	return next
 }
 
-func (r *prove) Plan() party.Plan { return r.plan("prove", party.EachToAll(r.n, r.width(), 1)) }
+var aboutProve = party.About{
+	Summary: "verification keys",
+	Purpose: "Each bank publishes the key against which the proofs of its decryption shares are checked.",
+	Public:  "a verification key",
+}
+
+func (r *prove) Plan() party.Plan {
+	return r.plan("prove", aboutProve, party.EachToAll(r.n, r.width(), 1))
+}
 
 func (r *prove) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return broadcast([]*big.Int{r.math.VerificationKey(r.params.Y, r.share)}, r.width())

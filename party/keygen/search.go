@@ -49,11 +49,17 @@ func (r *search) ready() bool {
 	return ready
 }
 
+// searchSummary is the summary of all rounds of the search, so that they are shown as one.
+const searchSummary = "shares and tests of candidate primes"
+
 func (r *search) Plan() party.Plan {
 	rounds := r.rounds()
 	plan := rounds[0].Plan()
 	for _, round := range rounds[1:] {
-		plan.Messages = append(plan.Messages, round.Plan().Messages...)
+		preparation := round.Plan()
+		plan.Messages = append(plan.Messages, preparation.Messages...)
+		plan.About.Purpose += " Meanwhile they prepare the next batch of candidates."
+		plan.About.Sealed, plan.About.Own = preparation.About.Sealed, preparation.About.Own
 	}
 	return plan
 }

@@ -55,8 +55,8 @@ func start(manifest schema.KeygenManifest, roster *schema.Roster, fresh [freshSi
 }
 
 // plan returns the plan of a round of the search for a modulus.
-func (s *setup) plan(name string, stats Stats, messages []party.Message) party.Plan {
-	return party.Plan{Name: name, Messages: messages,
+func (s *setup) plan(name string, about party.About, stats Stats, messages []party.Message) party.Plan {
+	return party.Plan{Name: name, About: about, Messages: messages,
 		Phase: schema.Keygen, Attempt: stats.Attempts, Search: true, Rest: keyRounds()}
 }
 

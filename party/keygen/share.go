@@ -32,8 +32,8 @@ func newShare(s *setup, stats Stats, chosen modulus) *share {
 }
 
 // plan returns the plan of a round after the search.
-func (d *derivation) plan(name string, messages []party.Message) party.Plan {
-	plan := d.setup.plan(name, d.stats, messages)
+func (d *derivation) plan(name string, about party.About, messages []party.Message) party.Plan {
+	plan := d.setup.plan(name, about, d.stats, messages)
 	plan.Search = false
 	plan.Rest = plan.Rest[slices.Index(plan.Rest, name)+1:]
 	return plan
@@ -42,6 +42,13 @@ func (d *derivation) plan(name string, messages []party.Message) party.Plan {
 // shareWidth returns the width of a share of φ(N) or β, in bytes.
 func (d *derivation) shareWidth() int { return schema.IntWidth(d.math.ShareBound()) }
 
+var aboutShare = party.About{
+	Summary: "shares of the secret factors",
+	Purpose: "Each bank shares its piece of the secret φ(N), and a random number β that will hide it.",
+	Sealed:  "shares of φ(N) and β",
+	Own:     "its own shares",
+}
+
 func (r *share) Plan() party.Plan {
 	messages := party.EachToEach(r.n, r.n, r.shareWidth(), 2)
 	for i, message := range messages {
@@ -49,7 +56,7 @@ func (r *share) Plan() party.Plan {
 			messages[i].Min, messages[i].Max = 3, 3 // β_i is the last one
 		}
 	}
-	return r.plan("share", messages)
+	return r.plan("share", aboutShare, messages)
 }
 
 func (r *share) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

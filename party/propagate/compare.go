@@ -27,8 +27,8 @@ func (c *contest) of(owner int, v ladder.Vector) ladder.Vector {
 }
 
 // dealing returns the plan of a round in which the first dealers each share a vector of some size.
-func (c *contest) dealing(name string, dealers int, size func(dealer int) int) party.Plan {
-	plan := party.Plan{Name: name, Phase: Comparison, Rest: c.roundsAfter(name)}
+func (c *contest) dealing(name string, about party.About, dealers int, size func(dealer int) int) party.Plan {
+	plan := party.Plan{Name: name, About: about, Phase: Comparison, Rest: c.roundsAfter(name)}
 	for from := range dealers {
 		for to := range c.n {
 			count := c.sharing.Dealt(from, to, size(from)) / ladder.Word
@@ -81,7 +81,14 @@ func (r *deal) termsSize(dealer, terms int) (size int) {
 
 func (r *deal) dealtSize(dealer int) int { return r.termsSize(dealer, r.Key.Threshold+1) }
 
-func (r *deal) Plan() party.Plan { return r.dealing("deal", r.n, r.dealtSize) }
+var aboutDeal = party.About{
+	Summary: "shares of masked scores and masks",
+	Purpose: "The banks share the masked scores and the masks, bit by bit.",
+	Sealed:  "shares of bits",
+	Own:     "its own shares",
+}
+
+func (r *deal) Plan() party.Plan { return r.dealing("deal", aboutDeal, r.n, r.dealtSize) }
 
 func (r *deal) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
@@ -133,8 +140,15 @@ func addName(bit int) string { return fmt.Sprintf("add.%d", bit) }
 
 func (r *add) dealtSize(int) int { return ladder.Products(r.Key.Threshold+1, r.bit) * r.starts[r.n] }
 
+var aboutAdd = party.About{
+	Summary: "shares of sums, a bit in each round",
+	Purpose: "The banks take the masks off one bit of all scores, on shares that nobody can read alone.",
+	Sealed:  "shares of products of bits",
+	Own:     "its own shares",
+}
+
 func (r *add) Plan() party.Plan {
-	return r.dealing(addName(r.bit), r.sharing.Multipliers(), r.dealtSize)
+	return r.dealing(addName(r.bit), aboutAdd, r.sharing.Multipliers(), r.dealtSize)
 }
 
 func (r *add) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

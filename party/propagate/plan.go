@@ -20,6 +20,19 @@ const (
 	Opening    = "opening"
 )
 
+// PhasePurpose says in plain words what the banks do in a phase, which may be schema.Keygen.
+func PhasePurpose(phase string) string {
+	return map[string]string{
+		Setup:         "the banks agree on the terms, and match their payments",
+		schema.Keygen: "the banks generate a key that none of them holds alone",
+		Encryption:    "each bank encrypts its scores",
+		Scores:        "the encrypted scores spread along the payments",
+		Packing:       "each bank packs its encrypted final scores",
+		Comparison:    "the banks compare the scores without seeing them",
+		Opening:       "each bank gets its own results, and no others",
+	}[phase]
+}
+
 // Phases returns the phases of a session in their order.
 func Phases(m schema.PropagateManifest) []string {
 	switch {
@@ -50,8 +63,8 @@ func firstRounds(m schema.PropagateManifest) []string {
 }
 
 // setupPlan returns the plan of a round before the first scores, without its messages.
-func (s *setup) setupPlan(name string) party.Plan {
-	plan := party.Plan{Name: name, Phase: Setup, Search: s.Manifest.OwnKey(), Rest: s.roundsFrom(0)}
+func (s *setup) setupPlan(name string, about party.About) party.Plan {
+	plan := party.Plan{Name: name, About: about, Phase: Setup, Search: s.Manifest.OwnKey(), Rest: s.roundsFrom(0)}
 	if !plan.Search {
 		plan.Rest = append(after(firstRounds(s.Manifest), name), plan.Rest...)
 	}

@@ -32,9 +32,9 @@ type flags struct {
 }
 
 // opening returns the plan of a round in which all broadcast their shares of a vector of some size.
-func (r *flags) opening(name string, size int) party.Plan {
+func (r *flags) opening(name string, about party.About, size int) party.Plan {
 	messages := party.EachToAll(r.n, ladder.Word, r.sharing.Planes()*size/ladder.Word)
-	return party.Plan{Name: name, Phase: Opening, Messages: messages}
+	return party.Plan{Name: name, About: about, Phase: Opening, Messages: messages}
 }
 
 // broadcast yields the party's shares of some vectors.
@@ -44,12 +44,18 @@ func broadcast(shares []ladder.Vector) iter.Seq2[party.Chunk, error] {
 	}
 }
 
+var aboutFlags = party.About{
+	Summary: "shares of comparisons with a cut-off",
+	Purpose: "The banks open which shuffled scores exceed a threshold, to narrow down each bank's alerts.",
+	Public:  "shares of comparison results",
+}
+
 func (r *flags) Plan() party.Plan {
 	size := 0
 	for _, d := range r.descents {
 		size += ladder.Size(len(d.Candidates))
 	}
-	plan := r.opening(fmt.Sprintf("flags.%d", r.step+1), size)
+	plan := r.opening(fmt.Sprintf("flags.%d", r.step+1), aboutFlags, size)
 	plan.Search, plan.Rest = true, []string{"release"}
 	return plan
 }
@@ -92,8 +98,14 @@ func (r *release) masksSize(owners int) (size int) {
 	return size
 }
 
+var aboutRelease = party.About{
+	Summary: "shares of the masks of the alerts",
+	Purpose: "The banks open the masks of the alerts, with which only their owner can read those scores.",
+	Public:  "shares of masks",
+}
+
 func (r *release) Plan() party.Plan {
-	plan := r.opening("release", r.masksSize(r.n))
+	plan := r.opening("release", aboutRelease, r.masksSize(r.n))
 	plan.Majority = true
 	return plan
 }

@@ -25,7 +25,7 @@ func (s Status) Text(all bool) string {
 	}
 	b.WriteString("\n\n")
 	if len(s.Rounds) > 0 {
-		b.WriteString(s.Table(all) + "\n")
+		b.WriteString(s.table(all, true) + "\n")
 	}
 	for _, sentence := range s.Sentences() {
 		b.WriteString(sentence + "\n")
@@ -34,11 +34,20 @@ func (s Status) Text(all bool) string {
 }
 
 // Table returns a table of the rounds. With all, every round has a row of its own.
-func (s Status) Table(all bool) string {
-	table := human.Table{Left: []int{1, 5}}
-	table.Add("round", "name", "bytes", "took", "spread", "sent by")
+func (s Status) Table(all bool) string { return s.table(all, false) }
+
+// table is Table, with a column that describes each row if describe is set.
+func (s Status) table(all, describe bool) string {
+	table := human.Table{Left: []int{1, 5, 6}}
+	add := func(what string, cells ...string) {
+		if describe {
+			cells = slices.Insert(cells, len(cells)-1, what)
+		}
+		table.Add(cells...)
+	}
+	add("what", "round", "name", "bytes", "took", "spread", "sent by")
 	for _, g := range s.groups(all) {
-		table.Add(g.cells()...)
+		add(g.rounds[0].plan.About.Summary, g.cells()...)
 	}
 	return table.String()
 }
@@ -116,6 +125,9 @@ func (r Round) senders() string {
 	if len(sent) == len(r.Heads) && len(r.Awaited)+len(r.Absent) == 0 {
 		return "all"
 	}
+	if r.plan.Majority && len(sent) == len(r.Heads) && len(r.Absent) == 0 && slices.Contains(sent, r.Awaited[0]) {
+		return "all; waiting for the votes of " + human.List(r.Awaited)
+	}
 	missing := slices.DeleteFunc(slices.Clone(r.Absent), func(name string) bool {
 		return slices.Contains(r.excluded, name)
 	})
@@ -158,6 +170,7 @@ func (s Status) Sentences() []string {
 	list := []string{
 		fmt.Sprintf("Waiting for %s in %s.", human.List(s.Awaited), where),
 		fmt.Sprintf("The round began %s ago, at %s.", human.Duration(s.Waited), s.Since.Format(human.Time)),
+		s.plan.About.Purpose,
 	}
 	consequence := "a party that is waiting will end the session"
 	if s.Enough {

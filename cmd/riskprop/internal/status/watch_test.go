@@ -58,7 +58,7 @@ func TestWatch(t *testing.T) {
 	}
 	table, rest, _ := strings.Cut(got, "There is no estimate for them.\n")
 	const waiting = "\nWaiting for alice, bob and charlie in round 6 (open).\n"
-	if strings.Count(table, "\n") != 9 || !strings.Contains(table, waiting) {
+	if strings.Count(table, "\n") != 10 || !strings.Contains(table, waiting) {
 		t.Errorf("the table: %s", table)
 	}
 	var lines []string
