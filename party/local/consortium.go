@@ -152,8 +152,8 @@ func (c *Consortium) runNodes(ctx context.Context, machines []*party.Machine) er
 				Log: m.log, Roster: c.roster, Machine: machines[i],
 				Logger: c.hooks.Logger,
 				Observe: func(e node.Event) {
-					if e.Kind == node.Began && i == 0 && c.hooks.Progress != nil {
-						text := fmt.Sprintf("%-9s  round %d: %s", machines[0].Session().Proto, e.Round+1, e.Name)
+					if e.Kind == node.Began && !e.Plan.Final && i == 0 && c.hooks.Progress != nil {
+						text := fmt.Sprintf("round %d: %s, %s", e.Round, e.Name, e.Plan.About.Summary)
 						c.hooks.Progress(client.Event{Kind: client.Activity, Text: text,
 							Step: e.Round, Steps: e.Plan.Rounds(e.Round)})
 					}

@@ -164,19 +164,19 @@ func (r *localRun) read(bank string) (*ledger.Ledger, error) {
 func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err error) {
 	warnOfShortKey(r.Hooks, r.keygen)
 	since := time.Now()
-	endPhase := func(name string, took *time.Duration, format string, args ...any) {
-		*took, since = time.Since(since), time.Now()
-		r.Hooks.Notify(Info, "  %-9s  %-46s  %6.1f s", name, fmt.Sprintf(format, args...), took.Seconds())
-	}
+	measure := func(took *time.Duration) { *took, since = time.Since(since), time.Now() }
 	c, err := local.Start(ctx, r.banks, r.Hooks)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	endKeygen := func() {
-		endPhase("keygen", &r.outcome.Keygen, "%d bits, any %d of the %d banks can decrypt",
-			r.keygen.KeyBits, r.keygen.Threshold+1, len(r.banks))
+	phases := newPhaseLog(r.Hooks, len(r.banks))
+	phases.details = map[string]string{
+		schema.Keygen: fmt.Sprintf("a key of %d bits, with which any %d of the %d banks can decrypt",
+			r.keygen.KeyBits, r.keygen.Threshold+1, len(r.banks)),
+		propagate.Scores: r.methodText(),
 	}
+	c.Observe = phases.observe
 	var keys []*keygen.Done
 	if r.propagate.OwnKey() {
 		r.propagate.Threshold = r.keygen.Threshold
@@ -184,19 +184,20 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 		if keys, err = c.GenerateKey(ctx, &r.keygen); err != nil {
 			return nil, err
 		}
-		endKeygen()
+		measure(&r.outcome.Keygen)
 	}
 
 	var encrypting, opening atomic.Int32 // parties that have come so far
 	c.Observe = func(e node.Event) {
+		phases.observe(e)
 		switch e.Plan.Phase { // only the beginning of a round has a plan
 		case propagate.Encryption:
 			if keys == nil && int(encrypting.Add(1)) == len(r.banks) {
-				endKeygen()
+				measure(&r.outcome.Keygen)
 			}
 		case propagate.Comparison, propagate.Opening:
 			if int(opening.Add(1)) == len(r.banks) {
-				endPhase("propagate", &r.outcome.Propagate, "%s", r.methodText())
+				measure(&r.outcome.Propagate)
 			}
 		}
 	}
@@ -204,7 +205,7 @@ func (r *localRun) encrypted(ctx context.Context) (results []plain.Result, err e
 	if err != nil {
 		return nil, err
 	}
-	endPhase("open", &r.outcome.Open, "to every bank its own scores")
+	measure(&r.outcome.Open)
 
 	key := done[0].Key
 	if key == nil {

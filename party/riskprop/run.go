@@ -42,6 +42,7 @@ type run struct {
 	ticks    <-chan time.Time
 	log      *jet.Log   // nil before there is a connection, and in tests without one
 	workers  job.Runner // nil without workers
+	phases   *phaseLog  // of the node that runs
 	outcome  Outcome
 	labels   *labelReader // of monthly; nil: the labels of the data
 	outcomes *outcomes    // from labels, as the report has them
@@ -296,6 +297,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	if guarded.before.round >= 0 {
 		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}
+	r.phases = newPhaseLog(r.Hooks, 1)
 	c := node.Config{
 		Log: guarded, Roster: r.roster(), Machine: machine, Logger: r.Logger, Observe: guarded.gate.observe,
 		Ticks: r.ticks, Start: r.start, Deadline: r.session.Deadline, Grace: r.session.Grace, Now: r.logTime,
@@ -335,15 +337,17 @@ func (r *run) others() []string {
 	return slices.DeleteFunc(r.roster().Names(), func(name string) bool { return name == r.Config.Name })
 }
 
-// show shows an event: the current round in place, a line for every wait.
+// show shows an event: the current round in place, a line for every finished phase and every wait.
 func (r *run) show(e node.Event) {
 	if r.trace.Observe != nil {
 		r.trace.Observe(e)
 	}
+	r.phases.observe(e)
 	switch e.Kind {
 	case node.Began:
 		if !e.Plan.Final {
-			showSteps(r.Hooks, fmt.Sprintf("round %d: %s", e.Round, e.Name), e.Round, e.Plan.Rounds(e.Round))
+			text := fmt.Sprintf("round %d: %s, %s", e.Round, e.Name, e.Plan.About.Summary)
+			showSteps(r.Hooks, text, e.Round, e.Plan.Rounds(e.Round))
 		}
 	case node.Voted:
 		if len(e.Awaited) > 0 {

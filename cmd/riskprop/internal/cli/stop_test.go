@@ -20,13 +20,20 @@ import (
 // standard output fails.
 func TestStopped(t *testing.T) {
 	cause := errors.New("the operator has had enough")
-	for name, at := range map[string]string{"at the start": "bank", "while the key is made": "charlie", "while scores travel": "keygen", "while scores are opened": "propagate"} {
+	for name, at := range map[string]string{
+		"at the start": "3 banks", "while the key is made": "  setup",
+		"while scores travel": "  keygen", "while scores are opened": "  packing",
+	} {
+		args := []string{"demo", "--key-bits=256", "--iterations=1"}
+		if at == "  setup" { // only with alerts does a phase come before the key
+			args = append(args, "--alert-share=0.1")
+		}
 		t.Run(name, func(t *testing.T) {
 			clitest.ChdirTemp(t)
 			ctx, cancel := context.WithCancelCause(t.Context())
 			var stderr bytes.Buffer
-			stdout := &testbed.Trigger{Text: "  " + at, Do: func() error { cancel(cause); return nil }}
-			if status := cli.Run(ctx, []string{"demo", "--key-bits=256", "--iterations=1"}, stdout, &stderr); status != cli.StatusFailed {
+			stdout := &testbed.Trigger{Text: at, Do: func() error { cancel(cause); return nil }}
+			if status := cli.Run(ctx, args, stdout, &stderr); status != cli.StatusFailed {
 				t.Errorf("status %d", status)
 			}
 			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped, nothing was written: "+cause.Error()+"\n") {
@@ -37,8 +44,8 @@ func TestStopped(t *testing.T) {
 		t.Run("standard output fails "+name, func(t *testing.T) {
 			clitest.ChdirTemp(t)
 			var stderr bytes.Buffer
-			stdout := &testbed.Trigger{Text: "  " + at, Do: func() error { return cause }}
-			if status := cli.Run(t.Context(), []string{"demo", "--key-bits=256", "--iterations=1"}, stdout, &stderr); status != cli.StatusFailed {
+			stdout := &testbed.Trigger{Text: at, Do: func() error { return cause }}
+			if status := cli.Run(t.Context(), args, stdout, &stderr); status != cli.StatusFailed {
 				t.Errorf("status %d", status)
 			}
 			if !strings.HasSuffix(stderr.String(), "riskprop: error: stopped, nothing was written: write to standard output: "+cause.Error()+"\n") {
@@ -98,7 +105,7 @@ func TestSignal(t *testing.T) {
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
 	}
-	stdout := &testbed.Trigger{Text: "charlie", Do: func() error {
+	stdout := &testbed.Trigger{Text: "3 banks", Do: func() error {
 		return errors.Join(c.Process.Signal(syscall.SIGHUP), c.Process.Signal(os.Interrupt))
 	}}
 	if _, err := io.Copy(stdout, pipe); err != nil {

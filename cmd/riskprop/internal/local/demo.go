@@ -19,6 +19,7 @@ import (
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/human"
 	"riskprop/party/ledger"
 	"riskprop/party/plain"
 	"riskprop/party/riskprop"
@@ -135,9 +136,6 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	if err != nil {
 		return err
 	}
-	if job.Evidence != "" {
-		u.Say("Wrote %s: check it with riskprop audit --file %s", job.Evidence, job.Evidence)
-	}
 	manifest, err := job.Parameters.Propagate(in.Periods())
 	if err != nil {
 		return err
@@ -165,17 +163,22 @@ func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data stri
 	if err := out.Write(files...); err != nil {
 		return err
 	}
-	showResults(u, in.Banks(), outcome, report)
-	u.Say("Wrote %s", out.Path("<bank>", config.ScoresFile))
-	u.Say("Wrote %s", out.Path("<bank>", analysis.UnmatchedFile))
-	u.Say("Wrote %s and %s", out.Path("<bank>", analysis.CasesFile), analysis.GraphFile)
+	if job.Plaintext {
+		showResults(u, in.Banks(), outcome, report)
+		u.Say("Wrote %s", out.Path("<bank>", config.ScoresFile))
+		u.Say("Wrote %s", out.Path("<bank>", analysis.UnmatchedFile))
+		u.Say("Wrote %s and %s", out.Path("<bank>", analysis.CasesFile), analysis.GraphFile)
+	} else {
+		showFindings(u, in.Banks(), outcome, report)
+	}
 	u.Say("Wrote %s: open it in a browser", out.Path("<bank>", analysis.ReportFile))
+	if job.Evidence != "" {
+		u.Say("Wrote %s: see its rounds with riskprop replay %s", job.Evidence, human.ShellWord(job.Evidence))
+	}
 	if !job.Plaintext && o.Noise == 0 {
 		p := job.Parameters
 		exact := plain.Options{Delta: p.Deltas(), OpenShare: p.OpenShare, AlertShare: p.AlertShare}
 		report.MaxError = new(in.LargestError(exact, scoresOf(in, outcome)))
-		u.Say("Largest error against the plain computation on pooled data "+
-			"(only possible because this is example data): %.1e", *report.MaxError)
 	}
 	report.Seconds = Seconds{
 		outcome.Keygen.Seconds(),

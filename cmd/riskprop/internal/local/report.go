@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -47,13 +48,13 @@ type Seconds struct {
 	Total     float64 `json:"total"`
 }
 
-// showInput shows how much data the banks have.
+// showInput says what is computed, and for plain how much data the banks have.
 func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
-	if plaintext {
-		u.Say("Risk of %d banks in %s, propagated in the clear on their pooled data.\n", len(in.Ledgers), in.Name)
-	} else {
+	if !plaintext {
 		u.Say("%d banks propagate risk through %s; none of them shows its data to another.\n", len(in.Ledgers), in.Name)
+		return
 	}
+	u.Say("Risk of %d banks in %s, propagated in the clear on their pooled data.\n", len(in.Ledgers), in.Name)
 	t := new(human.Table)
 	t.Add("bank", "accounts", "transactions")
 	for _, l := range in.Ledgers {
@@ -112,33 +113,51 @@ func largestRises(scores []ledger.Score) []ledger.Score {
 	return sorted[:min(len(sorted), risesShown)]
 }
 
-// showResults shows what the banks have learned.
-func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
-	var counts, stories, opened []string
+// showFindings shows what the banks see only together, or else what each has to look at. It says if
+// their books differ, since such payments may not have counted.
+func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
+	u.Say("")
+	matches := slices.Concat(slices.Collect(maps.Values(report.Matching))...)
+	if slices.ContainsFunc(matches, func(m analysis.Match) bool { return m.Agreed != m.Edges }) {
+		u.Matching(report.Matching, false)
+	}
+	if showStories(u, banks, outcome) {
+		return
+	}
 	for _, bank := range banks {
-		counts = append(counts, fmt.Sprintf("%s %d", bank, outcome.SingleSource[bank]))
+		u.Say("%s", outcome.Results[bank].Summary())
+	}
+}
+
+// showStories shows the account of each bank that has gained most from the others, and reports
+// whether there is any.
+func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool {
+	var stories []string
+	for _, bank := range banks {
+		if story := outcome.Results[bank].Story(); story != "" {
+			stories = append(stories, story)
+		}
+	}
+	if stories != nil {
+		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
+	}
+	return stories != nil
+}
+
+// showResults shows the results of plain.
+func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
+	var opened []string
+	for _, bank := range banks {
 		r := outcome.Results[bank]
 		if r.Run.OpenShare+r.Run.AlertShare > 0 {
 			opened = append(opened,
 				fmt.Sprintf("%s %d of %d", bank, len(r.Accounts)-r.Run.NotOpened(), len(r.Accounts)))
 		}
-		if story := r.Story(); story != "" {
-			stories = append(stories, story)
-		}
 	}
 	run := outcome.Results[banks[0]].Run
-	source := "payer"
 	table := risesTable
 	if run.Rules.Neighbourhood {
-		source, table = "counterparty", findsTable
-	}
-	if outcome.SingleSource != nil {
-		reveal := "may reveal"
-		if run.AlertShare > 0 {
-			reveal += " if opened"
-		}
-		u.Say("\nAccounts with a single %s at another bank, whose score theirs %s: %s\n", source, reveal,
-			strings.Join(counts, ", "))
+		table = findsTable
 	}
 	if opened != nil {
 		u.Say("Accounts opened: %s. The others are ranked by their value alone.\n", strings.Join(opened, ", "))
@@ -148,9 +167,7 @@ func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, repor
 	}
 	u.Matching(report.Matching, false)
 	u.Text(table(banks, outcome.Results).String() + "\n")
-	if len(stories) > 0 {
-		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
-	}
+	showStories(u, banks, outcome)
 	for _, bank := range banks {
 		u.Say("%s", outcome.Results[bank].Summary())
 		u.Cases(outcome.Results[bank].OpenCases(), casesShown)

@@ -1,0 +1,57 @@
+package riskprop
+
+import (
+	"cmp"
+	"sync"
+	"time"
+
+	"riskprop/party/human"
+	"riskprop/party/node"
+	"riskprop/party/propagate"
+)
+
+// phaseLog leaves a line for each phase that the parties of this process have finished. It is safe
+// for concurrent use.
+type phaseLog struct {
+	hooks   Hooks
+	parties int
+	details map[string]string // by phase: shown in place of its purpose
+
+	mu      sync.Mutex
+	arrived map[int]int // by round: parties that have begun it, unless all have
+	phase   string
+	began   time.Time
+	rounds  int
+}
+
+func newPhaseLog(hooks Hooks, parties int) *phaseLog {
+	return &phaseLog{hooks: hooks, parties: parties, arrived: make(map[int]int)}
+}
+
+// observe takes the events of all parties.
+func (l *phaseLog) observe(e node.Event) {
+	if e.Kind != node.Began {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.arrived[e.Round]++
+	if l.arrived[e.Round] < l.parties {
+		return
+	}
+	delete(l.arrived, e.Round)
+	if e.Plan.Phase != l.phase { // the end of a session has none
+		l.endPhase()
+		l.phase, l.began, l.rounds = e.Plan.Phase, time.Now(), 0
+	}
+	l.rounds++
+}
+
+func (l *phaseLog) endPhase() {
+	if l.phase == "" {
+		return
+	}
+	text := cmp.Or(l.details[l.phase], propagate.PhasePurpose(l.phase))
+	l.hooks.Notify(Info, "  %-10s  %-10s  %7s  %s",
+		l.phase, human.Count(l.rounds, "round"), human.Duration(time.Since(l.began).Seconds()), text)
+}
