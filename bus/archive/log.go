@@ -31,6 +31,17 @@ var _ bus.Log = (*Log)(nil)
 // If the file can be read but is not sound, the error wraps ErrDamaged. It names the first entry
 // that is wrong, by its position in the list of tar tzf.
 func Open(path string, each func(bus.Record) error) (*Log, error) {
+	log, err := Salvage(path, each)
+	if log != nil && err != nil {
+		log.Close() // it was only read
+		return nil, err
+	}
+	return log, err
+}
+
+// Salvage is [Open], except that with ErrDamaged it also returns a log, which has the entries before
+// the damage.
+func Salvage(path string, each func(bus.Record) error) (*Log, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -43,11 +54,12 @@ func Open(path string, each func(bus.Record) error) (*Log, error) {
 		return nil, err
 	}
 	contents := newContents(file)
-	if err := contents.scan(each); err != nil {
+	err = contents.scan(each)
+	if err != nil && !errors.Is(err, ErrDamaged) {
 		file.Close() // it was only read
 		return nil, err
 	}
-	return &Log{contents: contents, closed: make(chan struct{})}, nil
+	return &Log{contents: contents, closed: make(chan struct{})}, err
 }
 
 // Close closes the file. Running Tails and all later calls return an error that wraps

@@ -27,6 +27,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,6 +96,9 @@ type Trace struct {
 
 	// Follow must call the tracker's Follow. If it is set, it reports outages of the log itself.
 	Follow func(ctx context.Context, t *session.Tracker, outage func() (jet.Outage, bool)) error
+
+	// View receives the replay itself. Of a damaged file, it gets what comes before the damage.
+	View View
 }
 
 // Validate returns an error if the options do not go together.
@@ -135,7 +139,7 @@ func Verify(ctx context.Context, o Options) (*Report, error) {
 	a := newAudit(o)
 	defer a.close()
 	report, err := a.run(ctx)
-	if err != nil {
+	if err = cmp.Or(a.damage, err); err != nil {
 		return nil, markDamaged(err)
 	}
 	return report, report.err()
@@ -173,6 +177,7 @@ type audit struct {
 	bank        *bank
 	keys        map[string]*keygen.Done // public keys, by key generation
 	failed      map[string]error        // why key generations have led to no key
+	damage      error                   // of the first file that is read all the same, for Trace.View
 	closers     []func()
 }
 
@@ -316,6 +321,9 @@ func (a *audit) sessionsOf(ctx context.Context, s *source) ([]*session.Descripti
 			continue
 		}
 		described, err := session.Describe(ctx, s.log, named)
+		if errors.Is(err, bus.ErrNone) && a.damage != nil {
+			continue
+		}
 		if errors.Is(err, bus.ErrNone) {
 			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it",
 				ErrRefuted, s.name, named.ID)
@@ -341,7 +349,12 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 		x, reader = newIndex(), "" // what is sealed is not read
 		log = indexed{log, x}
 	}
-	end, err := a.replay(ctx, log, one, described)
+	view := a.Trace.View
+	if a.Follow { // it has seen the session
+		view = nil
+	}
+	trace := newTracer(ctx, view, s, described)
+	end, err := a.replay(ctx, log, one, trace)
 	if errors.Is(err, errNoKey) {
 		one.Outcome, one.Problem = "unknown", err.Error()
 		return one, nil
@@ -358,6 +371,9 @@ func (a *audit) session(ctx context.Context, s *source, described *session.Descr
 		return nil, err
 	}
 	a.assess(one, end)
+	if a.damage == nil { // or the findings may follow from the damage
+		trace.markFinding(one)
+	}
 	if err := a.checkTerms(ctx, s, one, described); err != nil {
 		return nil, err
 	}

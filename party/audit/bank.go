@@ -162,7 +162,7 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 	if b.Difference != "" {
 		return nil
 	}
-	if _, err := finishAlone(ctx, src.log, machine); err != nil {
+	if _, err := finishAlone(ctx, src.log, machine, nil); err != nil {
 		return err
 	}
 	done, ok := machine.Round().(*propagate.Done)

@@ -126,19 +126,28 @@ func (s *Session) findUnlisted(named party.Session, subject string) {
 // inspectParts compares the parts that a head lists with those that are there.
 func (s *Session) inspectParts(event schema.Event, x *index, reader string, listed map[string]bool) {
 	for slot, ref := range event.Listed() {
-		record, there := x.records[slot.Subject()]
+		_, there := x.records[slot.Subject()]
 		listed[slot.Subject()] = there
-		switch {
-		case !there && !evidence.MayRead(slot, reader):
+		if !there && !evidence.MayRead(slot, reader) {
 			s.Contents.Sealed++
 			s.Contents.SealedBytes += int64(ref.Size)
-		case !there:
-			s.find(Finding{Subject: slot.Subject(), Text: "is missing, and its sender has signed it",
-				Serious: s.counts(slot)})
-		case record.ref.Digest != ref.Digest || record.ref.Size != ref.Size:
-			s.find(Finding{Subject: slot.Subject(), Text: "is not what its sender has signed", Serious: s.counts(slot)})
+		}
+		if flaw := x.flaw(slot, ref, reader); flaw != "" {
+			s.find(Finding{Subject: slot.Subject(), Text: flaw, Serious: s.counts(slot)})
 		}
 	}
+}
+
+// flaw says what is wrong with the reader's copy of a part that a head lists, or returns "".
+func (x *index) flaw(slot schema.Slot, ref schema.Ref, reader string) string {
+	record, there := x.records[slot.Subject()]
+	switch {
+	case !there && evidence.MayRead(slot, reader):
+		return "is missing, and its sender has signed it"
+	case there && (record.ref.Digest != ref.Digest || record.ref.Size != ref.Size):
+		return "is not what its sender has signed"
+	}
+	return ""
 }
 
 // find adds a finding. Those that are not serious are listed up to a number.

@@ -20,17 +20,7 @@ func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, 
 			return nil, err
 		}
 		for _, named := range sessions {
-			machine, err := a.auditor(ctx, named)
-			if err != nil {
-				return nil, err
-			}
-			t := session.NewTracker(s.log, machine, named.Deadline(), a.partTimeout)
-			if a.Trace.Follow != nil {
-				err = a.Trace.Follow(ctx, t, s.outage)
-			} else {
-				err = t.Follow(ctx, a.replays, func(line string) { a.Hooks.Notify(client.Info, "%s", line) }, nil)
-			}
-			if err != nil {
+			if err := a.followSession(ctx, s, named); err != nil {
 				return nil, err
 			}
 		}
@@ -51,4 +41,26 @@ func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, 
 			return nil, context.Cause(ctx)
 		}
 	}
+}
+
+// followSession shows a session that has begun, until it has ended.
+func (a *audit) followSession(ctx context.Context, s *source, named *session.Description) error {
+	machine, err := a.auditor(ctx, named)
+	if err != nil {
+		return err
+	}
+	trace := newTracer(ctx, a.Trace.View, s, named)
+	t := trace.track(s.log, machine, a.partTimeout)
+	switch {
+	case a.Trace.Follow != nil:
+		err = a.Trace.Follow(ctx, t, s.outage)
+	case a.Trace.View != nil:
+		err = t.Follow(ctx, a.replays, nil, nil)
+	default:
+		err = t.Follow(ctx, a.replays, func(line string) { a.Hooks.Notify(client.Info, "%s", line) }, nil)
+	}
+	if err != nil {
+		return err
+	}
+	return trace.finish()
 }

@@ -191,7 +191,7 @@ func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (
 		return nil, err
 	}
 	one := newSession(described)
-	end, err := a.replay(ctx, log.log, one, described)
+	end, err := a.replay(ctx, log.log, one, newTracer(ctx, nil, log, described))
 	if isUnreplayable(err) {
 		return one.withoutReplay(err), nil
 	}

@@ -24,7 +24,7 @@ func (r *Report) HTML() []byte {
 		"members": func(s *Session) []string { return s.members },
 		"brief":   r.brief, "lanes": (*Session).lanes, "turns": turns, "title": (*Session).title,
 		"capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
-		"deviations": r.deviations,
+		"deviations": r.deviations, "diagram": (*Session).diagram,
 	}, r)
 }
 
@@ -105,44 +105,24 @@ func (r *Report) comparisons() []digest {
 	return list
 }
 
-// lane is the row of a member in the timeline of a session. The timeline is 1000 wide.
+// lane is the row of a member in the table of waits.
 type lane struct {
-	Member  string
-	Pending string // SVG path: in each round, the time until the member had sent
-	Awaited string // SVG path: the part of that time in which all others had sent
-	Wait    Wait   // how long that was
-	Notes   []string
+	Member string
+	Wait   Wait // how long all others waited for it
+	Notes  []string
 }
 
-// lanes returns the timeline of a session.
+// lanes returns the table of waits.
 func (s *Session) lanes() []lane {
-	whole := max(s.Ended.Sub(s.Began), 1)
-	line := func(from, to time.Time) string {
-		at := func(t time.Time) float64 { return 1000 * float64(t.Sub(s.Began)) / float64(whole) }
-		return fmt.Sprintf("M%.1f 0H%.1f", at(from), at(to))
-	}
 	var list []lane
 	for _, member := range s.members {
 		l := lane{Member: member}
 		if i := slices.IndexFunc(s.Waits, func(w Wait) bool { return w.Party == member }); i >= 0 {
 			l.Wait = s.Waits[i]
 		}
-		for i, r := range s.Rounds {
-			for _, w := range s.waits(i) {
-				if w.Party == member {
-					l.Awaited += line(w.until.Add(-seconds(w.Seconds)), w.until)
-				}
-			}
-			pending := true
+		for _, r := range s.Rounds {
 			for _, turn := range turns(r) {
-				if turn.Member != member {
-					continue
-				}
-				if pending {
-					l.Pending += line(began(r), began(r).Add(seconds(turn.After)))
-				}
-				pending = false
-				if turn.Note != "" {
+				if turn.Member == member && turn.Note != "" {
 					l.Notes = append(l.Notes, fmt.Sprintf("%s in round %d (%s)", turn.Note, r.Round, r.Name))
 				}
 			}

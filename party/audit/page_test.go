@@ -8,8 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"riskprop/party"
 	"riskprop/party/internal/page/pagetest"
 	"riskprop/party/partytest/long"
+	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -30,6 +32,10 @@ func sampleReport(rounds int, text string) *Report {
 		s.Rounds = append(s.Rounds, r)
 		at = r.Last
 	}
+	stage := newStage(members, 0, party.Plan{Name: "scores.0.0" + text, Phase: propagate.Scores})
+	stage.Last, stage.Bytes = rounds-1, 1000
+	stage.sent[route{members[0], "bob"}] = 1000
+	s.stages = []Stage{stage}
 	s.Outcome = s.result() + text
 	s.timeline()
 	return concluded(&Report{Holds: true, Source: "run.rplog" + text, Reader: "auditor" + text, Software: "v1.2.0" + text, Now: at,
@@ -72,7 +78,7 @@ func TestPage(t *testing.T) {
 		silent string
 	}{
 		"holds": {sampleReport(4, ""), []string{"The evidence is verified The propagation run-2026-q4 is complete",
-			"Compare the fingerprint", "charlie 16 s longest: 4.0 s in scores.0.0"}, "ailed"},
+			"Compare the fingerprint", "charlie 16 s 4.0 s in scores.0.0", "waited 16 s for charlie"}, "ailed"},
 		"compared": {compared, []string{"its fingerprint is the same"}, "One step is left"},
 		"aborted": {abortedReport("the disk is full"), []string{"verified, but run-2026-q4 gave no result", "the disk is full",
 			"alice ended the session in round 3 (scores.0.3)", "bob had not sent"}, "ailed"},

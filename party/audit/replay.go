@@ -26,12 +26,12 @@ type end struct {
 }
 
 // replay replays a session with an auditor's machine. An error means that the session could not be audited.
-func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *session.Description) (*end, error) {
-	machine, err := a.auditor(ctx, described)
+func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, trace *tracer) (*end, error) {
+	machine, err := a.auditor(ctx, trace.session)
 	if err != nil {
 		return nil, err
 	}
-	t := session.NewTracker(log, machine, described.Deadline(), a.partTimeout)
+	t := trace.track(log, machine, a.partTimeout)
 	if err := t.Run(ctx, a.replays); err != nil {
 		return nil, err
 	}
@@ -39,8 +39,12 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, described *
 	s.State, s.Rounds = s.status.State, s.status.Rounds
 	s.Code = s.status.Code
 	s.opening = machine.Round().Plan().Phase == propagate.Opening
-	alone, err := finishAlone(ctx, log, machine)
+	alone, err := finishAlone(ctx, log, machine, trace.applied)
+	if err == nil {
+		err = trace.finish()
+	}
 	s.voting = machine.Majority()
+	s.stages = trace.stages
 	return &end{machine, t.Failure(), alone}, err
 }
 
@@ -116,7 +120,7 @@ func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, err
 		return nil, err
 	}
 	one := newSession(described)
-	end, err := a.replay(ctx, s.log, one, described)
+	end, err := a.replay(ctx, s.log, one, newTracer(ctx, nil, s, described))
 	if err != nil {
 		return nil, err
 	}
@@ -134,8 +138,10 @@ func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, err
 }
 
 // finishAlone lets a machine go on at the end of the log as a party does that has read enough for its
-// result and whose session the others do not end. It reports whether there is a result.
-func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine) (bool, error) {
+// result and whose session the others do not end. It reports whether there is a result. applied gets
+// the parts that count, and may be nil.
+func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine,
+	applied func(bus.Record, schema.Event, error)) (bool, error) {
 	if machine.Done() || !machine.Majority() {
 		return false, nil
 	}
@@ -147,8 +153,12 @@ func finishAlone(ctx context.Context, log bus.Log, machine *party.Machine) (bool
 		if err != nil {
 			return err
 		}
-		if event, err := schema.Open(slot.Subject(), data, machine.Session().Roster); err == nil {
-			_ = machine.Apply(event) // a part that is wrong is not counted
+		event, err := schema.Open(slot.Subject(), data, machine.Session().Roster)
+		if err == nil {
+			err = machine.Apply(event)
+		}
+		if err == nil && applied != nil { // a part that is wrong is not counted
+			applied(bus.Record{Subject: slot.Subject(), Data: data}, event, nil)
 		}
 		return nil
 	})

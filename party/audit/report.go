@@ -106,6 +106,7 @@ type Session struct {
 	voting  bool     // the replay has stopped without a result, in a round that votes decide
 	status  session.Status
 	signed  signed
+	stages  []Stage
 }
 
 // Parameter is a field of the manifest, which all members have signed.
@@ -126,8 +127,6 @@ type Wait struct {
 	Seconds float64 `json:"seconds"`
 	Longest float64 `json:"longest_seconds"`
 	Round   string  `json:"round"` // of the longest wait
-
-	until time.Time // of a wait in a single round
 }
 
 // Contents counts the records of a session.

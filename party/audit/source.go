@@ -121,7 +121,7 @@ func (a *audit) open(ctx context.Context) error {
 func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 	for _, path := range a.Files {
 		a.Hooks.Notify(client.Activity, "reading %s", path)
-		s, err := openFile(ctx, path)
+		s, err := readFile(ctx, path, a.openEvidence)
 		if err != nil {
 			return err
 		}
@@ -140,10 +140,30 @@ func (a *audit) openFiles(ctx context.Context, known *config.Consortium) error {
 	return a.findMonth(ctx)
 }
 
+// openEvidence opens a file. A view gets what comes before any damage, which then ends the audit.
+func (a *audit) openEvidence(path string, each func(bus.Record) error) (*evidence.File, error) {
+	if a.Trace.View == nil {
+		return evidence.Open(path, each)
+	}
+	f, err := evidence.Salvage(path, each)
+	if f == nil {
+		return nil, err
+	}
+	a.damage = cmp.Or(a.damage, err)
+	return f, nil
+}
+
 // openFile opens a file and checks that it has nothing but its sessions.
 func openFile(ctx context.Context, path string) (*source, error) {
+	return readFile(ctx, path, evidence.Open)
+}
+
+// opener opens a file of evidence, and calls each for its records.
+type opener func(path string, each func(bus.Record) error) (*evidence.File, error)
+
+func readFile(ctx context.Context, path string, open opener) (*source, error) {
 	x := newIndex()
-	f, err := evidence.Open(path, func(r bus.Record) error {
+	f, err := open(path, func(r bus.Record) error {
 		if err := ctx.Err(); err != nil {
 			return err // large files take minutes
 		}

@@ -9,10 +9,9 @@ import (
 	"riskprop/schema"
 )
 
-// Text returns the report for a terminal: the verdict, warnings, a table of the rounds of each
-// session, and what a person should look at. With all, it has every question with its answer, and a
-// row for every round. Released fixtures pin its wording.
-func (r *Report) Text(all bool) string {
+// Conclusion returns the lines with which [Report.Text] begins: the verdict, deviations from the
+// invitation, and warnings.
+func (r *Report) Conclusion() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n", strings.TrimSuffix(r.Verdict, "."))
 	for _, line := range r.deviations() {
@@ -21,6 +20,15 @@ func (r *Report) Text(all bool) string {
 	for _, warning := range r.Warnings {
 		fmt.Fprintf(&b, "Note: %s\n", warning)
 	}
+	return b.String()
+}
+
+// Text returns the report for a terminal: the verdict, warnings, a table of the rounds of each
+// session, and what a person should look at. With all, it has every question with its answer, and a
+// row for every round. Released fixtures pin its wording.
+func (r *Report) Text(all bool) string {
+	var b strings.Builder
+	b.WriteString(r.Conclusion())
 	for _, s := range r.Sessions {
 		fmt.Fprintf(&b, "\n%s of %s", human.Capitalize(s.title()), human.List(s.members))
 		if !s.Began.IsZero() {

@@ -107,11 +107,11 @@ func waitsOf(r session.Round, missing []string, decided time.Time) []Wait {
 		}
 	}
 	if !before.IsZero() && len(missing) == 0 {
-		waits = append(waits, Wait{Party: latest, Seconds: last.Sub(before).Seconds(), Round: r.Name, until: last})
+		waits = append(waits, Wait{Party: latest, Seconds: last.Sub(before).Seconds(), Round: r.Name})
 	}
 	for _, absent := range missing {
 		if !last.IsZero() && end.After(last) {
-			waits = append(waits, Wait{Party: absent, Seconds: end.Sub(last).Seconds(), Round: r.Name, until: end})
+			waits = append(waits, Wait{Party: absent, Seconds: end.Sub(last).Seconds(), Round: r.Name})
 		}
 	}
 	return waits

@@ -67,6 +67,12 @@ func (n *node) emit(e Event) {
 	}
 }
 
+func (n *node) reportApplied(record bus.Record, event schema.Event, err error) {
+	if n.Applied != nil {
+		n.Applied(record, event, err)
+	}
+}
+
 // listed is what the pages and the head of a member list.
 type listed struct {
 	parts int

@@ -67,6 +67,10 @@ type Config struct {
 	Logger  zerolog.Logger // gets a line for each round, with its phase, records, bytes and seconds
 	Observe func(Event)    // called for every event, one at a time; it may use the machine. May be nil
 
+	// Applied is called like Observe, after each head or part that was read, with the machine's
+	// error for it. The event is zero if the record is no member's, or is missing. It may be nil.
+	Applied func(bus.Record, schema.Event, error)
+
 	// ReadOnly makes Run write nothing, skip no round, and return ErrIncomplete if the log ends
 	// before the session.
 	ReadOnly bool
@@ -193,7 +197,12 @@ func (n *node) locked(f func() error) error {
 func (n *node) fold(record bus.Record) error {
 	n.clock.caughtUp = false
 	if n.abort != nil {
-		return n.abortIn(record.Subject, record.Data)
+		event, _ := schema.Open(record.Subject, record.Data, n.Roster) // abortIn ignores what does not open
+		err := n.abortIn(record.Subject, record.Data)
+		if err != nil {
+			n.reportApplied(record, event, err)
+		}
+		return err
 	}
 	if err := n.apply(record); err != nil {
 		return err
@@ -220,6 +229,7 @@ func (n *node) apply(record bus.Record) error {
 	if err == nil {
 		err = n.Machine.Apply(event)
 	}
+	n.reportApplied(record, event, err)
 	stale := errors.Is(err, party.ErrStale)
 	if stale && event.Head.Kind == schema.Vote {
 		return nil // the round was decided before

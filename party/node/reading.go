@@ -137,16 +137,19 @@ func (n *node) fetch(slots []schema.Slot, withheld map[schema.Slot]bool) error {
 		if errors.Is(err, bus.ErrNone) {
 			data, err = n.get(slot)
 		}
-		if errors.Is(err, bus.ErrNone) {
-			return n.settle(fmt.Errorf("%w: %s of %s is not there", party.ErrMissing, slot.Subject(), slot.From))
-		}
-		if err != nil {
+		var event schema.Event
+		switch {
+		case errors.Is(err, bus.ErrNone):
+			err = fmt.Errorf("%w: %s of %s is not there", party.ErrMissing, slot.Subject(), slot.From)
+		case err != nil:
 			return readError(slot, err)
+		default:
+			event, err = n.applyPart(slot, data)
 		}
-		err = n.applyPart(slot, data)
 		if errors.Is(err, schema.ErrUntrusted) {
 			err = fmt.Errorf("%w: %s of %s has other bytes: %w", party.ErrMissing, slot.Subject(), slot.From, err)
 		}
+		n.reportApplied(bus.Record{Subject: slot.Subject(), Data: data}, event, err)
 		return n.settle(err)
 	})
 }
@@ -180,12 +183,12 @@ func (n *node) noteFailure(slot schema.Slot, err error) {
 	}
 }
 
-func (n *node) applyPart(slot schema.Slot, data []byte) error {
+func (n *node) applyPart(slot schema.Slot, data []byte) (schema.Event, error) {
 	event, err := schema.Open(slot.Subject(), data, n.Roster)
 	if err != nil {
-		return err
+		return event, err
 	}
-	return n.Machine.Apply(event)
+	return event, n.Machine.Apply(event)
 }
 
 // prefetchFor is how long prefetch runs at a time. The clock waits meanwhile.
@@ -224,12 +227,14 @@ func (n *node) prefetch() error {
 		if err != nil {
 			return readError(slot, err)
 		}
-		if err := n.applyPart(slot, data); err != nil {
+		event, err := n.applyPart(slot, data)
+		if err != nil {
 			n.noteFailure(slot, err)
 			n.Logger.Debug().Str("subject", slot.Subject()).Err(err).
 				Msg("to be fetched again when the round is complete")
 			return nil
 		}
+		n.reportApplied(bus.Record{Subject: slot.Subject(), Data: data}, event, nil)
 		progress = true
 		return nil
 	})

@@ -12,11 +12,15 @@ import (
 	"riskprop/bus"
 	"riskprop/party"
 	"riskprop/party/node"
+	"riskprop/schema"
 )
 
 // Tracker follows a session with an auditor's machine. Its state is a fold of the node's events.
 type Tracker struct {
 	Settings string // for [Status]; see [Description.Settings]
+
+	// Applied is passed to the node; see [node.Config].
+	Applied func(bus.Record, schema.Event, error)
 
 	log         bus.Log
 	session     party.Session
@@ -63,7 +67,7 @@ type trackedRound struct {
 func (t *Tracker) Run(ctx context.Context, logger zerolog.Logger) error {
 	_, err := node.Run(ctx, node.Config{
 		Log: t.log, Roster: t.session.Roster, Machine: t.machine, Logger: logger, Observe: t.observe,
-		ReadOnly: !t.watch, PartTimeout: t.partTimeout,
+		ReadOnly: !t.watch, PartTimeout: t.partTimeout, Applied: t.Applied,
 	})
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -78,18 +78,29 @@ var ErrOther = errors.New("this program cannot audit the file")
 // Open checks a whole file and opens it. It calls each for every record, unless each is nil; see
 // [archive.Open].
 func Open(path string, each func(bus.Record) error) (*File, error) {
+	f, err := Salvage(path, each)
+	if f != nil && err != nil {
+		f.Log.Close() // it was only read
+		return nil, err
+	}
+	return f, err
+}
+
+// Salvage is [Open], except that it returns both the error and the file if the damage lies after
+// the documents. The file then has the records before the damage.
+func Salvage(path string, each func(bus.Record) error) (*File, error) {
 	if err := checkKind(path); err != nil {
 		return nil, err
 	}
-	log, err := archive.Open(path, each)
-	if err != nil {
-		return nil, err
+	log, damage := archive.Salvage(path, each)
+	if log == nil {
+		return nil, damage
 	}
 	f := &File{Log: log}
 	if err := f.readDocuments(); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), log.Close())
+		return nil, errors.Join(cmp.Or(damage, fmt.Errorf("%s: %w", path, err)), log.Close())
 	}
-	return f, nil
+	return f, damage
 }
 
 // checkKind returns an error if a file does not even begin like one from Write.

@@ -1,0 +1,166 @@
+package audit
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"riskprop/party/human"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// Sizes in a sequence diagram, in the units of its SVG.
+const (
+	diagramWidth = 500
+	arrowPitch   = 11 // between the arrows of two senders
+	longestBar   = 30 // of the longest wait
+	shortestBar  = 3
+)
+
+// diagram is the sequence diagram of a session: a table with a drawing for each stage, so that it
+// can break across pages.
+type diagram struct {
+	Lanes     []string // the members, and then schema.All
+	Lifelines string   // SVG path, 1 high
+	Crowded   bool     // the names of the lanes do not fit side by side
+	Rows      []diagramRow
+
+	largest int64 // bytes of the widest arrow
+}
+
+// diagramRow is a stage in a diagram.
+type diagramRow struct {
+	Stage
+	Heading string // of the phase that it begins, if any
+	Size    string
+	Height  float64
+	Arrows  []arrows
+	Bars    string // SVG path: how long all others waited for each member
+	Waited  string // the longest of these waits in words, if it is notable
+}
+
+// arrows are those of a row that look alike.
+type arrows struct {
+	Public       bool
+	Width        float64
+	Lines, Marks string // SVG paths: the shafts; and the tips, with a dot at each sender
+}
+
+// diagram returns the session's sequence diagram.
+func (s *Session) diagram() diagram {
+	d := diagram{Lanes: append(slices.Clone(s.members), schema.All)}
+	for _, lane := range d.Lanes {
+		d.Lifelines += fmt.Sprintf("M%.0f 0V1", d.x(lane))
+		d.Crowded = d.Crowded || len(lane)*len(d.Lanes) > 60
+	}
+	var longest float64
+	for _, stage := range s.stages {
+		for _, seconds := range s.waitsIn(stage) {
+			longest = max(longest, seconds)
+		}
+		for r, bytes := range stage.sent {
+			if r.from != r.to {
+				d.largest = max(d.largest, bytes)
+			}
+		}
+	}
+	for i, stage := range s.stages {
+		row := diagramRow{Stage: stage, Size: human.Size(stage.Bytes), Height: 2}
+		if i == 0 || stage.Phase != s.stages[i-1].Phase {
+			row.Heading = human.Capitalize(stage.Phase) + ": " + propagate.PhasePurpose(stage.Phase)
+		}
+		d.drawWaits(&row, s.waitsIn(stage), longest)
+		d.drawMessages(&row, false)
+		d.drawMessages(&row, true)
+		row.Height += 2
+		d.Rows = append(d.Rows, row)
+	}
+	return d
+}
+
+// Largest returns the size that the widest arrow stands for.
+func (d diagram) Largest() string { return human.Size(d.largest) }
+
+// waitsIn returns how many seconds all others have waited for each member in a stage.
+func (s *Session) waitsIn(stage Stage) map[string]float64 {
+	sums := make(map[string]float64)
+	for i, r := range s.Rounds {
+		if r.Round < stage.First || r.Round > stage.Last {
+			continue
+		}
+		for _, w := range s.waits(i) {
+			sums[w.Party] += w.Seconds
+		}
+	}
+	return sums
+}
+
+// x returns the position of a lane.
+func (d diagram) x(lane string) float64 {
+	return diagramWidth * (float64(slices.Index(d.Lanes, lane)) + 0.5) / float64(len(d.Lanes))
+}
+
+// drawWaits draws a bar on the lane of each member that was waited for, in proportion to the
+// session's longest wait. It leaves out those that would be too short to see.
+func (d diagram) drawWaits(row *diagramRow, waits map[string]float64, longest float64) {
+	var highest float64
+	for _, member := range d.Lanes {
+		length := longestBar * waits[member] / longest
+		if longest == 0 || length < shortestBar {
+			continue
+		}
+		row.Bars += fmt.Sprintf("M%.0f %.0fv%.0f", d.x(member), row.Height, length)
+		if length > highest {
+			highest = length
+			row.Waited = fmt.Sprintf("waited %s for %s", duration(waits[member]), member)
+		}
+	}
+	row.Height += highest
+}
+
+// drawMessages draws the broadcasts, or the sealed messages. Each sender has one line, with a tip at
+// every recipient.
+func (d diagram) drawMessages(row *diagramRow, public bool) {
+	for _, from := range row.members {
+		recipients := slices.DeleteFunc(slices.Clone(d.Lanes), func(to string) bool {
+			return to == from || (to == schema.All) != public || row.sent[route{from, to}] == 0
+		})
+		for _, to := range recipients {
+			group := row.group(public, d.arrowWidth(row.sent[route{from, to}]))
+			group.draw(d.x(from), d.x(to), row.Height+arrowPitch/2)
+		}
+		if len(recipients) > 0 {
+			row.Height += arrowPitch
+		}
+	}
+}
+
+// arrowWidth is widest for the session's largest message, and a step thinner for each tenth of that.
+func (d diagram) arrowWidth(bytes int64) float64 {
+	const widest, step, thinnest = 5, 1.25, 0.75
+	return max(thinnest, widest-step*math.Floor(math.Log10(float64(d.largest)/float64(bytes))))
+}
+
+// group returns the row's arrows of one look.
+func (r *diagramRow) group(public bool, width float64) *arrows {
+	at := slices.IndexFunc(r.Arrows, func(a arrows) bool { return a.Public == public && a.Width == width })
+	if at < 0 {
+		at = len(r.Arrows)
+		r.Arrows = append(r.Arrows, arrows{Public: public, Width: width})
+	}
+	return &r.Arrows[at]
+}
+
+// draw adds an arrow.
+func (a *arrows) draw(from, to, y float64) {
+	const tip = 7
+	back := math.Copysign(tip, from-to)
+	half := 2.5 + a.Width/2
+	a.Lines += fmt.Sprintf("M%.0f %.0fH%.0f", from, y, to+back)
+	a.Marks += fmt.Sprintf("M%.0f %.0fl%.0f %.1fv%.1fz", to, y, back, -half, 2*half)
+	if dot := fmt.Sprintf("M%.0f %.0fa3 3 0 1 0 .1 0z", from, y-3); !strings.Contains(a.Marks, dot) {
+		a.Marks += dot
+	}
+}

@@ -1,0 +1,264 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// tracer watches the replay of a session: it sums up the stages, and passes every record to a view.
+// It verifies nothing, and keeps no record.
+type tracer struct {
+	ctx     context.Context
+	view    View // nil if there is none, and after an altered sealed part
+	source  *source
+	session *session.Description
+	machine *party.Machine
+
+	plan   party.Plan  // of the last round that has begun
+	round  int         // its number
+	state  party.State // of the machine, after the last record
+	left   int         // number of members that have left
+	last   uint64      // sequence number of the last head
+	marked bool        // the view has got a fault
+	stages []Stage     // the last one is open
+}
+
+func newTracer(ctx context.Context, view View, s *source, described *session.Description) *tracer {
+	return &tracer{ctx: ctx, view: view, source: s, session: described}
+}
+
+// track returns a tracker of a machine that has not begun, which reports to the tracer.
+func (t *tracer) track(log bus.Log, machine *party.Machine, partTimeout time.Duration) *session.Tracker {
+	t.machine = machine
+	t.state = machine.State()
+	t.plan = machine.Round().Plan()
+	t.stages = []Stage{newStage(t.session.Roster.Names(), 0, t.plan)}
+	if t.view != nil {
+		t.view.Begin(t.session)
+	}
+	tracker := session.NewTracker(log, machine, t.session.Deadline(), partTimeout)
+	tracker.Applied = t.applied
+	return tracker
+}
+
+func (t *tracer) stage() *Stage { return &t.stages[len(t.stages)-1] }
+
+// applied takes a record, with the machine's error for it.
+func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
+	t.last = max(t.last, record.Seq)
+	if t.stage().Last < t.round {
+		t.stage().extend(t.round, t.plan.Name)
+	}
+	left := t.machine.Left()[t.left:]
+	t.left += len(left)
+	counts := event.Head != nil && err == nil && len(left) == 0
+	if counts && event.Head.Kind != schema.Vote {
+		t.stage().count(event)
+	}
+	if event.Head != nil && t.view != nil {
+		t.showListed(event, counts)
+	}
+	completes := t.machine.Number() > t.state.Round
+	if t.view != nil || completes {
+		t.state = t.machine.State()
+	}
+	if t.view != nil {
+		e := t.describe(record, event)
+		e.Completes = completes
+		t.show(e, err, left)
+	}
+	if completes && !t.machine.Done() {
+		t.begin()
+	}
+}
+
+// begin goes on to the machine's round.
+func (t *tracer) begin() {
+	t.round, t.plan = t.machine.Number(), t.machine.Round().Plan()
+	if t.stage().continuesWith(t.plan) {
+		return
+	}
+	if t.view != nil {
+		t.view.Stage(*t.stage())
+	}
+	t.stages = append(t.stages, newStage(t.session.Roster.Names(), t.round, t.plan))
+}
+
+// finish shows the heads that follow the session's end, such as a vote that was not needed, and the
+// last stage.
+func (t *tracer) finish() error {
+	if t.view != nil && t.machine.Done() {
+		t.state = t.machine.State()
+		err := bus.ReadAll(t.ctx, t.source.log, t.last, t.machine.Filter(), func(record bus.Record) error {
+			event, err := schema.Open(record.Subject, record.Data, t.session.Roster)
+			if err == nil {
+				err = party.ErrStale
+			}
+			t.applied(record, event, err)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if t.view != nil {
+		t.view.Stage(*t.stage())
+	}
+	return nil
+}
+
+// event returns an event of the current round.
+func (t *tracer) event(kind, subject string) Event {
+	e := Event{Session: t.session.ID, Protocol: t.session.Proto, Phase: t.plan.Phase,
+		Round: t.round, Name: t.plan.Name, Purpose: t.plan.About.Purpose, Kind: kind, State: t.state}
+	return e.addressed(subject)
+}
+
+// showListed shows the parts of a head that an auditor's machine never reads. If the file has a
+// sealed one that its sender has not signed, the view ends there.
+func (t *tracer) showListed(head schema.Event, counts bool) {
+	for slot, ref := range head.Listed() {
+		if slot.To == schema.All && counts {
+			continue
+		}
+		e := t.event(kindSealed, slot.Subject())
+		e.Bytes = int(ref.Size)
+		if slot.To == schema.All {
+			e.Kind = kindPart
+		}
+		if counts {
+			e.Content = t.plan.About.Content(slot.From, slot.To)
+		}
+		if x := t.source.index; counts && x != nil {
+			e.Fault = x.flaw(slot, ref, t.source.reader)
+		}
+		t.view.Event(e)
+		if e.Fault != "" {
+			t.view.Stage(*t.stage())
+			t.view = nil
+			return
+		}
+	}
+}
+
+// describe decodes a record.
+func (t *tracer) describe(record bus.Record, event schema.Event) Event {
+	e := t.event(kindPart, record.Subject)
+	e.Bytes = len(record.Data)
+	switch {
+	case event.Head != nil:
+		e.setHead(record, event.Head)
+	case bus.Match(bus.Heads, record.Subject):
+		e.Kind = kindUnsigned
+		e.Sequence, e.Time = record.Seq, record.Time.UTC()
+	default:
+		e.Content = t.plan.About.Public
+		e.Part = decodePart(record.Data)
+	}
+	if e.Part != nil && t.round == 0 {
+		t.addManifest(e.Part, e.From)
+	}
+	return e
+}
+
+// addManifest shows a member's broadcast of the first round as a manifest, if it is a valid one.
+func (t *tracer) addManifest(part *DecodedPart, member string) {
+	signed, err := session.SignedBy(t.ctx, t.source.log, t.session.Session, member)
+	if err != nil {
+		return // the machine has judged these bytes
+	}
+	part.Values = nil
+	for _, field := range signed.Fields() {
+		part.Manifest = append(part.Manifest, Parameter(field))
+	}
+	if accounts, announced := signed.Accounts[member]; announced {
+		part.Manifest = append(part.Manifest, Parameter{"accounts", fmt.Sprint(accounts)})
+	}
+}
+
+// show passes a record to the view, with the members that have left because of it. If the machine
+// has failed, the mark goes on the record at fault, which need not be the last one read.
+func (t *tracer) show(e Event, err error, left []error) {
+	var reasons []string
+	for _, reason := range left {
+		reasons = append(reasons, reasonText(reason))
+	}
+	e.Note = strings.Join(reasons, "; ")
+	blame, blamed := errors.AsType[*party.Blame](err)
+	switch {
+	case err == nil:
+		t.view.Event(e)
+	case errors.Is(err, party.ErrStale):
+		e.Note = "not needed: it came after its round was complete, or its sender had left"
+		t.view.Event(e)
+	case !party.VerdictOf(err).Ended():
+		e.Note = fmt.Sprintf("ignored: %v", err)
+		t.view.Event(e)
+	case blamed && blame.Slot.Subject() != e.Subject:
+		t.view.Event(e)
+		t.mark(t.event(kindFault, blame.Slot.Subject()), err.Error())
+	case concernsAll(err):
+		t.view.Event(e)
+		t.mark(t.event(kindFault, ""), err.Error())
+	case errors.Is(err, party.ErrSplit) && t.markMissingHeads(e):
+	default:
+		t.mark(e, err.Error())
+	}
+}
+
+// concernsAll reports whether an error lies in the messages of a round taken together.
+func concernsAll(err error) bool {
+	verdict := party.VerdictOf(err)
+	return verdict == party.VerdictUnfit || verdict == party.VerdictDisagree
+}
+
+// markMissingHeads marks the heads that the round lacks if e belongs to a later one, and reports
+// whether there are any. The sender of e has probably read them.
+func (t *tracer) markMissingHeads(e Event) (found bool) {
+	slot, err := schema.ParseSubject(e.Subject)
+	if err != nil || slot.Round <= t.round {
+		return false
+	}
+	for _, member := range t.state.Waiting {
+		if !slices.Contains(t.state.Heads, member) {
+			found = true
+			t.mark(t.event(kindFault, t.session.HeadSlot(t.round, member).Subject()),
+				"no valid head is there, yet "+e.Subject+" follows")
+		}
+	}
+	return found
+}
+
+// markFinding marks the record for which a file does not hold, if the replay has only stopped
+// without it. On a log, the record may be yet to come.
+func (t *tracer) markFinding(s *Session) {
+	if t.view == nil || t.marked || s.Holds || s.Unfinished && !t.source.isExport() {
+		return
+	}
+	for _, f := range s.Findings {
+		slot, err := schema.ParseSubject(f.Subject)
+		if err != nil || !f.Serious && !(s.Unfinished && slot.Round == t.round && !f.unsigned) {
+			continue
+		}
+		if f.unsigned { // a part whose head the file has lost
+			f.Subject, f.Text = t.session.HeadSlot(slot.Round, slot.From).Subject(), "is missing or changed"
+		}
+		t.mark(t.event(kindFault, f.Subject), f.Text)
+		return
+	}
+}
+
+func (t *tracer) mark(e Event, fault string) {
+	e.Fault = fault
+	t.marked = true
+	t.view.Event(e)
+}

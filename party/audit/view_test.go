@@ -1,0 +1,228 @@
+package audit
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// recorder is a view that keeps everything.
+type recorder struct {
+	events []Event
+	stages []Stage
+}
+
+func (r *recorder) Begin(*session.Description) {}
+func (r *recorder) Event(e Event)              { r.events = append(r.events, e) }
+func (r *recorder) Stage(s Stage)              { r.stages = append(r.stages, s) }
+
+// faults returns the marked events.
+func (r *recorder) faults() []Event {
+	return slices.DeleteFunc(slices.Clone(r.events), func(e Event) bool { return e.Fault == "" })
+}
+
+// watch audits a session of a file with a view, and checks that the view changes no result.
+func watch(t *testing.T, path, id string) (*recorder, *Report, error) {
+	t.Helper()
+	view := new(recorder)
+	options := Options{Files: []string{path}, Session: id}
+	plain, want := Verify(t.Context(), options)
+	options.Trace.View = view
+	report, err := Verify(t.Context(), options)
+	if fmt.Sprint(err) != fmt.Sprint(want) || (report == nil) != (plain == nil) ||
+		report != nil && report.Text(true) != plain.Text(true) {
+		t.Fatalf("with a view the audit gives %v, and without one %v", err, want)
+	}
+	return view, report, err
+}
+
+func TestViewShowsEveryRecordOnce(t *testing.T) {
+	s := finished(t)
+	view, report, err := watch(t, s.export("alice.rplog", "alice"), "")
+	if err != nil || len(view.faults()) > 0 {
+		t.Fatal(err, view.faults())
+	}
+	seen := make(map[string]int)
+	var transcript string // that the next heads must sign
+	for _, e := range view.events {
+		seen[e.Subject]++
+		if want := len(s.Log.Records[e.Subject]); e.Bytes != want {
+			t.Errorf("%s has %d bytes, want %d", e.Subject, e.Bytes, want)
+		}
+		if sealed := e.To != schema.All; sealed != (e.Kind == kindSealed) || sealed && e.Part != nil {
+			t.Errorf("%s is shown as %s, with %v", e.Subject, e.Kind, e.Part)
+		}
+		if e.Kind == "head" && e.Round > 0 && e.Head.Transcript != transcript {
+			t.Errorf("%s signs %s, and the view has shown %s", e.Subject, e.Head.Transcript, transcript)
+		}
+		if e.Completes {
+			transcript = e.State.Transcript
+		}
+	}
+	for _, subject := range s.Log.Order {
+		if seen[subject] != 1 {
+			t.Errorf("%s is shown %d times", subject, seen[subject])
+		}
+	}
+	if want := report.Sessions[1].History; transcript != want {
+		t.Errorf("the last transcript is %s, want %s", transcript, want)
+	}
+	var staged, reported int64
+	for _, stage := range view.stages {
+		staged += stage.Bytes
+	}
+	for _, r := range slices.Concat(report.Sessions[0].Rounds, report.Sessions[1].Rounds) {
+		reported += r.Bytes
+	}
+	if staged != reported {
+		t.Errorf("the stages have %d bytes, and the report's rounds %d", staged, reported)
+	}
+}
+
+// Whichever record is changed or lost, the view ends with a mark on that one, and on no other.
+func TestViewMarksTheAlteredRecord(t *testing.T) {
+	path := finished(t).export("alice.rplog", "alice")
+	all := records(t, path)
+	for i, r := range all {
+		slot, err := schema.ParseSubject(r.Subject)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if slot.Proto == schema.Keygen && (slot.Round > 4 || i%3 > 0) || isVote(r) {
+			continue
+		}
+		changed := slices.Clone(all)
+		changed[i].Data = slices.Clone(r.Data)
+		changed[i].Data[len(r.Data)/2] ^= 1
+		for how, list := range map[string][]bus.Record{
+			"changed": changed, "lost": slices.Delete(slices.Clone(all), i, i+1),
+		} {
+			view, _, err := watch(t, refile(t, path, "changed.rplog", list), slot.Session)
+			faults := view.faults()
+			if !errors.Is(err, ErrRefuted) || len(faults) != 1 || faults[0].Subject != r.Subject {
+				t.Errorf("%s %s: %v, with the marks %+v", r.Subject, how, err, faults)
+			} else if last := view.events[len(view.events)-1]; last.Round != slot.Round {
+				t.Errorf("%s %s: the view goes on to round %d", r.Subject, how, last.Round)
+			}
+		}
+	}
+}
+
+func TestViewOfSessionsWithoutResult(t *testing.T) {
+	for name, want := range map[string]string{
+		"aborted": "abort bob", "blamed": "fault bob", "without-bob": "", "finished": "",
+	} {
+		view, _, err := watch(t, "testdata/"+name+".rplog", "")
+		var got []string
+		for _, e := range view.faults() {
+			got = append(got, e.Kind, e.From)
+		}
+		if err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%s: %v, with the marks %q, want %q", name, err, got, want)
+		}
+	}
+}
+
+// A damaged file is shown up to the damage, and nobody is blamed for what follows it.
+func TestViewOfADamagedFile(t *testing.T) {
+	path := finished(t).export("alice.rplog", "alice")
+	whole, _, _ := watch(t, path, "")
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	shown := 0
+	for _, at := range []int{10, len(data) / 3, len(data) - 5000} {
+		zeroed := slices.Clone(data)
+		clear(zeroed[at : at+16])
+		for _, damaged := range [][]byte{data[:at], zeroed} {
+			if err := os.WriteFile("damaged.rplog", damaged, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			view, report, err := watch(t, "damaged.rplog", "")
+			if !errors.Is(err, ErrRefuted) || report != nil || len(view.events) < shown {
+				t.Fatalf("damage at %d: %v after %d events", at, err, len(view.events))
+			}
+			shown = len(view.events)
+			if shown > 0 && !reflect.DeepEqual(view.events, whole.events[:shown]) {
+				t.Errorf("damage at %d: other events than those of the sound file", at)
+			}
+		}
+	}
+	if shown < len(whole.events)/2 {
+		t.Errorf("%d of %d events are shown", shown, len(whole.events))
+	}
+}
+
+func TestDecodePart(t *testing.T) {
+	long := slices.Concat([]byte{1, 2, 3, 4}, make([]byte, 100), []byte{5, 6, 7, 8})
+	for name, c := range map[string]struct {
+		body schema.PartBody
+		want *DecodedPart
+	}{
+		"short numbers": {schema.PartBody{First: 7, Width: 1, Data: []byte{1, 2, 3, 4}},
+			&DecodedPart{First: 7, Count: 4, Width: 1, Values: []string{"01", "02", "03"}}},
+		"a long one": {schema.PartBody{Width: 108, Data: long},
+			&DecodedPart{Count: 1, Width: 108, Values: []string{"01020304…05060708"}}},
+		"no width":     {schema.PartBody{Data: long}, nil},
+		"a huge width": {schema.PartBody{Width: 1<<32 - 1, Data: long}, nil},
+	} {
+		if got := decodePart(schema.Encode(c.body)); !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		}
+	}
+}
+
+// sending returns a stage in which each route, such as "a>b", has so many bytes.
+func sending(members string, routes map[string]int64) Stage {
+	s := newStage(strings.Fields(members), 0, party.Plan{})
+	for text, bytes := range routes {
+		from, to, _ := strings.Cut(text, ">")
+		s.sent[route{from, to}] = bytes
+		s.Bytes += bytes
+	}
+	return s
+}
+
+func TestRoute(t *testing.T) {
+	for routes, want := range map[string]string{
+		"":                                "nothing",
+		"a>a b>b":                         "only heads",
+		"a>all b>all c>all d>all":         "each → all",
+		"a>all b>all c>all":               "3 banks → all",
+		"a>b a>c a>d b>a b>c b>d":         "a, b → each",
+		"a>b b>c c>d d>a a>all":           "each → some, all",
+		"a>a a>all b>b b>all c>all d>all": "each → all",
+	} {
+		sizes := make(map[string]int64)
+		for text := range strings.FieldsSeq(routes) {
+			sizes[text] = 1
+		}
+		if got := sending("a b c d", sizes).Route(); got != want {
+			t.Errorf("%s: %q, want %q", routes, got, want)
+		}
+	}
+}
+
+// The lanes of a, b, c and all are at 62, 188, 312 and 438.
+func TestDiagramDrawsArrowsBySize(t *testing.T) {
+	stage := sending("a b c", map[string]int64{"a>b": 5000, "a>c": 400, "c>a": 1, "b>all": 4000, "b>b": 1e9})
+	d := (&Session{members: stage.members, stages: []Stage{stage}}).diagram()
+	var got []string
+	for _, a := range d.Rows[0].Arrows {
+		got = append(got, fmt.Sprint(a.Public, " ", a.Width, " ", a.Lines))
+	}
+	want := []string{"false 5 M62 7H180", "false 3.75 M62 7H306", "false 1.25 M312 18H70", "true 5 M188 29H430"}
+	if !slices.Equal(got, want) || d.Largest() != "5.0 kB" {
+		t.Errorf("%q up to %s, want %q", got, d.Largest(), want)
+	}
+}
