@@ -24,6 +24,9 @@ const (
 // consumer; with the others a member writes in its own name, and reads the records that it sent or
 // received.
 func (c Config) grants(u User) Grants {
+	if u == c.viewer() && c.Viewer != "" {
+		return viewerGrants()
+	}
 	g := Grants{
 		Services: []string{
 			jet.DefaultAPIPrefix + ".CONSUMER.RESET.*." + u.Name,
@@ -43,6 +46,18 @@ func (c Config) grants(u User) Grants {
 		get+parts+u.Name+".*.*",
 		getSent(u),
 	)
+	return g
+}
+
+func (c Config) viewer() User { return User{Name: "viewer", NKey: c.Viewer} }
+
+func viewerGrants() Grants {
+	var g Grants
+	for _, call := range []string{
+		"STREAM.NAMES", "STREAM.LIST", "STREAM.INFO.*", "CONSUMER.NAMES.*", "CONSUMER.LIST.*", "CONSUMER.INFO.*.*",
+	} {
+		g.Services = append(g.Services, jet.DefaultAPIPrefix+"."+call)
+	}
 	return g
 }
 

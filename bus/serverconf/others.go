@@ -75,6 +75,9 @@ func (c Config) RenderScript() (string, error) {
 	w.WriteString(scriptFunctions)
 	w.line("\naccount %s --js-enable 0", Owner)
 	exports := c.grants(User{Name: "*"})
+	if c.Viewer != "" {
+		exports.Services = append(exports.Services, viewerGrants().Services...)
+	}
 	for _, subject := range widest(exports.Services) {
 		w.line("offer '%s' --service", subject)
 	}

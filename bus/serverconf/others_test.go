@@ -202,7 +202,9 @@ func TestAccountsMadeByScript(t *testing.T) {
 			--local-subject 'RISK.API.DIRECT.GET.$1.parts.$2.risk.$3.$4.$5.$6.alice.$7'
 		nsc add user --account RISKPROP-alice --name alice --allow-pub '$JS.FC.*.alice.*' -k ` + s.Credentials("alice").NKey)
 	o.run("nsc delete user --revoke --account RISKPROP-bob --name bob")
+	viewer := addViewer(t, s)
 	s.JWTs = o.jwts(s.Config)
+	viewer.JWT = func() (string, error) { return o.jwt("cat viewer.jwt"), nil }
 	o.run(`nsc add account --name SHOP
 		nsc edit account --name SHOP --sk generate
 		owner=$(nsc describe account --name RISKPROP --field sub | tr -d '"')
@@ -210,6 +212,7 @@ func TestAccountsMadeByScript(t *testing.T) {
 	bob, shop := o.intruder("RISKPROP-bob"), o.intruder("SHOP")
 	configure(t, s, o.run("nsc generate config --mem-resolver"))
 	shared(t, s)
+	checkViewer(t, s, viewer)
 	for _, name := range []string{"alice", "bob"} {
 		user := o.run("nsc describe user --json --account RISKPROP-" + name + " --name " + name)
 		if !strings.Contains(user, `"WEBSOCKET"`) {

@@ -40,6 +40,9 @@
 // runs the servers can do that anyway. Signatures, transcripts and the auditor's copy reveal such
 // changes.
 //
+// The optional viewer has an account of its own, too. It can list and describe the streams, their
+// subjects and their consumers. It cannot read a record, or change anything.
+//
 // # Limits
 //
 // Each member writes to streams of its own, which have a quota. Who fills them stops itself. Each
@@ -117,6 +120,7 @@ type Config struct {
 	Members  []User // 1 to MaxMembers
 	Auditor  *User  // nil if there is none
 	Operator User
+	Viewer   string   // public user key for a tool such as the nats CLI; may be empty
 	Servers  []Server // 1 or 3
 
 	// CA is the PEM file with the CA of the certificates for clients. If it is empty, the server
@@ -242,11 +246,14 @@ func (s Server) listen() string {
 	return "0.0.0.0"
 }
 
-// readers returns the members and the auditor.
+// readers returns the users with an account of their own: the members, the auditor and the viewer.
 func (c Config) readers() []User {
 	out := append([]User(nil), c.Members...)
 	if c.Auditor != nil {
 		out = append(out, *c.Auditor)
+	}
+	if c.Viewer != "" {
+		out = append(out, c.viewer())
 	}
 	return out
 }

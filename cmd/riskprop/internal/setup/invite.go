@@ -74,15 +74,17 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 	o.warnOfTemplate(u, v)
 	o.warnOfRepeat(u, p.Invitation)
 	o.sayIfExpired(u, v)
+	var accounts string
+	if o.Accounts != "" {
+		if accounts, err = renderAccounts(v.Consortium(), o.Accounts); err != nil {
+			return err
+		}
+	}
 	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
 	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
 		return err
 	}
 	if o.Accounts != "" {
-		accounts, err := usersOf(v.Consortium()).RenderAccounts()
-		if err != nil {
-			return err
-		}
 		if err := replace(filepath.Join(o.Accounts, accountsFile), []byte(accounts)); err != nil {
 			return err
 		}
@@ -104,6 +106,15 @@ func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
 			"If a bank leaves, wait until its last month is done.", admit)
 	}
 	return u.Report(j.report)
+}
+
+// renderAccounts returns the text of the accountsFile in a folder.
+func renderAccounts(consortium *config.Consortium, dir string) (string, error) {
+	users, err := usersOf(consortium, dir)
+	if err != nil {
+		return "", err
+	}
+	return users.RenderAccounts()
 }
 
 // replace writes a file that has no secret. One that exists keeps its mode, and any link to it.

@@ -31,7 +31,7 @@ import (
 type ServerOptions struct {
 	Publics     []string     `arg:"" optional:"" name:"file" help:"Public files of all parties whom the servers admit."`
 	Consortium  string       `placeholder:"FILE" help:"In their place, an invitation or a consortium file."`
-	Out         param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
+	Out         param.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing. If it has a viewer.pub, that key gets a read-only login."`
 	Servers     int          `default:"1" help:"Number of servers: 1, or 3, of which one may fail."`
 	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which a server is reached: one for each, or one for all, on ports that follow one another (default: ${default})."`
 	Listen      string       `placeholder:"ADDRESS" help:"Address that the servers listen on (default: the host where it is an address, all otherwise)."`
@@ -193,13 +193,17 @@ func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) e
 	if c.WSSPort != 0 || c.MaxStore != 0 {
 		return errors.New("--accounts writes only accounts: leave out --websocket-port and --max-store")
 	}
+	users, err := usersOf(consortium, string(c.Out))
+	if err != nil {
+		return err
+	}
 	name := accountsFile
 	guide := serverconf.AccountsInstructions()
-	render := usersOf(consortium).RenderAccounts
+	render := users.RenderAccounts
 	if c.Accounts == "nsc" {
 		name = "accounts.sh"
 		guide = serverconf.ScriptInstructions()
-		render = usersOf(consortium).RenderScript
+		render = users.RenderScript
 	}
 	text, err := render()
 	if err != nil {
@@ -307,7 +311,10 @@ func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config
 	if err != nil {
 		return serverconf.Config{}, err
 	}
-	servers := usersOf(consortium)
+	servers, err := usersOf(consortium, string(c.Out))
+	if err != nil {
+		return serverconf.Config{}, err
+	}
 	servers.CA, servers.Accounts = c.asFound(c.CA), accountsFile
 	if c.Servers > 1 {
 		secret := make([]byte, 32)
@@ -365,16 +372,18 @@ func (c *ServerOptions) server(i int, host string, earlier int, home string) ser
 // routeFile returns the name of the file with which a server knows the others.
 func routeFile(server int) string { return serverconf.ServerName(server) + "-routes.pem" }
 
-// usersOf returns a servers' configuration that has only the users of a consortium.
-func usersOf(consortium *config.Consortium) serverconf.Config {
-	users := serverconf.Config{Operator: userOf(consortium.Operator)}
+// usersOf returns a servers' configuration that has only users: those of a consortium, and the
+// viewer of the folder for the accounts.
+func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, error) {
+	viewer, err := readViewer(dir)
+	users := serverconf.Config{Operator: userOf(consortium.Operator), Viewer: viewer}
 	for _, m := range consortium.Members {
 		users.Members = append(users.Members, userOf(m))
 	}
 	if consortium.Auditor != nil {
 		users.Auditor = new(userOf(*consortium.Auditor))
 	}
-	return users
+	return users, err
 }
 
 // userOf returns the entry of a member, the auditor or the operator in a server's configuration.

@@ -1,0 +1,75 @@
+package serverconf_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nkeys"
+
+	"riskprop/bus/jet"
+	"riskprop/bus/serverconf/servertest"
+)
+
+// addViewer admits a viewer with a new key.
+func addViewer(t *testing.T, s *servertest.Site) jet.Credentials {
+	t.Helper()
+	key, err := nkeys.CreateUser()
+	if err == nil {
+		s.Config.Viewer, err = key.PublicKey()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return jet.Credentials{Name: "viewer", NKey: s.Config.Viewer, Sign: key.Sign}
+}
+
+// checkViewer checks, after shared, that the viewer can list the log and do nothing else: not even
+// by naming a member's empty slot as the subject for a reply.
+func checkViewer(t *testing.T, s *servertest.Site, viewer jet.Credentials) {
+	t.Helper()
+	nc, err := jet.Dial(t.Context(), s.URLs(), viewer)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer nc.Close()
+	const api = jet.MemberAPIPrefix + "."
+	empty := head("alice", 500)
+	if err := nc.PublishRequest(api+"STREAM.NAMES", "heads.RISK."+empty, nil); err != nil {
+		t.Fatal(err)
+	}
+	for subject, want := range map[string]string{
+		api + "STREAM.NAMES":        `"RISK-PARTS-bob"`,
+		api + "STREAM.INFO.RISK":    `"messages":100`,
+		api + "CONSUMER.NAMES.RISK": `"alice"`,
+	} {
+		reply, err := nc.RequestWithContext(t.Context(), subject, nil)
+		if err != nil || !strings.Contains(string(reply.Data), want) {
+			t.Errorf("%s: %v, %v", subject, reply, err)
+		}
+	}
+	for _, subject := range []string{
+		api + "STREAM.DELETE.RISK", "$JS.API.STREAM.DELETE.RISK", api + "STREAM.MSG.GET.RISK",
+		api + "CONSUMER.RESET.RISK.alice", api + "DIRECT.GET.RISK-PARTS-alice.parts.RISK." + part("alice", "all", 0),
+		"heads.RISK." + empty,
+	} {
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		_, err := nc.RequestWithContext(ctx, subject, nil)
+		cancel()
+		flushed := nc.Flush()
+		if err == nil || flushed != nil || !strings.Contains(nc.LastError().Error(), `"`+subject+`"`) {
+			t.Errorf("%s: %v, and the server says %v", subject, err, nc.LastError())
+		}
+	}
+	mustAppend(t, s.Open(t, "alice"), empty)
+}
+
+func TestViewer(t *testing.T) {
+	t.Parallel()
+	s := servertest.New(t, 1, false, "alice", "bob")
+	viewer := addViewer(t, s)
+	s.StartAll(t)
+	shared(t, s)
+	checkViewer(t, s, viewer)
+}
