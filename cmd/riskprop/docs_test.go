@@ -212,6 +212,17 @@ func TestDocumentedJSON(t *testing.T) {
 	}
 }
 
+// TestDocumentedEvents checks that the manual names every key in the lines of replay --json.
+func TestDocumentedEvents(t *testing.T) {
+	t.Parallel()
+	named := captures("`(\\w+)`", pageSection(t, "docs/replay.md", "## JSON"))
+	for _, key := range jsonKeys(reflect.TypeFor[audit.Event]()) {
+		if !slices.Contains(named, key) {
+			t.Errorf("%s is not documented", key)
+		}
+	}
+}
+
 // jsonKeys returns the keys in the JSON of a type, at any depth.
 func jsonKeys(of reflect.Type) []string {
 	var keys []string

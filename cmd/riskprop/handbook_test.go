@@ -237,7 +237,7 @@ func TestDeployedCommands(t *testing.T) {
 // are required may be missing, since a text names only those that it is about.
 func understood(args []string) error {
 	err := cli.Parse(args)
-	if err != nil && regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|audit replay: name a file|audit sessions: name a configuration)`).MatchString(err.Error()) {
+	if err != nil && regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|(audit )?replay: name a file|audit sessions: name a configuration)`).MatchString(err.Error()) {
 		return nil
 	}
 	return err

@@ -156,7 +156,8 @@ func arrows() []row {
 func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
-		shared   = "causal cost folders infer logspec metricstest monitor naive param service tables trial ui usage watch"
+		shared   = "causal cost folders infer logspec metricstest monitor naive param rounds " +
+			"service tables trial ui usage watch"
 		commands = "answers audit bench check doctor evaluate gen learn local logadmin member prepare server setup status worker"
 	)
 	ours := "bus bus/* crypto/* schema party party/* exampledata exampledata/* cmd/internal/cluster"

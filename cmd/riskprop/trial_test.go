@@ -128,12 +128,31 @@ func TestTrialOfTheReadme(t *testing.T) {
 	next := s.run(setup)
 	s.run("riskprop demo --setup second")
 
+	var followed [2]strings.Builder
+	var followers []*exec.Cmd
+	for i, line := range []string{audit, strings.Replace(audit, "audit ", "replay ", 1)} {
+		cmd := s.command(line + " --follow")
+		cmd.Stdout = &followed[i]
+		clitest.Check(t, cmd.Start())
+		followers = append(followers, cmd)
+	}
 	bob, charlie := s.start(strings.Replace(alice, "alice", "bob", 1)), s.start(strings.Replace(alice, "alice", "charlie", 1))
 	clitest.Check(t, s.startParty(alice).Process.Kill())
 	s.run("cp -r trial/alice 'other place'")
 	s.run("rm -r trial/alice")
-	s.run("riskprop party -c 'other place'")
-	s.wait(bob, charlie)
+	phases := captures(`(?m)^  (\w+) +\d+ rounds? `, s.run("riskprop party -c 'other place'"))
+	if want := "setup keygen encryption scores packing comparison opening"; strings.Join(phases, " ") != want {
+		t.Errorf("the party has left the phases %q", phases)
+	}
+	s.wait(append(followers, bob, charlie)...)
+	const row = `(?m)^ +(\d+(?:-\d+)?  \S+ .*→.*)$`
+	rows := captures(row, s.run("riskprop replay -c trial/bob"))
+	for i := range followed {
+		got := captures(row, followed[i].String())
+		if len(rows) < 20 || len(got) < len(rows) || !slices.Equal(got[:len(rows)], rows) {
+			t.Errorf("--follow shows\n%s\nand a later replay %q", &followed[i], rows)
+		}
+	}
 	if got := s.run(audit + " --json"); !strings.Contains(got, `"protocol":6,`) || !strings.Contains(got, `"holds":true`) {
 		t.Errorf("the audit says %s", got)
 	}

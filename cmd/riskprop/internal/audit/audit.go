@@ -1,5 +1,5 @@
-// Package audit has the command audit, with its subcommands. The work is done by the package of the
-// same name in party.
+// Package audit has the commands audit, with its subcommands, and replay. The work is done by the
+// package of the same name in party.
 package audit
 
 import (
@@ -7,15 +7,13 @@ import (
 	"context"
 	"errors"
 	"runtime/debug"
-	"time"
 
 	"github.com/rs/zerolog"
 
 	"riskprop/bus/disk"
-	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/param"
+	"riskprop/cmd/riskprop/internal/rounds"
 	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/cmd/riskprop/internal/watch"
 	verify "riskprop/party/audit"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -29,7 +27,7 @@ type Options struct {
 	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
 	Month      param.Month   `placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
 	Session    param.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
-	Follow     bool          `help:"Wait until the session has ended, and show what happens."`
+	Follow     bool          `help:"Wait until the session has ended, and show its rounds as they go by."`
 	Consortium string        `placeholder:"FILE" help:"The invitation or the consortium's public file, which must have the keys of each file (default: that of --config)."`
 
 	As             string `placeholder:"NAME" help:"Replay the side of this member, with its identity and data from --config."`
@@ -91,7 +89,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if err = cmp.Or(err, disk.CheckNew(o.HTML)); err != nil {
 		return err
 	}
-	report, verdict := riskprop.Audit(ctx, options)
+	report, verdict := o.audit(ctx, u, options)
 	if report == nil {
 		return verdict
 	}
@@ -101,6 +99,20 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 		}
 	}
 	return cmp.Or(show(u, o.JSON, report, report.Text(o.All || verbose(logger))), verdict)
+}
+
+// audit runs the audit. With --follow it shows the rounds as they go by.
+func (o Options) audit(ctx context.Context, u *ui.UI, options verify.Options) (*verify.Report, error) {
+	if !o.Follow {
+		return riskprop.Audit(ctx, options)
+	}
+	view := rounds.NewOverview(u)
+	live := rounds.Follow(u, view)
+	options.Trace.View = live
+	report, verdict := riskprop.Audit(ctx, options)
+	live.Stop()
+	view.End()
+	return report, verdict
 }
 
 // connect returns the options with the session's id, and with hooks to the terminal.
@@ -120,12 +132,6 @@ func (o Options) connect(u *ui.UI, logger zerolog.Logger) (verify.Options, error
 		return ask(ctx, file)
 	}
 	options.Trace.Replaying = limitHeap
-	options.Trace.Follow = func(ctx context.Context, t *session.Tracker, outage func() (jet.Outage, bool)) error {
-		if !u.Live() { // on a terminal the table reports outages
-			defer options.Hooks.ReportOutages(ctx, outage)()
-		}
-		return watch.Screen{UI: u, Logger: zerolog.Nop(), Outage: outage, Now: time.Now}.Follow(ctx, t)
-	}
 	return options, err
 }
 

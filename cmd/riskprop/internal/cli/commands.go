@@ -68,7 +68,8 @@ type commandLine struct {
 	Server       server.Options      `cmd:"" group:"operator" help:"Run a NATS server until it is interrupted."`
 	Log          logCommand          `cmd:"" group:"operator" help:"Create, monitor, back up, restore and delete the log."`
 
-	Audit auditCommand `cmd:"" group:"auditor" help:"Verify and export sessions."`
+	Audit  auditCommand        `cmd:"" group:"auditor" help:"Verify and export sessions."`
+	Replay audit.ReplayOptions `cmd:"" group:"auditor" answer:"" help:"Show who sent what to whom in a session, and verify it."`
 
 	Help       helpCommand       `cmd:"" group:"other" help:"Show the help of a command."`
 	Completion completionCommand `cmd:"" group:"other" help:"Print a completion script for bash, zsh or fish."`

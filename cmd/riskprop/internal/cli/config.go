@@ -63,6 +63,11 @@ func givenFlag(c *kong.Context, name string) *kong.Flag {
 	return nil
 }
 
+// hasArguments reports whether the command line has positional arguments.
+func hasArguments(c *kong.Context) bool {
+	return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Positional != nil })
+}
+
 // resolveFlag supplies --config and --session if the command line lacks them.
 func resolveFlag(c *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
 	var value string
@@ -87,7 +92,8 @@ func impliedConfig(c *kong.Context) string {
 	case command == "server",
 		command == "check" && given("data"),
 		command == "audit sessions" && given("evidence") && given("consortium"),
-		command == "audit replay" && given("file") && !given("as"):
+		command == "audit replay" && given("file") && !given("as"),
+		command == "replay" && hasArguments(c):
 		return ""
 	}
 	file := os.Getenv(configVariable)
@@ -102,9 +108,9 @@ func impliedConfig(c *kong.Context) string {
 // session: any other command reports it itself.
 func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
-	needed := slices.Contains([]string{"party", "audit replay", "audit export", "audit grant"}, command)
+	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
 	optional := slices.Contains([]string{"status", "check", "doctor"}, command)
-	offline := command == "audit replay" && givenFlag(c, "file") != nil
+	offline := command == "audit replay" && givenFlag(c, "file") != nil || command == "replay" && hasArguments(c)
 	if !needed && !optional || offline || givenFlag(c, "month") != nil {
 		return "", nil
 	}

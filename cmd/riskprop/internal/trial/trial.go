@@ -122,9 +122,10 @@ func (t Trial) sayNext(u *ui.UI, p *plan, r report, o *operator) {
 		u.Say("  riskprop log watch -c %s", folder(operatorName))
 	}
 	first := r.Members[0]
-	u.Say("\nThen open a bank's report, such as %s, and verify the run:",
+	u.Say("\nThen open a bank's report, such as %s, and verify the run or see its rounds:",
 		filepath.Join(r.Folders[first], "scores", sessionName, "report.html"))
 	u.Say("  riskprop audit -c %s", folder(auditorName))
+	u.Say("  riskprop replay -c %s", folder(auditorName))
 	u.Say("\nAll parties share one NATS account, so each could delete the log: see docs/nats.md before using real data.")
 	u.Say("To remove the trial's streams from the server:")
 	u.Say("  riskprop demo --teardown %s", human.ShellWord(t.Dir))

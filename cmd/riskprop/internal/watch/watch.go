@@ -1,4 +1,4 @@
-// Package watch shows a running session on the terminal, for status --watch and audit --follow.
+// Package watch shows a running session on the terminal, for status --watch.
 package watch
 
 import (
