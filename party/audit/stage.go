@@ -68,7 +68,8 @@ func (s Stage) Rounds() string {
 // for sealed messages. It leaves out what members send themselves.
 func (s Stage) Route() string {
 	var senders []string
-	public, sealed, complete := false, false, true
+	var public, sealed bool
+	complete := true // whoever sent a sealed message sent one to every other member
 	for _, from := range s.members {
 		others := 0
 		for _, to := range s.members {

@@ -42,7 +42,9 @@ func (l *phaseLog) observe(e node.Event) {
 	delete(l.arrived, e.Round)
 	if e.Plan.Phase != l.phase { // the end of a session has none
 		l.endPhase()
-		l.phase, l.began, l.rounds = e.Plan.Phase, time.Now(), 0
+		l.phase = e.Plan.Phase
+		l.began = time.Now()
+		l.rounds = 0
 	}
 	l.rounds++
 }
