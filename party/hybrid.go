@@ -36,14 +36,13 @@ func (r *sealKeys) plan(name string, about About, messages []Message) Plan {
 	return Plan{Name: name, About: about, Messages: messages, Phase: next.Phase, Search: true, Rest: next.Rest}
 }
 
-var aboutSealKeys = About{
-	Summary: "post-quantum public keys",
-	Purpose: "Each bank publishes an ML-KEM key, for post-quantum seals on its private messages.",
-	Public:  "an ML-KEM public key",
-}
-
 func (r *sealKeys) Plan() Plan {
-	return r.plan("seal-keys", aboutSealKeys, EachToAll(r.members, mlkem.EncapsulationKeySize768, 1))
+	about := About{
+		Summary: "post-quantum public keys",
+		Purpose: "Each bank publishes an ML-KEM key, for post-quantum seals on its private messages.",
+		Public:  "an ML-KEM public key",
+	}
+	return r.plan("seal-keys", about, EachToAll(r.members, mlkem.EncapsulationKeySize768, 1))
 }
 
 // decapsulationKey returns a member's private ML-KEM key for the session.
@@ -83,14 +82,13 @@ type sealSecrets struct {
 // encapsulationSize is that of a secret and its ciphertext.
 const encapsulationSize = mlkem.SharedKeySize + mlkem.CiphertextSize768
 
-var aboutSealSecrets = About{
-	Summary: "secrets for sealing messages",
-	Purpose: "Every two banks exchange secrets, from which they derive the key that seals their messages.",
-	Sealed:  "an encapsulated secret",
-	Own:     "a copy of its secrets",
-}
-
 func (r *sealSecrets) Plan() Plan {
+	about := About{
+		Summary: "secrets for sealing messages",
+		Purpose: "Every two banks exchange secrets, from which they derive the key that seals their messages.",
+		Sealed:  "an encapsulated secret",
+		Own:     "a copy of its secrets",
+	}
 	var messages []Message
 	for from := range r.members {
 		messages = append(messages,
@@ -98,7 +96,7 @@ func (r *sealSecrets) Plan() Plan {
 	}
 	others := EachToEach(r.members, r.members, mlkem.CiphertextSize768, 1)
 	others = slices.DeleteFunc(others, func(m Message) bool { return m.From == m.To })
-	plan := r.plan("seal-secrets", aboutSealSecrets, append(messages, others...))
+	plan := r.plan("seal-secrets", about, append(messages, others...))
 	plan.hybrid = true
 	return plan
 }

@@ -204,7 +204,8 @@ func TestAccountsMadeByScript(t *testing.T) {
 	o.run("nsc delete user --revoke --account RISKPROP-bob --name bob")
 	viewer := addViewer(t, s)
 	s.JWTs = o.jwts(s.Config)
-	viewer.JWT = func() (string, error) { return o.jwt("cat viewer.jwt"), nil }
+	viewerJWT := o.jwt("cat viewer.jwt")
+	viewer.JWT = func() (string, error) { return viewerJWT, nil }
 	o.run(`nsc add account --name SHOP
 		nsc edit account --name SHOP --sk generate
 		owner=$(nsc describe account --name RISKPROP --field sub | tr -d '"')

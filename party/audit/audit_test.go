@@ -159,8 +159,10 @@ func TestAwaited(t *testing.T) {
 			t.Errorf("the page does not say %q: %s", want, shown)
 		}
 	}
-	if !strings.Contains(string(page), `class="awaited" d="M200.0 0H400.0M933.3 0H1000.0"`) {
-		t.Errorf("the timeline does not show the waits for charlie: %s", page)
+	for _, bar := range []string{"M312 2v9", "M312 2v3"} { // on charlie's lane: 3 s in agree, and 1 s in sieve
+		if !strings.Contains(string(page), `class="awaited" d="`+bar+`"`) {
+			t.Errorf("the diagram lacks the wait %s: %s", bar, page)
+		}
 	}
 }
 

@@ -19,6 +19,10 @@ const (
 	shortestBar  = 3
 )
 
+// longWait is the least number of seconds that the longest bar stands for, so that no bank stands out
+// for a few milliseconds.
+const longWait = 10.0
+
 // diagram is the sequence diagram of a session: a table with a drawing for each stage, so that it
 // can break across pages.
 type diagram struct {
@@ -55,7 +59,7 @@ func (s *Session) diagram() diagram {
 		d.Lifelines += fmt.Sprintf("M%.0f 0V1", d.x(lane))
 		d.Crowded = d.Crowded || len(lane)*len(d.Lanes) > 60
 	}
-	var longest float64
+	longest := longWait
 	for _, stage := range s.stages {
 		for _, seconds := range s.waitsIn(stage) {
 			longest = max(longest, seconds)
@@ -103,17 +107,17 @@ func (d diagram) x(lane string) float64 {
 }
 
 // drawWaits draws a bar on the lane of each member that was waited for, in proportion to the
-// session's longest wait. It leaves out those that would be too short to see.
+// session's longest wait. It leaves out waits of less than a second.
 func (d diagram) drawWaits(row *diagramRow, waits map[string]float64, longest float64) {
-	var highest float64
+	var most, highest float64 // the longest wait, and its bar
 	for _, member := range d.Lanes {
-		length := longestBar * waits[member] / longest
-		if longest == 0 || length < shortestBar {
+		if waits[member] < 1 {
 			continue
 		}
+		length := max(shortestBar, longestBar*waits[member]/longest)
 		row.Bars += fmt.Sprintf("M%.0f %.0fv%.0f", d.x(member), row.Height, length)
-		if length > highest {
-			highest = length
+		if waits[member] > most {
+			most, highest = waits[member], length
 			row.Waited = fmt.Sprintf("waited %s for %s", duration(waits[member]), member)
 		}
 	}
@@ -139,7 +143,7 @@ func (d diagram) drawMessages(row *diagramRow, public bool) {
 
 // arrowWidth is widest for the session's largest message, and a step thinner for each tenth of that.
 func (d diagram) arrowWidth(bytes int64) float64 {
-	const widest, step, thinnest = 5, 1.25, 0.75
+	const widest, step, thinnest = 4, 1, 0.5
 	return max(thinnest, widest-step*math.Floor(math.Log10(float64(d.largest)/float64(bytes))))
 }
 

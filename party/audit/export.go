@@ -77,6 +77,8 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 			return fmt.Errorf("%s was written, but lacks signed parts (%w): keep the log and its backups, "+
 				"ask the operator to run riskprop log check, and export to a new file after the repair", file, err)
 		}
+		a.Hooks.Notify(client.Remark, "the audit does not need them: "+
+			"in some rounds, the banks withhold their parts until all have signed")
 	}
 	text := fmt.Sprintf("Wrote %s: check it with riskprop audit --file %s", file, file)
 	if first := found[0]; alone && first.KeySession().ID != "" {

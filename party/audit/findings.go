@@ -61,6 +61,12 @@ func (s *signed) unfit() (members []string) {
 	return members
 }
 
+// votedAbsent reports whether a vote in a round, or after it, lists a member as absent.
+func (s *signed) votedAbsent(member string, round int) bool {
+	lists := func(v vote) bool { return v.number > round && slices.Contains(v.absent, member) }
+	return slices.ContainsFunc(s.votes, lists)
+}
+
 // isLatePage reports whether a slot is that of a page whose head has been noted already.
 func (s *signed) isLatePage(slot schema.Slot) bool {
 	head := slot
@@ -132,6 +138,9 @@ func (s *Session) inspectParts(event schema.Event, x *index, reader string, list
 			s.Contents.Sealed++
 			s.Contents.SealedBytes += int64(ref.Size)
 		}
+		if !there && s.withholding && slot.Round == s.status.Round && slot.To == schema.All {
+			continue
+		}
 		if flaw := x.flaw(slot, ref, reader); flaw != "" {
 			s.find(Finding{Subject: slot.Subject(), Text: flaw, Serious: s.counts(slot)})
 		}
@@ -172,9 +181,8 @@ func (s *Session) counts(slot schema.Slot) bool {
 		return false
 	}
 	if slot.To == schema.All {
-		reports := func(v vote) bool { return v.number > slot.Round && slices.Contains(v.absent, slot.From) }
 		return s.voting && s.State != session.Running && slot.Round == s.status.Round &&
-			!slices.ContainsFunc(s.signed.votes, reports)
+			!s.signed.votedAbsent(slot.From, slot.Round)
 	}
 	return slot.Round < s.status.Round || s.State == session.Ended
 }

@@ -22,7 +22,7 @@ func (r *Report) HTML() []byte {
 	return page.Render(reportText, template.FuncMap{
 		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons,
 		"members": func(s *Session) []string { return s.members },
-		"brief":   r.brief, "lanes": (*Session).lanes, "turns": turns, "title": (*Session).title,
+		"brief":   r.brief, "lanes": (*Session).lanes, "turns": (*Session).turns, "title": (*Session).title,
 		"capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
 		"deviations": r.deviations, "diagram": (*Session).diagram,
 	}, r)
@@ -121,7 +121,7 @@ func (s *Session) lanes() []lane {
 			l.Wait = s.Waits[i]
 		}
 		for _, r := range s.Rounds {
-			for _, turn := range turns(r) {
+			for _, turn := range s.turns(r) {
 				if turn.Member == member && turn.Note != "" {
 					l.Notes = append(l.Notes, fmt.Sprintf("%s in round %d (%s)", turn.Note, r.Round, r.Name))
 				}
@@ -140,7 +140,7 @@ type turn struct {
 }
 
 // turns returns what the members did in a round, in the order of time.
-func turns(r session.Round) []turn {
+func (s *Session) turns(r session.Round) []turn {
 	var list []turn
 	for _, head := range r.Heads {
 		t := turn{Member: head.Member, After: max(0, head.Time.Sub(began(r)).Seconds())}
@@ -153,8 +153,12 @@ func turns(r session.Round) []turn {
 		list = append(list, t)
 	}
 	slices.SortStableFunc(list, func(a, b turn) int { return cmp.Compare(a.After, b.After) })
+	note := "had not sent"
+	if !s.Holds { // the evidence may lack what it has sent
+		note = "has no head in the evidence"
+	}
 	for _, member := range slices.Concat(r.Awaited, r.Absent) {
-		list = append(list, turn{member, r.Took, "had not sent"})
+		list = append(list, turn{member, r.Took, note})
 	}
 	return list
 }

@@ -38,7 +38,10 @@ func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, trace *trac
 	s.status = t.Status(a.now())
 	s.State, s.Rounds = s.status.State, s.status.Rounds
 	s.Code = s.status.Code
-	s.opening = machine.Round().Plan().Phase == propagate.Opening
+	plan := machine.Round().Plan()
+	s.opening = plan.Phase == propagate.Opening
+	s.withholding = !machine.HeadsComplete() &&
+		slices.ContainsFunc(plan.Messages, func(m party.Message) bool { return m.Withheld })
 	alone, err := finishAlone(ctx, log, machine, trace.applied)
 	if err == nil {
 		err = trace.finish()
@@ -315,7 +318,7 @@ func (s *Session) gap() string {
 	for _, r := range s.Rounds {
 		for _, name := range r.Absent {
 			head := party.Session{Proto: s.Protocol, ID: s.Session}.HeadSlot(r.Round, name)
-			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] {
+			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] && !s.signed.votedAbsent(name, r.Round) {
 				missing = append(missing, head.Subject())
 			}
 		}

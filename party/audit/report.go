@@ -107,6 +107,8 @@ type Session struct {
 	status  session.Status
 	signed  signed
 	stages  []Stage
+
+	withholding bool // the replay has stopped in a round whose broadcasts wait for a missing head
 }
 
 // Parameter is a field of the manifest, which all members have signed.

@@ -104,12 +104,13 @@ func (s Stage) Route() string {
 	return s.senderNames(senders) + " → " + strings.Join(recipients, ", ")
 }
 
-// senderNames names some of the members, or counts them if they are many.
+// senderNames names some of the members, or counts them if that takes much room.
 func (s Stage) senderNames(senders []string) string {
+	const maxNames = 16 // characters
 	switch {
 	case slices.Equal(senders, s.members):
 		return "each"
-	case len(senders) <= 2:
+	case len(senders) <= 2 && len(strings.Join(senders, ", ")) <= maxNames:
 		return strings.Join(senders, ", ")
 	}
 	return human.Count(len(senders), "bank")

@@ -10,6 +10,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/human"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -64,7 +65,7 @@ func (t *tracer) applied(record bus.Record, event schema.Event, err error) {
 	if counts && event.Head.Kind != schema.Vote {
 		t.stage().count(event)
 	}
-	if event.Head != nil && t.view != nil {
+	if event.Head != nil && t.view != nil && (counts || errors.Is(err, party.ErrStale)) {
 		t.showListed(event, counts)
 	}
 	completes := t.machine.Number() > t.state.Round
@@ -192,10 +193,13 @@ func (t *tracer) show(e Event, err error, left []error) {
 	for _, reason := range left {
 		reasons = append(reasons, reasonText(reason))
 	}
+	if absent := t.machine.Excluded(); e.Completes && absent != nil {
+		reasons = append(reasons, "the banks voted to complete the round without "+human.List(absent))
+	}
 	e.Note = strings.Join(reasons, "; ")
 	blame, blamed := errors.AsType[*party.Blame](err)
 	switch {
-	case err == nil:
+	case err == nil, errors.Is(err, party.ErrStale) && e.Kind == "vote": // a majority is enough
 		t.view.Event(e)
 	case errors.Is(err, party.ErrStale):
 		e.Note = "not needed: it came after its round was complete, or its sender had left"
@@ -209,6 +213,8 @@ func (t *tracer) show(e Event, err error, left []error) {
 	case concernsAll(err):
 		t.view.Event(e)
 		t.mark(t.event(kindFault, ""), err.Error())
+	case errors.Is(err, party.ErrSplit) && t.plan.Majority: // a missing head may be an absent bank's
+		t.view.Event(e)
 	case errors.Is(err, party.ErrSplit) && t.markMissingHeads(e):
 	default:
 		t.mark(e, err.Error())
@@ -238,8 +244,8 @@ func (t *tracer) markMissingHeads(e Event) (found bool) {
 	return found
 }
 
-// markFinding marks the record for which a file does not hold, if the replay has only stopped
-// without it. On a log, the record may be yet to come.
+// markFinding marks the record for which a session does not hold, or else the round, if the replay
+// has only stopped there. On a log, the record may be yet to come.
 func (t *tracer) markFinding(s *Session) {
 	if t.view == nil || t.marked || s.Holds || s.Unfinished && !t.source.isExport() {
 		return
@@ -255,6 +261,7 @@ func (t *tracer) markFinding(s *Session) {
 		t.mark(t.event(kindFault, f.Subject), f.Text)
 		return
 	}
+	t.mark(t.event(kindFault, ""), "the records lead no further")
 }
 
 func (t *tracer) mark(e Event, fault string) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -221,8 +222,48 @@ func TestDiagramDrawsArrowsBySize(t *testing.T) {
 	for _, a := range d.Rows[0].Arrows {
 		got = append(got, fmt.Sprint(a.Public, " ", a.Width, " ", a.Lines))
 	}
-	want := []string{"false 5 M62 7H180", "false 3.75 M62 7H306", "false 1.25 M312 18H70", "true 5 M188 29H430"}
+	want := []string{"false 4 M62 7H180", "false 3 M62 7H306", "false 1 M312 18H70", "true 4 M188 29H430"}
 	if !slices.Equal(got, want) || d.Largest() != "5.0 kB" {
 		t.Errorf("%q up to %s, want %q", got, d.Largest(), want)
+	}
+}
+
+// Banks withhold their parts of the round moduli until all have signed. If one never does, the
+// others' parts are not missing.
+func TestWithheldPartsAreNotMissing(t *testing.T) {
+	s := newScene(t)
+	s.BeginKeys()
+	s.Until("moduli")
+	s.Play(map[string]int{"bob": s.Reader("bob").Machine.Number()})
+	view, report, _ := watch(t, s.export("waiting.rplog", "audrey"), "")
+	session := report.Sessions[0]
+	if last := session.Rounds[len(session.Rounds)-1]; last.Name != "moduli" || len(last.Heads) != 2 {
+		t.Fatalf("the last round is %+v", last)
+	}
+	if faults := view.faults(); len(session.Findings) > 0 || len(faults) != 1 || faults[0].From != "" {
+		t.Errorf("the findings are %+v, and the marks %+v", session.Findings, faults)
+	}
+}
+
+// A bank that was voted absent is named, and its head is not taken for lost if a vote is.
+func TestViewOfAnAbsentBank(t *testing.T) {
+	const path = "testdata/without-bob.rplog"
+	view, _, _ := watch(t, path, "")
+	if !slices.ContainsFunc(view.events, func(e Event) bool { return e.Completes && strings.Contains(e.Note, "bob") }) {
+		t.Error("no event names bob as absent")
+	}
+	all := records(t, path)
+	for i, r := range all {
+		if !isVote(r) {
+			continue
+		}
+		rest := slices.Delete(slices.Clone(all), i, i+1)
+		changed := refile(t, path, filepath.Join(t.TempDir(), "changed.rplog"), rest)
+		view, report, err := watch(t, changed, "")
+		faults := view.faults()
+		if (err != nil) != (len(faults) == 1) || err != nil && faults[0].From != "" ||
+			strings.Contains(report.Verdict, ".bob.head") {
+			t.Errorf("without %s: %s, with the marks %+v", r.Subject, report.Verdict, faults)
+		}
 	}
 }

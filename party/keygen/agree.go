@@ -25,15 +25,14 @@ type agree struct {
 	fresh [freshSize]byte // used unless the log has other bytes
 }
 
-var aboutAgree = party.About{
-	Summary: "the parameters of the key",
-	Purpose: "The banks publish the parameters of the key, which must be the same at all of them.",
-	Public:  "the manifest",
-	Own:     "fresh randomness",
-}
-
 func (r *agree) Plan() party.Plan {
-	plan := r.plan("agree", aboutAgree, Stats{}, nil)
+	about := party.About{
+		Summary: "the parameters of the key",
+		Purpose: "The banks publish the parameters of the key, which must be the same at all of them.",
+		Public:  "the manifest",
+		Own:     "fresh randomness",
+	}
+	plan := r.plan("agree", about, Stats{}, nil)
 	plan.Protocol = r.manifest.Protocol()
 	for from := range r.n {
 		plan.Messages = append(plan.Messages,

@@ -34,22 +34,16 @@ func (r *biprimality) bases() int {
 
 func (r *biprimality) width() int { return (r.form.Bits + 7) / 8 }
 
-var aboutBiprime = party.About{
-	Summary: searchSummary,
-	Purpose: "The banks test which of the remaining moduli is the product of two primes.",
-	Public:  "shares of a biprimality test",
-}
-
-var aboutConfirm = party.About{
-	Summary: searchSummary,
-	Purpose: "The banks repeat the biprimality test on the moduli that passed, until an error is negligible.",
-	Public:  "shares of further biprimality tests",
-}
-
 func (r *biprimality) Plan() party.Plan {
-	name, about := "biprime", aboutBiprime
+	about := party.About{
+		Summary: searchSummary,
+		Purpose: "The banks test which of the remaining moduli is the product of two primes.",
+		Public:  "shares of a biprimality test",
+	}
+	name := "biprime"
 	if r.confirm {
-		name, about = "confirm", aboutConfirm
+		name = "confirm"
+		about.Purpose = "The banks test the moduli that passed again, until an error is negligible."
 	}
 	return r.plan(name, about, r.stats, party.EachToAll(r.n, r.width(), len(r.survivors)*r.bases()))
 }

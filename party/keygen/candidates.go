@@ -31,21 +31,20 @@ const (
 	ownColumns = columns + 2
 )
 
-var aboutCandidates = party.About{
-	Summary: searchSummary,
-	Purpose: "Each bank shares its pieces of a batch of candidate primes p and q, which nobody knows whole.",
-	Sealed:  "shares of candidate primes",
-	Own:     "its pieces of the candidate primes",
-}
-
 func (r *candidates) Plan() party.Plan {
+	about := party.About{
+		Summary: searchSummary,
+		Purpose: "Each bank shares its pieces of a batch of candidate primes p and q, which nobody knows whole.",
+		Sealed:  "shares of candidate primes",
+		Own:     "its pieces of the candidate primes",
+	}
 	messages := party.EachToEach(r.n, r.n, r.fieldWidth, columns*r.batch)
 	for i := range messages {
 		if messages[i].From == messages[i].To {
 			messages[i].Min, messages[i].Max = ownColumns*r.batch, ownColumns*r.batch
 		}
 	}
-	return r.plan("candidates", aboutCandidates, Stats{}, messages)
+	return r.plan("candidates", about, Stats{}, messages)
 }
 
 func (r *candidates) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

@@ -39,18 +39,17 @@ func (r *moduli) counted(stats Stats) *moduli {
 	return &counted
 }
 
-var aboutModuli = party.About{
-	Summary: searchSummary,
-	Purpose: "The banks open the product N = p·q of each candidate, and discard those with small factors.",
-	Public:  "shares of candidate moduli",
-}
-
 func (r *moduli) Plan() party.Plan {
+	about := party.About{
+		Summary: searchSummary,
+		Purpose: "The banks open the product N = p·q of each candidate, and discard those with small factors.",
+		Public:  "shares of candidate moduli",
+	}
 	messages := party.EachToAll(r.n, r.fieldWidth, r.batch)
 	for i := range messages {
 		messages[i].Withheld = true
 	}
-	return r.plan("moduli", aboutModuli, r.stats, messages)
+	return r.plan("moduli", about, r.stats, messages)
 }
 
 func (r *moduli) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {

@@ -30,15 +30,14 @@ func inPass(name string, pass int) string {
 // reshareWidth returns the width of a share of a product, in bytes.
 func (d *derivation) reshareWidth() int { return schema.IntWidth(d.math.ReshareBound()) }
 
-var aboutProduct = party.About{
-	Summary: "key shares",
-	Purpose: "The banks multiply their shares of φ(N) and β. The product is the private key, and stays shared.",
-	Sealed:  "key shares",
-	Own:     "its own key share",
-}
-
 func (r *product) Plan() party.Plan {
-	return r.plan(inPass("product", r.pass), aboutProduct, party.EachToEach(r.n, r.multipliers(), r.reshareWidth(), 1))
+	about := party.About{
+		Summary: "key shares",
+		Purpose: "The banks multiply their shares of φ(N) and β. The product is the private key, and stays shared.",
+		Sealed:  "key shares",
+		Own:     "its own key share",
+	}
+	return r.plan(inPass("product", r.pass), about, party.EachToEach(r.n, r.multipliers(), r.reshareWidth(), 1))
 }
 
 func (r *product) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

@@ -36,14 +36,13 @@ func newProve(d *derivation, published []*big.Int, sum *big.Int, in party.Inbox)
 	return next
 }
 
-var aboutProve = party.About{
-	Summary: "verification keys",
-	Purpose: "Each bank publishes the key against which the proofs of its decryption shares are checked.",
-	Public:  "a verification key",
-}
-
 func (r *prove) Plan() party.Plan {
-	return r.plan("prove", aboutProve, party.EachToAll(r.n, r.width(), 1))
+	about := party.About{
+		Summary: "verification keys",
+		Purpose: "Each bank publishes the key against which the proofs of its decryption shares are checked.",
+		Public:  "a verification key",
+	}
+	return r.plan("prove", about, party.EachToAll(r.n, r.width(), 1))
 }
 
 func (r *prove) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {

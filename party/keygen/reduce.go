@@ -32,16 +32,15 @@ func (s *setup) afterSieve(units [][]*big.Int) party.Round {
 // pairs returns the number of pairs that this round multiplies.
 func (r *reduce) pairs() int { return len(r.units) / 2 }
 
-var aboutReduce = party.About{
-	Summary: searchSummary,
-	Purpose: "The banks multiply their shares of the sieved numbers, and share the products.",
-	Sealed:  "shares of products",
-	Own:     "its own shares",
-}
-
 func (r *reduce) Plan() party.Plan {
+	about := party.About{
+		Summary: searchSummary,
+		Purpose: "The banks multiply their shares of the sieved numbers, and share the products.",
+		Sealed:  "shares of products",
+		Own:     "its own shares",
+	}
 	messages := party.EachToEach(r.n, r.multipliers(), r.unitWidth, r.pairs()*2*r.batch)
-	return r.plan("sieve-reduce", aboutReduce, Stats{}, messages)
+	return r.plan("sieve-reduce", about, Stats{}, messages)
 }
 
 func (r *reduce) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

@@ -17,15 +17,14 @@ type rescale struct {
 	phi, piece *big.Int // see product
 }
 
-var aboutRescale = party.About{
-	Summary: "shares that make decryption faster",
-	Purpose: "The banks rescale β so that decryption is faster, and then repeat product and theta with it.",
-	Sealed:  "shares of the rescaled β",
-	Own:     "its own share",
-}
-
 func (r *rescale) Plan() party.Plan {
-	return r.plan("rescale", aboutRescale, party.EachToEach(r.n, r.n, r.shareWidth(), 1))
+	about := party.About{
+		Summary: "shares for faster decryption",
+		Purpose: "The banks rescale β so that decryption is faster, and then repeat product and theta with it.",
+		Sealed:  "shares of the rescaled β",
+		Own:     "its own share",
+	}
+	return r.plan("rescale", about, party.EachToEach(r.n, r.n, r.shareWidth(), 1))
 }
 
 func (r *rescale) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

@@ -50,7 +50,7 @@ func (r *search) ready() bool {
 }
 
 // searchSummary is the summary of all rounds of the search, so that they are shown as one.
-const searchSummary = "shares and tests of candidate primes"
+const searchSummary = "shares and tests of primes"
 
 func (r *search) Plan() party.Plan {
 	rounds := r.rounds()

@@ -42,21 +42,20 @@ func (d *derivation) plan(name string, about party.About, messages []party.Messa
 // shareWidth returns the width of a share of φ(N) or β, in bytes.
 func (d *derivation) shareWidth() int { return schema.IntWidth(d.math.ShareBound()) }
 
-var aboutShare = party.About{
-	Summary: "shares of the secret factors",
-	Purpose: "Each bank shares its piece of the secret φ(N), and a random number β that will hide it.",
-	Sealed:  "shares of φ(N) and β",
-	Own:     "its own shares",
-}
-
 func (r *share) Plan() party.Plan {
+	about := party.About{
+		Summary: "shares of the secret φ(N)",
+		Purpose: "Each bank shares its piece of the secret φ(N), and a random number β that will hide it.",
+		Sealed:  "shares of φ(N) and β",
+		Own:     "its own shares",
+	}
 	messages := party.EachToEach(r.n, r.n, r.shareWidth(), 2)
 	for i, message := range messages {
 		if message.From == message.To {
 			messages[i].Min, messages[i].Max = 3, 3 // β_i is the last one
 		}
 	}
-	return r.plan("share", aboutShare, messages)
+	return r.plan("share", about, messages)
 }
 
 func (r *share) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

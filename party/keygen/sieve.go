@@ -14,15 +14,14 @@ import (
 // no t parties know the product.
 type sieve struct{ *setup }
 
-var aboutSieve = party.About{
-	Summary: searchSummary,
-	Purpose: "Some banks share random numbers without small factors, as material for candidate primes.",
-	Sealed:  "shares of sieved numbers",
-	Own:     "its own shares",
-}
-
 func (r *sieve) Plan() party.Plan {
-	return r.plan("sieve", aboutSieve, Stats{}, party.EachToEach(r.n, r.t+1, r.unitWidth, 2*r.batch))
+	about := party.About{
+		Summary: searchSummary,
+		Purpose: "Some banks share random numbers without small factors, as material for candidate primes.",
+		Sealed:  "shares of sieved numbers",
+		Own:     "its own shares",
+	}
+	return r.plan("sieve", about, Stats{}, party.EachToEach(r.n, r.t+1, r.unitWidth, 2*r.batch))
 }
 
 func (r *sieve) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

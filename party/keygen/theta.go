@@ -25,14 +25,13 @@ type theta struct {
 // width returns the width of a number modulo N, in bytes.
 func (d *derivation) width() int { return (d.math.N.BitLen() + 7) / 8 }
 
-var aboutTheta = party.About{
-	Summary: "shares of the public constant θ",
-	Purpose: "The banks open θ, a masked residue of the private key that is needed to decrypt.",
-	Public:  "a share of θ",
-}
-
 func (r *theta) Plan() party.Plan {
-	return r.plan(inPass("theta", r.pass), aboutTheta, party.EachToAll(r.n, r.width(), 1))
+	about := party.About{
+		Summary: "shares of the constant θ",
+		Purpose: "The banks open θ, a masked residue of the private key that is needed to decrypt.",
+		Public:  "a share of θ",
+	}
+	return r.plan(inPass("theta", r.pass), about, party.EachToAll(r.n, r.width(), 1))
 }
 
 func (r *theta) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {

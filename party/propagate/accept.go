@@ -15,12 +15,13 @@ import (
 // the two banks concerned, so without this barrier the others would already be sending scores.
 type accept struct{ *agreed }
 
-var aboutAccept = party.About{
-	Summary: "consent to go on",
-	Purpose: "Each bank accepts how well its books match the others', before any score is sent.",
+func (r *accept) Plan() party.Plan {
+	about := party.About{
+		Summary: "consent to go on",
+		Purpose: "Each bank accepts how well its books match the others', before any score is sent.",
+	}
+	return r.setupPlan("accept", about)
 }
-
-func (r *accept) Plan() party.Plan { return r.setupPlan("accept", aboutAccept) }
 
 func (r *accept) Send(*party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {

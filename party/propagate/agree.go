@@ -20,15 +20,14 @@ type agree struct{ *setup }
 
 const maxAnnouncement = 16 << 10 // bytes
 
-var aboutAgree = party.About{
-	Summary: "the terms of the session",
-	Purpose: "Each bank publishes the terms, which must be the same at all, and its number of accounts.",
-	Public:  "the manifest and an announcement",
-	Own:     "a digest of its input, and its tags",
-}
-
 func (r *agree) Plan() party.Plan {
-	plan := r.setupPlan("agree", aboutAgree)
+	about := party.About{
+		Summary: "the terms of the session",
+		Purpose: "Each bank publishes the terms, which must be the same at all, and its number of accounts.",
+		Public:  "the manifest and an announcement",
+		Own:     "a digest of its input, and its tags",
+	}
+	plan := r.setupPlan("agree", about)
 	plan.Protocol = r.Manifest.Protocol()
 	for from := range r.n {
 		plan.Messages = append(plan.Messages,
@@ -40,9 +39,9 @@ func (r *agree) Plan() party.Plan {
 		tags, collect := r.tagMessages()
 		plan.Messages = append(plan.Messages, tags...)
 		plan.Collect = collect
-		plan.About.Summary = "the terms, and tags of payments"
-		plan.About.Purpose += " " + aboutMatch.Purpose
-		plan.About.Sealed = aboutMatch.Sealed
+		plan.About.Summary = "the terms, and payment tags"
+		plan.About.Purpose += " " + aboutMatch().Purpose
+		plan.About.Sealed = aboutMatch().Sealed
 		slices.SortFunc(plan.Messages, func(a, b party.Message) int { return cmp.Or(a.From-b.From, a.To-b.To) })
 	}
 	return plan

@@ -81,14 +81,15 @@ func (r *deal) termsSize(dealer, terms int) (size int) {
 
 func (r *deal) dealtSize(dealer int) int { return r.termsSize(dealer, r.Key.Threshold+1) }
 
-var aboutDeal = party.About{
-	Summary: "shares of masked scores and masks",
-	Purpose: "The banks share the masked scores and the masks, bit by bit.",
-	Sealed:  "shares of bits",
-	Own:     "its own shares",
+func (r *deal) Plan() party.Plan {
+	about := party.About{
+		Summary: "shares of scores and masks",
+		Purpose: "The banks share the masked scores and the masks, bit by bit.",
+		Sealed:  "shares of bits",
+		Own:     "its own shares",
+	}
+	return r.dealing("deal", about, r.n, r.dealtSize)
 }
-
-func (r *deal) Plan() party.Plan { return r.dealing("deal", aboutDeal, r.n, r.dealtSize) }
 
 func (r *deal) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {
 	return func(yield func(party.Chunk, error) bool) {
@@ -140,15 +141,14 @@ func addName(bit int) string { return fmt.Sprintf("add.%d", bit) }
 
 func (r *add) dealtSize(int) int { return ladder.Products(r.Key.Threshold+1, r.bit) * r.starts[r.n] }
 
-var aboutAdd = party.About{
-	Summary: "shares of sums, a bit in each round",
-	Purpose: "The banks take the masks off one bit of all scores, on shares that nobody can read alone.",
-	Sealed:  "shares of products of bits",
-	Own:     "its own shares",
-}
-
 func (r *add) Plan() party.Plan {
-	return r.dealing(addName(r.bit), aboutAdd, r.sharing.Multipliers(), r.dealtSize)
+	about := party.About{
+		Summary: "shares of sums, bit by bit",
+		Purpose: "The banks take the masks off one bit of all scores, on shares that nobody can read alone.",
+		Sealed:  "shares of products of bits",
+		Own:     "its own shares",
+	}
+	return r.dealing(addName(r.bit), about, r.sharing.Multipliers(), r.dealtSize)
 }
 
 func (r *add) Send(s *party.Secrets) iter.Seq2[party.Chunk, error] {

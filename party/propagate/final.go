@@ -21,15 +21,14 @@ type final struct {
 	previous *encrypted // nil for an auditor, and as soon as this party has sent its messages
 }
 
-var aboutFinal = party.About{
-	Summary: "residues of the packed final scores",
-	Purpose: "Each bank packs its encrypted final scores, and publishes residues that reveal none of them.",
-	Public:  "residues of packed ciphertexts",
-	Own:     "its packed ciphertexts",
-}
-
 func (r *final) Plan() party.Plan {
-	plan := party.Plan{Name: "final", About: aboutFinal, Phase: Packing, Rest: r.roundsAfter("final")}
+	about := party.About{
+		Summary: "residues of the final scores",
+		Purpose: "Each bank packs its encrypted final scores, and publishes residues that reveal none of them.",
+		Public:  "residues of packed ciphertexts",
+		Own:     "its packed ciphertexts",
+	}
+	plan := party.Plan{Name: "final", About: about, Phase: Packing, Rest: r.roundsAfter("final")}
 	for from, accounts := range r.announced {
 		count := r.packed(accounts)
 		plan.Messages = append(plan.Messages,

@@ -27,16 +27,15 @@ func (a *agreed) maskOf(s *party.Secrets, transcript [32]byte, owner, i int) *bi
 	return sample.Below(s.SessionStream(fmt.Sprintf("mask %x %d %d", transcript, owner, i)), bound)
 }
 
-var aboutMask = party.About{
-	Summary: "encrypted masks",
-	Purpose: "Other banks encrypt random masks for each bank's scores, so that it can decrypt only masked ones.",
-	Public:  "residues of encrypted masks",
-	Sealed:  "the rest of the encrypted masks",
-	Own:     "the seed of its permutation",
-}
-
 func (r *mask) Plan() party.Plan {
-	plan := party.Plan{Name: "mask", About: aboutMask, Phase: Comparison, Rest: r.roundsAfter("mask")}
+	about := party.About{
+		Summary: "encrypted masks",
+		Purpose: "Other banks encrypt random masks for each bank's scores, so that it can decrypt only masked ones.",
+		Public:  "residues of encrypted masks",
+		Sealed:  "the rest of the encrypted masks",
+		Own:     "the seed of its permutation",
+	}
+	plan := party.Plan{Name: "mask", About: about, Phase: Comparison, Rest: r.roundsAfter("mask")}
 	for from := range r.n {
 		all := party.Message{From: from, To: party.Everybody, Width: r.residueWidth(), Withheld: true}
 		for j := 1; j <= r.Key.Threshold; j++ {

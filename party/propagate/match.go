@@ -33,14 +33,16 @@ func (s *setup) tagMessages() ([]party.Message, func() party.Collector) {
 	return messages, func() party.Collector { return &comparison{parts: make([][]tagPart, members)} }
 }
 
-var aboutMatch = party.About{
-	Summary: "tags of common payments",
-	Purpose: "Every two banks find the payments that both list, by keyed tags that name no account.",
-	Sealed:  "tags of common payments",
+func aboutMatch() party.About {
+	return party.About{
+		Summary: "tags of interbank payments",
+		Purpose: "Every two banks find the payments that both list, by keyed tags that name no account.",
+		Sealed:  "tags of its payments with this bank",
+	}
 }
 
 func (r *match) Plan() party.Plan {
-	plan := r.setupPlan("match", aboutMatch)
+	plan := r.setupPlan("match", aboutMatch())
 	plan.Messages, plan.Collect = r.tagMessages()
 	return plan
 }

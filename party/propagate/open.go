@@ -34,21 +34,20 @@ type open struct {
 	received    [][]*modular.Vector // those of other members, by block and member
 }
 
-var aboutOpen = party.About{
-	Summary: "decryption shares, with proofs",
-	Purpose: "The banks help to decrypt each other's ciphertexts, which only the owner can finish.",
-	Public:  "decryption shares, with a proof",
-	Own:     "its own decryption shares",
-}
-
 func (r *open) Plan() party.Plan {
-	plan := party.Plan{Name: "open", About: aboutOpen, Phase: Opening, Rest: r.roundsAfter("open"), Majority: true}
+	about := party.About{
+		Summary: "decryption shares, with proofs",
+		Purpose: "The banks help to decrypt each other's ciphertexts, which only the owner can finish.",
+		Public:  "decryption shares, with a proof",
+		Own:     "its own decryption shares",
+	}
+	plan := party.Plan{Name: "open", About: about, Phase: Opening, Rest: r.roundsAfter("open"), Majority: true}
 	if alerting(r.Manifest) { // the plaintexts are masked, and no output yet
 		plan.Phase, plan.Majority = Comparison, false
 	}
 	if r.attempt > 0 {
 		plan.Name = fmt.Sprintf("stand-in.%d", r.attempt)
-		plan.About.Summary = "decryption shares for absent banks"
+		plan.About.Summary = "stand-in decryption shares"
 		plan.About.Purpose = "The remaining banks send the decryption shares that the absent ones did not."
 	}
 	for from := range r.n {

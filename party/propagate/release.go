@@ -44,18 +44,17 @@ func broadcast(shares []ladder.Vector) iter.Seq2[party.Chunk, error] {
 	}
 }
 
-var aboutFlags = party.About{
-	Summary: "shares of comparisons with a cut-off",
-	Purpose: "The banks open which shuffled scores exceed a threshold, to narrow down each bank's alerts.",
-	Public:  "shares of comparison results",
-}
-
 func (r *flags) Plan() party.Plan {
+	about := party.About{
+		Summary: "shares of comparisons",
+		Purpose: "The banks open which shuffled scores exceed a threshold, to narrow down each bank's alerts.",
+		Public:  "shares of comparison results",
+	}
 	size := 0
 	for _, d := range r.descents {
 		size += ladder.Size(len(d.Candidates))
 	}
-	plan := r.opening(fmt.Sprintf("flags.%d", r.step+1), aboutFlags, size)
+	plan := r.opening(fmt.Sprintf("flags.%d", r.step+1), about, size)
 	plan.Search, plan.Rest = true, []string{"release"}
 	return plan
 }
@@ -98,14 +97,13 @@ func (r *release) masksSize(owners int) (size int) {
 	return size
 }
 
-var aboutRelease = party.About{
-	Summary: "shares of the masks of the alerts",
-	Purpose: "The banks open the masks of the alerts, with which only their owner can read those scores.",
-	Public:  "shares of masks",
-}
-
 func (r *release) Plan() party.Plan {
-	plan := r.opening("release", aboutRelease, r.masksSize(r.n))
+	about := party.About{
+		Summary: "shares of the alerts' masks",
+		Purpose: "The banks open the masks of the alerts, with which only their owner can read those scores.",
+		Public:  "shares of masks",
+	}
+	plan := r.opening("release", about, r.masksSize(r.n))
 	plan.Majority = true
 	return plan
 }

@@ -47,16 +47,15 @@ func (s *setup) multiExp(sources *modular.Vector, sums modular.Sums) *modular.Ve
 
 func (r *scores) period() int { return r.step / r.Manifest.Iterations() }
 
-var aboutScores = party.About{
-	Summary: "batches of ciphertexts",
-	Purpose: "Each bank sends another the encrypted scores that the other needs for the next iteration.",
-	Sealed:  "a batch of encrypted scores",
-	Own:     "all its encrypted scores",
-}
-
 func (r *scores) Plan() party.Plan {
+	about := party.About{
+		Summary: "batches of ciphertexts",
+		Purpose: "Each bank sends another the encrypted scores that the other needs for the next iteration.",
+		Sealed:  "a batch of encrypted scores",
+		Own:     "all its encrypted scores",
+	}
 	names := r.roundsFrom(r.step)
-	plan := party.Plan{Name: names[0], About: aboutScores, Phase: Scores, Rest: names[1:]}
+	plan := party.Plan{Name: names[0], About: about, Phase: Scores, Rest: names[1:]}
 	if r.step == 0 {
 		plan.Phase = Encryption
 	}

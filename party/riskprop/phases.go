@@ -54,6 +54,6 @@ func (l *phaseLog) endPhase() {
 		return
 	}
 	text := cmp.Or(l.details[l.phase], propagate.PhasePurpose(l.phase))
-	l.hooks.Notify(Info, "  %-10s  %-10s  %7s  %s",
+	l.hooks.Notify(Info, "  %-10s  %10s  %7s  %s",
 		l.phase, human.Count(l.rounds, "round"), human.Duration(time.Since(l.began).Seconds()), text)
 }

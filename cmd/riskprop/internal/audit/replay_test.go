@@ -133,7 +133,7 @@ func (d describer) Event(e audit.Event) {
 }
 
 func (d describer) Stage(s audit.Stage) {
-	if s.Summary == "" || len([]rune(s.Summary)) > 40 || propagate.PhasePurpose(s.Phase) == "" {
+	if s.Summary == "" || len([]rune(s.Summary)) > 30 || propagate.PhasePurpose(s.Phase) == "" {
 		d.Errorf("%s in the phase %s has the summary %q", s.Name, s.Phase, s.Summary)
 	}
 }

@@ -11,7 +11,8 @@ import (
 // maxNotes limits the lines about records that do not count. Any member can write such records.
 const maxNotes = 5
 
-const stageRow = "%7s  %-12s  %-17s  %8s  %s"
+// stageRow fits into 80 columns with a summary of 30.
+const stageRow = "%7s  %-12s  %-16s %8s  %s"
 
 // overview shows a line for each phase and each stage.
 type overview struct {
@@ -35,13 +36,12 @@ func (o *overview) Begin(s *session.Description) {
 }
 
 func (o *overview) Event(e audit.Event) {
-	if e.Note != "" && e.Kind != "vote" {
+	if e.Note != "" && !e.Completes {
 		o.notes++
-	} else if e.Fault == "" {
-		return // a vote that was not needed is usual
 	}
-	if e.Fault != "" || o.notes <= maxNotes {
-		o.remarks = append(o.remarks, remark(e))
+	line := remark(e)
+	if line != "" && (e.Fault != "" || e.Completes || o.notes <= maxNotes) {
+		o.remarks = append(o.remarks, line)
 	}
 }
 

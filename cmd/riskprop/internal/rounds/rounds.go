@@ -36,7 +36,7 @@ func title(s *session.Description) string {
 // remark returns a line with the fault or the note of an event, or "".
 func remark(e audit.Event) string {
 	where := fmt.Sprintf("round %d (%s)", e.Round, e.Name)
-	if e.Subject != "" {
+	if e.Subject != "" && !e.Completes { // what follows from a complete round is not its last record's
 		where += ", " + e.Subject
 	}
 	switch {
