@@ -61,10 +61,13 @@ func (s *signed) unfit() (members []string) {
 	return members
 }
 
-// votedAbsent reports whether a vote in a round, or after it, lists a member as absent.
-func (s *signed) votedAbsent(member string, round int) bool {
-	lists := func(v vote) bool { return v.number > round && slices.Contains(v.absent, member) }
-	return slices.ContainsFunc(s.votes, lists)
+// votedAbsent reports whether the replay has stopped in a round that votes decide, and one of that
+// round's votes lists a member as absent. They have the numbers after it, one for each member.
+func (s *Session) votedAbsent(member string) bool {
+	round := s.status.Round
+	return s.voting && slices.ContainsFunc(s.signed.votes, func(v vote) bool {
+		return v.number > round && v.number <= round+len(s.members) && slices.Contains(v.absent, member)
+	})
 }
 
 // isLatePage reports whether a slot is that of a page whose head has been noted already.
@@ -181,8 +184,7 @@ func (s *Session) counts(slot schema.Slot) bool {
 		return false
 	}
 	if slot.To == schema.All {
-		return s.voting && s.State != session.Running && slot.Round == s.status.Round &&
-			!s.signed.votedAbsent(slot.From, slot.Round)
+		return s.voting && s.State != session.Running && slot.Round == s.status.Round && !s.votedAbsent(slot.From)
 	}
 	return slot.Round < s.status.Round || s.State == session.Ended
 }

@@ -318,7 +318,7 @@ func (s *Session) gap() string {
 	for _, r := range s.Rounds {
 		for _, name := range r.Absent {
 			head := party.Session{Proto: s.Protocol, ID: s.Session}.HeadSlot(r.Round, name)
-			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] && !s.signed.votedAbsent(name, r.Round) {
+			if wentOn && r.Round == s.status.Round && !s.signed.heads[head] && !s.votedAbsent(name) {
 				missing = append(missing, head.Subject())
 			}
 		}
