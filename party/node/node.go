@@ -68,7 +68,8 @@ type Config struct {
 	Observe func(Event)    // called for every event, one at a time; it may use the machine. May be nil
 
 	// Applied is called like Observe, after each head or part that was read, with the machine's
-	// error for it. The event is zero if the record is no member's, or is missing. It may be nil.
+	// error for it. The event is zero if the record is missing or schema.Open refuses it.
+	// Applied may be nil.
 	Applied func(bus.Record, schema.Event, error)
 
 	// ReadOnly makes Run write nothing, skip no round, and return ErrIncomplete if the log ends
@@ -197,12 +198,7 @@ func (n *node) locked(f func() error) error {
 func (n *node) fold(record bus.Record) error {
 	n.clock.caughtUp = false
 	if n.abort != nil {
-		event, _ := schema.Open(record.Subject, record.Data, n.Roster) // abortIn ignores what does not open
-		err := n.abortIn(record.Subject, record.Data)
-		if err != nil {
-			n.reportApplied(record, event, err)
-		}
-		return err
+		return n.foldAbort(record)
 	}
 	if err := n.apply(record); err != nil {
 		return err
@@ -221,6 +217,19 @@ func (n *node) fold(record bus.Record) error {
 		}
 	}
 	return n.reportRounds()
+}
+
+// foldAbort ends the run at an abort that counts, and ignores any other record.
+func (n *node) foldAbort(record bus.Record) error {
+	event, err := schema.Open(record.Subject, record.Data, n.Roster)
+	if err != nil {
+		return nil
+	}
+	err = n.abortIn(event)
+	if err != nil {
+		n.reportApplied(record, event, err)
+	}
+	return err
 }
 
 // apply opens and folds a head, and ignores one that is unsigned or stale.

@@ -106,18 +106,17 @@ func (n *node) lookForAborts() error {
 			}
 			return nil
 		}
-		abort = cmp.Or(abort, n.abortIn(slot.Subject(), data))
+		abort = cmp.Or(abort, n.abortIn(event))
 	}
 	n.abort = abort
 	return nil
 }
 
-// abortIn returns the error for a record that aborts the current round or the next one, else nil.
+// abortIn returns the error for a head that aborts the current round or the next one, else nil.
 // Once an abort is known, the first such record on the log counts, so that a later one cannot change
 // who is blamed.
-func (n *node) abortIn(subject string, data []byte) error {
-	event, err := schema.Open(subject, data, n.Roster)
-	if err != nil || event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
+func (n *node) abortIn(event schema.Event) error {
+	if event.Head.Abort == nil || !n.Machine.Speaks(event.Head) {
 		return nil
 	}
 	if event.Slot.Round > n.Machine.Number()+2 {
