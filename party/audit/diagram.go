@@ -60,8 +60,10 @@ func (s *Session) diagram() diagram {
 		d.Crowded = d.Crowded || len(lane)*len(d.Lanes) > 60
 	}
 	longest := longWait
-	for _, stage := range s.stages {
-		for _, seconds := range s.waitsIn(stage) {
+	waits := make([]map[string]float64, len(s.stages))
+	for i, stage := range s.stages {
+		waits[i] = s.waitsIn(stage)
+		for _, seconds := range waits[i] {
 			longest = max(longest, seconds)
 		}
 		for r, bytes := range stage.sent {
@@ -75,7 +77,7 @@ func (s *Session) diagram() diagram {
 		if i == 0 || stage.Phase != s.stages[i-1].Phase {
 			row.Heading = human.Capitalize(stage.Phase) + ": " + propagate.PhasePurpose(stage.Phase)
 		}
-		d.drawWaits(&row, s.waitsIn(stage), longest)
+		d.drawWaits(&row, waits[i], longest)
 		d.drawMessages(&row, false)
 		d.drawMessages(&row, true)
 		row.Height += 2
@@ -141,10 +143,10 @@ func (d diagram) drawMessages(row *diagramRow, public bool) {
 	}
 }
 
-// arrowWidth is widest for the session's largest message, and a step thinner for each tenth of that.
+// arrowWidth is widest for the session's largest message, and 1 thinner for each tenth of that.
 func (d diagram) arrowWidth(bytes int64) float64 {
-	const widest, step, thinnest = 4, 1, 0.5
-	return max(thinnest, widest-step*math.Floor(math.Log10(float64(d.largest)/float64(bytes))))
+	const widest, thinnest = 4, 0.5
+	return max(thinnest, widest-math.Floor(math.Log10(float64(d.largest)/float64(bytes))))
 }
 
 // group returns the row's arrows of one look.

@@ -89,7 +89,13 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	if err = cmp.Or(err, disk.CheckNew(o.HTML)); err != nil {
 		return err
 	}
-	report, verdict := o.audit(ctx, u, options)
+	var report *verify.Report
+	var verdict error
+	if o.Follow {
+		report, verdict = watch(ctx, u, options, rounds.NewOverview(u))
+	} else {
+		report, verdict = riskprop.Audit(ctx, options)
+	}
 	if report == nil {
 		return verdict
 	}
@@ -101,18 +107,16 @@ func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error
 	return cmp.Or(show(u, o.JSON, report, report.Text(o.All || verbose(logger))), verdict)
 }
 
-// audit runs the audit. With --follow it shows the rounds as they go by.
-func (o Options) audit(ctx context.Context, u *ui.UI, options verify.Options) (*verify.Report, error) {
-	if !o.Follow {
-		return riskprop.Audit(ctx, options)
+// watch runs an audit, and shows its replay in a view.
+func watch(ctx context.Context, u *ui.UI, options verify.Options, view rounds.View) (*verify.Report, error) {
+	defer view.End()
+	options.Trace.View = view
+	if options.Follow {
+		live := rounds.Follow(u, view)
+		defer live.Stop()
+		options.Trace.View = live
 	}
-	view := rounds.NewOverview(u)
-	live := rounds.Follow(u, view)
-	options.Trace.View = live
-	report, verdict := riskprop.Audit(ctx, options)
-	live.Stop()
-	view.End()
-	return report, verdict
+	return riskprop.Audit(ctx, options)
 }
 
 // connect returns the options with the session's id, and with hooks to the terminal.

@@ -66,17 +66,8 @@ func (o ReplayOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	if err != nil {
 		return err
 	}
-	view := o.view(u)
-	only := &rounds.Only{View: view, Round: o.Round}
-	options.Trace.View = only
-	stop := func() {}
-	if o.Follow {
-		live := rounds.Follow(u, only)
-		options.Trace.View, stop = live, live.Stop
-	}
-	report, verdict := riskprop.Audit(ctx, options)
-	stop()
-	view.End()
+	only := &rounds.Only{View: o.view(u), Round: o.Round}
+	report, verdict := watch(ctx, u, options, only)
 	switch {
 	case o.JSON && report != nil:
 		err = u.JSON(verdictLine{"verdict", report.Holds, report.Verdict, report.Warnings})

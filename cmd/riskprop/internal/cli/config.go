@@ -63,9 +63,15 @@ func givenFlag(c *kong.Context, name string) *kong.Flag {
 	return nil
 }
 
-// hasArguments reports whether the command line has positional arguments.
-func hasArguments(c *kong.Context) bool {
-	return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Positional != nil })
+// readsFiles reports whether the call audits or replays evidence files, in place of a log.
+func readsFiles(c *kong.Context) bool {
+	switch c.Selected().Path() {
+	case "audit replay":
+		return givenFlag(c, "file") != nil
+	case "replay":
+		return slices.ContainsFunc(c.Path, func(p *kong.Path) bool { return p.Positional != nil })
+	}
+	return false
 }
 
 // resolveFlag supplies --config and --session if the command line lacks them.
@@ -92,8 +98,7 @@ func impliedConfig(c *kong.Context) string {
 	case command == "server",
 		command == "check" && given("data"),
 		command == "audit sessions" && given("evidence") && given("consortium"),
-		command == "audit replay" && given("file") && !given("as"),
-		command == "replay" && hasArguments(c):
+		readsFiles(c) && !given("as"):
 		return ""
 	}
 	file := os.Getenv(configVariable)
@@ -110,8 +115,7 @@ func impliedSession(c *kong.Context) (string, error) {
 	command := c.Selected().Path()
 	needed := slices.Contains([]string{"party", "replay", "audit replay", "audit export", "audit grant"}, command)
 	optional := slices.Contains([]string{"status", "check", "doctor"}, command)
-	offline := command == "audit replay" && givenFlag(c, "file") != nil || command == "replay" && hasArguments(c)
-	if !needed && !optional || offline || givenFlag(c, "month") != nil {
+	if !needed && !optional || readsFiles(c) || givenFlag(c, "month") != nil {
 		return "", nil
 	}
 	file := configIn(impliedConfig(c))

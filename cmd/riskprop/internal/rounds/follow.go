@@ -17,7 +17,7 @@ const stall = 5 * time.Second
 type Live struct {
 	audit.View
 	ui    *ui.UI
-	timer *time.Timer // nil unless the session waits
+	timer *time.Timer // of the last wait; nil before the first
 }
 
 // Follow returns a view of a running session. The caller calls Stop.

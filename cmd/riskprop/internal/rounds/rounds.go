@@ -50,7 +50,7 @@ func remark(e audit.Event) string {
 
 // Only passes on the events of one round, if it has one, and all faults.
 type Only struct {
-	audit.View
+	View
 	Round *int
 
 	found bool
