@@ -237,7 +237,9 @@ func TestDeployedCommands(t *testing.T) {
 // are required may be missing, since a text names only those that it is about.
 func understood(args []string) error {
 	err := cli.Parse(args)
-	if err != nil && regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|(audit )?replay: name a file|audit sessions: name a configuration)`).MatchString(err.Error()) {
+	incomplete := regexp.MustCompile(`^(([a-z ]+: )?missing flags|(server-config: )?expected|` +
+		`(audit )?replay: name a file|audit sessions: name a configuration)`)
+	if err != nil && incomplete.MatchString(err.Error()) {
 		return nil
 	}
 	return err

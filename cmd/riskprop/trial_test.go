@@ -136,7 +136,8 @@ func TestTrialOfTheReadme(t *testing.T) {
 		clitest.Check(t, cmd.Start())
 		followers = append(followers, cmd)
 	}
-	bob, charlie := s.start(strings.Replace(alice, "alice", "bob", 1)), s.start(strings.Replace(alice, "alice", "charlie", 1))
+	bob := s.start(strings.Replace(alice, "alice", "bob", 1))
+	charlie := s.start(strings.Replace(alice, "alice", "charlie", 1))
 	clitest.Check(t, s.startParty(alice).Process.Kill())
 	s.run("cp -r trial/alice 'other place'")
 	s.run("rm -r trial/alice")
@@ -153,10 +154,12 @@ func TestTrialOfTheReadme(t *testing.T) {
 			t.Errorf("--follow shows\n%s\nand a later replay %q", &followed[i], rows)
 		}
 	}
-	if got := s.run(audit + " --json"); !strings.Contains(got, `"protocol":6,`) || !strings.Contains(got, `"holds":true`) {
+	if got := s.run(audit + " --json"); !strings.Contains(got, `"protocol":6,`) ||
+		!strings.Contains(got, `"holds":true`) {
 		t.Errorf("the audit says %s", got)
 	}
-	for bank, folder := range map[string]string{"alice": "other place", "bob": "trial/bob", "charlie": "trial/charlie"} {
+	for bank, folder := range map[string]string{"alice": "other place", "bob": "trial/bob",
+		"charlie": "trial/charlie"} {
 		checkJointFind(t, bank, filepath.Join(s.dir, folder))
 		s.runReportCommand(folder + "/scores/trial/report.html")
 	}
@@ -211,7 +214,8 @@ func TestTrialOnACluster(t *testing.T) {
 			i, port+i, password, port+3+i, port+3+(i+1)%3, port+3+(i+2)%3)))
 	}
 	said := s.run("riskprop demo --setup trial --key-bits 512")
-	leader, err := strconv.Atoi(captures(`replicas: 3, led by n(\d)`, s.run("riskprop log create -c trial/operator"))[0])
+	leader, err := strconv.Atoi(captures(`replicas: 3, led by n(\d)`,
+		s.run("riskprop log create -c trial/operator"))[0])
 	clitest.Check(t, err)
 	s.start(captures(`(?m)^  (riskprop log watch .*)`, said)[0])
 

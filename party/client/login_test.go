@@ -33,7 +33,8 @@ func privateFile(t *testing.T, text string) string {
 
 // serve starts a server with some settings, and returns its address.
 func serve(t *testing.T, settings string) string {
-	text := fmt.Sprintf("listen: 127.0.0.1:-1\njetstream {store_dir: %q, sync_interval: always}\n%s", t.TempDir(), settings)
+	text := fmt.Sprintf("listen: 127.0.0.1:-1\njetstream {store_dir: %q, sync_interval: always}\n%s",
+		t.TempDir(), settings)
 	server, err := natsserver.StartFile(privateFile(t, text), zerolog.Nop())
 	check(t, err)
 	t.Cleanup(server.Shutdown)
@@ -74,14 +75,16 @@ func TestLogins(t *testing.T) {
 		"token as user":      {token, shared, env{"NATS_USER": secret}, ""},
 		"nkey variable":      {nkey, shared, env{"NATS_NKEY": seedFile}, ""},
 
-		"a file beats the environment":     {token, shared + "token_file: " + secretFile, both, ""},
-		"own accounts ignore it":           {own, "", both, ""},
-		"own accounts do not fall back":    {password, "", both, "no accounts for the parties' keys"},
-		"no login":                         {password, shared, nil, "requires a login"},
-		"no login where keys count":        {nkey, shared, nil, "requires a login"},
-		"wrong password":                   {password, shared, env{"NATS_USER": "team", "NATS_PASSWORD": secret + "!"}, "NATS_PASSWORD"},
-		"wrong kind":                       {password, shared + "nkey_file: " + seedFile, nil, "nkey_file"},
-		"another server's login":           {token, shared, env{"NATS_URL": "s3cret%204711@127.0.0.1:1"}, "requires a login"},
+		"a file beats the environment":  {token, shared + "token_file: " + secretFile, both, ""},
+		"own accounts ignore it":        {own, "", both, ""},
+		"own accounts do not fall back": {password, "", both, "no accounts for the parties' keys"},
+		"no login":                      {password, shared, nil, "requires a login"},
+		"no login where keys count":     {nkey, shared, nil, "requires a login"},
+		"wrong password": {password, shared, env{"NATS_USER": "team", "NATS_PASSWORD": secret + "!"},
+			"NATS_PASSWORD"},
+		"wrong kind": {password, shared + "nkey_file: " + seedFile, nil, "nkey_file"},
+		"another server's login": {token, shared, env{"NATS_URL": "s3cret%204711@127.0.0.1:1"},
+			"requires a login"},
 		"a file that others can read":      {token, shared + "token_file: " + readable, nil, "chmod 600"},
 		"a secret in place of its file":    {token, shared + "token_file: " + secret, nil, "token_file names no"},
 		"a seed in place of its file":      {nkey, shared, env{"NATS_NKEY": string(seed)}, "NATS_NKEY names no"},
@@ -116,7 +119,8 @@ func TestOneAccountWithoutTheChoice(t *testing.T) {
 	id, err := config.NewIdentity("alice", config.Member, rand.Reader)
 	check(t, err)
 	for mappings, works := range map[string]bool{"": false, `mappings: {"RISK.API.>": "$JS.API.>"}`: true} {
-		server := serve(t, fmt.Sprintf("accounts {ALL {jetstream: enabled, users: [{nkey: %s}]\n%s}}", id.Public().NKey, mappings))
+		server := serve(t, fmt.Sprintf("accounts {ALL {jetstream: enabled, users: [{nkey: %s}]\n%s}}",
+			id.Public().NKey, mappings))
 		p := &config.Party{Name: "alice", Log: "RISK", Servers: []string{server}}
 		credentials, err := Credentials(p, id)
 		check(t, err)

@@ -38,7 +38,8 @@ func TestParseServerURLs(t *testing.T) {
 		"a,,b":                            "",
 	} {
 		got, err := ParseServerURLs(list)
-		if (err != nil) != (want == "") || err == nil && fmt.Sprint(got) != want || strings.Contains(fmt.Sprint(err), "s3cret") {
+		if (err != nil) != (want == "") || err == nil && fmt.Sprint(got) != want ||
+			strings.Contains(fmt.Sprint(err), "s3cret") {
 			t.Errorf("%q: %v, %v", list, got, err)
 		}
 	}
@@ -76,7 +77,8 @@ func TestInvitationChoosesTheAccount(t *testing.T) {
 		accepted := amended(t, editions...)
 		editions = append(editions, c.change)
 		v := amended(t, editions...)
-		warnings, err := Review{Self: testPublic(t, "alice", Member), Accepted: accepted, Now: time.Unix(18e8, 0)}.Check(v)
+		warnings, err := Review{Self: testPublic(t, "alice", Member), Accepted: accepted,
+			Now: time.Unix(18e8, 0)}.Check(v)
 		var terms []string
 		for _, w := range warnings {
 			terms = append(terms, w.Term)
@@ -94,7 +96,8 @@ func TestInvitationChoosesTheAccount(t *testing.T) {
 	if _, err := invitedParty(t, v, "shared_account: true\n"); err == nil {
 		t.Error("one party chooses a shared account")
 	}
-	for _, a := range []Amendment{{Servers: private}, {AllowNonTLS: true}, {Repeat: "2026-01", SharedAccount: new(true)}} {
+	for _, a := range []Amendment{{Servers: private}, {AllowNonTLS: true},
+		{Repeat: "2026-01", SharedAccount: new(true)}} {
 		if _, err := v.Amend(a); err == nil {
 			t.Errorf("%+v is accepted", a)
 		}

@@ -159,7 +159,9 @@ func TestEveryRoundDescribesItself(t *testing.T) {
 	view := describer{t, make(map[string]bool)}
 	var protocols []int
 	for _, file := range []string{
-		root + "party/audit/testdata/without-bob.rplog", root + "cmd/riskprop/testdata/releases/v0.2.0/flow.rplog", five,
+		root + "party/audit/testdata/without-bob.rplog",
+		root + "cmd/riskprop/testdata/releases/v0.2.0/flow.rplog",
+		five,
 	} {
 		report, err := audit.Verify(t.Context(), audit.Options{Files: []string{file}, Trace: audit.Trace{View: view}})
 		clitest.Check(t, err)

@@ -31,7 +31,8 @@ var example, _ = filepath.Abs("../../../../exampledata")
 // serve starts a server without a login, names it in NATS_URL, and changes to a new folder.
 func serve(t *testing.T) {
 	clitest.ChdirTemp(t)
-	server, err := natsserver.Start(natsserver.Config{StoreDir: t.TempDir(), Name: "test", Port: clitest.FreePorts(t, 1)})
+	server, err := natsserver.Start(natsserver.Config{StoreDir: t.TempDir(), Name: "test",
+		Port: clitest.FreePorts(t, 1)})
 	clitest.Check(t, err)
 	t.Cleanup(server.Shutdown)
 	t.Setenv("NATS_URL", server.URL())
@@ -77,14 +78,16 @@ func TestFlagsBecomeTheSession(t *testing.T) {
 	}{
 		{"", config.Parameters{AlertShare: 0.02}},
 		{"--alert-share 0.00001 --iterations 2 --delta 0.5,0.25 --rules reference --outside ignore",
-			config.Parameters{AlertShare: 0.00001, Delta: []float64{0.5, 0.25}, ReferenceRules: true, IgnoreOutside: true}},
+			config.Parameters{AlertShare: 0.00001, Delta: []float64{0.5, 0.25},
+				ReferenceRules: true, IgnoreOutside: true}},
 		{"--leave-out wages,rent --min-amount 12.5",
 			config.Parameters{AlertShare: 0.02, LeaveOut: []string{"rent", "wages"}, MinAmount: amount}},
 		{"--method neighbourhood --noise 0.05 --open-share 0.25",
 			config.Parameters{Method: schema.Neighbourhood, Noise: 0.05, OpenShare: 0.25}},
 	} {
 		dir := fmt.Sprint("trial", i)
-		clitest.MustRun(t, append([]string{"demo", "--setup", dir, "--key-bits", "1024"}, strings.Fields(c.flags)...)...)
+		clitest.MustRun(t, append([]string{"demo", "--setup", dir, "--key-bits", "1024"},
+			strings.Fields(c.flags)...)...)
 		session, err := config.LoadSession(filepath.Join(dir, "bob", "session.yaml"))
 		clitest.Check(t, err)
 		got, err := session.Propagation()
@@ -125,7 +128,8 @@ func TestRefusals(t *testing.T) {
 	} {
 		t.Setenv("NATS_USER", c.user)
 		got := setUp(t, "trial", strings.Fields(c.flags)...)
-		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, c.cause) || strings.Contains(got.Stderr, secret) {
+		if got.Status != cli.StatusFailed || !strings.Contains(got.Stderr, c.cause) ||
+			strings.Contains(got.Stderr, secret) {
 			t.Errorf("%+v: %+v", c, got)
 		}
 		clitest.NothingLeft(t)
@@ -135,7 +139,8 @@ func TestRefusals(t *testing.T) {
 	}
 	before, _ := os.ReadFile("trial/alice/identity.yaml")
 	got := setUp(t, "trial")
-	if after, _ := os.ReadFile("trial/alice/identity.yaml"); got.Status != cli.StatusFailed || string(after) != string(before) {
+	if after, _ := os.ReadFile("trial/alice/identity.yaml"); got.Status != cli.StatusFailed ||
+		string(after) != string(before) {
 		t.Errorf("a second set-up in the folder: %+v", got)
 	}
 }
@@ -228,7 +233,8 @@ func TestSharedAccountLetsAMemberBlockAnother(t *testing.T) {
 	setUp(t, "trial")
 	slot := schema.Slot{Session: "trial", Proto: schema.Propagate, To: schema.All, From: "alice", Part: schema.HeadPart}
 	clitest.Check(t, open(t, "bob").Append(t.Context(), slot.Subject(), []byte("forged")))
-	if status, o := party(t, "alice"); status == cli.StatusOK || o.Culprit != "" || !strings.Contains(o.Reason, slot.Subject()) {
+	if status, o := party(t, "alice"); status == cli.StatusOK || o.Culprit != "" ||
+		!strings.Contains(o.Reason, slot.Subject()) {
 		t.Errorf("status %d: %+v", status, o)
 	}
 	var state struct{ State string }
