@@ -30,7 +30,6 @@ var (
 	legacySuffix = regexp.MustCompile(`^(\.\d+)?\.tmp$`)
 	legacyFile   = regexp.MustCompile(`^\.((scores|scores-unranked|cases|unmatched|reasons)\.csv|cases\.graphml|` +
 		`report\.html|(run|monthly|totals)\.json|.+\.watermark|(accepted-)?invitation\.txt)(\.\d+)?\.tmp$`)
-	legacyStage = regexp.MustCompile(`^\.[\w-]+\.preparing$`)
 )
 
 // staleAfter is the age at which a writer counts as dead if its lock cannot be tested. It allows
@@ -90,12 +89,7 @@ func Stage(parent string) (dir string, remove func(), err error) {
 // Sweep removes the temporary files and staging folders that dead writers have left directly in
 // dir, which may be missing. Where files cannot be locked, it removes those older than a day.
 func Sweep(dir string) error {
-	_, err := sweep(dir, func(e fs.DirEntry) bool {
-		if e.IsDir() {
-			return legacyStage.MatchString(e.Name())
-		}
-		return legacyFile.MatchString(e.Name())
-	})
+	_, err := sweep(dir, func(e fs.DirEntry) bool { return !e.IsDir() && legacyFile.MatchString(e.Name()) })
 	return err
 }
 

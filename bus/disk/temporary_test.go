@@ -77,7 +77,6 @@ func TestKilledWriter(t *testing.T) {
 
 func TestLeftoversOfEarlierReleases(t *testing.T) {
 	t.Chdir(t.TempDir())
-	must(t, os.MkdirAll(".bob.preparing/X/2026-11", 0o700))
 	for _, name := range []string{".report.html.tmp", ".scores.csv.123.tmp", ".bob-propagate-run.watermark.4.tmp",
 		".f.tmp", ".f.56.tmp", ".bob-2026-11.lock", ".f.old.tmp", ".labels.csv.tmp", ".notes.2026.tmp", "f.tmp"} {
 		must(t, os.WriteFile(name, nil, Secret))

@@ -14,20 +14,40 @@ import (
 	"riskprop/party/config"
 )
 
+// writtenByRiskprop returns a bank's files of the months 2020-01 and 2020-03, by path.
+func writtenByRiskprop() map[string]string {
+	const record = `{"version": 1, "export": "digest", "session": %q}`
+	const run = `{"bank": "a", "session": %q, "consortium": "c", "parameters": {"covers": "2020-01"}}`
+	watermark := fmt.Sprintf("RISK 3 %064d\n", 1)
+	return map[string]string{
+		"a-propagate-run-2020-01.watermark": watermark,
+		"a-propagate-run-2020-03.watermark": watermark,
+
+		"data/2020-01/a/monthly.json":             fmt.Sprintf(record, "trial"),
+		"data/2020-01/a/transactions.csv":         "",
+		"data/2020-01/a/.riskprop-cache/ledger":   "",
+		"data/2020-01/a.run-2020-01/monthly.json": fmt.Sprintf(record, "run-2020-01"),
+		"data/2020-01/.a.replaced/accounts.csv":   "",
+
+		"scores/trial/run.json":                  fmt.Sprintf(run, "trial"),
+		"scores/trial/scores.csv":                "",
+		"scores/trial/.report.html.tmp":          "",
+		"scores/run-2020-03/scores-unranked.csv": "",
+		"scores/local/2020-03/run.json":          `{"bank": "a", "parameters": {"covers": "2020-03"}, "local": {}}`,
+		"scores/local/2020-03/local-cases.csv":   "",
+	}
+}
+
 // bankToForget returns a bank's folder, and the files that remain without 2020-01 and 2020-03.
 func bankToForget(t *testing.T) (c *config.Party, kept []string) {
-	files := fstest.MapFS{
-		"scores/trial/run.json": {Data: []byte(`{"bank":"a","session":"trial","parameters":{"covers":"2020-01"}}`)},
+	files := make(fstest.MapFS)
+	for name, text := range writtenByRiskprop() {
+		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 	kept = []string{"a-2020-01-1.sent", "a-b-propagate-run-2020-01.watermark", "data/2020-01/a/notes.txt",
 		"data/2020-01/b/accounts.csv", "data/2020-02/a/monthly.json", "data/2020-03/a/accounts.csv",
 		"scores/run-2020-02/scores.csv", "scores/run-2020-04/scores.csv"}
-	for _, name := range append([]string{
-		"a-propagate-run-2020-01.watermark", "data/2020-01/a/monthly.json", "data/2020-01/a/transactions.csv",
-		"data/2020-01/a/.riskprop-cache/ledger", "data/2020-01/a.run-2020-01/monthly.json",
-		"data/2020-01/.a.replaced/accounts.csv", "scores/trial/scores.csv", "scores/trial/.report.html.tmp",
-		"scores/local/2020-03/local-cases.csv", "scores/run-2020-03/scores-unranked.csv",
-	}, kept...) {
+	for _, name := range kept {
 		files[name] = new(fstest.MapFile)
 	}
 	dir := t.TempDir()

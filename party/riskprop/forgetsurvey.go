@@ -10,21 +10,27 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"riskprop/party/analysis"
+	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/schema"
 )
 
-// The entries that riskprop writes into the folder of a month's data, and into that of a run.
+// The files that riskprop writes into each kind of folder. The first identifies the folder.
 var (
-	dataEntry = regexp.MustCompile(`^((accounts|transactions|margin|adjacent|reasons|unscaled)\.csv|` +
-		`(totals|monthly)\.json|\.riskprop-cache)$`)
-	runEntry = regexp.MustCompile(`^(` + analysis.LocalPrefix + `)?((scores|scores-unranked|cases|unmatched)\.csv|` +
-		`cases\.graphml|report\.html|(run|alerts|earned)\.json)$`)
-	temporaryEntry = regexp.MustCompile(`^\.(.+?)(\.riskprop-\w+\.(tmp|lock)|(\.\d+)?\.tmp)$`)
+	dataFiles = []string{monthRecordFile, "accounts.csv", "transactions.csv", "margin.csv", "adjacent.csv",
+		"reasons.csv", "unscaled.csv", "totals.json"}
+	cacheFiles = []string{"ledger", "features"}
+	runFiles   = []string{analysis.RunFile, "scores.csv", "scores-unranked.csv", "cases.csv", "unmatched.csv",
+		"cases.graphml", "report.html", "alerts.json", "earned.json"}
+	localFiles = []string{analysis.RunFile, "local-scores.csv", "local-cases.csv", "local-cases.graphml",
+		"local-report.html", "local-alerts.json", "local-earned.json"}
+
+	temporaryEntry = regexp.MustCompile(`^\.(.+?)(\.riskprop-[A-Z2-7]{10}\.(tmp|lock)|(\.\d+)?\.tmp)$`)
 )
 
 // surveyor finds the files of forgotten months.
@@ -46,6 +52,7 @@ func (m *Month) survey(months config.Forgotten) (*Erasure, error) {
 			s.margins(month)
 		}
 	}
+	s.besideData()
 	if m.Config.Scores != "" {
 		s.runs()
 	}
@@ -94,7 +101,7 @@ func (m *Month) dataFolders(month string) (dirs []string, err error) {
 // list returns the names in a folder, which may be missing.
 func (s *surveyor) list(dir string) (names []string) {
 	entries, err := os.ReadDir(dir)
-	if !errors.Is(err, fs.ErrNotExist) {
+	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
 		s.errs = append(s.errs, err)
 	}
 	for _, entry := range entries {
@@ -126,42 +133,85 @@ func (s *surveyor) add(month, path string, files ...string) {
 	s.Deleted = append(s.Deleted, erased)
 }
 
-// folder divides a folder into riskprop's entries and others. The record that identifies the folder
-// is deleted last.
-func (s *surveyor) folder(month, dir string, written *regexp.Regexp, record string) {
-	var files []string
-	names := s.list(dir)
-	for _, name := range names {
+// own returns riskprop's entries in one of its folders, and lists the others as foreign. The record
+// that identifies the folder comes last, so that a later call can complete the deletion.
+func (s *surveyor) own(dir string, written []string) (files []string, all bool) {
+	all = true
+	for _, name := range s.list(dir) {
 		path := filepath.Join(dir, name)
-		_, noLink := os.Readlink(path)
+		kind := typeOf(path)
 		switch {
-		case name == record:
+		case kind.IsRegular() && name == written[0]:
 			files = append(files, path)
-		case noLink == nil && name == config.LabelsFile, // as release 0.3.0 has named the labels
-			noLink != nil && written.MatchString(temporaryEntry.ReplaceAllString(name, "$1")):
+		case kind.IsRegular() && slices.Contains(written, temporaryEntry.ReplaceAllString(name, "$1")),
+			kind == fs.ModeSymlink && name == config.LabelsFile: // as release 0.3.0 named the labels
 			files = slices.Insert(files, 0, path)
+		case kind.IsDir() && path == cache.Dir(dir):
+			entries, all := s.own(path, cacheFiles)
+			if all {
+				entries = append(entries, path)
+			}
+			files = slices.Concat(entries, files)
 		default:
+			all = false
 			s.leave(path, "foreign")
 		}
 	}
-	if files != nil || names == nil {
+	return files, all
+}
+
+func typeOf(path string) fs.FileMode {
+	info, err := os.Lstat(path)
+	if err != nil {
+		return fs.ModeIrregular
+	}
+	return info.Mode().Type()
+}
+
+// folder lists riskprop's entries in one of its folders for deletion.
+func (s *surveyor) folder(month, dir string, written []string) {
+	if files, all := s.own(dir, written); files != nil || all {
 		s.add(month, dir, files...)
 	}
 }
 
+// hasBegun reports whether the bank has a watermark of a session.
+func (s *surveyor) hasBegun(session string) bool {
+	text, _ := os.ReadFile(filepath.Join(s.Config.State, s.Config.Watermark(schema.Propagate, session)))
+	_, err := fmt.Sscanf(string(text), "%s %d %x\n", new(string), new(int), new([]byte))
+	return err == nil
+}
+
 func (s *surveyor) data(month string) {
-	dirs, err := s.dataFolders(month)
-	s.errs = append(s.errs, err)
-	for _, dir := range dirs {
-		if exists(filepath.Join(dir, monthRecordFile)) || isFolder(dir) && s.list(dir) == nil {
-			s.folder(month, dir, dataEntry, monthRecordFile)
-		} else {
+	main := s.dataDir(month)
+	parent := filepath.Dir(main)
+	for _, name := range s.list(parent) {
+		dir := filepath.Join(parent, name)
+		record, _ := readMonthRecord(dir) // a damaged one shows nothing
+		session, kept := strings.CutPrefix(dir, main+".")
+		empty := typeOf(dir).IsDir() && s.list(dir) == nil
+		switch {
+		case dir == main && (record.Exists() || empty), dir == s.beside(month, replacedFolder),
+			kept && session != "" && (record.Session == session || record.Failed == session),
+			kept && empty && s.hasBegun(session):
+			s.folder(month, dir, dataFiles)
+		case dir == s.beside(month, discardedFolder):
+			s.add(month, dir, dir)
+		case strings.HasPrefix(name, ".stage.riskprop-"): // swept
+		case strings.Contains(dir, month):
 			s.leave(dir, "foreign")
 		}
 	}
-	for _, dir := range []string{s.beside(month, replacedFolder), s.beside(month, discardedFolder)} {
-		if exists(dir) {
-			s.add(month, dir, dir)
+}
+
+// besideData lists what is named after a forgotten month, beside the months' folders.
+func (s *surveyor) besideData() {
+	prefix, _, _ := strings.Cut(s.dataDir("0000-01"), "0000-01")
+	for _, name := range s.list(filepath.Dir(prefix)) {
+		path := filepath.Join(filepath.Dir(prefix), name)
+		month := monthIn(name)
+		if s.Forgotten.Has(month) && !(isFolder(path) && strings.HasPrefix(filepath.Dir(s.dataDir(month))+"/", path+"/")) {
+			s.leave(path, "foreign")
 		}
 	}
 }
@@ -189,14 +239,21 @@ func (s *surveyor) runs() {
 			session := cmp.Or(run.Session, name)
 			month := config.Month(schema.PropagateManifest{Session: session, Covers: run.Parameters["covers"]})
 			s.months[session] = month
+			local := dir == s.Config.LocalFolder(month)
+			joint := dir == filepath.Join(s.Config.Scores, session) && schema.ValidateSession(session) == nil
+			named := run.Bank == s.Config.Name
 			switch {
-			case month == "" && run.Bank == s.Config.Name:
+			case month == "" && named:
 				s.leave(dir, "undated")
-			case !s.Forgotten.Has(month):
-			case !isFolder(dir) || run.Bank != "" && run.Bank != s.Config.Name:
+			case !s.Forgotten.Has(month) && !s.Forgotten.Has(monthIn(name)):
+			case !s.Forgotten.Has(month) || !isFolder(dir):
 				s.leave(dir, "foreign")
+			case local && (named && run.Session == "" || s.list(dir) == nil):
+				s.folder(month, dir, localFiles)
+			case joint && (named && run.Session != "" || run.Bank == "" && s.hasBegun(session)):
+				s.folder(month, dir, runFiles)
 			default:
-				s.folder(month, dir, runEntry, analysis.RunFile)
+				s.leave(dir, "foreign")
 			}
 		}
 	}
@@ -210,8 +267,8 @@ func (s *surveyor) state() {
 		path := filepath.Join(s.Config.State, name)
 		session := strings.TrimSuffix(strings.TrimPrefix(name, prefix), filepath.Ext(name))
 		month := cmp.Or(s.months[session], monthIn(session))
-		own := name == s.Config.Watermark(schema.Propagate, session) || path == s.lockFile(month)
-		if own && s.Forgotten.Has(month) {
+		own := name == s.Config.Watermark(schema.Propagate, session) && s.hasBegun(session) || path == s.lockFile(month)
+		if own && typeOf(path).IsRegular() && s.Forgotten.Has(month) {
 			s.add(month, path, path)
 		}
 	}
