@@ -6,7 +6,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
-	"slices"
 	"strconv"
 	"testing"
 
@@ -72,34 +71,6 @@ func TestBaselinesAreThoseOfSeparateNetworks(t *testing.T) {
 				if got := rules.Score(l.Accounts[i], values[i]); got != want {
 					t.Fatalf("%+v: got %v, want %v", rules, got, want)
 				}
-			}
-		}
-	}
-}
-
-func TestReadWrittenAgreesWithParseScores(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 4))
-	edits := []string{"", "", "0", "1", "9", ".", "-", ",", "\n", "\r", `"`, "'", " ", "e", "E+1", "\xff", "Total"}
-	for _, rules := range bothMethods {
-		r := randomResult(t, rules, 4)
-		r.Accounts[2].G = -0.25
-		r.Accounts[3].Withheld = true
-		var written bytes.Buffer
-		if err := writeScores(&written, r.Run, r.Accounts); err != nil {
-			t.Fatal(err)
-		}
-		for i := range 1500 {
-			text, edited := bytes.Clone(written.Bytes()), i >= 200
-			if at := random.IntN(len(text) - 1); edited {
-				text = slices.Replace(text, at, at+random.IntN(3), []byte(edits[i%len(edits)])...)
-			}
-			got, rows := readWritten(bytes.NewReader(text), len(text), 100+i)
-			if edited && got == nil {
-				continue
-			}
-			want, err := ledger.ParseScores(ledger.File{Data: text})
-			if err != nil || !slices.Equal(got, want) || !edited && !r.agreesWith(rows) {
-				t.Fatalf("%s: got %v, want %v, %v", text, got, want, err)
 			}
 		}
 	}

@@ -49,10 +49,9 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	}
 	var l *ledger.Ledger
 	var scores []ledger.Score
-	var rows [][]writtenRow
 	var dataErr error
 	parallel.Do(
-		func() { scores, rows, err = readScores(scoresFile) },
+		func() { scores, err = ReadScores(scoresFile) },
 		func() { l, data, dataErr = readData(reader, data, filepath.Dir(scoresFile), run) })
 	if err := cmp.Or(err, dataErr); err != nil {
 		return nil, err
@@ -79,7 +78,7 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	r.Folder, r.RunFolder = data, filepath.Dir(scoresFile)
 	r.Limits.Capacity = capacityOf(data)
 	r.own = readStoredRun(filepath.Dir(scoresFile), run)
-	if err := r.checkColumns(scoresFile, rows); err != nil {
+	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err
 	}
 	return r, nil
@@ -138,12 +137,8 @@ func (a *Account) checks() [len(checkedColumns)]check {
 
 func (c check) fails(x float64) bool { return math.Abs(x-c.due) > max(c.tolerance, 1e-5*x) }
 
-// checkColumns returns an error for the first wrong value in these columns. It reads the file again
-// unless the rows of [readWritten] show that there is none.
-func (r *Result) checkColumns(path string, rows [][]writtenRow) error {
-	if r.agreesWith(rows) {
-		return nil
-	}
+// checkColumns returns an error for the first wrong value in these columns.
+func (r *Result) checkColumns(path string) error {
 	return eachRow(path, append([]string{"id"}, checkedColumns[:]...), 1, func(cells []string) error {
 		at, found := r.ledger.Index(cells[0])
 		if !found { // a total
@@ -162,23 +157,13 @@ func (r *Result) checkColumns(path string, rows [][]writtenRow) error {
 	})
 }
 
-// agreesWith reports whether there is a row for each account, in their order, that passes its checks.
-func (r *Result) agreesWith(pieces [][]writtenRow) bool {
-	rest := r.Accounts
-	for _, rows := range pieces {
-		for _, row := range rows {
-			if len(rest) == 0 || rest[0].ID != row.ID {
-				return false
-			}
-			for i, c := range rest[0].checks() {
-				if c.fails(row.checked[i]) {
-					return false
-				}
-			}
-			rest = rest[1:]
-		}
+// ReadScores reads the results of one bank.
+func ReadScores(path string) ([]ledger.Score, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
 	}
-	return len(rest) == 0
+	return ledger.ParseScores(ledger.File{Name: path, Data: text})
 }
 
 // readStored reads a scores.csv, and the run.json beside it.
