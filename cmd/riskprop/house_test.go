@@ -95,6 +95,7 @@ func arrows() []row {
 		// The library around that core, from the bottom up.
 		{"party/dates", shell, "", std},
 		{"party/export", shell, "party/config", std},
+		{"party/internal/store", shell, "bus/disk schema party/dates party/internal/step", std},
 		{"party/human", shell, "", std},
 		{"party/internal/behaviour", shell, "", std},
 		{"party/internal/scrypt", shell, "", std},
@@ -102,14 +103,16 @@ func arrows() []row {
 		{"party/internal/page/layered", pure, "", std},
 		{"party/internal/page/pagetest", shell, "party/partytest/long", "github.com/chromedp"},
 		{"party/config", shell, "bus/disk schema crypto/* party party/keygen party/propagate party/ledger party/ledger/tabular " +
-			"party/dates party/human party/internal/scrypt",
+			"party/dates party/human party/internal/scrypt party/internal/store",
 			"filippo.io/age github.com/goccy/go-yaml github.com/nats-io/nkeys " + x},
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/cache party/config party/dates party/human " +
 			"party/internal/page party/internal/page/layered party/parallel party/cases party/ledger " +
-			"party/ledger/tabular party/plain party/internal/behaviour", "gonum.org/v1/gonum golang.org/x/text"},
+			"party/ledger/tabular party/plain party/internal/behaviour party/internal/store",
+			"gonum.org/v1/gonum golang.org/x/text"},
 		{"party/learn", shell, "schema party/internal/behaviour party/parallel party/ledger " +
 			"party/ledger/tabular party/internal/snapshot", "gonum.org/v1/gonum"},
-		{"party/cache", shell, "bus/disk party/config party/internal/snapshot party/learn party/ledger party/parallel",
+		{"party/cache", shell, "bus/disk party/config party/internal/snapshot party/internal/store " +
+			"party/learn party/ledger party/parallel",
 			"github.com/minio/highwayhash"},
 		{"party/client", shell, "bus bus/jet schema party party/config party/human party/keygen party/month " +
 			"party/node party/session", zerolog + " " + x},

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"riskprop/party/cases"
-	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -135,7 +134,7 @@ func (r *Result) edges() (before, after float64) {
 			first, last = min(cmp.Or(first, row.Date), row.Date), max(last, row.Date)
 		}
 	}
-	month := config.Month(r.Run.period())
+	month := r.Run.month()
 	start, err := time.Parse("2006-01", cmp.Or(month, first.String()[:7]))
 	if err != nil {
 		return math.NaN(), math.NaN()

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
 
@@ -61,64 +62,65 @@ func (t Tally) Sum() int { return t.Reported + t.Cleared + t.Pending }
 // storedRun is what Earned needs from the folder of a run.
 type storedRun struct {
 	frozen
-	run     Run
-	dir     string
+	run     store.Run
 	state   string
 	written bool // it is too late to freeze its alerts
 }
 
-func readStoredRun(dir string, run Run) storedRun {
-	s := storedRun{run: run, dir: dir}
-	s.frozen, s.state = readFrozen(dir, run)
-	_, missing := os.Stat(filepath.Join(dir, run.FileName(CasesFile)))
-	s.written = s.state != stateUnrecorded || missing == nil
+// in returns what identifies the run in a folder.
+func (r Run) in(dir string) store.Run {
+	run := store.Run{Dir: dir, Session: r.Session, Parameters: r.Parameters}
+	run.Data.Digest = r.Data.Digest
+	if r.Local != nil {
+		run.Local = new(struct{})
+	}
+	return run
+}
+
+func readStoredRun(run store.Run) storedRun {
+	s := storedRun{run: run}
+	s.frozen, s.state = readFrozen(run)
+	s.written = s.state != stateUnrecorded || store.Exists(run.Path(CasesFile))
 	return s
 }
 
-func (s storedRun) month() string { return cmp.Or(s.run.month(), s.Month) }
+func (s storedRun) month() string { return cmp.Or(string(s.run.Month()), s.Month) }
 
 // ReadHistory reads the frozen alerts in the result's folder, which need not exist, and those of the
 // bank's earlier runs: its neighbours, and the chain that begins with the run of [Result.Follow].
 // A damaged run is no error; [Result.Earned] shows it.
 func (r *Result) ReadHistory(dir string) {
 	dir, _ = filepath.Abs(dir) // after an error, no run is found
-	r.own.dir = dir
-	if old, err := readRun(dir); err != nil || old.Data.Digest == r.Run.Data.Digest {
-		r.own = readStoredRun(dir, r.Run)
+	r.own.run.Dir = dir
+	if old := store.ReadRun(dir); old.Err != nil || old.Data.Digest == r.Run.Data.Digest {
+		r.own = readStoredRun(r.Run.in(dir))
 	}
 	chain := []string{dir}
 	for at := r.previous.folder(); at != "" && !slices.Contains(chain, at); at = linkedRun(at) {
 		chain = append(chain, at)
 	}
 	slices.Reverse(chain)
-	folders := slices.Clone(chain)
+	var runs []store.Run
+	var parents []string
 	for _, at := range chain {
-		for _, parent := range []string{runsFolder(at), filepath.Join(runsFolder(at), "local")} {
-			entries, _ := os.ReadDir(parent) // a first run has none
-			for _, entry := range entries {
-				folders = append(folders, filepath.Join(parent, entry.Name()))
-			}
-		}
+		runs = append(runs, store.ReadRun(at))
+		parents = append(parents, store.ScoresOf(at))
+	}
+	for _, parent := range slices.Compact(parents) {
+		neighbours, _ := store.AllRuns(parent) // a first run has none
+		runs = append(runs, neighbours...)
 	}
 	r.history = nil
-	for i, at := range folders {
-		run := r.runIn(at)
-		if run.Bank != r.Run.Bank || at == dir && run.Local == nil || slices.Index(folders, at) < i {
+	seen := make(map[string]bool)
+	for i, run := range runs {
+		if !r.isOwn(run) || run.Dir == dir && run.Local == nil || seen[run.Dir] {
 			continue
 		}
-		if s := readStoredRun(at, run); i < len(chain) || s.month() != "" && s.month() <= r.month() {
+		seen[run.Dir] = true
+		if s := readStoredRun(run); i < len(chain) || s.month() != "" && s.month() <= r.month() {
 			r.history = append(r.history, s)
 		}
 	}
-}
-
-// runsFolder returns the folder that has a run and its neighbours; see config.Party.LocalFolder.
-func runsFolder(dir string) string {
-	parent := filepath.Dir(dir)
-	if filepath.Base(parent) == "local" && monthNumber(filepath.Base(dir)) != 0 {
-		return filepath.Dir(parent)
-	}
-	return parent
 }
 
 // linkedRun returns the folder that a run's report has as [Earned.Previous], or "".
@@ -135,14 +137,16 @@ func linkedRun(dir string) string {
 // [Result.ReadHistory] has found.
 func (r *Result) Earned() Earned {
 	var e Earned
-	if at := r.previous.folder(); at != "" && runsFolder(at) != runsFolder(r.own.dir) {
-		e.Previous, _ = filepath.Rel(r.own.dir, at) // without a path, the chain ends
+	if at := r.previous.folder(); at != "" && store.ScoresOf(at) != store.ScoresOf(r.own.run.Dir) {
+		e.Previous, _ = filepath.Rel(r.own.run.Dir, at) // without a path, the chain ends
 	}
 	total := make(verdicts)
 	for _, runs := range r.runsByMonth() {
 		s := runs[0]
 		row := EarnedMonth{Month: s.month(), Session: s.run.Session, State: cmp.Or(s.state, stateUnrecorded)}
-		if s.run.Session == "" {
+		if s.run.Err != nil {
+			row.Session = filepath.Base(s.run.Dir)
+		} else if s.run.Session == "" {
 			row.State = stateLocal
 		}
 		if row.State == stateRecorded {
@@ -160,10 +164,11 @@ func (r *Result) Earned() Earned {
 func (r *Result) runsByMonth() (months [][]storedRun) {
 	runs := slices.Clone(r.history)
 	slices.SortStableFunc(runs, func(a, b storedRun) int {
-		return cmp.Or(cmp.Compare(a.month(), b.month()), r.preference(a.run)-r.preference(b.run))
+		return cmp.Or(cmp.Compare(a.month(), b.month()), r.compareRuns(a.run, b.run))
 	})
 	own := r.own
-	own.run, own.Month = r.Run, r.month()
+	own.run = r.Run.in(own.run.Dir)
+	own.Month = r.month()
 	runs = append(runs, own)
 	for i, s := range runs {
 		if i == 0 || s.month() == "" || s.month() != runs[i-1].month() {

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )
@@ -31,8 +31,8 @@ type frozen struct {
 }
 
 // readFrozen returns the frozen alerts of a run, which are empty unless the state is recorded.
-func readFrozen(dir string, run Run) (f frozen, state string) {
-	text, err := os.ReadFile(filepath.Join(dir, run.FileName(FrozenFile)))
+func readFrozen(run store.Run) (f frozen, state string) {
+	text, err := os.ReadFile(run.Path(FrozenFile))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return frozen{}, stateUnrecorded
@@ -71,7 +71,7 @@ func (r *Result) Freeze() {
 			f.Known[id] = r.history[first].Known[id]
 		}
 	}
-	r.own = storedRun{frozen: f, state: stateRecorded, written: true, dir: r.own.dir}
+	r.own = storedRun{frozen: f, state: stateRecorded, written: true, run: r.own.run}
 }
 
 // heads returns the open alerts, and as many accounts that would be the open alerts alone. Both

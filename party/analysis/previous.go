@@ -5,15 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
-	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-	"riskprop/schema"
 )
 
 // previous is the run before a result.
@@ -46,54 +44,42 @@ func (p *previous) of(id string) standing {
 	return standing{}
 }
 
-// period returns what a run's month follows from.
-func (r Run) period() schema.PropagateManifest {
-	return schema.PropagateManifest{Session: r.Session, Covers: r.Parameters["covers"]}
-}
-
 // month returns the month of a run, or "" if it has none.
-func (r Run) month() string { return config.Month(r.period()) }
+func (r Run) month() string { return string(store.MonthOf(r.Session, r.Parameters["covers"])) }
 
 // FindPrevious returns the folder of the bank's run for the latest month before that of the
-// result, among the folders in dir, or "" if there is none. Of several, it prefers one that is
-// not superseded, then one with the same method, and then the last by name. A run with a damaged
-// run.json counts by its name. A local report is no run.
+// result, among the folders in dir, or "" if there is none. Of several, it takes the one that
+// [config.Party.Results] takes, but prefers the same method among those that are not superseded.
+// A run with a damaged run.json counts by its name. A local report is no run.
 func (r *Result) FindPrevious(dir string) (folder string) {
-	entries, _ := os.ReadDir(dir) // a first run has no folder yet
-	var best Run
-	for _, entry := range entries {
-		run := r.runIn(filepath.Join(dir, entry.Name()))
-		if run.Local != nil || run.Bank != r.Run.Bank || run.month() == "" || run.month() >= r.Run.month() {
-			continue
-		}
-		if run.month() > best.month() || run.month() == best.month() && r.preference(run) >= r.preference(best) {
-			best, folder = run, filepath.Join(dir, entry.Name())
-		}
+	month := store.Month(r.Run.month())
+	runs, _ := store.Runs(dir) // a first run has no folder yet
+	runs = slices.DeleteFunc(runs, func(run store.Run) bool {
+		return !r.isOwn(run) || run.Local != nil || run.Month() == "" || run.Month() >= month
+	})
+	if len(runs) == 0 {
+		return ""
 	}
-	return folder
+	return slices.MaxFunc(runs, func(a, b store.Run) int {
+		return cmp.Or(cmp.Compare(a.Month(), b.Month()), r.compareRuns(a, b))
+	}).Dir
 }
 
-// runIn returns the run in a folder, if any. A damaged one has only the folder's name.
-func (r *Result) runIn(dir string) Run {
-	run, err := readRun(dir)
-	if info, _ := os.Stat(dir); err != nil && info != nil && info.IsDir() && !errors.Is(err, fs.ErrNotExist) {
-		return Run{Session: filepath.Base(dir), Bank: r.Run.Bank, Method: r.Run.Method}
-	}
-	return run
+// isOwn reports whether a run is the bank's. A damaged one may be.
+func (r *Result) isOwn(run store.Run) bool {
+	return run.Bank == r.Run.Bank || run.Err != nil && !run.Missing()
 }
 
-// preference orders the runs of one month.
-func (r *Result) preference(run Run) (points int) {
-	if run.Session != "" {
-		points += 4
+// compareRuns orders the runs of one month. A consortium may run several methods side by side, and
+// only the ranks of the same one compare.
+func (r *Result) compareRuns(a, b store.Run) int {
+	comparable := func(run store.Run) int {
+		if run.Err != nil || run.Session != "" && run.SupersededBy == "" && run.Method == r.Run.Method {
+			return 1
+		}
+		return 0
 	}
-	if run.SupersededBy == "" {
-		points += 2
-	}
-	if run.Method == r.Run.Method {
-		points++
-	}
-	return points
+	return cmp.Or(comparable(a)-comparable(b), store.Compare(a, b))
 }
 
 // ErrOtherAccounts is wrapped by [Result.Follow] if the two runs have no account in common.

@@ -15,6 +15,7 @@ import (
 	"riskprop/party/cache"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 	"riskprop/party/parallel"
@@ -77,7 +78,7 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 	r.Run.Software = run.Software
 	r.Folder, r.RunFolder = data, filepath.Dir(scoresFile)
 	r.Limits.Capacity = capacityOf(data)
-	r.own = readStoredRun(filepath.Dir(scoresFile), run)
+	r.own = readStoredRun(run.in(filepath.Dir(scoresFile)))
 	if err := r.checkColumns(scoresFile); err != nil {
 		return nil, err
 	}
@@ -86,8 +87,8 @@ func ReadWith(reader cache.Reader, data, scoresFile string) (*Result, error) {
 
 // readData returns the ledger of the run in dir, and the folder of its data with MONTH filled in.
 func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, string, error) {
-	folder := config.Party{Data: data}
-	data, err := folder.DataDir(run.period())
+	folder := store.Bank{Data: data}
+	data, err := folder.SessionData(store.Month(run.month()), run.Session)
 	if err != nil {
 		return nil, "", fmt.Errorf("the run in %s has no month for %s: name the folder in full",
 			dir, folder.Data)
@@ -116,10 +117,8 @@ func readData(reader cache.Reader, data, dir string, run Run) (*ledger.Ledger, s
 // capacityOf returns the number of open alerts with which monthly has last built the report of a
 // folder of data, or 0.
 func capacityOf(data string) int {
-	var record struct{ Alerts uint16 }
-	text, _ := os.ReadFile(filepath.Join(data, "monthly.json")) // only monthly writes one
-	_ = json.Unmarshal(text, &record)                           // and reports damage
-	return int(record.Alerts)
+	record, _ := store.PeekRecord(data) // only monthly writes one, and reports damage
+	return max(record.Alerts, 0)
 }
 
 // checkedColumns are those of scores.csv that must follow from the data and the run. The digest

@@ -3,38 +3,32 @@ package audit
 import (
 	"cmp"
 	"context"
-	"encoding/json"
+	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"riskprop/bus/jet"
 	"riskprop/party"
-	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/store"
 	"riskprop/schema"
 )
 
 // mark is a bank's own record of a session: a watermark, a file *.sent, or a run.json.
 type mark struct {
-	Session    string `json:"session"`
-	Covers     string `json:"covers"`
-	Log        string `json:"log"`
-	Transcript string `json:"transcript"` // before or after any round; may be empty
+	Session    string
+	Covers     string
+	Log        string
+	Transcript string // before or after any round; may be empty
 
 	proto, file string
 }
 
-func (m mark) month() string {
-	return config.Month(schema.PropagateManifest{Session: m.Session, Covers: m.Covers})
-}
+func (m mark) month() string { return string(store.MonthOf(m.Session, m.Covers)) }
 
 // Losses names the sessions that a bank's files record, and that its logs lack or have with another
 // transcript, and any such file that is unreadable. It passes over forgotten months and retired
@@ -135,26 +129,42 @@ func (m mark) fits(c *chain) bool {
 
 // readMarks returns a bank's marks on the logs that it reads, and says which files are unreadable.
 func readMarks(p *config.Party, now time.Time) (marks []mark, problems texts) {
-	read := func(folder string, parse func(bank, path string) (mark, error)) {
-		entries, err := os.ReadDir(folder)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
-			problems.addf("%s cannot be compared with the log: %v", folder, err)
+	unreadable := func(path string, err error) bool {
+		if err != nil && !errors.Is(err, syscall.ENOTDIR) {
+			problems.addf("%s cannot be compared with the log: %v", path, err)
 		}
-		for _, entry := range entries {
-			m, err := parse(p.Name, filepath.Join(folder, entry.Name()))
-			if m.file == "" {
-				continue
-			}
-			if err := cmp.Or(err, schema.ValidateSession(m.Session)); err != nil {
-				problems.addf("%s cannot be compared with the log: %v", m.file, err)
-				continue
-			}
+		return err != nil
+	}
+	add := func(m mark, err error) {
+		if !unreadable(m.file, cmp.Or(err, schema.ValidateSession(m.Session))) {
 			marks = append(marks, m)
 		}
 	}
-	read(p.Scores, readResult)
-	read(filepath.Clean(p.State), readSent)
-	read(filepath.Clean(p.State), readWatermark)
+	files := p.Store()
+	runs, err := store.Runs(p.Scores)
+	unreadable(p.Scores, err)
+	for _, r := range runs {
+		if r.Bank == p.Name && r.Consortium != "" || r.Err != nil && !r.Missing() {
+			add(mark{r.Session, r.Covers(), "", r.Transcript, schema.Propagate, r.File()}, r.Err)
+		}
+	}
+	sent, err := files.SentFiles()
+	unreadable(p.State, err)
+	for _, path := range sent {
+		s, err := store.ReadSent(path)
+		add(mark{s.Session, s.Covers, s.Log, s.Transcript, schema.Propagate, path}, err)
+	}
+	watermarks, _ := files.Watermarks() // SentFiles has failed too
+	for _, w := range watermarks {
+		w, err := w.Read()
+		m := mark{Session: w.Session, Log: w.Log, proto: w.Kind, file: w.Path}
+		if w.Transcript != [32]byte{} { // a propagation before version 3 has no position
+			m.Transcript = hex.EncodeToString(w.Transcript[:])
+		}
+		if m.Transcript == "" || w.Round > 0 { // otherwise the first head may never have been written
+			add(m, err)
+		}
+	}
 	logs := readableLogs(p, now)
 	for i := range marks {
 		m := &marks[i]
@@ -169,55 +179,4 @@ func readMarks(p *config.Party, now time.Time) (marks []mark, problems texts) {
 	return slices.DeleteFunc(marks, func(m mark) bool {
 		return m.Log != p.Log && !slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == m.Log })
 	}), problems
-}
-
-// readResult, readSent and readWatermark return a zero mark for a path that is none of theirs.
-func readResult(bank, folder string) (mark, error) {
-	path := filepath.Join(folder, analysis.RunFile)
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return mark{}, nil
-	}
-	var run analysis.Run
-	text, err := os.ReadFile(path)
-	err = cmp.Or(err, json.Unmarshal(text, &run))
-	if err == nil && (run.Bank != bank || run.Consortium == "") {
-		return mark{}, nil
-	}
-	return mark{Session: run.Session, Covers: run.Parameters["covers"], Transcript: run.Transcript,
-		proto: schema.Propagate, file: path}, err
-}
-
-const maxMark = 4096 // bytes
-
-func readSent(bank, path string) (mark, error) {
-	if !strings.HasPrefix(filepath.Base(path), bank+"-") || filepath.Ext(path) != ".sent" {
-		return mark{}, nil
-	}
-	m := mark{proto: schema.Propagate, file: path}
-	text, err := config.ReadFile(path, maxMark)
-	err = cmp.Or(err, json.Unmarshal(text, &m))
-	return m, err
-}
-
-func readWatermark(bank, path string) (mark, error) {
-	name, own := strings.CutPrefix(filepath.Base(path), bank+"-")
-	name, marked := strings.CutSuffix(name, ".watermark")
-	proto, id, _ := strings.Cut(name, "-")
-	if !own || !marked || kind(proto) == "" {
-		return mark{}, nil
-	}
-	m := mark{Session: id, proto: proto, file: path}
-	text, err := config.ReadFile(path, maxMark)
-	if err != nil {
-		return m, err
-	}
-	var round int
-	_, err = fmt.Sscan(string(text), &m.Log, &round, &m.Transcript)
-	switch {
-	case strings.Trim(m.Transcript, "0") == "": // a propagation before version 3 has no position
-		m.Transcript = ""
-	case round == 0: // the file precedes the first head, which may never have been written
-		return mark{}, nil
-	}
-	return m, err
 }

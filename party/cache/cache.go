@@ -10,9 +10,9 @@ package cache
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 
 	"riskprop/party/internal/snapshot"
+	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
@@ -29,7 +29,7 @@ type Reader struct {
 }
 
 // Dir returns the folder of the entries for a bank's folder of data.
-func Dir(data string) string { return filepath.Join(data, ".riskprop-cache") }
+func Dir(data string) string { return store.CacheDir(data) }
 
 // Ledger returns the result of [ledger.Files.Read]. It keeps itemized ledgers, which also serve for
 // rules without Itemize. Protocol 4 has no cache.

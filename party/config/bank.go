@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
 
@@ -57,7 +58,7 @@ func IgnoredFiles(dir string) (warnings []string) {
 			continue
 		}
 		for stem, name := range map[string]string{"margin": MarginFile, "label": LabelsFile} {
-			if strings.Contains(strings.ToLower(entry.Name()), stem) && !exists(filepath.Join(dir, name)) {
+			if strings.Contains(strings.ToLower(entry.Name()), stem) && !store.Exists(filepath.Join(dir, name)) {
 				warnings = append(warnings,
 					fmt.Sprintf("%q in %s is not read: if it should be, save it as %s", entry.Name(), dir, name))
 			}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"slices"
 )
 
@@ -56,7 +55,7 @@ func (f Forgotten) Marshal() []byte {
 
 // ForgottenFile returns the path of the record of the forgotten months.
 // It is exported for riskprop's own commands.
-func (p *Party) ForgottenFile() string { return filepath.Join(p.State, p.Name+".forgotten.json") }
+func (p *Party) ForgottenFile() string { return p.Store().ForgottenFile() }
 
 // Forgotten reads the record of the forgotten months. Without one there are none.
 // It is exported for riskprop's own commands.

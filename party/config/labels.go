@@ -1,7 +1,6 @@
 package config
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,6 +9,7 @@ import (
 	"regexp"
 
 	"riskprop/party/dates"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -35,9 +35,8 @@ type LabelSource struct {
 // LabelsOf returns the source of the labels of a bank's folder: the file that its monthly.json
 // names, which must exist, or else its labels.csv, which need not.
 func LabelsOf(dir string) LabelSource {
-	s := LabelSource{Monthly: true}
-	text, _ := os.ReadFile(filepath.Join(dir, "monthly.json")) // only monthly writes one, and reports damage
-	err := json.Unmarshal(text, &s)
+	record, err := store.PeekRecord(dir) // only monthly writes one, and reports damage
+	s := LabelSource{Path: record.LabelsFile, TrainOn: record.TrainOn, Monthly: true}
 	if s.Path == "" {
 		s.Path, _ = os.Readlink(filepath.Join(dir, LabelsFile)) // as release 0.3.0 has named the file
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -205,9 +204,7 @@ func (p *Party) OnLog(name string) *Party {
 
 // HeadsFile returns the path at which riskprop forget saves the signed heads and manifests of a log.
 // It is exported for riskprop's own commands.
-func (p *Party) HeadsFile(log string) string {
-	return filepath.Join(p.State, p.Name+".retired", log+".rpheads")
-}
+func (p *Party) HeadsFile(log string) string { return p.Store().HeadsFile(log) }
 
 // HasHeads reports whether [Party.HeadsFile] exists. At the operator, the log is then retired: deleted,
 // or about to be. It is exported for riskprop's own commands.

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"riskprop/party/dates"
+	"riskprop/party/internal/store"
 	"riskprop/schema"
 )
 
@@ -56,18 +56,13 @@ func parseMonthly(file string, data []byte, month string) (*Session, error) {
 
 // meant says what somebody may have meant by the path of a session's file that is not there.
 func meant(path string) string {
-	if at := strings.LastIndex(path, "@"); at >= 0 && exists(path[:at]) {
+	if at := strings.LastIndex(path, "@"); at >= 0 && store.Exists(path[:at]) {
 		return fmt.Sprintf(": the month is written as in %s@2026-11 or %s@last", path[:at], path[:at])
 	}
-	if file := path + ".yaml"; exists(file) {
+	if file := path + ".yaml"; store.Exists(file) {
 		return ": name the session's file, " + file
 	}
 	return ""
-}
-
-func exists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
 }
 
 // cutMonth cuts the month off a path, if there is one.

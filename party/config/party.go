@@ -64,7 +64,7 @@ func (p *Party) ShareFile(session string) string {
 
 // Watermark returns the name of the file in State that records how far the member got in a session.
 func (p *Party) Watermark(kind, session string) string {
-	return fmt.Sprintf("%s-%s-%s.watermark", p.Name, kind, session)
+	return filepath.Base(p.Store().Watermark(kind, session).Path)
 }
 
 // DefaultLog is the name of the log if a configuration names none.

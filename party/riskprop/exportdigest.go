@@ -10,14 +10,17 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/internal/store"
 )
 
-func (m *Month) exportDir(month string) string { return filepath.Join(m.Config.Monthly.Exports, month) }
+func (m *Month) exportDir(month store.Month) string {
+	return filepath.Join(m.Config.Monthly.Exports, string(month))
+}
 
 // exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the
 // files of a month's export. It opens none of these files, and is empty if there are none.
 // With [export.ErrUnfinished], it is the digest of the finished files.
-func (m *Month) exportDigest(month string) (string, error) {
+func (m *Month) exportDigest(month store.Month) (string, error) {
 	dir := m.exportDir(month)
 	files, unlisted := export.List(dir)
 	if unlisted != nil && !errors.Is(unlisted, export.ErrUnfinished) {
@@ -28,7 +31,7 @@ func (m *Month) exportDigest(month string) (string, error) {
 }
 
 // earlierDigest is exportDigest for an earlier month, whose unfinished export counts as none.
-func (w *monthWork) earlierDigest(month string) (string, error) {
+func (w *monthWork) earlierDigest(month store.Month) (string, error) {
 	if err := checkKept(w.Config, month); err != nil {
 		return "", err
 	}
@@ -50,7 +53,7 @@ func (w *monthWork) noteUpload(err error) error {
 	return nil
 }
 
-func (m *Month) filesDigest(month, dir string, files []export.File) (string, error) {
+func (m *Month) filesDigest(month store.Month, dir string, files []export.File) (string, error) {
 	if len(files) == 0 {
 		return "", nil
 	}
@@ -61,11 +64,11 @@ func (m *Month) filesDigest(month, dir string, files []export.File) (string, err
 	if err != nil {
 		return "", err
 	}
-	if err := m.Config.Invitation.Complete(mapping, m.Config.Name, month); err != nil {
+	if err := m.Config.Invitation.Complete(mapping, m.Config.Name, string(month)); err != nil {
 		return "", fmt.Errorf("%s: %w", m.Config.Monthly.Mapping, err)
 	}
 	digest := listingDigest(mapping, files)
-	stored, _ := readMonthRecord(m.dataDir(month)) // an error shows when the month is needed
+	stored, _ := store.ReadRecord(m.files().DataDir(month)) // an error shows when the month is needed
 	if !stored.Exists() || stored.Export == digest {
 		return digest, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 )
 
 // The digests are those of release 0.3.0, which are stored in monthly.json. They never change.
@@ -94,7 +95,7 @@ func TestStoredExportDigest(t *testing.T) {
 		files = append(files, file)
 	}
 	stored := listingDigest(mapping, files)
-	if err := errors.Join(err, writeMonthRecord(m.Config.Data, step.Record{Export: stored})); err != nil {
+	if err := errors.Join(err, store.WriteRecord(m.Config.Data, step.Record{Export: stored})); err != nil {
 		t.Fatal(err)
 	}
 	if digest, err := m.exportDigest("2025-01"); err != nil || digest != stored {

@@ -1,6 +1,7 @@
 package riskprop
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -8,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
+	"riskprop/party/internal/store"
 )
 
 // Erasure lists what [Forget] deletes at a bank, and what it leaves. It names no account.
@@ -28,8 +29,6 @@ type ErasedPath struct {
 	Month string `json:"month"`
 	Path  string `json:"path"`
 	Bytes int64  `json:"bytes"`
-
-	files []string // in the order of deletion
 }
 
 // RemainingPath is a file or folder that [Forget] leaves, although it may concern a forgotten month.
@@ -40,7 +39,7 @@ type RemainingPath struct {
 	//
 	//	export   the bank's export of a forgotten month
 	//	labels   the bank's outcomes, of which Lines concern forgotten months
-	//	foreign  it lies among a forgotten month's files, and monthly has not written it
+	//	foreign  it lies among a forgotten month's files or names it, and riskprop did not write it
 	//	undated  the results of a session that names no month
 	//	margin   an input of a kept month, with payments from the days around that month
 	Kind  string `json:"kind"`
@@ -69,13 +68,20 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	if err := m.checkClosed(months); err != nil {
 		return nil, err
 	}
-	e, err := m.survey(months)
-	if err == nil && !dryRun {
-		e, err = m.erase(e)
-	}
+	covered := func(month store.Month) bool { return months.Has(string(month)) }
+	items, err := m.files().Inventory(covered)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("nothing was deleted, since a folder cannot be searched: %w", err)
 	}
+	if !dryRun {
+		if err := m.markForgotten(months, items); err != nil {
+			return nil, fmt.Errorf("nothing was deleted: %w", err)
+		}
+		if items, err = m.files().Erase(covered); err != nil {
+			return nil, fmt.Errorf("not everything was deleted: remove the cause, and run the command again: %w", err)
+		}
+	}
+	e := m.describeErasure(months, items)
 	return e, m.forgetOutcomes(e)
 }
 
@@ -86,14 +92,17 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 		return nil
 	}
 	var refused []string
-	for _, name := range m.openBefore(dates.Month(time.Now()), true) {
-		record, _ := readMonthRecord(m.dataDir(name)) // monthly reports the error
-		terms, _ := m.Config.Invitation.Terms(name)   // the name is a month
-		goes := func(month string) bool { return months.Has(month) && exists(m.dataDir(month)) }
+	for _, name := range m.openBefore(store.Month(dates.Month(time.Now())), true) {
+		month := store.Month(name)
+		record, _ := store.ReadRecord(m.files().DataDir(month)) // monthly reports the error
+		terms, _ := m.Config.Invitation.Terms(name)             // the name is a month
+		goes := func(month store.Month) bool {
+			return months.Has(string(month)) && store.Exists(m.files().DataDir(month))
+		}
 		switch bound := terms.Version == 1 && record.Session != "" && !record.Finished(); {
 		case months.Has(name):
 			refused = append(refused, name)
-		case bound && slices.ContainsFunc(monthsBefore(name, historyMonths), goes):
+		case bound && slices.ContainsFunc(month.Earlier(historyMonths), goes):
 			return fmt.Errorf("nothing was deleted: %s has begun, and builds on the %d months before it: "+
 				"let riskprop monthly finish it first", record.Session, historyMonths)
 		}
@@ -106,83 +115,77 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 	return nil
 }
 
-// markForgotten records the months of a survey while no call works on them. From then on, none
+// markForgotten records the months while no call works on those with items. From then on, none
 // begins to.
-func (m *Month) markForgotten(plan *Erasure) error {
-	for i, path := range plan.Deleted {
-		if i > 0 && path.Month == plan.Deleted[i-1].Month {
+func (m *Month) markForgotten(months config.Forgotten, items []store.Item) error {
+	locked := make(map[store.Month]bool)
+	for _, item := range items {
+		if item.Own == nil || locked[item.Month] {
 			continue
 		}
-		lock, err := m.lock(path.Month)
+		lock, err := m.files().Lock(item.Month)
 		if err != nil {
-			return fmt.Errorf("%s: %w", path.Month, err)
+			return fmt.Errorf("%s: %w", item.Month, err)
 		}
 		defer lock.Close()
+		locked[item.Month] = true
 	}
-	state := disk.Output{Dir: m.Config.State, Private: true, Shared: true}
-	return state.Write(disk.File{Path: filepath.Base(m.Config.ForgottenFile()), Data: plan.Forgotten.Marshal()})
+	return store.Write(m.files().ForgottenFile(), months.Marshal())
 }
 
-// erase deletes what the months of a survey have once they are recorded.
-func (m *Month) erase(plan *Erasure) (*Erasure, error) {
-	if err := m.markForgotten(plan); err != nil {
-		return nil, fmt.Errorf("nothing was deleted: %w", err)
-	}
-	e, err := m.survey(plan.Forgotten)
-	if err != nil {
-		return nil, err
-	}
-	var errs []error
-	for _, path := range e.Deleted {
-		errs = append(errs, path.remove())
-	}
-	if err := errors.Join(append(errs, m.sweepForgotten(e.Forgotten))...); err != nil {
-		return nil, fmt.Errorf("not everything was deleted: remove the cause, and run the command again: %w", err)
-	}
-	return e, nil
-}
-
-func (p ErasedPath) remove() error {
-	for _, file := range p.files {
-		if err := os.RemoveAll(file); err != nil {
-			return err
+// describeErasure divides the items, and adds the other files that concern the months.
+func (m *Month) describeErasure(months config.Forgotten, items []store.Item) *Erasure {
+	e := &Erasure{Forgotten: months, Deleted: []ErasedPath{}, Rewritten: []string{}, Remaining: []RemainingPath{}}
+	leave := func(kind string, paths ...string) {
+		for _, path := range paths {
+			e.Remaining = append(e.Remaining, RemainingPath{Path: path, Kind: kind})
 		}
 	}
-	removeIfEmpty(p.Path)
-	if exists(p.Path) {
-		return disk.SyncFolder(p.Path)
+	for _, item := range items {
+		if item.Month == "" {
+			leave("undated", item.Path)
+			continue
+		}
+		if item.Own != nil || item.Foreign == nil {
+			e.Deleted = append(e.Deleted, ErasedPath{Month: string(item.Month), Path: item.Path, Bytes: item.Bytes})
+		}
+		leave("foreign", item.Foreign...)
 	}
-	return disk.SyncFolder(filepath.Dir(p.Path))
-}
-
-// sweepForgotten removes what killed calls have left beside the folders of the months.
-func (m *Month) sweepForgotten(months config.Forgotten) error {
-	errs := []error{disk.Sweep(m.Config.State)}
-	if m.Config.Scores != "" {
-		errs = append(errs, disk.Sweep(m.Config.Scores), disk.Sweep(m.Config.LocalFolder("")))
-	}
-	for _, month := range m.dataMonths() {
-		if parent := filepath.Dir(m.dataDir(month)); months.Has(month) {
-			errs = append(errs, disk.Sweep(parent))
-			removeIfEmpty(parent)
+	slices.SortStableFunc(e.Deleted, func(a, b ErasedPath) int { return cmp.Compare(a.Month, b.Month) })
+	leave("margin", m.margins(months)...)
+	if m.Config.Monthly != nil {
+		exports, _ := os.ReadDir(m.Config.Monthly.Exports) // monthly reports the error
+		for _, export := range exports {
+			if months.Has(string(store.MonthOf(export.Name(), ""))) {
+				leave("export", filepath.Join(m.Config.Monthly.Exports, export.Name()))
+			}
 		}
 	}
-	return errors.Join(errs...)
+	return e
 }
 
-// removeIfEmpty removes an empty folder, or the link to one.
-func removeIfEmpty(dir string) {
-	if entries, err := os.ReadDir(dir); err == nil && len(entries) == 0 {
-		_ = os.Remove(dir) // a mount point stays
+// margins returns the files of kept months that can have payments of a forgotten neighbour.
+func (m *Month) margins(forgotten config.Forgotten) (paths []string) {
+	months, _ := m.files().Months() // the inventory has reported the error
+	for _, month := range months {
+		borders := forgotten.Has(string(month.Add(-1))) || slices.Contains(forgotten.Except, string(month))
+		if forgotten.Has(string(month)) || !borders {
+			continue
+		}
+		dirs, _ := m.files().DataFolders(month) // nothing is deleted there
+		for _, dir := range dirs {
+			paths = append(paths, filepath.Join(dir, config.MarginFile), filepath.Join(dir, config.AdjacentFile))
+		}
 	}
+	return slices.DeleteFunc(paths, func(path string) bool { return !store.Exists(path) })
 }
 
 var errForgotten = errors.New("was deleted with riskprop forget, and is neither rebuilt nor run again")
 
 // checkKept returns an error that wraps errForgotten if the bank has forgotten a month.
-func checkKept(c *config.Party, month string) error {
+func checkKept(c *config.Party, month store.Month) error {
 	forgotten, err := c.Forgotten()
-	if forgotten.Has(month) {
+	if forgotten.Has(string(month)) {
 		return fmt.Errorf("%s %w", month, errForgotten)
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"testing/fstest"
 
 	"riskprop/party/config"
+	"riskprop/party/internal/store"
 )
 
 // writtenByRiskprop returns a bank's files of the months 2020-01 and 2020-03, by path.
@@ -77,15 +78,15 @@ func TestForgetResumes(t *testing.T) {
 	months := config.Forgotten{Before: "2020-04", Except: []string{"2020-02"}}
 	for deleted := 0; ; deleted++ {
 		c, kept := bankToForget(t)
-		plan, err := Forget(c, months, true)
+		items, err := c.Store().Inventory(func(m store.Month) bool { return months.Has(string(m)) })
 		if err != nil {
 			t.Fatal(err)
 		}
 		var order []string
-		for _, path := range plan.Deleted {
-			order = append(order, path.files...)
+		for _, item := range items {
+			order = append(order, item.Own...)
 		}
-		err = (&Month{Party: Party{Config: c}}).markForgotten(plan)
+		err = (&Month{Party: Party{Config: c}}).markForgotten(months, items)
 		for _, file := range order[:deleted] {
 			err = errors.Join(err, os.RemoveAll(file))
 		}
@@ -108,7 +109,7 @@ func TestForgetRefuses(t *testing.T) {
 		_, err := Forget(c, months, false)
 		return err
 	}
-	if err := m.locked("2020-01", forget); !errors.Is(err, errLocked) || checkKept(c, "2020-01") != nil {
+	if err := m.locked("2020-01", forget); !errors.Is(err, store.ErrLocked) || checkKept(c, "2020-01") != nil {
 		t.Errorf("while monthly is at work: %v", err)
 	}
 	if err := forget(); err != nil {

@@ -3,10 +3,10 @@ package riskprop
 import (
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"riskprop/party/config"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
 
@@ -39,7 +39,7 @@ func (m *Month) forgetOutcomes(e *Erasure) error {
 	if m.Config.Monthly == nil {
 		return nil
 	}
-	dry := &labelReader{Month: &Month{Party: Party{Config: m.Config, DryRun: true}}, month: e.Forgotten.Before,
+	dry := &labelReader{Month: &Month{Party: Party{Config: m.Config, DryRun: true}}, month: store.Month(e.Forgotten.Before),
 		everyLine: true}
 	outcomes := dry.read()
 	events := outcomes.journal.Events
@@ -66,7 +66,7 @@ func (m *Month) forgetOutcomes(e *Erasure) error {
 		}
 	}
 	slices.Sort(labels.Lines)
-	if exists(labels.Path) {
+	if store.Exists(labels.Path) {
 		e.Remaining = append(e.Remaining, labels)
 	}
 	return err
@@ -76,14 +76,14 @@ func (m *Month) forgetOutcomes(e *Erasure) error {
 func (m *Month) trimKeptOutcomes(e *Erasure, listed map[string]bool) error {
 	reader := labelReader{Month: m}
 	kept := reader.readKept()
-	damaged := kept.Version == 0 && exists(reader.keptPath())
+	damaged := kept.Version == 0 && store.Exists(m.files().OutcomesFile())
 	peak := kept.Peak - forgottenReports(kept.Events, e.Forgotten)
 	unlisted := func(event ledger.Event) bool { return !listed[ledger.NormalizeID(event.ID)] }
 	rest := slices.DeleteFunc(withoutForgotten(kept.Events, e.Forgotten), unlisted)
 	if len(rest) == len(kept.Events) && !damaged {
 		return nil
 	}
-	e.Rewritten = append(e.Rewritten, reader.keptPath())
+	e.Rewritten = append(e.Rewritten, m.files().OutcomesFile())
 	return reader.keep(rest, peak)
 }
 
@@ -93,31 +93,33 @@ func (m *Month) trimKeptOutcomes(e *Erasure, listed map[string]bool) error {
 func (m *Month) trimUndated(e *Erasure, listed map[string]bool) (concerned map[string]string, err error) {
 	concerned = make(map[string]string)
 	stale := func(id, month string) bool { return e.Forgotten.Has(month) && !listed[ledger.NormalizeID(id)] }
-	for _, month := range m.dataMonths() {
-		dirs, _ := m.dataFolders(month) // monthly reports what it cannot read of a kept month
-		for _, dir := range dirs {
-			record, _ := readMonthRecord(dir)
-			outdated := false
-			for id, about := range record.Undated {
-				concerned[ledger.NormalizeID(id)] = about
-				outdated = outdated || stale(id, about)
+	items, _ := m.files().Inventory(store.Month.Valid) // monthly reports what it cannot read of a kept month
+	for _, item := range items {
+		dir, month := item.Path, item.Month
+		if !slices.Contains(item.Own, store.RecordFile(dir)) {
+			continue
+		}
+		record, _ := store.ReadRecord(dir)
+		outdated := false
+		for id, about := range record.Undated {
+			concerned[ledger.NormalizeID(id)] = about
+			outdated = outdated || stale(id, about)
+		}
+		if !outdated || string(month) < e.Forgotten.Before { // an excepted month stays as it is
+			continue
+		}
+		path := store.RecordFile(dir)
+		e.Rewritten = append(e.Rewritten, path)
+		err := m.locked(month, func() error {
+			record, err := store.ReadRecord(dir)
+			if err != nil || m.DryRun {
+				return err
 			}
-			if !outdated || month < e.Forgotten.Before { // an excepted month stays as it is
-				continue
-			}
-			path := filepath.Join(dir, monthRecordFile)
-			e.Rewritten = append(e.Rewritten, path)
-			err := m.locked(month, func() error {
-				record, err := readMonthRecord(dir)
-				if err != nil || m.DryRun {
-					return err
-				}
-				maps.DeleteFunc(record.Undated, stale)
-				return writeMonthRecord(dir, record)
-			})
-			if err != nil {
-				return nil, fmt.Errorf("%s still names a report of a forgotten month: %w", path, err)
-			}
+			maps.DeleteFunc(record.Undated, stale)
+			return store.WriteRecord(dir, record)
+		})
+		if err != nil {
+			return nil, fmt.Errorf("%s still names a report of a forgotten month: %w", path, err)
 		}
 	}
 	return concerned, nil

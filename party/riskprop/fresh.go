@@ -2,16 +2,13 @@ package riskprop
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"sync"
 	"time"
 
 	"riskprop/bus/jet"
-	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/session"
 )
@@ -19,8 +16,7 @@ import (
 // hasBegun reports whether this member has begun the session, by its watermark or else by the log.
 // It does not wait long for the log, since a refusal needs none.
 func (r *run) hasBegun(ctx context.Context) bool {
-	watermark, name := r.watermarkFile()
-	if exists(watermark.Path(name)) {
+	if store.Exists(r.watermarkFile().Path) {
 		return true
 	}
 	log, done, err := r.Connect(ctx, jet.Config{RetryFor: 3 * time.Second})
@@ -41,22 +37,15 @@ func (r *run) checkFresh() error {
 	if err := r.ledger.CheckMonth(r.covers); err != nil || r.Config.Scores == "" {
 		return err
 	}
-	earlier, err := filepath.Glob(filepath.Join(r.Config.Scores, "*", analysis.RunFile))
-	if err != nil {
-		return nil // the folder's name is a pattern
-	}
+	earlier, _ := store.Runs(r.Config.Scores) // max_runs reports the error
 	// The digest depends on the protocol, and last month's run may have had the other one.
 	other := r.ledger.Rules
 	other.Reconcile = !other.Reconcile
 	readAgain := sync.OnceValues(func() (*ledger.Ledger, error) { return r.loadLedger(other) })
-	for _, path := range earlier {
-		var run analysis.Run
-		text, err := os.ReadFile(path)
-		if err != nil || json.Unmarshal(text, &run) != nil {
-			continue
-		}
+	for _, run := range earlier {
+		var err error
 		l := r.ledger
-		about := run.Parameters["covers"]
+		about := run.Covers()
 		if !config.IsMonth(about) || about == r.covers {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/store"
 	"riskprop/party/month"
 )
 
@@ -95,7 +96,7 @@ func LoadMonth(configFile, month string) (*Month, error) {
 	if err != nil {
 		return nil, err
 	}
-	if dir := m.dataDir(m.Name()); dir == c.Data || filepath.Base(dir) != c.Name {
+	if dir := m.files().DataDir(store.Month(m.Name())); !m.files().ByMonth() || filepath.Base(dir) != c.Name {
 		return nil, fmt.Errorf("%s: data must have MONTH and end in the bank's name: write data/MONTH/%s",
 			configFile, c.Name)
 	}

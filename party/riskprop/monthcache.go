@@ -1,10 +1,6 @@
 package riskprop
 
 import (
-	"os"
-	"slices"
-
-	"riskprop/bus/disk"
 	"riskprop/party/cache"
 )
 
@@ -20,17 +16,4 @@ func (m *Month) cacheOf(dir string) cache.Reader {
 		m.warnedOfCache = true
 	}
 	return r
-}
-
-// sweepCache removes what killed calls have left in a month's cache, or the whole cache once the
-// month is too old to train.
-func (w *monthWork) sweepCache(month string) error {
-	dir := cache.Dir(w.dataDir(month))
-	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return nil
-	}
-	if w.DryRun || month == w.month || slices.Contains(w.earlierMonths(), month) {
-		return disk.Sweep(dir)
-	}
-	return os.RemoveAll(dir)
 }

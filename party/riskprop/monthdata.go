@@ -14,20 +14,21 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 )
 
 // build performs a step of kind Prepare or Reuse, for this month or an earlier one. The new folder
 // appears at once, complete.
-func (w *monthWork) build(ctx context.Context, month string, next step.Step) error {
+func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step) error {
 	old, err := w.readRecord(month)
 	if err != nil {
 		return err
 	}
-	if exists(w.folder(month)) && !old.Exists() {
+	if store.Exists(w.folder(month)) && !old.Exists() {
 		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
 			w.folder(month))
 	}
-	parent := filepath.Dir(w.dataDir(month))
+	parent := filepath.Dir(w.files().DataDir(month))
 	stage, remove, err := disk.Stage(parent)
 	if err != nil {
 		return err
@@ -67,30 +68,25 @@ func (w *monthWork) build(ctx context.Context, month string, next step.Step) err
 	}
 	record.LabelsFile = w.labelsFrom(w.folder(month))
 	record.TrainOn = w.Config.Monthly.TrainOn
-	if err := writeMonthRecord(dir, record); err != nil || w.DryRun {
+	if err := store.WriteRecord(dir, record); err != nil || w.DryRun {
 		return err
 	}
 	defer remove()
 	return w.replace(month, dir)
 }
 
-func hasModelScores(dir string) bool { return exists(filepath.Join(dir, config.ReasonsFile)) }
+func hasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, config.ReasonsFile)) }
 
 // copyPrepared copies the files that prepare has written.
 func copyPrepared(from, to string) error {
-	entries, err := os.ReadDir(from)
-	if err != nil {
-		return err
+	accounts := filepath.Join(from, unscaledFile)
+	if !store.Exists(accounts) {
+		accounts = filepath.Join(from, config.AccountsFile)
 	}
-	var files []disk.File
-	skipped := []string{monthRecordFile, config.LabelsFile, config.ReasonsFile}
-	if unscaled := filepath.Join(from, unscaledFile); exists(unscaled) {
-		files = append(files, copyOf(unscaled, config.AccountsFile))
-		skipped = append(skipped, unscaledFile, config.AccountsFile)
-	}
-	for _, entry := range entries {
-		if name := entry.Name(); !entry.IsDir() && !slices.Contains(skipped, name) {
-			files = append(files, copyOf(filepath.Join(from, name), name))
+	files := []disk.File{copyOf(accounts, config.AccountsFile)}
+	for _, name := range store.PreparedFiles {
+		if path := filepath.Join(from, name); name != config.AccountsFile && store.Exists(path) {
+			files = append(files, copyOf(path, name))
 		}
 	}
 	return disk.Output{Dir: to, Private: true}.Write(files...)
@@ -111,7 +107,7 @@ func copyOf(path, name string) disk.File {
 
 // prepare has a child process convert an export, and compare it with the latest usable month before.
 // The child gets neither the configuration nor the identity.
-func (w *monthWork) prepare(ctx context.Context, month, out string) (alarms []string, err error) {
+func (w *monthWork) prepare(ctx context.Context, month store.Month, out string) (alarms []string, err error) {
 	previous, err := w.baseline(ctx, month)
 	if err != nil {
 		return nil, err
@@ -121,7 +117,7 @@ func (w *monthWork) prepare(ctx context.Context, month, out string) (alarms []st
 	progress := func(percent int) { showSteps(w.Hooks, "preparing "+w.exportDir(month), percent, 100) }
 	progress(0)
 	reply, err := export.Prepare(ctx, cmp.Or(w.Program, "riskprop"), export.Request{
-		Bank: c.Name, Month: month, Export: w.exportDir(month), Mapping: c.Monthly.Mapping,
+		Bank: c.Name, Month: string(month), Export: w.exportDir(month), Mapping: c.Monthly.Mapping,
 		Invitation: c.Consortium, Previous: previous, Out: out, Progress: progress,
 	})
 	w.warn(w.exportDir(month), reply.Warnings)
@@ -131,7 +127,7 @@ func (w *monthWork) prepare(ctx context.Context, month, out string) (alarms []st
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("the export of %s cannot be prepared: %w", month, err))
 	}
-	if exists(filepath.Join(out, c.Name, config.LabelsFile)) {
+	if store.Exists(filepath.Join(out, c.Name, config.LabelsFile)) {
 		return nil, fmt.Errorf("%s maps a label, which monthly does not read: remove it, and put the labels into %s",
 			c.Monthly.Mapping, c.Monthly.Labels)
 	}
@@ -154,8 +150,8 @@ func (w *monthWork) tryExport(ctx context.Context) (alarms []string, err error) 
 }
 
 // baseline returns the folder with which a month is compared, or "".
-func (w *monthWork) baseline(ctx context.Context, month string) (string, error) {
-	for _, earlier := range monthsBefore(month, historyMonths) {
+func (w *monthWork) baseline(ctx context.Context, month store.Month) (string, error) {
+	for _, earlier := range month.Earlier(historyMonths) {
 		dir, err := w.earlierFolder(ctx, earlier)
 		if err != nil && month != w.month && ctx.Err() == nil { // an old layout must not stop today's month
 			w.warnOnce("%v; no month is compared with it", err)
@@ -168,7 +164,7 @@ func (w *monthWork) baseline(ctx context.Context, month string) (string, error) 
 
 // earlierFolder brings the folder of an earlier month up to date, and returns it. It returns "" if
 // there is none, or if its alarms await a person.
-func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, error) {
+func (w *monthWork) earlierFolder(ctx context.Context, month store.Month) (string, error) {
 	for {
 		next, err := w.earlierStep(month)
 		switch {
@@ -188,7 +184,7 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 			}
 			return w.buildEarlier(ctx, month, next)
 		})
-		if errors.Is(err, errLocked) { // the month's own call prepares it
+		if errors.Is(err, store.ErrLocked) { // the month's own call prepares it
 			err = sleep(ctx, minPoll)
 		}
 		w.unprepared[month] = err
@@ -196,12 +192,12 @@ func (w *monthWork) earlierFolder(ctx context.Context, month string) (string, er
 }
 
 // earlierStep returns the next step for an earlier month.
-func (w *monthWork) earlierStep(month string) (step.Step, error) {
+func (w *monthWork) earlierStep(month store.Month) (step.Step, error) {
 	if err := checkKept(w.Config, month); errors.Is(err, errForgotten) {
 		return step.Step{Kind: step.NoExport}, nil
 	}
 	record, err := w.readRecord(month)
-	if err != nil || !record.Exists() && exists(w.folder(month)) { // made by hand
+	if err != nil || !record.Exists() && store.Exists(w.folder(month)) { // made by hand
 		return step.Step{Kind: step.Usable}, err
 	}
 	record.Alarms = w.withFall(month, record.Alarms) // a fall says nothing against an earlier export

@@ -15,6 +15,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 	"riskprop/party/month"
 	"riskprop/schema"
 )
@@ -52,7 +53,7 @@ func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 }
 
 func (w *monthWork) reportFile() string {
-	return filepath.Join(w.Config.Scores, w.session, analysis.ReportFile)
+	return filepath.Join(w.files().RunDir(w.session), analysis.ReportFile)
 }
 
 // explain returns the error for a step that ends the call without a result.
@@ -176,7 +177,7 @@ func (w *monthWork) accept() (state string, err error) {
 			"read them with riskprop monthly --month %[1]s, or name the month of that code", w.month, w.AlarmCode)
 	}
 	w.record.Accepted = cmp.Or(w.record.Accepted, time.Now().UTC().Format(time.RFC3339))
-	if err := writeMonthRecord(w.dir, w.record); err != nil {
+	if err := store.WriteRecord(w.dir, w.record); err != nil {
 		return "", err
 	}
 	if slices.Contains(w.record.Alarms, outcomes.fall) {
@@ -193,7 +194,7 @@ func (w *monthWork) accept() (state string, err error) {
 // absent returns the members that the latest attempt leaves out.
 func (w *monthWork) absent() []string {
 	if begun := w.record.Attempt; begun.Session == w.session && begun.Absent != 0 {
-		terms, _ := w.Config.Invitation.AsOf(int(begun.Edition)).Terms(w.month) // the name is a month
+		terms, _ := w.Config.Invitation.AsOf(int(begun.Edition)).Terms(w.Name()) // the name is a month
 		return begun.Absent.Names(client.MonthTerms(terms).Members)
 	}
 	if w.reader == nil {
@@ -204,7 +205,7 @@ func (w *monthWork) absent() []string {
 
 func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 	o := &MonthOutcome{
-		Party: w.Config.Name, Month: w.month, Session: w.session, State: cmp.Or(state, "failed"),
+		Party: w.Config.Name, Month: w.Name(), Session: w.session, State: cmp.Or(state, "failed"),
 		Alarms: w.record.Alarms, AlarmCode: w.record.AlarmCode(), Trained: w.record.Trained, Absent: w.absent(),
 	}
 	if err != nil {

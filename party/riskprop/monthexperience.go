@@ -9,6 +9,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 )
@@ -51,7 +52,7 @@ func (w *monthWork) listExperience() ([]export.File, error) {
 			w.warnOnce("the folder %s is not used: add experience: experience under monthly in %s", usual, w.configFile)
 		}
 		return nil, nil
-	case !exists(dir):
+	case !store.Exists(dir):
 		return nil, fmt.Errorf("%s is missing: restore it, or remove monthly.experience from %s", dir, w.configFile)
 	}
 	files, err := export.List(dir)

@@ -7,29 +7,20 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"reflect"
 	"time"
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/dates"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
 
 // historyMonths is how far a month looks back.
 const historyMonths = 12
 
-// monthsBefore returns n months, the latest first.
-func monthsBefore(month string, n int) (months []string) {
-	for i := range n {
-		months = append(months, dates.AddMonths(month, -1-i))
-	}
-	return months
-}
-
-func (w *monthWork) earlierMonths() []string { return monthsBefore(w.month, historyMonths) }
+func (w *monthWork) earlierMonths() []store.Month { return w.month.Earlier(historyMonths) }
 
 func digestOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
@@ -54,7 +45,7 @@ var errReloaded = errors.New("the configuration or the invitation has changed")
 
 // reload returns errReloaded if the files have other settings than the month was loaded with.
 func (w *monthWork) reload() (err error) {
-	w.reloaded, err = LoadMonth(w.configFile, w.month)
+	w.reloaded, err = LoadMonth(w.configFile, w.Name())
 	switch {
 	case err != nil || reflect.DeepEqual(w.reloaded.loaded, w.loaded):
 		return err
@@ -74,22 +65,22 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	if w.record, err = w.readRecord(w.month); err != nil {
 		return s, err
 	}
-	watermark := filepath.Join(w.Config.State, w.Config.Watermark(w.Session.Kind, w.Session.ID))
-	if !s.Terms.Retries && w.record.Exists() && w.record.Session+w.record.Attempt.Session == "" && exists(watermark) {
+	watermark := w.files().Watermark(w.Session.Kind, w.Session.ID).Path
+	if !s.Terms.Retries && w.record.Exists() && w.record.Session+w.record.Attempt.Session == "" && store.Exists(watermark) {
 		w.record.Session = w.Session.ID // the command party has begun the only attempt
 	}
 	s.Record = w.record
 	if w.record.Codes == "" { // release 0.3.0 has not recorded the setting
 		s.Record.Visible = w.showsReports
 	}
-	s.Results = exists(filepath.Join(w.Config.Scores, w.record.Session, config.ScoresFile))
+	s.Results = w.files().HasScores(w.record.Session)
 	if w.DryRun {
 		s.Mode = step.DryRun
 	}
 	if w.DryRun && w.staged[w.month] == "" {
 		s.Record.Training = "" // so that it prepares, and shows the warnings
 	}
-	for _, session := range w.keptSessions() {
+	for _, session := range w.files().KeptSessions(w.month) {
 		if s.Terms.Owns(session) {
 			s.Kept = session
 		}
@@ -108,7 +99,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	w.unreadable = cmp.Or(unloaded, err)
 	s.Broken = w.unreadable != nil || w.failure != nil && !s.Uploading // an upload may begin during Prepare
 	var inherited int
-	s.Sent, inherited, err = sentRuns(w.Config, w.month)
+	s.Sent, inherited, err = sentRuns(w.Config, w.Name())
 	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
 	s.MaxRuns = cmp.Or(int(manifest.MaxRuns), inherited, w.terms.MaxRuns)
 	return s, err

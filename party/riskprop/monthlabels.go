@@ -6,16 +6,15 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
 
@@ -65,7 +64,7 @@ func (o *outcomes) labels(l *ledger.Ledger) ledger.Labels {
 // the other banks.
 type labelReader struct {
 	*Month
-	month     string
+	month     store.Month
 	everyLine bool // see ledger.JournalFormat
 
 	mu     sync.Mutex
@@ -73,13 +72,9 @@ type labelReader struct {
 	last   *outcomes
 }
 
-func (r *labelReader) keptPath() string {
-	return filepath.Join(r.Config.State, r.Config.Name+".outcomes.json")
-}
-
 // keptVersion changes whenever a call replaces the kept outcomes.
 func (r *labelReader) keptVersion() string {
-	info, err := os.Stat(r.keptPath())
+	info, err := os.Stat(r.files().OutcomesFile())
 	if err != nil {
 		return ""
 	}
@@ -137,8 +132,8 @@ func (r *labelReader) read() *outcomes {
 // formerPeak returns the number of reports in the latest model, if release 0.3.0 has trained it.
 // That release has kept no outcomes, and has had one report for an account.
 func (r *labelReader) formerPeak() (peak int) {
-	for _, month := range slices.Insert(monthsBefore(r.month, historyMonths), 0, r.month) {
-		record, _ := readMonthRecord(r.dataDir(month)) // an error shows when the month is needed
+	for _, month := range slices.Insert(r.month.Earlier(historyMonths), 0, r.month) {
+		record, _ := store.ReadRecord(r.files().DataDir(month)) // an error shows when the month is needed
 		if record.Files != "" || peak > 0 {
 			break
 		}
@@ -155,7 +150,7 @@ func withoutLine(e ledger.Event) ledger.Event {
 }
 
 func (r *labelReader) readKept() (kept keptOutcomes) {
-	data, err := os.ReadFile(r.keptPath())
+	data, err := os.ReadFile(r.files().OutcomesFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return kept
 	}
@@ -163,7 +158,7 @@ func (r *labelReader) readKept() (kept keptOutcomes) {
 		err = json.Unmarshal(data, &kept)
 	}
 	if err != nil || kept.Version != 1 {
-		r.Hooks.Notify(Warning, "%s cannot be read, so no earlier outcomes are known", r.keptPath())
+		r.Hooks.Notify(Warning, "%s cannot be read, so no earlier outcomes are known", r.files().OutcomesFile())
 		return keptOutcomes{}
 	}
 	return kept
@@ -174,8 +169,7 @@ func (r *labelReader) keep(events []ledger.Event, peak int) error {
 		return nil
 	}
 	data, _ := json.Marshal(keptOutcomes{1, peak, events}) // texts and numbers can be encoded
-	out := disk.Output{Dir: r.Config.State, Private: true, Shared: true}
-	return out.Write(disk.File{Path: filepath.Base(r.keptPath()), Data: data})
+	return store.Write(r.files().OutcomesFile(), data)
 }
 
 // acceptFall makes the present number of reports the one with which later numbers are compared.

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
 
@@ -33,7 +34,7 @@ func TestVersionsOfTheLabels(t *testing.T) {
 			Monthly: &config.Monthly{Labels: filepath.Join(dir, config.LabelsFile)}}}}
 		call := func() LabelState { return (&labelReader{Month: m, month: "2025-02"}).read().state }
 		last := step.Record{Export: "x", Trained: map[string]int{"2025-01": c.trained}}
-		if err := writeMonthRecord(m.dataDir("2025-01"), last); err != nil {
+		if err := store.WriteRecord(m.files().DataDir("2025-01"), last); err != nil {
 			t.Fatal(err)
 		}
 		var got LabelState

@@ -13,6 +13,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 	"riskprop/party/learn"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
@@ -41,7 +42,7 @@ func (w *monthWork) score(ctx context.Context, dir string, record *step.Record) 
 		return w.writeScores(dir, accounts, nil)
 	}
 	reader := w.cacheOf(dir)
-	reader.Progress = func(_ string, percent int) { showSteps(w.Hooks, "reading "+w.month, percent, 100) }
+	reader.Progress = func(_ string, percent int) { showSteps(w.Hooks, "reading "+w.Name(), percent, 100) }
 	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
 	banks := w.terms.Consortium.Roster().Names()
 	prepared, err := reader.Prepared(ctx, input, propagate.Rules(manifest), w.Config.Name, banks)
@@ -159,17 +160,17 @@ func (w *monthWork) addLabels(m *learn.Month, record *step.Record) error {
 	m.Labels = journal.Labels(m.Ledger)
 	m.Dates = m.Labels.Dates
 	w.warn(journal.Name, journal.Strangers(m.Ledger, m.Labels))
-	latest := w.month
+	latest := w.Name()
 	seen := make(map[string]string)
 	for _, month := range slices.Backward(slices.Insert(w.earlierMonths(), 0, w.month)) { // it may be repeated
-		earlier, err := readMonthRecord(w.dataDir(month))
+		earlier, err := store.ReadRecord(w.files().DataDir(month))
 		if err != nil {
 			return err
 		}
 		state := earlier.Announced.State
 		over := month != w.month || w.late || state == schema.MonthAbsent || state == schema.MonthSpent
 		if earlier.Finished() || over && w.localPage(month) != "" {
-			latest = month
+			latest = string(month)
 		}
 		for id, concerned := range earlier.Undated {
 			seen[ledger.NormalizeID(id)] = concerned
@@ -194,7 +195,7 @@ func (w *monthWork) addLabels(m *learn.Month, record *step.Record) error {
 }
 
 // withFall returns the alarms of a month's export, and that of the labels if they train its model.
-func (w *monthWork) withFall(month string, alarms []string) (all []string) {
+func (w *monthWork) withFall(month store.Month, alarms []string) (all []string) {
 	all = append(all, slices.DeleteFunc(slices.Clone(alarms), isFall)...) // nil if there are none
 	if month == w.month && w.Config.Monthly.Learn && w.training.outcomes.fall != "" {
 		all = append(all, w.training.outcomes.fall)
@@ -212,10 +213,10 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 			concerned[date.String()[:len(w.month)]] = true
 		}
 	}
-	var names []string
+	var names []store.Month
 	var months []learn.Month
 	for _, name := range slices.Backward(w.earlierMonths()) {
-		if !concerned[name] {
+		if !concerned[string(name)] {
 			continue
 		}
 		dir, err := w.earlierFolder(ctx, name)
@@ -247,7 +248,7 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 	record.Trained = make(map[string]int)
 	for i, name := range append(names, w.month) {
 		if history.ByMonth[i] > 0 {
-			record.Trained[name] = history.ByMonth[i]
+			record.Trained[string(name)] = history.ByMonth[i]
 		}
 	}
 	if history.Unplaced > 0 {

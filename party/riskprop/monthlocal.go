@@ -4,18 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
 
-	"riskprop/bus/disk"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 	"riskprop/party/month"
 	"riskprop/party/node"
 	"riskprop/party/propagate"
@@ -26,6 +25,7 @@ import (
 type localReport struct {
 	*Month
 	labels *labelReader
+	month  store.Month
 	terms  config.Terms
 	dir    string
 	begun  time.Time
@@ -42,13 +42,14 @@ const (
 )
 
 func (w *monthWork) newLocalReport(terms config.Terms) *localReport {
-	dir := w.Config.LocalFolder(terms.Month)
-	return &localReport{Month: w.Month, labels: w.labels, terms: terms, dir: dir, begun: time.Now()}
+	month := store.Month(terms.Month)
+	return &localReport{Month: w.Month, labels: w.labels, month: month, terms: terms,
+		dir: w.files().LocalDir(month), begun: time.Now()}
 }
 
 // localPage returns the path of a month's local report, or "" if there is none.
-func (m *Month) localPage(month string) string {
-	if path := filepath.Join(m.Config.LocalFolder(month), analysis.LocalPrefix+analysis.ReportFile); exists(path) {
+func (m *Month) localPage(month store.Month) string {
+	if path := filepath.Join(m.files().LocalDir(month), analysis.LocalPrefix+analysis.ReportFile); store.Exists(path) {
 		return path
 	}
 	return ""
@@ -59,7 +60,7 @@ func (w *monthWork) keepLocal(next step.Step) {
 	switch {
 	case w.DryRun:
 	case w.hasJointResult():
-		w.local.warnOf(w.local.replace())
+		w.local.warnOf(w.files().ReplaceLocal(w.month))
 	case next.Kind == step.TakePart:
 		w.local.waitFor(next.Session + " has begun, and has no result yet")
 	case next.Kind == step.Wait:
@@ -77,7 +78,7 @@ func (w *monthWork) keepLocal(next step.Step) {
 
 func (w *monthWork) hasJointResult() bool {
 	record, _ := w.readRecord(w.month) // the snapshot reports the error
-	return record.Finished() && exists(filepath.Join(w.Config.Scores, record.Session, config.ScoresFile))
+	return record.Finished() && w.files().HasScores(record.Session)
 }
 
 // dropLedger frees the data that the party holds. It reads them again for the session.
@@ -117,7 +118,7 @@ func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) 
 	var reason string
 	switch {
 	case w.hasJointResult():
-		w.local.warnOf(w.local.replace())
+		w.local.warnOf(w.files().ReplaceLocal(w.month))
 		return
 	case state == "alarm":
 		reason = "the data are in doubt, and so is this report, until a person accepts these alarms: " +
@@ -147,8 +148,8 @@ func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) 
 }
 
 // refreshLocal gives the local report of an earlier month today's outcomes.
-func (w *monthWork) refreshLocal(month string) {
-	terms, err := w.Config.Invitation.Terms(month)
+func (w *monthWork) refreshLocal(month store.Month) {
+	terms, err := w.Config.Invitation.Terms(string(month))
 	if err != nil || terms.Consortium == nil || w.localPage(month) == "" {
 		return
 	}
@@ -164,14 +165,14 @@ func (w *monthWork) refreshLocal(month string) {
 // update computes the report, unless it follows from the present data, labels and terms. It first
 // calls free, so that the data are not in memory twice.
 func (l *localReport) update(reason string, free func()) {
-	record, _ := readMonthRecord(l.dataDir(l.terms.Month)) // the snapshot reports the error
-	prepared, err := os.Stat(filepath.Join(l.dataDir(l.terms.Month), config.AccountsFile))
+	record, _ := store.ReadRecord(l.files().DataDir(l.month)) // the snapshot reports the error
+	prepared, err := os.Stat(filepath.Join(l.files().DataDir(l.month), config.AccountsFile))
 	if err != nil || record.Training == "" || l.terms.Consortium == nil { // not prepared for a run
 		return
 	}
 	outcomes := l.labels.read()
 	inputs := digestOf(fmt.Appendln(nil, record.Export, record.Training, prepared.ModTime().UnixNano(),
-		l.terms.Digest, l.reportInputs(l.terms.Month, outcomes)))
+		l.terms.Digest, l.reportInputs(l.month, outcomes)))
 	failed := inputs == l.inputs && time.Now().Before(l.retry)
 	l.inputs = inputs
 	if failed || analysis.ReadLocal(l.dir).Inputs == inputs {
@@ -186,7 +187,7 @@ func (l *localReport) update(reason string, free func()) {
 }
 
 func (l *localReport) compute(record step.Record, outcomes *outcomes, mark analysis.Local) error {
-	data := l.dataDir(l.terms.Month)
+	data := l.files().DataDir(l.month)
 	if err := l.pointToLabels(data, &record); err != nil {
 		return err
 	}
@@ -209,43 +210,12 @@ func (l *localReport) compute(record step.Record, outcomes *outcomes, mark analy
 	result.Limits.Capacity = l.Config.Monthly.Alerts
 	result.ReadHistory(l.dir)
 	result.Freeze()
-	if err := l.replace(result.Files("")...); err != nil {
+	if err := l.files().ReplaceLocal(l.month, result.Files("")...); err != nil {
 		return err
 	}
 	l.Hooks.Notify(Info, "Wrote a local report, from the data of %s alone: %s",
-		l.Config.Name, l.localPage(l.terms.Month))
+		l.Config.Name, l.localPage(l.month))
 	return nil
-}
-
-// replace exchanges the whole folder, so that a kill leaves no mix of two reports. Without files it
-// removes the folder.
-func (l *localReport) replace(files ...disk.File) error {
-	parent := filepath.Dir(l.dir)
-	if info, err := os.Lstat(parent); err == nil && info.IsDir() {
-		defer os.Remove(parent) // only if it is empty
-	}
-	if files == nil && !exists(l.dir) {
-		return nil
-	}
-	stage, remove, err := disk.Stage(parent)
-	if errors.Is(err, fs.ErrNotExist) { // another month has just removed the parent
-		stage, remove, err = disk.Stage(parent)
-	}
-	if err != nil {
-		return err
-	}
-	defer remove()
-	out := disk.Output{Dir: filepath.Join(stage, "new"), Private: true}
-	if err := out.Write(files...); err != nil {
-		return err
-	}
-	if err := os.Rename(l.dir, filepath.Join(stage, "old")); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if files == nil {
-		return nil
-	}
-	return os.Rename(out.Dir, l.dir)
 }
 
 // waitFor sets a reason that the other members can change at will.
@@ -273,6 +243,6 @@ func (l *localReport) setReason(reason string) {
 func (l *localReport) warnOf(err error) {
 	if err != nil && err.Error() != l.warning {
 		l.warning = err.Error()
-		l.Hooks.Notify(Warning, "the local report of %s is not up to date: %v", l.terms.Month, err)
+		l.Hooks.Notify(Warning, "the local report of %s is not up to date: %v", l.month, err)
 	}
 }

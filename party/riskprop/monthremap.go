@@ -14,6 +14,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 )
 
 // refusal is the error for an export that the child has read and refused.
@@ -23,7 +24,7 @@ func (r refusal) Unwrap() error { return r.error }
 
 // exportFiles returns the digest of a month's export without the mapping, and whether the record is
 // of these files. Where it has no digest, none of them may be newer than the data.
-func (w *monthWork) exportFiles(month string, record step.Record) (digest string, same bool) {
+func (w *monthWork) exportFiles(month store.Month, record step.Record) (digest string, same bool) {
 	files, err := export.List(w.exportDir(month))
 	if err != nil || files == nil {
 		return record.Files, false
@@ -39,7 +40,7 @@ func (w *monthWork) exportFiles(month string, record step.Record) (digest string
 
 // buildEarlier prepares an earlier month. If the mapping no longer reads the files that the month
 // was prepared from, its data stay, and the record says so.
-func (w *monthWork) buildEarlier(ctx context.Context, month string, next step.Step) error {
+func (w *monthWork) buildEarlier(ctx context.Context, month store.Month, next step.Step) error {
 	failure := w.build(ctx, month, next)
 	if !errors.As(failure, new(refusal)) {
 		return failure
@@ -57,12 +58,12 @@ func (w *monthWork) buildEarlier(ctx context.Context, month string, next step.St
 	if w.DryRun {
 		return nil
 	}
-	return writeMonthRecord(w.folder(month), record)
+	return store.WriteRecord(w.folder(month), record)
 }
 
 // carryOver completes the record of the data in dir, which are from the same files as the old ones.
 // Accepted alarms stay so. In an earlier month, that holds even if their numbers have changed.
-func (w *monthWork) carryOver(month, dir string, old step.Record, record *step.Record) {
+func (w *monthWork) carryOver(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != w.month
 	isNew := func(alarm string) bool {
 		subject, _, _ := strings.Cut(alarm, ": ")
@@ -89,7 +90,7 @@ func paymentsDigest(dir string) string {
 	return string(hash.Sum(nil))
 }
 
-func (w *monthWork) warnOfStrayMappings(month string) {
+func (w *monthWork) warnOfStrayMappings(month store.Month) {
 	for _, warning := range export.StrayMappings(w.exportDir(month), w.Config.Monthly.Mapping) {
 		w.warnOnce("%s", warning)
 	}

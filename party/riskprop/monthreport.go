@@ -9,7 +9,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
-	"riskprop/party/config"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
 
@@ -18,14 +18,14 @@ func (w *monthWork) report() error {
 	if err := w.refresh(w.month); err != nil {
 		return err
 	}
-	for _, session := range w.keptSessions() {
-		if dir := filepath.Join(w.Config.Scores, session); exists(filepath.Join(dir, config.ScoresFile)) {
+	for _, session := range w.files().KeptSessions(w.month) {
+		if dir := w.files().RunDir(session); w.files().HasScores(session) {
 			if err := analysis.Supersede(dir, w.record.Session); err != nil {
 				w.Hooks.Notify(Warning, "%s is not marked as superseded: %v", dir, err)
 			}
 		}
 	}
-	return analysis.Supersede(filepath.Join(w.Config.Scores, w.record.Session), "") // if a repeat was withdrawn
+	return analysis.Supersede(w.files().RunDir(w.record.Session), "") // if a repeat was withdrawn
 }
 
 // refreshPrevious gives the report of the latest earlier run today's outcomes, and last month's
@@ -38,7 +38,7 @@ func (w *monthWork) refreshPrevious() {
 			continue
 		}
 		err = w.locked(month, func() error { return w.refresh(month) })
-		if err != nil && !errors.Is(err, errLocked) {
+		if err != nil && !errors.Is(err, store.ErrLocked) {
 			w.Hooks.Notify(Warning, "the previous report is not rebuilt: %v", err)
 		}
 		return
@@ -47,29 +47,29 @@ func (w *monthWork) refreshPrevious() {
 
 // reportInputs returns a digest of what can change a month's report after its run: the outcomes, the
 // capacity, and the frozen alerts of earlier months, which can be repeated or restored.
-func (m *Month) reportInputs(month string, o *outcomes) string {
+func (m *Month) reportInputs(month store.Month, o *outcomes) string {
 	text := fmt.Appendln(nil, o.digest, m.Config.Monthly.Alerts)
-	runs, _ := os.ReadDir(m.Config.Scores) // a first month has none
+	runs, _ := store.RunHeaders(m.Config.Scores) // a first month has none
 	for _, run := range runs {
-		info, err := os.Stat(filepath.Join(m.Config.Scores, run.Name(), analysis.FrozenFile))
-		if err == nil && monthIn(run.Name()) < month {
-			text = fmt.Appendln(text, run.Name(), info.Size())
+		info, err := os.Stat(run.Path(analysis.FrozenFile))
+		if err == nil && run.Month() < month {
+			text = fmt.Appendln(text, filepath.Base(run.Dir), info.Size())
 		}
 	}
 	return digestOf(text)
 }
 
 // refresh rebuilds the report and the cases of a finished month, if their inputs have changed.
-func (w *monthWork) refresh(month string) error {
-	dir := w.dataDir(month)
-	record, err := readMonthRecord(dir)
+func (w *monthWork) refresh(month store.Month) error {
+	dir := w.files().DataDir(month)
+	record, err := store.ReadRecord(dir)
 	if err != nil {
 		return err
 	}
 	outcomes := w.labels.read()
-	run := disk.Output{Dir: filepath.Join(w.Config.Scores, record.Session), Private: true}
+	run := disk.Output{Dir: w.files().RunDir(record.Session), Private: true}
 	inputs := w.reportInputs(month, outcomes)
-	if record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts && exists(run.Path(analysis.ReportFile)) {
+	if record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts && store.Exists(run.Path(analysis.ReportFile)) {
 		return nil
 	}
 	if err := w.pointToLabels(dir, &record); err != nil {
@@ -96,5 +96,5 @@ func (w *monthWork) refresh(month string) error {
 	}
 	w.Hooks.Notify(Info, "Rebuilt %s with today's outcomes. %s", run.Path(analysis.ReportFile), result.Summary())
 	record.Labels = inputs
-	return writeMonthRecord(dir, record)
+	return store.WriteRecord(dir, record)
 }

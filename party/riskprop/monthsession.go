@@ -12,6 +12,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/month"
 	"riskprop/schema"
@@ -78,7 +79,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	defer w.unload()
 	terms := w.terms
 	if next.Edition != 0 && int(next.Edition) < terms.Edition {
-		if terms, err = w.Config.Invitation.AsOf(int(next.Edition)).Terms(w.month); err != nil {
+		if terms, err = w.Config.Invitation.AsOf(int(next.Edition)).Terms(w.Name()); err != nil {
 			return err
 		}
 	}
@@ -116,7 +117,7 @@ func (w *monthWork) recordResults(session string) error {
 	}
 	record.Session = session
 	record.Labels = w.reportInputs(w.month, w.party.outcomes)
-	return writeMonthRecord(w.dir, record)
+	return store.WriteRecord(w.dir, record)
 }
 
 // runGuarded runs a session for as long as that is the next step. It asks at each poll, before each

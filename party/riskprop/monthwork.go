@@ -11,13 +11,14 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
 )
 
 // monthWork performs the steps of [step.Next] for one month, with one configuration. It decides
 // nothing itself.
 type monthWork struct {
 	*Month
-	month  string
+	month  store.Month
 	dir    string // for its data
 	terms  config.Terms
 	begun  time.Time
@@ -33,11 +34,11 @@ type monthWork struct {
 	upload     error // names a file that is still arriving
 
 	call       step.Call
-	failure    error             // of a step that makes or loads the data
-	ending     error             // of the last session
-	unprepared map[string]error  // by earlier month
-	refused    map[string]string // by earlier month: Record.Refused, which a dry run does not store
-	staged     map[string]string // in a dry run: the temporary folders, by month
+	failure    error                  // of a step that makes or loads the data
+	ending     error                  // of the last session
+	unprepared map[store.Month]error  // by earlier month
+	refused    map[store.Month]string // by earlier month: Record.Refused, which a dry run does not store
+	staged     map[store.Month]string // in a dry run: the temporary folders, by month
 
 	party        *run // nil until the identity is needed
 	reader       *client.MonthReader
@@ -52,10 +53,12 @@ type monthWork struct {
 }
 
 func newMonthWork(m *Month) *monthWork {
+	month := store.Month(m.Name())
 	return &monthWork{
-		Month: m, month: m.Name(), dir: m.dataDir(m.Name()), session: m.Session.ID, begun: time.Now(),
-		unprepared: make(map[string]error), staged: make(map[string]string), warned: make(map[string]bool),
-		refused: make(map[string]string), labels: &labelReader{Month: m, month: m.Name()},
+		Month: m, month: month, dir: m.files().DataDir(month), session: m.Session.ID, begun: time.Now(),
+		unprepared: make(map[store.Month]error), staged: make(map[store.Month]string),
+		refused: make(map[store.Month]string), warned: make(map[string]bool),
+		labels: &labelReader{Month: m, month: month},
 	}
 }
 
@@ -64,7 +67,7 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 	if w.loaded == nil {
 		return "", errors.New("a month needs its configuration file: use LoadMonth")
 	}
-	if w.terms, err = w.Config.Invitation.Terms(w.month); err != nil {
+	if w.terms, err = w.Config.Invitation.Terms(w.Name()); err != nil {
 		return "", err
 	}
 	if err := checkKept(w.Config, w.month); errors.Is(err, errForgotten) {
@@ -83,7 +86,7 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		w.concludeLocal(ctx, state, err)
 		return err
 	})
-	if errors.Is(err, errLocked) && !w.Accept {
+	if errors.Is(err, store.ErrLocked) && !w.Accept {
 		w.Hooks.Notify(Info, "Waiting for another call of monthly, which works on %s.", w.month)
 		return "running", nil
 	}
@@ -142,9 +145,9 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 		w.failure = w.build(ctx, w.month, next)
 	case step.Restore:
 		w.unload()
-		return w.replace(w.month, w.dir+"."+next.Session)
+		return w.replace(w.month, w.files().KeptDir(w.month, next.Session))
 	case step.Save:
-		return writeMonthRecord(w.dir, next.Record)
+		return store.WriteRecord(w.dir, next.Record)
 	case step.Load:
 		w.failure = w.check(ctx)
 		w.call.Loaded = w.failure == nil
@@ -190,7 +193,7 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 }
 
 func (w *monthWork) askForRepeat() string {
-	ask := "ask the operator for riskprop invite --repeat " + w.month
+	ask := "ask the operator for riskprop invite --repeat " + w.Name()
 	if w.reader != nil && w.view().HasLaterEdition() {
 		return "join the latest invitation, since a bank claims a later edition, or else " + ask
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/job"
+	"riskprop/party/internal/store"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
 	"riskprop/party/node"
@@ -146,8 +148,8 @@ func (r *run) connect(ctx context.Context, retryFor time.Duration) (disconnect f
 
 // prepare checks the folder for the state and the session's file, and reads the data.
 func (r *run) prepare() error {
-	state, name := r.watermarkFile()
-	if err := state.Check(name); err != nil {
+	state := disk.Output{Dir: r.Config.State, Private: true, Shared: true}
+	if err := state.Check(filepath.Base(r.watermarkFile().Path)); err != nil {
 		return fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
 	}
 	if r.session.Kind == schema.Keygen {
@@ -158,7 +160,7 @@ func (r *run) prepare() error {
 	if err != nil {
 		return err
 	}
-	if err := checkKept(r.Config, config.Month(manifest)); err != nil {
+	if err := checkKept(r.Config, store.MonthOf(manifest.Session, manifest.Covers)); err != nil {
 		return err
 	}
 	if err := r.session.CheckCeilings(r.Consortium); err != nil {

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"sync"
 	"time"
 
 	"riskprop/bus"
-	"riskprop/bus/disk"
 	"riskprop/party"
+	"riskprop/party/internal/store"
 	"riskprop/party/node"
 	"riskprop/schema"
 )
@@ -33,8 +32,7 @@ type watermark struct {
 	member  *run
 	machine *party.Machine
 	gate    scoreGate
-	output  disk.Output
-	name    string
+	file    store.Watermark
 	before  position // in the file when the party was started
 	last    position // in the file now
 	refused error    // why the party does not go on
@@ -48,8 +46,7 @@ type position struct {
 
 // newWatermark returns the log for a member's session.
 func (r *run) newWatermark(log bus.Log, machine *party.Machine) (*watermark, error) {
-	output, name := r.watermarkFile()
-	w := &watermark{Log: log, member: r, machine: machine, output: output, name: name}
+	w := &watermark{Log: log, member: r, machine: machine, file: r.watermarkFile()}
 	w.gate = scoreGate{member: r, log: log, machine: machine}
 	var err error
 	w.before, err = w.read()
@@ -58,9 +55,8 @@ func (r *run) newWatermark(log bus.Log, machine *party.Machine) (*watermark, err
 }
 
 // watermarkFile returns where the file of the member's session is.
-func (r *run) watermarkFile() (disk.Output, string) {
-	return disk.Output{Dir: r.Config.State, Private: true, Shared: true},
-		r.Config.Watermark(r.session.Kind, r.session.ID)
+func (r *run) watermarkFile() store.Watermark {
+	return r.Config.Store().Watermark(r.session.Kind, r.session.ID)
 }
 
 // Window implements bus.Remote.
@@ -137,7 +133,7 @@ func (w *watermark) Tail(ctx context.Context, after uint64, filter string,
 func (w *watermark) lacking() string {
 	return fmt.Sprintf("the log ends before round %d, in which this party has written (%s), "+
 		"so it may have been rolled back",
-		w.before.round, w.output.Path(w.name))
+		w.before.round, w.file.Path)
 }
 
 // checkWatermark returns an error if a party that started now would find another log, or would have
@@ -182,7 +178,7 @@ func (w *watermark) advance() error {
 			"%s has written in round %d before, and the log now leads to another round %d: "+
 				"it was lost or rolled back, "+
 				"and to go on could give the key away. Begin a new session, with another name (%s remembers this one)",
-			w.machine.Self(), w.before.round, now.round, w.output.Path(w.name)))
+			w.machine.Self(), w.before.round, now.round, w.file.Path))
 	}
 	if now.round <= w.last.round {
 		return nil
@@ -192,8 +188,8 @@ func (w *watermark) advance() error {
 		return err
 	}
 	if there.round < now.round {
-		text := fmt.Appendf(nil, "%s %d %x\n", w.member.Config.Log, now.round, now.transcript)
-		if err := w.output.Write(disk.File{Path: w.name, Data: text}); err != nil {
+		file := store.Watermark{Path: w.file.Path, Log: w.member.Config.Log, Round: now.round, Transcript: now.transcript}
+		if err := file.Write(); err != nil {
 			return err
 		}
 	}
@@ -207,26 +203,15 @@ var errOtherLog = errors.New("go on there, or begin a new session, with another 
 // read returns the position in the file. It returns an error if the session was begun on another
 // log.
 func (w *watermark) read() (position, error) {
-	path := w.output.Path(w.name)
-	text, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
+	found, err := w.file.Read()
+	switch p := w.member.Config; {
+	case errors.Is(err, fs.ErrNotExist):
 		return position{round: -1}, nil
-	}
-	if err != nil {
-		return position{}, fmt.Errorf("cannot read how far this session was: %w", err)
-	}
-	var found position
-	var log string
-	var transcript []byte
-	_, err = fmt.Sscanf(string(text), "%s %d %x\n", &log, &found.round, &transcript)
-	if err != nil || len(transcript) != 32 || found.round < 0 {
-		return position{}, fmt.Errorf("%s does not say how far this session was: it is damaged, begin a new session",
-			path)
-	}
-	if p := w.member.Config; log != p.Log {
+	case err != nil:
+		return position{}, err
+	case found.Log != p.Log:
 		return position{}, fmt.Errorf("%s has begun %s on the log %s, and its configuration names the log %s: "+
-			"%w (%s remembers this one)", p.Name, w.member.session.ID, log, p.Log, errOtherLog, path)
+			"%w (%s remembers this one)", p.Name, found.Session, found.Log, p.Log, errOtherLog, found.Path)
 	}
-	found.transcript = [32]byte(transcript)
-	return found, nil
+	return position{found.Round, found.Transcript}, nil
 }

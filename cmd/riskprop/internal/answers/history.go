@@ -75,23 +75,18 @@ func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*hi
 	forgotten, err := p.Forgotten()
 	h := &history{ID: id, Rows: []historyRow{}, Labels: []labelLine{}, Files: []string{}, Searched: []string{},
 		Forgotten: forgotten, NotSearched: []string{}, Unreadable: []problem{}, party: p, search: newSearch(id)}
-	k := listKept(p)
-	h.fail("", append(k.errs, err)...)
+	stored, errs := listStored(p)
+	h.fail("", append(errs, err)...)
 	if p.Monthly != nil {
 		h.NotSearched = append(h.NotSearched, p.Monthly.Exports)
 		h.addLabels("", config.LabelSource{Path: p.Monthly.Labels, TrainOn: p.Monthly.TrainOn, Monthly: true})
 	}
-	if outcomes := filepath.Join(p.State, p.Name+".outcomes.json"); exists(outcomes) {
-		h.addFiles("", outcomes)
-	}
-	months := slices.AppendSeq(slices.Collect(maps.Keys(k.data)), maps.Keys(k.results))
-	slices.Sort(months)
-	for _, month := range slices.Compact(months) {
+	for _, month := range slices.Sorted(maps.Keys(stored)) {
 		if err := context.Cause(ctx); err != nil {
 			return nil, err
 		}
 		u.Show("  searching %s …", month)
-		h.addMonth(month, k.data[month], k.results[month])
+		h.addMonth(month, stored[month])
 	}
 	slices.Sort(h.Files)
 	h.Files = slices.Compact(h.Files)
@@ -107,22 +102,21 @@ func (h *history) fail(month string, errs ...error) {
 	}
 }
 
-func (h *history) addMonth(month string, data, results []string) {
+func (h *history) addMonth(month string, stored []storedPath) {
 	if month != "" {
 		h.Searched = append(h.Searched, month)
 	}
-	for _, path := range slices.Concat(data, results) {
-		h.addFiles(month, path)
+	var data []string
+	for _, s := range stored {
+		h.addFiles(month, s.path)
+		if s.data == "" && holds(s.path, config.AccountsFile, config.TransactionsFile) {
+			data = append(data, s.path)
+			h.addLabels(month, config.LabelsOf(s.path))
+		}
 	}
-	data = slices.DeleteFunc(data, func(dir string) bool {
-		return !holds(dir, config.AccountsFile, config.TransactionsFile)
-	})
-	for _, dir := range data {
-		h.addLabels(month, config.LabelsOf(dir))
-	}
-	for _, dir := range results {
-		if holds(dir, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
-			used, err := h.addRun(month, dir)
+	for _, s := range stored {
+		if s.data != "" && holds(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
+			used, err := h.addRun(month, s.data, s.path)
 			h.fail(month, err)
 			data = slices.DeleteFunc(data, func(dir string) bool { return dir == used })
 			runtime.GC() // or else the next ledger comes on top of this one
@@ -172,11 +166,7 @@ func (h *history) addLabels(month string, source config.LabelSource) {
 }
 
 // addRun adds the rows of the run in a folder, and returns the folder of its data.
-func (h *history) addRun(month, dir string) (string, error) {
-	data, err := h.party.DataDir(manifestOf(dir))
-	if err != nil {
-		data = h.party.Data // Read says whether run.json is damaged, or has no month
-	}
+func (h *history) addRun(month, data, dir string) (string, error) {
 	r, err := analysis.Read(data, dir)
 	if err != nil {
 		return "", err

@@ -1,94 +1,47 @@
 package answers
 
 import (
-	"encoding/json"
-	"errors"
-	"io/fs"
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"riskprop/party/analysis"
 	"riskprop/party/config"
-	"riskprop/schema"
 )
 
-// kept lists the paths that a bank has, by month. The month "" has those that belong to none.
-type kept struct {
-	data, results map[string][]string
-	errs          []error // of the folders that cannot be listed
+// storedPath is a file or folder of a bank that may name accounts.
+type storedPath struct {
+	path string
+	data string // for an entry among the results: the folder of its data
 }
 
-func listKept(p *config.Party) kept {
-	k := kept{data: make(map[string][]string), results: make(map[string][]string)}
-	k.addData(p)
-	for _, path := range k.list(p.Scores) {
-		runs := []string{path}
-		if path == p.LocalFolder("") {
-			runs = k.list(path)
-		}
-		for _, run := range runs {
-			month := config.Month(manifestOf(run))
-			k.results[month] = append(k.results[month], run)
-		}
+// listStored lists a bank's data and results by month, people's copies among them. The month "" has
+// what belongs to none.
+func listStored(p *config.Party) (map[string][]storedPath, []error) {
+	files := p.Store()
+	stored := make(map[string][]storedPath)
+	add := func(month, path, data string) { stored[month] = append(stored[month], storedPath{path, data}) }
+	if !files.ByMonth() {
+		add("", files.DataDir(""), "")
 	}
-	return k
-}
-
-// addData adds each month's folder, those of its earlier runs, and the hidden ones of killed calls.
-func (k *kept) addData(p *config.Party) {
-	folder := func(month string) string {
-		dir, _ := p.DataDir(schema.PropagateManifest{Covers: month}) // fails only without a month
-		return filepath.Clean(dir)
+	if _, err := os.Lstat(files.OutcomesFile()); err == nil {
+		add("", files.OutcomesFile(), "")
 	}
-	const placeholder = "0000-01"
-	prefix, _, monthly := strings.Cut(folder(placeholder), placeholder)
-	if !monthly {
-		k.data[""] = []string{prefix}
-		return
-	}
-	for _, path := range k.list(filepath.Dir(prefix)) {
-		rest := strings.TrimPrefix(path, prefix)
-		month := rest[:min(len(rest), len(placeholder))]
-		if !config.IsMonth(month) || k.data[month] != nil {
-			continue
-		}
-		for _, beside := range k.list(filepath.Dir(folder(month))) {
-			name := strings.TrimPrefix(filepath.Base(beside), ".")
-			if strings.HasPrefix(name+".", filepath.Base(folder(month))+".") || strings.HasPrefix(name, "stage.") {
-				k.data[month] = append(k.data[month], beside)
-			}
+	months, err := files.Months()
+	errs := []error{err}
+	for _, month := range months {
+		dirs, err := files.DataFolders(month)
+		errs = append(errs, err)
+		for _, dir := range dirs {
+			add(string(month), dir, "")
 		}
 	}
-}
-
-// list returns the paths in a folder, which need not exist.
-func (k *kept) list(dir string) (paths []string) {
-	entries, err := os.ReadDir(dir)
-	if err != nil && exists(dir) {
-		k.errs = append(k.errs, err)
+	runs, err := files.Results()
+	for _, run := range runs {
+		data, _ := files.SessionData(run.Month(), run.Session) // reading the run reports the error
+		add(string(run.Month()), run.Dir, cmp.Or(data, p.Data))
 	}
-	for _, entry := range entries {
-		paths = append(paths, filepath.Join(dir, entry.Name()))
-	}
-	return paths
-}
-
-// manifestOf returns the session and month of some results. Without a readable run.json, the name
-// of the folder stands in.
-func manifestOf(dir string) schema.PropagateManifest {
-	var run analysis.Run
-	text, _ := os.ReadFile(filepath.Join(dir, analysis.RunFile)) // reading the run reports the error
-	if json.Unmarshal(text, &run) != nil {
-		return schema.PropagateManifest{Session: filepath.Base(dir)}
-	}
-	return schema.PropagateManifest{Session: run.Session, Covers: run.Parameters["covers"]}
-}
-
-// exists is true also for a dangling link and in case of doubt, so that reading reports the fault.
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return !errors.Is(err, fs.ErrNotExist)
+	return stored, append(errs, err)
 }
 
 // holds reports whether a path is a folder with one of some files. A hidden folder is unfinished,

@@ -66,7 +66,7 @@ func (s search) files(path string) (found []string, errs []error) {
 			errs = append(errs, failures...)
 		}
 	}
-	if found != nil && exists(cache.Dir(path)) {
+	if _, missing := os.Lstat(cache.Dir(path)); found != nil && missing == nil {
 		found = append(found, cache.Dir(path))
 	}
 	return found, errs

@@ -1,0 +1,158 @@
+// Package store owns the files that a party keeps on its disk. It alone knows their layout:
+//
+//	data/MONTH/BANK/            a month's prepared data, with its record monthly.json
+//	data/MONTH/BANK.SESSION/    the same, set aside for the audit of an earlier session
+//	scores/SESSION/             the results of a run, with its record run.json
+//	scores/local/MONTH/         the local report of a month without results
+//	state/BANK-*, state/BANK.*  watermarks, records of sent scores and of exports, and holds
+//	state/.BANK-*.lock          locks
+//
+// People keep their own files in these folders too. So whatever deletes or replaces files first asks
+// which of them riskprop wrote: see [Bank.Inventory].
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/party/dates"
+	"riskprop/schema"
+)
+
+// Bank is where a party keeps its files, as its configuration says.
+type Bank struct {
+	Name   string
+	Data   string // may have the placeholder MONTH
+	Scores string
+	State  string
+
+	LiteralMonths int // so many of the first MONTH in Data are no placeholders
+}
+
+const placeholder = "MONTH"
+
+// dataParts splits Data at each placeholder. A path that exists has none.
+func (b Bank) dataParts() []string {
+	parts := strings.Split(b.Data, placeholder)
+	n := b.LiteralMonths + 1
+	if n >= len(parts) || Exists(b.Data) {
+		return []string{b.Data}
+	}
+	return slices.Replace(parts, 0, n, strings.Join(parts[:n], placeholder))
+}
+
+// ByMonth reports whether each month has a folder of data of its own.
+func (b Bank) ByMonth() bool { return len(b.dataParts()) > 1 }
+
+// DataDir returns the folder of a month's data.
+func (b Bank) DataDir(m Month) string { return filepath.Clean(strings.Join(b.dataParts(), string(m))) }
+
+// KeptDir returns the folder to which a month's data move when those of a session are set aside.
+func (b Bank) KeptDir(m Month, session string) string { return b.DataDir(m) + "." + session }
+
+// SessionData returns the folder with the data that a session of a month has read, or will read.
+func (b Bank) SessionData(m Month, session string) (string, error) {
+	switch {
+	case !b.ByMonth():
+		return b.Data, nil
+	case m == "":
+		return "", fmt.Errorf("data is %s, and the session %s has no month: give its file a line such as "+
+			"covers: 2026-11, or name a folder without %s", b.Data, session, placeholder)
+	case schema.ValidateSession(session) == nil && Exists(b.KeptDir(m, session)):
+		return b.KeptDir(m, session), nil
+	}
+	return b.DataDir(m), nil
+}
+
+// Months returns the months after which something is named in the folder of all data, oldest first.
+func (b Bank) Months() (months []Month, err error) {
+	if !b.ByMonth() {
+		return nil, nil
+	}
+	_, prefix := filepath.Split(b.dataParts()[0])
+	paths, err := list(b.dataRoot())
+	for _, path := range paths {
+		name := strings.TrimPrefix(filepath.Base(path), prefix)
+		if m := MonthOf(name, name[:min(len(name), len(dates.MonthLayout))]); m != "" {
+			months = append(months, m)
+		}
+	}
+	slices.Sort(months)
+	return slices.Compact(months), err
+}
+
+// dataRoot returns the folder that has the data of all months.
+func (b Bank) dataRoot() string { return filepath.Dir(b.dataParts()[0]) }
+
+// DataFolders returns the folder of a month's data and all that are named after it: those that were
+// set aside, people's copies, and the hidden ones of killed calls.
+func (b Bank) DataFolders(m Month) ([]string, error) {
+	parent, base := filepath.Split(b.DataDir(m))
+	paths, err := list(filepath.Clean(parent))
+	return slices.DeleteFunc(paths, func(path string) bool {
+		name := strings.TrimPrefix(filepath.Base(path), ".") + "."
+		return !strings.HasPrefix(name, base+".") && !strings.HasPrefix(name, "stage.")
+	}), err
+}
+
+// RunDir returns the folder of a session's results.
+func (b Bank) RunDir(session string) string { return filepath.Join(b.Scores, session) }
+
+// HasScores reports whether the results of a session were written.
+func (b Bank) HasScores(session string) bool {
+	return Exists(filepath.Join(b.RunDir(session), scoresFile))
+}
+
+// LocalDir returns the folder of a month's local report. It is one level below those of the
+// sessions, where no reader of their results looks.
+func (b Bank) LocalDir(m Month) string { return filepath.Join(b.Scores, localFolder, string(m)) }
+
+// OutcomesFile returns the path of the copy of the last readable outcomes.
+func (b Bank) OutcomesFile() string { return filepath.Join(b.State, b.Name+".outcomes.json") }
+
+// ForgottenFile returns the path of the record of the forgotten months.
+func (b Bank) ForgottenFile() string { return filepath.Join(b.State, b.Name+".forgotten.json") }
+
+// HeadsFile returns the path of the saved heads of a log.
+func (b Bank) HeadsFile(log string) string {
+	return filepath.Join(b.State, b.Name+".retired", log+".rpheads")
+}
+
+// Exists reports whether a path leads to a file or folder.
+func Exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// list returns the paths in a folder, which may be missing.
+func list(dir string) (paths []string, err error) {
+	entries, err := readDir(dir)
+	for _, entry := range entries {
+		paths = append(paths, filepath.Join(dir, entry.Name()))
+	}
+	return paths, err
+}
+
+// readDir is [os.ReadDir] for a folder that may be missing. A dangling link is an error.
+func readDir(dir string) ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(dir)
+	if _, missing := os.Lstat(dir); errors.Is(missing, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return entries, err
+}
+
+// readSmall reads a record, unless it is too large to be one, or would block.
+func readSmall(path string, limit int64) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || info.Size() > limit {
+		return nil, cmp.Or(err, fmt.Errorf("%s is no file of at most %d bytes: restore it from a backup", path, limit))
+	}
+	return os.ReadFile(path)
+}

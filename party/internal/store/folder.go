@@ -1,0 +1,171 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"riskprop/bus/disk"
+)
+
+// ErrLocked says that another process has a lock.
+var ErrLocked = errors.New("another call of riskprop is at work: try again in a moment")
+
+func (b Bank) lockFile(key string) string { return filepath.Join(b.State, "."+b.Name+"-"+key+".lock") }
+
+// Lock keeps other calls from changing a month's folders, until the file is closed.
+func (b Bank) Lock(m Month) (*os.File, error) { return b.lock(string(m)) }
+
+func (b Bank) lock(key string) (*os.File, error) {
+	if err := disk.MakeFolder(b.State); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(b.lockFile(key), os.O_RDWR|os.O_CREATE, disk.Secret)
+	if err != nil {
+		return nil, fmt.Errorf("%w: name a folder that this user can write to in the configuration, under state", err)
+	}
+	if alone, err := disk.Lock(file); !alone {
+		_ = file.Close() // nothing was written
+		return nil, cmp.Or(err, ErrLocked)
+	}
+	return file, nil
+}
+
+// The hidden folders beside a month's data. Release 0.3.0 left unfinished data in the second.
+const (
+	replacedFolder  = "replaced"
+	discardedFolder = "preparing"
+)
+
+func (b Bank) beside(m Month, purpose string) string {
+	return filepath.Join(filepath.Dir(b.DataDir(m)), "."+b.Name+"."+purpose)
+}
+
+// Replace moves a folder to the place of a month's data. The caller has the month's lock, and calls
+// [Bank.Settle] afterwards.
+func (b Bank) Replace(m Month, with string) error {
+	dir := b.DataDir(m)
+	if err := os.Rename(dir, b.beside(m, replacedFolder)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := os.Rename(with, dir); err != nil {
+		return err
+	}
+	return disk.SyncFolder(filepath.Dir(dir))
+}
+
+// Unsettled reports whether a killed call has left work for [Bank.Settle].
+func (b Bank) Unsettled(m Month) bool {
+	return Exists(b.beside(m, replacedFolder)) || Exists(b.beside(m, discardedFolder))
+}
+
+// Settle disposes of the folder that [Bank.Replace] has moved away, also after a kill. It comes back
+// if no other has taken its place. It is set aside for the audit of a run or of a failed attempt,
+// whose session is then returned. Otherwise it is deleted, and people's files move to the new one.
+func (b Bank) Settle(m Month) (kept string, err error) {
+	dir := b.DataDir(m)
+	old, discarded := b.beside(m, replacedFolder), b.beside(m, discardedFolder)
+	if err := os.RemoveAll(discarded); err != nil || !Exists(old) {
+		return "", err
+	}
+	record, err := ReadRecord(old)
+	if err != nil {
+		return "", err
+	}
+	switch session := cmp.Or(record.Session, record.Failed); {
+	case !Exists(dir):
+		return "", os.Rename(old, dir)
+	case record.Finished(), session != "" && !Exists(b.KeptDir(m, session)): // the session began with the first
+		_ = RemoveCache(old) // no audit reads it, and it is in nobody's way
+		return session, os.Rename(old, b.KeptDir(m, session))
+	}
+	if err := moveForeign(old, dir); err != nil {
+		return "", err
+	}
+	if err := os.Rename(old, discarded); err != nil {
+		return "", err
+	}
+	return "", os.RemoveAll(discarded)
+}
+
+// moveForeign moves people's files from one folder of data to another. A name that is taken, or that
+// riskprop would read, gets a suffix.
+func moveForeign(from, to string) error {
+	content, err := dataLayout.split(from)
+	if err != nil {
+		return err
+	}
+	for _, path := range content.Foreign {
+		name := filepath.Base(path)
+		for slices.Contains(dataLayout, name) || disk.CheckNew(filepath.Join(to, name)) != nil && len(name) < 255 {
+			name += ".kept"
+		}
+		if err := os.Rename(path, filepath.Join(to, name)); err != nil {
+			return err
+		}
+	}
+	return disk.SyncFolder(to)
+}
+
+// KeptSessions returns the runs of a month whose data [Bank.Settle] has set aside.
+func (b Bank) KeptSessions(m Month) (sessions []string) {
+	dirs, _ := b.DataFolders(m) // preparing the month reports the error
+	for _, dir := range dirs {
+		if record, _ := ReadRecord(dir); record.Session != "" && dir == b.KeptDir(m, record.Session) {
+			sessions = append(sessions, record.Session)
+		}
+	}
+	return sessions
+}
+
+// RemoveCache deletes the cache in a folder of data.
+func RemoveCache(dir string) error {
+	content, err := cacheLayout.split(CacheDir(dir))
+	if err != nil || content.Own == nil {
+		return err
+	}
+	return content.Remove()
+}
+
+// ReplaceLocal replaces a month's local report, or without files removes it. A kill may leave some
+// files of one report, but never a mix of two, and a page only beside all other files.
+func (b Bank) ReplaceLocal(m Month, files ...disk.File) error {
+	dir := b.LocalDir(m)
+	if run := ReadRun(dir); run.Err == nil && (run.Local == nil || run.Bank != b.Name) {
+		return fmt.Errorf("%s has other results, which are not replaced: move them away", dir)
+	}
+	old, err := localLayout.split(dir)
+	if err != nil || files == nil && old.Own == nil {
+		return err
+	}
+	defer removeIfEmpty(filepath.Dir(dir))
+	if files == nil {
+		return old.Remove()
+	}
+	stage, remove, err := disk.Stage(dir)
+	if errors.Is(err, fs.ErrNotExist) { // another month has just removed the parent
+		stage, remove, err = disk.Stage(dir)
+	}
+	if err != nil {
+		return err
+	}
+	defer removeIfEmpty(dir)
+	defer remove()
+	if err := (disk.Output{Dir: stage, Private: true}).Write(files...); err != nil {
+		return err
+	}
+	if err := old.Remove(); err != nil {
+		return err
+	}
+	for _, name := range localLayout {
+		err := os.Rename(filepath.Join(stage, name), filepath.Join(dir, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return disk.SyncFolder(dir)
+}

@@ -1,0 +1,170 @@
+package store
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/schema"
+)
+
+const (
+	maxMark     = 4096 // bytes of a watermark, or of a record of sent scores
+	sentVersion = 1
+)
+
+// stateFiles returns the files NAME-KEY+suffix in the state folder, by KEY.
+func (b Bank) stateFiles(suffix string) (map[string]string, error) {
+	paths, err := list(filepath.Clean(b.State))
+	found := make(map[string]string)
+	for _, path := range paths {
+		key, own := strings.CutPrefix(filepath.Base(path), b.Name+"-")
+		if key, fits := strings.CutSuffix(key, suffix); own && fits {
+			found[key] = path
+		}
+	}
+	return found, err
+}
+
+func (b Bank) stateFile(key, suffix string) string {
+	return filepath.Join(b.State, b.Name+"-"+key+suffix)
+}
+
+// Watermark records how far a member got in a session.
+type Watermark struct {
+	Path, Kind, Session string
+
+	Log        string
+	Round      int      // the last in which the member has written
+	Transcript [32]byte // before that round
+}
+
+const watermarkSuffix = ".watermark"
+
+// Watermark returns the watermark of a session, not yet read.
+func (b Bank) Watermark(kind, session string) Watermark {
+	return Watermark{Path: b.stateFile(kind+"-"+session, watermarkSuffix), Kind: kind, Session: session}
+}
+
+// Watermarks returns all watermarks, sorted by path and not yet read.
+func (b Bank) Watermarks() (all []Watermark, err error) {
+	files, err := b.stateFiles(watermarkSuffix)
+	for _, key := range slices.Sorted(maps.Keys(files)) {
+		if kind, session, _ := strings.Cut(key, "-"); kind == schema.Keygen || kind == schema.Propagate {
+			all = append(all, b.Watermark(kind, session))
+		}
+	}
+	return all, err
+}
+
+// Read returns the watermark with the content of its file.
+func (w Watermark) Read() (Watermark, error) {
+	text, err := readSmall(w.Path, maxMark)
+	if err != nil {
+		return w, fmt.Errorf("cannot read how far this session was: %w", err)
+	}
+	var transcript []byte
+	_, err = fmt.Sscanf(string(text), "%s %d %x\n", &w.Log, &w.Round, &transcript)
+	if err != nil || len(transcript) != len(w.Transcript) || w.Round < 0 {
+		return w, fmt.Errorf("%s does not say how far this session was: it is damaged, begin a new session", w.Path)
+	}
+	w.Transcript = [32]byte(transcript)
+	return w, nil
+}
+
+// Write replaces the file.
+func (w Watermark) Write() error {
+	return Write(w.Path, fmt.Appendf(nil, "%s %d %x\n", w.Log, w.Round, w.Transcript))
+}
+
+// Sent is the record of a run in which a bank has sent scores. Its file is NAME-COVERS-N.sent.
+type Sent struct {
+	Version    int    `json:"version"`
+	Covers     string `json:"covers"`
+	Session    string `json:"session"`
+	Log        string `json:"log,omitempty"`        // a stored result does not tell it
+	Transcript string `json:"transcript,omitempty"` // before the scores; only the run itself tells it
+	MaxRuns    int    `json:"max_runs"`             // the limit that applied; 0: none
+}
+
+const sentSuffix = ".sent"
+
+// SentFile returns the path of a record. The numbers begin with 1.
+func (b Bank) SentFile(covers string, number int) string {
+	if !Month(covers).Valid() { // any text
+		covers = fmt.Sprintf("%.8x", sha256.Sum256([]byte(covers)))
+	}
+	return b.stateFile(covers+"-"+strconv.Itoa(number), sentSuffix)
+}
+
+// SentFiles returns the paths of all records, sorted.
+func (b Bank) SentFiles() ([]string, error) {
+	files, err := b.stateFiles(sentSuffix)
+	return slices.Sorted(maps.Values(files)), err
+}
+
+// SentRecords returns the records of the runs that cover the same data, oldest first, and the path
+// for the next one.
+func (b Bank) SentRecords(covers string) (records []Sent, next string, err error) {
+	files, err := b.stateFiles(sentSuffix)
+	if err != nil {
+		return nil, "", err
+	}
+	taken := make(map[int]bool)
+	for key, path := range files {
+		number, _ := strconv.Atoi(key[strings.LastIndex(key, "-")+1:])
+		if path == b.SentFile(covers, number) {
+			taken[number] = true
+		}
+	}
+	free := 1
+	for disk.CheckNew(b.SentFile(covers, free)) != nil { // the listing may be out of date
+		taken[free] = true
+		free++
+	}
+	for _, number := range slices.Sorted(maps.Keys(taken)) {
+		path := b.SentFile(covers, number)
+		s, err := ReadSent(path)
+		if err == nil && s.Covers != covers {
+			err = errDamagedSent(path)
+		}
+		if err != nil {
+			return nil, "", err
+		}
+		records = append(records, s)
+	}
+	return records, b.SentFile(covers, free), nil
+}
+
+// ReadSent reads one record.
+func ReadSent(path string) (s Sent, err error) {
+	text, err := readSmall(path, maxMark)
+	if err != nil {
+		return s, err
+	}
+	err = json.Unmarshal(text, &s)
+	if s.Version > sentVersion {
+		return s, fmt.Errorf("%s has version %d: use the release of riskprop that wrote it", path, s.Version)
+	}
+	if err != nil || s.Version < 1 || s.MaxRuns < 0 || schema.ValidateSession(s.Session) != nil {
+		return s, errDamagedSent(path)
+	}
+	return s, nil
+}
+
+func errDamagedSent(path string) error {
+	return fmt.Errorf("%s is damaged: restore it from a backup, or as docs/configuration.md describes", path)
+}
+
+// Create writes the record. If the path is taken, the error wraps fs.ErrExist.
+func (s Sent) Create(path string) error {
+	s.Version = sentVersion
+	text, _ := json.Marshal(s) // strings and numbers
+	return disk.Create(path, append(text, '\n'), disk.Secret)
+}

@@ -1,0 +1,47 @@
+package store
+
+import (
+	"time"
+
+	"riskprop/party/dates"
+)
+
+// Month is a calendar month such as 2026-11, or "" for none. Months sort as their texts do.
+type Month string
+
+// Valid reports whether m names a month.
+func (m Month) Valid() bool {
+	_, err := time.Parse(dates.MonthLayout, string(m))
+	return err == nil
+}
+
+// Add returns the month that is n months later.
+func (m Month) Add(n int) Month { return Month(dates.AddMonths(string(m), n)) }
+
+// Earlier returns the n months before m, the latest first.
+func (m Month) Earlier(n int) (months []Month) {
+	for i := range n {
+		months = append(months, m.Add(-1-i))
+	}
+	return months
+}
+
+// MonthOf returns the month of a session: covers if that is one, or else the one in its id. It
+// returns "" if the id has none, or several.
+func MonthOf(id, covers string) (month Month) {
+	if Month(covers).Valid() {
+		return Month(covers)
+	}
+	digitAt := func(i int) bool { return i >= 0 && i < len(id) && id[i] >= '0' && id[i] <= '9' }
+	for from, to := 0, len(dates.MonthLayout); to <= len(id); from, to = from+1, to+1 {
+		found := Month(id[from:to])
+		if !found.Valid() || digitAt(from-1) || digitAt(to) {
+			continue
+		}
+		if month != "" && month != found {
+			return ""
+		}
+		month = found
+	}
+	return month
+}
