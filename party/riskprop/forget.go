@@ -22,6 +22,7 @@ type Erasure struct {
 	Deleted   []ErasedPath     `json:"deleted"`
 	Rewritten []string         `json:"rewritten"` // files that lose their copies of old outcomes
 	Remaining []RemainingPath  `json:"remaining"`
+	Training  []string         `json:"training,omitempty"` // newly forgotten months that the next model could train on
 }
 
 // ErasedPath is a file of an [Erasure], or a folder that loses riskprop's files.
@@ -51,23 +52,31 @@ type RemainingPath struct {
 }
 
 // Forget deletes what riskprop has written at a bank about some months, or with dryRun only lists
-// it. It refuses open months. It first records the months, so that they never run again, and so
-// that any later call completes an interrupted one.
+// it. It spares held months, and refuses open ones. It first records the months, so that they never
+// run again, and so that any later call completes an interrupted one.
 // It is exported for riskprop's own commands.
 func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, error) {
 	earlier, err := c.Forgotten()
 	if err != nil {
 		return nil, err
 	}
+	holds, err := c.Store().Holds()
+	if err != nil {
+		return nil, err
+	}
+	months.Except = slices.Concat(months.Except, holds)
 	if at := slices.IndexFunc(months.Except, earlier.Has); at >= 0 {
-		return nil, fmt.Errorf("%s is forgotten already, and cannot be excepted: only a backup can still have it",
-			months.Except[at])
+		return nil, fmt.Errorf("%s is forgotten already, and can be neither excepted nor held: "+
+			"only a backup can still have it", months.Except[at])
 	}
 	m := &Month{Party: Party{Config: c, DryRun: dryRun}}
 	months = earlier.Union(months)
 	if err := m.checkClosed(months); err != nil {
 		return nil, err
 	}
+	training := slices.DeleteFunc(m.trainingMonths(), func(month string) bool {
+		return !months.Has(month) || earlier.Has(month)
+	})
 	covered := func(month store.Month) bool { return months.Has(string(month)) }
 	items, err := m.files().Inventory(covered)
 	if err != nil {
@@ -82,7 +91,23 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 		}
 	}
 	e := m.describeErasure(months, items)
+	e.Training = training
 	return e, m.forgetOutcomes(e)
+}
+
+// trainingMonths returns those with data or an export on which the bank's next model can train.
+func (m *Month) trainingMonths() (months []string) {
+	if m.Config.Invitation == nil || m.Config.Monthly == nil || !m.Config.Monthly.Learn {
+		return nil
+	}
+	now := dates.Month(time.Now())
+	next := store.Month(append(m.openBefore(store.Month(now), true), now)[0])
+	for _, month := range slices.Backward(next.Earlier(historyMonths)) {
+		if store.Exists(m.files().DataDir(month)) || store.Exists(m.exportDir(month)) {
+			months = append(months, string(month))
+		}
+	}
+	return months
 }
 
 // checkClosed returns an error if one of the months is open, or if a session that cannot start
@@ -109,7 +134,7 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 	}
 	if refused != nil {
 		return fmt.Errorf("nothing was deleted, since an open month cannot be forgotten: %s. Finish it with "+
-			"riskprop monthly, keep it with --except, or wait for its deadline, which the operator can set",
+			"riskprop monthly, keep it with --hold, or wait for its deadline, which the operator can set",
 			human.List(refused))
 	}
 	return nil

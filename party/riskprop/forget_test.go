@@ -127,6 +127,18 @@ func TestForgetRefuses(t *testing.T) {
 	}
 }
 
+func TestForgetHonoursHolds(t *testing.T) {
+	t.Parallel()
+	c, _ := bankToForget(t)
+	if err := c.Store().Hold("2020-01"); err != nil {
+		t.Fatal(err)
+	}
+	e, err := Forget(c, config.Forgotten{Before: "2020-04"}, false)
+	if err != nil || e.Deleted[0].Month != "2020-03" || checkKept(c, "2020-01") != nil {
+		t.Errorf("%+v, %v", e, err)
+	}
+}
+
 func TestForgetAccountsForEveryLabel(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

@@ -19,8 +19,10 @@ import (
 // ForgetOptions are those of the command forget.
 type ForgetOptions struct {
 	Config  string         `required:"" placeholder:"FILE" help:"Configuration of a member, the operator or the auditor."`
-	Before  param.Month    `required:"" placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
-	Except  []param.Month  `placeholder:"MONTH" help:"Keep these months too, as for a legal hold. Name them in every call."`
+	Before  param.Month    `placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
+	Except  []param.Month  `placeholder:"MONTH" help:"Keep these months too, in this call only."`
+	Hold    []param.Month  `placeholder:"MONTH" help:"Keep these months in every call from now on, as for a legal hold. It needs no --yes."`
+	Lift    []param.Month  `placeholder:"MONTH" help:"End the hold of these months."`
 	Backups []param.Folder `sep:"none" placeholder:"DIR" help:"As the operator: a folder from log backup --out."`
 	Yes     bool           `help:"Save the logs' heads, and delete. The auditor only saves the heads. Without it, the command only lists."`
 	ui.Format
@@ -28,7 +30,14 @@ type ForgetOptions struct {
 
 // Validate refuses months that are most likely typing errors.
 func (o ForgetOptions) Validate() error {
-	if string(o.Before) > currentMonth() {
+	switch {
+	case o.Before == "" && (len(o.Hold)+len(o.Lift) == 0 || len(o.Except) > 0):
+		return errors.New("name the first month to keep with --before, or change holds with --hold or --lift")
+	case slices.ContainsFunc(o.Hold, func(m param.Month) bool { return slices.Contains(o.Lift, m) }):
+		return errors.New("--hold and --lift name the same month: remove one")
+	case len(o.Lift) > 0 && o.Before != "" && !o.Yes:
+		return errors.New("a dry run lifts no hold: add --yes, or first call --lift without --before")
+	case string(o.Before) > currentMonth():
 		return fmt.Errorf("--before %s includes a month that has not ended: name %s or an earlier one",
 			o.Before, currentMonth())
 	}
@@ -39,8 +48,9 @@ func currentMonth() string { return dates.Month(time.Now()) }
 
 // forgetReport is what forget --json writes.
 type forgetReport struct {
-	Party  string `json:"party"`
-	DryRun bool   `json:"dry_run"`
+	Party  string   `json:"party"`
+	DryRun bool     `json:"dry_run"`
+	Held   []string `json:"held"`
 	*riskprop.Erasure
 	Logs  []logFate `json:"logs"`
 	Error string    `json:"error,omitempty"`
@@ -86,7 +96,8 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 	}
 	defer func() { s.done() }()
 	f := forgetting{site: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
-		result: forgetReport{Party: s.party.Name, DryRun: !o.Yes, Logs: []logFate{}}}
+		result: forgetReport{Party: s.party.Name, DryRun: !o.Yes && o.Before != "", Held: []string{},
+			Logs: []logFate{}}}
 	for _, month := range o.Except {
 		f.months.Except = append(f.months.Except, string(month))
 	}
@@ -94,30 +105,62 @@ func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 		f.result.Error = err.Error()
 		return errors.Join(err, u.Report(f.result))
 	}
-	if f.result.Erasure == nil && len(f.result.Logs) == 0 && s.party.Logs(time.Now()) != nil {
+	switch {
+	case o.Before == "":
+	case f.result.Erasure == nil && len(f.result.Logs) == 0 && s.party.Logs(time.Now()) != nil:
 		u.Say("No log is left with a month before %s.", o.Before)
-	} else if !o.Yes && f.result.Erasure == nil && s.party.Name != s.consortium.Operator.Name {
+	case o.Yes:
+	case f.isAuditor():
 		u.Say("Nothing was changed. Add --yes to save the heads, which deletes nothing.")
-	} else if !o.Yes {
+	case o.Hold != nil:
+		u.Say("Only the holds were changed. Add --yes to do what is listed, which cannot be undone.")
+	default:
 		u.Say("Nothing was changed. Add --yes to do what is listed, which cannot be undone.")
 	}
 	return u.Report(f.result)
 }
 
+func (s *site) isOperator() bool { return s.party.Name == s.consortium.Operator.Name }
+
+func (s *site) isAuditor() bool {
+	return !s.isOperator() && s.party.Data == "" && s.party.Scores == "" && !s.isMember(s.party.Name)
+}
+
 func (f *forgetting) run(ctx context.Context) error {
+	switch {
+	case f.Backups != nil && !f.isOperator():
+		return fmt.Errorf("--backups is for the operator's backups of the log: %s expires its own backups itself",
+			f.party.Name)
+	case f.Hold != nil && f.isAuditor():
+		return fmt.Errorf("forget deletes nothing at %s: ask the banks and the operator to hold the month",
+			f.party.Name)
+	}
+	if !f.result.DryRun || f.Hold != nil {
+		lock, err := f.party.Store().LockHolds()
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
+	}
+	if err := f.changeHolds(); err != nil {
+		return err
+	}
+	holds, err := f.party.Store().Holds()
+	f.result.Held = append(f.result.Held, holds...)
+	f.sayHolds()
+	if err != nil || f.Before == "" {
+		return err
+	}
 	if f.party.Logs(time.Now()) == nil {
 		f.Warn("%s follows no invitation's logs, so the log %s keeps all its months: see riskprop log retire",
 			f.file, f.party.Log)
 	}
-	f.warnOfHolds()
-	if f.party.Name == f.consortium.Operator.Name {
+	f.warnOfExceptions()
+	f.months.Except = append(f.months.Except, holds...)
+	if f.isOperator() {
 		return f.retireLogs(ctx)
 	}
-	if f.Backups != nil {
-		return fmt.Errorf("--backups is for the operator's backups of the log: %s expires its own backups itself",
-			f.party.Name)
-	}
-	if f.party.Data != "" || f.party.Scores != "" || f.isMember(f.party.Name) {
+	if !f.isAuditor() {
 		if err := f.erase(); err != nil {
 			return err
 		}
@@ -125,20 +168,27 @@ func (f *forgetting) run(ctx context.Context) error {
 	return f.releaseLogs(ctx)
 }
 
-// warnOfHolds names the exceptions that may be typing errors, and a bank's that this call ends.
-func (f *forgetting) warnOfHolds() {
+// warnOfExceptions names those that may be typing errors, and those of a bank that this call ends.
+func (f *forgetting) warnOfExceptions() {
 	for _, month := range f.months.Except {
 		if month >= f.months.Before {
 			f.Warn("--except %s is not before %s: check that you mean this month", month, f.Before)
-		} else if f.party.Invitation != nil && f.consortium.Invited(month) == nil {
-			f.Warn("--except %s is no month of the invitation: check that you mean this month", month)
+		} else if !slices.Contains(f.result.Held, month) {
+			f.Warn("--except %s lasts only for this call: use --hold to keep the month until --lift", month)
+		}
+		f.warnIfUninvited("--except", month)
+	}
+	earlier, _ := f.party.Forgotten() // changeHolds has reported the error
+	for _, month := range earlier.Except {
+		if f.months.Has(month) && !slices.Contains(f.result.Held, month) {
+			f.Warn("an earlier call has kept %s, which is neither held nor excepted now: --yes deletes it", month)
 		}
 	}
-	earlier, _ := f.party.Forgotten() // erase reports the error
-	for _, month := range earlier.Except {
-		if f.months.Has(month) {
-			f.Warn("an earlier call has excepted %s, and this one does not: with --yes, it ends that hold", month)
-		}
+}
+
+func (f *forgetting) warnIfUninvited(flag, month string) {
+	if f.party.Invitation != nil && f.consortium.Invited(month) == nil {
+		f.Warn("%s %s is no month of the invitation: check that you mean this month", flag, month)
 	}
 }
 

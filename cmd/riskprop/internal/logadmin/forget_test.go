@@ -162,16 +162,15 @@ func TestForgetRefusesAnUntouchedOpenMonth(t *testing.T) {
 	}
 }
 
-func TestForgetWarnsOfHolds(t *testing.T) {
+func TestForgetWarnsOfExceptions(t *testing.T) {
 	t.Parallel()
 	p := newPeriods(t)
 	args := []string{"forget", "--config=alice.yaml", "--before=2021-01"}
 	p.mustRun(append(args, "--except=2020-05", "--yes")...)
 	for except, want := range map[string]string{
-		"2020-05": "", "": "2020-05", "2020-05,2019-05": "2019-05", "2020-05,2021-05": "2021-05",
+		"2020-05": "--hold", "": "2020-05", "2020-05,2019-05": "2019-05", "2020-05,2021-05": "2021-05",
 	} {
-		got := p.run(append(args, "--except="+except)...)
-		if !strings.Contains(got.Stderr, want) || want == "" && got.Stderr != "" {
+		if got := p.run(append(args, "--except="+except)...); !strings.Contains(got.Stderr, want) {
 			t.Errorf("with %q: %+v", except, got)
 		}
 	}

@@ -96,7 +96,7 @@ func (f *forgetting) keptInHeads(ctx context.Context, log config.Log) (string, e
 		return "", err
 	}
 	defer saved.Close() // it is only read
-	found, err := f.readFirstHeads(ctx, saved, log.Name, f.stillMembers(log.Members))
+	found, err := f.readFirstHeads(ctx, saved, log.Name, f.stillMembers(log.Members), f.months)
 	return found.kept, err
 }
 
@@ -116,7 +116,7 @@ func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored 
 		return fmt.Errorf("its common stream lacks heads: run riskprop log watch and log check: %w", err)
 	}
 	live := f.handle.Sibling(log.Name)
-	found, err := f.readFirstHeads(ctx, live, log.Name, f.stillMembers(members))
+	found, err := f.readFirstHeads(ctx, live, log.Name, f.stillMembers(members), f.months)
 	if err != nil || found.kept != "" {
 		fate.Result, fate.Month = fateKept, found.kept
 		return err

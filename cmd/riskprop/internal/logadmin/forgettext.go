@@ -32,6 +32,9 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 		f.Say("%s riskprop's files of %s:", f.did("delete"), months)
 		f.Table(table)
 	}
+	if len(e.Training) > 0 {
+		f.Warn("the next model could train on %s, and will lack these months", human.List(e.Training))
+	}
 	for _, path := range e.Rewritten {
 		f.Say("%s old outcomes from %s.", f.did("remove"), human.Uncut(path))
 	}
@@ -61,7 +64,7 @@ func describeRemaining(path riskprop.RemainingPath) string {
 	case "margin":
 		return "a kept month's input from the days around it: it goes with that month"
 	}
-	return "not written by monthly, or a link: review it yourself"
+	return "not known to be riskprop's: review it yourself"
 }
 
 func describeLabels(labels riskprop.RemainingPath) string {

@@ -138,6 +138,7 @@ type report struct {
 	Log      string       `json:"log"`
 	Result   string       `json:"result"` // what was done, or "damaged", or "failed"
 	Error    string       `json:"error,omitempty"`
+	Held     string       `json:"held,omitempty"`   // the month for which the log or its expired backups stay
 	Backup   string       `json:"backup,omitempty"` // the folder that was written or read
 	Streams  []streamSize `json:"streams,omitempty"`
 	Problems []string     `json:"problems,omitempty"` // the first maxProblems

@@ -54,6 +54,7 @@ func (p *periods) amend(a config.Amendment) {
 
 type logsReport struct {
 	Log, Result, Backup string
+	Held                string
 	Logs                []logsReport
 	Missing             []string `json:"missing_logs"`
 	NoBackup            []string `json:"logs_without_backup"`

@@ -12,6 +12,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
+	"riskprop/party/human"
 )
 
 // errDiverged means that one backup has a record that a later one lacks.
@@ -104,14 +105,23 @@ func (s *site) checkLatest(ctx context.Context, latest string) error {
 	return nil
 }
 
-// prune deletes all but the last keep backups, provided that latest contains them. Each is first
-// renamed to trash, so that an interruption leaves no partial backup.
+// prune deletes all but the last keep backups, provided that latest contains them and the log has
+// no held month. Each is first renamed to trash, so that an interruption leaves no partial backup.
 func (s *site) prune(ctx context.Context, latest, trash string, keep int) error {
 	expired, err := s.siblings(latest)
 	if err != nil {
 		return err
 	}
 	expired = expired[:max(0, len(expired)-(keep-1))]
+	if len(expired) > 0 {
+		s.report.Held, err = s.heldMonth(ctx, s.handle.Sibling(s.log.Name), s.log.Name)
+	}
+	if s.report.Held != "" {
+		s.Say("Kept %s of %s, since %s is held.", human.Count(len(expired), "expired backup"), s.log.Name, s.report.Held)
+	}
+	if err != nil || s.report.Held != "" {
+		return err
+	}
 	results, err := history{site: s}.compare(ctx, latest, expired)
 	if err != nil {
 		return err

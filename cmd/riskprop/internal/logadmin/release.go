@@ -58,7 +58,7 @@ func (f *forgetting) releaseLogs(ctx context.Context) error {
 func (f *forgetting) release(ctx context.Context, id *config.Identity, live *jet.Log, log config.Log,
 	fate *logFate,
 ) error {
-	found, err := f.readFirstHeads(ctx, live, log.Name, []string{id.Name})
+	found, err := f.readFirstHeads(ctx, live, log.Name, []string{id.Name}, f.months)
 	if err != nil || found.kept != "" {
 		fate.Result, fate.Month = fateKept, found.kept
 		return err
@@ -109,10 +109,11 @@ type firstHeads struct {
 
 // readFirstHeads reads the consents of all banks, and the sessions of some. A session that names no
 // month counts for the one in which it began.
-func (f *forgetting) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
+func (s *site) readFirstHeads(ctx context.Context, log bus.Log, name string, banks []string,
+	months config.Forgotten,
 ) (found firstHeads, err error) {
 	_, consent := consentTo(name)
-	rosters := f.rosters()
+	rosters := s.rosters()
 	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
 		event, unsigned := schema.OpenAny(r.Subject, r.Data, rosters)
 		slot := event.Slot
@@ -129,7 +130,7 @@ func (f *forgetting) readFirstHeads(ctx context.Context, log bus.Log, name strin
 		found.hasKey = found.hasKey || slot.Proto == schema.Keygen
 		month, err := coveredMonth(ctx, log, slot, rosters)
 		month = cmp.Or(month, dates.Month(r.Time))
-		if !f.months.Has(month) {
+		if !months.Has(month) {
 			found.kept = month
 		}
 		return err

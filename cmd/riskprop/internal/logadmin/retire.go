@@ -42,7 +42,7 @@ func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger)
 			s.Warn("%s is the log of %s: unless that month is done, the operator must move it with "+
 				"riskprop invite --log NAME --from %[2]s", c.Log, last)
 		}
-		if s.party.Name == s.consortium.Operator.Name {
+		if s.isOperator() {
 			s.report = report{Log: c.Log, Result: "deleted"}
 			return s.deleteLog(ctx, c.Log, c.Force)
 		}
@@ -77,6 +77,9 @@ func (s *site) consent(ctx context.Context, old string) error {
 		return err
 	}
 	defer done()
+	if err := s.checkNotHeld(ctx, log, old); err != nil {
+		return err
+	}
 	if err := log.Append(ctx, slot.Subject(), data); err != nil {
 		return err
 	}
@@ -91,6 +94,9 @@ func (s *site) consent(ctx context.Context, old string) error {
 // deleteLog deletes a log for the operator.
 func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
 	if err := s.dial(ctx, 0); err != nil {
+		return err
+	}
+	if err := s.checkNotHeld(ctx, s.handle, old); err != nil {
 		return err
 	}
 	session, note := consentTo(old)

@@ -1,0 +1,88 @@
+package logadmin_test
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/config"
+)
+
+// wantHolds calls forget, which must end with a status and list some holds.
+func (p *periods) wantHolds(name string, status int, want []string, flags ...string) {
+	p.t.Helper()
+	got := p.run(append([]string{"forget", "--json", "--config=" + name + ".yaml"}, flags...)...)
+	var r struct{ Held []string }
+	_ = json.Unmarshal([]byte(got.Stdout), &r) // a wrong usage has no report
+	if got.Status != status || !slices.Equal(r.Held, want) {
+		p.t.Fatalf("%s %q: want %q: %+v", name, flags, want, got)
+	}
+}
+
+func TestHoldAtABank(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	const before = "--before=2021-01"
+	c, _ := p.partyOf("alice")
+	results := c.Scores + "/run-2020-05"
+	p.must(os.MkdirAll(results, 0o700))
+	p.write(results+"/run.json", `{"bank": "alice", "session": "run-2020-05"}`)
+	both := []string{"2020-05", "2021-05"}
+	p.wantHolds("alice", cli.StatusOK, both[:1], "--hold=2020-05")
+	p.wantHolds("alice", cli.StatusOK, both, "--hold=2020-05,2021-05", before) // a dry run stores them too
+	for range 2 {
+		p.wantHolds("alice", cli.StatusOK, both, before, "--yes")
+	}
+	for _, wrong := range [][]string{{}, {"--lift=2020-05", before}, {"--hold=2020-05", "--lift=2020-05"}} {
+		p.wantHolds("alice", cli.StatusUsage, nil, wrong...)
+	}
+	p.wantHolds("alice", cli.StatusFailed, nil, "--hold=2020-04") // forgotten
+	p.wantHolds("audrey", cli.StatusFailed, nil, "--hold=2020-05")
+	p.wantHolds("alice", cli.StatusOK, both[1:], "--lift=2020-05")
+	_, err := os.Stat(results)
+	p.must(err)
+	p.wantHolds("alice", cli.StatusOK, both[1:], before, "--yes")
+	if _, err := os.Stat(results); err == nil {
+		t.Error("the month outlasts its hold")
+	}
+}
+
+func TestHoldKeepsALogAndItsBackups(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	first := p.backUp("backups")
+	p.wantHolds("oscar", cli.StatusOK, []string{p.month}, "--hold="+p.month)
+	p.release()
+	r := p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=1").of(p.log)
+	flags := []string{"--yes", "--backups", p.path("backups")}
+	p.forget("oscar", cli.StatusOK, "kept", flags...)
+	if _, err := os.Stat(first); err != nil || r.Held != p.month || p.stored()[p.log].Streams == nil {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	p.wantHolds("oscar", cli.StatusOK, nil, "--lift="+p.month)
+	p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=1")
+	if _, err := os.Stat(first); err == nil {
+		t.Error("the expired backup outlasts the hold")
+	}
+	p.forget("oscar", cli.StatusOK, "retired", flags...)
+}
+
+// The invitation no longer names the log, so only the session on it shows its month.
+func TestHoldStopsLogRetire(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	p.claimResults("alice")
+	p.amend(config.Amendment{From: "2020-01", Log: "NEXT"})
+	p.operate(cli.StatusOK, "create")
+	for _, name := range []string{"alice", "bob", "charlie", "oscar"} {
+		retire := []string{"log", "retire", p.log, "--force", "--config=" + name + ".yaml"}
+		p.wantHolds(name, cli.StatusOK, []string{"2020-05", p.month}, "--hold=2020-05,"+p.month)
+		if got := p.run(retire...); got.Status != cli.StatusFailed {
+			t.Fatalf("%s: %+v", name, got)
+		}
+		p.wantHolds(name, cli.StatusOK, []string{"2020-05"}, "--lift="+p.month)
+		p.mustRun(retire...)
+	}
+}

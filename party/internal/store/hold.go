@@ -1,0 +1,44 @@
+package store
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"time"
+
+	"riskprop/bus/disk"
+)
+
+// A hold is a file NAME-MONTH.hold. Its content is only for people, so that no damage can end it.
+const holdSuffix = ".hold"
+
+// Holds returns the months that must not be deleted, oldest first.
+func (b Bank) Holds() ([]string, error) {
+	files, err := b.stateFiles(holdSuffix)
+	if err != nil {
+		return nil, fmt.Errorf("nothing was deleted, since the holds cannot be read: %w", err)
+	}
+	maps.DeleteFunc(files, func(key, _ string) bool { return !Month(key).Valid() })
+	return slices.Sorted(maps.Keys(files)), nil
+}
+
+// Hold keeps a month from being deleted. It leaves an earlier hold as it is.
+func (b Bank) Hold(month string) error {
+	path := b.stateFile(month, holdSuffix)
+	if Exists(path) {
+		return nil
+	}
+	return Write(path, fmt.Appendf(nil, "held since %s\n", time.Now().UTC().Format(time.RFC3339)))
+}
+
+// Lift ends the hold of a month.
+func (b Bank) Lift(month string) error {
+	if err := os.Remove(b.stateFile(month, holdSuffix)); err != nil {
+		return err
+	}
+	return disk.SyncFolder(b.State)
+}
+
+// LockHolds keeps other calls from deleting months or changing holds, until the file is closed.
+func (b Bank) LockHolds() (*os.File, error) { return b.lock("holds") }
