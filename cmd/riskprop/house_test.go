@@ -121,7 +121,7 @@ func arrows() []row {
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
 		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed crypto/ladder party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
-		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", std},
+		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", "github.com/minio/highwayhash"},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
 		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},
 

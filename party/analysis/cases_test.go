@@ -62,6 +62,24 @@ func TestFollow(t *testing.T) {
 	}
 }
 
+// The previous run is the one that --month selects, whatever the names.
+func TestPreviousIsTheCurrentRun(t *testing.T) {
+	dir := t.TempDir()
+	for session, maxRuns := range map[string]string{"run-2026-10-old": "1", "run-2026-10-fixed": "2"} {
+		r := monthly(t, "2026-10", "b")
+		r.Run.Session = session
+		r.Run.Parameters["max_runs"] = maxRuns
+		if err := r.Write(filepath.Join(dir, session)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := monthly(t, "2026-11", "b")
+	_, current, err := (&config.Party{Name: r.Run.Bank, Data: "data", Scores: dir}).Results("2026-10")
+	if found := r.FindPrevious(dir); err != nil || found != current || filepath.Base(found) != "run-2026-10-fixed" {
+		t.Errorf("%s and %s: %v", found, current, err)
+	}
+}
+
 // The page lists a fixed number of cases, accounts and payments, so this is as large as that of any
 // bank: ids are of full length, and every alert is a case of its own with more counterparties than
 // are shown.

@@ -20,6 +20,10 @@ type agree struct{ *setup }
 
 const maxAnnouncement = 16 << 10 // bytes
 
+// ErrOtherData is wrapped, beside [party.ErrInput], if a party resumes a session with other data than
+// it began with.
+var ErrOtherData = errors.New("have changed since this session began")
+
 func (r *agree) Plan() party.Plan {
 	about := party.About{
 		Summary: "the terms of the session",
@@ -112,8 +116,8 @@ func (r *agree) Next(in party.Inbox) (party.Round, error) {
 	if in.Self >= 0 {
 		own, digest := in.Private[in.Self], r.Ledger.Digest()
 		if !bytes.Equal(own[:tagWidth], digest[:]) {
-			return nil, fmt.Errorf("%w: the data of %s have changed since this session began: "+
-				"use the files that it began with, or begin a new session", party.ErrInput, r.Ledger.Bank)
+			return nil, fmt.Errorf("%w: the data of %s %w: use the files that it began with, or begin a new session",
+				party.ErrInput, r.Ledger.Bank, ErrOtherData)
 		}
 		next.own = own[tagWidth:]
 	}

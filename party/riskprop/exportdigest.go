@@ -17,12 +17,12 @@ func (m *Month) exportDir(month store.Month) string {
 	return filepath.Join(m.Config.Monthly.Exports, string(month))
 }
 
-// exportDigest changes with the mapping, the bank codes, and the names, sizes and times of the
-// files of a month's export. It opens none of these files, and is empty if there are none.
+// exportDigest changes with the mapping, the bank codes, and the names and contents of the files of a
+// month's export. It is empty if there are none.
 // With [export.ErrUnfinished], it is the digest of the finished files.
 func (m *Month) exportDigest(month store.Month) (string, error) {
 	dir := m.exportDir(month)
-	files, unlisted := export.List(dir)
+	files, unlisted := m.listExport(month)
 	if unlisted != nil && !errors.Is(unlisted, export.ErrUnfinished) {
 		return "", fmt.Errorf("the export in %s: %w", dir, unlisted)
 	}
@@ -72,7 +72,8 @@ func (m *Month) filesDigest(month store.Month, dir string, files []export.File) 
 	if !stored.Exists() || stored.Export == digest {
 		return digest, nil
 	}
-	if all := withMarkers(dir, files); all != nil && stored.Export == listingDigest(mapping, all) {
+	all := withMarkers(dir, files)
+	if all != nil && stored.Export == listingDigest(mapping, m.backdate(month, all, false)) {
 		return stored.Export, nil
 	}
 	return digest, nil

@@ -65,7 +65,8 @@ time: {layout: unix, period: month}
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := &Month{Party: Party{Config: &config.Party{Name: "alice", Invitation: invitation, Monthly: settings}}}
+		m := &Month{Party: Party{Config: &config.Party{Name: "alice", Invitation: invitation, Monthly: settings,
+			State: dir}}}
 		digest, err := m.exportDigest("2025-01")
 		if err != nil || digest != c.digest {
 			t.Errorf("%s: %s, %v", c.name, digest, err)
@@ -85,6 +86,7 @@ func TestStoredExportDigest(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.Config.Data = t.TempDir()
+	m.Config.State = t.TempDir()
 	m.Config.Monthly.Exports = t.TempDir()
 	dir, linked := m.exportDir("2025-01"), t.TempDir()
 	err = errors.Join(os.Mkdir(dir, 0o700), m.Config.Invitation.Complete(mapping, "alice", "2025-01"))
@@ -104,6 +106,37 @@ func TestStoredExportDigest(t *testing.T) {
 	err = errors.Join(os.WriteFile(linked+"/more.csv", []byte("x"), 0o600), os.Symlink(linked, dir+"/tables"))
 	if digest, unlisted := m.exportDigest("2025-01"); err != nil || unlisted != nil || digest == stored {
 		t.Errorf("with a linked folder: %s, %v, %v", digest, err, unlisted)
+	}
+}
+
+// A poll reads no file whose size and time are known, which an unnoticed edit shows.
+func TestExportIsHashedOnlyInDoubt(t *testing.T) {
+	const month, first = "2025-01", 1_000_000_000
+	dir := t.TempDir()
+	m := &Month{Party: Party{Config: &config.Party{Name: "a", State: dir, Monthly: &config.Monthly{Exports: dir}}}}
+	path := filepath.Join(m.exportDir(month), "payments.csv")
+	for _, c := range []struct {
+		text         string
+		time         int64
+		reread, same bool
+	}{
+		{"531.02", first, false, true},
+		{"531.02", first + 9, false, true},
+		{"931.02", first + 9, false, true},
+		{"931.02", first + 9, true, false},
+		{"731.02", first, false, false},
+		{"531.02", first + 99, false, true},
+	} {
+		err := store.Write(path, []byte(c.text))
+		if err := errors.Join(err, os.Chtimes(path, time.Time{}, time.Unix(c.time, 0))); err != nil {
+			t.Fatal(err)
+		}
+		if c.reread {
+			m.rereadExport(month)
+		}
+		if files, err := m.listExport(month); err != nil || files[0].ModTime.Equal(time.Unix(first, 0)) != c.same {
+			t.Errorf("%+v: %v, %v", c, files, err)
+		}
 	}
 }
 

@@ -40,7 +40,9 @@ type Month struct {
 	configFile string
 	loaded     *settings // to tell later changes of the files, and those of a program
 
-	warnedOfCache bool // in the copy that Run makes
+	// In the copy that Run makes.
+	warnedOfCache  bool
+	unsavedExports map[store.Month]map[string]store.ExportFile // see backdate
 }
 
 // MonthOutcome is where a month stands. The command monthly prints it as JSON.

@@ -39,19 +39,24 @@ func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step
 	})
 	dir := filepath.Join(stage, w.Config.Name)
 	alarms := old.Alarms
+	listed := w.rereadExport(month)
 	files, sameFiles := w.exportFiles(month, old)
 	if next.Kind == step.Reuse {
 		w.Hooks.Notify(Info, "%s has no export any more, so its prepared data are used again.", month)
 		err = copyPrepared(w.folder(month), dir)
 	} else {
 		alarms, err = w.prepare(ctx, month, stage)
+		if w.hasMoved(month, listed, next.Inputs.Export) {
+			remove()
+			return context.Cause(ctx) // the next step prepares it again
+		}
 	}
 	if err != nil {
 		return err
 	}
 	record := old.Rebuilt(next.Inputs, w.withFall(month, alarms))
 	record.Files = files
-	if sameFiles {
+	if sameFiles || old.Accepted != "" && samePayments(dir, w.folder(month)) {
 		w.carryOver(month, dir, old, &record)
 	}
 	if month == w.month {
@@ -73,6 +78,14 @@ func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step
 	}
 	defer remove()
 	return w.replace(month, dir)
+}
+
+// hasMoved reports whether an export has changed since it was listed, or no longer has a digest. The
+// real times count, since a copy of the same bytes may have been read while it was incomplete.
+func (w *monthWork) hasMoved(month store.Month, listed []export.File, digest string) bool {
+	files, _ := export.List(w.exportDir(month)) // an error gives another digest
+	present, _ := w.exportDigest(month)
+	return present != digest || !slices.Equal(files, listed)
 }
 
 func hasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, config.ReasonsFile)) }
@@ -202,7 +215,7 @@ func (w *monthWork) earlierStep(month store.Month) (step.Step, error) {
 	}
 	record.Alarms = w.withFall(month, record.Alarms) // a fall says nothing against an earlier export
 	s := step.Snapshot{Mode: step.History, Record: record}
-	if slices.Contains(w.earlierMonths(), month) { // an older one serves as it is
+	if record.Session == "" && slices.Contains(w.earlierMonths(), month) { // any other serves as it is
 		s.Inputs.Export, err = w.earlierDigest(month)
 	}
 	if digest := s.Inputs.Export; digest != "" && (digest == record.Refused || digest == w.refused[month]) {

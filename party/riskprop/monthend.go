@@ -75,6 +75,8 @@ func (w *monthWork) explain(s step.Snapshot, last step.Step) error {
 		return fmt.Errorf("%w; %w: %s", w.whySpent(s, last.Session), ErrSpent, repeat)
 	case last.Session == "":
 		return cmp.Or(w.failure, w.unreadable)
+	case last.Session == s.Refused:
+		return w.ending
 	case last.Session == s.Unusable:
 		return fmt.Errorf("%w. Restore %s and the configuration as they were when %s began, or %s",
 			w.ending, w.dir, last.Session, repeat)
@@ -98,8 +100,7 @@ func (w *monthWork) whyHeld(s step.Snapshot) error {
 	case s.Inputs.Training != s.Record.Training:
 		return errors.New("the labels, the experience files, the settings or an earlier month have changed")
 	}
-	return fmt.Errorf("the mapping has changed, or the name, size or modification time of a file in %s",
-		w.exportDir(w.month))
+	return fmt.Errorf("the mapping has changed, or the name or content of a file in %s", w.exportDir(w.month))
 }
 
 func (w *monthWork) explainLate(s step.Snapshot) error {

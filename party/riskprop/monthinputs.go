@@ -125,10 +125,11 @@ func (w *monthWork) readInputs() (in step.Inputs, err error) {
 	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
 	for _, month := range w.earlierMonths() {
 		// An error shows when the month is needed.
-		digest, _ := w.earlierDigest(month)
 		record, _ := w.readRecord(month)
-		if digest == "" || record.Session != "" { // its data serve as they are
-			digest = record.Export
+		digest := record.Export
+		if record.Session == "" { // otherwise its data serve as they are
+			present, _ := w.earlierDigest(month)
+			digest = cmp.Or(present, digest)
 		}
 		text = fmt.Appendln(text, digest+record.Accepted)
 	}

@@ -2,10 +2,8 @@ package riskprop
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -25,7 +23,7 @@ func (r refusal) Unwrap() error { return r.error }
 // exportFiles returns the digest of a month's export without the mapping, and whether the record is
 // of these files. Where it has no digest, none of them may be newer than the data.
 func (w *monthWork) exportFiles(month store.Month, record step.Record) (digest string, same bool) {
-	files, err := export.List(w.exportDir(month))
+	files, err := w.listExport(month)
 	if err != nil || files == nil {
 		return record.Files, false
 	}
@@ -61,8 +59,8 @@ func (w *monthWork) buildEarlier(ctx context.Context, month store.Month, next st
 	return store.WriteRecord(w.folder(month), record)
 }
 
-// carryOver completes the record of the data in dir, which are from the same files as the old ones.
-// Accepted alarms stay so. In an earlier month, that holds even if their numbers have changed.
+// carryOver completes the record of the data in dir, which are from the same files as the old ones, or
+// have their payments. Accepted alarms stay so, in an earlier month even if their numbers have changed.
 func (w *monthWork) carryOver(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != w.month
 	isNew := func(alarm string) bool {
@@ -74,20 +72,15 @@ func (w *monthWork) carryOver(month store.Month, dir string, old step.Record, re
 	if record.Alarms != nil && !slices.ContainsFunc(record.Alarms, isNew) {
 		record.Accepted = old.Accepted
 	}
-	if earlier && paymentsDigest(dir) != paymentsDigest(w.folder(month)) {
+	if earlier && !samePayments(dir, w.folder(month)) {
 		w.warnOnce("today's mapping and bank codes change the payments of %s: if the mapping is meant only for "+
 			"later months, add the former layout under sources, with files: \"%[1]s/*\"", month)
 	}
 }
 
-// paymentsDigest identifies the transactions in a folder, as far as they can be read.
-func paymentsDigest(dir string) string {
-	hash := sha256.New()
-	if file, err := os.Open(filepath.Join(dir, config.TransactionsFile)); err == nil {
-		defer file.Close()
-		_, _ = io.Copy(hash, file)
-	}
-	return string(hash.Sum(nil))
+// samePayments reports whether two folders of data have the same transactions.
+func samePayments(a, b string) bool {
+	return hashFile(filepath.Join(a, config.TransactionsFile)) == hashFile(filepath.Join(b, config.TransactionsFile))
 }
 
 func (w *monthWork) warnOfStrayMappings(month store.Month) {

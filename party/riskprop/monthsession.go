@@ -15,6 +15,7 @@ import (
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/month"
+	"riskprop/party/propagate"
 	"riskprop/schema"
 )
 
@@ -93,6 +94,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	if err := w.load(ctx, terms, next.Session); err != nil {
 		return err
 	}
+	w.rereadExport(w.month) // while the bank can still withdraw
 	switch err := w.runGuarded(ctx, next.Session); {
 	case err == nil:
 		return w.recordResults(next.Session)
@@ -101,6 +103,10 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 		w.call.Ended = next.Session
 		w.ending = err
 		w.Hooks.Notify(Info, "%s has ended without a result: %v", next.Session, err)
+	case errors.Is(err, propagate.ErrOtherData):
+		w.call.Refused = next.Session
+		w.call.Unusable = next.Session
+		w.ending = w.explainRefusal(ctx, next.Session)
 	case errors.Is(err, party.ErrInput), errors.Is(err, bus.ErrTaken), errors.Is(err, errOtherLog):
 		w.call.Unusable = next.Session
 		w.ending = err
@@ -125,11 +131,15 @@ func (w *monthWork) recordResults(session string) error {
 func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var mu sync.Mutex // for w
+	reread := sync.OnceFunc(func() { w.rereadExport(w.month) })
 	guard := func(sending bool) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
+		}
+		if sending {
+			reread()
 		}
 		w.call.Sending = sending
 		next, err := w.keepLogInformed(ctx)

@@ -54,6 +54,7 @@ type monthWork struct {
 
 func newMonthWork(m *Month) *monthWork {
 	month := store.Month(m.Name())
+	m.unsavedExports = make(map[store.Month]map[string]store.ExportFile)
 	return &monthWork{
 		Month: m, month: month, dir: m.files().DataDir(month), session: m.Session.ID, begun: time.Now(),
 		unprepared: make(map[store.Month]error), staged: make(map[store.Month]string),
@@ -105,6 +106,9 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		w.Hooks.Notify(Warning, "temporary files of an earlier call are left: %v", err)
 	}
 	w.warnOfStrayMappings(w.month)
+	if record, _ := w.readRecord(w.month); record.Exists() && !record.Finished() { // the snapshot reports the error
+		w.rereadExport(w.month)
+	}
 	for refreshed := w.DryRun; ; refreshed = true {
 		if err := w.readLog(ctx); err != nil {
 			return "", cmp.Or(w.stopped(ctx), err)
@@ -142,6 +146,10 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 	case step.Prepare, step.Reuse:
 		w.unload()
 		clear(w.unprepared)
+		if next.Session != "" { // it has refused only the old data
+			w.call.Refused = ""
+			w.call.Unusable = ""
+		}
 		w.failure = w.build(ctx, w.month, next)
 	case step.Restore:
 		w.unload()
@@ -176,7 +184,7 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
 		return
 	}
-	w.warnOnce("the export or its mapping was written anew since %s began, which changes no result: "+
+	w.warnOnce("the export or its mapping has changed since %s began, which changes no result: "+
 		"if it was wrong, %s", next.Session, w.askForRepeat())
 	if !w.DryRun {
 		return

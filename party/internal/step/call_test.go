@@ -205,6 +205,10 @@ func (c *call) connect() {
 }
 
 func (c *call) build(next step.Step) {
+	if next.Session != "" {
+		c.memory.Refused = ""
+		c.memory.Unusable = ""
+	}
 	made := c.source
 	if next.Kind == step.Reuse {
 		made.export = c.disk.data.export
@@ -248,6 +252,9 @@ func (c *call) takePart(next step.Step) bool {
 	switch {
 	case own.heads > 0 && (own.data != c.disk.data || differs(own)):
 		c.memory.Unusable = id
+		if !differs(own) {
+			c.memory.Refused = id
+		}
 		c.leave()
 	case aborted:
 		c.memory.Ended = id

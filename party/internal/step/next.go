@@ -23,6 +23,9 @@ func Next(s Snapshot) Step {
 	if s.Terms.Owns(bound) && s.committed(bound) {
 		return s.finish(bound)
 	}
+	if bound == "" && s.Refused != "" && (slices.Contains(s.Sent, s.Refused) || !s.over(s.Refused)) {
+		return s.afterRefusal()
+	}
 	if s.Kept != "" && s.Mode == Run {
 		return Step{Kind: Restore, Session: s.Kept}
 	}
@@ -154,7 +157,7 @@ func (s Snapshot) attempt(session string) Step {
 	view := s.Fold.View(s.Now)
 	current := view.Session == session
 	// If the bank has lost its record of the run, only the session can tell whether its scores are out.
-	mayBeOut := s.is(view, month.Sent) && !s.Sending
+	mayBeOut := s.is(view, month.Sent, month.Done) && !s.Sending
 	// A bank that comes back must not carry on an attempt that the others have given up.
 	givenUp := s.Terms.Spare > 0 && !current && !s.Fold.Attempt(session).Failed()
 	outdated := otherTerms || s.outdatedInputs() && !mayBeOut || s.Unusable == session || givenUp
@@ -173,6 +176,8 @@ func (s Snapshot) attempt(session string) Step {
 			released.Failed = session
 		}
 		return Step{Kind: Save, Record: released}
+	case s.Refused == session && (scoresSent || !s.Terms.Retries && !otherTerms):
+		return s.unbind()
 	case s.Ended != session && (scoresSent || !s.Terms.Retries && !otherTerms):
 		return s.conclude(schema.MonthFailed, Step{Kind: Hold, Session: session})
 	}
@@ -204,6 +209,8 @@ func (s Snapshot) finish(session string) Step {
 		return Step{Kind: Checked, Session: session}
 	case s.Ended == session, s.Unusable == session && s.Fold.Seat(session, s.Self).Differs:
 		return s.conclude(schema.MonthSpent, Step{Kind: Spent, Session: session})
+	case s.Refused == session && !s.Record.Finished():
+		return s.unbind()
 	case s.Unusable == session:
 		return Step{Kind: Fail, Session: session}
 	case s.Sending && s.disclosesReports(),

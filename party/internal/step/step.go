@@ -52,6 +52,7 @@ type Call struct {
 	Sending     bool              // the first score is about to leave
 	Ended       string            // a session that has ended without a result during [TakePart]
 	Unusable    string            // a session that the bank has begun with other data, or on another log
+	Refused     string            // Unusable, if the cause is that the data differ
 	Announced   schema.MonthEvent // the last event of this call
 }
 
@@ -71,7 +72,7 @@ type Kind string
 
 // The steps after which the call goes on.
 const (
-	Prepare    Kind = "prepare"     // make the data anew for Inputs, and set aside those bound to a session
+	Prepare    Kind = "prepare"     // make the data anew for Inputs; Session has refused the old ones
 	Reuse      Kind = "reuse"       // the same, from the present data in place of the export
 	Restore    Kind = "restore"     // bring back the data of Session
 	Save       Kind = "save"        // write Record

@@ -144,9 +144,10 @@ func (v *inventory) addState() {
 	for _, path := range paths {
 		m := MonthOf(strings.TrimPrefix(strings.TrimPrefix(filepath.Base(path), "."), v.Name), "")
 		info, err := os.Lstat(path)
-		switch {
-		case err != nil || !info.Mode().IsRegular() || !v.concerns(m):
-		case path == v.lockFile(string(m)) && info.Size() == 0:
+		if err != nil || !info.Mode().IsRegular() || !v.concerns(m) {
+			continue
+		}
+		if path == v.lockFile(string(m)) && info.Size() == 0 || path == v.exportFile(m) && v.ReadExport(m) != nil {
 			v.addWhole(m, path)
 		}
 	}
