@@ -39,8 +39,8 @@ func (m *Month) forgetOutcomes(e *Erasure) error {
 	if m.Config.Monthly == nil {
 		return nil
 	}
-	dry := &labelReader{Month: &Month{Party: Party{Config: m.Config, DryRun: true}}, month: store.Month(e.Forgotten.Before),
-		everyLine: true}
+	dry := &labelReader{Month: &Month{Party: Party{Config: m.Config, DryRun: true}},
+		month: store.Month(e.Forgotten.Before), everyLine: true}
 	outcomes := dry.read()
 	events := outcomes.journal.Events
 	listed := make(map[string]bool)

@@ -46,7 +46,7 @@ func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step
 		err = copyPrepared(w.folder(month), dir)
 	} else {
 		alarms, err = w.prepare(ctx, month, stage)
-		if w.hasMoved(month, listed, next.Inputs.Export) {
+		if w.exportChanged(month, listed, next.Inputs.Export) {
 			remove()
 			return context.Cause(ctx) // the next step prepares it again
 		}
@@ -80,9 +80,9 @@ func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step
 	return w.replace(month, dir)
 }
 
-// hasMoved reports whether an export has changed since it was listed, or no longer has a digest. The
-// real times count, since a copy of the same bytes may have been read while it was incomplete.
-func (w *monthWork) hasMoved(month store.Month, listed []export.File, digest string) bool {
+// exportChanged reports whether an export differs from an earlier listing or digest. The real times
+// count, since a copy of the same bytes may have been read while it was incomplete.
+func (w *monthWork) exportChanged(month store.Month, listed []export.File, digest string) bool {
 	files, _ := export.List(w.exportDir(month)) // an error gives another digest
 	present, _ := w.exportDigest(month)
 	return present != digest || !slices.Equal(files, listed)

@@ -66,7 +66,8 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		return s, err
 	}
 	watermark := w.files().Watermark(w.Session.Kind, w.Session.ID).Path
-	if !s.Terms.Retries && w.record.Exists() && w.record.Session+w.record.Attempt.Session == "" && store.Exists(watermark) {
+	unused := w.record.Exists() && w.record.Session+w.record.Attempt.Session == ""
+	if !s.Terms.Retries && unused && store.Exists(watermark) {
 		w.record.Session = w.Session.ID // the command party has begun the only attempt
 	}
 	s.Record = w.record

@@ -36,7 +36,8 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 			continue
 		}
 		started = started || awaited && age == 0
-		touched := store.Exists(filepath.Dir(m.files().DataDir(name))) || m.Config.Monthly != nil && store.Exists(m.exportDir(name))
+		touched := store.Exists(filepath.Dir(m.files().DataDir(name))) ||
+			m.Config.Monthly != nil && store.Exists(m.exportDir(name))
 		if !touched && !bounded && !(awaited && started) {
 			continue
 		}

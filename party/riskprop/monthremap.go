@@ -60,7 +60,7 @@ func (w *monthWork) buildEarlier(ctx context.Context, month store.Month, next st
 }
 
 // carryOver completes the record of the data in dir, which are from the same files as the old ones, or
-// have their payments. Accepted alarms stay so, in an earlier month even if their numbers have changed.
+// have their payments. Accepted alarms stay so, in an earlier month even with other numbers.
 func (w *monthWork) carryOver(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != w.month
 	isNew := func(alarm string) bool {

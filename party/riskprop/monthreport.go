@@ -69,7 +69,8 @@ func (w *monthWork) refresh(month store.Month) error {
 	outcomes := w.labels.read()
 	run := disk.Output{Dir: w.files().RunDir(record.Session), Private: true}
 	inputs := w.reportInputs(month, outcomes)
-	if record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts && store.Exists(run.Path(analysis.ReportFile)) {
+	current := record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts
+	if current && store.Exists(run.Path(analysis.ReportFile)) {
 		return nil
 	}
 	if err := w.pointToLabels(dir, &record); err != nil {

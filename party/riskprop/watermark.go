@@ -188,7 +188,8 @@ func (w *watermark) advance() error {
 		return err
 	}
 	if there.round < now.round {
-		file := store.Watermark{Path: w.file.Path, Log: w.member.Config.Log, Round: now.round, Transcript: now.transcript}
+		file := store.Watermark{Path: w.file.Path, Log: w.member.Config.Log,
+			Round: now.round, Transcript: now.transcript}
 		if err := file.Write(); err != nil {
 			return err
 		}

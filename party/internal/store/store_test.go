@@ -61,7 +61,8 @@ func TestCurrentRun(t *testing.T) {
 	add := func(folder, session string, maxRuns int, more string) {
 		files["scores/"+folder+"/scores.csv"] = ""
 		files["scores/"+folder+"/run.json"] = fmt.Sprintf(
-			`{"bank": "a", "session": %q, "parameters": {"covers": "2026-10", "max_runs": "%d"}%s}`, session, maxRuns, more)
+			`{"bank": "a", "session": %q, "parameters": {"covers": "2026-10", "max_runs": "%d"}%s}`,
+			session, maxRuns, more)
 	}
 	add("old", "old", 1, "")
 	add("fixed", "fixed", 2, "")

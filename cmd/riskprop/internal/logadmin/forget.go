@@ -21,7 +21,7 @@ type ForgetOptions struct {
 	Config  string         `required:"" placeholder:"FILE" help:"Configuration of a member, the operator or the auditor."`
 	Before  param.Month    `placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
 	Except  []param.Month  `placeholder:"MONTH" help:"Keep these months too, in this call only."`
-	Hold    []param.Month  `placeholder:"MONTH" help:"Keep these months in every call from now on, as for a legal hold. It needs no --yes."`
+	Hold    []param.Month  `placeholder:"MONTH" help:"Keep these months until --lift, as for a legal hold. Needs no --yes."`
 	Lift    []param.Month  `placeholder:"MONTH" help:"End the hold of these months."`
 	Backups []param.Folder `sep:"none" placeholder:"DIR" help:"As the operator: a folder from log backup --out."`
 	Yes     bool           `help:"Save the logs' heads, and delete. The auditor only saves the heads. Without it, the command only lists."`

@@ -117,7 +117,8 @@ func (s *site) prune(ctx context.Context, latest, trash string, keep int) error 
 		s.report.Held, err = s.heldMonth(ctx, s.handle.Sibling(s.log.Name), s.log.Name)
 	}
 	if s.report.Held != "" {
-		s.Say("Kept %s of %s, since %s is held.", human.Count(len(expired), "expired backup"), s.log.Name, s.report.Held)
+		s.Say("Kept %s of %s, since %s is held.",
+			human.Count(len(expired), "expired backup"), s.log.Name, s.report.Held)
 	}
 	if err != nil || s.report.Held != "" {
 		return err

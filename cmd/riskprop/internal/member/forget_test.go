@@ -8,12 +8,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rs/zerolog"
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/cmd/riskprop/internal/clitest"
 	"riskprop/party/client"
+	"riskprop/party/dates"
 	"riskprop/party/partytest/long"
 	"riskprop/party/riskprop"
 	"riskprop/schema"
@@ -160,5 +162,24 @@ func TestForget(t *testing.T) {
 	}
 	if o := l.start("alice", "2026-02").ends(cli.StatusOK, "done"); o.Labels.Lost != 0 {
 		t.Errorf("removing the old lines is a fall: %+v", o.Labels)
+	}
+}
+
+func TestForgetNamesTrainingMonths(t *testing.T) {
+	t.Parallel()
+	now := dates.Month(time.Now())
+	old, recent := dates.AddMonths(now, -14), dates.AddMonths(now, -13) // last month is still open
+	l := newLeague(t, "--from", old)
+	l.export(old, 1, "alice")
+	l.export(recent, 1, "alice")
+	l.join(l.amend(old, "covers:", "deadline: 1d after MONTH\ncovers:"), "alice")
+	l.join(l.amend(dates.AddMonths(now, -1), "covers:", "deadline: 90d after MONTH\ncovers:"), "alice")
+	before := "--before=" + dates.AddMonths(now, -12)
+	if r := l.forget("alice", cli.StatusOK, "RISK kept", before); r.Training != nil {
+		t.Errorf("without learning: %q", r.Training)
+	}
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	if r := l.forget("alice", cli.StatusOK, "RISK kept", before); !slices.Equal(r.Training, []string{recent}) {
+		t.Errorf("%q, want %s", r.Training, recent)
 	}
 }
