@@ -32,7 +32,7 @@ type ForgetOptions struct {
 func (o ForgetOptions) Validate() error {
 	switch {
 	case o.Before == "" && (len(o.Hold)+len(o.Lift) == 0 || len(o.Except) > 0):
-		return errors.New("name the first month to keep with --before, or change holds with --hold or --lift")
+		return errors.New("missing flags: --before=MONTH, or else only --hold or --lift")
 	case slices.ContainsFunc(o.Hold, func(m param.Month) bool { return slices.Contains(o.Lift, m) }):
 		return errors.New("--hold and --lift name the same month: remove one")
 	case len(o.Lift) > 0 && o.Before != "" && !o.Yes:
