@@ -138,17 +138,15 @@ func (f *forgetting) run(ctx context.Context) error {
 	if !f.result.DryRun || f.Hold != nil {
 		lock, err := f.party.Store().LockHolds()
 		if err != nil {
-			return err
+			return fmt.Errorf("nothing was held, lifted or deleted: %w", err)
 		}
 		defer lock.Close()
 	}
-	if err := f.changeHolds(); err != nil {
-		return err
-	}
+	unchanged := f.changeHolds()
 	holds, err := f.party.Store().Holds()
 	f.result.Held = append(f.result.Held, holds...)
 	f.sayHolds()
-	if err != nil || f.Before == "" {
+	if err := errors.Join(unchanged, err); err != nil || f.Before == "" {
 		return err
 	}
 	if f.party.Logs(time.Now()) == nil {
@@ -178,7 +176,7 @@ func (f *forgetting) warnOfExceptions() {
 		}
 		f.warnIfUninvited("--except", month)
 	}
-	earlier, _ := f.party.Forgotten() // changeHolds has reported the error
+	earlier, _ := f.party.Forgotten() // erase reports the error
 	for _, month := range earlier.Except {
 		if f.months.Has(month) && !slices.Contains(f.result.Held, month) {
 			f.Warn("an earlier call has kept %s, which is neither held nor excepted now: --yes deletes it", month)

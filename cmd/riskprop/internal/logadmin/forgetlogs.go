@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 	"riskprop/cmd/riskprop/internal/logspec"
 	"riskprop/cmd/riskprop/internal/param"
 	"riskprop/party/config"
+	"riskprop/party/human"
 )
 
 // retireLogs deletes the released logs and their backups. The saved heads mark a log as retired, so
@@ -159,6 +161,8 @@ func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
 
 // deleteBackups deletes those of a retired log in one folder, with any unfinished one.
 func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *logFate) error {
+	s := f.on(logspec.Log{LogConfig: jet.LogConfig{Name: fate.Log}})
+	s.nameCopies(folder)
 	if !f.Yes {
 		list, err := backups(folder, fate.Log)
 		fate.Backups = append(fate.Backups, list...)
@@ -171,10 +175,9 @@ func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *log
 	defer os.Remove(trash + ".lock")
 	defer release()
 	list, err := backups(folder, fate.Log)
-	if err := errors.Join(err, os.Remove(trash)); err != nil {
+	if err != nil {
 		return err
 	}
-	s := f.on(logspec.Log{LogConfig: jet.LogConfig{Name: fate.Log}})
 	var errs []error
 	for _, backup := range list {
 		err := s.checkSaved(ctx, backup)
@@ -188,6 +191,22 @@ func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *log
 		fate.Backups = append(fate.Backups, backup)
 	}
 	return errors.Join(errs...)
+}
+
+// nameCopies warns of the backups of a log that a person has copied or renamed.
+func (s *site) nameCopies(folder string) {
+	own, _ := backups(folder, s.log.Name) // deleting them reports the error
+	entries, _ := os.ReadDir(folder)
+	for _, entry := range entries {
+		path := filepath.Join(folder, entry.Name())
+		if !entry.IsDir() || slices.Contains(own, path) {
+			continue
+		}
+		if b, err := s.readBackup(path); err == nil {
+			b.close()
+			s.Warn("%s is a copy of a backup of %s, and stays: review it yourself", human.Uncut(path), s.log.Name)
+		}
+	}
 }
 
 // checkSaved returns an error if a backup has a head that the saved heads lack, as after a restore.

@@ -33,7 +33,7 @@ func (f *forgetting) sayErasure(e *riskprop.Erasure) {
 		f.Table(table)
 	}
 	if len(e.Training) > 0 {
-		f.Warn("the next model could train on %s, and will lack these months", human.List(e.Training))
+		f.Warn("the next model loses training data: it could learn from %s", human.List(e.Training))
 	}
 	for _, path := range e.Rewritten {
 		f.Say("%s old outcomes from %s.", f.did("remove"), human.Uncut(path))
@@ -60,7 +60,7 @@ func describeRemaining(path riskprop.RemainingPath) string {
 	case "labels":
 		return "the bank's own outcomes: " + describeLabels(path)
 	case "undated":
-		return "results that name no month: judge their age yourself"
+		return "it names no month: judge its age yourself"
 	case "margin":
 		return "a kept month's input from the days around it: it goes with that month"
 	}

@@ -12,38 +12,40 @@ import (
 	"riskprop/party/human"
 )
 
-// changeHolds stores the new holds, and ends the lifted ones. A dry run stores them too, since a
-// hold that is missed cannot be made good.
+// changeHolds stores the new holds, and ends the lifted ones. A dry run stores them too, and a month
+// that cannot be held stops no other, since a missed hold cannot be made good.
 func (f *forgetting) changeHolds() error {
-	files := f.party.Store()
-	forgotten, err := f.party.Forgotten()
-	if err != nil {
-		return err
-	}
-	for _, flag := range f.Hold {
-		month := string(flag)
-		if forgotten.Has(month) {
-			return fmt.Errorf("%s is forgotten already, and cannot be held: only a backup can still have it", month)
+	var errs []error
+	for _, month := range f.Hold {
+		if err := f.hold(string(month)); err != nil {
+			errs = append(errs, fmt.Errorf("%s is not held: %w", month, err))
 		}
-		if err := files.Hold(month); err != nil {
-			return err
-		}
-		if retired, _ := f.party.HasHeads(f.party.LogOf(month)); retired && f.isOperator() {
-			f.Warn("the log of %s is retired already: the hold keeps only the backups that are left", month)
-		}
-		f.warnIfUninvited("--hold", month)
 	}
 	for _, month := range f.Lift {
-		switch err := files.Lift(string(month)); {
+		switch err := f.party.Store().Lift(string(month)); {
 		case errors.Is(err, fs.ErrNotExist):
 			f.Warn("%s is not held: check that you mean this month", month)
 		case err != nil:
-			return err
+			errs = append(errs, err)
 		default:
 			f.Say("Lifted the hold of %s.", month)
 		}
 	}
-	return nil
+	return errors.Join(errs...)
+}
+
+func (f *forgetting) hold(month string) error {
+	if forgotten, _ := f.party.Forgotten(); forgotten.Has(month) { // deleting reports a damaged record
+		return errors.New("it is forgotten already, and only a backup can still have it")
+	}
+	if retired, _ := f.party.HasHeads(f.party.LogOf(month)); retired && f.isOperator() {
+		f.Warn("the log of %s is retired already: the hold keeps only the backups that are left", month)
+	}
+	if month > currentMonth() {
+		f.Warn("--hold %s has not begun: check that you mean this month", month)
+	}
+	f.warnIfUninvited("--hold", month)
+	return f.party.Store().Hold(month)
 }
 
 // heldMonth returns a held month that a log has, by the invitation or by a session on it, or "".

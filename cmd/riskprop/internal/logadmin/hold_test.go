@@ -3,11 +3,14 @@ package logadmin_test
 import (
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
 	"riskprop/party/config"
+	"riskprop/party/dates"
 )
 
 // wantHolds calls forget, which must end with a status and list some holds.
@@ -38,7 +41,8 @@ func TestHoldAtABank(t *testing.T) {
 	for _, wrong := range [][]string{{}, {"--lift=2020-05", before}, {"--hold=2020-05", "--lift=2020-05"}} {
 		p.wantHolds("alice", cli.StatusUsage, nil, wrong...)
 	}
-	p.wantHolds("alice", cli.StatusFailed, nil, "--hold=2020-04") // forgotten
+	p.wantHolds("alice", cli.StatusFailed, append(both, "2021-06"), "--hold=2020-04,2021-06") // one is forgotten
+	p.wantHolds("alice", cli.StatusOK, both, "--lift=2021-06")
 	p.wantHolds("audrey", cli.StatusFailed, nil, "--hold=2020-05")
 	p.wantHolds("alice", cli.StatusOK, both[1:], "--lift=2020-05")
 	_, err := os.Stat(results)
@@ -53,7 +57,9 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 	t.Parallel()
 	p := newPeriods(t)
 	first := p.backUp("backups")
+	p.must(os.CopyFS(first+".legal", os.DirFS(first)))
 	p.wantHolds("oscar", cli.StatusOK, []string{p.month}, "--hold="+p.month)
+	p.claimResults("alice", "bob", "charlie") // so that the last backup finds a finished log unchanged
 	p.release()
 	r := p.operate(cli.StatusOK, "backup", "--out=backups", "--keep=1").of(p.log)
 	flags := []string{"--yes", "--backups", p.path("backups")}
@@ -66,7 +72,11 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 	if _, err := os.Stat(first); err == nil {
 		t.Error("the expired backup outlasts the hold")
 	}
-	p.forget("oscar", cli.StatusOK, "retired", flags...)
+	got := p.run(append([]string{"forget", "--config=oscar.yaml", "--before", dates.AddMonths(p.month, 1)}, flags...)...)
+	_, err := os.Stat(first + ".legal")
+	if err != nil || p.stored()[p.log].Streams != nil || !strings.Contains(got.Stderr, filepath.Base(first)+".legal") {
+		t.Errorf("the log must go, and a person's copy stay and be named: %v, %+v", err, got)
+	}
 }
 
 // The invitation no longer names the log, so only the session on it shows its month.

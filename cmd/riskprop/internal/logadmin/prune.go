@@ -159,6 +159,7 @@ func (s *site) remove(folder, trash string) error {
 		return err
 	}
 	if !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !slices.Contains(own, e.Name()) }) {
+		_ = os.Remove(trash) // it is still there, and empty, unless a new backup was made in it
 		return errors.Join(os.Rename(folder, trash), os.RemoveAll(trash))
 	}
 	rest := folder + ".kept"
