@@ -73,13 +73,13 @@ func (r *Result) isOwn(run store.Run) bool {
 // compareRuns orders the runs of one month. A consortium may run several methods side by side, and
 // only the ranks of the same one compare.
 func (r *Result) compareRuns(a, b store.Run) int {
-	comparable := func(run store.Run) int {
-		if run.Err != nil || run.Session != "" && run.SupersededBy == "" && run.Method == r.Run.Method {
+	sameMethod := func(run store.Run) int {
+		if run.Method == r.Run.Method {
 			return 1
 		}
 		return 0
 	}
-	return cmp.Or(comparable(a)-comparable(b), store.Compare(a, b))
+	return cmp.Or(a.Rank()-b.Rank(), sameMethod(a)-sameMethod(b), store.Compare(a, b))
 }
 
 // ErrOtherAccounts is wrapped by [Result.Follow] if the two runs have no account in common.

@@ -41,7 +41,7 @@ type RemainingPath struct {
 	//	export   the bank's export of a forgotten month
 	//	labels   the bank's outcomes, of which Lines concern forgotten months
 	//	foreign  it lies among a forgotten month's files or names it, and riskprop did not write it
-	//	undated  the results of a session that names no month
+	//	undated  an entry among the results that names no month
 	//	margin   an input of a kept month, with payments from the days around that month
 	Kind  string `json:"kind"`
 	Lines []int  `json:"lines,omitempty"`
@@ -66,8 +66,8 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	}
 	months.Except = slices.Concat(months.Except, holds)
 	if at := slices.IndexFunc(months.Except, earlier.Has); at >= 0 {
-		return nil, fmt.Errorf("%s is forgotten already, and can be neither excepted nor held: "+
-			"only a backup can still have it", months.Except[at])
+		return nil, fmt.Errorf("%s is forgotten already, and only a backup can still have it: "+
+			"remove it from --except, or end its hold with --lift", months.Except[at])
 	}
 	m := &Month{Party: Party{Config: c, DryRun: dryRun}}
 	months = earlier.Union(months)

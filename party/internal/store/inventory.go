@@ -116,7 +116,7 @@ func (v *inventory) addRuns() {
 			v.months[name] = m
 		}
 		switch {
-		case m == "" && own:
+		case m == "" && (own || r.Err != nil && !strings.HasPrefix(name, ".")):
 			v.addForeign(m, r.Dir)
 		case !v.concerns(m) && v.concerns(named) && !joint:
 			v.addForeign(named, r.Dir)

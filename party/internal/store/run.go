@@ -89,7 +89,7 @@ func readRun(dir string, decode func(*Run, *json.Decoder) error) Run {
 	}
 	defer file.Close()
 	if decode(&r, json.NewDecoder(file)) != nil || r.Bank == "" {
-		return Run{Dir: dir, Err: fmt.Errorf("%s is damaged: restore it from a backup", r.File())}
+		return Run{Dir: dir, Err: fmt.Errorf("%s is damaged: restore it, or move its folder away", r.File())}
 	}
 	return r
 }
@@ -152,26 +152,31 @@ func (r Run) Written() time.Time {
 // inPlace reports whether the folder is named after its session, which a person's copy is not.
 func (r Run) inPlace() bool { return r.Session == filepath.Base(r.Dir) }
 
-// Compare orders the runs of one month. The greatest is the month's current run: a joint one that is
-// in its own folder and not superseded, with the highest max_runs, which each repeat raises. The
-// times of files count only after that, since a restore may not keep them.
+// Compare orders the runs of one month. The greatest is the month's current run: that with the
+// highest [Run.Rank], and then with the highest max_runs, which each repeat raises. The times of files
+// count only after that, since a restore may not keep them.
 func Compare(a, b Run) int {
-	return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.MaxRuns(), b.MaxRuns()),
+	return cmp.Or(cmp.Compare(a.Rank(), b.Rank()), cmp.Compare(a.MaxRuns(), b.MaxRuns()),
 		a.Written().Compare(b.Written()), cmp.Compare(a.Dir, b.Dir))
 }
 
-func (r Run) rank() int {
+// Rank puts a joint run with scores above any other, one in its own folder above a person's copy, and
+// then one that is not superseded above one that is.
+func (r Run) Rank() int {
 	switch {
-	case r.Err != nil: // it may be the latest, and an earlier run must not pass for that
-		return 4
-	case r.Session == "":
+	case r.Written().IsZero(), r.Err == nil && r.Session == "":
 		return 0
-	case r.SupersededBy != "":
-		return 1
-	case !r.inPlace():
-		return 2
+	case r.Err != nil: // it may be the latest, and an earlier run must not pass for that
+		return 5
 	}
-	return 3
+	rank := 1
+	if r.inPlace() {
+		rank += 2
+	}
+	if r.SupersededBy == "" {
+		rank++
+	}
+	return rank
 }
 
 // CurrentRun returns the current one of a month's finished runs. Its Dir is empty if there is none.

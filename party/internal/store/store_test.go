@@ -68,6 +68,9 @@ func TestCurrentRun(t *testing.T) {
 	add("fixed", "fixed", 2, "")
 	add("withdrawn", "withdrawn", 3, `, "superseded_by": "fixed"`)
 	add("z-copy", "other", 4, "")
+	add("unfinished", "unfinished", 5, "")
+	delete(files, "scores/unfinished/scores.csv")
+	files["scores/draft-2026-10/run.json"] = "{"
 	b := newBank(t, files)
 	run, err := b.CurrentRun(month)
 	runs, _ := Runs(b.Scores)
