@@ -2,11 +2,13 @@ package riskprop
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"riskprop/bus"
@@ -15,10 +17,11 @@ import (
 	"riskprop/party/export"
 	"riskprop/party/human"
 	"riskprop/party/internal/store"
+	"riskprop/party/ledger"
 )
 
 // explainRefusal returns the error for data that are not those with which the bank began a session.
-// The log has only one digest of them, so the times of the inputs must tell which of these differs.
+// The log has only one digest of them, so the files themselves must tell which input differs.
 func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 	var begun time.Time
 	first := w.party.named().HeadSlot(0, w.Config.Name).Subject()
@@ -26,13 +29,42 @@ func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 		begun = r.Time
 		return nil
 	})
-	suspects := "No input is newer, so one may be older than it was then, as after a restore: " +
-		human.List(w.inputsSince(time.Time{}))
+	var suspects []string
 	if newer := w.inputsSince(begun); newer != nil && err == nil {
-		suspects = "Written since then: " + human.List(newer)
+		suspects = append(suspects, "Written since then: "+human.List(newer)+".")
 	}
-	return fmt.Errorf("%w: %s began at %s, with other data. %s. Put back what was there at that time and call "+
-		"monthly again, or %s", party.ErrInput, session, begun.UTC().Format(human.Time), suspects, w.askForRepeat())
+	if missing := w.missingInputs(); missing != nil {
+		suspects = append(suspects, "Missing: "+human.List(missing)+".")
+	}
+	if suspects == nil {
+		suspects = []string{"No input is newer or missing, so one of these is older than it was then: " +
+			human.List(w.inputsSince(time.Time{})) + "."}
+	}
+	// The text of ErrInput, which %.0w leaves out, speaks of records and manifests.
+	return fmt.Errorf("%.0w%s began %s at %s with other data. %s Put back all inputs as they were at that time "+
+		"and call monthly again, or %s", party.ErrInput, w.Config.Name, session, begun.UTC().Format(human.Time),
+		strings.Join(suspects, " "), w.askForRepeat())
+}
+
+// missingInputs returns what is missing of the labels, and of the months that their reports concern.
+func (w *monthWork) missingInputs() (missing []string) {
+	if !w.Config.Monthly.Learn {
+		return nil
+	}
+	if !store.Exists(w.Config.Monthly.Labels) {
+		missing = append(missing, w.Config.Monthly.Labels)
+	}
+	for _, month := range w.earlierMonths() {
+		concerns := func(e ledger.Event) bool { return e.Meaning == ledger.Reported && eventMonth(e) == string(month) }
+		switch {
+		case !slices.ContainsFunc(w.training.outcomes.journal.Events, concerns):
+		case errors.Is(checkKept(w.Config, month), errForgotten):
+			missing = append(missing, fmt.Sprintf("%s (it is forgotten)", month))
+		case !store.Exists(w.folder(month)):
+			missing = append(missing, w.exportDir(month))
+		}
+	}
+	return missing
 }
 
 // inputsSince returns the inputs of the month's data that were written after some time, the latest

@@ -152,14 +152,17 @@ func TestBankRestoredDuringASession(t *testing.T) {
 	l := newLeague(t)
 	l.serve()
 	l.edit("alice/config.yaml", "learn: false", "learn: true")
-	l.label(reportsOf(0, 5, name))
+	l.label(reportsOf(0, 5, "2024-12"))
+	l.export("2024-12", 28, "alice")
 	l.export(name, 28, founders()...)
 	others := l.startAll(name, "bob", "charlie")
 	l.runWith(name, atScores, func(stop func()) { stop() })
 	l.await(name, func(_ *month.Fold, v month.View) bool { return len(v.Names(month.Sent)) == 2 })
 	l.remove("alice/data")
-	l.label(reportsOf(0, 6, name))
-	l.start("alice", name).ends(cli.StatusFailed, "failed")
-	l.label(reportsOf(0, 5, name))
+	l.remove("alice/exports/2024-12")
+	if o := l.start("alice", name).ends(cli.StatusFailed, "failed"); !strings.Contains(o.Reason, "2024-12") {
+		t.Errorf("the missing month is not named: %s", o.Reason)
+	}
+	l.export("2024-12", 28, "alice")
 	l.finish("run-2025-01", append(others, l.start("alice", name))...)
 }
