@@ -19,7 +19,7 @@ import (
 func (l *league) touch(folder string) {
 	l.t.Helper()
 	clitest.Check(l.t, filepath.WalkDir(l.path(folder), func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() && filepath.Ext(path) != ".lock" {
+		if err == nil && entry.Type().IsRegular() && entry.Name()[0] != '.' { // temporary files come and go
 			err = os.Chtimes(path, time.Time{}, time.Now())
 		}
 		return err
@@ -34,6 +34,12 @@ func (l *league) editUnseen(name, old, new string) {
 	l.write("edited", strings.Replace(l.read(name), old, new, 1))
 	clitest.Check(l.t, os.Chtimes(l.path("edited"), info.ModTime(), info.ModTime()))
 	clitest.Check(l.t, os.Rename(l.path("edited"), l.path(name)))
+}
+
+// awaitScores returns when two banks have announced that they send their scores.
+func (l *league) awaitScores(name string) {
+	l.t.Helper()
+	l.await(name, func(_ *month.Fold, v month.View) bool { return len(v.Names(month.Sent)) >= 2 })
 }
 
 func TestSameBytesAreTheSameExport(t *testing.T) {
@@ -60,7 +66,10 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 		const payments = "alice/exports/2025-02/payments.csv"
 		l.export("2025-02", 28, founders()...)
 		others := l.startAll("2025-02", "bob", "charlie")
-		o := l.runWith("2025-02", atScores, func(func()) { l.editUnseen(payments, "2025-02-01", "2025-02-02") })
+		o := l.runWith("2025-02", atScores, func(func()) {
+			l.awaitScores("2025-02") // or else alice would withdraw
+			l.editUnseen(payments, "2025-02-01", "2025-02-02")
+		})
 		if o.State != "failed" {
 			t.Fatalf("%+v", o)
 		}
@@ -157,7 +166,7 @@ func TestBankRestoredDuringASession(t *testing.T) {
 	l.export(name, 28, founders()...)
 	others := l.startAll(name, "bob", "charlie")
 	l.runWith(name, atScores, func(stop func()) { stop() })
-	l.await(name, func(_ *month.Fold, v month.View) bool { return len(v.Names(month.Sent)) == 2 })
+	l.awaitScores(name)
 	l.remove("alice/data")
 	l.remove("alice/exports/2024-12")
 	if o := l.start("alice", name).ends(cli.StatusFailed, "failed"); !strings.Contains(o.Reason, "2024-12") {
