@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"riskprop/bus"
 	"riskprop/bus/jet"
@@ -79,7 +78,7 @@ func (c *Client) replay(ctx context.Context, log bus.Log, session string) (confi
 		c.Config.Name, session, c.Config.Log)
 	manifest, err := c.manifestOfKey(ctx, log, session)
 	if errors.Is(err, bus.ErrNone) {
-		if _, err := os.Stat(filepath.Join(c.Config.State, c.Config.Watermark(schema.Keygen, session))); err == nil {
+		if _, err := os.Stat(c.Config.Store().Watermark(schema.Keygen, session).Path); err == nil {
 			return config.KeyShare{}, fmt.Errorf("%s has taken part in the key generation %s, "+
 				"and the log %s does not have it: import a backup of the share (riskprop key import), "+
 				"or if the log was lost, ask the operator to restore it",
