@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
 	"riskprop/bus/jet"
@@ -54,9 +55,12 @@ func (s *site) heldMonth(ctx context.Context, log *jet.Log, name string) (string
 	if err != nil || holds == nil {
 		return "", err
 	}
-	for _, month := range holds {
-		if s.party.Logs(time.Now()) != nil && s.party.LogOf(month) == name {
-			return month, nil
+	if s.party.Invitation != nil { // it counts even if the configuration names a log itself
+		for _, invited := range s.party.Invitation.Logs(time.Now()) {
+			at := slices.IndexFunc(holds, invited.Contains)
+			if at >= 0 && invited.Name == name && !invited.Replaced {
+				return holds[at], nil
+			}
 		}
 	}
 	var banks []string

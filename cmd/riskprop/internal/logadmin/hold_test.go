@@ -87,12 +87,29 @@ func TestHoldStopsLogRetire(t *testing.T) {
 	p.amend(config.Amendment{From: "2020-01", Log: "NEXT"})
 	p.operate(cli.StatusOK, "create")
 	for _, name := range []string{"alice", "bob", "charlie", "oscar"} {
-		retire := []string{"log", "retire", p.log, "--force", "--config=" + name + ".yaml"}
-		p.wantHolds(name, cli.StatusOK, []string{"2020-05", p.month}, "--hold=2020-05,"+p.month)
-		if got := p.run(retire...); got.Status != cli.StatusFailed {
-			t.Fatalf("%s: %+v", name, got)
-		}
-		p.wantHolds(name, cli.StatusOK, []string{"2020-05"}, "--lift="+p.month)
-		p.mustRun(retire...)
+		p.retireAfterHold(name)
 	}
+}
+
+// The configuration names one log, and no session on it shows its month.
+func TestHoldWithAChosenLog(t *testing.T) {
+	t.Parallel()
+	p := newPeriods(t)
+	next := "log: RISK-" + dates.AddMonths(p.month, 1)
+	for _, name := range []string{"alice", "bob", "charlie", "oscar"} {
+		p.site.Configure(name, "consortium:", "invitation: invitation.txt", next)
+		p.retireAfterHold(name)
+	}
+}
+
+// retireAfterHold checks that a party's log retire fails while it holds the month, and only then.
+func (p *periods) retireAfterHold(name string) {
+	p.t.Helper()
+	retire := []string{"log", "retire", p.log, "--force", "--config=" + name + ".yaml"}
+	p.wantHolds(name, cli.StatusOK, []string{"2020-05", p.month}, "--hold=2020-05,"+p.month)
+	if got := p.run(retire...); got.Status != cli.StatusFailed {
+		p.t.Fatalf("%s: %+v", name, got)
+	}
+	p.wantHolds(name, cli.StatusOK, []string{"2020-05"}, "--lift="+p.month)
+	p.mustRun(retire...)
 }
