@@ -86,7 +86,7 @@ func (m *Month) replace(month store.Month, with string) error {
 }
 
 func (m *Month) settle(month store.Month) error {
-	kept, err := m.files().Settle(month)
+	kept, err := m.files().Settle(month, warnOfMove(m.Hooks))
 	if kept != "" && err == nil {
 		m.Hooks.Notify(Info, "The data of %s move to %s.", kept, m.files().KeptDir(month, kept))
 	}

@@ -13,6 +13,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
+	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -108,6 +109,12 @@ func (r *run) reloadLedger(rules ledger.Rules, digest [32]byte) (*ledger.Ledger,
 	return l, err
 }
 
+func warnOfMove(hooks Hooks) store.Moved {
+	return func(from, to string) {
+		hooks.Notify(Warning, "riskprop needs the name %s, so the folder that had it is now %s", from, to)
+	}
+}
+
 // writeUnmatched writes unmatched.csv for a session that ended after the matching, so that the
 // banks can find the cause.
 func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte, m ledger.Matching) {
@@ -115,6 +122,9 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 		return
 	}
 	l, err := r.reloadLedger(propagate.Rules(manifest), digest)
+	if err == nil {
+		err = r.Config.Store().ClaimRunDir(r.session.ID, warnOfMove(r.Hooks))
+	}
 	if err == nil {
 		err = r.output.Write(analysis.Unmatched(r.session.ID, l, m))
 	}
@@ -145,6 +155,10 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 // finish writes the results, and says what is worth knowing about them. It returns an error unless
 // they are complete.
 func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32]byte, done *propagate.Done) error {
+	const remedy = "fix this and start the party again: it finds the scores on the log"
+	if err := r.Config.Store().ClaimRunDir(r.session.ID, warnOfMove(r.Hooks)); err != nil {
+		return fmt.Errorf("%w: %s", err, remedy)
+	}
 	files, incomplete := r.results(m, digest, done)
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -152,7 +166,7 @@ func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32
 	r.outcome.Accounts = len(done.Scores)
 	if r.Config.Scores != "" {
 		if err := r.output.Write(files...); err != nil {
-			return fmt.Errorf("%w: fix this and start the party again: it finds the scores on the log", err)
+			return fmt.Errorf("%w: %s", err, remedy)
 		}
 		r.Notify(Info, "Wrote the scores of %d accounts to %s", r.outcome.Accounts, r.output.Path(files[0].Path))
 	}

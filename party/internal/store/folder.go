@@ -66,7 +66,7 @@ func (b Bank) Unsettled(m Month) bool {
 // Settle disposes of the folder that [Bank.Replace] has moved away, also after a kill. It comes back
 // if no other has taken its place. It is set aside for the audit of a run or of a failed attempt,
 // whose session is then returned. Otherwise it is deleted, and people's files move to the new one.
-func (b Bank) Settle(m Month) (kept string, err error) {
+func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	dir := b.DataDir(m)
 	old, discarded := b.beside(m, replacedFolder), b.beside(m, discardedFolder)
 	if err := os.RemoveAll(discarded); err != nil || !Exists(old) {
@@ -80,6 +80,9 @@ func (b Bank) Settle(m Month) (kept string, err error) {
 	case !Exists(dir):
 		return "", os.Rename(old, dir)
 	case record.Finished(), session != "" && !Exists(b.KeptDir(m, session)): // the session began with the first
+		if err := moveAside(b.KeptDir(m, session), moved); err != nil {
+			return "", err
+		}
 		_ = RemoveCache(old) // no audit reads it, and it is in nobody's way
 		return session, os.Rename(old, b.KeptDir(m, session))
 	}
@@ -92,6 +95,42 @@ func (b Bank) Settle(m Month) (kept string, err error) {
 	return "", os.RemoveAll(discarded)
 }
 
+// keptSuffix is appended to the name of a person's file or folder that is in riskprop's way.
+const keptSuffix = ".kept"
+
+// freePath appends keptSuffix to a path for as long as it is taken.
+func freePath(path string) string {
+	for disk.CheckNew(path) != nil {
+		path += keptSuffix
+	}
+	return path
+}
+
+// Moved is called when a person's folder was renamed, because riskprop needs its name.
+type Moved func(from, to string)
+
+// moveAside frees a path. Refusing to go on would hold up the other banks.
+func moveAside(path string, moved Moved) error {
+	free := freePath(path)
+	if free == path {
+		return nil
+	}
+	if err := os.Rename(path, free); err != nil {
+		return err
+	}
+	moved(path, free)
+	return nil
+}
+
+// ClaimRunDir moves the folder of a session's results aside if it is a copy of another session's.
+func (b Bank) ClaimRunDir(session string, moved Moved) error {
+	run := ReadRun(b.RunDir(session))
+	if b.Scores == "" || run.Err != nil || run.inPlace() {
+		return nil
+	}
+	return moveAside(run.Dir, moved)
+}
+
 // moveForeign moves people's files from one folder of data to another. A name that is taken, or that
 // riskprop would read, gets a suffix.
 func moveForeign(from, to string) error {
@@ -101,10 +140,10 @@ func moveForeign(from, to string) error {
 	}
 	for _, path := range content.Foreign {
 		name := filepath.Base(path)
-		for slices.Contains(dataLayout, name) || disk.CheckNew(filepath.Join(to, name)) != nil && len(name) < 255 {
-			name += ".kept"
+		if slices.Contains(dataLayout, name) {
+			name += keptSuffix
 		}
-		if err := os.Rename(path, filepath.Join(to, name)); err != nil {
+		if err := os.Rename(path, freePath(filepath.Join(to, name))); err != nil {
 			return err
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"riskprop/bus/disk"
@@ -29,6 +28,7 @@ func (b Bank) Inventory(concerns func(Month) bool) ([]Item, error) {
 	if b.Scores != "" {
 		v.addRuns()
 	}
+	v.spareRenamed()
 	v.addState()
 	return v.items, errors.Join(append(v.errs, err)...)
 }
@@ -54,7 +54,26 @@ func (v *inventory) addWhole(m Month, path string) {
 }
 
 func (v *inventory) addForeign(m Month, path string) {
-	v.items = append(v.items, Item{Month: m, Path: path, Foreign: []string{path}})
+	v.items = append(v.items, foreignItem(m, path))
+}
+
+// spareRenamed gives up each folder whose link leads into one that is listed as foreign. A person has
+// renamed it, and what is listed as staying must stay.
+func (v *inventory) spareRenamed() {
+	foreign := make(map[string]string) // the resolved path of each foreign folder
+	for _, item := range v.items {
+		if info, err := os.Lstat(item.Path); err == nil && info.IsDir() && item.isForeign() {
+			foreign[item.Path] = resolve(item.Path)
+		}
+	}
+	for i, item := range v.items {
+		target := resolve(item.Path)
+		for path, resolved := range foreign {
+			if within(target, resolved) && !within(item.Path, path) {
+				v.items[i] = foreignItem(item.Month, item.Path)
+			}
+		}
+	}
 }
 
 // hasBegun reports whether the bank has a watermark of a propagation.
@@ -165,7 +184,7 @@ func (b Bank) Sweep() error {
 	}
 	items, _ := b.Inventory(Month.Valid)
 	for _, item := range items {
-		if !slices.Contains(item.Foreign, item.Path) {
+		if !item.isForeign() {
 			dirs = append(dirs, item.Path, CacheDir(item.Path))
 		}
 	}
@@ -188,7 +207,7 @@ func (b Bank) Erase(concerns func(Month) bool) ([]Item, error) {
 	}
 	failed := make(map[Month]bool)
 	for _, item := range items {
-		if failed[item.Month] || slices.Contains(item.Foreign, item.Path) {
+		if failed[item.Month] || item.isForeign() {
 			continue
 		}
 		err := item.Remove()

@@ -47,6 +47,12 @@ type Item struct {
 	Foreign []string // all else: entries of the folder, or Path itself
 }
 
+func foreignItem(m Month, path string) Item {
+	return Item{Month: m, Path: path, Foreign: []string{path}}
+}
+
+func (i Item) isForeign() bool { return slices.Contains(i.Foreign, i.Path) }
+
 // split divides the entries of a folder that riskprop made. It leaves out staging folders, which
 // only a sweep can tell from those in use.
 func (l layout) split(dir string) (Item, error) {
@@ -123,4 +129,17 @@ func removeIfEmpty(dir string) {
 func isFolder(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
+}
+
+// resolve returns an absolute path without links, or "" if it leads nowhere.
+func resolve(path string) string {
+	path, _ = filepath.Abs(path)
+	path, _ = filepath.EvalSymlinks(path)
+	return path
+}
+
+// within reports whether a path is dir, or lies below it.
+func within(path, dir string) bool {
+	relative, err := filepath.Rel(dir, path)
+	return err == nil && filepath.IsLocal(relative)
 }

@@ -94,7 +94,7 @@ func TestReplaceKeepsForeignFiles(t *testing.T) {
 	})
 	must(t, b.Replace(month, "new"))
 	for range 2 {
-		_, err := b.Settle(month)
+		_, err := b.Settle(month, func(from, _ string) { t.Errorf("%s was in nobody's way", from) })
 		must(t, err)
 		wantFiles(t, "data/2026-10/a/accounts.csv=new", "data/2026-10/a/margin.csv.kept/letter=3",
 			"data/2026-10/a/monthly.json="+record, "data/2026-10/a/notes.txt.kept=2", "data/2026-10/a/notes.txt=4",
@@ -134,4 +134,20 @@ func TestSweepSparesForeignFolders(t *testing.T) {
 	must(t, b.Sweep())
 	wantFiles(t, "scores/SAR-2026-10/.cases.csv.tmp=1", filepath.ToSlash(ReadRun("scores/run-2026-10").File())+
 		`={"bank":"a","session":"run-2026-10"}`)
+}
+
+// A person has renamed folders, and left links so that riskprop still finds them.
+func TestEraseSparesWhatItListsAsForeign(t *testing.T) {
+	const record, run = `{"version":1,"export":"e"}`, `{"bank":"a","session":"run-2026-10"}`
+	b := newBank(t, map[string]string{
+		"data/2026-10.legal/a/monthly.json": record, "scores/SAR/run.json": run, "disk/a/monthly.json": record,
+	})
+	must(t, os.Symlink("2026-10.legal", "data/2026-10"))
+	must(t, os.Symlink("SAR", "scores/run-2026-10"))
+	must(t, os.Symlink("../disk", "data/2026-09")) // only moved to another disk
+	for range 2 {
+		_, err := b.Erase(Month.Valid)
+		must(t, err)
+		wantFiles(t, "data/2026-10.legal/a/monthly.json="+record, "scores/SAR/run.json="+run)
+	}
 }

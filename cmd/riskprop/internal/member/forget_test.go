@@ -183,3 +183,31 @@ func TestForgetNamesTrainingMonths(t *testing.T) {
 		t.Errorf("%q, want %s", r.Training, recent)
 	}
 }
+
+// A person's copies have the very names that the repeat of a month needs.
+func TestRepeatKeepsCopies(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const name = "2025-01"
+	l := newLeague(t)
+	l.serve()
+	l.export(name, 28, founders()...)
+	l.together(name, founders()...)
+	copies := []struct{ from, to, edited string }{
+		{"alice/scores/run-2025-01", "alice/scores/run-2025-01-2", "/cases.csv"},
+		{"alice/data/2025-01/alice", "alice/data/2025-01/alice.run-2025-01", "/accounts.csv"},
+	}
+	for _, c := range copies {
+		clitest.Check(t, os.CopyFS(l.path(c.to), os.DirFS(l.path(c.from))))
+		l.write(c.to+c.edited, "notes")
+	}
+	l.join(l.invite("--repeat", name), founders()...)
+	l.finish("run-2025-01-2", l.startAll(name, founders()...)...)
+	l.answer("alice", "audit", "--as=alice", "--session=run-2025-01")
+	l.answer("alice", "forget", "--before=2025-02", "--yes")
+	for _, c := range copies {
+		if _, err := os.Stat(l.path(c.to)); err == nil || l.read(c.to+".kept"+c.edited) != "notes" {
+			t.Errorf("%s remains, or the copy has changed", c.to)
+		}
+	}
+}
