@@ -110,7 +110,9 @@ func (s Snapshot) makeData() (next Step, due bool) {
 		return Step{Kind: Reuse, Inputs: in}, true
 	case outdated:
 		return Step{Kind: Prepare, Inputs: in}, true
-	case s.Record.AwaitsPerson():
+	case s.Record.AwaitsPerson() && s.mayResume() && s.Fold == nil && !s.Unreachable:
+		return Step{Kind: TryConnect}, true
+	case s.Record.AwaitsPerson() && !s.resumes():
 		return s.conclude(schema.MonthAlarm, Step{Kind: Alarm}), true
 	case s.Fold == nil && s.Mode == Run && s.Terms.Spare > 0 && month.Waits(s.Record.Announced.State):
 		return Step{Kind: Connect}, true // for its heartbeats, since loading can outlast a grace

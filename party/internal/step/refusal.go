@@ -36,3 +36,17 @@ func (s Snapshot) afterRefusal() Step {
 	}
 	return s.conclude(schema.MonthFailed, fail)
 }
+
+// mayResume reports whether the log must be asked if the bank resumes. An announced alarm shows that
+// an earlier call has asked.
+func (s Snapshot) mayResume() bool {
+	return s.Mode == Run && s.Terms.Owns(s.Record.Attempt.Session) && s.Record.Announced.State != schema.MonthAlarm
+}
+
+// resumes reports whether new data are for an attempt in which the bank has written already. That
+// attempt accepts only the data with which it began, so their alarms need no person again.
+func (s Snapshot) resumes() bool {
+	begun := s.Record.Attempt.Session
+	return s.Fold != nil && s.Fold.View(s.Now).Session == begun && s.Fold.Seat(begun, s.Self).Heads > 0 &&
+		!s.over(begun)
+}
