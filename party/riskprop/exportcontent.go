@@ -30,6 +30,23 @@ func (m *Month) rereadExport(month store.Month) []export.File {
 	return files
 }
 
+// hashExports begins a call. It rereads the month's export, except in the timer's calls for a finished
+// month. It also records the exports that an earlier release has prepared, while their times still
+// identify them.
+func (m *Month) hashExports() {
+	months, _ := m.files().Months() // these errors show when a month is needed
+	for _, month := range months {
+		record, _ := store.ReadRecord(m.files().DataDir(month))
+		switch {
+		case !record.Exists():
+		case string(month) == m.Name() && (m.DryRun || !record.Finished()):
+			m.rereadExport(month)
+		case !m.DryRun && m.files().ReadExport(month) == nil:
+			_, _ = m.exportDigest(month)
+		}
+	}
+}
+
 // backdate gives each file the time at which the bank first saw its content. A digest of names, sizes
 // and these times thus depends only on the bytes, and still equals the one that an earlier release
 // stored. Unless reread is set, it hashes only the files whose size or time has changed.

@@ -106,9 +106,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		w.Hooks.Notify(Warning, "temporary files of an earlier call are left: %v", err)
 	}
 	w.warnOfStrayMappings(w.month)
-	if record, _ := w.readRecord(w.month); record.Exists() && !record.Finished() { // the snapshot reports the error
-		w.rereadExport(w.month)
-	}
+	w.hashExports()
 	for refreshed := w.DryRun; ; refreshed = true {
 		if err := w.readLog(ctx); err != nil {
 			return "", cmp.Or(w.stopped(ctx), err)

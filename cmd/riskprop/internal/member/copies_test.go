@@ -16,11 +16,13 @@ import (
 )
 
 // touch gives all files in a folder new times, as cp -r does.
-func (l *league) touch(folder string) {
+func (l *league) touch(folder string) { l.setTimes(folder, time.Now()) }
+
+func (l *league) setTimes(folder string, modified time.Time) {
 	l.t.Helper()
 	clitest.Check(l.t, filepath.WalkDir(l.path(folder), func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() && entry.Name()[0] != '.' { // temporary files come and go
-			err = os.Chtimes(path, time.Time{}, time.Now())
+			err = os.Chtimes(path, time.Time{}, modified)
 		}
 		return err
 	}))
@@ -49,8 +51,11 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 	l.serve()
 	l.export("2024-11", 28, "alice") // history that is never prepared
 	l.export("2024-12", 28, "alice")
+	const january = "alice/exports/2025-01"
+	delivered := time.Now().Add(-time.Hour)
 	l.step("a copy spends no month, and causes no warning", func(t *testing.T, l *league) {
 		l.export("2025-01", 28, founders()...)
+		l.setTimes(january, delivered)
 		others := l.startAll("2025-01", "bob", "charlie")
 		if o := l.runWith("2025-01", atScores, func(func()) { l.touch("alice") }); o.State != "done" {
 			t.Fatalf("%+v", o)
@@ -89,6 +94,23 @@ func TestSameBytesAreTheSameExport(t *testing.T) {
 			t.Error("the month has run on the old data")
 		}
 	})
+	l.step("one call after an upgrade records the exports of all months", func(t *testing.T, l *league) {
+		l.remove("alice/alice-2025-01.export.json")
+		l.setTimes(january, delivered)
+		l.start("alice", "2025-03").ends(cli.StatusOK, "done")
+		l.touch("alice")
+		c := l.start("alice", "2025-01")
+		if c.ends(cli.StatusOK, "done"); strings.Contains(c.said, "warning") {
+			t.Error(c.said)
+		}
+	})
+	l.step("a dry run notices an unseen edit of a finished month", func(t *testing.T, l *league) {
+		l.editUnseen(january+"/payments.csv", "2025-01-01", "2025-01-02")
+		c := l.start("alice", "2025-01", "--dry-run")
+		if c.ends(cli.StatusOK, "done"); !strings.Contains(c.said, "--repeat") {
+			t.Error(c.said)
+		}
+	})
 	l.step("a copy revokes no acceptance", func(t *testing.T, l *league) {
 		l.export("2025-04", 7, "alice")
 		code := l.start("alice", "2025-04").ends(cli.StatusFailed, "alarm").AlarmCode
@@ -125,7 +147,7 @@ func TestRestoredBank(t *testing.T) {
 				{labels, reportsOf(9, 9, name), "exports", nil},
 				{payments, "2025-01-05,,," + accountOf("alice", 1) + "," + bicOf("alice") + ",900,cash\n", "mapping",
 					[]string{"alice-2025-01-1.sent"}},
-				{labels, reportsOf(9, 9, name), "exports",
+				{labels, reportsOf(9, 15, name), "exports", // so many that taking them out raises an alarm
 					[]string{"alice-2025-01-1.sent", "alice-propagate-run-2025-01.watermark"}},
 			} {
 				for _, lost := range append(c.lost, "data", "scores") {
