@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"riskprop/bus/disk"
@@ -30,6 +31,7 @@ func (b Bank) Inventory(concerns func(Month) bool) ([]Item, error) {
 	}
 	v.spareRenamed()
 	v.addState()
+	v.dropOverlaps()
 	return v.items, errors.Join(append(v.errs, err)...)
 }
 
@@ -74,6 +76,24 @@ func (v *inventory) spareRenamed() {
 			}
 		}
 	}
+}
+
+// dropOverlaps removes the foreign items that are riskprop's after all, or listed twice. They arise
+// if the data, the results and the state share a folder, since each search sees the others' files.
+func (v *inventory) dropOverlaps() {
+	known, _ := v.SentFiles() // addState has reported the error
+	for _, item := range v.items {
+		if !item.isForeign() {
+			known = append(known, item.Path)
+		}
+	}
+	listed := make(map[string]bool)
+	v.items = slices.DeleteFunc(v.items, func(item Item) bool {
+		twice := listed[item.Path]
+		listed[item.Path] = true
+		inItem := func(path string) bool { return within(path, item.Path) }
+		return item.isForeign() && (twice || slices.ContainsFunc(known, inItem))
+	})
 }
 
 // hasBegun reports whether the bank has a watermark of a propagation.
@@ -125,6 +145,7 @@ func (v *inventory) isData(m Month, dir string) bool {
 func (v *inventory) addRuns() {
 	runs, err := v.Results()
 	v.errs = append(v.errs, err)
+	shared := within(v.State, v.Scores) || within(v.Data, v.Scores)
 	for _, r := range runs {
 		name := filepath.Base(r.Dir)
 		named := MonthOf(name, "")
@@ -135,7 +156,7 @@ func (v *inventory) addRuns() {
 			v.months[name] = m
 		}
 		switch {
-		case m == "" && (own || r.Err != nil && !strings.HasPrefix(name, ".")):
+		case m == "" && (own || r.Err != nil && !shared && !strings.HasPrefix(name, ".")):
 			v.addForeign(m, r.Dir)
 		case !v.concerns(m) && v.concerns(named) && !joint:
 			v.addForeign(named, r.Dir)

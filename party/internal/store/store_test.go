@@ -151,3 +151,20 @@ func TestEraseSparesWhatItListsAsForeign(t *testing.T) {
 		wantFiles(t, "data/2026-10.legal/a/monthly.json="+record, "scores/SAR/run.json="+run)
 	}
 }
+
+func TestInventoryOfOneSharedFolder(t *testing.T) {
+	newBank(t, map[string]string{
+		"2026-10/a/monthly.json": `{"version":1,"export":"e"}`,
+		"run-2026-10/run.json":   `{"bank":"a","session":"run-2026-10"}`,
+		".a-2026-10.lock":        "", "a-2026-10-1.sent": "", "identity.yaml": "", "SAR-2026-10/notes": "",
+	})
+	items, err := Bank{Name: "a", Data: "MONTH/a", Scores: ".", State: "."}.Inventory(Month.Valid)
+	var own, foreign []string
+	for _, item := range items {
+		own = append(own, item.Own...)
+		foreign = append(foreign, item.Foreign...)
+	}
+	if err != nil || len(own) != 3 || !slices.Equal(foreign, []string{"SAR-2026-10"}) {
+		t.Errorf("own: %q, foreign: %q, %v", own, foreign, err)
+	}
+}
