@@ -125,13 +125,15 @@ func (o BackupOptions) compare(ctx context.Context, s *site, folder, trash strin
 	return err
 }
 
+func partialFolder(out, log string) string { return filepath.Join(out, "."+log+".partial") }
+
 // beginBackup makes a folder for an unfinished backup, in place of one that was interrupted. release
 // deletes it, unless it has got another name.
 func beginBackup(out, log string) (partial string, release func(), err error) {
 	if err := disk.MakeFolder(out); err != nil {
 		return "", nil, err
 	}
-	partial = filepath.Join(out, "."+log+".partial")
+	partial = partialFolder(out, log)
 	lock, err := os.OpenFile(partial+".lock", os.O_RDWR|os.O_CREATE|disk.NoFollow, disk.Secret)
 	if err != nil {
 		return "", nil, err

@@ -178,7 +178,8 @@ func (f *forgetting) warnOfExceptions() {
 	}
 	earlier, _ := f.party.Forgotten() // erase reports the error
 	for _, month := range earlier.Except {
-		if f.months.Has(month) && !slices.Contains(f.result.Held, month) {
+		lifted := slices.Contains(f.Lift, param.Month(month))
+		if f.months.Has(month) && !slices.Contains(f.result.Held, month) && !lifted {
 			f.Warn("an earlier call has kept %s, which is neither held nor excepted now: --yes deletes it", month)
 		}
 	}

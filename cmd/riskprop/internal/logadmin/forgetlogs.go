@@ -196,6 +196,7 @@ func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *log
 // nameCopies warns of the backups of a log that a person has copied or renamed.
 func (s *site) nameCopies(folder string) {
 	own, _ := backups(folder, s.log.Name) // deleting them reports the error
+	own = append(own, partialFolder(folder, s.log.Name))
 	entries, _ := os.ReadDir(folder)
 	for _, entry := range entries {
 		path := filepath.Join(folder, entry.Name())
