@@ -73,7 +73,8 @@ func TestHoldKeepsALogAndItsBackups(t *testing.T) {
 		t.Error("the expired backup outlasts the hold")
 	}
 	p.must(os.CopyFS(p.path("backups/."+p.log+".partial"), os.DirFS(first+".legal"))) // as a kill leaves it
-	got := p.run(append([]string{"forget", "--config=oscar.yaml", "--before", dates.AddMonths(p.month, 1)}, flags...)...)
+	forget := []string{"forget", "--config=oscar.yaml", "--before", dates.AddMonths(p.month, 1)}
+	got := p.run(append(forget, flags...)...)
 	_, err := os.Stat(first + ".legal")
 	if err != nil || p.stored()[p.log].Streams != nil || !strings.Contains(got.Stderr, filepath.Base(first)+".legal") {
 		t.Errorf("the log must go, and a person's copy stay and be named: %v, %+v", err, got)
