@@ -69,6 +69,9 @@ func (v *inventory) spareRenamed() {
 		}
 	}
 	for i, item := range v.items {
+		if item.isForeign() {
+			continue
+		}
 		target := resolve(item.Path)
 		for path, resolved := range foreign {
 			if within(target, resolved) && !within(item.Path, path) {
