@@ -166,6 +166,7 @@ func (s Snapshot) attempt(session string) Step {
 	goesOn := !outdated && s.Ended != session
 	closed := s.Fold.Attempt(session).Closed()
 	scoresSent := current && s.Fold.Scored(view)
+	irreplaceable := scoresSent || !s.Terms.Retries && !otherTerms
 	switch {
 	case goesOn && current && s.deserted(view) != 0:
 		return Step{Kind: Withdraw, Session: session, Absent: s.deserted(view)}
@@ -178,9 +179,9 @@ func (s Snapshot) attempt(session string) Step {
 			released.Failed = session
 		}
 		return Step{Kind: Save, Record: released}
-	case s.Refused == session && (scoresSent || !s.Terms.Retries && !otherTerms):
+	case s.Refused == session && irreplaceable:
 		return s.unbind()
-	case s.Ended != session && (scoresSent || !s.Terms.Retries && !otherTerms):
+	case s.Ended != session && irreplaceable:
 		return s.conclude(schema.MonthFailed, Step{Kind: Hold, Session: session})
 	}
 	return Step{Kind: Withdraw, Session: session}
