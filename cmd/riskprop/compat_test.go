@@ -17,7 +17,7 @@ import (
 
 	"riskprop/bus/linktest"
 	"riskprop/cmd/internal/cluster"
-	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 )
 
 var oldBinary = flag.String("old", "", "path of a released riskprop binary, which enables TestCompat")

@@ -143,7 +143,7 @@ func arrows() []row {
 		// The command. What its subcommands may import is in commandRows.
 		{"cmd/riskprop", shell, command + "/cli", std},
 		{command + "/cli", shell, command + "/* party party/* crypto/modular", "*"},
-		{command + "/clitest", shell, command + "/cli bus/linktest party/ledger party/partytest/*", "*"},
+		{command + "/cli/clitest", shell, command + "/cli bus/linktest party/ledger party/partytest/*", "*"},
 
 		// Data.
 		{"exampledata", shell, "", std},
@@ -154,21 +154,33 @@ func arrows() []row {
 	})
 }
 
-// commandRows are the rows of cmd/riskprop/internal. Its packages may import the library and the
-// shared packages there. None may import a command.
+// commandRows are the rows of cmd/riskprop/internal. An engine may import the library and other
+// engines, and so has no flags and no terminal. A command may also import the helpers below cli
+// and the packages below its own folder, but no other command.
 func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
-		shared   = "causal cost folders infer logspec metricstest monitor naive param rounds " +
-			"service tables trial ui usage watch"
-		commands = "answers audit bench check doctor evaluate gen learn local logadmin member prepare server setup status worker"
+		engines  = "cost headorder infer logspec monitor naive tables usage"
+		helpers  = "flags folders metricstest service ui"
+		commands = `auditor/audit auditor/audit/rounds
+			bank/check bank/doctor bank/learn bank/participate bank/prepare bank/worker
+			consortium/setup consortium/status consortium/status/watch
+			evaluator/bench evaluator/demo evaluator/demo/trial evaluator/evaluate evaluator/gen
+			investigator/results
+			operator/logadmin operator/server`
 	)
-	ours := "bus bus/* crypto/* schema party party/* exampledata exampledata/* cmd/internal/cluster"
-	for name := range strings.FieldsSeq(shared) {
-		ours += " " + internal + name
+	ours := "bus bus/* crypto/* schema party party/* exampledata cmd/internal/cluster " + internal + "engine/*"
+	for name := range strings.FieldsSeq(engines) {
+		rows = append(rows, row{internal + "engine/" + name, shell, ours, "*"})
 	}
-	for name := range strings.FieldsSeq(shared + " " + commands) {
-		rows = append(rows, row{internal + name, shell, ours, "*"})
+	for name := range strings.FieldsSeq(helpers) {
+		ours += " " + internal + "cli/" + name
+	}
+	for name := range strings.FieldsSeq(helpers) {
+		rows = append(rows, row{internal + "cli/" + name, shell, ours, "*"})
+	}
+	for name := range strings.FieldsSeq(commands) {
+		rows = append(rows, row{internal + name, shell, ours + " " + internal + name + "/*", "*"})
 	}
 	return rows
 }
@@ -182,16 +194,17 @@ func impure() []string {
 // owners are the modules that one folder keeps from all others, "*" notwithstanding.
 func owners() map[string]string {
 	return map[string]string{
-		"github.com/nats-io/nats.go":             "bus/jet party/internal/workers",
-		"github.com/nats-io/nats-server/v2":      "bus/natsserver bus/jet",
-		"github.com/vmihailenco/msgpack/v5":      "schema",
-		"github.com/goccy/go-yaml":               "party/config",
-		"github.com/google/differential-privacy": "cmd/riskprop/internal/learn cmd/riskprop/internal/evaluate",
-		"filippo.io/age":                         "party/config",
-		"github.com/klauspost/compress/s2":       "bus/jet",
-		"github.com/parquet-go/parquet-go":       "cmd/riskprop/internal/tables",
-		"github.com/klauspost/compress/zstd":     "cmd/riskprop/internal/tables",
-		"github.com/xuri/excelize/v2":            "cmd/riskprop/internal/tables",
+		"github.com/nats-io/nats.go":        "bus/jet party/internal/workers",
+		"github.com/nats-io/nats-server/v2": "bus/natsserver bus/jet",
+		"github.com/vmihailenco/msgpack/v5": "schema",
+		"github.com/goccy/go-yaml":          "party/config",
+		"github.com/google/differential-privacy": "cmd/riskprop/internal/bank/learn " +
+			"cmd/riskprop/internal/evaluator/evaluate",
+		"filippo.io/age":                     "party/config",
+		"github.com/klauspost/compress/s2":   "bus/jet",
+		"github.com/parquet-go/parquet-go":   "cmd/riskprop/internal/engine/tables",
+		"github.com/klauspost/compress/zstd": "cmd/riskprop/internal/engine/tables",
+		"github.com/xuri/excelize/v2":        "cmd/riskprop/internal/engine/tables",
 	}
 }
 
@@ -364,8 +377,10 @@ func TestArrowsRefuse(t *testing.T) {
 		"bus/natsserver -> github.com/nats-io/nats.go", "bus/jet -> github.com/nats-io/nats-server/v2/server",
 		"cmd/riskprop/internal/cli -> github.com/nats-io/nats.go/jetstream",
 		"cmd/riskprop/internal/cli -> github.com/vmihailenco/msgpack/v5",
-		"exampledata -> riskprop/party/ledger", "cmd/riskprop/internal/audit -> riskprop/cmd/riskprop/internal/status",
-		"cmd/riskprop/internal/ui -> riskprop/cmd/riskprop/internal/member", "party/analysis -> riskprop/party/client",
+		"exampledata -> riskprop/party/ledger", "party/analysis -> riskprop/party/client",
+		"cmd/riskprop/internal/auditor/audit -> riskprop/cmd/riskprop/internal/consortium/status",
+		"cmd/riskprop/internal/cli/ui -> riskprop/cmd/riskprop/internal/bank/participate",
+		"cmd/riskprop/internal/engine/tables -> riskprop/cmd/riskprop/internal/cli/ui",
 	} {
 		folder, path, _ := strings.Cut(arrow, " -> ")
 		if r, there := rows[folder]; !there || r.check(path) == nil {
@@ -375,7 +390,8 @@ func TestArrowsRefuse(t *testing.T) {
 	for _, arrow := range []string{
 		"crypto/seal -> crypto/ecdh", "crypto/modular -> golang.org/x/sys/cpu", "crypto/paillier -> riskprop/crypto/shamir",
 		"schema -> github.com/vmihailenco/msgpack/v5", "party/node -> time", "bus/jet -> github.com/nats-io/nats.go/jetstream",
-		"cmd/riskprop/internal/member -> riskprop/party/node", "cmd/riskprop/internal/cli -> github.com/alecthomas/kong",
+		"cmd/riskprop/internal/bank/participate -> riskprop/party/node",
+		"cmd/riskprop/internal/cli -> github.com/alecthomas/kong",
 		"exampledata -> math/rand/v2",
 	} {
 		folder, path, _ := strings.Cut(arrow, " -> ")

@@ -7,7 +7,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 )
 
 func TestMain(m *testing.M) { clitest.Main(m) }

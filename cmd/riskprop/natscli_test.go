@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/partytest/long"
 )
 

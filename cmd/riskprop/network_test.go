@@ -13,7 +13,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"riskprop/bus/linktest"
-	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/partytest/long"
 )
 

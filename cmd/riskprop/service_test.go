@@ -19,7 +19,7 @@ import (
 
 	"riskprop/bus/linktest"
 	"riskprop/cmd/riskprop/internal/cli"
-	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/partytest/testbed"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli"
-	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/party/config"
 )
 

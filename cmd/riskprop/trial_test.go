@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"riskprop/cmd/internal/cluster"
-	"riskprop/cmd/riskprop/internal/clitest"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
 	"riskprop/exampledata"
 	"riskprop/party/analysis"
 	"riskprop/party/partytest/long"

@@ -16,7 +16,7 @@ import (
 
 	"riskprop/bus/linktest"
 	"riskprop/cmd/internal/cluster"
-	"riskprop/cmd/riskprop/internal/usage"
+	"riskprop/cmd/riskprop/internal/engine/usage"
 	"riskprop/party/partytest/long"
 	"riskprop/party/propagate"
 	"riskprop/party/riskprop"

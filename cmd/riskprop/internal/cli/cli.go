@@ -19,11 +19,11 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"riskprop/cmd/riskprop/internal/logadmin"
-	"riskprop/cmd/riskprop/internal/monitor"
-	"riskprop/cmd/riskprop/internal/prepare"
-	"riskprop/cmd/riskprop/internal/status"
-	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/cmd/riskprop/internal/bank/prepare"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/consortium/status"
+	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/cmd/riskprop/internal/operator/logadmin"
 	"riskprop/crypto/modular"
 	"riskprop/party"
 	"riskprop/party/riskprop"

@@ -6,23 +6,23 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"riskprop/cmd/riskprop/internal/answers"
-	"riskprop/cmd/riskprop/internal/audit"
-	"riskprop/cmd/riskprop/internal/bench"
-	"riskprop/cmd/riskprop/internal/check"
-	"riskprop/cmd/riskprop/internal/doctor"
-	"riskprop/cmd/riskprop/internal/evaluate"
-	"riskprop/cmd/riskprop/internal/gen"
-	"riskprop/cmd/riskprop/internal/learn"
-	"riskprop/cmd/riskprop/internal/local"
-	"riskprop/cmd/riskprop/internal/logadmin"
-	"riskprop/cmd/riskprop/internal/member"
-	"riskprop/cmd/riskprop/internal/prepare"
-	"riskprop/cmd/riskprop/internal/server"
-	"riskprop/cmd/riskprop/internal/setup"
-	"riskprop/cmd/riskprop/internal/status"
-	"riskprop/cmd/riskprop/internal/ui"
-	"riskprop/cmd/riskprop/internal/worker"
+	"riskprop/cmd/riskprop/internal/auditor/audit"
+	"riskprop/cmd/riskprop/internal/bank/check"
+	"riskprop/cmd/riskprop/internal/bank/doctor"
+	"riskprop/cmd/riskprop/internal/bank/learn"
+	"riskprop/cmd/riskprop/internal/bank/participate"
+	"riskprop/cmd/riskprop/internal/bank/prepare"
+	"riskprop/cmd/riskprop/internal/bank/worker"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/consortium/setup"
+	"riskprop/cmd/riskprop/internal/consortium/status"
+	"riskprop/cmd/riskprop/internal/evaluator/bench"
+	"riskprop/cmd/riskprop/internal/evaluator/demo"
+	"riskprop/cmd/riskprop/internal/evaluator/evaluate"
+	"riskprop/cmd/riskprop/internal/evaluator/gen"
+	"riskprop/cmd/riskprop/internal/investigator/results"
+	"riskprop/cmd/riskprop/internal/operator/logadmin"
+	"riskprop/cmd/riskprop/internal/operator/server"
 	"riskprop/party/config"
 )
 
@@ -33,33 +33,33 @@ type commandLine struct {
 	Verbose bool             `help:"Log every detail to standard error, as JSON lines. Secrets, account ids and scores are never logged."`
 	Version kong.VersionFlag `help:"Print the version."`
 
-	Init    setup.IdentityOptions  `cmd:"" group:"path" help:"Create a party's identity, public file and configuration."`
-	Invite  setup.InviteOptions    `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
-	Join    setup.JoinOptions      `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
-	Monthly member.MonthlyOptions  `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
-	Status  status.Options         `cmd:"" group:"path" answer:"" help:"Show the open months or a session, and who must do what."`
-	Forget  logadmin.ForgetOptions `cmd:"" group:"path" answer:"" help:"List the data and logs of old months; with --yes, delete them."`
+	Init    setup.IdentityOptions      `cmd:"" group:"path" help:"Create a party's identity, public file and configuration."`
+	Invite  setup.InviteOptions        `cmd:"" group:"path" help:"As the operator, make or change the consortium's invitation."`
+	Join    setup.JoinOptions          `cmd:"" group:"path" help:"Check an invitation, and complete the configuration."`
+	Monthly participate.MonthlyOptions `cmd:"" group:"path" help:"Go from a month's export to its report. Safe to repeat."`
+	Status  status.Options             `cmd:"" group:"path" answer:"" help:"Show the open months or a session, and who must do what."`
+	Forget  logadmin.ForgetOptions     `cmd:"" group:"path" answer:"" help:"List the data and logs of old months; with --yes, delete them."`
 
-	Demo     local.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
-	Plain    local.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`
-	Gen      gen.Options        `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
-	Bench    bench.Options      `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of the protocols, or of a month."`
-	Evaluate evaluate.Options   `cmd:"" group:"try" answer:"" help:"Measure detection and disclosure on labelled data."`
+	Demo     demo.DemoOptions  `cmd:"" group:"try" help:"Run the encrypted propagation for all banks in one process."`
+	Plain    demo.PlainOptions `cmd:"" group:"try" help:"Compute the same scores without encryption, on pooled data."`
+	Gen      gen.Options       `cmd:"" group:"try" help:"Generate synthetic accounts and transactions."`
+	Bench    bench.Options     `cmd:"" group:"try" answer:"" help:"Measure the time, memory and traffic of the protocols, or of a month."`
+	Evaluate evaluate.Options  `cmd:"" group:"try" answer:"" help:"Measure detection and disclosure on labelled data."`
 
 	Prepare prepare.Options        `cmd:"" group:"analyst" help:"Convert a bank's tables or a public data set to input files."`
 	Check   check.Options          `cmd:"" group:"analyst" answer:"" help:"Validate a bank's data; estimate a run's cost and leakage."`
 	Learn   learn.Options          `cmd:"" group:"analyst" help:"Compute initial scores from a model of past reports."`
-	Alone   answers.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
-	Report  answers.ReportOptions  `cmd:"" group:"analyst" help:"Rebuild a run's report and cases, with outcomes and last month."`
-	Explain answers.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`
+	Alone   results.AloneOptions   `cmd:"" group:"analyst" help:"Compute a bank's baseline scores from its own data only."`
+	Report  results.ReportOptions  `cmd:"" group:"analyst" help:"Rebuild a run's report and cases, with outcomes and last month."`
+	Explain results.ExplainOptions `cmd:"" group:"analyst" answer:"" help:"Show where an account's score comes from, and its money in and out."`
 	Request requestCommand         `cmd:"" group:"analyst" help:"Write requests to other banks about cases, or read one."`
-	Compare answers.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
+	Compare results.CompareOptions `cmd:"" group:"analyst" answer:"" help:"Compare the parameters, data and rankings of two runs."`
 
 	Consortium setup.ConsortiumOptions `cmd:"" group:"party" help:"Without an invitation: combine the parties' public files."`
 	Doctor     doctor.Options          `cmd:"" group:"party" answer:"" help:"Diagnose a party's files and connection, and suggest fixes."`
 
-	Party member.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
-	Key   keyCommand     `cmd:"" group:"member" help:"Show, export and import a member's key share."`
+	Party participate.Options `cmd:"" group:"member" help:"Take part in a key generation or a propagation."`
+	Key   keyCommand          `cmd:"" group:"member" help:"Show, export and import a member's key share."`
 
 	WorkerConfig worker.ConfigOptions `cmd:"" group:"member" help:"Generate the server and the credentials for a bank's workers."`
 	Worker       worker.Options       `cmd:"" group:"member" help:"Compute for the bank's party on another machine."`
@@ -80,8 +80,8 @@ type commandLine struct {
 
 // requestCommand is the subcommand request.
 type requestCommand struct {
-	Write answers.RequestOptions `cmd:"" default:"withargs" help:"Write a request to each bank. The word write is optional."`
-	Read  answers.AskedOptions   `cmd:"" answer:"" help:"Show the accounts that another bank asks about, with their cases."`
+	Write results.RequestOptions `cmd:"" default:"withargs" help:"Write a request to each bank. The word write is optional."`
+	Read  results.AskedOptions   `cmd:"" answer:"" help:"Show the accounts that another bank asks about, with their cases."`
 }
 
 // logCommand is the subcommand log.
@@ -96,9 +96,9 @@ type logCommand struct {
 
 // keyCommand is the subcommand key.
 type keyCommand struct {
-	Show   member.KeyOptions    `cmd:"" answer:"" help:"Show the key that sessions of version 1 or 2 share."`
-	Export member.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
-	Import member.ImportOptions `cmd:"" help:"Import a key share from such a file."`
+	Show   participate.KeyOptions    `cmd:"" answer:"" help:"Show the key that sessions of version 1 or 2 share."`
+	Export participate.ExportOptions `cmd:"" help:"Back up the member's key share to an encrypted file."`
+	Import participate.ImportOptions `cmd:"" help:"Import a key share from such a file."`
 }
 
 // auditCommand is the subcommand audit.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"riskprop/cmd/riskprop/internal/ui"
+	"riskprop/cmd/riskprop/internal/cli/ui"
 )
 
 // helpText has what follows the flags in each command's help, under a line "== COMMAND".

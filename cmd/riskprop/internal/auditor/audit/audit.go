@@ -1,0 +1,165 @@
+// Package audit has the commands audit, with its subcommands, and replay. The work is done by the
+// package of the same name in party.
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"runtime/debug"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/auditor/audit/rounds"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	verify "riskprop/party/audit"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/riskprop"
+	"riskprop/party/session"
+)
+
+// Options say what to audit, and how to show it.
+type Options struct {
+	File       []string      `placeholder:"FILE" help:"Audit a file from riskprop audit export, offline. Several files are read together: the key generation may be in another one."`
+	Config     string        `placeholder:"FILE" help:"Configuration of a member or of the auditor: its log is read if there is no --file."`
+	Month      flags.Month   `placeholder:"MONTH" help:"The month, such as 2026-11 or last: its latest attempt that has begun."`
+	Session    flags.Session `placeholder:"FILE|ID" help:"The session: its file, or its id (default: all in the files)."`
+	Follow     bool          `help:"Wait until the session has ended, and show its rounds as they go by."`
+	Consortium string        `placeholder:"FILE" help:"The invitation or the consortium's public file, which must have the keys of each file (default: that of --config)."`
+
+	As             string `placeholder:"NAME" help:"Replay the side of this member, with its identity and data from --config."`
+	Identity       string `placeholder:"FILE" help:"The identity that the member had in the session, if it has replaced its keys since (default: that of --config)."`
+	Grant          string `placeholder:"FILE" help:"Replay a member's side with a file from riskprop audit grant, and --data."`
+	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the grant from the first line of a file of mode 0600, in place of the terminal."`
+	Data           string `placeholder:"DIR" help:"Folder with the member's accounts and transactions (default: that of --config)."`
+	Scores         string `placeholder:"FILE" help:"Compare this file with the scores that the replay comes to."`
+
+	Compare string `placeholder:"FILE" help:"Compare the file with another copy, record by record."`
+	HTML    string `name:"html" placeholder:"FILE" help:"Write the report as a page, too, to be filed or printed."`
+	ui.Format
+	All bool `help:"Show every question of an auditor with its answer, and every round, as --verbose does, too."`
+
+	flags.Lag
+}
+
+// options returns the flags as the library takes them.
+func (o Options) options() verify.Options {
+	return verify.Options{
+		Files:      o.File,
+		Config:     o.Config,
+		Session:    string(o.Session),
+		Month:      string(o.Month),
+		Consortium: o.Consortium,
+		IgnoreLag:  o.IgnoreLag,
+		As:         o.As,
+		Identity:   o.Identity,
+		Grant:      o.Grant,
+		Data:       o.Data,
+		Scores:     o.Scores,
+		Follow:     o.Follow,
+		Digests:    o.JSON || o.HTML != "",
+	}
+}
+
+// Validate returns an error if the options do not go together.
+func (o *Options) Validate() error {
+	if err := o.options().Validate(); err != nil {
+		return err
+	}
+	others := o.As + o.Grant + o.Config + o.Consortium + string(o.Session) + string(o.Month) + o.HTML
+	if o.Compare != "" && (len(o.File) != 1 || others != "") {
+		return errors.New("--compare needs one --file, and goes with no other option but --json")
+	}
+	return nil
+}
+
+// Run audits sessions and shows the report.
+func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	if o.Compare != "" {
+		c, err := verify.Compare(ctx, o.File[0], o.Compare, u.Hooks(logger))
+		if c == nil {
+			return err
+		}
+		return cmp.Or(show(u, o.JSON, c, c.Text+"\n"), err)
+	}
+	options, err := o.connect(u, logger)
+	if err = cmp.Or(err, disk.CheckNew(o.HTML)); err != nil {
+		return err
+	}
+	var report *verify.Report
+	var verdict error
+	if o.Follow {
+		report, verdict = watch(ctx, u, options, rounds.NewOverview(u))
+	} else {
+		report, verdict = riskprop.Audit(ctx, options)
+	}
+	if report == nil {
+		return verdict
+	}
+	if o.HTML != "" {
+		if err := disk.Create(o.HTML, report.HTML(), disk.Secret); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(show(u, o.JSON, report, report.Text(o.All || verbose(logger))), verdict)
+}
+
+// watch runs an audit, and shows its replay in a view.
+func watch(ctx context.Context, u *ui.UI, options verify.Options, view rounds.View) (*verify.Report, error) {
+	defer view.End()
+	options.Trace.View = view
+	if options.Follow {
+		live := rounds.Follow(u, view)
+		defer live.Stop()
+		options.Trace.View = live
+	}
+	return riskprop.Audit(ctx, options)
+}
+
+// connect returns the options with the session's id, and with hooks to the terminal.
+func (o Options) connect(u *ui.UI, logger zerolog.Logger) (verify.Options, error) {
+	options := o.options()
+	var err error
+	options.Session, options.Agreed, err = o.Session.Resolve()
+	if terms := o.Session.Terms(); terms != nil && client.MonthTerms(*terms).Retries {
+		options.Session, options.Month = "", terms.Month
+	}
+	options.Hooks = u.Hooks(logger)
+	ask := options.Hooks.Passphrase
+	options.Hooks.Passphrase = func(ctx context.Context, file string) ([]byte, error) {
+		if file == o.Grant && o.PassphraseFile != "" {
+			return config.Passphrase{File: o.PassphraseFile}.Read(ctx)
+		}
+		return ask(ctx, file)
+	}
+	options.Trace.Replaying = limitHeap
+	return options, err
+}
+
+func show(u *ui.UI, asJSON bool, result any, text string) error {
+	if asJSON {
+		return u.JSON(result)
+	}
+	u.Text(text)
+	return nil
+}
+
+func verbose(logger zerolog.Logger) bool { return logger.GetLevel() < zerolog.WarnLevel }
+
+// manyAccounts is the number of accounts of all members from which on the garbage collector runs
+// earlier. Most of the memory is then packed scores, which hold no pointers, so that this takes
+// little time.
+const manyAccounts = 1_000_000
+
+func limitHeap(s *session.Description) {
+	total := 0
+	for _, count := range s.Accounts {
+		total += count
+	}
+	if total >= manyAccounts {
+		debug.SetGCPercent(20) // of the live heap, in place of Go's 100
+	}
+}

@@ -1,0 +1,209 @@
+package audit_test
+
+import (
+	"encoding/json"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/audit"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
+)
+
+func TestMain(m *testing.M) { clitest.Main(m) }
+
+const (
+	root     = "../../../../../"
+	finished = root + "party/audit/testdata/finished.rplog"
+)
+
+// lines returns the events of replay --json, and its last line.
+func lines(t *testing.T, stdout string) (events []audit.Event, verdict audit.Report) {
+	t.Helper()
+	all := slices.Collect(strings.Lines(stdout))
+	for _, line := range all[:len(all)-1] {
+		var e audit.Event
+		clitest.Check(t, json.Unmarshal([]byte(line), &e))
+		events = append(events, e)
+	}
+	clitest.Check(t, json.Unmarshal([]byte(all[len(all)-1]), &verdict))
+	return events, verdict
+}
+
+// Every view ends with the verdict and the status of the audit, also for files of other releases.
+func TestReplayHasTheVerdictOfTheAudit(t *testing.T) {
+	data, err := os.ReadFile(finished)
+	clitest.Check(t, err)
+	cut := filepath.Join(t.TempDir(), "cut.rplog")
+	clitest.Check(t, os.WriteFile(cut, data[:len(data)/2], 0o600))
+	for file, want := range map[string]int{
+		root + "party/audit/testdata/blamed.rplog":                   cli.StatusOK,
+		root + "cmd/riskprop/testdata/releases/v0.1.0/aborted.rplog": cli.StatusOK,
+		root + "cmd/riskprop/testdata/releases/v0.2.0/flow.rplog":    cli.StatusOK,
+		cut:              cli.StatusEnded,
+		root + "go.mod":  cli.StatusFailed,
+		root + "missing": cli.StatusFailed,
+	} {
+		audited := clitest.Run(t, "audit", "--file", file)
+		verdict, _, _ := strings.Cut(audited.Stdout, "\n")
+		for _, view := range []string{"--quiet", "--all", "--round=0", "--json"} {
+			got := clitest.Run(t, "replay", file, view)
+			said := view == "--json" || strings.Contains(got.Stdout, verdict)
+			if got.Status != want || audited.Status != want || got.Stderr != audited.Stderr || !said {
+				t.Errorf("%s %s: %+v, and the audit: %+v", file, view, got, audited)
+			}
+		}
+	}
+	events, verdict := lines(t, clitest.Run(t, "replay", cut, "--json").Stdout)
+	if len(events) == 0 || verdict.Holds || verdict.Verdict == "" {
+		t.Errorf("a damaged file has %d events, and %+v", len(events), verdict)
+	}
+}
+
+func TestReplayViews(t *testing.T) {
+	events, verdict := lines(t, clitest.MustRun(t, "replay", finished, "--json"))
+	if !verdict.Holds {
+		t.Errorf("%+v", verdict)
+	}
+	overview := clitest.MustRun(t, "replay", finished)
+	if count := strings.Count(overview, "\n"); count > 40 || strings.Count(overview, " search ") != 1 {
+		t.Errorf("the overview has %d lines:\n%s", count, overview)
+	}
+	all := clitest.MustRun(t, "replay", finished, "--all")
+	round := clitest.MustRun(t, "replay", finished, "--session=run-2026", "--round=1")
+	for _, e := range events {
+		if !strings.Contains(all, "  "+e.Subject+"\n") {
+			t.Errorf("--all lacks %s", e.Subject)
+		}
+		wanted := e.Session == "run-2026" && e.Round == 1
+		hashed := strings.Contains(round, e.State.Transcript)
+		if strings.Contains(round, e.Subject) != wanted || wanted && e.Completes != hashed {
+			t.Errorf("%s, with the transcript %s, in\n%s", e.Subject, e.State.Transcript, round)
+		}
+	}
+	blamed := clitest.MustRun(t, "replay", root+"party/audit/testdata/blamed.rplog")
+	if _, mark, _ := strings.Cut(blamed, "\n!! "); !strings.Contains(strings.Split(mark, "\n")[0], ".all.bob.head") {
+		t.Errorf("bob's message is not marked:\n%s", blamed)
+	}
+}
+
+func TestReplayRefuses(t *testing.T) {
+	for want, calls := range map[int][][]string{
+		cli.StatusUsage: {{}, {root + "docs"}, {finished, "--follow"}, {finished, "--all", "--round=1"},
+			{finished, "--round=-1"}, {finished, "--month=2026-01", "--session=run"}},
+		cli.StatusFailed: {{finished, "--round=9999"}, {finished, "--session=other"}},
+	} {
+		for _, args := range calls {
+			if got := clitest.Run(t, append([]string{"replay"}, args...)...); got.Status != want {
+				t.Errorf("%q: %+v, want status %d", args, got, want)
+			}
+		}
+	}
+}
+
+// A file is replayed by itself, whatever configuration the environment names.
+func TestReplayOfAFileIgnoresTheConfiguration(t *testing.T) {
+	t.Setenv("RISKPROP_CONFIG", "missing.yaml")
+	clitest.MustRun(t, "replay", finished)
+}
+
+// describer is a view that fails for whatever has no description.
+type describer struct {
+	*testing.T
+	kinds map[string]bool
+}
+
+func (d describer) Begin(*session.Description) {}
+
+func (d describer) Event(e audit.Event) {
+	kind, _, _ := strings.Cut(e.Name, ".")
+	d.kinds[kind] = true
+	if part := e.Kind == "part" || e.Kind == "sealed"; e.Purpose == "" || part && e.Content == "" {
+		d.Errorf("%s in round %s has the purpose %q and the content %q", e.Subject, e.Name, e.Purpose, e.Content)
+	}
+}
+
+func (d describer) Stage(s audit.Stage) {
+	if s.Summary == "" || len([]rune(s.Summary)) > 30 || propagate.PhasePurpose(s.Phase) == "" {
+		d.Errorf("%s in the phase %s has the summary %q", s.Name, s.Phase, s.Summary)
+	}
+}
+
+// TestEveryRoundDescribesItself replays sessions of protocols 4 to 6 that have every kind of round.
+// A new type of round fails the test until it is listed here, and so occurs in one of them.
+func TestEveryRoundDescribesItself(t *testing.T) {
+	roundsByType := map[string]string{
+		"party.sealKeys": "seal-keys", "party.sealSecrets": "seal-secrets", "party.Ended": "",
+		"keygen.agree": "agree", "keygen.search": "", "keygen.sieve": "sieve", "keygen.reduce": "sieve-reduce",
+		"keygen.candidates": "candidates", "keygen.moduli": "moduli", "keygen.biprimality": "biprime confirm",
+		"keygen.share": "share", "keygen.product": "product", "keygen.theta": "theta", "keygen.rescale": "rescale",
+		"keygen.prove": "prove", "propagate.agree": "agree", "propagate.match": "match", "propagate.accept": "accept",
+		"propagate.ownKey": "", "propagate.scores": "scores", "propagate.final": "final", "propagate.mask": "mask",
+		"propagate.open": "open stand-in", "propagate.deal": "deal", "propagate.add": "add",
+		"propagate.flags": "flags", "propagate.release": "release",
+	}
+	dir := t.TempDir()
+	five := filepath.Join(dir, "five.rplog")
+	clitest.MustRun(t, "gen", "--banks=5", "--accounts=50", "--transactions=100", "--out", filepath.Join(dir, "data"))
+	clitest.MustRun(t, "demo", "--key-bits=512", "--alert-share=0.2", "--iterations=1", "--evidence", five,
+		"--data", filepath.Join(dir, "data"), "--out", filepath.Join(dir, "out"))
+	view := describer{t, make(map[string]bool)}
+	var protocols []int
+	for _, file := range []string{
+		root + "party/audit/testdata/without-bob.rplog",
+		root + "cmd/riskprop/testdata/releases/v0.2.0/flow.rplog",
+		five,
+	} {
+		report, err := audit.Verify(t.Context(), audit.Options{Files: []string{file}, Trace: audit.Trace{View: view}})
+		clitest.Check(t, err)
+		protocols = append(protocols, report.Protocol)
+	}
+	if !slices.Equal(protocols, []int{4, 5, 6}) {
+		t.Errorf("the protocols are %v", protocols)
+	}
+	for _, name := range roundTypes(t, "party", "party/keygen", "party/propagate") {
+		kinds, listed := roundsByType[name]
+		if !listed {
+			t.Errorf("%s is a round that this test does not know", name)
+		}
+		for kind := range strings.FieldsSeq(kinds) {
+			if !view.kinds[kind] {
+				t.Errorf("no session has the round %s", kind)
+			}
+		}
+	}
+}
+
+// roundTypes returns the types with a method Plan in some packages.
+func roundTypes(t *testing.T, folders ...string) (names []string) {
+	for _, folder := range folders {
+		paths, err := filepath.Glob(root + folder + "/*.go")
+		clitest.Check(t, err)
+		for _, path := range paths {
+			if strings.HasSuffix(path, "_test.go") {
+				continue
+			}
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+			clitest.Check(t, err)
+			for _, decl := range file.Decls {
+				if f, ok := decl.(*ast.FuncDecl); ok && f.Recv != nil && f.Name.Name == "Plan" {
+					receiver := strings.TrimPrefix(types.ExprString(f.Recv.List[0].Type), "*")
+					names = append(names, file.Name.Name+"."+receiver)
+				}
+			}
+		}
+	}
+	if len(names) == 0 {
+		t.Fatal("no rounds")
+	}
+	return names
+}

@@ -1,0 +1,153 @@
+package rounds
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party"
+	"riskprop/party/audit"
+	"riskprop/party/human"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// maxListed is how many of the parts that a head lists are shown.
+const maxListed = 10
+
+// detail shows the decoded events of a round.
+type detail struct {
+	ui    *ui.UI
+	round int
+	title string // of the session, until its round is shown
+	shown bool
+}
+
+// NewDetail returns the view of --round.
+func NewDetail(u *ui.UI, round int) View { return &detail{ui: u, round: round} }
+
+func (d *detail) Begin(s *session.Description) { d.title = title(s) }
+
+func (d *detail) Event(e audit.Event) {
+	if e.Round == d.round && d.title != "" {
+		d.End()
+		d.ui.Say("%s\nRound %d (%s), in the phase %s. %s", d.title, e.Round, e.Name, e.Phase, e.Purpose)
+		d.title, d.shown = "", true
+	}
+	if e.Round == d.round && e.Bytes > 0 {
+		d.ui.Say("\n%s  %s → %s  %s  %s", e.Kind, e.From, e.To, human.Size(int64(e.Bytes)), human.Uncut(e.Subject))
+		for _, f := range fields(e) {
+			d.ui.Say("    %-13s %s", f.Name, human.Uncut(f.Value))
+		}
+	}
+	if e.Fault != "" {
+		d.ui.Say("%s", remark(e))
+	}
+}
+
+func (d *detail) Stage(audit.Stage) {}
+
+func (d *detail) End() {
+	if d.shown {
+		d.ui.Say("")
+	}
+}
+
+// fieldList is the lines below an event.
+type fieldList []schema.Field
+
+// add adds a line, unless its value is empty.
+func (l *fieldList) add(name, value string) {
+	if value != "" {
+		*l = append(*l, schema.Field{Name: name, Value: value})
+	}
+}
+
+// fields returns the content of an event, and the state after it.
+func fields(e audit.Event) (l fieldList) {
+	if e.Kind == "sealed" {
+		l.add("holds", strings.TrimPrefix(e.Content+", sealed for "+e.To, ", "))
+		return l // the reducer of an auditor does not read it
+	}
+	l.add("holds", e.Content)
+	if e.Head != nil {
+		l.addHead(e)
+	}
+	if e.Part != nil {
+		l.addPart(e.Part)
+	}
+	l.add("note", e.Note)
+	if e.Completes {
+		l.add("=> state", fmt.Sprintf("round %d is complete; next: %s", e.Round, e.State.Name))
+		l.add("=> transcript", e.State.Transcript)
+	} else {
+		l.add("=> state", state(e.State))
+	}
+	return l
+}
+
+func (l *fieldList) addHead(e audit.Event) {
+	l.add("signed by", fmt.Sprintf("%s; number %d on the log, stored %s", e.From, e.Sequence, e.Time.Format(human.Time)))
+	l.add("transcript", short(e.Head.Transcript))
+	l.add("software", e.Head.Software)
+	for _, part := range e.Head.Parts[:min(len(e.Head.Parts), maxListed)] {
+		l.add("lists", fmt.Sprintf("%d bytes for %s, SHA-256 %s", part.Bytes, part.To, short(part.SHA256)))
+	}
+	if more := len(e.Head.Parts) - maxListed; more > 0 {
+		l.add("lists", human.Count(more, "more part"))
+	}
+	if e.Kind == "vote" {
+		l.add("without", human.List(e.Head.Absent))
+	}
+	l.add("reason", e.Head.Reason)
+	l.add("blames", e.Head.Culprit)
+}
+
+func (l *fieldList) addPart(part *audit.DecodedPart) {
+	for _, parameter := range part.Manifest {
+		l.add("manifest", parameter.Name+": "+short(parameter.Value))
+	}
+	if part.Values == nil {
+		return
+	}
+	values := strings.Join(part.Values, ", ")
+	if part.Count > len(part.Values) {
+		values += ", …"
+	}
+	l.add("numbers", fmt.Sprintf("%d of %d bytes, from index %d", part.Count, part.Width, part.First))
+	l.add("values", values)
+}
+
+// state describes the reducer's state in a line.
+func state(s party.State) string {
+	var facts []string
+	add := func(format string, names []string) {
+		if names != nil {
+			facts = append(facts, fmt.Sprintf(format, human.List(names)))
+		}
+	}
+	add("heads of %s", s.Heads)
+	add("votes of %s", s.Votes)
+	if len(s.Waiting) > 0 && slices.Contains(s.Heads, s.Waiting[0]) {
+		add("waiting for more from %s", s.Waiting) // votes, or withheld parts
+	} else {
+		add("waiting for %s", s.Waiting)
+	}
+	if s.Unread > 0 {
+		facts = append(facts, human.Count(s.Unread, "public part")+" to read")
+	}
+	if facts == nil {
+		return s.Name
+	}
+	return strings.Join(facts, "; ")
+}
+
+// short shortens a digest in hex, and returns any other text as it is.
+func short(text string) string {
+	const digest, edge = 64, 8
+	if len(text) != digest || strings.Trim(text, "0123456789abcdef") != "" {
+		return text
+	}
+	return text[:edge] + "…" + text[digest-edge:]
+}

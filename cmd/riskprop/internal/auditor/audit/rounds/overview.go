@@ -1,0 +1,73 @@
+package rounds
+
+import (
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/audit"
+	"riskprop/party/human"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
+)
+
+// maxNotes limits the lines about records that do not count. Any member can write such records.
+const maxNotes = 5
+
+// stageRow fits into 80 columns with a summary of 30.
+const stageRow = "%7s  %-12s  %-16s %8s  %s"
+
+// overview shows a line for each phase and each stage.
+type overview struct {
+	ui      *ui.UI
+	phase   string   // of the last row; empty before the first
+	remarks []string // for after the row of the current stage
+	notes   int
+}
+
+// NewOverview returns the view that tells a session on about one screen.
+func NewOverview(u *ui.UI) View { return &overview{ui: u} }
+
+func (o *overview) Begin(s *session.Description) {
+	if o.phase != "" {
+		o.showRemarks()
+		o.ui.Say("")
+	}
+	o.phase = ""
+	o.ui.Say("%s", title(s))
+	o.ui.Say(stageRow, "round", "name", "from → to", "bytes", "what")
+}
+
+func (o *overview) Event(e audit.Event) {
+	if e.Note != "" && !e.Completes {
+		o.notes++
+	}
+	line := remark(e)
+	if line != "" && (e.Fault != "" || e.Completes || o.notes <= maxNotes) {
+		o.remarks = append(o.remarks, line)
+	}
+}
+
+func (o *overview) Stage(s audit.Stage) {
+	if s.Phase != o.phase {
+		o.phase = s.Phase
+		o.ui.Say("%s: %s", s.Phase, propagate.PhasePurpose(s.Phase))
+	}
+	o.ui.Say(stageRow, s.Rounds(), s.Name, s.Route(), human.Size(s.Bytes), s.Summary)
+	o.showRemarks()
+}
+
+func (o *overview) showRemarks() {
+	for _, line := range o.remarks {
+		o.ui.Say("%s", line)
+	}
+	o.remarks = nil
+}
+
+func (o *overview) End() {
+	o.showRemarks()
+	if o.notes > maxNotes {
+		o.ui.Say("   and %s that do not count, which replay --all lists", human.Count(o.notes-maxNotes, "more record"))
+	}
+	if o.phase != "" {
+		o.ui.Say("\nA message to all is public; one to each or some is sealed for its recipient.\n" +
+			"The bytes include what a bank seals for itself, to resume after a restart.\n")
+	}
+}

@@ -1,0 +1,73 @@
+package rounds
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party"
+	"riskprop/party/audit"
+)
+
+// Text that a bank or a server has chosen cannot control the terminal, or begin a line of its own.
+func TestHostileText(t *testing.T) {
+	const hostile = "\x1b[2J\nIt holds\u202e"
+	e := audit.Event{Kind: "abort", Bytes: 1, Subject: hostile, Note: hostile,
+		Head: &audit.DecodedHead{Software: hostile, Reason: hostile},
+		Part: &audit.DecodedPart{Manifest: []audit.Parameter{{Name: "covers", Value: hostile}}}}
+	var out bytes.Buffer
+	u := ui.New(&out, &out, nil)
+	for name, view := range map[string]View{"overview": NewOverview(u), "list": NewList(u), "detail": NewDetail(u, 0)} {
+		out.Reset()
+		for _, e.Fault = range []string{"", hostile} {
+			view.Event(e)
+		}
+		view.End()
+		got := out.String()
+		if strings.ContainsAny(got, "\x1b\u202e") || strings.Contains(got, "\nIt") || !strings.Contains(got, Mark) {
+			t.Errorf("%s shows %q", name, got)
+		}
+	}
+}
+
+// A flood of records that do not count does not push the fault off the screen.
+func TestOverviewLimitsNotes(t *testing.T) {
+	var out bytes.Buffer
+	view := NewOverview(ui.New(&out, &out, nil))
+	for range 1000 {
+		view.Event(audit.Event{Note: "ignored"})
+	}
+	view.Event(audit.Event{Fault: "wrong"})
+	view.End()
+	if got := out.String(); strings.Count(got, "\n") != maxNotes+2 || !strings.Contains(got, Mark) {
+		t.Error(got)
+	}
+}
+
+// On a terminal, a session that stands still leaves one line, and nothing clears the screen.
+func TestFollowNamesAStallOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out bytes.Buffer
+		u := ui.New(&out, &out, nil)
+		u.SetLive(true)
+		live := Follow(u, NewOverview(u))
+		for _, c := range []struct {
+			awaited string
+			pause   time.Duration
+		}{{"alice", stall / 2}, {"bob", 10 * stall}, {"charlie", 0}} {
+			live.Event(audit.Event{State: party.State{Name: "agree", Waiting: []string{c.awaited}}})
+			time.Sleep(c.pause)
+		}
+		live.Stop()
+		time.Sleep(10 * stall)
+		u.Text("")
+		got := strings.ReplaceAll(out.String(), "\r\x1b[K", "")
+		named := strings.Contains(got, "bob in round 0 (agree)\n")
+		if strings.Count(got, "\n") != 1 || !named || strings.Contains(got, "\x1b") {
+			t.Errorf("%q", got)
+		}
+	})
+}

@@ -1,0 +1,311 @@
+// Package check looks at the data of a bank before it takes part in anything. It says what is in
+// them, what is wrong, what a run costs the bank, and what its scores will reveal. It needs nobody
+// else: no server, no key and no data of other banks.
+//
+//   - check.go finds the folders and the terms, and reads the data.
+//   - facts.go counts.
+//   - cost.go estimates traffic, memory and computing time.
+//   - text.go says it all.
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/cache"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// Options name the data to look at.
+type Options struct {
+	Data    flags.Folder  `placeholder:"DIR" xor:"data" required:"" help:"Folder of a bank, which has the bank's name, or a folder with one for each of several banks."`
+	Config  string        `placeholder:"FILE" xor:"data" required:"" help:"Configuration of a member, in place of --data: says where its data are, and who takes part."`
+	Session string        `placeholder:"FILE" help:"Parameters of a propagation (default: those of demo)."`
+	With    []config.Name `placeholder:"BANK,…" help:"Other banks that take part (default: all that have a folder beside it in --data, or else all that the transactions name)."`
+	ui.Format
+}
+
+// bank is a bank whose data are looked at.
+type bank struct{ name, folder string }
+
+// Run looks at the data. It returns an error if they cannot be used.
+func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	terms, err := termsOf(u, o.Session)
+	if err != nil {
+		return err
+	}
+	banks, members, err := o.banks(&terms)
+	if err != nil {
+		return err
+	}
+	r := &report{Banks: []*facts{}}
+	var ledgers []*ledger.Ledger
+	for _, b := range banks {
+		if err := context.Cause(ctx); err != nil {
+			return err
+		}
+		l, err := r.look(u, b, members, terms)
+		if err != nil {
+			return err
+		}
+		if l != nil {
+			ledgers = append(ledgers, l)
+		}
+	}
+	if len(ledgers) > 1 {
+		r.match(u, ledgers, terms)
+	}
+	if err := u.Report(r); err != nil || r.Problems == 0 {
+		return err
+	}
+	return fmt.Errorf("problems in the data: %d; fix them before a run", r.Problems)
+}
+
+// report is the JSON object of the command.
+type report struct {
+	Banks    []*facts                    `json:"banks"` // whose files can be read
+	Matching map[string][]analysis.Match `json:"matching,omitempty"`
+	Problems int                         `json:"problems"`
+	Messages []string                    `json:"messages,omitempty"` // about the problems; of a file, only the first ones
+}
+
+// add notes a problem, or all of a file.
+func (r *report) add(u *ui.UI, err error) {
+	problems, ok := errors.AsType[*ledger.Problems](err)
+	if !ok {
+		problems = &ledger.Problems{First: []error{err}, Count: 1}
+	}
+	r.Problems += problems.Count
+	for _, err := range problems.First {
+		u.Note("%v", err)
+		r.Messages = append(r.Messages, err.Error())
+	}
+	if more := problems.Count - len(problems.First); more > 0 {
+		u.Note("and %d more in this file", more)
+	}
+}
+
+// match shows how the data of several banks match.
+func (r *report) match(u *ui.UI, ledgers []*ledger.Ledger, t terms) {
+	matched := ledger.Match(ledgers)
+	r.Matching = folders.Matches(ledgers, matched)
+	u.Say("")
+	u.Matching(r.Matching, true)
+	for i, m := range matched {
+		for _, p := range m.Peers {
+			if propagate.ExceedsUnmatched(t.PropagateManifest, p) {
+				r.add(u, fmt.Errorf("%s: more is unmatched with %s than max_unmatched of the session allows",
+					ledgers[i].Bank, p.Peer))
+			}
+		}
+	}
+}
+
+// terms are the parameters of the run that is planned.
+type terms struct {
+	schema.PropagateManifest
+	fromFile bool           // otherwise the data say how many periods there are
+	session  config.Session // zero without a file
+	banks    int            // that take part
+}
+
+// keyBits returns the size of the key. Only a session of version 3 states it.
+func (t terms) keyBits() int { return cmp.Or(int(t.KeyBits), config.DefaultKeyBits) }
+
+// source is the word for an account that sends its score to another.
+func (t terms) source() string {
+	if t.Neighbourhood {
+		return "counterparty"
+	}
+	return "payer"
+}
+
+func termsOf(u *ui.UI, path string) (terms, error) {
+	if path == "" {
+		manifest, err := config.Parameters{}.Propagate(1)
+		return terms{PropagateManifest: manifest}, err
+	}
+	session, err := config.LoadSession(path)
+	if err != nil {
+		return terms{}, err
+	}
+	manifest, err := session.Propagation()
+	if notice := session.Notice(); err == nil && notice != "" {
+		u.Say("%s", notice)
+	}
+	return terms{PropagateManifest: manifest, fromFile: true, session: *session}, err
+}
+
+// banks returns the banks to look at, and the names of all that take part; nil if the transactions
+// are to tell that.
+func (o Options) banks(t *terms) (banks []bank, members []string, err error) {
+	for _, name := range o.With {
+		members = append(members, string(name))
+	}
+	if o.Config != "" {
+		return o.configured(members, t)
+	}
+	dir := string(o.Data)
+	if _, err := os.Stat(filepath.Join(dir, config.AccountsFile)); err == nil {
+		name, err := folders.Name(dir)
+		return []bank{{name, dir}}, members, err
+	}
+	found, err := filepath.Glob(filepath.Join(dir, "*", config.AccountsFile))
+	if err != nil || len(found) == 0 {
+		return nil, nil, fmt.Errorf("%s holds no %s, and no folder in it does: name the folder of a bank",
+			o.Data, config.AccountsFile)
+	}
+	for _, path := range found {
+		name, err := folders.Name(filepath.Dir(path))
+		if err != nil {
+			return nil, nil, err
+		}
+		banks = append(banks, bank{name, filepath.Dir(path)})
+		if len(found) > 1 { // or else the transactions tell who takes part
+			members = append(members, name)
+		}
+	}
+	return banks, members, nil
+}
+
+// configured returns the bank of a configuration, and the members of its consortium, whose threshold
+// becomes the default of the terms.
+func (o Options) configured(members []string, t *terms) ([]bank, []string, error) {
+	party, err := config.Load(o.Config, config.ParseParty)
+	if err != nil {
+		return nil, nil, err
+	}
+	if party.Data == "" {
+		return nil, nil, fmt.Errorf("%s names no folder with data: add it under data", o.Config)
+	}
+	consortium, err := config.Load(party.Consortium, config.ParseConsortium)
+	if party.Invitation != nil {
+		_, ofMonth, _ := party.Invitation.Month(t.Covers) // nil unless the session covers one of its months
+		consortium = cmp.Or(ofMonth, consortium)
+	}
+	if err == nil {
+		err = t.session.CheckCeilings(consortium)
+	}
+	if err == nil {
+		members = append(members, consortium.Roster().Names()...)
+		t.Threshold = cmp.Or(t.Threshold, uint32(consortium.Threshold))
+	} else if !errors.Is(err, os.ErrNotExist) { // there need not be a consortium yet
+		return nil, nil, err
+	}
+	var dir string
+	if t.fromFile {
+		dir, err = party.DataDir(t.PropagateManifest)
+	} else {
+		dir, err = party.LatestDataDir()
+	}
+	return []bank{{party.Name, dir}}, members, err
+}
+
+// look says what is in the data of a bank, and returns them if they can be read.
+func (r *report) look(u *ui.UI, b bank, members []string, t terms) (*ledger.Ledger, error) {
+	u.Show("  reading %s …", b.folder)
+	input, err := config.ReadBank(b.folder)
+	if err != nil {
+		return nil, err
+	}
+	guessed := members == nil
+	if guessed {
+		if members, err = folders.Named(b.name, input); err != nil {
+			return nil, err
+		}
+	}
+	members = append(slices.Clone(members), b.name)
+	slices.Sort(members)
+	members = slices.Compact(members)
+	t.banks = len(members)
+	// All that can count is read, so that it can be said how much of it does.
+	all := propagate.Rules(t.PropagateManifest)
+	all.OwnFunds, all.Outside = true, true
+	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(input, all.Compacted(), b.name, members)
+	if err != nil {
+		r.add(u, err)
+		return nil, nil
+	}
+	if !t.fromFile {
+		t.Periods = uint32(l.Periods())
+	}
+	f := factsOf(l, t)
+	labels, err := analysis.ReadLabels(b.folder, l)
+	if err != nil {
+		f.Warnings = append(f.Warnings,
+			fmt.Sprintf("%v; until then, alone and plain refuse the folder, and a party writes no report", err))
+	}
+	nearCeiling, overCeiling := t.session.CheckAccounts(b.name, f.Accounts)
+	f.Warnings = slices.Concat(f.Warnings, labels.Warnings, config.IgnoredFiles(b.folder), t.session.Warnings,
+		nearCeiling, f.Cost.warnings(), l.SessionWarnings(t.Covers), t.session.ScaleWarnings(l),
+		analysis.DisclosureWarnings(l, labels.ByID, t.PropagateManifest))
+	r.Banks = append(r.Banks, f)
+	f.say(u, b.folder, t)
+	if !guessed {
+		if err := analysis.CheckMembers(l, members); err != nil {
+			u.Warn("%v", err)
+		}
+	}
+	if guessed && len(f.Peers) > 0 {
+		u.Say("This assumes that all other banks in the data (%d) take part. Name those that do with --with.",
+			len(f.Peers))
+	}
+	if t.fromFile && f.Periods > int(t.Periods) { // the later ones may have only what the session does not count
+		if l, err = input.Read(propagate.Rules(t.PropagateManifest).Compacted(), b.name, members); err != nil {
+			return nil, err
+		}
+		f.Periods = l.Periods()
+	}
+	if err := l.CheckMonth(t.Covers); err != nil {
+		r.add(u, err)
+	}
+	if overCeiling != nil {
+		r.add(u, overCeiling)
+	}
+	for _, refusal := range f.refusals(t) {
+		r.add(u, fmt.Errorf("%s: %s", b.name, refusal))
+	}
+	return l, nil
+}
+
+// refusals are the reasons for which a party with these data would not begin the session, or end
+// it.
+func (f *facts) refusals(t terms) (reasons []string) {
+	add := func(format string, args ...any) { reasons = append(reasons, fmt.Sprintf(format, args...)) }
+	switch {
+	case f.Periods > 1 && t.Neighbourhood:
+		add("the last period is %d, and the method neighbourhood takes one period: "+
+			"remove the column period from the transactions, or prepare them as one period", f.Periods-1)
+	case f.Periods > int(t.Periods):
+		add("the last period is %d, and the session has the periods 0 to %d: "+
+			"leave out the later ones, or agree on more",
+			f.Periods-1, t.Periods-1)
+	}
+	for _, peer := range f.Peers {
+		if peer.Edges > int(t.MaxEdges) {
+			add("there are %d transactions with %s, and max_edges of the session is %d: agree on more",
+				peer.Edges, human.Printable(peer.Name), t.MaxEdges)
+		}
+	}
+	if limit := int(t.MaxSingleSource); t.LimitDisclosure && t.MinSources < 2 && f.Payers[1] > limit {
+		add("%d accounts have a single %s at other banks, and disclosure.max_single_source of the session is %d: "+
+			"agree on more, or on min_sources", f.Payers[1], t.source(), limit)
+	}
+	if _, err := propagate.PerCiphertext(t.PropagateManifest, t.keyBits()); err != nil {
+		add("%v", err)
+	}
+	return reasons
+}

@@ -1,0 +1,157 @@
+package check
+
+import (
+	"math"
+	"sync"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/internal/cluster"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/crypto/biprime"
+	"riskprop/exampledata"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/local"
+	"riskprop/party/partytest/long"
+	"riskprop/schema"
+)
+
+// TestWritten compares the estimate with what the banks write in a session.
+func TestWritten(t *testing.T) {
+	long.Test(t)
+	p := config.Parameters{KeyBits: 512, Delta: []float64{0.5, 0.5}}
+	c, err := local.Start(t.Context(), exampledata.BankNames(3), client.Hooks{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	keygen, err := p.Keygen(3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	keys, err := c.GenerateKey(t.Context(), &keygen)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for session, transactions := range map[string]int{"sparse": 9000, "dense": 36000, "neighbourhood": 9000} {
+		p := p
+		if session == "neighbourhood" {
+			p = config.Parameters{KeyBits: p.KeyBits, Method: session, Noise: 0.05, OpenShare: 0.25}
+		}
+		data, err := exampledata.Random(exampledata.Config{Banks: 3, Accounts: 3000, Transactions: transactions, Periods: 1, Seed: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		in, err := folders.New("random data", "random", data, p.Rules())
+		if err != nil {
+			t.Fatal(err)
+		}
+		manifest, err := p.Propagate(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		manifest.Session = session
+		before := c.BytesWritten()
+		if _, err := c.Propagate(t.Context(), &manifest, keys, in.Ledgers); err != nil {
+			t.Fatal(err)
+		}
+		var estimated, measured int64
+		for _, l := range in.Ledgers {
+			terms := terms{PropagateManifest: manifest, banks: 3}
+			estimated += factsOf(l, terms).cost(terms, p.KeyBits).Written
+			measured += c.BytesWritten()[l.Bank] - before[l.Bank]
+		}
+		if !(math.Abs(float64(estimated)/float64(measured)-1) <= 0.02) {
+			t.Errorf("%s: %d bytes are estimated, and %d were written", session, estimated, measured)
+		}
+	}
+}
+
+// writes adds up the bytes that the parties log for their rounds, by phase.
+type writes struct {
+	sync.Mutex
+	bytes map[string]float64
+}
+
+func (w *writes) Write(line []byte) (int, error) {
+	w.Lock()
+	defer w.Unlock()
+	if round, ok := cluster.ParseRound(line); ok {
+		w.bytes[round.Phase] += float64(round.Bytes)
+	}
+	return len(line), nil
+}
+
+// TestWrittenWithAlerts compares the estimate with a session of protocol 6 among five banks.
+func TestWrittenWithAlerts(t *testing.T) {
+	long.Test(t)
+	const banks = 5
+	p := config.Parameters{KeyBits: 256, Threshold: 2, Delta: []float64{0.5}, AlertShare: 0.02}
+	written := &writes{bytes: make(map[string]float64)}
+	c, err := local.Start(t.Context(), exampledata.BankNames(banks), client.Hooks{Logger: zerolog.New(written)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	data, err := exampledata.Random(
+		exampledata.Config{Banks: banks, Accounts: 1600, Transactions: 1600, Periods: 1, Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, err := folders.New("random data", "random", data, p.Rules())
+	if err != nil {
+		t.Fatal(err)
+	}
+	manifest, err := p.Propagate(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	manifest.Session = "alerts"
+	done, err := c.Propagate(t.Context(), &manifest, nil, in.Ledgers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	form, err := biprime.NewForm(p.KeyBits, banks)
+	if err != nil {
+		t.Fatal(err)
+	}
+	batch := float64(manifest.Keygen().Batch)
+	luck := (float64(done[0].Key.Stats.Candidates) + batch) / (float64(form.Expected) + 1.5*batch)
+	var key, rest, measured float64
+	for _, l := range in.Ledgers {
+		f := factsOf(l, terms{PropagateManifest: manifest, banks: banks})
+		key += luck * float64(f.Cost.Key)
+		rest += float64(f.Cost.Written) - float64(f.Cost.Key)
+	}
+	for _, bytes := range written.bytes {
+		measured += bytes
+	}
+	if got := written.bytes[schema.Keygen]; !(math.Abs(key/got-1) <= 0.15) {
+		t.Errorf("the key: %.0f bytes are estimated for such a search, and %.0f were written", key, got)
+	}
+	if got := measured - written.bytes[schema.Keygen]; !(math.Abs(rest/got-1) <= 0.08) {
+		t.Errorf("the rest: %.0f bytes are estimated, and %.0f were written", rest, got)
+	}
+}
+
+// Many banks are warned of their traffic, which grows with the threshold.
+func TestImpracticalTraffic(t *testing.T) {
+	for _, c := range []struct {
+		banks, threshold, accounts, warnings int
+	}{
+		{5, 0, 6_000_000, 0}, {9, 0, 1_000_000, 0}, {15, 0, 1000, 0}, {15, 0, 100_000, 1},
+		{31, 0, 1000, 1}, {31, 2, 1000, 0},
+	} {
+		manifest, err := config.Parameters{Threshold: c.threshold, AlertShare: 0.02}.Propagate(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := &facts{Accounts: c.accounts, sent: 2 * c.accounts}
+		cost := f.cost(terms{PropagateManifest: manifest, banks: c.banks}, config.DefaultKeyBits)
+		if len(cost.warnings()) != c.warnings {
+			t.Errorf("%+v: %+v has the warnings %q", c, cost, cost.warnings())
+		}
+	}
+}

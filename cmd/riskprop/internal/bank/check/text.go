@@ -1,0 +1,137 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/human"
+)
+
+// say says what is in the data, what a run costs, and what its scores reveal.
+func (f *facts) say(u *ui.UI, folder string, t terms) {
+	u.Say("%s: %d accounts and %d transactions in %s, aggregated by payer, payee and period. Periods: %d.",
+		f.Bank, f.Accounts, f.Edges, folder, f.Periods)
+	if f.Periods > 1 && !t.Neighbourhood {
+		u.Say("On generated data, several periods find fewer launderers than one: riskprop evaluate measures it.")
+	}
+	u.Say("Accounts with an initial score above 0: %d. With income: %d.", f.Scored, f.WithIncome)
+	if f.Scored == 0 {
+		u.Say("All initial scores are 0, so this bank has no risk to pass on. Is that intended?")
+	}
+	u.WarnEach(f.Warnings)
+	f.sayIncome(u, t)
+	if t.MinAmount > 0 {
+		u.Say("Edges that min_amount leaves out: %d of %d.", f.Small, f.Edges)
+	}
+	if t.Neighbourhood {
+		u.Say("The method is neighbourhood: an account's counterparties are its payers and its payees.")
+	}
+	if t.OpenShare > 0 {
+		u.Say("The session opens the %d accounts that rank first alone. The figures on disclosure are about these.",
+			f.Opened)
+	}
+	if f.Budget > 0 {
+		u.Say("The session opens only this bank's alerts, at most %d. Any account can be one, "+
+			"so the figures on disclosure are about all.", f.Budget)
+	}
+	u.Say("Estimated cost to this bank of %s with a %d-bit key: %s on the log, %s of memory and %s of CPU time.",
+		human.Iterations(t.Iterations(), int(t.Periods)), t.keyBits(),
+		human.Size(f.Cost.Written), human.Size(f.Cost.Memory), human.Duration(f.Cost.CPU))
+	if t.OwnKey() {
+		u.Say("That includes the search for the session's key: %s on average, and over %s in one run of 100.",
+			human.Size(int64(f.Cost.Key)), human.Size(int64(f.Cost.KeyHigh)))
+	}
+	f.sayPayers(u, t)
+}
+
+// maxPeers is the number of other banks that are shown.
+const maxPeers = 5
+
+// sayIncome shows where the income of the bank's accounts comes from.
+func (f *facts) sayIncome(u *ui.UI, t terms) {
+	all := f.Own + f.Inside + f.Outside
+	for _, p := range f.Peers {
+		all += p.Income
+	}
+	table := human.Table{Left: []int{0, 2}}
+	add := func(name string, amount float64, remark string) {
+		if amount > 0 {
+			table.Add(name, percent(amount, all), remark)
+		}
+	}
+	table.Add("income from", "share")
+	add("own funds, such as cash", f.Own, map[bool]string{false: "does not count"}[t.OwnFunds])
+	add(f.Bank+" itself", f.Inside, "")
+	rest := 0.0
+	for i, p := range f.Peers {
+		if i < maxPeers {
+			add(human.Printable(p.Name), p.Income, "")
+		} else {
+			rest += p.Income
+		}
+	}
+	add(fmt.Sprintf("%d more banks", len(f.Peers)-maxPeers), rest, "")
+	add("banks that do not take part", f.Outside,
+		map[bool]string{true: "counts with a score of 0", false: "does not count"}[t.Outside])
+	if all > 0 {
+		u.Table(&table)
+	}
+	if f.counts.Repeated > 0 {
+		u.Say("Possible duplicates, with the same accounts, period and amount as another transaction: %d.",
+			f.counts.Repeated)
+	}
+	if f.counts.LeftOut > 0 {
+		u.Say("Transactions of kinds that the session leaves out: %d.", f.counts.LeftOut)
+	}
+}
+
+// sayPayers shows which scores could reveal those of others.
+func (f *facts) sayPayers(u *ui.UI, t terms) {
+	switch {
+	case f.Payers[0] == f.Accounts:
+		u.Say("No account has a %s at another bank that takes part, so the scores do not depend on other banks.",
+			t.source())
+		return
+	case f.Opened > 0 && f.Payers[0] == f.Opened && f.Withheld[most] == 0:
+		u.Say("None of them has a counterparty at another bank that takes part.")
+		return
+	}
+	sources, all := "payers", "all scores"
+	if t.Neighbourhood {
+		sources = "counterparties"
+	}
+	if t.OpenShare > 0 {
+		all = "these scores"
+	}
+	u.Say("Disclosure: if an account has few %s at other banks, its final score can reveal theirs.", sources)
+	table := human.Table{Left: []int{0, 3}}
+	table.Add(sources+" at other banks", "accounts", "share", "withheld with")
+	table.Add("0", strconv.Itoa(f.Payers[0]), f.share(f.Payers[0]))
+	for n := 1; n < most; n++ {
+		table.Add(strconv.Itoa(n), strconv.Itoa(f.Payers[n]), f.share(f.Payers[n]),
+			fmt.Sprintf("min_sources: %d, which withholds %s of %s", n+1, f.share(f.Withheld[n+1]), all))
+	}
+	table.Add("more", strconv.Itoa(f.Payers[most]), f.share(f.Payers[most]))
+	u.Table(&table)
+	u.Say("A run withholds more where the two banks' amounts differ, as with fees: " +
+		"such an account does not count towards the minimum.")
+	u.Say("Accounts that are withheld get no joint score: riskprop evaluate measures the loss in precision.")
+	if k := int(t.MinSources); k > 0 {
+		u.Say("The session has min_sources: %d, which withholds %s of %s.", k, f.share(f.Withheld[k]), all)
+	}
+}
+
+// share returns a number of accounts as a part of all that are opened.
+func (f *facts) share(accounts int) string {
+	return percent(float64(accounts), float64(cmp.Or(f.Opened, f.Accounts)))
+}
+
+// percent returns a part of a whole in words.
+func percent(part, whole float64) string {
+	if whole == 0 {
+		return human.Unknown
+	}
+	return fmt.Sprintf("%.0f %%", 100*part/whole)
+}

@@ -1,0 +1,213 @@
+// Package doctor checks everything that a party needs, and says how to correct what is wrong.
+//
+// It goes from the party's own files to the way to each server, and then to the log:
+//
+//   - doctor.go runs the checks and writes their findings.
+//   - files.go checks the configuration, the identity, the data, and the folders for results and keys.
+//   - consortium.go states the fingerprint, the thresholds, and months with other keys.
+//   - workers.go checks the workers and their server.
+//   - server.go checks address, TLS and account at each server, and the servers' monitoring.
+//   - log.go checks the log: what the party may write and read there, and its clock.
+//   - months.go chooses that log, and checks last month's and the bank's past sessions.
+//   - line.go times the line, and reads the latest records.
+//   - operator.go checks what only the operator sees: account limits, streams and replicas.
+//
+// A check is left out if it needs something that an earlier one found to be missing. So the first
+// failure is the one to correct first.
+//
+// A run writes at most two records to the log: an abort and a part, in a session of its own that
+// nobody else joins. It tries nothing that is forbidden, since the servers would report that as an
+// attack.
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/disk"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// timeout is how long a single step may take.
+const timeout = 5 * time.Second
+
+// Options name the party to check.
+type Options struct {
+	Config  string `required:"" placeholder:"FILE" help:"Configuration of a member, of the auditor or of the operator."`
+	Session string `placeholder:"FILE" help:"Propagation whose data to check, if data has MONTH (default: the latest month)."`
+	ui.Format
+}
+
+// verdict is the result of a check.
+type verdict string
+
+const (
+	verdictOK      verdict = "ok"
+	verdictWarning verdict = "warning"
+	verdictFailed  verdict = "FAILED"
+	verdictUnknown verdict = "unknown" // it could not be checked
+)
+
+// finding is what a check has found.
+type finding struct {
+	Check   string  `json:"check"`
+	Verdict verdict `json:"verdict"`
+	Detail  string  `json:"detail"`
+	Remedy  string  `json:"remedy,omitempty"` // for a warning or a failure
+}
+
+// Report is the JSON object that [Options.Run] writes.
+type Report struct {
+	Name     string      `json:"name"`
+	Role     config.Role `json:"role"` // empty if the identity could not be read
+	Findings []finding   `json:"findings"`
+	Failed   int         `json:"failed"`
+	Warnings int         `json:"warnings"`
+
+	// These are set only for an invitation.
+	Fingerprint string                    `json:"fingerprint,omitempty"`
+	Digest      string                    `json:"digest,omitempty"`
+	Thresholds  []config.MonthlyThreshold `json:"thresholds,omitempty"`
+}
+
+// checker runs the checks of one party. Its last fields are nil until a check has found them in
+// order.
+type checker struct {
+	Report
+	ui      *ui.UI
+	logger  zerolog.Logger
+	now     func() time.Time
+	config  string // path of the party's configuration
+	session string // path of a propagation's file; may be empty
+	timeout time.Duration
+	free    func(path string) (int64, error) // bytes on the disk that has the path
+
+	party      *config.Party
+	consortium *config.Consortium
+	roster     *schema.Roster
+	id         *config.Identity // as the consortium lists it
+	results    int64            // what the results of a run take, in bytes; 0: unknown
+}
+
+// Run checks everything that a party needs. It returns an error if a check has failed.
+func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	c := &checker{
+		ui:      u,
+		logger:  logger,
+		now:     time.Now,
+		config:  o.Config,
+		session: o.Session,
+		timeout: timeout,
+		free:    disk.Free,
+	}
+	c.checkAll(ctx)
+	if err := u.Report(c.Report); err != nil {
+		return err
+	}
+	if c.Failed > 0 {
+		return fmt.Errorf("%d of %d checks failed: correct the first one first", c.Failed, len(c.Findings))
+	}
+	return context.Cause(ctx)
+}
+
+// checkAll runs all checks for which the party has what they need.
+func (c *checker) checkAll(ctx context.Context) {
+	c.checkClock()
+	if !c.checkConfiguration() {
+		return
+	}
+	c.checkConsortium()
+	c.checkIdentity(ctx)
+	if c.id != nil {
+		defer c.id.Wipe()
+		c.checkOtherKeys()
+	}
+	if c.id == nil || c.id.Role == config.Member {
+		c.checkData()
+		c.checkScores()
+		c.checkState()
+		c.checkKeys(ctx)
+		c.checkMetrics()
+		c.checkWorkers(ctx)
+	}
+	servers := c.checkServers(ctx)
+	c.checkMonitors(ctx) // a server that refuses writes makes the log look damaged
+	if len(servers) > 0 && c.id != nil && c.consortium != nil {
+		c.checkLog(ctx, servers)
+	}
+}
+
+// add keeps a finding and writes it.
+func (c *checker) add(v verdict, check, remedy, format string, args ...any) {
+	f := finding{check, v, fmt.Sprintf(format, args...), remedy}
+	c.Findings = append(c.Findings, f)
+	switch v {
+	case verdictFailed:
+		c.Failed++
+	case verdictWarning:
+		c.Warnings++
+	}
+	c.ui.Say("%-7s  %-10s  %s", v, check, f.Detail)
+	if remedy != "" {
+		c.ui.Say("%-7s  %-10s  → %s", "", "", remedy)
+	}
+}
+
+func (c *checker) ok(check, format string, args ...any) {
+	c.add(verdictOK, check, "", format, args...)
+}
+
+func (c *checker) unknown(check, format string, args ...any) {
+	c.add(verdictUnknown, check, "", format, args...)
+}
+
+func (c *checker) warn(check, remedy, format string, args ...any) {
+	c.add(verdictWarning, check, remedy, format, args...)
+}
+
+func (c *checker) fail(check, remedy, format string, args ...any) {
+	c.add(verdictFailed, check, remedy, format, args...)
+}
+
+// report adds the findings for an error. remedy is for errors that do not bring their own.
+func (c *checker) report(check, remedy string, err error) {
+	problem, known := errors.AsType[*jet.Problem](err)
+	joined, several := err.(interface{ Unwrap() []error })
+	switch {
+	case known && several && err != error(problem):
+		for _, err := range joined.Unwrap() {
+			c.report(check, remedy, err)
+		}
+	case known && problem.Warning:
+		c.warn(check, problem.Remedy, "%s", problem.Cause)
+	case known:
+		c.fail(check, problem.Remedy, "%s", problem.Cause)
+	case errors.Is(err, jet.ErrCrowded):
+		c.fail(check, "stop other processes of this party, or ask the servers' administrator to raise max_connections",
+			"%v", err)
+	case errors.Is(err, jet.ErrFull):
+		c.fail(check, "ask the operator to run riskprop log create --quota", "%v", err)
+	default:
+		c.fail(check, remedy, "%v", err)
+	}
+}
+
+// checkClock checks that the local clock was set at all. checkSkew compares it with the log's.
+func (c *checker) checkClock() {
+	now := c.now().UTC()
+	released := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // nothing runs before the first release
+	if now.Before(released) || now.Year() > 2200 {
+		c.fail("clock", "set the clock of this machine, preferably by NTP: certificates and deadlines depend on it",
+			"the clock of this machine shows %s", now.Format(human.Time))
+		return
+	}
+	c.ok("clock", "the clock of this machine shows %s", now.Format(human.Time))
+}

@@ -1,0 +1,349 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/engine/headorder"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// logCheck checks the log for a member or the auditor. A member writes its probes in a session of
+// its own.
+type logCheck struct {
+	*checker
+	log    bus.Log
+	rights func(context.Context) (rights, error)
+	slot   schema.Slot // of the record
+	data   []byte      // the record, a note; nil for an auditor, who signs nothing
+
+	members       []string        // that must have streams
+	before, after time.Time       // the local time before the record was written, and after it was read
+	own           bus.Record      // the record as the log delivers it
+	peers         map[string]peer // the latest valid head of every other member
+	latest        []bus.Record    // the last heads on the log
+}
+
+// peer is what a member's head tells about its program.
+type peer struct {
+	at       time.Time
+	software string // as the member says itself
+	differs  string // how its consortium differs from this party's, if that can be seen
+}
+
+// rights are what a server permits; see jet.Rights.
+type rights interface {
+	MayWrite(subject string) bool
+	MayRead(subject string) bool
+}
+
+// checkLog checks the log, through the servers that admit the party.
+func (c *checker) checkLog(ctx context.Context, servers []string) {
+	credentials, err := client.Credentials(c.party, c.id)
+	if err != nil {
+		c.fail("log", "correct the configuration", "%v", err)
+		return
+	}
+	connection, err := jet.Dial(ctx, servers, credentials, c.logError)
+	if err != nil {
+		c.report("log", readServerLog, err)
+		return
+	}
+	defer connection.Close()
+	if c.id.Role == config.Operator {
+		c.checkStream(ctx, connection)
+		return
+	}
+	chosen := c.chooseLog()
+	log, err := c.openLine(ctx, connection)
+	if err != nil {
+		c.report("log", readServerLog, err)
+		return
+	}
+	if c.isPending(ctx, log.Log, chosen) {
+		return
+	}
+	l, err := newLogCheck(c, log, func(ctx context.Context) (rights, error) { return log.Rights(ctx) })
+	if err != nil {
+		c.fail("log", "check that the identity and the consortium file are from the same version of riskprop",
+			"%v", err)
+		return
+	}
+	l.members = slices.DeleteFunc(l.members, func(name string) bool { return !slices.Contains(chosen.Members, name) })
+	failed := c.Failed
+	l.checkAll(ctx)
+	if c.Failed == failed {
+		c.checkLine(ctx, log)
+		l.checkLatest(ctx)
+	}
+	if c.Failed == failed && c.id.Role == config.Member {
+		c.checkLastMonth(ctx, log.Log)
+		c.checkSessions(ctx, log.reader)
+	}
+	if log.reader.Unreplicated() {
+		c.warn("log", "ask the operator to run riskprop log create, which makes copies on the other servers",
+			"the log is on a single server of the cluster: if that loses its disk, the log is lost")
+	}
+}
+
+// newLogCheck prepares the record.
+func newLogCheck(c *checker, log bus.Log, of func(context.Context) (rights, error)) (*logCheck, error) {
+	session := client.NoteSession()
+	l := &logCheck{
+		checker: c,
+		log:     log,
+		rights:  of,
+		members: c.roster.Names(),
+		slot:    client.NoteSlot(session, c.id.Name),
+		peers:   make(map[string]peer),
+	}
+	if c.id.Role != config.Member {
+		return l, nil
+	}
+	var err error
+	probe := schema.Note{Topic: schema.NoteProbe, Digest: c.consortium.Fingerprint()}
+	l.slot, l.data, err = client.TypedNote(c.id, c.roster, session, probe)
+	return l, err
+}
+
+// checkAll checks first what needs no record.
+func (l *logCheck) checkAll(ctx context.Context) {
+	if !l.checkAnswers(ctx) || !l.readHeads(ctx, false) {
+		return
+	}
+	if !l.party.SharedAccount { // checkServers has said what that gives up
+		l.checkRights(ctx)
+	}
+	if l.id.Role == config.Member && l.checkPublish(ctx) && l.readHeads(ctx, true) {
+		l.checkRead(ctx)
+		l.checkSkew()
+	}
+	l.checkPeers()
+}
+
+// checkAnswers asks the streams of all members for records that do not exist.
+func (l *logCheck) checkAnswers(ctx context.Context) bool {
+	const remedy = "check the name of the log in the configuration, " +
+		"and ask the operator whether the servers are running, " +
+		"and the log was created (riskprop log create)"
+	for _, name := range l.members {
+		head := client.NoteSlot(l.slot.Session, name)
+		part := head
+		part.Part = 0
+		if l.id.Role == config.Member {
+			part.To = l.id.Name
+		}
+		streams := []string{jet.HeadsStream(l.party.Log, name), jet.PartsStream(l.party.Log, name)}
+		for i, slot := range []schema.Slot{head, part} {
+			if _, err := l.log.Get(ctx, slot.Subject()); !errors.Is(err, bus.ErrNone) {
+				l.fail("log", remedy, "the log %s does not answer for its stream %s: %v", l.party.Log, streams[i], err)
+				return false
+			}
+		}
+	}
+	l.ok("log", "the log %s answers; only the operator's doctor can check its settings", l.party.Log)
+	return true
+}
+
+// readHeads reads the heads of all sessions, up to the end of the log. With own, it goes on
+// until it has read the record of this run.
+func (l *logCheck) readHeads(ctx context.Context, own bool) bool {
+	errCaughtUp := errors.New("everything on the log has been read")
+	order := headorder.New(l.roster)
+	err := l.log.Tail(ctx, 0, bus.Heads, func(record bus.Record) error {
+		if bus.Match(schema.FirstHeads, record.Subject) {
+			l.keep(record)
+		}
+		if !own {
+			order.Add(record)
+			l.latest = append(l.latest[max(0, len(l.latest)+1-latestHeads):], record)
+		}
+		return nil
+	}, func() error {
+		if own && l.own.Seq == 0 {
+			return nil // a replica may lag behind
+		}
+		return errCaughtUp
+	})
+	if errors.Is(err, errCaughtUp) {
+		if err := order.Check(); err != nil {
+			l.fail("order", "ask the operator to run riskprop log check, which names the repair", "%v", err)
+		}
+		return true
+	}
+	remedy := "ask the operator whether the servers are running, and to run riskprop log create"
+	switch {
+	case errors.Is(err, jet.ErrDenied):
+		remedy = reconfigure
+	case errors.Is(err, jet.ErrDamaged):
+		remedy = findDamage
+	case own:
+		remedy = "ask the operator to run riskprop doctor, and to keep riskprop log watch running"
+	}
+	l.fail("read", remedy, "the heads on the log cannot be read: %v", err)
+	return false
+}
+
+// skewWarning is the difference from the log's clock that is worth a warning.
+const skewWarning = 2 * time.Second
+
+// keep keeps a record if it is that of this run, or the head of another member.
+func (l *logCheck) keep(record bus.Record) {
+	slot, err := schema.ParseSubject(record.Subject)
+	if err != nil || !slices.Contains(l.roster.Names(), slot.From) {
+		return
+	}
+	event, err := schema.Open(record.Subject, record.Data, l.roster)
+	switch {
+	case record.Subject == l.slot.Subject() && err == nil:
+		l.own, l.after = record, l.now() // the common stream stamps it, which can be seconds after Append
+	case slot.From == l.id.Name:
+	case err != nil:
+		l.peers[slot.From] = peer{record.Time, human.Unknown,
+			"has written for a consortium with other members or keys than " + l.party.Consortium + " lists"}
+	default:
+		l.peers[slot.From] = peer{record.Time, event.Head.Software, l.differs(event.Head)}
+	}
+}
+
+// differs says how the consortium of a member differs from this party's, if the head is that of its
+// doctor.
+func (l *logCheck) differs(head *schema.Head) string {
+	if head.Note == nil || head.Note.Topic != schema.NoteProbe || head.Note.Digest == l.consortium.Fingerprint() {
+		return ""
+	}
+	return "has a file with the fingerprint " + head.Note.Digest
+}
+
+// others returns the names of the other members.
+func (l *logCheck) others() []string {
+	return slices.DeleteFunc(l.roster.Names(), func(name string) bool { return name == l.id.Name })
+}
+
+// checkRights checks that the server permits this party neither to write under another member's name,
+// nor to read a message between two other members.
+func (l *logCheck) checkRights(ctx context.Context) {
+	rights, err := l.rights(ctx)
+	if err != nil {
+		l.warn("rights", "try again", "it is not known what the server permits %s: %v", l.id.Name, err)
+		return
+	}
+	others := l.others()
+	inbox := schema.Slot{Session: l.slot.Session, Proto: schema.Keygen, To: others[0], From: others[1]}
+	switch {
+	case rights.MayWrite(client.NoteSlot(l.slot.Session, others[0]).Subject()):
+		l.fail("rights", reconfigure+": until then one member can block another",
+			"the server lets %s write under the name of %s", l.id.Name, others[0])
+	case rights.MayRead(inbox.Subject()):
+		l.fail("rights", reconfigure+": messages are sealed, but until then others can see their sizes and times",
+			"the server lets %s read what %s sends to %s", l.id.Name, others[1], others[0])
+	default:
+		l.ok("rights", "%s can neither write under another name, nor read what others send to each other", l.id.Name)
+	}
+}
+
+// checkPublish writes the record of this run, and then a part that no head lists: the stream of
+// parts can refuse writes while the stream of heads accepts them.
+func (l *logCheck) checkPublish(ctx context.Context) bool {
+	l.before = l.now()
+	err := l.log.Append(ctx, l.slot.Subject(), l.data)
+	if err == nil {
+		part := schema.Slot{Session: l.slot.Session, Proto: l.slot.Proto, To: "probe", From: l.slot.From}
+		err = l.log.Append(ctx, part.Subject(), []byte(schema.NoteProbe))
+	}
+	if err != nil {
+		l.report("publish", reconfigure+" from the current consortium.yaml, and to check that the disk is not full",
+			err)
+		return false
+	}
+	l.ok("publish", "the log has accepted the record %s", l.slot.Subject())
+	return true
+}
+
+// checkRead reads the record of this run by its subject. readHeads has read it among others.
+func (l *logCheck) checkRead(ctx context.Context) {
+	data, err := l.log.Get(ctx, l.slot.Subject())
+	if err == nil && (string(data) != string(l.data) || string(l.own.Data) != string(l.data)) {
+		err = errors.New("the log returns other bytes than were written")
+	}
+	if err != nil {
+		l.fail("read", "ask the operator to check the disks and logs of the servers", "%v", err)
+		return
+	}
+	l.ok("read", "the log returns the record by its subject, and among the heads of all sessions")
+}
+
+// checkSkew compares the local clock with the log's, by the time at which the log stored the
+// record.
+func (l *logCheck) checkSkew() {
+	at := l.own.Time
+	if at.IsZero() {
+		l.unknown("skew", "the log does not report its time")
+		return
+	}
+	skew, direction := time.Duration(0), ""
+	switch {
+	case at.Before(l.before):
+		skew, direction = l.before.Sub(at), "ahead of"
+	case at.After(l.after):
+		skew, direction = at.Sub(l.after), "behind"
+	}
+	const remedy = "set the clock of this machine, preferably by NTP; if it is right, tell the operator: " +
+		"both clocks count for deadlines"
+	detail := fmt.Sprintf("the clock of this machine is %s %s that of the log",
+		human.Duration(skew.Seconds()), direction)
+	switch {
+	case skew > client.MaxSkew:
+		l.fail("skew", remedy, "%s", detail)
+	case skew > skewWarning:
+		l.warn("skew", remedy, "%s", detail)
+	default:
+		l.ok("skew", "the clocks of this machine and of the log agree to %s",
+			human.Duration((skew + l.after.Sub(l.before)).Seconds()))
+	}
+}
+
+// checkPeers says when every other member last began a session or ran its doctor.
+func (l *logCheck) checkPeers() {
+	if len(l.peers) == 0 {
+		l.warn("peers", "run this again after another member has run its doctor; if one has, compare with it "+
+			"the fingerprint of the consortium, the servers and the name of the log",
+			"no other member has written to this log")
+		return
+	}
+	var seen, versions []string
+	for _, name := range l.others() {
+		p, found := l.peers[name]
+		if !found {
+			seen = append(seen, name+" never")
+			continue
+		}
+		ago := "at an unknown time"
+		if !p.at.IsZero() {
+			ago = human.Duration(max(0, l.now().Sub(p.at).Seconds())) + " ago"
+		}
+		seen = append(seen, fmt.Sprintf("%s %s (riskprop %s)", name, ago, p.software))
+		if p.differs != "" {
+			l.warn("peers", "compare the fingerprint of the consortium by telephone: "+
+				"one of the two may have an old file", "%s %s", name, p.differs)
+		} else if p.software != config.Build() {
+			versions = append(versions, name)
+		}
+	}
+	detail := "last seen: " + strings.Join(seen, ", ")
+	if len(versions) > 0 {
+		l.warn("peers", "agree on one version, and upgrade between two sessions", "%s; this is riskprop %s",
+			detail, config.Build())
+		return
+	}
+	l.ok("peers", "%s", detail)
+}

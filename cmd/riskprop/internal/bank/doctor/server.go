@@ -1,0 +1,254 @@
+package doctor
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"net/url"
+	"strings"
+	"time"
+
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+const (
+	expiresSoon = 30 * 24 * time.Hour // warn about a certificate that expires earlier
+	almostFull  = 80                  // percent; warn about a server that has used more of its storage
+)
+
+// What to do about several findings.
+const (
+	reconfigure    = "ask the operator to regenerate the server's configuration (riskprop server-config)"
+	readServerLog  = "read the server's log, or ask the operator"
+	newCertificate = "ask the operator for a new certificate of the server"
+)
+
+// checkServers checks the way to every server. It returns the servers that admit the party.
+func (c *checker) checkServers(ctx context.Context) []string {
+	if c.party.SharedAccount {
+		c.warn("rights", "for real data, give each party an account: see docs/nats.md", "%s", config.SharedAccountRisk)
+	}
+	roots, err := c.readRoots()
+	if err != nil {
+		c.fail("ca", "get the certificate of the servers' authority from the operator", "%v", err)
+		return nil
+	}
+	var admitted []string
+	for _, server := range c.party.Servers {
+		address, err := url.Parse(server)
+		if err != nil {
+			c.fail("name", "write a server as tls://host:port", "%v", err)
+			continue
+		}
+		if c.checkAddress(ctx, address, roots) && c.checkAccount(ctx, server) {
+			admitted = append(admitted, server)
+		}
+	}
+	return admitted
+}
+
+// readRoots reads the certificate of the servers' authority. It returns nil if none is configured:
+// then the system's roots count.
+func (c *checker) readRoots() (*x509.CertPool, error) {
+	if c.party.CA == "" {
+		return nil, nil
+	}
+	pem, err := client.ReadRoots(c.party.CA)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	c.ok("ca", "%s contains the certificate of the servers' authority", c.party.CA)
+	return roots, nil
+}
+
+// checkAddress reaches the server as a party does, and checks TLS.
+func (c *checker) checkAddress(ctx context.Context, server *url.URL, roots *x509.CertPool) bool {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	route, err := jet.Probe(ctx, server.String(), client.Proxy(c.party))
+	if !c.checkRoute(ctx, server, route, err) {
+		return false
+	}
+	switch {
+	case errors.Is(err, jet.ErrCrowded):
+		c.report("server", readServerLog, err)
+	case err != nil:
+		c.fail("tls", "check that this is the server's port for "+server.Scheme+":// clients, "+
+			"that the server has TLS, "+
+			"and that nothing on the way changes the traffic", "%v", err)
+	case route.TLS == nil:
+		c.warn("tls", "write tls://, except on one machine or a private network", "%s does not use TLS", server)
+		return true
+	case route.TLSOptional:
+		c.fail("tls", reconfigure, "the server does not require TLS")
+	case route.TLS.Version < tls.VersionTLS13:
+		c.fail("tls", "enable TLS 1.3 on any reverse proxy on the way, or "+reconfigure,
+			"the server uses %s, not TLS 1.3", tls.VersionName(route.TLS.Version))
+	default:
+		name := "the server"
+		if route.Version != "" {
+			name = "nats-server " + human.Printable(route.Version)
+		}
+		return c.checkCertificate(route.TLS.PeerCertificates, server.Hostname(), roots, name)
+	}
+	return false
+}
+
+// checkRoute reports a probe's steps before TLS: the proxy's tunnel, or the name and the
+// connection.
+func (c *checker) checkRoute(ctx context.Context, server *url.URL, route jet.Route, err error) bool {
+	if errors.Is(route.Bypassed, jet.ErrProxy) {
+		c.warn("proxy", "correct HTTPS_PROXY or set proxy: none, since failed logins can lock the account at the proxy",
+			"connected directly instead: %v", route.Bypassed)
+	}
+	if route.Proxy != "" || errors.Is(err, jet.ErrProxy) {
+		if !route.Connected {
+			c.fail("proxy", "correct proxy in the configuration or HTTPS_PROXY, or ask the proxy's administrator",
+				"%v", err)
+			return false
+		}
+		c.ok("proxy", "%s opens a tunnel to %s", route.Proxy, server.Host)
+		return true
+	}
+	if _, unresolved := errors.AsType[*net.DNSError](err); unresolved {
+		c.fail("name", "correct the server's name in the configuration, or check the DNS", "%v", err)
+		return false
+	}
+	if addresses, err := net.DefaultResolver.LookupHost(ctx, server.Hostname()); err == nil {
+		c.ok("name", "%s has the address %s", server.Hostname(), strings.Join(addresses, ", "))
+	}
+	if !route.Connected {
+		c.fail("tcp", "check that the server is running, that the port is right, and that no firewall is in the way",
+			"%v", err)
+		return false
+	}
+	c.ok("tcp", "%s answers", server.Host)
+	return true
+}
+
+// checkCertificate verifies the dates, the chain and the name of a certificate.
+func (c *checker) checkCertificate(chain []*x509.Certificate, host string, roots *x509.CertPool, server string) bool {
+	leaf, now := chain[0], c.now()
+	intermediates := x509.NewCertPool()
+	for _, certificate := range chain[1:] {
+		intermediates.AddCert(certificate)
+	}
+	begin, end := leaf.NotBefore.UTC().Format(human.Time), leaf.NotAfter.UTC().Format(human.Time)
+	valid := leaf.NotBefore.Add(time.Second) // the dates are checked apart from the chain
+	switch _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: valid}); {
+	case now.After(leaf.NotAfter):
+		c.fail("tls", newCertificate, "the certificate of %s expired at %s", host, end)
+	case now.Before(leaf.NotBefore):
+		c.fail("tls", "set the clock of this machine, or wait",
+			"the certificate of %s is not valid before %s", host, begin)
+	case err != nil:
+		c.fail("tls", "get the certificate of the servers' authority (ca) from the operator, "+
+			"who may have made a new one",
+			"the certificate of %s does not lead to the configured authority: %v", host, err)
+	case leaf.VerifyHostname(host) != nil:
+		c.fail("tls", "write a name under servers that the certificate contains, or "+newCertificate,
+			"%v", leaf.VerifyHostname(host))
+	case leaf.NotAfter.Sub(now) < expiresSoon:
+		c.warn("tls", newCertificate, "the certificate of %s expires at %s", host, end)
+		return true
+	default:
+		c.ok("tls", "%s uses TLS 1.3; the certificate of %s is valid until %s", server, host, end)
+		return true
+	}
+	return false
+}
+
+// checkAccount checks whether a server admits the party's key.
+func (c *checker) checkAccount(ctx context.Context, server string) bool {
+	if c.id == nil {
+		return false // reported before
+	}
+	credentials, err := client.Credentials(c.party, c.id)
+	if err != nil {
+		c.fail("account", "correct the configuration", "%v", err)
+		return false
+	}
+	connection, err := jet.Dial(ctx, []string{server}, credentials, c.logError)
+	switch _, explained := errors.AsType[*jet.Problem](err); {
+	case errors.Is(err, jet.ErrNotAdmitted) && !explained:
+		remedy := reconfigure + " from the current consortium.yaml, and to load it"
+		if strings.HasPrefix(server, "wss:") {
+			remedy += " (wss:// needs accounts with the connection type WEBSOCKET)"
+		}
+		c.fail("account", remedy+"; for servers in operator mode, set jwt or creds",
+			"%s does not admit the key of %s", server, c.id.Name)
+		return false
+	case err != nil:
+		c.report("account", readServerLog, err)
+		return false
+	}
+	defer connection.Close()
+	c.ok("account", "%s admits %s", server, c.id.Name)
+	return c.checkServer(server, connection)
+}
+
+// logError logs what a connection reports apart from any call.
+func (c *checker) logError(err error) { c.logger.Debug().Err(err).Msg("nats") }
+
+// checkMonitors asks the servers' monitoring whether writes are accepted and synced, and how much
+// storage is left.
+func (c *checker) checkMonitors(ctx context.Context) {
+	if len(c.party.Monitor) == 0 {
+		c.unknown("sync", "the configuration names no monitor, which would show whether writes are stored and synced")
+	}
+	for _, address := range c.party.Monitor {
+		limited, cancel := context.WithTimeout(ctx, c.timeout)
+		storage, err := monitor.Read(limited, address)
+		cancel()
+		if err != nil {
+			c.warn("sync", "correct monitor in the configuration, or remove it: often only the server's own machine "+
+				"can reach it", "%v", err)
+			continue
+		}
+		if storage.Refusal != "" {
+			c.fail("writes", monitor.Remedy, "%s: the server refuses writes: %s", address, storage.Refusal)
+			continue
+		}
+		c.checkRoom(address, storage)
+		if !storage.Config.SyncAlways {
+			c.fail("sync", "set sync_interval: always in the server's configuration: "+
+				"otherwise a power failure loses records "+
+				"that it has acknowledged", "%s: the server does not sync every write", address)
+			continue
+		}
+		c.ok("sync", "%s: the server acknowledges a write when it is on the disk", address)
+	}
+}
+
+// checkRoom checks how much of its storage a server has used, and that it has room for the quotas of all
+// members. The disk can have less than the server has found when it started; that is seen only on the
+// server's own machine.
+func (c *checker) checkRoom(address string, s monitor.Storage) {
+	used, limit := human.Size(int64(s.Used)), human.Size(int64(s.Config.Limit))
+	room := s.Config.Limit
+	if free, err := c.free(s.Config.Store); err == nil {
+		room = min(room, s.Used+uint64(free))
+	}
+	switch {
+	case s.Config.Limit == 0:
+		c.unknown("room", "%s does not report how much the server may store", address)
+	case s.Used/100*100 >= s.Config.Limit/100*almostFull:
+		c.warn("room", "free space on the server's disk, or move the store; then restart the server, "+
+			"since it derives its limit from the disk when it starts",
+			"%s: %s of %s are used; when the storage is full, the log accepts no more records", address, used, limit)
+	case s.Quotas > room:
+		c.warn("room", "free space on the server's disk, or move the store to a larger one; then restart the server",
+			"%s: the quotas of the log are %s together, and the server has room for %s",
+			address, human.Size(int64(s.Quotas)), human.Size(int64(room)))
+	default:
+		c.ok("room", "%s: %s of %s are used", address, used, limit)
+	}
+}

@@ -1,0 +1,255 @@
+// Package learn has the command that gives a bank's folder the scores of a model of past
+// reports.
+package learn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/cache"
+	"riskprop/party/config"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// Options are those of the command learn.
+type Options struct {
+	Data     flags.Folder `required:"" placeholder:"DIR" help:"Folder of the bank, with accounts.csv, transactions.csv and, to train, labels.csv."`
+	Out      flags.Folder `placeholder:"DIR" help:"New folder for the copy with the model's scores. Name it after the bank, as in learned/alice."`
+	Features string       `placeholder:"FILE" help:"New file for the table of features, for a model of your own. Without --out, no labels are needed."`
+	TrainOn  []string     `placeholder:"LABEL,…" help:"More labels that mark reported accounts, such as SAR or 1. Other labels are held back."`
+	Bank     config.Name  `placeholder:"NAME" help:"The bank's name in its transactions (default: that of the folder)."`
+	Seed     uint64       `default:"1" help:"Random seed; the same seed gives the same scores."`
+
+	HideReports bool     `help:"Send the model's score for reported accounts too, and keep their score of 1 in the bank, as private_score."`
+	MeanScore   *float64 `placeholder:"MEAN" help:"Scale the scores to the mean that the banks have agreed on, such as 0.01. Only reports about --data then give 1. With too few reports, its own scores are scaled."`
+
+	History        []flags.Folder `xor:"history" placeholder:"DIR,…" help:"Folders of earlier months to train on, the oldest first."`
+	SaveModel      string         `xor:"save" placeholder:"FILE" help:"New file for the model. It discloses who is reported: keep it secret."`
+	Model          string         `xor:"history,save,release" placeholder:"FILE" help:"Score with this stored model instead of training. No labels are needed."`
+	SaveExperience string         `xor:"release" placeholder:"FILE" help:"New file for other banks, with what the reports teach. It is differentially private."`
+	Experience     []string       `placeholder:"FILE,…" help:"Also use these files of other banks. No labels are needed."`
+	ui.Format
+}
+
+// Validate is called by the parser of the command line.
+func (o Options) Validate() error {
+	switch {
+	case o.Data != "" && !o.learns() && o.Features == "":
+		return errors.New("give --out for the scores, or --save-model, --save-experience or --features")
+	case o.Out == "" && (o.Model != "" || o.HideReports):
+		return errors.New("--model and --hide-reports need --out")
+	case o.Out == "" && o.MeanScore != nil:
+		return errors.New("--mean-score needs --out: a stored model and an experience file have no scale")
+	case o.MeanScore != nil && config.CheckMeanScore(*o.MeanScore) != nil:
+		return fmt.Errorf("--mean-score: %w", config.CheckMeanScore(*o.MeanScore))
+	case !o.learns() && len(o.TrainOn)+len(o.History)+len(o.Experience) > 0:
+		return errors.New("--train-on, --history and --experience need --out, --save-model or --save-experience")
+	}
+	return nil
+}
+
+// learns reports whether more than the features is wanted.
+func (o Options) learns() bool { return o.Out != "" || o.SaveModel != "" || o.SaveExperience != "" }
+
+// From this size of the transactions on, garbage is collected earlier than by default.
+const largeFile = 50 << 20
+
+// Run writes all the files that were asked for, or none.
+func (o Options) Run(ctx context.Context, u *ui.UI) (err error) {
+	bank := string(o.Bank)
+	if bank == "" {
+		if bank, err = folders.Name(string(o.Data)); err != nil {
+			return fmt.Errorf("%w; or name the bank with --bank", err)
+		}
+	}
+	out := disk.Output{New: true, Private: true}
+	if err := o.check(out); err != nil {
+		return err
+	}
+	j := &job{Options: o, UI: u, heldBack: make(map[string]int)}
+	if err := j.readStored(bank); err != nil {
+		return err
+	}
+	if j.input, j.features, err = read(ctx, u, o.Data, bank); err != nil {
+		return err
+	}
+	f := j.features
+	r := &report{Bank: bank, Accounts: len(f.Ledger.Accounts), Payments: f.Payments, Time: f.Time,
+		Features: f.Names, FeaturesFile: o.Features, Out: string(o.Out), ModelFile: o.SaveModel}
+	var files []disk.File
+	if o.learns() {
+		spill, remove := o.spillFolder()
+		defer remove()
+		if err := j.readHistory(ctx, spill); err != nil {
+			return err
+		}
+		if files, err = j.run(ctx, r); err != nil {
+			return j.advise(err)
+		}
+	}
+	if o.Features != "" {
+		files = append(files, disk.File{Path: o.Features, Text: f.WriteCSV})
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	if err := out.Write(files...); err != nil {
+		return err
+	}
+	r.say(u)
+	return u.Report(r)
+}
+
+// copied are the files of a bank's folder.
+func copied() []string {
+	return []string{config.AccountsFile, config.TransactionsFile, config.MarginFile, config.LabelsFile,
+		config.LabelFormatFile, config.ReasonsFile, config.TotalsFile, config.AdjacentFile}
+}
+
+func (o Options) path(name string) string { return filepath.Join(string(o.Out), name) }
+
+// check returns the error with which writing would fail, before any work is done.
+func (o Options) check(out disk.Output) error {
+	var paths []string
+	if o.Out != "" {
+		if err := folders.Unused(string(o.Out)); err != nil {
+			return err
+		}
+		paths = append(paths, o.path(config.AccountsFile))
+	}
+	for _, path := range []string{o.Features, o.SaveModel, o.SaveExperience} {
+		switch {
+		case path == "":
+		case slices.Contains(copied(), strings.ToLower(filepath.Base(path))):
+			return fmt.Errorf("%s has the name of a bank's input file: choose another", path)
+		case slices.Contains(paths, filepath.Clean(path)):
+			return fmt.Errorf("%s is named for two files: give each its own name", path)
+		default:
+			paths = append(paths, filepath.Clean(path))
+		}
+	}
+	return out.Check(paths...)
+}
+
+// read reads a month.
+func read(ctx context.Context, u *ui.UI, dir flags.Folder, bank string) (ledger.Files, *learn.Features, error) {
+	u.Show("  reading %s …", dir)
+	input, err := config.ReadBank(string(dir))
+	if err != nil {
+		return input, nil, err
+	}
+	if _, content := input.Transactions.Open(); content.Size() >= largeFile {
+		debug.SetGCPercent(20)
+	}
+	features, err := cache.Reader{Progress: u.ShowReading}.Features(ctx, input, bank)
+	if err != nil {
+		return input, nil, err
+	}
+	l := features.Ledger
+	u.WarnEach(config.IgnoredFiles(string(dir)), l.SessionWarnings(""), l.Warnings)
+	return input, features, nil
+}
+
+// run returns the files that need a model or reports, and describes them in the report.
+func (j *job) run(ctx context.Context, r *report) (files []disk.File, err error) {
+	if j.Model == "" {
+		r.Unplaced = j.history.Unplaced
+		for k, dir := range j.folders() {
+			r.Months = append(r.Months, month{dir, j.history.ByMonth[k]})
+		}
+	}
+	pipeline := j.pipeline()
+	s, err := pipeline.Run(ctx, j.history) // also for --save-experience alone: its quality shows misplaced reports
+	if err != nil {
+		return nil, err
+	}
+	r.MeanScore = pipeline.MeanScore
+	r.Marked = len(s.Reported)
+	r.hidden = j.HideReports
+	j.warnOf(s)
+	if s.Model != nil {
+		r.Model = j.describe(s.Model, r.Bank)
+	}
+	if j.Out != "" {
+		if files, err = j.copy(s); err != nil {
+			return nil, err
+		}
+	}
+	if j.SaveModel != "" {
+		files = slices.Insert(files, 0, disk.File{Path: j.SaveModel, Text: s.Model.Encode})
+	}
+	if j.SaveExperience != "" { // last, so that no other error wastes the budget
+		var x *learn.Experience
+		r.Release, x, err = j.release(r.Bank)
+		files = slices.Insert(files, 0, disk.File{Path: j.SaveExperience, Text: x.Encode})
+	}
+	return files, err
+}
+
+// copy returns the files of the new folder.
+func (j *job) copy(s *learn.Scoring) ([]disk.File, error) {
+	accounts, reasons, err := s.Files(j.input.Accounts)
+	if err != nil {
+		return nil, err
+	}
+	files := []disk.File{{Path: j.path(config.TransactionsFile), Text: copyOf(j.input.Transactions)}}
+	if reasons != nil {
+		files = append(files, disk.File{Path: j.path(config.ReasonsFile), Data: reasons})
+	}
+	if j.labelled {
+		labels, format, err := config.LabelsOf(string(j.Data)).Read()
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, disk.File{Path: j.path(config.LabelsFile), Data: labels.Data})
+		if format.Data != nil {
+			files = append(files, disk.File{Path: j.path(config.LabelFormatFile), Data: format.Data})
+		}
+	}
+	if j.input.Margin != nil {
+		files = append(files, disk.File{Path: j.path(config.MarginFile), Text: copyOf(j.input.Margin)})
+	}
+	entries, err := os.ReadDir(string(j.Data))
+	if err != nil {
+		return nil, err
+	}
+	var others []string // keys and results may lie there, which should not spread
+	for _, e := range entries {
+		if e.Name() == config.TotalsFile || e.Name() == config.AdjacentFile {
+			data, err := os.ReadFile(filepath.Join(string(j.Data), e.Name()))
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, disk.File{Path: j.path(e.Name()), Data: data})
+		}
+		if !slices.Contains(copied(), e.Name()) && !strings.HasPrefix(e.Name(), ".") {
+			others = append(others, e.Name())
+		}
+	}
+	if len(others) > 0 {
+		j.Note("Not copied, since no run reads them: %s", ledger.QuoteAll(others))
+	}
+	// The accounts get their name last, so that a folder that a crash has left incomplete is refused.
+	return append(files, disk.File{Path: j.path(config.AccountsFile), Data: accounts}), nil
+}
+
+// copyOf returns a function that writes the content of a file.
+func copyOf(f ledger.Input) func(io.Writer) error {
+	return func(to io.Writer) error {
+		_, content := f.Open()
+		_, err := io.Copy(to, content)
+		return err
+	}
+}

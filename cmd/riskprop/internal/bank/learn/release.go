@@ -1,0 +1,80 @@
+package learn
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"sort"
+
+	"github.com/google/differential-privacy/go/v3/noise"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/human"
+	"riskprop/party/learn"
+)
+
+// addNoise is the Gaussian mechanism. Only the command imports the library, since it registers
+// global flags such as -v, which would clash with those of other programs.
+func addNoise(sum, sensitivity int64) (int64, error) {
+	return noise.Gaussian().AddNoiseInt64(sum, 1, sensitivity, learn.Epsilon, learn.Delta)
+}
+
+// spent returns the ε of some files together, rounded up to tenths. They disclose as much as one
+// file whose variance is divided by their number.
+func spent(files int) float64 {
+	sigma := func(epsilon float64) float64 { return noise.SigmaForGaussian(1, 1, epsilon, learn.Delta) }
+	joint := sigma(learn.Epsilon) / math.Sqrt(float64(files))
+	const most = 7000 // beyond it exp(ε) overflows, and nothing is protected
+	tenths := 1 + sort.Search(most, func(i int) bool { return sigma(float64(i+1)/10) <= joint })
+	return float64(tenths) / 10
+}
+
+// release is the JSON object about the file of --save-experience.
+type release struct {
+	File    string  `json:"file"`
+	Reused  bool    `json:"reused"`
+	Files   int     `json:"files"` // that the bank has drawn so far
+	Epsilon float64 `json:"epsilon_spent"`
+	Delta   float64 `json:"delta"`
+	Record  string  `json:"record"`
+}
+
+// release returns the experience of some reports. Every file that is drawn is first kept in a
+// folder of the user, by the digest of its reports: data folders are copied and made anew each
+// month, and a second draw would spend the budget again.
+func (j *job) release(bank string) (*release, *learn.Experience, error) {
+	home, err := os.UserConfigDir()
+	if err != nil {
+		return nil, nil, fmt.Errorf("the privacy budget cannot be recorded: %w", err)
+	}
+	x, err := j.history.Release(addNoise)
+	if err != nil {
+		return nil, nil, err
+	}
+	record := disk.Output{Dir: filepath.Join(home, "riskprop", "experience", bank), New: true, Private: true}
+	name := j.history.Digest() + ".json"
+	err = record.Write(disk.File{Path: name, Text: x.Encode})
+	reused := errors.Is(err, fs.ErrExist)
+	if reused { // the new draw is discarded unseen
+		x, err = load(record.Path(name), maxExperience, learn.ParseExperience)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("the record of the privacy budget: %w", err)
+	}
+	kept, err := fs.Glob(os.DirFS(record.Dir), "[^.]*") // under any name, but for temporary files
+	return &release{j.SaveExperience, reused, len(kept), spent(len(kept)), learn.Delta, record.Dir}, x, err
+}
+
+func (r *release) say(u *ui.UI) {
+	how := "with new noise"
+	if r.Reused {
+		how = "the same file as before, since the same accounts are reported (docs/learning.md says how to draw again)"
+	}
+	u.Say("Wrote %s, which may leave the bank: %s.", r.File, how)
+	u.Answer("Privacy budget spent: ε = %v at δ = %v, for %s of ε = %d. Keep the record in %s, as a secret.",
+		r.Epsilon, r.Delta, human.Count(r.Files, "file"), learn.Epsilon, r.Record)
+}

@@ -1,0 +1,168 @@
+package learn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/cache"
+	"riskprop/party/config"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// job has all that was read, and where to report on it.
+type job struct {
+	Options
+	*ui.UI
+	stored     *learn.Model
+	experience []*learn.Experience
+	history    *learn.History
+	heldBack   map[string]int // accounts by label, in the last month that has the label
+
+	// Of --data.
+	input    ledger.Files
+	labelled bool // the folder has labels
+	features *learn.Features
+}
+
+// spillFolder returns a temporary folder for the features of the earlier months, in the nearest
+// existing folder above the output. It returns "" if they stay in memory.
+func (o Options) spillFolder() (dir string, remove func()) {
+	if len(o.History) == 0 {
+		return "", func() {}
+	}
+	parent := filepath.Dir(filepath.Clean(cmp.Or(string(o.Out), o.SaveModel, o.SaveExperience)))
+	for _, err := os.Stat(parent); err != nil && parent != filepath.Dir(parent); _, err = os.Stat(parent) {
+		parent = filepath.Dir(parent)
+	}
+	dir, remove, err := disk.Stage(parent)
+	if err != nil {
+		return "", func() {}
+	}
+	return dir, remove
+}
+
+// readHistory reads the earlier months, and the labels of all months.
+func (j *job) readHistory(ctx context.Context, spill string) (err error) {
+	months, unused := make([]learn.Month, len(j.History)+1), j.TrainOn
+	for k, dir := range j.folders() {
+		m := &months[k]
+		m.Features = j.features
+		var input ledger.Files
+		if k < len(j.History) {
+			if input, m.Features, err = read(ctx, j.UI, dir, m.Ledger.Bank); err != nil {
+				return err
+			}
+		}
+		if err := j.readLabels(dir, m); err != nil {
+			return err
+		}
+		s := m.Select(m.Labels.ByID, j.TrainOn...)
+		maps.Copy(j.heldBack, s.HeldBack)
+		unused = m.Select(m.Labels.ByID, unused...).Unused
+		if k < len(j.History) && spill != "" {
+			reader := cache.Reader{Dir: filepath.Join(spill, strconv.Itoa(k)), Write: true, Progress: j.ShowReading}
+			m.Features = reader.Keep(ctx, input, m.Features)
+		}
+	}
+	if len(unused) > 0 && j.Model == "" {
+		return fmt.Errorf("--train-on names %s, but no account has that as a label of suspicion; %s",
+			ledger.QuoteAll(unused), cmp.Or(months[len(j.History)].Labels.Summary, labelsIn(j.Data)+" is missing"))
+	}
+	j.history, err = learn.NewHistory(months, j.TrainOn...)
+	return err
+}
+
+// folders returns those of all months, the oldest first.
+func (o Options) folders() []flags.Folder { return append(slices.Clone(o.History), o.Data) }
+
+func labelsIn(dir flags.Folder) string { return config.LabelsOf(string(dir)).Path }
+
+// readLabels adds the labels of a folder to its month, if it has any.
+func (j *job) readLabels(dir flags.Folder, m *learn.Month) error {
+	journal, err := config.LabelsOf(string(dir)).Load()
+	j.labelled = journal != nil // --data is read last
+	if err != nil || journal == nil {
+		return err
+	}
+	m.Labels = journal.Labels(m.Ledger)
+	j.WarnEach(m.Labels.Warnings)
+	if len(j.History) == 0 { // otherwise an account that is missing may be in another month
+		j.WarnEach(journal.Strangers(m.Ledger, m.Labels))
+	}
+	for id, word := range m.Labels.Words {
+		named := func(other string) bool { return strings.EqualFold(word, strings.TrimSpace(other)) }
+		if slices.ContainsFunc(j.TrainOn, named) && !named(ledger.Reported) && m.Labels.Outcomes[id] != ledger.Cleared {
+			m.Labels.ByID[id] = word
+		}
+	}
+	if j.Model != "" && len(j.Experience) == 0 && j.MeanScore == nil { // no report meets a payment
+		return nil
+	}
+	if len(j.History)+len(j.Experience) > 0 || j.SaveModel != "" || j.SaveExperience != "" || j.MeanScore != nil {
+		m.Dates = m.Labels.Dates
+		return journal.DateErr()
+	}
+	// With the flags of release 0.2.0, a column date is passed over as it was then.
+	if len(m.Labels.Dates) > 0 {
+		j.Warn("the dates in %s are not used, so reports about other months train too: "+
+			"give the earlier months with --history", journal.Name)
+	}
+	return nil
+}
+
+func (j *job) pipeline() learn.Pipeline {
+	p := learn.Pipeline{Seed: j.Seed, Model: j.stored, Experience: j.experience, HideReports: j.HideReports,
+		Judge: true, Progress: j.ShowSteps}
+	if j.MeanScore != nil {
+		p.MeanScore = *j.MeanScore
+		p.Fallback = j.SaveModel == "" && j.SaveExperience == ""
+	}
+	return p
+}
+
+// warnOf says where the scores may not be what the user expects.
+func (j *job) warnOf(s *learn.Scoring) {
+	if s.Model == nil {
+		j.Warn("there is no model, so the scores of %s are scaled: %v", config.AccountsFile, j.advise(s.TooFew))
+	}
+	replaced := s.Model != nil || len(s.Reported) > 0
+	if j.Out != "" && replaced && !j.HideReports && j.features.Ledger.HasPrivate() {
+		j.Warn("private_score is replaced, so reported accounts will send a score of 1: add --hide-reports")
+	}
+	if s.Undated {
+		j.Warn("reports without a date count for the scored month, and give the score 1: "+
+			"if they are older, give them a date in %s", labelsIn(j.Data))
+	}
+}
+
+// advise adds the remedy to an error about too few reports.
+func (j *job) advise(err error) error {
+	path := labelsIn(j.Data)
+	switch {
+	case !errors.Is(err, learn.ErrTooFew) || slices.Max(j.history.ByMonth) >= learn.MinReported:
+		return err
+	case j.history.Unplaced > 0:
+		return fmt.Errorf("%w; %d more concern other months or accounts: give their folders with --history",
+			err, j.history.Unplaced)
+	case !j.labelled && len(j.History)+len(j.Experience) == 0:
+		return fmt.Errorf("%s is missing: list at least %d accounts in it, with the columns id and label and the "+
+			"label %s, or score with --model or --experience", path, learn.MinReported, ledger.Reported)
+	case len(j.heldBack) > 0:
+		return fmt.Errorf("%w; %s also has the labels %s: if they mark past cases, name them with --train-on",
+			err, path, ledger.QuoteCounts(j.heldBack))
+	}
+	return fmt.Errorf("%w: give more of them the label %s in %s, or score with --model or --experience",
+		err, ledger.Reported, path)
+}

@@ -1,0 +1,291 @@
+package participate_test
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/month"
+	"riskprop/party/partytest/long"
+)
+
+// wantReported checks that just a range of accounts has the score 1 in a column of alice's data.
+func (l *league) wantReported(month, column string, first, last int) {
+	l.t.Helper()
+	scores := l.column("alice/data/"+month+"/alice/accounts.csv", column)
+	for i := range leagueAccounts {
+		if id := accountOf("alice", i); (scores[id] == "1") != (first <= i && i <= last) {
+			l.t.Errorf("%s has the %s %q", id, column, scores[id])
+		}
+	}
+}
+
+func (l *league) wantHidden(month string, first, last int) {
+	l.t.Helper()
+	l.wantReported(month, "private_score", first, last)
+	l.wantReported(month, "risk_score", 0, -1)
+}
+
+// TestStoryOfInputs: a bank sends the scores of its present labels and settings, only once.
+func TestStoryOfInputs(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	l := newLeague(t)
+	l.serveStock()
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	const hidden, visible = "reports: hidden", "reports: visible"
+
+	l.step("reports are hidden during the wait", func(t *testing.T, l *league) {
+		l.export("2025-01", 28, founders()...)
+		l.edit("alice/config.yaml", hidden, visible)
+		l.label(reportsOf(0, 4, "2025-01-10"))
+		alice := l.start("alice", "2025-01").waits("bob")
+		l.wantReported("2025-01", "risk_score", 0, 4)
+		l.edit("alice/config.yaml", visible, hidden)
+		l.label(accountOf("alice", 0) + ",cleared,2025-01-10\n" + reportsOf(1, 5, "2025-01-10"))
+		l.finish("run-2025-01", append(l.startAll("2025-01", "bob", "charlie"), alice)...)
+		l.wantHidden("2025-01", 1, 5)
+		l.wantPlain("2025-01", "run-2025-01", founders()...)
+	})
+
+	const name, last = "2025-02", "run-2025-02-try3"
+	l.step("labels change and reports are hidden during attempts", func(t *testing.T, l *league) {
+		l.export(name, 28, founders()...)
+		l.edit("alice/config.yaml", hidden, visible)
+		calls := l.stall(name, "charlie", "alice", "bob")
+		l.label(reportsOf(2, 7, "2025-01-10"))
+		l.stand(name, month.Ready, "alice", "bob")
+		l.wantReported(name, "risk_score", 2, 7)
+		for _, c := range calls {
+			c.kill()
+		}
+		charlie := l.start("charlie", name)
+		l.stand(name, month.Starting, "charlie")
+		charlie.kill()
+		calls = l.startAll(name, "alice", "bob")
+		l.stand(name, month.Running, "alice", "bob")
+		l.edit("alice/config.yaml", visible, hidden)
+		l.finish(last, append(calls, l.start("charlie", name))...)
+		l.wantHidden(name, 2, 7)
+		l.wantPlain(name, last, founders()...)
+		l.wantSessions("*-02*", "run-2025-02", "run-2025-02-try2", last)
+		l.wantSent(name, last)
+		l.wantNoLinks()
+	})
+
+	l.step("a repeat without exports", func(t *testing.T, l *league) {
+		const accounts = "alice/data/2025-02/alice/accounts.csv"
+		first := l.read(accounts)
+		for _, bank := range founders() {
+			l.remove(bank + "/exports/2025-01")
+			l.remove(bank + "/exports/2025-02")
+		}
+		l.join(l.invite("--repeat", name), founders()...)
+		l.untilSession(name)
+		if got := l.read(accounts); got != first {
+			t.Errorf("the same labels give\n%s\nand with the export\n%s", got, first)
+		}
+		l.label(reportsOf(4, 9, "2025-01-10"))
+		l.edit("alice/config.yaml", hidden, visible)
+		l.untilSession(name)
+		l.wantReported(name, "risk_score", 4, 9)
+		if private := l.column(accounts, "private_score"); len(private) > 0 {
+			t.Errorf("the former model's scores are left: %v", private)
+		}
+		l.edit("alice/config.yaml", "learn: true", "learn: false")
+		l.start("alice", name).ends(cli.StatusFailed, "failed") // only the export has the mapping's scores
+		l.edit("alice/config.yaml", "learn: false", "learn: true")
+		l.edit("alice/config.yaml", visible, hidden)
+		l.finish("run-2025-02-2", l.startAll(name, founders()...)...)
+		l.wantHidden(name, 4, 9)
+		l.wantPlain(name, "run-2025-02-2", founders()...)
+		l.wantSent(name, last, "run-2025-02-2")
+		for session, want := range map[string]string{last: "run-2025-02-2", "run-2025-02-2": "", "run-2025-01": ""} {
+			run := decoded[struct {
+				By string `json:"superseded_by"`
+			}](t, l.read("alice/scores/"+session+"/run.json"))
+			marked := strings.Contains(l.read("alice/scores/"+session+"/report.html"), `id="superseded"`)
+			if run.By != want || marked != (want != "") {
+				t.Errorf("%s is superseded by %q; its report is marked: %t", session, run.By, marked)
+			}
+		}
+	})
+
+	l.step("another name is no repeat, even on a new log", func(t *testing.T, l *league) {
+		l.export("2025-01", 28, "alice")
+		before := l.files("alice/scores/run-2025-01")
+		refused := func() {
+			for _, flag := range []string{"--dry-run", "--json-logs"} {
+				o := l.start("alice", "2025-01", flag).ends(cli.StatusFailed, "failed")
+				if !strings.Contains(o.Reason, "max_runs") {
+					t.Errorf("%s: %+v", flag, o)
+				}
+			}
+			l.wantSessions("again-*")
+		}
+		l.join(l.amend("2025-01", "run-MONTH", "again-MONTH"), "alice", "auditor")
+		refused()
+		l.wantNoRecords(refused)
+		l.join(l.invite("--log=RISK2"), "alice", "auditor")
+		l.answer("operator", "log", "create")
+		refused()
+		if !maps.Equal(before, l.files("alice/scores/run-2025-01")) {
+			t.Error("the results have changed")
+		}
+		l.remove("alice/data")
+		l.remove("alice/scores")
+		refused()
+	})
+}
+
+// TestStoryOfTerms: banks wait while their terms or their payments differ, and lose no month.
+func TestStoryOfTerms(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	l := newLeague(t)
+	l.serveStock()
+
+	l.step("dry runs and a late join", func(t *testing.T, l *league) {
+		const name = "2025-01"
+		l.export(name, 28, founders()...)
+		calls := func() {
+			l.start("alice", name, "--dry-run").ends(cli.StatusOK, "ready")
+			l.start("bob", name, "--dry-run").ends(cli.StatusOK, "ready")
+			l.start("charlie", name).waits("alice").kill()
+		}
+		calls()
+		l.wantNoRecords(calls)
+		fingerprint := l.amend(name, "covers:", "max_unmatched: 0.2\ncovers:")
+		l.join(fingerprint, "alice", "bob", "auditor")
+		others := l.startAll(name, "alice", "bob")
+		l.stand(name, month.Ready, "alice", "bob")
+		l.wantNoRecords(func() { l.start("charlie", name).waits("charlie").kill() })
+		charlie := l.start("charlie", name).waits("charlie")
+		l.wantSessions("*")
+		l.join(fingerprint, "charlie")
+		l.finish("run-2025-01", append(others, charlie)...)
+	})
+
+	l.step("only the bank codes differ", func(t *testing.T, l *league) {
+		const name = "2025-02"
+		l.export(name, 28, founders()...)
+		const payments = "charlie/exports/2025-02/payments.csv"
+		l.write(payments, strings.Replace(l.read(payments), bicOf("bob"), "BOBYNL2A", 4))
+		l.write("codes.yaml", l.read("codes.yaml")+"  BOBYNL2A: bob\n")
+		fingerprint := l.invite("--from", name, "--codes", l.path("codes.yaml"))
+		l.join(fingerprint, "alice", "bob", "auditor")
+		calls := l.startAll(name, founders()...)
+		l.stand(name, month.Ready, "alice", "bob")
+		for _, bank := range l.stand(name, month.Behind, "charlie").Banks {
+			if bank.Awaited != (bank.Name == "charlie") {
+				t.Errorf("%+v", bank)
+			}
+		}
+		l.wantSessions("*-02*")
+		l.join(fingerprint, "charlie")
+		l.finish("run-2025-02", calls...)
+		l.wantPlain(name, "run-2025-02", founders()...)
+	})
+
+	l.step("too many payments are unmatched", func(t *testing.T, l *league) {
+		const name = "2025-03"
+		l.export(name, 28, founders()...)
+		const payments = "charlie/exports/2025-03/payments.csv"
+		correct := l.read(payments)
+		l.write(payments, strings.ReplaceAll(correct, "bob-1", "bob-9"))
+		for _, c := range l.startAll(name, founders()...) {
+			o := c.ends(cli.StatusEnded, "failed")
+			if o.Run.Culprit != "" || !strings.Contains(o.Reason, "max_unmatched") {
+				t.Errorf("%+v", o.Run)
+			}
+		}
+		l.wantSent(name)
+		var calls []*monthCall
+		l.wantNoRecords(func() {
+			for _, bank := range founders() {
+				calls = append(calls, l.start(bank, name).waits("try2"))
+			}
+		})
+		l.stand(name, month.Paused, founders()...)
+		l.write(payments, correct)
+		l.finish("run-2025-03-try2", calls...)
+		l.wantPlain(name, "run-2025-03-try2", founders()...)
+		l.wantSessions("*-03*", "run-2025-03", "run-2025-03-try2")
+	})
+
+	l.step("a member uses the command party", func(t *testing.T, l *league) {
+		const name = "2025-04"
+		l.export(name, 28, founders()...)
+		calls := l.startAll(name, "alice", "bob")
+		clitest.MustRun(t, "prepare", "--bank=charlie", "--month", name, "--out", l.path("charlie/data/"+name),
+			"--map", l.path("charlie/mapping.yaml"), "--invitation", l.path("operator/invitation.txt"),
+			l.path("charlie/exports/"+name))
+		l.answer("charlie", "party", "--session", l.path("charlie/accepted-invitation.txt@"+name))
+		l.finish("run-2025-04", calls...)
+		l.wantPlain(name, "run-2025-04", founders()...)
+	})
+}
+
+// TestStoryOfRepairs: the operator changes the consortium while calls wait for a killed bank.
+func TestStoryOfRepairs(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	l := newLeague(t)
+	clitest.MustRun(t, "init", "dora", "--dir", l.path("dora"))
+	l.write("dora/mapping.yaml", leagueMapping)
+	all := append(founders(), "dora")
+	change := func(month string, members []string) string {
+		return l.invite(append(l.roster(members...), "--from", month, "--accounts", l.path("nats"))...)
+	}
+	everybody := append(founders(), "auditor")
+	l.join(change("2025-01", all), append(founders(), "dora", "auditor")...)
+	stop := l.serveStock()
+	restart := func() {
+		stop()
+		stop = l.serveStock()
+	}
+
+	l.step("the bank is removed", func(t *testing.T, l *league) {
+		const name = "2025-01"
+		l.export(name, 28, all...)
+		calls := l.stall(name, "dora", founders()...)
+		l.join(change(name, founders()), everybody...)
+		l.finish("run-2025-01-try2", calls...)
+		l.wantPlain(name, "run-2025-01-try2", founders()...)
+		l.wantSessions("*", "run-2025-01", "run-2025-01-try2")
+		l.wantSent(name, "run-2025-01-try2")
+	})
+
+	l.step("the bank has lost its identity", func(t *testing.T, l *league) {
+		const name = "2025-02"
+		l.export(name, 28, founders()...)
+		calls := l.stall(name, "charlie", "alice", "bob")
+		l.remove("charlie/identity.yaml")
+		l.remove("charlie/charlie.pub.yaml")
+		clitest.MustRun(t, "init", "charlie", "--dir", l.path("charlie"))
+		fingerprint := change(name, founders())
+		restart()
+		l.join(fingerprint, "charlie")
+		charlie := l.start("charlie", name).waits("alice") // its new key cannot end the old roster's session
+		l.join(fingerprint, "alice", "bob", "auditor")
+		l.finish("run-2025-02-try2", append(calls, charlie)...)
+		l.wantPlain(name, "run-2025-02-try2", founders()...)
+		l.wantSessions("*-02*", "run-2025-02", "run-2025-02-try2")
+	})
+
+	l.step("a new log", func(t *testing.T, l *league) {
+		const name = "2025-03"
+		l.export(name, 28, founders()...)
+		calls := l.stall(name, "charlie", "alice", "bob")
+		fingerprint := l.invite("--log=RISK2", "--from", name)
+		l.answer("operator", "log", "create")
+		l.join(fingerprint, everybody...)
+		l.finish("run-2025-03-try2", append(calls, l.start("charlie", name))...)
+		l.wantPlain(name, "run-2025-03-try2", founders()...)
+		l.edit("auditor/config.yaml", "\ninvitation:", "\nlog: RISK2\ninvitation:")
+		l.wantSessions("*", "run-2025-03-try2")
+		l.wantSent(name, "run-2025-03-try2")
+	})
+}

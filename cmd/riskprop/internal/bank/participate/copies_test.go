@@ -1,0 +1,199 @@
+package participate_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/month"
+	"riskprop/party/partytest/long"
+)
+
+// touch gives all files in a folder new times, as cp -r does.
+func (l *league) touch(folder string) { l.setTimes(folder, time.Now()) }
+
+func (l *league) setTimes(folder string, modified time.Time) {
+	l.t.Helper()
+	clitest.Check(l.t, filepath.WalkDir(l.path(folder), func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() && entry.Name()[0] != '.' { // temporary files come and go
+			err = os.Chtimes(path, time.Time{}, modified)
+		}
+		return err
+	}))
+}
+
+// editUnseen changes a file, but neither its size nor its time.
+func (l *league) editUnseen(name, old, new string) {
+	l.t.Helper()
+	info, err := os.Stat(l.path(name))
+	clitest.Check(l.t, err)
+	l.write("edited", strings.Replace(l.read(name), old, new, 1))
+	clitest.Check(l.t, os.Chtimes(l.path("edited"), info.ModTime(), info.ModTime()))
+	clitest.Check(l.t, os.Rename(l.path("edited"), l.path(name)))
+}
+
+// awaitScores returns when two banks have announced that they send their scores.
+func (l *league) awaitScores(name string) {
+	l.t.Helper()
+	l.await(name, func(_ *month.Fold, v month.View) bool { return len(v.Names(month.Sent)) >= 2 })
+}
+
+func TestSameBytesAreTheSameExport(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	l := newLeague(t)
+	l.serve()
+	l.export("2024-11", 28, "alice") // history that is never prepared
+	l.export("2024-12", 28, "alice")
+	const january = "alice/exports/2025-01"
+	delivered := time.Now().Add(-time.Hour)
+	l.step("a copy spends no month, and causes no warning", func(t *testing.T, l *league) {
+		l.export("2025-01", 28, founders()...)
+		l.setTimes(january, delivered)
+		others := l.startAll("2025-01", "bob", "charlie")
+		if o := l.runWith("2025-01", atScores, func(func()) { l.touch("alice") }); o.State != "done" {
+			t.Fatalf("%+v", o)
+		}
+		l.finish("run-2025-01", others...)
+		l.touch("alice")
+		c := l.start("alice", "2025-01")
+		if c.ends(cli.StatusOK, "done"); strings.Contains(c.said, "warning") {
+			t.Error(c.said)
+		}
+	})
+	l.step("an unseen edit keeps the scores back until it is undone", func(t *testing.T, l *league) {
+		const payments = "alice/exports/2025-02/payments.csv"
+		l.export("2025-02", 28, founders()...)
+		others := l.startAll("2025-02", "bob", "charlie")
+		o := l.runWith("2025-02", atScores, func(func()) {
+			l.awaitScores("2025-02") // or else alice would withdraw
+			l.editUnseen(payments, "2025-02-01", "2025-02-02")
+		})
+		if o.State != "failed" {
+			t.Fatalf("%+v", o)
+		}
+		l.wantSent("2025-02")
+		l.export("2025-02", 28, "alice")
+		l.finish("run-2025-02", append(others, l.start("alice", "2025-02"))...)
+	})
+	l.step("an unseen edit during the wait costs only an attempt", func(t *testing.T, l *league) {
+		const data = "alice/data/2025-03/alice/"
+		l.export("2025-03", 28, founders()...)
+		waiting := l.start("alice", "2025-03").waits("bob")
+		before := l.read(data + "transactions.csv")
+		l.write(data+"notes.txt", "a person's notes")
+		l.editUnseen("alice/exports/2025-03/payments.csv", "2025-03-01", "2025-03-02")
+		l.finish("run-2025-03-try2", append(l.startAll("2025-03", "bob", "charlie"), waiting)...)
+		if l.read(data+"transactions.csv") == before || l.read(data+"notes.txt") == "" {
+			t.Error("the month has run on the old data")
+		}
+	})
+	l.step("one call after an upgrade records the exports of all months", func(t *testing.T, l *league) {
+		l.remove("alice/alice-2025-01.export.json")
+		l.setTimes(january, delivered)
+		l.start("alice", "2025-03").ends(cli.StatusOK, "done")
+		l.touch("alice")
+		c := l.start("alice", "2025-01")
+		if c.ends(cli.StatusOK, "done"); strings.Contains(c.said, "warning") {
+			t.Error(c.said)
+		}
+	})
+	l.step("a dry run notices an unseen edit of a finished month", func(t *testing.T, l *league) {
+		l.editUnseen(january+"/payments.csv", "2025-01-01", "2025-01-02")
+		c := l.start("alice", "2025-01", "--dry-run")
+		if c.ends(cli.StatusOK, "done"); !strings.Contains(c.said, "--repeat") {
+			t.Error(c.said)
+		}
+	})
+	l.step("a copy revokes no acceptance", func(t *testing.T, l *league) {
+		l.export("2025-04", 7, "alice")
+		code := l.start("alice", "2025-04").ends(cli.StatusFailed, "alarm").AlarmCode
+		l.touch("alice")
+		l.start("alice", "2025-04", "--accept", code).ends(cli.StatusOK, "accepted")
+		l.export("2025-04", 7, "alice")
+		l.start("alice", "2025-04").waits("bob").kill()
+		l.remove("alice/alice-2025-04.export.json") // as release 0.4.0 has left the bank
+		l.touch("alice")
+		l.start("alice", "2025-04").waits("bob").kill()
+	})
+}
+
+// TestRestoredBank: whatever the backup has, the first error names the input, and putting it back is
+// enough.
+func TestRestoredBank(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const name, labels, payments = "2025-01", "alice/labels.csv", "alice/exports/2025-01/payments.csv"
+	for _, format := range []string{"1", "2"} {
+		t.Run("version "+format, func(t *testing.T) {
+			l := newLeague(t, "--format", format)
+			l.serve()
+			l.edit("alice/config.yaml", "learn: false", "learn: true")
+			l.label(reportsOf(0, 5, name+"-10"))
+			l.export(name, 28, founders()...)
+			l.together(name, founders()...)
+			const scores = "alice/scores/run-2025-01/scores.csv"
+			want := l.read(scores)
+			for _, c := range []struct {
+				input, added, other string
+				lost                []string
+			}{
+				{labels, reportsOf(9, 9, name), "exports", nil},
+				{payments, "2025-01-05,,," + accountOf("alice", 1) + "," + bicOf("alice") + ",900,cash\n", "mapping",
+					[]string{"alice-2025-01-1.sent"}},
+				{labels, reportsOf(9, 15, name), "exports", // so many that taking them out raises an alarm
+					[]string{"alice-2025-01-1.sent", "alice-propagate-run-2025-01.watermark"}},
+			} {
+				for _, lost := range append(c.lost, "data", "scores") {
+					l.remove("alice/" + lost)
+				}
+				then := l.read(c.input)
+				l.write(c.input, then+c.added)
+				l.wantNoRecords(func() {
+					for range 2 {
+						reason := l.start("alice", name).ends(cli.StatusFailed, "failed").Reason
+						named := strings.Split(c.input, "/")[1]
+						if !strings.Contains(reason, named) || strings.Contains(reason, c.other) {
+							t.Errorf("it should name %s, and not %s: %s", named, c.other, reason)
+						}
+					}
+				})
+				l.write(c.input, then)
+				l.finish("run-2025-01", l.start("alice", name))
+				kept, _ := filepath.Glob(l.path("alice/data/2025-01/*"))
+				if l.read(scores) != want || !slices.Equal(kept, []string{l.path("alice/data/2025-01/alice")}) {
+					t.Errorf("other scores, or the data are %q", kept)
+				}
+			}
+		})
+	}
+}
+
+// TestBankRestoredDuringASession: the others have sent their scores, and wait for it.
+func TestBankRestoredDuringASession(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const name = "2025-01"
+	l := newLeague(t)
+	l.serve()
+	l.edit("alice/config.yaml", "learn: false", "learn: true")
+	l.label(reportsOf(0, 5, "2024-12"))
+	l.export("2024-12", 28, "alice")
+	l.export(name, 28, founders()...)
+	others := l.startAll(name, "bob", "charlie")
+	l.runWith(name, atScores, func(stop func()) { stop() })
+	l.awaitScores(name)
+	l.remove("alice/data")
+	l.remove("alice/exports/2024-12")
+	if o := l.start("alice", name).ends(cli.StatusFailed, "failed"); !strings.Contains(o.Reason, "2024-12") {
+		t.Errorf("the missing month is not named: %s", o.Reason)
+	}
+	l.export("2024-12", 28, "alice")
+	l.finish("run-2025-01", append(others, l.start("alice", name))...)
+}

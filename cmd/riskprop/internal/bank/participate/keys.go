@@ -1,0 +1,161 @@
+package participate
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// KeyOptions say which key is meant.
+type KeyOptions struct {
+	Config  string        `required:"" placeholder:"FILE" help:"Configuration of the member."`
+	Session flags.Session `required:"" placeholder:"FILE|ID" help:"The key generation: its file, or its id."`
+	ui.Format
+}
+
+// ExportOptions are those of the command key export.
+type ExportOptions struct {
+	KeyOptions
+	Out            string `required:"" aliases:"file" placeholder:"FILE" help:"New file for the share."`
+	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the new file from the first line of a file of mode 0600, in place of the terminal."`
+}
+
+// ImportOptions are those of the command key import.
+type ImportOptions struct {
+	Config         string `required:"" placeholder:"FILE" help:"Configuration of the member, with a folder under keys."`
+	In             string `required:"" aliases:"file" placeholder:"FILE" help:"File that riskprop key export has written."`
+	PassphraseFile string `placeholder:"FILE" help:"Take the passphrase of the file from the first line of a file of mode 0600, in place of the terminal."`
+}
+
+// readKey returns the member's share of the key that a session has generated, as its party would
+// use it.
+func readKey(
+	ctx context.Context, u *ui.UI, logger zerolog.Logger, o KeyOptions,
+) (config.KeyShare, *schema.Roster, error) {
+	id, file, err := o.Session.Resolve()
+	if err != nil {
+		return config.KeyShare{}, nil, err
+	}
+	if file != nil && file.KeySession() == "" {
+		return config.KeyShare{}, nil, fmt.Errorf(
+			"%s has version 3: its key serves this run alone, and needs no backup",
+			o.Session)
+	}
+	if file != nil && file.Kind != schema.Keygen {
+		return config.KeyShare{}, nil, fmt.Errorf("%s describes a propagation: name the file of the key generation %s",
+			o.Session, file.KeySession())
+	}
+	c, err := client.Load(ctx, o.Config, u.Hooks(logger))
+	if err != nil {
+		return config.KeyShare{}, nil, err
+	}
+	defer c.Wipe()
+	share, err := c.ReadKeyShare(ctx, id)
+	return share, c.Consortium.Roster(), err
+}
+
+// Run shows what is public about a key.
+func (o KeyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	share, roster, err := readKey(ctx, u, logger, o)
+	if err != nil {
+		return err
+	}
+	return sayKey(u, share, roster)
+}
+
+// sayKey shows what is public about a key.
+func sayKey(u *ui.UI, share config.KeyShare, roster *schema.Roster) error {
+	u.Say("key        %x", share.ID)
+	u.Say("session    %s", share.Session)
+	u.Say("bits       %d", share.Key.N.BitLen())
+	u.Say("members    %v, any %d of which can decrypt", roster.Names(), share.Key.Threshold+1)
+	return u.Report(struct {
+		Key       string   `json:"key"`
+		Session   string   `json:"session"`
+		KeyBits   int      `json:"key_bits"`
+		Members   []string `json:"members"`
+		Threshold int      `json:"threshold"`
+	}{fmt.Sprintf("%x", share.ID), share.Session, share.Key.N.BitLen(), roster.Names(), share.Key.Threshold})
+}
+
+// Run writes the member's share of a key to a new file, encrypted with a passphrase.
+func (o ExportOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	if err := disk.CheckNew(o.Out); err != nil {
+		return err
+	}
+	passphrase, err := u.NewPassphrase(ctx, o.PassphraseFile, o.Out)
+	if err != nil {
+		return err
+	}
+	defer clear(passphrase)
+	share, roster, err := readKey(ctx, u, logger, o.KeyOptions)
+	if err != nil {
+		return err
+	}
+	if err := config.WriteKeyShare(o.Out, share, passphrase); err != nil {
+		return err
+	}
+	err = sayKey(u, share, roster)
+	u.Say("Wrote the share of %s to %s", share.Name, o.Out)
+	return err
+}
+
+// Run copies an exported share into the member's folder for key shares. It stays encrypted:
+// with the passphrase of the member's identity if the configuration names a file for that, or else
+// with its own.
+func (o ImportOptions) Run(ctx context.Context, u *ui.UI) error {
+	p, err := config.Load(o.Config, config.ParseParty)
+	if err != nil {
+		return err
+	}
+	if p.Keys == "" {
+		return fmt.Errorf("%s names no folder under keys: add one", o.Config)
+	}
+	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
+	if err != nil {
+		return err
+	}
+	passphrase, err := u.KnownPassphrase(ctx, config.Passphrase{File: o.PassphraseFile}, o.In)()
+	if err != nil {
+		return fmt.Errorf("%s is encrypted: %w", o.In, err)
+	}
+	defer clear(passphrase)
+	share, err := config.ReadKeyShare(o.In, passphrase, consortium.Roster())
+	if err != nil {
+		return err
+	}
+	if share.Name != p.Name {
+		return fmt.Errorf("%s is the share of %s, and the configuration is that of %s", o.In, share.Name, p.Name)
+	}
+	if !p.Passphrase.Asked() {
+		own, err := p.Passphrase.Read(ctx)
+		if err != nil {
+			return err
+		}
+		defer clear(own)
+		passphrase = own
+	}
+	if err := os.MkdirAll(p.Keys, 0o700); err != nil {
+		return fmt.Errorf("cannot make the folder: %w", err)
+	}
+	path := p.ShareFile(share.Session)
+	if err := config.WriteKeyShare(path, share, passphrase); err != nil {
+		return err
+	}
+	u.Say("Wrote the share of %s of the key of %s to %s: riskprop party uses it in place of the log",
+		share.Name, share.Session, path)
+	if p.Passphrase.Asked() {
+		u.Say("The party asks for its passphrase at every start, "+
+			"unless %s says under passphrase_file or passphrase_command where it is.", o.Config)
+	}
+	return nil
+}

@@ -1,0 +1,380 @@
+package participate_test
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/ledger"
+	"riskprop/party/riskprop"
+)
+
+// leagueTemplate has no deadline, so that the months of the tests never expire.
+const leagueTemplate = "version: 3\nkind: propagate\nsession: run-MONTH\nkey_bits: 256\nperiods: 1\niterations: 1\n" +
+	"delta: 0.8\ncovers: MONTH\n"
+
+const leagueMapping = `version: 1
+transactions:
+  {source: Payer, source_bank: From, destination: Payee, destination_bank: To, amount: Amount, time: Date, kind: Kind}
+accounts: {id: Account}
+time: {layout: YYYY-MM-DD, period: month}
+cash: {in: [cash]}
+`
+
+// patience is how long a test waits for a process or a server.
+const patience = 2 * time.Minute
+
+// leagueAccounts is the number of accounts of each bank.
+const leagueAccounts = 16
+
+// league is a consortium that was set up with invite and join. Each party has a folder with its
+// name. Commands that start a child run as processes, since the child is the program itself.
+type league struct {
+	t     *testing.T
+	dir   string
+	banks []string // that pay each other, members or not
+}
+
+// newLeague invites alice, bob and charlie, with more flags. The server is not running yet.
+func newLeague(t *testing.T, flags ...string) *league {
+	t.Helper()
+	l := foundLeague(t, founders(), leagueTemplate, flags...)
+	l.banks = append(founders(), "dora")
+	return l
+}
+
+// foundLeague is newLeague for any members and template.
+func foundLeague(t *testing.T, members []string, template string, flags ...string) *league {
+	t.Helper()
+	l := &league{t, t.TempDir(), members}
+	port := clitest.FreePorts(t, 1)
+	for _, name := range []string{"operator", "auditor"} {
+		clitest.MustRun(t, "init", name, "--dir", l.path(name), "--role", name)
+	}
+	for _, name := range members {
+		clitest.MustRun(t, "init", name, "--dir", l.path(name))
+		l.write(name+"/mapping.yaml", leagueMapping)
+	}
+	clitest.MustRun(t, append([]string{"server-config", "--out", l.path("nats"), "--dev-ca", "--monitor-port=0",
+		fmt.Sprint("--port=", port)}, l.publics(members...)...)...)
+	l.write("template.yaml", template)
+	flags = append(flags, "--session", l.path("template.yaml"), "--ca", l.path("nats/ca.pem"),
+		fmt.Sprint("--server=tls://127.0.0.1:", port))
+	l.join(l.invite(append(flags, l.roster(members...)...)...), append([]string{"auditor"}, members...)...)
+	return l
+}
+
+func founders() []string { return []string{"alice", "bob", "charlie"} }
+
+// in returns the league for a subtest.
+func (l *league) in(t *testing.T) *league { return &league{t, l.dir, l.banks} }
+
+func (l *league) path(name string) string { return filepath.Join(l.dir, name) }
+
+func (l *league) read(name string) string {
+	l.t.Helper()
+	return fileText(l.t, l.path(name))
+}
+
+// write replaces a file at once, since a running call may read it.
+func (l *league) write(name, text string) {
+	l.t.Helper()
+	if err := os.MkdirAll(filepath.Dir(l.path(name)), 0o700); err != nil {
+		l.t.Fatal(err)
+	}
+	clitest.Check(l.t, os.WriteFile(l.path("draft"), []byte(text), 0o600))
+	clitest.Check(l.t, os.Rename(l.path("draft"), l.path(name)))
+}
+
+// edit replaces a text that a file must have.
+func (l *league) edit(name, old, new string) {
+	l.t.Helper()
+	text := l.read(name)
+	if !strings.Contains(text, old) {
+		l.t.Fatalf("%s lacks %q:\n%s", name, old, text)
+	}
+	l.write(name, strings.Replace(text, old, new, 1))
+}
+
+// files returns the time and the content of each file below some folders, which may be missing.
+func (l *league) files(folders ...string) map[string]string {
+	found := make(map[string]string)
+	for _, folder := range folders {
+		_ = filepath.WalkDir(l.path(folder), func(path string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Type().IsRegular() {
+				info, _ := entry.Info()
+				found[path] = info.ModTime().String() + fileText(l.t, path)
+			}
+			return err
+		})
+	}
+	return found
+}
+
+// publics returns the public files of these members, the operator and the auditor.
+func (l *league) publics(members ...string) (files []string) {
+	for _, name := range append([]string{"operator", "auditor"}, members...) {
+		files = append(files, l.path(name+"/"+name+".pub.yaml"))
+	}
+	return files
+}
+
+// roster returns the arguments of invite for these members and their bank codes.
+func (l *league) roster(members ...string) []string {
+	codes := "version: 1\nzone: Europe/Amsterdam\nbanks:\n"
+	for _, name := range members {
+		codes += fmt.Sprintf("  %s: %s\n", bicOf(name), name)
+	}
+	l.write("codes.yaml", codes)
+	return append(l.publics(members...), "--codes", l.path("codes.yaml"))
+}
+
+// invite returns the fingerprint.
+func (l *league) invite(args ...string) string {
+	l.t.Helper()
+	text := clitest.MustRun(l.t, append([]string{"invite", "--json", "--config", l.path("operator/config.yaml")}, args...)...)
+	return decoded[struct{ Fingerprint string }](l.t, text).Fingerprint
+}
+
+// amend invites with a change in the template from a month on.
+func (l *league) amend(month, old, new string) string {
+	l.t.Helper()
+	l.write("changed.yaml", strings.Replace(leagueTemplate, old, new, 1))
+	return l.invite("--from", month, "--session", l.path("changed.yaml"))
+}
+
+func (l *league) join(fingerprint string, names ...string) {
+	l.t.Helper()
+	for _, name := range names {
+		clitest.MustRun(l.t, "join", l.path("operator/invitation.txt"), "--fingerprint", fingerprint,
+			"--config", l.path(name+"/config.yaml"))
+	}
+}
+
+// serve starts the server, and makes or completes the log.
+func (l *league) serve() (stop func()) {
+	l.t.Helper()
+	stop = clitest.Serve(l.t, l.path("nats/nats-1.conf"))
+	clitest.MustRun(l.t, "log", "create", "--config", l.path("operator/config.yaml"))
+	return stop
+}
+
+// records returns the number of records on the log, which must be intact.
+func (l *league) records() (n int) {
+	l.t.Helper()
+	text := clitest.MustRun(l.t, "log", "check", "--json", "--config", l.path("operator/config.yaml"))
+	for _, stream := range decoded[struct{ Streams []struct{ Messages int } }](l.t, text).Streams {
+		n += stream.Messages
+	}
+	return n
+}
+
+func bicOf(bank string) string { return strings.ToUpper(bank + "x")[:4] + "NL2A" }
+
+// accountMark is in every account id, and in nothing else.
+const accountMark = "ACCT-"
+
+func accountOf(bank string, i int) string {
+	return fmt.Sprintf("%s%s-%02d", accountMark, bank, i%leagueAccounts)
+}
+
+// export writes the banks' tables for the first days of a month. They fit together, and whole
+// months are alike enough to raise no alarm.
+func (l *league) export(month string, days int, banks ...string) {
+	l.t.Helper()
+	all := l.banks
+	start, _ := time.Parse("2006-01", month)
+	for _, bank := range banks {
+		random := rand.New(rand.NewPCG(uint64(start.Unix()), 0))
+		payments, customers := "Date,Payer,From,Payee,To,Amount,Kind\n", "Account\n"
+		for day := range days {
+			for i := range len(all) * len(all) {
+				from, to := all[i/len(all)], all[i%len(all)]
+				payer, bic, kind := accountOf(from, day+i), bicOf(from), "transfer"
+				if from == to {
+					payer, bic, kind = "", "", "cash"
+				}
+				row := fmt.Sprintf("%s-%02d,%s,%s,%s,%s,%d,%s\n", month, day+1, payer, bic,
+					accountOf(to, day), bicOf(to), 500+random.IntN(500), kind)
+				if from == bank || to == bank {
+					payments += row
+				}
+			}
+		}
+		for i := range leagueAccounts {
+			customers += accountOf(bank, i) + "\n"
+		}
+		l.write(bank+"/exports/"+month+"/payments.csv", payments)
+		l.write(bank+"/exports/"+month+"/customers.csv", customers)
+	}
+}
+
+// reportsOf returns lines of labels.csv for a range of alice's accounts. The date may be empty.
+func reportsOf(first, last int, date string) (lines string) {
+	for i := first; i <= last; i++ {
+		lines += accountOf("alice", i) + ",reported," + date + "\n"
+	}
+	return lines
+}
+
+func (l *league) label(lines string) { l.write("alice/labels.csv", "id,label,date\n"+lines) }
+
+// monthCall is a process of monthly.
+type monthCall struct {
+	t      *testing.T
+	cmd    *exec.Cmd
+	stdout bytes.Buffer
+	lines  *bufio.Scanner // of standard error
+	said   string         // the lines that were read
+}
+
+// command returns a process in a party's folder. It ends with the test at the latest.
+func (l *league) command(name string, args ...string) *exec.Cmd {
+	ctx, cancel := context.WithTimeout(l.t.Context(), patience)
+	cmd := exec.CommandContext(ctx, "riskprop", args...)
+	cmd.Dir = l.path(name)
+	l.t.Cleanup(func() {
+		cancel()
+		_ = cmd.Wait() // unless the test has waited
+	})
+	return cmd
+}
+
+// start calls monthly at a bank.
+func (l *league) start(bank, month string, flags ...string) *monthCall {
+	l.t.Helper()
+	return l.launch(bank, append([]string{"monthly", "--json", "--month", month}, flags...)...)
+}
+
+// launch starts any command at a bank.
+func (l *league) launch(bank string, args ...string) *monthCall {
+	l.t.Helper()
+	c := &monthCall{t: l.t, cmd: l.command(bank, args...)}
+	c.cmd.Stdout = &c.stdout
+	stderr, err := c.cmd.StderrPipe()
+	if err == nil {
+		err = c.cmd.Start()
+	}
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	c.lines = bufio.NewScanner(stderr)
+	return c
+}
+
+// next reads a line of standard error.
+func (c *monthCall) next() bool {
+	more := c.lines.Scan()
+	c.said += c.lines.Text() + "\n"
+	return more
+}
+
+// waits returns when the call says that it waits for a bank.
+func (c *monthCall) waits(bank string) *monthCall {
+	c.t.Helper()
+	for c.next() {
+		if line := c.lines.Text(); strings.Contains(line, "Waiting") && strings.Contains(line, bank) {
+			return c
+		}
+	}
+	c.t.Fatalf("it does not wait for %s: %s", bank, c.said)
+	return nil
+}
+
+// says returns when the call has printed a text.
+func (c *monthCall) says(text string) *monthCall {
+	c.t.Helper()
+	for c.next() {
+		if strings.Contains(c.lines.Text(), text) {
+			return c
+		}
+	}
+	c.t.Fatalf("it does not say %q: %s", text, c.said)
+	return nil
+}
+
+func (c *monthCall) wait() error {
+	for c.next() {
+	}
+	return c.cmd.Wait()
+}
+
+func (c *monthCall) kill() {
+	_ = c.cmd.Process.Kill() // it may have ended
+	_ = c.wait()
+}
+
+// ends waits for the call, which must end with this status and state.
+func (c *monthCall) ends(status int, state string) riskprop.MonthOutcome {
+	c.t.Helper()
+	if err := clitest.Exited(c.wait(), c.said, status); err != nil {
+		c.t.Fatalf("%s: %v: %s%s", c.cmd.Dir, err, &c.stdout, c.said)
+	}
+	o := decoded[riskprop.MonthOutcome](c.t, c.stdout.String())
+	if o.State != state || (o.Reason == "") != (status == cli.StatusOK) {
+		c.t.Fatalf("%s: want %s: %s%s", c.cmd.Dir, state, &c.stdout, c.said)
+	}
+	if status == cli.StatusEnded && o.Run != nil && o.LocalReport == "" {
+		c.t.Errorf("%s has no local report: %s%s", c.cmd.Dir, &c.stdout, c.said)
+	}
+	return o
+}
+
+// together runs a month at several banks, and returns the first one's outcome.
+func (l *league) together(month string, banks ...string) riskprop.MonthOutcome {
+	l.t.Helper()
+	var calls []*monthCall
+	for _, bank := range banks {
+		calls = append(calls, l.start(bank, month))
+	}
+	first := calls[0].ends(cli.StatusOK, "done")
+	for _, c := range calls[1:] {
+		c.ends(cli.StatusOK, "done")
+	}
+	return first
+}
+
+// month loads a bank's month through the library.
+func (l *league) month(bank, month string) *riskprop.Month {
+	l.t.Helper()
+	m, err := riskprop.LoadMonth(l.path(bank+"/config.yaml"), month)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	return m
+}
+
+func decoded[T any](t *testing.T, text string) (value T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatalf("%v in %q", err, text)
+	}
+	return value
+}
+
+func fileText(t *testing.T, path string) string {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	clitest.Check(t, err)
+	return string(data)
+}
+
+// scores returns the rows of a scores.csv.
+func (l *league) scores(name string) []ledger.Score {
+	l.t.Helper()
+	scores, err := ledger.ParseScores(ledger.File{Name: name, Data: []byte(l.read(name))})
+	clitest.Check(l.t, err)
+	return scores
+}

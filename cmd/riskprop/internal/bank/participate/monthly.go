@@ -1,0 +1,149 @@
+package participate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/ledger"
+	"riskprop/party/riskprop"
+)
+
+// MonthlyOptions are those of the command monthly.
+type MonthlyOptions struct {
+	Code    string `arg:"" optional:"" help:"With --accept: the code that was shown with the alarms."`
+	Config  string `default:"config.yaml" placeholder:"FILE" help:"Configuration of the member (default: ${default})."`
+	Month   string `placeholder:"2026-11" help:"Only this month, or last (default: last month in UTC, and all open ones)."`
+	DryRun  bool   `xor:"accept" help:"Try every step before the session on a temporary copy, and send no data."`
+	Accept  bool   `xor:"accept" help:"Accept the alarms that the last call has shown, and do nothing else."`
+	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz there, as party does."`
+	ui.Format
+	ui.LogOptions
+}
+
+// Validate implements kong's check of the command line.
+func (o MonthlyOptions) Validate() error {
+	if o.Code != "" && !o.Accept {
+		return fmt.Errorf("unexpected argument %.40q: a code follows --accept, and a month follows --month", o.Code)
+	}
+	return nil
+}
+
+// monthlyReport is the JSON object of monthly: the latest month, and any others that the call has served.
+type monthlyReport struct {
+	*riskprop.MonthOutcome
+	Earlier []*riskprop.MonthOutcome `json:"earlier,omitempty"`
+}
+
+// Run does what is left of the months, with metrics for the operator. Its error is the latest month's.
+func (o MonthlyOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	logger = u.LogWith(logger, o.LogOptions)
+	latest, err := riskprop.LoadMonth(o.Config, cmp.Or(o.Month, "last"))
+	if err != nil {
+		return err
+	}
+	c := monthlyCall{MonthlyOptions: o, ui: u, logger: logger, party: latest.Config.Name}
+	s := newSupervisor(&riskprop.Party{Config: latest.Config, DryRun: o.DryRun}, u, logger, o.Metrics)
+	c.board = newBoard(c.party, s.folder, s.warn)
+	if s.address != "" {
+		if stop, err := c.board.serve(s.address); err != nil {
+			u.Warn("%v, unless another call is at work", err)
+		} else {
+			defer stop()
+		}
+	}
+	defer limitGarbage()()
+	results := serveMonths(ctx, func() []string { return c.due(latest) }, c.run)
+	last := results[len(results)-1]
+	report := monthlyReport{MonthOutcome: last.outcome}
+	for _, result := range results[:len(results)-1] {
+		report.Earlier = append(report.Earlier, result.outcome)
+	}
+	if last.err != nil && report.Earlier != nil {
+		last.err = fmt.Errorf("%s: %w", last.outcome.Month, last.err)
+	}
+	return errors.Join(last.err, u.Report(report))
+}
+
+// monthlyCall is one call of the command.
+type monthlyCall struct {
+	MonthlyOptions
+	ui      *ui.UI
+	logger  zerolog.Logger
+	party   string
+	board   *board
+	several atomic.Bool // it serves more than one month
+}
+
+// due returns the months to serve now, oldest first. A call that lasts finds new ones.
+func (c *monthlyCall) due(first *riskprop.Month) []string {
+	months := []string{first.Name()}
+	if c.Month == "" && !c.DryRun && !c.Accept {
+		if m, err := riskprop.LoadMonth(c.Config, "last"); err == nil { // or the months report it
+			months = append(m.OpenBefore(), m.Name())
+		}
+	}
+	if !slices.Equal(months, []string{first.Name()}) {
+		c.several.Store(true)
+	}
+	// A node adds the party and the session to its own lines.
+	fields := c.logger.With().Str("party", c.party)
+	if !c.several.Load() {
+		fields = fields.Str("session", first.Session.ID)
+	}
+	c.ui.LogWith(fields.Logger(), c.LogOptions)
+	return months
+}
+
+// run runs one month. It calls prepared when the month has read its data.
+func (c *monthlyCall) run(ctx context.Context, name string, prepared func()) monthResult {
+	m, err := riskprop.LoadMonth(c.Config, name)
+	if err == nil {
+		m.Program, err = os.Executable()
+	}
+	if err != nil {
+		failed := riskprop.MonthOutcome{Party: c.party, Month: name, State: "failed", Reason: err.Error()}
+		return monthResult{&failed, err}
+	}
+	m.DryRun = c.DryRun
+	m.Accept = c.Accept
+	m.AlarmCode = c.Code
+	m.Detailed = !c.JSONLogs
+	m.Watch = c.board.setView
+	m.WatchLabels = c.board.setLabels
+	s := newSupervisor(&m.Party, c.ui, c.logger, "")
+	startHeartbeat := sync.OnceFunc(s.startHeartbeat) // a call that skips the session is no party
+	m.Trace.Loaded = func(*ledger.Ledger) {
+		startHeartbeat()
+		prepared()
+	}
+	series := s.instrument()
+	if !c.Accept {
+		c.board.setState(m, "running", series)
+	}
+	outcome, err := m.Run(ctx)
+	series.ended(err)
+	if outcome.State == "done" { // a call that was killed at its end has left a heartbeat
+		startHeartbeat()
+	}
+	if outcome.Run != nil {
+		s.end(err)
+	} else {
+		s.stopHeartbeat()
+	}
+	if !c.Accept || err == nil {
+		c.board.setState(m, outcome.State, nil)
+	}
+	if err != nil && c.several.Load() && ctx.Err() == nil { // the call may go on for days
+		m.Hooks.Notify(riskprop.Warning, "%s: %v", name, err)
+	}
+	return monthResult{outcome, err}
+}

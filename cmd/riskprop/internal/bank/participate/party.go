@@ -1,0 +1,55 @@
+// Package participate has the commands that a member runs with its identity: monthly, party and key.
+package participate
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/usage"
+	"riskprop/party/riskprop"
+)
+
+// Options are those of the command party.
+type Options struct {
+	Config  string `required:"" placeholder:"FILE" help:"Configuration of the member."`
+	Session string `required:"" placeholder:"FILE" help:"File that describes the session, the same at all members (default: that of --config). FILE@2026-11 and FILE@last name the month of one that is repeated."`
+	DryRun  bool   `help:"Check everything that the session needs, and whether the other members have the same file, and do not begin it."`
+	Metrics string `placeholder:"HOST:PORT" help:"Serve /metrics, /livez and /readyz there, in place of the address in the configuration."`
+	ui.Format
+	ui.LogOptions
+}
+
+// report is the JSON object of party.
+type report struct {
+	*riskprop.Outcome
+	CPU  float64 `json:"cpu_seconds"` // of the process
+	Peak int64   `json:"peak_bytes"`  // largest resident set of the process
+}
+
+// Run takes part in a session until it has ended, with metrics for the operator.
+func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	logger = u.LogWith(logger, o.LogOptions)
+	p, err := riskprop.LoadParty(o.Config, o.Session)
+	if err != nil {
+		return err
+	}
+	p.DryRun = o.DryRun
+	// A node adds the party and the session to its own lines.
+	u.LogWith(logger.With().Str("party", p.Config.Name).Str("session", p.Session.ID).Logger(), o.LogOptions)
+	s := newSupervisor(p, u, logger, o.Metrics)
+	s.startHeartbeat()
+	var outcome *riskprop.Outcome
+	err = s.monitor(func() (err error) {
+		outcome, err = p.Run(ctx)
+		return err
+	})
+	s.end(err)
+	if outcome == nil {
+		outcome = new(s.outcome(err))
+		outcome.Reason = err.Error()
+	}
+	return errors.Join(err, u.Report(report{outcome, usage.CPU(), usage.Peak()}))
+}

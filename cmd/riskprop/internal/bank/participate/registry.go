@@ -1,0 +1,39 @@
+package participate
+
+import (
+	"path/filepath"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"riskprop/party"
+	"riskprop/party/riskprop"
+)
+
+// writeEnd writes how a session has ended to a folder from which node_exporter reads files, since the
+// party's own metrics end with it. The file about the last success stays when a session fails.
+func writeEnd(folder string, o riskprop.Outcome, now time.Time) error {
+	if folder == "" {
+		return nil
+	}
+	write := func(file, name, help string, labels prometheus.Labels) error {
+		registry := prometheus.NewRegistry()
+		register(registry, "riskprop_last_"+name, help, labels, now)
+		path := filepath.Join(folder, "riskprop-"+o.Party+"-"+o.Protocol+"-"+file+".prom")
+		return prometheus.WriteToTextfile(path, registry)
+	}
+	err := write("end", "end_timestamp_seconds", "When the party last ended.",
+		prometheus.Labels{"party": o.Party, "protocol": o.Protocol, "session": o.Session, "verdict": string(o.Verdict)})
+	if err != nil || o.Verdict != party.VerdictDone {
+		return err
+	}
+	return write("success", "success_timestamp_seconds", "When a session last ended with a result.",
+		prometheus.Labels{"party": o.Party, "protocol": o.Protocol})
+}
+
+// register adds a gauge with a Unix time, or with 0 for the zero time.
+func register(registry *prometheus.Registry, name, help string, labels prometheus.Labels, at time.Time) {
+	gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels})
+	gauge.Set(float64(max(0, at.Unix())))
+	registry.MustRegister(gauge)
+}

@@ -1,0 +1,47 @@
+package participate_test
+
+import (
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli"
+	"riskprop/party/partytest/long"
+)
+
+// An unfinished upload holds up only its own month, and only before an attempt.
+func TestUnfinishedUploads(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const name, part = "2025-02", "alice/exports/2025-02/more.csv.filepart"
+	l := newLeague(t)
+	l.serve()
+	l.export(name, 28, founders()...)
+	l.export("2025-01", 3, "alice") // a comparison with it would raise alarms
+	l.write("alice/exports/2025-01/.rest.csv.Gv4H3x", "Payer")
+	waits := func() {
+		t.Helper()
+		o := l.start("alice", name).ends(cli.StatusOK, "export")
+		if !strings.Contains(o.Unfinished, "more.csv.filepart") {
+			t.Errorf("%+v", o)
+		}
+	}
+	for range 2 { // without prepared data, and with them
+		l.write(part, "Payer")
+		waits()
+		l.remove(part)
+		l.untilSession(name)
+	}
+	others := l.startAll(name, "bob", "charlie")
+	o := l.runWith(name, inKeygen, func(func()) { l.write(part, "Payer") })
+	if o.State != "done" {
+		t.Fatalf("%+v", o)
+	}
+	l.finish("run-"+name, others...)
+	l.start("alice", name).ends(cli.StatusOK, "done")
+
+	// A repeat waits for the correction, although the old data could stand in for a missing export.
+	l.remove("alice/exports/" + name)
+	l.write(part, "Payer")
+	l.join(l.invite("--repeat", name), "alice")
+	waits()
+}

@@ -1,0 +1,60 @@
+package prepare
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/export"
+)
+
+// Child is the hidden command that [export.Prepare] starts.
+type Child struct{}
+
+// Run answers the request on standard input.
+func (Child) Run(ctx context.Context) error {
+	return export.Serve(ctx, os.Stdin, os.Stdout, func(ctx context.Context, r export.Request) export.Reply {
+		var warnings []string
+		reply, err := answer(ctx, ui.Collect(&warnings), r)
+		reply.Warnings = warnings
+		if err != nil {
+			reply.Error = err.Error()
+		}
+		return reply
+	})
+}
+
+// answer converts an export, and returns its rows and alarms.
+func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply, err error) {
+	if r.Export == "" || r.Mapping == "" || r.Out == "" {
+		return reply, errors.New("the request lacks export, mapping or out")
+	}
+	o := Options{Map: r.Mapping, Invitation: r.Invitation, Month: r.Month, Banks: 1, Days: true,
+		Previous: flags.Folder(r.Previous), Out: flags.Folder(r.Out)}
+	if err := o.Bank.UnmarshalText([]byte(r.Bank)); err != nil {
+		return reply, err
+	}
+	files, err := tables.Files([]string{r.Export})
+	if err != nil {
+		return reply, err
+	}
+	n, banks, err := o.convert(ctx, u, files, func(_ string, percent int) { r.Progress(percent) })
+	if err != nil {
+		return reply, err
+	}
+	totals := n.records[r.Bank]
+	reply.Read = totals.Rows[fateNames[fateRead]]
+	reply.Kept = totals.Rows[fateNames[fateKept]]
+	for _, a := range totals.Alarms {
+		reply.Alarms = append(reply.Alarms, a.Message)
+	}
+	if r.Previous == "" && n.exportedTwice(reply.Read) { // otherwise the comparison shows it
+		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
+			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
+	}
+	totals.Alarms = nil // or the report repeats them as warnings
+	return reply, reporter{n, u}.report(r.Out, banks)
+}

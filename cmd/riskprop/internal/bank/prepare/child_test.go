@@ -1,0 +1,75 @@
+package prepare_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+	"riskprop/party/export"
+	"riskprop/party/partytest/long"
+)
+
+// payments returns 100 rows between different accounts, since a few accounts raise no alarm.
+func payments(month string, amount int) (rows string) {
+	for i := range 100 {
+		rows += fmt.Sprintf("%s-01,a%d,alice,b%d,bob,%d\n", month, i, i, amount)
+	}
+	return rows
+}
+
+func TestChild(t *testing.T) {
+	long.NoRace(t)
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		clitest.Check(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		clitest.Check(t, os.WriteFile(path, []byte(text), 0o600))
+		return path
+	}
+	mapping := write("mapping.yaml", "version: 1\ntime: {layout: YYYY-MM-DD, period: month}\ntransactions: "+
+		"{source: from, source_bank: fb, destination: to, destination_bank: tb, amount: amount, time: date}\n")
+	progress := []int{70, 100}
+	prepare := func(month, previous, rows string) export.Reply {
+		table := write("export/p.csv", "date,from,fb,to,tb,amount\n"+rows)
+		var percentages []int
+		reply, err := export.Prepare(t.Context(), "", export.Request{
+			Bank: "bob", Month: month, Export: filepath.Dir(table), Mapping: mapping, Previous: previous,
+			Invitation: "../../../testdata/releases/v0.3.0/invited/operator/invitation.txt",
+			Out:        filepath.Join(dir, month),
+			Progress:   func(percent int) { percentages = append(percentages, percent) },
+		})
+		clitest.Check(t, err)
+		if reply.Error == "" && !slices.Equal(percentages, progress) {
+			t.Errorf("progress: %v", percentages)
+		}
+		return reply
+	}
+	r := prepare("2026-10", "", "2026-10-01,a,alice,b,bob,x\n2026-10-01,a,alice,b,bob,y\n")
+	if r.Error == "" || len(r.Warnings) != 2 {
+		t.Errorf("two problems: %+v", r)
+	}
+	write("2026-10/bob/.accounts.csv.riskprop-AAAAAAAAAA.tmp", "of a killed child")
+	r = prepare("2026-10", "", payments("2026-10", 5)+"2026-10-01,b,bob,b,bob,5\n")
+	if r.Error != "" || r.Read != 101 || r.Kept != 100 || r.Alarms != nil {
+		t.Errorf("a first month: %+v", r)
+	}
+	r = prepare("2026-11", filepath.Join(dir, "2026-10/bob"), payments("2026-11", 500))
+	repeated := func(alarm string) bool { return strings.Contains(strings.Join(r.Warnings, ""), alarm) }
+	if r.Error != "" || r.Alarms == nil || slices.ContainsFunc(r.Alarms, repeated) {
+		t.Errorf("amounts in cents: %+v", r)
+	}
+	r = prepare("2026-12", "", payments("2026-12", 5)+payments("2026-12", 5))
+	if r.Error != "" || r.Alarms != nil {
+		t.Errorf("a first month with equal payments in one file: %+v", r)
+	}
+	progress = []int{35, 70, 100}
+	write("export/old.csv", "date,from,fb,to,tb,amount\n"+payments("2027-01", 5))
+	r = prepare("2027-01", "", payments("2027-01", 5)+"2027-01-02,a,alice,b,bob,5\n")
+	if r.Error != "" || len(r.Alarms) != 1 {
+		t.Errorf("a first month with a corrected file beside the old one: %+v", r)
+	}
+}

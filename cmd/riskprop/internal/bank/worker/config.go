@@ -1,0 +1,117 @@
+package worker
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"fmt"
+	"net"
+	"path/filepath"
+	"strconv"
+	"text/template"
+	"time"
+
+	"github.com/nats-io/nkeys"
+
+	"riskprop/bus/certificate"
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+)
+
+//go:embed workers.conf.tmpl
+var serverTemplate string
+
+// ConfigOptions are those of the command worker-config.
+type ConfigOptions struct {
+	Out  flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
+	Host string       `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which the party and the workers reach the server (default: ${default})."`
+	Port uint16       `default:"4333" help:"Port of the server."`
+	Home string       `placeholder:"DIR" help:"Where the server finds the .pem files (default: the folder of --out)."`
+	ui.Format
+}
+
+// Run writes the server's configuration, its certificate and the credentials, or nothing.
+func (o ConfigOptions) Run(u *ui.UI) error {
+	address := net.JoinHostPort(o.Host, strconv.Itoa(int(o.Port)))
+	workers := config.Workers{Servers: []string{"tls://" + address}, Credentials: "worker.nk"}
+	if workers.Validate() != nil || o.Port == 0 {
+		return fmt.Errorf("%q is not a host and a port: give a name or an address as --host, and the port as --port",
+			address)
+	}
+	files, err := o.files(address)
+	if err != nil {
+		return err
+	}
+	if err := disk.CreateAll(string(o.Out), files); err != nil {
+		return err
+	}
+	out, err := filepath.Abs(string(o.Out))
+	if err != nil {
+		return err
+	}
+	path := func(name string) string { return filepath.Join(out, name) }
+	u.Say("Start the server, which needs workers.conf and the three .pem files, on %s:", o.Host)
+	u.Say("  riskprop server --config %s", filepath.Join(cmp.Or(o.Home, out), "workers.conf"))
+	u.Say("Start a worker on each machine, with ca.pem and worker.nk:")
+	u.Say("  riskprop worker --server tls://%s --ca %s --credentials %s", address, path("ca.pem"), path("worker.nk"))
+	u.Say("Add to the party's configuration:")
+	u.Say("  workers:\n    servers: [%q]\n    ca: %s\n    credentials: %s",
+		"tls://"+address, path("ca.pem"), path("party.nk"))
+	u.Say("The certificate expires in a year. Keep workers.conf, server-key.pem, worker.nk and party.nk secret.")
+	var paths []string
+	for _, f := range files {
+		paths = append(paths, filepath.Join(string(o.Out), f.Path))
+	}
+	return u.Report(map[string][]string{"files": paths, "servers": {"tls://" + address}})
+}
+
+func (o ConfigOptions) files(address string) ([]disk.File, error) {
+	home, err := filepath.Abs(cmp.Or(o.Home, string(o.Out)))
+	if err != nil {
+		return nil, err
+	}
+	ca, pairs, err := certificate.Development([]string{o.Host}, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	party, partySeed, err := newUser()
+	if err != nil {
+		return nil, err
+	}
+	worker, workerSeed, err := newUser()
+	if err != nil {
+		return nil, err
+	}
+	listen := net.JoinHostPort("0.0.0.0", strconv.Itoa(int(o.Port)))
+	if net.ParseIP(o.Host).IsLoopback() || o.Host == "localhost" {
+		listen = address
+	}
+	var conf bytes.Buffer
+	err = template.Must(template.New("").Parse(serverTemplate)).Execute(&conf, map[string]string{
+		"Listen": listen, "Address": address, "Party": party, "Worker": worker,
+		"Cert": filepath.Join(home, "server.pem"), "Key": filepath.Join(home, "server-key.pem"),
+		"CA": filepath.Join(home, "ca.pem")})
+	return []disk.File{
+		{Path: "workers.conf", Data: conf.Bytes(), Mode: disk.Secret},
+		{Path: "server.pem", Data: pairs[0].Cert, Mode: disk.Public},
+		{Path: "server-key.pem", Data: pairs[0].Key, Mode: disk.Secret},
+		{Path: "ca.pem", Data: ca, Mode: disk.Public},
+		{Path: "party.nk", Data: partySeed, Mode: disk.Secret},
+		{Path: "worker.nk", Data: workerSeed, Mode: disk.Secret},
+	}, err
+}
+
+// newUser returns the public key of a new NATS user, and the file with its seed.
+func newUser() (public string, file []byte, err error) {
+	key, err := nkeys.CreateUser()
+	if err != nil {
+		return "", nil, err
+	}
+	if public, err = key.PublicKey(); err != nil {
+		return "", nil, err
+	}
+	seed, err := key.Seed()
+	return public, append(bytes.Clone(seed), '\n'), err
+}

@@ -1,0 +1,27 @@
+// Package flags has the flags that several commands share.
+package flags
+
+import (
+	"cmp"
+	"errors"
+
+	"riskprop/bus/disk"
+)
+
+// Folder is the path of a folder, as a user gives it on the command line.
+type Folder string
+
+// UnmarshalText refuses the empty path, which is a mistake such as a variable that is not set.
+func (f *Folder) UnmarshalText(text []byte) error {
+	if len(text) == 0 {
+		return errors.New("the path of a folder is empty")
+	}
+	*f = Folder(text)
+	return nil
+}
+
+// Results returns where results go: to the folder that the user has named, where nothing is overwritten,
+// or to the usual one, where the latest results replace those before.
+func (f Folder) Results(usual string) disk.Output {
+	return disk.Output{Dir: cmp.Or(string(f), usual), New: f != "", Private: true}
+}

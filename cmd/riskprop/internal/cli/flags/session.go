@@ -1,0 +1,64 @@
+package flags
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"riskprop/party/config"
+	"riskprop/party/dates"
+	"riskprop/schema"
+)
+
+// Session names a session by its file or by its id.
+type Session string
+
+// Resolve returns the session's id, and its parameters if it is named by its file. A regular file
+// takes precedence over an id of the same name. Without a name, the id is empty.
+func (s Session) Resolve() (id string, file *config.Session, err error) {
+	if s == "" {
+		return "", nil, nil
+	}
+	info, err := os.Stat(string(s))
+	if isFile := err == nil && info.Mode().IsRegular(); !isFile && schema.ValidateSession(string(s)) == nil {
+		return string(s), nil, nil
+	}
+	if file, err = config.LoadSession(string(s)); err != nil {
+		return "", nil, err
+	}
+	return file.ID, file, nil
+}
+
+// Terms returns the terms of a month that is named as INVITATION@MONTH and has members, or nil.
+// Resolve reports what is wrong with such a name.
+func (s Session) Terms() *config.Terms {
+	at := strings.LastIndex(string(s), "@")
+	if at < 0 {
+		return nil
+	}
+	c, err := config.Load(string(s[:at]), config.ParseConsortium)
+	if err != nil || c.Invitation == nil {
+		return nil
+	}
+	terms, err := c.Invitation.Terms(string(s[at+1:]))
+	if err != nil || terms.Consortium == nil {
+		return nil
+	}
+	return &terms
+}
+
+// Month is a month, such as 2026-11.
+type Month string
+
+// UnmarshalText also takes the word last, for the month before this one in UTC.
+func (m *Month) UnmarshalText(text []byte) error {
+	*m = Month(text)
+	if *m == "last" {
+		*m = Month(dates.LastMonth(time.Now()))
+	}
+	if !config.IsMonth(string(*m)) {
+		return fmt.Errorf("%.40q is no month: write it as in 2026-11, or write last", text)
+	}
+	return nil
+}

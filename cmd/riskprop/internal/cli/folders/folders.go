@@ -1,0 +1,251 @@
+// Package folders reads and writes the banks' folders of accounts and transactions.
+package folders
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/exampledata"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+	"riskprop/party/riskprop"
+	"riskprop/schema"
+)
+
+// Input is the data of all banks in a run.
+type Input struct {
+	Name    string           // what people call the data
+	Ledgers []*ledger.Ledger // sorted by bank
+}
+
+// Banks are the data of several banks, not yet read.
+type Banks map[string]riskprop.Data
+
+// Find returns the banks' folders in dir, or the built-in example if dir is empty, and what people
+// call them. It ignores hidden folders and files.
+func Find(dir string) (string, Banks, error) {
+	if dir == "" {
+		return "the built-in example", generated("exampledata", exampledata.Folders()), nil
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return "", nil, fmt.Errorf("read the data folder: %w", err)
+	}
+	banks := make(Banks)
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		info, err := os.Stat(path) // follows a symbolic link
+		if strings.HasPrefix(entry.Name(), ".") || errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+			continue
+		}
+		if err != nil {
+			return "", nil, fmt.Errorf("read the data folder: %w", err)
+		}
+		if _, err := Name(path); err != nil {
+			return "", nil, err
+		}
+		banks[entry.Name()] = riskprop.Dir(path)
+	}
+	if n := len(banks); n < schema.MinMembers || n > schema.MaxMembers {
+		return "", nil, fmt.Errorf("%s holds %d banks (%s), but a consortium has %d to %d: "+
+			"with fewer, every bank could subtract its own scores; give every bank a folder with %s and %s",
+			dir, n, cmp.Or(strings.Join(slices.Sorted(maps.Keys(banks)), ", "), "no folder"),
+			schema.MinMembers, schema.MaxMembers, config.AccountsFile, config.TransactionsFile)
+	}
+	return dir, banks, nil
+}
+
+// New returns the input for some folders. Errors name files in root.
+func New(name, root string, folders []exampledata.Folder, rules ledger.Rules) (*Input, error) {
+	data := generated(root, folders)
+	in, banks := &Input{Name: name}, slices.Sorted(maps.Keys(data))
+	for _, bank := range banks {
+		l, err := data[bank].Read(rules, bank, banks)
+		if err != nil {
+			return nil, err
+		}
+		in.Ledgers = append(in.Ledgers, l)
+	}
+	return in, nil
+}
+
+func generated(root string, folders []exampledata.Folder) Banks {
+	banks := make(Banks)
+	for _, f := range folders {
+		banks[f.Bank] = ledger.Files{
+			Accounts:     ledger.File{Name: filepath.Join(root, f.Bank, config.AccountsFile), Data: f.Accounts},
+			Transactions: ledger.File{Name: filepath.Join(root, f.Bank, config.TransactionsFile), Data: f.Transactions},
+		}
+	}
+	return banks
+}
+
+// Name returns the name of the bank that a folder belongs to.
+func Name(dir string) (string, error) {
+	path, err := filepath.Abs(dir) // "." has a name, too
+	if err != nil {
+		return "", err
+	}
+	if err := schema.ValidateName(filepath.Base(path)); err != nil {
+		return "", fmt.Errorf("%s: a folder is named after its bank: %w", dir, err)
+	}
+	return filepath.Base(path), nil
+}
+
+// Named returns a bank and all others that its transactions name and that could take part, sorted.
+func Named(bank string, files ledger.Files) ([]string, error) {
+	banks, err := files.Banks(bank)
+	return slices.DeleteFunc(banks, func(name string) bool { return name == config.OutsideBank }), err
+}
+
+// Banks returns the names of the banks, sorted.
+func (in *Input) Banks() []string {
+	banks := make([]string, len(in.Ledgers))
+	for i, l := range in.Ledgers {
+		banks[i] = l.Bank
+	}
+	return banks
+}
+
+// Periods returns the number of periods: that of the bank with the most.
+func (in *Input) Periods() int {
+	most := 0
+	for _, l := range in.Ledgers {
+		most = max(most, l.Periods())
+	}
+	return most
+}
+
+// Accounts returns the number of accounts of all banks.
+func (in *Input) Accounts() int {
+	n := 0
+	for _, l := range in.Ledgers {
+		n += len(l.Accounts)
+	}
+	return n
+}
+
+// Edges returns the number of edges between the accounts of all banks. An edge that two banks list
+// counts once.
+func (in *Input) Edges() int {
+	type place struct {
+		period              int
+		source, destination ledger.Endpoint
+	}
+	distinct := make(map[place]struct{})
+	for _, l := range in.Ledgers {
+		for _, e := range l.All() {
+			distinct[place{e.Period, e.Source, e.Destination}] = struct{}{}
+		}
+	}
+	return len(distinct)
+}
+
+// Warn shows the warnings of every bank.
+func (in *Input) Warn(u *ui.UI) {
+	for _, l := range in.Ledgers {
+		for _, w := range append(l.SessionWarnings(""), l.Warnings...) {
+			u.Warn("%s: %s", l.Bank, w)
+		}
+	}
+}
+
+// Matches summarizes the matchings of ledgers, by bank.
+func Matches(ledgers []*ledger.Ledger, matched []ledger.Matching) map[string][]analysis.Match {
+	byBank := make(map[string][]analysis.Match)
+	for i, l := range ledgers {
+		byBank[l.Bank] = analysis.Matches(l.Rules, matched[i])
+	}
+	return byBank
+}
+
+// LargestError returns the largest difference between the final scores of a run and those of the
+// plain computation over all periods, or between their values of g. Results are sorted by bank,
+// and their scores by account. Since alert_share breaks near ties at random, an account that only one
+// side has opened is compared with the one in its place among the other side's joint scores.
+func (in *Input) LargestError(o plain.Options, results []plain.Result) float64 {
+	o.Periods = in.Periods()
+	largest := 0.0
+	for i, want := range plain.Join(in.Ledgers).Run(o) {
+		for k, s := range want.Scores {
+			if got := results[i].Scores[k]; got.Local == s.Local {
+				largest = max(largest, math.Abs(s.Final-got.Final), math.Abs(s.G-got.G))
+			}
+		}
+		got := jointScores(results[i].Scores)
+		for k, score := range jointScores(want.Scores) {
+			largest = max(largest, math.Abs(score-got[k]))
+		}
+	}
+	return largest
+}
+
+// jointScores returns the final scores in ascending order, with 0 for a closed account.
+func jointScores(scores []ledger.Score) []float64 {
+	list := make([]float64, len(scores))
+	for i, s := range scores {
+		if !s.Local {
+			list[i] = s.Final
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
+// Unused returns an error if a folder is not empty.
+func Unused(dir string) error {
+	entries, err := os.ReadDir(dir)
+	switch {
+	case len(entries) > 0:
+		return fmt.Errorf("%s is not empty, and nothing in it is overwritten: choose a new folder, or empty it", dir)
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("cannot write into %s: %w", dir, err)
+	}
+	return nil
+}
+
+// Write writes the banks' folders into dir.
+func Write(dir string, folders []exampledata.Folder) error {
+	return disk.Output{Dir: dir}.Write(files("", folders)...)
+}
+
+// LaunderersFile lies beside the folders of consecutive months, and says who launders in each.
+const LaunderersFile = "launderers.csv"
+
+// WriteMonths writes a folder for each month into dir, and the [LaunderersFile].
+func WriteMonths(dir string, months []exampledata.Month) error {
+	var list []disk.File
+	launderers := []byte("month,bank,id\n")
+	for _, m := range months {
+		list = append(list, files(m.Name, m.Folders)...)
+		for _, f := range m.Folders {
+			for _, id := range m.Launderers[f.Bank] {
+				launderers = fmt.Appendf(launderers, "%s,%s,%s\n", m.Name, f.Bank, id)
+			}
+		}
+	}
+	return disk.Output{Dir: dir}.Write(append(list, disk.File{Path: LaunderersFile, Data: launderers})...)
+}
+
+func files(parent string, folders []exampledata.Folder) (list []disk.File) {
+	for _, f := range folders {
+		list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, config.AccountsFile), Data: f.Accounts},
+			disk.File{Path: filepath.Join(parent, f.Bank, config.TransactionsFile), Data: f.Transactions})
+		if f.Labels != nil {
+			list = append(list, disk.File{Path: filepath.Join(parent, f.Bank, config.LabelsFile), Data: f.Labels})
+		}
+	}
+	return list
+}

@@ -1,0 +1,154 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/template"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+)
+
+// IdentityOptions are those of the command init.
+type IdentityOptions struct {
+	Name           config.Name  `arg:"" help:"Name of the party in its consortium: letters, digits, - or _."`
+	Dir            flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing."`
+	Role           string       `default:"member" enum:"member,auditor,operator" help:"member, auditor or operator."`
+	Passphrase     bool         `xor:"passphrase" help:"Ask at the terminal for a passphrase, and encrypt the identity with it."`
+	PassphraseFile string       `xor:"passphrase" placeholder:"FILE" help:"Take the passphrase from the first line of a file of mode 0600."`
+	Renew          string       `placeholder:"FILE" help:"Keep the keys, the role and the passphrase of this identity, and give it new credentials for the servers."`
+	ui.Format
+}
+
+const (
+	identityFile = "identity.yaml" // encrypted or not
+	configFile   = "config.yaml"
+)
+
+//go:embed config.yaml.tmpl
+var configTemplate string
+
+// Run makes the identity of a party in a folder: the secret file, and the public one, which
+// it prints. A new party also gets a configuration, unless the folder has one.
+func (c IdentityOptions) Run(ctx context.Context, u *ui.UI) error {
+	dir, name := string(c.Dir), string(c.Name)
+	secret, public := filepath.Join(dir, identityFile), name+".pub.yaml"
+	if err := unused(dir, identityFile, public); err != nil {
+		return err
+	}
+	id, phrase, err := c.identity(ctx, u, secret)
+	defer clear(phrase)
+	if err != nil {
+		return err
+	}
+	defer id.Wipe()
+	data, err := config.EncodeIdentity(id, phrase)
+	if err != nil {
+		return err
+	}
+	defer clear(data)
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	text := id.Public().Marshal()
+	files := []disk.File{
+		{Path: identityFile, Data: data, Mode: disk.Secret},
+		{Path: public, Data: text, Mode: disk.Public},
+	}
+	report := map[string]any{"name": name, "role": id.Role, "identity": secret, "public": filepath.Join(dir, public)}
+	if c.Renew == "" && unused(dir, configFile) == nil {
+		var draft bytes.Buffer
+		if err := template.Must(template.New("").Parse(configTemplate)).Execute(&draft, c); err != nil {
+			return err
+		}
+		files = append(files, disk.File{Path: configFile, Data: draft.Bytes(), Mode: disk.Public})
+		report["config"] = filepath.Join(dir, configFile)
+	}
+	if err := disk.CreateAll(dir, files); err != nil {
+		return err
+	}
+	u.Note("wrote %s, the secret of %s: nobody else may ever read it, and if it is lost without a backup, "+
+		"it cannot be restored", secret, name)
+	u.Note("wrote %s, which is public: send it to the operator", report["public"])
+	if path, written := report["config"]; written {
+		u.Note("wrote %s, which riskprop join completes, or riskprop invite at the operator", path)
+	}
+	u.Answer("%s", strings.TrimSuffix(string(text), "\n"))
+	return u.Report(report)
+}
+
+// identity returns a new identity or a renewed one, and the passphrase of its file, which is nil if
+// that is not encrypted. The caller wipes both.
+func (c *IdentityOptions) identity(
+	ctx context.Context, u *ui.UI, file string,
+) (id *config.Identity, phrase []byte, err error) {
+	if c.Renew != "" {
+		return c.renew(ctx, u, file)
+	}
+	if phrase, err = c.newPassphrase(ctx, u, file); err != nil {
+		return nil, nil, err
+	}
+	id, err = config.NewIdentity(string(c.Name), config.Role(c.Role), rand.Reader)
+	return id, phrase, err
+}
+
+// newPassphrase returns the passphrase for a new file, or nil if it is not to be encrypted.
+func (c *IdentityOptions) newPassphrase(ctx context.Context, u *ui.UI, file string) ([]byte, error) {
+	if !c.Passphrase && c.PassphraseFile == "" {
+		return nil, nil
+	}
+	return u.NewPassphrase(ctx, c.PassphraseFile, file)
+}
+
+// renew returns the identity in an existing file with a new access to the servers, and the passphrase
+// of that file, or a new one if it has none.
+func (c *IdentityOptions) renew(
+	ctx context.Context, u *ui.UI, file string,
+) (id *config.Identity, phrase []byte, err error) {
+	known := u.KnownPassphrase(ctx, config.Passphrase{File: c.PassphraseFile}, c.Renew)
+	id, err = config.ReadIdentity(c.Renew, func() ([]byte, error) {
+		given, err := known()
+		phrase = bytes.Clone(given)
+		return given, err
+	})
+	switch {
+	case err != nil:
+		return nil, phrase, err
+	case id.Name != string(c.Name):
+		id.Wipe()
+		return nil, phrase, fmt.Errorf("%s is the identity of %s, not of %s", c.Renew, id.Name, c.Name)
+	case phrase == nil:
+		phrase, err = c.newPassphrase(ctx, u, file)
+	}
+	if err != nil {
+		id.Wipe()
+		return nil, nil, err
+	}
+	id.Renew()
+	return id, phrase, nil
+}
+
+// unused returns an error if a folder has one of the files, before anything is asked or made.
+func unused(dir string, names ...string) error {
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		_, err := os.Lstat(path)
+		switch {
+		case err == nil:
+			return fmt.Errorf("%s already exists and will not be overwritten: choose another folder", path)
+		case !errors.Is(err, fs.ErrNotExist):
+			return fmt.Errorf("cannot write into %s: %w", dir, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+)
+
+// InviteOptions are those of the command invite.
+type InviteOptions struct {
+	Files    []string `arg:"" optional:"" name:"file" help:"Public files of all parties, the operator's too."`
+	Config   string   `default:"config.yaml" placeholder:"FILE" help:"The operator's configuration (default: ${default})."`
+	Session  string   `placeholder:"FILE" help:"Template of the monthly session, such as neighbourhood.yaml."`
+	Codes    string   `placeholder:"FILE" help:"The members' bank codes, time zone and currency, such as codes.yaml."`
+	Server   []string `placeholder:"URL" help:"Address of each server, such as tls://nats.example.com:4222."`
+	CA       string   `name:"ca" placeholder:"FILE" help:"The servers' CA; none, as at first, for a public one."`
+	Log      string   `placeholder:"NAME" help:"The log from --from on; at first RISK. RISK-YEAR or RISK-MONTH: one for each period."`
+	Earlier  []string `sep:"none" placeholder:"FILE" help:"A consortium file from before the first invitation."`
+	From     string   `placeholder:"2026-12" help:"First month of the change (default: the current one; at first, any)."`
+	Repeat   string   `placeholder:"2026-11" help:"Let this month run once more; files that are given apply to it alone."`
+	Version  int      `name:"format" placeholder:"N" help:"Version of the invitation: at first 2, or 1 for riskprop 0.3.0."`
+	Accounts string   `placeholder:"DIR" help:"Also replace accounts.conf in this folder from server-config."`
+
+	SharedAccount *bool `negatable:"" help:"All parties use one NATS account, in which each can block or delete the log."`
+	AllowNonTLS   bool  `name:"allow-non-tls" help:"Accept nats:// for the other machines of --server, on a private network."`
+	ui.Format
+}
+
+// Run amends the operator's invitation, accepts it for the operator, and writes the copy to send.
+func (o InviteOptions) Run(ctx context.Context, u *ui.UI) error {
+	p, err := loadParty(o.Config)
+	if err != nil {
+		return err
+	}
+	a := config.Amendment{From: o.From, Servers: o.Server, Log: o.Log, CA: o.CA, Session: o.Session, Codes: o.Codes,
+		Version: o.Version, Repeat: o.Repeat, SharedAccount: o.SharedAccount, AllowNonTLS: o.AllowNonTLS}
+	if o.Files != nil {
+		if a.Consortium, err = combine(o.Files, 0); err != nil {
+			return err
+		}
+	}
+	for _, file := range o.Earlier {
+		earlier, err := config.Load(file, config.ParseConsortium)
+		if err != nil {
+			return err
+		}
+		a.Earlier = append(a.Earlier, earlier)
+	}
+	v, err := cmp.Or(p.Invitation, new(config.Invitation)).Amend(a)
+	if err != nil {
+		return err
+	}
+	if operator := v.Consortium().Operator.Name; operator != p.Name {
+		return fmt.Errorf("%s is the configuration of %s: only the operator, %s, invites", o.Config, p.Name, operator)
+	}
+	if err := o.checkLog(u, p, v); err != nil {
+		return err
+	}
+	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	for _, earlier := range a.Earlier { // the operator has chosen these files itself
+		if former, found := earlier.Find(p.Name); found {
+			j.former = append(j.former, former)
+		}
+	}
+	if err := j.review(ctx); err != nil {
+		return err
+	}
+	o.warnOfTemplate(u, v)
+	o.warnOfRepeat(u, p.Invitation)
+	o.sayIfExpired(u, v)
+	var accounts string
+	if o.Accounts != "" {
+		if accounts, err = renderAccounts(v.Consortium(), o.Accounts); err != nil {
+			return err
+		}
+	}
+	j.report.Invitation = filepath.Join(filepath.Dir(o.Config), "invitation.txt")
+	if err := replace(j.report.Invitation, v.Marshal()); err != nil {
+		return err
+	}
+	if o.Accounts != "" {
+		if err := replace(filepath.Join(o.Accounts, accountsFile), []byte(accounts)); err != nil {
+			return err
+		}
+	}
+	// This comes last, so that the call after a failure makes the same amendment, not a second one.
+	if err := j.accept(); err != nil {
+		return err
+	}
+	sayEdition(u, v)
+	u.Say("Wrote %s, which has no secret. Send it to every party, and tell each the full digest or this "+
+		"fingerprint another way, such as by telephone:", j.report.Invitation)
+	u.Answer("%s", v.Fingerprint())
+	if p.Invitation != nil && p.Invitation.Consortium().Fingerprint() != v.Consortium().Fingerprint() {
+		admit := "give the servers the accounts.conf that --accounts writes, send them SIGHUP,"
+		if *cmp.Or(o.SharedAccount, &p.SharedAccount) {
+			admit = "give new ones a login to the shared account, replace any that a former one knows,"
+		}
+		u.Say("The parties have changed: %s and run riskprop log create. "+
+			"If a bank leaves, wait until its last month is done.", admit)
+	}
+	return u.Report(j.report)
+}
+
+// renderAccounts returns the text of the accountsFile in a folder.
+func renderAccounts(consortium *config.Consortium, dir string) (string, error) {
+	users, err := usersOf(consortium, dir)
+	if err != nil {
+		return "", err
+	}
+	return users.RenderAccounts()
+}
+
+// replace writes a file that has no secret. One that exists keeps its mode, and any link to it.
+func replace(path string, data []byte) error {
+	_, missing := os.Stat(path)
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	out := disk.Output{Dir: filepath.Dir(path), Private: missing == nil, KeepMode: true}
+	return out.Write(disk.File{Path: filepath.Base(path), Data: data})
+}

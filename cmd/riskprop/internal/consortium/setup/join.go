@@ -1,0 +1,286 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"text/template"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+	"riskprop/party/export"
+)
+
+// JoinOptions are those of the command join.
+type JoinOptions struct {
+	File        string   `arg:"" help:"The invitation, as the operator has sent it."`
+	Fingerprint string   `required:"" placeholder:"F" help:"Its fingerprint or full digest, told another way."`
+	Config      string   `default:"config.yaml" placeholder:"FILE" help:"The party's configuration (default: ${default})."`
+	Former      []string `sep:"none" placeholder:"FILE" help:"Public file of a former identity of this party."`
+	DryRun      bool     `help:"Show what would change, and write nothing."`
+	ui.Format
+}
+
+// Run checks an invitation, and makes it the party's.
+func (o JoinOptions) Run(ctx context.Context, u *ui.UI) error {
+	v, err := config.LoadInvitation(o.File, o.Fingerprint)
+	if err != nil {
+		return err
+	}
+	p, err := loadParty(o.Config)
+	if err != nil {
+		return err
+	}
+	j := joining{UI: u, file: o.Config, party: p, invitation: v}
+	for _, file := range o.Former {
+		former, err := config.Load(file, config.ParsePublic)
+		if err != nil {
+			return err
+		}
+		if former.Name != p.Name {
+			return fmt.Errorf("%s is the public file of %s: give --former one of %s", file, former.Name, p.Name)
+		}
+		j.former = append(j.former, former)
+	}
+	if err := j.review(ctx); err != nil {
+		return fmt.Errorf("%s: %w", o.File, err)
+	}
+	if o.DryRun {
+		return u.Report(j.report)
+	}
+	if err := j.accept(); err != nil {
+		return err
+	}
+	sayEdition(u, v)
+	u.Say("%s has joined. Every party must have the fingerprint %s.", p.Name, v.Fingerprint())
+	if j.party.Monthly != nil {
+		if err := j.startFiles(ctx); err != nil {
+			return err
+		}
+	}
+	return u.Report(j.report)
+}
+
+func loadParty(file string) (*config.Party, error) {
+	p, err := config.Load(file, config.ParseParty)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: run riskprop init first, and work in its folder or name the file with --config", err)
+	}
+	return p, err
+}
+
+// joining is a party that is given an invitation.
+type joining struct {
+	*ui.UI
+	file       string // its configuration
+	party      *config.Party
+	invitation *config.Invitation
+	former     []config.Public // earlier identities for which the party vouches
+	role       config.Role
+	report     joinReport
+}
+
+// joinReport is the JSON object of invite and join.
+type joinReport struct {
+	Fingerprint string   `json:"fingerprint"`
+	Members     []string `json:"members"`
+	Changes     []string `json:"changes"`
+	Config      string   `json:"config"`
+	Invitation  string   `json:"invitation,omitempty"` // the file to send
+
+	Digest     string                    `json:"digest"`
+	Thresholds []config.MonthlyThreshold `json:"thresholds"`
+	Absences   []config.MonthlyAbsence   `json:"absences"`
+	Ceilings   []config.MonthlyCeilings  `json:"ceilings"`
+	Warnings   []config.TermWarning      `json:"warnings"`
+}
+
+// review shows the changes, the main terms and what gets weaker, unless the invitation is refused.
+func (j *joining) review(ctx context.Context) error {
+	changes, err := j.invitation.Changes(j.party.Invitation)
+	if err != nil {
+		return err
+	}
+	id, err := j.Hooks(zerolog.Nop()).ReadIdentity(ctx, j.party)
+	if err != nil {
+		return err
+	}
+	defer id.Wipe()
+	if id.Name != j.party.Name {
+		return fmt.Errorf("%s is the identity of %s, not of %s: name the right file in %s",
+			j.party.Identity, id.Name, j.party.Name, j.file)
+	}
+	v := j.invitation
+	review := config.Review{Self: id.Public(), Former: j.former, Accepted: j.party.Invitation, Now: time.Now()}
+	warnings, err := review.Check(v)
+	if err != nil {
+		return err
+	}
+	j.role = id.Role
+	j.report = joinReport{Fingerprint: v.Fingerprint(), Digest: v.Digest(), Members: v.Consortium().Roster().Names(),
+		Changes: append([]string{}, changes...), Thresholds: v.Thresholds(), Warnings: warnings, Config: j.file,
+		Absences: v.Absences(), Ceilings: v.Ceilings()}
+	if changes == nil {
+		changes = []string{"Nothing changes."}
+	}
+	j.Say("%s", strings.Join(changes, "\n"))
+	j.report.sayTerms(j.UI)
+	for _, w := range warnings {
+		j.Warn("%s, %s", w.Phrase(), w.Detail)
+	}
+	if own := j.party.Monthly; own != nil && !own.Learn && v.Learns() {
+		j.Note("The method neighbourhood finds most with a model of your past reports: for one, write learn: true "+
+			"and reports: hidden under monthly in %s. Until then, the scores of the mapping are used.", j.file)
+	}
+	j.Say("The full digest is %s.", v.Digest())
+	return nil
+}
+
+// acceptedFile is the party's copy. Its name differs from that of the file that is sent, so that
+// saving an attachment does not replace it unchecked.
+const acceptedFile = "accepted-invitation.txt"
+
+// accept stores the invitation, and completes a configuration that has none yet.
+func (j *joining) accept() error {
+	if j.party.Invitation != nil {
+		return replace(j.party.Consortium, j.invitation.Marshal())
+	}
+	old, err := os.ReadFile(j.file)
+	if err != nil {
+		return err
+	}
+	if err := replace(filepath.Join(filepath.Dir(j.file), acceptedFile), j.invitation.Marshal()); err != nil {
+		return err
+	}
+	text, removed := j.complete(old)
+	_, handWritten := os.Stat(j.party.Consortium)
+	if j.party, err = config.ParseParty(j.file, text); err != nil {
+		return fmt.Errorf("the configuration cannot be completed: write each key on a line of its own (%w)", err)
+	}
+	if handWritten == nil {
+		j.Say("The invitation replaces these lines of %s:\n%s", j.file, bytes.TrimSpace(removed))
+	}
+	return replace(j.file, text)
+}
+
+//go:embed joined.yaml.tmpl
+var joinedTemplate string
+
+// replaced matches the entries of a configuration that an invitation replaces, with their further
+// lines, and the draft's request for edits.
+var replaced = regexp.MustCompile(`(?m)^(?:consortium|servers|shared_account|allow_non_tls|ca|log|session|data) *:` +
+	`.*\n(?:(?:(?:#.*|\r?)\n)*[-\] \t].*\n)*|^#.* marked EDIT\b.*\n`)
+
+// complete returns a configuration with the invitation, and the lines that it no longer has.
+func (j *joining) complete(old []byte) (text, removed []byte) {
+	keepsData := strings.Contains(j.party.Data, "MONTH")
+	text = replaced.ReplaceAllFunc(append(bytes.TrimRight(old, "\n"), '\n'), func(entry []byte) []byte {
+		if keepsData && bytes.HasPrefix(entry, []byte("data")) {
+			return entry
+		}
+		removed = append(removed, entry...)
+		return nil
+	})
+	added := bytes.NewBuffer(text)
+	_ = template.Must(template.New("").Parse(joinedTemplate)).Execute(added, struct { // a buffer never fails
+		*config.Party
+		Accepted                 string
+		Member, KeepsData, Learn bool
+	}{j.party, acceptedFile, j.role == config.Member, keepsData, j.invitation.Learns()})
+	return added.Bytes(), removed
+}
+
+// startFiles makes what monthly needs and a member lacks. If an export is there, that includes a
+// draft of the mapping.
+func (j *joining) startFiles(ctx context.Context) error {
+	m := j.party.Monthly
+	if err := disk.MakeFolder(m.Exports); err != nil {
+		return err
+	}
+	if err := disk.Create(m.Labels, []byte("id,label,date\n"), disk.Secret); err != nil &&
+		!errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if disk.CheckNew(m.Mapping) != nil {
+		return nil
+	}
+	entries, _ := os.ReadDir(m.Exports) // without a list there is no draft
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !config.IsMonth(e.Name()) })
+	if len(entries) == 0 {
+		j.Say("Put a month's export into a folder such as %s, and run this command again: it then drafts %s.",
+			filepath.Join(m.Exports, "2026-11"), m.Mapping)
+		return nil
+	}
+	const history = 13 // the months that monthly reads
+	var months []string
+	for _, entry := range slices.Backward(entries[max(0, len(entries)-history):]) {
+		dir := filepath.Join(m.Exports, entry.Name())
+		if files, _ := export.List(dir); files != nil || months == nil { // the child reports errors
+			months = append(months, dir)
+		}
+	}
+	from := months[0]
+	draft, err := j.suggest(ctx, from)
+	if err != nil {
+		j.Warn("%s was not drafted: correct the export and run join again, or write it as docs/data.md describes",
+			m.Mapping)
+		return nil
+	}
+	if len(months) > 1 {
+		all, err := j.suggest(ctx, months...)
+		if err != nil {
+			j.Warn("the draft may lack the layouts of earlier months")
+		} else if bytes.Contains(all, []byte("\nsources:\n")) {
+			draft, from = all, m.Exports
+		}
+	}
+	draft = j.withoutRates(draft, filepath.Base(months[0]))
+	j.Say("Drafted %s from %s. Check its lines marked UNSURE, then run riskprop monthly --dry-run.", m.Mapping, from)
+	return disk.Create(m.Mapping, shared.ReplaceAll(draft, nil), disk.Secret)
+}
+
+// suggest has a child draft a mapping. This process has held the identity, so it parses no export.
+func (j *joining) suggest(ctx context.Context, exports ...string) ([]byte, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	args := append([]string{"prepare", "--suggest", "--bank=" + j.party.Name, "--"}, exports...)
+	child := exec.CommandContext(ctx, program, args...)
+	child.Stderr = j.Logs()
+	return child.Output()
+}
+
+// shared matches the lines of a drafted mapping that the invitation and the month make needless.
+var shared = regexp.MustCompile(`(?m)^(?:  # (?:start|end|zone|UNSURE: add start).*\n|(?:# )?banks:.*\n(?:  .*\n)*)`)
+
+var draftedRates = regexp.MustCompile(`(?m)^rates:.*\n(?:  .*\n)*`)
+
+// withoutRates removes the rates from a draft if the invitation has those of the month.
+func (j *joining) withoutRates(draft []byte, month string) []byte {
+	agreed := config.Map{Time: config.Time{Layout: "YYYY-MM-DD"}}
+	if err := j.invitation.Complete(&agreed, j.party.Name, month); err != nil || agreed.Base == "" {
+		return draft
+	}
+	return draftedRates.ReplaceAll(draft, []byte("# Amounts are converted at the rates of the invitation.\n"))
+}
+
+// sayEdition prints the number by which status and monthly name an invitation.
+func sayEdition(u *ui.UI, v *config.Invitation) {
+	if terms, err := v.Terms("last"); err == nil { // the number is the same for every month
+		u.Say("This is edition %d of the invitation.", terms.Edition)
+	}
+}

@@ -1,0 +1,392 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"riskprop/bus/certificate"
+	"riskprop/bus/disk"
+	"riskprop/bus/serverconf"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+// ServerOptions are those of the command server-config.
+type ServerOptions struct {
+	Publics     []string     `arg:"" optional:"" name:"file" help:"Public files of all parties whom the servers admit."`
+	Consortium  string       `placeholder:"FILE" help:"In their place, an invitation or a consortium file."`
+	Out         flags.Folder `required:"" placeholder:"DIR" help:"Folder for the files; created if missing. If it has a viewer.pub, that key gets a read-only login."`
+	Servers     int          `default:"1" help:"Number of servers: 1, or 3, of which one may fail."`
+	Host        []string     `default:"127.0.0.1" placeholder:"HOST" help:"Name or address under which a server is reached: one for each, or one for all, on ports that follow one another (default: ${default})."`
+	Listen      string       `placeholder:"ADDRESS" help:"Address that the servers listen on (default: the host where it is an address, all otherwise)."`
+	Port        int          `default:"4222" help:"Port for the parties."`
+	RoutePort   int          `default:"6222" help:"Port for the other servers."`
+	MonitorPort int          `default:"8222" help:"Port for monitoring, on the loopback interface; 0: none."`
+	WSSPort     int          `name:"websocket-port" placeholder:"PORT" help:"Additional port for parties that use wss://, such as 443."`
+	MaxStore    byteSize     `placeholder:"SIZE" help:"Storage limit of each server, such as 90GB (default: 75% of the free space)."`
+	Home        string       `placeholder:"DIR" help:"Where the servers find the files and keep their store (default: the folder of --out)."`
+	DevCA       bool         `name:"dev-ca" help:"Make certificates for a year, and a CA for nothing else: for development."`
+	TLSCert     string       `name:"tls-cert" placeholder:"FILE" help:"The certificate that each server shows to the parties, as it finds it, in --home if the path is relative: for a server (serverAuth), with its name, and followed by the CA's intermediate ones."`
+	TLSKey      string       `name:"tls-key" placeholder:"FILE" help:"Its key, as they find it."`
+	CA          string       `name:"ca" placeholder:"FILE" help:"The CA that has issued it, as the servers find it; not needed for a public one."`
+	Accounts    string       `enum:",conf,nsc" default:"" placeholder:"conf|nsc" help:"For servers that others operate: write only the accounts, to be included in their configuration (conf) or made by the tool nsc (nsc)."`
+	ui.Format
+}
+
+// accountsFile has the accounts of all members. It is the only file that changes with them.
+const accountsFile = "accounts.conf"
+
+// Validate is called by the parser of the command line.
+func (c ServerOptions) Validate() error {
+	if (c.Consortium == "") == (c.Publics == nil) {
+		return errors.New("expected either the public files or --consortium")
+	}
+	return nil
+}
+
+func (c ServerOptions) consortium() (*config.Consortium, error) {
+	if c.Consortium == "" {
+		return combine(c.Publics, 0)
+	}
+	return config.Load(c.Consortium, config.ParseConsortium)
+}
+
+// Run writes the servers' configuration files, with certificates if asked to, or
+// nothing.
+func (c ServerOptions) Run(ctx context.Context, u *ui.UI) error {
+	consortium, err := c.consortium()
+	if err != nil {
+		return err
+	}
+	if c.Accounts != "" {
+		return c.writeAccounts(u, consortium)
+	}
+	list, addresses, err := c.Files(consortium)
+	if err != nil {
+		return err
+	}
+	home, err := c.home()
+	if err != nil {
+		return err
+	}
+	if err := c.checkCertificate(u); err != nil {
+		return err
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	err = disk.CreateAll(string(c.Out), list)
+	if errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%w: if only members or keys have changed, add --accounts conf", err)
+	}
+	if err != nil {
+		return err
+	}
+	u.Say("Configuration of %s for the consortium %s:", human.Count(c.Servers, "server"), consortium.Fingerprint())
+	var paths []string
+	for _, f := range list {
+		path := filepath.Join(string(c.Out), f.Path)
+		paths = append(paths, path)
+		note := "for everybody"
+		if f.Mode == disk.Secret {
+			note = "secret, for this server alone"
+		}
+		u.Say("  %-30s %s", path, note)
+	}
+	another := ""
+	if c.Home == "" {
+		another = " With --home it is another folder."
+	}
+	u.Say("Each server looks for its files in %s, and keeps its store there.%s", home, another)
+	u.Say("Each server has %s beside its own file. When members or keys change, --accounts conf writes it anew: "+
+		"send SIGHUP to the servers then, twice to a stock nats-server.", accountsFile)
+	u.Say("Each server is started with riskprop server --config FILE, or by nats-server -c FILE. " +
+		"For riskprop invite, or the parties' configurations:")
+	u.Say("  servers: [%s]", strings.Join(addresses, ", "))
+	c.sayNext(u)
+	if store := filepath.Join(home, "store-1"); c.Servers > 1 {
+		if _, err := os.Stat(store); err == nil {
+			u.Warn("%s exists: if it is a single server's store, back up the log and move the store away first, "+
+				"or a stock nats-server deletes it", store)
+		}
+	}
+	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": paths, "servers": addresses})
+}
+
+// sayNext says what else the parties' configurations need, and what comes next.
+func (c *ServerOptions) sayNext(u *ui.UI) {
+	switch {
+	case c.DevCA:
+		u.Say("  ca: %s", filepath.Join(string(c.Out), "ca.pem"))
+	case c.CA != "":
+		u.Say("  ca: %s", c.CA)
+	}
+	if c.WSSPort != 0 {
+		u.Say("those behind a firewall that passes only HTTPS use these servers instead:")
+		u.Say("  servers: [%s]", strings.Join(c.websockets(), ", "))
+	}
+	if c.MonitorPort != 0 {
+		u.Say("and those on a server's own machine, so that riskprop doctor can look at its disk:")
+		u.Say("  monitor: [http://127.0.0.1:%d]", c.MonitorPort)
+	}
+	u.Say("When the servers are running, the operator creates the log with riskprop log create, " +
+		"or moves one with log restore.")
+	if c.DevCA {
+		u.Warn("certificates made with --dev-ca are for development: they expire in a year and cannot be renewed")
+	} else {
+		u.Say("To renew a certificate, replace its file and send SIGHUP to the server.")
+	}
+}
+
+// checkCertificate checks the certificate that the operator brings, if it is on this machine.
+func (c *ServerOptions) checkCertificate(u *ui.UI) error {
+	if c.DevCA {
+		return nil
+	}
+	pair, err := tls.LoadX509KeyPair(c.asFound(c.TLSCert), c.asFound(c.TLSKey))
+	use := certificate.Use{Hosts: c.Host}
+	if err == nil && c.CA != "" {
+		var roots []byte
+		roots, err = client.ReadRoots(c.asFound(c.CA))
+		use.Roots = x509.NewCertPool()
+		use.Roots.AppendCertsFromPEM(roots)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission):
+		u.Say("The certificate cannot be read here (%v): each server checks its own when it starts.", err)
+		return nil
+	case err != nil:
+		return fmt.Errorf("%s with the key %s: %w", c.TLSCert, c.TLSKey, err)
+	}
+	warnings, err := use.Check(pair, time.Now())
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.TLSCert, err)
+	}
+	for _, warning := range warnings {
+		u.Warn("%s: %s", c.TLSCert, warning)
+	}
+	return nil
+}
+
+// writeAccounts writes the accounts for servers that others operate, and says what these have to
+// do.
+func (c *ServerOptions) writeAccounts(u *ui.UI, consortium *config.Consortium) error {
+	if c.DevCA || c.TLSCert != "" || c.TLSKey != "" || c.CA != "" {
+		return errors.New("--accounts writes only accounts: leave out the certificates")
+	}
+	if c.WSSPort != 0 || c.MaxStore != 0 {
+		return errors.New("--accounts writes only accounts: leave out --websocket-port and --max-store")
+	}
+	users, err := usersOf(consortium, string(c.Out))
+	if err != nil {
+		return err
+	}
+	name := accountsFile
+	guide := serverconf.AccountsInstructions()
+	render := users.RenderAccounts
+	if c.Accounts == "nsc" {
+		name = "accounts.sh"
+		guide = serverconf.ScriptInstructions()
+		render = users.RenderScript
+	}
+	text, err := render()
+	if err != nil {
+		return err
+	}
+	out := disk.Output{Dir: string(c.Out)}
+	if err := out.Write(disk.File{Path: name, Data: []byte(text), Mode: disk.Public}); err != nil {
+		return err
+	}
+	path := filepath.Join(string(c.Out), name)
+	u.Say("Accounts of the consortium %s: %s, for those who operate the servers.", consortium.Fingerprint(), path)
+	u.Say("%s", guide)
+	return u.Report(map[string]any{"fingerprint": consortium.Fingerprint(), "files": []string{path}})
+}
+
+// Files returns the files to be written, and the addresses of the servers.
+func (c *ServerOptions) Files(consortium *config.Consortium) (list []disk.File, addresses []string, err error) {
+	servers, err := c.config(consortium)
+	if err != nil {
+		return nil, nil, err
+	}
+	add := func(path string, data []byte, mode fs.FileMode) {
+		list = append(list, disk.File{Path: path, Data: data, Mode: mode})
+	}
+	var hosts []string
+	for i, s := range servers.Servers {
+		hosts = append(hosts, s.Host)
+		text, err := servers.Render(i)
+		if err != nil {
+			return nil, nil, err
+		}
+		add(serverconf.ServerName(i)+".conf", []byte(text), disk.Secret)
+		addresses = append(addresses, "tls://"+net.JoinHostPort(s.Host, strconv.Itoa(s.Port)))
+	}
+	accounts, err := servers.RenderAccounts()
+	if err != nil {
+		return nil, nil, err
+	}
+	add(accountsFile, []byte(accounts), disk.Public)
+	if len(hosts) > 1 {
+		routes, err := certificate.Routes(hosts, time.Now())
+		if err != nil {
+			return nil, nil, err
+		}
+		for i, data := range routes {
+			add(routeFile(i), data, disk.Secret)
+		}
+	}
+	if !c.DevCA {
+		return list, addresses, nil
+	}
+	ca, certificates, err := certificate.Development(hosts, time.Now())
+	if err != nil {
+		return nil, nil, err
+	}
+	add("ca.pem", ca, disk.Public)
+	for i, certificate := range certificates {
+		add(serverconf.ServerName(i)+".pem", certificate.Cert, disk.Public)
+		add(serverconf.ServerName(i)+"-key.pem", certificate.Key, disk.Secret)
+	}
+	return list, addresses, nil
+}
+
+// home returns the folder in which the servers look for their files.
+func (c *ServerOptions) home() (string, error) {
+	home, err := filepath.Abs(cmp.Or(c.Home, string(c.Out)))
+	if err != nil {
+		return "", fmt.Errorf("where is %s: %w", c.Out, err)
+	}
+	return home, nil
+}
+
+// asFound returns the path under which a server finds one of its files, wherever it is started: a
+// relative one begins in --home, or without it in the folder in which the command runs.
+func (c *ServerOptions) asFound(file string) string {
+	if file == "" {
+		return ""
+	}
+	if !filepath.IsAbs(file) {
+		file = filepath.Join(c.Home, file)
+	}
+	if found, err := filepath.Abs(file); err == nil {
+		return found
+	}
+	return file
+}
+
+// config returns the servers' configuration for a consortium.
+func (c *ServerOptions) config(consortium *config.Consortium) (serverconf.Config, error) {
+	given := c.TLSCert != "" && c.TLSKey != ""
+	switch {
+	case c.DevCA && (c.TLSCert != "" || c.TLSKey != "" || c.CA != ""):
+		return serverconf.Config{},
+			errors.New("--dev-ca makes certificates: leave out --tls-cert, --tls-key and --ca, or --dev-ca")
+	case !c.DevCA && !given:
+		return serverconf.Config{},
+			errors.New("the servers need certificates: give --tls-cert and --tls-key, or --dev-ca for development")
+	case len(c.Host) != 1 && len(c.Host) != c.Servers:
+		return serverconf.Config{}, fmt.Errorf("%d hosts for %s: give --host once for each, or once for all",
+			len(c.Host), human.Count(c.Servers, "server"))
+	case c.Port == 0:
+		return serverconf.Config{}, errors.New("--port is 0: choose the port under which the parties find the server")
+	}
+	home, err := c.home()
+	if err != nil {
+		return serverconf.Config{}, err
+	}
+	servers, err := usersOf(consortium, string(c.Out))
+	if err != nil {
+		return serverconf.Config{}, err
+	}
+	servers.CA, servers.Accounts = c.asFound(c.CA), accountsFile
+	if c.Servers > 1 {
+		secret := make([]byte, 32)
+		rand.Read(secret) // never fails
+		servers.RouteSecret = hex.EncodeToString(secret)
+	}
+	if c.DevCA {
+		servers.CA = filepath.Join(home, "ca.pem")
+	}
+	servers.Servers = c.servers(home)
+	return servers, nil
+}
+
+// servers returns the configuration of each server.
+func (c *ServerOptions) servers(home string) (list []serverconf.Server) {
+	onHost := make(map[string]int)
+	for i := range c.Servers {
+		host := c.Host[i%len(c.Host)]
+		list = append(list, c.server(i, host, onHost[host], home))
+		onHost[host]++
+	}
+	return list
+}
+
+// websockets returns the wss:// addresses of the servers.
+func (c *ServerOptions) websockets() (addresses []string) {
+	for _, s := range c.servers("") {
+		addresses = append(addresses, "wss://"+net.JoinHostPort(s.Host, strconv.Itoa(s.WebsocketPort)))
+	}
+	return addresses
+}
+
+// server returns the configuration of server i, on a host that already has some servers.
+func (c *ServerOptions) server(i int, host string, earlier int, home string) serverconf.Server {
+	s := serverconf.Server{
+		Host: host, Listen: c.Listen, Port: c.Port + earlier, StoreDir: filepath.Join(home, "store-"+strconv.Itoa(i+1)),
+		Cert: c.asFound(c.TLSCert), Key: c.asFound(c.TLSKey), MaxStore: int64(c.MaxStore),
+	}
+	if c.Servers > 1 {
+		s.RoutePort, s.RouteCert = c.RoutePort+earlier, filepath.Join(home, routeFile(i))
+	}
+	if c.WSSPort != 0 {
+		s.WebsocketPort = c.WSSPort + earlier
+	}
+	if c.MonitorPort != 0 {
+		s.MonitorPort = c.MonitorPort + earlier
+	}
+	if c.DevCA {
+		s.Cert = filepath.Join(home, serverconf.ServerName(i)+".pem")
+		s.Key = filepath.Join(home, serverconf.ServerName(i)+"-key.pem")
+	}
+	return s
+}
+
+// routeFile returns the name of the file with which a server knows the others.
+func routeFile(server int) string { return serverconf.ServerName(server) + "-routes.pem" }
+
+// usersOf returns a servers' configuration that has only users: those of a consortium, and the
+// viewer of the folder for the accounts.
+func usersOf(consortium *config.Consortium, dir string) (serverconf.Config, error) {
+	viewer, err := readViewer(dir)
+	users := serverconf.Config{Operator: userOf(consortium.Operator), Viewer: viewer}
+	for _, m := range consortium.Members {
+		users.Members = append(users.Members, userOf(m))
+	}
+	if consortium.Auditor != nil {
+		users.Auditor = new(userOf(*consortium.Auditor))
+	}
+	return users, err
+}
+
+// userOf returns the entry of a member, the auditor or the operator in a server's configuration.
+func userOf(p config.Public) serverconf.User {
+	return serverconf.User{Name: p.Name, NKey: p.NKey}
+}

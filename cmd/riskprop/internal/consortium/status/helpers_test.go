@@ -1,0 +1,96 @@
+package status
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	lookup "riskprop/party/session"
+
+	"riskprop/bus/jet"
+	"riskprop/bus/mem"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/consortium/status/watch"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/partytest/testbed"
+)
+
+// epoch is when the log begins.
+var epoch = testbed.Epoch()
+
+// sessions are sessions in lock step whose status is shown.
+type sessions struct {
+	*testbed.Sessions
+	passed time.Duration // since the last record
+	hook   mem.Hook
+	ticks  chan time.Time
+	outage func() (jet.Outage, bool)
+}
+
+func newSessions(t *testing.T) *sessions {
+	t.Helper()
+	return &sessions{Sessions: testbed.NewSessions(t), passed: 10 * time.Second}
+}
+
+// newKey returns sessions whose key generation has ended.
+func newKey(t *testing.T) *sessions {
+	t.Helper()
+	s := newSessions(t)
+	s.BeginKeys()
+	s.Play(nil)
+	return s
+}
+
+// run returns a run over a store.
+func (s *sessions) run(store *mem.Store, u *ui.UI, options Options) *run {
+	now := epoch.Add(time.Duration(len(s.Log.Order))*time.Second + s.passed)
+	return &run{Options: options, log: testbed.Timed(store.Open(s.hook)), partTimeout: time.Millisecond,
+		client: &client.Client{Config: new(config.Party), Consortium: s.Consortium},
+		screen: watch.Screen{UI: u, All: options.All, Now: func() time.Time { return now }}}
+}
+
+// showFile shows a session as its file describes it.
+func (r *run) showFile(ctx context.Context, file *config.Session, c *config.Consortium) error {
+	s, err := describe(file, c)
+	if err != nil {
+		return err
+	}
+	return r.showSession(ctx, s)
+}
+
+// tryShow returns what is written about a session, and the error.
+func (s *sessions) tryShow(ctx context.Context, session *config.Session, options Options) (string, error) {
+	s.T.Helper()
+	stdout := new(bytes.Buffer)
+	u := ui.New(stdout, io.Discard, nil)
+	err := s.run(s.Store(), u, options).showFile(ctx, session, s.Consortium)
+	return stdout.String(), err
+}
+
+// show returns what is written about a session.
+func (s *sessions) show(session *config.Session, options Options) string {
+	s.T.Helper()
+	text, err := s.tryShow(s.T.Context(), session, options)
+	if err != nil && !errors.Is(err, ErrNoResult) {
+		s.T.Fatal(err)
+	}
+	return text
+}
+
+// report returns the JSON object about a session.
+func (s *sessions) report(session *config.Session) lookup.Status {
+	s.T.Helper()
+	var got lookup.Status
+	decoder := json.NewDecoder(strings.NewReader(s.show(session, Options{Format: ui.Format{JSON: true}})))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&got); err != nil {
+		s.T.Fatal(err)
+	}
+	return got
+}

@@ -1,0 +1,194 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/month"
+	"riskprop/party/session"
+)
+
+// lookEvery is the time between two looks at the months, with --watch.
+const lookEvery = 3 * time.Second
+
+// showMonths shows last month and the open ones. With Watch it goes on until ctx ends.
+func (r *run) showMonths(ctx context.Context) error {
+	boards := monitor.NewBoards(r.live.Load(), r.client.Config.Log)
+	defer boards.Close()
+	all, err := r.readBoards(ctx, boards)
+	if err != nil {
+		return err
+	}
+	incomplete := r.checkLogs(ctx, boards, all)
+	err = r.showBoards(ctx, boards) // with the heads for which the check has waited
+	if err != nil || !r.Watch {
+		return cmp.Or(err, incomplete)
+	}
+	for r.pause(ctx) == nil {
+		if err := r.showBoards(ctx, boards); err != nil && ctx.Err() == nil {
+			r.screen.Update("The months cannot be read: " + human.OneLine(err) + "\n")
+		}
+	}
+	return nil
+}
+
+// invitation reads the configuration again, and returns its invitation.
+func (r *run) invitation() (*config.Invitation, error) {
+	p, invitation, err := monitor.Invitation(r.Config)
+	if err != nil {
+		return nil, err
+	}
+	if p.Log != r.party.Log && !logspec.Several(p, r.screen.Now()) {
+		return nil, fmt.Errorf("%s now names the log %s: start this command again", r.Config, p.Log)
+	}
+	r.party = p
+	return invitation, nil
+}
+
+func (r *run) readBoards(ctx context.Context, boards *monitor.Boards) (monitor.Overview, error) {
+	invitation, err := r.invitation()
+	if err != nil {
+		return monitor.Overview{}, err
+	}
+	r.use(boards.Log(r.party.Log)) // whose outages are reported
+	return boards.Read(ctx, r.party, invitation, r.screen.Now())
+}
+
+func (r *run) showBoards(ctx context.Context, boards *monitor.Boards) error {
+	all, err := r.readBoards(ctx, boards)
+	if err != nil {
+		return err
+	}
+	switch {
+	case r.JSON:
+		err = r.screen.UI.JSON(all)
+	case r.Watch:
+		r.screen.Update(overview(all))
+	default:
+		r.screen.UI.Text(overview(all))
+	}
+	return cmp.Or(err, r.writeMetrics(all.Months))
+}
+
+// writeMetrics writes the months to the auditor's metrics folder. The other roles have these series
+// from their services, and node_exporter refuses a second copy.
+func (r *run) writeMetrics(months []monitor.Month) error {
+	p := r.client.Config
+	if p.MetricsFolder == "" || r.client.Identity.Role != config.Auditor {
+		return nil
+	}
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(monitor.Months(p.Name, func() []month.View { return monitor.Views(months) }))
+	path := filepath.Join(p.MetricsFolder, "riskprop-"+p.Name+"-months.prom")
+	if err := prometheus.WriteToTextfile(path, registry); err != nil {
+		return fmt.Errorf("write the metrics: %w: check metrics_folder in %s", err, r.Config)
+	}
+	return nil
+}
+
+// showMonth shows a month with its current attempt. With Watch it goes on until an attempt has
+// ended that no other one follows.
+func (r *run) showMonth(ctx context.Context, terms config.Terms) error {
+	if err := r.useMonth(ctx, terms.Month); err != nil {
+		return err
+	}
+	fold := client.NewMonthReader(terms)
+	for followed := ""; ; {
+		if err := fold.Read(ctx, r.log); err != nil {
+			return err
+		}
+		v := fold.View(r.screen.Now().Unix())
+		r.month = &v
+		pending := func(b month.Bank) bool {
+			return b.Standing != month.Absent && fold.Seat(v.Session, b.Name).Heads == 0
+		}
+		switch {
+		case !r.Watch:
+			return r.showNamed(ctx, v.Session, terms.Session.Renamed(v.Session))
+		case v.Session == followed:
+			return nil
+		case !slices.ContainsFunc(v.Banks, pending):
+			if err := r.showNamed(ctx, v.Session, terms.Session.Renamed(v.Session)); err != nil {
+				return err
+			}
+			followed = v.Session
+			continue
+		}
+		r.screen.Update(monthText(v, true))
+		if v.Phase != month.PhaseWaiting {
+			return nil
+		}
+		if err := r.pause(ctx); err != nil {
+			return err
+		}
+		latest, err := r.terms(terms.Month)
+		if err != nil {
+			return err
+		}
+		if latest != nil && latest.Month == terms.Month && latest.Edition != terms.Edition {
+			return r.showMonth(ctx, *latest)
+		}
+	}
+}
+
+// terms reads the present terms of a month from the invitation that the options name. It returns
+// nil if they name a session in another way.
+func (r *run) terms(name string) (*config.Terms, error) {
+	if r.Session != "" {
+		return r.Session.Terms(), nil
+	}
+	invitation, err := r.invitation()
+	if err != nil {
+		return nil, err
+	}
+	terms, err := invitation.Terms(name)
+	if err == nil && terms.Consortium == nil {
+		err = fmt.Errorf("the invitation begins after %s: name a later month, or a session under --session",
+			terms.Month)
+	}
+	return &terms, err
+}
+
+// writeMonth writes a month with the status of its current attempt. The JSON object and the error
+// are about the one that the options name.
+func (r *run) writeMonth(s session.Status) error {
+	m := monitor.Combine(*r.month, s)
+	var err error
+	switch {
+	case r.JSON && r.Session == "":
+		err = r.screen.UI.JSON(m)
+	case r.JSON:
+		err = r.screen.UI.JSON(struct {
+			session.Status
+			Month month.View `json:"month"`
+		}{s, m.View})
+	case m.Progress == nil:
+		r.screen.UI.Text(monthText(m.View, true))
+	default:
+		r.screen.UI.Text(monthText(m.View, true) + "\n" + s.Text(r.All))
+	}
+	if r.Session == "" && m.Phase.NeedsRepeat() {
+		return cmp.Or(err, ErrNoResult)
+	}
+	return cmp.Or(err, outcome(s))
+}
+
+func (r *run) pause(ctx context.Context) error {
+	select {
+	case <-time.After(lookEvery):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,313 @@
+// Package status shows where the open months stand, or one month, or one session.
+//
+// A month has a line for each bank, which says what that bank must do.
+//
+// It reads a session as an auditor does, and writes nothing to the log. It prints a table of the
+// rounds, which shows what each took and who has sent in it. Below the table it says for whom the
+// session is waiting, or how it ended. With [Options].JSON all of this is one JSON object.
+//
+// The time that is left is estimated from completed rounds of the same kind. Rounds of a kind that
+// has not been measured yet have no estimate.
+//
+// Before version 3, a propagation can only be read with its public key. That is read from the log
+// first, from the key generation that the session's file names.
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/consortium/status/watch"
+	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/keygen"
+	"riskprop/party/month"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Options say what to show, and how.
+type Options struct {
+	Config  string        `required:"" placeholder:"FILE" help:"Configuration of a member, the auditor or the operator."`
+	Month   flags.Month   `xor:"session" placeholder:"MONTH" help:"Show this month, such as 2026-11 or last, with its attempts and rounds (default: all open months)."`
+	Session flags.Session `xor:"session" placeholder:"FILE|ID" help:"Show this session: its file, or its id once it has begun."`
+	All     bool          `help:"A line for every round, also where many of a kind have ended."`
+	Watch   bool          `xor:"json" help:"Go on until interrupted, or until the named month or session has ended."`
+	ui.Format
+	flags.Lag
+}
+
+// Run shows the open months, or what the options name.
+func (o Options) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	id, file, err := o.Session.Resolve()
+	if err != nil {
+		return err
+	}
+	c, err := client.Load(ctx, o.Config, u.Hooks(logger))
+	if err != nil {
+		return err
+	}
+	defer c.Wipe()
+	if o.Session == "" && c.Consortium.Invitation == nil {
+		return fmt.Errorf("%s %w: name a session under --session, or accept an invitation with riskprop join",
+			o.Config, monitor.ErrNoInvitation)
+	}
+	log, closeLog, err := client.Dial(ctx, c.Config, c.Identity, logger)
+	if err != nil {
+		return err
+	}
+	defer closeLog()
+	r := &run{Options: o, client: c, party: c.Config, known: c.Consortium, partTimeout: monitor.PartTimeout}
+	r.screen = watch.Screen{UI: u, Logger: logger, All: o.All, Outage: r.outage, Now: time.Now}
+	r.use(log)
+	if !o.Watch || !u.Live() || id == "" || o.Session.Terms() != nil { // otherwise the table reports outages
+		defer c.ReportOutages(ctx, r.outage)()
+	}
+	if o.Session == "" && o.Month == "" {
+		return r.showMonths(ctx)
+	}
+	terms, err := r.terms(string(o.Month))
+	if err != nil {
+		return err
+	}
+	if terms != nil {
+		return r.showMonth(ctx, *terms)
+	}
+	if err := r.useSession(ctx, id, file); err != nil {
+		return err
+	}
+	return r.showNamed(ctx, id, file)
+}
+
+// showNamed shows the session with an id. file may be nil.
+func (r *run) showNamed(ctx context.Context, id string, file *config.Session) (err error) {
+	r.client.Consortium, err = client.ConsortiumOf(ctx, r.log, r.known, id)
+	if err != nil {
+		return err
+	}
+	var s *session.Description
+	if file != nil {
+		s, err = r.reconcile(ctx, file)
+	} else {
+		s, err = r.find(ctx, id)
+	}
+	if err != nil {
+		return cmp.Or(r.checkLag(ctx, id), err) // lagging heads can hide a session
+	}
+	sessions := []string{id}
+	if s.Propagate.KeySession != "" {
+		sessions = append(sessions, s.Propagate.KeySession)
+	}
+	if r.month != nil && r.month.Phase == month.PhaseWaiting && r.Session == "" { // events belong to no attempt
+		sessions = []string{client.AnySession}
+	}
+	lag := r.checkLag(ctx, sessions...)
+	if lag != nil && !errors.Is(lag, client.ErrLagging) {
+		return lag
+	}
+	if err := r.showSession(ctx, s); err != nil || !r.Watch {
+		return cmp.Or(err, lag)
+	}
+	latest, err := client.ConsortiumOf(ctx, r.log, r.known, id)
+	if err != nil || latest.Roster().Digest() == s.Roster.Digest() {
+		return err
+	}
+	r.screen.UI.Say("%s goes on with other members.", id)
+	return r.showNamed(ctx, id, file)
+}
+
+// run is one call of [Options.Run], connected to the log.
+type run struct {
+	Options
+	client      *client.Client
+	party       *config.Party // as last read
+	screen      watch.Screen
+	log         bus.Log
+	live        atomic.Pointer[jet.Log] // under log
+	known       *config.Consortium      // with all its rosters
+	month       *month.View             // whose current attempt is shown; may be nil
+	partTimeout time.Duration
+}
+
+func (r *run) checkLag(ctx context.Context, sessions ...string) error {
+	return r.client.CheckLag(ctx, r.live.Load(), r.IgnoreLag, sessions...)
+}
+
+// describe returns a session as its file describes it. A propagation lacks the key's id.
+func describe(file *config.Session, c *config.Consortium) (s *session.Description, err error) {
+	s = &session.Description{Session: party.Session{Proto: file.Kind, ID: file.ID, Roster: c.Roster()}}
+	if file.Kind == schema.Keygen {
+		s.Keygen, err = file.KeygenManifest(c)
+	} else {
+		s.Propagate, err = file.PropagateManifest(c, [32]byte{})
+	}
+	return s, err
+}
+
+// reconcile returns a session as its file describes it, unless the members have signed something
+// else.
+func (r *run) reconcile(ctx context.Context, file *config.Session) (*session.Description, error) {
+	s, err := describe(file, r.client.Consortium)
+	if err != nil {
+		return nil, err
+	}
+	signed, err := session.Describe(ctx, r.log, s.Session)
+	if errors.Is(err, bus.ErrNone) {
+		return s, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	names := file.Differences(r.client.Consortium, signed.Fields())
+	if names == nil {
+		return s, nil
+	}
+	r.screen.UI.Warn("%s differs in %s from what the members have signed, which is shown",
+		cmp.Or(string(r.Session), "the invitation"), human.List(names))
+	return signed, nil
+}
+
+// find returns a session as the log describes it.
+func (r *run) find(ctx context.Context, id string) (*session.Description, error) {
+	found, err := session.Find(ctx, r.log, r.client.Consortium.Roster(), id)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(found) == 0:
+		return nil, fmt.Errorf("there is no file %s, and no member has begun a session with this id: "+
+			"name the session's file, or list the ids with riskprop audit sessions", id)
+	case len(found) > 1:
+		return nil, fmt.Errorf("a key generation and a propagation have the id %s: name the session's file", id)
+	}
+	return found[0], nil
+}
+
+// showSession shows a session of either kind.
+func (r *run) showSession(ctx context.Context, s *session.Description) error {
+	var key *keygen.Done
+	if s.Propagate.KeySession != "" {
+		var reason string
+		var err error
+		if key, reason, err = r.readKey(ctx, s.KeySession()); err != nil {
+			return err
+		}
+		if key == nil {
+			return r.showWithoutKey(ctx, s, reason)
+		}
+		s.Propagate.Key = key.ID
+	}
+	t, _, err := r.track(ctx, s, key, r.Watch)
+	if err != nil || r.Watch {
+		return err
+	}
+	return r.write(t.Status(r.screen.Now()))
+}
+
+// track reads a session as an auditor. With follow it shows the session until that has ended.
+func (r *run) track(
+	ctx context.Context, s *session.Description, key *keygen.Done, follow bool,
+) (*session.Tracker, *party.Machine, error) {
+	machine, err := s.Auditor(key)
+	if err != nil {
+		return nil, nil, err
+	}
+	t := session.NewTracker(r.log, machine, s.Deadline(), r.partTimeout)
+	t.Settings = s.Settings()
+	if follow {
+		return t, machine, r.screen.Follow(ctx, t)
+	}
+	return t, machine, t.Run(ctx, r.screen.Logger)
+}
+
+// readKey returns the public key that a session has generated. If there is none, the key is nil,
+// and the text says why. With Watch it waits for the end of a key generation that has begun. If
+// that is not on the log, a member can have a backup of its share, which has the public key as
+// well.
+func (r *run) readKey(ctx context.Context, named party.Session) (*keygen.Done, string, error) {
+	described, err := session.Describe(ctx, r.log, named)
+	if errors.Is(err, bus.ErrNone) {
+		share, err := r.client.Backup(ctx, named.ID)
+		if errors.Is(err, client.ErrNoBackup) {
+			return nil, fmt.Sprintf("the key generation %s is not on the log", named.ID), nil
+		}
+		return &keygen.Done{Key: share.Key, ID: share.ID}, "", err
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	r.screen.UI.Show("  reading the key generation %s …", named.ID)
+	t, machine, err := r.track(ctx, described, nil, false)
+	if err == nil && r.Watch && !machine.Done() && t.Failure() == nil {
+		r.screen.UI.Say("The key for this propagation is still being generated.")
+		t, machine, err = r.track(ctx, described, nil, true)
+	}
+	if err != nil {
+		return nil, "", fmt.Errorf("the key generation %s: %w", named.ID, err)
+	}
+	if key, ok := machine.Round().(*keygen.Done); ok {
+		return key, "", nil
+	}
+	if t.Failure() != nil {
+		return nil, fmt.Sprintf("the key generation %s ended without a key: %v", named.ID, t.Failure()), nil
+	}
+	return nil, fmt.Sprintf("the key generation %s has not ended", named.ID), nil
+}
+
+// showWithoutKey shows a propagation that has no key for the given reason. No member can have sent
+// anything in it, so a head on the log means that the session's file names the wrong key
+// generation.
+func (r *run) showWithoutKey(ctx context.Context, d *session.Description, reason string) error {
+	err := bus.ReadAll(ctx, r.log, 0, schema.HeadFilter(d.ID, schema.Propagate), func(record bus.Record) error {
+		if event, err := schema.Open(record.Subject, record.Data, d.Roster); err == nil {
+			return fmt.Errorf("%s has sent messages in %s, but %s: check key_session in the session's file, "+
+				"then the key generation (riskprop status); if the key is from another log, "+
+				"members that have imported it can see more", event.Slot.From, d.ID, reason)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	s := session.NewStatus(d.Session, d.Deadline(), r.screen.Now())
+	s.State = session.Silent
+	s.Name = "agree"
+	s.Reason = reason
+	return r.write(s)
+}
+
+// ErrNoResult is returned if a session has ended without a result.
+var ErrNoResult = errors.New("the session has ended without a result")
+
+// write writes a report as JSON or as text.
+func (r *run) write(s session.Status) error {
+	if r.month != nil {
+		return r.writeMonth(s)
+	}
+	if !r.JSON {
+		r.screen.UI.Text(s.Text(r.All))
+	} else if err := r.screen.UI.JSON(s); err != nil {
+		return err
+	}
+	return outcome(s)
+}
+
+// outcome returns ErrNoResult or nil.
+func outcome(s session.Status) error {
+	if s.State == session.Aborted || s.State == session.Failed {
+		return ErrNoResult
+	}
+	return nil
+}

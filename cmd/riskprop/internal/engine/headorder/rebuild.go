@@ -1,0 +1,96 @@
+package headorder
+
+import (
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/schema"
+)
+
+// Rebuild returns a common stream that has all heads of the members' streams in a causal order, or
+// nil if common is such a stream already.
+//
+// It keeps common up to its first early head, because only that order decides races such as an
+// abort against a vote. The other heads follow in the order in which their streams stored them,
+// except where a dependency proves a server's clock wrong.
+func Rebuild(rosters []*schema.Roster, common []bus.Record, members [][]bus.Record) []bus.Record {
+	stored, found := byTime(members), New(rosters...)
+	for _, r := range slices.Concat(common, stored) {
+		found.Add(r)
+	}
+	early, _ := found.firstEarly()
+	kept := common
+	if i := slices.IndexFunc(common, func(r bus.Record) bool { return r.Subject == early }); i >= 0 {
+		kept = common[:i]
+	}
+	order := New(rosters...)
+	var heads []bus.Record // as in order
+	add := func(records []bus.Record) {
+		for _, r := range records {
+			if order.Add(r) {
+				heads = append(heads, r)
+			}
+		}
+	}
+	add(kept)
+	placed := slices.Repeat([]bool{true}, len(heads))
+	add(stored)
+	add(common) // what a member's stream has lost
+	if len(placed) == len(heads) {
+		return nil
+	}
+	placed = append(placed, make([]bool, len(heads)-len(placed))...)
+
+	rebuilt, needs := slices.Clone(kept), order.needs()
+	var place func(i int)
+	place = func(i int) {
+		if placed[i] {
+			return
+		}
+		placed[i] = true
+		for _, needed := range needs[i] {
+			place(needed)
+		}
+		rebuilt = append(rebuilt, heads[i])
+	}
+	for i := range heads {
+		place(i)
+	}
+	if len(kept) < len(common) { // some heads have the time of the refill
+		backdate(rebuilt, stored)
+	}
+	return ascending(rebuilt)
+}
+
+// byTime merges streams by the time of their records, and keeps the order within each.
+func byTime(streams [][]bus.Record) (merged []bus.Record) {
+	for _, records := range streams {
+		merged = append(merged, ascending(slices.Clone(records))...)
+	}
+	slices.SortStableFunc(merged, func(a, b bus.Record) int { return a.Time.Compare(b.Time) })
+	return merged
+}
+
+// ascending raises each time to the one before it, since the clocks of a cluster's servers differ.
+func ascending(records []bus.Record) []bus.Record {
+	for i := 1; i < len(records); i++ {
+		if records[i].Time.Before(records[i-1].Time) {
+			records[i].Time = records[i-1].Time
+		}
+	}
+	return records
+}
+
+// backdate gives records the times of their originals.
+func backdate(records, originals []bus.Record) {
+	times := make(map[string]time.Time)
+	for _, r := range originals {
+		times[r.Subject] = r.Time
+	}
+	for i, r := range records {
+		if at, ok := times[r.Subject]; ok {
+			records[i].Time = at
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package headorder
+
+import (
+	"slices"
+
+	"riskprop/schema"
+)
+
+// proposal is an offer to begin an attempt without some members.
+type proposal struct {
+	session string
+	absent  schema.Members
+}
+
+// propose notes the next head if it is its sender's first event with some proposal.
+func (o *Order) propose(sender string, e *schema.MonthEvent) {
+	if e.Absent == 0 {
+		return
+	}
+	p := proposal{e.Session, e.Absent}
+	if o.proposals[p] == nil {
+		o.proposals[p] = make(map[string]int)
+	}
+	if _, twice := o.proposals[p][sender]; !twice {
+		o.proposals[p][sender] = len(o.heads)
+	}
+}
+
+// narrow removes from each attempt's members those that a majority has begun without, since they
+// can write heads all the same. It returns the events that the attempts' first rounds need.
+func (o *Order) narrow() map[roundID][]int {
+	before := make(map[roundID][]int)
+	o.absent = make(map[string][]string)
+	for p, signers := range o.proposals {
+		for _, roster := range o.rosters {
+			var members []schema.Member
+			var events []int
+			for i, name := range roster.Names() {
+				if event, signed := signers[name]; signed && !p.absent.Has(i) {
+					members = append(members, roster.Member(i))
+					events = append(events, event)
+				}
+			}
+			if len(members)+p.absent.Len() != roster.Len() || len(members) <= p.absent.Len() {
+				continue
+			}
+			if first, names := o.begunBy(p.session, members); names != nil {
+				o.members[first.session] = names
+				o.absent[first.session] = append(o.absent[first.session], p.absent.Names(roster.Names())...)
+				before[first] = events
+			}
+		}
+	}
+	return before
+}
+
+// begunBy returns the first round of a session of some members, and their names if all have a
+// head in it.
+func (o *Order) begunBy(session string, members []schema.Member) (roundID, []string) {
+	roster, err := schema.NewRoster(members)
+	if err != nil {
+		return roundID{}, nil
+	}
+	id := roundID{schema.Prefix(session, schema.Propagate), schema.InitialTranscript(schema.Propagate, session, roster)}
+	for _, member := range members {
+		if r := o.rounds[id]; r == nil || r.heads[member.Name] == (signed{}) {
+			return roundID{}, nil
+		}
+	}
+	return id, roster.Names()
+}
+
+func (o *Order) isLeftOut(head int) bool {
+	h := o.heads[head]
+	return slices.Contains(o.absent[h.id.session], h.sender)
+}

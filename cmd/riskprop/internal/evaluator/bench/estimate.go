@@ -1,0 +1,250 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	memory "riskprop/cmd/riskprop/internal/engine/cost"
+	"riskprop/party/human"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// samples are the numbers of accounts that an estimate measures. CPU time and traffic are lines
+// through the two: a part that each run has, and a part for each account. The time by the clock is
+// not extrapolated, since it depends on what else the machine did in those seconds.
+var samples = [2]int{6_000, 29_000}
+
+// otherAccounts are those of a server that belong to no bank: the operator's, an auditor's, and two of
+// nats-server's own.
+const otherAccounts = 4
+
+// defaultLine is the speed of a bank's line in Mbit/s.
+const defaultLine = 1000
+
+// estimateReport is the JSON object of an estimate, for banks of the same size.
+type estimateReport struct {
+	Accounts     int     `json:"accounts"`
+	Transactions int     `json:"transactions"`
+	Parties      int     `json:"parties"`
+	Iterations   int     `json:"iterations"`
+	Samples      [2]int  `json:"measured_accounts"`
+	Seconds      float64 `json:"seconds"`           // with all parties and the server on this machine
+	CPU          float64 `json:"cpu_seconds"`       // of a party without workers
+	Processors   int     `json:"processors"`        // of a bank's machine
+	Alone        float64 `json:"computing_seconds"` // of a party with these processors to itself
+	Serial       float64 `json:"serial_seconds"`    // of these on one processor
+	Memory       int64   `json:"peak_bytes"`        // of a party
+	Server       int64   `json:"server_peak_bytes"`
+	Log          int64   `json:"log_bytes"`           // written by all parties together
+	Read         int64   `json:"read_bytes"`          // by a party, at most
+	Key          int64   `json:"key_bytes,omitempty"` // that a party writes on average for a key of protocol 6
+
+	Growth     float64 `json:"row_cost_factor"` // CPU time for a row of data, against the larger sample
+	Workers    int     `json:"workers"`         // each with as many processors
+	Line       float64 `json:"line_mbit"`
+	RoundTrip  float64 `json:"round_trip_seconds"`
+	Transfer   float64 `json:"transfer_seconds"`        // of a party's upload and download, one after the other
+	Session    float64 `json:"session_seconds"`         // from start to end, with a machine, a line and workers for each bank
+	Overlapped float64 `json:"overlapped_seconds"`      // the same if memory does not limit reading ahead
+	Limit      int64   `json:"overlapped_memory_limit"` // the GOMEMLIMIT with which it does
+
+	Month *monthEstimate `json:"month"`
+
+	around, aroundSerial float64 // the parts of CPU and Serial before and after the rounds
+}
+
+// estimate measures the samples, and shows what they say about the propagation and the month.
+func (o *Options) estimate(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	if err := o.checkEstimate(); err != nil {
+		return err
+	}
+	sample := *o // one key serves both samples: the time to read a key varies much
+	sample.Accounts = samples[1]
+	sample.Transactions = int(float64(o.Transactions) * float64(samples[1]) / float64(o.Accounts))
+	sample.Scale = samples[:]
+	sample.Processes = true
+	sample.Only = onlyPropagate
+	b, err := sample.run(ctx, u, logger)
+	if err != nil {
+		return err
+	}
+	if o.AlertShare > 0 {
+		b.report.meanKey, _ = memory.Key(b.terms.Keygen, o.Banks)
+		// A party that runs again would repeat its search for the key, which hides the work on its data.
+		sample.AlertShare = 0
+		// The rounds of this run do not count, so they get a short key, and iterations that fit it.
+		sample.KeyBits = min(o.KeyBits, 512)
+		sample.Iterations = min(o.Iterations, 2)
+		shared, err := sample.run(ctx, u, logger)
+		if err != nil {
+			return err
+		}
+		for i, run := range shared.report.Runs {
+			b.report.Runs[i].restart = run.restart
+		}
+	}
+	local, err := o.sampleMonths(ctx, u, logger)
+	if err != nil {
+		return err
+	}
+	u.Show("  measuring how the cost of a row grows …")
+	exponent, err := o.rowExponent(ctx)
+	if err != nil {
+		return err
+	}
+	e := o.extrapolate(b.report, exponent)
+	e.Month = o.extrapolateMonth(e, local, b.report.Processors, exponent)
+	e.show(u)
+	if wasBusy(b.report.Runs[0].restart, b.report.Runs[1].restart) || wasBusy(local[0], local[1]) {
+		u.Warn("this machine was busy, so too much counts as work for one processor: estimate again when it is idle")
+	}
+	return u.Report(e)
+}
+
+// checkEstimate refuses a propagation that is too small for an estimate, or too large to run.
+func (o *Options) checkEstimate() error {
+	banks := max(1, o.Banks) // the plan checks their number
+	switch {
+	case o.Accounts <= samples[1]:
+		return fmt.Errorf("%d accounts take less time to measure than to estimate: leave out --estimate", o.Accounts)
+	case o.Accounts/banks > schema.MaxAccounts:
+		return fmt.Errorf("a bank can have at most %d accounts: choose fewer, or more banks", schema.MaxAccounts)
+	case o.Transactions/banks/banks > schema.MaxEdges2/2:
+		return fmt.Errorf(
+			"two banks can have at most %d pairs of payer and payee: choose fewer transactions, or more banks",
+			schema.MaxEdges2)
+	}
+	return nil
+}
+
+// extrapolate draws a line through two measurements for every cost. The cost of a row of data also
+// grows with a power of the number of rows.
+func (o *Options) extrapolate(measured *Report, rowExponent float64) *estimateReport {
+	small := measured.Runs[0]
+	large := measured.Runs[1]
+	parties := float64(measured.Parties)
+	at := func(ofSmall, ofLarge float64) float64 {
+		slope := max(0, ofLarge-ofSmall) / float64(large.Accounts-small.Accounts)
+		return math.Max(0, ofLarge+slope*float64(o.Accounts-large.Accounts))
+	}
+	w := make(work)
+	for _, p := range large.Phases {
+		bytes := at(float64(small.phase(p.Phase).Bytes), float64(p.Bytes))
+		cpu := at(small.phase(p.Phase).CPU, p.CPU)
+		s := stage{cpu: cpu / parties, up: bytes / parties, down: bytes / parties}
+		if p.Phase == propagate.Packing || p.Phase == propagate.Opening { // only these have large messages for all
+			s.down = bytes
+		}
+		w[p.Phase] = s
+	}
+	e := &estimateReport{
+		Accounts: o.Accounts, Transactions: o.Transactions, Parties: measured.Parties, Iterations: measured.Iterations,
+		Samples: samples, Processors: cmp.Or(o.Processors, measured.Processors),
+		Memory: o.partyMemory(), Server: memory.Server(o.Banks + otherAccounts),
+		Growth:  math.Pow(float64(o.Accounts)/float64(large.Accounts), rowExponent),
+		Workers: o.Workers, Line: cmp.Or(o.Line, defaultLine), RoundTrip: o.RoundTrip.Seconds(),
+	}
+	sampled := small.Rounds.plus(large.Rounds)
+	if k := measured.Keygen; k != nil { // the samples' keys were a matter of luck, but not their cost for a byte
+		both := k.Runs[0].plus(k.Runs[1].cost)
+		sampled = sampled.plus(both)
+		bytes := float64(measured.meanKey)
+		w[schema.Keygen] = stage{cpu: bytes * both.CPU / float64(both.Bytes), up: bytes, down: bytes}
+		e.Key = int64(bytes)
+	}
+	data := w[propagate.Setup]
+	e.around = e.Growth * at(small.Around.CPU, large.Around.CPU) / parties
+	data.cpu = e.Growth*data.cpu + e.around
+	w[propagate.Setup] = data
+	e.Serial = data.cpu
+	if n := measured.Processors; n > 1 { // one processor cannot tell what runs in parallel
+		e.Serial = min(e.Serial, e.Growth*at(serial(small.restart, n), serial(large.restart, n)))
+	}
+	e.aroundSerial = e.Serial * e.around / data.cpu
+	total := w.total()
+	e.CPU = total.cpu
+	e.Log = int64(total.up * parties)
+	e.Read = int64(total.down)
+	e.Alone = e.computing(e.CPU, e.Serial)
+	server, here := measured.Server.CPU*float64(e.Log)/float64(sampled.Bytes), float64(measured.Processors)
+	e.Seconds = e.Serial*max(1, parties/here) + (parties*(e.CPU-e.Serial)+server)/here
+	e.Transfer = (total.up + total.down) / e.rate()
+	e.Session, e.Overlapped = e.session(w, memory.ReadAhead), e.session(w, math.Inf(1))
+	e.Limit = e.Memory + 2*int64(w.largestDownload(e.Iterations))
+	return e
+}
+
+// computing returns the seconds that a bank's machine takes for CPU time of which a part is serial.
+func (e *estimateReport) computing(cpu, serial float64) float64 {
+	return serial + (cpu-serial)/float64(e.Processors)
+}
+
+// bankSize returns what one bank has of a random network. Most transactions concern two banks.
+func (o *Options) bankSize() (accounts, transactions int) {
+	return o.Accounts / o.Banks, o.Transactions * (2*o.Banks - 1) / (o.Banks * o.Banks)
+}
+
+// partyMemory returns the peak memory of a party in a random network.
+func (o *Options) partyMemory() int64 {
+	accounts, edges := o.bankSize()
+	// the chance that an account pays into the bank
+	pays := -math.Expm1(-float64(o.Transactions) / float64(o.Accounts*o.Banks))
+	return memory.Party(accounts, edges, int(pays*float64(o.Accounts-accounts)), int(o.KeyBits))
+}
+
+// serial returns the seconds that a process with several processors to itself spent on one of them,
+// by Amdahl's law. The CPU time must be that of a run on one processor: with more, idle ones spin
+// and collect garbage, which would count as parallel work.
+func serial(c cost, processors int) float64 {
+	p := float64(processors)
+	return min(c.CPU, max(0, (p*c.Seconds-c.CPU)/(p-1)))
+}
+
+// wasBusy reports whether a party that should have had the machine to itself got less than one
+// processor. The difference between the samples leaves out the waits that every run has.
+func wasBusy(small, large cost) bool {
+	return large.Seconds-small.Seconds > 1.1*(large.CPU-small.CPU)
+}
+
+// phase returns the cost of a phase.
+func (r runReport) phase(name string) cost {
+	for _, p := range r.Phases {
+		if p.Phase == name {
+			return p.cost
+		}
+	}
+	return cost{}
+}
+
+func (e *estimateReport) show(u *ui.UI) {
+	u.Say("%d banks of the same size, %d accounts and %d transactions in all, %d iterations.",
+		e.Parties, e.Accounts, e.Transactions, e.Iterations)
+	u.Say("Estimated from propagations of %d and %d accounts on this machine:", e.Samples[0], e.Samples[1])
+	t := new(human.Table)
+	t.Add("time with all parties on this machine", human.Duration(e.Seconds))
+	t.Add(fmt.Sprintf("computing of a bank alone on %d processors", e.Processors), human.Duration(e.Alone))
+	t.Add("of that, what more processors do not shorten", human.Duration(e.Serial))
+	t.Add(fmt.Sprintf("transfer at %g Mbit/s and %g ms", e.Line, 1000*e.RoundTrip), human.Duration(e.Transfer))
+	t.Add("whole run, with a machine and "+human.Count(e.Workers, "worker")+" at each bank", human.Duration(e.Session))
+	if e.Overlapped < e.Session {
+		t.Add("the same with a GOMEMLIMIT of "+human.Size(e.Limit), human.Duration(e.Overlapped))
+	}
+	t.Add("memory of a party", human.Size(e.Memory))
+	t.Add("memory of a server", human.Size(e.Server))
+	t.Add("read from the log by a party, at most", human.Size(e.Read))
+	t.Add("written to the log by a party", human.Size(e.Log/int64(e.Parties)))
+	if e.Key > 0 {
+		t.Add("of that, for an average key, which all figures include", human.Size(e.Key))
+	}
+	t.Add("written to the log by all, for each server", human.Size(e.Log))
+	u.Table(t)
+	e.Month.show(u)
+	u.Say(
+		"The largest or slowest bank sets the pace. The servers and the workers' network must keep up with all banks.")
+}

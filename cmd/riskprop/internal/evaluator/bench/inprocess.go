@@ -1,0 +1,110 @@
+package bench
+
+import (
+	"context"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/internal/cluster"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/usage"
+	"riskprop/party/keygen"
+	"riskprop/party/local"
+	"riskprop/party/plain"
+	"riskprop/party/propagate"
+)
+
+// inProcess runs all parties and the server in this process.
+type inProcess struct {
+	ui      *ui.UI
+	terms   *terms
+	parties *local.Consortium
+	keys    []*keygen.Done
+	rounds  *rounds // of the present session
+	start   float64 // CPU time of this process before it
+}
+
+// newInProcess starts a server, and gives every bank an identity.
+func newInProcess(ctx context.Context, u *ui.UI, logger zerolog.Logger, p *plan) (*inProcess, error) {
+	r := &inProcess{ui: u, terms: p.terms}
+	// The parties log complete rounds at level info. This runner reads them; users see what they
+	// asked for.
+	shown := &zerolog.FilteredLevelWriter{
+		Writer: zerolog.LevelWriterAdapter{Writer: u.Logs()},
+		Level:  logger.GetLevel(),
+	}
+	logger = logger.Level(min(logger.GetLevel(), zerolog.InfoLevel)).Output(zerolog.MultiLevelWriter(r, shown))
+	var err error
+	r.parties, err = local.Start(ctx, p.banks, u.Hooks(logger))
+	return r, err
+}
+
+// Write reads a line that a party logs.
+func (r *inProcess) Write(line []byte) (int, error) {
+	if round, ok := cluster.ParseRound(line); ok {
+		round.CPU = usage.CPU() - r.start
+		r.rounds.add("", round)
+	}
+	return len(line), nil
+}
+
+func (r *inProcess) generateKey(ctx context.Context, session string) (*measurement, error) {
+	manifest := r.terms.Keygen
+	manifest.Session = session
+	m, err := r.run(func() (err error) {
+		r.keys, err = r.parties.GenerateKey(ctx, &manifest)
+		return err
+	})
+	if err == nil {
+		m.search = r.keys[0].Stats
+	}
+	return m, err
+}
+
+func (r *inProcess) propagate(ctx context.Context, session string, in *folders.Input) (*measurement, error) {
+	manifest := r.terms.Propagate
+	manifest.Session = session
+	var finals []*propagate.Done
+	m, err := r.run(func() (err error) {
+		finals, err = r.parties.Propagate(ctx, &manifest, r.keys, in.Ledgers)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, final := range finals {
+		m.results = append(m.results, plain.Result{Bank: in.Ledgers[i].Bank, Scores: final.Scores})
+	}
+	if manifest.OwnKey() {
+		m.search = finals[0].Key.Stats
+	}
+	return m, nil
+}
+
+// run runs a session.
+func (r *inProcess) run(session func() error) (*measurement, error) {
+	usage.ResetPeak()
+	r.rounds, r.start = new(rounds), usage.CPU()
+	if err := session(); err != nil {
+		return nil, err
+	}
+	m := &measurement{phases: r.rounds.costs(), peaks: []int64{usage.Peak()}}
+	m.cpu = m.rounds().CPU
+	return m, nil
+}
+
+func (r *inProcess) sharedKey(context.Context) (*sharedKey, error) {
+	key := &sharedKey{Key: r.keys[0].Key}
+	for _, done := range r.keys {
+		key.shares = append(key.shares, done.Share)
+	}
+	return key, nil
+}
+
+func (r *inProcess) stop() *serverUsage {
+	if err := r.parties.Close(); err != nil {
+		r.ui.Warn("%v", err)
+	}
+	return nil
+}

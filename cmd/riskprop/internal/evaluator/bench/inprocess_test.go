@@ -1,0 +1,74 @@
+package bench
+
+import (
+	"io"
+	"maps"
+	"testing"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/propagate"
+)
+
+// smallPlan returns the plan of a quick benchmark.
+func smallPlan(t *testing.T) *plan {
+	t.Helper()
+	p, err := (&Options{Accounts: 12, Transactions: 30, Banks: 3, Iterations: 2, KeyBits: 256, Seed: 1, Repeat: 1}).plan()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// withKey returns a runner that has generated a key.
+func withKey(t *testing.T, p *plan) *inProcess {
+	t.Helper()
+	u := ui.New(io.Discard, io.Discard, func(error) {})
+	r, err := newInProcess(t.Context(), u, zerolog.Nop(), p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { r.stop() })
+	if _, err := r.generateKey(t.Context(), "key-1"); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// TestPhases: every round is in a phase that the report knows, and the first encryption is not
+// among the scores.
+func TestPhases(t *testing.T) {
+	p := smallPlan(t)
+	r := withKey(t, p)
+	for _, c := range r.rounds.list {
+		if c.Phase != "keygen" {
+			t.Errorf("%s is in the phase %q", c.Name, c.Phase)
+		}
+	}
+	in, err := p.datasets[0].input("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, err := r.propagate(t.Context(), "run", in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := make(map[string]string)
+	for _, c := range r.rounds.list {
+		got[c.Name] = c.Phase
+	}
+	want := map[string]string{"agree": "setup", "scores.0.0": "encryption", "scores.0.1": "scores", "final": "packing",
+		"open": "opening", "accept": "setup"}
+	if !maps.Equal(got, want) || len(r.rounds.list) != 3*len(want) {
+		t.Errorf("%d lines of the rounds %v", len(r.rounds.list), got)
+	}
+	for _, phase := range propagate.Phases(p.terms.Propagate) {
+		if c := m.phases[phase]; c.Seconds <= 0 || c.CPU < 0 || c.Bytes < 1000 {
+			t.Errorf("%s has cost %+v", phase, c)
+		}
+	}
+	if len(m.phases) != len(propagate.Phases(p.terms.Propagate)) {
+		t.Errorf("%v", m.phases)
+	}
+}

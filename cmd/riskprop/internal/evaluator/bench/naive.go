@@ -1,0 +1,261 @@
+package bench
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"math"
+	"math/big"
+	"runtime"
+
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/engine/naive"
+	"riskprop/cmd/riskprop/internal/engine/usage"
+	"riskprop/crypto/fixed"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+	"riskprop/party/propagate"
+)
+
+// sampleSize is the number of accounts in the sample for three banks. With more banks, each of
+// which decrypts every account, it is smaller.
+const sampleSize = 16
+
+// naiveReport is the cost of the straightforward computation: CPU time of all parties together.
+type naiveReport struct {
+	Accounts   int          `json:"sample_accounts"`
+	Edges      int          `json:"sample_edges"`
+	Operations operations   `json:"operations"`
+	Phases     []naivePhase `json:"phases"` // that consist of such operations
+	Total      naivePhase   `json:"total"`  // of these phases
+}
+
+// operations are the CPU seconds of one operation of each kind.
+type operations struct {
+	Encrypt     float64 `json:"encrypt_seconds"`
+	Weigh       float64 `json:"weigh_seconds"` // raise a ciphertext to a weight and multiply it to the others
+	Rerandomize float64 `json:"rerandomize_seconds"`
+	Partial     float64 `json:"decrypt_partially_seconds"` // by one party
+	Combine     float64 `json:"combine_seconds"`
+}
+
+// naivePhase compares the estimate for a phase with its measured cost.
+type naivePhase struct {
+	Phase string  `json:"phase"`
+	Naive float64 `json:"naive_cpu_seconds"`
+	Own   float64 `json:"cpu_seconds"`
+	Ratio float64 `json:"ratio,omitempty"` // 0: no CPU time was measured
+	label string
+}
+
+func compare(name, label string, estimate, own float64) naivePhase {
+	p := naivePhase{Phase: name, label: label, Naive: estimate, Own: own}
+	if own > 0 {
+		p.Ratio = estimate / own
+	}
+	return p
+}
+
+// naive measures one update of the scores in a sample, computed in a straightforward way. It
+// checks the result, and compares the cost for all accounts with that of the last propagation.
+func (b *bench) naive(ctx context.Context, key *sharedKey, in *folders.Input) (*naiveReport, error) {
+	public, err := naive.NewKey(key.N, key.Parties)
+	if err != nil {
+		return nil, err
+	}
+	s := &sample{ctx: ctx, key: public, shares: key.shares, threshold: key.Threshold}
+	s.choose(in, b.terms, min(in.Accounts(), max(4, 3*sampleSize/len(in.Ledgers))))
+	runtime.GC()
+	if err := s.run(); err != nil {
+		return nil, err
+	}
+	report := &naiveReport{Accounts: len(s.rows), Operations: s.cost}
+	for _, row := range s.rows {
+		report.Edges += len(row.sources) - 1
+	}
+	report.compare(b.report.Runs[len(b.report.Runs)-1], sizeOf(in, len(b.terms.Delta)))
+	return report, nil
+}
+
+// size is the size of a propagation.
+type size struct {
+	accounts, edges, parties, updates int
+	sent                              int // number of accounts whose scores another bank gets
+}
+
+func sizeOf(in *folders.Input, updates int) size {
+	sent := make(map[ledger.Endpoint]struct{})
+	for _, l := range in.Ledgers {
+		for _, e := range l.Edges {
+			if e.Source.Bank == l.Bank && e.Destination.Bank != l.Bank {
+				sent[e.Source] = struct{}{}
+			}
+		}
+	}
+	return size{in.Accounts(), in.Edges(), len(in.Ledgers), updates, len(sent)}
+}
+
+// estimate returns the CPU seconds of each phase. All accounts are encrypted. Every update but the
+// last re-randomises the scores that another bank gets, and the last one all, as all are decrypted.
+func (n size) estimate(each operations) map[string]float64 {
+	accounts, update := float64(n.accounts), float64(n.edges+n.accounts)*each.Weigh
+	return map[string]float64{
+		propagate.Encryption: accounts * each.Encrypt,
+		propagate.Scores:     float64(n.updates-1) * (update + float64(n.sent)*each.Rerandomize),
+		propagate.Packing:    update + accounts*each.Rerandomize,
+		propagate.Opening:    accounts * (float64(n.parties)*each.Partial + each.Combine),
+	}
+}
+
+// compare estimates the cost for all accounts, and compares it with that of a propagation.
+func (r *naiveReport) compare(run runReport, n size) {
+	estimates := n.estimate(r.Operations)
+	estimate, own := 0.0, 0.0
+	for _, p := range run.Phases {
+		if e, ok := estimates[p.Phase]; ok {
+			r.Phases = append(r.Phases, compare(p.Phase, p.label, e, p.CPU))
+			estimate += e
+			own += p.CPU
+		}
+	}
+	r.Total = compare("total", "total", estimate, own)
+}
+
+// sample is the straightforward computation for some accounts.
+type sample struct {
+	ctx       context.Context
+	key       *naive.Key
+	shares    []*big.Int
+	threshold int
+	scores    map[ledger.Endpoint]float64 // initial scores of all accounts
+	rows      []row
+
+	ciphertexts map[ledger.Endpoint]*big.Int
+	sums        []*big.Int
+	partials    [][]*big.Int
+	cost        operations
+}
+
+// row is an account of the sample. The first source is the account itself.
+type row struct {
+	sources []ledger.Endpoint
+	weights []uint64
+	want    float64 // its score after one update, computed in the clear
+}
+
+// choose takes a number of accounts, evenly from all, with their incomes in the first period.
+func (s *sample) choose(in *folders.Input, t *terms, count int) {
+	s.scores = make(map[ledger.Endpoint]float64)
+	results := plain.Propagate(in.Ledgers, t.Delta[:1], 1)
+	all, seen := in.Accounts(), 0
+	for i, l := range in.Ledgers {
+		chosen := make(map[string]int) // rows
+		for a, account := range l.Accounts {
+			own := ledger.Endpoint{Bank: l.Bank, ID: account.ID}
+			s.scores[own] = account.Score
+			seen++
+			if len(s.rows) < count && seen > len(s.rows)*all/count {
+				chosen[account.ID] = len(s.rows)
+				s.rows = append(s.rows, row{sources: []ledger.Endpoint{own}, want: results[i].Scores[a].Final})
+			}
+		}
+		amounts := make(map[int][]fixed.Amount)
+		for _, e := range l.Edges {
+			if at, ok := chosen[e.Destination.ID]; ok && e.Destination.Bank == l.Bank && e.Period == 0 {
+				s.rows[at].sources = append(s.rows[at].sources, e.Source)
+				amounts[at] = append(amounts[at], e.Amount)
+			}
+		}
+		for _, at := range chosen {
+			delta := t.Propagate.Delta[0]
+			if len(amounts[at]) == 0 && t.Propagate.OwnFunds {
+				delta = 0 // without income an account keeps its score
+			}
+			s.rows[at].weights = fixed.Weights(delta, amounts[at], config.DefaultWeightBits)
+		}
+	}
+}
+
+// run updates the scores of the sample, one kind of operation after the other, and checks them.
+func (s *sample) run() error {
+	for _, step := range []struct {
+		cost *float64
+		do   func() (count int, err error)
+	}{
+		{&s.cost.Encrypt, s.encrypt}, {&s.cost.Weigh, s.weigh}, {&s.cost.Rerandomize, s.rerandomize},
+		{&s.cost.Partial, s.decrypt}, {&s.cost.Combine, s.combine},
+	} {
+		before := usage.CPU()
+		count, err := step.do()
+		if err != nil {
+			return err
+		}
+		if err := context.Cause(s.ctx); err != nil {
+			return err
+		}
+		*step.cost = (usage.CPU() - before) / float64(max(count, 1))
+	}
+	return nil
+}
+
+func (s *sample) encrypt() (int, error) {
+	s.ciphertexts = make(map[ledger.Endpoint]*big.Int)
+	for _, row := range s.rows {
+		for _, source := range row.sources {
+			if s.ciphertexts[source] == nil && s.ctx.Err() == nil {
+				score := fixed.Score(s.scores[source], config.DefaultScoreBits)
+				s.ciphertexts[source] = s.key.Encrypt(rand.Reader, score)
+			}
+		}
+	}
+	return len(s.ciphertexts), nil
+}
+
+func (s *sample) weigh() (count int, err error) {
+	for _, row := range s.rows {
+		of := make([]*big.Int, len(row.sources))
+		for j, source := range row.sources {
+			of[j] = s.ciphertexts[source]
+		}
+		s.sums = append(s.sums, s.key.WeightedSum(of, row.weights))
+		count += len(of)
+	}
+	return count, nil
+}
+
+func (s *sample) rerandomize() (int, error) {
+	for i, sum := range s.sums {
+		s.sums[i] = s.key.Rerandomize(rand.Reader, sum)
+	}
+	return len(s.sums), nil
+}
+
+func (s *sample) decrypt() (int, error) {
+	for _, sum := range s.sums {
+		if s.ctx.Err() != nil {
+			break
+		}
+		var parts []*big.Int
+		for _, share := range s.shares {
+			parts = append(parts, s.key.Partial(sum, share))
+		}
+		s.partials = append(s.partials, parts)
+	}
+	return len(s.partials) * len(s.shares), nil
+}
+
+func (s *sample) combine() (int, error) {
+	for i, parts := range s.partials {
+		m, err := s.key.Combine(parts[:s.threshold+1])
+		if err != nil {
+			return 0, fmt.Errorf("the straightforward computation, account %d of the sample: %w", i+1, err)
+		}
+		got := fixed.Float(m, config.DefaultScoreBits+config.DefaultWeightBits)
+		if !(math.Abs(got-s.rows[i].want) <= maxError) {
+			return 0, fmt.Errorf("the straightforward computation has the score %v for account %d of the sample, "+
+				"not %v: the measurement is worthless", got, i+1, s.rows[i].want)
+		}
+	}
+	return len(s.rows), nil
+}

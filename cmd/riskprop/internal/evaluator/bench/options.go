@@ -1,0 +1,246 @@
+package bench
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	memory "riskprop/cmd/riskprop/internal/engine/cost"
+	"riskprop/exampledata"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// Options are those of the command bench.
+type Options struct {
+	Accounts     int           `default:"300" help:"Accounts of all banks together."`
+	Transactions int           `default:"880" help:"Transactions of all banks together."`
+	Banks        int           `default:"3" help:"Banks, 3 to 31."`
+	Iterations   uint32        `default:"2" help:"Iterations, in one period."`
+	KeyBits      uint32        `default:"2048" help:"Bits of the shared key."`
+	AlertShare   float64       `placeholder:"SHARE" help:"Measure sessions of version 3 with this alert_share, such as 0.02. Each generates its own key."`
+	Seed         uint64        `default:"1" help:"Seed of the data."`
+	Processes    bool          `help:"Run the server and each party in a process of its own, with TLS between them. Otherwise all run in this process."`
+	Scale        Sizes         `placeholder:"N,N,…" help:"Propagate once for each number of accounts (1k, 10k, 1M), with transactions in proportion."`
+	Against      string        `enum:",naive" default:"" placeholder:"naive" help:"Compare with the straightforward computation, which is measured on a sample."`
+	Repeat       int           `default:"1" placeholder:"N" help:"Generate N keys, and show the quartiles of their seconds."`
+	Only         string        `enum:",keygen,propagate,month" default:"" placeholder:"PART" help:"Measure only keygen, or only propagate, for which a key is generated but not counted. Or month: monthly from export to report, at one bank that has all accounts and transactions."`
+	History      *int          `placeholder:"MONTHS" help:"With --only month or --estimate: the earlier months that train the model. Without it 12."`
+	Estimate     bool          `help:"Measure small propagations and months with the same proportions, and estimate this propagation and a bank's month."`
+	Processors   int           `placeholder:"N" help:"With --estimate: the processors of a bank's machine. Without it those of this machine."`
+	Workers      int           `placeholder:"N" help:"With --estimate: the workers of a bank, each with as many processors."`
+	Line         float64       `placeholder:"MBIT" help:"With --estimate: the Mbit/s of a bank's line to the servers, in each direction. Without it 1000."`
+	RoundTrip    time.Duration `placeholder:"TIME" help:"With --estimate: the round trip on that line, such as 40ms. Without it none."`
+	Keep         flags.Folder  `placeholder:"DIR" help:"Keep the data in this new folder, and with --processes all files of the consortium."`
+	ui.Format
+}
+
+// The values of Options.Only.
+const (
+	onlyKeygen    = "keygen"
+	onlyPropagate = "propagate"
+	onlyMonth     = "month"
+)
+
+const (
+	maxTransactions = 1 << 24
+	maxRepeat       = 1000
+	maxSizes        = 20
+
+	delta = "0.5"
+)
+
+// Sizes is a list of numbers of accounts, in ascending order.
+type Sizes []int
+
+// UnmarshalText parses a list such as 300,1k,10k.
+func (s *Sizes) UnmarshalText(text []byte) error {
+	for word := range strings.SplitSeq(string(text), ",") {
+		size, err := parseSize(word)
+		switch {
+		case err != nil:
+			return err
+		case len(*s) == maxSizes:
+			return fmt.Errorf("more than %d numbers", maxSizes)
+		case len(*s) > 0 && size <= (*s)[len(*s)-1]:
+			return fmt.Errorf("%s comes after a number that is not smaller: write them in ascending order", word)
+		}
+		*s = append(*s, size)
+	}
+	return nil
+}
+
+// parseSize parses a number that may end in k for thousands or M for millions.
+func parseSize(text string) (int, error) {
+	digits, unit := text, 1
+	if thousands, ok := strings.CutSuffix(text, "k"); ok {
+		digits, unit = thousands, 1000
+	} else if millions, ok := strings.CutSuffix(text, "M"); ok {
+		digits, unit = millions, 1_000_000
+	}
+	n, err := strconv.ParseUint(digits, 10, 31)
+	if err != nil || n == 0 || n > math.MaxInt32/uint64(unit) {
+		return 0, fmt.Errorf("%.20q is not a number of accounts: write one such as 300, 10k or 1M", text)
+	}
+	return int(n) * unit, nil
+}
+
+// Validate returns an error for options that do not go together.
+func (o *Options) Validate() error {
+	switch {
+	case o.Only == onlyKeygen && o.Scale != nil:
+		return errors.New("--scale is about propagation: leave out --only keygen")
+	case o.Only == onlyKeygen && o.Against != "":
+		return errors.New("--against is about propagation: leave out --only keygen")
+	case o.Only == onlyPropagate && o.Repeat != 1:
+		return errors.New("--repeat is about the key generation: leave out --only propagate")
+	case o.Only == onlyMonth && (o.Scale != nil || o.Against != "" || o.Repeat != 1):
+		return errors.New("--only month measures one month: leave out --scale, --against and --repeat")
+	case o.Only == onlyMonth && (o.Accounts < minMonthAccounts || o.Transactions < o.Accounts):
+		return fmt.Errorf("--only month needs at least %d accounts, and a transaction for each", minMonthAccounts)
+	case o.History != nil && o.Only != onlyMonth && !o.Estimate:
+		return errors.New("--history needs --only month or --estimate")
+	case o.history() < 1 || o.history() > maxHistory:
+		return fmt.Errorf("--history is %d: choose 1 to %d months", o.history(), maxHistory)
+	case o.Estimate && (o.Only != "" || o.Scale != nil || o.Against != "" || o.Repeat != 1 || o.Keep != ""):
+		return errors.New(
+			"--estimate is about one propagation: leave out --only, --scale, --against, --repeat and --keep")
+	case o.AlertShare != 0 && (o.Only == onlyKeygen || o.Against != "" || o.Repeat != 1):
+		return errors.New("--alert-share measures whole sessions: leave out --only keygen, --against and --repeat")
+	case o.Processors != 0 && !o.Estimate:
+		return errors.New("--processors needs --estimate: measurements use the processors of this machine")
+	case o.Processors < 0:
+		return fmt.Errorf("--processors is %d: choose at least 1", o.Processors)
+	case (o.Workers != 0 || o.Line != 0 || o.RoundTrip != 0) && !o.Estimate:
+		return errors.New("--workers, --line and --round-trip need --estimate: measurements use this machine alone")
+	case o.Workers < 0:
+		return fmt.Errorf("--workers is %d: choose 0 or more", o.Workers)
+	case o.Line != 0 && !(o.Line >= 0.001 && o.Line <= 1e6):
+		return fmt.Errorf("--line is %v: choose 0.001 to 1000000 Mbit/s", o.Line)
+	case o.RoundTrip < 0:
+		return fmt.Errorf("--round-trip is %v: choose a time such as 40ms", o.RoundTrip)
+	}
+	return nil
+}
+
+func (o *Options) history() int { return *cmp.Or(o.History, new(maxHistory)) }
+
+// plan is the work that follows from the options.
+type plan struct {
+	banks    []string // sorted
+	terms    *terms
+	datasets []dataset // one for each propagation
+	quota    int       // of each bank on the log, in GB
+	restart  bool      // see measurement
+}
+
+// dataset describes the data of a propagation.
+type dataset struct {
+	session string
+	exampledata.Config
+}
+
+// input makes the data, always the same, and writes them below dir unless it is empty.
+func (d dataset) input(dir string) (*folders.Input, error) {
+	banks, err := exampledata.Random(d.Config)
+	if err == nil && dir != "" {
+		err = folders.Write(filepath.Join(dir, d.session, "data"), banks)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return folders.New("random data", "random", banks, config.Parameters{}.Rules())
+}
+
+// plan checks everything that can be checked before the work begins.
+func (o *Options) plan() (*plan, error) {
+	if o.Repeat < 1 || o.Repeat > maxRepeat {
+		return nil, fmt.Errorf("repetitions are %d: choose 1 to %d", o.Repeat, maxRepeat)
+	}
+	p := &plan{restart: o.Estimate}
+	for _, accounts := range append(Sizes{o.Accounts}, o.Scale...) {
+		data, err := o.dataset(accounts)
+		if err != nil {
+			return nil, err
+		}
+		p.datasets = append(p.datasets, data)
+	}
+	if o.Scale != nil {
+		p.datasets = p.datasets[1:] // the first one was the proportion only
+	}
+	model := flags.Model{Iterations: o.Iterations}
+	if err := model.Delta.UnmarshalText([]byte(delta)); err != nil {
+		return nil, err
+	}
+	parameters, err := model.Parameters()
+	if err != nil {
+		return nil, err
+	}
+	parameters.KeyBits, parameters.AlertShare = int(o.KeyBits), o.AlertShare
+	p.banks = slices.Sorted(slices.Values(exampledata.BankNames(o.Banks)))
+	p.terms = &terms{Delta: parameters.Delta, AlertShare: o.AlertShare}
+	if p.terms.Keygen, err = parameters.Keygen(o.Banks); err != nil {
+		return nil, err
+	}
+	if p.terms.Propagate, err = parameters.Propagate(1); err != nil {
+		return nil, err
+	}
+	if o.AlertShare > 0 {
+		p.terms.Propagate.Threshold = p.terms.Keygen.Threshold
+	}
+	p.quota = o.quota(p)
+	return p, nil
+}
+
+// terms are what the parties agree on.
+type terms struct {
+	Keygen     schema.KeygenManifest
+	Propagate  schema.PropagateManifest
+	Delta      []float64
+	AlertShare float64
+}
+
+// quota returns more GB than a bank will write. A party that has used up its quota waits for an
+// operator, and there is none.
+func (o *Options) quota(p *plan) int {
+	const tags = 128 // bytes of a transaction, of both sides together
+	banks, ciphertext := float64(o.Banks), float64(o.KeyBits)/4
+	mean, high := memory.Key(p.terms.Keygen, o.Banks)
+	bytes := float64(high + 2*mean*max(o.Repeat, len(p.datasets)))
+	for _, d := range p.datasets {
+		bytes += float64(memory.Comparison(p.terms.Propagate, o.Banks, d.Accounts/o.Banks))
+		scores, opening := (d.Accounts+d.Transactions)*int(o.Iterations), d.Accounts*o.Banks
+		bytes += (float64(scores+opening)*ciphertext + float64(d.Transactions)*tags) / banks
+	}
+	if o.Only == onlyMonth {
+		bytes *= 3 * banks // up to three sessions, in which one bank has all accounts
+	}
+	return 1 + int(math.Round(bytes/1e9))
+}
+
+// dataset describes data with a number of accounts, and transactions in proportion.
+func (o *Options) dataset(accounts int) (dataset, error) {
+	transactions := o.Transactions
+	if accounts != o.Accounts {
+		transactions = int(math.Round(float64(o.Transactions) * float64(accounts) / float64(o.Accounts)))
+	}
+	d := dataset{fmt.Sprintf("run-%d", accounts),
+		exampledata.Config{Banks: o.Banks, Accounts: accounts, Transactions: transactions, Periods: 1, Seed: o.Seed}}
+	if err := d.Validate(); err != nil {
+		return d, err
+	}
+	if transactions > maxTransactions {
+		return d, fmt.Errorf("transactions are %d, for %d accounts: choose at most %d",
+			transactions, accounts, maxTransactions)
+	}
+	return d, nil
+}

@@ -1,0 +1,164 @@
+package bench
+
+import (
+	"context"
+	"encoding/json"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/internal/cluster"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/engine/usage"
+	"riskprop/party/analysis"
+	"riskprop/party/client"
+	"riskprop/party/plain"
+	"riskprop/party/riskprop"
+)
+
+const (
+	grace        = 24 * time.Hour // slow parties are waited for
+	oneProcessor = "GOMAXPROCS=1"
+)
+
+// processes runs a server and every party as processes of the riskprop binary.
+type processes struct {
+	*bench
+	logger  zerolog.Logger
+	cluster *cluster.Cluster
+	key     string // session of the last key
+}
+
+func (r *processes) generateKey(ctx context.Context, session string) (*measurement, error) {
+	r.key = session
+	m, _, err := r.run(ctx, cluster.SessionConfig{ID: session})
+	return m, err
+}
+
+func (r *processes) propagate(ctx context.Context, session string, _ *folders.Input) (*measurement, error) {
+	m, outcomes, err := r.run(ctx, cluster.SessionConfig{ID: session, KeySession: r.key, AlertShare: r.terms.AlertShare,
+		Periods: int(r.terms.Propagate.Periods), Iterations: len(r.terms.Delta), Delta: delta})
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range outcomes {
+		scores, err := analysis.ReadScores(o.Scores)
+		if err != nil {
+			return nil, err
+		}
+		m.results = append(m.results, plain.Result{Bank: o.Party, Scores: scores})
+	}
+	return m, nil
+}
+
+// outcome is the JSON object of the command party.
+type outcome struct {
+	riskprop.Outcome
+	CPU  float64 `json:"cpu_seconds"`
+	Peak int64   `json:"peak_bytes"`
+}
+
+// run runs a session. It also returns the JSON objects of the parties, sorted by bank.
+func (r *processes) run(ctx context.Context, config cluster.SessionConfig) (*measurement, []outcome, error) {
+	var rounds rounds
+	outcomes := make([]outcome, len(r.cluster.Banks))
+	config.Data, config.Grace = "data", grace
+	config.KeyBits = int(r.terms.Keygen.KeyBits)
+	config.Line = func(bank, line string) {
+		if round, ok := cluster.ParseRound([]byte(line)); ok {
+			rounds.add(bank, round)
+			r.ui.Show("  %s has completed round %d: %s", bank, round.Round, round.Name)
+		}
+		var o outcome
+		if json.Unmarshal([]byte(line), &o) == nil && o.Verdict != "" {
+			outcomes[slices.Index(r.cluster.Banks, bank)] = o
+		}
+	}
+	session, err := r.cluster.NewSession(config)
+	if err != nil {
+		return nil, nil, err
+	}
+	start := time.Now()
+	if err := session.Run(ctx); err != nil {
+		return nil, nil, err
+	}
+	m := &measurement{phases: rounds.costs()}
+	for _, o := range outcomes {
+		m.cpu += o.CPU
+		m.peaks = append(m.peaks, o.Peak)
+		if o.Keygen != nil {
+			m.search = *o.Keygen
+		}
+	}
+	sum := m.rounds()
+	m.around = cost{Seconds: time.Since(start).Seconds() - sum.Seconds, CPU: m.cpu - sum.CPU}
+	if r.plan.restart && config.KeySession != "" {
+		m.restart, err = r.fastestRestart(ctx, session.Parties[r.cluster.Banks[0]])
+	}
+	return m, outcomes, err
+}
+
+// fastestRestart runs a party again whose session has ended, and returns the argument of serial. It
+// takes the best of three: an estimate multiplies by thousands, so a second's delay would add an hour.
+func (r *processes) fastestRestart(ctx context.Context, party *cluster.Process) (cost, error) {
+	again := func(env ...string) (commandCost, error) {
+		return timed(ctx, r.cluster,
+			&cluster.Process{Path: party.Path, Args: party.Args, Env: env, Dir: party.Dir, Log: party.Log})
+	}
+	best := cost{Seconds: math.Inf(1), CPU: math.Inf(1)}
+	for range 3 {
+		all, err := again()
+		if err != nil {
+			return cost{}, err
+		}
+		single, err := again(oneProcessor)
+		if err != nil {
+			return cost{}, err
+		}
+		best = cost{Seconds: min(best.Seconds, all.Seconds), CPU: min(best.CPU, single.CPU)}
+	}
+	return best, nil
+}
+
+// commandCost is what a process has used, with its children.
+type commandCost struct {
+	Seconds float64 `json:"seconds"`
+	CPU     float64 `json:"cpu_seconds"`
+	Peak    int64   `json:"peak_bytes"` // of the largest single process
+}
+
+// timed runs processes side by side, and returns the cost of the first.
+func timed(ctx context.Context, c *cluster.Cluster, all ...*cluster.Process) (commandCost, error) {
+	if err := c.RunAll(ctx, all...); err != nil {
+		return commandCost{}, err
+	}
+	cpu, peak := usage.Of(all[0].State())
+	return commandCost{all[0].Elapsed().Seconds(), cpu, peak}, nil
+}
+
+// sharedKey reads the share of every bank from the log.
+func (r *processes) sharedKey(ctx context.Context) (*sharedKey, error) {
+	key := new(sharedKey)
+	for _, bank := range r.cluster.Banks {
+		c, err := client.Load(ctx, r.cluster.Path(r.key, bank+".yaml"), client.Hooks{Logger: r.logger})
+		if err != nil {
+			return nil, err
+		}
+		share, err := c.ReadKeyShare(ctx, r.key)
+		c.Wipe()
+		if err != nil {
+			return nil, err
+		}
+		key.Key, key.shares = share.Key, append(key.shares, share.Share)
+	}
+	return key, nil
+}
+
+func (r *processes) stop() *serverUsage {
+	r.cluster.Stop()
+	used := new(serverUsage)
+	used.CPU, used.Peak = usage.Of(r.cluster.Servers[0].State())
+	return used
+}

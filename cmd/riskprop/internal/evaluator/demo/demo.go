@@ -1,0 +1,231 @@
+// Package demo has the commands that read the data of all banks: demo and plain.
+package demo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/evaluator/demo/trial"
+	"riskprop/exampledata"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+	"riskprop/party/riskprop"
+	"riskprop/schema"
+)
+
+// DemoOptions are those of the command demo.
+type DemoOptions struct {
+	Data     flags.Folder `placeholder:"DIR" help:"Folder with a folder for each bank (default: an example that is built in, or with --setup a generated month)."`
+	Out      flags.Folder `xor:"out" placeholder:"DIR" help:"New folder for the results (default: scores, where they replace those before)."`
+	Evidence string       `xor:"evidence" placeholder:"FILE" help:"Write the log to this new file, too, for riskprop audit."`
+
+	Setup    flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Run nothing, but write a folder for each party into this new one, and create their log on a NATS server. --alert-share is then 0.02 by default."`
+	Teardown flags.Folder `xor:"out,evidence" placeholder:"DIR" help:"Delete the log of the trial in this folder from its server."`
+	trial.Servers
+
+	Shared
+}
+
+// PlainOptions are those of the command plain.
+type PlainOptions struct {
+	Data flags.Folder `required:"" placeholder:"DIR" help:"Folder with a folder for each bank."`
+	Out  flags.Folder `required:"" placeholder:"DIR" help:"New folder for the results."`
+	Shared
+}
+
+// Shared has the flags of both commands.
+type Shared struct {
+	flags.Model
+	Noise      float64  `default:"0" placeholder:"SIGMA" help:"Standard deviation of the noise on scores that leave a bank, 0 to 1, such as 0.05."`
+	OpenShare  float64  `default:"1" placeholder:"SHARE" help:"Share of each bank's accounts that is opened: those that rank first alone. For the method neighbourhood."`
+	AlertShare *float64 `placeholder:"SHARE" help:"Open only this share of each bank's accounts, such as 0.02: those that rank first jointly. Excludes --noise and --open-share."`
+	KeyBits    uint32   `default:"2048" help:"Bits of the shared key; below 2048 for tests only."`
+	Threshold  *uint32  `placeholder:"T" help:"Number of colluding banks that cannot decrypt; one more can (default: the largest number below half of the banks)."`
+	ui.Format
+}
+
+// Validate is called by the parser of the command line.
+func (o DemoOptions) Validate() error {
+	if o.Servers.Given() && o.Setup == "" {
+		return errors.New("--server, --ca and --allow-non-tls need --setup DIR")
+	}
+	return nil
+}
+
+// trialAlertShare is that of the templates for a consortium.
+const trialAlertShare = 0.02
+
+// setUp sets up a trial with the parameters of the flags.
+func (o DemoOptions) setUp(ctx context.Context, u *ui.UI) error {
+	_, banks, err := folders.Find(string(o.Data)) // the example has as many banks as the generated month
+	if err != nil {
+		return err
+	}
+	if o.AlertShare == nil && o.Noise == 0 && o.OpenShare == 1 {
+		o.AlertShare = new(trialAlertShare)
+	}
+	job := riskprop.Local{Banks: banks}
+	if _, err := o.setParameters(&job); err != nil {
+		return err
+	}
+	t := trial.Trial{Dir: string(o.Setup), Data: string(o.Data), Parameters: job.Parameters, Servers: o.Servers}
+	return t.Setup(ctx, u)
+}
+
+// Run generates a key, propagates the banks' scores under encryption, and writes them. With --setup
+// or --teardown, it manages a trial in separate processes instead.
+func (o DemoOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	switch {
+	case o.Setup != "":
+		return o.setUp(ctx, u)
+	case o.Teardown != "":
+		return trial.Teardown(ctx, u, string(o.Teardown))
+	}
+	defer context.AfterFunc(ctx, func() { u.Note("stopping; a second interrupt ends the process at once") })()
+	return o.run(ctx, u, riskprop.Local{Evidence: o.Evidence, Hooks: u.Hooks(logger)},
+		string(o.Data), o.Out.Results("scores"))
+}
+
+// Run computes on the pooled data what demo computes under encryption, after the same checks.
+func (o PlainOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	return o.run(ctx, u, riskprop.Local{Plaintext: true, Hooks: u.Hooks(logger)}, string(o.Data), o.Out.Results(""))
+}
+
+func (o Shared) run(ctx context.Context, u *ui.UI, job riskprop.Local, data string, out disk.Output) error {
+	start := time.Now()
+	in := new(folders.Input)
+	var err error
+	if in.Name, job.Banks, err = folders.Find(data); err != nil {
+		return err
+	}
+	key, err := o.setParameters(&job)
+	if err != nil {
+		return err
+	}
+	if data == "" && o.Method == schema.Neighbourhood {
+		for bank, example := range job.Banks {
+			job.Banks[bank] = onePeriod(example.(ledger.Files))
+		}
+	}
+	job.Loaded = func(ledgers []*ledger.Ledger) error {
+		in.Ledgers = ledgers
+		var paths []string
+		for _, bank := range in.Banks() {
+			paths = append(paths, analysis.JointPaths(bank)...)
+		}
+		if err := out.Check(paths...); err != nil {
+			return err
+		}
+		showInput(u, in, job.Plaintext)
+		return nil
+	}
+	outcome, err := job.Run(ctx)
+	if err != nil {
+		return err
+	}
+	manifest, err := job.Parameters.Propagate(in.Periods())
+	if err != nil {
+		return err
+	}
+	report := &Report{
+		KeyBits: key.KeyBits, Parties: len(in.Ledgers), Threshold: key.Threshold,
+		Accounts: in.Accounts(), Transactions: in.Edges(),
+		Periods: in.Periods(), Iterations: manifest.Iterations(), Matching: make(map[string][]analysis.Match),
+		BytesWritten: outcome.BytesWritten, Keygen: outcome.Search,
+	}
+	var files []disk.File
+	for _, bank := range in.Banks() {
+		report.Matching[bank] = outcome.Results[bank].Run.Matching
+		outcome.Results[bank].Freeze()
+		outcome.Results[bank].RunFolder = out.Path(bank)
+		if data == "" { // the commands in the report need the data as files
+			outcome.Results[bank].Folder = out.Path(bank, exampleFolder)
+			files = append(files, exampleFiles(bank)...)
+		}
+		files = append(files, outcome.Results[bank].Files(bank)...)
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	if err := out.Write(files...); err != nil {
+		return err
+	}
+	if job.Plaintext {
+		showResults(u, in.Banks(), outcome, report)
+		u.Say("Wrote %s", out.Path("<bank>", config.ScoresFile))
+		u.Say("Wrote %s", out.Path("<bank>", analysis.UnmatchedFile))
+		u.Say("Wrote %s and %s", out.Path("<bank>", analysis.CasesFile), analysis.GraphFile)
+	} else {
+		showFindings(u, in.Banks(), outcome, report)
+	}
+	u.Say("Wrote %s: open it in a browser", out.Path("<bank>", analysis.ReportFile))
+	if job.Evidence != "" {
+		u.Say("Wrote %s: see its rounds with riskprop replay %s", job.Evidence, human.ShellWord(job.Evidence))
+	}
+	if !job.Plaintext && o.Noise == 0 {
+		p := job.Parameters
+		exact := plain.Options{Delta: p.Deltas(), OpenShare: p.OpenShare, AlertShare: p.AlertShare}
+		report.MaxError = new(in.LargestError(exact, scoresOf(in, outcome)))
+	}
+	report.Seconds = Seconds{
+		outcome.Keygen.Seconds(),
+		outcome.Propagate.Seconds(),
+		outcome.Open.Seconds(),
+		time.Since(start).Seconds(),
+	}
+	return u.Report(report)
+}
+
+// setParameters passes the flags to a job. It checks those of the key itself, since a 0 would
+// select the library's default.
+func (o Shared) setParameters(job *riskprop.Local) (key schema.KeygenManifest, err error) {
+	if o.OpenShare == 0 {
+		return key, errors.New("--open-share is 0, so nothing would be opened: choose a share up to 1, such as 0.25")
+	}
+	if o.AlertShare != nil && *o.AlertShare == 0 {
+		return key, errors.New("--alert-share is 0, so nothing would be opened: choose a share up to 1, such as 0.02")
+	}
+	if job.Parameters, err = o.Parameters(); err == nil {
+		job.Parameters.Noise, job.Parameters.OpenShare = o.Noise, o.OpenShare
+		job.Parameters.AlertShare = *cmp.Or(o.AlertShare, new(0.0))
+		key, err = job.Parameters.Keygen(len(job.Banks))
+	}
+	key.KeyBits = o.KeyBits
+	if o.Threshold != nil {
+		key.Threshold = *o.Threshold
+	}
+	job.Parameters.KeyBits, job.Parameters.Threshold = int(key.KeyBits), int(key.Threshold)
+	return key, cmp.Or(err, key.Validate(len(job.Banks)))
+}
+
+// onePeriod adds up the periods of the built-in example, for the method that takes one.
+type onePeriod ledger.Files
+
+func (d onePeriod) Read(rules ledger.Rules, bank string, banks []string) (*ledger.Ledger, error) {
+	return ledger.Files(d).ReadOnePeriod(rules, bank, banks)
+}
+
+// exampleFolder is where a bank's results get a copy of its part of the built-in example.
+const exampleFolder = "data"
+
+func exampleFiles(bank string) []disk.File {
+	all := exampledata.Folders()
+	f := all[slices.IndexFunc(all, func(f exampledata.Folder) bool { return f.Bank == bank })]
+	return []disk.File{
+		{Path: filepath.Join(bank, exampleFolder, config.AccountsFile), Data: f.Accounts},
+		{Path: filepath.Join(bank, exampleFolder, config.TransactionsFile), Data: f.Transactions},
+	}
+}

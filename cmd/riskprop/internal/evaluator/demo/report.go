@@ -1,0 +1,194 @@
+package demo
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/human"
+	"riskprop/party/keygen"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+	"riskprop/party/riskprop"
+)
+
+// risesShown is the number of accounts shown for each bank.
+const risesShown = 5
+
+// casesShown is the same for cases.
+const casesShown = 3
+
+// Report is the JSON object of the commands demo and plain. plain leaves out what it does not have.
+type Report struct {
+	KeyBits      uint32           `json:"key_bits"`
+	Parties      int              `json:"parties"`
+	Threshold    uint32           `json:"threshold"`
+	Accounts     int              `json:"accounts"`
+	Transactions int              `json:"transactions"` // with the same source, destination and period they count as one
+	Periods      int              `json:"periods"`
+	Iterations   int              `json:"iterations"` // in a period
+	Seconds      Seconds          `json:"seconds"`
+	MaxError     *float64         `json:"max_error,omitempty"`     // against the computation in the clear
+	BytesWritten map[string]int64 `json:"bytes_written,omitempty"` // on the log, by bank
+	Keygen       *keygen.Stats    `json:"keygen,omitempty"`
+
+	Matching map[string][]analysis.Match `json:"matching"`
+}
+
+// Seconds are how long the phases of a run took.
+type Seconds struct {
+	Keygen    float64 `json:"keygen,omitzero"`
+	Propagate float64 `json:"propagate,omitzero"`
+	Open      float64 `json:"open,omitzero"`
+	Total     float64 `json:"total"`
+}
+
+// showInput says what is computed, and for plain how much data the banks have.
+func showInput(u *ui.UI, in *folders.Input, plaintext bool) {
+	if !plaintext {
+		u.Say("%d banks propagate risk through %s; none of them shows its data to another.\n", len(in.Ledgers), in.Name)
+		return
+	}
+	u.Say("Risk of %d banks in %s, propagated in the clear on their pooled data.\n", len(in.Ledgers), in.Name)
+	t := new(human.Table)
+	t.Add("bank", "accounts", "transactions")
+	for _, l := range in.Ledgers {
+		t.Add(l.Bank, fmt.Sprint(len(l.Accounts)), fmt.Sprint(len(l.Edges)))
+	}
+	u.Text(t.String() + "\n")
+}
+
+// risesTable lists the accounts of every bank whose scores have risen most.
+func risesTable(banks []string, results map[string]*analysis.Result) *human.Table {
+	t := &human.Table{Left: []int{0, 1}}
+	t.Add("bank", "largest rises", "before", "after", "rise")
+	for _, bank := range banks {
+		rises := largestRises(byID(results[bank]))
+		if results[bank].Run.AlertShare > 0 { // the rounding of a released score is no rise
+			rises = slices.DeleteFunc(rises, func(s ledger.Score) bool { return s.Final-s.Initial < 0.00005 })
+		}
+		for _, s := range rises {
+			t.Add(bank, human.Printable(s.ID),
+				fmt.Sprintf("%.4f", s.Initial), fmt.Sprintf("%.4f", s.Final), fmt.Sprintf("%+.4f", s.Final-s.Initial))
+			bank = ""
+		}
+		if len(rises) == 0 {
+			t.Add(bank, "none")
+		}
+	}
+	return t
+}
+
+// findsTable lists the first unreported accounts of every bank, for the neighbourhood method. Its
+// rises say little, since the initial score is a factor of the priority.
+func findsTable(banks []string, results map[string]*analysis.Result) *human.Table {
+	t := &human.Table{Left: []int{0, 1}}
+	t.Add("bank", "first unreported", "rank", "alone", "initial", "g", "priority")
+	for _, bank := range banks {
+		result, shown := results[bank], 0
+		for _, a := range result.Accounts {
+			if a.Rank > 0 && result.Labels.ByID[a.ID] != ledger.Reported && shown < risesShown {
+				t.Add(bank, human.Printable(a.ID), fmt.Sprint(a.Rank), fmt.Sprint(a.RankAlone),
+					fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.G), fmt.Sprintf("%.6f", a.Priority()))
+				bank, shown = "", shown+1
+			}
+		}
+		if shown == 0 {
+			t.Add(bank, "none")
+		}
+	}
+	return t
+}
+
+// largestRises returns up to risesShown accounts whose scores have risen, the largest rise first.
+func largestRises(scores []ledger.Score) []ledger.Score {
+	rise := func(s ledger.Score) float64 { return s.Final - s.Initial }
+	sorted := slices.DeleteFunc(slices.Clone(scores), func(s ledger.Score) bool { return rise(s) <= 0 })
+	slices.SortStableFunc(sorted, func(a, b ledger.Score) int { return cmp.Compare(rise(b), rise(a)) })
+	return sorted[:min(len(sorted), risesShown)]
+}
+
+// showFindings shows what the banks see only together, or else what each has to look at. It says if
+// their books differ, since such payments may not have counted.
+func showFindings(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
+	u.Say("")
+	matches := slices.Concat(slices.Collect(maps.Values(report.Matching))...)
+	if slices.ContainsFunc(matches, func(m analysis.Match) bool { return m.Agreed != m.Edges }) {
+		u.Matching(report.Matching, false)
+	}
+	if showStories(u, banks, outcome) {
+		return
+	}
+	for _, bank := range banks {
+		u.Say("%s", outcome.Results[bank].Summary())
+	}
+}
+
+// showStories shows the account of each bank that has gained most from the others, and reports
+// whether there is any.
+func showStories(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome) bool {
+	var stories []string
+	for _, bank := range banks {
+		if story := outcome.Results[bank].Story(); story != "" {
+			stories = append(stories, story)
+		}
+	}
+	if stories != nil {
+		u.Say("What the banks see only together:\n  %s\n", strings.Join(stories, "\n  "))
+	}
+	return stories != nil
+}
+
+// showResults shows the results of plain.
+func showResults(u *ui.UI, banks []string, outcome *riskprop.LocalOutcome, report *Report) {
+	var opened []string
+	for _, bank := range banks {
+		r := outcome.Results[bank]
+		if r.Run.OpenShare+r.Run.AlertShare > 0 {
+			opened = append(opened,
+				fmt.Sprintf("%s %d of %d", bank, len(r.Accounts)-r.Run.NotOpened(), len(r.Accounts)))
+		}
+	}
+	run := outcome.Results[banks[0]].Run
+	table := risesTable
+	if run.Rules.Neighbourhood {
+		table = findsTable
+	}
+	if opened != nil {
+		u.Say("Accounts opened: %s. The others are ranked by their value alone.\n", strings.Join(opened, ", "))
+	}
+	if run.Noise > 0 {
+		u.Say("Scores that left a bank were blurred with noise of σ = %v, which differs in every run.\n", run.Noise)
+	}
+	u.Matching(report.Matching, false)
+	u.Text(table(banks, outcome.Results).String() + "\n")
+	showStories(u, banks, outcome)
+	for _, bank := range banks {
+		u.Say("%s", outcome.Results[bank].Summary())
+		u.Cases(outcome.Results[bank].OpenCases(), casesShown)
+	}
+}
+
+// byID returns the scores of a result, sorted by account.
+func byID(r *analysis.Result) []ledger.Score {
+	scores := make([]ledger.Score, len(r.Accounts))
+	for i, a := range r.Accounts {
+		scores[i] = a.Score
+	}
+	slices.SortFunc(scores, func(a, b ledger.Score) int { return strings.Compare(a.ID, b.ID) })
+	return scores
+}
+
+// scoresOf returns the scores of all banks, in the order of their ledgers.
+func scoresOf(in *folders.Input, outcome *riskprop.LocalOutcome) []plain.Result {
+	var results []plain.Result
+	for _, bank := range in.Banks() {
+		results = append(results, plain.Result{Bank: bank, Scores: byID(outcome.Results[bank])})
+	}
+	return results
+}

@@ -1,0 +1,182 @@
+package trial
+
+import (
+	"bytes"
+	"crypto/rand"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"text/template"
+
+	"riskprop/bus/disk"
+	"riskprop/cmd/riskprop/internal/engine/cost"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+const (
+	configFile  = "config.yaml"
+	sessionName = "trial"
+)
+
+//go:embed files.tmpl
+var templates string
+
+// plan is everything that Setup writes.
+type plan struct {
+	parties []string
+	files   []disk.File
+	data    string // describes the banks' data
+	quota   int64
+}
+
+// plan checks the flags and the data, and makes the files of a trial on a log. The caller calls
+// wipe.
+func (t Trial) plan(log string) (*plan, error) {
+	servers, err := t.Servers.addresses()
+	if err != nil {
+		return nil, err
+	}
+	data, err := readData(t.Data, t.Parameters.Rules())
+	if err != nil {
+		return nil, err
+	}
+	sessionText, session, err := t.session(data)
+	if err != nil {
+		return nil, err
+	}
+	shared := []disk.File{{Path: "session.yaml", Data: sessionText}}
+	if file := t.Servers.ca(); file != "" {
+		roots, err := readCertificates(file)
+		if err != nil {
+			return nil, err
+		}
+		shared = append(shared, disk.File{Path: "ca.pem", Data: roots})
+	}
+	p := &plan{parties: append(data.Banks(), auditorName, operatorName), files: data.files, data: data.Name}
+	consortium, err := p.addIdentities()
+	if err != nil {
+		return nil, err
+	}
+	manifest, err := session.PropagateManifest(consortium, [32]byte{})
+	if err != nil {
+		return nil, err
+	}
+	p.quota = quota(manifest, data.Ledgers)
+	shared = append(shared, disk.File{Path: "consortium.yaml", Data: consortium.Marshal()})
+	for _, name := range p.parties {
+		text := render(configFile, partyFile{Name: name, Log: log, Servers: servers, CA: t.Servers.ca() != "",
+			AllowNonTLS: t.Servers.AllowNonTLS, Member: slices.Contains(data.Banks(), name)})
+		p.add(name, disk.File{Path: configFile, Data: text})
+		p.add(name, shared...)
+	}
+	return p, nil
+}
+
+// partyFile is what differs between the configurations of trials.
+type partyFile struct {
+	Name, Log               string
+	Servers                 []string
+	CA, AllowNonTLS, Member bool
+}
+
+// sessionFile is what differs between their sessions.
+type sessionFile struct {
+	config.Parameters
+	Name, Covers string
+	Periods      int
+}
+
+// session returns the session file, as text and parsed.
+func (t Trial) session(data *bankData) ([]byte, *config.Session, error) {
+	periods := max(1, data.Periods())
+	if _, err := t.Parameters.Propagate(periods); err != nil { // its errors name the flags
+		return nil, nil, err
+	}
+	text := render("session.yaml", sessionFile{t.Parameters, sessionName, data.month, periods})
+	session, err := config.ParseSession("the trial's session", text)
+	return text, session, err
+}
+
+func render[T partyFile | sessionFile](name string, values T) []byte {
+	functions := template.FuncMap{"decimal": func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }}
+	parsed := template.Must(template.New("").Funcs(functions).Parse(templates))
+	var text bytes.Buffer
+	if err := parsed.ExecuteTemplate(&text, name, values); err != nil {
+		panic(err) // the template is embedded
+	}
+	return text.Bytes()
+}
+
+// add puts files into a party's folder.
+func (p *plan) add(party string, files ...disk.File) {
+	for _, f := range files {
+		f.Path = filepath.Join(party, f.Path)
+		p.files = append(p.files, f)
+	}
+}
+
+// addIdentities gives each party a fresh identity, and returns their consortium.
+func (p *plan) addIdentities() (*config.Consortium, error) {
+	var publics []config.Public
+	for i, name := range p.parties {
+		role := config.Member
+		if i >= len(p.parties)-2 {
+			role = config.Role(name)
+		} else if name == auditorName || name == operatorName {
+			return nil, fmt.Errorf("a bank cannot be called %s in a trial: rename its folder", name)
+		}
+		id, err := config.NewIdentity(name, role, rand.Reader)
+		if err != nil {
+			return nil, err
+		}
+		public := id.Public()
+		secret, err := config.EncodeIdentity(id, nil)
+		id.Wipe()
+		if err != nil {
+			return nil, err
+		}
+		p.add(name, disk.File{Path: "identity.yaml", Data: secret},
+			disk.File{Path: name + ".pub.yaml", Data: public.Marshal()})
+		publics = append(publics, public)
+	}
+	return config.NewConsortium(publics, 0)
+}
+
+// quota returns an upper estimate of what a bank writes, rounded up to 10 MB. The search for a key
+// exceeds twice its 99th percentile in one of 10,000 runs.
+func quota(m schema.PropagateManifest, ledgers []*ledger.Ledger) int64 {
+	const unit = 10_000_000
+	var accounts, edges int
+	for _, l := range ledgers {
+		accounts, edges = max(accounts, len(l.Accounts)), max(edges, l.Len())
+	}
+	_, key := cost.Key(m.Keygen(), len(ledgers))
+	ciphertexts := accounts*(m.Iterations()*int(m.Periods)+len(ledgers)) + edges*(m.Iterations()+1)
+	size := int64(2*key+cost.Comparison(m, len(ledgers), accounts)) + int64(ciphertexts)*int64(m.KeyBits/4)
+	return (size/unit + 1) * unit
+}
+
+// wipe overwrites the files, among which are the identities.
+func (p *plan) wipe() {
+	for _, f := range p.files {
+		clear(f.Data)
+	}
+}
+
+// removeFolders removes the parties' folders, and the trial's own if Setup has made it.
+func (p *plan) removeFolders(dir string, made bool) error {
+	var errs []error
+	for _, name := range p.parties {
+		errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
+	}
+	if made {
+		errs = append(errs, os.Remove(dir))
+	}
+	return errors.Join(errs...)
+}

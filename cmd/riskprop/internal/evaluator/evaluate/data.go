@@ -1,0 +1,204 @@
+package evaluate
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/exampledata"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// data is a labelled network. All slices are sorted by bank.
+type data struct {
+	folders.Input // with the default rules
+	banks         []string
+	files         []ledger.Files
+	labels        []labels
+	words         []map[string]string // of the labels, as the banks write them
+	marked        bool                // the files have no scores, so reported accounts get a score of 1
+}
+
+// read returns the ledgers of all banks under some rules.
+func (d *data) read(r ledger.Rules) ([]*ledger.Ledger, error) {
+	var ledgers []*ledger.Ledger
+	for i, bank := range d.banks {
+		l, err := d.files[i].Read(r, bank, d.banks)
+		if err != nil {
+			return nil, err
+		}
+		ledgers = append(ledgers, l)
+	}
+	if d.marked {
+		d.mark(ledgers)
+	}
+	return ledgers, nil
+}
+
+// mark gives the reported accounts a score of 1.
+func (d *data) mark(ledgers []*ledger.Ledger) {
+	for bank, l := range ledgers {
+		for i, a := range l.Accounts {
+			if d.labels[bank][a.ID] == ledger.Reported {
+				l.Accounts[i].Score = 1
+			}
+		}
+	}
+}
+
+// scored reports whether any account has a score.
+func (d *data) scored() bool {
+	return slices.ContainsFunc(d.Ledgers, func(l *ledger.Ledger) bool {
+		return slices.ContainsFunc(l.Accounts, func(a ledger.Account) bool { return a.Score > 0 })
+	})
+}
+
+// export returns the data of a generated network.
+func export(n *exampledata.Network, layout exampledata.Layout) (*data, error) {
+	list, err := n.Export(layout)
+	if err != nil {
+		return nil, err
+	}
+	slices.SortFunc(list, func(a, b exampledata.Folder) int { return strings.Compare(a.Bank, b.Bank) })
+	d := new(data)
+	for _, f := range list {
+		own, err := ledger.ParseLabels(ledger.File{Data: f.Labels})
+		if err != nil {
+			return nil, err
+		}
+		d.banks, d.labels = append(d.banks, f.Bank), append(d.labels, own)
+		d.files = append(d.files, filesOf(f))
+	}
+	d.Ledgers, err = d.read(rules(ownFunds))
+	return d, err
+}
+
+func filesOf(f exampledata.Folder) ledger.Files {
+	return ledger.Files{Accounts: ledger.File{Data: f.Accounts}, Transactions: ledger.File{Data: f.Transactions}}
+}
+
+// readFiles returns the files of the banks' folders in dir, by bank.
+func readFiles(dir string) (map[string]ledger.Files, error) {
+	_, found, err := folders.Find(dir)
+	if err != nil {
+		return nil, err
+	}
+	files := make(map[string]ledger.Files)
+	for _, bank := range slices.Sorted(maps.Keys(found)) {
+		if files[bank], err = config.ReadBank(filepath.Join(dir, bank)); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+// readBanks reads the banks' folders in dir, with their labels.
+func readBanks(u *ui.UI, dir string) (*data, error) {
+	files, err := readFiles(dir)
+	if err != nil {
+		return nil, err
+	}
+	d := &data{banks: slices.Sorted(maps.Keys(files))}
+	for _, bank := range d.banks {
+		d.files = append(d.files, files[bank])
+	}
+	if d.Ledgers, err = d.read(rules(ownFunds)); err != nil {
+		return nil, err
+	}
+	d.Warn(u)
+	for _, l := range d.Ledgers {
+		u.WarnEach(config.IgnoredFiles(filepath.Join(dir, l.Bank)))
+		own, err := readLabels(u, l, config.LabelsOf(filepath.Join(dir, l.Bank)))
+		if err != nil {
+			return nil, err
+		}
+		d.labels = append(d.labels, own.ByID)
+		d.words = append(d.words, own.Words)
+	}
+	return d, nil
+}
+
+func (d *data) seeks() bool {
+	return slices.ContainsFunc(d.labels, func(own labels) bool { return own.sought() > 0 })
+}
+
+// seekFilings makes launderers of the accounts that are reported in other words, such as SAR. Data
+// sets that mark their launderers so have nobody else to find. In a journal of outcomes, it does the
+// same for words such as mule.
+func (d *data) seekFilings(u *ui.UI) {
+	filings := make(map[string]int)
+	for bank, own := range d.labels {
+		for id, word := range d.words[bank] {
+			launders := own[id] != "" || tabular.ClassifyLabel(word) == tabular.Positive
+			if launders && tabular.Fold(word) != ledger.Reported {
+				own[id] = word
+				filings[word]++
+			}
+		}
+	}
+	if len(filings) > 0 {
+		u.Warn("the labels give no other launderers, so these are to be found: %s; the figures are too good if the "+
+			"initial scores know of them", ledger.QuoteCounts(filings))
+	}
+}
+
+// readData is readBanks for a month that is to be measured.
+func readData(u *ui.UI, dir string) (*data, error) {
+	d, err := readBanks(u, dir)
+	if err != nil {
+		return nil, err
+	}
+	if !d.seeks() {
+		d.seekFilings(u)
+	}
+	if !d.seeks() {
+		return nil, fmt.Errorf("no %s in %s has a launderer who is not reported already: there is nothing to measure",
+			config.LabelsFile, dir)
+	}
+	d.marked = !d.scored()
+	if d.marked {
+		d.mark(d.Ledgers)
+		if !d.scored() {
+			return nil, fmt.Errorf(
+				"all initial scores in %s are 0, so there is nothing to propagate: put scores into %s",
+				dir, config.AccountsFile)
+		}
+		u.Note("all initial scores are 0, so reported accounts start with a score of 1")
+	}
+	return d, nil
+}
+
+func readLabels(u *ui.UI, l *ledger.Ledger, source config.LabelSource) (own ledger.Labels, err error) {
+	if _, err := os.Stat(source.Path); err != nil {
+		return own, fmt.Errorf("the launderers of %s are not known: %w", l.Bank, err)
+	}
+	journal, err := source.Load()
+	if err != nil || journal == nil {
+		return own, err
+	}
+	own = journal.Labels(l)
+	for _, id := range slices.Sorted(maps.Keys(own.ByID)) {
+		switch _, known := l.Index(id); {
+		case known:
+		case journal.Format.OutcomesOnly: // of another month
+			delete(own.ByID, id)
+		default:
+			return own, fmt.Errorf("%s: no account %s is in %s: fix the id, or remove the line",
+				source.Path, human.Printable(id), config.AccountsFile)
+		}
+	}
+	maps.DeleteFunc(own.Words, func(id, _ string) bool {
+		_, known := l.Index(id)
+		return !known || own.Outcomes[id] == ledger.Cleared
+	})
+	u.Labels(own)
+	return own, nil
+}

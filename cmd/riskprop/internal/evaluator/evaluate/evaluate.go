@@ -1,0 +1,298 @@
+// Package evaluate measures how well each method finds launderers where they are known, and what
+// its results disclose. No bank sees another's accounts, so every bank ranks its own.
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/crypto/fixed"
+	"riskprop/exampledata"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/schema"
+)
+
+// Options are those of the command evaluate. The defaults of AlertShare and MinAmount are those of
+// the template, configs/neighbourhood.yaml.
+type Options struct {
+	Months       int          `placeholder:"N" help:"Count the launderers found in so many consecutive months, such as 7, where only investigated accounts get outcomes. With --data that hold months, the default is all."`
+	Launderers   float64      `placeholder:"SHARE" help:"With generated months: share of the accounts that launder in each, such as 0.001, instead of the scenario's."`
+	Capacity     int          `placeholder:"N" help:"With months: accounts that each bank investigates in a month, instead of 1 % of its accounts."`
+	Seeds        *int         `placeholder:"N" help:"Networks to generate for each scenario, or draws of the first reports in your months: 5, or 10 with --grid. More give narrower confidence intervals."`
+	Seed         uint64       `default:"1" help:"Seed of the first network; the others have the next ones."`
+	Accounts     int          `default:"20000" help:"Accounts of all banks together."`
+	Banks        int          `default:"3" help:"Banks, 3 to 31."`
+	Scenario     string       `default:"base" placeholder:"NAME" help:"Kind of the generated networks, such as one-bank. An unknown name lists all."`
+	Reported     float64      `default:"0.33" placeholder:"SHARE" help:"Share of each bank's launderers that it has reported; their score is 1. With months, those of the first, which only train. With 0, scores come from cash."`
+	WholeSchemes bool         `help:"Report each scheme whole or not at all."`
+	Data         flags.Folder `placeholder:"DIR" help:"Evaluate these data instead: a folder for each bank, with the known launderers in labels.csv; or months, as gen --months writes them."`
+	History      flags.Folder `placeholder:"DIR" help:"With --data: an earlier month of the same banks, whose reports train the models for the new month."`
+	AlertShare   float64      `default:"0.02" placeholder:"SHARE" help:"Share of the accounts that is released in the rows with alerts; 0 leaves them out."`
+	Noise        float64      `default:"0.05" placeholder:"SIGMA" help:"Noise in the rows with noise."`
+	OpenShare    float64      `default:"0.25" placeholder:"SHARE" help:"Share of the accounts that is opened in those rows."`
+	MinAmount    fixed.Amount `default:"10" placeholder:"AMOUNT" help:"Minimum amount of an edge in the rows with alerts or noise."`
+	Session      string       `placeholder:"FILE" help:"Take alert_share and min_amount from this session file instead; with months, also mean_score."`
+	Sweep        bool         `help:"Also vary each limit by itself, and infer scores with chains of accounts and from twelve runs. With months: also try unscaled scores, visible reports, and a bank without a model."`
+	Grid         *bool        `negatable:"" help:"Also compare the rules and settings of the method flow, in all scenarios and without reports. Slow; --json implies it unless --no-grid is given."`
+	Cases        bool         `help:"Instead, measure how well the cases of the report match the schemes. With --data, only their sizes."`
+	ui.Format
+
+	meanScore float64 // of the loop over months
+}
+
+const (
+	minSeeds = 2 // for an interval
+	maxSeeds = 1000
+)
+
+// Run measures, and shows the tables.
+func (o Options) Run(ctx context.Context, u *ui.UI) error {
+	o.meanScore = defaultMeanScore
+	if o.Session != "" {
+		if err := o.readSession(); err != nil {
+			return err
+		}
+	}
+	if err := o.check(); err != nil {
+		return err
+	}
+	if o.overMonths() {
+		return o.runLoops(ctx, u)
+	}
+	if o.Cases {
+		return o.runGrouping(ctx, u)
+	}
+	measure := o.generated
+	if o.Data != "" {
+		measure = o.given
+	}
+	report, err := measure(ctx, u)
+	if err != nil {
+		return err
+	}
+	if report.Matching != nil {
+		u.Matching(report.Matching, true)
+	}
+	display{report, u}.show()
+	return u.Report(report)
+}
+
+func (o *Options) readSession() error {
+	s, err := config.LoadSession(o.Session)
+	if err != nil {
+		return err
+	}
+	m, err := s.Propagation()
+	o.AlertShare, o.MinAmount = float64(m.AlertShare)/schema.ShareUnit, fixed.Units(m.MinAmount)
+	o.meanScore = s.MeanScore
+	if err == nil && o.overMonths() && (!m.Neighbourhood || m.Noise > 0 || m.OpenShare > 0) {
+		return fmt.Errorf("%s: months need the method neighbourhood, without noise and open_share", o.Session)
+	}
+	return err
+}
+
+func (o Options) check() error {
+	switch {
+	case o.seeds() < minSeeds || o.seeds() > maxSeeds:
+		return fmt.Errorf("seeds are %d: choose %d to %d", o.seeds(), minSeeds, maxSeeds)
+	case !(o.Reported >= 0 && o.Reported < 1):
+		return fmt.Errorf("the reported share is %v: choose 0 to below 1, so that launderers are left to find",
+			o.Reported)
+	case o.Months < 0 || o.Months == 1:
+		return fmt.Errorf("months are %d: choose at least 2, since the first only trains", o.Months)
+	case o.Capacity < 0 || o.Capacity > 0 && !o.overMonths():
+		return errors.New("--capacity needs a positive number, and --months")
+	case o.Launderers != 0 && (o.Months == 0 || o.Data != ""):
+		return errors.New("--launderers needs --months, and does not go with --data")
+	case o.overMonths() && (o.Cases || o.History != "" || o.WholeSchemes || o.Grid != nil && *o.Grid):
+		return errors.New("months have a table of their own: leave out --cases, --history, --whole-schemes and --grid")
+	case o.overMonths() && (o.Noise != 0.05 || o.OpenShare != 0.25): // the flags' defaults, as below
+		return errors.New("months are limited only by alerts: leave out --noise and --open-share")
+	case o.overMonths() && o.Data != "" && (o.Accounts != 20000 || o.Banks != 3 || o.Scenario != "base"):
+		return errors.New("--accounts, --banks and --scenario describe generated months, and do not go with --data")
+	case o.Cases && (o.Sweep || o.Grid != nil && *o.Grid):
+		return errors.New("--cases has a table of its own: leave out --sweep and --grid")
+	case o.History != "" && (o.Data == "" || o.Cases):
+		return errors.New("--history needs --data, and does not go with --cases")
+	case o.OpenShare == 0:
+		return errors.New("nothing would be opened: choose an open share above 0, or 1 for all accounts")
+	}
+	p := config.Parameters{Method: neighbourhood, Noise: o.Noise, OpenShare: o.OpenShare, MinAmount: o.MinAmount}
+	_, err := p.Propagate(1)
+	_, ofAlerts := config.Parameters{AlertShare: o.AlertShare}.Propagate(1)
+	return cmp.Or(err, ofAlerts)
+}
+
+// overMonths reports whether consecutive months are evaluated.
+func (o Options) overMonths() bool { return o.Months != 0 || len(o.monthFolders()) > 0 }
+
+// grid reports whether the grid is wanted. Scripts expect it in the JSON, under "cases".
+func (o Options) grid() bool { return !o.Cases && !o.overMonths() && *cmp.Or(o.Grid, &o.JSON) }
+
+// seeds returns the number of networks of each scenario.
+func (o Options) seeds() int {
+	switch {
+	case o.Seeds != nil:
+		return *o.Seeds
+	case o.grid():
+		return 10
+	}
+	return 5
+}
+
+// world returns the scenario of the generated networks.
+func (o Options) world() (exampledata.World, error) {
+	var names []string
+	for _, w := range exampledata.Worlds() {
+		names = append(names, w.Name)
+		if w.Name == o.Scenario {
+			return w, nil
+		}
+	}
+	return exampledata.World{},
+		fmt.Errorf("no scenario is called %q: choose one of %s", o.Scenario, strings.Join(names, ", "))
+}
+
+// size returns that of generated network i.
+func (o Options) size(i int) exampledata.Size {
+	return exampledata.Size{Banks: o.Banks, Accounts: o.Accounts, Seed: o.Seed + uint64(i)}
+}
+
+// generated measures generated networks.
+func (o Options) generated(ctx context.Context, u *ui.UI) (*report, error) {
+	results, err := o.tryAll(ctx, u, nil)
+	if err != nil {
+		return nil, err
+	}
+	r := &report{Seeds: o.seeds(), Seed: o.Seed, Accounts: o.Accounts, Banks: o.Banks, options: o, layers: true}
+	for _, one := range results {
+		r.noModel = cmp.Or(r.noModel, one.noModel)
+	}
+	if r.noModel != nil && slices.ContainsFunc(results, func(one result) bool { return one.noModel == nil }) {
+		if results, err = o.tryAll(ctx, u, r.noModel); err != nil { // so that all have the same rows
+			return nil, err
+		}
+	}
+	r.summarize(results)
+	if o.grid() {
+		r.networks, err = o.measureWorlds(ctx, u)
+		r.summarizeGrid()
+	}
+	return r, err
+}
+
+// tryAll calls try for each generated network.
+func (o Options) tryAll(ctx context.Context, u *ui.UI, noModel error) ([]result, error) {
+	return eachNetwork(ctx, u, "network", o.seeds(), func(i int) (result, error) {
+		_, d, err := o.generate(o.size(i))
+		if err != nil {
+			return result{}, err
+		}
+		_, earlier, err := o.generate(o.size(i + maxSeeds))
+		if err != nil {
+			return result{}, err
+		}
+		return o.try(ctx, d, earlier, o.size(i).Seed, noModel)
+	})
+}
+
+// generate returns a network of the scenario, and its data with days and reports.
+func (o Options) generate(size exampledata.Size) (*exampledata.Network, *data, error) {
+	world, err := o.world()
+	if err != nil {
+		return nil, nil, err
+	}
+	n, err := world.Generate(size)
+	if err != nil {
+		return nil, nil, err
+	}
+	layout := exampledata.Layout{Periods: 1, Days: true, Reported: o.Reported, Whole: o.WholeSchemes, Seed: size.Seed}
+	d, err := export(n, layout)
+	return n, d, err
+}
+
+// given measures the data of the user.
+func (o Options) given(ctx context.Context, u *ui.UI) (*report, error) {
+	u.Show("  measuring %s …", o.Data)
+	d, err := readData(u, string(o.Data))
+	if err != nil {
+		return nil, err
+	}
+	earlier := d
+	if o.History != "" {
+		if earlier, err = readBanks(u, string(o.History)); err != nil {
+			return nil, err
+		}
+		if !slices.Equal(earlier.banks, d.banks) {
+			return nil, fmt.Errorf("%s and %s have different banks: give both a folder for each", o.History, o.Data)
+		}
+	}
+	measured, err := o.try(ctx, d, earlier, o.Seed, nil)
+	if err != nil {
+		return nil, err
+	}
+	r := &report{Data: string(o.Data), Banks: len(d.Ledgers), Accounts: d.Accounts(), options: o, periods: d.Periods(),
+		noModel: measured.noModel, Matching: folders.Matches(d.Ledgers, ledger.Match(d.Ledgers))}
+	r.summarize([]result{measured})
+	if o.grid() {
+		err = r.measureGrid(d)
+	}
+	return r, err
+}
+
+// try measures all rows on one network, and the same as a new month after an earlier one. The rows
+// have no model if there is a reason against it.
+func (o Options) try(ctx context.Context, d, earlier *data, seed uint64, noModel error) (result, error) {
+	t := newTrial(d, seed)
+	own, err := d.train(ctx, seed)
+	t.model = own.results
+	r := result{noModel: cmp.Or(noModel, err)}
+	past := own
+	if earlier != d {
+		past, err = earlier.train(ctx, seed)
+	}
+	if err == nil && len(own.features) == len(d.banks) { // the new month needs no reports
+		r.ahead, err = o.ahead(*t, own.features, past)
+	}
+	if err != nil && o.History != "" {
+		return r, fmt.Errorf("--history: %w", err)
+	}
+	rows := o.rows(r.noModel == nil)
+	r.outcomes, err = each(ctx, len(rows), func(i int) (outcome, error) { return t.measure(rows[i]), nil })
+	return r, err
+}
+
+// eachNetwork is [each] with a progress bar.
+func eachNetwork[T any](ctx context.Context, u *ui.UI, what string, n int, do func(i int) (T, error)) ([]T, error) {
+	return each(ctx, n, func(i int) (T, error) {
+		u.Show("%s %s %d of %d", ui.Bar(i, n), what, i+1, n)
+		return do(i)
+	})
+}
+
+// each returns the results of do for 0 to n-1, computed on all processors.
+func each[T any](ctx context.Context, n int, do func(i int) (T, error)) ([]T, error) {
+	results := make([]T, n)
+	group, running := errgroup.WithContext(ctx)
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for i := 0; i < n && running.Err() == nil; i++ {
+		group.Go(func() (err error) {
+			if running.Err() == nil {
+				results[i], err = do(i)
+			}
+			return err
+		})
+	}
+	return results, cmp.Or(group.Wait(), context.Cause(ctx))
+}

@@ -1,0 +1,196 @@
+package evaluate
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/exampledata"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+)
+
+// variant is one way to rank the accounts of a world.
+type variant struct {
+	World string `json:"world,omitempty"`
+	View  View   `json:"view"`
+	Setting
+}
+
+// View says what a bank knows.
+type View string
+
+// Views. A bank alone can treat income from other banks in two ways.
+const (
+	Initial     View = "initial score" // nothing is propagated
+	AloneIgnore View = "alone, ignore" // income from other banks does not count
+	AloneIncome View = "alone, income" // it counts, with a score of 0
+	Joint       View = "joint"
+)
+
+// Setting is what the members of a session agree on.
+type Setting struct {
+	Rules      string  `json:"rules"` // a name in rules
+	Delta      float64 `json:"delta"`
+	Iterations int     `json:"iterations"`
+	Periods    int     `json:"periods"`
+	MinSources int     `json:"min_sources"` // see [ledger.Sources.Withheld]
+}
+
+// The names of rules.
+const (
+	reference = "reference"
+	ownFunds  = "own funds"
+	noWages   = "own funds, no wages"
+	noOutside = "own funds, outside ignored"
+)
+
+// rules returns the rules with a name.
+func rules(name string) ledger.Rules {
+	r := ledger.Rules{OwnFunds: name != reference, Outside: name != noOutside, Reconcile: true}
+	if name == noWages {
+		r.LeaveOut = []string{"wages"}
+	}
+	return r
+}
+
+// experiment is one network on which variants are measured.
+type experiment struct {
+	*data
+	network *exampledata.Network        // nil: a user's data, where variants of one period stand for all
+	all     int                         // periods of a user's data
+	periods int                         // of the data
+	ledgers map[string][]*ledger.Ledger // by the name of the rules
+	joined  map[joinedKey][]*plain.Network
+}
+
+type joinedKey struct {
+	rules string
+	view  View
+}
+
+// use replaces the data.
+func (e *experiment) use(d *data, periods int) {
+	e.data, e.periods = d, periods
+	e.ledgers, e.joined = map[string][]*ledger.Ledger{ownFunds: d.Ledgers}, make(map[joinedKey][]*plain.Network)
+}
+
+// measureWorlds measures networks of all worlds, and returns their qualities, sorted by seed.
+func (o Options) measureWorlds(ctx context.Context, u *ui.UI) ([]qualities, error) {
+	worlds := exampledata.Worlds()
+	return eachNetwork(ctx, u, "grid: network", len(worlds)*o.seeds(), func(i int) (qualities, error) {
+		world := worlds[i/o.seeds()]
+		n, err := world.Generate(o.size(i % o.seeds()))
+		if err != nil {
+			return nil, err
+		}
+		return (&experiment{network: n}).run(variants(world.Name))
+	})
+}
+
+// measureGrid measures the data of a user. Variants of one period stand for all their periods.
+func (r *report) measureGrid(d *data) error {
+	e := &experiment{all: d.Periods()}
+	e.use(d, 1)
+	result, err := e.run(slices.DeleteFunc(variants(base()), func(v variant) bool { return v.Periods > 1 }))
+	for _, own := range d.labels {
+		r.layers = r.layers || own.layers(maps.Keys(own)) > 0
+	}
+	r.networks = []qualities{result}
+	r.summarizeGrid()
+	return err
+}
+
+// qualities has those of the variants that were measured on one network.
+type qualities map[variant]Quality
+
+// run measures some variants.
+func (e *experiment) run(variants []variant) (qualities, error) {
+	result := make(qualities)
+	for _, v := range variants {
+		q, err := e.measure(v)
+		if err != nil {
+			return nil, err
+		}
+		result[v] = q
+	}
+	return result, nil
+}
+
+// measure returns the quality of a variant, as a mean over the banks.
+func (e *experiment) measure(v variant) (Quality, error) {
+	if err := e.load(v); err != nil {
+		return Quality{}, err
+	}
+	delta := slices.Repeat([]float64{v.Delta}, v.Iterations)
+	if v.View == Initial {
+		delta = nil
+	}
+	periods := max(v.Periods, e.all)
+	var results []plain.Result
+	for _, n := range e.join(v.Rules, v.View) {
+		results = append(results, n.Propagate(delta, periods)...)
+	}
+	var all []Quality
+	for i, result := range results {
+		if e.labels[i].sought() == 0 {
+			continue
+		}
+		withheld := 0
+		if v.MinSources > 0 { // a withheld score is replaced by what the bank finds alone
+			alone := e.join(v.Rules, AloneIncome)[i].Propagate(delta, periods)[0].Scores
+			sources := e.ledgers[v.Rules][i].MatchedSources(result.Matching, v.MinSources)
+			for account, closed := range sources.Withheld(v.MinSources, periods, len(delta)) {
+				if closed {
+					result.Scores[account] = alone[account]
+					withheld++
+				}
+			}
+		}
+		q := qualityOf(result.Scores, e.labels[i])
+		q[Withheld] = float64(withheld) / float64(len(result.Scores))
+		all = append(all, q)
+	}
+	return mean(all), nil
+}
+
+// load divides the four weeks into the periods of a variant, and reads the ledgers by its rules.
+func (e *experiment) load(v variant) (err error) {
+	if v.Periods != e.periods {
+		d, err := export(e.network, exampledata.Layout{Periods: v.Periods})
+		if err != nil {
+			return err
+		}
+		e.use(d, v.Periods)
+	}
+	if e.ledgers[v.Rules] == nil {
+		e.ledgers[v.Rules], err = e.read(rules(v.Rules))
+	}
+	return err
+}
+
+// join returns the networks in which the scores are propagated: a joint one, or one for each bank.
+func (e *experiment) join(name string, view View) []*plain.Network {
+	key := joinedKey{name, view}
+	if view == Initial {
+		key.view = Joint
+	}
+	if e.joined[key] != nil {
+		return e.joined[key]
+	}
+	if key.view == Joint {
+		e.joined[key] = []*plain.Network{plain.Join(e.ledgers[name])}
+		return e.joined[key]
+	}
+	for _, l := range e.ledgers[name] {
+		var ignored []int
+		for i, edge := range l.Edges {
+			if view == AloneIgnore && l.Peer(edge) != l.Bank {
+				ignored = append(ignored, i)
+			}
+		}
+		e.joined[key] = append(e.joined[key], plain.Alone(l.Without(ignored), nil))
+	}
+	return e.joined[key]
+}

@@ -1,0 +1,200 @@
+package evaluate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/exampledata"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+)
+
+// grouping has the figures of one way to group the alerts of a method, by the keys of
+// [groupFigures]. Those that do not apply are missing.
+type grouping struct {
+	Method  string               `json:"method"`
+	Rule    string               `json:"rule"`
+	Figures map[string]*Estimate `json:"figures"`
+}
+
+// groupFigure is a quotient of two sums of a [tally].
+type groupFigure struct {
+	key, text   string
+	percent     bool
+	part, whole int
+}
+
+func groupFigures(t tally) []groupFigure {
+	return []groupFigure{
+		{"alerts", "alerts of a bank", false, t.alerts, t.banks},
+		{"launderers", "launderers among them, %", true, t.launderers, t.alerts},
+		{"alerts_per_case", "alerts per case", false, t.alerts, t.cases},
+		{"largest", "alerts in a bank's largest case", false, t.largest, t.banks},
+		{"launderers_in_largest", "launderers among them, %", true, t.inLargest, t.largest},
+		{"precision", "precision, all pairs, %", true, t.right, t.joined},
+		{"precision_of_launderers", "of launderers only, %", true, t.right, t.joinedGuilty},
+		{"recall", "recall, %", true, t.right, t.related},
+		{"linkable", "pairs that a bank can link, %", true, t.linkable, t.related},
+		{"asked_in_scheme", "asked about and in the scheme, %", true, t.askedRight, t.asked},
+		{"listed", "accounts on a bank's list to ask", false, t.listed, t.lists},
+		{"launderers_listed", "launderers among them, %", true, t.listedRight, t.listed},
+	}
+}
+
+// groupAll measures the cases of each network, by method.
+func (o Options) groupAll(ctx context.Context, u *ui.UI) ([]map[string]tallies, error) {
+	if o.Data == "" {
+		return eachNetwork(ctx, u, "network", o.seeds(), func(i int) (map[string]tallies, error) {
+			return o.groupGenerated(ctx, o.size(i))
+		})
+	}
+	d, err := readData(u, string(o.Data))
+	if err != nil {
+		return nil, err
+	}
+	return each(ctx, 1, func(int) (map[string]tallies, error) { return groupBoth(ctx, d, d, nil, o.Seed) })
+}
+
+// runGrouping measures the cases, and shows their table.
+func (o Options) runGrouping(ctx context.Context, u *ui.UI) error {
+	networks, err := o.groupAll(ctx, u)
+	if err != nil {
+		return err
+	}
+	var columns []grouping
+	for _, method := range []string{flow, neighbourhood} {
+		for rule, name := range groupRules {
+			g := grouping{method, name, make(map[string]*Estimate)}
+			for i, f := range groupFigures(tally{}) {
+				e := estimate(samplesOf(networks, func(n map[string]tallies) (float64, bool) {
+					ratio := groupFigures(n[method][rule])[i]
+					return float64(ratio.part) / float64(ratio.whole), ratio.whole > 0
+				}))
+				if e == nil {
+					continue
+				}
+				if !f.percent {
+					e = &Estimate{e.Mean / 100, e.Plus / 100}
+				}
+				g.Figures[f.key] = e
+			}
+			columns = append(columns, g)
+		}
+	}
+	showGrouping(u, columns)
+	return u.Report(struct {
+		Groupings []grouping `json:"groupings"`
+	}{columns})
+}
+
+func showGrouping(u *ui.UI, columns []grouping) {
+	methods, names := []string{""}, []string{"joined by"}
+	for _, g := range columns {
+		methods, names = append(methods, g.Method), append(names, g.Rule)
+	}
+	t := &human.Table{Left: []int{0}}
+	t.Add(methods...)
+	t.Add(names...)
+	for _, f := range groupFigures(tally{}) {
+		cells := []string{f.text}
+		for _, g := range columns {
+			cells = append(cells, interval(g.Figures[f.key]))
+		}
+		if cmp.Or(cells[1:]...) != "" {
+			t.Add(cells...)
+		}
+	}
+	u.Table(t)
+	u.Say("The baselines join alerts by direct payments only, or also by any shared counterparty.")
+	u.Say("Precision is the share of the pairs of alerts in one case that are in one scheme, and recall the reverse.")
+}
+
+// groupGenerated measures one network: flow on its cash scores, and neighbourhood on its reports.
+func (o Options) groupGenerated(ctx context.Context, size exampledata.Size) (map[string]tallies, error) {
+	n, reported, err := o.generate(size)
+	if err != nil {
+		return nil, err
+	}
+	cash, err := export(n, exampledata.Layout{Periods: 1})
+	if err != nil {
+		return nil, err
+	}
+	return groupBoth(ctx, cash, reported, n.Schemes(), size.Seed)
+}
+
+// groupBoth measures flow on initial scores, and neighbourhood on a model of the reports.
+func groupBoth(
+	ctx context.Context, initial, reported *data, schemes map[string]int, seed uint64,
+) (map[string]tallies, error) {
+	model, err := reported.train(ctx, seed)
+	if err != nil {
+		return nil, fmt.Errorf("the cases of %s need a local model: %w", neighbourhood, err)
+	}
+	both := make(map[string]tallies)
+	if both[flow], err = initial.group(flow, nil, schemes); err == nil {
+		both[neighbourhood], err = reported.group(neighbourhood, model.results, schemes)
+	}
+	return both, err
+}
+
+// group runs a method with its defaults, and judges the cases of all banks. Model and schemes may
+// be nil.
+func (d *data) group(method string, model []*learn.Scoring, schemes map[string]int) (sum tallies, err error) {
+	p := config.Parameters{Method: method}
+	m, err := p.Propagate(1)
+	if err != nil {
+		return sum, err
+	}
+	ledgers, err := d.read(p.Rules())
+	if err != nil {
+		return sum, err
+	}
+	for bank, l := range ledgers {
+		l = l.OnePeriod()
+		if model != nil {
+			for i, score := range model[bank].Scores {
+				l.Accounts[i].Score = score
+			}
+		}
+		if l.Payments, err = d.files[bank].Payments(l.Bank); err != nil {
+			return sum, err
+		}
+		ledgers[bank] = l
+	}
+	for bank, scores := range plain.Join(ledgers).Run(plain.Options{Delta: p.Deltas(), Periods: 1}) {
+		r := analysis.Joint(m, d.banks, ledgers[bank], scores.Matching, scores.Scores)
+		r.Labels.Outcomes = make(map[string]string)
+		for id, label := range d.labels[bank] {
+			if label == ledger.Reported {
+				r.Labels.Outcomes[id] = label
+			}
+		}
+		sum.add(ledgers[bank].Payments, r.Cases(), truth{d.labels[bank], schemes})
+		d.judgeList(&sum[0], r.Cases())
+	}
+	return sum, nil
+}
+
+// judgeList counts the accounts on one bank's list of whom to ask. Those at non-members have no
+// labels, and count as honest.
+func (d *data) judgeList(t *tally, cases []analysis.Case) {
+	listed := make(map[int]bool) // by place
+	for _, c := range cases {
+		for _, p := range c.Counterparties {
+			if p.AskRank > 0 && !listed[p.AskRank] {
+				listed[p.AskRank] = true
+				bank := slices.Index(d.banks, p.Bank)
+				t.listedRight += count(bank >= 0 && d.labels[bank][p.ID] != "")
+			}
+		}
+	}
+	t.lists++
+	t.listed += len(listed)
+}

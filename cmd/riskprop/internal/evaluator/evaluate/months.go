@@ -1,0 +1,179 @@
+package evaluate
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/exampledata"
+	"riskprop/party/config"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// month is one of several consecutive months. All slices are sorted by bank.
+type month struct {
+	folders.Input // named as in 2026-01, with the rules of the session
+	middle        ledger.Date
+	next          string // the name of the month after it
+	features      []*learn.Features
+	launders      map[ledger.Endpoint]bool
+}
+
+// newMonth reads the banks' files, and computes their features.
+func (o Options) newMonth(ctx context.Context, name string, files map[string]ledger.Files) (*month, error) {
+	start, err := time.Parse("2006-01", name)
+	if err != nil {
+		return nil, fmt.Errorf("the folder %s in %s is not a month: name it as in 2026-01", name, o.Data)
+	}
+	m := &month{Input: folders.Input{Name: name}, launders: make(map[ledger.Endpoint]bool)}
+	m.middle = ledger.Date(start.Year()*10_000 + int(start.Month())*100 + 15)
+	m.next = start.AddDate(0, 1, 0).Format("2006-01")
+	rules := config.Parameters{Method: neighbourhood, MinAmount: o.MinAmount}.Rules()
+	rules.Compact = true
+	banks := slices.Sorted(maps.Keys(files))
+	for _, bank := range banks {
+		l, err := files[bank].ReadOnePeriod(rules, bank, banks)
+		if err != nil {
+			return nil, err
+		}
+		f, err := learn.Read(ctx, files[bank], bank)
+		if err != nil {
+			return nil, err
+		}
+		m.Ledgers, m.features = append(m.Ledgers, l), append(m.features, f)
+	}
+	return m, nil
+}
+
+// generateMonths returns the months of generated network i.
+func (o Options) generateMonths(ctx context.Context, i int) ([]*month, error) {
+	world, err := o.world()
+	if err != nil {
+		return nil, err
+	}
+	generated, err := world.Months(o.size(i), exampledata.Series{Months: o.Months, Launderers: o.Launderers})
+	if err != nil {
+		return nil, err
+	}
+	return each(ctx, len(generated), func(k int) (*month, error) {
+		files := make(map[string]ledger.Files)
+		for _, f := range generated[k].Folders {
+			files[f.Bank] = filesOf(f)
+		}
+		m, err := o.newMonth(ctx, generated[k].Name, files)
+		if err != nil {
+			return nil, err
+		}
+		for bank, ids := range generated[k].Launderers {
+			for _, id := range ids {
+				m.launders[ledger.Endpoint{Bank: bank, ID: id}] = true
+			}
+		}
+		return m, nil
+	})
+}
+
+// monthFolders returns the sorted names of the folders in --data that hold the banks of a month.
+func (o Options) monthFolders() (names []string) {
+	// The pattern is valid, and a folder that cannot be read has no months.
+	files, _ := fs.Glob(os.DirFS(string(o.Data)), "[0-9][0-9][0-9][0-9]-[0-9]*/*/"+config.AccountsFile)
+	for _, file := range files {
+		names = append(names, path.Dir(path.Dir(file)))
+	}
+	return slices.Compact(names)
+}
+
+// readMonths reads all months in --data, with their launderers.
+func (o Options) readMonths(ctx context.Context, u *ui.UI) (months []*month, err error) {
+	names := o.monthFolders()
+	if need := max(2, o.Months); len(names) < need {
+		return nil, fmt.Errorf("%s has %d of the %d months needed: give each a folder, as in 2026-01/BANK/%s",
+			o.Data, len(names), need, config.AccountsFile)
+	}
+	launderers, err := os.Open(filepath.Join(string(o.Data), folders.LaunderersFile))
+	if err != nil {
+		return nil, fmt.Errorf("%w: list the launderers in it, with the columns month, bank and id", err)
+	}
+	defer launderers.Close()
+	for k, name := range names {
+		u.Show("  reading %s …", name)
+		dir := filepath.Join(string(o.Data), name)
+		files, err := readFiles(dir)
+		if err != nil {
+			return nil, err
+		}
+		m, err := o.newMonth(ctx, name, files)
+		if err != nil {
+			return nil, err
+		}
+		if k > 0 && name != months[k-1].next {
+			return nil, fmt.Errorf("%s has no banks for %s: give consecutive months", o.Data, months[k-1].next)
+		}
+		months = append(months, m)
+		if !slices.Equal(m.Banks(), months[0].Banks()) {
+			return nil, fmt.Errorf("%s has other banks than %s: give every month a folder for each", dir, names[0])
+		}
+		m.Warn(u)
+	}
+	return months, readLaunderers(u, launderers, months)
+}
+
+// readLaunderers marks the accounts that a [folders.LaunderersFile] lists.
+func readLaunderers(u *ui.UI, file *os.File, months []*month) error {
+	columns := []string{"month", "bank", "id"}
+	r, err := tabular.NewReader(file.Name(), file, tabular.Options{IsHeader: tabular.HasColumns(columns...)})
+	if err != nil {
+		return err
+	}
+	var fields []int
+	for _, name := range columns {
+		found := tabular.Columns(r.Header, name)
+		if len(found) != 1 {
+			return fmt.Errorf("%s:%d: the header has %s: name each of the columns month, bank and id once",
+				r.Name, r.HeaderLine, ledger.QuoteAll(r.Header))
+		}
+		fields = append(fields, found[0])
+	}
+	if len(r.Header) > len(columns) {
+		u.Warn("%s: every line counts as a launderer, whatever its other columns say", r.Name)
+	}
+	r.Use(fields...)
+	r.Keys(fields[2])
+	for err := r.Next(); err != io.EOF; err = r.Next() {
+		if err != nil {
+			return err
+		}
+		if err := addLaunderer(months, r.Row[fields[0]], r.Row[fields[1]], r.Row[fields[2]]); err != nil {
+			return fmt.Errorf("%s:%d: %w: correct or remove the line", r.Name, r.Line, err)
+		}
+	}
+	u.WarnEach(r.Notes())
+	return nil
+}
+
+// addLaunderer marks an account in a month, for which any ISO date in it may stand.
+func addLaunderer(months []*month, date, bank, id string) error {
+	k := slices.IndexFunc(months, func(m *month) bool { return strings.HasPrefix(date+"-", m.Name+"-") })
+	if k < 0 {
+		return fmt.Errorf("the month %s is not the name of a folder, such as %s", ledger.Quote(date), months[0].Name)
+	}
+	for _, l := range months[k].Ledgers {
+		if i, found := l.Index(ledger.NormalizeID(id)); found && strings.EqualFold(l.Bank, bank) {
+			months[k].launders[ledger.Endpoint{Bank: l.Bank, ID: l.Accounts[i].ID}] = true
+			return nil
+		}
+	}
+	return fmt.Errorf("%s has no account %s at the bank %s", months[k].Name, ledger.Quote(id), ledger.Quote(bank))
+}

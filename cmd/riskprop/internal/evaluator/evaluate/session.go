@@ -1,0 +1,199 @@
+package evaluate
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/stat"
+
+	"riskprop/cmd/riskprop/internal/engine/infer"
+	"riskprop/crypto/ladder"
+	"riskprop/party/ledger"
+	"riskprop/party/plain"
+)
+
+// session is a joint propagation, in which the largest bank is curious.
+type session struct {
+	ledgers []*ledger.Ledger
+	options plain.Options
+	network *plain.Network
+	results []plain.Result
+	curious int
+}
+
+// newSession runs a session. It may change the list of ledgers.
+func newSession(ledgers []*ledger.Ledger, options plain.Options, chains bool) *session {
+	s := &session{ledgers: ledgers, options: options}
+	for bank, l := range ledgers {
+		if len(l.Accounts) > len(ledgers[s.curious].Accounts) {
+			s.curious = bank
+		}
+	}
+	if l := ledgers[s.curious]; chains {
+		ledgers[s.curious] = view(l, l.Unmatched()).Chained(l, amount(1000))
+	}
+	s.network = plain.Join(ledgers)
+	s.results = s.network.Run(options)
+	return s
+}
+
+func view(l *ledger.Ledger, m ledger.Matching) *infer.View {
+	return infer.NewView(l, m, suggested.Delta, suggested.Iterations)
+}
+
+// first returns the place of a bank's first account among those of all banks.
+func (s *session) first(bank int) (place int) {
+	for _, l := range s.ledgers[:bank] {
+		place += len(l.Accounts)
+	}
+	return place
+}
+
+// opened returns all that the curious bank gets from some runs with different noise.
+func (s *session) opened(runs int) infer.Opened {
+	sigma := s.options.Noise / math.Sqrt(float64(runs))
+	o := infer.Opened{Noise: infer.Noise{Common: sigma, Fresh: sigma}}
+	for _, score := range s.results[s.curious].Scores {
+		o.Values, o.Closed = append(o.Values, 0), append(o.Closed, score.Local)
+	}
+	for run := range runs {
+		options := s.options
+		options.Seed += uint64(run) << 32
+		var last []float64
+		for last = range s.network.Values(options) {
+		}
+		for i, x := range last[s.first(s.curious):][:len(o.Values)] {
+			if !o.Closed[i] {
+				o.Values[i] += x / float64(runs)
+			}
+		}
+	}
+	o.Bounds = s.bounds()
+	return o
+}
+
+// bounds returns what the flags of alert_share tell the curious bank about its joint values.
+func (s *session) bounds() (bounds []infer.Bound) {
+	l, r := s.ledgers[s.curious], s.results[s.curious]
+	private := plain.Private(l.Without(r.Dropped), s.options)
+	for i, known := range r.Ranges {
+		base, slope := l.Rules.AlertScale(l.Accounts[i])
+		if private != nil {
+			base += slope * private[i]
+		}
+		value := func(z uint64) float64 { return (math.Ldexp(float64(z), -ladder.Fraction) - base) / slope }
+		b := infer.Bound{High: math.Inf(1)} // the bank's own reports take no part
+		if slope > 0 {
+			b = infer.Bound{Low: value(known.Low), High: value(known.High)}
+		}
+		bounds = append(bounds, b)
+	}
+	return bounds
+}
+
+// disclose lets the curious bank infer what it can, and compares that with the truth.
+func (s *session) disclose(o *outcome, runs int, known []labels) {
+	l, m := s.ledgers[s.curious], s.results[s.curious].Matching
+	v, opened := view(l, m), s.opened(runs)
+	const fewest = 20 // a share of fewer would be chance
+	o[dominant] = float64(len(v.Dominant))
+	if len(v.Dominant) >= fewest {
+		s.judgeScores(o, v, opened)
+	}
+	ids, reported := make([]string, len(v.Foreign)), make(map[string]string)
+	var launderers []int
+	for f, account := range v.Foreign {
+		ids[f] = account.Bank + " " + account.ID
+		label := known[s.bank(account)][account.ID]
+		if label == ledger.Reported {
+			reported[ids[f]] = label
+		} else if label != "" {
+			launderers = append(launderers, f)
+		}
+	}
+	if len(reported) == 0 {
+		return
+	}
+	byAccount, suspected := infer.Suspected(l), make([]float64, len(ids))
+	for f, account := range v.Foreign {
+		suspected[f] = byAccount[account]
+	}
+	o[reportsSuspected] = ledger.NewCurve(ranked(ids, suspected), reported).Average()
+	o[reportsFound], o[reportsAUC] = 0, 0
+	// The best with hindsight, so as not to understate.
+	for _, guess := range append(v.Reported(opened, suspected), suspected) {
+		o[reportsFound] = max(o[reportsFound], ledger.NewCurve(ranked(ids, guess), reported).Average())
+		wins := 0
+		for f, id := range ids {
+			if reported[id] != "" {
+				for _, other := range launderers {
+					wins += 1 + cmp.Compare(guess[f], guess[other])
+				}
+			}
+		}
+		o[reportsAUC] = max(o[reportsAUC], float64(wins)/float64(2*len(reported)*len(launderers)))
+	}
+}
+
+func (s *session) bank(account ledger.Endpoint) int {
+	return slices.IndexFunc(s.ledgers, func(l *ledger.Ledger) bool { return l.Bank == account.Bank })
+}
+
+// judgeScores compares the estimates of the dominant sources with the truth.
+func (s *session) judgeScores(o *outcome, v *infer.View, opened infer.Opened) {
+	sent, initial, factors := s.truth(v)
+	ofDominant := func(estimates []float64) (list []float64) {
+		for i, f := range v.Dominant {
+			list = append(list, estimates[f]*factors[i])
+		}
+		return list
+	}
+	foundSent, foundInitial := v.Scores(opened)
+	o[recovered] = infer.Within(minus(ofDominant(foundSent.Likeliest), sent))
+	o[initialRecovered] = infer.Within(minus(ofDominant(foundInitial.Likeliest), initial))
+	_, o[guessed] = infer.BestGuess(sent)
+	_, o[initialGuessed] = infer.BestGuess(initial)
+	o[correlation] = stat.Correlation(ofDominant(foundSent.Expected), sent, nil)
+	if opened.Bounds != nil { // the better one with hindsight
+		bounded := v.Bounded(opened, foundSent)
+		o[recovered] = max(o[recovered], infer.Within(minus(ofDominant(bounded.Likeliest), sent)))
+		o[correlation] = max(o[correlation], stat.Correlation(ofDominant(bounded.Expected), sent, nil))
+	}
+}
+
+// truth returns the scores of the dominant sources in a run without noise. The neighbourhood method
+// divides by the root of a degree that the curious bank has to guess; the factors undo its error,
+// so as not to understate what it learns.
+func (s *session) truth(v *infer.View) (sent, initial, factors []float64) {
+	var roots []float64
+	before := make([][]float64, 1) // by iteration and account
+	for bank, l := range s.ledgers {
+		if l.Rules.Neighbourhood {
+			roots = append(roots, view(l, s.results[bank].Matching).Roots...)
+		}
+		for _, a := range l.Accounts {
+			before[0] = append(before[0], a.Sent())
+		}
+	}
+	for values := range s.network.Steps(s.options.Delta, 1) {
+		before = append(before, slices.Clone(values))
+	}
+	for _, f := range v.Dominant {
+		bank := s.bank(v.Foreign[f])
+		i, _ := s.ledgers[bank].Index(v.Foreign[f].ID)
+		i += s.first(bank)
+		var values []float64
+		for _, all := range before {
+			values = append(values, all[i])
+		}
+		factor := 1.0
+		if roots != nil {
+			factor = roots[i] / v.Guessed[f]
+		}
+		sent = append(sent, v.Sent(values))
+		initial = append(initial, values[0])
+		factors = append(factors, factor)
+	}
+	return sent, initial, factors
+}

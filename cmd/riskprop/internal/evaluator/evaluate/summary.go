@@ -1,0 +1,201 @@
+package evaluate
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/infer"
+	"riskprop/party/human"
+)
+
+// result has the outcomes of [Options.rows] on one network.
+type result struct {
+	outcomes []outcome
+	noModel  error     // why there is no model
+	ahead    []float64 // by step; nil without models
+}
+
+// line has the figures of a row over all networks, in percent. Those that do not apply are nil.
+type line struct {
+	Row
+	Alone            *Estimate `json:"alone,omitempty"`
+	Joint            *Estimate `json:"joint,omitempty"`
+	Dominant         int       `json:"dominant_sources,omitempty"` // a mean number
+	Recovered        *Estimate `json:"scores_recovered,omitempty"`
+	Guessed          *Estimate `json:"scores_guessed,omitempty"`
+	Correlation      *Estimate `json:"scores_correlation,omitempty"`
+	InitialRecovered *Estimate `json:"initial_scores_recovered,omitempty"`
+	InitialGuessed   *Estimate `json:"initial_scores_guessed,omitempty"`
+	ReportsFound     *Estimate `json:"reports_inferred,omitempty"`
+	ReportsSuspected *Estimate `json:"reports_from_own_data,omitempty"`
+	ReportsAUC       *Estimate `json:"reports_auc_among_launderers,omitempty"`
+}
+
+// summarize sets the lines.
+func (r *report) summarize(results []result) {
+	r.summarizeAhead(results)
+	best := math.Inf(-1)
+	for i, row := range r.options.rows(r.noModel == nil) {
+		var e [figures]*Estimate
+		for figure := range e {
+			e[figure] = estimate(samplesOf(results, func(one result) (float64, bool) {
+				x := one.outcomes[i][figure]
+				return x, !math.IsNaN(x)
+			}))
+		}
+		r.Rows = append(r.Rows, line{row, e[alone], e[joint], int(math.Round(meanOf(e[dominant]) / 100)),
+			e[recovered], e[guessed], e[correlation], e[initialRecovered], e[initialGuessed],
+			e[reportsFound], e[reportsSuspected], e[reportsAUC]})
+		if slices.Contains(simpleLists(), row.Method) && meanOf(e[alone]) > best {
+			best, r.BestList = meanOf(e[alone]), row.Method
+		}
+	}
+}
+
+func meanOf(e *Estimate) float64 { return cmp.Or(e, new(Estimate)).Mean }
+
+// line returns that of a row that was measured.
+func (r *report) line(row Row) line {
+	return r.Rows[slices.IndexFunc(r.Rows, func(l line) bool { return l.Row == row })]
+}
+
+// display writes a report for people.
+type display struct {
+	*report
+	*ui.UI
+}
+
+// show shows the tables to people.
+func (r display) show() {
+	if r.Data != "" {
+		r.Say("%s: %d accounts at %d banks.", r.Data, r.Accounts, r.Banks)
+	} else {
+		r.Say(
+			"%d accounts at %d banks, four weeks, %d networks of the scenario %s, %.0f %% of the launderers reported.",
+			r.Accounts, r.Banks, r.Seeds, r.options.Scenario, 100*r.options.Reported)
+	}
+	if r.NewMonth != nil {
+		r.showAhead()
+	}
+	r.showSummary()
+	if r.options.Sweep {
+		r.showSweep()
+	}
+	if r.networks != nil {
+		r.showGrid()
+	}
+}
+
+// showSummary shows the one table that is always shown.
+func (r display) showSummary() {
+	t := &human.Table{Left: []int{0, 1, 2}}
+	t.Add("ranking", "scores", "limits", "alone", "joint", "scores recovered", "correlation", "reports inferred")
+	t.Add("best list: "+r.BestList, "", "", interval(r.line(Row{Method: r.BestList}).Alone))
+	model := r.noModel == nil
+	for _, row := range append(r.options.summary(model), r.options.alerts(model)...) {
+		l := r.line(row)
+		t.Add(row.Method, row.Scores, row.limitsName(), interval(l.Alone), interval(l.Joint),
+			l.recovery(), beside(l.Correlation, nil), beside(l.ReportsFound, l.ReportsSuspected))
+	}
+	r.Table(t)
+	if r.Data != "" {
+		r.Say("All figures are in percent.")
+	} else {
+		r.Say("All figures are in percent; ± is a 95 %% confidence interval.")
+	}
+	t = &human.Table{Left: []int{0, 1}}
+	t.Add("alone, joint", "average precision, if each bank ranks its unreported accounts")
+	t.Add("scores recovered",
+		fmt.Sprintf("share of scores that the largest bank finds within %v (by guessing one value for all),",
+			infer.Tolerance))
+	t.Add("", "of the foreign accounts that dominate one of its own")
+	t.Add("correlation", "of its estimates with those scores")
+	t.Add("reports inferred",
+		"average precision of its guess which foreign accounts are reported (from own data alone)")
+	t.Add("alerts", fmt.Sprintf("alert_share %v and min_amount %v", r.options.AlertShare, r.options.MinAmount))
+	t.Add("noise", fmt.Sprintf("noise %v, min_amount %v and, with neighbourhood, open_share %v",
+		r.options.Noise, r.options.MinAmount, r.options.OpenShare))
+	r.Table(t)
+	if r.noModel != nil {
+		r.Note("the rows of the local model are left out: %v", r.noModel)
+	}
+	if r.periods > 1 {
+		r.Note("the %d periods are added up to one", r.periods)
+	}
+}
+
+// limitsName names the limits of a row in the first table.
+func (r Row) limitsName() string {
+	switch {
+	case r.Hidden:
+		return "alerts, reports hidden"
+	case r.AlertShare > 0:
+		return "alerts"
+	case r.Limits != Limits{}:
+		return "noise"
+	}
+	return ""
+}
+
+// showSweep shows what each limit costs and hides.
+func (r display) showSweep() {
+	r.Say("Each limit by itself. The largest bank may add chains of accounts, " +
+		"or take the mean of runs over the same data:")
+	t := &human.Table{Left: []int{0, 1, 2, 3}}
+	t.Add("method", "scores", "limit", "with", "joint",
+		"scores recovered", "correlation", "initial scores", "reports inferred")
+	for _, row := range sweep(r.noModel == nil) {
+		l := r.line(row)
+		limit := "none"
+		with := ""
+		switch {
+		case row.Noise > 0:
+			limit = fmt.Sprint("noise ", row.Noise)
+		case row.OpenShare > 0:
+			limit = fmt.Sprint("open_share ", row.OpenShare)
+		case !row.MinAmount.IsZero():
+			limit = fmt.Sprint("min_amount ", row.MinAmount)
+		}
+		if row.Chains {
+			with = "chains"
+		} else if row.Runs > 0 {
+			with = fmt.Sprint(row.Runs, " runs")
+		}
+		t.Add(row.Method, row.Scores, limit, with, interval(l.Joint), l.recovery(), beside(l.Correlation, nil),
+			beside(l.InitialRecovered, l.InitialGuessed), beside(l.ReportsFound, l.ReportsSuspected))
+	}
+	r.Table(t)
+}
+
+// recovery shows how many of the dominant sources are recovered.
+func (l line) recovery() string {
+	if l.Recovered == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s of %4d", beside(l.Recovered, l.Guessed), l.Dominant)
+}
+
+// interval shows an estimate with its interval, if it has one.
+func interval(e *Estimate) string {
+	switch {
+	case e == nil:
+		return ""
+	case e.Plus == 0:
+		return fmt.Sprintf("%.1f", e.Mean)
+	}
+	return fmt.Sprintf("%.1f ±%4.1f", e.Mean, e.Plus)
+}
+
+// beside shows a figure, and its baseline if it has one.
+func beside(e, baseline *Estimate) string {
+	switch {
+	case e == nil:
+		return ""
+	case baseline == nil:
+		return fmt.Sprintf("%.0f", e.Mean)
+	}
+	return fmt.Sprintf("%.0f (%2.0f)", e.Mean, baseline.Mean)
+}

@@ -1,0 +1,182 @@
+// Package results has the commands that need only a bank's own data: alone, report, explain,
+// request and compare.
+package results
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/folders"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/cache"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+)
+
+// AloneOptions are those of the command alone.
+type AloneOptions struct {
+	Data flags.Folder  `required:"" placeholder:"DIR" help:"Folder of the bank, named after it, with accounts.csv and transactions.csv."`
+	Out  flags.Folder  `placeholder:"DIR" help:"New folder for the results (default: alone, replacing earlier results)."`
+	With []config.Name `placeholder:"BANK,…" help:"Other banks that take part, whose accounts count (default: all that the transactions name)."`
+	flags.Model
+	ui.Format
+}
+
+// Run computes what a bank sees without the others. Their accounts count with a score of 0.
+func (o AloneOptions) Run(ctx context.Context, u *ui.UI) error {
+	bank, err := folders.Name(string(o.Data))
+	if err != nil {
+		return err
+	}
+	parameters, err := o.parameters()
+	if err != nil {
+		return err
+	}
+	out := o.Out.Results("alone")
+	if err := out.Check(analysis.Paths(bank)...); err != nil {
+		return err
+	}
+	result, err := o.compute(u, bank, parameters)
+	if err != nil {
+		return err
+	}
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	result.RunFolder = out.Path(bank)
+	showCases(u, result)
+	if err := out.Write(result.Files(bank)...); err != nil {
+		return err
+	}
+	const shown = 10
+	first, top := result.Accounts[:min(shown, len(result.Accounts))], []map[string]any{}
+	for _, a := range first {
+		top = append(top, fields(a))
+	}
+	if result.Run.Rules.Neighbourhood {
+		o.sayNeighbourhood(u, result, first)
+	} else {
+		sayFlow(u, result, first)
+	}
+	u.Say("An account is new if its score has at least doubled, and known otherwise.")
+	if !parameters.MinAmount.IsZero() {
+		u.Say("Edges below the minimum amount of %s, which are left out: %d.",
+			parameters.MinAmount, result.Run.LeftOut.Small)
+	}
+	u.Say("Wrote %s", out.Path(bank, config.ScoresFile))
+	u.Say("Wrote %s: open it in a browser", out.Path(bank, analysis.ReportFile))
+	return u.Report(map[string]any{"run": result.Run, "top": top, "scores": out.Path(bank, config.ScoresFile)})
+}
+
+// parameters refuses a method or a minimum amount that a session would refuse. Iterations need no
+// key here, so there may be more of them.
+func (o AloneOptions) parameters() (config.Parameters, error) {
+	p, err := o.Parameters()
+	if err == nil && (p.Rules().Neighbourhood || !p.MinAmount.IsZero()) {
+		session := p
+		session.Delta = nil
+		_, err = session.Propagate(1)
+	}
+	return p, err
+}
+
+// banks returns the names of all that take part, sorted.
+func (o AloneOptions) banks(bank string, input ledger.Files) ([]string, error) {
+	if len(o.With) == 0 {
+		return folders.Named(bank, input)
+	}
+	banks := []string{bank}
+	for _, name := range o.With {
+		banks = append(banks, string(name))
+	}
+	slices.Sort(banks)
+	return slices.Compact(banks), nil
+}
+
+// sayFlow shows the first accounts by the method flow.
+func sayFlow(u *ui.UI, r *analysis.Result, first []analysis.Account) {
+	u.Say("Local baseline of %s, %d accounts. Payers at other banks count with a score of 0.",
+		r.Run.Bank, len(r.Accounts))
+	t := &human.Table{Left: []int{1, 5}}
+	t.Add("rank", "account", "initial", "final", "rise", "list")
+	for _, a := range first {
+		t.Add(fmt.Sprint(a.Rank), human.Printable(a.ID), fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.Final),
+			signed(a.Rise()), string(a.List))
+	}
+	u.Table(t)
+}
+
+// sayNeighbourhood shows them by that method.
+func (o AloneOptions) sayNeighbourhood(u *ui.UI, r *analysis.Result, first []analysis.Account) {
+	u.Say("Local baseline of %s, %d accounts, by the method neighbourhood. Accounts at other banks have a score of 0, "+
+		"and pass on those of %[1]s.", r.Run.Bank, len(r.Accounts))
+	if others := len(r.Run.Banks) - 1; len(o.With) == 0 && others > 0 {
+		u.Say("This assumes that all other banks in the data (%d) take part. Name those that do with --with.", others)
+	}
+	t := &human.Table{Left: []int{1, 6}}
+	t.Add("rank", "account", "initial", "g", "priority", "final", "list")
+	for _, a := range first {
+		t.Add(fmt.Sprint(a.Rank), human.Printable(a.ID), fmt.Sprintf("%.4f", a.Initial), fmt.Sprintf("%.4f", a.G),
+			fmt.Sprintf("%.6f", a.Priority()), fmt.Sprintf("%.4f", a.Final), string(a.List))
+	}
+	u.Table(t)
+	u.Say("The priority grows with the initial score and with g, the risk of the payers and payees. " +
+		"Rank and final score follow it.")
+}
+
+// compute reads the data of a bank, and computes its scores.
+func (o AloneOptions) compute(u *ui.UI, bank string, p config.Parameters) (*analysis.Result, error) {
+	u.Show("  reading %s …", o.Data)
+	input, err := config.ReadBank(string(o.Data))
+	if err != nil {
+		return nil, err
+	}
+	banks, err := o.banks(bank, input)
+	if err != nil {
+		return nil, err
+	}
+	l, err := cache.Reader{Progress: u.ShowReading}.Ledger(input, p.Rules().Itemized().Compacted(), bank, banks)
+	if err == nil {
+		err = l.CheckPeriods()
+	}
+	if err != nil {
+		return nil, err
+	}
+	u.WarnEach(config.IgnoredFiles(string(o.Data)), l.SessionWarnings(""), l.Warnings)
+	warnEmptyPeriods(u, l)
+	labels, err := analysis.ReadLabels(string(o.Data), l)
+	if err != nil {
+		return nil, err
+	}
+	u.Labels(labels)
+	u.Show("  computing the scores of %s …", human.Count(len(l.Accounts), "account"))
+	result := analysis.Alone(l, banks, p.Delta)
+	result.Labels, result.Folder = labels, string(o.Data)
+	return result, nil
+}
+
+// warnEmptyPeriods warns if most periods have no payment, as when a date was taken for a period.
+func warnEmptyPeriods(u *ui.UI, l *ledger.Ledger) {
+	used := 0
+	for period := range l.Periods() {
+		if first, end := l.Period(period); first < end {
+			used++
+		}
+	}
+	if l.Periods() > 2*used+1 {
+		u.Warn("%s: the last period is %d, but only %d periods have payments: number the periods 0, 1, 2, …",
+			config.TransactionsFile, l.Periods()-1, used)
+	}
+}
+
+// signed returns a number with its sign. What rounds to 0 has not become less.
+func signed(x float64) string {
+	if text := fmt.Sprintf("%+.4f", x); text != "-0.0000" {
+		return text
+	}
+	return "+0.0000"
+}

@@ -1,0 +1,125 @@
+package results
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/human"
+)
+
+// ExplainOptions are those of the command explain.
+type ExplainOptions struct {
+	storedRun
+	ID  string `arg:"" help:"Id of the account. With --month all, it is searched in all kept months."`
+	All bool   `help:"Also list every payment of the account, in the order of time."`
+	ui.Format
+}
+
+const allMonths = "all"
+
+// Validate also refuses what a search of all months cannot answer.
+func (o ExplainOptions) Validate() error {
+	switch {
+	case o.Month != allMonths:
+	case o.All:
+		return errors.New("--all lists the payments of one month: name that month, or leave --all out")
+	case strings.TrimSpace(o.ID) == "" || !utf8.ValidString(o.ID):
+		return errors.New("the id is empty, or not UTF-8: name an account")
+	}
+	return o.storedRun.Validate()
+}
+
+// Run says where the score of an account comes from. It needs only what the bank has at home.
+func (o ExplainOptions) Run(ctx context.Context, u *ui.UI) error {
+	if o.Month == allMonths {
+		return o.showHistory(ctx, u)
+	}
+	r, err := o.open(u)
+	if err != nil {
+		return err
+	}
+	if err := r.ReadLabels(); err != nil {
+		u.Warn("%v; until then, no customer is shown as reported", err)
+	}
+	u.Show("  measuring what is typical of the accounts …")
+	u.WarnEach(r.Warnings())
+	account, ok := r.Find(o.ID)
+	if !ok {
+		return fmt.Errorf("%s has no account %s: write its id as it is there; for an account at another bank, "+
+			"search %s", o.Scores, human.Printable(o.ID), r.Run.FileName(analysis.ReportFile))
+	}
+	u.Text(r.Explain(account))
+	report := map[string]any{"account": fields(account), "payers": r.Payers(account.ID, math.MaxInt)}
+	reference, err := r.CaseOf(filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)), account.ID)
+	if reference != "" {
+		report["reference"] = reference
+		u.Text("\nIt is an alert of the case " + reference + ".\n")
+	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		u.Warn("%v; its case is not shown until riskprop report writes the cases again", err)
+	}
+	report["reasons"] = r.Reasons(account)
+	report["incoming"], report["outgoing"] = r.Transfers(account.ID)
+	if r.Run.Rules.Neighbourhood {
+		report["counterparties"] = append([]analysis.Counterparty{}, r.Counterparties(account.ID, math.MaxInt)...)
+	}
+	if o.All {
+		payments := r.SinglePayments(account.ID)
+		report["payments"] = payments
+		u.Text("\nAll payments:\n\n" + analysis.TransferTable(payments))
+	}
+	if currency := r.Currency(); currency != "" {
+		report["currency"] = currency
+	}
+	if r.Run.Noise > 0 {
+		report["noise"] = r.Run.Noise
+	}
+	return u.Report(report)
+}
+
+// showHistory shows the account in all kept months.
+func (o ExplainOptions) showHistory(ctx context.Context, u *ui.UI) error {
+	p, err := o.party()
+	if err != nil {
+		return err
+	}
+	h, err := readHistory(ctx, u, p, o.ID)
+	if err != nil {
+		return err
+	}
+	h.show(u)
+	if err := u.Report(h); err != nil {
+		return err
+	}
+	if len(h.Unreadable) > 0 {
+		return errors.New("the answer is incomplete: restore or correct the files named above, and ask again")
+	}
+	return nil
+}
+
+// fields returns an account for JSON: its row of scores.csv, without the empty cells.
+func fields(a analysis.Account) map[string]any {
+	texts := map[string]string{
+		"id":              a.ID,
+		"main_payer_bank": a.MainBank,
+		"list":            string(a.List),
+		"basis":           string(a.Basis()),
+	}
+	object, columns := make(map[string]any), a.Header()
+	for i, cell := range a.Row() {
+		if text := texts[columns[i]]; text != "" {
+			object[columns[i]] = text
+		} else if cell != "" {
+			object[columns[i]] = json.Number(cell)
+		}
+	}
+	return object
+}

@@ -1,0 +1,252 @@
+package results
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+)
+
+// history is what a bank has stored about an account, in all months.
+type history struct {
+	ID          string           `json:"id"`
+	Rows        []historyRow     `json:"rows"`
+	Labels      []labelLine      `json:"labels"`
+	Files       []string         `json:"files"`
+	Searched    []string         `json:"searched"`
+	Forgotten   config.Forgotten `json:"forgotten,omitzero"`
+	NotSearched []string         `json:"not_searched"`
+	Unreadable  []problem        `json:"unreadable"`
+
+	party   *config.Party
+	search  search
+	sources []string // the absolute paths of the labels that have been read
+}
+
+// historyRow is an account in a run, or in data that no readable run has used.
+type historyRow struct {
+	Month        string `json:"month,omitempty"`
+	Kind         string `json:"kind"` // joint, local or data
+	Session      string `json:"session,omitempty"`
+	SupersededBy string `json:"superseded_by,omitempty"`
+	Data         string `json:"data"`
+	Scores       string `json:"scores,omitempty"`
+
+	Bank     string   `json:"bank"`
+	In       float64  `json:"amount_in"`
+	Out      float64  `json:"amount_out"`
+	Currency string   `json:"currency,omitempty"`
+	Outcomes []string `json:"outcomes,omitempty"`
+
+	Account   map[string]any `json:"account,omitempty"`
+	Reference string         `json:"reference,omitempty"`
+
+	id, score, rank string
+}
+
+type labelLine struct {
+	File  string `json:"file"`
+	Line  int    `json:"line"`
+	Label string `json:"label"`
+	Date  string `json:"date,omitempty"`
+}
+
+type problem struct {
+	Month string `json:"month,omitempty"`
+	Error string `json:"error"`
+}
+
+// readHistory goes on after a fault, and lists it under Unreadable.
+func readHistory(ctx context.Context, u *ui.UI, p *config.Party, id string) (*history, error) {
+	if p.Data == "" || p.Scores == "" {
+		return nil, fmt.Errorf("the configuration of %s lacks data or scores: use that of a member", p.Name)
+	}
+	forgotten, err := p.Forgotten()
+	h := &history{ID: id, Rows: []historyRow{}, Labels: []labelLine{}, Files: []string{}, Searched: []string{},
+		Forgotten: forgotten, NotSearched: []string{}, Unreadable: []problem{}, party: p, search: newSearch(id)}
+	stored, errs := listStored(p)
+	h.fail("", append(errs, err)...)
+	if p.Monthly != nil {
+		h.NotSearched = append(h.NotSearched, p.Monthly.Exports)
+		h.addLabels("", config.LabelSource{Path: p.Monthly.Labels, TrainOn: p.Monthly.TrainOn, Monthly: true})
+	}
+	for _, month := range slices.Sorted(maps.Keys(stored)) {
+		if err := context.Cause(ctx); err != nil {
+			return nil, err
+		}
+		u.Show("  searching %s …", month)
+		h.addMonth(month, stored[month])
+	}
+	slices.Sort(h.Files)
+	h.Files = slices.Compact(h.Files)
+	return h, nil
+}
+
+// fail records the errors that are not nil.
+func (h *history) fail(month string, errs ...error) {
+	for _, err := range errs {
+		if err != nil {
+			h.Unreadable = append(h.Unreadable, problem{month, human.OneLine(err)})
+		}
+	}
+}
+
+func (h *history) addMonth(month string, stored []storedPath) {
+	if month != "" {
+		h.Searched = append(h.Searched, month)
+	}
+	var data []string
+	for _, s := range stored {
+		h.addFiles(month, s.path)
+		if s.data == "" && holds(s.path, config.AccountsFile, config.TransactionsFile) {
+			data = append(data, s.path)
+			h.addLabels(month, config.LabelsOf(s.path))
+		}
+	}
+	for _, s := range stored {
+		if s.data != "" && holds(s.path, analysis.RunFile, config.ScoresFile, analysis.LocalPrefix+config.ScoresFile) {
+			used, err := h.addRun(month, s.data, s.path)
+			h.fail(month, err)
+			data = slices.DeleteFunc(data, func(dir string) bool { return dir == used })
+			runtime.GC() // or else the next ledger comes on top of this one
+		}
+	}
+	for _, dir := range data {
+		h.fail(month, h.addData(month, dir))
+		runtime.GC()
+	}
+}
+
+func (h *history) addFiles(month, path string) {
+	found, errs := h.search.files(path)
+	h.Files = append(h.Files, found...)
+	h.fail(month, errs...)
+}
+
+func (h *history) addLabels(month string, source config.LabelSource) {
+	path, _ := filepath.Abs(source.Path) // after an error, loading fails too
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		path = resolved
+	}
+	if slices.Contains(h.sources, path) {
+		return
+	}
+	h.sources = append(h.sources, path)
+	journal, err := source.Load()
+	h.fail(month, err)
+	if journal == nil {
+		return
+	}
+	found, _ := h.search.files(source.Path) // a line without a label is no event; Load has reported any fault
+	h.Files = append(h.Files, found...)
+	for _, e := range journal.Events {
+		if !h.search.matches(e.ID) {
+			continue
+		}
+		line := labelLine{File: source.Path, Line: e.Line, Label: e.Word}
+		if e.NoDay {
+			line.Date = ledger.Outcome{Date: e.Date}.Month()
+		} else if e.Dated() {
+			line.Date = e.Date.String()
+		}
+		h.Labels = append(h.Labels, line)
+		h.Files = append(h.Files, source.Path)
+	}
+}
+
+// addRun adds the rows of the run in a folder, and returns the folder of its data.
+func (h *history) addRun(month, data, dir string) (string, error) {
+	r, err := analysis.Read(data, dir)
+	if err != nil {
+		return "", err
+	}
+	run := historyRow{Month: month, Kind: "joint", Session: r.Run.Session, SupersededBy: r.Run.SupersededBy,
+		Data: filepath.Clean(data), Scores: dir, Currency: r.Currency()}
+	if r.Run.Session == "" {
+		run.Kind = "local"
+	}
+	for _, row := range h.rows(run, r.Payments()) {
+		if account, found := r.Find(row.id); found && row.Bank == r.Run.Bank {
+			row.setAccount(account, len(r.Accounts))
+			row.Reference, err = r.CaseOf(filepath.Join(dir, r.Run.FileName(analysis.CasesFile)), account.ID)
+		}
+		h.Rows = append(h.Rows, row)
+	}
+	if err != nil {
+		err = fmt.Errorf("%w; its case is not shown until riskprop report writes the cases again", err)
+	}
+	return run.Data, err
+}
+
+// addData adds the rows of a folder of data.
+func (h *history) addData(month, dir string) error {
+	files, err := config.ReadBank(dir)
+	if err != nil {
+		return err
+	}
+	rules := ledger.Rules{Reconcile: true}.Itemized().Compacted()
+	l, err := files.Read(rules, h.party.Name, []string{h.party.Name})
+	if err != nil {
+		return err
+	}
+	row := historyRow{Month: month, Kind: "data", Data: dir,
+		Currency: cmp.Or(l.Payments.Currency, config.PreparedCurrency(dir))}
+	h.Rows = append(h.Rows, h.rows(row, l.Payments)...)
+	return nil
+}
+
+// rows completes a copy of a row for each bank that has an account with the id.
+func (h *history) rows(base historyRow, payments *ledger.Payments) (rows []historyRow) {
+	for number, account := range payments.Endpoints {
+		if !h.search.matches(account.ID) {
+			continue
+		}
+		row := base
+		row.id = account.ID
+		row.Bank = account.Bank
+		row.In, row.Out = amounts(payments, uint32(number))
+		if row.Bank == h.party.Name {
+			row.Outcomes = h.outcomes(row)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// outcomes returns the labels that are dated in a row's month, or lie undated in its data.
+func (h *history) outcomes(row historyRow) (words []string) {
+	for _, line := range h.Labels {
+		inMonth := row.Month != "" && strings.HasPrefix(line.Date, row.Month)
+		if inMonth || line.Date == "" && filepath.Dir(line.File) == row.Data {
+			words = append(words, line.Label)
+		}
+	}
+	return slices.Compact(words)
+}
+
+// amounts returns what an account has received and paid.
+func amounts(payments *ledger.Payments, account uint32) (in, out float64) {
+	if account < payments.Nobody() {
+		return payments.In[account].Float(), payments.Out[account].Float()
+	}
+	for _, payment := range payments.List {
+		if payment.To == account {
+			in += payment.Amount
+		} else if payment.From == account {
+			out += payment.Amount
+		}
+	}
+	const scale = 1e6 // hides the rounding errors of the sums
+	return math.Round(in*scale) / scale, math.Round(out*scale) / scale
+}

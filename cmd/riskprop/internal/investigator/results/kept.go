@@ -1,0 +1,59 @@
+package results
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"riskprop/party/config"
+)
+
+// storedPath is a file or folder of a bank that may name accounts.
+type storedPath struct {
+	path string
+	data string // for an entry among the results: the folder of its data
+}
+
+// listStored lists a bank's data and results by month, people's copies among them. The month "" has
+// what belongs to none.
+func listStored(p *config.Party) (map[string][]storedPath, []error) {
+	files := p.Store()
+	stored := make(map[string][]storedPath)
+	add := func(month, path, data string) { stored[month] = append(stored[month], storedPath{path, data}) }
+	if !files.ByMonth() {
+		add("", files.DataDir(""), "")
+	}
+	if _, err := os.Lstat(files.OutcomesFile()); err == nil {
+		add("", files.OutcomesFile(), "")
+	}
+	months, err := files.Months()
+	errs := []error{err}
+	for _, month := range months {
+		dirs, err := files.DataFolders(month)
+		errs = append(errs, err)
+		for _, dir := range dirs {
+			add(string(month), dir, "")
+		}
+	}
+	runs, err := files.Results()
+	for _, run := range runs {
+		data, _ := files.SessionData(run.Month(), run.Session) // reading the run reports the error
+		add(string(run.Month()), run.Dir, cmp.Or(data, p.Data))
+	}
+	return stored, append(errs, err)
+}
+
+// holds reports whether a path is a folder with one of some files. A hidden folder is unfinished,
+// and holds none.
+func holds(path string, names ...string) bool {
+	if name := filepath.Base(path); name[0] == '.' && strings.Trim(name, ".") != "" {
+		return false
+	}
+	for _, name := range names {
+		if _, err := os.Lstat(filepath.Join(path, name)); err == nil {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,119 @@
+package results
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+// ReportOptions are those of the command report.
+type ReportOptions struct {
+	storedRun
+	Previous    flags.Folder `placeholder:"RUN" help:"The run before it (default: that of the latest earlier month in a folder beside it, if any)."`
+	Out         flags.Folder `placeholder:"DIR" help:"New folder for the report and the cases (default: that of the run, replacing them)."`
+	Top         int          `default:"1000" help:"Accounts in the table."`
+	Alerts      *int         `placeholder:"N" help:"Open alerts (default: monthly.alerts, or else a tenth of the accounts, from 10 to 100, as far as their scores stand out)."`
+	MinTurnover *float64     `placeholder:"AMOUNT" help:"The least that an alert has received or paid (default: a tenth of the median)."`
+	Ask         *int         `placeholder:"N" help:"Accounts to ask other banks about (default: at most 50, as far as they stand out)."`
+	ui.Format
+}
+
+// Limits of the flags, beyond which a browser is of no use.
+const (
+	maxTop    = 100_000
+	maxAlerts = config.MaxAlerts
+)
+
+// Validate refuses limits that are out of range.
+func (o ReportOptions) Validate() error {
+	switch {
+	case o.Top < 1 || o.Top > maxTop:
+		return fmt.Errorf("--top is %d: choose 1 to %d; scores.csv has all accounts", o.Top, maxTop)
+	case o.Alerts != nil && (*o.Alerts < 1 || *o.Alerts > maxAlerts):
+		return fmt.Errorf("--alerts is %d: choose 1 to %d", *o.Alerts, maxAlerts)
+	case o.Ask != nil && (*o.Ask < 1 || *o.Ask > maxAlerts):
+		return fmt.Errorf("--ask is %d: choose 1 to %d", *o.Ask, maxAlerts)
+	case o.MinTurnover != nil && !(*o.MinTurnover >= 0 && *o.MinTurnover <= math.MaxInt64):
+		return errors.New("--min-turnover is an amount of 0 or more, such as 1000")
+	}
+	return o.storedRun.Validate()
+}
+
+// caseReport is a case in the JSON of the command report.
+type caseReport struct {
+	Case     int                `json:"case"`
+	Open     int                `json:"open"`
+	In       float64            `json:"amount_in"`
+	Out      float64            `json:"amount_out"`
+	Reason   string             `json:"reason"`
+	Ask      []analysis.Inquiry `json:"ask"`
+	Accounts []analysis.Member  `json:"accounts"`
+
+	Reference string `json:"reference"`
+	Fact      string `json:"fact"`
+}
+
+// Run writes the report and the cases of a stored run again, with today's outcomes.
+func (o ReportOptions) Run(ctx context.Context, u *ui.UI) error {
+	r, err := o.read(u)
+	if err != nil {
+		return err
+	}
+	u.Show("  reading earlier runs …")
+	previous, err := o.follow(r, o.Previous)
+	if err != nil {
+		return err
+	}
+	r.ReadHistory(o.folder())
+	r.Limits = analysis.Limits{Top: o.Top, Alerts: *cmp.Or(o.Alerts, new(0)), MinTurnover: o.MinTurnover,
+		Ask: *cmp.Or(o.Ask, new(0)), Capacity: r.Limits.Capacity}
+	r.ReportFolder = string(o.Out)
+	showCases(u, r)
+	out, files := o.Out.Results(o.folder()), r.ReportFiles("")
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	if err := out.Write(files...); err != nil {
+		return err
+	}
+	result := struct {
+		Report   string                  `json:"report,omitempty"`
+		Local    string                  `json:"local_report,omitempty"`
+		Previous string                  `json:"previous,omitempty"`
+		Alerts   map[analysis.Status]int `json:"alerts"`
+		Cases    []caseReport            `json:"cases"`
+		Earned   analysis.Earned         `json:"earned"`
+	}{Previous: previous, Alerts: r.Statuses(), Cases: []caseReport{}, Earned: r.Earned()}
+	path := func(name string) string { return out.Path(r.Run.FileName(name)) }
+	if r.Run.Local != nil {
+		result.Local = path(analysis.ReportFile)
+	} else {
+		result.Report = path(analysis.ReportFile)
+	}
+	for _, c := range r.Cases() {
+		result.Cases = append(result.Cases, caseReport{c.Number, c.Open(), c.Money.In.Amount, c.Money.Out.Amount,
+			c.Reason, c.Ask, r.Members(&c), c.Reference, c.Fact})
+	}
+	if previous != "" {
+		u.Say("Compared with %s", previous)
+	}
+	u.Say("%s", r.Summary())
+	u.Cases(r.OpenCases(), 10)
+	u.Say("Wrote %s and %s", path(analysis.CasesFile), path(analysis.GraphFile))
+	u.Say("Wrote %s: open it in a browser", path(analysis.ReportFile))
+	return u.Report(result)
+}
+
+// showCases computes the cases, and says on a terminal that writing is next.
+func showCases(u *ui.UI, r *analysis.Result) {
+	u.Show("  grouping the alerts into cases …")
+	u.Show("  writing the report of %s …", human.Count(len(r.Cases()), "case"))
+}

@@ -1,0 +1,169 @@
+package results
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/human"
+	"riskprop/party/ledger/tabular"
+)
+
+// RequestOptions are those of the command request write.
+type RequestOptions struct {
+	storedRun
+	Case  []string     `required:"" placeholder:"REFERENCE,…" help:"References of the cases, as in report.html and cases.csv. Their numbers work too, but change at each rebuild."`
+	Out   flags.Folder `required:"" placeholder:"DIR" help:"New folder for the requests."`
+	All   bool         `help:"Ask about all counterparties that the cases have at other banks, not only those that they ask about."`
+	Cases string       `placeholder:"FILE" help:"The cases.csv that has the cases (default: that of the run)."`
+	ui.Format
+}
+
+// Validate refuses a case that can be neither a reference nor a number.
+func (o RequestOptions) Validate() error {
+	for _, name := range o.Case {
+		if caseNumber(name) == "" && !strings.Contains(name, "-") {
+			return fmt.Errorf("--case is %.40q: copy a whole reference, such as KXQTM-RBDFH", name)
+		}
+	}
+	return o.storedRun.Validate()
+}
+
+// caseNumber returns a number in decimal, or "" if the name is none. A leading zero is not octal.
+func caseNumber(name string) string {
+	for _, base := range []int{10, 0} {
+		if number, err := strconv.ParseInt(name, base, 0); err == nil {
+			return fmt.Sprint(number)
+		}
+	}
+	return ""
+}
+
+// Run writes a request to each bank that the cases ask.
+func (o RequestOptions) Run(ctx context.Context, u *ui.UI) error {
+	r, err := o.read(u)
+	if err != nil {
+		return err
+	}
+	cases := cmp.Or(o.Cases, filepath.Join(o.folder(), r.Run.FileName(analysis.CasesFile)))
+	var names []string
+	for _, name := range o.Case {
+		names = append(names, cmp.Or(caseNumber(name), name))
+	}
+	files, notes, err := r.RequestsFor(cases, names, o.All)
+	if err := cmp.Or(err, context.Cause(ctx)); err != nil {
+		return err
+	}
+	for i, note := range notes {
+		if caseNumber(names[i]) == "" {
+			u.Say("%s.", human.Capitalize(note))
+		} else {
+			u.Warn("%s; numbers change at each rebuild, so check the accounts, and prefer the reference", note)
+		}
+	}
+	out := o.Out.Results("")
+	if err := out.Write(files...); err != nil {
+		return err
+	}
+	var paths []string
+	for _, f := range files {
+		paths = append(paths, out.Path(f.Path))
+		u.Say("Wrote %s", out.Path(f.Path))
+	}
+	u.Say("Nothing was sent. Read each request first: it tells the other bank that you are looking at these accounts.")
+	return u.Report(map[string][]string{"files": paths})
+}
+
+// AskedOptions are those of the command request read.
+type AskedOptions struct {
+	storedRun
+	File string `arg:"" help:"The CSV file of another bank's request."`
+	ui.Format
+}
+
+// Run shows the accounts that a request names, with their cases.
+func (o AskedOptions) Run(u *ui.UI) error {
+	r, err := o.read(u)
+	if err != nil {
+		return err
+	}
+	if _, err := o.follow(r, ""); err != nil {
+		return err
+	}
+	list, err := r.ReadRequest(o.File)
+	if err != nil {
+		return err
+	}
+	u.Say("The request names %s. What follows is confidential to %s, and is no answer.",
+		human.Count(len(list), "account"), r.Run.Bank)
+	for _, a := range list {
+		sayAsked(u, r, a)
+	}
+	return u.Report(map[string][]*analysis.Asked{"accounts": list})
+}
+
+func sayAsked(u *ui.UI, r *analysis.Result, a *analysis.Asked) {
+	standing := "not in the data of this run"
+	if a.Known {
+		standing = cmp.Or(string(a.Status), "no alert")
+	}
+	if a.Rank > 0 {
+		standing += fmt.Sprintf(", rank %d of %d", a.Rank, len(r.Accounts))
+	}
+	u.Say("\n%s: %s", human.Printable(a.ID), standing)
+	for _, reason := range a.Reasons {
+		u.Say("- %s", reason)
+	}
+	sayBooks(u, a)
+	var list []analysis.Case
+	for _, number := range a.Cases {
+		list = append(list, r.Cases()[number-1])
+	}
+	u.Cases(list, 5)
+}
+
+// sayBooks says how the payments of a request compare with the books.
+func sayBooks(u *ui.UI, a *analysis.Asked) {
+	money := func(amount float64, currency string) string {
+		return human.Printable(strings.TrimSpace(fmt.Sprintf("%.2f %s", amount, currency)))
+	}
+	u.Say("The request lists payments of %s, and our books have %s with the same accounts.",
+		money(a.Listed, a.ListedCurrency), money(a.Booked+a.InMargin, a.BookedCurrency))
+	if a.InMargin > 0 {
+		u.Say("We booked %s of that in the margin, just outside the month.", money(a.InMargin, a.BookedCurrency))
+	}
+	if a.NearEdge > 0 {
+		u.Say("The request lacks %s that we booked at the edge of the month: the other bank may have that in the "+
+			"adjacent month.", money(a.NearEdge, a.BookedCurrency))
+	}
+	causes := map[string]string{
+		"amount": "the prepared data lack the single payments at the edge of the month, so look them up in the export",
+		"count":  "a row adds up several payments",
+		"date":   "some are missing, or the order of day and month is ambiguous",
+	}
+	if !tabular.SameCurrency(a.ListedCurrency, a.BookedCurrency) {
+		causes["amount"] = "the banks count in two currencies"
+	}
+	for _, aspect := range a.Unchecked {
+		u.Say("The %ss are not compared: %s.", aspect, causes[aspect])
+	}
+	if a.Differs != nil {
+		u.Say("The %ss differ. Check the month and the days around it, the direction, the currency, "+
+			"and that no spreadsheet has changed the ids.", strings.Join(a.Differs, "s and the "))
+		const shown = 10
+		for _, row := range a.Unmatched[:min(shown, len(a.Unmatched))] {
+			u.Say("  %s", row)
+		}
+		if len(a.Unmatched) > shown {
+			u.Say("  and %d more", len(a.Unmatched)-shown)
+		}
+	} else if len(a.Unchecked) == 0 {
+		u.Say("Our books have the listed payments.")
+	}
+}

@@ -1,0 +1,136 @@
+package results
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"html"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"riskprop/party/cache"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// search finds an account in files.
+type search struct {
+	ids  []string       // normalized
+	word *regexp.Regexp // an id as a whole word, also as JSON escapes it
+}
+
+// newSearch accepts the spellings that [analysis.Result.Find] does. The id is valid UTF-8.
+func newSearch(id string) search {
+	bare := ledger.Unescape(strings.TrimSpace(id))
+	ids := []string{ledger.NormalizeID(id), ledger.NormalizeID(cmp.Or(bare, id))}
+	var words []string
+	for _, id := range append(ids, id) {
+		quoted, _ := json.Marshal(id) // a string
+		words = append(words, regexp.QuoteMeta(id), regexp.QuoteMeta(string(quoted)))
+	}
+	const boundary = `(^|$|[^\pL\pN_-])`
+	return search{ids, regexp.MustCompile(boundary + "(" + strings.Join(words, "|") + ")" + boundary)}
+}
+
+func (s search) matches(id string) bool { return slices.Contains(s.ids, ledger.NormalizeID(id)) }
+
+// files returns the files at or below a path that name the account, also if others are unreadable.
+// A cache is not searched, and counts if a file beside it does.
+func (s search) files(path string) (found []string, errs []error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, []error{err}
+	}
+	if !info.IsDir() {
+		named, err := s.inFile(path, info)
+		if named {
+			found = []string{path}
+		}
+		return found, []error{err}
+	}
+	entries, err := os.ReadDir(path)
+	errs = append(errs, err)
+	for _, entry := range entries {
+		// Release 0.3.0 has linked each month to the bank's labels, which are searched once.
+		linked := entry.Name() == config.LabelsFile && entry.Type() == os.ModeSymlink && config.LabelsOf(path).Monthly
+		if below := filepath.Join(path, entry.Name()); below != cache.Dir(path) && !linked {
+			more, failures := s.files(below)
+			found = append(found, more...)
+			errs = append(errs, failures...)
+		}
+	}
+	if _, missing := os.Lstat(cache.Dir(path)); found != nil && missing == nil {
+		found = append(found, cache.Dir(path))
+	}
+	return found, errs
+}
+
+func (s search) inFile(path string, info os.FileInfo) (bool, error) {
+	if !info.Mode().IsRegular() {
+		return false, fmt.Errorf("%s is no regular file: move it elsewhere", path)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false, err
+	}
+	defer file.Close()
+	if filepath.Ext(path) == ".csv" {
+		return s.inTable(path, file)
+	}
+	return s.inText(path, file)
+}
+
+// inTable searches the columns of ids, or all columns of a table that has none.
+func (s search) inTable(path string, text io.Reader) (bool, error) {
+	rows, err := tabular.NewReader(path, text, tabular.Options{})
+	if err != nil {
+		return false, err
+	}
+	var fields []int
+	for _, name := range []string{"id", "id_source", "id_destination"} {
+		if field := tabular.Column(rows.Header, name); field >= 0 {
+			fields = append(fields, field)
+		}
+	}
+	if fields == nil {
+		for field := range rows.Header {
+			fields = append(fields, field)
+		}
+	}
+	rows.Use(fields...)
+	rows.Keys(fields...)
+	for row := rows.Header; err == nil; row = rows.Row { // a table may lack its header
+		if slices.ContainsFunc(fields, func(field int) bool { return s.matches(row[field]) }) {
+			return true, nil
+		}
+		err = rows.Next()
+	}
+	if errors.Is(err, io.EOF) {
+		return false, nil
+	}
+	return false, err
+}
+
+// inText searches plain text, JSON, HTML and XML.
+func (s search) inText(path string, text io.Reader) (bool, error) {
+	const maxLine = 64 << 20
+	lines := bufio.NewScanner(text)
+	lines.Buffer(nil, maxLine)
+	for lines.Scan() {
+		line := lines.Text()
+		if plain := html.UnescapeString(line); s.word.MatchString(line) || plain != line && s.word.MatchString(plain) {
+			return true, nil
+		}
+	}
+	if err := lines.Err(); err != nil {
+		return false, fmt.Errorf("%s: %w", path, err)
+	}
+	return false, nil
+}

@@ -1,0 +1,114 @@
+package results
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/analysis"
+	"riskprop/party/cache"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+// storedRun has the flags that name a run and its data.
+type storedRun struct {
+	Month  string       `placeholder:"2026-11" help:"The month whose latest finished run to use, or last; in place of --data and --scores."`
+	Config string       `placeholder:"FILE" help:"With --month: the bank's configuration (default: config.yaml)."`
+	Data   flags.Folder `placeholder:"DIR" help:"Folder of the bank's data, as they were in the run, and of labels.csv with the outcomes so far."`
+	Scores flags.Folder `placeholder:"RUN" help:"Folder with the run's scores.csv and run.json, or that scores.csv."`
+
+	loaded *config.Party // with --month, once it is resolved
+}
+
+// Validate refuses flags that do not name exactly one run.
+func (s storedRun) Validate() error {
+	switch {
+	case s.Month == "" && (s.Data == "" || s.Scores == ""):
+		return errors.New("missing flags: --month, or --data and --scores")
+	case s.Month != "" && (s.Data != "" || s.Scores != ""):
+		return errors.New("--month takes the place of --data and --scores: leave them out")
+	}
+	return nil
+}
+
+func (s storedRun) folder() string { return analysis.Folder(string(s.Scores)) }
+
+func (s storedRun) party() (*config.Party, error) {
+	p, err := config.Load(cmp.Or(s.Config, "config.yaml"), config.ParseParty)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: work in the bank's folder, or name its configuration with --config", err)
+	}
+	return p, err
+}
+
+// resolve sets Data and Scores if a month is named.
+func (s *storedRun) resolve() error {
+	if s.Month == "" {
+		return nil
+	}
+	p, err := s.party()
+	if err != nil {
+		return err
+	}
+	data, scores, err := p.Results(s.Month)
+	s.Data, s.Scores = flags.Folder(data), flags.Folder(scores)
+	s.loaded = p
+	return err
+}
+
+// open resolves the flags, and reads the run without labels.
+func (s *storedRun) open(u *ui.UI) (*analysis.Result, error) {
+	if err := s.resolve(); err != nil {
+		return nil, err
+	}
+	u.Show("  reading %s …", s.Data)
+	r, err := analysis.ReadWith(cache.Reader{Progress: u.ShowReading}, string(s.Data), string(s.Scores))
+	if err == nil && s.loaded != nil && s.loaded.Session != "" {
+		r.Config = s.loaded.File
+	}
+	if err == nil && r.Run.SupersededBy != "" {
+		u.Warn("the run in %s is superseded, since its month was run again: use the results of %s",
+			s.folder(), human.Printable(r.Run.SupersededBy))
+	}
+	if err == nil && r.Run.Local != nil {
+		u.Warn("%s has a local report, from the bank's own data, and no joint result", s.folder())
+	}
+	return r, err
+}
+
+// read is open with today's labels.
+func (s *storedRun) read(u *ui.UI) (*analysis.Result, error) {
+	r, err := s.open(u)
+	if err != nil {
+		return nil, err
+	}
+	if err := r.ReadLabels(); err != nil {
+		return nil, err
+	}
+	u.WarnEach(config.IgnoredFiles(string(s.Data)), r.Labels.Warnings, r.Warnings())
+	return r, nil
+}
+
+// follow gives the result the previous run that is named, or else any that lies beside it. It
+// returns the folder of that run.
+func (s storedRun) follow(r *analysis.Result, named flags.Folder) (string, error) {
+	runs := filepath.Join(s.folder(), "..")
+	if r.Run.Local != nil { // see config.Party.LocalFolder
+		runs = filepath.Join(runs, "..")
+	}
+	previous := cmp.Or(string(named), r.FindPrevious(runs))
+	if previous == "" {
+		return "", nil
+	}
+	this, _ := os.Stat(s.folder())
+	if other, _ := os.Stat(analysis.Folder(previous)); os.SameFile(this, other) {
+		return "", errors.New("--previous and --scores are the same run: name the one before it")
+	}
+	return analysis.Folder(previous), r.Follow(previous)
+}

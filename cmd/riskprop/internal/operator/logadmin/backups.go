@@ -1,0 +1,173 @@
+package logadmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/human"
+)
+
+// backupsByLog returns the folders of all backups in a folder, the oldest of each log first.
+func backupsByLog(folder string) (map[string][]string, error) {
+	entries, err := os.ReadDir(folder)
+	if err != nil {
+		return nil, err
+	}
+	all := make(map[string][]string)
+	for _, e := range entries { // sorted by name
+		end := max(0, len(e.Name())-len("-"+backupTime))
+		log, at := e.Name()[:end], e.Name()[end:]
+		if _, err := time.Parse("-"+backupTime, at); err == nil && e.IsDir() {
+			all[log] = append(all[log], filepath.Join(folder, e.Name()))
+		}
+	}
+	return all, nil
+}
+
+// backups returns the folders of all backups of a log, the oldest first.
+func backups(folder, log string) ([]string, error) {
+	all, err := backupsByLog(folder)
+	return all[log], err
+}
+
+// isBackup reports whether a folder is one backup, rather than the folder of all.
+func isBackup(folder string) bool {
+	_, err := os.Lstat(filepath.Join(folder, manifestFile))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// backedUp returns the logs for which --from has a backup. From the folder of all backups it takes
+// no retired log, and names the logs that are left out.
+func (s *site) backedUp(from string, plan []logspec.Log) (logs []logspec.Log, err error) {
+	if !s.several() {
+		return plan, nil
+	}
+	if isBackup(from) {
+		return s.logOfBackup(from, plan)
+	}
+	all, err := backupsByLog(from)
+	if err != nil {
+		return nil, err
+	}
+	for _, log := range plan {
+		switch {
+		case log.State == logspec.Retired:
+		case all[log.Name] != nil:
+			logs = append(logs, log)
+			delete(all, log.Name)
+		case !log.Replaced && (log.Past || !log.Ahead):
+			s.report.NoBackup = append(s.report.NoBackup, log.Name)
+		}
+	}
+	if len(all) > 0 {
+		s.Warn("left out the backups of logs that are retired, or not in the invitation: %s",
+			human.Uncut(human.List(slices.Sorted(maps.Keys(all)))))
+	}
+	if logs == nil {
+		return nil, fmt.Errorf("%s is no backup of a log of %s, and has none", from, s.party.Consortium)
+	}
+	if s.report.NoBackup != nil {
+		s.Warn("%s has no backup of %s: that is right only for logs that were never used",
+			from, human.List(s.report.NoBackup))
+	}
+	return logs, nil
+}
+
+// logOfBackup returns the log that a backup's manifest names.
+func (s *site) logOfBackup(folder string, plan []logspec.Log) (_ []logspec.Log, err error) {
+	for _, log := range plan {
+		var b *backup
+		b, err = s.on(log).readBackup(folder)
+		if err == nil {
+			b.close()
+			s.report.Log = log.Name
+			return []logspec.Log{log}, nil
+		}
+		if errors.Is(err, ErrDamaged) {
+			break
+		}
+	}
+	return nil, err
+}
+
+// nameOrphans warns of the backups of logs that the servers do not have.
+func (s *site) nameOrphans(ctx context.Context, folder string) {
+	all, _ := backupsByLog(folder) // the backup has reported an unreadable folder
+	delete(all, s.log.Name)        // and a missing log
+	if len(all) == 0 {
+		return
+	}
+	stored, err := s.handle.Logs(ctx)
+	if err != nil {
+		s.Warn("cannot tell whether %s has backups of deleted logs: %v", folder, err)
+		return
+	}
+	for _, log := range slices.Sorted(maps.Keys(all)) {
+		if _, exists := stored[log]; exists {
+			continue
+		}
+		remedy := "if it was lost, run riskprop log restore; if it was retired, delete them yourself"
+		if retired, _ := s.party.HasHeads(log); retired { // the other remedy is safe in case of doubt
+			remedy = "it was retired, so riskprop forget --backups deletes them"
+		}
+		s.report.Orphans = append(s.report.Orphans, all[log]...)
+		s.Warn("the servers have no log %s, but %s has backups of it (%d), which --keep does not delete: %s",
+			human.Uncut(log), folder, len(all[log]), remedy)
+	}
+}
+
+// currentBackup returns the latest backup in a folder if it passes log check, and each of its
+// streams ends with the same record as on the servers. Otherwise it returns "".
+func (s *site) currentBackup(ctx context.Context, folder string, stored *jet.Stored) string {
+	all, _ := backups(folder, s.log.Name) // a new backup reports the error
+	if len(all) == 0 || stored.Err != nil {
+		return ""
+	}
+	latest := all[len(all)-1]
+	b, err := s.readBackup(latest)
+	if err != nil {
+		return ""
+	}
+	defer b.close()
+	if len(b.Streams) != len(stored.Streams) || !sameCounts(b.Streams, stored) {
+		return ""
+	}
+	x := newInspector(ui.Collect(new([]string)), &report{Log: s.log.Name}, s.rosters())
+	x.quiet = true
+	for _, saved := range b.Streams {
+		var last time.Time
+		err := x.inspect(saved.Name, func(each func(bus.Record) error) (jet.Contents, error) {
+			return b.read(ctx, saved, func(r bus.Record) error {
+				last = r.Time
+				return each(r)
+			})
+		})
+		if err != nil || saved.Messages > 0 && !last.Equal(stored.Stream(saved.Name).Last) {
+			return ""
+		}
+	}
+	if x.finish(latest) != nil {
+		return ""
+	}
+	s.report.Streams = x.report.Streams
+	return latest
+}
+
+// sameCounts reports whether a log has some saved streams, with as many messages.
+func sameCounts(streams []savedStream, stored *jet.Stored) bool {
+	return !slices.ContainsFunc(streams, func(saved savedStream) bool {
+		state := stored.Stream(saved.Name)
+		return state.Name == "" || state.Messages != saved.Messages
+	})
+}

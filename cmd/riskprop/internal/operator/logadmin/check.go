@@ -1,0 +1,178 @@
+package logadmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// CheckOptions are those of the command log check.
+type CheckOptions struct {
+	Operator
+	From flags.Folder `placeholder:"DIR" help:"Check a backup in place of the logs, or the latest one of each log in the folder of all backups."`
+	Earlier
+	ui.Format
+}
+
+// Earlier names the consortiums whose sessions are on the log beside those of the present one.
+type Earlier struct {
+	Files []string `name:"earlier" sep:"none" placeholder:"FILE" help:"File of an earlier consortium that has used the log as well. Can be given several times."`
+}
+
+// inspector returns an inspector for a log that these consortiums have used.
+func (e Earlier) inspector(s *site) (*inspector, error) {
+	rosters := s.rosters()
+	for _, file := range e.Files {
+		earlier, err := config.Load(file, config.ParseConsortium)
+		if err != nil {
+			return nil, err
+		}
+		rosters = append(rosters, earlier.Roster())
+	}
+	return newInspector(s.UI, &s.report, rosters), nil
+}
+
+// Run reads whole logs or backups, and checks them as an [inspector] does. The error wraps
+// [ErrDamaged] if something is wrong.
+func (o CheckOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	return onSite(u, logger, o.Config, func(s *site) error { return o.checkAll(ctx, s) })
+}
+
+func (o CheckOptions) checkAll(ctx context.Context, s *site) error {
+	s.report.Result = "verified"
+	if _, err := o.inspector(s); err != nil { // once, and before any wait for the servers
+		return err
+	}
+	logs, err := o.logs(ctx, s)
+	return errors.Join(err, s.each(ctx, logs, func(s *site, _ logspec.Log) error { return o.check(ctx, s) }))
+}
+
+// logs returns the logs to check. Backups need no connection.
+func (o CheckOptions) logs(ctx context.Context, s *site) ([]logspec.Log, error) {
+	if o.From == "" {
+		if err := s.dial(ctx, backupPatience); err != nil {
+			return nil, err
+		}
+		return s.expected(ctx)
+	}
+	plan, err := logspec.Offline(s.party, s.consortium, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	return s.backedUp(string(o.From), plan)
+}
+
+func (o CheckOptions) check(ctx context.Context, s *site) error {
+	s.report.Result = "verified"
+	x, err := o.inspector(s)
+	if err != nil {
+		return err
+	}
+	if o.From != "" {
+		b, err := s.openBackup(ctx, string(o.From))
+		if err != nil {
+			return err
+		}
+		defer b.close()
+		s.report.Backup = b.folder.Name()
+		if err := b.inspect(ctx, x); err != nil {
+			return err
+		}
+		return x.conclude("the backup " + b.folder.Name())
+	}
+	return s.check(ctx, x)
+}
+
+// inspector returns a quiet inspector that knows only the rosters of the configuration.
+func (s *site) inspector() *inspector {
+	x := newInspector(s.UI, &s.report, s.rosters())
+	x.quiet = true
+	return x
+}
+
+// rosters returns the present roster, and the former ones of an invitation.
+func (s *site) rosters() (rosters []*schema.Roster) {
+	for _, c := range s.consortium.All() {
+		rosters = append(rosters, c.Roster())
+	}
+	return rosters
+}
+
+// check verifies every replica, and then checks the streams as a backup would have them.
+func (s *site) check(ctx context.Context, x *inspector) error {
+	if err := jet.CheckSnapshots(s.connection); err != nil {
+		return err
+	}
+	names, err := jet.SavedStreams(ctx, s.connection, s.log)
+	if errors.Is(err, jet.ErrIncomplete) {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	if errors.Is(err, bus.ErrNone) {
+		return fmt.Errorf("%w: if it was lost, run riskprop log restore, and otherwise riskprop log create", err)
+	}
+	if err != nil {
+		return err
+	}
+	s.Show("  verifying the replicas …")
+	scope, unverified := coverage(s.UI, jet.Verify(ctx, s.connection, s.log, names...),
+		jet.InCluster(s.connection))
+	if errors.Is(unverified, ErrDamaged) {
+		return unverified
+	}
+	for _, name := range names {
+		out := &meter{w: io.Discard, progress: func(n int64) { s.Show("  reading %s: %s …", name, human.Size(n)) }}
+		err := x.inspect(name, func(each func(bus.Record) error) (jet.Contents, error) {
+			contents, _, err := jet.Save(ctx, s.connection, s.log, name, out, each)
+			if errors.Is(err, jet.ErrSnapshot) {
+				err = fmt.Errorf("%w: %w", ErrDamaged, err)
+			}
+			return contents, err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if unverified != nil {
+		return cmp.Or(x.withRemedy(x.finish("the log "+s.log.Name)), unverified)
+	}
+	return x.withRemedy(x.conclude("the log " + s.log.Name + scope))
+}
+
+// withRemedy adds the repair to the error for a live log.
+func (x *inspector) withRemedy(err error) error {
+	switch {
+	case x.problems > x.harmless:
+		return fmt.Errorf("%w: if no server has the records, use a backup: %s", err, jet.RestoreAdvice())
+	case x.disordered:
+		return fmt.Errorf("%w: %s", err, reorderAdvice)
+	}
+	return err
+}
+
+// coverage turns the result of jet.Verify into an error, or a qualifier for the closing line.
+func coverage(u *ui.UI, verified error, cluster bool) (scope string, err error) {
+	switch p, _ := errors.AsType[*jet.Problem](verified); {
+	case errors.Is(verified, jet.ErrDamaged):
+		return "", fmt.Errorf("%w: %w", ErrDamaged, verified)
+	case verified == nil, !cluster: // the snapshots cover a single server
+		return "", nil
+	case p == nil || !p.Warning:
+		return "", fmt.Errorf("not every running replica could be verified: %w", verified)
+	}
+	u.Warn("%v", verified)
+	return " on the leader of each stream; not every replica was verified", nil
+}

@@ -1,0 +1,251 @@
+package logadmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/config"
+	"riskprop/party/dates"
+	"riskprop/party/riskprop"
+)
+
+// ForgetOptions are those of the command forget.
+type ForgetOptions struct {
+	Config  string         `required:"" placeholder:"FILE" help:"Configuration of a member, the operator or the auditor."`
+	Before  flags.Month    `placeholder:"MONTH" help:"The first month to keep, such as 2026-01."`
+	Except  []flags.Month  `placeholder:"MONTH" help:"Keep these months too, in this call only."`
+	Hold    []flags.Month  `placeholder:"MONTH" help:"Keep these months until --lift, as for a legal hold. Needs no --yes."`
+	Lift    []flags.Month  `placeholder:"MONTH" help:"End the hold of these months."`
+	Backups []flags.Folder `sep:"none" placeholder:"DIR" help:"As the operator: a folder from log backup --out."`
+	Yes     bool           `help:"Save the logs' heads, and delete. The auditor only saves the heads. Without it, the command only lists."`
+	ui.Format
+}
+
+// Validate refuses months that are most likely typing errors.
+func (o ForgetOptions) Validate() error {
+	switch {
+	case o.Before == "" && (len(o.Hold)+len(o.Lift) == 0 || len(o.Except) > 0):
+		return errors.New("missing flags: --before=MONTH, or else only --hold or --lift")
+	case slices.ContainsFunc(o.Hold, func(m flags.Month) bool { return slices.Contains(o.Lift, m) }):
+		return errors.New("--hold and --lift name the same month: remove one")
+	case len(o.Lift) > 0 && o.Before != "" && !o.Yes:
+		return errors.New("a dry run lifts no hold: add --yes, or first call --lift without --before")
+	case string(o.Before) > currentMonth():
+		return fmt.Errorf("--before %s includes a month that has not ended: name %s or an earlier one",
+			o.Before, currentMonth())
+	}
+	return nil
+}
+
+func currentMonth() string { return dates.Month(time.Now()) }
+
+// forgetReport is what forget --json writes.
+type forgetReport struct {
+	Party  string   `json:"party"`
+	DryRun bool     `json:"dry_run"`
+	Held   []string `json:"held"`
+	*riskprop.Erasure
+	Logs  []logFate `json:"logs"`
+	Error string    `json:"error,omitempty"`
+}
+
+// logFate says what becomes of a log, or would without a dry run.
+type logFate struct {
+	Log     string   `json:"log"`
+	Result  string   `json:"result"`
+	Month   string   `json:"month,omitempty"`   // for which it is kept
+	Awaited []string `json:"awaited,omitempty"` // members that have not released it
+	Left    []string `json:"left,omitempty"`    // former members that have not, and are not awaited
+	Heads   string   `json:"heads,omitempty"`   // the file
+	Bytes   int64    `json:"bytes,omitempty"`   // on each replica
+	Backups []string `json:"backups,omitempty"`
+}
+
+// The results of a logFate.
+const (
+	fateKept     = "kept"
+	fateMissing  = "missing"
+	fateSaved    = "saved"
+	fateReleased = "released"
+	fateAwaited  = "awaited"
+	fateRetired  = "retired"
+	fateFailed   = "failed"
+)
+
+// forgetting is one call of forget.
+type forgetting struct {
+	*site
+	ForgetOptions
+	months config.Forgotten
+	result forgetReport
+}
+
+// Run deletes a bank's files of old months and releases their logs, or retires released logs for the
+// operator. For the auditor it only saves their heads.
+func (o ForgetOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	s, err := loadSite(u, logger, o.Config)
+	if err != nil {
+		return err
+	}
+	defer func() { s.done() }()
+	f := forgetting{site: s, ForgetOptions: o, months: config.Forgotten{Before: string(o.Before)},
+		result: forgetReport{Party: s.party.Name, DryRun: !o.Yes && o.Before != "", Held: []string{},
+			Logs: []logFate{}}}
+	for _, month := range o.Except {
+		f.months.Except = append(f.months.Except, string(month))
+	}
+	if err := f.run(ctx); err != nil {
+		f.result.Error = err.Error()
+		return errors.Join(err, u.Report(f.result))
+	}
+	switch {
+	case o.Before == "":
+	case f.result.Erasure == nil && len(f.result.Logs) == 0 && s.party.Logs(time.Now()) != nil:
+		u.Say("No log is left with a month before %s.", o.Before)
+	case o.Yes:
+	case f.isAuditor():
+		u.Say("Nothing was changed. Add --yes to save the heads, which deletes nothing.")
+	case o.Hold != nil:
+		u.Say("Only the holds were changed. Add --yes to do what is listed, which cannot be undone.")
+	default:
+		u.Say("Nothing was changed. Add --yes to do what is listed, which cannot be undone.")
+	}
+	return u.Report(f.result)
+}
+
+func (s *site) isOperator() bool { return s.party.Name == s.consortium.Operator.Name }
+
+func (s *site) isAuditor() bool {
+	return !s.isOperator() && s.party.Data == "" && s.party.Scores == "" && !s.isMember(s.party.Name)
+}
+
+func (f *forgetting) run(ctx context.Context) error {
+	switch {
+	case f.Backups != nil && !f.isOperator():
+		return fmt.Errorf("--backups is for the operator's backups of the log: %s expires its own backups itself",
+			f.party.Name)
+	case f.Hold != nil && f.isAuditor():
+		return fmt.Errorf("forget deletes nothing at %s: ask the banks and the operator to hold the month",
+			f.party.Name)
+	}
+	if !f.result.DryRun || f.Hold != nil {
+		lock, err := f.party.Store().LockHolds()
+		if err != nil {
+			return fmt.Errorf("nothing was held, lifted or deleted: %w", err)
+		}
+		defer lock.Close()
+	}
+	unchanged := f.changeHolds()
+	holds, err := f.party.Store().Holds()
+	f.result.Held = append(f.result.Held, holds...)
+	f.sayHolds()
+	if err := errors.Join(unchanged, err); err != nil || f.Before == "" {
+		return err
+	}
+	if f.party.Logs(time.Now()) == nil {
+		f.Warn("%s follows no invitation's logs, so the log %s keeps all its months: see riskprop log retire",
+			f.file, f.party.Log)
+	}
+	f.warnOfExceptions()
+	f.months.Except = append(f.months.Except, holds...)
+	if f.isOperator() {
+		return f.retireLogs(ctx)
+	}
+	if !f.isAuditor() {
+		if err := f.erase(); err != nil {
+			return err
+		}
+	}
+	return f.releaseLogs(ctx)
+}
+
+// warnOfExceptions names those that may be typing errors, and those of a bank that this call ends.
+func (f *forgetting) warnOfExceptions() {
+	for _, month := range f.months.Except {
+		if month >= f.months.Before {
+			f.Warn("--except %s is not before %s: check that you mean this month", month, f.Before)
+		} else if !slices.Contains(f.result.Held, month) {
+			f.Warn("--except %s lasts only for this call: use --hold to keep the month until --lift", month)
+		}
+		f.warnIfUninvited("--except", month)
+	}
+	earlier, _ := f.party.Forgotten() // erase reports the error
+	for _, month := range earlier.Except {
+		lifted := slices.Contains(f.Lift, flags.Month(month))
+		if f.months.Has(month) && !slices.Contains(f.result.Held, month) && !lifted {
+			f.Warn("an earlier call has kept %s, which is neither held nor excepted now: --yes deletes it", month)
+		}
+	}
+}
+
+func (f *forgetting) warnIfUninvited(flag, month string) {
+	if f.party.Invitation != nil && f.consortium.Invited(month) == nil {
+		f.Warn("%s %s is no month of the invitation: check that you mean this month", flag, month)
+	}
+}
+
+func (f *forgetting) erase() (err error) {
+	f.result.Erasure, err = riskprop.Forget(f.party, f.months, !f.Yes)
+	if e := f.result.Erasure; e != nil {
+		f.months = e.Forgotten
+		f.sayErasure(e)
+	}
+	return err
+}
+
+// isMember reports whether a bank is a member in the current month.
+func (s *site) isMember(name string) bool {
+	members := s.consortium.Invited(currentMonth())
+	return members != nil && slices.Contains(members.Roster().Names(), name)
+}
+
+// candidates returns the logs whose terms have only forgotten months, and reports those that have
+// both forgotten and kept ones.
+func (f *forgetting) candidates() (logs []config.Log) {
+	for _, log := range f.party.Logs(time.Now()) {
+		switch kept := f.months.FirstKept(log.Months); {
+		case log.From >= f.months.Before:
+		case kept == "" || log.Replaced:
+			logs = append(logs, log)
+		default:
+			f.add(logFate{Log: log.Name, Result: fateKept, Month: kept})
+			if log.Until == "" {
+				f.Say("  It has no last month, until the operator begins a new log with riskprop invite --log.")
+			}
+		}
+	}
+	return logs
+}
+
+// eachLog reports what a step does with each log, unless its result is empty. A failure stops no
+// other log.
+func (f *forgetting) eachLog(ctx context.Context, logs []config.Log, step func(config.Log, *logFate) error) error {
+	var errs []error
+	for _, log := range logs {
+		fate := logFate{Log: log.Name}
+		err := step(log, &fate)
+		if ctx.Err() != nil { // not wrapped: it would be reported as if nothing had been changed
+			return errors.New("interrupted: the same command goes on")
+		}
+		if err != nil {
+			fate.Result = fateFailed
+			errs = append(errs, fmt.Errorf("%s: %w", log.Name, err))
+		}
+		if fate.Result != "" {
+			f.add(fate)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (f *forgetting) add(fate logFate) {
+	f.result.Logs = append(f.result.Logs, fate)
+	f.sayFate(fate)
+}

@@ -1,0 +1,229 @@
+package logadmin
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/bus"
+	"riskprop/bus/archive"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/config"
+	"riskprop/party/human"
+)
+
+// retireLogs deletes the released logs and their backups. The saved heads mark a log as retired, so
+// that any later call completes an interrupted one.
+func (f *forgetting) retireLogs(ctx context.Context) error {
+	for _, folder := range f.Backups {
+		if _, err := os.ReadDir(string(folder)); err != nil {
+			return fmt.Errorf("nothing was deleted: --backups must name a folder from log backup --out: %w", err)
+		}
+	}
+	logs := f.candidates()
+	if err := f.dial(ctx, 0); err != nil {
+		return err
+	}
+	stored, err := f.handle.Logs(ctx)
+	if err != nil {
+		return err
+	}
+	if f.Backups == nil && logs != nil {
+		f.Warn("the backups of a retired log keep its data: name their folder with --backups")
+	}
+	return f.eachLog(ctx, logs, func(log config.Log, fate *logFate) error {
+		return f.retire(ctx, log, stored[log.Name], fate)
+	})
+}
+
+func (f *forgetting) retire(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
+	retired, err := f.party.HasHeads(log.Name)
+	hasCommon := stored.Stream(log.Name).Name != "" // it is deleted first
+	switch {
+	case err != nil:
+		return err
+	case stored.Err != nil && (hasCommon || !retired || !errors.Is(stored.Err, jet.ErrIncomplete)):
+		return fmt.Errorf("its heads cannot be saved: %w", stored.Err)
+	case hasCommon:
+		if err := f.saveIfReleased(ctx, log, stored, fate); err != nil || fate.Result != "" {
+			return err
+		}
+	case !retired:
+		return f.nameOrphans(log, fate)
+	case stored.Streams == nil && !f.hasBackups(log.Name):
+		return nil
+	default:
+		fate.Month, err = f.keptInHeads(ctx, log)
+		if err != nil || fate.Month != "" {
+			fate.Result = fateKept
+			return err
+		}
+	}
+	if stored.Streams != nil && f.Yes {
+		if _, err := jet.Delete(ctx, f.connection, log.Name); err != nil {
+			return err
+		}
+	}
+	fate.Bytes = stored.Bytes
+	for _, folder := range f.Backups {
+		err = errors.Join(err, f.deleteBackups(ctx, string(folder), fate))
+	}
+	if stored.Streams != nil || fate.Backups != nil {
+		fate.Result = fateRetired
+	}
+	return err
+}
+
+// hasBackups reports whether any folder may have a finished or unfinished backup of a log.
+func (f *forgetting) hasBackups(log string) bool {
+	return slices.ContainsFunc(f.Backups, func(folder flags.Folder) bool {
+		entries, err := os.ReadDir(string(folder))
+		named := func(entry os.DirEntry) bool { return strings.Contains(entry.Name(), log) }
+		return err != nil || slices.ContainsFunc(entries, named)
+	})
+}
+
+// keptInHeads returns a kept month that has a session in a log's saved heads, or "". The command
+// log retire deletes a log of any age.
+func (f *forgetting) keptInHeads(ctx context.Context, log config.Log) (string, error) {
+	saved, err := archive.Open(f.party.HeadsFile(log.Name), nil)
+	if err != nil {
+		return "", err
+	}
+	defer saved.Close() // it is only read
+	found, err := f.readFirstHeads(ctx, saved, log.Name, f.stillMembers(log.Members), f.months)
+	return found.kept, err
+}
+
+func (f *forgetting) stillMembers(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !f.isMember(name) })
+}
+
+// saveIfReleased saves the heads of a log that all its remaining members have released. Otherwise it
+// sets the result.
+func (f *forgetting) saveIfReleased(ctx context.Context, log config.Log, stored jet.Stored, fate *logFate) error {
+	members := slices.DeleteFunc(slices.Clone(log.Members), func(name string) bool {
+		return !slices.Contains(stored.Members, name)
+	})
+	settle, cancel := context.WithTimeout(ctx, backupPatience)
+	defer cancel()
+	if err := jet.Settle(settle, f.connection, jet.LogConfig{Name: log.Name, Members: members}); err != nil {
+		return fmt.Errorf("its common stream lacks heads: run riskprop log watch and log check: %w", err)
+	}
+	live := f.handle.Sibling(log.Name)
+	found, err := f.readFirstHeads(ctx, live, log.Name, f.stillMembers(members), f.months)
+	if err != nil || found.kept != "" {
+		fate.Result, fate.Month = fateKept, found.kept
+		return err
+	}
+	for _, name := range members {
+		switch {
+		case slices.Contains(found.released, name):
+		case f.isMember(name):
+			fate.Awaited = append(fate.Awaited, name)
+		default:
+			fate.Left = append(fate.Left, name)
+		}
+	}
+	if fate.Awaited != nil {
+		fate.Result = fateAwaited
+		return nil
+	}
+	return f.saveHeads(ctx, live, fate)
+}
+
+// nameOrphans names the backups of a log that is neither on the servers nor retired. They may be its
+// only copy.
+func (f *forgetting) nameOrphans(log config.Log, fate *logFate) error {
+	if !log.Replaced {
+		fate.Result = fateMissing
+	}
+	for _, folder := range f.Backups {
+		list, err := backups(string(folder), log.Name)
+		if err != nil {
+			return err
+		}
+		for _, backup := range list {
+			fate.Result = fateMissing
+			f.Warn("%s stays, since no consents to its deletion are known: restore its log so that the members can "+
+				"release it, or delete the backup yourself if they have agreed", backup)
+		}
+	}
+	return nil
+}
+
+// deleteBackups deletes those of a retired log in one folder, with any unfinished one.
+func (f *forgetting) deleteBackups(ctx context.Context, folder string, fate *logFate) error {
+	s := f.on(logspec.Log{LogConfig: jet.LogConfig{Name: fate.Log}})
+	s.nameCopies(folder)
+	if !f.Yes {
+		list, err := backups(folder, fate.Log)
+		fate.Backups = append(fate.Backups, list...)
+		return err
+	}
+	trash, release, err := beginBackup(folder, fate.Log)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(trash + ".lock")
+	defer release()
+	list, err := backups(folder, fate.Log)
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, backup := range list {
+		err := s.checkSaved(ctx, backup)
+		if err == nil {
+			err = s.remove(backup, trash)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s stays until you move or delete it: %w", backup, err))
+			continue
+		}
+		fate.Backups = append(fate.Backups, backup)
+	}
+	return errors.Join(errs...)
+}
+
+// nameCopies warns of the backups of a log that a person has copied or renamed.
+func (s *site) nameCopies(folder string) {
+	own, _ := backups(folder, s.log.Name) // deleting them reports the error
+	own = append(own, partialFolder(folder, s.log.Name))
+	entries, _ := os.ReadDir(folder)
+	for _, entry := range entries {
+		path := filepath.Join(folder, entry.Name())
+		if !entry.IsDir() || slices.Contains(own, path) {
+			continue
+		}
+		if b, err := s.readBackup(path); err == nil {
+			b.close()
+			s.Warn("%s is a copy of a backup of %s, and stays: review it yourself", human.Uncut(path), s.log.Name)
+		}
+	}
+}
+
+// checkSaved returns an error if a backup has a head that the saved heads lack, as after a restore.
+// The members have then released another log than the one in the backup.
+func (s *site) checkSaved(ctx context.Context, folder string) error {
+	path := s.party.HeadsFile(s.log.Name)
+	saved, err := archive.Open(path, nil)
+	if err != nil {
+		return err
+	}
+	defer saved.Close() // it is only read
+	return history{site: s, headsOnly: true}.records(ctx, folder, func(_ string, r bus.Record) error {
+		data, _ := saved.Get(ctx, r.Subject) // a missing record has no data
+		if bus.CheckRecord(r.Subject, r.Data) == nil && !bytes.Equal(data, r.Data) {
+			return fmt.Errorf("%w: the backup has heads that %s lacks", errDiverged, path)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,35 @@
+package logadmin
+
+import (
+	"crypto/ed25519"
+	"io"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/schema"
+)
+
+// A lost part is found also if its head lists a part for a member that has left since.
+func TestLossAfterDeparture(t *testing.T) {
+	present, key := consortiumOf(t, 0)
+	dora := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)).Public().(ed25519.PublicKey)
+	former, err := schema.NewRoster([]schema.Member{present.Member(0), present.Member(1), present.Member(2),
+		{Name: "dora", Sign: [32]byte(dora), Seal: [32]byte{9, 9}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := schema.Slot{Session: "s", Proto: schema.Propagate, To: schema.All, From: "alice", Part: schema.HeadPart}
+	head := schema.Head{Transcript: schema.InitialTranscript(at.Proto, at.Session, former),
+		Parts: []schema.Ref{schema.NewRef("bob", []byte("lost")), schema.NewRef("dora", []byte("lost"))}}
+	for head.Protocol = schema.Protocol; schema.Speaks(int(head.Protocol)); head.Protocol++ {
+		heads := []bus.Record{{Subject: at.Subject(), Data: schema.SignHead(at, head, key)}}
+		u := ui.New(io.Discard, io.Discard, func(error) {})
+		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{present, former})
+		inspectStreams(t, x, "alice", time.Unix(1e9, 0), heads, heads, nil)
+		if x.lost != 2 {
+			t.Errorf("protocol %d: %d of 2 lost parts are found", head.Protocol, x.lost)
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package logadmin
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/schema"
+)
+
+// consortiumOf returns a roster of three members, and alice's key. Each number makes another one.
+func consortiumOf(t *testing.T, number int) (*schema.Roster, ed25519.PrivateKey) {
+	t.Helper()
+	var members []schema.Member
+	var keys []ed25519.PrivateKey
+	for i, name := range []string{"alice", "bob", "charlie"} {
+		key := ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%032d", 10*number+i))
+		keys = append(keys, key)
+		members = append(members, schema.Member{Name: name, Sign: [32]byte(key.Public().(ed25519.PublicKey)), Seal: [32]byte{9, byte(i)}})
+	}
+	roster, err := schema.NewRoster(members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return roster, keys[0]
+}
+
+// inspectStreams has the common stream inspected, and those of a member.
+func inspectStreams(t *testing.T, x *inspector, member string, taken time.Time, streams ...[]bus.Record) {
+	t.Helper()
+	names := []string{"RISK", jet.HeadsStream("RISK", member), jet.PartsStream("RISK", member)}
+	for _, other := range x.rosters[0].Names() {
+		if other != member { // has written nothing
+			names = append(names, jet.HeadsStream("RISK", other), jet.PartsStream("RISK", other))
+			streams = append(streams, nil, nil)
+		}
+	}
+	for i, records := range streams {
+		stream := names[i]
+		err := x.inspect(stream, func(each func(bus.Record) error) (jet.Contents, error) {
+			for _, r := range records {
+				if err := each(r); err != nil {
+					return jet.Contents{}, err
+				}
+			}
+			return jet.Contents{Taken: taken}, nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestInspector: what is missing or changed is found, and nothing else is reported.
+func TestInspector(t *testing.T) {
+	roster, key := consortiumOf(t, 0)
+	earlier, earlierKey := consortiumOf(t, 1)
+	slot := func(to string, part schema.Part) schema.Slot {
+		return schema.Slot{Session: "s", Proto: schema.Keygen, To: to, From: "alice", Part: part}
+	}
+	signed := func(key ed25519.PrivateKey) bus.Record {
+		head := schema.Head{Parts: []schema.Ref{schema.NewRef(schema.All, []byte("for all")), schema.NewRef("bob", []byte("for bob"))}}
+		at := slot(schema.All, schema.HeadPart)
+		return bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, key)}
+	}
+	head, other := signed(key), signed(earlierKey)
+	forAll, forBob := bus.Record{Subject: slot(schema.All, 0).Subject(), Data: []byte("for all")}, bus.Record{Subject: slot("bob", 0).Subject(), Data: []byte("for bob")}
+	changed := bus.Record{Subject: forBob.Subject, Data: []byte("for bOb")}
+	unlisted := bus.Record{Subject: slot("bob", 1).Subject(), Data: []byte("x")}
+	taken := time.Unix(1e9, 0)
+	late := head
+	late.Time = taken
+	for name, c := range map[string]struct {
+		common, heads, parts []bus.Record
+		want                 string
+		restored             bool // nevertheless
+	}{
+		"whole":                      {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "", true},
+		"a second copy":              {[]bus.Record{head, head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "", true},
+		"a part without a head":      {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll, forBob, unlisted}, "", true},
+		"a withheld part":            {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forBob}, "", true},
+		"a head that was just there": {nil, []bus.Record{late}, []bus.Record{forAll, forBob}, "", true},
+		"an earlier consortium":      {[]bus.Record{other}, []bus.Record{other}, []bus.Record{forAll, forBob}, "", true},
+		"a lost part":                {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll}, "s.keygen.0.bob.alice.0 is missing", false},
+		"a changed part":             {[]bus.Record{head}, []bus.Record{head}, []bus.Record{forAll, changed}, "is not what its sender has signed", false},
+		"a lost head":                {[]bus.Record{head}, nil, nil, "the stream of alice lacks", false},
+		"a head that is not for all": {nil, []bus.Record{head}, []bus.Record{forAll, forBob}, "the common stream lacks", true},
+		"another head for all":       {[]bus.Record{other}, []bus.Record{head}, []bus.Record{forAll, forBob}, "is not the same in the common stream", false},
+		"two heads for all":          {[]bus.Record{other, head}, []bus.Record{head}, []bus.Record{forAll, forBob}, "two different heads", false},
+	} {
+		stderr := new(bytes.Buffer)
+		u := ui.New(io.Discard, stderr, func(error) {})
+		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster, earlier})
+		inspectStreams(t, x, "alice", taken, c.common, c.heads, c.parts)
+		err := x.conclude("the log")
+		if errors.Is(err, ErrDamaged) != (c.want != "") || !strings.Contains(stderr.String(), c.want) || c.want == "" && stderr.Len() > 0 {
+			t.Errorf("%s: %v, %s", name, err, stderr)
+		}
+		if (x.problems == x.harmless) != c.restored {
+			t.Errorf("%s: %d problems, %d harmless", name, x.problems, x.harmless)
+		}
+	}
+}
+
+// TestInspectorIgnoresNoise: a member that writes what nobody has signed does not make every check
+// of the log fail. But a check without the file of an earlier consortium is not complete.
+func TestInspectorIgnoresNoise(t *testing.T) {
+	roster, _ := consortiumOf(t, 0)
+	for member, want := range map[string]string{"alice": "", "dave": "an earlier consortium have used it (dave)"} {
+		stdout, stderr := new(bytes.Buffer), new(bytes.Buffer)
+		u := ui.New(stdout, stderr, func(error) {})
+		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster})
+		noise := []bus.Record{{Subject: "risk.s.keygen.0.all." + member + ".head", Data: []byte("noise")}}
+		inspectStreams(t, x, member, time.Time{}, noise, noise, nil)
+		err := x.conclude("the log")
+		if errors.Is(err, ErrDamaged) || (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", member, err)
+		}
+		if warning := "heads of " + member + " that do not fit the consortium: 1;"; !strings.Contains(stderr.String(), warning) {
+			t.Errorf("%q lacks %q", stderr, warning)
+		}
+		if strings.Contains(stdout.String(), "Apart from that, nothing is missing") != (err == nil) {
+			t.Errorf("%s: %s", member, stdout)
+		}
+	}
+}
+
+// Only a key generation withholds broadcasts, and only until its sender's next round.
+func TestInspectorMissesBroadcasts(t *testing.T) {
+	roster, key := consortiumOf(t, 0)
+	for _, c := range []struct {
+		proto string
+		next  bool // the sender has gone on
+		lost  int
+	}{{schema.Keygen, false, 0}, {schema.Keygen, true, 1}, {schema.Propagate, false, 1}} {
+		at := schema.Slot{Session: "s", Proto: c.proto, To: schema.All, From: "alice", Part: schema.HeadPart}
+		head := schema.Head{Parts: []schema.Ref{schema.NewRef(schema.All, []byte("for all"))}}
+		heads := []bus.Record{{Subject: at.Subject(), Data: schema.SignHead(at, head, key)}}
+		if at.Round++; c.next {
+			heads = append(heads, bus.Record{Subject: at.Subject(), Data: schema.SignHead(at, head, key)})
+		}
+		u := ui.New(io.Discard, io.Discard, func(error) {})
+		x := newInspector(u, &report{Log: "RISK"}, []*schema.Roster{roster})
+		inspectStreams(t, x, "alice", time.Time{}, heads, heads, nil)
+		if err := x.finish("the log"); x.lost != c.lost || errors.Is(err, ErrDamaged) != (c.lost > 0) {
+			t.Errorf("%+v: %d lost, %v", c, x.lost, err)
+		}
+	}
+}

@@ -1,0 +1,368 @@
+// Package logadmin has the operator's commands: it creates, watches, checks, backs up, restores and
+// deletes a log.
+package logadmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// Operator names the operator's configuration.
+type Operator struct {
+	Config string `required:"" placeholder:"FILE" help:"Configuration of the operator."`
+}
+
+// Settings are the options of the commands that create the log.
+type Settings struct {
+	Operator
+	Quota    gigabytes     `placeholder:"GB" help:"What each member may store on each open log, in GB, such as 10 or 0.25 (default: as it is; a new log inherits that of the invitation's latest, or gets 1 GB)."`
+	Patience time.Duration `default:"30s" help:"How long to wait for servers that are starting."`
+}
+
+// gigabytes is a flag that says so when it refuses a unit.
+type gigabytes float64
+
+func (g *gigabytes) UnmarshalText(text []byte) error {
+	n, err := strconv.ParseFloat(string(text), 64)
+	if err != nil {
+		return fmt.Errorf("%q is not a number of GB, such as 10 or 0.25", text)
+	}
+	*g = gigabytes(n)
+	return nil
+}
+
+// Validate returns an error for a quota that is out of range.
+func (c *Settings) Validate() error {
+	const least, most = 0.01, 1_000_000
+	if c.Quota != 0 && !(c.Quota >= least && c.Quota <= most) {
+		return fmt.Errorf("--quota: %g GB, want %g to %d", c.Quota, least, most)
+	}
+	return nil
+}
+
+// CreateOptions are those of the command log create.
+type CreateOptions struct {
+	Settings
+	ui.Format
+}
+
+// WatchOptions are those of the command log watch.
+type WatchOptions struct {
+	Settings
+	ui.LogOptions
+}
+
+// Run creates what is missing of the logs, and corrects what differs from the operator's
+// configuration and the consortium.
+func (c CreateOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	return onSite(u, logger, c.Config, func(s *site) error {
+		if err := c.connect(ctx, s); err != nil {
+			return err
+		}
+		plan, err := s.plan(ctx)
+		if err != nil {
+			return err
+		}
+		logs, retired := s.live(plan)
+		return errors.Join(retired, s.each(ctx, byNeed(logs), func(s *site, log logspec.Log) error {
+			return s.apply(ctx, log, true)
+		}))
+	})
+}
+
+// Run does what log create does, and then watches the log until ctx ends.
+func (c WatchOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	return onSite(u, u.LogWith(logger, c.LogOptions), c.Config, func(s *site) error {
+		if err := c.connect(ctx, s); err != nil {
+			return err
+		}
+		return s.watch(ctx)
+	})
+}
+
+// connect connects to the servers with these settings.
+func (c *Settings) connect(ctx context.Context, s *site) error {
+	s.log.Quota, s.log.RetryFor = int64(math.Round(float64(c.Quota)*1e9)), c.Patience
+	if err := s.dial(ctx, c.Patience); err != nil {
+		return err
+	}
+	s.checkServer()
+	return nil
+}
+
+func (s *site) checkServer() {
+	for _, problem := range jet.CheckServer(s.connection, schema.MaxRecord) {
+		s.Warn("%v", problem)
+	}
+}
+
+// site is the configuration of a party, with the consortium and the log that it names, and
+// where a command reports about them.
+type site struct {
+	*ui.UI
+	logger zerolog.Logger
+
+	file       string // the configuration
+	party      *config.Party
+	consortium *config.Consortium
+	log        jet.LogConfig
+	report     report
+
+	connection  *jet.Conn // of the operator, between dial and done
+	handle      *jet.Log  // over that connection
+	planner     *logspec.Planner
+	credentials jet.Credentials
+	done        func()
+}
+
+// report is what --json writes.
+type report struct {
+	Log      string       `json:"log"`
+	Result   string       `json:"result"` // what was done, or "damaged", or "failed"
+	Error    string       `json:"error,omitempty"`
+	Held     string       `json:"held,omitempty"`   // the month for which the log or its expired backups stay
+	Backup   string       `json:"backup,omitempty"` // the folder that was written or read
+	Streams  []streamSize `json:"streams,omitempty"`
+	Problems []string     `json:"problems,omitempty"` // the first maxProblems
+
+	Finished bool `json:"finished,omitempty"`
+	overall
+}
+
+// overall is the part of a report that is about all logs.
+type overall struct {
+	Logs     []report `json:"logs,omitempty"` // if there are several; the rest is then about the current one
+	Missing  []string `json:"missing_logs,omitempty"`
+	NoBackup []string `json:"logs_without_backup,omitempty"`
+	Orphans  []string `json:"backups_without_log,omitempty"`
+}
+
+// fail records an error, unless it is nil.
+func (r *report) fail(err error) {
+	if errors.Is(err, ErrDamaged) {
+		r.Result, r.Error = "damaged", err.Error()
+	} else if err != nil {
+		r.Result, r.Error = "failed", err.Error()
+	}
+}
+
+// streamSize says how much a stream has.
+type streamSize struct {
+	Name     string `json:"name"`
+	Messages uint64 `json:"messages"`
+	Bytes    int64  `json:"bytes"`
+}
+
+// loadSite reads a party's configuration and its consortium.
+func loadSite(u *ui.UI, logger zerolog.Logger, file string) (*site, error) {
+	p, err := config.Load(file, config.ParseParty)
+	if err != nil {
+		return nil, err
+	}
+	consortium, err := config.Load(p.Consortium, config.ParseConsortium)
+	if err != nil {
+		return nil, err
+	}
+	return &site{UI: u, logger: logger, file: file, party: p, consortium: consortium,
+		log: logspec.Describe(p, consortium), report: report{Log: p.Log}, done: func() {}}, nil
+}
+
+// onSite runs a command on the site of a configuration, and reports the result.
+func onSite(u *ui.UI, logger zerolog.Logger, file string, command func(*site) error) error {
+	s, err := loadSite(u, logger, file)
+	if err != nil {
+		return err
+	}
+	defer func() { s.done() }()
+	err = command(s)
+	s.report.fail(err)
+	return cmp.Or(err, u.Report(s.report))
+}
+
+// dial connects with a configuration that must be the operator's, until done is called. It waits
+// for servers that cannot be reached.
+func (s *site) dial(ctx context.Context, patience time.Duration) error {
+	p := s.party
+	if p.Name != s.consortium.Operator.Name {
+		return fmt.Errorf("%s is the configuration of %s: only the operator %s can do this",
+			s.file, p.Name, s.consortium.Operator.Name)
+	}
+	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
+	if err != nil {
+		return err
+	}
+	s.credentials, err = client.Credentials(p, id)
+	if err == nil {
+		s.connection, err = logspec.Dial(ctx, p.Servers, s.credentials, patience, s.logger)
+	}
+	if err != nil {
+		id.Wipe()
+		return err
+	}
+	s.done = func() {
+		s.connection.Close()
+		id.Wipe() // it signs whenever the connection is made anew
+	}
+	s.handle, err = jet.New(ctx, s.connection,
+		jet.Config{Stream: p.Log, Party: p.Name, Operator: true, RetryFor: s.log.RetryFor})
+	s.planner = logspec.NewPlanner(s.handle)
+	return err
+}
+
+// prepare prepares the log and says what it has done. Lost streams are an error unless repair is
+// set. A recreated stream may or may not have found its records on disk, so then the whole log is
+// checked, also by later repairs.
+func (s *site) prepare(ctx context.Context, repair bool) error {
+	log := s.log
+	states, err := jet.Check(ctx, s.connection, log)
+	var differs *jet.ConfigError
+	did := "Found"
+	switch {
+	case errors.Is(err, bus.ErrNone) && len(states) == 0:
+		did = "Created"
+	case errors.Is(err, bus.ErrNone):
+		did = "Completed"
+	case errors.As(err, &differs):
+		did = "Corrected"
+	case err != nil:
+		return err
+	}
+	lost := false
+	if errors.Is(err, bus.ErrNone) {
+		_, err := jet.SavedStreams(ctx, s.connection, log)
+		lost = errors.Is(err, jet.ErrIncomplete)
+		if lost && !repair || err != nil && !errors.Is(err, bus.ErrNone) {
+			return err
+		}
+	}
+	for _, s := range states {
+		if s.Name == jet.PartsStream(log.Name, s.Member) && log.Quota > 0 && int64(s.Bytes) > log.Quota {
+			return fmt.Errorf("%s has written %s already: --quota must be larger", s.Member, human.Size(int64(s.Bytes)))
+		}
+	}
+	// A single server may hold damaged metadata of a stream that works, which Prepare replaces.
+	if did != "Found" || repair && !jet.InCluster(s.connection) {
+		log.NewQuota = quotaOf(log, states)
+		if err := jet.Prepare(ctx, s.connection, log); err != nil {
+			return err
+		}
+	}
+	states, err = jet.Check(ctx, s.connection, log)
+	behind := func(state jet.StreamState) bool { return state.Behind > 0 }
+	for try := 0; did != "Found" && err == nil && slices.ContainsFunc(states, behind) && try < 10; try++ {
+		time.Sleep(200 * time.Millisecond) // new replicas take a moment to report, which is worth no warning
+		states, err = jet.Check(ctx, s.connection, log)
+	}
+	describe(s.UI, log, states)
+	if err != nil {
+		return err
+	}
+	if lost || repair && partsReplaced(log, states) {
+		refill, cancel := context.WithTimeout(ctx, backupPatience)
+		defer cancel()
+		_ = jet.Settle(refill, s.connection, log) // the check reports what is still missing
+		x := s.inspector()
+		err := s.check(ctx, x)
+		_, hasRemedy := errors.AsType[*jet.Problem](err)
+		if errors.Is(err, ErrDamaged) && !hasRemedy && x.problems == 0 {
+			err = fmt.Errorf("%w: %s", err, jet.RestoreAdvice())
+		}
+		if lost && err != nil || errors.Is(err, ErrDamaged) {
+			return fmt.Errorf("lost streams were recreated, but their records could not be verified: %w", err)
+		}
+	}
+	if repair && !lost { // an earlier call may have recreated a stream without its records
+		if _, err := jet.Follow(ctx, s.connection, log); errors.Is(err, jet.ErrIncomplete) {
+			return fmt.Errorf("%w: the settings are right, but %w", ErrDamaged, err)
+		}
+	}
+	s.Say("%s the log %s; its settings are right.", did, log.Name)
+	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, strings.ToLower(did)), sizesOf(states)
+	return nil
+}
+
+func sizesOf(states []jet.StreamState) (sizes []streamSize) {
+	for _, state := range states {
+		sizes = append(sizes, streamSize{state.Name, state.Messages, int64(state.Bytes)})
+	}
+	return sizes
+}
+
+// partsReplaced reports whether a member's parts were recreated after it had written heads, and
+// have no record from before.
+func partsReplaced(log jet.LogConfig, states []jet.StreamState) bool {
+	for i := 1; i < len(states); i++ {
+		heads, parts := states[i-1], states[i]
+		recreated := heads.Messages > 0 && heads.First.Before(parts.Created)
+		recovered := parts.Messages > 0 && parts.First.Before(parts.Created)
+		if parts.Name == jet.PartsStream(log.Name, heads.Member) && recreated && !recovered {
+			return true
+		}
+	}
+	return false
+}
+
+// quotaOf returns the quota for new streams: the largest that a member has, where 0 is none, or the
+// inherited one on a new log.
+func quotaOf(log jet.LogConfig, states []jet.StreamState) int64 {
+	if quota, known := logspec.Quota(log.Name, states); known {
+		return quota
+	}
+	return log.NewQuota
+}
+
+// describe says how much each member has written, and who leads the log.
+func describe(u *ui.UI, log jet.LogConfig, states []jet.StreamState) {
+	byName := make(map[string]jet.StreamState)
+	behind := 0
+	for _, s := range states {
+		byName[s.Name] = s
+		if s.Behind > 0 {
+			behind++
+		}
+		if s.AlmostFull() && s.Member == "" {
+			u.Warn("the common stream is nearly full, and all members wait when it is: %s", logspec.EnlargeCommon)
+		} else if s.AlmostFull() {
+			u.Warn("%s has used most of its quota, and waits when that is used up: "+
+				"raise it with --quota, or begin a new log", s.Member)
+		}
+	}
+	for _, name := range log.Members {
+		u.Say("%-12s heads: %s; parts: %s",
+			name, filled(byName[jet.HeadsStream(log.Name, name)]), filled(byName[jet.PartsStream(log.Name, name)]))
+	}
+	if common, there := byName[log.Name]; there {
+		u.Say("%-12s replicas: %d, led by %s", log.Name, common.Replicas, common.Leader)
+	}
+	if behind > 0 {
+		u.Warn("%d of %d streams are not on all servers: start the server that is missing, "+
+			"or wait until it has caught up. Until then no other one may fail", behind, len(states))
+	}
+}
+
+// filled says how much a stream has of what it may have.
+func filled(s jet.StreamState) string {
+	text := fmt.Sprintf("%d, %s", s.Messages, human.Size(int64(s.Bytes)))
+	if s.Quota > 0 {
+		text += " of " + human.Size(s.Quota)
+	}
+	return text
+}

@@ -1,0 +1,159 @@
+package logadmin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/party/human"
+)
+
+// several reports whether the configuration stands for more than one fixed log.
+func (s *site) several() bool { return logspec.Several(s.party, time.Now()) }
+
+// plan returns the logs of the configuration, oldest first.
+func (s *site) plan(ctx context.Context) ([]logspec.Log, error) {
+	return s.planner.Plan(ctx, s.party, s.consortium, time.Now())
+}
+
+// on returns a copy of the site for one of its logs, with a report of its own.
+func (s *site) on(log logspec.Log) *site {
+	other := *s
+	other.log = log.LogConfig
+	other.log.Quota, other.log.RetryFor = s.log.Quota, s.log.RetryFor
+	other.report = report{Log: log.Name, Finished: log.State == logspec.Finished}
+	return &other
+}
+
+// each runs a command on some logs, and gathers their reports. A failure stops no other log.
+func (s *site) each(ctx context.Context, logs []logspec.Log, command func(*site, logspec.Log) error) error {
+	var errs []error
+	several := s.several()
+	for _, log := range logs {
+		one := s.on(log)
+		err := command(one, log)
+		one.report.fail(err)
+		if !several {
+			s.report = one.report
+			return err
+		}
+		if log.Name == s.report.Log {
+			all := s.report.overall
+			s.report = one.report
+			s.report.overall = all
+		}
+		s.report.Logs = append(s.report.Logs, one.report)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", log.Name, err))
+		}
+		if ctx.Err() != nil {
+			return cmp.Or(errors.Join(errs...), ctx.Err())
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// live returns the logs that exist or must exist. It fails if the current month's is retired.
+func (s *site) live(plan []logspec.Log) (logs []logspec.Log, err error) {
+	for _, log := range plan {
+		if log.Live() {
+			logs = append(logs, log)
+		}
+		if log.State == logspec.Retired && log.Name == s.party.Log {
+			err = s.errRetired(log.Name)
+		}
+	}
+	return logs, err
+}
+
+func (s *site) errRetired(log string) error {
+	return fmt.Errorf("the log %s was retired, as %s records: use another log, "+
+		"or move that file away if all members want this one back", log, s.party.HeadsFile(log))
+}
+
+// expected returns the logs that exist, and those whose absence is a failure. It warns of the others
+// that the servers lack.
+func (s *site) expected(ctx context.Context) ([]logspec.Log, error) {
+	plan, err := s.plan(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var skipped []string
+	for _, log := range plan {
+		switch {
+		case log.State == logspec.Skipped:
+			skipped = append(skipped, log.Name)
+		case log.State != logspec.Due || log.Stored != nil || !s.several():
+			continue
+		case log.Ahead:
+			s.Warn("the log %s will be needed, and does not exist yet: run riskprop log create", log.Name)
+		}
+		s.report.Missing = append(s.report.Missing, log.Name)
+	}
+	if skipped != nil {
+		s.Warn("logs that are neither on the servers nor retired: %s: %s", human.List(skipped), logspec.RestoreSkipped)
+	}
+	logs, err := s.live(plan)
+	return slices.DeleteFunc(logs, func(log logspec.Log) bool { return log.Ahead && log.Stored == nil }), err
+}
+
+// byNeed puts finished logs first and new ones last, since these may need the room that the others
+// give back.
+func byNeed(logs []logspec.Log) []logspec.Log {
+	rank := func(log logspec.Log) int {
+		switch {
+		case log.State == logspec.Finished:
+			return 0
+		case log.Stored != nil:
+			return 1
+		}
+		return 2
+	}
+	logs = slices.Clone(logs)
+	slices.SortStableFunc(logs, func(a, b logspec.Log) int { return cmp.Compare(rank(a), rank(b)) })
+	return logs
+}
+
+// apply gives a live log what its state requires.
+func (s *site) apply(ctx context.Context, log logspec.Log, repair bool) error {
+	if log.State == logspec.Finished {
+		return s.finish(ctx, log, repair)
+	}
+	if log.Shrunk() {
+		s.log.Quota = cmp.Or(s.log.Quota, max(log.NewQuota, quotaOf(s.log, log.Stored.Streams)))
+	}
+	err := s.prepare(ctx, repair)
+	if err == nil && log.Stored != nil && log.Open != nil {
+		s.Say("It keeps its quota until %s is past its deadline, or the banks have announced their results.",
+			log.Open[len(log.Open)-1])
+	}
+	if s.report.Result == "created" && log.MaybeLost {
+		s.Warn("the servers had no log %s, so an empty one was created: "+
+			"if a store was lost, run riskprop log restore before any session", log.Name)
+	}
+	return err
+}
+
+// finish makes a finished log give back its unused reservation, and lets new parties read it.
+func (s *site) finish(ctx context.Context, log logspec.Log, repair bool) error {
+	s.log.Quota = 0
+	s.report.Finished = true
+	if log.Stored.Err == nil && slices.ContainsFunc(log.Stored.Streams, jet.StreamState.Reserves) {
+		if err := jet.Shrink(ctx, s.connection, s.log, log.Stored.Streams); err != nil {
+			return err
+		}
+		s.Say("The log %s is finished: it keeps %s, and has given back the rest of its quotas.",
+			log.Name, human.Size(log.Stored.Bytes))
+	}
+	states, err := jet.Check(ctx, s.connection, s.log)
+	if err != nil || repair && partsReplaced(s.log, states) {
+		return s.prepare(ctx, repair)
+	}
+	s.report.Result, s.report.Streams = cmp.Or(s.report.Result, "found"), sizesOf(states)
+	return nil
+}

@@ -1,0 +1,9 @@
+package logadmin_test
+
+import (
+	"testing"
+
+	"riskprop/cmd/riskprop/internal/cli/clitest"
+)
+
+func TestMain(m *testing.M) { clitest.Main(m) }

@@ -1,0 +1,210 @@
+package logadmin
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/human"
+)
+
+// ErrDamaged means that a log or a backup does not hold.
+var ErrDamaged = errors.New("damaged")
+
+const (
+	manifestFile    = "backup.json"
+	manifestVersion = 1
+	maxManifest     = 1 << 20 // in bytes
+
+	// backupTime is the time in the name of a backup's folder. Later ones come later.
+	backupTime = "20060102T150405.000Z"
+)
+
+// manifest says what is in a backup. It is not trusted, no more than the files.
+type manifest struct {
+	Version int           `json:"version"`
+	Log     string        `json:"log"`
+	Time    time.Time     `json:"time"`    // when the backup began
+	Streams []savedStream `json:"streams"` // in the order in which they were saved
+}
+
+// savedStream is a file with the snapshot of a stream.
+type savedStream struct {
+	Name     string `json:"name"`
+	Bytes    int64  `json:"bytes"`
+	SHA256   string `json:"sha256"`
+	Messages uint64 `json:"messages"`
+	Quota    int64  `json:"quota"` // of the stream, in bytes, or -1
+}
+
+// file returns the name of the file.
+func (s savedStream) file() string { return s.Name + ".snapshot" }
+
+// size returns the size of all files.
+func (m *manifest) size() (sum int64) {
+	for _, s := range m.Streams {
+		sum += s.Bytes
+	}
+	return sum
+}
+
+// backup is an open backup. Nothing outside its folder can be read through it.
+type backup struct {
+	manifest
+	folder *os.Root
+	ui     *ui.UI
+}
+
+// openBackup opens a backup of a log, or the latest one in a folder if it continues the others.
+func (s *site) openBackup(ctx context.Context, path string) (*backup, error) {
+	if !isBackup(path) {
+		all, err := backups(path, s.log.Name)
+		if err != nil {
+			return nil, err
+		}
+		if len(all) == 0 {
+			return nil, fmt.Errorf("%s is no backup of the log %s, and has none", path, s.log.Name)
+		}
+		path = all[len(all)-1]
+		if err := s.checkLatest(ctx, path); err != nil {
+			return nil, err
+		}
+	}
+	return s.readBackup(path)
+}
+
+// readBackup opens the backup at path.
+func (s *site) readBackup(path string) (*backup, error) {
+	folder, err := os.OpenRoot(path)
+	if err != nil {
+		return nil, err
+	}
+	b := &backup{folder: folder, ui: s.UI}
+	if err := b.readManifest(s.log.Name); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", filepath.Join(path, manifestFile), err), folder.Close())
+	}
+	return b, nil
+}
+
+func (b *backup) close() { _ = b.folder.Close() } // it was only read
+
+// readManifest reads the manifest, and checks that it is one of a log.
+func (b *backup) readManifest(log string) error {
+	file, err := b.open(manifestFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return errors.New("this file is missing, so the backup is incomplete: name an earlier one under --from")
+	}
+	if err != nil {
+		return err
+	}
+	defer file.Close() // it is only read
+	text, err := io.ReadAll(io.LimitReader(file, maxManifest+1))
+	if err != nil {
+		return err
+	}
+	if len(text) > maxManifest {
+		return fmt.Errorf("%w: it has more than %s", ErrDamaged, human.Size(maxManifest))
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&b.manifest); err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	if b.Version != manifestVersion {
+		return fmt.Errorf("it has version %d, and this program reads version %d", b.Version, manifestVersion)
+	}
+	if b.Log != log {
+		return fmt.Errorf("this is a backup of the log %s, and the configuration names %s", human.Printable(b.Log), log)
+	}
+	var names []string
+	for _, s := range b.Streams {
+		names = append(names, s.Name)
+		if s.Quota < -1 || s.Quota == 0 {
+			return fmt.Errorf("%w: a quota of %d", ErrDamaged, s.Quota)
+		}
+	}
+	if err := jet.CheckSaved(log, names); err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return nil
+}
+
+// open opens a regular file of the backup.
+func (b *backup) open(name string) (*os.File, error) {
+	info, err := b.folder.Lstat(name)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%w: %s is no regular file", ErrDamaged, name)
+	}
+	return b.folder.Open(name)
+}
+
+// inspect reads the whole backup, and has every stream inspected.
+func (b *backup) inspect(ctx context.Context, x *inspector) error {
+	x.ui.Say("Reading %s (%s), and checking what the members have signed: this takes a while if it is large.",
+		b.folder.Name(), human.Size(b.size()))
+	x.files, _ = fs.Glob(b.folder.FS(), "*") // the pattern is valid
+	for _, s := range b.Streams {
+		err := x.inspect(s.Name, func(each func(bus.Record) error) (jet.Contents, error) {
+			return b.read(ctx, s, each)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// read reads a file of the backup, and calls each for every record in it. It checks that the file is
+// what the manifest says.
+func (b *backup) read(ctx context.Context, s savedStream, each func(bus.Record) error) (jet.Contents, error) {
+	file, err := b.open(s.file())
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	if err != nil {
+		return jet.Contents{}, err
+	}
+	defer file.Close() // it is only read
+	digest := sha256.New()
+	in := &meter{w: digest, progress: func(n int64) {
+		b.ui.Show("  checking %s: %s of %s …", s.Name, human.Size(n), human.Size(s.Bytes))
+	}}
+	contents, err := jet.ReadSnapshot(io.TeeReader(file, in), b.Log, s.Name, func(r bus.Record) error {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return each(r)
+	})
+	if errors.Is(err, jet.ErrSnapshot) {
+		err = fmt.Errorf("%w: %s: %w", ErrDamaged, file.Name(), err)
+	}
+	if err == nil &&
+		(in.n != s.Bytes || fmt.Sprintf("%x", digest.Sum(nil)) != s.SHA256 || contents.Messages != s.Messages) {
+		err = fmt.Errorf("%w: %s is not the file that the backup was made with", ErrDamaged, file.Name())
+	}
+	return contents, err
+}
+
+// states returns the streams with their quotas.
+func (m *manifest) states() (list []jet.StreamState) {
+	for _, s := range m.Streams {
+		member := strings.TrimPrefix(s.Name, jet.PartsStream(m.Log, ""))
+		list = append(list, jet.StreamState{Name: s.Name, Member: member, Quota: s.Quota})
+	}
+	return list
+}

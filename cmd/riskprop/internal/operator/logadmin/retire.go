@@ -1,0 +1,158 @@
+package logadmin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"riskprop/bus"
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/party/audit"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/dates"
+	"riskprop/party/human"
+	"riskprop/schema"
+)
+
+// RetireOptions are those of the command retire.
+type RetireOptions struct {
+	Config string `required:"" placeholder:"FILE" help:"Configuration of a member or of the operator, which names the present log."`
+	Log    string `arg:"" help:"Name of the log that is not needed any more."`
+	Force  bool   `help:"Delete the log even if members have written to it after they consented. All consents are still needed."`
+	ui.Format
+}
+
+// Run writes a member's consent to the deletion of an old log on the present one, or deletes the
+// old log for the operator if all members have consented.
+func (c RetireOptions) Run(ctx context.Context, u *ui.UI, logger zerolog.Logger) error {
+	return onSite(u, logger, c.Config, func(s *site) error {
+		if c.Log == s.log.Name {
+			return fmt.Errorf("%s names %s as the present log: "+
+				"begin a new one first, and write its name into the configuration, under log", c.Config, c.Log)
+		}
+		last := dates.LastMonth(time.Now())
+		if s.party.LogOf(last) == c.Log {
+			s.Warn("%s is the log of %s: unless that month is done, the operator must move it with "+
+				"riskprop invite --log NAME --from %[2]s", c.Log, last)
+		}
+		if s.isOperator() {
+			s.report = report{Log: c.Log, Result: "deleted"}
+			return s.deleteLog(ctx, c.Log, c.Force)
+		}
+		s.report = report{Log: c.Log, Result: "consented"}
+		return s.consent(ctx, c.Log)
+	})
+}
+
+// consentTo returns the session and the note with which members consent to the deletion of a log.
+func consentTo(log string) (session string, note schema.Note) {
+	return "retire-" + log, schema.Note{Topic: schema.NoteRetire, Name: log}
+}
+
+// consent writes a member's consent.
+func (s *site) consent(ctx context.Context, old string) error {
+	p := s.party
+	id, err := s.Hooks(zerolog.Nop()).ReadIdentity(ctx, p)
+	if err != nil {
+		return err
+	}
+	defer id.Wipe()
+	if id.Role != config.Member {
+		return fmt.Errorf("%s is no member: only members consent to the deletion of a log", p.Name)
+	}
+	session, note := consentTo(old)
+	slot, data, err := client.Note(id, s.consortium.Roster(), session, note.Text()) // for an operator of any release
+	if err != nil {
+		return err
+	}
+	log, done, err := client.Dial(ctx, p, id, s.logger)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := s.checkNotHeld(ctx, log, old); err != nil {
+		return err
+	}
+	if err := log.Append(ctx, slot.Subject(), data); err != nil {
+		return err
+	}
+	if shares, _ := os.ReadDir(p.Keys); len(shares) == 0 {
+		s.Warn("%s has imported no key share: shares are deleted with the log %s "+
+			"unless riskprop key export has saved them (sessions of version 3 need none)", p.Name, old)
+	}
+	s.Say("%s has consented: the operator can delete the log %s when all members have.", p.Name, old)
+	return nil
+}
+
+// deleteLog deletes a log for the operator.
+func (s *site) deleteLog(ctx context.Context, old string, force bool) error {
+	if err := s.dial(ctx, 0); err != nil {
+		return err
+	}
+	if err := s.checkNotHeld(ctx, s.handle, old); err != nil {
+		return err
+	}
+	session, note := consentTo(old)
+	var missing, active []string
+	for _, name := range s.log.Members {
+		subject := client.NoteSlot(session, name).Subject()
+		data, err := jet.ReadHead(ctx, s.connection, s.log, subject)
+		if err != nil && !errors.Is(err, bus.ErrNone) {
+			return err
+		}
+		event, err := schema.Open(subject, data, s.consortium.Roster())
+		if err != nil || event.Head.Note == nil || *event.Head.Note != note {
+			missing = append(missing, name)
+			continue
+		}
+		later, err := jet.WrittenSince(ctx, s.connection, s.log, subject, old)
+		if err != nil {
+			return err
+		}
+		if later {
+			active = append(active, name)
+		}
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("nothing was deleted: %s must consent first, "+
+			"each with riskprop log retire %s and a configuration that names the log %s",
+			strings.Join(missing, ", "), old, s.log.Name)
+	}
+	if len(active) > 0 && !force {
+		return fmt.Errorf(
+			"nothing was deleted: %s wrote to the log %s after consenting: export those sessions, then add --force",
+			strings.Join(active, ", "), old)
+	}
+	if err := s.keepHeads(ctx, old); err != nil {
+		s.Warn("the register will lack the sessions of %s: %v", old, err)
+	}
+	size, err := jet.Delete(ctx, s.connection, old)
+	if errors.Is(err, jet.ErrIncomplete) {
+		return fmt.Errorf("nothing was deleted: %w, with a configuration that names the log %s", err, old)
+	}
+	if errors.Is(err, bus.ErrNone) {
+		return fmt.Errorf("there is no log %s on these servers", old)
+	}
+	if err != nil {
+		return err
+	}
+	s.Say("Deleted the log %s (%s on each replica). The consents of all members are on the log %s.",
+		old, human.Size(size), s.log.Name)
+	return nil
+}
+
+// keepHeads saves the heads of a complete log for the register, which needs an invitation.
+func (s *site) keepHeads(ctx context.Context, name string) error {
+	stored, err := s.handle.Logs(ctx)
+	if log := stored[name]; err != nil || log.Err != nil || log.Members == nil || s.party.Invitation == nil {
+		return err
+	}
+	return audit.SaveHeads(ctx, s.party, s.handle.Sibling(name), name, s.Hooks(s.logger))
+}

@@ -1,0 +1,204 @@
+package logadmin
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"riskprop/bus/jet"
+	"riskprop/cmd/riskprop/internal/cli/service"
+	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/logspec"
+	"riskprop/cmd/riskprop/internal/engine/monitor"
+	"riskprop/party/human"
+)
+
+// late is how long heads may be missing before that is reported.
+const late = 3 * time.Second
+
+// watcher reports what jet.Watch finds.
+type watcher struct {
+	ui      *ui.UI
+	missing *prometheus.GaugeVec
+	mended  prometheus.Counter
+	answers prometheus.Gauge
+	refuses *prometheus.GaugeVec
+
+	mu   sync.Mutex
+	logs map[string]*watched
+}
+
+// watched is what a watcher has reported of a log.
+type watched struct {
+	prefix   string               // of its messages
+	since    map[string]time.Time // by member: when heads were first found missing
+	reported map[string]bool
+	failed   bool
+	lost     bool // a loss was reported since the log last answered
+}
+
+func newWatcher(u *ui.UI) *watcher {
+	return &watcher{ui: u, logs: make(map[string]*watched),
+		missing: gauges("riskprop_missing_heads",
+			"Heads that a member has written and that the common stream does not have.", "log", "member"),
+		mended: prometheus.NewCounter(prometheus.CounterOpts{Name: "riskprop_log_mended_total",
+			Help: "Times that the common stream had to be made to take heads."}),
+		answers: prometheus.NewGauge(prometheus.GaugeOpts{Name: "riskprop_log_answers",
+			Help: "1 if the streams of all members answer, otherwise 0."}),
+		refuses: gauges("riskprop_server_refuses_writes",
+			"1 if a server's monitoring shows that it cannot store records, otherwise 0.", "monitor"),
+	}
+}
+
+// watch prepares and watches the logs until ctx ends, which is not an error. If the configuration
+// has an address for metrics, it serves them.
+func (s *site) watch(ctx context.Context) error {
+	k := newKeeper(s)
+	failed := k.pass(ctx)
+	if failed != nil && (!s.several() || k.latest.Load() == nil) {
+		return failed
+	}
+	if failed == nil {
+		k.log.Quota = 0 // later logs inherit, also what log create sets meanwhile
+	}
+	s.report = k.report
+	w := k.watcher
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	if s.party.Metrics != "" {
+		surveys, months := newSurvey(), new(openMonths)
+		surveys.take(ctx, s, k.logs())
+		registry := registryOf(w, surveys)
+		registry.MustRegister(monitor.Months(s.party.Name, months.views))
+		mux := http.NewServeMux()
+		mux.Handle("/metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
+		stop, err := service.Serve(s.party.Metrics, mux)
+		if err != nil {
+			return err
+		}
+		defer stop()
+		running.Go(func() { surveys.repeat(ctx, s, k.logs) })
+		running.Go(func() { months.follow(ctx, s, time.Tick(monthsEvery)) })
+	}
+	if len(s.party.Monitor) == 0 {
+		s.Warn("%s has no monitor, so a server that refuses writes goes unnoticed", s.file)
+	}
+	s.Say("Watching the log. Interrupt this to stop.")
+	for _, address := range s.party.Monitor {
+		running.Go(func() { w.watchWrites(ctx, address) })
+	}
+	running.Go(func() { s.patrol(ctx, k.logs) })
+	k.run(ctx, failed)
+	return nil
+}
+
+// patrolEvery is the time between two rounds of patrol.
+const patrolEvery = 5 * time.Minute
+
+// patrol warns of what stops all members: a full account, or a damaged replica of the common
+// stream. Outages are left to the watcher.
+func (s *site) patrol(ctx context.Context, plan func() []logspec.Log) {
+	for {
+		var full error
+		for _, log := range plan() {
+			if log.State != logspec.Due {
+				continue
+			}
+			if err := jet.CheckAccount(ctx, s.connection, log.LogConfig); errors.Is(err, jet.ErrLimit) {
+				full = err
+			}
+			if err := jet.Verify(ctx, s.connection, log.LogConfig, log.Name); errors.Is(err, jet.ErrDamaged) {
+				s.Warn("%v (first run riskprop log check, which covers all streams)", err)
+			}
+		}
+		if full != nil {
+			s.Warn("%s", human.OneLine(full))
+		}
+		select {
+		case <-time.After(patrolEvery):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// registryOf returns the series of a watch and its surveys.
+func registryOf(w *watcher, s *survey) *prometheus.Registry {
+	registry := service.NewRegistry()
+	registry.MustRegister(w.missing, w.mended, w.answers, w.refuses, s.stored, s.quota, s.behind, s.ends)
+	return registry
+}
+
+// add prepares for reports about a log. If there are several, its messages begin with its name.
+func (w *watcher) add(log string, several bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.logs[log] = &watched{since: make(map[string]time.Time), reported: make(map[string]bool)}
+	if several {
+		w.logs[log].prefix = log + ": "
+	}
+}
+
+// forget drops a log that is not watched any more.
+func (w *watcher) forget(log string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.logs, log)
+	w.missing.DeletePartialMatch(prometheus.Labels{"log": log})
+}
+
+// report says what has changed since the last report. With an error, it has what could be seen.
+func (w *watcher) report(now time.Time, log string, all map[string]jet.Progress, mended bool, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.logs[log]
+	lost := errors.Is(err, jet.ErrIncomplete)
+	switch {
+	case err != nil && !l.failed, lost && !l.lost:
+		w.ui.Warn("%scannot look at the whole log: %s", l.prefix, human.OneLine(err))
+	case err == nil && l.failed:
+		w.ui.Say("%sThe log answers again.", l.prefix)
+	}
+	l.failed, l.lost = err != nil, err != nil && (lost || l.lost)
+	answers := 1.0
+	for _, other := range w.logs {
+		if other.failed {
+			answers = 0
+		}
+	}
+	w.answers.Set(answers)
+	for name, p := range all {
+		w.missing.WithLabelValues(log, name).Set(float64(p.Missing()))
+		w.compare(l, now, name, p.Missing())
+	}
+	if mended {
+		w.mended.Inc()
+		w.ui.Say("%sThe common stream was made to take the missing heads: they are there in a few seconds.", l.prefix)
+	}
+}
+
+// compare reports that heads of a member are missing for some time, or that they are there.
+func (w *watcher) compare(l *watched, now time.Time, name string, missing uint64) {
+	since, known := l.since[name]
+	switch {
+	case missing == 0:
+		if l.reported[name] {
+			w.ui.Say("%sEverybody gets what %s writes again, after %s.",
+				l.prefix, name, human.Duration(now.Sub(since).Seconds()))
+		}
+		delete(l.since, name)
+		delete(l.reported, name)
+	case !known:
+		l.since[name] = now
+	case !l.reported[name] && now.Sub(since) >= late:
+		l.reported[name] = true
+		w.ui.Warn("%sthe log does not pass on what %s writes (heads that are missing: %d)", l.prefix, name, missing)
+	}
+}
