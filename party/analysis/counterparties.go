@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -43,7 +44,7 @@ func (r *Result) Counterparties(id string, most int) []Counterparty {
 			c.Contribution = new(c.Weight * n.baselines.Sends[at] / math.Sqrt(n.degree[self]*n.degree[at]))
 		}
 	}
-	shown := listed(len(list), most)
+	shown := prose.Listed(len(list), most)
 	if shown == len(list) {
 		return list
 	}
@@ -112,7 +113,7 @@ func (r *Result) explainNeighbourhood(a Account) string {
 			c.Bank += " (unconfirmed)"
 		}
 		t.Add(human.Printable(c.Name), c.Bank, number(c.Received, 2), number(c.Paid, 2),
-			percent(c.Share), contribution(c))
+			prose.Percent(c.Share), contribution(c))
 	}
 	inside := *cmp.Or(others(list).Contribution, new(0.0))
 	text := t.String() + fmt.Sprintf("\nWeights follow the roots of the amounts. "+

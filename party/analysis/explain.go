@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -120,7 +121,7 @@ func (r *Result) explainIncome(a Account) string {
 			if p.Unconfirmed {
 				p.Bank += " (unconfirmed)"
 			}
-			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, number(p.Amount, 2), percent(p.Share))
+			t.Add(fmt.Sprint(period), human.Printable(p.Name), p.Bank, number(p.Amount, 2), prose.Percent(p.Share))
 		}
 	}
 	return t.String()

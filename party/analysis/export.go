@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"riskprop/party/cases"
+	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -97,7 +98,7 @@ func (c Contact) Note() string {
 	if c.Joins() {
 		notes = append(notes, "links the alerts")
 	}
-	if others := counted(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
+	if others := prose.Count(max(c.Payer.Others, c.Payee.Others), "other customer"); c.routine() {
 		notes = append(notes, "common: deals with "+others)
 	} else if c.inEachRole(c.Payer.Alike, c.Payee.Alike) {
 		notes = append(notes, "deals with "+others+" in like sums, but has half of the case's turnover")
@@ -105,7 +106,7 @@ func (c Contact) Note() string {
 		notes = append(notes, "deals with "+others+", but in smaller sums")
 	}
 	if more := max(c.Payer.Suspects, c.Payee.Suspects); more > 0 {
-		notes = append(notes, "also deals with "+counted(more, "high-scoring account")+" past the limit of alerts")
+		notes = append(notes, "also deals with "+prose.Count(more, "high-scoring account")+" past the limit of alerts")
 	}
 	if c.Own != nil && c.Own.Case > 0 {
 		notes = append(notes, fmt.Sprintf("alert of case %d", c.Own.Case))

@@ -12,6 +12,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/behaviour"
+	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -117,7 +118,7 @@ func (r *Result) behaviourFacts(a Account, account uint32) (list []fact) {
 		}
 		value, _ := k.format(f.value)
 		_, usual := k.format(typical)
-		claim := strings.NewReplacer("FIGURE", value, "INCOME", roughly(a.In.Float())).Replace(k.text)
+		claim := strings.NewReplacer("FIGURE", value, "INCOME", prose.Roughly(a.In.Float())).Replace(k.text)
 		start := "Unusual: it "
 		if weighed {
 			start = "It "
@@ -133,13 +134,14 @@ func (r *Result) cite(k factKind, account uint32, rows []ledger.Payment) string 
 	switch {
 	case k.unit == "%":
 		return fmt.Sprintf(". For example, %s came in %s, and %s went out %s",
-			roughly(rows[0].Amount), r.leg(account, rows[0]), roughly(rows[1].Amount), r.leg(account, rows[1]))
+			prose.Roughly(rows[0].Amount), r.leg(account, rows[0]),
+			prose.Roughly(rows[1].Amount), r.leg(account, rows[1]))
 	case k.plainAmount() && rows != nil:
 		return ", " + r.leg(account, rows[0])
 	case len(rows) > 2 && !slices.ContainsFunc(rows, r.book().maybeSum): // cash, perhaps structured
 		least, most := slices.MinFunc(rows, byAmount), slices.MaxFunc(rows, byAmount)
-		sizes := strings.Join(slices.Compact([]string{roughly(least.Amount), roughly(most.Amount)}), " to ")
-		return r.book().during(rows...) + ", in " + counted(len(rows), "payment") + " of " + sizes
+		sizes := strings.Join(slices.Compact([]string{prose.Roughly(least.Amount), prose.Roughly(most.Amount)}), " to ")
+		return r.book().during(rows...) + ", in " + prose.Count(len(rows), "payment") + " of " + sizes
 	}
 	return r.book().during(rows...)
 }
@@ -173,11 +175,11 @@ func (r *Result) name(e ledger.Endpoint) string {
 func (k factKind) format(x float64) (long, short string) {
 	switch k.unit {
 	case "":
-		return roughly(x), roughly(x)
+		return prose.Roughly(x), prose.Roughly(x)
 	case "%":
-		return percent(x), percent(x)
+		return prose.Percent(x), prose.Percent(x)
 	}
-	return counted(int(x), k.unit), roughly(x)
+	return prose.Count(int(x), k.unit), prose.Roughly(x)
 }
 
 // cause is a behaviour at a level, for which a model has raised a score.

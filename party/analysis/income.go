@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"riskprop/party/internal/prose"
 )
 
 // income is what an account has received.
@@ -93,7 +95,7 @@ func (n *network) foreignPayees(account int, payers []payer) (count int) {
 // unconfirmedText says how much of the account's income the paying banks do not list.
 func (a Account) unconfirmedText() string {
 	return fmt.Sprintf("Of its income, %.2f (%s) is unconfirmed by the payer's bank and counts with a score of 0.",
-		a.Unconfirmed, percent(a.Unconfirmed/a.Income))
+		a.Unconfirmed, prose.Percent(a.Unconfirmed/a.Income))
 }
 
 // payers returns who has paid an account by some edges, with amounts: the largest, up to a number,
@@ -101,7 +103,7 @@ func (a Account) unconfirmedText() string {
 func (r *Result) payers(account int, edges []uint32, most int) []Payer {
 	in := r.network.income(account, edges, nil)
 	slices.SortFunc(in.payers, r.network.largestFirst)
-	shown := listed(len(in.payers), most)
+	shown := prose.Listed(len(in.payers), most)
 	var list []Payer
 	rest := 0.0
 	for i, p := range in.payers {
@@ -123,15 +125,6 @@ func (r *Result) payers(account int, edges []uint32, most int) []Payer {
 		list[i].Share = list[i].Amount / in.total
 	}
 	return list
-}
-
-// listed returns how many payers to list if there is room for most, and a line for the rest: one
-// more takes no more room than to say so.
-func listed(payers, most int) int {
-	if payers == most+1 {
-		return payers
-	}
-	return min(payers, most)
 }
 
 // Payer is a source of an account's income.

@@ -2,13 +2,11 @@ package analysis
 
 import (
 	"fmt"
-	"html"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 
 	"riskprop/bus/disk"
+	"riskprop/party/internal/report"
 	"riskprop/party/ledger"
 	"riskprop/schema"
 )
@@ -52,8 +50,6 @@ func ReadLocal(dir string) Local {
 	return *run.Local
 }
 
-var localReason = regexp.MustCompile(`<span id="reason">([^<]*)</span>`)
-
 // Write replaces the mark of the local report in dir. It edits the page, and so needs no data.
 // It is exported for riskprop's own commands.
 func (mark Local) Write(dir string) error {
@@ -67,10 +63,9 @@ func (mark Local) Write(dir string) error {
 	if err != nil {
 		return err
 	}
-	at := localReason.FindSubmatchIndex(page)
-	if at == nil {
+	page, found := report.SetLocalReason(page, mark.Reason)
+	if !found {
 		return fmt.Errorf("%s is not as it was written: remove it", out.Path(name))
 	}
-	page = slices.Replace(page, at[2], at[3], []byte(html.EscapeString(mark.Reason))...)
 	return out.Write(disk.File{Path: name, Data: page}, disk.File{Path: RunFile, Data: run.marshal()})
 }

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/party/cases"
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -47,7 +48,7 @@ func (c *Case) shortfall() string {
 	if out <= differs*in {
 		return ""
 	}
-	return roughly(out-in) + " more left than came in: it is from an earlier balance or credit, " +
+	return prose.Roughly(out-in) + " more left than came in: it is from an earlier balance or credit, " +
 		"or from payments that the data lack."
 }
 
@@ -131,7 +132,7 @@ func (r *Result) facts(a Account) (list []fact) {
 	if row.To == account {
 		claim = "received "
 	}
-	claim += roughly(row.Amount) + " " + r.leg(account, row)
+	claim += prose.Roughly(row.Amount) + " " + r.leg(account, row)
 	return []fact{{claim: claim, sentence: "It " + claim + ".", rows: []ledger.Payment{row}}}
 }
 
@@ -213,10 +214,10 @@ func (r *Result) dealings(a Account, others endpoints, who string) fact {
 	}
 	var words []string
 	if received > 0 {
-		words = append(words, "received "+roughly(received)+" from")
+		words = append(words, "received "+prose.Roughly(received)+" from")
 	}
 	if paid > 0 {
-		words = append(words, "paid "+roughly(paid)+" to")
+		words = append(words, "paid "+prose.Roughly(paid)+" to")
 	}
 	claim := human.List(words) + " " + who
 	return fact{claim: claim, sentence: "It " + claim + b.during(rows...) + ".", rows: rows,
@@ -246,7 +247,7 @@ func (r *Result) reportedFact(a Account, account uint32) []fact {
 		}
 	}
 	if len(reported) > 1 {
-		who = counted(len(reported), "reported customer")
+		who = prose.Count(len(reported), "reported customer")
 	}
 	if f := r.dealings(a, reported, who); who != "" && f.strong || reported[r.neighbour(a, account)] {
 		return []fact{f}

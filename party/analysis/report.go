@@ -2,30 +2,15 @@ package analysis
 
 import (
 	"cmp"
-	"crypto/sha256"
-	_ "embed"
-	"encoding/base64"
 	"fmt"
 	"html/template"
 	"slices"
-	"strings"
 
 	"riskprop/party/cases"
-	"riskprop/party/human"
-	"riskprop/party/internal/page"
+	"riskprop/party/internal/prose"
+	"riskprop/party/internal/report"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
-)
-
-var (
-	//go:embed report.html
-	reportText string
-	//go:embed earned.html
-	earnedText string
-	//go:embed report.css
-	reportStyle string
-	//go:embed report.js
-	reportScript string
 )
 
 // What the page lists of a case, so that its size does not depend on the data.
@@ -33,14 +18,13 @@ const (
 	listedContacts = 20
 	listedPayments = 30
 	listedLinks    = 80 // only on a page that is shortened
-	listedAccounts = 6  // of a bank to ask
 
 	// maxHTML is the size at which these lists are shortened, as long ids can make necessary.
 	maxHTML = 4_900_000
 )
 
-// report is what the page shows.
-type report struct {
+// reportView is what the page shows.
+type reportView struct {
 	*Result
 	Selection selection
 	Previous  *previous
@@ -95,7 +79,7 @@ func (r *Result) view(c *Case, shorten int) caseView {
 	slices.SortStableFunc(v.Contacts, func(a, b Contact) int {
 		return cmp.Or(v.order(a)-v.order(b), cmp.Compare(b.Flow().Amount, a.Flow().Amount))
 	})
-	v.Contacts = v.Contacts[:listed(len(v.Contacts), listedContacts/shorten)]
+	v.Contacts = v.Contacts[:prose.Listed(len(v.Contacts), listedContacts/shorten)]
 
 	for _, f := range c.Money.Flows {
 		l := linkView{f, r.work().own(r, f.From), r.work().own(r, f.To)}
@@ -131,9 +115,9 @@ func (c caseView) order(p Contact) int {
 	return slices.Index([]bool{reported, p.Joins(), large, p.Own.linked(), p.Ask, true}, true)
 }
 
-func (r *Result) report() report {
+func (r *Result) report() reportView {
 	w := r.work()
-	p := report{Result: r, Selection: w.selection, Previous: r.previous, Leads: w.leads, Cases: r.views(1)}
+	p := reportView{Result: r, Selection: w.selection, Previous: r.previous, Leads: w.leads, Cases: r.views(1)}
 	for _, c := range r.OpenCases() {
 		p.Open++
 		p.In += c.Money.In.Amount
@@ -186,28 +170,15 @@ func (r *Result) html() []byte {
 		p.Cases = r.views(shorten)
 		text = r.render(p)
 	}
-	if r.Run.SupersededBy == "" {
-		return text
-	}
-	return markSuperseded(text, r.Run.SupersededBy)
+	return text
 }
 
-func (r *Result) render(p report) []byte {
-	// The markers keep the page well-formed XML. The hash lets the browser run this script alone.
-	script := "/*<![CDATA[*/\n" + strings.ReplaceAll(reportScript, "\r", "") + "/*]]>*/"
-	hash := sha256.Sum256([]byte(script))
-	return page.Render(earnedText+reportText, template.FuncMap{
+func (r *Result) render(p reportView) []byte {
+	return report.Render(p, template.FuncMap{
 		"otherUnit": Match.otherUnit,
-		"css":       func() template.CSS { return template.CSS(reportStyle) },
-		"script":    func() template.JS { return template.JS(script) },
-		"hash":      func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
 		"statuses":  func() []Status { return []Status{StatusNew, StatusRepeated, StatusReported, StatusCleared} },
 		"score":     func(x float64) string { return number(x, 4) },
-		"whole":     english.Sprint,
-		"sum":       func(a, b int) int { return a + b },
-		"less":      func(a, b int) int { return a - b },
-		"first":     func(ids []string) []string { return ids[:listed(len(ids), listedAccounts)] },
-		"page":      func() *report { return &p },
+		"page":      func() *reportView { return &p },
 		"reasons":   func(id string) []string { return r.work().grounds[id].reasons },
 		"reference": func(number int) string { return p.Cases[number-1].Reference },
 
@@ -218,7 +189,5 @@ func (r *Result) render(p report) []byte {
 		"earned": r.earnedView, "alone": r.placeAlone,
 		"rows": r.rows, "idle": r.idle, "revealed": r.revealed, "settings": r.settings, "openShare": r.Run.openShare,
 		"exceptions": r.Run.exceptions, "file": r.Run.FileName,
-		"money": money, "roughly": roughly, "percent": percent, "share": human.Percent,
-		"list": human.List, "count": counted, "capitalize": human.Capitalize, "join": strings.Join,
-	}, p)
+	})
 }

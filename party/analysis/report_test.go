@@ -85,15 +85,6 @@ func TestReport(t *testing.T) {
 	pagetest.Check(t, newResult(Run{Delta: []float64{0.5}, Periods: 1}, l, nil).html()) // a bank without accounts
 }
 
-// TestShort: the ends of account numbers tell them apart, not their beginnings.
-func TestShort(t *testing.T) {
-	for id, want := range map[string]string{"NL-CHARLIE-0029": "NL-CHARLIE-0029", "MT84MALT011000012345MTLCAST001S": "MT84MALT…5MTLCAST001S"} {
-		if got := short(id); got != want {
-			t.Errorf("%s is %s, want %s", id, got, want)
-		}
-	}
-}
-
 // TestReasonThroughOwnBank: what came from other banks may have come through an account of one's
 // own.
 func TestReasonThroughOwnBank(t *testing.T) {
@@ -120,15 +111,6 @@ func TestOutsideIsLeftOutOrCounts(t *testing.T) {
 		r := newResult(Run{Banks: banks, Delta: []float64{0.5}, Periods: 1}, l, []ledger.Score{{ID: "a", Initial: 0.5, Final: 0.5}})
 		if r.Run.LeftOut.FromOutside != want || !slices.Contains(r.rows(), row{"payments from banks that do not take part, which " + r.Run.Rules.outside(), "1"}) {
 			t.Errorf("outside counts: %t, %+v, %+v", counts, r.Run.LeftOut, r.rows())
-		}
-	}
-}
-
-// TestListed: nobody is told that there is one more payer, instead of who it is.
-func TestListed(t *testing.T) {
-	for payers, want := range map[int]int{0: 0, 5: 5, 6: 6, 7: 5} {
-		if got := listed(payers, 5); got != want {
-			t.Errorf("%d of %d payers are listed, not %d", got, payers, want)
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"riskprop/party/cases"
 	"riskprop/party/config"
 	"riskprop/party/internal/page"
+	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
 )
@@ -122,7 +123,7 @@ func (r *Result) requests(asked map[uint32]endpoints) ([]disk.File, error) {
 			unaddressed++
 			name = fmt.Sprintf("%s-unaddressed-%d", r.Run.Bank, unaddressed)
 		}
-		html := page.Render(requestText, template.FuncMap{"money": money}, q)
+		html := page.Render(requestText, template.FuncMap{"money": prose.Money}, q)
 		files = append(files,
 			disk.File{Path: name + ".html", Data: html}, disk.File{Path: name + ".csv", Text: q.write})
 	}

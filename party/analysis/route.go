@@ -7,6 +7,7 @@ import (
 
 	"riskprop/party/cases"
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 )
 
 // Route says in a few words where the money of a case comes from, where it passes and where it
@@ -29,7 +30,7 @@ func side(all []cases.Party, total float64, cashName string, cash float64) strin
 	add := func(name string, amount float64) {
 		if amount > 5e-5+1e-12*total { // less is an error of rounding
 			names = append(names, name)
-			shares = append(shares, strings.Replace(percent(amount/total), "100", "> 99", 1))
+			shares = append(shares, strings.Replace(prose.Percent(amount/total), "100", "> 99", 1))
 		}
 	}
 	add(cashName, cash)
@@ -41,7 +42,7 @@ func side(all []cases.Party, total float64, cashName string, cash float64) strin
 		main = all
 	}
 	add(nameOf(main), amountOf(main))
-	add(counted(len(all)-len(main), "other"), amountOf(all)-amountOf(main))
+	add(prose.Count(len(all)-len(main), "other"), amountOf(all)-amountOf(main))
 	if names == nil {
 		return ""
 	}
@@ -70,7 +71,7 @@ func nameOf(parties []cases.Party) string {
 	slices.Sort(banks)
 	banks = slices.Compact(banks)
 	if len(banks) > 2 {
-		banks = []string{counted(len(banks), "bank")}
+		banks = []string{prose.Count(len(banks), "bank")}
 	}
-	return counted(len(parties), "account") + " at " + human.List(banks)
+	return prose.Count(len(parties), "account") + " at " + human.List(banks)
 }

@@ -3,14 +3,11 @@ package analysis
 import (
 	"bytes"
 	"errors"
-	"fmt"
-	"html"
 	"io/fs"
 	"os"
-	"regexp"
 
 	"riskprop/bus/disk"
-	"riskprop/party/human"
+	"riskprop/party/internal/report"
 	"riskprop/schema"
 )
 
@@ -35,24 +32,9 @@ func Supersede(dir, by string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if marked := markSuperseded(page, by); !bytes.Equal(marked, page) {
+	if marked := report.SetSuperseded(page, by); !bytes.Equal(marked, page) {
 		files = append(files, disk.File{Path: ReportFile, Data: marked})
 	}
 	_ = disk.Sweep(dir) // nothing may ever be written here again
 	return out.Write(files...)
-}
-
-var supersededBanner = regexp.MustCompile(`\n<p id="superseded".*?</p>`)
-
-// markSuperseded sets or removes the banner of a report. It edits the page, since the data from
-// which to render it again may be gone.
-func markSuperseded(page []byte, by string) []byte {
-	page = supersededBanner.ReplaceAll(page, nil)
-	if by == "" {
-		return page
-	}
-	const banner = `<p id="superseded" class="warning" style="margin-bottom: 1rem; font-size: 1.15rem">` +
-		`<strong>This report is superseded.</strong> The month was run again: use the report of the session %s.</p>`
-	marked := fmt.Appendf(nil, "<main>\n"+banner, html.EscapeString(human.Printable(by)))
-	return bytes.Replace(page, []byte("<main>"), marked, 1)
 }

@@ -6,6 +6,7 @@ import (
 
 	"riskprop/party/cases"
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 	"riskprop/party/ledger"
 )
 
@@ -88,7 +89,7 @@ func (r *Result) explainPayments(a Account) string {
 
 // largest returns the first transfers of one direction, and the sum of the others.
 func largest(list []Transfer) []Transfer {
-	shown := listed(len(list), 5)
+	shown := prose.Listed(len(list), 5)
 	if shown == len(list) {
 		return list
 	}

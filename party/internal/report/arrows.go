@@ -1,4 +1,4 @@
-package analysis
+package report
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"riskprop/party/internal/page/layered"
 )
 
-// arrow is an edge of a [graph].
+// arrow is an edge of a [Graph].
 type arrow struct {
 	Path, Head string
 	Width      float64

@@ -1,0 +1,14 @@
+package report
+
+import "testing"
+
+// TestAbbreviate: the ends of account numbers tell them apart, not their beginnings.
+func TestAbbreviate(t *testing.T) {
+	for id, want := range map[string]string{
+		"NL-CHARLIE-0029": "NL-CHARLIE-0029", "MT84MALT011000012345MTLCAST001S": "MT84MALT…5MTLCAST001S",
+	} {
+		if got := abbreviate(id); got != want {
+			t.Errorf("%s is %s, want %s", id, got, want)
+		}
+	}
+}

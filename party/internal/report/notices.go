@@ -1,0 +1,97 @@
+package report
+
+import (
+	"bytes"
+	"fmt"
+	"html"
+	"html/template"
+	"slices"
+
+	"riskprop/party/human"
+
+	markup "golang.org/x/net/html"
+)
+
+// Two notices above the heading can change after a report was written, when the data from which to
+// render it again may be gone. Reports of released versions have these ids too.
+const (
+	supersededID  = "superseded"
+	localReasonID = "reason"
+)
+
+// supersededBanner returns the line that names the superseding session, or nothing if by is empty.
+func supersededBanner(by string) template.HTML {
+	if by == "" {
+		return ""
+	}
+	const banner = `<p id="%s" class="warning" style="margin-bottom: 1rem; font-size: 1.15rem">` +
+		`<strong>This report is superseded.</strong> The month was run again: use the report of the session %s.</p>`
+	return template.HTML(fmt.Sprintf("\n"+banner, supersededID, html.EscapeString(human.Printable(by))))
+}
+
+// SetSuperseded returns a stored report with a banner that names the session by. An empty by
+// removes the banner.
+func SetSuperseded(page []byte, by string) []byte {
+	if banner, found := findElement(page, "p", supersededID); found {
+		before := bytes.TrimSuffix(page[:banner.startTag.from], []byte("\n"))
+		page = slices.Concat(before, page[banner.endTag.to:])
+	}
+	main, found := findStartTag(page, "main", "")
+	if !found || by == "" {
+		return page
+	}
+	return slices.Concat(page[:main.to], []byte(supersededBanner(by)), page[main.to:])
+}
+
+// SetLocalReason returns a stored local report with another reason why there is no joint result.
+// It reports false if the page states no reason.
+func SetLocalReason(page []byte, reason string) ([]byte, bool) {
+	old, found := findElement(page, "span", localReasonID)
+	if !found {
+		return nil, false
+	}
+	return slices.Concat(page[:old.startTag.to], []byte(html.EscapeString(reason)), page[old.endTag.from:]), true
+}
+
+// extent is a range of bytes in a page. Editing by offset leaves all other bytes as they are,
+// whereas serializing a parsed tree would not.
+type extent struct{ from, to int }
+
+type element struct{ startTag, endTag extent }
+
+// findStartTag returns the first start tag with a name and, unless it is empty, an id.
+func findStartTag(page []byte, name, id string) (extent, bool) {
+	return findToken(page, 0, func(t markup.Token) bool {
+		return t.Type == markup.StartTagToken && t.Data == name &&
+			(id == "" || slices.Contains(t.Attr, markup.Attribute{Key: "id", Val: id}))
+	})
+}
+
+// findElement returns both tags of an element, which must contain no other of the same name.
+func findElement(page []byte, name, id string) (element, bool) {
+	start, found := findStartTag(page, name, id)
+	if !found {
+		return element{}, false
+	}
+	end, found := findToken(page, start.to, func(t markup.Token) bool {
+		return t.Type == markup.EndTagToken && t.Data == name
+	})
+	return element{start, end}, found
+}
+
+// findToken returns the first matching token after an offset. It stops at the heading, since
+// megabytes of cases and no notices follow.
+func findToken(page []byte, offset int, matches func(markup.Token) bool) (extent, bool) {
+	tokens := markup.NewTokenizer(bytes.NewReader(page[offset:]))
+	for tokens.Next() != markup.ErrorToken {
+		at := extent{offset, offset + len(tokens.Raw())}
+		switch t := tokens.Token(); {
+		case matches(t):
+			return at, true
+		case t.Type == markup.StartTagToken && t.Data == "h1":
+			return extent{}, false
+		}
+		offset = at.to
+	}
+	return extent{}, false
+}

@@ -1,0 +1,57 @@
+// Package report renders the HTML report for investigators, and edits the notices in a stored one.
+//
+// report.html is the page, case.html a single case, and earned.html the section on what joining
+// earned. graph.go draws the money flow of a case. The data come from party/analysis/report.go,
+// since they consist of that package's exported types.
+package report
+
+import (
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"html/template"
+	"maps"
+	"strings"
+
+	"riskprop/party/human"
+	"riskprop/party/internal/page"
+	"riskprop/party/internal/prose"
+)
+
+var (
+	//go:embed report.html
+	reportText string
+	//go:embed case.html
+	caseText string
+	//go:embed earned.html
+	earnedText string
+	//go:embed report.css
+	reportStyle string
+	//go:embed report.js
+	reportScript string
+)
+
+// listedAccounts is how many accounts a case names for each bank to ask.
+const listedAccounts = 6
+
+// Render returns the page. queries are the template functions that need the result of the run.
+func Render(data any, queries template.FuncMap) []byte {
+	// The CDATA markers keep the page well-formed XML. The content security policy has the
+	// script's hash, so the browser runs no other script.
+	script := "/*<![CDATA[*/\n" + strings.ReplaceAll(reportScript, "\r", "") + "/*]]>*/"
+	hash := sha256.Sum256([]byte(script))
+	funcs := template.FuncMap{
+		"css":    func() template.CSS { return template.CSS(reportStyle) },
+		"script": func() template.JS { return template.JS(script) },
+		"hash":   func() string { return base64.StdEncoding.EncodeToString(hash[:]) },
+		"sum":    func(a, b int) int { return a + b },
+		"less":   func(a, b int) int { return a - b },
+		"first":  func(ids []string) []string { return ids[:prose.Listed(len(ids), listedAccounts)] },
+
+		"superseded": supersededBanner, "whole": prose.Integer,
+		"money": prose.Money, "roughly": prose.Roughly, "percent": prose.Percent, "share": human.Percent,
+		"list": human.List, "count": prose.Count, "capitalize": human.Capitalize, "join": strings.Join,
+	}
+	maps.Copy(funcs, queries)
+	return page.Render(earnedText+reportText+caseText, funcs, data)
+}
