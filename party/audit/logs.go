@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/party/client"
 	"riskprop/party/config"
@@ -33,6 +32,11 @@ func readableLogs(p *config.Party, now time.Time) []config.Log {
 // openLogs returns those of some logs that answer, in the same order.
 func openLogs(ctx context.Context, p *config.Party, connected *source, logs []config.Log) ([]*source, error) {
 	open, err := client.OpenLogs(ctx, connected.live, logs)
+	return liveSources(p, connected, logs, open), err
+}
+
+// liveSources returns a source for each log that has a handle in open.
+func liveSources(p *config.Party, connected *source, logs []config.Log, open map[string]*jet.Log) []*source {
 	var sources []*source
 	for _, log := range logs {
 		if open[log.Name] == nil {
@@ -45,7 +49,7 @@ func openLogs(ctx context.Context, p *config.Party, connected *source, logs []co
 		s.consortium = cmp.Or(s.known.Invited(log.Until), s.known) // later members have no streams there
 		sources = append(sources, s)
 	}
-	return sources, err
+	return sources
 }
 
 func hasSavedHeads(p *config.Party, log string) bool {
@@ -65,72 +69,43 @@ func (a *audit) wantedMonth() string {
 	return cmp.Or(a.Month, monthOf(a.Session))
 }
 
-// findLog returns the log that has a.Session or a.Month. It reads the others only if no majority has
-// begun such a session on the month's own.
+// findLog returns the log that has a.Session or a.Month. If nobody has begun such a session, that
+// is own, the log on which the invitation expects it.
 func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*source, error) {
-	logs := readableLogs(p, a.now())
 	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || a.Follow && a.wantedMonth() != "" {
 		return own, nil
 	}
-	var first, others []config.Log
-	retired := hasSavedHeads(p, own.logName)
-	for _, log := range slices.Backward(logs) {
-		if log.Name == own.logName {
-			first = append(first, log)
-		} else if !retired || !hasSavedHeads(p, log.Name) {
-			others = append(others, log)
+	logs := readableLogs(p, a.now())
+	candidates := logs
+	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == own.logName })
+	if invited := own.known.Invited(a.wantedMonth()); !isMember && invited != nil { // a future month
+		if _, isMember = invited.Find(p.Name); isMember {
+			candidates = append(candidates, config.Log{Name: own.logName, Members: invited.Roster().Names()})
 		}
 	}
-	if invited := own.known.Invited(a.wantedMonth()); first == nil && invited != nil { // a future month
-		if _, listed := invited.Find(p.Name); listed {
-			first = append(first, config.Log{Name: own.logName, Members: invited.Roster().Names()})
-		}
+	wanted := func(id string) bool {
+		ofMonth := a.Month != "" && strings.Contains(id, a.Month)
+		return id == a.Session || ofMonth && len(client.TermsOf(own.known, id)) > 0
 	}
-	var best *source
-	most, unread := 0, len(logs)
-	for _, group := range [][]config.Log{first, others} {
-		sources, err := openLogs(ctx, p, own, group)
-		if err != nil {
-			return nil, err
-		}
-		unread -= len(sources)
-		for _, s := range sources {
-			senders, err := a.countSenders(ctx, s)
-			if err != nil || 2*senders > len(s.consortium.Members) {
-				return s, err
-			}
-			if senders > most || s == own {
-				best, most = s, senders
-			}
-		}
+	name, answered, err := client.FindLog(ctx, p, own.known, own.live, candidates, wanted)
+	if err != nil {
+		return nil, err
 	}
+	sources := liveSources(p, own, candidates, answered)
+	found := slices.IndexFunc(sources, func(s *source) bool { return s.logName == cmp.Or(name, own.logName) })
+	unread := len(logs) - len(answered)
 	switch {
-	case most == 0 && unread > 0 && a.wantedMonth() == "" && !a.Follow:
+	case name == "" && unread > 0 && a.wantedMonth() == "" && !a.Follow:
 		return nil, fmt.Errorf("no live log has a session %q, and %d of the invitation's logs were retired or "+
 			"do not answer: riskprop audit sessions also lists the sessions in saved heads", a.Session, unread)
-	case best != nil:
-		return best, nil
-	case first == nil:
+	case found >= 0:
+		return sources[found], nil
+	case !isMember:
 		return nil, fmt.Errorf("%s is not a member of %s: ask the auditor for an export", p.Name, own.name)
-	case retired:
+	case hasSavedHeads(p, own.logName):
 		return nil, fmt.Errorf("%s was retired: audit an exported file, or see its saved heads (%s) "+
 			"with riskprop audit sessions", own.name, p.HeadsFile(own.logName))
 	}
 	return nil, fmt.Errorf("%s does not answer, so it was retired, lost or never created: "+
 		"audit an exported file, or ask the operator", own.name)
-}
-
-// countSenders returns how many banks have begun a.Session or an attempt at a.Month. It goes by
-// subjects, since the audit that follows verifies the heads.
-func (a *audit) countSenders(ctx context.Context, s *source) (int, error) {
-	senders := make(map[string]bool)
-	err := bus.ReadAll(ctx, s.log, 0, schema.FirstHeads, func(r bus.Record) error {
-		slot, err := schema.ParseSubject(r.Subject)
-		ofMonth := a.Month != "" && strings.Contains(slot.Session, a.Month)
-		if err == nil && (slot.Session == a.Session || ofMonth && len(client.TermsOf(s.known, slot.Session)) > 0) {
-			senders[slot.From] = true
-		}
-		return nil
-	})
-	return len(senders), err
 }

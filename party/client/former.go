@@ -49,7 +49,7 @@ func ConsortiumOf(ctx context.Context, log bus.Log, c *config.Consortium, id str
 	if err != nil {
 		return nil, err
 	}
-	proposed := fixed(history, starts, id)
+	proposed := agreedRosters(history, starts, id)
 	allowed, forbidden := subsets(history, heads, id)
 	leading, complete = elect(slices.Concat(proposed, candidates, allowed), heads, invited)
 	if !complete && proposed == nil && forbidden != nil {

@@ -38,8 +38,8 @@ func IsStart(e *schema.MonthEvent, t config.Terms, id string) bool {
 	return e != nil && e.State == schema.MonthStarting && e.Month == t.Month && e.Session == id && e.Terms == t.Digest
 }
 
-// fixed returns the allowed rosters that all their members have proposed for an attempt.
-func fixed(history []config.Terms, starts []bus.Record, id string) (found []candidate) {
+// agreedRosters returns the allowed rosters that all their members have proposed for an attempt.
+func agreedRosters(history []config.Terms, starts []bus.Record, id string) (found []candidate) {
 	for _, t := range history {
 		roster := t.Consortium.Roster()
 		signers := make(map[schema.Members]schema.Members) // by the absent members

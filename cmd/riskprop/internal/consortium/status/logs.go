@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 
-	"riskprop/bus"
 	"riskprop/bus/jet"
 	"riskprop/cmd/riskprop/internal/engine/logspec"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
@@ -32,74 +30,52 @@ func (r *run) useMonth(ctx context.Context, month string) error {
 	if !r.several() {
 		return nil
 	}
-	p := r.party
-	name := p.LogOf(month)
-	members := r.known.Roster().Names()
-	if terms, err := p.Invitation.Terms(month); err == nil && terms.Consortium != nil {
-		members = terms.Consortium.Roster().Names()
-	}
-	log := r.live.Load().Sibling(name)
-	if exists, err := log.Answers(ctx, members); !exists {
-		return cmp.Or(err, monitor.Absence(p, name))
+	expected := r.logOf(month)
+	log := r.live.Load().Sibling(expected.Name)
+	if exists, err := log.Answers(ctx, expected.Members); !exists {
+		return cmp.Or(err, monitor.Absence(r.party, expected.Name))
 	}
 	r.use(log)
 	return nil
 }
 
-var monthInID = regexp.MustCompile(`\d{4}-(0[1-9]|1[0-2])`)
+// logOf returns the log of a month, with the members of that month.
+func (r *run) logOf(month string) config.Log {
+	log := config.Log{Name: r.party.LogOf(month), Members: r.known.Roster().Names()}
+	if terms, err := r.party.Invitation.Terms(month); err == nil && terms.Consortium != nil {
+		log.Members = terms.Consortium.Roster().Names()
+	}
+	return log
+}
 
-// useSession makes the run read the log on which most members have written in a session. If none
-// has, that is the log of the session's month. file may be nil.
+// useSession makes the run read the log that has a session, or the log of the session's month if no
+// member has begun it. file may be nil.
 func (r *run) useSession(ctx context.Context, id string, file *config.Session) error {
 	if !r.several() {
 		return nil
 	}
-	month := monthInID.FindString(id)
+	month := config.Month(schema.PropagateManifest{Session: id})
 	if file != nil {
 		manifest, _ := file.PropagateManifest(r.known, [32]byte{}) // a key generation has no month
 		month = config.Month(manifest)
 	}
-	absent := r.useMonth(ctx, month)
-	most := 0
-	if absent == nil {
-		var err error
-		most, err = writers(ctx, r.live.Load(), id)
-		if err != nil || most > 1 {
-			return err
-		}
+	expected := r.logOf(month)
+	p, now := r.party.OnLog(expected.Name), r.screen.Now()
+	logs := p.Logs(now)
+	if !slices.ContainsFunc(logs, func(log config.Log) bool { return log.Name == p.Log }) { // a future month
+		logs = append(logs, expected)
 	}
-	p, now := r.party, r.screen.Now()
-	logs := slices.DeleteFunc(p.Logs(now), func(log config.Log) bool { return !logspec.MayRead(p, log, now) })
-	open, err := client.OpenLogs(ctx, r.live.Load(), logs)
+	logs = slices.DeleteFunc(logs, func(log config.Log) bool { return !logspec.MayRead(p, log, now) })
+	wanted := func(session string) bool { return session == id }
+	name, answered, err := client.FindLog(ctx, p, r.known, r.live.Load().Sibling(p.Log), logs, wanted)
 	if err != nil {
 		return err
 	}
-	for _, log := range slices.Backward(logs) {
-		if open[log.Name] == nil {
-			continue
-		}
-		n, err := writers(ctx, open[log.Name], id)
-		if err != nil {
-			return err
-		}
-		if n > most {
-			most, absent = n, nil
-			r.use(open[log.Name])
-		}
+	if name == "" {
+		return r.useMonth(ctx, month)
 	}
-	return absent
-}
-
-// writers counts the members that have a first head in a session.
-func writers(ctx context.Context, log bus.Log, id string) (int, error) {
-	senders := make(map[string]bool)
-	err := bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(head bus.Record) error {
-		if slot, err := schema.ParseSubject(head.Subject); err == nil && slot.Session == id {
-			senders[slot.From] = true
-		}
-		return nil
-	})
-	return len(senders), err
+	r.use(answered[name])
+	return nil
 }
 
 // checkLogs fails if a log of an overview is missing, or lacks heads.
