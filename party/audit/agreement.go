@@ -181,8 +181,11 @@ func (s *source) agreement(ctx context.Context, described *session.Description) 
 	return best, nil
 }
 
-// checkTerms adds to an assessed session what its month's terms say, and refutes it if it breaks them.
-func (a *audit) checkTerms(ctx context.Context, src *source, s *Session, described *session.Description) error {
+// checkTerms adds to an assessed session what its month's terms say, and refutes it if it breaks
+// them. Without such terms, the ceilings of the session file agreed apply. It may be nil.
+func (s *Session) checkTerms(
+	ctx context.Context, src *source, described *session.Description, agreed *config.Session,
+) error {
 	g, err := src.agreement(ctx, described)
 	if err != nil {
 		return err
@@ -194,9 +197,9 @@ func (a *audit) checkTerms(ctx context.Context, src *source, s *Session, describ
 	case g != nil:
 		breach = g.breach()
 		s.setCeilings(g.Session.Ceilings)
-	case a.Agreed != nil && a.Agreed.ID == s.Session:
-		breach = excess(described, a.Agreed.Ceilings)
-		s.setCeilings(a.Agreed.Ceilings)
+	case agreed != nil && agreed.ID == s.Session:
+		breach = excess(described, agreed.Ceilings)
+		s.setCeilings(agreed.Ceilings)
 	}
 	if breach != "" && (s.Holds || s.Unfinished) {
 		s.refute(breach)

@@ -42,7 +42,6 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/keygen"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -138,7 +137,7 @@ func Verify(ctx context.Context, o Options) (*Report, error) {
 	a := newAudit(o)
 	defer a.close()
 	report, err := a.run(ctx)
-	if err = cmp.Or(a.damage, err); err != nil {
+	if err = cmp.Or(a.sources.damage, err); err != nil {
 		return nil, markDamaged(err)
 	}
 	return report, report.err()
@@ -164,30 +163,28 @@ func (r *Report) err() error {
 	return ErrRefuted
 }
 
-// audit is what all operations of this package have in common: where sessions are, and whose side
-// is replayed.
+// audit is one call of this package. It opens what the options name, and chooses the sessions that
+// its replayer and its bank then verify.
 type audit struct {
 	Options
-	client      *client.Client // nil unless a log is read
-	replays     zerolog.Logger // logs ignored records only with --verbose: the report lists them
-	now         func() time.Time
-	partTimeout time.Duration
-	sources     []*source
-	bank        *bank
-	keys        map[string]*keygen.Done // public keys, by key generation
-	failed      map[string]error        // why key generations have led to no key
-	damage      error                   // of the first file that is read all the same, for Trace.View
-	closers     []func()
+	client   *client.Client // nil unless a log is read
+	now      func() time.Time
+	sources  *sourceSet
+	replayer *replayer
+	bank     *bank // nil unless a member's side is replayed
+	closers  []func()
 }
 
 func newAudit(o Options) *audit {
-	a := &audit{Options: o, replays: zerolog.Nop(), now: time.Now,
-		keys: make(map[string]*keygen.Done), failed: make(map[string]error)}
-	a.Hooks.Logger = o.Hooks.Logger.Level(zerolog.WarnLevel)
-	if o.Hooks.Logger.GetLevel() < zerolog.WarnLevel {
-		a.replays = a.Hooks.Logger
-	}
+	a := &audit{Options: o, now: time.Now, sources: &sourceSet{files: o.Files}}
+	a.Hooks = warningsOnly(o.Hooks)
+	a.replayer = newReplayer(a.sources, o.Hooks, o.Trace)
 	return a
+}
+
+func warningsOnly(hooks client.Hooks) client.Hooks {
+	hooks.Logger = hooks.Logger.Level(zerolog.WarnLevel)
+	return hooks
 }
 
 func (a *audit) close() {
@@ -209,12 +206,12 @@ func (a *audit) run(ctx context.Context) (*Report, error) {
 
 // report audits all sessions.
 func (a *audit) report(ctx context.Context) (*Report, error) {
-	first := a.sources[0]
+	first := a.sources.first()
 	r := &Report{
 		Version: reportVersion, Reader: first.reader, Software: config.Build(), Protocol: schema.Protocol,
 		Now: a.now().UTC(), live: len(a.Files) == 0,
 	}
-	for _, s := range a.sources {
+	for _, s := range a.sources.list {
 		r.Source = strings.TrimPrefix(r.Source+", "+s.name, ", ")
 		sessions, err := a.sessionsOf(ctx, s)
 		if err != nil {
@@ -226,10 +223,10 @@ func (a *audit) report(ctx context.Context) (*Report, error) {
 			}
 			same := func(one *Session) bool { return one.Session == session.ID && one.Protocol == session.Proto }
 			if i := slices.IndexFunc(r.Sessions, same); i >= 0 {
-				if err := a.checkCopy(ctx, r.Sessions[i], s, session.Session); err != nil {
+				if err := a.sources.checkCopy(ctx, r.Sessions[i], s, session.Session); err != nil {
 					return nil, err
 				}
-				if err := a.checkTerms(ctx, s, r.Sessions[i], session); err != nil {
+				if err := r.Sessions[i].checkTerms(ctx, s, session, a.Agreed); err != nil {
 					return nil, err
 				}
 				continue

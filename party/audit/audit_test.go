@@ -232,6 +232,7 @@ func TestNoCommonEnd(t *testing.T) {
 	a := newAudit(Options{Files: []string{path}})
 	defer a.close()
 	a.now = func() time.Time { return time.Date(2036, 1, 1, 0, 0, 0, 0, time.UTC) } // after the deadline
+	a.replayer.now = a.now
 	r, err := a.run(t.Context())
 	if err != nil {
 		t.Fatal(err)

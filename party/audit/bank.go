@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +18,8 @@ import (
 	"riskprop/schema"
 )
 
-// bank is the member whose side is replayed: with its identity, or with a grant for one session.
+// bank replays one member's side of sessions, with its identity or with a grant for one session,
+// and compares the result with the member's data and scores.
 type bank struct {
 	name   string
 	member *party.Identity // nil with a grant
@@ -28,39 +28,15 @@ type bank struct {
 	config *config.Party   // says where each session's data are; nil if the folder is given
 	folder string          // of the data
 	absent []string        // members that the replayed session leaves out
+
+	scoresFile string    // to compare with the replayed scores; may be empty
+	public     *replayer // provides the public keys
+	hooks      client.Hooks
 }
 
 // covers reports whether the member's side of a session can be replayed.
 func (b *bank) covers(session party.Session) bool {
 	return b.grant == nil || same(b.grant.Session, session)
-}
-
-// loadMember loads the identity of the member whose side is replayed, if there is one.
-func (a *audit) loadMember(ctx context.Context, p *config.Party) error {
-	if a.As == "" {
-		return nil
-	}
-	then := *p
-	then.Identity = cmp.Or(a.Identity, p.Identity)
-	c, err := a.login(ctx, &then)
-	if err != nil {
-		return err
-	}
-	identity, err := c.Identity.Party()
-	if err != nil {
-		return fmt.Errorf("%s: %w", then.Identity, err)
-	}
-	if c.Identity.Name != p.Name {
-		return fmt.Errorf("%s is the identity of %s: name one of %s", then.Identity, c.Identity.Name, p.Name)
-	}
-	if p.Name != a.As {
-		return fmt.Errorf("--as is %s, and %s is the configuration of %s", a.As, a.Config, p.Name)
-	}
-	a.bank = &bank{name: a.As, member: identity, client: c, folder: a.Data}
-	if a.Data == "" {
-		a.bank.config = p
-	}
-	return cmp.Or(a.bank.checkKept(a.wantedMonth()), a.checkReaders())
 }
 
 // checkKept returns an error if the bank has deleted the data that its configuration has for a month.
@@ -91,75 +67,30 @@ func (b *bank) checkIdentity(s *session.Description) error {
 	return nil
 }
 
-// loadGrant loads the grant with which a member's side is replayed, if there is one.
-func (a *audit) loadGrant(ctx context.Context) error {
-	if a.Grant != "" {
-		if a.Hooks.Passphrase == nil {
-			return fmt.Errorf("%s is encrypted: set Hooks.Passphrase", a.Grant)
-		}
-		secret, err := a.Hooks.Passphrase(ctx, a.Grant)
-		if err != nil {
-			return fmt.Errorf("%s is encrypted: %w", a.Grant, err)
-		}
-		defer clear(secret)
-		grant, err := a.readGrant(secret)
-		if err != nil {
-			return err
-		}
-		a.bank = &bank{name: grant.Name, grant: &grant, folder: a.Data}
-	}
-	return a.checkReaders()
-}
-
-// readGrant reads the grant with each roster of the sources, until one fits.
-func (a *audit) readGrant(passphrase []byte) (grant config.Grant, err error) {
-	for i, s := range a.sources {
-		if slices.ContainsFunc(a.sources[:i], s.sameRoster) {
-			continue
-		}
-		grant, err = config.ReadGrant(a.Grant, passphrase, s.consortium.Roster())
-		if err == nil {
-			break
-		}
-	}
-	return grant, err
-}
-
-// checkReaders returns an error if a source lacks what is sealed for the member whose side is replayed.
-func (a *audit) checkReaders() error {
-	for _, s := range a.sources {
-		if a.bank != nil && s.reader != a.bank.name {
-			return fmt.Errorf("%s was exported by %s, and lacks what is sealed for %s: "+
-				"use a file that %s has exported", s.name, s.reader, a.bank.name, a.bank.name)
-		}
-	}
-	return nil
-}
-
-// replayBank replays the member's side of a session.
-func (a *audit) replayBank(ctx context.Context, src *source, s *Session, described *session.Description) error {
-	if err := a.bank.checkIdentity(described); err != nil {
+// replay replays the member's side of a session.
+func (b *bank) replay(ctx context.Context, src *source, s *Session, described *session.Description) error {
+	if err := b.checkIdentity(described); err != nil {
 		return err
 	}
-	a.Hooks.Notify(client.Activity, "replaying %s as %s", s.Session, a.bank.name)
-	a.bank.absent = src.consortium.Absent
-	b := &Bank{Party: a.bank.name, Granted: a.bank.grant != nil}
-	machine, failure, err := a.runBank(ctx, src, b, described, false)
+	b.hooks.Notify(client.Activity, "replaying %s as %s", s.Session, b.name)
+	b.absent = src.consortium.Absent
+	result := &Bank{Party: b.name, Granted: b.grant != nil}
+	machine, failure, err := b.run(ctx, src, result, described, false)
 	if s.Protocol == schema.Propagate {
-		b.Data = a.bank.folder
+		result.Data = b.folder
 	}
 	switch {
-	case errors.Is(failure, party.ErrMissing) && s.wentOn(b.Party, machine.Number()):
+	case errors.Is(failure, party.ErrMissing) && s.wentOn(result.Party, machine.Number()):
 		s.refute(failure.Error()) // which is no fault of the member
 		return nil
 	case errors.Is(failure, propagate.ErrNoShare):
 		return fmt.Errorf("the scores of %s cannot be opened with a grant: %w: use --as, at the bank",
-			b.Party, propagate.ErrNoShare)
+			result.Party, propagate.ErrNoShare)
 	case err != nil:
 		return err
 	}
-	s.Bank = b
-	if b.Difference != "" {
+	s.Bank = result
+	if result.Difference != "" {
 		return nil
 	}
 	if _, err := finishAlone(ctx, src.log, machine, nil); err != nil {
@@ -167,17 +98,17 @@ func (a *audit) replayBank(ctx context.Context, src *source, s *Session, describ
 	}
 	done, ok := machine.Round().(*propagate.Done)
 	if ok && done.Err == nil {
-		return a.describeScores(b, described, done)
+		return b.describeScores(result, described, done)
 	}
 	if ok {
 		failure = done.Err
 	}
 	s.examineAccusation(failure)
-	b.Difference = s.otherEnd(machine, failure)
+	result.Difference = s.otherEnd(machine, failure)
 	opened := s.State == session.Ended || s.voting && s.Holds
-	if b.Difference == "" && a.Scores != "" && opened && s.Protocol == schema.Propagate {
-		b.Scores = &Scores{File: a.Scores,
-			Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, b.Party, failure)}
+	if result.Difference == "" && b.scoresFile != "" && opened && s.Protocol == schema.Propagate {
+		result.Scores = &Scores{File: b.scoresFile,
+			Difference: fmt.Sprintf("%s gave %s no scores: %v", s.Session, result.Party, failure)}
 	}
 	return nil
 }
@@ -237,35 +168,35 @@ func (b *Bank) problem() string {
 	return text
 }
 
-// runBank runs the member's party again, up to the first record that differs, or up to the end of
+// run runs the member's party again, up to the first record that differs, or up to the end of
 // the first round only. Failure is why its run ended.
-func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *session.Description,
+func (b *bank) run(ctx context.Context, src *source, result *Bank, s *session.Description,
 	firstRound bool) (m *party.Machine, failure, err error) {
 	var l *ledger.Ledger
 	if s.Proto == schema.Propagate {
-		if l, err = a.bank.readLedger(s); err != nil {
+		if l, err = b.readLedger(s); err != nil {
 			return nil, nil, err
 		}
 		result.Unscored, result.Small = l.Counts.Unscored, l.Counts.Small
 		result.margin = l.Entries() > l.Len()
 	}
-	machine, err := a.bankMachine(ctx, src, s, l)
+	machine, err := b.machine(ctx, src, s, l)
 	if err != nil {
 		return nil, nil, err
 	}
 	w := &witness{Log: src.log, machine: machine, firstRound: firstRound}
-	w.keyless = a.bank.grant != nil && !s.Propagate.OwnKey()
+	w.keyless = b.grant != nil && !s.Propagate.OwnKey()
 	_, failure = node.Run(ctx, node.Config{Log: w, Roster: s.Roster, Machine: machine,
-		Logger: a.replays, PartTimeout: a.partTimeout})
+		Logger: b.public.logger, PartTimeout: b.public.partTimeout})
 	result.Records, result.Bytes = w.records, w.bytes
 	switch {
 	case w.missing != "":
-		failure = fmt.Errorf("%w: %s, which %s has signed, is not there", party.ErrMissing, w.missing, a.bank.name)
+		failure = fmt.Errorf("%w: %s, which %s has signed, is not there", party.ErrMissing, w.missing, b.name)
 	case w.difference != "":
 		result.Difference = fmt.Sprintf("%s in round %d (%s)", w.difference, machine.Number(), machine.Name())
 		if l != nil && machine.Number() == 0 {
 			var text string
-			if text, err = a.dataDifference(ctx, src.log, s, l, w.own); text != "" {
+			if text, err = b.dataDifference(ctx, src.log, s, l, w.own); text != "" {
 				result.Difference, result.OtherData = text, true
 			}
 		}
@@ -275,38 +206,38 @@ func (a *audit) runBank(ctx context.Context, src *source, result *Bank, s *sessi
 	return machine, failure, err
 }
 
-// bankMachine returns the machine of the member's party in a session. A key generation has no ledger.
-func (a *audit) bankMachine(ctx context.Context, src *source, s *session.Description,
+// machine returns the machine of the member's party in a session. A key generation has no ledger.
+func (b *bank) machine(ctx context.Context, src *source, s *session.Description,
 	l *ledger.Ledger) (*party.Machine, error) {
 	if s.Proto == schema.Keygen {
-		if a.bank.member == nil {
+		if b.member == nil {
 			first, err := keygen.Start(s.Keygen, s.Roster)
-			return a.bank.granted(s, first, err)
+			return b.granted(s, first, err)
 		}
-		return keygen.NewMachine(s.Keygen, s.Roster, a.bank.member, [32]byte{})
+		return keygen.NewMachine(s.Keygen, s.Roster, b.member, [32]byte{})
 	}
-	key, err := a.key(ctx, s.KeySession())
+	key, err := b.public.key(ctx, s.KeySession())
 	if err != nil {
 		return nil, err
 	}
 	c := propagate.Config{Manifest: s.Propagate, Roster: s.Roster, Key: key.Key, KeyID: key.ID, Ledger: l}
-	if a.bank.member == nil {
+	if b.member == nil {
 		first, err := propagate.Start(c)
-		return a.bank.granted(s, first, err)
+		return b.granted(s, first, err)
 	}
 	if !s.Propagate.OwnKey() {
 		log := src.log // if no source has the key generation, the member may have a backup of its share
-		if found, err := a.source(s.KeySession()); err == nil {
+		if found, err := b.public.sources.with(s.KeySession()); err == nil {
 			log = found.log
 		}
-		a.bank.client.Consortium = src.consortium
-		share, err := a.bank.client.KeyShare(ctx, log, s.Propagate.KeySession)
+		b.client.Consortium = src.consortium
+		share, err := b.client.KeyShare(ctx, log, s.Propagate.KeySession)
 		if err != nil {
 			return nil, err
 		}
 		c.Share = share.Share
 	}
-	return propagate.NewMachine(c, a.bank.member)
+	return propagate.NewMachine(c, b.member)
 }
 
 // granted returns the machine of a member that has granted the keys of a session.

@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"riskprop/bus/mem"
 	"riskprop/crypto/paillier/pailliertest"
 	"riskprop/crypto/sample"
@@ -99,7 +97,8 @@ func BenchmarkPropagation(b *testing.B) {
 		}
 		hashing.add(begun, cpu)
 		begun, cpu = time.Now(), cpuSeconds()
-		a := &audit{Options: Options{Files: []string{path}}, replays: zerolog.Nop(), now: time.Now, keys: map[string]*keygen.Done{"keys": key}}
+		a := newAudit(Options{Files: []string{path}})
+		a.replayer.keys["keys"] = key
 		if err := a.open(b.Context()); err != nil {
 			b.Fatal(err)
 		}

@@ -76,15 +76,15 @@ func (b *builder) addSource(ctx context.Context, s *source) error {
 // liveLogs returns the logs that answer, once it has checked that they deliver all heads.
 func (b *builder) liveLogs(ctx context.Context) (sources []*source, err error) {
 	if b.client == nil {
-		return b.sources, nil
+		return b.sources.list, nil
 	}
 	p := b.client.Config
 	logs := readableLogs(p, b.now())
 	b.readable = []string{p.Log}
-	sources = b.sources
+	sources = b.sources.list
 	if len(p.Logs(b.now())) > 1 || logs != nil && b.Evidence != nil {
 		b.readable = nil
-		sources, err = openLogs(ctx, p, b.sources[0], logs)
+		sources, err = openLogs(ctx, p, b.sources.list[0], logs)
 		if err != nil {
 			return nil, err
 		}
@@ -153,10 +153,10 @@ func (b *builder) openExport(ctx context.Context, path string) (*source, error) 
 		return nil, err
 	}
 	b.closers = append(b.closers, func() { _ = s.log.(io.Closer).Close() }) // it was only read
-	if err := b.trust(s, b.known); err != nil {
+	if err := s.trust(b.known, b.Consortium); err != nil {
 		return nil, err
 	}
-	_, err = b.replayer(s).sessionsOf(ctx, s) // checks the rosters
+	_, err = newSourceSet(s).describe(ctx, s, "") // checks the rosters
 	return s, err
 }
 
@@ -170,13 +170,10 @@ func (b *builder) openHeads(ctx context.Context, path string) (*source, error) {
 		saved: &f.Summary}, nil
 }
 
-// replayer returns the audit that takes keys from a source. Logs may use the same ids for other keys.
-func (b *builder) replayer(keys *source) *audit {
+// replayerFor returns the replayer that takes its keys from a source.
+func (b *builder) replayerFor(keys *source) *replayer {
 	if b.replayers[keys] == nil {
-		a := newAudit(b.forLog())
-		a.sources = []*source{keys}
-		a.now, a.replays = b.now, b.replays
-		b.replayers[keys] = a
+		b.replayers[keys] = b.replayer.on(newSourceSet(keys))
 	}
 	return b.replayers[keys]
 }

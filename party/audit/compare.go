@@ -43,7 +43,7 @@ func Compare(ctx context.Context, file1, file2 string, hooks client.Hooks) (*Com
 	if err := a.openFiles(ctx, nil); err != nil {
 		return nil, markDamaged(err)
 	}
-	one, other := a.sources[0], a.sources[1]
+	one, other := a.sources.list[0], a.sources.list[1]
 	result := &Comparison{Version: reportVersion}
 	for _, session := range one.sessions {
 		if other.has(session) {

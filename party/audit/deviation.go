@@ -183,13 +183,13 @@ func countRuns(t config.Terms, entries []*entry) (runs []string, limit int, devi
 // addDeviations compares the audited sessions with the invitation, and with the other sessions of
 // their months. It replays none of those: votes and events show which were runs.
 func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
-	known := a.sources[0].known
+	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
 		return nil
 	}
 	v := newSurvey(known)
 	others, err := a.otherLogs(ctx, v.history(config.Month(audited[len(audited)-1].manifest)))
-	for _, s := range slices.Concat(a.sources, others) {
+	for _, s := range slices.Concat(a.sources.list, others) {
 		err = cmp.Or(err, v.add(ctx, s))
 	}
 	for _, s := range audited {
@@ -202,7 +202,7 @@ func (a *audit) addDeviations(ctx context.Context, audited []*Session) error {
 
 // otherLogs opens the logs that a month has in any edition, except for the audited one.
 func (a *audit) otherLogs(ctx context.Context, history []config.Terms) ([]*source, error) {
-	own := a.sources[0]
+	own := a.sources.first()
 	if own.live == nil {
 		return nil, nil
 	}

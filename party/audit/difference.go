@@ -27,18 +27,18 @@ import (
 // taken part, or returns "". These are on the log, sealed by the member for itself: the digest of
 // its data and the tags of its edges in the first round, and its initial scores later on. own
 // is what it would have sent itself in the first round with its data of now.
-func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
+func (b *bank) dataDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
 	own []bus.Record) (string, error) {
-	keys, err := a.bank.sessionKeys(s, [32]byte{}) // the input has no part in sealing
+	keys, err := b.sessionKeys(s, [32]byte{}) // the input has no part in sealing
 	if err != nil {
 		return "", err
 	}
-	then, err := a.bank.message(ctx, log, keys, s, 0)
+	then, err := b.message(ctx, log, keys, s, 0)
 	if err != nil {
 		return "", err
 	}
 	var now []byte
-	self, _ := s.Roster.Index(a.bank.name)
+	self, _ := s.Roster.Index(b.name)
 	for _, r := range own {
 		slot, err := schema.ParseSubject(r.Subject)
 		if err != nil {
@@ -54,20 +54,20 @@ func (a *audit) dataDifference(ctx context.Context, log bus.Log, s *session.Desc
 		return "", nil
 	}
 	if change, edge := propagate.CompareEdges(l, now, then); change != propagate.Unchanged {
-		return a.describeEdge(change, edge, l.Rules)
+		return b.describeEdge(change, edge, l.Rules)
 	}
 	round, err := s.EncryptionRound(ctx, log)
 	if err != nil {
 		return "", err
 	}
-	scores, err := a.bank.message(ctx, log, keys, s, round)
+	scores, err := b.message(ctx, log, keys, s, round)
 	if errors.Is(err, bus.ErrNone) || err == nil && len(scores) == 0 {
 		return "the log has no scores of the bank, so it does not tell what differs", nil
 	}
 	if err != nil {
 		return "", err
 	}
-	return a.accountDifference(ctx, log, s, l, now, scores)
+	return b.accountDifference(ctx, log, s, l, now, scores)
 }
 
 // sessionKeys returns the member's keys at the beginning of a session.
@@ -107,7 +107,7 @@ func (b *bank) message(ctx context.Context, log bus.Log, keys party.SessionKeys,
 }
 
 // describeEdge says which transactions have changed.
-func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
+func (b *bank) describeEdge(change propagate.Change, edge ledger.Edge, rules ledger.Rules) (string, error) {
 	if change == propagate.Removed && rules.Reconcile {
 		return config.TransactionsFile + " or " + config.MarginFile +
 			": payments with other banks are missing that were there then", nil
@@ -119,7 +119,7 @@ func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge, rules le
 		return fmt.Sprintf("%s: the payment from %.40q at %s to %.40q at %s was not listed in this way then",
 			config.MarginFile, edge.Source.ID, edge.Source.Bank, edge.Destination.ID, edge.Destination.Bank), nil
 	}
-	where, err := a.lineOf(config.TransactionsFile, map[string]string{
+	where, err := b.lineOf(config.TransactionsFile, map[string]string{
 		"id_source": edge.Source.ID, "bank_source": edge.Source.Bank,
 		"id_destination": edge.Destination.ID, "bank_destination": edge.Destination.Bank,
 		"period": strconv.Itoa(edge.Period),
@@ -134,9 +134,9 @@ func (a *audit) describeEdge(change propagate.Change, edge ledger.Edge, rules le
 
 // accountDifference compares the member's accounts with the initial scores that it has sent itself.
 // Tags are its first message to itself with its data of now.
-func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
+func (b *bank) accountDifference(ctx context.Context, log bus.Log, s *session.Description, l *ledger.Ledger,
 	tags, own []byte) (string, error) {
-	key, err := a.key(ctx, s.KeySession())
+	key, err := b.public.key(ctx, s.KeySession())
 	if err != nil {
 		return "", err
 	}
@@ -146,17 +146,17 @@ func (a *audit) accountDifference(ctx context.Context, log bus.Log, s *session.D
 		return fmt.Sprintf("%s has %d accounts, and had %d then", config.AccountsFile, len(l.Accounts), len(then)), nil
 	}
 	if s.Propagate.Neighbourhood {
-		matching, err := a.bank.rematch(ctx, log, s, key, l, tags)
+		matching, err := b.rematch(ctx, log, s, key, l, tags)
 		if err != nil {
 			return "", err
 		}
-		return a.scaledDifference(l, matching, then, bits)
+		return b.scaledDifference(l, matching, then, bits)
 	}
 	for i, account := range l.Accounts {
 		if then[i].Cmp(fixed.Score(account.Sent(), bits)) == 0 {
 			continue
 		}
-		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
+		where, err := b.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
 		return fmt.Sprintf("%s: the score of %.40q is %v, and was %.9f then", where, account.ID, account.Sent(),
 			fixed.Float(then[i], bits)), err
 	}
@@ -182,8 +182,8 @@ func initialScores(m schema.PropagateManifest, key *keygen.Done, own []byte) (sc
 
 // lineOf returns the first place in a file of the member's data whose row has these values, by
 // column. A column that the file does not have does not count.
-func (a *audit) lineOf(name string, values map[string]string) (string, error) {
-	input, err := config.ReadBank(a.bank.folder)
+func (b *bank) lineOf(name string, values map[string]string) (string, error) {
+	input, err := config.ReadBank(b.folder)
 	if err != nil {
 		return "", err
 	}

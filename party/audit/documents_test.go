@@ -117,8 +117,8 @@ func TestChangedThreshold(t *testing.T) {
 		described.Propagate.Roster = five.Roster().Digest()
 		described.Propagate.Threshold = uint32(c.signed)
 		a, file := newAudit(Options{}), &source{consortium: &stated, stated: &stated}
-		noError(t, a.trust(file, known))
-		if err := a.checkRoster(file, &described); !errors.Is(err, c.want) {
+		noError(t, file.trust(known, ""))
+		if err := a.sources.checkRoster(file, &described); !errors.Is(err, c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

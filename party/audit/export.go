@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"strings"
-	"time"
 
 	"riskprop/bus"
 	"riskprop/party"
@@ -35,7 +34,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 	if err := a.checkLag(ctx, id); err != nil {
 		return err
 	}
-	log := a.sources[0]
+	log := a.sources.first()
 	found, err := log.find(ctx, id)
 	if err != nil {
 		return err
@@ -51,7 +50,7 @@ func (a *audit) export(ctx context.Context, id, file string, alone bool) error {
 			"export it from the log that has it, and this session with --alone", sessions[0].ID, log.name)
 	}
 	var missing []string
-	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.partTimeout,
+	reader := evidence.Reader{Log: log.log, Name: log.reader, Patience: a.replayer.partTimeout,
 		Missing: func(subject string) { missing = append(missing, subject) }}
 	agreed, err := log.agreement(ctx, found[len(found)-1])
 	if err != nil {
@@ -111,17 +110,15 @@ func (a *audit) checkExport(ctx context.Context, path string) error {
 	}
 	defer file.log.(io.Closer).Close() // it is only read
 
-	sources := a.sources
-	defer func() { a.sources = sources }()
-	a.sources = []*source{file, a.sources[0]} // the log has the key of a session exported alone
-	a.partTimeout = time.Nanosecond
-	a.Session = "" // the key generation too
-	sessions, err := a.sessionsOf(ctx, file)
+	sources := newSourceSet(file, a.sources.first()) // the log has the key of a session exported alone
+	replayer := a.replayer.on(sources)
+	replayer.partTimeout = filePartTimeout
+	sessions, err := sources.describe(ctx, file, "") // the key generation too
 	if err != nil {
 		return err
 	}
 	for _, described := range sessions {
-		s, err := a.session(ctx, file, described)
+		s, err := replayer.verify(ctx, file, described, a.Agreed, a.Trace.View)
 		if err != nil {
 			return err
 		}

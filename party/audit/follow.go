@@ -12,28 +12,28 @@ import (
 const beginEvery = time.Second
 
 // follow waits until a session has begun, and shows what happens until it has ended.
-func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, error) {
+func (r *replayer) follow(ctx context.Context, s *source, id string) ([]*session.Description, error) {
 	ticks := time.Tick(beginEvery)
 	for told := false; ; told = true {
-		sessions, err := s.search(ctx, a.Session)
+		sessions, err := s.search(ctx, id)
 		if err != nil {
 			return nil, err
 		}
 		for _, named := range sessions {
-			if err := a.followSession(ctx, s, named); err != nil {
+			if err := r.followSession(ctx, s, named); err != nil {
 				return nil, err
 			}
 		}
-		if len(sessions) > 0 { // in which others may have announced something since
-			latest, err := s.search(ctx, a.Session)
+		if len(sessions) > 0 { // read it again, since more members may have sent their manifests
+			latest, err := s.search(ctx, id)
 			if err != nil || s.consortium.Roster().Digest() == sessions[0].Roster.Digest() {
 				return latest, err
 			}
-			a.Hooks.Notify(client.Info, "%s goes on with other members.", a.Session)
+			r.hooks.Notify(client.Info, "%s goes on with other members.", id)
 			continue
 		}
 		if !told {
-			a.Hooks.Notify(client.Info, "Waiting for the session %s to begin.", a.Session)
+			r.hooks.Notify(client.Info, "Waiting for the session %s to begin.", id)
 		}
 		select {
 		case <-ticks:
@@ -44,20 +44,20 @@ func (a *audit) follow(ctx context.Context, s *source) ([]*session.Description, 
 }
 
 // followSession shows a session that has begun, until it has ended.
-func (a *audit) followSession(ctx context.Context, s *source, named *session.Description) error {
-	machine, err := a.auditor(ctx, named)
+func (r *replayer) followSession(ctx context.Context, s *source, named *session.Description) error {
+	machine, err := r.auditor(ctx, named)
 	if err != nil {
 		return err
 	}
-	trace := newTracer(ctx, a.Trace.View, s, named)
-	t := trace.track(s.log, machine, a.partTimeout)
+	trace := newTracer(ctx, r.trace.View, s, named)
+	t := trace.track(s.log, machine, r.partTimeout)
 	switch {
-	case a.Trace.Follow != nil:
-		err = a.Trace.Follow(ctx, t, s.outage)
-	case a.Trace.View != nil:
-		err = t.Follow(ctx, a.replays, nil, nil)
+	case r.trace.Follow != nil:
+		err = r.trace.Follow(ctx, t, s.outage)
+	case r.trace.View != nil:
+		err = t.Follow(ctx, r.logger, nil, nil)
 	default:
-		err = t.Follow(ctx, a.replays, func(line string) { a.Hooks.Notify(client.Info, "%s", line) }, nil)
+		err = t.Follow(ctx, r.logger, func(line string) { r.hooks.Notify(client.Info, "%s", line) }, nil)
 	}
 	if err != nil {
 		return err

@@ -234,8 +234,8 @@ func TestHostileBeginning(t *testing.T) {
 		begin(s)
 		log := &source{consortium: s.Consortium, log: s.Store().Open(nil)}
 		a := newAudit(Options{})
-		a.partTimeout, a.sources = time.Millisecond, []*source{log}
-		list, _, err := a.list(t.Context(), log, time.Time{})
+		a.replayer.partTimeout, a.sources.list = time.Millisecond, []*source{log}
+		list, _, err := a.replayer.list(t.Context(), log, time.Time{})
 		if text := sessionTable(nil, list); err != nil || !strings.Contains(text, "a key was generated") || strings.Contains(text, hostile) {
 			t.Errorf("%s: %v in %q", name, err, text)
 		}

@@ -3,7 +3,6 @@ package audit
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/party/session"
 	"riskprop/schema"
 )
 
@@ -66,8 +64,8 @@ func List(ctx context.Context, o Options, since time.Time) (*Listing, error) {
 	if err := a.checkLag(ctx, client.AnySession); err != nil {
 		return nil, err
 	}
-	log := a.sources[0]
-	sessions, others, err := a.list(ctx, log, since)
+	log := a.sources.first()
+	sessions, others, err := a.replayer.list(ctx, log, since)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +80,7 @@ func (a *audit) openForList(ctx context.Context) (*config.Consortium, error) {
 	if err := a.open(ctx); err != nil {
 		return nil, err
 	}
-	return a.sources[0].known, nil
+	return a.sources.first().known, nil
 }
 
 // Text returns a table of the sessions, and with all the parameters, programs and waits of each.
@@ -104,15 +102,17 @@ func (l *Listing) Text(all bool) string {
 }
 
 // list replays the sessions that [allSessions] returns.
-func (a *audit) list(ctx context.Context, log *source, since time.Time) (list []*Session, others []string, err error) {
+func (r *replayer) list(
+	ctx context.Context, log *source, since time.Time,
+) (list []*Session, others []string, err error) {
 	sessions, others, err := allSessions(ctx, log.log, log.consortium, since)
 	if err != nil {
 		return nil, nil, err
 	}
 	list = []*Session{}
 	for _, session := range sessions {
-		a.Hooks.Notify(client.Activity, "replaying %s", session.ID)
-		one, err := a.outcome(ctx, log, session)
+		r.hooks.Notify(client.Activity, "replaying %s", session.ID)
+		one, err := r.outcome(ctx, log, session)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -177,32 +177,6 @@ func shorten(names []string) string {
 		return strings.Join(names, ", ")
 	}
 	return fmt.Sprintf("%s, and %d more", strings.Join(names[:most], ", "), len(names)-most)
-}
-
-// outcome replays a session for the list. What cannot be replayed is listed with the reason. An
-// error means that the log could not be read.
-func (a *audit) outcome(ctx context.Context, log *source, named party.Session) (*Session, error) {
-	described, err := session.Describe(ctx, log.log, named)
-	if errors.Is(err, bus.ErrNone) {
-		return &Session{Session: named.ID, Protocol: named.Proto, Findings: []Finding{},
-			Outcome: "cannot be replayed: the log has signed heads, but no valid manifest (riskprop log check)"}, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	one := newSession(described)
-	end, err := a.replay(ctx, log.log, one, newTracer(ctx, nil, log, described))
-	if isUnreplayable(err) {
-		return one.withoutReplay(err), nil
-	}
-	if err == nil {
-		err = one.inspect(ctx, log.log, named, nil, "")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("replaying %s: %w", named.ID, err)
-	}
-	a.assess(one, end)
-	return one, a.checkTerms(ctx, log, one, described)
 }
 
 // sessionTable shows sessions, one in a row.

@@ -57,7 +57,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 	}
 	if a.Session == "" {
 		return fmt.Errorf("%s has no session of %s: riskprop status --month %s shows where the month stands",
-			a.sources[0].name, a.Month, a.Month)
+			a.sources.first().name, a.Month, a.Month)
 	}
 	if a.Agreed != nil {
 		a.Agreed = a.Agreed.Renamed(a.Session)
@@ -73,7 +73,7 @@ func (a *audit) findMonth(ctx context.Context) error {
 // attemptsOnLog returns the attempts that a member has begun, in all runs, oldest first.
 // With Follow it includes those that nobody has, so that the last is the current one.
 func (a *audit) attemptsOnLog(ctx context.Context) (attempts []*session.Description, err error) {
-	s := a.sources[0]
+	s := a.sources.first()
 	if s.known.Invitation == nil {
 		return nil, fmt.Errorf("%s is no invitation, and so has no months: name a session under --session",
 			a.Consortium)
@@ -124,7 +124,7 @@ func runsOf(v *config.Invitation, name string) (runs []config.Terms, err error) 
 
 // runOf returns the place of a session's run among the agreed runs of a.Month, or -1.
 func (a *audit) runOf(s *session.Description) int {
-	known := a.sources[0].known
+	known := a.sources.first().known
 	if known == nil || known.Invitation == nil {
 		return -1
 	}
@@ -136,7 +136,7 @@ func (a *audit) runOf(s *session.Description) int {
 // order comes from any invitation, and then from the manifests: a repeat raises max_runs, and
 // attempts are numbered.
 func (a *audit) attemptsInFiles(ctx context.Context) (attempts []*session.Description, err error) {
-	for _, s := range a.sources {
+	for _, s := range a.sources.list {
 		sessions, err := a.sessionsOf(ctx, s)
 		if err != nil {
 			return nil, err

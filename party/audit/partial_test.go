@@ -24,8 +24,8 @@ func (s *scene) lose(filter string) {
 // connected returns an audit that reads the scene's log as a party.
 func (s *scene) connected(reader string, hook mem.Hook) *audit {
 	a := newAudit(Options{})
-	a.partTimeout = time.Millisecond
-	a.sources = []*source{{name: "the log", reader: reader, consortium: s.Consortium, log: s.Store().Open(hook)}}
+	a.replayer.partTimeout = time.Millisecond
+	a.sources.list = []*source{{name: "the log", reader: reader, consortium: s.Consortium, log: s.Store().Open(hook)}}
 	s.T.Cleanup(a.close)
 	return a
 }
@@ -81,7 +81,7 @@ func TestListWithoutManifests(t *testing.T) {
 	s := finished(t)
 	s.lose("risk.run-2026.propagate.0.all.*.0")
 	a := s.connected("audrey", nil)
-	list, _, err := a.list(t.Context(), a.sources[0], time.Time{})
+	list, _, err := a.replayer.list(t.Context(), a.sources.first(), time.Time{})
 	if err != nil || len(list) != 2 || !list[0].Holds || list[1].Holds || list[1].Session != "run-2026" {
 		t.Errorf("%v:\n%s", err, sessionTable(nil, list))
 	}
@@ -97,7 +97,7 @@ func TestListDuringAnOutage(t *testing.T) {
 			}
 			return nil
 		})
-		if _, _, err := a.list(t.Context(), a.sources[0], time.Time{}); !errors.Is(err, outage) {
+		if _, _, err := a.replayer.list(t.Context(), a.sources.first(), time.Time{}); !errors.Is(err, outage) {
 			t.Errorf("%s: %v", session, err)
 		}
 	}

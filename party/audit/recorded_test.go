@@ -92,8 +92,8 @@ func TestHonestRecordsFitTheirHeads(t *testing.T) {
 		defer a.close()
 		report, err := a.run(t.Context())
 		noError(t, err)
-		v := newSurvey(a.sources[0].consortium)
-		noError(t, v.add(t.Context(), a.sources[0]))
+		v := newSurvey(a.sources.first().consortium)
+		noError(t, v.add(t.Context(), a.sources.first()))
 		for i, e := range v.entries {
 			noError(t, e.readHeads(t.Context()))
 			if problem := e.contradiction(report.Sessions[i].summary()); problem != "" {

@@ -46,7 +46,7 @@ type builder struct {
 	since     time.Time
 	recent    map[string]bool // the months with a session since then
 	readable  []string        // the logs that the party can ask for; nil offline
-	replayers map[*source]*audit
+	replayers map[*source]*replayer
 	listing   *Listing
 	register  *Register
 }
@@ -56,7 +56,7 @@ func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since 
 		Invitation: known.Invitation.Fingerprint(), Sources: []string{}, Deviations: texts{}, Notes: texts{},
 		Months: []*row{}, Outside: []*entry{}}
 	b := &builder{audit: a, survey: newSurvey(known), since: since, recent: make(map[string]bool),
-		replayers: make(map[*source]*audit), listing: &Listing{Sessions: []*Session{}, Register: r}, register: r}
+		replayers: make(map[*source]*replayer), listing: &Listing{Sessions: []*Session{}, Register: r}, register: r}
 	if err := b.collect(ctx); err != nil {
 		return nil, err
 	}
@@ -150,17 +150,17 @@ func (b *builder) examine(ctx context.Context, e *entry) error {
 }
 
 func (b *builder) replayEntry(ctx context.Context, e *entry) (*Session, error) {
-	a := b.replayer(e.source)
+	a := b.replayerFor(e.source)
 	if e.described != nil {
-		a = b.replayer(b.keySource(e.described.KeySession(), e.source))
+		a = b.replayerFor(b.keySource(e.described.KeySession(), e.source))
 	}
 	if !e.source.isExport() {
-		a.partTimeout = b.partTimeout
+		a.partTimeout = b.replayer.partTimeout
 		b.Hooks.Notify(client.Activity, "replaying %s", e.Session)
 		return a.outcome(ctx, e.source, e.named)
 	}
 	a.partTimeout = time.Nanosecond
-	s, err := a.session(ctx, e.source, e.described)
+	s, err := a.verify(ctx, e.source, e.described, nil, b.Trace.View)
 	if isUnreplayable(err) {
 		return newSession(e.described).withoutReplay(err), nil
 	}

@@ -61,7 +61,8 @@ func (c *club) depart(changes ...string) {
 func (c *club) on(month time.Month) *audit {
 	a := c.onLog()
 	a.now = func() time.Time { return time.Date(2026, month, 1, 0, 0, 0, 0, time.UTC) }
-	a.sources[0].logName, a.sources[0].log = "RISK", testbed.Timed(c.log)
+	a.replayer.now = a.now
+	a.sources.first().logName, a.sources.first().log = "RISK", testbed.Timed(c.log)
 	return a
 }
 
@@ -69,7 +70,7 @@ func (c *club) register(month time.Month, folders ...string) *Register {
 	a := c.on(month)
 	defer a.close()
 	a.Evidence = folders
-	list, err := a.listMonths(c.Context(), a.sources[0].known, time.Time{})
+	list, err := a.listMonths(c.Context(), a.sources.first().known, time.Time{})
 	noError(c.T, err)
 	return list.Register
 }
@@ -78,8 +79,8 @@ func (c *club) register(month time.Month, folders ...string) *Register {
 func (c *club) offline(folders ...string) *Register {
 	a := c.on(2)
 	defer a.close()
-	known := a.sources[0].known
-	a.sources, a.Evidence = nil, folders
+	known := a.sources.first().known
+	a.sources.list, a.Evidence = nil, folders
 	list, err := a.listMonths(c.Context(), known, time.Time{})
 	noError(c.T, err)
 	return list.Register
@@ -144,7 +145,7 @@ func TestRegisterComparesTerms(t *testing.T) {
 			c, folder := newRegisterClub(t, "abc"), t.TempDir()
 			test.before(c)
 			c.begin("abc", 1)
-			noError(t, c.on(2).saveHeads(t.Context(), filepath.Join(folder, "RISK.rpheads"), "RISK"))
+			noError(t, saveHeads(t.Context(), c.on(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
 			for _, r := range []*Register{c.register(2), c.offline(folder)} {
 				expectTexts(t, r.Deviations, test.deviations...)
 				if m := r.Months[0]; m.terms() != test.terms || m.Runs != 0 || m.Sessions[0].Status != statusFailed {
@@ -233,7 +234,7 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	expectTexts(t, r.Deviations, attemptID, "2026-02", "2026-03")
 
 	a := c.on(5)
-	list, err := a.listMonths(t.Context(), a.sources[0].known, time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC))
+	list, err := a.listMonths(t.Context(), a.sources.first().known, time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC))
 	noError(t, err)
 	r = list.Register
 	if slices.ContainsFunc(r.Months, func(m *row) bool { return m.Month == "2026-02" }) {
@@ -246,7 +247,7 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	until := func(month string) *Register {
 		a := c.on(5)
 		a.Until = month
-		list, err := a.listMonths(t.Context(), a.sources[0].known, time.Time{})
+		list, err := a.listMonths(t.Context(), a.sources.first().known, time.Time{})
 		noError(t, err)
 		return list.Register
 	}

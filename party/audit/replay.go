@@ -9,14 +9,113 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/keygen"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
+
+// replayer replays the public side of sessions, with an auditor's machine. It caches the public
+// keys of the key generations in its sources.
+type replayer struct {
+	sources     *sourceSet
+	partTimeout time.Duration
+	now         func() time.Time
+	hooks       client.Hooks
+	trace       Trace
+	logger      zerolog.Logger // logs ignored records only with --verbose: the report lists them
+
+	keys   map[string]*keygen.Done // by key generation
+	failed map[string]error        // why a key generation led to no key
+}
+
+func newReplayer(sources *sourceSet, hooks client.Hooks, trace Trace) *replayer {
+	r := replayer{partTimeout: partTimeout, now: time.Now, hooks: warningsOnly(hooks), trace: trace,
+		logger: zerolog.Nop()}
+	if hooks.Logger.GetLevel() < zerolog.WarnLevel {
+		r.logger = r.hooks.Logger
+	}
+	return r.on(sources)
+}
+
+// on returns a replayer with the same settings for other sources. Its cache starts empty, since
+// another log may use the same ids for other keys.
+func (r *replayer) on(sources *sourceSet) *replayer {
+	other := *r
+	other.sources = sources
+	other.keys = make(map[string]*keygen.Done)
+	other.failed = make(map[string]error)
+	return &other
+}
+
+// verify replays a session, and checks all its records and its terms. agreed and view may be nil.
+func (r *replayer) verify(ctx context.Context, s *source, described *session.Description,
+	agreed *config.Session, view View,
+) (*Session, error) {
+	r.hooks.Notify(client.Activity, "replaying %s", described.ID)
+	one := newSession(described)
+	log, reader := s.log, s.reader
+	x := s.index
+	if x == nil {
+		x, reader = newIndex(), "" // what is sealed is not read
+		log = indexed{log, x}
+	}
+	trace := newTracer(ctx, view, s, described)
+	end, err := r.replay(ctx, log, one, trace)
+	if errors.Is(err, errNoKey) {
+		one.Outcome, one.Problem = "unknown", err.Error()
+		return one, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if s.index == nil {
+		if err := x.readRest(ctx, s.log, described.Session, r.partTimeout); err != nil {
+			return nil, err
+		}
+	}
+	if err := one.inspect(ctx, s.log, described.Session, x, reader); err != nil {
+		return nil, err
+	}
+	r.assess(one, end)
+	if r.sources.damage == nil { // otherwise the findings may result from the damage
+		trace.markFinding(one)
+	}
+	return one, one.checkTerms(ctx, s, described, agreed)
+}
+
+// outcome is a cheaper verify for lists, which reads only the parts that the replay needs. If a
+// session cannot be replayed, its outcome says why. An error means that the log could not be read.
+func (r *replayer) outcome(ctx context.Context, log *source, named party.Session) (*Session, error) {
+	described, err := session.Describe(ctx, log.log, named)
+	if errors.Is(err, bus.ErrNone) {
+		return &Session{Session: named.ID, Protocol: named.Proto, Findings: []Finding{},
+			Outcome: "cannot be replayed: the log has signed heads, but no valid manifest (riskprop log check)"}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	one := newSession(described)
+	end, err := r.replay(ctx, log.log, one, newTracer(ctx, nil, log, described))
+	if isUnreplayable(err) {
+		return one.withoutReplay(err), nil
+	}
+	if err == nil {
+		err = one.inspect(ctx, log.log, named, nil, "")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("replaying %s: %w", named.ID, err)
+	}
+	r.assess(one, end)
+	return one, one.checkTerms(ctx, log, described, nil)
+}
 
 // end is where a replay has come to.
 type end struct {
@@ -26,16 +125,16 @@ type end struct {
 }
 
 // replay replays a session with an auditor's machine. An error means that the session could not be audited.
-func (a *audit) replay(ctx context.Context, log bus.Log, s *Session, trace *tracer) (*end, error) {
-	machine, err := a.auditor(ctx, trace.session)
+func (r *replayer) replay(ctx context.Context, log bus.Log, s *Session, trace *tracer) (*end, error) {
+	machine, err := r.auditor(ctx, trace.session)
 	if err != nil {
 		return nil, err
 	}
-	t := trace.track(log, machine, a.partTimeout)
-	if err := t.Run(ctx, a.replays); err != nil {
+	t := trace.track(log, machine, r.partTimeout)
+	if err := t.Run(ctx, r.logger); err != nil {
 		return nil, err
 	}
-	s.status = t.Status(a.now())
+	s.status = t.Status(r.now())
 	s.State, s.Rounds = s.status.State, s.status.Rounds
 	s.Code = s.status.Code
 	plan := machine.Round().Plan()
@@ -69,22 +168,22 @@ func (s *Session) withoutReplay(reason error) *Session {
 
 // auditor returns the machine of an auditor for a session. For a propagation it first replays the key
 // generation.
-func (a *audit) auditor(ctx context.Context, s *session.Description) (*party.Machine, error) {
+func (r *replayer) auditor(ctx context.Context, s *session.Description) (*party.Machine, error) {
 	if err := s.CheckRoster(); err != nil {
 		return nil, unreplayable{err}
 	}
 	var key *keygen.Done
 	if s.Proto == schema.Propagate {
 		var err error
-		if key, err = a.key(ctx, s.KeySession()); err != nil {
+		if key, err = r.key(ctx, s.KeySession()); err != nil {
 			return nil, err
 		}
 		if key.ID != s.Propagate.Key {
 			return nil, fmt.Errorf("%w: the key generation %s has led to another key here "+
 				"than the members of %s name", errNoKey, s.Propagate.KeySession, s.ID)
 		}
-		if a.Trace.Replaying != nil {
-			a.Trace.Replaying(s)
+		if r.trace.Replaying != nil {
+			r.trace.Replaying(s)
 		}
 	}
 	machine, err := s.Auditor(key)
@@ -100,17 +199,17 @@ var errNoKey error = unreplayable{errors.New("without its key, nothing of this s
 
 // key returns the public key that a session has generated. It is zero for a propagation that has its
 // own key, and so names no session.
-func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, error) {
+func (r *replayer) key(ctx context.Context, named party.Session) (*keygen.Done, error) {
 	if named.ID == "" {
 		return &keygen.Done{}, nil
 	}
-	if key := a.keys[named.ID]; key != nil {
+	if key := r.keys[named.ID]; key != nil {
 		return key, nil
 	}
-	if err := a.failed[named.ID]; err != nil {
+	if err := r.failed[named.ID]; err != nil {
 		return nil, err
 	}
-	s, err := a.source(named)
+	s, err := r.sources.with(named)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +222,7 @@ func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, err
 		return nil, err
 	}
 	one := newSession(described)
-	end, err := a.replay(ctx, s.log, one, newTracer(ctx, nil, s, described))
+	end, err := r.replay(ctx, s.log, one, newTracer(ctx, nil, s, described))
 	if err != nil {
 		return nil, err
 	}
@@ -133,10 +232,10 @@ func (a *audit) key(ctx context.Context, named party.Session) (*keygen.Done, err
 		if one.status.State == session.Running {
 			reason = "has not ended, and waits for " + one.awaited()
 		}
-		a.failed[named.ID] = fmt.Errorf("%w: the key generation %s %s", errNoKey, named.ID, reason)
-		return nil, a.failed[named.ID]
+		r.failed[named.ID] = fmt.Errorf("%w: the key generation %s %s", errNoKey, named.ID, reason)
+		return nil, r.failed[named.ID]
 	}
-	a.keys[named.ID] = key
+	r.keys[named.ID] = key
 	return key, nil
 }
 
@@ -331,15 +430,15 @@ func (s *Session) gap() string {
 
 // assess completes a session that was replayed and inspected: its timeline, whether it holds, its
 // key, and how the scores were opened.
-func (a *audit) assess(s *Session, e *end) {
+func (r *replayer) assess(s *Session, e *end) {
 	s.timeline()
-	s.judge(e, a.now())
-	key := a.keys[s.manifest.KeySession]
+	s.judge(e, r.now())
+	key := r.keys[s.manifest.KeySession]
 	s.KeyBits, s.Threshold = int(s.manifest.KeyBits), int(s.manifest.Threshold) // of a session with its own key
 	switch done := e.machine.Round().(type) {
 	case *keygen.Done:
 		key = done
-		a.keys[s.Session] = done
+		r.keys[s.Session] = done
 	case *propagate.Done:
 		key = cmp.Or(done.Key, key)
 		if s.Outcome == unknownOutcome {

@@ -1,14 +1,12 @@
 package audit
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/session"
 )
 
 // locate gives a log the consortium of the sessions with an id. A file has only one.
@@ -27,15 +25,15 @@ func (s *source) sameRoster(other *source) bool {
 	return s.consortium.Roster().Digest() == other.consortium.Roster().Digest()
 }
 
-// trust replaces a file's consortium by the one with its roster in known, whose operator, auditor
-// and access to the servers may be others.
-func (a *audit) trust(s *source, known *config.Consortium) error {
+// trust replaces the consortium that a file states by the one with the same roster in known, which
+// was read from path. The two may differ in their operator, auditor and server credentials.
+func (s *source) trust(known *config.Consortium, path string) error {
 	roster := s.stated.Roster()
 	trusted := known.WithRoster(roster)
 	if trusted == nil {
 		return fmt.Errorf("%w: %s is of the consortium %s, whose members and keys %s does not have: "+
 			"if those have changed, name the latest invitation, or the consortium's file of that time, "+
-			"under --consortium", ErrRefuted, s.name, s.stated.Fingerprint(), a.Consortium)
+			"under --consortium", ErrRefuted, s.name, s.stated.Fingerprint(), path)
 	}
 	for _, named := range s.sessions {
 		invited := known.Invited(named.ID)
@@ -43,7 +41,8 @@ func (a *audit) trust(s *source, known *config.Consortium) error {
 			trusted = invited
 		}
 	}
-	s.known, s.compared = known, true
+	s.known, s.knownPath = known, path
+	s.compared = true
 	if s.consortium.Absent == nil {
 		s.consortium = trusted
 	}
@@ -54,61 +53,14 @@ func (a *audit) trust(s *source, known *config.Consortium) error {
 	same := func(t config.Terms) bool { return t.Digest == s.month.Terms.Digest }
 	if known.Invitation != nil && !slices.ContainsFunc(known.Invitation.History(s.month.Terms.Month), same) {
 		return fmt.Errorf("%w: %s states terms that no edition of %s gives %s: use another copy of the file, "+
-			"or the latest invitation", ErrRefuted, s.name, a.Consortium, s.month.Terms.Month)
+			"or the latest invitation", ErrRefuted, s.name, path, s.month.Terms.Month)
 	}
 	return nil
-}
-
-// checkCopies returns an error if a file has a session of another file under another roster, or
-// on other terms.
-func (a *audit) checkCopies(s *source) error {
-	for _, other := range a.sources {
-		switch {
-		case !slices.ContainsFunc(s.sessions, other.has):
-		case !s.sameRoster(other) || s.stated.Roster().Digest() != other.stated.Roster().Digest():
-			return errOtherConsortium(s, other)
-		case s.month != nil && other.month != nil && s.month.Terms.Digest != other.month.Terms.Digest:
-			return fmt.Errorf("%w: %s and %s state different terms for the same session",
-				ErrRefuted, s.name, other.name)
-		}
-	}
-	return nil
-}
-
-func errOtherConsortium(s, other *source) error {
-	return fmt.Errorf("%w: %s is of the consortium %s, and %s of %s, but they name the same session",
-		ErrRefuted, s.name, cmp.Or(s.stated, s.consortium).Fingerprint(),
-		other.name, cmp.Or(other.stated, other.consortium).Fingerprint())
-}
-
-// checkUncompared returns an error if the files have several rosters that no trusted file has. The
-// user would compare the fingerprint of one, and rely on all.
-func (a *audit) checkUncompared() error {
-	for _, s := range a.sources {
-		if first := a.sources[0]; !s.compared && s.stated.Roster().Digest() != first.stated.Roster().Digest() {
-			return fmt.Errorf("%w: %s and %s have different members or keys: "+
-				"name the invitation under --consortium, or audit each file alone", ErrRefuted, first.name, s.name)
-		}
-	}
-	return nil
-}
-
-// checkRoster returns an error unless a session in a file, and its key generation, have the roster
-// that the file states.
-func (a *audit) checkRoster(s *source, described *session.Description) error {
-	if described.CheckRoster() != nil {
-		return fmt.Errorf("%w: %s states other members or keys than those with which %s began: "+
-			"use another copy of the file, or export it again", ErrRefuted, s.name, described.ID)
-	}
-	if keys, err := a.source(described.KeySession()); err == nil && !s.sameRoster(keys) {
-		return errOtherConsortium(s, keys)
-	}
-	return a.checkThreshold(s, int(described.Propagate.Threshold))
 }
 
 // checkThreshold returns an error if a file states a threshold that is neither the signed one nor
 // one of the invitation. signed is 0 before version 3, whose sessions can predate the invitation.
-func (a *audit) checkThreshold(s *source, signed int) error {
+func (s *source) checkThreshold(signed int) error {
 	if signed == 0 || s.known == nil || s.known.Invitation == nil {
 		return nil
 	}
@@ -116,7 +68,7 @@ func (a *audit) checkThreshold(s *source, signed int) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %s states the threshold %d, which no edition of %s gives these members: "+
-		"use another copy of the file, or the latest invitation", ErrRefuted, s.name, s.stated.Threshold, a.Consortium)
+		"use another copy of the file, or the latest invitation", ErrRefuted, s.name, s.stated.Threshold, s.knownPath)
 }
 
 // addConsortium notes the consortium of an audited session. That of a member's replay comes first.

@@ -35,9 +35,6 @@ func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, 
 	if err != nil {
 		return err
 	}
-	a := newAudit(Options{Hooks: hooks})
-	a.partTimeout = partTimeout
-	a.sources = []*source{liveSource(p, known, log, name)}
 	for _, c := range known.All() {
 		reader := client.Client{Hooks: hooks, Config: p, Consortium: c}
 		lags, err := reader.Lags(ctx, log, membersOn(known, c, name))
@@ -49,7 +46,8 @@ func SaveHeads(ctx context.Context, p *config.Party, log *jet.Log, name string, 
 				"ask the operator to run riskprop log watch and log check", name, client.ErrLagging)
 		}
 	}
-	return a.saveHeads(ctx, p.HeadsFile(name), name)
+	sources := newSourceSet(liveSource(p, known, log, name))
+	return saveHeads(ctx, newReplayer(sources, hooks, Trace{}), p.HeadsFile(name), name)
 }
 
 // membersOn returns those members of one of the known consortia that a log has streams for.
@@ -66,8 +64,9 @@ func membersOn(known, c *config.Consortium, name string) []string {
 	return members
 }
 
-func (a *audit) saveHeads(ctx context.Context, path, name string) error {
-	log := a.sources[0]
+// saveHeads saves the heads of the log that a replayer reads.
+func saveHeads(ctx context.Context, replayer *replayer, path, name string) error {
+	log := replayer.sources.first()
 	records, err := headsAndManifests(ctx, log.log)
 	if err != nil {
 		return err
@@ -94,14 +93,14 @@ func (a *audit) saveHeads(ctx context.Context, path, name string) error {
 	case len(records)-len(added) == len(saved):
 		reusable = slices.DeleteFunc(old.Replays, func(r evidence.Replay) bool { return isOutdated(r, added) })
 	default:
-		if err := a.keepCopy(path, old.Digest); err != nil {
+		if err := keepCopy(path, old.Digest, replayer.hooks); err != nil {
 			return err
 		}
 	}
 	summary := evidence.Summary{Software: config.Build(), Saver: log.reader, Log: name}
 	if len(records) > 0 {
 		log.log = prefix{log.log, records[len(records)-1].Seq}
-		summary.Replays, err = a.replayAll(ctx, log, reusable)
+		summary.Replays, err = replayer.replayAll(ctx, log, reusable)
 		if err != nil {
 			return err
 		}
@@ -150,7 +149,7 @@ func isManifest(proto string, part []byte) bool {
 }
 
 // replayAll replays the joint sessions. The heads say all about the others.
-func (a *audit) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
+func (r *replayer) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
 	sessions, _, err := allSessions(ctx, log.log, log.known, time.Time{})
 	if err != nil {
 		return nil, err
@@ -168,8 +167,8 @@ func (a *audit) replayAll(ctx context.Context, log *source, reusable []evidence.
 		if !heads.isJoint() {
 			continue
 		}
-		a.Hooks.Notify(client.Activity, "replaying %s", named.ID)
-		s, err := a.outcome(ctx, log, named)
+		r.hooks.Notify(client.Activity, "replaying %s", named.ID)
+		s, err := r.outcome(ctx, log, named)
 		if err != nil {
 			return nil, err
 		}
@@ -179,14 +178,14 @@ func (a *audit) replayAll(ctx context.Context, log *source, reusable []evidence.
 }
 
 // keepCopy copies a file of heads that the log no longer has in full.
-func (a *audit) keepCopy(path, digest string) error {
+func keepCopy(path, digest string, hooks client.Hooks) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer file.Close() // it is only read
 	name := fmt.Sprintf("%s.%.12s%s", strings.TrimSuffix(filepath.Base(path), headsSuffix), digest, headsSuffix)
-	a.Hooks.Notify(client.Warning, "the log has lost records that %s has: keeping them beside it in %s", path, name)
+	hooks.Notify(client.Warning, "the log has lost records that %s has: keeping them beside it in %s", path, name)
 	text := func(w io.Writer) error {
 		_, err := io.Copy(w, file)
 		return err

@@ -12,7 +12,7 @@ import (
 // save saves the heads of the club's log in a folder, and returns what the file then has.
 func (c *club) save(folder string) (summary evidence.Summary, records []bus.Record) {
 	path := filepath.Join(folder, "RISK.rpheads")
-	noError(c.T, c.onLog().saveHeads(c.Context(), path, "RISK"))
+	noError(c.T, saveHeads(c.Context(), c.onLog().replayer, path, "RISK"))
 	f, err := evidence.OpenHeads(path, func(r bus.Record) error {
 		r.Data = append([]byte(nil), r.Data...)
 		records = append(records, r)

@@ -54,7 +54,7 @@ func (r asOfNow) Next(in party.Inbox) (party.Round, error) {
 // scaledDifference compares the accounts with what the neighbourhood method encrypts first: each
 // score divided by the root of the account's degree; PROTOCOL.md, section 3.7. So it cannot tell a
 // changed score from a changed degree, and sees no score where the degree is 0.
-func (a *audit) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*big.Int, bits int) (string, error) {
+func (b *bank) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*big.Int, bits int) (string, error) {
 	degrees := make(map[string]fixed.Amount)
 	for arc := range l.Arcs(m) {
 		if arc.Destination.Bank == l.Bank {
@@ -66,7 +66,7 @@ func (a *audit) scaledDifference(l *ledger.Ledger, m ledger.Matching, then []*bi
 		if then[i].Cmp(root.Divide(fixed.Score(account.Sent(), bits))) == 0 {
 			continue
 		}
-		where, err := a.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
+		where, err := b.lineOf(config.AccountsFile, map[string]string{"id": account.ID})
 		was := fixed.Float(root.Multiply(then[i]), bits)
 		if degrees[account.ID].IsZero() || was > 1+1e-9 {
 			return fmt.Sprintf("%s: the transactions of %.40q within the bank are not what they were then",

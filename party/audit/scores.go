@@ -20,41 +20,41 @@ import (
 
 // describeScores fills in what the replay of a member's side has come to, and compares its scores with the
 // file that was given.
-func (a *audit) describeScores(b *Bank, described *session.Description, done *propagate.Done) error {
-	b.opened = true
-	b.SingleSource = done.Report.SingleSource
-	b.Withheld = done.Report.Withheld
-	b.reconciled = propagate.Rules(described.Propagate).Reconcile
+func (b *bank) describeScores(result *Bank, described *session.Description, done *propagate.Done) error {
+	result.opened = true
+	result.SingleSource = done.Report.SingleSource
+	result.Withheld = done.Report.Withheld
+	result.reconciled = propagate.Rules(described.Propagate).Reconcile
 	for _, p := range done.Report.Matching.Peers {
-		b.Peers = append(b.Peers,
+		result.Peers = append(result.Peers,
 			Peer{p.Peer, p.Agreed, p.OnlyHere, p.OnlyThere, p.AmountsDiffer, p.LeftOut, p.InMargin})
 	}
 	for _, s := range done.Scores {
 		if s.Local {
-			b.NotOpened++
+			result.NotOpened++
 		}
 	}
-	b.Scores = &Scores{Accounts: len(done.Scores), File: a.Scores}
-	if a.Scores == "" {
+	result.Scores = &Scores{Accounts: len(done.Scores), File: b.scoresFile}
+	if b.scoresFile == "" {
 		return nil
 	}
-	text, err := os.ReadFile(a.Scores)
+	text, err := os.ReadFile(b.scoresFile)
 	if err != nil {
 		return err
 	}
-	file := ledger.File{Name: a.Scores, Data: text}
-	a.warnSkipped(file)
-	b.Scores.Difference = scoresDifference(file, done.Scores)
-	if b.Scores.Difference == "" {
-		l, err := a.bank.read(described, propagate.Rules(described.Propagate).Itemized())
+	file := ledger.File{Name: b.scoresFile, Data: text}
+	b.warnSkipped(file)
+	result.Scores.Difference = scoresDifference(file, done.Scores)
+	if result.Scores.Difference == "" {
+		l, err := b.read(described, propagate.Rules(described.Propagate).Itemized())
 		if err != nil {
 			return err
 		}
-		result := analysis.Joint(described.Propagate, described.Roster.Names(), l, done.Report.Matching, done.Scores)
-		b.Scores.Difference, b.Scores.NotChecked = reasonsDifference(file, result.Accounts)
+		joint := analysis.Joint(described.Propagate, described.Roster.Names(), l, done.Report.Matching, done.Scores)
+		result.Scores.Difference, result.Scores.NotChecked = reasonsDifference(file, joint.Accounts)
 	}
-	if b.Scores.Difference != "" && resaved(file) {
-		b.Scores.Difference += ". Another program has saved this file, " +
+	if result.Scores.Difference != "" && resaved(file) {
+		result.Scores.Difference += ". Another program has saved this file, " +
 			"and spreadsheets change numbers and ids: take the file as riskprop has written it"
 	}
 	return nil
@@ -98,7 +98,7 @@ func openTable(f ledger.Input, columns ...string) (*tabular.Reader, error) {
 }
 
 // warnSkipped names the lines of a file with scores that are not rows, and so are not checked.
-func (a *audit) warnSkipped(f ledger.File) {
+func (b *bank) warnSkipped(f ledger.File) {
 	rows, err := openTable(f, analysis.Columns()[:3]...)
 	if err != nil {
 		return
@@ -106,7 +106,7 @@ func (a *audit) warnSkipped(f ledger.File) {
 	for rows.Next() != io.EOF {
 	}
 	for _, note := range rows.Notes() {
-		a.Hooks.Notify(client.Warning, "%s", note)
+		b.hooks.Notify(client.Warning, "%s", note)
 	}
 }
 

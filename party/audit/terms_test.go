@@ -163,8 +163,8 @@ func (c *club) onLog() *audit {
 	known, err := config.ParseConsortium("invitation", c.invitation.Marshal())
 	noError(c.T, err)
 	a := newAudit(Options{Session: attemptID})
-	a.partTimeout = time.Nanosecond
-	a.sources = []*source{{name: "the log", reader: "audrey", known: known, consortium: known, compared: true,
+	a.replayer.partTimeout = time.Nanosecond
+	a.sources.list = []*source{{name: "the log", reader: "audrey", known: known, consortium: known, compared: true,
 		log: c.log}}
 	return a
 }
@@ -194,7 +194,7 @@ func (c *club) reports(want error) []*Report {
 		}
 	}
 	a := c.onLog()
-	list, _, err := a.list(c.Context(), a.sources[0], time.Time{})
+	list, _, err := a.replayer.list(c.Context(), a.sources.first(), time.Time{})
 	if err != nil || len(list) != 1 || list[0].Holds != (want == nil) {
 		c.Errorf("listed: %v, %v", list, err)
 	}
@@ -402,13 +402,13 @@ func TestFollowSubset(t *testing.T) {
 	a := c.onLog()
 	a.Follow = true
 	calls := 0
-	a.Trace.Follow = func(ctx context.Context, tracker *session.Tracker, _ func() (jet.Outage, bool)) error {
+	a.replayer.trace.Follow = func(ctx context.Context, tracker *session.Tracker, _ func() (jet.Outage, bool)) error {
 		calls++
 		if calls == 1 {
 			c.propose("abcd", "ef")
 			c.begin("abcd", 1)
 		}
-		return tracker.Follow(ctx, a.replays, nil, nil)
+		return tracker.Follow(ctx, a.replayer.logger, nil, nil)
 	}
 	r, err := a.report(t.Context())
 	if err != nil || !r.Holds || calls != 2 {

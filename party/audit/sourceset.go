@@ -1,0 +1,184 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/session"
+)
+
+// sourceSet is the files that are audited together, or a live log. It says which of them has a
+// session, and checks that they agree with each other.
+type sourceSet struct {
+	list   []*source
+	files  []string // as the user named them, for messages
+	damage error    // of the first file that was salvaged
+}
+
+func newSourceSet(list ...*source) *sourceSet { return &sourceSet{list: list} }
+
+// first returns the live log, or the first file.
+func (set *sourceSet) first() *source { return set.list[0] }
+
+// salvage is an [opener] that returns the records before any damage, so that a [View] can show
+// them. It keeps the error, with which the audit then ends.
+func (set *sourceSet) salvage(path string, each func(bus.Record) error) (*evidence.File, error) {
+	f, err := evidence.Salvage(path, each)
+	if f == nil {
+		return nil, err
+	}
+	set.damage = cmp.Or(set.damage, err)
+	return f, nil
+}
+
+// with returns the first source that has a session.
+func (set *sourceSet) with(session party.Session) (*source, error) {
+	for _, s := range set.list {
+		if s.sessions == nil || s.has(session) {
+			return s, nil
+		}
+	}
+	return nil, unreplayable{fmt.Errorf("the session %s is not in %s: name a file that has it as well",
+		session.ID, cmp.Or(strings.Join(set.files, ", "), "the evidence"))}
+}
+
+// withID returns the file that has a session with an id, or else the first source.
+func (set *sourceSet) withID(id string) *source {
+	for _, s := range set.list {
+		if slices.ContainsFunc(s.sessions, func(one party.Session) bool { return one.ID == id }) {
+			return s
+		}
+	}
+	return set.list[0]
+}
+
+// describe returns the sessions of a source with an id. In a file, "" stands for all.
+func (set *sourceSet) describe(ctx context.Context, s *source, id string) ([]*session.Description, error) {
+	if s.sessions == nil {
+		return s.search(ctx, id)
+	}
+	var found []*session.Description
+	for _, named := range s.sessions {
+		if id != "" && id != named.ID {
+			continue
+		}
+		described, err := session.Describe(ctx, s.log, named)
+		if errors.Is(err, bus.ErrNone) && set.damage != nil {
+			continue
+		}
+		if errors.Is(err, bus.ErrNone) {
+			return nil, fmt.Errorf("%w: %s is to have the session %s, and has no manifest of it",
+				ErrRefuted, s.name, named.ID)
+		}
+		if err == nil {
+			err = set.checkRoster(s, described)
+		}
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, described)
+	}
+	return found, nil
+}
+
+// checkCopies returns an error if a file has a session of another file under another roster, or
+// on other terms.
+func (set *sourceSet) checkCopies(s *source) error {
+	for _, other := range set.list {
+		switch {
+		case !slices.ContainsFunc(s.sessions, other.has):
+		case !s.sameRoster(other) || s.stated.Roster().Digest() != other.stated.Roster().Digest():
+			return errOtherConsortium(s, other)
+		case s.month != nil && other.month != nil && s.month.Terms.Digest != other.month.Terms.Digest:
+			return fmt.Errorf("%w: %s and %s state different terms for the same session",
+				ErrRefuted, s.name, other.name)
+		}
+	}
+	return nil
+}
+
+func errOtherConsortium(s, other *source) error {
+	return fmt.Errorf("%w: %s is of the consortium %s, and %s of %s, but they name the same session",
+		ErrRefuted, s.name, cmp.Or(s.stated, s.consortium).Fingerprint(),
+		other.name, cmp.Or(other.stated, other.consortium).Fingerprint())
+}
+
+// checkUncompared returns an error if the files have several rosters that no trusted file has. The
+// user would compare the fingerprint of one, and rely on all.
+func (set *sourceSet) checkUncompared() error {
+	for _, s := range set.list {
+		if first := set.list[0]; !s.compared && s.stated.Roster().Digest() != first.stated.Roster().Digest() {
+			return fmt.Errorf("%w: %s and %s have different members or keys: "+
+				"name the invitation under --consortium, or audit each file alone", ErrRefuted, first.name, s.name)
+		}
+	}
+	return nil
+}
+
+// checkRoster returns an error unless a session in a file, and its key generation, have the roster
+// that the file states.
+func (set *sourceSet) checkRoster(s *source, described *session.Description) error {
+	if described.CheckRoster() != nil {
+		return fmt.Errorf("%w: %s states other members or keys than those with which %s began: "+
+			"use another copy of the file, or export it again", ErrRefuted, s.name, described.ID)
+	}
+	if keys, err := set.with(described.KeySession()); err == nil && !s.sameRoster(keys) {
+		return errOtherConsortium(s, keys)
+	}
+	return s.checkThreshold(int(described.Propagate.Threshold))
+}
+
+// checkCopy compares a session that was audited with the copy in a second file.
+func (set *sourceSet) checkCopy(ctx context.Context, s *Session, other *source, session party.Session) error {
+	first, err := set.with(session)
+	if err != nil {
+		return err
+	}
+	copied := *s
+	copied.Findings = nil
+	if err := copied.inspect(ctx, other.log, session, other.index, other.reader); err != nil {
+		return err
+	}
+	result, text := compareSession(ctx, first, other, session)
+	i := slices.IndexFunc(copied.Findings, func(f Finding) bool { return f.Serious })
+	if result == identical && i >= 0 {
+		result, text = different, copied.Findings[i].where()+" in "+other.name+" "+copied.Findings[i].Text
+	}
+	if result != identical && s.Holds {
+		s.Holds, s.Problem = false, text
+	}
+	return nil
+}
+
+// checkReader returns an error if a source lacks what is sealed for a member.
+func (set *sourceSet) checkReader(member string) error {
+	for _, s := range set.list {
+		if s.reader != member {
+			return fmt.Errorf("%s was exported by %s, and lacks what is sealed for %s: "+
+				"use a file that %s has exported", s.name, s.reader, member, member)
+		}
+	}
+	return nil
+}
+
+// readGrant reads a grant with each roster of the sources, until one fits.
+func (set *sourceSet) readGrant(path string, passphrase []byte) (grant config.Grant, err error) {
+	for i, s := range set.list {
+		if slices.ContainsFunc(set.list[:i], s.sameRoster) {
+			continue
+		}
+		grant, err = config.ReadGrant(path, passphrase, s.consortium.Roster())
+		if err == nil {
+			break
+		}
+	}
+	return grant, err
+}
