@@ -111,7 +111,7 @@ func arrows() []row {
 		{"party/analysis", shell, "bus/disk schema crypto/fixed party/cache party/config party/dates party/human " +
 			"party/internal/page party/internal/prose party/internal/report party/parallel party/cases party/ledger " +
 			"party/ledger/tabular party/plain party/internal/behaviour party/internal/store",
-			"gonum.org/v1/gonum golang.org/x/text"},
+			"gonum.org/v1/gonum"},
 		{"party/learn", shell, "schema party/internal/behaviour party/parallel party/ledger " +
 			"party/ledger/tabular party/internal/snapshot", "gonum.org/v1/gonum"},
 		{"party/cache", shell, "bus/disk party/config party/internal/snapshot party/internal/store " +
@@ -122,7 +122,12 @@ func arrows() []row {
 		{"party/internal/workers", shell, "crypto/modular party/client party/config party/human party/internal/job " +
 			"party/parallel", "github.com/nats-io/nats.go"},
 		{"party/internal/evidence", shell, "bus bus/archive schema party party/config party/session", std},
-		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed crypto/ladder party party/*", zerolog},
+		{"party/internal/heads", shell, "bus schema crypto/ladder party party/client party/config party/human " +
+			"party/propagate party/session party/internal/evidence", std},
+		{"party/internal/register", shell, "bus schema party party/client party/config party/dates party/human " +
+			"party/month party/session party/internal/evidence party/internal/heads party/internal/prose " +
+			"party/internal/store", std},
+		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", "github.com/minio/highwayhash"},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},

@@ -13,6 +13,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/human"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -107,7 +108,7 @@ func (g *agreement) breach() string {
 				name, human.List(g.absentNames()))
 		case g.isEarly(start):
 			return fmt.Sprintf("%s agreed to begin without %s at %s by its clock, and the terms allow that from %s",
-				name, human.List(g.absentNames()), stamp(start.at), stamp(g.earliest()))
+				name, human.List(g.absentNames()), prose.Timestamp(start.at), prose.Timestamp(g.earliest()))
 		}
 	}
 	return excess(s, g.Session.Ceilings)

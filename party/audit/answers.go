@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -52,7 +53,7 @@ func (s *Session) described() []string {
 		return []string{fmt.Sprintf("The %s: %s.", s.title(), s.Outcome)}
 	}
 	text := fmt.Sprintf("The %s of %s took place from %s to %s. Outcome: %s.", s.title(),
-		human.List(s.members), stamp(s.Began), s.Ended.UTC().Format(human.Time), s.Outcome)
+		human.List(s.members), prose.Timestamp(s.Began), s.Ended.UTC().Format(human.Time), s.Outcome)
 	var programs, parameters texts
 	for _, p := range s.Software {
 		programs.addf("%s %q", p.Party, p.Version)
@@ -241,7 +242,7 @@ func (s *Session) scoresAnswer() []string {
 	others := "The other columns of that file follow from these scores and from the data, up to rounding."
 	if names := s.Bank.Scores.NotChecked; names != nil {
 		others = strings.TrimSuffix(others, ".") + ", but for those that riskprop does not write: " +
-			shorten(names) + "."
+			prose.Shorten(names) + "."
 	}
 	return []string{fmt.Sprintf("Yes. %s has the scores that %s gave for all %d accounts, digit by digit.",
 		s.Bank.Scores.File, s.Session, s.Bank.Scores.Accounts),

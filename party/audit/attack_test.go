@@ -262,7 +262,8 @@ func TestLostRecords(t *testing.T) {
 		}
 		a := newAudit(Options{Session: "run-2026", As: "alice", Config: "alice.yaml"})
 		a.replayer.partTimeout = time.Millisecond
-		a.sources.list = []*source{{name: "the log", reader: "alice", consortium: s.Consortium, compared: true, log: log}}
+		a.sources.list = []*source{{name: "the log", reader: "alice", consortium: s.Consortium, compared: true,
+			log: log}}
 		p, err := config.Load(a.Config, config.ParseParty)
 		if err == nil {
 			err = a.loadMember(t.Context(), p)

@@ -13,98 +13,82 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/archive"
-	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/prose"
+	"riskprop/party/internal/register"
 )
 
-// collect surveys the live logs, then the exports, then the saved heads.
-func (b *builder) collect(ctx context.Context) error {
-	paths, err := b.findFiles()
-	if err != nil {
-		return err
+// collector opens the sources of a register, and surveys them.
+type collector struct {
+	known     *config.Consortium
+	knownPath string
+	hooks     client.Hooks
+
+	register *Register // gets the names of the sources, and the findings about files
+	survey   *register.Survey
+	sources  map[*register.Source]*source
+	files    []io.Closer
+}
+
+func (c *collector) close() {
+	for _, file := range slices.Backward(c.files) {
+		_ = file.Close() // it was only read
 	}
-	logs, err := b.liveLogs(ctx)
-	if err != nil {
-		return err
-	}
+}
+
+// collect surveys the live logs, and then the files. A file that fails verification is a deviation.
+func (c *collector) collect(ctx context.Context, logs []*source, paths []string) error {
 	if logs == nil && paths == nil {
 		return errors.New("no log of the invitation answers: " +
 			"ask the operator whether the servers are running, and to run riskprop log create")
 	}
 	for _, s := range logs {
-		if err := b.addSource(ctx, s); err != nil {
+		if err := c.addSource(ctx, s, nil); err != nil {
 			return err
 		}
 	}
 	for _, path := range paths {
-		b.Hooks.Notify(client.Activity, "reading %s", path)
-		open := b.openExport
-		if isHeads(path) {
-			open = b.openHeads
-		}
-		s, err := open(ctx, path)
+		c.hooks.Notify(client.Activity, "reading %s", path)
+		s, saved, err := c.open(ctx, path)
 		if errors.Is(err, archive.ErrDamaged) || errors.Is(err, ErrRefuted) || errors.Is(err, evidence.ErrOther) {
-			b.register.Deviations.addf("%v", err)
-			b.Hooks.Notify(client.Warning, "%s failed verification, and is left out", path)
+			c.register.Deviations.addf("%v", err)
+			c.hooks.Notify(client.Warning, "%s failed verification, and is left out", path)
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		if err := b.addSource(ctx, s); err != nil {
+		if err := c.addSource(ctx, s, saved); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (b *builder) addSource(ctx context.Context, s *source) error {
-	b.register.Sources = append(b.register.Sources, s.name)
-	if err := b.add(ctx, s); err != nil || s.saved == nil {
+// addSource surveys a source. saved is the summary of saved heads, and otherwise nil.
+func (c *collector) addSource(ctx context.Context, s *source, saved *evidence.Summary) error {
+	surveyed := s.forRegister()
+	surveyed.Saved = saved
+	c.sources[surveyed] = s
+	c.register.Sources = append(c.register.Sources, s.name)
+	if err := c.survey.Add(ctx, surveyed); err != nil || saved == nil {
 		return err
 	}
-	for _, r := range s.saved.Replays {
-		if !slices.ContainsFunc(b.entries, func(e *entry) bool { return e.source == s && e.Name == r.Name }) {
-			b.register.Deviations.addf("%s records the session %.64q, and lacks its heads", s.name, r.Session)
+	for _, r := range saved.Replays {
+		if !c.survey.Has(surveyed, r.Name) {
+			c.register.Deviations.addf("%s records the session %.64q, and lacks its heads", s.name, r.Session)
 		}
 	}
 	return nil
 }
 
-// liveLogs returns the logs that answer, once it has checked that they deliver all heads.
-func (b *builder) liveLogs(ctx context.Context) (sources []*source, err error) {
-	if b.client == nil {
-		return b.sources.list, nil
-	}
-	p := b.client.Config
-	logs := readableLogs(p, b.now())
-	b.readable = []string{p.Log}
-	sources = b.sources.list
-	if len(p.Logs(b.now())) > 1 || logs != nil && b.Evidence != nil {
-		b.readable = nil
-		sources, err = openLogs(ctx, p, b.sources.list[0], logs)
-		if err != nil {
-			return nil, err
-		}
-	}
-	for _, log := range logs {
-		b.readable = append(b.readable, log.Name)
-	}
-	for _, s := range sources {
-		b.client.Consortium = s.consortium
-		if err := b.client.CheckLag(ctx, s.live, b.IgnoreLag, client.AnySession); err != nil {
-			return nil, fmt.Errorf("%s: %w", s.name, err)
-		}
-	}
-	return sources, nil
-}
-
 func isHeads(path string) bool { return strings.EqualFold(filepath.Ext(path), headsSuffix) }
 
-// findFiles returns the exports and then the saved heads, from the named folders and the party's own.
-func (b *builder) findFiles() ([]string, error) {
+// findFiles returns the exports and then the saved heads, from some folders and from the party's
+// own. p is nil offline.
+func (c *collector) findFiles(folders []string, p *config.Party) ([]string, error) {
 	var exports, heads, skipped []string
 	walk := func(folder string) error {
 		root := folder + string(filepath.Separator) // which follows a symbolic link
@@ -123,7 +107,7 @@ func (b *builder) findFiles() ([]string, error) {
 			return err
 		})
 	}
-	for _, folder := range b.Evidence {
+	for _, folder := range folders {
 		if info, err := os.Stat(folder); err != nil || !info.IsDir() {
 			return nil, fmt.Errorf("%q is no folder: name one with .rplog or .rpheads files under --evidence", folder)
 		}
@@ -135,60 +119,41 @@ func (b *builder) findFiles() ([]string, error) {
 			return nil, fmt.Errorf("%s has no .rplog or .rpheads file: name another folder under --evidence", folder)
 		}
 	}
-	if b.client != nil {
-		err := walk(filepath.Dir(b.client.Config.HeadsFile(config.DefaultLog)))
+	if p != nil {
+		err := walk(filepath.Dir(p.HeadsFile(config.DefaultLog)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
 	if skipped != nil {
-		b.register.Notes.addf("Not read, since they are no .rplog or .rpheads files: %s.", shorten(skipped))
+		c.register.Notes.addf("Not read, since they are no .rplog or .rpheads files: %s.", prose.Shorten(skipped))
 	}
 	return append(exports, heads...), nil
 }
 
-func (b *builder) openExport(ctx context.Context, path string) (*source, error) {
+func (c *collector) openExport(ctx context.Context, path string) (*source, error) {
 	s, err := openFile(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	b.closers = append(b.closers, func() { _ = s.log.(io.Closer).Close() }) // it was only read
-	if err := s.trust(b.known, b.Consortium); err != nil {
+	c.files = append(c.files, s.log.(io.Closer))
+	if err := s.trust(c.known, c.knownPath); err != nil {
 		return nil, err
 	}
 	_, err = newSourceSet(s).describe(ctx, s, "") // checks the rosters
 	return s, err
 }
 
-func (b *builder) openHeads(ctx context.Context, path string) (*source, error) {
+// open opens an export, or saved heads with their summary.
+func (c *collector) open(ctx context.Context, path string) (*source, *evidence.Summary, error) {
+	if !isHeads(path) {
+		s, err := c.openExport(ctx, path)
+		return s, nil, err
+	}
 	f, err := evidence.OpenHeads(path, func(bus.Record) error { return ctx.Err() })
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	b.closers = append(b.closers, func() { _ = f.Records.Close() }) // it was only read
-	return &source{name: path, logName: f.Log, consortium: b.known, known: b.known, log: f.Records,
-		saved: &f.Summary}, nil
-}
-
-// replayerFor returns the replayer that takes its keys from a source.
-func (b *builder) replayerFor(keys *source) *replayer {
-	if b.replayers[keys] == nil {
-		b.replayers[keys] = b.replayer.on(newSourceSet(keys))
-	}
-	return b.replayers[keys]
-}
-
-// keySource returns where a key generation can be replayed, preferably in a given source.
-func (b *builder) keySource(key party.Session, preferred *source) *source {
-	found := preferred
-	for _, e := range b.entries {
-		if !same(e.named, key) || e.source.saved != nil {
-			continue
-		}
-		if e.source == preferred {
-			return preferred
-		}
-		found = e.source
-	}
-	return found
+	c.files = append(c.files, f.Records)
+	return &source{name: path, logName: f.Log, consortium: c.known, known: c.known, log: f.Records}, &f.Summary, nil
 }

@@ -8,12 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"riskprop/bus"
-	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
-	"riskprop/schema"
+	"riskprop/party/internal/heads"
+	"riskprop/party/internal/prose"
 )
 
 // Listing has the sessions of a log.
@@ -91,7 +90,7 @@ func (l *Listing) Text(all bool) string {
 	}
 	if len(l.Others) > 0 {
 		text += "\nSessions of an earlier consortium, which --consortium lists with its file: " +
-			shorten(l.Others) + "\n"
+			prose.Shorten(l.Others) + "\n"
 	}
 	for _, s := range l.Sessions {
 		if all {
@@ -101,11 +100,11 @@ func (l *Listing) Text(all bool) string {
 	return text
 }
 
-// list replays the sessions that [allSessions] returns.
+// list replays the sessions that [heads.Sessions] returns.
 func (r *replayer) list(
 	ctx context.Context, log *source, since time.Time,
 ) (list []*Session, others []string, err error) {
-	sessions, others, err := allSessions(ctx, log.log, log.consortium, since)
+	sessions, others, err := heads.Sessions(ctx, log.log, log.consortium, since)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -119,64 +118,6 @@ func (r *replayer) list(
 		list = append(list, one)
 	}
 	return list, others, nil
-}
-
-// allSessions returns the sessions of a log in which a member has signed something since a time, in the
-// order in which they began. others are the names of those that none of the rosters can read.
-func allSessions(
-	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
-) (sessions []party.Session, others []string, err error) {
-	rosters := rostersOf(c)
-	known := make(map[party.Session]bool)
-	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
-		if r.Time.Before(since) {
-			return nil
-		}
-		if event, err := schema.OpenAny(r.Subject, r.Data, rosters); err == nil {
-			session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session}
-			if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
-				known[session] = true
-				sessions = append(sessions, session)
-			}
-			return nil
-		}
-		slot, err := schema.ParseSubject(r.Subject)
-		head, wrong := schema.DecodeHead(r.Data) // whoever has signed it
-		if err == nil && wrong == nil && len(head.Parts) > 0 && !slices.Contains(others, slot.Session) {
-			others = append(others, slot.Session)
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	for i, s := range sessions {
-		one, err := client.ConsortiumOf(ctx, log, c, s.ID)
-		if err != nil {
-			return nil, nil, err
-		}
-		sessions[i].Roster = one.Roster()
-	}
-	others = slices.DeleteFunc(others, func(id string) bool {
-		return slices.ContainsFunc(sessions, func(s party.Session) bool { return s.ID == id })
-	})
-	return sessions, others, nil
-}
-
-func rostersOf(c *config.Consortium) (rosters []*schema.Roster) {
-	for _, one := range c.All() {
-		rosters = append(rosters, one.Roster())
-	}
-	return rosters
-}
-
-// shorten lists the first of some names.
-func shorten(names []string) string {
-	const most = 20
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s, and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
 // sessionTable shows sessions, one in a row.
@@ -196,7 +137,7 @@ func sessionTable(sources []string, list []*Session) string {
 		software := cmp.Or(strings.Join(versions, ", "), human.Unknown)
 		began, took := human.Unknown, human.Unknown
 		if !s.Began.IsZero() {
-			began, took = stamp(s.Began), human.Duration(s.Ended.Sub(s.Began).Seconds())
+			began, took = prose.Timestamp(s.Began), human.Duration(s.Ended.Sub(s.Began).Seconds())
 		}
 		outcome := s.Outcome
 		if s.Subset != nil {

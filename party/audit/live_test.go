@@ -22,7 +22,8 @@ func (s *scene) live(session string, log bus.Log) *Report {
 	s.T.Helper()
 	a := newAudit(Options{Session: session})
 	a.replayer.partTimeout = time.Millisecond
-	a.sources.list = []*source{{name: "the log", reader: "audrey", consortium: s.Consortium, compared: true, log: testbed.Timed(log)}}
+	a.sources.list = []*source{{name: "the log", reader: "audrey", consortium: s.Consortium, compared: true,
+		log: testbed.Timed(log)}}
 	r, err := a.report(s.T.Context())
 	if err != nil {
 		s.T.Fatal(err)
@@ -141,7 +142,8 @@ func TestFollow(t *testing.T) {
 	}
 	a := newAudit(Options{Session: "run-2026", Follow: true})
 	a.replayer.partTimeout = time.Millisecond
-	a.sources.list = []*source{{consortium: s.Consortium, log: log, outage: func() (jet.Outage, bool) { return jet.Outage{}, false }}}
+	a.sources.list = []*source{{consortium: s.Consortium, log: log,
+		outage: func() (jet.Outage, bool) { return jet.Outage{}, false }}}
 	r, err := a.report(t.Context())
 	if err != nil || len(r.Sessions[0].Accounts) != 3 {
 		t.Errorf("%v, %+v", err, r)

@@ -6,27 +6,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"riskprop/bus/jet"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/register"
 	"riskprop/schema"
 )
 
 func liveSource(p *config.Party, known *config.Consortium, log *jet.Log, name string) *source {
 	return &source{name: "the log " + name, logName: name, reader: p.Name, consortium: known, known: known,
 		compared: true, live: log, log: client.Reader(log), outage: log.Outage}
-}
-
-// readableLogs returns the logs of the invitation, but for a bank only those that it is a member of.
-func readableLogs(p *config.Party, now time.Time) []config.Log {
-	logs := p.Logs(now)
-	own := slices.DeleteFunc(slices.Clone(logs), func(l config.Log) bool { return !slices.Contains(l.Members, p.Name) })
-	if len(own) == 0 {
-		return logs
-	}
-	return own
 }
 
 // openLogs returns those of some logs that answer, in the same order.
@@ -57,16 +47,13 @@ func hasSavedHeads(p *config.Party, log string) bool {
 	return saved
 }
 
-// monthOf returns the month in a session's id, or "".
-func monthOf(id string) string { return config.Month(schema.PropagateManifest{Session: id}) }
-
 // wantedMonth returns the month that the options name or imply, or "".
 func (a *audit) wantedMonth() string {
 	if a.Agreed != nil {
 		manifest, _ := a.Agreed.Propagation() // a key generation has no month
 		return config.Month(manifest)
 	}
-	return cmp.Or(a.Month, monthOf(a.Session))
+	return cmp.Or(a.Month, config.Month(schema.PropagateManifest{Session: a.Session}))
 }
 
 // findLog returns the log that has a.Session or a.Month. If nobody has begun such a session, that
@@ -75,7 +62,7 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	if len(p.Logs(a.now())) < 2 || a.Session+a.Month == "" || a.Follow && a.wantedMonth() != "" {
 		return own, nil
 	}
-	logs := readableLogs(p, a.now())
+	logs := register.ReadableLogs(p, a.now())
 	candidates := logs
 	isMember := slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == own.logName })
 	if invited := own.known.Invited(a.wantedMonth()); !isMember && invited != nil { // a future month
@@ -108,4 +95,33 @@ func (a *audit) findLog(ctx context.Context, p *config.Party, own *source) (*sou
 	}
 	return nil, fmt.Errorf("%s does not answer, so it was retired, lost or never created: "+
 		"audit an exported file, or ask the operator", own.name)
+}
+
+// liveLogs returns the logs that answer, once it has checked that they deliver all heads. It also
+// returns the names of all logs that the party can ask for.
+func (a *audit) liveLogs(ctx context.Context) (sources []*source, readable []string, err error) {
+	if a.client == nil {
+		return a.sources.list, nil, nil
+	}
+	p := a.client.Config
+	logs := register.ReadableLogs(p, a.now())
+	readable = []string{p.Log}
+	sources = a.sources.list
+	if len(p.Logs(a.now())) > 1 || logs != nil && a.Evidence != nil {
+		readable = nil
+		sources, err = openLogs(ctx, p, a.sources.first(), logs)
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	for _, log := range logs {
+		readable = append(readable, log.Name)
+	}
+	for _, s := range sources {
+		a.client.Consortium = s.consortium
+		if err := a.client.CheckLag(ctx, s.live, a.IgnoreLag, client.AnySession); err != nil {
+			return nil, nil, fmt.Errorf("%s: %w", s.name, err)
+		}
+	}
+	return sources, readable, nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"riskprop/party/human"
 	"riskprop/party/internal/page"
+	"riskprop/party/internal/prose"
 	"riskprop/party/session"
 )
 
@@ -23,7 +24,7 @@ func (r *Report) HTML() []byte {
 		"headline": r.headline, "sentence": r.sentence, "names": r.names, "comparisons": r.comparisons,
 		"members": func(s *Session) []string { return s.members },
 		"brief":   r.brief, "lanes": (*Session).lanes, "turns": (*Session).turns, "title": (*Session).title,
-		"capitalize": human.Capitalize, "list": human.List, "time": stamp, "duration": duration,
+		"capitalize": human.Capitalize, "list": human.List, "time": prose.Timestamp, "duration": duration,
 		"deviations": r.deviations, "diagram": (*Session).diagram,
 	}, r)
 }
@@ -167,14 +168,6 @@ func (s *Session) turns(r session.Round) []turn {
 func began(r session.Round) time.Time { return r.Last.Add(-seconds(r.Took)) }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
-
-// stamp returns a time as the page shows it. A session without heads has none.
-func stamp(t time.Time) string {
-	if t.IsZero() {
-		return "an unknown time"
-	}
-	return t.UTC().Format(human.Time)
-}
 
 // duration returns seconds in words. Sessions with test data take milliseconds.
 func duration(s float64) string {

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -10,9 +11,24 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
+	"riskprop/party/internal/register"
 	"riskprop/party/partytest/long"
 	"riskprop/schema"
 )
+
+// lastRound returns the attempt's last round, the transcript before it, and its heads' digests.
+func lastRound(records []bus.Record, roster *schema.Roster) (round int, before [32]byte, digests [][32]byte) {
+	digests = make([][32]byte, roster.Len())
+	for _, r := range records {
+		e, err := schema.Open(r.Subject, r.Data, roster)
+		if err == nil && e.Slot.Session == attemptID && e.Head != nil && e.Head.Kind != schema.Vote {
+			round, before = e.Slot.Round, e.Head.Transcript
+			digests[e.Sender] = sha256.Sum256(e.Raw)
+		}
+	}
+	return round, before, digests
+}
 
 // The forger knows the format, and so recomputes the file's digest.
 func TestAlteredHeads(t *testing.T) {
@@ -47,7 +63,7 @@ func TestAlteredHeads(t *testing.T) {
 		folder, forged := t.TempDir(), summary
 		forged.Replays = replays
 		noError(t, evidence.WriteHeads(filepath.Join(folder, "RISK.rpheads"), forged, records))
-		if r := c.offline(folder); r.Err() == nil || r.Months[0].State == stateDone {
+		if r := c.offline(folder); r.Err() == nil || r.Months[0].State == register.StateDone {
 			t.Errorf("%s: %s", name, r.Text(true))
 		}
 	}
@@ -56,13 +72,18 @@ func TestAlteredHeads(t *testing.T) {
 			return strings.Contains(r.Subject, fragment)
 		})
 	}
-	last := fmt.Sprintf("propagate.%d.all.", e.chain.last().round)
+	round, before, digests := lastRound(records, c.terms.Consortium.Roster())
+	if fmt.Sprintf("%x", schema.NextTranscript(before, round, digests)) != e.Transcript {
+		t.Fatalf("round %d does not lead to the recorded transcript", round)
+	}
+	last := fmt.Sprintf("propagate.%d.all.", round)
 	for _, fragment := range []string{parts[0], "propagate.0.all.b.head", "propagate.7.all.c", last + "a", last} {
 		expectRefuted(fragment, summary.Replays, without(fragment))
 	}
 	framed := summary.Replays[0]
 	framed.Without = []string{"a"}
-	framed.Transcript = fmt.Sprintf("%x", e.chain.after(e.chain.last(), 1))
+	digests[0] = [32]byte{}
+	framed.Transcript = fmt.Sprintf("%x", schema.NextTranscript(before, round, digests))
 	expectRefuted("an invented absence", []evidence.Replay{framed}, without(last+"a"))
 	expectRefuted("no record", nil, records)
 	expectRefuted("no heads", summary.Replays, nil)
@@ -74,9 +95,9 @@ func TestAlteredHeads(t *testing.T) {
 		"above the budget": func(r *evidence.Replay) { r.Released["a"]++ },
 		"too few scores":   func(r *evidence.Replay) { r.Released["a"]-- },
 		"no numbers":       func(r *evidence.Replay) { r.Released = nil },
-		"transcript":       func(r *evidence.Replay) { r.Transcript = fmt.Sprintf("%x", e.chain.last().transcript) },
-		"failed":           func(r *evidence.Replay) { r.Status = statusFailed },
-		"unfinished":       func(r *evidence.Replay) { r.Status = statusUnfinished },
+		"transcript":       func(r *evidence.Replay) { r.Transcript = fmt.Sprintf("%x", before) },
+		"failed":           func(r *evidence.Replay) { r.Status = heads.StatusFailed },
+		"unfinished":       func(r *evidence.Replay) { r.Status = heads.StatusUnfinished },
 	} {
 		replay := summary.Replays[0]
 		replay.Released = maps.Clone(replay.Released)
@@ -92,12 +113,14 @@ func TestHonestRecordsFitTheirHeads(t *testing.T) {
 		defer a.close()
 		report, err := a.run(t.Context())
 		noError(t, err)
-		v := newSurvey(a.sources.first().consortium)
-		noError(t, v.add(t.Context(), a.sources.first()))
-		for i, e := range v.entries {
-			noError(t, e.readHeads(t.Context()))
-			if problem := e.contradiction(report.Sessions[i].summary()); problem != "" {
-				t.Errorf("%s, %s: %s", name, e.Session, problem)
+		file := a.sources.first()
+		sessions, err := a.sessionsOf(t.Context(), file)
+		noError(t, err)
+		for i, described := range sessions {
+			chain, err := heads.ReadChain(t.Context(), file.log, described.Session)
+			noError(t, err)
+			if problem := chain.Contradiction(report.Sessions[i].summary(), described); problem != "" {
+				t.Errorf("%s, %s: %s", name, described.ID, problem)
 			}
 		}
 	}

@@ -1,16 +1,15 @@
 package audit
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
 
-	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/dates"
 	"riskprop/party/human"
-	"riskprop/schema"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
+	"riskprop/party/internal/register"
 )
 
 // Register compares each month of an invitation with the sessions that took place. docs/register.md
@@ -39,188 +38,98 @@ func (r *Register) Err() error {
 	return fmt.Errorf("%w: the register has %s", ErrRefuted, human.Count(len(r.Deviations), "deviation"))
 }
 
-// builder makes a listing with its register.
-type builder struct {
-	*audit
-	*survey
-	since     time.Time
-	recent    map[string]bool // the months with a session since then
-	readable  []string        // the logs that the party can ask for; nil offline
-	replayers map[*source]*replayer
-	listing   *Listing
-	register  *Register
+// complete adds the months and sessions to a register that has the findings about its files.
+func (r *Register) complete(built *register.Result) {
+	r.From, r.Until = built.From, built.Until
+	r.Omitted = built.Omitted
+	r.Deviations = append(r.Deviations, built.Deviations...)
+	r.Notes = append(r.Notes, built.Notes...)
+	r.Months = publishRows(built.Months)
+	r.Total = totalOf(r.Months)
+	r.Outside = publishEntries(built.Outside)
 }
 
-func (a *audit) listMonths(ctx context.Context, known *config.Consortium, since time.Time) (*Listing, error) {
-	r := &Register{Version: reportVersion, Software: config.Build(), Now: a.now().UTC(),
-		Invitation: known.Invitation.Fingerprint(), Sources: []string{}, Deviations: texts{}, Notes: texts{},
-		Months: []*row{}, Outside: []*entry{}}
-	b := &builder{audit: a, survey: newSurvey(known), since: since, recent: make(map[string]bool),
-		replayers: make(map[*source]*replayer), listing: &Listing{Sessions: []*Session{}, Register: r}, register: r}
-	if err := b.collect(ctx); err != nil {
-		return nil, err
-	}
-	entries, err := b.examineAll(ctx)
-	if err != nil {
-		return nil, err
-	}
-	entries, err = b.addLost(ctx, entries)
-	if err != nil {
-		return nil, err
-	}
-	b.addRows(entries)
-	b.setPeriod()
-	b.addDoubts()
-	b.addSessionNotes(entries)
-	b.addNotes()
-	return b.listing, nil
+// row is the published form of a [register.Row]. Programs reach the fields of row and entry through
+// Register, so both types belong to this package's API.
+type row struct {
+	Month      string         `json:"month"`
+	State      string         `json:"state"`
+	Log        string         `json:"log"`
+	Basis      string         `json:"basis"`
+	Members    []string       `json:"members"`
+	Absent     []string       `json:"absent,omitempty"`
+	Ready      []string       `json:"ready,omitempty"`
+	Runs       int            `json:"runs"`
+	MaxRuns    int            `json:"max_runs"`
+	Released   map[string]int `json:"released"`
+	AtMost     bool           `json:"at_most,omitempty"`
+	Deviations texts          `json:"deviations,omitempty"`
+	Sessions   []*entry       `json:"sessions"`
+
+	agreed config.Terms
 }
 
-// wants reports whether the register covers a month. It then has all its sessions, however old.
-func (b *builder) wants(month string) bool {
-	if b.isAfterPeriod(month) {
-		return false
+func publishRows(rows []*register.Row) []*row {
+	published := make([]*row, len(rows))
+	for i, r := range rows {
+		published[i] = &row{Month: r.Month, State: r.State, Log: r.Log, Basis: r.Basis,
+			Members: r.Members, Absent: r.Absent, Ready: r.Ready,
+			Runs: r.Runs, MaxRuns: r.MaxRuns, Released: r.Released, AtMost: r.AtMost,
+			Deviations: texts(r.Deviations), Sessions: publishEntries(r.Sessions), agreed: r.Agreed}
 	}
-	return b.since.IsZero() || month != "" && (b.recent[month] || month >= b.since.Format(dates.MonthLayout))
+	return published
 }
 
-func (b *builder) isAfterPeriod(month string) bool { return b.Until != "" && month > b.Until }
-
-// examineAll returns the wanted sessions, each once, in the order in which they began.
-func (b *builder) examineAll(ctx context.Context) ([]*entry, error) {
-	for _, e := range b.entries {
-		b.recent[e.month] = b.recent[e.month] || !e.joined.Before(b.since)
-	}
-	var copies []*entry
-	for _, e := range b.entries {
-		if b.isAfterPeriod(e.month) || !b.wants(e.month) && e.joined.Before(b.since) {
-			continue
-		}
-		if err := b.examine(ctx, e); err != nil {
-			return nil, fmt.Errorf("%s: %w", e.Source, err)
-		}
-		if e.Status == statusUnverified && (e.isJoint() || e.RecordedBy != "" || e.source.isExport()) {
-			e.Deviations.addf("%s (%s)", e.Outcome, e.Source)
-		}
-		if len(e.chain.senders) > 0 { // a key generation of an earlier consortium has none
-			copies = append(copies, e)
-		}
-	}
-	entries := merge(copies)
-	for _, e := range entries {
-		e.Run = e.Run || e.isJoint() && b.confirmsRun(e.month, e.Session)
-		b.compareTerms(e)
-		b.checkKept(e, copies)
-		e.noteLateness()
-		if e.Status == statusResult && e.Run && !e.chain.isVoted() {
-			e.Notes.addf("no majority has signed its end in %s", e.Source)
-		}
-	}
-	slices.SortStableFunc(entries, func(x, y *entry) int { return x.Began.Compare(y.Began) })
-	slices.SortStableFunc(b.listing.Sessions, func(x, y *Session) int { return x.Began.Compare(y.Began) })
-	return entries, nil
+// isIncomplete reports whether the month may have released scores that nobody has counted.
+func (r *row) isIncomplete() bool {
+	return r.State == register.StateUnknown || slices.ContainsFunc(r.Sessions, func(e *entry) bool {
+		return e.Released == nil && e.Deviations != nil &&
+			(e.Status == heads.StatusLost || e.Status == heads.StatusUnverified)
+	})
 }
 
-// examine replays a copy of a session, or checks the record of its replay.
-func (b *builder) examine(ctx context.Context, e *entry) error {
-	if err := e.readHeads(ctx); err != nil {
-		return err
-	}
-	listed := !e.joined.Before(b.since)
-	if e.source.saved != nil {
-		return b.takeRecord(ctx, e)
-	}
-	if slices.Contains(e.source.others, e.Session) {
-		if listed {
-			b.listing.Others = append(b.listing.Others, e.Session)
-		}
-		return nil
-	}
-	s, err := b.replayEntry(ctx, e)
-	if err != nil {
-		return err
-	}
-	if e.isJoint() {
-		e.setReplay(s.summary())
-	}
-	if listed {
-		b.listing.add(s, e.source)
-	}
-	return nil
+// entry is the published form of a [register.Entry].
+type entry struct {
+	evidence.Replay
+	Log         string    `json:"log,omitempty"`
+	Source      string    `json:"source,omitempty"`
+	RecordedBy  string    `json:"recorded_by,omitempty"`
+	ConfirmedBy []string  `json:"confirmed_by,omitempty"`
+	Began       time.Time `json:"began,omitzero"`
+	Members     []string  `json:"members,omitempty"`
+	Absent      []string  `json:"absent,omitempty"`
+	Terms       string    `json:"terms,omitempty"`
+	AtMost      bool      `json:"at_most,omitempty"`
+	Deviations  texts     `json:"deviations,omitempty"`
+	Notes       texts     `json:"notes,omitempty"`
 }
 
-func (b *builder) replayEntry(ctx context.Context, e *entry) (*Session, error) {
-	a := b.replayerFor(e.source)
-	if e.described != nil {
-		a = b.replayerFor(b.keySource(e.described.KeySession(), e.source))
+func publishEntries(entries []*register.Entry) []*entry {
+	published := make([]*entry, len(entries))
+	for i, e := range entries {
+		published[i] = &entry{Replay: e.Replay, Log: e.Log, Source: e.Source,
+			RecordedBy: e.RecordedBy, ConfirmedBy: e.ConfirmedBy,
+			Began: e.Began, Members: e.Members, Absent: e.Absent, Terms: e.Terms, AtMost: e.AtMost,
+			Deviations: texts(e.Deviations), Notes: texts(e.Notes)}
 	}
-	if !e.source.isExport() {
-		a.partTimeout = b.replayer.partTimeout
-		b.Hooks.Notify(client.Activity, "replaying %s", e.Session)
-		return a.outcome(ctx, e.source, e.named)
-	}
-	a.partTimeout = time.Nanosecond
-	s, err := a.verify(ctx, e.source, e.described, nil, b.Trace.View)
-	if isUnreplayable(err) {
-		return newSession(e.described).withoutReplay(err), nil
-	}
-	return s, err
+	return published
 }
 
-// checkKept adds a deviation if a file has more of a session than its log. Saved heads stand in for
-// a log that does not answer.
-func (b *builder) checkKept(e *entry, copies []*entry) {
-	name := e.Log
-	if history := b.history(e.month); name == "" && e.Terms == termsAgreed {
-		name = history[0].Excerpt().Log
-		if slices.ContainsFunc(history, func(t config.Terms) bool { return !b.hasLog(t.Excerpt().Log) }) {
-			return // an export need not name its log
-		}
-	}
-	live := slices.ContainsFunc(b.logs, func(s *source) bool { return s.logName == name && s.saved == nil })
-	keeps := func(other *entry) bool {
-		return !other.source.isExport() && (other.source.saved == nil || !live) &&
-			slices.Contains(other.chain.trail, e.chain.last())
-	}
-	if b.hasLog(name) && !slices.ContainsFunc(copies, keeps) {
-		e.Deviations.addf("the log %s has lost what %s has of it", name, e.Source)
-	}
+// total is the sum of the rows.
+type total struct {
+	Released   map[string]int `json:"released"`
+	AtMost     bool           `json:"at_most,omitempty"`
+	Incomplete bool           `json:"incomplete,omitempty"`
 }
 
-// addLost adds the sessions that only the members' events, or the bank's own files, still show.
-func (b *builder) addLost(ctx context.Context, entries []*entry) ([]*entry, error) {
-	find := func(proto, id string) int {
-		return slices.IndexFunc(entries, func(e *entry) bool { return e.Protocol == proto && e.Session == id })
-	}
-	lost := func(m mark, text string) {
-		if find(m.proto, m.Session) < 0 {
-			e := newEntry(m.proto, m.Session, m.Log)
-			e.Status, e.Outcome = statusLost, "lost"
-			if m.Covers != "" { // a watermark alone does not show that scores were sent
-				e.month, e.Run = m.month(), true
-			}
-			entries = append(entries, e)
-		}
-		entries[find(m.proto, m.Session)].Deviations.addf("%s", text)
-	}
-	for _, s := range b.statements {
-		if s.isScored() && b.wants(s.Month) && find(schema.Propagate, s.Session) < 0 &&
-			b.confirmsRun(s.Month, s.Session) {
-			lost(mark{Session: s.Session, Covers: s.Month, Log: s.source.logName, proto: schema.Propagate},
-				"the members have signed that they sent scores in it, and "+s.source.name+" lacks its heads")
+func totalOf(months []*row) total {
+	t := total{Released: make(map[string]int)}
+	for _, m := range months {
+		t.AtMost = t.AtMost || m.AtMost
+		t.Incomplete = t.Incomplete || m.isIncomplete()
+		for bank, count := range m.Released {
+			t.Released[bank] += count
 		}
 	}
-	if b.client == nil {
-		return entries, nil
-	}
-	marks, problems := readMarks(b.client.Config, b.now())
-	b.register.Notes = append(b.register.Notes, problems...)
-	marks = slices.DeleteFunc(marks, func(m mark) bool { return !b.wants(m.month()) })
-	err := b.findLosses(ctx, b.client.Config.Name, marks, lost)
-	return entries, err
-}
-
-// isClosed reports whether the party has no way to read a log.
-func (b *builder) isClosed(log string) bool {
-	return b.readable != nil && !slices.Contains(b.readable, log) && !b.hasLog(log)
+	return t
 }

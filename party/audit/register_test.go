@@ -13,6 +13,8 @@ import (
 	"riskprop/bus/mem"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/heads"
+	"riskprop/party/internal/register"
 	"riskprop/party/partytest/long"
 	"riskprop/party/partytest/testbed"
 	"riskprop/schema"
@@ -131,15 +133,17 @@ func TestRegisterComparesTerms(t *testing.T) {
 		terms      string
 		deviations []string
 	}{
-		"agreed": {func(*club) {}, termsAgreed, nil},
-		"other parameters": {func(c *club) { c.depart("0.5", "0.9", "min_amount: 1", "min_amount: 2") }, termsOther,
+		"agreed": {func(*club) {}, register.TermsAgreed, nil},
+		"other parameters": {func(c *club) { c.depart("0.5", "0.9", "min_amount: 1", "min_amount: 2") },
+			register.TermsOther,
 			[]string{"min_amount is 2, and the terms have 1", "alert_share is 0.9, and the terms have 0.5"}},
-		"a later edition":             {later("", share), termsEarlier, nil},
-		"which one liar claims":       {later("c", share), termsEarlier, nil},
-		"which the members knew":      {later("ab", share), termsOther, []string{"alert_share is 0.5"}},
-		"a log replaced afterwards":   {later("", log), termsEarlier, nil},
-		"a log that was known as old": {later("ab", log), termsOther, []string{"log RISK, and the terms have NEXT"}},
-		"a retired key":               {later("", key), termsOther, []string{"b signed with a retired key"}},
+		"a later edition":           {later("", share), register.TermsEarlier, nil},
+		"which one liar claims":     {later("c", share), register.TermsEarlier, nil},
+		"which the members knew":    {later("ab", share), register.TermsOther, []string{"alert_share is 0.5"}},
+		"a log replaced afterwards": {later("", log), register.TermsEarlier, nil},
+		"a log that was known as old": {later("ab", log), register.TermsOther,
+			[]string{"log RISK, and the terms have NEXT"}},
+		"a retired key": {later("", key), register.TermsOther, []string{"b signed with a retired key"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, folder := newRegisterClub(t, "abc"), t.TempDir()
@@ -148,7 +152,8 @@ func TestRegisterComparesTerms(t *testing.T) {
 			noError(t, saveHeads(t.Context(), c.on(2).replayer, filepath.Join(folder, "RISK.rpheads"), "RISK"))
 			for _, r := range []*Register{c.register(2), c.offline(folder)} {
 				expectTexts(t, r.Deviations, test.deviations...)
-				if m := r.Months[0]; m.terms() != test.terms || m.Runs != 0 || m.Sessions[0].Status != statusFailed {
+				if m := r.Months[0]; m.terms() != test.terms || m.Runs != 0 ||
+					m.Sessions[0].Status != heads.StatusFailed {
 					t.Error(r.Text(true))
 				}
 			}
@@ -169,7 +174,8 @@ func TestRegisterCountsRuns(t *testing.T) {
 	c.follow()
 	c.play("abc", "abc", 1, toTheEnd)
 	r := c.register(2)
-	if m := r.Months[0]; r.Err() != nil || m.runs() != "2 of 2" || m.terms() != termsAgreed || m.released("a") != "2" {
+	if m := r.Months[0]; r.Err() != nil || m.runs() != "2 of 2" || m.terms() != register.TermsAgreed ||
+		m.released("a") != "2" {
 		t.Error(r.Text(true))
 	}
 	c.depart("run-MONTH", "connectivity-test", "alert_share: 0.5", "max_runs: 3")
@@ -178,7 +184,8 @@ func TestRegisterCountsRuns(t *testing.T) {
 	c.save(folder)
 	for _, r := range []*Register{c.register(2, folder), c.offline(folder)} {
 		m := r.Months[0]
-		if r.Err() == nil || m.runs() != "3 of 2" || m.released("a") != "≤4" || m.Sessions[2].Status != statusResult ||
+		if r.Err() == nil || m.runs() != "3 of 2" || m.released("a") != "≤4" ||
+			m.Sessions[2].Status != heads.StatusResult ||
 			!strings.Contains(fmt.Sprint(m.Sessions[2].Deviations), "alert_share") {
 			t.Error(r.Text(true))
 		}
@@ -220,7 +227,8 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	c.play("c", "abc", 1, 1)
 	noError(t, c.log.Append(t.Context(), "risk.junk.propagate.0.all.c.head", []byte("junk")))
 	r := c.register(2)
-	if m := r.Months[0]; r.Err() != nil || len(r.Months) != 1 || m.State != stateOpen || fmt.Sprint(m.Ready) != "[a b]" {
+	if m := r.Months[0]; r.Err() != nil || len(r.Months) != 1 || m.State != register.StateOpen ||
+		fmt.Sprint(m.Ready) != "[a b]" {
 		t.Error(r.Text(true))
 	}
 	c.invite(config.Amendment{From: "2026-03", Log: "NEXT"})
@@ -230,7 +238,7 @@ func TestRegisterOfEmptyMonths(t *testing.T) {
 	for _, m := range r.Months {
 		states = append(states, m.State)
 	}
-	expectTexts(t, states, statusLost, stateMissed, stateUnknown, stateUnknown)
+	expectTexts(t, states, heads.StatusLost, register.StateMissed, register.StateUnknown, register.StateUnknown)
 	expectTexts(t, r.Deviations, attemptID, "2026-02", "2026-03")
 
 	a := c.on(5)
@@ -263,7 +271,7 @@ func TestRegisterTotals(t *testing.T) {
 		{Released: map[string]int{"a": 2, "b": 3}},
 		{Released: map[string]int{"a": 4}, Absent: []string{"b"}},
 		{Released: map[string]int{"a": 10}, AtMost: true},
-		{State: stateUnknown},
+		{State: register.StateUnknown},
 	}
 	for i, want := range []string{"2", "6", "≤16", "≤16+?"} {
 		if got := totalOf(months[:i+1]).released("a"); got != want {
@@ -277,7 +285,8 @@ func TestRegisterOfOtherRosters(t *testing.T) {
 	c.propose("abc", "d")
 	c.begin("abc", 1)
 	r := c.register(2)
-	if e := r.Months[0].Sessions[0]; r.Err() != nil || e.Terms != termsAgreed || fmt.Sprint(e.Absent) != "[d]" {
+	if e := r.Months[0].Sessions[0]; r.Err() != nil || e.Terms != register.TermsAgreed ||
+		fmt.Sprint(e.Absent) != "[d]" {
 		t.Error(r.Text(true))
 	}
 	c = newRegisterClub(t, "abcd")
@@ -292,7 +301,8 @@ func TestRegisterOfAFolder(t *testing.T) {
 		noError(t, os.Rename(c.export(), filepath.Join(folder, name)))
 	}
 	r := c.offline(folder)
-	if m := r.Months[0]; r.Err() != nil || m.Basis != basisExports || len(m.Sessions) != 1 || len(r.Sources) != 2 {
+	if m := r.Months[0]; r.Err() != nil || m.Basis != register.BasisExports || len(m.Sessions) != 1 ||
+		len(r.Sources) != 2 {
 		t.Error(r.Text(true))
 	}
 	expectTexts(t, r.Notes, "run.zip", "Exports")
@@ -331,7 +341,7 @@ func TestRegisterOfARepeat(t *testing.T) {
 	c.play("abc", "abc", 1, toTheEnd)
 	c.invite(config.Amendment{Repeat: "2026-01"})
 	c.follow()
-	if r := c.register(2); r.Err() != nil || r.Months[0].State != stateOpen {
+	if r := c.register(2); r.Err() != nil || r.Months[0].State != register.StateOpen {
 		t.Error(r.Text(true))
 	}
 	expired := time.Month(12*(time.Now().Year()-2025) + 3)

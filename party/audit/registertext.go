@@ -12,10 +12,12 @@ import (
 	"time"
 	"unicode"
 
-	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
+	"riskprop/party/internal/heads"
 	"riskprop/party/internal/page"
+	"riskprop/party/internal/prose"
+	"riskprop/party/internal/register"
 )
 
 //go:embed register.html
@@ -76,8 +78,8 @@ func (r *Register) HTML() []byte {
 	const banksPerTable = 6
 	return page.Render(registerText, template.FuncMap{
 		"headline": r.headline, "runs": (*row).runs, "terms": (*row).terms, "released": (*row).released,
-		"readiness": (*row).readiness, "describe": (*entry).describe, "time": stamp, "join": strings.Join,
-		"total": r.Total.released, "agreed": r.agreedTerms,
+		"readiness": (*row).readiness, "describe": (*entry).describe, "time": prose.Timestamp,
+		"total": r.Total.released, "agreed": r.agreedTerms, "join": strings.Join,
 		"legend": func() string { return legend },
 		"banks":  func() [][]string { return slices.Collect(slices.Chunk(r.banks(), banksPerTable)) },
 	}, r)
@@ -88,13 +90,13 @@ func (r *Register) headline() string {
 	if len(r.Deviations) > 0 {
 		count = human.Count(len(r.Deviations), "deviation")
 	}
-	done := slices.DeleteFunc(slices.Clone(r.Months), func(m *row) bool { return m.State != stateDone })
+	done := slices.DeleteFunc(slices.Clone(r.Months), func(m *row) bool { return m.State != register.StateDone })
 	text := fmt.Sprintf("%d of %s done, %s", len(done), human.Count(len(r.Months), "month"), count)
 	if r.From != "" {
 		text = periodText(r.From, r.Until) + ", " + text
 	}
 	if r.Omitted != nil {
-		text += ". Not checked, because of --since: " + shorten(r.Omitted)
+		text += ". Not checked, because of --since: " + prose.Shorten(r.Omitted)
 	}
 	return text
 }
@@ -111,25 +113,14 @@ func (r *Register) agreedTerms() (lines texts) {
 	from := ""
 	for i, m := range r.Months {
 		from = cmp.Or(from, m.Month)
-		terms, rest := mainTerms(m.agreed), r.Months[i+1:]
-		if len(rest) == 0 || rest[0].Month != dates.AddMonths(m.Month, 1) || mainTerms(rest[0].agreed) != terms {
+		terms, rest := register.MainTerms(m.agreed), r.Months[i+1:]
+		if len(rest) == 0 || rest[0].Month != dates.AddMonths(m.Month, 1) ||
+			register.MainTerms(rest[0].agreed) != terms {
 			lines.addf("%s: %s.", periodText(from, m.Month), terms)
 			from = ""
 		}
 	}
 	return lines
-}
-
-func mainTerms(t config.Terms) string {
-	m, _ := t.Session.PropagateManifest(t.Consortium, [32]byte{}) // ParseInvitation has checked it
-	var ceilings texts
-	for _, name := range t.Consortium.Roster().Names() {
-		if ceiling := cmp.Or(t.Session.Ceilings[name], int(m.MaxAccounts)); ceiling > 0 {
-			ceilings.addf("%s %d", name, ceiling)
-		}
-	}
-	return fmt.Sprintf("method %s, alert_share %s, threshold %d; ceilings on accounts: %s", m.Method(),
-		valueOf(m.Fields(), "alert_share"), t.Threshold(), cmp.Or(strings.Join(ceilings, ", "), "none"))
 }
 
 func (t total) released(bank string) string {
@@ -153,12 +144,13 @@ func (r *row) isPlain() bool {
 	if len(r.Sessions) == 0 {
 		return r.Ready == nil
 	}
-	return r.State == stateDone && len(r.Sessions) == 1 && r.Sessions[0].Notes == nil && r.Sessions[0].Without == nil
+	return r.State == register.StateDone && len(r.Sessions) == 1 && r.Sessions[0].Notes == nil &&
+		r.Sessions[0].Without == nil
 }
 
 func (r *row) runs() string {
 	switch {
-	case r.State == stateUnknown:
+	case r.State == register.StateUnknown:
 		return "?"
 	case r.MaxRuns == 0:
 		return strconv.Itoa(r.Runs)
@@ -168,7 +160,7 @@ func (r *row) runs() string {
 
 // terms returns the worst relation of a session to the terms.
 func (r *row) terms() string {
-	for _, terms := range []string{termsOther, termsEarlier, termsAgreed} {
+	for _, terms := range []string{register.TermsOther, register.TermsEarlier, register.TermsAgreed} {
 		if slices.ContainsFunc(r.Sessions, func(e *entry) bool { return e.Terms == terms }) {
 			return terms
 		}
@@ -181,8 +173,8 @@ func (r *row) transcript() string {
 	var agreed, other string
 	for _, e := range r.Sessions {
 		switch {
-		case e.Status != statusResult:
-		case e.Terms == termsOther:
+		case e.Status != heads.StatusResult:
+		case e.Terms == register.TermsOther:
 			other = e.Transcript
 		default:
 			agreed = e.Transcript
@@ -216,7 +208,8 @@ func countText(count int, atMost bool) string {
 
 // readiness says who has offered to run a month that has had no run.
 func (r *row) readiness() (list texts) {
-	if r.State != stateOpen && r.State != stateMissed || r.Runs > 0 || r.Basis == basisExports {
+	if r.State != register.StateOpen && r.State != register.StateMissed || r.Runs > 0 ||
+		r.Basis == register.BasisExports {
 		return nil
 	}
 	others := slices.DeleteFunc(slices.Clone(r.Members), func(name string) bool {

@@ -18,6 +18,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
 	"riskprop/party/keygen"
 	"riskprop/schema"
 )
@@ -109,7 +110,7 @@ func saveHeads(ctx context.Context, replayer *replayer, path, name string) error
 }
 
 func isOutdated(replay evidence.Replay, added []bus.Record) bool {
-	return replay.Status == statusUnverified || slices.ContainsFunc(added, func(r bus.Record) bool {
+	return replay.Status == heads.StatusUnverified || slices.ContainsFunc(added, func(r bus.Record) bool {
 		return strings.HasPrefix(r.Subject, schema.Prefix(replay.Session, replay.Protocol))
 	})
 }
@@ -150,21 +151,21 @@ func isManifest(proto string, part []byte) bool {
 
 // replayAll replays the joint sessions. The heads say all about the others.
 func (r *replayer) replayAll(ctx context.Context, log *source, reusable []evidence.Replay) ([]evidence.Replay, error) {
-	sessions, _, err := allSessions(ctx, log.log, log.known, time.Time{})
+	sessions, _, err := heads.Sessions(ctx, log.log, log.known, time.Time{})
 	if err != nil {
 		return nil, err
 	}
 	var replays []evidence.Replay
 	for _, named := range sessions {
-		if replay, found := findReplay(reusable, named); found {
+		if replay, found := heads.FindReplay(reusable, named); found {
 			replays = append(replays, replay)
 			continue
 		}
-		heads, err := readChain(ctx, log.log, named)
+		chain, err := heads.ReadChain(ctx, log.log, named)
 		if err != nil {
 			return nil, err
 		}
-		if !heads.isJoint() {
+		if !chain.IsJoint() {
 			continue
 		}
 		r.hooks.Notify(client.Activity, "replaying %s", named.ID)

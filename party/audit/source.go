@@ -16,6 +16,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/register"
 	"riskprop/party/session"
 )
 
@@ -42,13 +43,14 @@ type source struct {
 	sessions   []party.Session           // nil: any
 	index      *index                    // of a file; a log is read for each session
 
-	logName string            // empty if a file does not tell it
-	saved   *evidence.Summary // of saved heads
-	begun   map[string]bool   // the ids with a first head, after a survey
-	others  []string          // those of them that no known roster can read
+	logName string // empty if a file does not tell it
 }
 
 func (s *source) isExport() bool { return s.index != nil }
+
+func (s *source) forRegister() *register.Source {
+	return &register.Source{Name: s.name, LogName: s.logName, Log: s.log, IsExport: s.isExport(), Sessions: s.sessions}
+}
 
 // has reports whether a file has a session.
 func (s *source) has(session party.Session) bool {

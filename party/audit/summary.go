@@ -1,39 +1,28 @@
 package audit
 
 import (
-	"slices"
-
-	"riskprop/party"
 	"riskprop/party/internal/evidence"
+	"riskprop/party/internal/heads"
 	"riskprop/party/propagate"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
 
-// The statuses of a session in the register and in saved heads.
-const (
-	statusResult     = "result"
-	statusFailed     = "failed"
-	statusUnfinished = "unfinished"
-	statusUnverified = "unverified" // refuted, or impossible to replay
-	statusLost       = "lost"
-)
-
 // summary returns what the register needs of a replay.
 func (s *Session) summary() evidence.Replay {
-	r := evidence.Replay{Name: evidence.Name{Protocol: s.Protocol, Session: s.Session}, Status: statusFailed,
+	r := evidence.Replay{Name: evidence.Name{Protocol: s.Protocol, Session: s.Session}, Status: heads.StatusFailed,
 		Outcome: s.Outcome, Transcript: s.History, Without: s.Without,
 		Run: s.status.Senders(propagate.Encryption) > s.Threshold}
 	switch {
 	case s.Unfinished:
-		r.Status = statusUnfinished
+		r.Status = heads.StatusUnfinished
 	case !s.Holds:
-		r.Status = statusUnverified
+		r.Status = heads.StatusUnverified
 		if s.Problem != "" {
 			r.Outcome = "failed verification: " + s.Problem
 		}
 	case s.State != session.Aborted && s.State != session.Failed:
-		r.Status = statusResult
+		r.Status = heads.StatusResult
 	}
 	r.Outcome = schema.Printable(r.Outcome)
 	if s.Alerts != nil {
@@ -43,14 +32,4 @@ func (s *Session) summary() evidence.Replay {
 		r.Released[a.Bank] = a.Released
 	}
 	return r
-}
-
-func findReplay(replays []evidence.Replay, named party.Session) (evidence.Replay, bool) {
-	at := slices.IndexFunc(replays, func(r evidence.Replay) bool {
-		return r.Session == named.ID && r.Protocol == named.Proto
-	})
-	if at < 0 {
-		return evidence.Replay{}, false
-	}
-	return replays[at], true
 }

@@ -8,6 +8,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 )
 
 // Subset describes an attempt at a month that left out some members. It is verified if the session
@@ -49,12 +50,12 @@ func (s *Session) absence() []string {
 	}
 	var times texts
 	for _, name := range s.members {
-		times.addf("%s %s", name, stamp(sub.Signed[name]))
+		times.addf("%s %s", name, prose.Timestamp(sub.Signed[name]))
 	}
 	list.addf("The terms allow that: %d of %d members remain, and the agreed threshold %d needs %d "+
 		"(s ≥ 2t+1 and 2s − n > t).", len(s.members), len(sub.Members), sub.Threshold, sub.Quorum)
 	list.addf("Each signed this roster and these terms, not before start_by plus grace (%s) by its own clock: %s.",
-		stamp(sub.Earliest), strings.Join(times, ", "))
+		prose.Timestamp(sub.Earliest), strings.Join(times, ", "))
 	if s.status.Round > 0 {
 		list.addf("The threshold and all other parameters of %s are those of the terms.", s.Session)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"riskprop/party/human"
+	"riskprop/party/internal/prose"
 	"riskprop/schema"
 )
 
@@ -32,7 +33,7 @@ func (r *Report) Text(all bool) string {
 	for _, s := range r.Sessions {
 		fmt.Fprintf(&b, "\n%s of %s", human.Capitalize(s.title()), human.List(s.members))
 		if !s.Began.IsZero() {
-			fmt.Fprintf(&b, ", %s: %s\n\n%s", stamp(s.Began), s.Outcome, s.status.Table(all))
+			fmt.Fprintf(&b, ", %s: %s\n\n%s", prose.Timestamp(s.Began), s.Outcome, s.status.Table(all))
 		} else {
 			b.WriteString("\n")
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"time"
 
 	"golang.org/x/text/language"
 	"golang.org/x/text/message"
@@ -51,4 +52,21 @@ func Listed(items, most int) int {
 		return items
 	}
 	return min(items, most)
+}
+
+// Shorten lists the first 20 names, and counts the rest.
+func Shorten(names []string) string {
+	const most = 20
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s, and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}
+
+// Timestamp formats a time in UTC. The zero time is unknown.
+func Timestamp(t time.Time) string {
+	if t.IsZero() {
+		return "an unknown time"
+	}
+	return t.UTC().Format(human.Time)
 }

@@ -1,4 +1,4 @@
-package audit
+package register
 
 import (
 	"cmp"
@@ -10,16 +10,16 @@ import (
 	"syscall"
 	"time"
 
-	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/heads"
 	"riskprop/party/internal/store"
 	"riskprop/schema"
 )
 
-// mark is a bank's own record of a session: a watermark, a file *.sent, or a run.json.
-type mark struct {
+// Mark is a bank's own record of a session: a watermark, a file *.sent, or a run.json.
+type Mark struct {
 	Session    string
 	Covers     string
 	Log        string
@@ -28,41 +28,26 @@ type mark struct {
 	proto, file string
 }
 
-func (m mark) month() string { return string(store.MonthOf(m.Session, m.Covers)) }
+// Month returns the month of the session, or "".
+func (m Mark) Month() string { return string(store.MonthOf(m.Session, m.Covers)) }
 
-// Losses names the sessions that a bank's files record, and that its logs lack or have with another
-// transcript, and any such file that is unreadable. It passes over forgotten months and retired
-// logs. The handle is that of p.Log. It is exported for riskprop's own commands.
-func Losses(ctx context.Context, p *config.Party, known *config.Consortium, log *jet.Log) ([]string, error) {
-	forgotten, err := p.Forgotten()
-	if err != nil {
-		return nil, err
-	}
-	marks, losses := readMarks(p, time.Now())
-	marks = slices.DeleteFunc(marks, func(m mark) bool { return forgotten.Has(m.month()) || hasSavedHeads(p, m.Log) })
-	if len(marks) == 0 {
-		return losses, nil
-	}
-	own := liveSource(p, known, log, p.Log)
-	logs := slices.DeleteFunc(readableLogs(p, time.Now()), func(l config.Log) bool {
-		return l.Name == p.Log || hasSavedHeads(p, l.Name)
-	})
-	others, err := openLogs(ctx, p, own, logs)
-	if err != nil {
-		return nil, err
-	}
-	v := newSurvey(known)
-	for _, s := range append(others, own) {
+// Losses describes the sessions whose marks none of some live logs confirms.
+func Losses(
+	ctx context.Context, known *config.Consortium, logs []*Source, bank string, marks []Mark,
+) ([]string, error) {
+	v := NewSurvey(known)
+	for _, s := range logs {
 		if err := v.addStatements(ctx, s); err != nil {
 			return nil, err
 		}
 	}
-	err = v.findLosses(ctx, p.Name, marks, func(m mark, text string) { losses = append(losses, m.Session+": "+text) })
+	var losses texts
+	err := v.findLosses(ctx, bank, marks, func(m Mark, text string) { losses.addf("%s: %s", m.Session, text) })
 	return losses, err
 }
 
 // findLosses calls lost once for each session with a mark that no log confirms, live or saved.
-func (v *survey) findLosses(ctx context.Context, bank string, marks []mark, lost func(mark, string)) error {
+func (v *Survey) findLosses(ctx context.Context, bank string, marks []Mark, lost func(Mark, string)) error {
 	for _, own := range groupMarks(marks) {
 		m := own[0]
 		if !v.hasLog(m.Log) && slices.Contains(v.consents[m.Log], bank) {
@@ -72,7 +57,7 @@ func (v *survey) findLosses(ctx context.Context, bank string, marks []mark, lost
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(own, func(m mark) bool { return !slices.ContainsFunc(chains, m.fits) })
+		at := slices.IndexFunc(own, func(m Mark) bool { return !slices.ContainsFunc(chains, m.fits) })
 		switch {
 		case at < 0:
 		case chains != nil:
@@ -87,13 +72,13 @@ func (v *survey) findLosses(ctx context.Context, bank string, marks []mark, lost
 	return nil
 }
 
-func groupMarks(marks []mark) (groups [][]mark) {
+func groupMarks(marks []Mark) (groups [][]Mark) {
 	for _, m := range marks {
-		at := slices.IndexFunc(groups, func(g []mark) bool {
+		at := slices.IndexFunc(groups, func(g []Mark) bool {
 			return g[0].Session == m.Session && g[0].proto == m.proto && g[0].Log == m.Log
 		})
 		if at < 0 {
-			groups = append(groups, []mark{m})
+			groups = append(groups, []Mark{m})
 		} else {
 			groups[at] = append(groups[at], m)
 		}
@@ -102,16 +87,17 @@ func groupMarks(marks []mark) (groups [][]mark) {
 }
 
 // chainsOf returns the copies of a mark's session in all logs.
-func (v *survey) chainsOf(ctx context.Context, m mark) (chains []*chain, err error) {
+func (v *Survey) chainsOf(ctx context.Context, m Mark) (chains []*heads.Chain, err error) {
 	for _, s := range v.logs {
 		if !s.begun[m.Session] {
 			continue
 		}
-		consortium, err := client.ConsortiumOf(ctx, s.log, v.known, m.Session)
+		consortium, err := client.ConsortiumOf(ctx, s.Log, v.known, m.Session)
 		if err != nil {
 			return nil, err
 		}
-		c, err := readChain(ctx, s.log, party.Session{Proto: m.proto, ID: m.Session, Roster: consortium.Roster()})
+		named := party.Session{Proto: m.proto, ID: m.Session, Roster: consortium.Roster()}
+		c, err := heads.ReadChain(ctx, s.Log, named)
 		if err != nil {
 			return nil, err
 		}
@@ -120,22 +106,17 @@ func (v *survey) chainsOf(ctx context.Context, m mark) (chains []*chain, err err
 	return chains, nil
 }
 
-// fits reports whether a chain has the mark's transcript. One of an unknown roster cannot be followed.
-func (m mark) fits(c *chain) bool {
-	unknown := len(c.headsAt(c.trail[0])) == 0 && len(c.senders) >= schema.MinMembers
-	silent := c.names(sendersOf(c.rounds[0]) &^ sendersOf(c.votesAt(c.last())))
-	return m.Transcript == "" || unknown || c.leadsTo(m.Transcript, silent)
-}
+func (m Mark) fits(c *heads.Chain) bool { return m.Transcript == "" || c.Confirms(m.Transcript) }
 
-// readMarks returns a bank's marks on the logs that it reads, and says which files are unreadable.
-func readMarks(p *config.Party, now time.Time) (marks []mark, problems texts) {
+// ReadMarks returns a bank's marks on the logs that it reads, and says which files are unreadable.
+func ReadMarks(p *config.Party, now time.Time) (marks []Mark, problems texts) {
 	unreadable := func(path string, err error) bool {
 		if err != nil && !errors.Is(err, syscall.ENOTDIR) {
 			problems.addf("%s cannot be compared with the log: %v", path, err)
 		}
 		return err != nil
 	}
-	add := func(m mark, err error) {
+	add := func(m Mark, err error) {
 		if !unreadable(m.file, cmp.Or(err, schema.ValidateSession(m.Session))) {
 			marks = append(marks, m)
 		}
@@ -145,19 +126,19 @@ func readMarks(p *config.Party, now time.Time) (marks []mark, problems texts) {
 	unreadable(p.Scores, err)
 	for _, r := range runs {
 		if r.Bank == p.Name && r.Consortium != "" || r.Err != nil && !r.Missing() {
-			add(mark{r.Session, r.Covers(), "", r.Transcript, schema.Propagate, r.File()}, r.Err)
+			add(Mark{r.Session, r.Covers(), "", r.Transcript, schema.Propagate, r.File()}, r.Err)
 		}
 	}
 	sent, err := files.SentFiles()
 	unreadable(p.State, err)
 	for _, path := range sent {
 		s, err := store.ReadSent(path)
-		add(mark{s.Session, s.Covers, s.Log, s.Transcript, schema.Propagate, path}, err)
+		add(Mark{s.Session, s.Covers, s.Log, s.Transcript, schema.Propagate, path}, err)
 	}
 	watermarks, _ := files.Watermarks() // SentFiles has failed too
 	for _, w := range watermarks {
 		w, err := w.Read()
-		m := mark{Session: w.Session, Log: w.Log, proto: w.Kind, file: w.Path}
+		m := Mark{Session: w.Session, Log: w.Log, proto: w.Kind, file: w.Path}
 		if w.Transcript != [32]byte{} { // a propagation before version 3 has no position
 			m.Transcript = hex.EncodeToString(w.Transcript[:])
 		}
@@ -165,7 +146,7 @@ func readMarks(p *config.Party, now time.Time) (marks []mark, problems texts) {
 			add(m, err)
 		}
 	}
-	logs := readableLogs(p, now)
+	logs := ReadableLogs(p, now)
 	for i := range marks {
 		m := &marks[i]
 		for _, other := range slices.Backward(marks) {
@@ -174,9 +155,9 @@ func readMarks(p *config.Party, now time.Time) (marks []mark, problems texts) {
 				m.Covers = cmp.Or(m.Covers, other.Covers)
 			}
 		}
-		m.Log = cmp.Or(m.Log, p.LogOf(m.month()))
+		m.Log = cmp.Or(m.Log, p.LogOf(m.Month()))
 	}
-	return slices.DeleteFunc(marks, func(m mark) bool {
+	return slices.DeleteFunc(marks, func(m Mark) bool {
 		return m.Log != p.Log && !slices.ContainsFunc(logs, func(l config.Log) bool { return l.Name == m.Log })
 	}), problems
 }

@@ -1,4 +1,4 @@
-package audit
+package register
 
 import (
 	"slices"
@@ -8,22 +8,24 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/dates"
+	"riskprop/party/internal/heads"
+	"riskprop/party/internal/prose"
 )
 
 // addDoubts says why some rows may be wrong.
 func (b *builder) addDoubts() {
-	notes := &b.register.Notes
+	notes := &b.result.Notes
 	var released []string
 	outdated, missed := false, false
-	for _, r := range b.register.Months {
-		terms, _ := b.known.Invitation.Terms(r.Month) // each row has terms
-		_, later := b.stated(r.Month, func(s statement) bool { return int(s.Edition) > terms.Edition })
+	for _, r := range b.result.Months {
+		terms, _ := b.survey.known.Invitation.Terms(r.Month) // each row has terms
+		_, later := b.survey.stated(r.Month, func(s statement) bool { return int(s.Edition) > terms.Edition })
 		outdated = outdated || later
-		missed = missed || r.State == stateMissed
-		if r.State == stateOpen && b.consents[r.Log] != nil {
+		missed = missed || r.State == StateMissed
+		if r.State == StateOpen && b.survey.consents[r.Log] != nil {
 			released = append(released, r.Month)
 		}
-		if r.Basis == basisExports && b.isRepeated(r.Month) && r.Runs < r.MaxRuns {
+		if r.Basis == BasisExports && b.survey.isRepeated(r.Month) && r.Runs < r.MaxRuns {
 			notes.addf("%s was repeated, and its row counts only the exported runs: export each with --session.",
 				r.Month)
 		}
@@ -34,7 +36,7 @@ func (b *builder) addDoubts() {
 	}
 	if released != nil {
 		notes.addf("A bank has released the log of these open months, so a later edition of the invitation "+
-			"may have closed or moved them: %s.", shorten(released))
+			"may have closed or moved them: %s.", prose.Shorten(released))
 	}
 	if missed {
 		notes.addf("A month also appears as missed if a restore has lost its session. " +
@@ -43,7 +45,7 @@ func (b *builder) addDoubts() {
 }
 
 // addSessionNotes names the sessions with weak keys, and the runs that an archive cannot replay.
-func (b *builder) addSessionNotes(entries []*entry) {
+func (b *builder) addSessionNotes(entries []*Entry) {
 	var weak, unexported []string
 	for _, e := range entries {
 		if e.hasTestKey() {
@@ -53,20 +55,20 @@ func (b *builder) addSessionNotes(entries []*entry) {
 			unexported = append(unexported, e.Session)
 		}
 	}
-	notes := &b.register.Notes
+	notes := &b.result.Notes
 	if weak != nil {
 		notes.addf("Keys of fewer than %d bits are for tests, so whoever has the log or an export "+
-			"may be able to read all scores of: %s.", config.SecureKeyBits, shorten(weak))
+			"may be able to read all scores of: %s.", config.SecureKeyBits, prose.Shorten(weak))
 	}
-	if unexported != nil && len(b.Evidence) > 0 {
+	if unexported != nil && b.HasEvidence {
 		notes.addf("These runs are known only from saved heads, and have no sound and complete export to replay: %s.",
 			strings.Join(unexported, ", "))
 	}
 }
 
 // hasTestKey reports whether a session has generated a weak key, and scores may have been sent under it.
-func (e *entry) hasTestKey() bool {
-	if e.described == nil || !e.Run && e.Status != statusResult {
+func (e *Entry) hasTestKey() bool {
+	if e.described == nil || !e.Run && e.Status != heads.StatusResult {
 		return false
 	}
 	bits := max(e.described.Propagate.KeyBits, e.described.Keygen.KeyBits)
@@ -75,62 +77,62 @@ func (e *entry) hasTestKey() bool {
 
 // uncomparedLogs returns the logs that are known only from the saved heads of one party.
 func (b *builder) uncomparedLogs() (names []string) {
-	for _, s := range b.logs {
-		isSecond := func(other *source) bool {
-			return other.logName == s.logName && (other.saved == nil || other.saved.Saver != s.saved.Saver)
+	for _, s := range b.survey.logs {
+		isSecond := func(other *Source) bool {
+			return other.LogName == s.LogName && (other.Saved == nil || other.Saved.Saver != s.Saved.Saver)
 		}
-		if s.saved != nil && !slices.ContainsFunc(b.logs, isSecond) {
-			names = append(names, s.logName)
+		if s.Saved != nil && !slices.ContainsFunc(b.survey.logs, isSecond) {
+			names = append(names, s.LogName)
 		}
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
 }
 
-// addNotes says what the register rests on, and what it leaves out.
+// addNotes says how far the register's sources can be trusted, and what it leaves out.
 func (b *builder) addNotes() {
-	notes := &b.register.Notes
-	if slices.ContainsFunc(b.logs, func(s *source) bool { return s.saved != nil }) {
+	notes := &b.result.Notes
+	if slices.ContainsFunc(b.survey.logs, func(s *Source) bool { return s.Saved != nil }) {
 		notes.addf("In saved heads, the signatures, transcript chains and manifests are verified. The outcomes, " +
 			"the exact numbers of scores, the log's name, and that no whole session was removed, are only the " +
 			"record of the parties that saved them. An export confirms the outcome and the numbers of its session.")
 	}
 	if logs := b.uncomparedLogs(); logs != nil {
 		notes.addf("The heads of these logs come from one party, so add another party's copy to compare: %s.",
-			shorten(logs))
+			prose.Shorten(logs))
 	}
-	if slices.ContainsFunc(b.register.Months, func(r *row) bool { return r.Basis == basisExports }) {
+	if slices.ContainsFunc(b.result.Months, func(r *Row) bool { return r.Basis == BasisExports }) {
 		notes.addf("Exports cannot show that their month had no further session. Its log or saved heads can.")
 	}
 	var unread, replaced []string
-	for _, log := range b.known.Invitation.Logs(b.now()) {
+	for _, log := range b.survey.known.Invitation.Logs(b.Now()) {
 		switch {
-		case b.hasLog(log.Name):
-		case b.isClosed(log.Name):
+		case b.survey.hasLog(log.Name):
+		case b.isUnreadable(log.Name):
 			unread = append(unread, log.Name)
-		case log.Replaced && b.client != nil:
+		case log.Replaced && b.Party != nil:
 			replaced = append(replaced, log.Name)
 		}
 	}
 	if unread != nil {
 		notes.addf("The months of these logs are left out, since the configuration names another log, "+
-			"or the bank is no member of them: %s.", shorten(unread))
+			"or the bank is no member of them: %s.", prose.Shorten(unread))
 	}
 	if replaced != nil {
 		notes.addf("Earlier editions name logs that neither answer nor have saved heads, "+
-			"and may never have existed: %s.", shorten(replaced))
+			"and may never have existed: %s.", prose.Shorten(replaced))
 	}
-	if !b.since.IsZero() {
+	if !b.Since.IsZero() {
 		notes.addf("Months before %s are left out, unless a session of theirs began on %s or later.",
-			b.since.Format(dates.MonthLayout), b.since.Format(time.DateOnly))
+			b.Since.Format(dates.MonthLayout), b.Since.Format(time.DateOnly))
 	}
 	var later []string
-	for _, e := range b.entries {
+	for _, e := range b.survey.entries {
 		if b.isAfterPeriod(e.month) && !slices.Contains(later, e.Session) {
 			later = append(later, e.Session)
 		}
 	}
 	if later != nil {
-		notes.addf("These sessions name a month after %s, and are not checked: %s.", b.Until, shorten(later))
+		notes.addf("These sessions name a month after %s, and are not checked: %s.", b.Until, prose.Shorten(later))
 	}
 }

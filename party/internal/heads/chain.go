@@ -1,4 +1,7 @@
-package audit
+// Package heads reads what the signed heads on a log prove without their parts: which sessions
+// began, who took part, and which transcripts a majority signed. The heads and manifests are all
+// that remains of a retired log.
+package heads
 
 import (
 	"context"
@@ -12,14 +15,14 @@ import (
 	"riskprop/schema"
 )
 
-// chain is what the heads of a session show without their parts.
-type chain struct {
+// Chain is what the heads of a session show without their parts.
+type Chain struct {
 	party.Session
-	senders map[string]bool        // under whose names there are heads, valid or not
+	Senders map[string]bool        // under whose names there are heads, valid or not
 	rounds  map[int][]schema.Event // the valid heads, without votes and aborts
 	pages   map[[32]byte][32]byte  // by the digest of each page, that of the page before
 	votes   []schema.Event
-	aborts  []schema.Event
+	Aborts  []schema.Event
 
 	// trail has the initial transcript, and each that follows from it and that a majority has signed.
 	trail []position
@@ -31,8 +34,10 @@ type position struct {
 	transcript [32]byte
 }
 
-func readChain(ctx context.Context, log bus.Log, named party.Session) (*chain, error) {
-	c := &chain{Session: named, senders: make(map[string]bool), rounds: make(map[int][]schema.Event),
+// ReadChain reads the heads of a session, and follows its transcript as far as a majority has
+// signed it.
+func ReadChain(ctx context.Context, log bus.Log, named party.Session) (*Chain, error) {
+	c := &Chain{Session: named, Senders: make(map[string]bool), rounds: make(map[int][]schema.Event),
 		pages: make(map[[32]byte][32]byte)}
 	if err := bus.ReadAll(ctx, log, 0, schema.HeadFilter(named.ID, named.Proto), c.add); err != nil {
 		return nil, err
@@ -44,14 +49,14 @@ func readChain(ctx context.Context, log bus.Log, named party.Session) (*chain, e
 	return c, nil
 }
 
-func (c *chain) add(r bus.Record) error {
+func (c *Chain) add(r bus.Record) error {
 	if slot, err := schema.ParseSubject(r.Subject); err == nil {
-		c.senders[slot.From] = true
+		c.Senders[slot.From] = true
 	}
 	switch event, err := schema.Open(r.Subject, r.Data, c.Roster); {
 	case err != nil:
 	case event.Head.Abort != nil:
-		c.aborts = append(c.aborts, event)
+		c.Aborts = append(c.Aborts, event)
 	case event.Head.Kind == schema.Vote:
 		c.votes = append(c.votes, event)
 	case event.Slot.Page > 0:
@@ -63,7 +68,7 @@ func (c *chain) add(r bus.Record) error {
 }
 
 // next returns the position that a majority has signed after a round.
-func (c *chain) next(at position) (position, bool) {
+func (c *Chain) next(at position) (position, bool) {
 	next := position{at.round + 1, c.after(at, 0)}
 	if c.isMajority(sendersOf(c.headsAt(next))) {
 		return next, true
@@ -78,7 +83,7 @@ func (c *chain) next(at position) (position, bool) {
 }
 
 // headsAt returns the heads that continue a transcript, and have all their pages.
-func (c *chain) headsAt(at position) []schema.Event {
+func (c *Chain) headsAt(at position) []schema.Event {
 	return slices.DeleteFunc(slices.Clone(c.rounds[at.round]), func(e schema.Event) bool {
 		found := true
 		for page := e.Head.Before; found && page != [32]byte{}; {
@@ -88,13 +93,13 @@ func (c *chain) headsAt(at position) []schema.Event {
 	})
 }
 
-func (c *chain) votesAt(at position) []schema.Event {
+func (c *Chain) votesAt(at position) []schema.Event {
 	other := func(e schema.Event) bool { return e.Head.Transcript != at.transcript }
 	return slices.DeleteFunc(slices.Clone(c.votes), other)
 }
 
 // after returns the transcript after a round that has gone on without some members.
-func (c *chain) after(at position, absent schema.Members) [32]byte {
+func (c *Chain) after(at position, absent schema.Members) [32]byte {
 	digests := make([][32]byte, c.Roster.Len())
 	for _, e := range c.headsAt(at) {
 		if !absent.Has(e.Sender) {
@@ -106,7 +111,7 @@ func (c *chain) after(at position, absent schema.Members) [32]byte {
 
 // endings returns the transcripts that a round decided by votes may lead to. No head says whose
 // parts were wrong, so it tries the suspects together, and each member alone.
-func (c *chain) endings(at position, suspects schema.Members) (list [][32]byte) {
+func (c *Chain) endings(at position, suspects schema.Members) (list [][32]byte) {
 	choices := map[schema.Members]bool{0: true}
 	for _, vote := range c.votesAt(at) {
 		choices[c.setOf(vote.Head.Absent)] = true
@@ -120,27 +125,43 @@ func (c *chain) endings(at position, suspects schema.Members) (list [][32]byte) 
 	return list
 }
 
-func (c *chain) last() position { return c.trail[len(c.trail)-1] }
+func (c *Chain) last() position { return c.trail[len(c.trail)-1] }
 
 // endsIn reports whether a transcript, in hexadecimal, follows from the last round.
-func (c *chain) endsIn(transcript string, without []string) bool {
+func (c *Chain) endsIn(transcript string, without []string) bool {
 	same := func(t [32]byte) bool { return fmt.Sprintf("%x", t) == transcript }
 	return slices.ContainsFunc(c.endings(c.last(), c.setOf(without)), same)
 }
 
-// leadsTo is endsIn for any round.
-func (c *chain) leadsTo(transcript string, without []string) bool {
+// leadsTo reports whether a transcript, in hexadecimal, is the one before or after any round.
+func (c *Chain) leadsTo(transcript string, without []string) bool {
 	same := func(at position) bool { return fmt.Sprintf("%x", at.transcript) == transcript }
 	return slices.ContainsFunc(c.trail, same) || c.endsIn(transcript, without)
 }
 
-// overlaps reports whether one of two chains is the beginning of the other.
-func (c *chain) overlaps(other *chain) bool {
-	return slices.Contains(c.trail, other.last()) || slices.Contains(other.trail, c.last())
+// Confirms reports whether the chain has a transcript, given in hexadecimal. The chain of an
+// unknown roster cannot be followed, and so refutes no transcript.
+func (c *Chain) Confirms(transcript string) bool {
+	unknown := len(c.headsAt(c.trail[0])) == 0 && len(c.Senders) >= schema.MinMembers
+	silent := c.names(sendersOf(c.rounds[0]) &^ sendersOf(c.votesAt(c.last())))
+	return unknown || c.leadsTo(transcript, silent)
 }
 
+// Len returns the number of transcripts in the chain, including the initial one.
+func (c *Chain) Len() int { return len(c.trail) }
+
+// Contains reports whether another chain is the beginning of this one, or all of it.
+func (c *Chain) Contains(other *Chain) bool { return slices.Contains(c.trail, other.last()) }
+
+// Starters returns the members that have signed a first head.
+func (c *Chain) Starters() []string { return c.names(sendersOf(c.rounds[0])) }
+
+// ReachedVoting reports whether a majority has voted in any round. Members vote only after they
+// have sent their scores.
+func (c *Chain) ReachedVoting() bool { return c.isMajority(sendersOf(c.votes)) }
+
 // sendersAfter returns the members with a head in any later round.
-func (c *chain) sendersAfter(round int) (senders schema.Members) {
+func (c *Chain) sendersAfter(round int) (senders schema.Members) {
 	for number, heads := range c.rounds {
 		if number > round {
 			senders |= sendersOf(heads)
@@ -149,17 +170,17 @@ func (c *chain) sendersAfter(round int) (senders schema.Members) {
 	return senders
 }
 
-// isJoint reports whether all members have begun the session, or several have gone on in it. A
+// IsJoint reports whether all members have begun the session, or several have gone on in it. A
 // single member can write any number of other sessions.
-func (c *chain) isJoint() bool {
+func (c *Chain) IsJoint() bool {
 	return len(c.rounds[0]) == c.Roster.Len() || c.sendersAfter(0).Len() > 1
 }
 
-// isVoted reports whether a majority has voted on the last round, as it does when it opens scores.
-func (c *chain) isVoted() bool { return c.isMajority(sendersOf(c.votesAt(c.last()))) }
+// IsVoted reports whether a majority has voted on the last round, as it does when it opens scores.
+func (c *Chain) IsVoted() bool { return c.isMajority(sendersOf(c.votesAt(c.last()))) }
 
 // gap says which heads are missing by the signatures of a majority, or returns "".
-func (c *chain) gap() string {
+func (c *Chain) gap() string {
 	last := c.last()
 	onTrail := func(vote schema.Event) bool {
 		return slices.ContainsFunc(c.trail, func(at position) bool { return at.transcript == vote.Head.Transcript })
@@ -168,22 +189,22 @@ func (c *chain) gap() string {
 		return fmt.Sprintf("the transcript chain breaks after round %d", last.round)
 	}
 	// A member is absent from the first voted round only if a vote lists it, or it has left.
-	missing := sendersOf(c.rounds[last.round-1]) &^ c.sendersAfter(last.round-1) &^ sendersOf(c.aborts)
+	missing := sendersOf(c.rounds[last.round-1]) &^ c.sendersAfter(last.round-1) &^ sendersOf(c.Aborts)
 	for _, vote := range c.votesAt(last) {
 		missing &^= c.setOf(vote.Head.Absent)
 	}
-	if missing != 0 && c.isVoted() {
+	if missing != 0 && c.IsVoted() {
 		return fmt.Sprintf("round %d lacks the head of %s, which its votes count",
 			last.round, human.List(c.names(missing)))
 	}
 	return ""
 }
 
-func (c *chain) isMajority(m schema.Members) bool { return 2*m.Len() > c.Roster.Len() }
+func (c *Chain) isMajority(m schema.Members) bool { return 2*m.Len() > c.Roster.Len() }
 
-func (c *chain) names(m schema.Members) []string { return m.Names(c.Roster.Names()) }
+func (c *Chain) names(m schema.Members) []string { return m.Names(c.Roster.Names()) }
 
-func (c *chain) setOf(names []string) (set schema.Members) {
+func (c *Chain) setOf(names []string) (set schema.Members) {
 	for _, name := range names {
 		if i, found := c.Roster.Index(name); found {
 			set |= 1 << i

@@ -1,0 +1,42 @@
+package audit
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"riskprop/bus/jet"
+	"riskprop/party/config"
+	"riskprop/party/internal/register"
+)
+
+// Losses names the sessions that a bank's files record, and that its logs lack or have with another
+// transcript, and any such file that is unreadable. It passes over forgotten months and retired
+// logs. The handle is that of p.Log. It is exported for riskprop's own commands.
+func Losses(ctx context.Context, p *config.Party, known *config.Consortium, log *jet.Log) ([]string, error) {
+	forgotten, err := p.Forgotten()
+	if err != nil {
+		return nil, err
+	}
+	marks, losses := register.ReadMarks(p, time.Now())
+	marks = slices.DeleteFunc(marks, func(m register.Mark) bool {
+		return forgotten.Has(m.Month()) || hasSavedHeads(p, m.Log)
+	})
+	if len(marks) == 0 {
+		return losses, nil
+	}
+	own := liveSource(p, known, log, p.Log)
+	logs := slices.DeleteFunc(register.ReadableLogs(p, time.Now()), func(l config.Log) bool {
+		return l.Name == p.Log || hasSavedHeads(p, l.Name)
+	})
+	others, err := openLogs(ctx, p, own, logs)
+	if err != nil {
+		return nil, err
+	}
+	var sources []*register.Source
+	for _, s := range append(others, own) {
+		sources = append(sources, s.forRegister())
+	}
+	lost, err := register.Losses(ctx, known, sources, p.Name, marks)
+	return append(losses, lost...), err
+}

@@ -1,0 +1,88 @@
+package heads
+
+import (
+	"fmt"
+	"slices"
+
+	"riskprop/crypto/ladder"
+	"riskprop/party"
+	"riskprop/party/internal/evidence"
+	"riskprop/party/propagate"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// The statuses of a session in the register and in saved heads.
+const (
+	StatusResult     = "result"
+	StatusFailed     = "failed"
+	StatusUnfinished = "unfinished"
+	StatusUnverified = "unverified" // refuted, or impossible to replay
+	StatusLost       = "lost"
+)
+
+// FindReplay returns the recorded replay of a session.
+func FindReplay(replays []evidence.Replay, named party.Session) (evidence.Replay, bool) {
+	at := slices.IndexFunc(replays, func(r evidence.Replay) bool {
+		return r.Session == named.ID && r.Protocol == named.Proto
+	})
+	if at < 0 {
+		return evidence.Replay{}, false
+	}
+	return replays[at], true
+}
+
+// Contradiction says why a recorded replay cannot be that of these heads, or returns "". described
+// is nil if the session has no valid manifest.
+func (c *Chain) Contradiction(r evidence.Replay, described *session.Description) string {
+	switch {
+	case r.Status == StatusUnverified && r.Released == nil:
+		return ""
+	case !slices.Contains([]string{StatusResult, StatusFailed, StatusUnfinished, StatusUnverified}, r.Status):
+		return "the file records no replay of it"
+	case c.gap() != "":
+		return c.gap()
+	case described == nil || len(c.trail) > 1 && described.Signers < c.Roster.Len():
+		return "a manifest is missing or changed"
+	case !c.leadsTo(r.Transcript, r.Without), r.Status == StatusResult && !c.endsIn(r.Transcript, r.Without):
+		return "the heads do not lead to the recorded transcript"
+	case r.Status == StatusFailed && c.Aborts == nil:
+		return "no member has signed the recorded failure"
+	case r.Released != nil, r.Status == StatusResult && described.Propagate.AlertShare > 0:
+		return c.checkReleased(r.Released, described)
+	}
+	return ""
+}
+
+// partOverhead bounds the bytes of a part beyond its data.
+const partOverhead = 40
+
+// checkReleased compares recorded counts with the signed budgets, and with the signed size of the
+// round release, which has the masks of each bank's released scores in whole words.
+func (c *Chain) checkReleased(released map[string]int, described *session.Description) string {
+	m := described.Propagate
+	if m.AlertShare == 0 || len(released) != c.Roster.Len() {
+		return "the recorded numbers of scores are not those of this session"
+	}
+	planes := ladder.Sharing{Parties: c.Roster.Len()}.Planes() * (propagate.Rules(m).AlertBits() + ladder.Fraction)
+	size := 0
+	for _, name := range c.Roster.Names() {
+		count, found := released[name]
+		if budget := m.Budget(described.Accounts[name]); !found || count < 0 || count > budget {
+			return fmt.Sprintf("the record gives %s %d scores, and its signed budget is %d", name, count, budget)
+		}
+		size += planes * ladder.Size(count)
+	}
+	fitting := slices.DeleteFunc(c.headsAt(c.last()), func(head schema.Event) bool {
+		excess := -size
+		for _, part := range head.Head.Parts {
+			excess += int(part.Size)
+		}
+		paged := head.Head.Before != [32]byte{} // it lists only the last parts
+		return !paged && (excess < 0 || excess > partOverhead*len(head.Head.Parts))
+	})
+	if !c.isMajority(sendersOf(fitting)) {
+		return "the recorded numbers of scores do not fit the signed size of their release"
+	}
+	return ""
+}

@@ -1,0 +1,63 @@
+package heads
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/schema"
+)
+
+// Sessions returns the sessions of a log in which a member has signed a manifest since a time, in
+// the order in which they began. others are the ids of those that none of the rosters can read.
+func Sessions(
+	ctx context.Context, log bus.Log, c *config.Consortium, since time.Time,
+) (sessions []party.Session, others []string, err error) {
+	rosters := Rosters(c)
+	known := make(map[party.Session]bool)
+	err = bus.ReadAll(ctx, log, 0, schema.FirstHeads, func(r bus.Record) error {
+		if r.Time.Before(since) {
+			return nil
+		}
+		if event, err := schema.OpenAny(r.Subject, r.Data, rosters); err == nil {
+			session := party.Session{Proto: event.Slot.Proto, ID: event.Slot.Session}
+			if !known[session] && len(event.Head.Parts) > 0 { // aborts and probes have no manifest
+				known[session] = true
+				sessions = append(sessions, session)
+			}
+			return nil
+		}
+		slot, err := schema.ParseSubject(r.Subject)
+		head, wrong := schema.DecodeHead(r.Data) // whoever has signed it
+		if err == nil && wrong == nil && len(head.Parts) > 0 && !slices.Contains(others, slot.Session) {
+			others = append(others, slot.Session)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, s := range sessions {
+		one, err := client.ConsortiumOf(ctx, log, c, s.ID)
+		if err != nil {
+			return nil, nil, err
+		}
+		sessions[i].Roster = one.Roster()
+	}
+	others = slices.DeleteFunc(others, func(id string) bool {
+		return slices.ContainsFunc(sessions, func(s party.Session) bool { return s.ID == id })
+	})
+	return sessions, others, nil
+}
+
+// Rosters returns the current and former rosters of a consortium.
+func Rosters(c *config.Consortium) (rosters []*schema.Roster) {
+	for _, one := range c.All() {
+		rosters = append(rosters, one.Roster())
+	}
+	return rosters
+}
