@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"riskprop/party"
 	"riskprop/party/client"
@@ -115,7 +114,8 @@ func (b *bank) replay(ctx context.Context, src *source, s *Session, described *s
 
 // examineAccusation adds to the outcome which error the replay of an accuser's side has found.
 func (s *Session) examineAccusation(failure error) {
-	accusation, accuser := strings.CutSuffix(s.Outcome, unexamined(s.Bank.Party))
+	accusation := s.accusation
+	accuser := accusation != "" && s.status.EndedBy == s.Bank.Party
 	if !accuser && s.State == session.Aborted && slices.Contains(s.enders, s.Bank.Party) { // after another member
 		accusation = fmt.Sprintf("%s. %s blames %s. ", s.Outcome, s.Bank.Party, party.Culprit(failure))
 		accuser = true

@@ -280,7 +280,7 @@ func (s *Session) judge(e *end, now time.Time) {
 	case s.State == session.Ended:
 		s.Holds, s.Outcome = true, s.result()
 	case s.State == session.Aborted && !errors.Is(e.failure, party.ErrSplit):
-		s.Outcome = "no result: " + s.aborted(where)
+		s.setAborted(where)
 		s.enders = s.endedHere(history)
 		s.Holds = slices.Contains(s.enders, s.status.EndedBy)
 		if !s.Holds {
@@ -346,22 +346,17 @@ func (s *Session) result() string {
 	return "the scores were opened"
 }
 
-// aborted says who has ended the session, and why.
-func (s *Session) aborted(where string) string {
+// setAborted sets the outcome to who ended the session, and why.
+func (s *Session) setAborted(where string) {
 	by, culprit := s.status.EndedBy, s.status.Culprit
-	text := fmt.Sprintf("%s ended the session in %s, with the words %q", by, where, s.status.Reason)
+	s.Outcome = fmt.Sprintf("no result: %s ended the session in %s, with the words %q", by, where, s.status.Reason)
 	if s.manifest.OwnKey() && s.Code != "" {
-		text += " and the code " + s.Code
+		s.Outcome += " and the code " + s.Code
 	}
 	if culprit != "" {
-		text += fmt.Sprintf(". %s blames %s. %s", by, culprit, unexamined(by))
+		s.accusation = fmt.Sprintf("%s. %s blames %s. ", s.Outcome, by, culprit)
+		s.Outcome = s.accusation + "This replay has not come to the error; one of the side of " + by + " can"
 	}
-	return text
-}
-
-// unexamined ends the outcome of a session whose accuser's side was not replayed.
-func unexamined(accuser string) string {
-	return "This replay has not come to the error; one of the side of " + accuser + " can"
 }
 
 // endedHere returns the members that have ended the session where the replay did. They sign the
@@ -448,6 +443,7 @@ func (r *replayer) assess(s *Session, e *end) {
 		s.Without = done.Report.Excluded
 		if len(s.Without) > 0 {
 			s.Outcome += " without " + human.List(s.Without)
+			s.accusation = "" // the outcome no longer ends with it
 		}
 		for _, reason := range done.Report.Left {
 			s.Left = append(s.Left, reasonText(reason))

@@ -97,6 +97,10 @@ type Session struct {
 	breach string // how it breaks the terms of its month
 	doubts texts  // about those terms
 
+	// accusation is the outcome of an abort that blames a member, without the last sentence. A
+	// replay of the accuser's side replaces that sentence with what it finds.
+	accusation string
+
 	settings string // see session.Description.Settings
 	manifest schema.PropagateManifest
 
