@@ -129,6 +129,8 @@ func arrows() []row {
 			"party/internal/store", std},
 		{"party/audit", shell, "bus bus/archive bus/disk bus/jet schema crypto/fixed party party/*", zerolog},
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
+		{"party/internal/sent", shell, "bus schema party party/client party/config party/internal/store " +
+			"party/node party/session", std},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", "github.com/minio/highwayhash"},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
 		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},

@@ -9,6 +9,7 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/disk"
 	"riskprop/party"
+	"riskprop/party/internal/sent"
 	"riskprop/party/node"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -21,10 +22,10 @@ type scoreGate struct {
 	log     bus.Log
 	machine *party.Machine
 
-	passed int     // the rounds before this one need no further decision
-	first  int     // the first round of scores; 0 until it begins
-	own    sentRun // from that round on
-	open   bool    // the run has its record
+	passed int      // the rounds before this one need no further decision
+	first  int      // the first round of scores; 0 until it begins
+	own    sent.Run // from that round on
+	open   bool     // the run has its record
 }
 
 // observe notes where the scores begin, and passes the event on to the run.
@@ -32,7 +33,7 @@ func (g *scoreGate) observe(e node.Event) {
 	if e.Kind == node.Began && e.Plan.Phase == propagate.Encryption {
 		_, transcript := g.machine.Position()
 		g.first = e.Round
-		g.own = g.member.ownRun()
+		g.own = g.member.limit().OwnRun()
 		g.own.Transcript = hex.EncodeToString(transcript[:])
 	}
 	g.member.show(e)
@@ -40,10 +41,10 @@ func (g *scoreGate) observe(e node.Event) {
 
 // pass returns an error if a record must not be written. It advances the watermark after the guard,
 // so that a refusal leaves no trace, and before the run is counted, so that a rollback costs none.
-func (g *scoreGate) pass(ctx context.Context, subject string, data []byte, w *watermark) error {
+func (g *scoreGate) pass(ctx context.Context, subject string, data []byte, w *sent.Watermark) error {
 	round := g.machine.Number()
 	if g.open || round < g.passed || g.isAbort(subject, data) {
-		return w.advance()
+		return w.Advance(g.machine)
 	}
 	if g.first > 0 {
 		err := g.passScores(ctx, w)
@@ -54,7 +55,7 @@ func (g *scoreGate) pass(ctx context.Context, subject string, data []byte, w *wa
 		return err
 	}
 	g.passed = round + 1
-	return w.advance()
+	return w.Advance(g.machine)
 }
 
 func (g *scoreGate) isAbort(subject string, data []byte) bool {
@@ -70,15 +71,15 @@ func (g *scoreGate) ask(scores bool) error {
 }
 
 // passScores precedes this process's first write in or after the first round of scores.
-func (g *scoreGate) passScores(ctx context.Context, w *watermark) error {
+func (g *scoreGate) passScores(ctx context.Context, w *sent.Watermark) error {
 	r := g.member
 	if g.machine.Number() > g.first { // the party has signed its scores, perhaps in an earlier release
-		if err := w.advance(); err != nil {
+		if err := w.Advance(g.machine); err != nil {
 			return err
 		}
 		return r.recordSigned(g.own)
 	}
-	logged, err := r.loggedRuns(ctx, g.log)
+	logged, err := r.limit().LoggedRuns(ctx, g.log)
 	if err != nil {
 		return err
 	}
@@ -89,10 +90,10 @@ func (g *scoreGate) passScores(ctx context.Context, w *watermark) error {
 	if err != nil {
 		return err
 	}
-	if err := w.advance(); err != nil {
+	if err := w.Advance(g.machine); err != nil {
 		return err
 	}
-	if err := r.claimRun(g.own, logged.sent); err != nil || resumes || r.sending == nil {
+	if err := r.claimRun(g.own, logged); err != nil || resumes || r.sending == nil {
 		return err
 	}
 	return r.sending()
@@ -100,31 +101,31 @@ func (g *scoreGate) passScores(ctx context.Context, w *watermark) error {
 
 // resumes reports whether a score of this run is on the log. Parts have no signature, so the
 // party's own files must confirm that it has come so far.
-func (g *scoreGate) resumes(ctx context.Context, w *watermark) (bool, error) {
+func (g *scoreGate) resumes(ctx context.Context, w *sent.Watermark) (bool, error) {
 	r := g.member
-	h, err := readSent(r.Config, g.own.Covers, nil)
-	if err != nil || w.before.round < g.first && !slices.ContainsFunc(h.runs, g.own.is) {
+	h, err := sent.ReadHistory(r.Config, g.own.Covers, nil)
+	if err != nil || w.StartRound() < g.first && !slices.ContainsFunc(h.Runs, g.own.Is) {
 		return false, err
 	}
-	return r.hasParts(ctx, g.log, r.named(), g.first)
+	return r.limit().HasParts(ctx, g.log, r.named(), g.first)
 }
 
 // claimRun gives a run its record, unless that would exceed the limit. Earlier runs get theirs
 // first, so that all processes compete for the same number.
-func (r *run) claimRun(own sentRun, logged []sentRun) error {
+func (r *run) claimRun(own sent.Run, logged []sent.Run) error {
 	for own.Covers != "" {
-		h, err := readSent(r.Config, own.Covers, logged)
+		h, err := sent.ReadHistory(r.Config, own.Covers, logged)
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(h.runs, own.is) {
-			return disk.SyncFolder(filepath.Dir(h.next)) // its creator may have been killed before that
+		if slices.ContainsFunc(h.Runs, own.Is) {
+			return disk.SyncFolder(filepath.Dir(h.Next)) // its creator may have been killed before that
 		}
-		own.MaxRuns = r.runLimit(h.runs)
-		if err := r.checkLimit(sessionsOf(h.runs), own.MaxRuns); err != nil {
+		own.MaxRuns = r.limit().MaxRuns(h)
+		if err := r.limit().Check(h.Sessions(), own.MaxRuns); err != nil {
 			return err
 		}
-		if err := h.recordNext(own); err != nil {
+		if err := h.RecordNext(own); err != nil {
 			return err
 		}
 	}
@@ -132,14 +133,14 @@ func (r *run) claimRun(own sentRun, logged []sentRun) error {
 }
 
 // recordSigned gives a record to a run whose scores are out, whatever the limit.
-func (r *run) recordSigned(own sentRun) error {
+func (r *run) recordSigned(own sent.Run) error {
 	for own.Covers != "" {
-		h, err := readSent(r.Config, own.Covers, nil)
-		if err != nil || slices.ContainsFunc(h.runs[:h.recorded], own.mayBe) {
+		h, err := sent.ReadHistory(r.Config, own.Covers, nil)
+		if err != nil || slices.ContainsFunc(h.Runs[:h.Recorded], own.MayBe) {
 			return err
 		}
-		own.MaxRuns = r.runLimit(h.runs)
-		if err := h.recordNext(own); err != nil {
+		own.MaxRuns = r.limit().MaxRuns(h)
+		if err := h.RecordNext(own); err != nil {
 			return err
 		}
 	}

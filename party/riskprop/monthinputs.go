@@ -12,6 +12,7 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/sent"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
@@ -100,7 +101,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	w.unreadable = cmp.Or(unloaded, err)
 	s.Broken = w.unreadable != nil || w.failure != nil && !s.Uploading // an upload may begin during Prepare
 	var inherited int
-	s.Sent, inherited, err = sentRuns(w.Config, w.Name())
+	s.Sent, inherited, err = sent.Sessions(w.Config, w.Name())
 	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
 	s.MaxRuns = cmp.Or(int(manifest.MaxRuns), inherited, w.terms.MaxRuns)
 	return s, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"riskprop/party/client"
+	"riskprop/party/internal/sent"
 	"riskprop/party/internal/store"
 	"riskprop/party/month"
 	"riskprop/schema"
@@ -45,7 +46,7 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 		terms := client.MonthTerms(all)
 		// Run reports the errors of an open month.
 		record, _ := store.ReadRecord(m.files().DataDir(name))
-		sent, _, _ := sentRuns(m.Config, terms.Month)
+		sessions, _, _ := sent.Sessions(m.Config, terms.Month)
 		started = started || record.Training != ""
 		begun := terms.Owns(record.Session)
 		end := all.Session.Deadline
@@ -59,7 +60,7 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 		case !terms.Retries && record.Failed == terms.Session:
 		case !begun && record.Finished() && !slices.Contains(m.Config.Invitation.Repeated(), terms.Month):
 			// A template with another name reaches back to the month.
-		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sent, terms.Owns):
+		case !begun && !record.Finished() && record.Training == "" && slices.ContainsFunc(sessions, terms.Owns):
 			// The bank has removed the data of a month that has run.
 		case terms.Deadline == 0 && started, time.Now().Before(end):
 			if !awaited || begun || !m.hasResults(terms) {

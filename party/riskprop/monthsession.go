@@ -11,6 +11,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/sent"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
@@ -107,7 +108,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 		w.call.Refused = next.Session
 		w.call.Unusable = next.Session
 		w.ending = w.explainRefusal(ctx, next.Session)
-	case errors.Is(err, party.ErrInput), errors.Is(err, bus.ErrTaken), errors.Is(err, errOtherLog):
+	case errors.Is(err, party.ErrInput), errors.Is(err, bus.ErrTaken), errors.Is(err, sent.ErrOtherLog):
 		w.call.Unusable = next.Session
 		w.ending = err
 	default:

@@ -10,6 +10,7 @@ import (
 	"riskprop/bus"
 	"riskprop/party/client"
 	"riskprop/party/human"
+	"riskprop/party/internal/sent"
 	"riskprop/party/session"
 	"riskprop/schema"
 )
@@ -70,7 +71,7 @@ func (r *run) announce(ctx context.Context, log bus.Log) ([]schema.Field, error)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.checkWatermark(ctx, log); err != nil {
+	if err := sent.CheckWatermark(ctx, r.Client, r.session, log); err != nil {
 		return nil, err
 	}
 	ready := schema.Note{Topic: schema.NoteReady, Name: r.session.ID, Digest: client.Outline(manifest)}

@@ -35,7 +35,7 @@ type run struct {
 	data     Data         // nil: the configuration's folder
 	cache    cache.Reader // of monthly, for data that are a Dir
 	trace    Trace
-	patience time.Duration // see rollbackPatience, which is the default
+	patience time.Duration // see sent.OpenWatermark
 	dry      bool
 	ledger   *ledger.Ledger // for a propagation
 	covers   string         // what its data are to cover
@@ -272,7 +272,7 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 	}
 	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share,
 		Ledger: r.ledger, Workers: r.workers, Ceilings: r.session.Ceilings}
-	return setup, r.checkRuns(ctx, log, manifest)
+	return setup, r.limit().CheckEarly(ctx, log, manifest)
 }
 
 // hasPassed reports whether a time has passed by the rule of a node: by this machine's clock, and
@@ -288,7 +288,7 @@ func (r *run) hasPassed(ctx context.Context, at time.Time) bool {
 
 // runNode runs the session's machine to its end, and shows what happens.
 func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) error {
-	guarded, err := r.newWatermark(log, machine)
+	guarded, err := r.newGatedLog(log, machine)
 	if err != nil {
 		return err
 	}
@@ -296,7 +296,7 @@ func (r *run) runNode(ctx context.Context, log bus.Log, machine *party.Machine) 
 	r.Logger.Info().Str("version", machine.Software).Str("consortium", r.Consortium.Fingerprint()).Msg("start")
 	r.Notify(Info, "%s takes part in %s %s with %s.",
 		r.Config.Name, r.session.Kind, r.session.ID, strings.Join(r.others(), ", "))
-	if guarded.before.round >= 0 {
+	if guarded.StartRound() >= 0 {
 		r.Notify(Info, "It has taken part before, and resumes from the log.")
 	}
 	r.phases = newPhaseLog(r.Hooks, 1)

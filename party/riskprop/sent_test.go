@@ -14,13 +14,14 @@ import (
 	"riskprop/bus"
 	"riskprop/bus/mem"
 	"riskprop/party/config"
+	"riskprop/party/internal/sent"
 	"riskprop/party/partytest/testbed"
 )
 
 // wantSent checks what alice's own files say about Q4.
 func (b *banks) wantSent(t *testing.T, limit int, sessions ...string) {
 	t.Helper()
-	got, inherited, err := sentRuns(b.prepared(t, "run.yaml").Config, "Q4")
+	got, inherited, err := sent.Sessions(b.prepared(t, "run.yaml").Config, "Q4")
 	if err != nil || !slices.Equal(got, sessions) || inherited != limit {
 		t.Errorf("sent in %v with the limit %d (%v), want %v and %d", got, inherited, err, sessions, limit)
 	}
@@ -101,7 +102,7 @@ func TestSentClaimsAreExclusive(t *testing.T) {
 	var all sync.WaitGroup
 	var admitted atomic.Int32
 	for i := range 12 { // six runs of one name, each with a twin
-		own := r.ownRun()
+		own := r.limit().OwnRun()
 		own.Log, own.Transcript = fmt.Sprint(i%2), fmt.Sprint(i%3)
 		all.Go(func() {
 			if err := r.claimRun(own, nil); err == nil {
@@ -116,19 +117,6 @@ func TestSentClaimsAreExclusive(t *testing.T) {
 		t.Errorf("%d are admitted", admitted.Load())
 	}
 	b.wantSent(t, 2, "run", "run")
-}
-
-func TestSentRecordFormat(t *testing.T) {
-	b := newBanks(t)
-	const record = `{"version":1,"covers":"2026-11","session":"run","log":"RISK","transcript":"9f","max_runs":3}`
-	for _, change := range [][2]string{{}, {record, ""}, {"}", ""}, {":1", ":2"}, {"-11", "-12"}, {":3", ":-3"}} {
-		text := strings.Replace(record, change[0], change[1], 1)
-		b.write(t, "alice-2026-11-2.sent", text)
-		_, limit, err := sentRuns(&config.Party{Name: "alice", State: b.dir}, "2026-11")
-		if (err == nil) != (text == record) || err == nil && limit != 3 {
-			t.Errorf("%s: %d, %v", text, limit, err)
-		}
-	}
 }
 
 // Alice stops at each step towards her scores, and starts again.

@@ -1,0 +1,120 @@
+// Package sent remembers what a member has sent, so that a restart, a second process or a restored
+// log cannot make it reveal more than it has agreed to.
+//
+//   - [History] lists the runs in which the bank has sent scores for the same data.
+//   - [Limit] applies max_runs to a session, from that history and from the log.
+//   - [Watermark] detects that a session's log was replaced or rolled back.
+//
+// The gate in party/riskprop consults them before a record leaves. Package store has the formats of
+// their files.
+package sent
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"riskprop/party/config"
+	"riskprop/party/internal/store"
+	"riskprop/schema"
+)
+
+// Run is a run in which a bank has sent scores.
+type Run store.Sent
+
+// MayBe reports whether two runs may be the same one. An unknown log or transcript matches any.
+func (s Run) MayBe(other Run) bool {
+	fits := func(a, b string) bool { return a == b || a == "" || b == "" }
+	return s.Session == other.Session && fits(s.Log, other.Log) && fits(s.Transcript, other.Transcript)
+}
+
+// Is reports whether two runs are known to be the same.
+func (s Run) Is(other Run) bool {
+	return s.MayBe(other) && s.Transcript != "" && other.Transcript != ""
+}
+
+// Sessions returns the sessions in which a bank has sent scores for covers, oldest first, and the
+// limit that a session without max_runs inherits from them, or 0. It reads only local files.
+func Sessions(c *config.Party, covers string) (sessions []string, limit int, err error) {
+	h, err := ReadHistory(c, covers, nil)
+	return h.Sessions(), h.inheritedLimit(), err
+}
+
+// Sessions returns the session of each run.
+func (h History) Sessions() (sessions []string) {
+	for _, s := range h.Runs {
+		sessions = append(sessions, s.Session)
+	}
+	return sessions
+}
+
+// inheritedLimit returns the limit of the last run that had one, or 0.
+func (h History) inheritedLimit() (limit int) {
+	for _, s := range h.Runs {
+		limit = cmp.Or(s.MaxRuns, limit)
+	}
+	return limit
+}
+
+// History is what a bank knows of its runs that cover the same data.
+type History struct {
+	Runs     []Run
+	Recorded int    // Runs[:Recorded] have a record; the others are known from results or the log
+	Next     string // path of the next record
+}
+
+// ReadHistory returns the union of a bank's records, its stored results and the runs on the log.
+func ReadHistory(c *config.Party, covers string, logged []Run) (History, error) {
+	if covers == "" {
+		return History{}, nil
+	}
+	// Results come first. Another process writes its record before its result, so in this order no
+	// result is seen without its record.
+	stored, unlisted := storedRuns(c, covers)
+	records, next, err := c.Store().SentRecords(covers)
+	if err := cmp.Or(unlisted, err); err != nil {
+		return History{}, fmt.Errorf("max_runs cannot be checked: %w", err)
+	}
+	h := History{Recorded: len(records), Next: next}
+	for _, s := range records {
+		h.Runs = append(h.Runs, Run(s))
+	}
+	for _, s := range slices.Concat(stored, logged) {
+		if !slices.ContainsFunc(h.Runs, s.MayBe) {
+			h.Runs = append(h.Runs, s)
+		}
+	}
+	return h, nil
+}
+
+// RecordNext creates the record of the first run that has none. If all have one, it records the
+// caller's own run. It is no error if another process takes the number first: the caller reads the
+// history again in any case.
+func (h History) RecordNext(own Run) error {
+	s := own
+	if h.Recorded < len(h.Runs) {
+		s = h.Runs[h.Recorded]
+	}
+	s.Covers = own.Covers
+	err := store.Sent(s).Create(h.Next)
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return err
+}
+
+// storedRuns returns the runs of which a bank has readable results, oldest first.
+func storedRuns(c *config.Party, covers string) (runs []Run, err error) {
+	stored, err := store.RunHeaders(c.Scores)
+	stored = slices.DeleteFunc(stored, func(run store.Run) bool {
+		joint := run.Consortium != "" && schema.ValidateSession(run.Session) == nil
+		return !joint || run.Bank != c.Name || run.Covers() != covers
+	})
+	slices.SortStableFunc(stored, func(a, b store.Run) int { return a.Written().Compare(b.Written()) })
+	for _, run := range stored {
+		runs = append(runs, Run{Session: run.Session, MaxRuns: run.MaxRuns()})
+	}
+	return runs, err
+}

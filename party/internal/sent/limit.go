@@ -1,0 +1,105 @@
+package sent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/config"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// Limit applies max_runs to one session of a member. It reads the bank's files and the log afresh
+// for every question, since other processes of the bank may be running sessions too.
+type Limit struct {
+	Config     *config.Party
+	Consortium *config.Consortium // of the session
+	Session    *config.Session
+
+	// HasPassed reports whether the deadline of another session has passed.
+	HasPassed func(ctx context.Context, deadline time.Time) bool
+}
+
+func (l Limit) roster() *schema.Roster { return l.Consortium.Roster() }
+
+// CheckEarly returns an error if this member has sent scores in max_runs other sessions that cover
+// the same data, or still can. Every session gives other sums of the same scores, with fresh noise,
+// and what was sent in one can be opened in another. A session goes on if it has sent scores
+// itself, or has ended. This check only saves work: the gate enforces the limit.
+func (l Limit) CheckEarly(ctx context.Context, log bus.Log, manifest schema.PropagateManifest) error {
+	logged, err := l.readLog(ctx, log)
+	if err != nil || logged.own.aborted {
+		return err
+	}
+	h, err := ReadHistory(l.Config, manifest.Covers, logged.sent)
+	if err != nil {
+		return err
+	}
+	mayResume := func(s Run) bool { return s.Transcript != "" && s.MayBe(l.OwnRun()) }
+	if logged.own.begun && slices.ContainsFunc(h.Runs, mayResume) {
+		return nil
+	}
+	earlier := h.Sessions()
+	for _, id := range logged.open {
+		if !slices.Contains(earlier, id) {
+			earlier = append(earlier, id)
+		}
+	}
+	refusal := l.Check(earlier, l.MaxRuns(h))
+	if refusal == nil {
+		return nil
+	}
+	named := party.Session{Proto: l.Session.Kind, ID: l.Session.ID, Roster: l.roster()}
+	own := &session.Description{Session: named, Propagate: manifest}
+	if sent, err := l.sentScores(ctx, log, own, logged.own); err != nil || sent {
+		return err
+	}
+	return refusal
+}
+
+// OwnRun describes the session's run. It lacks the transcript, which only the running session
+// knows.
+func (l Limit) OwnRun() Run {
+	m, _ := l.Session.Propagation() // a key generation covers nothing
+	return Run{Covers: m.Covers, Session: l.Session.ID, Log: l.Config.Log, MaxRuns: int(m.MaxRuns)}
+}
+
+// invitation returns the party's invitation if the session covers a month, or else nil.
+func (l Limit) invitation() *config.Invitation {
+	if !config.IsMonth(l.OwnRun().Covers) {
+		return nil
+	}
+	return cmp.Or(l.Config.Invitation, l.Consortium.Invitation)
+}
+
+// MaxRuns returns the session's max_runs, or else that of earlier runs, or else the invitation's.
+func (l Limit) MaxRuns(earlier History) int {
+	own := l.OwnRun()
+	limit := cmp.Or(own.MaxRuns, earlier.inheritedLimit())
+	if v := l.invitation(); v != nil && limit == 0 {
+		terms, _ := v.Terms(own.Covers) // a month that is out of range has none
+		return terms.MaxRuns
+	}
+	return limit
+}
+
+// Check returns an error if a limit allows no run after the earlier ones.
+func (l Limit) Check(earlier []string, limit int) error {
+	if limit == 0 || len(earlier) < limit {
+		return nil
+	}
+	covers := l.OwnRun().Covers
+	remedy := fmt.Sprintf("they all set max_runs: %d", len(earlier)+1)
+	if l.invitation() != nil {
+		remedy = "the operator runs riskprop invite --repeat " + covers + ", and they all join"
+	}
+	return fmt.Errorf("%s covers %s, as %s did, and max_runs allows %d such sessions: each reveals more about the "+
+		"scores of other banks. If all banks accept that, %s; see docs/troubleshooting.md",
+		l.Session.ID, covers, strings.Join(earlier, ", "), limit, remedy)
+}

@@ -1,0 +1,181 @@
+package sent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"riskprop/bus"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/session"
+	"riskprop/schema"
+)
+
+// progress is how far a propagation has come, by the heads on the log.
+type progress struct {
+	begun   bool // by this member
+	round   int  // the last in which this member has listed parts
+	aborted bool // by anybody
+}
+
+// runsOnLog is what the log shows of a member's sessions that cover the same data.
+type runsOnLog struct {
+	own  progress // of this session
+	sent []Run    // other sessions in which it has sent scores
+	open []string // other sessions of this roster in which it still can
+}
+
+// LoggedRuns returns the other runs on the same data in which the log shows scores of this member.
+func (l Limit) LoggedRuns(ctx context.Context, log bus.Log) ([]Run, error) {
+	found, err := l.readLog(ctx, log)
+	return found.sent, err
+}
+
+// readLog finds the member's sessions that cover the same data. If no limit can apply, it lists
+// none, which saves replaying them.
+func (l Limit) readLog(ctx context.Context, log bus.Log) (found runsOnLog, err error) {
+	covers := l.OwnRun().Covers
+	local, err := ReadHistory(l.Config, covers, nil)
+	if err != nil || covers == "" {
+		return found, err
+	}
+	others, sessions, err := l.readProgress(ctx, log)
+	if err != nil {
+		return found, err
+	}
+	found.own = sessions[l.Session.ID]
+	limited := l.MaxRuns(local) > 0
+	var same []*session.Description
+	for _, id := range others {
+		s, err := l.signedSession(ctx, log, id)
+		switch {
+		case !limited && (errors.Is(err, bus.ErrNone) || errors.Is(err, schema.ErrUntrusted)):
+		case errors.Is(err, bus.ErrNone):
+			return found, fmt.Errorf("max_runs cannot be checked: the log does not return the manifest that %s has "+
+				"signed for %s: ask the operator to run riskprop log check", l.Config.Name, id)
+		case err != nil:
+			return found, err
+		case s.Propagate.Covers == covers:
+			same = append(same, s)
+			limited = limited || s.Propagate.MaxRuns > 0
+		}
+	}
+	if !limited {
+		return found, nil
+	}
+	for _, s := range same {
+		m, p := s.Propagate, sessions[s.ID]
+		sent, err := l.sentScores(ctx, log, s, p)
+		if err != nil {
+			return found, err
+		}
+		expired := m.Deadline > 0 && l.HasPassed(ctx, time.Unix(int64(m.Deadline), 0))
+		if sent {
+			found.sent = append(found.sent, Run{Session: s.ID, Log: l.Config.Log, MaxRuns: int(m.MaxRuns)})
+		} else if !p.aborted && !expired && m.Roster == l.roster().Digest() {
+			found.open = append(found.open, s.ID)
+		}
+	}
+	return found, nil
+}
+
+// latestConsortium returns the latest consortium, with the former ones and the invitation.
+func (l Limit) latestConsortium() *config.Consortium {
+	v := l.Config.Invitation
+	if v == nil {
+		return l.Consortium
+	}
+	c := v.Consortium()
+	c.Invitation = v
+	return c
+}
+
+// knownRosters returns the session's roster, and all others that the party knows.
+func (l Limit) knownRosters() []*schema.Roster {
+	rosters := []*schema.Roster{l.roster()}
+	for _, c := range l.latestConsortium().All() {
+		if c.Roster().Digest() != l.roster().Digest() {
+			rosters = append(rosters, c.Roster())
+		}
+	}
+	return rosters
+}
+
+// readProgress returns the other propagations that this member has begun, and the progress of all.
+func (l Limit) readProgress(ctx context.Context, log bus.Log) ([]string, map[string]progress, error) {
+	var others []string
+	sessions := make(map[string]progress)
+	rosters := append(l.knownRosters(), l.roster().WithFormer())
+	err := bus.ReadAll(ctx, log, 0, schema.HeadFilter("*", schema.Propagate), func(record bus.Record) error {
+		event, err := schema.OpenAny(record.Subject, record.Data, rosters)
+		if err != nil {
+			return nil
+		}
+		slot, p := event.Slot, sessions[event.Slot.Session]
+		p.aborted = p.aborted || event.Head.Abort != nil
+		if slot.From == l.Config.Name && slot.Page == 0 && len(event.Head.Parts) > 0 {
+			p.begun = true
+			p.round = max(p.round, slot.Round)
+			if slot.Round == 0 && slot.Session != l.Session.ID {
+				others = append(others, slot.Session)
+			}
+		}
+		sessions[slot.Session] = p
+		return nil
+	})
+	return others, sessions, err
+}
+
+// signedSession returns a propagation as this member has signed it, with its present or former
+// keys. It has the roster of that session if the party knows it, and otherwise the present one.
+func (l Limit) signedSession(ctx context.Context, log bus.Log, id string) (s *session.Description, err error) {
+	rosters := l.knownRosters()
+	for _, roster := range rosters {
+		named := party.Session{Proto: schema.Propagate, ID: id, Roster: roster.WithFormer()}
+		s, err = session.SignedBy(ctx, log, named, l.Config.Name)
+		if !errors.Is(err, bus.ErrNone) {
+			break
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(rosters, func(roster *schema.Roster) bool { return roster.Digest() == s.Propagate.Roster })
+	s.Roster = rosters[max(i, 0)]
+	if i >= 0 || s.Propagate.Covers != l.OwnRun().Covers {
+		return s, nil
+	}
+	subset, err := client.ConsortiumOf(ctx, log, l.latestConsortium(), id) // of an attempt without some banks
+	if err != nil {
+		return nil, err
+	}
+	if subset.Roster().Digest() == s.Propagate.Roster {
+		s.Roster = subset.Roster()
+	}
+	return s, nil
+}
+
+// sentScores reports whether this member has sent scores in a session.
+func (l Limit) sentScores(ctx context.Context, log bus.Log, s *session.Description, p progress) (bool, error) {
+	first, err := s.EncryptionRound(ctx, log)
+	if err != nil || p.round >= first {
+		return true, err
+	}
+	return l.HasParts(ctx, log, s.Session, first)
+}
+
+// HasParts reports whether this member has begun to write to a member in a round. Parts precede
+// their head, and their recipient can open them without it.
+func (l Limit) HasParts(ctx context.Context, log bus.Log, s party.Session, round int) (bool, error) {
+	for _, name := range s.Roster.Names() {
+		part := schema.Slot{Session: s.ID, Proto: s.Proto, Round: round, To: name, From: l.Config.Name}
+		if _, err := log.Get(ctx, part.Subject()); !errors.Is(err, bus.ErrNone) {
+			return true, err
+		}
+	}
+	return false, nil
+}
