@@ -131,6 +131,11 @@ func arrows() []row {
 		{"party/local", shell, "bus bus/jet bus/natsserver schema party party/*", zerolog},
 		{"party/internal/sent", shell, "bus schema party party/client party/config party/internal/store " +
 			"party/node party/session", std},
+		{"party/internal/notify", shell, "party/client party/human party/internal/store", std},
+		{"party/internal/datadir", shell, "party/cache party/client party/config party/internal/notify " +
+			"party/internal/step party/internal/store", std},
+		{"party/internal/outcomes", shell, "party/client party/config party/human party/ledger " +
+			"party/internal/datadir party/internal/notify party/internal/store", std},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", "github.com/minio/highwayhash"},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
 		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},

@@ -40,17 +40,6 @@ func (d Dir) read(r cache.Reader, rules ledger.Rules, bank string, banks []strin
 	return r.Ledger(files, rules, bank, banks)
 }
 
-// uncached returns a reader that only shows its progress.
-func uncached(hooks Hooks) cache.Reader {
-	return cache.Reader{Progress: func(file string, percent int) { showSteps(hooks, "reading "+file, percent, 100) }}
-}
-
-func showSteps(hooks Hooks, text string, step, steps int) {
-	if hooks.Progress != nil {
-		hooks.Progress(Event{Kind: Activity, Text: text, Step: step, Steps: steps})
-	}
-}
-
 // Records are a bank's data in memory. They pass through the same reader as its files, so they give
 // the same scores and can be audited against such files. An error names the element with index i
 // as line i+2.

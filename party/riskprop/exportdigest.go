@@ -10,6 +10,7 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/internal/datadir"
 	"riskprop/party/internal/store"
 )
 
@@ -32,12 +33,12 @@ func (m *Month) exportDigest(month store.Month) (string, error) {
 
 // earlierDigest is exportDigest for an earlier month, whose unfinished export counts as none.
 func (w *monthWork) earlierDigest(month store.Month) (string, error) {
-	if err := checkKept(w.Config, month); err != nil {
+	if err := datadir.CheckKept(w.Config, month); err != nil {
 		return "", err
 	}
 	digest, err := w.exportDigest(month)
 	if errors.Is(err, export.ErrUnfinished) {
-		w.warnOnce("%v. Until then, %s serves only if it was prepared before", err, month)
+		w.notifier.WarnOnce("%v. Until then, %s serves only if it was prepared before", err, month)
 		return "", nil
 	}
 	return digest, err
@@ -49,7 +50,7 @@ func (w *monthWork) noteUpload(err error) error {
 		return err
 	}
 	w.upload = err
-	w.warnOnce("%v", err)
+	w.notifier.WarnOnce("%v", err)
 	return nil
 }
 
@@ -84,7 +85,7 @@ func listingDigest(mapping *config.Map, files []export.File) string {
 	for _, file := range files {
 		listing = fmt.Appendln(listing, file.Name, file.Size, file.ModTime.UnixNano())
 	}
-	return digestOf(listing)
+	return store.Digest(listing)
 }
 
 // withMarkers returns the files whose digest release 0.3.0 has stored, which include markers such

@@ -2,7 +2,6 @@ package riskprop
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
+	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/store"
 )
 
@@ -92,7 +92,16 @@ func Forget(c *config.Party, months config.Forgotten, dryRun bool) (*Erasure, er
 	}
 	e := m.describeErasure(months, items)
 	e.Training = training
-	return e, m.forgetOutcomes(e)
+	if c.Monthly == nil {
+		return e, nil
+	}
+	erased, err := outcomes.Forget(c, months, dryRun)
+	e.Rewritten = append(e.Rewritten, erased.Rewritten...)
+	if old := erased.Labels; old != nil {
+		e.Remaining = append(e.Remaining, RemainingPath{Path: c.Monthly.Labels, Kind: "labels",
+			Lines: old.Lines, Undated: old.Undated, Problems: old.Problems})
+	}
+	return e, err
 }
 
 // trainingMonths returns those with data or an export on which the bank's next model can train.
@@ -102,7 +111,7 @@ func (m *Month) trainingMonths() (months []string) {
 	}
 	now := dates.Month(time.Now())
 	next := store.Month(append(m.openBefore(store.Month(now), true), now)[0])
-	for _, month := range slices.Backward(next.Earlier(historyMonths)) {
+	for _, month := range slices.Backward(next.History()) {
 		if store.Exists(m.files().DataDir(month)) || store.Exists(m.exportDir(month)) {
 			months = append(months, string(month))
 		}
@@ -127,9 +136,9 @@ func (m *Month) checkClosed(months config.Forgotten) error {
 		switch bound := terms.Version == 1 && record.Session != "" && !record.Finished(); {
 		case months.Has(name):
 			refused = append(refused, name)
-		case bound && slices.ContainsFunc(month.Earlier(historyMonths), goes):
+		case bound && slices.ContainsFunc(month.History(), goes):
 			return fmt.Errorf("nothing was deleted: %s has begun, and builds on the %d months before it: "+
-				"let riskprop monthly finish it first", record.Session, historyMonths)
+				"let riskprop monthly finish it first", record.Session, store.HistoryMonths)
 		}
 	}
 	if refused != nil {
@@ -203,15 +212,4 @@ func (m *Month) margins(forgotten config.Forgotten) (paths []string) {
 		}
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { return !store.Exists(path) })
-}
-
-var errForgotten = errors.New("was deleted with riskprop forget, and is neither rebuilt nor run again")
-
-// checkKept returns an error that wraps errForgotten if the bank has forgotten a month.
-func checkKept(c *config.Party, month store.Month) error {
-	forgotten, err := c.Forgotten()
-	if forgotten.Has(string(month)) {
-		return fmt.Errorf("%s %w", month, errForgotten)
-	}
-	return err
 }

@@ -12,6 +12,7 @@ import (
 	"testing/fstest"
 
 	"riskprop/party/config"
+	"riskprop/party/internal/datadir"
 	"riskprop/party/internal/store"
 )
 
@@ -103,26 +104,26 @@ func TestForgetResumes(t *testing.T) {
 func TestForgetRefuses(t *testing.T) {
 	t.Parallel()
 	c, _ := bankToForget(t)
-	m := &Month{Party: Party{Config: c}}
+	folders := &datadir.Folders{Config: c}
 	months := config.Forgotten{Before: "2020-02"}
 	forget := func() error {
 		_, err := Forget(c, months, false)
 		return err
 	}
-	if err := m.locked("2020-01", forget); !errors.Is(err, store.ErrLocked) || checkKept(c, "2020-01") != nil {
+	if err := folders.WithLock("2020-01", forget); !errors.Is(err, store.ErrLocked) || datadir.CheckKept(c, "2020-01") != nil {
 		t.Errorf("while monthly is at work: %v", err)
 	}
 	if err := forget(); err != nil {
 		t.Fatal(err)
 	}
-	if err := m.locked("2020-01", nil); !errors.Is(err, errForgotten) {
+	if err := folders.WithLock("2020-01", nil); !errors.Is(err, datadir.ErrForgotten) {
 		t.Errorf("work on a forgotten month: %v", err)
 	}
 	months.Except = []string{"2020-01"}
 	if forget() == nil {
 		t.Error("a forgotten month is excepted")
 	}
-	if err := os.WriteFile(c.ForgottenFile(), []byte("{}"), 0o600); err != nil || checkKept(c, "2020-01") == nil {
+	if err := os.WriteFile(c.ForgottenFile(), []byte("{}"), 0o600); err != nil || datadir.CheckKept(c, "2020-01") == nil {
 		t.Errorf("a damaged record lets a month run: %v", err)
 	}
 }
@@ -134,7 +135,7 @@ func TestForgetHonoursHolds(t *testing.T) {
 		t.Fatal(err)
 	}
 	e, err := Forget(c, config.Forgotten{Before: "2020-04"}, false)
-	if err != nil || e.Deleted[0].Month != "2020-03" || checkKept(c, "2020-01") != nil {
+	if err != nil || e.Deleted[0].Month != "2020-03" || datadir.CheckKept(c, "2020-01") != nil {
 		t.Errorf("%+v, %v", e, err)
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"sync"
 
 	"riskprop/party/config"
-	"riskprop/party/human"
 	"riskprop/party/internal/store"
 	"riskprop/party/month"
 )
@@ -41,7 +41,6 @@ type Month struct {
 	loaded     *settings // to tell later changes of the files, and those of a program
 
 	// In the copy that Run makes.
-	warnedOfCache  bool
 	unsavedExports map[store.Month]map[string]store.ExportFile // see backdate
 }
 
@@ -80,6 +79,18 @@ type MonthOutcome struct {
 	LocalReport string `json:"local_report,omitempty"`
 
 	Labels *LabelState `json:"labels,omitempty"` // if this call has read them
+}
+
+// LabelState says how a bank's labels were understood. It names no account.
+type LabelState struct {
+	Reported int `json:"reported"` // accounts with a report
+	Lost     int `json:"lost"`     // reported accounts that a sharp fall has taken, until it is accepted
+	Unknown  int `json:"unknown"`  // lines with a word that has no meaning
+
+	// Unreadable is the number of bad lines, or 1 for a file that cannot be read at all. Problems has
+	// the file and line of the first 20.
+	Unreadable int      `json:"unreadable"`
+	Problems   []string `json:"problems,omitempty"`
 }
 
 // LoadMonth reads the configuration that riskprop join has written. month is such as 2026-11, or
@@ -121,8 +132,9 @@ func (m *Month) Name() string {
 //
 // The callbacks of Trace may be called once for each attempt.
 func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
+	cacheFailed := cacheWarning(m.Hooks)
 	for current := *m; ; {
-		w := newMonthWork(&current)
+		w := newMonthWork(&current, cacheFailed)
 		state, err := w.run(ctx)
 		if !errors.Is(err, errReloaded) {
 			err = withCause(ctx, err)
@@ -136,23 +148,12 @@ func (m *Month) Run(ctx context.Context) (*MonthOutcome, error) {
 	}
 }
 
-// redact returns an error that may name accounts, or a text in its place.
-func (m *Month) redact(err error, text string) error {
-	if m.Detailed {
-		return err
-	}
-	return errors.New(text)
-}
+func (m *Month) files() store.Bank { return m.Config.Store() }
 
-// seeDetails tells where to find what [Month.Detailed] would have shown.
-const seeDetails = "the details name accounts: see riskprop monthly --dry-run, or riskprop report once it is done"
-
-// warn passes on warnings that may name accounts, or their number.
-func (m *Month) warn(about string, warnings []string) {
-	if !m.Detailed && len(warnings) > 0 {
-		warnings = []string{fmt.Sprintf("%s about %s: %s", human.Count(len(warnings), "warning"), about, seeDetails)}
-	}
-	for _, warning := range warnings {
-		m.Hooks.Notify(Warning, "%s", warning)
+// cacheWarning returns a callback that warns of the first failure to write the cache.
+func cacheWarning(hooks Hooks) func(error) {
+	var once sync.Once
+	return func(err error) {
+		once.Do(func() { hooks.Notify(Warning, "the cache is not updated, which costs time and memory: %v", err) })
 	}
 }

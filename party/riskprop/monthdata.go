@@ -13,6 +13,8 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/internal/datadir"
+	"riskprop/party/internal/notify"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 )
@@ -20,13 +22,13 @@ import (
 // build performs a step of kind Prepare or Reuse, for this month or an earlier one. The new folder
 // appears at once, complete.
 func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step) error {
-	old, err := w.readRecord(month)
+	old, err := w.folders.Record(month)
 	if err != nil {
 		return err
 	}
-	if store.Exists(w.folder(month)) && !old.Exists() {
+	if store.Exists(w.folders.Dir(month)) && !old.Exists() {
 		return fmt.Errorf("%s was not made by monthly, and is not replaced: move it away, or use riskprop party",
-			w.folder(month))
+			w.folders.Dir(month))
 	}
 	parent := filepath.Dir(w.files().DataDir(month))
 	stage, remove, err := disk.Stage(parent)
@@ -43,7 +45,7 @@ func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step
 	files, sameFiles := w.exportFiles(month, old)
 	if next.Kind == step.Reuse {
 		w.Hooks.Notify(Info, "%s has no export any more, so its prepared data are used again.", month)
-		err = copyPrepared(w.folder(month), dir)
+		err = copyPrepared(w.folders.Dir(month), dir)
 	} else {
 		alarms, err = w.prepare(ctx, month, stage)
 		if w.exportChanged(month, listed, next.Inputs.Export) {
@@ -56,28 +58,28 @@ func (w *monthWork) build(ctx context.Context, month store.Month, next step.Step
 	}
 	record := old.Rebuilt(next.Inputs, w.withFall(month, alarms))
 	record.Files = files
-	if sameFiles || old.Accepted != "" && samePayments(dir, w.folder(month)) {
+	if sameFiles || old.Accepted != "" && samePayments(dir, w.folders.Dir(month)) {
 		w.carryOver(month, dir, old, &record)
 	}
 	if month == w.month {
 		if err := w.score(ctx, dir, &record); err != nil {
-			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), w.redact(err, seeDetails)))
+			return fmt.Errorf("cannot learn: %w", cmp.Or(context.Cause(ctx), w.notifier.Redact(err, notify.SeeDetails)))
 		}
 	}
-	if next.Kind == step.Reuse && hasModelScores(w.folder(month)) && !hasModelScores(dir) {
+	if next.Kind == step.Reuse && hasModelScores(w.folders.Dir(month)) && !hasModelScores(dir) {
 		return fmt.Errorf("the data of %s have the scores of a former model, and there is no model now: "+
 			"put the export back into %s", month, w.exportDir(month))
 	}
 	if w.DryRun {
-		w.staged[month] = dir
+		w.folders.Stage(month, dir)
 	}
-	record.LabelsFile = w.labelsFrom(w.folder(month))
+	record.LabelsFile = w.folders.LabelsPath(w.folders.Dir(month))
 	record.TrainOn = w.Config.Monthly.TrainOn
 	if err := store.WriteRecord(dir, record); err != nil || w.DryRun {
 		return err
 	}
 	defer remove()
-	return w.replace(month, dir)
+	return w.folders.Replace(month, dir)
 }
 
 // exportChanged reports whether an export differs from an earlier listing or digest. The real times
@@ -127,15 +129,15 @@ func (w *monthWork) prepare(ctx context.Context, month store.Month, out string) 
 	}
 	c := w.Config
 	w.warnOfStrayMappings(month)
-	progress := func(percent int) { showSteps(w.Hooks, "preparing "+w.exportDir(month), percent, 100) }
+	progress := func(percent int) { notify.Steps(w.Hooks, "preparing "+w.exportDir(month), percent, 100) }
 	progress(0)
 	reply, err := export.Prepare(ctx, cmp.Or(w.Program, "riskprop"), export.Request{
 		Bank: c.Name, Month: string(month), Export: w.exportDir(month), Mapping: c.Monthly.Mapping,
 		Invitation: c.Consortium, Previous: previous, Out: out, Progress: progress,
 	})
-	w.warn(w.exportDir(month), reply.Warnings)
+	w.notifier.WarnRedacted(w.exportDir(month), reply.Warnings)
 	if err == nil && reply.Error != "" {
-		err = refusal{w.redact(errors.New(reply.Error), seeDetails)}
+		err = refusal{w.notifier.Redact(errors.New(reply.Error), notify.SeeDetails)}
 	}
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("the export of %s cannot be prepared: %w", month, err))
@@ -164,10 +166,10 @@ func (w *monthWork) tryExport(ctx context.Context) (alarms []string, err error) 
 
 // baseline returns the folder with which a month is compared, or "".
 func (w *monthWork) baseline(ctx context.Context, month store.Month) (string, error) {
-	for _, earlier := range month.Earlier(historyMonths) {
+	for _, earlier := range month.History() {
 		dir, err := w.earlierFolder(ctx, earlier)
 		if err != nil && month != w.month && ctx.Err() == nil { // an old layout must not stop today's month
-			w.warnOnce("%v; no month is compared with it", err)
+			w.notifier.WarnOnce("%v; no month is compared with it", err)
 		} else if err != nil || dir != "" {
 			return dir, err
 		}
@@ -184,13 +186,13 @@ func (w *monthWork) earlierFolder(ctx context.Context, month store.Month) (strin
 		case err != nil || next.Kind == step.NoExport:
 			return "", err
 		case next.Kind == step.Usable:
-			return w.folder(month), nil
+			return w.folders.Dir(month), nil
 		case next.Kind == step.Alarm:
-			w.warnOnce("%s has alarms that nobody has accepted, so it serves neither for comparison nor for "+
+			w.notifier.WarnOnce("%s has alarms that nobody has accepted, so it serves neither for comparison nor for "+
 				"training: riskprop monthly --month %[1]s shows them", month)
 			return "", nil
 		}
-		err = w.locked(month, func() error {
+		err = w.folders.WithLock(month, func() error {
 			next, err := w.earlierStep(month) // its own call may just have bound the data
 			if err != nil || next.Kind != step.Prepare {
 				return err
@@ -206,20 +208,20 @@ func (w *monthWork) earlierFolder(ctx context.Context, month store.Month) (strin
 
 // earlierStep returns the next step for an earlier month.
 func (w *monthWork) earlierStep(month store.Month) (step.Step, error) {
-	if err := checkKept(w.Config, month); errors.Is(err, errForgotten) {
+	if err := datadir.CheckKept(w.Config, month); errors.Is(err, datadir.ErrForgotten) {
 		return step.Step{Kind: step.NoExport}, nil
 	}
-	record, err := w.readRecord(month)
-	if err != nil || !record.Exists() && store.Exists(w.folder(month)) { // made by hand
+	record, err := w.folders.Record(month)
+	if err != nil || !record.Exists() && store.Exists(w.folders.Dir(month)) { // made by hand
 		return step.Step{Kind: step.Usable}, err
 	}
 	record.Alarms = w.withFall(month, record.Alarms) // a fall says nothing against an earlier export
 	s := step.Snapshot{Mode: step.History, Record: record}
-	if record.Session == "" && slices.Contains(w.earlierMonths(), month) { // any other serves as it is
+	if record.Session == "" && slices.Contains(w.month.History(), month) { // any other serves as it is
 		s.Inputs.Export, err = w.earlierDigest(month)
 	}
 	if digest := s.Inputs.Export; digest != "" && (digest == record.Refused || digest == w.refused[month]) {
-		w.warnOnce("today's mapping cannot read the export of %s, so its prepared data stay as they are: "+
+		w.notifier.WarnOnce("today's mapping cannot read the export of %s, so its prepared data stay as they are: "+
 			"to have it read again, add its layout under sources", month)
 		s.Inputs.Export = record.Export
 	}

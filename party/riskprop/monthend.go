@@ -156,12 +156,12 @@ func (w *monthWork) showAlarms() {
 // accept records that the alarms are accepted, unless they are not those of today's export, or not
 // those that the person has read.
 func (w *monthWork) accept() (state string, err error) {
-	if w.record, err = w.readRecord(w.month); err != nil {
+	if w.record, err = w.folders.Record(w.month); err != nil {
 		return "", err
 	}
-	outcomes := w.labels.read()
-	if outcomes.fall != "" && !w.record.AwaitsPerson() && w.AlarmCode == "" && !w.DryRun {
-		if err := w.labels.acceptFall(outcomes); err != nil {
+	outcomes := w.labels.Read()
+	if outcomes.Fall != "" && !w.record.AwaitsPerson() && w.AlarmCode == "" && !w.DryRun {
+		if err := w.labels.AcceptFall(outcomes); err != nil {
 			return "", err
 		}
 		w.Hooks.Notify(Info, "Accepted the fall in the number of reports.")
@@ -181,8 +181,8 @@ func (w *monthWork) accept() (state string, err error) {
 	if err := store.WriteRecord(w.dir, w.record); err != nil {
 		return "", err
 	}
-	if slices.Contains(w.record.Alarms, outcomes.fall) {
-		if err := w.labels.acceptFall(outcomes); err != nil {
+	if slices.Contains(w.record.Alarms, outcomes.Fall) {
+		if err := w.labels.AcceptFall(outcomes); err != nil {
 			return "", err
 		}
 	}
@@ -214,8 +214,8 @@ func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 	} else if state == "export" && w.upload != nil {
 		o.Unfinished = w.upload.Error()
 	}
-	if read := w.labels.last; read != nil {
-		o.Labels = &read.state
+	if read := w.labels.Last(); read != nil {
+		o.Labels = new(LabelState(read.State))
 	}
 	if state == "done" {
 		o.Report = w.reportFile()

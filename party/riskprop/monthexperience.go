@@ -23,18 +23,18 @@ func (w *monthWork) readExperience() (files []ledger.File, err error) {
 	for _, entry := range listed {
 		file := ledger.File{Name: filepath.Join(w.Config.Monthly.Experience, entry.Name)}
 		if strings.Contains(entry.Name, "/") { // such as an archive of older files
-			w.warnOnce("%s is not used: experience files count only outside subfolders", filepath.Dir(file.Name))
+			w.notifier.WarnOnce("%s is not used: experience files count only outside subfolders", filepath.Dir(file.Name))
 			continue
 		}
 		file.Data, err = config.ReadFile(file.Name, 64<<10)
 		x, invalid := learn.ParseExperience(file) // for a JSON file, training reports the error
 		switch {
 		case invalid != nil && !strings.EqualFold(filepath.Ext(file.Name), ".json"):
-			w.warnOnce("%s is not used: it cannot be read as an experience file", file.Name)
+			w.notifier.WarnOnce("%s is not used: it cannot be read as an experience file", file.Name)
 		case err != nil:
 			return nil, err
 		case invalid == nil && !slices.Contains(client.MonthTerms(w.terms).Members, x.Bank):
-			w.warnOnce("%s is not used: by the invitation, %s is not a member in %s", file.Name, x.Bank, w.month)
+			w.notifier.WarnOnce("%s is not used: by the invitation, %s is not a member in %s", file.Name, x.Bank, w.month)
 		default:
 			files = append(files, file)
 		}
@@ -49,7 +49,7 @@ func (w *monthWork) listExperience() ([]export.File, error) {
 	switch {
 	case dir == "":
 		if unused, err := export.List(usual); unused != nil || err != nil {
-			w.warnOnce("the folder %s is not used: add experience: experience under monthly in %s", usual, w.configFile)
+			w.notifier.WarnOnce("the folder %s is not used: add experience: experience under monthly in %s", usual, w.configFile)
 		}
 		return nil, nil
 	case !store.Exists(dir):

@@ -2,7 +2,6 @@ package riskprop
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -12,18 +11,12 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/sent"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
-
-// historyMonths is how far a month looks back.
-const historyMonths = 12
-
-func (w *monthWork) earlierMonths() []store.Month { return w.month.Earlier(historyMonths) }
-
-func digestOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
 // settings are a copy of what a month takes from the configuration and the invitation.
 type settings struct {
@@ -63,7 +56,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 		Terms: client.MonthTerms(w.terms), Call: w.call,
 	}
 	var err error
-	if w.record, err = w.readRecord(w.month); err != nil {
+	if w.record, err = w.folders.Record(w.month); err != nil {
 		return s, err
 	}
 	watermark := w.files().Watermark(w.Session.Kind, w.Session.ID).Path
@@ -79,7 +72,7 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	if w.DryRun {
 		s.Mode = step.DryRun
 	}
-	if w.DryRun && w.staged[w.month] == "" {
+	if w.DryRun && !w.folders.Staged(w.month) {
 		s.Record.Training = "" // so that it prepares, and shows the warnings
 	}
 	for _, session := range w.files().KeptSessions(w.month) {
@@ -109,14 +102,14 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 
 // trainingInputs are the files that a month's initial scores depend on, besides the exports.
 type trainingInputs struct {
-	outcomes   *outcomes
+	outcomes   *outcomes.Snapshot
 	experience []ledger.File
 }
 
 // readInputs keeps the training inputs, so that a model is of the very bytes that the result names.
 func (w *monthWork) readInputs() (in step.Inputs, err error) {
 	settings := w.Config.Monthly
-	w.training.outcomes = w.labels.read()
+	w.training.outcomes = w.labels.Read()
 	in.Visible = settings.Learn && !settings.HideReports
 	in.Codes = hex.EncodeToString(w.terms.Codes[:])
 	in.Export, err = w.exportDigest(w.month)
@@ -125,9 +118,9 @@ func (w *monthWork) readInputs() (in step.Inputs, err error) {
 		return in, err
 	}
 	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
-	for _, month := range w.earlierMonths() {
+	for _, month := range w.month.History() {
 		// An error shows when the month is needed.
-		record, _ := w.readRecord(month)
+		record, _ := w.folders.Record(month)
 		digest := record.Export
 		if record.Session == "" { // otherwise its data serve as they are
 			present, _ := w.earlierDigest(month)
@@ -139,14 +132,14 @@ func (w *monthWork) readInputs() (in step.Inputs, err error) {
 		if w.training.experience, err = w.readExperience(); err != nil {
 			return in, err
 		}
-		text = append(text, w.training.outcomes.reportsDigest...)
+		text = append(text, w.training.outcomes.ReportsDigest...)
 		for _, file := range w.training.experience {
-			text = append(text, digestOf(file.Data)...)
+			text = append(text, store.Digest(file.Data)...)
 		}
 	}
 	if mean := w.Session.MeanScore; mean > 0 {
 		text = fmt.Appendln(text, "mean_score", mean)
 	}
-	in.Training = digestOf(text)
+	in.Training = store.Digest(text)
 	return in, nil
 }

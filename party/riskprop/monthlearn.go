@@ -12,6 +12,8 @@ import (
 	"riskprop/bus/disk"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/notify"
+	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/learn"
@@ -41,8 +43,8 @@ func (w *monthWork) score(ctx context.Context, dir string, record *step.Record) 
 		}
 		return w.writeScores(dir, accounts, nil)
 	}
-	reader := w.cacheOf(dir)
-	reader.Progress = func(_ string, percent int) { showSteps(w.Hooks, "reading "+w.Name(), percent, 100) }
+	reader := w.folders.Cache(dir)
+	reader.Progress = func(_ string, percent int) { notify.Steps(w.Hooks, "reading "+w.Name(), percent, 100) }
 	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
 	banks := w.terms.Consortium.Roster().Names()
 	prepared, err := reader.Prepared(ctx, input, propagate.Rules(manifest), w.Config.Name, banks)
@@ -99,7 +101,7 @@ func (w *monthWork) learn(ctx context.Context, current learn.Month, record *step
 	if err := w.addLabels(&current, record); err != nil {
 		return nil, err
 	}
-	pipeline.Progress = func(text string, step, steps int) { showSteps(w.Hooks, text, step, steps) }
+	pipeline.Progress = func(text string, step, steps int) { notify.Steps(w.Hooks, text, step, steps) }
 	scoring, err := w.runPipeline(ctx, pipeline, current, record)
 	if err != nil {
 		return nil, err
@@ -141,12 +143,12 @@ func hasChanged(file ledger.Input) bool {
 // warnOfUnusedWords names the words of train_on that no label has. The command learn refuses them,
 // but here that would hold up the other banks.
 func (w *monthWork) warnOfUnusedWords() {
-	journal := w.training.outcomes.journal
+	journal := w.training.outcomes.Journal
 	for _, word := range w.Config.Monthly.TrainOn {
 		folded := ledger.FoldWord(word)
 		uses := func(e ledger.Event) bool { return e.Meaning == ledger.Reported && ledger.FoldWord(e.Word) == folded }
 		if len(journal.Events) > 0 && !slices.ContainsFunc(journal.Events, uses) {
-			w.warnOnce("train_on names %s, but no line of %s has that label: check its spelling in %s",
+			w.notifier.WarnOnce("train_on names %s, but no line of %s has that label: check its spelling in %s",
 				ledger.Quote(word), journal.Name, w.configFile)
 		}
 	}
@@ -156,13 +158,13 @@ func (w *monthWork) warnOfUnusedWords() {
 // run before it was first seen, whose alerts were being investigated, or else this month. The local
 // report of a month that is over counts as a run here.
 func (w *monthWork) addLabels(m *learn.Month, record *step.Record) error {
-	journal := w.training.outcomes.journal
+	journal := w.training.outcomes.Journal
 	m.Labels = journal.Labels(m.Ledger)
 	m.Dates = m.Labels.Dates
-	w.warn(journal.Name, journal.Strangers(m.Ledger, m.Labels))
+	w.notifier.WarnRedacted(journal.Name, journal.Strangers(m.Ledger, m.Labels))
 	latest := w.Name()
 	seen := make(map[string]string)
-	for _, month := range slices.Backward(slices.Insert(w.earlierMonths(), 0, w.month)) { // it may be repeated
+	for _, month := range slices.Backward(slices.Insert(w.month.History(), 0, w.month)) { // it may be repeated
 		earlier, err := store.ReadRecord(w.files().DataDir(month))
 		if err != nil {
 			return err
@@ -196,9 +198,9 @@ func (w *monthWork) addLabels(m *learn.Month, record *step.Record) error {
 
 // withFall returns the alarms of a month's export, and that of the labels if they train its model.
 func (w *monthWork) withFall(month store.Month, alarms []string) (all []string) {
-	all = append(all, slices.DeleteFunc(slices.Clone(alarms), isFall)...) // nil if there are none
-	if month == w.month && w.Config.Monthly.Learn && w.training.outcomes.fall != "" {
-		all = append(all, w.training.outcomes.fall)
+	all = append(all, slices.DeleteFunc(slices.Clone(alarms), outcomes.IsFall)...) // nil if there are none
+	if month == w.month && w.Config.Monthly.Learn && w.training.outcomes.Fall != "" {
+		all = append(all, w.training.outcomes.Fall)
 	}
 	return all
 }
@@ -215,7 +217,7 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 	}
 	var names []store.Month
 	var months []learn.Month
-	for _, name := range slices.Backward(w.earlierMonths()) {
+	for _, name := range slices.Backward(w.month.History()) {
 		if !concerned[string(name)] {
 			continue
 		}
@@ -232,8 +234,8 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 		}
 		*sources = append(*sources, input.Accounts)
 		w.Hooks.Notify(Activity, "reading %s", name)
-		reader := w.cacheOf(dir)
-		reader.Write = reader.Write || w.staged[name] != ""
+		reader := w.folders.Cache(dir)
+		reader.Write = reader.Write || w.folders.Staged(name)
 		features, err := reader.EarlierMonth(ctx, input, w.Config.Name)
 		if err != nil {
 			return nil, err
@@ -253,7 +255,7 @@ func (w *monthWork) readHistory(ctx context.Context, current learn.Month, record
 	}
 	if history.Unplaced > 0 {
 		w.Hooks.Notify(Remark, "reports that do not train, since their date is unreadable, or their month has no "+
-			"usable export among the last %d, or lacks the account: %d", historyMonths, history.Unplaced)
+			"usable export among the last %d, or lacks the account: %d", store.HistoryMonths, history.Unplaced)
 	}
 	return history, nil
 }

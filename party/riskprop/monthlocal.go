@@ -13,6 +13,9 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/datadir"
+	"riskprop/party/internal/notify"
+	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/month"
@@ -24,11 +27,13 @@ import (
 // Only the bank's own files make it compute, and its errors are only warnings.
 type localReport struct {
 	*Month
-	labels *labelReader
-	month  store.Month
-	terms  config.Terms
-	dir    string
-	begun  time.Time
+	notifier *notify.Notifier
+	folders  *datadir.Folders
+	labels   *outcomes.Reader
+	month    store.Month
+	terms    config.Terms
+	dir      string
+	begun    time.Time
 
 	inputs  string    // of the last update
 	retry   time.Time // for these inputs, after an error
@@ -44,7 +49,7 @@ const (
 func (w *monthWork) newLocalReport(terms config.Terms) *localReport {
 	month := store.Month(terms.Month)
 	return &localReport{Month: w.Month, labels: w.labels, month: month, terms: terms,
-		dir: w.files().LocalDir(month), begun: time.Now()}
+		notifier: w.notifier, folders: w.folders, dir: w.files().LocalDir(month), begun: time.Now()}
 }
 
 // localPage returns the path of a month's local report, or "" if there is none.
@@ -77,7 +82,7 @@ func (w *monthWork) keepLocal(next step.Step) {
 }
 
 func (w *monthWork) hasJointResult() bool {
-	record, _ := w.readRecord(w.month) // the snapshot reports the error
+	record, _ := w.folders.Record(w.month) // the snapshot reports the error
 	return record.Finished() && w.files().HasScores(record.Session)
 }
 
@@ -154,7 +159,7 @@ func (w *monthWork) refreshLocal(month store.Month) {
 		return
 	}
 	l := w.newLocalReport(terms)
-	_ = w.locked(month, func() error { // the month's own call does this, and reports the errors
+	_ = w.folders.WithLock(month, func() error { // the month's own call does this, and reports the errors
 		if old := analysis.ReadLocal(l.dir); old.Reason != "" {
 			l.update(strings.TrimSuffix(old.Reason, outdatedNote), w.dropLedger)
 		}
@@ -170,8 +175,8 @@ func (l *localReport) update(reason string, free func()) {
 	if err != nil || record.Training == "" || l.terms.Consortium == nil { // not prepared for a run
 		return
 	}
-	outcomes := l.labels.read()
-	inputs := digestOf(fmt.Appendln(nil, record.Export, record.Training, prepared.ModTime().UnixNano(),
+	outcomes := l.labels.Read()
+	inputs := store.Digest(fmt.Appendln(nil, record.Export, record.Training, prepared.ModTime().UnixNano(),
 		l.terms.Digest, l.reportInputs(l.month, outcomes)))
 	failed := inputs == l.inputs && time.Now().Before(l.retry)
 	l.inputs = inputs
@@ -186,24 +191,24 @@ func (l *localReport) update(reason string, free func()) {
 	}
 }
 
-func (l *localReport) compute(record step.Record, outcomes *outcomes, mark analysis.Local) error {
+func (l *localReport) compute(record step.Record, outcomes *outcomes.Snapshot, mark analysis.Local) error {
 	data := l.files().DataDir(l.month)
-	if err := l.pointToLabels(data, &record); err != nil {
+	if err := l.folders.PointToLabels(data, &record); err != nil {
 		return err
 	}
 	manifest, _ := l.terms.Session.Propagation() // an invitation has no other sessions
 	banks := l.terms.Consortium.Roster().Names()
-	own, err := Dir(data).read(l.cacheOf(data), propagate.Rules(manifest).Itemized().Compacted(), l.Config.Name, banks)
+	own, err := Dir(data).read(l.folders.Cache(data), propagate.Rules(manifest).Itemized().Compacted(), l.Config.Name, banks)
 	if err == nil {
 		err = own.CheckPeriods()
 	}
 	if err != nil {
-		return l.redact(err, "the data cannot be read (riskprop check says why)")
+		return l.notifier.Redact(err, "the data cannot be read (riskprop check says why)")
 	}
 	l.Hooks.Notify(Activity, "writing the local report")
 	result := mark.Result(manifest, banks, own)
 	result.Folder, result.RunFolder = data, l.dir
-	result.Labels = outcomes.labels(own)
+	result.Labels = outcomes.Labels(own)
 	if err := followPrevious(result, l.Config.Scores, l.Hooks); err != nil {
 		l.Hooks.Notify(Warning, "the local report is compared with no run: %v", err)
 	}

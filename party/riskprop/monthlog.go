@@ -169,7 +169,7 @@ func (w *monthWork) wait(ctx context.Context) error {
 // tellWait says who must do what, unless that is unchanged.
 func (w *monthWork) tellWait(view month.View) {
 	if view.StandingOf(w.Config.Name) == month.Absent {
-		w.warnOnce("%s goes on without %s, which was not ready in time. It stands by for a further attempt, "+
+		w.notifier.WarnOnce("%s goes on without %s, which was not ready in time. It stands by for a further attempt, "+
 			"until the others have sent their scores", view.Session, w.Config.Name)
 		return
 	}

@@ -16,8 +16,8 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/export"
 	"riskprop/party/human"
+	"riskprop/party/internal/datadir"
 	"riskprop/party/internal/store"
-	"riskprop/party/ledger"
 )
 
 // explainRefusal returns the error for data that are not those with which the bank began a session.
@@ -54,13 +54,12 @@ func (w *monthWork) missingInputs() (missing []string) {
 	if !store.Exists(w.Config.Monthly.Labels) {
 		missing = append(missing, w.Config.Monthly.Labels)
 	}
-	for _, month := range w.earlierMonths() {
-		concerns := func(e ledger.Event) bool { return e.Meaning == ledger.Reported && eventMonth(e) == string(month) }
+	for _, month := range w.month.History() {
 		switch {
-		case !slices.ContainsFunc(w.training.outcomes.journal.Events, concerns):
-		case errors.Is(checkKept(w.Config, month), errForgotten):
+		case !w.training.outcomes.HasReportIn(month):
+		case errors.Is(datadir.CheckKept(w.Config, month), datadir.ErrForgotten):
 			missing = append(missing, fmt.Sprintf("%s (it is forgotten)", month))
-		case !store.Exists(w.folder(month)):
+		case !store.Exists(w.folders.Dir(month)):
 			missing = append(missing, w.exportDir(month))
 		}
 	}

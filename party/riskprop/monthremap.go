@@ -31,7 +31,7 @@ func (w *monthWork) exportFiles(month store.Month, record step.Record) (digest s
 	if record.Files != "" {
 		return digest, digest == record.Files
 	}
-	data, err := os.Stat(filepath.Join(w.folder(month), config.TransactionsFile))
+	data, err := os.Stat(filepath.Join(w.folders.Dir(month), config.TransactionsFile))
 	newer := func(f export.File) bool { return f.ModTime.After(data.ModTime()) }
 	return digest, err == nil && !slices.ContainsFunc(files, newer)
 }
@@ -43,7 +43,7 @@ func (w *monthWork) buildEarlier(ctx context.Context, month store.Month, next st
 	if !errors.As(failure, new(refusal)) {
 		return failure
 	}
-	record, err := w.readRecord(month)
+	record, err := w.folders.Record(month)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (w *monthWork) buildEarlier(ctx context.Context, month store.Month, next st
 	if w.DryRun {
 		return nil
 	}
-	return store.WriteRecord(w.folder(month), record)
+	return store.WriteRecord(w.folders.Dir(month), record)
 }
 
 // carryOver completes the record of the data in dir, which are from the same files as the old ones, or
@@ -72,8 +72,8 @@ func (w *monthWork) carryOver(month store.Month, dir string, old step.Record, re
 	if record.Alarms != nil && !slices.ContainsFunc(record.Alarms, isNew) {
 		record.Accepted = old.Accepted
 	}
-	if earlier && !samePayments(dir, w.folder(month)) {
-		w.warnOnce("today's mapping and bank codes change the payments of %s: if the mapping is meant only for "+
+	if earlier && !samePayments(dir, w.folders.Dir(month)) {
+		w.notifier.WarnOnce("today's mapping and bank codes change the payments of %s: if the mapping is meant only for "+
 			"later months, add the former layout under sources, with files: \"%[1]s/*\"", month)
 	}
 }
@@ -85,6 +85,6 @@ func samePayments(a, b string) bool {
 
 func (w *monthWork) warnOfStrayMappings(month store.Month) {
 	for _, warning := range export.StrayMappings(w.exportDir(month), w.Config.Monthly.Mapping) {
-		w.warnOnce("%s", warning)
+		w.notifier.WarnOnce("%s", warning)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"riskprop/bus/disk"
 	"riskprop/party/analysis"
+	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
@@ -31,13 +32,13 @@ func (w *monthWork) report() error {
 // refreshPrevious gives the report of the latest earlier run today's outcomes, and last month's
 // local report too.
 func (w *monthWork) refreshPrevious() {
-	w.refreshLocal(w.earlierMonths()[0])
-	for _, month := range w.earlierMonths() {
-		record, err := w.readRecord(month)
+	w.refreshLocal(w.month.History()[0])
+	for _, month := range w.month.History() {
+		record, err := w.folders.Record(month)
 		if err == nil && !record.Finished() {
 			continue
 		}
-		err = w.locked(month, func() error { return w.refresh(month) })
+		err = w.folders.WithLock(month, func() error { return w.refresh(month) })
 		if err != nil && !errors.Is(err, store.ErrLocked) {
 			w.Hooks.Notify(Warning, "the previous report is not rebuilt: %v", err)
 		}
@@ -47,8 +48,8 @@ func (w *monthWork) refreshPrevious() {
 
 // reportInputs returns a digest of what can change a month's report after its run: the outcomes, the
 // capacity, and the frozen alerts of earlier months, which can be repeated or restored.
-func (m *Month) reportInputs(month store.Month, o *outcomes) string {
-	text := fmt.Appendln(nil, o.digest, m.Config.Monthly.Alerts)
+func (m *Month) reportInputs(month store.Month, o *outcomes.Snapshot) string {
+	text := fmt.Appendln(nil, o.Digest, m.Config.Monthly.Alerts)
 	runs, _ := store.RunHeaders(m.Config.Scores) // a first month has none
 	for _, run := range runs {
 		info, err := os.Stat(run.Path(analysis.FrozenFile))
@@ -56,7 +57,7 @@ func (m *Month) reportInputs(month store.Month, o *outcomes) string {
 			text = fmt.Appendln(text, filepath.Base(run.Dir), info.Size())
 		}
 	}
-	return digestOf(text)
+	return store.Digest(text)
 }
 
 // refresh rebuilds the report and the cases of a finished month, if their inputs have changed.
@@ -66,26 +67,26 @@ func (w *monthWork) refresh(month store.Month) error {
 	if err != nil {
 		return err
 	}
-	outcomes := w.labels.read()
+	outcomes := w.labels.Read()
 	run := disk.Output{Dir: w.files().RunDir(record.Session), Private: true}
 	inputs := w.reportInputs(month, outcomes)
 	current := record.Labels == inputs && record.Alerts == w.Config.Monthly.Alerts
 	if current && store.Exists(run.Path(analysis.ReportFile)) {
 		return nil
 	}
-	if err := w.pointToLabels(dir, &record); err != nil {
+	if err := w.folders.PointToLabels(dir, &record); err != nil {
 		return err
 	}
 	w.Hooks.Notify(Activity, "reading the run of %s", month)
-	result, err := analysis.ReadWith(w.cacheOf(dir), dir, run.Dir)
+	result, err := analysis.ReadWith(w.folders.Cache(dir), dir, run.Dir)
 	if err != nil {
-		return w.redact(err, "the run cannot be read (riskprop report says why)")
+		return w.notifier.Redact(err, "the run cannot be read (riskprop report says why)")
 	}
 	w.Hooks.Notify(Activity, "writing the report of %s", month)
 	result.SetLabels(func(l *ledger.Ledger) ledger.Labels {
-		labels := outcomes.labels(l)
-		doubts, _ := outcomes.journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
-		w.warn(outcomes.journal.Name, doubts)
+		labels := outcomes.Labels(l)
+		doubts, _ := outcomes.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+		w.notifier.WarnRedacted(outcomes.Journal.Name, doubts)
 		return labels
 	})
 	if err := followPrevious(result, w.Config.Scores, w.Hooks); err != nil {

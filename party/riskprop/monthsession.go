@@ -22,8 +22,8 @@ import (
 
 // load has the party read the month's data for a session, unless it holds them.
 func (w *monthWork) load(ctx context.Context, terms config.Terms, session string) error {
-	dir := w.folder(w.month)
-	if err := w.pointToLabels(dir, &w.record); err != nil {
+	dir := w.folders.Dir(w.month)
+	if err := w.folders.PointToLabels(dir, &w.record); err != nil {
 		return err
 	}
 	if err := w.open(ctx); err != nil {
@@ -36,7 +36,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	r.Consortium = terms.Consortium
 	r.session = terms.Session.Renamed(session)
 	r.data = Dir(dir)
-	r.cache = w.cacheOf(dir)
+	r.cache = w.folders.Cache(dir)
 	r.labels = w.labels
 	if r.ledger != nil {
 		return nil
@@ -118,7 +118,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 }
 
 func (w *monthWork) recordResults(session string) error {
-	record, err := w.readRecord(w.month)
+	record, err := w.folders.Record(w.month)
 	if err != nil {
 		return err
 	}

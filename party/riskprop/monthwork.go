@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/datadir"
+	"riskprop/party/internal/notify"
+	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 )
@@ -18,12 +20,15 @@ import (
 // nothing itself.
 type monthWork struct {
 	*Month
-	month  store.Month
-	dir    string // for its data
-	terms  config.Terms
-	begun  time.Time
-	local  *localReport
-	labels *labelReader
+	month store.Month
+	dir   string // for its data
+	terms config.Terms
+	begun time.Time
+
+	notifier *notify.Notifier
+	folders  *datadir.Folders
+	local    *localReport
+	labels   *outcomes.Reader
 
 	// From the last snapshot.
 	record     step.Record
@@ -38,7 +43,6 @@ type monthWork struct {
 	ending     error                  // of the last session
 	unprepared map[store.Month]error  // by earlier month
 	refused    map[store.Month]string // by earlier month: Record.Refused, which a dry run does not store
-	staged     map[store.Month]string // in a dry run: the temporary folders, by month
 
 	party        *run // nil until the identity is needed
 	reader       *client.MonthReader
@@ -48,18 +52,23 @@ type monthWork struct {
 	showsReports bool   // in the data that the party has read last
 
 	told     string // the last message about waiting
-	warned   map[string]bool
 	cleanups []func()
 }
 
-func newMonthWork(m *Month) *monthWork {
+func newMonthWork(m *Month, cacheFailed func(error)) *monthWork {
 	month := store.Month(m.Name())
 	m.unsavedExports = make(map[store.Month]map[string]store.ExportFile)
+	notifier := &notify.Notifier{Hooks: m.Hooks, Detailed: m.Detailed}
+	var watchLabels func(outcomes.State)
+	if watch := m.WatchLabels; watch != nil {
+		watchLabels = func(s outcomes.State) { watch(LabelState(s)) }
+	}
 	return &monthWork{
 		Month: m, month: month, dir: m.files().DataDir(month), session: m.Session.ID, begun: time.Now(),
-		unprepared: make(map[store.Month]error), staged: make(map[store.Month]string),
-		refused: make(map[store.Month]string), warned: make(map[string]bool),
-		labels: &labelReader{Month: m, month: month},
+		unprepared: make(map[store.Month]error), refused: make(map[store.Month]string),
+		notifier: notifier,
+		folders:  &datadir.Folders{Config: m.Config, Hooks: m.Hooks, DryRun: m.DryRun, CacheFailed: cacheFailed},
+		labels:   outcomes.NewReader(m.Config, month, m.DryRun, notifier, watchLabels),
 	}
 }
 
@@ -71,13 +80,13 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 	if w.terms, err = w.Config.Invitation.Terms(w.Name()); err != nil {
 		return "", err
 	}
-	if err := checkKept(w.Config, w.month); errors.Is(err, errForgotten) {
+	if err := datadir.CheckKept(w.Config, w.month); errors.Is(err, datadir.ErrForgotten) {
 		w.Hooks.Notify(Info, "Nothing to do: %v.", err)
 		return "forgotten", nil
 	}
 	w.terms.Session = w.Session
 	w.local = w.newLocalReport(w.terms)
-	err = w.locked(w.month, func() (err error) {
+	err = w.folders.WithLock(w.month, func() (err error) {
 		defer w.cleanUp()
 		if w.Accept {
 			state, err = w.accept()
@@ -102,7 +111,7 @@ func (w *monthWork) cleanUp() {
 
 // advance performs steps until one ends the call.
 func (w *monthWork) advance(ctx context.Context) (string, error) {
-	if err := w.sweep(); err != nil {
+	if err := w.folders.Sweep(w.month); err != nil {
 		w.Hooks.Notify(Warning, "temporary files of an earlier call are left: %v", err)
 	}
 	w.warnOfStrayMappings(w.month)
@@ -151,7 +160,7 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 		w.failure = w.build(ctx, w.month, next)
 	case step.Restore:
 		w.unload()
-		return w.replace(w.month, w.files().KeptDir(w.month, next.Session))
+		return w.folders.Replace(w.month, w.files().KeptDir(w.month, next.Session))
 	case step.Save:
 		return store.WriteRecord(w.dir, next.Record)
 	case step.Load:
@@ -182,19 +191,19 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 	if !frozen || s.Inputs.Export == "" || s.Inputs.Export == s.Record.Export {
 		return
 	}
-	w.warnOnce("the export or its mapping has changed since %s began, which changes no result: "+
+	w.notifier.WarnOnce("the export or its mapping has changed since %s began, which changes no result: "+
 		"if it was wrong, %s", next.Session, w.askForRepeat())
 	if !w.DryRun {
 		return
 	}
 	alarms, err := w.tryExport(ctx)
 	if err != nil {
-		w.warnOnce("a repeat would fail: %v", err)
+		w.notifier.WarnOnce("a repeat would fail: %v", err)
 	} else if alarms == nil {
 		w.Hooks.Notify(Info, "A repeat can read the new export, and would raise no alarm.")
 	}
 	for _, alarm := range alarms {
-		w.warnOnce("a repeat would raise an alarm: %s", alarm)
+		w.notifier.WarnOnce("a repeat would raise an alarm: %s", alarm)
 	}
 }
 
@@ -204,13 +213,6 @@ func (w *monthWork) askForRepeat() string {
 		return "join the latest invitation, since a bank claims a later edition, or else " + ask
 	}
 	return ask
-}
-
-func (w *monthWork) warnOnce(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); !w.warned[text] {
-		w.warned[text] = true
-		w.Hooks.Notify(Warning, "%s", text)
-	}
 }
 
 // The bounds of the time between two snapshots, which grows with the age of the call.

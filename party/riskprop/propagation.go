@@ -7,6 +7,7 @@ import (
 
 	"riskprop/bus"
 	"riskprop/party"
+	"riskprop/party/internal/notify"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 )
@@ -93,7 +94,7 @@ func (r *run) readData(rules ledger.Rules) (*ledger.Ledger, error) {
 		return r.data.Read(rules, r.Config.Name, r.roster().Names())
 	}
 	reader := r.cache
-	reader.Progress = uncached(r.Hooks).Progress
+	reader.Progress = notify.Reading(r.Hooks)
 	return dir.read(reader, rules, r.Config.Name, r.roster().Names())
 }
 

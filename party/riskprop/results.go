@@ -13,7 +13,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/config"
-	"riskprop/party/internal/store"
+	"riskprop/party/internal/notify"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -40,7 +40,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	result.RunFolder = r.output.Path(r.session.ID)
 	r.outcome.Result = result
 	if r.labels != nil {
-		r.outcomes = r.labels.read() // some may have arrived during the session
+		r.outcomes = r.labels.Read() // some may have arrived during the session
 		result.Limits.Capacity = r.Config.Monthly.Alerts
 	} else if r.Config.Session != "" { // as in a trial, which is run from outside the banks' folders
 		result.Config = r.Config.File
@@ -82,7 +82,7 @@ func followPrevious(result *analysis.Result, scores string, hooks Hooks) error {
 // may go to a log.
 func (r *run) readLabels(l *ledger.Ledger) (ledger.Labels, error) {
 	if r.outcomes != nil {
-		return r.outcomes.labels(l), nil
+		return r.outcomes.Labels(l), nil
 	}
 	dir, ok := r.data.(Dir)
 	if !ok {
@@ -109,12 +109,6 @@ func (r *run) reloadLedger(rules ledger.Rules, digest [32]byte) (*ledger.Ledger,
 	return l, err
 }
 
-func warnOfMove(hooks Hooks) store.Moved {
-	return func(from, to string) {
-		hooks.Notify(Warning, "riskprop needs the name %s, so the folder that had it is now %s", from, to)
-	}
-}
-
 // writeUnmatched writes unmatched.csv for a session that ended after the matching, so that the
 // banks can find the cause.
 func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte, m ledger.Matching) {
@@ -123,7 +117,7 @@ func (r *run) writeUnmatched(manifest schema.PropagateManifest, digest [32]byte,
 	}
 	l, err := r.reloadLedger(propagate.Rules(manifest), digest)
 	if err == nil {
-		err = r.Config.Store().ClaimRunDir(r.session.ID, warnOfMove(r.Hooks))
+		err = r.Config.Store().ClaimRunDir(r.session.ID, notify.Moved(r.Hooks))
 	}
 	if err == nil {
 		err = r.output.Write(analysis.Unmatched(r.session.ID, l, m))
@@ -156,7 +150,7 @@ func (r *run) reportMatching(manifest schema.PropagateManifest, m ledger.Matchin
 // they are complete.
 func (r *run) finish(ctx context.Context, m schema.PropagateManifest, digest [32]byte, done *propagate.Done) error {
 	const remedy = "fix this and start the party again: it finds the scores on the log"
-	if err := r.Config.Store().ClaimRunDir(r.session.ID, warnOfMove(r.Hooks)); err != nil {
+	if err := r.Config.Store().ClaimRunDir(r.session.ID, notify.Moved(r.Hooks)); err != nil {
 		return fmt.Errorf("%w: %s", err, remedy)
 	}
 	files, incomplete := r.results(m, digest, done)

@@ -18,7 +18,10 @@ import (
 	"riskprop/party/cache"
 	"riskprop/party/client"
 	"riskprop/party/config"
+	"riskprop/party/internal/datadir"
 	"riskprop/party/internal/job"
+	"riskprop/party/internal/notify"
+	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/store"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
@@ -46,8 +49,8 @@ type run struct {
 	workers  job.Runner // nil without workers
 	phases   *phaseLog  // of the node that runs
 	outcome  Outcome
-	labels   *labelReader // of monthly; nil: the labels of the data
-	outcomes *outcomes    // from labels, as the report has them
+	labels   *outcomes.Reader   // of monthly; nil: the labels of the data
+	outcomes *outcomes.Snapshot // from labels, as the report has them
 
 	logTime func(context.Context) (time.Time, error) // the log's clock; nil like log
 
@@ -160,7 +163,7 @@ func (r *run) prepare() error {
 	if err != nil {
 		return err
 	}
-	if err := checkKept(r.Config, store.MonthOf(manifest.Session, manifest.Covers)); err != nil {
+	if err := datadir.CheckKept(r.Config, store.MonthOf(manifest.Session, manifest.Covers)); err != nil {
 		return err
 	}
 	if err := r.session.CheckCeilings(r.Consortium); err != nil {
@@ -349,7 +352,7 @@ func (r *run) show(e node.Event) {
 	case node.Began:
 		if !e.Plan.Final {
 			text := fmt.Sprintf("round %d: %s, %s", e.Round, e.Name, e.Plan.About.Summary)
-			showSteps(r.Hooks, text, e.Round, e.Plan.Rounds(e.Round))
+			notify.Steps(r.Hooks, text, e.Round, e.Plan.Rounds(e.Round))
 		}
 	case node.Voted:
 		if len(e.Awaited) > 0 {

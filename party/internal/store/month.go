@@ -26,6 +26,12 @@ func (m Month) Earlier(n int) (months []Month) {
 	return months
 }
 
+// HistoryMonths is how many earlier months serve a month for comparison and training.
+const HistoryMonths = 12
+
+// History returns the [HistoryMonths] months before m, the latest first.
+func (m Month) History() []Month { return m.Earlier(HistoryMonths) }
+
 // MonthOf returns the month of a session: covers if that is one, or else the one in its id. It
 // returns "" if the id has none, or several.
 func MonthOf(id, covers string) (month Month) {

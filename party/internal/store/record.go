@@ -1,6 +1,7 @@
 package store
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -55,3 +56,6 @@ func Write(path string, data []byte) error {
 	out := disk.Output{Dir: filepath.Dir(path), Private: true, Shared: true}
 	return out.Write(disk.File{Path: filepath.Base(path), Data: data})
 }
+
+// Digest returns the SHA-256 of some data, in the form in which records store it.
+func Digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }

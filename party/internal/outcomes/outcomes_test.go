@@ -1,4 +1,4 @@
-package riskprop
+package outcomes
 
 import (
 	"os"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"riskprop/party/config"
+	"riskprop/party/internal/notify"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
@@ -30,22 +31,22 @@ func TestVersionsOfTheLabels(t *testing.T) {
 		"damaged before an upgrade":  {4, []string{"?"}, 0, 0},
 	} {
 		dir := t.TempDir()
-		m := &Month{Party: Party{Config: &config.Party{Name: "alice", State: dir, Data: filepath.Join(dir, "MONTH"),
-			Monthly: &config.Monthly{Labels: filepath.Join(dir, config.LabelsFile)}}}}
-		call := func() LabelState { return (&labelReader{Month: m, month: "2025-02"}).read().state }
+		bank := &config.Party{Name: "alice", State: dir, Data: filepath.Join(dir, "MONTH"),
+			Monthly: &config.Monthly{Labels: filepath.Join(dir, config.LabelsFile)}}
+		call := func() State { return NewReader(bank, "2025-02", false, new(notify.Notifier), nil).Read().State }
 		last := step.Record{Export: "x", Trained: map[string]int{"2025-01": c.trained}}
-		if err := store.WriteRecord(m.files().DataDir("2025-01"), last); err != nil {
+		if err := store.WriteRecord(bank.Store().DataDir("2025-01"), last); err != nil {
 			t.Fatal(err)
 		}
-		var got LabelState
+		var got State
 		for _, lines := range c.versions {
 			text := "id,label\n" + strings.ReplaceAll(lines, " ", "\n")
-			if err := os.WriteFile(m.Config.Monthly.Labels, []byte(text), 0o600); err != nil {
+			if err := os.WriteFile(bank.Monthly.Labels, []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			got = call()
 		}
-		for _, s := range []LabelState{got, call()} {
+		for _, s := range []State{got, call()} {
 			if s.Reported != c.reported || s.Lost != c.lost {
 				t.Errorf("%s: %+v", name, s)
 			}
@@ -56,7 +57,7 @@ func TestVersionsOfTheLabels(t *testing.T) {
 func TestRepeatedProblemHidesNoOther(t *testing.T) {
 	text := "id,label,date\n" + strings.Repeat("short\n", 30) + "a,SAR,never\nb,SAR,2062-10\nc,reproted,\n"
 	j := ledger.ReadJournal(ledger.File{Name: "L", Data: []byte(text)}, ledger.JournalFormat{OutcomesOnly: true})
-	notices := newOutcomes(j, keptOutcomes{}, config.Forgotten{}).labels(new(ledger.Ledger)).Notices
+	notices := newSnapshot(j, keptOutcomes{}, config.Forgotten{}).Labels(new(ledger.Ledger)).Notices
 	for _, place := range []string{"L:2:", "L:32:", "L:33:", "line 34"} {
 		if !strings.Contains(strings.Join(notices, "\n"), place) {
 			t.Errorf("no %s in %q", place, notices)

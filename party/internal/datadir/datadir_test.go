@@ -1,0 +1,46 @@
+package datadir
+
+import (
+	"errors"
+	"path/filepath"
+	"testing"
+
+	"riskprop/party/config"
+	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
+)
+
+const month = "2025-01"
+
+func newBank(t *testing.T) *config.Party {
+	dir := t.TempDir()
+	return &config.Party{Name: "alice", State: dir, Data: filepath.Join(dir, "MONTH", "alice")}
+}
+
+func TestLockAdmitsOnlyDryRuns(t *testing.T) {
+	bank := newBank(t)
+	for dryRun, want := range map[bool]error{false: store.ErrLocked, true: nil} {
+		first, second := Folders{Config: bank}, Folders{Config: bank, DryRun: dryRun}
+		err := first.WithLock(month, func() error {
+			return second.WithLock(month, func() error { return nil })
+		})
+		if !errors.Is(err, want) {
+			t.Errorf("dry run is %t: %v", dryRun, err)
+		}
+	}
+}
+
+func TestDryRunReadsItsStagedFolder(t *testing.T) {
+	f := Folders{Config: newBank(t), DryRun: true}
+	stored, staged := f.Dir(month), t.TempDir()
+	if err := store.WriteRecord(staged, step.Record{Export: "staged"}); err != nil {
+		t.Fatal(err)
+	}
+	f.Stage(month, staged)
+	if record, err := f.Record(month); err != nil || record.Export != "staged" || !f.Staged(month) {
+		t.Errorf("%+v, %v", record, err)
+	}
+	if store.Exists(stored) || f.Cache(stored).Write {
+		t.Error("the dry run writes to the month's folder")
+	}
+}

@@ -1,0 +1,73 @@
+// Package notify passes the messages of a month's work to the caller's hooks. It keeps account ids
+// out of logs, and keeps a call that polls from repeating its warnings.
+package notify
+
+import (
+	"errors"
+	"fmt"
+
+	"riskprop/party/client"
+	"riskprop/party/human"
+	"riskprop/party/internal/store"
+)
+
+// Notifier adds redaction and deduplication to hooks. The zero value is silent.
+type Notifier struct {
+	client.Hooks
+	Detailed bool // messages may name accounts
+
+	warned map[string]bool
+}
+
+// Redact returns err if messages may name accounts, and otherwise an error with the given text.
+func (n *Notifier) Redact(err error, text string) error {
+	if n.Detailed {
+		return err
+	}
+	return errors.New(text)
+}
+
+// SeeDetails tells where to find what [Notifier.Detailed] would have shown.
+const SeeDetails = "the details name accounts: see riskprop monthly --dry-run, or riskprop report once it is done"
+
+// WarnRedacted passes on warnings if messages may name accounts, and otherwise only their number.
+func (n *Notifier) WarnRedacted(about string, warnings []string) {
+	if !n.Detailed && len(warnings) > 0 {
+		warnings = []string{fmt.Sprintf("%s about %s: %s", human.Count(len(warnings), "warning"), about, SeeDetails)}
+	}
+	for _, warning := range warnings {
+		n.Notify(client.Warning, "%s", warning)
+	}
+}
+
+// WarnOnce passes on a warning, unless it has done so before. It is not safe for concurrent use.
+func (n *Notifier) WarnOnce(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if n.warned[text] {
+		return
+	}
+	if n.warned == nil {
+		n.warned = make(map[string]bool)
+	}
+	n.warned[text] = true
+	n.Notify(client.Warning, "%s", text)
+}
+
+// Steps shows the progress of an activity.
+func Steps(hooks client.Hooks, text string, step, steps int) {
+	if hooks.Progress != nil {
+		hooks.Progress(client.Event{Kind: client.Activity, Text: text, Step: step, Steps: steps})
+	}
+}
+
+// Reading returns a callback that shows how much of a file has been read.
+func Reading(hooks client.Hooks) func(file string, percent int) {
+	return func(file string, percent int) { Steps(hooks, "reading "+file, percent, 100) }
+}
+
+// Moved returns a callback that warns that a person's folder was renamed.
+func Moved(hooks client.Hooks) store.Moved {
+	return func(from, to string) {
+		hooks.Notify(client.Warning, "riskprop needs the name %s, so the folder that had it is now %s", from, to)
+	}
+}

@@ -1,0 +1,172 @@
+// Package outcomes follows the file in which a bank records the outcomes of its investigations: the
+// labels that train its model and appear in its reports.
+//
+// People edit that file, and no mistake in it may hold up the other banks. So a [Reader] never
+// fails. It keeps a copy of the last readable outcomes, fills the gaps of a damaged file from it,
+// and raises an alarm if many reports vanish. [Forget] removes old months from riskprop's copies.
+package outcomes
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/internal/store"
+	"riskprop/party/ledger"
+)
+
+// State says how the labels were understood. It converts to riskprop.LabelState, which documents
+// the fields.
+type State struct {
+	Reported, Lost, Unknown, Unreadable int
+	Problems                            []string
+}
+
+// Snapshot is the result of one reading of the labels. It never changes.
+type Snapshot struct {
+	Journal *ledger.Journal
+	State   State
+	Fall    string // the alarm about a sharp fall in the number of reports, if there is one
+
+	Digest        string // of everything that a report shows
+	ReportsDigest string // of everything that a model depends on
+
+	toKeep   []ledger.Event // the journal's events, without those of forgotten months
+	listed   int            // reported accounts in toKeep, except those restored from the copy
+	notices  []string       // for the report
+	summary  string
+	warnings []string
+}
+
+// Labels returns the outcomes of a ledger's accounts, with the notices for its report.
+func (o *Snapshot) Labels(l *ledger.Ledger) ledger.Labels {
+	labels := o.Journal.Labels(l)
+	_, doubts := o.Journal.Doubts(l, labels, time.Now().Format(time.DateOnly))
+	labels.Notices = slices.Concat(o.notices, labels.Notices, doubts)
+	return labels
+}
+
+// HasReportIn reports whether a report is dated in a month.
+func (o *Snapshot) HasReportIn(month store.Month) bool {
+	return slices.ContainsFunc(o.Journal.Events, func(e ledger.Event) bool {
+		return e.Meaning == ledger.Reported && eventMonth(e) == string(month)
+	})
+}
+
+// A fall is sharp if it takes more than a quarter of the reported accounts, and at least minFall.
+const (
+	minFall    = 3
+	fallPrefix = "the reported accounts in the labels fell"
+)
+
+func IsFall(alarm string) bool { return strings.HasPrefix(alarm, fallPrefix) }
+
+// newSnapshot evaluates a journal. If it has unreadable lines, the kept events fill the gaps. Lines
+// of forgotten months count for as long as the bank leaves them in the file, but removing them
+// raises no alarm.
+func newSnapshot(j *ledger.Journal, kept keptOutcomes, forgotten config.Forgotten) *Snapshot {
+	o := &Snapshot{Journal: j}
+	o.State.Unreadable = j.BadLines.Count + j.BadDates.Count
+	labels := j.Labels(new(ledger.Ledger))
+	o.listed = len(labels.Reports)
+	if o.State.Unreadable > 0 {
+		j.Events = restore(j.Events, kept.Events)
+		labels = j.Labels(new(ledger.Ledger))
+		o.listed = min(o.listed, len(labels.Reports))
+		o.describeProblems()
+	}
+	for _, lines := range j.Unknown() {
+		o.State.Unknown += lines
+	}
+	o.summary, o.warnings = labels.Summary, labels.Warnings
+	reports := labels.Reports
+	o.State.Reported = len(reports)
+	old := forgottenReports(j.Events, forgotten)
+	o.listed -= old
+	o.toKeep = withoutForgotten(j.Events, forgotten)
+	if lost := kept.Peak - (len(reports) - old); lost >= minFall && 4*lost > kept.Peak {
+		o.State.Lost = lost
+		o.Fall = fmt.Sprintf("%s from %d to %d: lines are missing, or the word for a report has changed",
+			fallPrefix, kept.Peak, kept.Peak-lost)
+		o.notices = append(o.notices, o.Fall+". If that is right, call riskprop monthly --accept")
+	}
+	status := make(map[string]string)
+	for id := range reports {
+		status[id] = labels.Outcomes[id]
+	}
+	o.ReportsDigest = store.Digest(fmt.Append(nil, reports, status))
+	events, _ := json.Marshal(j.Events) // texts and numbers can be encoded
+	o.Digest = store.Digest(fmt.Append(events, o.notices, labels.Notices))
+	return o
+}
+
+// restore merges the readable events of a damaged file with the kept ones, which come first and
+// stay in their order. So a line that has become unreadable keeps its outcome, and new lines count
+// at once.
+func restore(events, kept []ledger.Event) []ledger.Event {
+	key := func(e ledger.Event) ledger.Event {
+		return ledger.Event{ID: ledger.NormalizeID(e.ID), Meaning: e.Meaning, Date: e.Date}
+	}
+	all := slices.Clone(kept)
+	missing := make(map[ledger.Event][]int) // indices of the kept events that no line has matched yet
+	for i, e := range kept {
+		missing[key(e)] = append(missing[key(e)], i)
+	}
+	var added []ledger.Event
+	for _, e := range events {
+		if at := missing[key(e)]; len(at) > 0 {
+			all[at[0]] = e
+			missing[key(e)] = at[1:]
+		} else {
+			added = append(added, e)
+		}
+	}
+	restored := make(map[ledger.Event]bool) // as their lines would read with a bad date
+	for e, at := range missing {
+		if len(at) > 0 {
+			e.Date = ledger.BadDate
+			restored[e] = true
+		}
+	}
+	return append(all, slices.DeleteFunc(added, func(e ledger.Event) bool { return restored[key(e)] })...)
+}
+
+func (o *Snapshot) describeProblems() {
+	const listed, shown = 20, 5
+	problems := slices.Concat(o.Journal.BadLines.First, o.Journal.BadDates.First)
+	o.notices = append(o.notices, fmt.Sprintf("%s has %s. Its readable lines count, beside the outcomes that were "+
+		"last read from it", o.Journal.Name, human.Count(o.State.Unreadable, "problem")))
+	for _, problem := range problems[:min(listed, len(problems))] {
+		where := problem.Error()
+		if value, ok := errors.AsType[*ledger.ValueError](problem); ok {
+			where = value.Where
+		}
+		o.State.Problems = append(o.State.Problems, where)
+	}
+	o.notices = append(o.notices, repeatsLast(problems)[:min(shown, len(problems))]...)
+}
+
+// particulars are the values and numbers by which messages about one kind of problem differ.
+var particulars = regexp.MustCompile(`".*"|\d+`)
+
+// repeatsLast returns the message of the first problem of each kind, and then those of the others.
+func repeatsLast(problems []error) []string {
+	var first, repeats []string
+	seen := make(map[string]bool)
+	for _, problem := range problems {
+		kind := particulars.ReplaceAllString(problem.Error(), "")
+		if seen[kind] {
+			repeats = append(repeats, problem.Error())
+		} else {
+			first = append(first, problem.Error())
+		}
+		seen[kind] = true
+	}
+	return append(first, repeats...)
+}

@@ -1,0 +1,141 @@
+package outcomes
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/notify"
+	"riskprop/party/internal/store"
+	"riskprop/party/ledger"
+)
+
+// Reader follows a bank's labels during one call. Read is safe for concurrent use.
+type Reader struct {
+	config    *config.Party
+	month     store.Month
+	notifier  *notify.Notifier
+	watch     func(State)
+	kept      keptFile
+	everyLine bool // see ledger.JournalFormat
+
+	mu     sync.Mutex
+	inputs string // identifies the files from which last was read
+	last   *Snapshot
+}
+
+// NewReader returns the reader of a call for a month. It passes the state of changed labels to
+// watch, unless that is nil. In a dry run it writes no copy.
+func NewReader(c *config.Party, month store.Month, dryRun bool, n *notify.Notifier, watch func(State)) *Reader {
+	return &Reader{config: c, month: month, notifier: n, watch: watch,
+		kept: keptFile{path: c.Store().OutcomesFile(), hooks: n.Hooks, dryRun: dryRun}}
+}
+
+// Last returns the result of the latest Read, or nil.
+func (r *Reader) Last() *Snapshot { return r.last }
+
+// Read returns the present outcomes. If they have changed, it updates the copy and warns of their
+// problems.
+func (r *Reader) Read() *Snapshot {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	source := config.LabelSource{Path: r.config.Monthly.Labels, TrainOn: r.config.Monthly.TrainOn, Monthly: true,
+		EveryLine: r.everyLine}
+	labels, format, err := source.Read()
+	inputs := fmt.Sprint(store.Digest(labels.Data), store.Digest(format.Data), format.Data == nil, err)
+	if inputs+r.kept.stamp() == r.inputs {
+		return r.last
+	}
+	kept := r.kept.read()
+	var journal *ledger.Journal
+	if err == nil {
+		journal, err = source.Parse(labels, format)
+	}
+	hadDates := slices.ContainsFunc(kept.Events, ledger.Event.Dated)
+	if err == nil && hadDates && !journal.HasDates && journal.Events != nil {
+		err = fmt.Errorf("%s has lost its column date: restore it, or name it in %s", source.Path, format.Name)
+	}
+	if errors.Is(err, fs.ErrNotExist) && labels.Data == nil {
+		err = fmt.Errorf("%w: restore the labels, or begin a file with the line id,label,date", err)
+	}
+	if err != nil {
+		journal = &ledger.Journal{Name: source.Path, Format: ledger.JournalFormat{OutcomesOnly: true}}
+		journal.BadLines.Add(err)
+	}
+	storedPeak := kept.Peak
+	if kept.Version == 0 && journal.Err() == nil {
+		kept.Peak = r.peakBeforeUpgrade()
+	}
+	forgotten, _ := r.config.Forgotten() // the month reports the error
+	kept.Peak -= forgottenReports(kept.Events, forgotten)
+	next := newSnapshot(journal, kept, forgotten)
+	same := slices.EqualFunc(next.toKeep, kept.Events, func(a, b ledger.Event) bool { return withoutLine(a) == b })
+	if peak := max(kept.Peak, next.listed); !same || peak != storedPeak {
+		if err := r.kept.write(next.toKeep, peak); err != nil {
+			r.notifier.Notify(client.Warning, "no copy of the outcomes is kept: %v", err)
+		}
+	}
+	if r.last == nil || r.last.Digest != next.Digest {
+		r.notifyChange(next)
+	}
+	r.inputs = inputs + r.kept.stamp()
+	r.last = next
+	return next
+}
+
+// peakBeforeUpgrade returns the number of reports in the latest model, if release 0.3.0 trained it.
+// That release kept no copy of the outcomes. It allowed one report for each account, so this is
+// also the number of reported accounts.
+func (r *Reader) peakBeforeUpgrade() (peak int) {
+	for _, month := range slices.Insert(r.month.History(), 0, r.month) {
+		record, _ := store.ReadRecord(r.config.Store().DataDir(month)) // an error shows when the month is needed
+		if record.Files != "" || peak > 0 {
+			break
+		}
+		for _, reports := range record.Trained {
+			peak += reports
+		}
+	}
+	return peak
+}
+
+func withoutLine(e ledger.Event) ledger.Event {
+	e.Line = 0
+	return e
+}
+
+// AcceptFall makes the present number of reports the one with which later numbers are compared.
+func (r *Reader) AcceptFall(o *Snapshot) error {
+	if err := r.kept.write(o.toKeep, o.listed); err != nil {
+		return err
+	}
+	r.inputs = ""
+	r.Read() // so that watch learns that nothing is lost any more
+	return nil
+}
+
+// notifyChange tells the caller about changed outcomes. A label may be free text about a customer,
+// so a log gets only line numbers and counts.
+func (r *Reader) notifyChange(o *Snapshot) {
+	if r.watch != nil {
+		r.watch(o.State)
+	}
+	if r.notifier.Detailed && len(o.Journal.Events) > 0 && o.State.Unreadable == 0 {
+		r.notifier.Notify(client.Info, "%s", o.summary)
+	}
+	r.notifier.WarnRedacted(o.Journal.Name, o.warnings)
+	notices := o.notices
+	if !r.notifier.Detailed && o.State.Unreadable > 0 {
+		notices = slices.Concat(notices[:1], o.State.Problems)
+		if o.Fall != "" {
+			notices = append(notices, o.Fall)
+		}
+	}
+	for _, notice := range notices {
+		r.notifier.Notify(client.Warning, "%s", notice)
+	}
+}
