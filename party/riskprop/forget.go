@@ -11,6 +11,7 @@ import (
 	"riskprop/party/config"
 	"riskprop/party/dates"
 	"riskprop/party/human"
+	"riskprop/party/internal/inputs"
 	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/store"
 )
@@ -112,7 +113,7 @@ func (m *Month) trainingMonths() (months []string) {
 	now := dates.Month(time.Now())
 	next := store.Month(append(m.openBefore(store.Month(now), true), now)[0])
 	for _, month := range slices.Backward(next.History()) {
-		if store.Exists(m.files().DataDir(month)) || store.Exists(m.exportDir(month)) {
+		if store.Exists(m.files().DataDir(month)) || store.Exists(inputs.ExportDir(m.Config, month)) {
 			months = append(months, string(month))
 		}
 	}

@@ -39,9 +39,6 @@ type Month struct {
 
 	configFile string
 	loaded     *settings // to tell later changes of the files, and those of a program
-
-	// In the copy that Run makes.
-	unsavedExports map[store.Month]map[string]store.ExportFile // see backdate
 }
 
 // MonthOutcome is where a month stands. The command monthly prints it as JSON.

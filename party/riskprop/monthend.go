@@ -14,6 +14,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/client"
 	"riskprop/party/human"
+	"riskprop/party/internal/inputs"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 	"riskprop/party/month"
@@ -30,7 +31,7 @@ func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 		if s.Uploading {
 			w.Hooks.Notify(Info, "Waiting for the files of %s to be complete.", w.month)
 		} else {
-			w.Hooks.Notify(Info, "Waiting for the export of %s in %s.", w.month, w.exportDir(w.month))
+			w.Hooks.Notify(Info, "Waiting for the export of %s in %s.", w.month, inputs.ExportDir(w.Config, w.month))
 		}
 		return "export", nil
 	case step.Alarm:
@@ -100,7 +101,8 @@ func (w *monthWork) whyHeld(s step.Snapshot) error {
 	case s.Inputs.Training != s.Record.Training:
 		return errors.New("the labels, the experience files, the settings or an earlier month have changed")
 	}
-	return fmt.Errorf("the mapping has changed, or the name or content of a file in %s", w.exportDir(w.month))
+	return fmt.Errorf("the mapping has changed, or the name or content of a file in %s",
+		inputs.ExportDir(w.Config, w.month))
 }
 
 func (w *monthWork) explainLate(s step.Snapshot) error {
@@ -110,7 +112,7 @@ func (w *monthWork) explainLate(s step.Snapshot) error {
 		return fmt.Errorf("%w: %s", w.ending, w.askForRepeat())
 	case s.Fold == nil:
 		return fmt.Errorf("%w: %s has no complete export, and %s ended at %s",
-			ErrLate, w.exportDir(w.month), w.session, deadline)
+			ErrLate, inputs.ExportDir(w.Config, w.month), w.session, deadline)
 	case w.DryRun:
 		return fmt.Errorf("the deadline of %s has passed at %s: %s", w.session, deadline, w.askForRepeat())
 	}
@@ -167,7 +169,7 @@ func (w *monthWork) accept() (state string, err error) {
 		w.Hooks.Notify(Info, "Accepted the fall in the number of reports.")
 		return "accepted", nil
 	}
-	digest, err := w.exportDigest(w.month)
+	digest, err := w.exports.Digest(w.month)
 	digest = cmp.Or(digest, w.record.Scored) // a repeat can do without the export
 	if err != nil || digest != w.record.Export || w.record.Alarms == nil || w.DryRun {
 		return "", fmt.Errorf("there is no alarm to accept for the present export of %s: "+
@@ -211,8 +213,8 @@ func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 	}
 	if err != nil {
 		o.Reason = err.Error()
-	} else if state == "export" && w.upload != nil {
-		o.Unfinished = w.upload.Error()
+	} else if state == "export" && w.inputs.Upload() != nil {
+		o.Unfinished = w.inputs.Upload().Error()
 	}
 	if read := w.labels.Last(); read != nil {
 		o.Labels = new(LabelState(read.State))
@@ -220,7 +222,7 @@ func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 	if state == "done" {
 		o.Report = w.reportFile()
 	} else if !w.DryRun {
-		o.LocalReport = w.localPage(w.month)
+		o.LocalReport = w.files().LocalPage(w.month)
 	}
 	if w.loads > 0 && state != "export" && state != "alarm" {
 		w.party.conclude(w.begun, err)

@@ -2,7 +2,6 @@ package riskprop
 
 import (
 	"cmp"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,11 +10,9 @@ import (
 
 	"riskprop/party/client"
 	"riskprop/party/config"
-	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/sent"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
-	"riskprop/party/ledger"
 )
 
 // settings are a copy of what a month takes from the configuration and the invitation.
@@ -87,9 +84,8 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	if errors.Is(unloaded, errReloaded) {
 		return s, unloaded
 	}
-	w.upload = nil
-	s.Inputs, err = w.readInputs()
-	s.Uploading = w.upload != nil
+	s.Inputs, err = w.inputs.Read(w.record)
+	s.Uploading = w.inputs.Upload() != nil
 	s.Inputs.Visible = s.Inputs.Visible && unloaded == nil // a misspelled "hidden" discloses nothing
 	w.unreadable = cmp.Or(unloaded, err)
 	s.Broken = w.unreadable != nil || w.failure != nil && !s.Uploading // an upload may begin during Prepare
@@ -98,48 +94,4 @@ func (w *monthWork) snapshot() (step.Snapshot, error) {
 	manifest, _ := w.Session.Propagation() // an invitation has no other sessions
 	s.MaxRuns = cmp.Or(int(manifest.MaxRuns), inherited, w.terms.MaxRuns)
 	return s, err
-}
-
-// trainingInputs are the files that a month's initial scores depend on, besides the exports.
-type trainingInputs struct {
-	outcomes   *outcomes.Snapshot
-	experience []ledger.File
-}
-
-// readInputs keeps the training inputs, so that a model is of the very bytes that the result names.
-func (w *monthWork) readInputs() (in step.Inputs, err error) {
-	settings := w.Config.Monthly
-	w.training.outcomes = w.labels.Read()
-	in.Visible = settings.Learn && !settings.HideReports
-	in.Codes = hex.EncodeToString(w.terms.Codes[:])
-	in.Export, err = w.exportDigest(w.month)
-	err = w.noteUpload(err)
-	if err != nil || in.Export == "" && !w.record.Exists() {
-		return in, err
-	}
-	text := fmt.Appendln(nil, settings.Learn, settings.HideReports, settings.TrainOn)
-	for _, month := range w.month.History() {
-		// An error shows when the month is needed.
-		record, _ := w.folders.Record(month)
-		digest := record.Export
-		if record.Session == "" { // otherwise its data serve as they are
-			present, _ := w.earlierDigest(month)
-			digest = cmp.Or(present, digest)
-		}
-		text = fmt.Appendln(text, digest+record.Accepted)
-	}
-	if settings.Learn {
-		if w.training.experience, err = w.readExperience(); err != nil {
-			return in, err
-		}
-		text = append(text, w.training.outcomes.ReportsDigest...)
-		for _, file := range w.training.experience {
-			text = append(text, store.Digest(file.Data)...)
-		}
-	}
-	if mean := w.Session.MeanScore; mean > 0 {
-		text = fmt.Appendln(text, "mean_score", mean)
-	}
-	in.Training = store.Digest(text)
-	return in, nil
 }

@@ -52,14 +52,6 @@ func (w *monthWork) newLocalReport(terms config.Terms) *localReport {
 		notifier: w.notifier, folders: w.folders, dir: w.files().LocalDir(month), begun: time.Now()}
 }
 
-// localPage returns the path of a month's local report, or "" if there is none.
-func (m *Month) localPage(month store.Month) string {
-	if path := filepath.Join(m.files().LocalDir(month), analysis.LocalPrefix+analysis.ReportFile); store.Exists(path) {
-		return path
-	}
-	return ""
-}
-
 // keepLocal brings the local report up to date before a step that may take for ever.
 func (w *monthWork) keepLocal(next step.Step) {
 	switch {
@@ -130,7 +122,7 @@ func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) 
 			strings.Join(w.record.Alarms, "; ")
 	case state == "accepted":
 		reason = "the alarms are accepted, and the next call of monthly goes on"
-	case state == "export" && w.upload != nil:
+	case state == "export" && w.inputs.Upload() != nil:
 		reason = "an upload is unfinished. This report is from the data as they were last prepared"
 	case state == "export":
 		reason = "the export from which this report was made has been removed, and a new one is awaited"
@@ -147,7 +139,7 @@ func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) 
 		w.local.update(reason, w.dropLedger)
 	}
 	w.local.setReason(reason)
-	if page := w.localPage(w.month); page != "" {
+	if page := w.files().LocalPage(w.month); page != "" {
 		w.Hooks.Notify(Info, "%s has no joint result. Its local report is %s", w.month, page)
 	}
 }
@@ -155,7 +147,7 @@ func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) 
 // refreshLocal gives the local report of an earlier month today's outcomes.
 func (w *monthWork) refreshLocal(month store.Month) {
 	terms, err := w.Config.Invitation.Terms(string(month))
-	if err != nil || terms.Consortium == nil || w.localPage(month) == "" {
+	if err != nil || terms.Consortium == nil || w.files().LocalPage(month) == "" {
 		return
 	}
 	l := w.newLocalReport(terms)
@@ -219,7 +211,7 @@ func (l *localReport) compute(record step.Record, outcomes *outcomes.Snapshot, m
 		return err
 	}
 	l.Hooks.Notify(Info, "Wrote a local report, from the data of %s alone: %s",
-		l.Config.Name, l.localPage(l.month))
+		l.Config.Name, l.files().LocalPage(l.month))
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"riskprop/party/client"
+	"riskprop/party/internal/inputs"
 	"riskprop/party/internal/sent"
 	"riskprop/party/internal/store"
 	"riskprop/party/month"
@@ -38,7 +39,7 @@ func (m *Month) openBefore(month store.Month, awaited bool) (open []string) {
 		}
 		started = started || awaited && age == 0
 		touched := store.Exists(filepath.Dir(m.files().DataDir(name))) ||
-			m.Config.Monthly != nil && store.Exists(m.exportDir(name))
+			m.Config.Monthly != nil && store.Exists(inputs.ExportDir(m.Config, name))
 		if !touched && !bounded && !(awaited && started) {
 			continue
 		}

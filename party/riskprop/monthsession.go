@@ -3,7 +3,9 @@ package riskprop
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"riskprop/party"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/inputs"
 	"riskprop/party/internal/sent"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
@@ -46,7 +49,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 		return err
 	}
 	reported := func(a ledger.Account) bool { return a.Sent() == 1 } // a model's scores are lower
-	w.showsReports = hasModelScores(dir) && slices.ContainsFunc(r.ledger.Accounts, reported)
+	w.showsReports = inputs.HasModelScores(dir) && slices.ContainsFunc(r.ledger.Accounts, reported)
 	if w.loads > 1 {
 		return nil
 	}
@@ -95,7 +98,7 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	if err := w.load(ctx, terms, next.Session); err != nil {
 		return err
 	}
-	w.rereadExport(w.month) // while the bank can still withdraw
+	w.exports.Rehash(w.month) // while the bank can still withdraw
 	switch err := w.runGuarded(ctx, next.Session); {
 	case err == nil:
 		return w.recordResults(next.Session)
@@ -117,6 +120,32 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 	return nil
 }
 
+// explainRefusal returns the error for data that are not those with which the bank began a session.
+// The log has only one digest of them, so the files themselves must tell which input differs.
+func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
+	var begun time.Time
+	first := w.party.named().HeadSlot(0, w.Config.Name).Subject()
+	err := bus.ReadAll(ctx, w.party.log, 0, first, func(r bus.Record) error {
+		begun = r.Time
+		return nil
+	})
+	var suspects []string
+	if newer := w.inputs.WrittenSince(begun, w.record); newer != nil && err == nil {
+		suspects = append(suspects, "Written since then: "+human.List(newer)+".")
+	}
+	if missing := w.inputs.Missing(); missing != nil {
+		suspects = append(suspects, "Missing: "+human.List(missing)+".")
+	}
+	if suspects == nil {
+		suspects = []string{"No input is newer or missing, so one of these is older than it was then: " +
+			human.List(w.inputs.WrittenSince(time.Time{}, w.record)) + "."}
+	}
+	// The text of ErrInput, which %.0w leaves out, speaks of records and manifests.
+	return fmt.Errorf("%.0w%s began %s at %s with other data. %s Put back all inputs as they were at that time "+
+		"and call monthly again, or %s", party.ErrInput, w.Config.Name, session, begun.UTC().Format(human.Time),
+		strings.Join(suspects, " "), w.askForRepeat())
+}
+
 func (w *monthWork) recordResults(session string) error {
 	record, err := w.folders.Record(w.month)
 	if err != nil {
@@ -132,7 +161,7 @@ func (w *monthWork) recordResults(session string) error {
 func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var mu sync.Mutex // for w
-	reread := sync.OnceFunc(func() { w.rereadExport(w.month) })
+	reread := sync.OnceFunc(func() { w.exports.Rehash(w.month) })
 	guard := func(sending bool) error {
 		mu.Lock()
 		defer mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/datadir"
+	"riskprop/party/internal/inputs"
 	"riskprop/party/internal/notify"
 	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/step"
@@ -29,20 +30,19 @@ type monthWork struct {
 	folders  *datadir.Folders
 	local    *localReport
 	labels   *outcomes.Reader
+	exports  *inputs.Exports
+	inputs   *inputs.Reader
+	builder  *inputs.Builder
 
 	// From the last snapshot.
 	record     step.Record
-	training   trainingInputs
 	reloaded   *Month
 	late       bool
 	unreadable error // about an input
-	upload     error // names a file that is still arriving
 
-	call       step.Call
-	failure    error                  // of a step that makes or loads the data
-	ending     error                  // of the last session
-	unprepared map[store.Month]error  // by earlier month
-	refused    map[store.Month]string // by earlier month: Record.Refused, which a dry run does not store
+	call    step.Call
+	failure error // of a step that makes or loads the data
+	ending  error // of the last session
 
 	party        *run // nil until the identity is needed
 	reader       *client.MonthReader
@@ -57,7 +57,6 @@ type monthWork struct {
 
 func newMonthWork(m *Month, cacheFailed func(error)) *monthWork {
 	month := store.Month(m.Name())
-	m.unsavedExports = make(map[store.Month]map[string]store.ExportFile)
 	notifier := &notify.Notifier{Hooks: m.Hooks, Detailed: m.Detailed}
 	var watchLabels func(outcomes.State)
 	if watch := m.WatchLabels; watch != nil {
@@ -65,10 +64,10 @@ func newMonthWork(m *Month, cacheFailed func(error)) *monthWork {
 	}
 	return &monthWork{
 		Month: m, month: month, dir: m.files().DataDir(month), session: m.Session.ID, begun: time.Now(),
-		unprepared: make(map[store.Month]error), refused: make(map[store.Month]string),
 		notifier: notifier,
 		folders:  &datadir.Folders{Config: m.Config, Hooks: m.Hooks, DryRun: m.DryRun, CacheFailed: cacheFailed},
 		labels:   outcomes.NewReader(m.Config, month, m.DryRun, notifier, watchLabels),
+		exports:  inputs.NewExports(m.Config, m.DryRun, notifier),
 	}
 }
 
@@ -85,8 +84,13 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		return "forgotten", nil
 	}
 	w.terms.Session = w.Session
+	options := inputs.Options{Config: w.Config, ConfigFile: w.configFile, Month: w.month, Terms: w.terms,
+		Exports: w.exports, Folders: w.folders, Notifier: w.notifier}
+	w.inputs = inputs.NewReader(options, w.labels)
+	w.builder = inputs.NewBuilder(options, w.Program)
 	w.local = w.newLocalReport(w.terms)
 	err = w.folders.WithLock(w.month, func() (err error) {
+		defer w.builder.Close()
 		defer w.cleanUp()
 		if w.Accept {
 			state, err = w.accept()
@@ -114,8 +118,8 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 	if err := w.folders.Sweep(w.month); err != nil {
 		w.Hooks.Notify(Warning, "temporary files of an earlier call are left: %v", err)
 	}
-	w.warnOfStrayMappings(w.month)
-	w.hashExports()
+	w.exports.WarnOfStrayMappings(w.month)
+	w.exports.HashAtStart(w.month)
 	for refreshed := w.DryRun; ; refreshed = true {
 		if err := w.readLog(ctx); err != nil {
 			return "", cmp.Or(w.stopped(ctx), err)
@@ -152,12 +156,11 @@ func (w *monthWork) perform(ctx context.Context, next step.Step) error {
 	switch next.Kind {
 	case step.Prepare, step.Reuse:
 		w.unload()
-		clear(w.unprepared)
 		if next.Session != "" { // it has refused only the old data
 			w.call.Refused = ""
 			w.call.Unusable = ""
 		}
-		w.failure = w.build(ctx, w.month, next)
+		w.failure = w.builder.Build(ctx, next, w.inputs.Training(), w.late)
 	case step.Restore:
 		w.unload()
 		return w.folders.Replace(w.month, w.files().KeptDir(w.month, next.Session))
@@ -196,7 +199,7 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 	if !w.DryRun {
 		return
 	}
-	alarms, err := w.tryExport(ctx)
+	alarms, err := w.builder.TryExport(ctx)
 	if err != nil {
 		w.notifier.WarnOnce("a repeat would fail: %v", err)
 	} else if alarms == nil {

@@ -113,6 +113,14 @@ func (b Bank) HasScores(session string) bool {
 // sessions, where no reader of their results looks.
 func (b Bank) LocalDir(m Month) string { return filepath.Join(b.Scores, localFolder, string(m)) }
 
+// LocalPage returns the path of a month's local report, or "" if there is none.
+func (b Bank) LocalPage(m Month) string {
+	if path := filepath.Join(b.LocalDir(m), localPage); Exists(path) {
+		return path
+	}
+	return ""
+}
+
 // OutcomesFile returns the path of the copy of the last readable outcomes.
 func (b Bank) OutcomesFile() string { return filepath.Join(b.State, b.Name+".outcomes.json") }
 

@@ -16,6 +16,7 @@ type layout []string
 
 const (
 	cacheFolder = ".riskprop-cache"
+	localPage   = "local-report.html"
 	labelsLink  = "labels.csv" // release 0.3.0 linked to the labels from each folder of data
 )
 
@@ -28,7 +29,7 @@ var (
 	runLayout   = layout{runFile, scoresFile, "scores-unranked.csv", "unmatched.csv", "alerts.json", "earned.json",
 		"cases.csv", "cases.graphml", "report.html"}
 	localLayout = layout{runFile, "local-scores.csv", "local-alerts.json", "local-earned.json", "local-cases.csv",
-		"local-cases.graphml", "local-report.html"}
+		"local-cases.graphml", localPage}
 
 	// temporary captures the final name from a temporary one of package disk, of any release.
 	temporary = regexp.MustCompile(`^\.(.+?)(\.riskprop-[A-Z2-7]{10}\.(tmp|lock)|(\.\d+)?\.tmp)$`)

@@ -1,4 +1,4 @@
-package riskprop
+package inputs
 
 import (
 	"errors"
@@ -11,13 +11,14 @@ import (
 
 	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/internal/notify"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 )
 
 // The digests are those of release 0.3.0, which are stored in monthly.json. They never change.
 func TestExportDigestIsFrozen(t *testing.T) {
-	invitation, err := config.Load("../../cmd/riskprop/testdata/releases/v0.3.0/invited/operator/invitation.txt",
+	invitation, err := config.Load("../../../cmd/riskprop/testdata/releases/v0.3.0/invited/operator/invitation.txt",
 		config.ParseInvitation)
 	if err != nil {
 		t.Fatal(err)
@@ -65,9 +66,9 @@ time: {layout: unix, period: month}
 		if err != nil {
 			t.Fatal(err)
 		}
-		m := &Month{Party: Party{Config: &config.Party{Name: "alice", Invitation: invitation, Monthly: settings,
-			State: dir}}}
-		digest, err := m.exportDigest("2025-01")
+		bank := &config.Party{Name: "alice", Invitation: invitation, Monthly: settings, State: dir}
+		e := NewExports(bank, false, new(notify.Notifier))
+		digest, err := e.Digest("2025-01")
 		if err != nil || digest != c.digest {
 			t.Errorf("%s: %s, %v", c.name, digest, err)
 		}
@@ -76,8 +77,8 @@ time: {layout: unix, period: month}
 
 // A digest that release 0.3.0 has stored holds while it covers every table, and nothing changes.
 func TestStoredExportDigest(t *testing.T) {
-	const release = "../../cmd/riskprop/testdata/releases/v0.3.0/invited/alice/"
-	m, err := LoadMonth(release+"config.yaml", "2025-01")
+	const release = "../../../cmd/riskprop/testdata/releases/v0.3.0/invited/alice/"
+	bank, err := config.Load(release+"config.yaml", config.ParseParty)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,11 +86,12 @@ func TestStoredExportDigest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.Config.Data = t.TempDir()
-	m.Config.State = t.TempDir()
-	m.Config.Monthly.Exports = t.TempDir()
-	dir, linked := m.exportDir("2025-01"), t.TempDir()
-	err = errors.Join(os.Mkdir(dir, 0o700), m.Config.Invitation.Complete(mapping, "alice", "2025-01"))
+	bank.Data = t.TempDir()
+	bank.State = t.TempDir()
+	bank.Monthly.Exports = t.TempDir()
+	e := NewExports(bank, false, new(notify.Notifier))
+	dir, linked := e.dir("2025-01"), t.TempDir()
+	err = errors.Join(os.Mkdir(dir, 0o700), bank.Invitation.Complete(mapping, "alice", "2025-01"))
 	var files []export.File
 	for _, name := range []string{"_SUCCESS", "payments.csv"} {
 		file, path := export.File{Name: name, Size: 1, ModTime: time.Unix(1e9, 0)}, filepath.Join(dir, name)
@@ -97,14 +99,14 @@ func TestStoredExportDigest(t *testing.T) {
 		files = append(files, file)
 	}
 	stored := listingDigest(mapping, files)
-	if err := errors.Join(err, store.WriteRecord(m.Config.Data, step.Record{Export: stored})); err != nil {
+	if err := errors.Join(err, store.WriteRecord(bank.Data, step.Record{Export: stored})); err != nil {
 		t.Fatal(err)
 	}
-	if digest, err := m.exportDigest("2025-01"); err != nil || digest != stored {
+	if digest, err := e.Digest("2025-01"); err != nil || digest != stored {
 		t.Errorf("with a marker: %s, %v", digest, err)
 	}
 	err = errors.Join(os.WriteFile(linked+"/more.csv", []byte("x"), 0o600), os.Symlink(linked, dir+"/tables"))
-	if digest, unlisted := m.exportDigest("2025-01"); err != nil || unlisted != nil || digest == stored {
+	if digest, unlisted := e.Digest("2025-01"); err != nil || unlisted != nil || digest == stored {
 		t.Errorf("with a linked folder: %s, %v, %v", digest, err, unlisted)
 	}
 }
@@ -113,8 +115,9 @@ func TestStoredExportDigest(t *testing.T) {
 func TestExportIsHashedOnlyInDoubt(t *testing.T) {
 	const month, first = "2025-01", 1_000_000_000
 	dir := t.TempDir()
-	m := &Month{Party: Party{Config: &config.Party{Name: "a", State: dir, Monthly: &config.Monthly{Exports: dir}}}}
-	path := filepath.Join(m.exportDir(month), "payments.csv")
+	bank := &config.Party{Name: "a", State: dir, Monthly: &config.Monthly{Exports: dir}}
+	e := NewExports(bank, false, new(notify.Notifier))
+	path := filepath.Join(e.dir(month), "payments.csv")
 	for _, c := range []struct {
 		text         string
 		time         int64
@@ -132,9 +135,9 @@ func TestExportIsHashedOnlyInDoubt(t *testing.T) {
 			t.Fatal(err)
 		}
 		if c.reread {
-			m.rereadExport(month)
+			e.Rehash(month)
 		}
-		if files, err := m.listExport(month); err != nil || files[0].ModTime.Equal(time.Unix(first, 0)) != c.same {
+		if files, err := e.list(month); err != nil || files[0].ModTime.Equal(time.Unix(first, 0)) != c.same {
 			t.Errorf("%+v: %v, %v", c, files, err)
 		}
 	}

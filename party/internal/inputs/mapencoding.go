@@ -1,4 +1,4 @@
-package riskprop
+package inputs
 
 import (
 	"bytes"

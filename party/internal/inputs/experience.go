@@ -1,0 +1,63 @@
+package inputs
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/export"
+	"riskprop/party/internal/store"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+)
+
+// readExperience reads the experience files of the month's members, and names the other files.
+func (r *Reader) readExperience() (files []ledger.File, err error) {
+	listed, err := r.listExperience()
+	if err != nil {
+		return nil, err
+	}
+	for _, entry := range listed {
+		file := ledger.File{Name: filepath.Join(r.Config.Monthly.Experience, entry.Name)}
+		if strings.Contains(entry.Name, "/") { // such as an archive of older files
+			r.Notifier.WarnOnce("%s is not used: experience files count only outside subfolders",
+				filepath.Dir(file.Name))
+			continue
+		}
+		file.Data, err = config.ReadFile(file.Name, 64<<10)
+		x, invalid := learn.ParseExperience(file) // for a JSON file, training reports the error
+		switch {
+		case invalid != nil && !strings.EqualFold(filepath.Ext(file.Name), ".json"):
+			r.Notifier.WarnOnce("%s is not used: it cannot be read as an experience file", file.Name)
+		case err != nil:
+			return nil, err
+		case invalid == nil && !slices.Contains(client.MonthTerms(r.Terms).Members, x.Bank):
+			r.Notifier.WarnOnce("%s is not used: by the invitation, %s is not a member in %s",
+				file.Name, x.Bank, r.Month)
+		default:
+			files = append(files, file)
+		}
+	}
+	return files, nil
+}
+
+// listExperience lists the folder that the configuration names.
+func (r *Reader) listExperience() ([]export.File, error) {
+	dir := r.Config.Monthly.Experience
+	usual := filepath.Join(filepath.Dir(r.ConfigFile), "experience")
+	switch {
+	case dir == "":
+		if unused, err := export.List(usual); unused != nil || err != nil {
+			r.Notifier.WarnOnce("the folder %s is not used: add experience: experience under monthly in %s",
+				usual, r.ConfigFile)
+		}
+		return nil, nil
+	case !store.Exists(dir):
+		return nil, fmt.Errorf("%s is missing: restore it, or remove monthly.experience from %s", dir, r.ConfigFile)
+	}
+	files, err := export.List(dir)
+	return files, r.noteUpload(err)
+}

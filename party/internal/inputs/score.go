@@ -1,0 +1,309 @@
+package inputs
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"riskprop/bus/disk"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/internal/notify"
+	"riskprop/party/internal/step"
+	"riskprop/party/internal/store"
+	"riskprop/party/learn"
+	"riskprop/party/ledger"
+	"riskprop/party/propagate"
+	"riskprop/schema"
+)
+
+// unscaledFile keeps the mapping's scores beside the scaled ones, for a repeat without the export.
+const unscaledFile = "unscaled.csv"
+
+// scorer computes the initial scores for one build of a month's data.
+type scorer struct {
+	Options
+	training Training
+	late     bool // the month's deadline has passed
+
+	// earlierFolder returns the up-to-date data of an earlier month, or "" if it has no usable ones.
+	earlierFolder func(context.Context, store.Month) (string, error)
+}
+
+// alarms returns the alarm about the labels, if there is one and they train the model.
+func (s *scorer) alarms() []string {
+	if fall := s.training.outcomes.Fall; s.Config.Monthly.Learn && fall != "" {
+		return []string{fall}
+	}
+	return nil
+}
+
+// score gives a prepared folder its initial scores: those of a model, or else of the mapping. It
+// scales them to the month's mean_score, if there is one.
+func (s *scorer) score(ctx context.Context, dir string, record *step.Record) error {
+	mean := s.Terms.Session.MeanScore
+	if !s.Config.Monthly.Learn && mean == 0 {
+		return nil
+	}
+	input, err := config.ReadBank(dir)
+	if err != nil {
+		return err
+	}
+	if !s.Config.Monthly.Learn {
+		accounts, err := learn.ScaleAccounts(input.Accounts, s.Config.Name, mean)
+		if err != nil {
+			return err
+		}
+		return s.writeScores(dir, accounts, nil)
+	}
+	reader := s.Folders.Cache(dir)
+	reader.Progress = func(_ string, percent int) {
+		notify.Steps(s.Notifier.Hooks, "reading "+string(s.Month), percent, 100)
+	}
+	manifest, _ := s.Terms.Session.Propagation() // an invitation has no other sessions
+	banks := s.Terms.Consortium.Roster().Names()
+	prepared, err := reader.Prepared(ctx, input, propagate.Rules(manifest), s.Config.Name, banks)
+	if err != nil {
+		return err
+	}
+	scoring, err := s.learn(ctx, learn.Month{Features: prepared.Features}, record)
+	if err != nil {
+		return err
+	}
+	accounts, reasons, err := scoring.Files(input.Accounts)
+	if err != nil {
+		return err
+	}
+	if err := s.writeScores(dir, accounts, reasons); err != nil {
+		return err
+	}
+	scored, err := config.ReadBank(dir)
+	if err == nil {
+		prepared.Rescored(ctx, scored)
+	}
+	return err
+}
+
+// writeScores writes accounts.csv and, if there is a model, reasons.csv.
+func (s *scorer) writeScores(dir string, accounts, reasons []byte) (err error) {
+	mean := s.Terms.Session.MeanScore
+	if reasons == nil && mean == 0 {
+		return nil
+	}
+	out := disk.Output{Dir: dir, Private: true}
+	if reasons == nil {
+		err = out.Write(copyOf(out.Path(config.AccountsFile), unscaledFile))
+	} else {
+		err = out.Write(disk.File{Path: config.ReasonsFile, Data: reasons})
+	}
+	if err != nil {
+		return err
+	}
+	if mean > 0 {
+		s.Notifier.Notify(client.Info, "Scaled the initial scores of %s to the agreed mean of %v.", s.Month, mean)
+	}
+	return out.Write(disk.File{Path: config.AccountsFile, Data: accounts})
+}
+
+// learn trains a model and scores the current month. It notes in the record which reports it used.
+func (s *scorer) learn(ctx context.Context, current learn.Month, record *step.Record) (_ *learn.Scoring, err error) {
+	pipeline := learn.Pipeline{Seed: 1, Fallback: true, // the default seed of the command learn
+		HideReports: s.Config.Monthly.HideReports, MeanScore: s.Terms.Session.MeanScore}
+	pipeline.Experience, err = parseExperience(s.training.experience)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.addLabels(&current, record); err != nil {
+		return nil, err
+	}
+	pipeline.Progress = func(text string, step, steps int) { notify.Steps(s.Notifier.Hooks, text, step, steps) }
+	scoring, err := s.runPipeline(ctx, pipeline, current, record)
+	if err != nil {
+		return nil, err
+	}
+	if scoring.Model == nil || scoring.Model.Reported == 0 {
+		record.Trained = nil
+	}
+	s.warnOfUnusedWords()
+	s.sayModel(scoring.Model, record.Trained)
+	return scoring, nil
+}
+
+func parseExperience(files []ledger.File) ([]*learn.Experience, error) {
+	var experience []*learn.Experience
+	for _, file := range files {
+		x, err := learn.ParseExperience(file)
+		if err != nil {
+			return nil, err
+		}
+		experience = append(experience, x)
+	}
+	return experience, nil
+}
+
+// runPipeline runs a pipeline on the history. It begins again if it has failed because the call for
+// an earlier month has replaced that month's data.
+func (s *scorer) runPipeline(ctx context.Context, pipeline learn.Pipeline, current learn.Month,
+	record *step.Record) (scoring *learn.Scoring, err error) {
+	const attempts = 3
+	for range attempts {
+		var history *learn.History
+		var sources []ledger.Input
+		history, err = s.readHistory(ctx, current, record, &sources)
+		if err == nil {
+			scoring, err = pipeline.Run(ctx, history)
+		}
+		if err == nil || !slices.ContainsFunc(sources, hasChanged) {
+			break
+		}
+	}
+	return scoring, err
+}
+
+// hasChanged reports whether a file of [config.ReadBank] can no longer be read.
+func hasChanged(file ledger.Input) bool {
+	_, content := file.Open()
+	_, err := content.Read(make([]byte, 1))
+	return err != nil && err != io.EOF
+}
+
+// warnOfUnusedWords names the words of train_on that no label has. The command learn refuses them,
+// but here that would hold up the other banks.
+func (s *scorer) warnOfUnusedWords() {
+	journal := s.training.outcomes.Journal
+	for _, word := range s.Config.Monthly.TrainOn {
+		folded := ledger.FoldWord(word)
+		uses := func(e ledger.Event) bool { return e.Meaning == ledger.Reported && ledger.FoldWord(e.Word) == folded }
+		if len(journal.Events) > 0 && !slices.ContainsFunc(journal.Events, uses) {
+			s.Notifier.WarnOnce("train_on names %s, but no line of %s has that label: check its spelling in %s",
+				ledger.Quote(word), journal.Name, s.ConfigFile)
+		}
+	}
+}
+
+// addLabels gives the month its labels, and assigns a month to each report without a date. That is
+// the month of the latest run before the report was first seen, since its alerts were then being
+// investigated, or else this month. A month that ended with only a local report counts as a run.
+func (s *scorer) addLabels(m *learn.Month, record *step.Record) error {
+	journal := s.training.outcomes.Journal
+	m.Labels = journal.Labels(m.Ledger)
+	m.Dates = m.Labels.Dates
+	s.Notifier.WarnRedacted(journal.Name, journal.Strangers(m.Ledger, m.Labels))
+	latest := string(s.Month)
+	seen := make(map[string]string)
+	for _, month := range slices.Backward(slices.Insert(s.Month.History(), 0, s.Month)) { // this one may have run
+		earlier, err := store.ReadRecord(s.Config.Store().DataDir(month))
+		if err != nil {
+			return err
+		}
+		state := earlier.Announced.State
+		over := month != s.Month || s.late || state == schema.MonthAbsent || state == schema.MonthSpent
+		if earlier.Finished() || over && s.Config.Store().LocalPage(month) != "" {
+			latest = string(month)
+		}
+		for id, concerned := range earlier.Undated {
+			seen[ledger.NormalizeID(id)] = concerned
+		}
+	}
+	record.Undated = make(map[string]string)
+	for id, dates := range m.Labels.Reports {
+		if dates[0] != 0 {
+			continue
+		}
+		month := cmp.Or(seen[id], latest)
+		date, _ := strconv.Atoi(strings.Replace(month, "-", "", 1) + "15") // digits
+		record.Undated[id] = month
+		dates[0] = ledger.Date(date)
+		m.Dates[id] = cmp.Or(m.Dates[id], dates[0])
+	}
+	if n := len(record.Undated); n > 0 {
+		s.Notifier.Notify(client.Warning, "reports without a date: %d; new ones count for %s. If the column has "+
+			"another name than date, give it in %s", n, latest, config.LabelFormatFile)
+	}
+	return nil
+}
+
+// readHistory reads the earlier months that the reports concern, and lists their accounts files in
+// sources.
+func (s *scorer) readHistory(ctx context.Context, current learn.Month, record *step.Record,
+	sources *[]ledger.Input) (*learn.History, error) {
+	concerned := make(map[string]bool)
+	for _, dates := range current.Labels.Reports {
+		for _, date := range dates {
+			concerned[date.String()[:len(s.Month)]] = true
+		}
+	}
+	var names []store.Month
+	var months []learn.Month
+	for _, name := range slices.Backward(s.Month.History()) {
+		if !concerned[string(name)] {
+			continue
+		}
+		dir, err := s.earlierFolder(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if dir == "" {
+			continue
+		}
+		input, err := config.ReadBank(dir)
+		if err != nil {
+			return nil, err
+		}
+		*sources = append(*sources, input.Accounts)
+		s.Notifier.Notify(client.Activity, "reading %s", name)
+		reader := s.Folders.Cache(dir)
+		reader.Write = reader.Write || s.Folders.Staged(name)
+		features, err := reader.EarlierMonth(ctx, input, s.Config.Name)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+		months = append(months, learn.Month{Features: features})
+	}
+	history, err := learn.NewHistory(append(months, current))
+	if err != nil {
+		return nil, err
+	}
+	record.Trained = make(map[string]int)
+	for i, name := range append(names, s.Month) {
+		if history.ByMonth[i] > 0 {
+			record.Trained[string(name)] = history.ByMonth[i]
+		}
+	}
+	if history.Unplaced > 0 {
+		s.Notifier.Notify(client.Remark, "reports that do not train, since their date is unreadable, or their "+
+			"month has no usable export among the last %d, or lacks the account: %d",
+			store.HistoryMonths, history.Unplaced)
+	}
+	return history, nil
+}
+
+// sayModel says what a model is made of, or that there is none.
+func (s *scorer) sayModel(model *learn.Model, trained map[string]int) {
+	if model == nil {
+		s.Notifier.Notify(client.Info, "No model for %s: that takes %d accounts labelled reported, for this "+
+			"month or earlier ones with an export. The initial scores are those of the mapping.",
+			s.Month, learn.MinReported)
+		return
+	}
+	var parts []string
+	for _, month := range slices.Sorted(maps.Keys(trained)) {
+		parts = append(parts, human.Count(trained[month], "report")+" about "+month)
+	}
+	for _, x := range model.Experience {
+		parts = append(parts, "the experience of "+x.Bank)
+	}
+	reports := "visible: reported accounts send a score of 1"
+	if s.Config.Monthly.HideReports {
+		reports = "hidden"
+	} else if s.Terms.Session.MeanScore > 0 {
+		reports = "visible: accounts reported for this month send a score of 1"
+	}
+	s.Notifier.Notify(client.Info, "Scored %s with a model of %s. Reports are %s.", s.Month, human.List(parts), reports)
+}
