@@ -139,6 +139,9 @@ func arrows() []row {
 		{"party/internal/inputs", shell, "bus/disk schema party/client party/config party/export party/human " +
 			"party/learn party/ledger party/propagate party/internal/datadir party/internal/notify " +
 			"party/internal/outcomes party/internal/step party/internal/store", "github.com/minio/highwayhash"},
+		{"party/internal/reports", shell, "bus/disk party/analysis party/client party/config party/ledger " +
+			"party/propagate party/internal/datadir party/internal/notify party/internal/outcomes " +
+			"party/internal/step party/internal/store", std},
 		{"party/riskprop", shell, "bus bus/disk bus/jet schema party party/*", std},
 		{"party/internal/replaytest", shell, "bus bus/mem schema party party/*", zerolog},
 		{"party/partytest/testbed", shell, "bus bus/* schema party party/*", zerolog},

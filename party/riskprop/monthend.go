@@ -43,7 +43,7 @@ func (w *monthWork) end(s step.Snapshot, last step.Step) (string, error) {
 		return w.endDryRun(s.Fold.View(s.Now))
 	case step.Done:
 		if !w.DryRun {
-			if err := w.report(); err != nil {
+			if err := w.reports.Finish(w.month, w.record.Session); err != nil {
 				return "", err
 			}
 		}

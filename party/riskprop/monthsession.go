@@ -152,7 +152,7 @@ func (w *monthWork) recordResults(session string) error {
 		return err
 	}
 	record.Session = session
-	record.Labels = w.reportInputs(w.month, w.party.outcomes)
+	record.Labels = w.reports.InputsDigest(w.month, w.party.outcomes)
 	return store.WriteRecord(w.dir, record)
 }
 

@@ -13,6 +13,7 @@ import (
 	"riskprop/party/internal/inputs"
 	"riskprop/party/internal/notify"
 	"riskprop/party/internal/outcomes"
+	"riskprop/party/internal/reports"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 )
@@ -28,11 +29,12 @@ type monthWork struct {
 
 	notifier *notify.Notifier
 	folders  *datadir.Folders
-	local    *localReport
 	labels   *outcomes.Reader
 	exports  *inputs.Exports
 	inputs   *inputs.Reader
 	builder  *inputs.Builder
+	reports  *reports.Writer
+	local    *reports.Local
 
 	// From the last snapshot.
 	record     step.Record
@@ -88,7 +90,8 @@ func (w *monthWork) run(ctx context.Context) (state string, err error) {
 		Exports: w.exports, Folders: w.folders, Notifier: w.notifier}
 	w.inputs = inputs.NewReader(options, w.labels)
 	w.builder = inputs.NewBuilder(options, w.Program)
-	w.local = w.newLocalReport(w.terms)
+	w.reports = &reports.Writer{Config: w.Config, Folders: w.folders, Labels: w.labels, Notifier: w.notifier}
+	w.local = w.reports.Local(w.terms)
 	err = w.folders.WithLock(w.month, func() (err error) {
 		defer w.builder.Close()
 		defer w.cleanUp()
@@ -130,7 +133,7 @@ func (w *monthWork) advance(ctx context.Context) (string, error) {
 		}
 		next := step.Next(s)
 		if !refreshed && next.Kind != step.Idle {
-			w.refreshPrevious()
+			w.reports.RefreshPrevious(w.month, w.dropLedger)
 		}
 		w.session = cmp.Or(next.Session, w.session)
 		w.warnIfFrozen(ctx, s, next)

@@ -14,6 +14,7 @@ import (
 	"riskprop/party/analysis"
 	"riskprop/party/config"
 	"riskprop/party/internal/notify"
+	"riskprop/party/internal/reports"
 	"riskprop/party/ledger"
 	"riskprop/party/propagate"
 	"riskprop/schema"
@@ -47,7 +48,7 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 	}
 	result.Labels, err = r.readLabels(l)
 	if err == nil {
-		err = followPrevious(result, r.Config.Scores, r.Hooks)
+		err = reports.FollowPrevious(result, r.Config.Scores, r.Hooks)
 		if r.Config.Scores != "" {
 			result.ReadHistory(r.output.Path(r.session.ID))
 		}
@@ -61,21 +62,6 @@ func (r *run) results(manifest schema.PropagateManifest, digest [32]byte, done *
 		return files, fmt.Errorf("no report was written: %w. Correct or remove that", err)
 	}
 	return files, nil
-}
-
-// followPrevious compares a result with the run of the month before, if there is one.
-func followPrevious(result *analysis.Result, scores string, hooks Hooks) error {
-	previous := result.FindPrevious(scores)
-	if previous == "" {
-		return nil
-	}
-	switch err := result.Follow(previous); {
-	case errors.Is(err, analysis.ErrOtherAccounts):
-		hooks.Notify(Warning, "the report is not compared with %s, which has other accounts", previous)
-	case err != nil: // its text may name accounts
-		return fmt.Errorf("the previous run in %s cannot be read (riskprop report says why)", previous)
-	}
-	return nil
 }
 
 // readLabels reads the labels in the bank's folder. Its reports and errors name no account: they

@@ -1,4 +1,4 @@
-package riskprop
+package reports
 
 import (
 	"strconv"
@@ -11,7 +11,7 @@ import (
 
 // A member that keeps changing its state cannot make a bank rewrite its local report each time.
 func TestEditsOfTheLocalReportAreBounded(t *testing.T) {
-	l := &localReport{Month: new(Month), dir: t.TempDir()}
+	l := &Local{dir: t.TempDir()}
 	err := disk.Output{Dir: l.dir}.Write(
 		disk.File{Path: "run.json", Data: []byte(`{"delta": [0.8], "periods": 1, "local": {"inputs": "x"}}`)},
 		disk.File{Path: "local-report.html", Data: []byte(`<span id="reason"></span>`)})
@@ -26,12 +26,12 @@ func TestEditsOfTheLocalReportAreBounded(t *testing.T) {
 	}
 	for i := range 10 * freeEdits {
 		l.begun = time.Now()
-		l.waitFor(strconv.Itoa(i + 1))
+		l.SetWaitReason(strconv.Itoa(i + 1))
 	}
 	want(strconv.Itoa(freeEdits))
-	l.begun = l.begun.Add(-maxPoll)
-	l.waitFor("later")
+	l.begun = l.begun.Add(-editInterval)
+	l.SetWaitReason("later")
 	want("later")
-	l.setReason("the end")
+	l.SetReason("the end")
 	want("the end")
 }
