@@ -62,5 +62,5 @@ func (r *run) watermarkFile() store.Watermark {
 
 // limit returns the session's limit of runs.
 func (r *run) limit() sent.Limit {
-	return sent.Limit{Config: r.Config, Consortium: r.Consortium, Session: r.session, HasPassed: r.hasPassed}
+	return sent.Limit{Config: r.Config, Consortium: r.Consortium, Session: r.session, HasPassed: r.member.hasPassed}
 }

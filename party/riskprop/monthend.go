@@ -117,7 +117,7 @@ func (w *monthWork) explainLate(s step.Snapshot) error {
 		return fmt.Errorf("the deadline of %s has passed at %s: %s", w.session, deadline, w.askForRepeat())
 	}
 	view := s.Fold.View(s.Terms.Deadline)
-	if awaited, _ := w.awaited(view); awaited != nil && !view.HasLaterEdition() {
+	if awaited, _ := awaitedBy(w.Config.Name, view); awaited != nil && !view.HasLaterEdition() {
 		deadline += ", when the month waited for " + human.List(awaited)
 	}
 	return fmt.Errorf("%w: %s: %s", ErrLate, deadline, w.askForRepeat())
@@ -136,7 +136,7 @@ func (w *monthWork) whySpent(s step.Snapshot, session string) error {
 
 // endDryRun says where the other banks stand. It fails if this bank may be the one that is behind.
 func (w *monthWork) endDryRun(view month.View) (string, error) {
-	w.party.sayCanTakePart()
+	w.attempt.sayCanTakePart()
 	for _, bank := range view.Banks {
 		if bank.Name != w.Config.Name {
 			w.Hooks.Notify(Info, "  %-12s %s", bank.Name, cmp.Or(bank.Action, string(bank.Standing)))
@@ -225,8 +225,8 @@ func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 		o.LocalReport = w.files().LocalPage(w.month)
 	}
 	if w.loads > 0 && state != "export" && state != "alarm" {
-		w.party.conclude(w.begun, err)
-		o.Run = &w.party.outcome
+		w.result.conclude(w.Hooks, w.begun, err)
+		o.Run = new(w.result)
 		o.Run.Session = w.session
 	}
 	return o

@@ -3,12 +3,10 @@ package riskprop
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"riskprop/party/human"
 	"riskprop/party/internal/step"
-	"riskprop/party/month"
 	"riskprop/party/node"
 )
 
@@ -21,11 +19,11 @@ func (w *monthWork) keepLocal(next step.Step) {
 	case next.Kind == step.TakePart:
 		w.local.SetWaitReason(next.Session + " has begun, and has no result yet")
 	case next.Kind == step.Wait:
-		reason := w.whyWaiting()
+		reason := whyWaiting(w.Config.Name, w.view())
 		w.local.Update(reason, w.dropLedger)
 		w.local.SetWaitReason(reason)
 	case next.Kind == step.Load && w.reader != nil:
-		w.local.Update(w.whyWaiting(), w.dropLedger)
+		w.local.Update(whyWaiting(w.Config.Name, w.view()), w.dropLedger)
 	case next.Kind == step.Load, next.Kind == step.Connect:
 		const reason = "the bank has not reached the servers yet"
 		w.local.Update(reason, w.dropLedger)
@@ -40,21 +38,9 @@ func (w *monthWork) hasJointResult() bool {
 
 // dropLedger frees the data that the party holds. It reads them again for the session.
 func (w *monthWork) dropLedger() {
-	if w.party != nil {
-		w.party.ledger = nil
+	if w.attempt != nil {
+		w.attempt.unload()
 	}
-}
-
-func (w *monthWork) whyWaiting() string {
-	view := w.view()
-	if view.StandingOf(w.Config.Name) == month.Absent {
-		return fmt.Sprintf("%s goes on without %s, which was not ready in time", view.Session, w.Config.Name)
-	}
-	names, actions := w.awaited(view)
-	if len(names) > 1 {
-		return view.Session + " is waiting for " + human.List(names)
-	}
-	return strings.Join(append([]string{view.Session + " has not begun"}, actions...), "; ")
 }
 
 // observe passes on an event of the session, and names the banks that hold it up.

@@ -3,8 +3,6 @@ package riskprop
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 	"time"
 
 	"riskprop/bus"
@@ -23,14 +21,17 @@ const briefly = 3 * time.Second
 
 // open unlocks the identity, once.
 func (w *monthWork) open(ctx context.Context) (err error) {
-	if w.party != nil {
+	if w.member != nil {
 		return nil
 	}
-	if w.party, err = w.Party.open(ctx, w.terms.Consortium); err != nil {
+	p := w.Party
+	p.Trace.Observe = w.observe
+	if w.member, err = p.openMember(ctx, w.terms.Consortium); err != nil {
 		return err
 	}
-	w.cleanups = append(w.cleanups, w.party.Wipe)
-	w.party.trace.Observe = w.observe
+	w.cleanups = append(w.cleanups, w.member.client.Wipe)
+	w.attempt = w.member.newRun(w.member.client.Consortium, w.Session, source{})
+	w.result = w.attempt.outcome
 	return nil
 }
 
@@ -39,17 +40,17 @@ func (w *monthWork) connect(ctx context.Context) error {
 	if err := w.open(ctx); err != nil || w.reader != nil {
 		return err
 	}
-	return w.dial(ctx, w.party.retryFor())
+	return w.dial(ctx, w.member.retryFor())
 }
 
 func (w *monthWork) dial(ctx context.Context, retryFor time.Duration) error {
-	disconnect, err := w.party.connect(ctx, retryFor)
+	disconnect, err := w.member.connect(ctx, retryFor)
 	if err != nil {
 		return err
 	}
 	w.cleanups = append(w.cleanups, disconnect)
 	reader := client.NewMonthReader(w.terms)
-	if err := reader.Read(ctx, w.party.log); err != nil {
+	if err := reader.Read(ctx, w.member.log); err != nil {
 		return err
 	}
 	w.reader = reader
@@ -75,8 +76,8 @@ func (w *monthWork) readLog(ctx context.Context) error {
 	if w.reader == nil {
 		return nil
 	}
-	w.late = w.late && w.party.hasPassed(ctx, deadline)
-	if err := w.reader.Read(ctx, w.party.log); err != nil {
+	w.late = w.late && w.member.hasPassed(ctx, deadline)
+	if err := w.reader.Read(ctx, w.member.log); err != nil {
 		return err
 	}
 	view := w.view()
@@ -98,20 +99,20 @@ func (w *monthWork) announce(ctx context.Context, event schema.MonthEvent) error
 }
 
 func (w *monthWork) publish(ctx context.Context, event schema.MonthEvent) error {
-	slot, record, err := client.MonthEvent(w.party.Identity, w.terms.Consortium.Roster(), event)
+	slot, record, err := client.MonthEvent(w.member.client.Identity, w.terms.Consortium.Roster(), event)
 	if err != nil {
 		return err
 	}
-	return w.party.log.Append(ctx, slot.Subject(), record)
+	return w.member.log.Append(ctx, slot.Subject(), record)
 }
 
 func (w *monthWork) note(ctx context.Context) error {
 	roster := w.terms.Consortium.Roster()
-	slot, record, err := client.TypedNote(w.party.Identity, roster, client.NoteSession(), w.reader.ReadyNote())
+	slot, record, err := client.TypedNote(w.member.client.Identity, roster, client.NoteSession(), w.reader.ReadyNote())
 	if err != nil {
 		return err
 	}
-	return w.party.log.Append(ctx, slot.Subject(), record)
+	return w.member.log.Append(ctx, slot.Subject(), record)
 }
 
 // withdraw aborts an attempt. The reason is the same whichever input has changed.
@@ -124,8 +125,8 @@ func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
 	reason := schema.Printable("it withdraws before sending scores, since " + cause)
 	seat := w.reader.Seat(session, w.Config.Name)
 	slot := party.Session{Proto: schema.Propagate, ID: session}.HeadSlot(seat.Heads, w.Config.Name)
-	record := w.party.identity.SignAbort(slot, seat.Transcript, reason, config.Build())
-	err := w.party.log.Append(ctx, slot.Subject(), record)
+	record := w.member.identity.SignAbort(slot, seat.Transcript, reason, config.Build())
+	err := w.member.log.Append(ctx, slot.Subject(), record)
 	if errors.Is(err, bus.ErrTaken) { // by a twin, or by a head that was still on its way
 		return sleep(ctx, w.pollInterval())
 	}
@@ -135,64 +136,19 @@ func (w *monthWork) withdraw(ctx context.Context, next step.Step) error {
 	return err
 }
 
-// awaited returns the other banks for which the month waits, and a line for each thing to do.
-func (w *monthWork) awaited(view month.View) (names, actions []string) {
-	for _, bank := range view.Banks {
-		if bank.Awaited && bank.Name != w.Config.Name {
-			names = append(names, bank.Name)
-		}
-		if bank.Awaited {
-			actions = append(actions, bank.Name+" "+bank.Action)
-		}
-	}
-	if view.Action != "" {
-		actions = append(actions, view.Action)
-	}
-	return names, actions
-}
-
 // wait returns when the log has news of the month, or when it is time for another snapshot.
 func (w *monthWork) wait(ctx context.Context) error {
 	poll, cancel := context.WithTimeout(ctx, w.pollInterval())
 	defer cancel()
 	if view := w.view(); !view.OthersReady() {
-		w.tellWait(view)
+		w.waiting.show(view)
 	}
-	err := w.reader.Await(poll, w.party.log)
+	err := w.reader.Await(poll, w.member.log)
 	if poll.Err() == nil || ctx.Err() != nil {
 		return err
 	}
-	w.tellWait(w.view()) // banks that are ready have had time to confirm the start
+	w.waiting.show(w.view()) // banks that are ready have had time to confirm the start
 	return nil
-}
-
-// tellWait says who must do what, unless that is unchanged.
-func (w *monthWork) tellWait(view month.View) {
-	if view.StandingOf(w.Config.Name) == month.Absent {
-		w.notifier.WarnOnce("%s goes on without %s, which was not ready in time. It stands by for a further attempt, "+
-			"until the others have sent their scores", view.Session, w.Config.Name)
-		return
-	}
-	names, actions := w.awaited(view)
-	told := view.Session + strings.Join(actions, "\n")
-	if actions == nil || told == w.told {
-		return
-	}
-	first := w.told == ""
-	w.told = told
-	if names == nil && slices.ContainsFunc(view.Banks, func(b month.Bank) bool { return b.Awaited }) {
-		names = []string{w.Config.Name}
-	} else if names == nil {
-		names = []string{"the banks"}
-	}
-	w.Hooks.Notify(Info, "Waiting for %s to get ready for %s.", human.List(names), view.Session)
-	for _, action := range actions {
-		w.Hooks.Notify(Info, "  %s", action)
-	}
-	if first && view.Spare > 0 {
-		w.Hooks.Notify(Info, "After start_by (%s) and the grace period, %d of the %d banks are enough.",
-			w.Session.StartBy.Format(human.Time), len(view.Banks)-view.Spare, len(view.Banks))
-	}
 }
 
 // stopped returns nil unless the call was cancelled while it waited for an attempt. It then takes

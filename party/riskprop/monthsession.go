@@ -23,7 +23,8 @@ import (
 	"riskprop/schema"
 )
 
-// load has the party read the month's data for a session, unless it holds them.
+// load makes a session the current attempt, and reads the month's data for it unless they are still
+// in memory.
 func (w *monthWork) load(ctx context.Context, terms config.Terms, session string) error {
 	dir := w.folders.Dir(w.month)
 	if err := w.folders.PointToLabels(dir, &w.record); err != nil {
@@ -32,15 +33,9 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	if err := w.open(ctx); err != nil {
 		return err
 	}
-	r := w.party
-	if r.roster().Digest() != terms.Consortium.Roster().Digest() { // the ledger tells members from outside banks
-		r.ledger = nil
-	}
-	r.Consortium = terms.Consortium
-	r.session = terms.Session.Renamed(session)
-	r.data = Dir(dir)
-	r.cache = w.folders.Cache(dir)
-	r.labels = w.labels
+	from := source{data: Dir(dir), cache: w.folders.Cache(dir), labels: w.labels}
+	r := w.attempt.successor(terms.Consortium, terms.Session.Renamed(session), from)
+	w.attempt = r
 	if r.ledger != nil {
 		return nil
 	}
@@ -53,7 +48,7 @@ func (w *monthWork) load(ctx context.Context, terms config.Terms, session string
 	if w.loads > 1 {
 		return nil
 	}
-	stop, err := r.useWorkers(ctx)
+	stop, err := w.member.useWorkers(ctx, &w.result)
 	w.cleanups = append(w.cleanups, stop)
 	return err
 }
@@ -71,8 +66,8 @@ func (w *monthWork) check(ctx context.Context) error {
 	if err := w.connect(ctx); err != nil {
 		return err
 	}
-	w.party.session = w.Session.Renamed(w.view().Session)
-	_, err := w.party.manifest(ctx, w.party.log)
+	w.attempt = w.attempt.successor(w.terms.Consortium, w.Session.Renamed(w.view().Session), w.attempt.source)
+	_, err := w.attempt.manifest(ctx, w.member.log)
 	return err
 }
 
@@ -99,7 +94,9 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 		return err
 	}
 	w.exports.Rehash(w.month) // while the bank can still withdraw
-	switch err := w.runGuarded(ctx, next.Session); {
+	err = w.runGuarded(ctx, next.Session)
+	w.result = w.attempt.outcome
+	switch {
 	case err == nil:
 		return w.recordResults(next.Session)
 	case errors.Is(err, errOtherStep):
@@ -124,8 +121,8 @@ func (w *monthWork) takePart(ctx context.Context, next step.Step) (err error) {
 // The log has only one digest of them, so the files themselves must tell which input differs.
 func (w *monthWork) explainRefusal(ctx context.Context, session string) error {
 	var begun time.Time
-	first := w.party.named().HeadSlot(0, w.Config.Name).Subject()
-	err := bus.ReadAll(ctx, w.party.log, 0, first, func(r bus.Record) error {
+	first := w.attempt.named().HeadSlot(0, w.Config.Name).Subject()
+	err := bus.ReadAll(ctx, w.member.log, 0, first, func(r bus.Record) error {
 		begun = r.Time
 		return nil
 	})
@@ -152,7 +149,7 @@ func (w *monthWork) recordResults(session string) error {
 		return err
 	}
 	record.Session = session
-	record.Labels = w.reports.InputsDigest(w.month, w.party.outcomes)
+	record.Labels = w.reports.InputsDigest(w.month, w.attempt.outcomes)
 	return store.WriteRecord(w.dir, record)
 }
 
@@ -194,12 +191,7 @@ func (w *monthWork) runGuarded(ctx context.Context, session string) error {
 			_ = guard(false) // an error cancels ctx
 		}
 	})
-	r := w.party
-	r.outcome = Outcome{Party: w.Config.Name, Session: session, Protocol: schema.Propagate}
-	r.start = time.Now()
-	r.guard = guard
-	r.sending = func() error { return guard(true) }
-	return withCause(ctx, r.runSession(ctx, r.log))
+	return withCause(ctx, w.attempt.runWithGuard(ctx, guard))
 }
 
 // followMonth reads the month's events until all banks have begun, and for as long as a silent one
@@ -213,6 +205,6 @@ func (w *monthWork) followMonth(ctx context.Context) {
 	}
 	err := w.readLog(ctx) // the session reports the trouble of the log
 	if err == nil && w.view().Phase == month.PhaseWaiting {
-		w.tellWait(w.view())
+		w.waiting.show(w.view())
 	}
 }

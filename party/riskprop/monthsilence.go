@@ -77,11 +77,10 @@ func (w *monthWork) doubtsSilence(ctx context.Context, next step.Step) (bool, er
 	if _, fixed := w.reader.Absent(next.Event.Session); fixed { // the event only confirms the roster
 		return false, nil
 	}
-	c := *w.party.Client
-	c.Consortium = w.terms.Consortium
+	c := *w.member.client
 	c.Hooks = Hooks{} // or it would warn at every poll
 	names := silent.Names(c.Consortium.Roster().Names())
-	lags, err := c.Lags(ctx, w.party.log, names)
+	lags, err := c.Lags(ctx, w.member.log, names)
 	if lags {
 		w.notifier.WarnOnce("%s does not go on without %s, since the log may not deliver all heads: "+
 			"ask the operator to run riskprop log watch and log check", w.month, human.List(names))

@@ -18,8 +18,9 @@ import (
 	"riskprop/party/internal/store"
 )
 
-// monthWork performs the steps of [step.Next] for one month, with one configuration. It decides
-// nothing itself.
+// monthWork is one call for a month, with one configuration. In a loop, it takes a snapshot of the
+// disk and the log, asks [step.Next] for the next step, and performs that. It talks to the log and
+// runs the sessions itself, and leaves the bank's files to the packages of its fields.
 type monthWork struct {
 	*Month
 	month store.Month
@@ -28,13 +29,16 @@ type monthWork struct {
 	begun time.Time
 
 	notifier *notify.Notifier
-	folders  *datadir.Folders
-	labels   *outcomes.Reader
-	exports  *inputs.Exports
-	inputs   *inputs.Reader
-	builder  *inputs.Builder
-	reports  *reports.Writer
-	local    *reports.Local
+	waiting  waitNotices
+
+	// The bank's files.
+	folders *datadir.Folders
+	labels  *outcomes.Reader
+	exports *inputs.Exports
+	inputs  *inputs.Reader
+	builder *inputs.Builder
+	reports *reports.Writer
+	local   *reports.Local
 
 	// From the last snapshot.
 	record     step.Record
@@ -42,18 +46,20 @@ type monthWork struct {
 	late       bool
 	unreadable error // about an input
 
+	// From the steps so far.
 	call    step.Call
-	failure error // of a step that makes or loads the data
-	ending  error // of the last session
+	session string  // of the last step that named one
+	failure error   // of a step that makes or loads the data
+	ending  error   // of the last session
+	result  Outcome // of the last session
 
-	party        *run // nil until the identity is needed
+	member       *member // nil until the identity is needed
+	attempt      *run    // the latest that was loaded or run; nil like member
 	reader       *client.MonthReader
 	pacemaker    pacemaker
-	session      string // of the last step that named one
-	loads        int    // how often the party has read the data
-	showsReports bool   // in the data that the party has read last
+	loads        int  // how often an attempt has read the data
+	showsReports bool // in the data that were read last, reported accounts have a score of 1
 
-	told     string // the last message about waiting
 	cleanups []func()
 }
 
@@ -67,6 +73,7 @@ func newMonthWork(m *Month, cacheFailed func(error)) *monthWork {
 	return &monthWork{
 		Month: m, month: month, dir: m.files().DataDir(month), session: m.Session.ID, begun: time.Now(),
 		notifier: notifier,
+		waiting:  waitNotices{self: m.Config.Name, startBy: m.Session.StartBy, notifier: notifier},
 		folders:  &datadir.Folders{Config: m.Config, Hooks: m.Hooks, DryRun: m.DryRun, CacheFailed: cacheFailed},
 		labels:   outcomes.NewReader(m.Config, month, m.DryRun, notifier, watchLabels),
 		exports:  inputs.NewExports(m.Config, m.DryRun, notifier),

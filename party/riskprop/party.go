@@ -3,14 +3,12 @@ package riskprop
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/analysis"
-	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/keygen"
 	"riskprop/party/ledger"
@@ -65,39 +63,24 @@ func LoadParty(configFile, sessionFile string) (*Party, error) {
 // to use another month's data. An incomplete result is an error. Once the identity is loaded, there
 // is an outcome even if there is an error.
 func (p *Party) Run(ctx context.Context) (*Outcome, error) {
-	r, err := p.open(ctx, nil)
+	r, err := p.open(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Wipe()
 	begun := time.Now()
 	err = withCause(ctx, r.connectAndRun(ctx))
-	r.conclude(begun, err)
+	r.outcome.conclude(r.Hooks, begun, err)
 	return &r.outcome, err
 }
 
-// open loads the member's identity. The consortium, unless nil, replaces the configuration's latest.
-func (p *Party) open(ctx context.Context, consortium *config.Consortium) (*run, error) {
-	if p.Config == nil || p.Session == nil {
-		return nil, errors.New("a party needs a configuration and a session: use LoadParty")
-	}
-	manifest, _ := p.Session.Propagation()
-	log := p.Config.Log
-	if manifest.OwnKey() { // any other session needs the log of its key
-		log = p.Config.LogOf(config.Month(manifest))
-	}
-	c, err := client.Open(ctx, p.Config.OnLog(log), p.Hooks)
+// open loads the member's identity, and returns its run of the session.
+func (p *Party) open(ctx context.Context) (*run, error) {
+	m, err := p.openMember(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	c.Consortium = cmp.Or(consortium, c.Consortium)
-	identity, err := c.Member()
-	if err != nil {
-		c.Wipe()
-		return nil, err
-	}
-	return &run{Client: c, session: p.Session, identity: identity, data: p.Data, trace: p.Trace, dry: p.DryRun,
-		outcome: Outcome{Party: p.Config.Name, Session: p.Session.ID, Protocol: p.Session.Kind}}, nil
+	return m.newRun(m.client.Consortium, p.Session, source{data: p.Data}), nil
 }
 
 // Outcome is how a party's session ended. The command party prints it as JSON.

@@ -12,14 +12,12 @@ import (
 
 	"riskprop/bus"
 	"riskprop/bus/disk"
-	"riskprop/bus/jet"
 	"riskprop/party"
 	"riskprop/party/analysis"
 	"riskprop/party/cache"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/internal/datadir"
-	"riskprop/party/internal/job"
 	"riskprop/party/internal/notify"
 	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/store"
@@ -30,29 +28,19 @@ import (
 	"riskprop/schema"
 )
 
-// run is one run of a member's party.
+// run is a member's part in one session.
 type run struct {
-	*client.Client
-	session  *config.Session
-	identity *party.Identity
-	data     Data         // nil: the configuration's folder
-	cache    cache.Reader // of monthly, for data that are a Dir
-	trace    Trace
-	patience time.Duration // see sent.OpenWatermark
-	dry      bool
-	ledger   *ledger.Ledger // for a propagation
-	covers   string         // what its data are to cover
-	output   disk.Output    // for its scores
-	start    time.Time
-	ticks    <-chan time.Time
-	log      *jet.Log   // nil before there is a connection, and in tests without one
-	workers  job.Runner // nil without workers
-	phases   *phaseLog  // of the node that runs
-	outcome  Outcome
-	labels   *outcomes.Reader   // of monthly; nil: the labels of the data
-	outcomes *outcomes.Snapshot // from labels, as the report has them
+	*member
+	*client.Client // the member's, with the consortium of this session
+	session        *config.Session
+	source
+	loaded
 
-	logTime func(context.Context) (time.Time, error) // the log's clock; nil like log
+	patience time.Duration // see sent.OpenWatermark
+	start    time.Time
+	phases   *phaseLog // of the node that runs
+	outcome  Outcome
+	outcomes *outcomes.Snapshot // from labels, as the report has them
 
 	// guard may be nil. It is called before this process's first write in each round, up to the first
 	// score, but not for an abort. Its error ends the run, and nothing more is written.
@@ -60,20 +48,55 @@ type run struct {
 	sending func() error // may be nil; called between the run's record and its first score
 }
 
+// source says where a run finds the bank's data and labels.
+type source struct {
+	data   Data             // nil: the configuration's folder
+	cache  cache.Reader     // of monthly, for data that are a Dir
+	labels *outcomes.Reader // of monthly; nil: the labels of the data
+}
+
+// loaded is what [run.load] has read and checked for a propagation.
+type loaded struct {
+	ledger *ledger.Ledger
+	covers string      // what its data are to cover
+	output disk.Output // for its scores
+}
+
+// newRun returns the member's run of a session among the banks of a consortium.
+func (m *member) newRun(consortium *config.Consortium, session *config.Session, from source) *run {
+	c := *m.client
+	c.Consortium = consortium
+	return &run{member: m, Client: &c, session: session, source: from,
+		outcome: Outcome{Party: c.Config.Name, Session: session.ID, Protocol: session.Kind}}
+}
+
+// successor returns the run of another attempt at the same month. It inherits the loaded data if it
+// has the same banks: a ledger distinguishes members from outside banks.
+func (r *run) successor(consortium *config.Consortium, session *config.Session, from source) *run {
+	next := r.newRun(consortium, session, from)
+	if next.roster().Digest() == r.roster().Digest() {
+		next.loaded = r.loaded
+	}
+	return next
+}
+
+// unload frees the data. A session needs another [run.load] after that.
+func (r *run) unload() { r.ledger = nil }
+
 // conclude completes the outcome.
-func (r *run) conclude(begun time.Time, err error) {
-	r.outcome.Seconds = time.Since(begun).Seconds()
-	r.outcome.Verdict = party.VerdictOf(err)
-	r.outcome.Culprit = party.Culprit(err)
+func (o *Outcome) conclude(hooks Hooks, begun time.Time, err error) {
+	o.Seconds = time.Since(begun).Seconds()
+	o.Verdict = party.VerdictOf(err)
+	o.Culprit = party.Culprit(err)
 	if err != nil {
-		r.outcome.Reason = err.Error()
+		o.Reason = err.Error()
 	}
 	if errors.Is(err, schema.ErrDisagree) {
-		r.Notify(Info, "This session has ended for all parties. "+
+		hooks.Notify(Info, "This session has ended for all parties. "+
 			"Agree on what differs, and begin a session with another name.")
 	}
-	if r.outcome.Verdict == party.VerdictUnfit {
-		r.Notify(Info, "This session has ended without a result for all parties. "+
+	if o.Verdict == party.VerdictUnfit {
+		hooks.Notify(Info, "This session has ended without a result for all parties. "+
 			"A replay of each bank's side finds the cause: see docs/troubleshooting.md.")
 	}
 }
@@ -83,7 +106,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 	if err := r.load(ctx); err != nil {
 		return err
 	}
-	stop, err := r.useWorkers(ctx)
+	stop, err := r.useWorkers(ctx, &r.outcome)
 	if err != nil {
 		return err
 	}
@@ -93,6 +116,7 @@ func (r *run) connectAndRun(ctx context.Context) error {
 		return err
 	}
 	defer disconnect()
+	r.start = time.Now()
 	if r.dry {
 		return r.dryRun(ctx, r.log)
 	}
@@ -117,36 +141,6 @@ func (r *run) load(ctx context.Context) error {
 		r.Notify(Info, "%s", notice)
 	}
 	return nil
-}
-
-// retryFor is how long the run waits for servers that do not answer.
-func (r *run) retryFor() time.Duration {
-	if r.dry {
-		return client.KeyTimeout
-	}
-	return jet.Forever
-}
-
-// connect connects to the log, and starts the run's clock.
-func (r *run) connect(ctx context.Context, retryFor time.Duration) (disconnect func(), err error) {
-	log, done, err := r.Connect(ctx, jet.Config{RetryFor: retryFor})
-	if err != nil {
-		return nil, err
-	}
-	for _, problem := range log.CheckServer(schema.MaxRecord) {
-		r.Notify(Warning, "%v", problem)
-	}
-	r.log, r.logTime = log, log.Now
-	if r.trace.Connected != nil {
-		r.trace.Connected(log)
-	}
-	stop := r.ReportOutages(ctx, log.Outage)
-	r.start = time.Now()
-	r.ticks = time.Tick(time.Second)
-	return func() {
-		stop()
-		done()
-	}, nil
 }
 
 // prepare checks the folder for the state and the session's file, and reads the data.
@@ -225,6 +219,15 @@ func (r *run) runSession(ctx context.Context, log bus.Log) error {
 	return r.propagate(ctx, log)
 }
 
+// runWithGuard runs the session on the member's log. The gate asks guard before each round that
+// leads to the scores, and once more between the run's record and its first score.
+func (r *run) runWithGuard(ctx context.Context, guard func(scores bool) error) error {
+	r.start = time.Now()
+	r.guard = guard
+	r.sending = func() error { return guard(true) }
+	return r.runSession(ctx, r.log)
+}
+
 // generateKey takes part in a key generation.
 func (r *run) generateKey(ctx context.Context, log bus.Log) error {
 	manifest, err := r.session.KeygenManifest(r.Consortium)
@@ -276,17 +279,6 @@ func (r *run) setup(ctx context.Context, log bus.Log) (propagate.Config, error) 
 	setup := propagate.Config{Manifest: manifest, Roster: r.roster(), Key: key.Key, KeyID: key.ID, Share: key.Share,
 		Ledger: r.ledger, Workers: r.workers, Ceilings: r.session.Ceilings}
 	return setup, r.limit().CheckEarly(ctx, log, manifest)
-}
-
-// hasPassed reports whether a time has passed by the rule of a node: by this machine's clock, and
-// by the log's if it tells its time.
-func (r *run) hasPassed(ctx context.Context, at time.Time) bool {
-	passed := time.Now().After(at)
-	if !passed || r.logTime == nil {
-		return passed
-	}
-	now, err := r.logTime(ctx)
-	return err != nil || !now.Before(at)
 }
 
 // runNode runs the session's machine to its end, and shows what happens.

@@ -197,7 +197,7 @@ func (b *banks) open(ctx context.Context, name, session string, hooks Hooks) (*r
 		return nil, err
 	}
 	p.Hooks = hooks
-	return p.open(ctx, nil)
+	return p.open(ctx)
 }
 
 func (b *banks) one(ctx context.Context, name, session string, change func(*run)) attempt {
@@ -215,7 +215,7 @@ func (b *banks) one(ctx context.Context, name, session string, change func(*run)
 		}
 		err = run.runSession(ctx, b.store.Open(b.hook))
 	}
-	run.conclude(time.Now(), err)
+	run.outcome.conclude(run.Hooks, time.Now(), err)
 	return attempt{run, err, out.String()}
 }
 

@@ -31,44 +31,45 @@ type Jobs struct {
 }
 
 // useWorkers starts the workers of a propagation, if there are any. A dry run only checks them.
-func (r *run) useWorkers(ctx context.Context) (stop func(), err error) {
+// Stopping them counts their jobs in the outcome.
+func (m *member) useWorkers(ctx context.Context, outcome *Outcome) (stop func(), err error) {
 	switch {
-	case r.Config.Workers == nil || r.session.Kind != schema.Propagate:
+	case m.client.Config.Workers == nil || outcome.Protocol != schema.Propagate:
 		return func() {}, nil
-	case r.dry:
-		return func() {}, r.dryRunWorkers(ctx)
+	case m.dry:
+		return func() {}, m.dryRunWorkers(ctx)
 	}
-	return r.startWorkers(ctx), nil
+	return m.startWorkers(ctx, outcome), nil
 }
 
 // startWorkers connects to the workers' server. The result disconnects, and reports the jobs.
-func (r *run) startWorkers(ctx context.Context) (stop func()) {
-	pool := workers.Start(ctx, *r.Config.Workers, r.Config.Name, r.Hooks)
-	r.workers = pool
-	if r.trace.Jobs != nil {
-		r.trace.Jobs(func() Jobs { return Jobs(pool.Stats()) })
+func (m *member) startWorkers(ctx context.Context, outcome *Outcome) (stop func()) {
+	pool := workers.Start(ctx, *m.client.Config.Workers, m.client.Config.Name, m.client.Hooks)
+	m.workers = pool
+	if m.trace.Jobs != nil {
+		m.trace.Jobs(func() Jobs { return Jobs(pool.Stats()) })
 	}
 	return func() {
 		pool.Close()
 		jobs := Jobs(pool.Stats())
-		r.outcome.Jobs = &jobs
+		outcome.Jobs = &jobs
 		if jobs.Remote+jobs.Local > 0 {
-			r.Notify(Info, "Jobs: %d done by workers, %d repeated, %d done locally.",
+			m.client.Notify(Info, "Jobs: %d done by workers, %d repeated, %d done locally.",
 				jobs.Remote, jobs.Repeated, jobs.Local)
 		}
 	}
 }
 
 // dryRunWorkers checks the workers in a dry run.
-func (r *run) dryRunWorkers(ctx context.Context) error {
-	names, err := FindWorkers(ctx, *r.Config.Workers, r.Hooks)
+func (m *member) dryRunWorkers(ctx context.Context) error {
+	names, err := FindWorkers(ctx, *m.client.Config.Workers, m.client.Hooks)
 	switch {
 	case err != nil:
 		return err
 	case len(names) == 0:
-		r.Notify(Warning, "no worker is running: until one joins, the party computes everything itself")
+		m.client.Notify(Warning, "no worker is running: until one joins, the party computes everything itself")
 	default:
-		r.Notify(Info, "Workers: %s.", strings.Join(names, ", "))
+		m.client.Notify(Info, "Workers: %s.", strings.Join(names, ", "))
 	}
 	return nil
 }

@@ -1,0 +1,91 @@
+package riskprop
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"riskprop/bus/jet"
+	"riskprop/party"
+	"riskprop/party/client"
+	"riskprop/party/config"
+	"riskprop/party/internal/job"
+	"riskprop/schema"
+)
+
+// member is a bank with its unlocked identity and its connections. The runs of a month share one.
+type member struct {
+	client   *client.Client
+	identity *party.Identity
+	trace    Trace
+	dry      bool
+
+	log     *jet.Log                                 // nil before there is a connection, and in tests without one
+	logTime func(context.Context) (time.Time, error) // the log's clock; nil like log
+	ticks   <-chan time.Time
+	workers job.Runner // nil without workers
+}
+
+// openMember loads the identity. The consortium, unless nil, replaces the configuration's latest.
+func (p *Party) openMember(ctx context.Context, consortium *config.Consortium) (*member, error) {
+	if p.Config == nil || p.Session == nil {
+		return nil, errors.New("a party needs a configuration and a session: use LoadParty")
+	}
+	manifest, _ := p.Session.Propagation()
+	log := p.Config.Log
+	if manifest.OwnKey() { // any other session needs the log of its key
+		log = p.Config.LogOf(config.Month(manifest))
+	}
+	c, err := client.Open(ctx, p.Config.OnLog(log), p.Hooks)
+	if err != nil {
+		return nil, err
+	}
+	c.Consortium = cmp.Or(consortium, c.Consortium)
+	identity, err := c.Member()
+	if err != nil {
+		c.Wipe()
+		return nil, err
+	}
+	return &member{client: c, identity: identity, trace: p.Trace, dry: p.DryRun}, nil
+}
+
+// retryFor is how long the member waits for servers that do not answer.
+func (m *member) retryFor() time.Duration {
+	if m.dry {
+		return client.KeyTimeout
+	}
+	return jet.Forever
+}
+
+// connect connects to the log, and starts the ticks for its sessions.
+func (m *member) connect(ctx context.Context, retryFor time.Duration) (disconnect func(), err error) {
+	log, done, err := m.client.Connect(ctx, jet.Config{RetryFor: retryFor})
+	if err != nil {
+		return nil, err
+	}
+	for _, problem := range log.CheckServer(schema.MaxRecord) {
+		m.client.Notify(Warning, "%v", problem)
+	}
+	m.log, m.logTime = log, log.Now
+	if m.trace.Connected != nil {
+		m.trace.Connected(log)
+	}
+	stop := m.client.ReportOutages(ctx, log.Outage)
+	m.ticks = time.Tick(time.Second)
+	return func() {
+		stop()
+		done()
+	}, nil
+}
+
+// hasPassed reports whether a time has passed by the rule of a node: by this machine's clock, and
+// by the log's if it tells its time.
+func (m *member) hasPassed(ctx context.Context, at time.Time) bool {
+	passed := time.Now().After(at)
+	if !passed || m.logTime == nil {
+		return passed
+	}
+	now, err := m.logTime(ctx)
+	return err != nil || !now.Before(at)
+}
