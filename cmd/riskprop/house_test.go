@@ -83,7 +83,8 @@ func arrows() []row {
 
 		// The month around the sessions.
 		{"party/month", pure, "schema", std},
-		{"party/internal/step", pure, "schema party/month", std},
+		{"party/internal/alarm", pure, "", std},
+		{"party/internal/step", pure, "schema party/month party/internal/alarm", std},
 
 		// Which tests run.
 		{"party/partytest/long", shell, "", std},
@@ -135,10 +136,11 @@ func arrows() []row {
 		{"party/internal/datadir", shell, "party/cache party/client party/config party/internal/notify " +
 			"party/internal/step party/internal/store", std},
 		{"party/internal/outcomes", shell, "party/client party/config party/human party/ledger " +
-			"party/internal/datadir party/internal/notify party/internal/store", std},
+			"party/internal/alarm party/internal/datadir party/internal/notify party/internal/store", std},
 		{"party/internal/inputs", shell, "bus/disk schema party/client party/config party/export party/human " +
-			"party/learn party/ledger party/propagate party/internal/datadir party/internal/notify " +
-			"party/internal/outcomes party/internal/step party/internal/store", "github.com/minio/highwayhash"},
+			"party/learn party/ledger party/propagate party/internal/alarm party/internal/datadir " +
+			"party/internal/notify party/internal/outcomes party/internal/step party/internal/store",
+			"github.com/minio/highwayhash"},
 		{"party/internal/reports", shell, "bus/disk party/analysis party/client party/config party/ledger " +
 			"party/propagate party/internal/datadir party/internal/notify party/internal/outcomes " +
 			"party/internal/step party/internal/store", std},
@@ -424,7 +426,8 @@ func TestArrowsRefuse(t *testing.T) {
 		core := below(folder, "crypto") && folder != "crypto/modular/internal/choice" || slices.Contains(strings.Fields(
 			"schema party party/keygen party/propagate party/ledger party/ledger/tabular party/plain party/partytest "+
 				"party/cases party/internal/job party/internal/page/layered party/parallel "+
-				"party/internal/idtable party/internal/snapshot party/month party/internal/step"), folder)
+				"party/internal/idtable party/internal/snapshot party/month party/internal/step "+
+				"party/internal/alarm"), folder)
 		if core != (r.kind == pure) {
 			t.Errorf("%s is %s", folder, r.kind)
 		}

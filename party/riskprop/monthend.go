@@ -151,7 +151,7 @@ func (w *monthWork) endDryRun(view month.View) (string, error) {
 
 func (w *monthWork) showAlarms() {
 	for _, alarm := range w.record.Alarms {
-		w.Hooks.Notify(Warning, "%s", alarm)
+		w.Hooks.Notify(Warning, "%s", alarm.Message)
 	}
 }
 
@@ -162,7 +162,7 @@ func (w *monthWork) accept() (state string, err error) {
 		return "", err
 	}
 	outcomes := w.labels.Read()
-	if outcomes.Fall != "" && !w.record.AwaitsPerson() && w.AlarmCode == "" && !w.DryRun {
+	if outcomes.Fall != nil && !w.record.AwaitsPerson() && w.AlarmCode == "" && !w.DryRun {
 		if err := w.labels.AcceptFall(outcomes); err != nil {
 			return "", err
 		}
@@ -183,7 +183,7 @@ func (w *monthWork) accept() (state string, err error) {
 	if err := store.WriteRecord(w.dir, w.record); err != nil {
 		return "", err
 	}
-	if slices.Contains(w.record.Alarms, outcomes.Fall) {
+	if outcomes.Fall != nil && slices.Contains(w.record.Alarms, *outcomes.Fall) {
 		if err := w.labels.AcceptFall(outcomes); err != nil {
 			return "", err
 		}
@@ -209,7 +209,8 @@ func (w *monthWork) absent() []string {
 func (w *monthWork) outcome(state string, err error) *MonthOutcome {
 	o := &MonthOutcome{
 		Party: w.Config.Name, Month: w.Name(), Session: w.session, State: cmp.Or(state, "failed"),
-		Alarms: w.record.Alarms, AlarmCode: w.record.AlarmCode(), Trained: w.record.Trained, Absent: w.absent(),
+		Alarms: w.record.Alarms.Messages(), AlarmCode: w.record.AlarmCode(),
+		Trained: w.record.Trained, Absent: w.absent(),
 	}
 	if err != nil {
 		o.Reason = err.Error()

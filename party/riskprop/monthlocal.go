@@ -65,7 +65,7 @@ func (w *monthWork) concludeLocal(ctx context.Context, state string, err error) 
 		return
 	case state == "alarm":
 		reason = "the data are in doubt, and so is this report, until a person accepts these alarms: " +
-			strings.Join(w.record.Alarms, "; ")
+			strings.Join(w.record.Alarms.Messages(), "; ")
 	case state == "accepted":
 		reason = "the alarms are accepted, and the next call of monthly goes on"
 	case state == "export" && w.inputs.Upload() != nil:

@@ -216,7 +216,7 @@ func (w *monthWork) warnIfFrozen(ctx context.Context, s step.Snapshot, next step
 		w.Hooks.Notify(Info, "A repeat can read the new export, and would raise no alarm.")
 	}
 	for _, alarm := range alarms {
-		w.notifier.WarnOnce("a repeat would raise an alarm: %s", alarm)
+		w.notifier.WarnOnce("a repeat would raise an alarm: %s", alarm.Message)
 	}
 }
 

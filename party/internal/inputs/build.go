@@ -9,14 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"riskprop/bus/disk"
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/export"
+	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/notify"
-	"riskprop/party/internal/outcomes"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
 )
@@ -73,7 +72,7 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 		_ = os.Remove(parent) // only if it is empty
 	})
 	dir := filepath.Join(stage, b.Config.Name)
-	alarms := exportAlarms(old.Alarms)
+	alarms := old.Alarms.OfKind(alarm.Export)
 	listed := b.Exports.Rehash(month)
 	files, sameFiles := b.Exports.contentDigest(month, b.Folders.Dir(month), old)
 	if next.Kind == step.Reuse {
@@ -118,11 +117,6 @@ func (b *Builder) build(ctx context.Context, month store.Month, next step.Step, 
 	return b.Folders.Replace(month, dir)
 }
 
-// exportAlarms returns the alarms that concern the export and not the labels, or nil.
-func exportAlarms(alarms []string) (found []string) {
-	return append(found, slices.DeleteFunc(slices.Clone(alarms), outcomes.IsFall)...)
-}
-
 // HasModelScores reports whether the initial scores in a folder of data come from a model.
 func HasModelScores(dir string) bool { return store.Exists(filepath.Join(dir, config.ReasonsFile)) }
 
@@ -156,7 +150,7 @@ func copyOf(path, name string) disk.File {
 
 // prepare has a child process convert an export, and compare it with the latest usable month
 // before. The child gets neither the configuration nor the identity.
-func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (alarms []string, err error) {
+func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (alarms alarm.List, err error) {
 	previous, err := b.baseline(ctx, month)
 	if err != nil {
 		return nil, err
@@ -185,11 +179,14 @@ func (b *Builder) prepare(ctx context.Context, month store.Month, out string) (a
 		compared = fmt.Sprintf("Alarms against the month before: %d.", len(reply.Alarms))
 	}
 	b.Notifier.Notify(client.Info, "Prepared %s: %d of %d rows count. %s", month, reply.Kept, reply.Read, compared)
-	return append(alarms, reply.Alarms...), nil // nil if there are none
+	for _, message := range reply.Alarms {
+		alarms = append(alarms, alarm.NewExport(message))
+	}
+	return alarms, nil
 }
 
 // TryExport prepares the month's export, and discards the data.
-func (b *Builder) TryExport(ctx context.Context) (alarms []string, err error) {
+func (b *Builder) TryExport(ctx context.Context) (alarms alarm.List, err error) {
 	stage, remove, err := disk.Stage(filepath.Dir(b.Config.Store().DataDir(b.Month)))
 	if err != nil {
 		return nil, err
@@ -203,10 +200,9 @@ func (b *Builder) TryExport(ctx context.Context) (alarms []string, err error) {
 // month, an alarm that differs only in its figures is not new.
 func (b *Builder) carryOver(month store.Month, dir string, old step.Record, record *step.Record) {
 	earlier := month != b.Month
-	isNew := func(alarm string) bool {
-		subject, _, _ := strings.Cut(alarm, ": ")
-		return !slices.ContainsFunc(old.Alarms, func(known string) bool {
-			return known == alarm || earlier && strings.HasPrefix(known, subject+": ")
+	isNew := func(a alarm.Alarm) bool {
+		return !slices.ContainsFunc(old.Alarms, func(known alarm.Alarm) bool {
+			return known == a || earlier && known.Subject == a.Subject
 		})
 	}
 	if record.Alarms != nil && !slices.ContainsFunc(record.Alarms, isNew) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/datadir"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
@@ -74,7 +75,7 @@ func (b *Builder) earlierStep(month store.Month) (step.Step, error) {
 	if err != nil || !record.Exists() && store.Exists(b.Folders.Dir(month)) { // made by hand
 		return step.Step{Kind: step.Usable}, err
 	}
-	record.Alarms = exportAlarms(record.Alarms) // lost labels do not make an earlier export unusable
+	record.Alarms = record.Alarms.OfKind(alarm.Export) // lost labels do not make an earlier export unusable
 	s := step.Snapshot{Mode: step.History, Record: record}
 	if record.Session == "" && slices.Contains(b.Month.History(), month) { // other months are never rebuilt
 		s.Inputs.Export, err = b.Exports.earlierDigest(month)

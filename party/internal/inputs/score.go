@@ -13,6 +13,7 @@ import (
 	"riskprop/party/client"
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/notify"
 	"riskprop/party/internal/step"
 	"riskprop/party/internal/store"
@@ -36,9 +37,9 @@ type scorer struct {
 }
 
 // alarms returns the alarm about the labels, if there is one and they train the model.
-func (s *scorer) alarms() []string {
-	if fall := s.training.outcomes.Fall; s.Config.Monthly.Learn && fall != "" {
-		return []string{fall}
+func (s *scorer) alarms() alarm.List {
+	if fall := s.training.outcomes.Fall; s.Config.Monthly.Learn && fall != nil {
+		return alarm.List{*fall}
 	}
 	return nil
 }

@@ -12,11 +12,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"riskprop/party/config"
 	"riskprop/party/human"
+	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
 )
@@ -32,7 +32,7 @@ type State struct {
 type Snapshot struct {
 	Journal *ledger.Journal
 	State   State
-	Fall    string // the alarm about a sharp fall in the number of reports, if there is one
+	Fall    *alarm.Alarm // nil unless the number of reports has fallen sharply
 
 	Digest        string // of everything that a report shows
 	ReportsDigest string // of everything that a model depends on
@@ -60,12 +60,7 @@ func (o *Snapshot) HasReportIn(month store.Month) bool {
 }
 
 // A fall is sharp if it takes more than a quarter of the reported accounts, and at least minFall.
-const (
-	minFall    = 3
-	fallPrefix = "the reported accounts in the labels fell"
-)
-
-func IsFall(alarm string) bool { return strings.HasPrefix(alarm, fallPrefix) }
+const minFall = 3
 
 // newSnapshot evaluates a journal. If it has unreadable lines, the kept events fill the gaps. Lines
 // of forgotten months count for as long as the bank leaves them in the file, but removing them
@@ -92,9 +87,8 @@ func newSnapshot(j *ledger.Journal, kept keptOutcomes, forgotten config.Forgotte
 	o.toKeep = withoutForgotten(j.Events, forgotten)
 	if lost := kept.Peak - (len(reports) - old); lost >= minFall && 4*lost > kept.Peak {
 		o.State.Lost = lost
-		o.Fall = fmt.Sprintf("%s from %d to %d: lines are missing, or the word for a report has changed",
-			fallPrefix, kept.Peak, kept.Peak-lost)
-		o.notices = append(o.notices, o.Fall+". If that is right, call riskprop monthly --accept")
+		o.Fall = new(alarm.NewFall(kept.Peak, kept.Peak-lost))
+		o.notices = append(o.notices, o.Fall.Message+". If that is right, call riskprop monthly --accept")
 	}
 	status := make(map[string]string)
 	for id := range reports {

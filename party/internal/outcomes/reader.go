@@ -131,8 +131,8 @@ func (r *Reader) notifyChange(o *Snapshot) {
 	notices := o.notices
 	if !r.notifier.Detailed && o.State.Unreadable > 0 {
 		notices = slices.Concat(notices[:1], o.State.Problems)
-		if o.Fall != "" {
-			notices = append(notices, o.Fall)
+		if o.Fall != nil {
+			notices = append(notices, o.Fall.Message)
 		}
 	}
 	for _, notice := range notices {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/step"
 	"riskprop/party/month"
 	"riskprop/schema"
@@ -214,9 +215,9 @@ func (c *call) build(next step.Step) {
 		made.export = c.disk.data.export
 		made.codes = c.disk.data.codes
 	}
-	var alarms []string
+	var alarms alarm.List
 	if made.export.alarms && (c.defect != historyNotCompared || c.mode != step.History) {
-		alarms = []string{"amounts"}
+		alarms = alarm.List{alarm.NewExport("amounts")}
 	}
 	c.replace(folder{c.disk.record.Rebuilt(next.Inputs, alarms), made})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"riskprop/party/internal/alarm"
 	"riskprop/schema"
 )
 
@@ -31,7 +32,7 @@ type Record struct {
 	Files   string `json:"files,omitempty"`   // digest of the export alone; release 0.3.0 has stored none
 	Refused string `json:"refused,omitempty"` // an Export of the same files that cannot be prepared
 
-	Alarms   []string          `json:"alarms,omitempty"`   // of the export
+	Alarms   alarm.List        `json:"alarms,omitempty"`   // about the export and the labels
 	Accepted string            `json:"accepted,omitempty"` // when a person accepted them
 	Trained  map[string]int    `json:"trained,omitempty"`  // reports, by month
 	Undated  map[string]string `json:"undated,omitempty"`  // by account: the month of a report without a date
@@ -80,13 +81,13 @@ func (r Record) AlarmCode() string {
 	if r.Alarms == nil {
 		return ""
 	}
-	digest := schema.Digest("riskprop/v1 alarms", []byte(r.Export), []byte(strings.Join(r.Alarms, "\n")))
+	digest := schema.Digest("riskprop/v1 alarms", []byte(r.Export), []byte(strings.Join(r.Alarms.Messages(), "\n")))
 	return hex.EncodeToString(digest[:4])
 }
 
 // Rebuilt returns the record of the data that replace r's. An acceptance lasts until the export
 // changes, or there is a new alarm.
-func (r Record) Rebuilt(in Inputs, alarms []string) Record {
+func (r Record) Rebuilt(in Inputs, alarms alarm.List) Record {
 	next := Record{
 		Export: in.Export, Codes: in.Codes, Training: in.Training, Visible: in.Visible, Alarms: alarms,
 		Undated: r.Undated, Scored: r.Scored, Attempt: r.Attempt, Announced: r.Announced,
@@ -97,7 +98,7 @@ func (r Record) Rebuilt(in Inputs, alarms []string) Record {
 	if r.Session != "" && r.Attempt.Session == "" {
 		next.Attempt = Attempt{Session: r.Session, Export: r.Export}
 	}
-	isNew := func(alarm string) bool { return !slices.Contains(r.Alarms, alarm) }
+	isNew := func(a alarm.Alarm) bool { return !slices.Contains(r.Alarms, a) }
 	if next.Export == r.Export && !slices.ContainsFunc(alarms, isNew) {
 		next.Accepted = r.Accepted
 	}

@@ -1,0 +1,26 @@
+package alarm
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+)
+
+// Released versions have stored alarms in this form, and must still read those of this version.
+func TestStoredFormIsFrozen(t *testing.T) {
+	const stored = `["days covered: 9, against 31 last month; likely cause: \u003cnone\u003e",` +
+		`"the reported accounts in the labels fell from 12 to 3: ` +
+		`lines are missing, or the word for a report has changed"]`
+	want := List{NewExport("days covered: 9, against 31 last month; likely cause: <none>"), NewFall(12, 3)}
+	var got List
+	if err := json.Unmarshal([]byte(stored), &got); err != nil || !slices.Equal(got, want) {
+		t.Fatalf("read %+v, %v", got, err)
+	}
+	if text, err := json.Marshal(want); err != nil || string(text) != stored {
+		t.Errorf("wrote %s, %v", text, err)
+	}
+	exports := got.OfKind(Export)
+	if len(exports) != 1 || exports[0].Subject != "days covered" || exports.OfKind(Fall) != nil {
+		t.Errorf("the alarms of the export are %+v", exports)
+	}
+}
