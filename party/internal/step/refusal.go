@@ -37,8 +37,10 @@ func (s Snapshot) afterRefusal() Step {
 	return s.conclude(schema.MonthFailed, fail)
 }
 
-// mayResume reports whether the log must be asked if the bank resumes. An announced alarm shows that
-// an earlier call has asked.
+// mayResume reports whether the bank has begun an attempt that it might still resume, in which case
+// its alarms need no person. Only the log can settle that (see resumes), so the call should
+// connect. If the bank has announced the alarm, an earlier call already read the log and found
+// nothing to resume.
 func (s Snapshot) mayResume() bool {
 	return s.Mode == Run && s.Terms.Owns(s.Record.Attempt.Session) && s.Record.Announced.State != schema.MonthAlarm
 }

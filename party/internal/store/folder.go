@@ -41,7 +41,8 @@ const (
 	discardedFolder = "preparing"
 )
 
-func (b Bank) beside(m Month, purpose string) string {
+// hiddenDir returns the path of one of the hidden folders next to a month's data.
+func (b Bank) hiddenDir(m Month, purpose string) string {
 	return filepath.Join(filepath.Dir(b.DataDir(m)), "."+b.Name+"."+purpose)
 }
 
@@ -49,7 +50,7 @@ func (b Bank) beside(m Month, purpose string) string {
 // [Bank.Settle] afterwards.
 func (b Bank) Replace(m Month, with string) error {
 	dir := b.DataDir(m)
-	if err := os.Rename(dir, b.beside(m, replacedFolder)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Rename(dir, b.hiddenDir(m, replacedFolder)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err := os.Rename(with, dir); err != nil {
@@ -60,7 +61,7 @@ func (b Bank) Replace(m Month, with string) error {
 
 // Unsettled reports whether a killed call has left work for [Bank.Settle].
 func (b Bank) Unsettled(m Month) bool {
-	return Exists(b.beside(m, replacedFolder)) || Exists(b.beside(m, discardedFolder))
+	return Exists(b.hiddenDir(m, replacedFolder)) || Exists(b.hiddenDir(m, discardedFolder))
 }
 
 // Settle disposes of the folder that [Bank.Replace] has moved away, also after a kill. It comes back
@@ -68,7 +69,7 @@ func (b Bank) Unsettled(m Month) bool {
 // whose session is then returned. Otherwise it is deleted, and people's files move to the new one.
 func (b Bank) Settle(m Month, moved Moved) (kept string, err error) {
 	dir := b.DataDir(m)
-	old, discarded := b.beside(m, replacedFolder), b.beside(m, discardedFolder)
+	old, discarded := b.hiddenDir(m, replacedFolder), b.hiddenDir(m, discardedFolder)
 	if err := os.RemoveAll(discarded); err != nil || !Exists(old) {
 		return "", err
 	}

@@ -125,7 +125,7 @@ func (v *inventory) addData(m Month) {
 			switch {
 			case path == dir && dir != main && isFolder(dir), staging.MatchString(name):
 			case filepath.Dir(dir) == v.dataRoot() && !strings.Contains(name, string(m)):
-			case path == v.beside(m, discardedFolder):
+			case path == v.hiddenDir(m, discardedFolder):
 				v.addWhole(m, path)
 			case v.isData(m, path):
 				v.addFolder(m, path, dataLayout)
@@ -142,7 +142,7 @@ func (v *inventory) isData(m Month, dir string) bool {
 	if kept && session != "" {
 		return record.Session == session || record.Failed == session || isEmpty(dir) && v.hasBegun(session)
 	}
-	return dir == v.DataDir(m) && (record.Exists() || isEmpty(dir)) || dir == v.beside(m, replacedFolder)
+	return dir == v.DataDir(m) && (record.Exists() || isEmpty(dir)) || dir == v.hiddenDir(m, replacedFolder)
 }
 
 func (v *inventory) addRuns() {
