@@ -8,14 +8,11 @@ package outcomes
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
 	"riskprop/party/config"
-	"riskprop/party/human"
 	"riskprop/party/internal/alarm"
 	"riskprop/party/internal/store"
 	"riskprop/party/ledger"
@@ -129,38 +126,4 @@ func restore(events, kept []ledger.Event) []ledger.Event {
 		}
 	}
 	return append(all, slices.DeleteFunc(added, func(e ledger.Event) bool { return restored[key(e)] })...)
-}
-
-func (o *Snapshot) describeProblems() {
-	const listed, shown = 20, 5
-	problems := slices.Concat(o.Journal.BadLines.First, o.Journal.BadDates.First)
-	o.notices = append(o.notices, fmt.Sprintf("%s has %s. Its readable lines count, beside the outcomes that were "+
-		"last read from it", o.Journal.Name, human.Count(o.State.Unreadable, "problem")))
-	for _, problem := range problems[:min(listed, len(problems))] {
-		where := problem.Error()
-		if value, ok := errors.AsType[*ledger.ValueError](problem); ok {
-			where = value.Where
-		}
-		o.State.Problems = append(o.State.Problems, where)
-	}
-	o.notices = append(o.notices, repeatsLast(problems)[:min(shown, len(problems))]...)
-}
-
-// particulars are the values and numbers by which messages about one kind of problem differ.
-var particulars = regexp.MustCompile(`".*"|\d+`)
-
-// repeatsLast returns the message of the first problem of each kind, and then those of the others.
-func repeatsLast(problems []error) []string {
-	var first, repeats []string
-	seen := make(map[string]bool)
-	for _, problem := range problems {
-		kind := particulars.ReplaceAllString(problem.Error(), "")
-		if seen[kind] {
-			repeats = append(repeats, problem.Error())
-		} else {
-			first = append(first, problem.Error())
-		}
-		seen[kind] = true
-	}
-	return append(first, repeats...)
 }

@@ -3,6 +3,7 @@ package outcomes
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -62,5 +63,15 @@ func TestRepeatedProblemHidesNoOther(t *testing.T) {
 		if !strings.Contains(strings.Join(notices, "\n"), place) {
 			t.Errorf("no %s in %q", place, notices)
 		}
+	}
+}
+
+func TestKindsOfProblems(t *testing.T) {
+	text := "id,label,date\né,SAR,never\nshort\n,SAR,\n\xff,SAR,\n" + strings.Repeat("x", 2<<20)
+	format := ledger.JournalFormat{OutcomesOnly: true, Encoding: "utf-8"}
+	problems := problemsOf(ledger.ReadJournal(ledger.File{Name: "L", Data: []byte(text)}, format))
+	hasKind := func(p problem, kind problemKind) bool { return p.kind == kind }
+	if !slices.EqualFunc(problems, []problemKind{badRow, badValue, badEncoding, longRow, badDate}, hasKind) {
+		t.Errorf("%+v", problems)
 	}
 }
