@@ -183,7 +183,8 @@ func arrows() []row {
 func commandRows() (rows []row) {
 	const (
 		internal = "cmd/riskprop/internal/"
-		engines  = "cost headorder infer logspec monitor naive tables usage"
+		engines  = `convert convert/cell convert/columns convert/preset convert/sniff
+			cost headorder infer logspec monitor naive tables usage`
 		helpers  = "flags folders metricstest service ui"
 		commands = `auditor/audit auditor/audit/rounds
 			bank/check bank/doctor bank/learn bank/participate bank/prepare bank/worker

@@ -19,9 +19,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"riskprop/cmd/riskprop/internal/bank/prepare"
 	"riskprop/cmd/riskprop/internal/cli/ui"
 	"riskprop/cmd/riskprop/internal/consortium/status"
+	"riskprop/cmd/riskprop/internal/engine/convert/preset"
 	"riskprop/cmd/riskprop/internal/engine/monitor"
 	"riskprop/cmd/riskprop/internal/operator/logadmin"
 	"riskprop/crypto/modular"
@@ -129,7 +129,7 @@ func newParser(line *commandLine, options ...kong.Option) *kong.Kong {
 		kong.Description(
 			"Propagate anti-money-laundering risk scores across banks, using secure multi-party computation."),
 		kong.Vars{"version": version()},
-		kong.Vars{"presets": strings.Join(prepare.Presets(), ", ")},
+		kong.Vars{"presets": strings.Join(preset.Names(), ", ")},
 		kong.Groups{
 			"path":     "Set up a consortium, and run its months:",
 			"try":      "Try it on one machine:",

@@ -41,20 +41,20 @@ func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply
 	if err != nil {
 		return reply, err
 	}
-	n, banks, err := o.convert(ctx, u, files, func(_ string, percent int) { r.Progress(percent) })
+	result, err := o.convert(ctx, u, files, func(_ string, percent int) { r.Progress(percent) })
 	if err != nil {
 		return reply, err
 	}
-	totals := n.records[r.Bank]
-	reply.Read = totals.Rows[fateNames[fateRead]]
-	reply.Kept = totals.Rows[fateNames[fateKept]]
+	totals := result.Folders[0].Record
+	reply.Read = result.Read
+	reply.Kept = result.Kept
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Message)
 	}
-	if r.Previous == "" && n.exportedTwice(reply.Read) { // otherwise the comparison shows it
+	if r.Previous == "" && result.ExportedTwice { // otherwise the comparison shows it
 		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}
 	totals.Alarms = nil // or the report repeats them as warnings
-	return reply, reporter{n, u}.report(r.Out, banks)
+	return reply, report(u, r.Out, result)
 }

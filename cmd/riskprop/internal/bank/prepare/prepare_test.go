@@ -17,6 +17,7 @@ import (
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/convert/preset"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
@@ -451,7 +452,7 @@ func TestPresets(t *testing.T) {
 		"amlsim": {"amlsim.csv"}, "amlsim-sample": {"amlsim-sample.csv"}, "amlsim-20k": {"amlsim-20k.csv", "amlsim-20k-nodes.csv"},
 		"reference": {"nodes_local0.csv", "transactions_local0_period0.csv", "transactions_local0_period1.csv"},
 	}
-	for _, name := range Presets() {
+	for _, name := range preset.Names() {
 		t.Run(name, func(t *testing.T) {
 			options := Options{From: name, Out: flags.Folder(t.TempDir() + "/out"), Banks: 2}
 			if name == "reference" {
@@ -468,7 +469,7 @@ func TestPresets(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, path := range written {
-				if filepath.Base(path) == totalsFile {
+				if filepath.Base(path) == config.TotalsFile {
 					checkTotals(t, filepath.Dir(path))
 					continue
 				}
@@ -494,7 +495,7 @@ func TestPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range Presets() {
+	for _, name := range preset.Names() {
 		if !strings.Contains(string(page), "\n| `"+name+"` |") {
 			t.Errorf("%s is not on the page", name)
 		}

@@ -1,247 +1,131 @@
 package prepare
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"time"
 
 	"riskprop/cmd/riskprop/internal/cli/ui"
+	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/human"
 	"riskprop/party/ledger"
-	"riskprop/party/parallel"
 )
 
-// counts are rows that were read, and those that are left out or noteworthy.
-type counts struct {
-	toItself, nothing, paidOut, nowhere, early, late, others, reversals int
-
-	far int // rows from before or after the margin
-
-	twice, unbooked, unmarked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
-	floats, padded, deposits, cashless, domestic, overlaps, unconverted                        tally
-	nameless, twins, overruled, strangers, returns, undirected                                 tally
-
-	mirrored, unmatchedMoney float64
-}
-
-// tally counts rows and remembers the place of the first.
-type tally struct {
-	count int
-	first string
-}
-
-// add counts the current row, and reports whether it is the first.
-func (c *tally) add(t *table) bool {
-	first := c.first == "" && !t.givesUp() // a fork must not read the count
-	if first {
-		c.first = t.place()
+// report says what was read, what was left out, and what was written to dir.
+func report(u *ui.UI, dir string, r *convert.Result) error {
+	u.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
+		r.Read, r.FirstDay, r.LastDay, r.Accounts, r.Banks)
+	leftOut := reportLeftOut(u, r.LeftOut)
+	if r.Reversals > 0 {
+		u.Say("Reversals, netted against their payments: %d.", r.Reversals)
 	}
-	t.increment(&c.count)
-	return first
+	if r.Mirrored > 0 {
+		u.Say("Money that is in the statements of both payer and payee, and counts once: %.2f.", r.Mirrored)
+	}
+	if r.Currency != "" {
+		u.Say("Amounts are in %s.", r.Currency)
+	}
+	for _, note := range r.Notes {
+		if note.Warning {
+			u.Warn("%s", note.Text)
+		} else {
+			u.Say("%s", note.Text)
+		}
+	}
+	reportTotals(u, r)
+	reportFolders(u, r.Folders)
+	u.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, r.Folders[0].Bank))
+
+	written := make(map[string]map[string]int)
+	records := make(map[string]*convert.Record)
+	for _, f := range r.Folders {
+		written[f.Bank] = map[string]int{"accounts": f.Accounts, "transactions": f.Transactions}
+		records[f.Bank] = f.Record
+	}
+	return u.Report(map[string]any{"out": dir, "rows": r.Read, "left_out": leftOut, "banks": written,
+		"totals": records})
 }
 
-// addValue is add for a row of which a value is shown too.
-func (c *tally) addValue(t *table, value string) {
-	if c.add(t) {
-		c.first += " (" + ledger.Quote(value) + ")"
-	}
-}
-
-func (c *tally) addAt(place string) { c.count, c.first = c.count+1, cmp.Or(c.first, place) }
-
-// when returns a day as people write it.
-func (n *network) when(d day) string {
-	switch {
-	case n.described.Time.Layout != "":
-		return d.date().Format(time.DateOnly)
-	case n.described.Time.Unit > 0:
-		return "day " + strconv.Itoa(int(d))
-	}
-	return "period " + strconv.Itoa(int(d))
-}
-
-// reporter tells people about a network.
-type reporter struct {
-	*network
-	*ui.UI
-}
-
-// report says what was read, what was left out, and what was written.
-func (n reporter) report(dir string, banks []uint32) error {
-	accounts, used := 0, make(map[uint32]bool)
-	for _, bank := range banks {
-		used[bank] = true
-	}
-	for _, a := range n.all {
-		accounts++
-		used[a.bank] = true
-	}
-	rows := n.totals.fates[fateRead].rows
-	n.Say("Rows of transactions: %d, from %s to %s. Accounts: %d at %d banks.",
-		rows, n.when(n.counted.first), n.when(n.counted.last), accounts, len(used))
-	leftOut, written := map[string]int{}, map[string]any{}
+// reportLeftOut says why rows were left out, and returns their counts by JSON key.
+func reportLeftOut(u *ui.UI, rows convert.LeftOut) map[string]int {
+	leftOut := make(map[string]int)
 	for _, left := range []struct {
 		count    int
 		key, why string
 	}{
-		{n.totals.fates[fateFiltered].rows, "filtered", "by only and skip"},
-		{n.totals.fates[fateRepeated].rows, "repeated", "with the id of an earlier row"},
-		{n.left.toItself, "to_itself", "from an account to itself"},
-		{n.left.nothing, "zero_amount", "with an amount of 0"},
-		{n.left.paidOut, "cash_out", "with cash that was paid out"},
-		{n.left.nowhere, "no_destination", "without a destination"},
-		{n.left.early, "early", "from before the first period"},
-		{n.left.late, "late", "from after time.end"},
-		{n.left.others, "other_banks", "between other banks"},
+		{rows.Filtered, "filtered", "by only and skip"},
+		{rows.Repeated, "repeated", "with the id of an earlier row"},
+		{rows.ToItself, "to_itself", "from an account to itself"},
+		{rows.ZeroAmount, "zero_amount", "with an amount of 0"},
+		{rows.CashOut, "cash_out", "with cash that was paid out"},
+		{rows.NoDestination, "no_destination", "without a destination"},
+		{rows.Early, "early", "from before the first period"},
+		{rows.Late, "late", "from after time.end"},
+		{rows.OtherBanks, "other_banks", "between other banks"},
 	} {
 		leftOut[left.key] = left.count
 		if left.count > 0 {
-			n.Say("Rows left out: %d, %s.", left.count, left.why)
+			u.Say("Rows left out: %d, %s.", left.count, left.why)
 		}
 	}
-	if n.left.reversals > 0 {
-		n.Say("Reversals, netted against their payments: %d.", n.left.reversals)
+	return leftOut
+}
+
+// reportTotals shows the figures with which a bank reconciles its export.
+func reportTotals(u *ui.UI, r *convert.Result) {
+	table := new(human.Table)
+	table.Add("", "rows", "money")
+	for _, t := range r.Totals {
+		table.Add(t.Name, strconv.Itoa(t.Rows), t.Money.FloatString(2))
 	}
-	if n.left.mirrored > 0 {
-		n.Say("Money that is in the statements of both payer and payee, and counts once: %.2f.", n.left.mirrored)
+	u.Table(table)
+	if r.Sources != nil {
+		reportSources(u, r)
 	}
-	if name := n.resultCurrency(); name != "" {
-		n.Say("Amounts are in %s.", name)
+	u.Say("Control sum, of the amounts as they are written: %s.", r.ControlSum.FloatString(2))
+}
+
+// reportSources shows what each source has delivered.
+func reportSources(u *ui.UI, r *convert.Result) {
+	table := new(human.Table)
+	table.Add("source", "files", "rows", "money")
+	for _, s := range r.Sources {
+		table.Add(human.Printable(s.Name), strconv.Itoa(s.Files), strconv.Itoa(s.Rows), s.Money.FloatString(2))
+		if s.Rows > 0 && !s.InPeriod {
+			u.Warn("no row of the source %s counts: check its month, its dates and its filters", ledger.Quote(s.Name))
+		}
 	}
-	n.reportPayerless()
-	n.reportMargin()
-	if t := n.described.Time; n.own != "" && t.Layout != "" && t.Start.IsZero() {
-		n.Warn("period 0 begins on %s, the first day in these tables: "+
-			"other banks must begin on the same day, so write it under time.start",
-			n.when(n.counted.first))
-	}
-	if n.left.others > 0 {
-		n.Warn(
-			"the tables of %s have payments between other banks: if one of the names %s means %s, say so under banks",
-			n.own, n.otherBanks(), n.own)
-	}
-	if count, first := n.unlisted(banks); count > 0 {
-		n.Warn("accounts that have payments and are in no table of accounts: %d, the first %s at %s; "+
-			"check that both tables write them in the same way: spreadsheets remove zeros at the beginning",
-			count, ledger.Quote(n.accounts[first].id), human.Printable(n.banks[n.accounts[first].bank]))
-	}
-	n.warnOfPeriods()
-	n.warnOfRows()
-	n.warnOfCodes()
-	n.warnOfOddIDs()
-	n.warnOfBanks()
-	n.Table(n.totals.table())
-	n.reportSources()
-	n.Say("Control sum, of the amounts as they are written: %s.", n.totals.control.amount().FloatString(2))
-	table := human.Table{}
+	u.Table(table)
+	u.WarnEach(r.SourceWarnings)
+}
+
+// reportFolders shows the size of each bank's folder, and how it compares with last month's.
+func reportFolders(u *ui.UI, folders []convert.Folder) {
+	table := new(human.Table)
 	table.Add("bank", "accounts", "transactions, added up")
-	for _, bank := range banks {
-		accounts, payments := n.count(bank)
-		table.Add(human.Printable(n.banks[bank]), strconv.Itoa(accounts), strconv.Itoa(payments))
-		written[n.banks[bank]] = map[string]int{"accounts": accounts, "transactions": payments}
-		r := n.records[n.banks[bank]]
-		for _, a := range r.Alarms {
-			n.Warn("a large change at %s: %s", human.Printable(n.banks[bank]), a.Message)
+	for _, f := range folders {
+		bank := human.Printable(f.Bank)
+		table.Add(bank, strconv.Itoa(f.Accounts), strconv.Itoa(f.Transactions))
+		for _, a := range f.Record.Alarms {
+			u.Warn("a large change at %s: %s", bank, a.Message)
 		}
-		if r.Alarms != nil && len(r.Alarms) == 0 {
-			n.Say("No large change from last month at %s.", human.Printable(n.banks[bank]))
+		if f.Record.Alarms != nil && len(f.Record.Alarms) == 0 {
+			u.Say("No large change from last month at %s.", bank)
 		}
 	}
-	n.Table(&table)
-	n.Say("Wrote %s. See what is in it: riskprop check --data %s", dir, filepath.Join(dir, n.banks[banks[0]]))
-	return n.Report(map[string]any{"out": dir, "rows": rows, "left_out": leftOut, "banks": written,
-		"totals": n.records})
+	u.Table(table)
 }
 
-// reportPayerless says what became of money without a payer.
-func (n reporter) reportPayerless() {
-	var income, cash, unlisted []string
-	rows := 0
-	for _, k := range n.kinds {
-		if k.withoutPayer > 0 {
-			income, rows = append(income, k.name), rows+k.withoutPayer
-			if isCash(k.name) && !k.cashOut {
-				unlisted = append(unlisted, k.name)
-			}
-		}
-		if k.takenAsCash > 0 && k.name != "" {
-			cash = append(cash, k.name)
-		}
+// reportProblems shows the first problems, and returns the error that ends the run.
+func reportProblems(u *ui.UI, p *ledger.Problems) error {
+	if p.Count == 1 {
+		return fmt.Errorf("%v; nothing was written", p.First[0])
 	}
-	if rows > 0 {
-		n.Say(
-			"Rows without a payer that are not under cash.in: %d, of the kinds %s. They are income with a score of 0.",
-			rows, ledger.QuoteAll(income))
+	for _, problem := range p.First {
+		u.Detail("%v", problem)
 	}
-	if unlisted != nil {
-		n.Warn("the kinds %s look like cash and raise no score: list deposits under cash.in", ledger.QuoteAll(unlisted))
+	if p.Count == len(p.First) {
+		return fmt.Errorf("problems: %d; nothing was written", p.Count)
 	}
-	if cash != nil {
-		n.Warn("money without a payer counts as cash, also of the kinds %s: list the kinds that are cash under cash.in",
-			ledger.QuoteAll(cash))
-	}
-}
-
-// reportMargin says if a bank's export does not cover the margin. A weekend without bookings may
-// shorten it, so only a side that is missing altogether deserves a warning.
-func (n reporter) reportMargin() {
-	c := n.calendar()
-	if c.Margin == 0 || n.own == "" || c.Layout == "" {
-		return
-	}
-	last := c.lastDay(c.period(n.counted.last))
-	if !c.End.IsZero() {
-		last = dayOf(c.End)
-	}
-	from, to := c.first-day(c.Margin), last+day(c.Margin)
-	text := fmt.Sprintf("the export does not cover the margin: it has rows from %s to %s; "+
-		"to confirm payments that another bank books on other days, export %s to %s",
-		n.when(n.exported.first), n.when(n.exported.last), n.when(from), n.when(to))
-	switch {
-	case n.exported.first <= from && n.exported.last >= to:
-	case c.End.IsZero() || c.Start.IsZero():
-		n.Say("%s, and set time.start and time.end.", human.Capitalize(text))
-	case n.exported.first >= c.first || n.exported.last <= last:
-		n.Warn("%s", text)
-	default:
-		n.Say("%s.", human.Capitalize(text))
-	}
-}
-
-// unlisted returns how many accounts of some banks are in no table of accounts, if there is one,
-// and the index of the first.
-func (n *network) unlisted(banks []uint32) (count int, first uint32) {
-	for i, a := range n.all {
-		if _, there := n.listed[i]; there || len(n.listed) == 0 || !slices.Contains(banks, a.bank) {
-			continue
-		}
-		count++
-		if count == 1 {
-			first = i
-		}
-	}
-	return count, first
-}
-
-// count returns the accounts and the added-up payments of a bank.
-func (n *network) count(bank uint32) (accounts, payments int) {
-	for _, a := range n.all {
-		if a.bank == bank {
-			accounts++
-		}
-	}
-	for _, count := range parallel.Map(len(n.payments), rangeSize, func(from, to int) (count int) {
-		for _, p := range n.payments[from:to] {
-			if n.involves(p, bank) {
-				count++
-			}
-		}
-		return count
-	}) {
-		payments += count
-	}
-	return accounts, payments
+	return fmt.Errorf("problems: %d, of which the first %d are above; nothing was written", p.Count, len(p.First))
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"riskprop/cmd/riskprop/internal/cli/flags"
+	"riskprop/cmd/riskprop/internal/engine/convert"
 	"riskprop/party/config"
 )
 
@@ -34,7 +35,7 @@ func cashSource(name, amount, more string) string {
 }
 
 // run prepares the files below a folder, with the suggested mapping if none is given.
-func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o outcome, r record) {
+func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o outcome, r convert.Record) {
 	t.Helper()
 	for name, text := range f {
 		path := filepath.Join(dir, name)
@@ -52,7 +53,7 @@ func (f files) run(t *testing.T, dir, mapping string, previous flags.Folder) (o 
 	write(t, "map.yaml", mapping)
 	o = runWith(t, Options{Map: "map.yaml", Bank: "a", Banks: 1, Days: true, Out: flags.Folder(dir + ".out"),
 		Previous: previous, Files: []string{dir}})
-	if data, err := os.ReadFile(dir + ".out/a/" + totalsFile); err == nil {
+	if data, err := os.ReadFile(dir + ".out/a/" + config.TotalsFile); err == nil {
 		o.err = json.Unmarshal(data, &r)
 	}
 	return o, r
@@ -258,7 +259,7 @@ func TestAlarmsBySource(t *testing.T) {
 	} {
 		o, r := c.run(t, name, mapping, "first.out")
 		o.wantSuccess(t)
-		about := func(a alarm, figure string) bool { return a.Figure == figure }
+		about := func(a convert.Alarm, figure string) bool { return a.Figure == figure }
 		if !slices.EqualFunc(r.Alarms, strings.Fields(c.want), about) {
 			t.Errorf("%s: %+v", name, r.Alarms)
 		}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"riskprop/cmd/riskprop/internal/engine/convert"
+	"riskprop/party/config"
 	"riskprop/party/partytest/long"
 )
 
@@ -25,18 +27,19 @@ func exact(t *testing.T, text string) *big.Rat {
 }
 
 // checkTotals reads the record in a bank's folder, and checks that the fates add up to what was read.
-func checkTotals(t *testing.T, dir string) *record {
+func checkTotals(t *testing.T, dir string) *convert.Record {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(dir, totalsFile))
+	data, err := os.ReadFile(filepath.Join(dir, config.TotalsFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := new(record)
+	r := new(convert.Record)
 	if err := json.Unmarshal(data, r); err != nil {
 		t.Fatal(err)
 	}
 	rows, sum := 0, new(big.Rat)
-	for _, fate := range fateNames[fateKept:len(r.Rows)] {
+	fates := []string{"kept", "netted", "filtered", "outside", "unused", "repeated"}
+	for _, fate := range fates[:len(r.Rows)-1] {
 		m := exact(t, r.Money[fate].String())
 		if r.Rows[fate] < 0 || m.Sign() < 0 {
 			t.Errorf("%s is negative: %s", fate, data)
@@ -51,7 +54,7 @@ func checkTotals(t *testing.T, dir string) *record {
 }
 
 // checkKept is checkTotals for the one bank of an export: the money kept is that of its transactions.
-func checkKept(t *testing.T, dir string) *record {
+func checkKept(t *testing.T, dir string) *convert.Record {
 	t.Helper()
 	r := checkTotals(t, dir)
 	text, err := os.ReadFile(filepath.Join(dir, "transactions.csv"))

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 )
 
 const (
@@ -63,7 +65,7 @@ func TestOverlappingExtracts(t *testing.T) {
 }
 
 func TestIDsBelongToTheirSource(t *testing.T) {
-	for name, sum := range map[string]string{"cards": "10", mainSource: "5"} {
+	for name, sum := range map[string]string{"cards": "10", columns.MainSource: "5"} {
 		o := prepare(t, lines("version: 1 / "+idMap+" / sources: / - name: "+name+" /   time: {layout: DD.MM.YY}"+
 			" /   transactions: {id: ref, source: payer, destination: payee, amount: sum, time: day}"),
 			lines(idHeader+" / T,1,2,5,1.10.26,"), lines("ref,payer,payee,sum,day / T,1,2,5,1.10.26"))

@@ -1,0 +1,129 @@
+package convert
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+)
+
+// window is the range of days that count, with the mapping's rules for periods.
+type window struct {
+	config.Time
+	start, end cell.Day // those of Time, or the extremes if it has none
+}
+
+func newWindow(t config.Time) window {
+	w := window{Time: t, start: math.MinInt32, end: math.MaxInt32}
+	if !t.Start.IsZero() {
+		w.start = cell.DayOf(t.Start)
+	}
+	if !t.End.IsZero() {
+		w.end = cell.DayOf(t.End)
+	}
+	return w
+}
+
+// hasDays reports whether the tables have days, and not just periods.
+func (w *window) hasDays() bool { return w.Layout != "" || w.Unit > 0 }
+
+func (w *window) before(d cell.Day) bool { return d < w.start }
+func (w *window) after(d cell.Day) bool  { return d > w.end }
+
+// covers reports whether a day is from time.start to time.end.
+func (w *window) covers(d cell.Day) bool { return !w.before(d) && !w.after(d) }
+
+// ofFile returns the period that the name of a file tells.
+func (w *window) ofFile(name string) (cell.Day, error) {
+	_, after, found := strings.Cut(name, w.InFileName)
+	end := strings.IndexFunc(after, func(r rune) bool { return r < '0' || r > '9' })
+	if end >= 0 {
+		after = after[:end]
+	}
+	period, err := strconv.Atoi(after)
+	if !found || err != nil || period > ledger.MaxPeriod {
+		return 0, fmt.Errorf(
+			"%s: the name of a table of transactions ends in %s and the number of its period, from 0 to %d",
+			name, w.InFileName, ledger.MaxPeriod)
+	}
+	return cell.Day(period), nil
+}
+
+func month(d cell.Day) int {
+	at := d.Date()
+	return at.Year()*12 + int(at.Month())
+}
+
+// calendar divides days into periods.
+type calendar struct {
+	*window
+	first cell.Day
+}
+
+// period returns the period of a day that is not before the first.
+func (c calendar) period(d cell.Day) int {
+	switch {
+	case !c.hasDays():
+		return int(d)
+	case c.Days > 0:
+		return int(d-c.first) / c.Days
+	}
+	return month(d) - month(c.first)
+}
+
+// lastDay returns the day on which a period ends.
+func (c calendar) lastDay(period int) cell.Day {
+	if c.Days > 0 {
+		return c.first + cell.Day((period+1)*c.Days-1)
+	}
+	at := c.first.Date()
+	return cell.DayOf(time.Date(at.Year(), at.Month()+time.Month(period+1), 0, 0, 0, 0, 0, time.UTC))
+}
+
+// near returns the range of periods that have a day within the margin of d. It may be empty.
+func (c calendar) near(d cell.Day) (first, last int) {
+	from, to := max(d-cell.Day(c.Margin), c.first), min(d+cell.Day(c.Margin), c.end)
+	if from > to {
+		return 0, -1
+	}
+	return c.period(from), min(c.period(to), ledger.MaxPeriod)
+}
+
+// placement is where the payments of a day belong.
+type placement struct {
+	day         cell.Day
+	set         bool
+	period      int // -1: none
+	first, last int // see near
+}
+
+// placements caches them, modulo 512 days.
+type placements [512]placement
+
+func (cache *placements) of(c calendar, d cell.Day) *placement {
+	p := &cache[uint(d)%uint(len(cache))]
+	if !p.set || p.day != d {
+		*p = placement{day: d, set: true, period: -1}
+		if c.covers(d) {
+			p.period = c.period(d)
+		}
+		p.first, p.last = c.near(d)
+	}
+	return p
+}
+
+// format returns a day as people write it.
+func (w *window) format(d cell.Day) string {
+	switch {
+	case w.Layout != "":
+		return d.Date().Format(time.DateOnly)
+	case w.Unit > 0:
+		return "day " + strconv.Itoa(int(d))
+	}
+	return "period " + strconv.Itoa(int(d))
+}

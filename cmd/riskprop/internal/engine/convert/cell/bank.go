@@ -1,0 +1,81 @@
+package cell
+
+import (
+	"regexp"
+	"strings"
+
+	"riskprop/party/ledger"
+)
+
+// bankCodeLength is the length of the national bank code in the IBANs of each country.
+var bankCodeLength = func() map[string]int {
+	lengths := make(map[string]int)
+	for length, countries := range []string{
+		2: "EE FK GE IS MD SA SD TN XK",
+		3: "AE AL BA BE CY FI GR HU IL KZ LU LY ME MK OM RS SE TL VA",
+		4: "AD AZ BG BH BY CR CZ DK DO EG ES FO GB GI GL GT HN IE IQ JO KW LB LC LV MN MT MU NI NL NO PK PS PT QA RO " +
+			"SC SK SO ST SV VG YE",
+		5: "AT BI CH DJ FR IT LI LT MC MR SI SM TR",
+		6: "UA", 7: "HR", 8: "BR DE PL", 9: "RU",
+	} {
+		for country := range strings.FieldsSeq(countries) {
+			lengths[country] = length
+		}
+	}
+	return lengths
+}()
+
+// BankCode is what an IBAN says about its bank. It is zero for other ids.
+type BankCode struct{ Country, Code string }
+
+// String has a space, so that it is never the name of a member.
+func (c BankCode) String() string { return c.Country + " " + c.Code }
+
+// BankCodeOf returns the bank code in a normalised id. Check digits are not verified: pseudonymised
+// IBANs rarely have valid ones.
+func BankCodeOf(id string) BankCode {
+	if len(id) < 15 || len(id) > 34 || !IsDigit(id[2]) || !IsDigit(id[3]) {
+		return BankCode{}
+	}
+	country, start := id[:2], 4
+	length := bankCodeLength[country]
+	if length == 0 || strings.ContainsFunc(id, func(r rune) bool {
+		return (r < '0' || r > '9') && (r < 'A' || r > 'Z')
+	}) {
+		return BankCode{}
+	}
+	if country == "IT" || country == "SM" { // a check letter comes first
+		start++
+	}
+	return BankCode{country, id[start : start+length]}
+}
+
+func IsDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+var bicForm = regexp.MustCompile(`^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$`)
+
+// FoldBankCode returns the one spelling of a bank's code: upper case, without spaces, and a BIC without
+// the XXX of the head office.
+func FoldBankCode(code string) string {
+	code = strings.ToUpper(strings.Join(strings.Fields(code), ""))
+	if len(code) == 11 && bicForm.MatchString(code) {
+		return strings.TrimSuffix(code, "XXX")
+	}
+	return code
+}
+
+func IsIBAN(text string) bool { return BankCodeOf(ledger.NormalizeID(text)) != BankCode{} }
+
+func IsBIC(text string) bool {
+	code := strings.ToUpper(text)
+	return bicForm.MatchString(code) && bankCodeLength[code[4:6]] > 0
+}
+
+// HasBICForm is like IsBIC for a code in upper case, but accepts any two letters as its country.
+func HasBICForm(code string) bool { return bicForm.MatchString(code) }
+
+// IsIBANPrefix reports whether a code begins with a country that has IBANs and a digit, as
+// DE10010010 does.
+func IsIBANPrefix(code string) bool {
+	return len(code) > 2 && bankCodeLength[code[:2]] > 0 && IsDigit(code[2])
+}

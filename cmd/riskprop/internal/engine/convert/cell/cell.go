@@ -1,0 +1,80 @@
+// Package cell interprets single values of a bank's export: ids, bank codes, times, and the words
+// for statuses, directions and kinds. The conversion and the drafting of mappings share it, so that
+// a draft reads a value as the conversion will.
+package cell
+
+import (
+	"regexp"
+	"strings"
+	"sync"
+
+	"riskprop/party/ledger/tabular"
+)
+
+// Matcher returns a test for a pattern; an empty pattern matches nothing. It compiles the pattern
+// on first use, since the start of every command would otherwise pay for it.
+func Matcher(pattern string) func(string) bool {
+	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
+	return func(text string) bool { return pattern != "" && compiled().MatchString(text) }
+}
+
+func IsCurrency(text string) bool {
+	n, err := tabular.ParseNumber("1 "+text, 0)
+	return err == nil && n.Currency == text
+}
+
+// IsStatusHeader reports whether a header names a column with the status of a payment.
+var IsStatusHeader = Matcher(
+	`(?i)statu|(^|[^aeiour])sts|^((txn?|payment|transaction)[_ ]?)?state?$|^(info|[eé]tat)$`)
+
+// IsUnbooked reports whether a status says that no money has moved.
+func IsUnbooked(status string) bool {
+	status = strings.ToLower(status)
+	switch status {
+	case "rejected", "rjct", "failed", "declined", "cancelled", "canceled", "canc", "reverted",
+		"abgelehnt", "abgewiesen", "storniert", "geweigerd", "afgewezen", "geannuleerd", "rejeté", "refusé", "annulé":
+		return true
+	}
+	return IsPending(status)
+}
+
+// IsPending reports whether a status says that a payment is yet to be booked.
+func IsPending(status string) bool {
+	switch strings.ToLower(status) {
+	case "pending", "pdng", "vorgemerkt", "umsatz vorgemerkt", "en attente":
+		return true
+	}
+	return false
+}
+
+var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
+	`terugboek|extourne|annulation`)
+
+var IsCash = Matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
+	`^storting|esp[eè]ces`)
+
+// Direction is the side of an account on which a row is booked.
+type Direction uint8
+
+// The directions.
+const (
+	Credit Direction = iota
+	Debit
+	ReversedCredit
+	ReversedDebit
+)
+
+// directions are the usual debit and credit indicators. RD and RC are the reversals of MT940.
+var directions = map[string]Direction{
+	"D": Debit, "DR": Debit, "DB": Debit, "DBIT": Debit, "DEBIT": Debit, "DÉBIT": Debit, "DEBET": Debit,
+	"S": Debit, "SOLL": Debit, "AF": Debit, "OUT": Debit, "OUTGOING": Debit, "AUSGANG": Debit, "-": Debit,
+	"C": Credit, "CR": Credit, "CRDT": Credit, "CREDIT": Credit, "CRÉDIT": Credit, "H": Credit,
+	"HABEN": Credit, "BIJ": Credit, "IN": Credit, "INCOMING": Credit, "EINGANG": Credit, "+": Credit,
+	"RD": ReversedDebit, "RC": ReversedCredit,
+}
+
+// ParseDirection returns the meaning of a usual debit or credit indicator in upper case.
+func ParseDirection(text string) (d Direction, known bool) {
+	d, known = directions[text]
+	return d, known
+}

@@ -1,0 +1,41 @@
+package cell
+
+import (
+	"strings"
+
+	"riskprop/party/ledger"
+)
+
+// CutFraction splits a decimal number such as 41.0. Other text has no fraction.
+func CutFraction(text string) (whole, fraction string) {
+	rest := strings.TrimLeft(text, "0123456789")
+	if len(rest) < 2 || rest == text || rest[0] != '.' && rest[0] != ',' || strings.Trim(rest[1:], "0123456789") != "" {
+		return text, ""
+	}
+	return text[:len(text)-len(rest)], rest[1:]
+}
+
+// AsWhole returns 9 for 9.0, as data frames write the numbers of a column that has an empty cell.
+// Other text stays as it is.
+func AsWhole(text string) string {
+	if whole, fraction := CutFraction(text); strings.Trim(fraction, "0") == "" {
+		return whole
+	}
+	return text
+}
+
+// NormalAccountID returns the spelling in which the ids of accounts are compared.
+func NormalAccountID(id string) string {
+	if rest, marked := strings.CutPrefix(id, "'"); marked && IsIBAN(rest) { // a spreadsheet's mark for text
+		id = rest
+	}
+	return ledger.NormalizeID(id)
+}
+
+func NormalPaymentID(text string) string { return strings.TrimLeft(AsWhole(text), "'0") }
+
+func IsLostID(text string) bool { return ledger.IsRounded(text) || IsFailedLookup(text) }
+
+func IsFailedLookup(text string) bool {
+	return text == "#N/A" || text == "#NV" || text == "#REF!" || text == "#VALUE!"
+}

@@ -1,0 +1,172 @@
+package cell
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"riskprop/party/config"
+	"riskprop/party/dates"
+	"riskprop/party/ledger"
+)
+
+// Day is a day since 1970, a day of a simulation, or a period if the tables have periods.
+type Day int32
+
+const secondsPerDay = 24 * 60 * 60
+
+// Clock reads the times of a table.
+type Clock struct {
+	config.Time
+
+	Unread bool // the last time ends in text that is no known zone
+	Moved  bool // it is on another day in UTC, and the mapping names no zone
+
+	Swappable bool // the layout has numbers for day and month before the year
+	minutes   Span // the times of day in UTC, if the mapping names no zone
+
+	dates *dates.Parser
+	cache map[string]Day
+}
+
+func NewClock(t config.Time) Clock {
+	return Clock{
+		Time: t, dates: dates.NewParser(t.Layout), cache: make(map[string]Day),
+		Swappable: strings.HasSuffix(t.Layout, "Y") && !strings.Contains(t.Layout, "MMM"),
+	}
+}
+
+// SetTyped says whether the following times are date cells of Parquet or xlsx, to which the layout
+// does not apply.
+func (c *Clock) SetTyped(typed bool) { c.dates.Typed = typed }
+
+// Read parses a time. Many rows have the same.
+func (c *Clock) Read(text string) (Day, error) {
+	c.Unread, c.Moved = false, false
+	key := text
+	if date, at, ok := strings.Cut(text, " "); ok && c.ExportZone == nil && len(at) >= len("15:04") {
+		if _, err := time.Parse(time.TimeOnly[:min(len(at), len(time.TimeOnly))], at); err == nil {
+			key = text[:len(date)+1] // a time without a zone does not change the day
+		}
+	}
+	if d, cached := c.cache[key]; cached {
+		return d, nil
+	}
+	d, err := c.parse(text)
+	if err == nil && !c.Unread && !c.Moved {
+		if len(c.cache) == 4096 {
+			clear(c.cache)
+		}
+		c.cache[strings.Clone(key)] = d
+	}
+	return d, err
+}
+
+func (c *Clock) parse(text string) (Day, error) {
+	if c.Layout == "unix" {
+		s, ok := dates.ParseUnix(text)
+		if !ok {
+			return 0, errors.New("a time is the seconds since 1970 here, such as 1790812800")
+		}
+		return c.inZone(s)
+	}
+	if c.Layout != "" {
+		return c.parseDate(text)
+	}
+	n, err := strconv.ParseUint(strings.TrimSuffix(text, ".0"), 10, 31)
+	switch {
+	case err != nil:
+		return 0, errors.New("a time is a whole number here")
+	case c.Unit == 0 && n > ledger.MaxPeriod:
+		return 0, fmt.Errorf("a period is at most %d", ledger.MaxPeriod)
+	case c.Unit > 0:
+		n /= uint64(24 * time.Hour / c.Unit)
+	}
+	return Day(n), nil
+}
+
+var exampleDate = strings.NewReplacer("YYYY", "2026", "YY", "26", "MMMM", "December", "MMM", "Dec",
+	"MM", "12", "M", "12", "DD", "31", "D", "31")
+
+func (c *Clock) parseDate(text string) (Day, error) {
+	s, ok := c.dates.Parse(text)
+	if !ok {
+		return 0, fmt.Errorf("a time looks like %s here (see time.layout)", exampleDate.Replace(c.Layout))
+	}
+	return c.inZone(s)
+}
+
+// IsTimeOfDay rejects fewer than six bare digits: 1500 may be 00:15:00 without its zeros.
+var IsTimeOfDay = Matcher(`^(\d\d?[:h]\d\d|\d\d\.?\d\d\.?\d\d)`)
+
+// ReadAt parses a date that read accepts, with a time of day from another column.
+func (c *Clock) ReadAt(date, at string) (Day, error) {
+	if c.Layout == "" {
+		return c.Read(date)
+	}
+	s, _ := c.dates.Parse(date)
+	s, ok := c.dates.WithTime(DayOf(s.Wall).Date(), at)
+	if !ok || !IsTimeOfDay(at) {
+		return 0, errors.New("a time of day looks like 23:30, 23:30:00 or 233000")
+	}
+	return c.inZone(s)
+}
+
+// inZone returns the day in the consortium's zone. A date without a time of day is not converted.
+func (c *Clock) inZone(s dates.Stamp) (Day, error) {
+	if s.Unread && c.Zone != nil {
+		return 0, errors.New("the time zone is unknown or ambiguous: export an offset such as +01:00")
+	}
+	at := s.Wall
+	if c.Zone == nil && at.Hour() == 0 && at.Minute() == 0 { // databases export a date as local midnight
+		s.Timed = false
+	}
+	if zone := cmp.Or(s.Zone, c.ExportZone); s.Timed && zone != nil {
+		at = time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), 0, 0, zone).In(cmp.Or(c.Zone, time.UTC))
+	}
+	if c.Zone == nil {
+		c.minutes.Add(Day(60*at.Hour() + at.Minute()))
+	}
+	c.Unread, c.Moved = s.Unread, c.Zone == nil && at.Day() != s.Wall.Day()
+	return DayOf(at), nil
+}
+
+// AtMidnight reports whether all times are what midnight east of Greenwich is in UTC, in summer or
+// in winter.
+func (c *Clock) AtMidnight() bool {
+	first, last := c.minutes.First, c.minutes.Last
+	return first >= 11*60 && first%15 == 0 && (last == first || last == first+60)
+}
+
+// MayBeMidnight reports whether AtMidnight depends on the times to come.
+func (c *Clock) MayBeMidnight() bool {
+	m := c.minutes
+	return c.Zone == nil && c.Layout != "" && (!m.Set || m.First >= 11*60 && m.Last <= m.First+60)
+}
+
+func DayOf(at time.Time) Day {
+	_, offset := at.Zone()
+	seconds := at.Unix() + int64(offset)
+	if seconds < 0 { // the division must round down
+		seconds -= secondsPerDay - 1
+	}
+	return Day(seconds / secondsPerDay)
+}
+
+func (d Day) Date() time.Time { return time.Unix(int64(d)*secondsPerDay, 0).UTC() }
+
+// Span is a range of days.
+type Span struct {
+	First, Last Day
+	Set         bool
+}
+
+func (s *Span) Add(d Day) {
+	if !s.Set {
+		*s = Span{d, d, true}
+	}
+	s.First, s.Last = min(s.First, d), max(s.Last, d)
+}

@@ -1,0 +1,120 @@
+package convert
+
+import (
+	"gonum.org/v1/gonum/floats"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/schema"
+)
+
+// Figure is a mean over the rows that a bank keeps, or over its accounts.
+type Figure struct {
+	Value float64 `json:"value"`
+	// Weight is the effective sample size: chance moves the value by about 1/√Weight of itself.
+	Weight float64 `json:"weight"`
+}
+
+// The names of figures.
+const (
+	rowsPerDay = "rows"
+	moneyIn    = "money_in"
+	moneyOut   = "money_out"
+	cashShare  = "cash"
+	bankShare  = "bank:"              // and the member's name
+	recurring  = "recurring_accounts" // with more than one row: these can be expected back
+	knownShare = "known_accounts"     // that last month's folder has
+)
+
+// flow is the money that moves in one direction.
+type flow struct{ rows, money, squares float64 }
+
+func (f *flow) add(p payment) {
+	m := p.amount.float()
+	f.rows += float64(p.rows)
+	f.money += m
+	f.squares += m * m
+}
+
+// weight is Kish's effective sample size. Its floor lets a wrong unit show among very uneven amounts.
+func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(1, f.squares))) }
+
+// period returns the days that count, or only the first if they are unknown or more than a year.
+func (n *network) period() cell.Span {
+	s := n.counted
+	if !n.window.Start.IsZero() {
+		s.First = cell.DayOf(n.window.Start)
+	}
+	if !n.window.End.IsZero() {
+		s.Last = cell.DayOf(n.window.End)
+	}
+	if !n.window.hasDays() || s.Last < s.First || s.Last-s.First > 365 {
+		s.Last = s.First
+	}
+	return s
+}
+
+// measure returns the record of a bank. known has last month's accounts. The payments must still be
+// by day.
+func (n *network) measure(bank uint32, known *index) *Record {
+	r, period := n.totals.record(), n.period()
+	r.Daily = make([]float64, period.Last-period.First+1)
+	if n.described.Sources != nil {
+		r.Sources = n.totals.bySource(len(r.Daily))
+	}
+	byAccount, byBank := make([]uint32, len(n.accounts)), make([]float64, len(n.banks))
+	var in, out flow
+	var cash float64
+	for _, p := range n.payments {
+		if !n.window.covers(p.day) || !n.involves(p, bank) {
+			continue
+		}
+		rows := float64(p.rows)
+		r.Daily[max(0, min(p.day, period.Last)-period.First)] += rows
+		byAccount[p.source] += p.rows
+		byAccount[p.destination] += p.rows
+		switch from, to := n.bankAt[p.source], n.bankAt[p.destination]; {
+		case p.source == 0:
+			in.add(p)
+			if p.flags&notCash == 0 {
+				cash += rows
+			}
+		case from != bank:
+			in.add(p)
+			byBank[from] += rows
+		case to != bank:
+			out.add(p)
+			byBank[to] += rows
+		default:
+			byBank[bank] += rows
+		}
+	}
+	var accounts, several, old float64
+	for i, a := range n.all {
+		if a.bank != bank || byAccount[i] == 0 {
+			continue
+		}
+		accounts++
+		if byAccount[i] > 1 {
+			several++
+		}
+		if known.get(key{id: a.id}) != 0 {
+			old++
+		}
+	}
+	set := func(name string, sum, of, weight float64) {
+		r.Figures[name] = Figure{sum / max(1, of), min(weight, accounts)} // an account's rows are not independent
+	}
+	rows := floats.Sum(r.Daily)
+	set(rowsPerDay, rows, float64(len(r.Daily)), rows)
+	set(moneyIn, in.money, rows, in.weight())
+	set(moneyOut, out.money, rows, out.weight())
+	set(cashShare, cash, rows, cash)
+	set(recurring, several, accounts, several)
+	set(knownShare, old, accounts, old)
+	for other, name := range n.banks {
+		if n.directory.isMember(name) || n.described.Banks == nil && len(n.banks) <= schema.MaxMembers {
+			set(bankShare+name, byBank[other], rows, byBank[other])
+		}
+	}
+	return r
+}

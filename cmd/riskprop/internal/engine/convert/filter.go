@@ -1,0 +1,56 @@
+package convert
+
+import (
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/party/config"
+)
+
+// classify applies the conditions of the mapping to the current row.
+func (t *table) classify() (counts, reversal bool) {
+	column := columns.FirstCondition
+	met := func(list []config.Condition) (count int) {
+		for _, c := range list {
+			text := config.FoldValue(t.text(column))
+			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) ||
+				slices.Contains(c.Values, cell.AsWhole(text)) {
+				count++
+			}
+			column++
+		}
+		return count
+	}
+	m := t.layout
+	if met(m.Only) < len(m.Only) || met(m.Skip) > 0 {
+		return false, false
+	}
+	reversal = met(m.Reversals) > 0
+	for _, field := range t.status {
+		if !reversal && cell.IsUnbooked(t.Row[field]) {
+			t.left.unbooked.addValue(t, t.Row[field])
+			break
+		}
+	}
+	return true, reversal
+}
+
+// matches reports whether a text fits a pattern in which * stands for any text. Only the empty
+// pattern matches the empty text.
+func matches(pattern, text string) bool {
+	part, pattern, wild := strings.Cut(pattern, "*")
+	if !wild {
+		return part == text
+	}
+	rest, ok := strings.CutPrefix(text, part)
+	for ok && text != "" {
+		part, pattern, wild = strings.Cut(pattern, "*")
+		if !wild {
+			return strings.HasSuffix(rest, part)
+		}
+		_, rest, ok = strings.Cut(rest, part)
+	}
+	return false
+}

@@ -1,0 +1,58 @@
+package convert
+
+import (
+	"errors"
+	"math"
+	"math/bits"
+	"strconv"
+
+	"riskprop/party/config"
+	"riskprop/party/ledger/tabular"
+)
+
+// money is an amount in ten-thousandths of the currency of the result.
+type money uint64
+
+// unit is one in the currency of the result.
+const unit money = 10_000
+
+// toMoney returns the size of a number at a rate, rounded to ten-thousandths. It may be 0.
+func toMoney(n tabular.Number, rate config.Rate) (money, error) {
+	const maxDigits = 19 // that fit into 64 bits; those that are cut off are far below what is kept
+	whole, fraction := n.Whole, n.Fraction[:max(0, min(len(n.Fraction), 12, maxDigits-len(n.Whole)))]
+	digits, err := strconv.ParseUint(whole, 10, 64)
+	if err != nil {
+		return 0, errTooLarge
+	}
+	for _, c := range []byte(fraction) {
+		digits = 10*digits + uint64(c-'0')
+	}
+	divisor := uint64(math.Pow10(len(fraction) + 4)) // 8 digits of the rate, and 4 that stay
+	high, low := bits.Mul64(digits, uint64(rate))
+	low, carry := bits.Add64(low, divisor/2, 0)
+	high += carry
+	if high >= divisor {
+		return 0, errTooLarge
+	}
+	units, _ := bits.Div64(high, low, divisor)
+	if units > math.MaxInt64 {
+		return 0, errTooLarge
+	}
+	return money(units), nil
+}
+
+var errTooLarge = errors.New("an amount is at most 900 trillion")
+
+// append adds the amount as a decimal number without superfluous zeros.
+func (m money) append(text []byte) []byte {
+	text = strconv.AppendUint(text, uint64(m/unit), 10)
+	if m%unit > 0 {
+		text = append(text, '.')
+	}
+	for rest := m % unit; rest > 0; rest = 10 * rest % unit {
+		text = append(text, '0'+byte(10*rest/unit))
+	}
+	return text
+}
+
+func (m money) float() float64 { return float64(m) / float64(unit) }

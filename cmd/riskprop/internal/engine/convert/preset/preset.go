@@ -1,0 +1,114 @@
+// Package preset has the built-in mappings of public data sets.
+package preset
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+//go:embed presets
+var presets embed.FS
+
+// Names returns the names of the data sets that are known.
+func Names() []string {
+	entries, err := presets.ReadDir("presets")
+	if err != nil {
+		panic("preset: " + err.Error()) // they are embedded
+	}
+	names := make([]string, len(entries))
+	for i, entry := range entries {
+		names[i] = strings.TrimSuffix(entry.Name(), ".yaml")
+	}
+	return names
+}
+
+// Load returns the description of a data set.
+func Load(name string) (*config.Map, error) {
+	if !slices.Contains(Names(), name) {
+		return nil, fmt.Errorf("there is no preset %s: choose one of %s, or describe your tables in a file for --map",
+			human.Printable(name), strings.Join(Names(), ", "))
+	}
+	text, err := presets.ReadFile("presets/" + name + ".yaml")
+	if err != nil {
+		return nil, err
+	}
+	return config.ParseMap(name+".yaml", text)
+}
+
+// dataSet tells the files of a preset from those of simulators that have borrowed its column names,
+// but count time, cash or labels differently.
+type dataSet struct {
+	unused     []string // published columns that the preset does not map
+	foreign    []string // columns of known look-alikes
+	positional string   // part of the names of the columns that it maps by position
+	kinds      []string // all kinds of transactions; nil: any
+}
+
+var dataSets = map[string]dataSet{
+	"paysim": {
+		unused: []string{"oldbalanceOrg", "oldbalanceOrig", "newbalanceOrig", "oldbalanceDest", "newbalanceDest",
+			"isFlaggedFraud"},
+		foreign: []string{"alertID", "isSAR", "bankOrig", "isMoneyLaundering"}, // AMLSim's log, AMLGentex, AMLNet
+		kinds:   []string{"CASH_IN", "CASH_OUT", "DEBIT", "PAYMENT", "TRANSFER"},
+	},
+	"amlworld":      {unused: []string{"Amount Paid", "Payment Currency"}, positional: "account"},
+	"amlsim":        {unused: []string{"tran_id", "alert_id"}},
+	"amlsim-sample": {unused: []string{"TX_ID", "ALERT_ID"}},
+	"reference":     {foreign: []string{"period"}}, // riskprop's own
+	"saml-d": {unused: []string{
+		"Time", "Payment_currency", "Received_currency",
+		"Sender_bank_location", "Receiver_bank_location", "Laundering_type",
+	}},
+}
+
+// OtherDataSet is the remedy for a file of another data set.
+const OtherDataSet = "this is another data set, for which riskprop prepare --suggest FILE prints a mapping"
+
+// CheckHeader returns the columns of a table of transactions that a preset does not know, or an
+// error if they show that the table is of another data set.
+func CheckHeader(preset string, header, names []string, fields []int) (unknown []string, err error) {
+	set := dataSets[preset]
+	for field, name := range header {
+		column := slices.Index(fields, field)
+		switch {
+		case tabular.Column(set.foreign, name) >= 0,
+			column >= 0 && columns.Position(names[column]) >= 0 && !strings.Contains(tabular.Fold(name), set.positional):
+			return nil, fmt.Errorf("--from %s has no %s as column %d: %s",
+				preset, ledger.Quote(name), field+1, OtherDataSet)
+		case column < 0 && name != "" && tabular.Column(set.unused, name) < 0:
+			unknown = append(unknown, name)
+		}
+	}
+	return unknown, nil
+}
+
+// Fitting returns the preset that a header fits, or "".
+func Fitting(header []string) string {
+	for _, name := range Names() {
+		described, err := Load(name)
+		if err != nil {
+			continue
+		}
+		names, _ := columns.Names(described)
+		if fields, err := columns.Locate(header, names); err == nil {
+			if _, err := CheckHeader(name, header, names, fields); err == nil {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// AllowsKind reports whether the data set of a preset may have a kind of transaction.
+func AllowsKind(preset, kind string) bool {
+	all := dataSets[preset].kinds
+	return all == nil || slices.Contains(all, config.FoldValue(kind))
+}

@@ -1,0 +1,192 @@
+package convert
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
+
+	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/config"
+	"riskprop/party/human"
+	"riskprop/party/ledger/tabular"
+)
+
+// Alarm is a large change from last month.
+type Alarm struct {
+	Figure   string  `json:"figure"`
+	Previous float64 `json:"previous"`
+	Now      float64 `json:"now"`
+	Message  string  `json:"message"`
+}
+
+// reconcile returns the record of a bank, compared with that in previous if a folder is named.
+// With the codes of an invitation, a member that has no code any more has left.
+func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record, error) {
+	if previous == "" {
+		return n.measure(bank, newIndex()), nil
+	}
+	name := n.banks[bank]
+	if _, err := os.Stat(filepath.Join(previous, name)); err == nil || filepath.Base(previous) != name {
+		previous = filepath.Join(previous, name)
+	}
+	before, known, err := readPrevious(previous)
+	if err != nil {
+		return nil, fmt.Errorf("--previous: %w; name the folder that prepare wrote last month, "+
+			"or prepare that month again; nothing was written", err)
+	}
+	r := n.measure(bank, known)
+	maps.DeleteFunc(before.Figures, func(name string, _ Figure) bool {
+		member, isShare := strings.CutPrefix(name, bankShare)
+		return invited && isShare && !n.directory.isMember(member)
+	})
+	r.compare(before)
+	return r, nil
+}
+
+// readPrevious reads the record and the account ids in a bank's folder.
+func readPrevious(dir string) (*Record, *index, error) {
+	path := filepath.Join(dir, config.TotalsFile)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	r := new(Record)
+	if json.Unmarshal(data, r) != nil || r.Version != 1 || len(r.Daily) == 0 || len(r.Figures) == 0 {
+		return nil, nil, fmt.Errorf("%s is damaged, or from a later release", path)
+	}
+	t, err := tables.Open(filepath.Join(dir, config.AccountsFile), tables.Options{})
+	if err != nil {
+		return nil, nil, err
+	}
+	defer t.Close()
+	known, id := newIndex(), tabular.Column(t.Header, "id")
+	if id < 0 {
+		return nil, nil, fmt.Errorf("%s has no column id", t.Name)
+	}
+	for err := t.Next(); err != io.EOF; err = t.Next() {
+		if err != nil {
+			return nil, nil, err
+		}
+		known.add(key{id: t.Row[id]}, 1)
+	}
+	return r, known, nil
+}
+
+// The factors by which a figure may change.
+const (
+	volumeFactor = 1.3 // rows a day, and known accounts
+	shareFactor  = 2   // all others
+)
+
+// differ reports whether two figures are further apart than a factor and three standard errors.
+func differ(a, b Figure, factor float64) bool {
+	if a.Value < b.Value {
+		a, b = b, a
+	}
+	return a.Value*(1-3/math.Sqrt(max(1, a.Weight))) > factor*b.Value
+}
+
+func (r *Record) raise(name string, was, is float64, what, cause string) {
+	text := fmt.Sprintf("%s: %s, against %s last month; likely cause: %s", what, short(is), short(was), cause)
+	r.Alarms = append(r.Alarms, Alarm{name, was, is, text})
+}
+
+// compare sets the alarms of a record.
+func (r *Record) compare(before *Record) {
+	r.Alarms = []Alarm{}
+	check := func(name string, factor float64, what, cause string) {
+		if was, is := before.Figures[name], r.Figures[name]; differ(was, is, factor) {
+			r.raise(name, was.Value, is.Value, what, cause)
+		}
+	}
+	if rows := floats.Sum(r.Daily); maps.Equal(r.Money, before.Money) && slices.Equal(r.Daily, before.Daily) {
+		r.raise("unchanged", rows, rows, "rows kept, with the very same money",
+			"this is last month's export and mapping")
+	}
+	if !isTrend(before.Daily, r.Daily) {
+		check(rowsPerDay, volumeFactor, "rows kept a day", r.causeOfRows(before))
+		// Months differ by three days, holidays come in pairs, and few rows leave days empty by chance.
+		days := float64(max(len(r.Daily), len(before.Daily)-3))
+		was, is := before.covered(), r.covered()
+		if days-is > 1.5*(float64(len(before.Daily))-was)+2+days*days/max(days, floats.Sum(before.Daily)) {
+			r.raise("days", was, is, "days covered",
+				"the export lacks a file, sheet or partition, or is of another month, or day and month are swapped")
+		}
+	}
+	const amounts = "amounts are in another unit or currency, debits and credits are mixed up, or a payday is missing"
+	check(moneyIn, shareFactor, "money in for each row kept", amounts)
+	check(moneyOut, shareFactor, "money out for each row kept", amounts)
+	check(cashShare, shareFactor, "share of cash deposits",
+		"a kind has changed or is missing under cash.in, or payer and payee are swapped")
+	for _, name := range slices.Sorted(maps.Keys(before.Figures)) {
+		if member, ok := strings.CutPrefix(name, bankShare); ok {
+			check(name, shareFactor, "share of rows with "+human.Printable(member),
+				"one of its codes has changed or is missing under banks, or the export lacks these payments")
+		}
+	}
+	r.compareSources(before)
+	was, is := before.Figures[recurring], r.Figures[knownShare]
+	if is.Value < was.Value && differ(was, is, volumeFactor) {
+		r.raise(knownShare, was.Value, is.Value, "share of known accounts",
+			"ids are written in another way: without their zeros, or with a fraction, an exponent or a prefix")
+	}
+}
+
+// short writes a figure with three digits, or as a whole number.
+func short(x float64) string {
+	if x >= 100 {
+		return fmt.Sprintf("%.0f", x)
+	}
+	return fmt.Sprintf("%.3g", x)
+}
+
+// covered counts the days that have more than a tenth of the mean number of rows.
+func (r *Record) covered() float64 {
+	least := r.Figures[rowsPerDay].Value / 10
+	return float64(floats.Count(func(rows float64) bool { return rows > least }, r.Daily))
+}
+
+// isTrend reports whether the rows a day have changed gradually from one month to the next. A fault
+// makes a step: then two adjacent weeks differ by about as much as the months do.
+func isTrend(before, now []float64) bool {
+	const week = 7
+	change := stat.Mean(now, nil) - stat.Mean(before, nil)
+	days := slices.Concat(before, now)
+	if change == 0 || min(len(before), len(now)) < 4*week {
+		return false
+	}
+	for i := week; i+week <= len(days); i++ {
+		if step := stat.Mean(days[i:i+week], nil) - stat.Mean(days[i-week:i], nil); step/change > 0.6 {
+			return false
+		}
+	}
+	return true
+}
+
+// causeOfRows tells where the rows have gone or come from, by the total that has changed most.
+func (r *Record) causeOfRows(before *Record) (cause string) {
+	largest := -1.0
+	for fate, text := range []string{
+		fateRead:     "a file, sheet or partition is missing, or is there twice",
+		fateNetted:   "signs or reversals are written in another way",
+		fateFiltered: "a value under only or skip has changed",
+		fateOutside:  "time.start and time.end are not those of the export, or dates are misread",
+		fateUnused:   "accounts or amounts are empty, or their placeholders have changed",
+		fateRepeated: "an extract is there twice in place of another, or transactions.id has changed",
+	} {
+		change := math.Abs(float64(r.Rows[fateNames[fate]] - before.Rows[fateNames[fate]]))
+		if fate != fateKept && change > largest {
+			cause, largest = text, change
+		}
+	}
+	return cause
+}

@@ -1,0 +1,152 @@
+package sniff
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/ledger"
+)
+
+// describesAccount matches the dates and numbers that a customer list may have.
+var describesAccount = cell.Matcher(`open|clos|birth|dob|since|onboard|review|^last($|[^s])|expir|start|snapshot|asof|` +
+	`ffnung|geb(urt|oorte)|seit|sinds|ouverture|naissance|balance|saldo|solde|stand$|limit|overdraft|income|` +
+	`turnover|expected|zip|post(al)?code|plz|score|risk|rate$`)
+
+// bookings returns the columns of dates and amounts that make a table look like one of transactions,
+// or nil. It is sure if their names or the file's say so too.
+func (s *sample) bookings() (date, amount *profile, sure bool) {
+	var dateNamed, amountNamed bool
+	use := purposeOf(s.general[0])
+	isAmount := func(text string) bool { // other whole numbers may be codes
+		return !isScore(text) && (strings.ContainsAny(text, ".,") || strings.HasSuffix(text, "00") || use == forCash)
+	}
+	for _, c := range s.columns {
+		numbers := c.filled == 0 || c.mostly(isNumber) // unused columns of Parquet are empty
+		switch {
+		case describesAccount(c.folded):
+		case c.mostly(isDate), timeRole.fits(c.folded) && (numbers || timeRole.whole(c.folded)):
+			date = cmp.Or(date, c)
+			dateNamed = dateNamed || timeRole.whole(c.folded)
+		case c.namesAmount(), numbers && amountRole.fits(c.folded):
+			amount, amountNamed = c, true
+		case numbers && !partyRole.fits(c.folded) && len(c.some(isAmount)) > 0:
+			amount = cmp.Or(amount, c)
+		}
+	}
+	if date == nil || amount == nil {
+		return nil, nil, false
+	}
+	return date, amount, !s.namedAsList() && (dateNamed && amountNamed || use == forCash && (dateNamed || amountNamed))
+}
+
+func (c *profile) namesAmount() bool {
+	return moneyRole.whole(c.folded) && moneyRole.fits(c.folded) ||
+		creditRole.whole(c.folded) && creditRole.fits(c.folded)
+}
+
+// namedAsList also goes by the columns, which tell deposit_accounts from deposits_by_account.
+func (s *sample) namedAsList() bool {
+	name := sourceName(s.general[0])
+	return namesList(name) || endsAsList(name) && !slices.ContainsFunc(s.columns, (*profile).namesAmount)
+}
+
+// sortSamples tells the tables of transactions, of which there is at least one, from the others.
+func sortSamples(samples []*sample) (payments, lists []*sample) {
+	const history = 400 // days; accounts are opened over more
+	for _, s := range samples {
+		date, _, likely := s.bookings()
+		listLike := slices.ContainsFunc(s.columns, func(c *profile) bool { return describesAccount(c.folded) })
+		if date != nil && !likely && !listLike {
+			_, days := layoutsOf(date)
+			likely = days.Last-days.First < history
+		}
+		if likely && !s.namedAsList() || moneyRole.count(s.header) > 0 && s.namesTwoSides() &&
+			(!s.namedAsList() || slices.ContainsFunc(s.columns, (*profile).namesAmount)) {
+			payments = append(payments, s)
+		} else {
+			lists = append(lists, s)
+		}
+	}
+	if payments != nil {
+		return payments, lists
+	}
+	slices.SortStableFunc(lists, func(a, b *sample) int {
+		return moneyRole.count(b.header) - moneyRole.count(a.header)
+	})
+	return lists[:1], lists[1:]
+}
+
+// accounts drafts the customer list, and names the tables that may be none.
+func (d *draft) accounts(lists []*sample) {
+	if len(lists) == 0 {
+		return
+	}
+	d.sample = lists[max(0, slices.IndexFunc(lists, (*sample).namedAsList))]
+	d.addf("accounts:")
+	d.required("id", d.find(holderRole))
+	d.column("score", d.byName(scoreRole))
+	d.column("business", d.byName(businessRole))
+	for _, s := range lists {
+		name := ledger.Quote(columns.LastElements(s.paths[0], 2))
+		if date, _, _ := s.bookings(); date != nil {
+			d.addf("# UNSURE: %s has dates and amounts: if these are payments, describe it under sources.", name)
+		} else if !slices.Equal(s.header, d.header) {
+			d.addf("# UNSURE: %s is taken for a customer list too, and needs these columns.", name)
+		}
+	}
+}
+
+// listRows is how many rows of a customer list are searched for dates and amounts.
+const listRows = 100
+
+// List samples a table that a mapping takes for a customer list, to see whether it holds payments.
+type List struct{ sample *sample }
+
+// NewList returns an empty sample of a table.
+func NewList(t *tables.Table) *List {
+	s := newSample(t)
+	s.general = []string{listPattern(t.Name)}
+	return &List{s}
+}
+
+// Add adds the current row of the table, unless the sample is full.
+func (l *List) Add(t *tables.Table) {
+	if l.sample.rows < listRows {
+		l.sample.add(t)
+	}
+}
+
+// PaymentSigns are the signs that a supposed customer list is a table of transactions.
+type PaymentSigns struct {
+	Date, Amount string // the columns that look like those of payments
+	Clear        bool   // the names of these columns or of the file say so too
+	NamedAsCash  bool   // the file's name suggests cash
+	NamedAsList  bool   // the file's name suggests a customer list after all
+}
+
+// PaymentSigns looks for a date and an amount outside the mapped fields, and reports whether there
+// are both. No row may be added afterwards.
+func (l *List) PaymentSigns(mapped []int) (signs PaymentSigns, found bool) {
+	s := l.sample
+	for _, field := range mapped {
+		if field >= 0 {
+			s.columns[field] = new(profile)
+		}
+	}
+	date, amount, sure := s.bookings()
+	if date == nil {
+		return signs, false
+	}
+	name := sourceName(s.general[0])
+	return PaymentSigns{
+		Date:        date.name,
+		Amount:      amount.name,
+		Clear:       sure && (!endsAsList(name) || isGrouped(name)),
+		NamedAsCash: purposeOf(s.general[0]) == forCash,
+		NamedAsList: s.namedAsList(),
+	}, true
+}

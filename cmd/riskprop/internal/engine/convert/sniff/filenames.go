@@ -1,0 +1,110 @@
+package sniff
+
+import (
+	"cmp"
+	"math"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+)
+
+// purpose is what the name of a file or folder says about rows that name one account.
+type purpose int
+
+const (
+	unknownPurpose purpose = iota
+	forCash
+	forWithdrawals
+	forSpending
+	forIncome
+)
+
+const listWords = `(customer|client|account|holder|kunde|konten|klant|rekening|compte|balance|sald[eio]|solde)` +
+	`(s|e?n)?(-?(liste?|lijst|master|stamm|bestand|data|daten|export|extract))*$`
+
+var (
+	namesTill     = cell.Matcher(`(?i)teller|(\b|tages|haupt|bar)kasse|schalter|\bkas\b|balie|guichet|caisse`)
+	namesSpending = cell.Matcher(`(?i)card|karte|kaart|carte|merchant|h(ä|ae)ndler|commer[cç]ant|pinbetal|pasnummer|` +
+		`\b(mcc|pos|pin|cb|visa|maestro|amex|fees?|charges)\b`)
+	namesIncome = cell.Matcher(`(?i)interest|zins|\brente|loan|cheque|checks?(\b|_)`)
+	namesList   = cell.Matcher("^" + listWords)
+	endsAsList  = cell.Matcher(listWords)
+	isGrouped   = cell.Matcher(`-(by|per|pro|je|nach|par)-`) // cash-by-account is no list of accounts
+
+	// word matches the words of a file's name, and varies those that change from month to month.
+	word   = regexp.MustCompile(`[\pL\pM]+`)
+	varies = cell.Matcher(`(?i)^(.|(jan|febr?)(uar[iy]?)?|janvier|f[eé]vrier|mar(ch|s)?|m(ä|ae)rz|maart|a[pv]r(il)?|` +
+		`m[ae][iy]|ju[nl][eiy]?|juin|juillet|aug(ust(us)?)?|ao[uû]t|(sept?|nov|d[eé][cz])(emb(er|re))?|` +
+		`o[ck]t(ob(er|re))?|new|old|neu|alt|resend|final|csv|tsv|txt|gz|zst|xlsx|parquet)$`)
+	isPart    = cell.Matcher(`^part-|=|^[^\pL]*(\.|$)`)
+	isGeneric = cell.Matcher(`^(exports?|extracts?|data|transactions?|umsaetze|umsätze|mutaties|operations|-)*$`)
+)
+
+func purposeOf(pattern string) purpose {
+	switch name := sourceName(pattern); {
+	case isWithdrawal(name) && !isDeposit(name) && !strings.Contains(name, "in-out"),
+		strings.Contains(name, "cash-advance"):
+		return forWithdrawals
+	case namesIncome(name):
+		return forIncome
+	case cell.IsCash(name), namesTill(name), isDeposit(name):
+		return forCash
+	case namesSpending(name):
+		return forSpending
+	}
+	return unknownPurpose
+}
+
+// generalPatterns returns that of each file. The folders that all share say nothing about any.
+func generalPatterns(paths []string) (patterns []string) {
+	elements := func(path string) []string { return strings.Split(columns.LastElements(path, math.MaxInt), "/") }
+	shared := elements(paths[0])
+	for _, path := range paths {
+		own := elements(path)
+		for len(shared) >= len(own) || !slices.Equal(shared, own[:len(shared)]) {
+			shared = shared[:len(shared)-1]
+		}
+	}
+	for _, path := range paths {
+		patterns = append(patterns, generalPattern(elements(path)[len(shared):]...))
+	}
+	return patterns
+}
+
+// generalPattern returns a pattern with the lasting words of one element of a path, such as *cash*
+// or *cards*/*. That is the last one to say what the table holds, or else the last specific one.
+func generalPattern(elements ...string) string {
+	var specific, generic string
+	for i, element := range slices.Backward(elements) {
+		words := slices.DeleteFunc(word.FindAllString(element, -1), varies)
+		pattern := "*" + strings.Join(append(words, ""), "*") + strings.Repeat("/*", len(elements)-1-i)
+		switch name := sourceName(pattern); {
+		case purposeOf(pattern) != unknownPurpose, namesList(name) && specific == "":
+			return pattern
+		case len(words) == 0, isPart(element), isGeneric(name):
+			generic = cmp.Or(generic, pattern)
+		default:
+			specific = cmp.Or(specific, pattern)
+		}
+	}
+	return cmp.Or(specific, generic)
+}
+
+// listPattern is the generalPattern of a supposed customer list. Its folders can only confirm that
+// it is one, since they may lie outside the export.
+func listPattern(path string) string {
+	const depth = 4 // as in customers/year=2026/month=11/part-0
+	if pattern := generalPattern(strings.Split(columns.LastElements(path, depth), "/")...); namesList(sourceName(pattern)) {
+		return pattern
+	}
+	return generalPattern(filepath.Base(path))
+}
+
+// sourceName names a source after its pattern, so that the layouts of one system get the same name.
+func sourceName(pattern string) string {
+	return cmp.Or(strings.ToLower(strings.Join(word.FindAllString(pattern, -1), "-")), columns.MainSource)
+}

@@ -1,0 +1,357 @@
+package sniff
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// Limits of the sample from which a mapping is suggested.
+const (
+	sampleRows  = 10_000
+	sampleCells = 200_000
+)
+
+// profile is what the name and the first values of a column show.
+type profile struct {
+	name   string         // as a mapping refers to it
+	folded string         // the header's name
+	values map[string]int // without empty ones and placeholders
+	cells  []string       // by row; empty where values has none
+	filled int
+	typed  bool // the cells are numbers or dates, not text
+	taken  bool // it has a role
+}
+
+// sample is the beginning of a table.
+type sample struct {
+	paths     []string
+	general   []string // the generalPattern of each
+	columns   []*profile
+	header    []string
+	delimiter rune
+	form      string // see formOf
+	rows      int
+	fault     error // of the first row that cannot be read
+}
+
+// readSamples returns a sample for each layout among the files, so that the parts of a table give
+// one. Tables with one account are kept apart if their names say that they differ.
+func readSamples(paths []string) ([]*sample, error) {
+	var samples []*sample
+	general := generalPatterns(paths)
+	for i, path := range paths {
+		t, err := tables.Open(path, tables.Options{Options: tabular.Options{
+			IsHeader: func(row []string) bool {
+				return !tabular.LooksLikeData(row) && (moneyRole.count(row) > 0 && partyRole.count(row) > 1 ||
+					len(paths) > 1 && min(moneyRole.count(row), timeRole.count(row), holderRole.count(row)) > 0 ||
+					samples != nil && scoreRole.count(row) > 0 && holderRole.count(row) > 0)
+			},
+			Headerless: func(row []string) bool {
+				return tabular.LooksLikeData(row) && !slices.ContainsFunc(row, func(name string) bool {
+					return amountRole.best(tabular.Fold(name))
+				})
+			},
+		}})
+		if err != nil {
+			return nil, err
+		}
+		t.Use()
+		t.Keys()
+		first := t.Next()
+		form := ""
+		if first == nil {
+			form = formOf(t)
+		}
+		at := slices.IndexFunc(samples, func(s *sample) bool {
+			return slices.Equal(s.header, t.Header) && (form == s.form || form == "" || s.form == "") &&
+				(s.isNamedLike(general[i]) || s.hasTwoSides())
+		})
+		if at < 0 {
+			at = len(samples)
+			samples = append(samples, newSample(t))
+		}
+		samples[at].paths = append(samples[at].paths, path)
+		samples[at].general = append(samples[at].general, general[i])
+		samples[at].form = cmp.Or(form, samples[at].form)
+		samples[at].read(t, first)
+		if err := t.Close(); err != nil {
+			return nil, err
+		}
+	}
+	for _, s := range samples {
+		if s.rows == 0 && s.fault != nil {
+			return nil, s.fault
+		}
+	}
+	slices.SortStableFunc(samples, func(a, b *sample) int { return min(b.rows, 1) - min(a.rows, 1) }) // empty ones last
+	return samples, nil
+}
+
+func (s *sample) isNamedLike(pattern string) bool {
+	return purposeOf(pattern) == purposeOf(s.general[0]) &&
+		namesList(sourceName(pattern)) == namesList(sourceName(s.general[0]))
+}
+
+var dateSeparator = regexp.MustCompile(`^\d\d?[-./]`)
+
+// formOf returns the delimiter of a text table and the style of the first date in its current row,
+// in which layouts with the same header differ. It is empty without these.
+func formOf(t *tables.Table) string {
+	at := slices.IndexFunc(t.Row, isDate)
+	if at < 0 || t.Format != tables.CSV {
+		return ""
+	}
+	return string(t.Delimiter) + strings.TrimLeft(dateSeparator.FindString(t.Row[at]), "0123456789")
+}
+
+func newSample(t *tables.Table) *sample {
+	s := &sample{header: t.Header, delimiter: t.Delimiter}
+	names := make(map[string]int)
+	for _, name := range t.Header {
+		names[strings.ToLower(name)]++
+	}
+	for i, name := range t.Header {
+		c := &profile{name: name, folded: tabular.Fold(name), values: make(map[string]int)}
+		if names[strings.ToLower(name)] > 1 || !isMappable(name) {
+			c.name = fmt.Sprintf("column %d", i+1)
+		}
+		s.columns = append(s.columns, c)
+	}
+	return s
+}
+
+// read adds rows until the sample is full. The first has been read, with the result err.
+func (s *sample) read(t *tables.Table, err error) {
+	for ; err != io.EOF && s.rows < min(sampleRows, sampleCells/len(s.columns)); err = t.Next() {
+		s.fault = cmp.Or(s.fault, err)
+		if err == nil {
+			s.add(t)
+		}
+	}
+}
+
+func (s *sample) add(r *tables.Table) {
+	for i, text := range r.Row {
+		c := s.columns[i]
+		c.cells = append(c.cells, "")
+		if text != "" && len(text) <= ledger.MaxID && !tabular.IsPlaceholder(text) {
+			text = strings.Clone(text)
+			c.cells[s.rows] = text
+			c.values[text]++
+			c.filled++
+			c.typed = r.Kind(i) != tabular.Text
+		}
+	}
+	s.rows++
+}
+
+// mostly reports whether at least four in five values pass a test.
+func (c *profile) mostly(test func(string) bool) bool {
+	failed := 0
+	for text, count := range c.values {
+		if !test(text) {
+			failed += count
+			if 5*failed > c.filled {
+				return false
+			}
+		}
+	}
+	return c.filled > 0
+}
+
+// some returns the most frequent values that pass a test and that a mapping can hold.
+func (c *profile) some(test func(string) bool) []string {
+	if c == nil {
+		return nil
+	}
+	return mostFrequent(c.values, test)
+}
+
+func mostFrequent(counts map[string]int, test func(string) bool) []string {
+	list := slices.DeleteFunc(slices.Collect(maps.Keys(counts)),
+		func(text string) bool { return !isMappable(text) || !test(text) })
+	slices.SortFunc(list, func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) })
+	return list[:min(len(list), 20)]
+}
+
+// role describes the column for a key of the mapping. Patterns match folded names, in English,
+// German, Dutch and French.
+type role struct {
+	name, best, not func(string) bool
+	whole           func(string) bool // names with nothing but the words of name and best, and fillers
+	values          func(string) bool // typical ones
+	strict          bool              // a column with other values is ruled out
+}
+
+func newRole(name, best, not string, values func(string) bool, strict bool) role {
+	whole := cell.Matcher("^(" + name + "|" + best + "|" + fillers + ")+$")
+	return role{cell.Matcher(name), cell.Matcher(best), cell.Matcher(not), whole, values, strict}
+}
+
+// fits reports whether a folded name suggests the role.
+func (r role) fits(name string) bool { return r.name(name) && !r.not(name) }
+
+// count returns how many names of a header suggest the role.
+func (r role) count(header []string) (n int) {
+	for _, name := range header {
+		if r.fits(tabular.Fold(name)) {
+			n++
+		}
+	}
+	return n
+}
+
+const (
+	// fillers do not change what a name means.
+	fillers = `id|no|nr|num(ber|mer|ero)?|code|of|de?|s|acc|bban|party|partij|customer(acc|id)\w*|` +
+		`trans(action|actie|aktion)?|txn?|trx|payment|operation|mutatie|entry|execution|book(ed|ing)|eur|usd|gbp|chf`
+
+	payerWords = `payer|debtor|dbtr|sender|^from|from$|source|^src|orig(in(ator|ating)?)?|remitter|ordering|` +
+		`debitacc(ount|t)?|auftraggeber|zahler|zahlungspflicht(iger)?|^von|betaler|opdrachtgever|afzender|` +
+		`^van|payeur|debiteur|emetteur|donneur(dordre)?`
+	payeeWords = `payee|creditor|cdtr|receiver|recipient|bene(ficiary|ficiaire)?|` +
+		`^to($|acc(ount|t)?|iban|bank|bic|id)|dest(ination)?|^dst|target|creditacc(ount|t)?|empfa(e?nger)?|` +
+		`begue?nstig(ter|de)?|^an$|ontvanger|^naar|crediteur|creancier`
+	otherWords   = `counter|contra|other|partner|gegen|beteiligt(er)?|tegen|contrepartie`
+	accountWords = `iban|account|acct|konto|rekening|compte`
+	bankWords    = `bic|swift|blz|bank(id|code|leitzahl)?$|^bank(orig|dest|source|de[rs]|van|von)|` +
+		`banque|agent|agt|sortcode`
+	notAnID = `balance|saldo|solde|amount|betrag|currency|country|location|adres|address|daysin|type|svcr|servicer|` +
+		`bezeichnung|name$|^name[^od]|^naam|^nom|(txn?|trx|trans(action)?|payment|operation)(id|no|nr|num|code)`
+	amountWords = `amount|amt|betrag|umsatz|bedrag|montant|^value$|^sum(me)?`
+	debitWords  = `deb[ie]t|soll|belastung|^af$|(paid|money|cash)out|withdraw(al)?|ausgang|auszahlung|opname|retrait`
+	bookedWords = `book(ing|g)?|buchung|boek(ing)?|compta(ble)?|post(ing|ed(at|on)?)?|^dat(e|um)$`
+)
+
+var (
+	payerRole = newRole(payerWords, accountWords, notAnID+"|"+bankWords+"|begue?nstig|empfa", cell.IsIBAN, false)
+	payeeRole = newRole(payeeWords, accountWords,
+		notAnID+"|"+bankWords+"|zahlungspflicht|auftraggeber", cell.IsIBAN, false)
+	counterpartyRole = newRole(otherWords, accountWords, notAnID+"|"+bankWords, cell.IsIBAN, false)
+	holderRole       = newRole(accountWords+"|^id$", `auftrag|own|eigen`,
+		notAnID+"|"+bankWords+"|"+otherWords, cell.IsIBAN, false)
+	partyRole = newRole(payerWords+"|"+payeeWords+"|"+otherWords+"|"+accountWords, "", notAnID, nil, false)
+
+	amountRole = newRole(amountWords, `^(amount|betrag|bedrag|montant)(eur)?$`,
+		`orig|ursprung|oorspr|fee|balance`, isNumber, true)
+	moneyRole  = newRole(amountWords+"|"+debitWords, "", `fee|balance|`+accountWords, isNumber, true)
+	debitRole  = newRole(debitWords, `amount|amt|betrag`, accountWords, isNumber, true)
+	creditRole = newRole(
+		`credit|haben|gutschrift|^bij$|(paid|money|cash)in|deposit|eingang|einzahlung|storting|versement`,
+		`amount|amt|betrag`, accountWords+"|creditor", isNumber, true)
+	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`,
+		`(ind(icator)?|flag|kennzeichen)$`, "", isDirection, false)
+	currencyRole = newRole(`currency|ccy|wae?hrung|munt(soort)?|valuta$|devise`, "", `orig|oorspr`, cell.IsCurrency, true)
+	timeRole     = newRole(
+		`dat(e|um)?|dt(tm)?$|time(stamp)?|tag$|^day|booked(at|on)?|valuta|^value(date|dt)|unix|epoch`,
+		bookedWords, `birth`, func(text string) bool { return isDate(text) || isUnix(text) }, true)
+	clockRole = newRole(`time(ofday)?|(uhr)?zeit|tijd|heure`, bookedWords, "",
+		func(text string) bool { return cell.IsTimeOfDay(text) && strings.Contains(text, ":") && !isDate(text) }, true)
+	stepRole = newRole(`^(step|time|timestamp|day|period)$`, "", "", isNumber, true)
+	kindRole = newRole(`kind|type|categor(y|ie)?|kategorie|buchungstext|(umsatz)?art$|soort|nature|^code$|format$`,
+		`^(kind|type)$|trans|payment|buchung|soort`, accountWords, nil, false)
+	reversalRole = newRole(`revers|rvsl|storno|extourne`, "", "", nil, false)
+	undoneRole   = newRole(`^(is|was|ist)?(manuallyadjustedor)?`+
+		`(reversed|cancell?ed|void(ed)?|storniert|gestorneerd|annulee?)(flag|ind|yn)?$`, "", "", nil, false)
+	labelRole    = newRole(`^is(sar|fraud|.*laundering)`, `laundering`, "", nil, false)
+	scoreRole    = newRole(`score|risk|risiko|risico|risque`, "", "", isScore, true)
+	businessRole = newRole(`business|industry|branche|sector|secteur|segment`, "", "", nil, false)
+)
+
+// NamesSeveralParties reports whether a header seems to have columns for more than one party.
+func NamesSeveralParties(header []string) bool { return partyRole.count(header) > 1 }
+
+// bankRole is the role of the bank of one side.
+func bankRole(side string) role {
+	return newRole(fmt.Sprintf(`(%s).*(%s)|(bic|swift|blz|^bank|banque).*(%[1]s)`, side, bankWords), `bic`,
+		notAnID+"|"+accountWords, cell.IsBIC, false)
+}
+
+func isNumber(text string) bool {
+	_, err := tabular.ParseNumber(text, 0)
+	return err == nil || errors.Is(err, tabular.ErrAmbiguous)
+}
+
+func isScore(text string) bool {
+	x, err := tabular.ParseScore(text)
+	return err == nil && x >= 0 && x <= 1
+}
+
+func isDirection(text string) bool {
+	_, known := cell.ParseDirection(strings.ToUpper(text))
+	return known
+}
+
+func anyText(string) bool { return true }
+
+var isDate = cell.Matcher(`^(\d{1,4}[-./]\d\d?[-./]\d{1,4}\b|\d{4}-\d\d-\d\dT|(19|20)\d\d[01]\d[0-3]\d$|` +
+	`\d\d?[-. ]*\pL{3,9}[-. ]*\d\d(\d\d)?\b|\pL{3,9} \d\d?, \d{4})`)
+
+// isUnix matches the seconds since 1970 of a time from 2001 to 2033.
+var isUnix = cell.Matcher(`^1\d{9}(\.0)?$`)
+
+// choice is the column for a role, or none.
+type choice struct {
+	*profile
+	warning string
+}
+
+// byName returns the free column whose name and values fit a role best.
+func (s *sample) byName(r role) (best choice) {
+	rating := 0
+	for _, c := range s.columns {
+		if c.taken || !r.fits(c.folded) {
+			continue
+		}
+		points := 1
+		if r.values != nil && c.mostly(r.values) {
+			points += 2
+		} else if r.strict && c.filled > 0 {
+			continue
+		}
+		if r.best(c.folded) {
+			points++
+		}
+		if points > rating {
+			best, rating = choice{profile: c}, points
+			if !r.whole(c.folded) {
+				best.warning = "chosen by a part of its name"
+			}
+		} else if points == rating {
+			best.warning = "or " + ledger.Quote(c.name)
+		}
+	}
+	return best
+}
+
+// byValues returns the first free column with typical values.
+func (s *sample) byValues(test func(string) bool) choice {
+	for _, c := range s.columns {
+		if !c.taken && c.mostly(test) {
+			return choice{c, "chosen by its values alone"}
+		}
+	}
+	return choice{}
+}
+
+// find returns the column for a role by its name, or else by its values.
+func (s *sample) find(r role) choice { return cmp.Or(s.byName(r), s.byValues(r.values)) }
+
+// take reserves the column, so that it gets no other role.
+func (c choice) take() choice {
+	if c.profile != nil {
+		c.taken = true
+	}
+	return c
+}

@@ -1,0 +1,328 @@
+// Package sniff guesses what a table holds from its file name, its header and its first rows.
+// [SuggestMapping] drafts a mapping from these guesses, for riskprop prepare --suggest. The
+// conversion uses them only to notice a table that its mapping seems to misread.
+package sniff
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/preset"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// SuggestMapping drafts a mapping for the tables of transactions and of accounts.
+func SuggestMapping(paths []string, own string) (string, error) {
+	samples, err := readSamples(paths)
+	if err != nil {
+		return "", err
+	}
+	payments, lists := sortSamples(samples)
+	if payments[0].rows == 0 {
+		return "", fmt.Errorf("%s: the table has no rows: export some to get a mapping", payments[0].paths[0])
+	}
+	for _, s := range lists {
+		if len(lists) > 1 && s.find(holderRole).profile == nil {
+			return "", fmt.Errorf("%s: neither payments nor accounts were recognised: leave this table out", s.paths[0])
+		}
+	}
+	d := &draft{sample: payments[0]}
+	if len(payments) == 1 {
+		d.single(own)
+	} else {
+		d.sources(payments, own)
+	}
+	d.accounts(lists)
+	return strings.TrimSuffix(d.text.String(), "\n"), nil
+}
+
+// single drafts a mapping with one layout.
+func (d *draft) single(own string) {
+	d.addf("# A mapping for %s, from %d of its rows. Check the lines marked UNSURE.",
+		ledger.Quote(filepath.Base(d.paths[0])), d.rows)
+	d.addf("# All keys are explained in docs/data.md.")
+	if name := preset.Fitting(d.header); name != "" {
+		d.addf("# The header fits --from %s, which needs no mapping.", name)
+	}
+	d.addf("version: 1")
+	d.transactions(own)
+}
+
+// format adds what the reader does not detect.
+func (d *draft) format() {
+	if d.delimiter == '~' || d.delimiter == '\x01' {
+		d.addf("delimiter: %q", string(d.delimiter))
+	}
+	if d.header[0] == "column 1" {
+		d.add("header: false", "the first row looks like data")
+	}
+}
+
+func isNegative(text string) bool {
+	n, _ := tabular.ParseNumber(text, 0) // the sign is known even if the decimal mark is not
+	return n.Negative
+}
+
+func (d *draft) transactions(own string) {
+	d.format()
+	movements := d.movements().take()
+	when := cmp.Or(d.byName(timeRole), d.byName(stepRole), d.byValues(isDate)).take()
+	direction := d.find(directionRole).take()
+	amount := d.byName(amountRole)
+	debit := d.byName(debitRole)
+	credit := d.byName(creditRole)
+	if debit.profile != nil && credit.profile != nil && debit != credit &&
+		(amount.profile == nil || amount.filled < d.rows) {
+		amount = choice{}
+		direction = choice{}
+		debit = debit.take()
+		credit = credit.take()
+	} else {
+		decimals := func(text string) bool { return isNumber(text) && strings.ContainsAny(text, ".,") }
+		amount = cmp.Or(amount, d.byValues(decimals), d.byValues(isNumber)).take()
+		debit = choice{}
+		credit = choice{}
+	}
+	for _, c := range []*choice{&amount, &debit, &credit} {
+		if c.profile != nil && isMinorUnit(c.folded) {
+			c.warning = "if these are cents, name their currency and give it a rate of 0.01"
+		}
+	}
+	signed := len(amount.some(isNegative)) > 0
+	d.addf("transactions:")
+	sides, statement := d.sides(signed || debit.profile != nil || direction.profile != nil)
+	if d.column("debit", debit) == nil {
+		d.required("amount", amount)
+	}
+	d.column("credit", credit)
+	d.column("direction", direction)
+	d.currencies = d.column("currency", d.currency(cmp.Or(amount, debit)))
+	timed := d.column("time", when) != nil &&
+		(when.mostly(func(text string) bool { return strings.Contains(text, ":") }) ||
+			d.column("time_of_day", d.byName(clockRole)) != nil)
+	kinds := d.column("kind", cmp.Or(movements, d.byName(kindRole)))
+	d.column("label", d.byName(labelRole))
+	id := d.paymentID(append(sides, d.own), amount.profile, debit.profile, credit.profile)
+
+	d.decimal(amount.profile, debit.profile, credit.profile)
+	if signed && d.own != nil && direction.profile == nil {
+		d.add("negative: debit", "or reversal, if debits have no minus")
+	}
+	if signed && !statement && direction.profile == nil {
+		d.add("# negative: debit", "negative amounts are netted as reversals; set this if they are outgoing payments")
+	}
+	if words := direction.some(func(text string) bool { return !isDirection(text) }); len(words) > 0 {
+		d.add("# direction: {debit: [], credit: []}", "sort these values: "+ledger.QuoteAll(words))
+	}
+	d.filters(kinds)
+	d.versionFlags(id)
+	d.time(when.profile, timed)
+	if d.common == nil {
+		d.rates(d.currencies)
+	}
+	if d.oneSided {
+		d.cashOrCards(kinds, amount.profile, direction.profile)
+	} else {
+		d.cash(kinds)
+	}
+	cmp.Or(d.common, d).banks(sides, own)
+	var unused []string
+	for _, c := range d.columns {
+		if !c.taken {
+			unused = append(unused, c.name)
+		}
+	}
+	if unused != nil {
+		d.addf("# Columns that are not used: %s", ledger.QuoteAll(unused))
+	}
+}
+
+// columns.Currency also accepts names such as "US Dollar", but not the German Valuta, which is a date.
+func (d *draft) currency(amount choice) choice {
+	byName := currencyRole
+	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }
+	c := cmp.Or(d.byName(byName), d.byValues(cell.IsCurrency))
+	if c.profile != nil && byName.not(c.folded) && amount.profile != nil && !byName.not(amount.folded) {
+		return choice{} // that of the original amount
+	}
+	if c.profile != nil && len(c.values) > 1 &&
+		(d.byName(moneyRole).profile != nil || amount.profile != nil && namesCurrency(amount.name)) {
+		c.warning = "remove this if the amounts are converted already"
+	}
+	return c
+}
+
+// sides adds and returns the columns of accounts and banks. directed says that rows have a
+// sign or a side.
+func (d *draft) sides(directed bool) (columns []*profile, statement bool) {
+	if d.oneSided {
+		return []*profile{d.required("account", d.find(holderRole))}, true
+	}
+	payer, payee := d.byName(payerRole), d.byName(payeeRole)
+	named := payer.profile != nil && payee.profile != nil && payer.profile != payee.profile
+	if other := d.byName(counterpartyRole); !named && (directed || other.profile != nil) {
+		own := d.find(holderRole).take()
+		if other.profile == nil || other.taken || !other.mostly(cell.IsIBAN) {
+			other = cmp.Or(d.byValues(cell.IsIBAN), d.byName(counterpartyRole), d.anotherAccount())
+		}
+		if own.profile != nil && other.profile == nil {
+			own.warning = "this may be the counterparty; every row needs both accounts"
+		}
+		return []*profile{d.required("account", own), d.party("counterparty", other),
+			d.column("counterparty_bank", d.find(bankRole(otherWords)))}, true
+	}
+	side := func(key string, r role) *profile { return d.party(key, cmp.Or(d.find(r), d.anotherAccount())) }
+	columns = []*profile{side("source", payerRole), side("destination", payeeRole)}
+	from := d.find(bankRole(payerWords)).take()
+	if to := d.find(bankRole(payeeWords)); from.profile != nil && to.profile != nil {
+		columns = append(columns, d.column("source_bank", from), d.column("destination_bank", to))
+	}
+	d.own = d.holder(columns[0], columns[1], directed)
+	return columns, d.own != nil
+}
+
+// party adds the column of a payer, payee or counterparty.
+func (d *draft) party(key string, c choice) *profile {
+	switch {
+	case c.profile == nil, d.rows == 0:
+	case !c.mostly(func(text string) bool { return strings.ContainsAny(text, "0123456789") }):
+		c.warning = "the values look like names, not account numbers"
+	case len(c.values) == 1 && c.filled > 2 && !c.mostly(cell.IsIBAN):
+		c.warning = "it has only one value"
+	}
+	return d.required(key, c)
+}
+
+func (d *draft) anotherAccount() choice {
+	c := d.byName(holderRole)
+	if c.profile != nil {
+		c.warning = "its name does not say whose account this is"
+	}
+	return c
+}
+
+func (d *draft) decimal(amounts ...*profile) {
+	var point, comma, ambiguous bool
+	for _, c := range amounts {
+		if c == nil || c.typed {
+			continue
+		}
+		for text := range c.values {
+			n, err := tabular.ParseNumber(text, 0)
+			point, comma = point || err == nil && n.Mark == '.', comma || err == nil && n.Mark == ','
+			ambiguous = ambiguous || errors.Is(err, tabular.ErrAmbiguous)
+		}
+	}
+	switch {
+	case comma && !point:
+		d.addf(`decimal: ","`)
+	case point && !comma:
+		d.addf(`decimal: "."`)
+	case point || ambiguous:
+		d.add(`# decimal: ","`, `or ".": the amounts do not show whether a separator marks decimals or thousands`)
+	}
+}
+
+var (
+	namesCurrency = cell.Matcher(`\p{Sc}|(?i:eur|usd|gbp|chf|local|base)|\([A-Z]{3}\)`)
+	isMinorUnit   = cell.Matcher(`cent|minor|pence`)
+	isWithdrawal  = cell.Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
+)
+
+// filters adds skip and reversals. A flag such as is_reversed marks the payment that was taken back.
+// That row is skipped, and then so is its reversal, which would cancel another payment.
+func (d *draft) filters(kinds *profile) {
+	var skip, warnings []string
+	condition := func(c *profile, values []string) string {
+		c.taken = c.taken || len(values) > 0
+		return scalar(c.name) + ": " + sequence(values)
+	}
+	if c := d.status(); c != nil {
+		warning := "skip what was not booked, of " + ledger.QuoteAll(c.some(anyText))
+		if values := c.some(cell.IsUnbooked); len(values) > 0 {
+			skip, warnings = append(skip, condition(c, values)), append(warnings, warning)
+		} else {
+			d.add("# skip: {"+condition(c, nil)+"}", warning)
+		}
+	}
+	yes := func(text string) bool { return tabular.ClassifyLabel(text) == tabular.Positive }
+	always := func(c *profile) []string { // the sample may have no such row
+		return slices.Compact(slices.Sorted(slices.Values(append(c.some(yes), "1", "t", "true", "y", "yes"))))
+	}
+	undone := d.byName(undoneRole).take().profile
+	marks := d.byName(reversalRole).profile
+	values := marks.some(yes)
+	if undone != nil && marks != nil {
+		values = always(marks)
+	} else if len(values) == 0 {
+		marks, values = kinds, kinds.some(cell.IsReversal)
+	}
+	if undone != nil {
+		skip = append(skip, condition(undone, always(undone)))
+		warnings = append(warnings, "were the flagged payments taken back?")
+		if len(values) > 0 {
+			skip = append(skip, condition(marks, values))
+		}
+	}
+	if skip != nil {
+		d.add("skip: {"+strings.Join(skip, ", ")+"}", strings.Join(warnings, "; "))
+	}
+	if undone == nil && len(values) > 0 {
+		d.add("reversals: {"+condition(marks, values)+"}", "do these rows take back a payment?")
+	}
+}
+
+func (d *draft) rates(currencies *profile) {
+	names := currencies.some(anyText)
+	if !slices.ContainsFunc(names, func(name string) bool { return !strings.EqualFold(name, names[0]) }) {
+		return
+	}
+	d.addf("rates:\n  %s: 1", scalar(names[0]))
+	for _, name := range names {
+		if !strings.EqualFold(name, names[0]) {
+			d.add("  # "+scalar(name)+":", "what one is worth, the same at all banks")
+		}
+	}
+}
+
+// banks lists the codes in the columns of accounts and banks. One in every row is likely the own.
+func (d *draft) banks(sides []*profile, own string) {
+	counts, inIBANs := make(map[string]int), make(map[string]int)
+	sides = append(sides, d.own)
+	for i, c := range slices.DeleteFunc(sides, func(c *profile) bool { return c == nil }) {
+		for text, count := range c.values {
+			if code := cell.BankCodeOf(ledger.NormalizeID(text)); code != (cell.BankCode{}) {
+				inIBANs[code.Country+code.Code] += count
+			} else if i >= 2 && c != d.own {
+				counts[cell.FoldBankCode(text)] += count
+			}
+		}
+	}
+	for _, code := range mostFrequent(counts, cell.IsBIC) {
+		counts[code] = max(counts[code], inIBANs[code[4:6]+code[:4]])
+		delete(inIBANs, code[4:6]+code[:4])
+	}
+	for code, count := range inIBANs {
+		counts[code] += count
+	}
+	codes := mostFrequent(counts, anyText)
+	const warning = "give each member's codes its name in the consortium; other banks need no line"
+	switch {
+	case len(codes) == 0:
+	case own == "" || counts[cell.FoldBankCode(own)] > 0 || counts[codes[0]] < d.rows:
+		d.add("# banks:", warning)
+	default:
+		d.add("banks:", warning)
+		d.add("  "+scalar(codes[0])+": "+scalar(own), "the most frequent code")
+		codes = codes[1:]
+	}
+	for _, code := range codes {
+		d.addf("  # %s: NAME", scalar(code))
+	}
+}

@@ -1,0 +1,111 @@
+package sniff
+
+import (
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/ledger"
+)
+
+var (
+	isDeposit = cell.Matcher(`(?i)deposit|^(dep|cdpt|ein|cashin)$|[ _-]in$|einzahl|storting|versement|d[eé]p[oô]t`)
+	isPayout  = cell.Matcher(`(?i)^(w|wdl?|wdr|wth|cwdl|aus)$`)
+	isCounter = cell.Matcher(`^(counter|contract)(id|no|nr|number)?$`)
+)
+
+// namesTwoSides reports whether the header has a payer and a payee, or a counterparty.
+func (s *sample) namesTwoSides() bool {
+	other := s.byName(counterpartyRole)
+	return other.profile != nil && !isCounter(other.folded) ||
+		s.byName(payerRole).profile != nil && s.byName(payeeRole).profile != nil
+}
+
+// hasTwoSides is namesTwoSides, but also goes by the values.
+func (s *sample) hasTwoSides() bool {
+	ibans, others := 0, 0
+	for _, c := range s.columns {
+		if c.mostly(cell.IsIBAN) {
+			ibans++
+		} else if partyRole.fits(c.folded) && !isCounter(c.folded) {
+			others++
+		}
+	}
+	known := purposeOf(s.general[0]) != unknownPurpose
+	if other := s.byName(counterpartyRole); known && ibans == 1 && other.profile != nil {
+		return len(other.some(cell.IsIBAN)) > 0 // otherwise a merchant's name, or the ledger account of a till
+	}
+	return s.namesTwoSides() || ibans > 1 || ibans+others != 1 && !known
+}
+
+func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
+
+// movements returns the column that tells deposits from withdrawals, unless it has usual directions.
+func (d *draft) movements() choice {
+	for _, c := range d.columns {
+		known := c.some(func(text string) bool { return (isDeposit(text) || paysOut(text)) && !isDirection(text) })
+		listed := c.mostly(func(text string) bool { return slices.Contains(known, text) || isDirection(text) })
+		if d.oneSided && len(known) > 0 && (kindRole.fits(c.folded) || listed && len(c.values) <= 4) {
+			return choice{profile: c}
+		}
+	}
+	return choice{}
+}
+
+// cashOrCards says what the rows of a table without another party are.
+func (d *draft) cashOrCards(kinds, amount, direction *profile) {
+	use := purposeOf(d.general[0])
+	if use == unknownPurpose && slices.ContainsFunc(d.header, namesSpending) {
+		use = forSpending
+	}
+	if amount != nil && direction == nil && (use == forSpending || use == forWithdrawals) {
+		balance := 0
+		for text, count := range amount.values {
+			if isNegative(text) {
+				count = -count
+			}
+			balance += count
+		}
+		if balance > 0 {
+			d.add("negative: credit", "positive amounts are taken for money that leaves the account")
+		}
+	}
+	in := kinds.some(func(text string) bool {
+		return (isDeposit(text) || strings.EqualFold(text, "D")) && !paysOut(text) && !namesIncome(text) &&
+			(use != forSpending || cell.IsCash(text))
+	})
+	if use == forCash && len(in) == 0 && len(kinds.some(paysOut)) > 0 {
+		in = kinds.some(func(text string) bool { return !paysOut(text) && !namesIncome(text) && !namesSpending(text) })
+	}
+	var lists []string
+	if len(in) > 0 {
+		lists = append(lists, "in: "+sequence(in))
+	}
+	out := kinds.some(func(text string) bool {
+		return paysOut(text) || use == forSpending && cell.IsCash(text) && !isDeposit(text)
+	})
+	if len(out) > 0 {
+		lists = append(lists, "out: "+sequence(out))
+	}
+	switch {
+	case lists != nil && use != forIncome:
+		d.add("cash: {"+strings.Join(lists, ", ")+"}", "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+	case use == forSpending || use == forIncome:
+		d.add("# cash: all", "the rows name no other party, and are not taken for cash")
+	default:
+		d.add("cash: all", "credits are taken for cash deposits; for withdrawals or cards, see docs/sources.md")
+	}
+}
+
+func (d *draft) cash(kinds *profile) {
+	in := kinds.some(func(text string) bool { return cell.IsCash(text) && !isWithdrawal(text) })
+	if len(in) == 0 {
+		d.add("# cash: {in: []}", "initial scores need the kinds that are cash deposits, or accounts.score")
+		return
+	}
+	line := "in: " + sequence(in)
+	if out := kinds.some(func(text string) bool { return cell.IsCash(text) && isWithdrawal(text) }); len(out) > 0 {
+		line += ", out: " + sequence(out)
+	}
+	d.add("cash: {"+line+"}", "the kinds are "+ledger.QuoteAll(kinds.some(anyText)))
+}

@@ -1,0 +1,149 @@
+package sniff
+
+import (
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/ledger"
+)
+
+// paymentIDRole is that of an id that the bank assigns. A payer may use a reference many times.
+var paymentIDRole = newRole(
+	`(trans(action|actie|aktions?)?|txn?|trx|trn|payment|transfer|booking|posting|entry|ntry|operation|`+
+		`buchungs?|umsatz|boekings?)(u?u?id(entifier)?|ref(erence|erenz|erentie)?|no|nr|num(ber|mer)?)+$|`+
+		`uetr$|acc(oun)?t(svcr|servicer)ref(erence)?$|^(uu)?id(transaction|operation)?$`,
+	`.id$|uetr|svcr|servicer`,
+	`endtoend|e2e|batch|bulk|orig|orgnl|parent|related|revers|(payment|transfer)ref`, nil, false)
+
+// paymentID proposes the column that identifies payments, given those of their accounts and money.
+// A column that the sample speaks against is only mentioned.
+func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
+	var doubted []choice
+	c := d.byName(paymentIDRole)
+	for ; c.profile != nil; c = d.byName(paymentIDRole) {
+		reason := d.againstID(c.profile, sides, amounts)
+		if reason == "" {
+			break
+		}
+		doubted = append(doubted, choice{c.profile, reason}.take())
+	}
+	for _, other := range doubted {
+		other.taken = false
+	}
+	switch {
+	case c.profile != nil && (len(c.values) < c.filled || c.folded == "id"):
+		c.warning = "rows with the same id count once; remove this if two payments can share one"
+	case c.profile == nil && doubted != nil:
+		d.add("  # id: "+scalar(doubted[0].name),
+			doubted[0].warning+"; without an id, overlapping extracts count twice")
+	}
+	return d.column("id", c)
+}
+
+// isCode reports whether a column is unused, and has as few values as a status or a flag.
+func (c *profile) isCode() bool { return !c.taken && len(c.values) <= 8 && !c.mostly(isDate) }
+
+// status returns the column that says whether a payment was booked, by its name or its values.
+func (s *sample) status() *profile {
+	if at := slices.IndexFunc(s.header, cell.IsStatusHeader); at >= 0 {
+		return s.columns[at]
+	}
+	refused := func(text string) bool { return cell.IsUnbooked(text) && !cell.IsPending(text) } // a review may be pending
+	for _, c := range s.columns {
+		if c.isCode() && len(c.some(refused)) > 0 {
+			return c
+		}
+	}
+	return nil
+}
+
+// versionFlags names the codes in which rows with one id differ, such as a change log's mark of deletion.
+func (d *draft) versionFlags(id *profile) {
+	for _, c := range d.columns {
+		if id == nil || !c.isCode() || moneyRole.fits(c.folded) {
+			continue
+		}
+		earlier := make(map[string]string)
+		for row, key := range id.cells {
+			if value, seen := earlier[key]; seen && cell.NormalPaymentID(key) != "" && value != c.cells[row] {
+				d.add("# skip: {"+scalar(c.name)+": []}", "rows with the same id differ here: "+
+					"list any value that marks a deleted or replaced row, of "+ledger.QuoteAll(c.some(anyText)))
+				break
+			}
+			earlier[key] = c.cells[row]
+		}
+	}
+}
+
+// againstID says why a column does not seem to identify payments, or returns "".
+func (d *draft) againstID(c *profile, sides, amounts []*profile) string {
+	fromOne := len(c.some(func(text string) bool { return cell.NormalPaymentID(text) == "1" })) > 0
+	switch {
+	case 2*c.filled < d.rows:
+		return "most rows have none"
+	case len(c.some(cell.IsLostID)) > 0:
+		return "a spreadsheet has rounded the values"
+	case fromOne && len(c.values) == c.filled: // no overlap shows otherwise
+		return "these may be row numbers that restart in each file"
+	}
+	first := make(map[string]int)
+	for row, id := range c.cells {
+		earlier, seen := first[id]
+		if !seen {
+			first[id] = row
+		} else if cell.NormalPaymentID(id) != "" && (fromOne || rowsDiffer(sides, row, earlier)) &&
+			rowsDiffer(amounts, row, earlier) {
+			return "different payments share a value"
+		}
+	}
+	return ""
+}
+
+// rowsDiffer compares two rows in some columns, whatever the order and sign of the values.
+func rowsDiffer(columns []*profile, a, b int) bool {
+	values := func(row int) (texts []string) {
+		for _, c := range columns {
+			if c != nil && c.cells != nil && c.cells[row] != "" {
+				texts = append(texts, strings.Trim(c.cells[row], "+-()"))
+			}
+		}
+		slices.Sort(texts)
+		return slices.Compact(texts)
+	}
+	return !slices.Equal(values(a), values(b))
+}
+
+// columns.Account proposes the account of a statement whose rows leave it out as payer or payee.
+func (d *draft) holder(payer, payee *profile, directed bool) *profile {
+	r := holderRole
+	r.not = func(name string) bool { return name == "id" || holderRole.not(name) || namesSide(name) }
+	c := d.find(r)
+	if c.profile == nil || payer.cells == nil || payee.cells == nil || r.not(c.folded) {
+		return nil
+	}
+	lacking, strangers := 0, 0
+	for row, own := range c.cells {
+		parties := []string{cell.NormalAccountID(payer.cells[row]), cell.NormalAccountID(payee.cells[row])}
+		switch {
+		case own == "" || slices.Contains(parties, cell.NormalAccountID(own)):
+		case slices.Contains(parties, ""):
+			lacking++
+		default:
+			strangers++
+		}
+	}
+	const question = "is this the account of a statement, which stands for an empty payer or payee?"
+	switch {
+	case lacking == 0:
+		return nil
+	case lacking <= strangers || c.filled < d.rows || payee.mostly(cell.IsIBAN) && !c.mostly(cell.IsIBAN):
+		d.add("  # account: "+scalar(c.name), question)
+		return nil
+	case !directed || !c.mostly(cell.IsIBAN):
+		c.warning = question
+	}
+	return d.column("account", c)
+}
+
+var namesSide = cell.Matcher(payerWords + "|" + payeeWords)

@@ -1,0 +1,91 @@
+package sniff
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/config"
+	"riskprop/party/dates"
+)
+
+// layoutsOf returns the layouts that read the most dates of a column, each with another result.
+func layoutsOf(c *profile) (layouts []string, days cell.Span) {
+	most := 1
+	var results []cell.Span
+	for _, layout := range []string{
+		"YYYY-MM-DD", "DD.MM.YYYY", "DD/MM/YYYY", "MM/DD/YYYY", "DD-MM-YYYY", "MM-DD-YYYY", "MM.DD.YYYY",
+		"DD-MMM-YY", "DD MMM YY", "DDMMMYY", "YY-MM-DD", "YY/MM/DD", "YY.MM.DD",
+	} {
+		clock := cell.NewClock(config.Time{Layout: layout})
+		read := 0
+		result := cell.Span{}
+		for text := range c.values {
+			if d, err := clock.Read(text); err == nil {
+				result.Add(d)
+				read++
+			}
+		}
+		if read > most {
+			most = read
+			layouts = nil
+			results = nil
+		}
+		if read == most && !slices.Contains(results, result) {
+			layouts, results = append(layouts, layout), append(results, result)
+			days = results[0]
+		}
+	}
+	return layouts, days
+}
+
+func (d *draft) time(c *profile, timed bool) {
+	if c == nil && d.common != nil {
+		d.add("# time: {layout: YYYY-MM-DD}", "a source needs a column of dates under transactions.time")
+		return
+	}
+	if c == nil {
+		d.addf("# UNSURE: no column with dates was recognised, so all rows are in one period.")
+		return
+	}
+	d.addf("time:")
+	top := cmp.Or(d.common, d)
+	layouts, days := layoutsOf(c)
+	switch {
+	case d.rows == 0:
+		d.add("  layout: YYYY-MM-DD", "the table has no rows: draft this source again when it has some")
+		top.addf("  period: month")
+		return
+	case c.folded == "period" && layouts == nil:
+		d.addf("  layout: periods")
+		return
+	case c.mostly(isUnix):
+		d.addf("  layout: unix")
+		top.addf("  period: month\n  # UNSURE: add start, end and zone, the same at all banks")
+		return
+	case layouts == nil:
+		d.add("  layout: days", "or hours, or the form of a date such as DD.MM.YYYY")
+		top.add("  period: 30d", "the same at all banks")
+		return
+	case len(layouts) > 1:
+		d.add("  layout: "+layouts[0], "the dates also fit "+strings.Join(layouts[1:], " and "))
+	case layouts[0] == "YYYY-MM-DD" && c.mostly(dates.IsDayAndName):
+		d.addf("  layout: DD-MMM-YYYY")
+	default:
+		d.addf("  layout: %s", layouts[0])
+	}
+	top.addf("  period: month")
+	margin := min(7, (days.Last-days.First)/2) // an export may reach into the months around it
+	first, last := (days.First + margin).Date(), (days.Last - margin).Date()
+	start, end := first.AddDate(0, 0, 1-first.Day()), last.AddDate(0, 0, 1-last.Day()).AddDate(0, 1, -1)
+	top.add("  # start: "+start.Format(time.DateOnly),
+		fmt.Sprintf("the same at all banks; these rows are from %s to %s",
+			days.First.Date().Format(time.DateOnly), days.Last.Date().Format(time.DateOnly)))
+	top.addf("  # end: %s", end.Format(time.DateOnly))
+	if timed {
+		top.add("  # zone: Europe/Amsterdam", "the consortium's time zone")
+	}
+}

@@ -1,0 +1,100 @@
+package convert
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+)
+
+// sourceTotal is what was read in all layouts of a source.
+type sourceTotal struct {
+	total
+	files    int
+	inPeriod flow // the rows that pass the filters, before netting
+}
+
+// SourceRecord is the part of a record about one source.
+type SourceRecord struct {
+	Files       int         `json:"files"`
+	Rows        int         `json:"rows"`
+	Money       json.Number `json:"money"`
+	RowsPerDay  Figure      `json:"rows_per_day"`
+	MoneyPerRow Figure      `json:"money_per_row"`
+}
+
+// startFile assigns the following rows to a source.
+func (t *totals) startFile(name string) {
+	if t.sources == nil {
+		t.sources = make(map[string]*sourceTotal)
+	}
+	if t.sources[name] == nil {
+		t.sources[name] = new(sourceTotal)
+	}
+	t.source = t.sources[name]
+	t.source.files++
+}
+
+func (t *totals) bySource(days int) map[string]SourceRecord {
+	records := make(map[string]SourceRecord)
+	for name, s := range t.sources {
+		f := s.inPeriod
+		records[name] = SourceRecord{
+			Files: s.files, Rows: s.rows, Money: json.Number(s.amount().FloatString(4)),
+			RowsPerDay:  Figure{f.rows / float64(days), f.rows},
+			MoneyPerRow: Figure{f.money / max(1, f.rows), f.weight()},
+		}
+	}
+	return records
+}
+
+// sourceFactor is the factor by which the rows a day of one source may change.
+const sourceFactor = 1.5
+
+// compareSources raises an alarm for each source that has vanished or changed sharply. A new name
+// with about the same rows and money is the same source.
+func (r *Record) compareSources(before *Record) {
+	if len(before.Sources) == 1 && len(r.Sources) <= 1 { // the figures of the whole cover it
+		return
+	}
+	added := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Sources)),
+		func(name string) bool { return before.Sources[name].Files > 0 })
+	near := func(a, b Figure) bool { return max(a.Value, b.Value) <= shareFactor*min(a.Value, b.Value) }
+	for _, name := range slices.Sorted(maps.Keys(before.Sources)) {
+		was, is := before.Sources[name], r.Sources[name]
+		renamed := slices.IndexFunc(added, func(name string) bool {
+			return near(was.RowsPerDay, r.Sources[name].RowsPerDay) &&
+				near(was.MoneyPerRow, r.Sources[name].MoneyPerRow)
+		})
+		if is.Files == 0 && renamed >= 0 {
+			is = r.Sources[added[renamed]]
+			added = slices.Delete(added, renamed, renamed+1)
+		}
+		of := " of the source " + ledger.Quote(name)
+		switch a, b := was.RowsPerDay, is.RowsPerDay; {
+		case a.Value == 0:
+		case b.Value == 0, differ(a, b, sourceFactor):
+			r.raise("source_rows:"+name, a.Value, b.Value, "rows a day"+of, "one of its files is missing, cut off, "+
+				"there twice or of another month, or is read by another source, or a filtered value has changed")
+		case differ(was.MoneyPerRow, is.MoneyPerRow, shareFactor):
+			r.raise("source_money:"+name, was.MoneyPerRow.Value, is.MoneyPerRow.Value, "money for each row"+of,
+				"its amounts are in another unit or currency")
+		}
+	}
+}
+
+// delivered returns the totals of the sources by name, including declared sources without a file.
+func (t *totals) delivered(declared []config.Source) (list []Source) {
+	all := make(map[string]*sourceTotal)
+	for _, s := range declared {
+		all[s.Name] = new(sourceTotal)
+	}
+	maps.Copy(all, t.sources)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		s := all[name]
+		list = append(list, Source{Total{name, s.rows, s.amount()}, s.files, s.inPeriod.rows > 0})
+	}
+	return list
+}

@@ -1,0 +1,190 @@
+package convert
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"math/bits"
+	"slices"
+	"strconv"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/party/config"
+	"riskprop/party/ledger/tabular"
+	"riskprop/party/parallel"
+)
+
+// total is a number of rows with their money, which may exceed 64 bits.
+type total struct {
+	rows int
+	high int64 // the money has 128 bits, in two's complement
+	low  uint64
+}
+
+func (t *total) add(rows int, m int64) { t.addTotal(total{rows, m >> 63, uint64(m)}) }
+
+func (t *total) addTotal(other total) {
+	low, carry := bits.Add64(t.low, other.low, 0)
+	*t = total{t.rows + other.rows, t.high + other.high + int64(carry), low}
+}
+
+func (t *total) subtract(other total) {
+	low, borrow := bits.Sub64(t.low, other.low, 0)
+	*t = total{t.rows - other.rows, t.high - other.high - int64(borrow), low}
+}
+
+// amount returns the money in the currency of the result.
+func (t *total) amount() *big.Rat {
+	sum := new(big.Int).Lsh(big.NewInt(t.high), 64)
+	sum.Add(sum, new(big.Int).SetUint64(t.low))
+	return new(big.Rat).SetFrac(sum, big.NewInt(int64(unit)))
+}
+
+// What becomes of a row of transactions. The total of fateRead is the sum of the others.
+const (
+	fateRead     = iota
+	fateKept     // counts in the scores
+	fateNetted   // a reversal, what it takes back, or the second statement's copy of a payment
+	fateFiltered // by only and skip
+	fateOutside  // of the period
+	fateUnused   // can change no score, like cash that is paid out
+	fateRepeated // an earlier row has the same id
+)
+
+var fateNames = [...]string{"read", "kept", "netted", "filtered", "outside", "unused", "repeated"}
+
+// totals account for the rows of transactions.
+type totals struct {
+	fates [len(fateNames)]total
+	// control sums the amounts as they are written: signed and not converted. Its rows are the
+	// amounts that had to be rounded.
+	control total
+
+	sources map[string]*sourceTotal
+	source  *sourceTotal // of the current file
+}
+
+// addWritten adds an amount to a control sum.
+func (t *total) addWritten(number tabular.Number) {
+	m, _ := toMoney(number, config.OneRate) // 0 if it is too large, and then the sums differ
+	signed, rounded := int64(m), 0
+	if number.Negative {
+		signed = -signed
+	}
+	if len(number.Fraction) > 4 {
+		rounded = 1
+	}
+	t.add(rounded, signed)
+}
+
+// addRow accounts for a row that becomes no payment.
+func (t *totals) addRow(fate int, m money) {
+	t.fates[fateRead].add(1, int64(m))
+	t.fates[fate].add(1, int64(m))
+	t.source.add(1, int64(m))
+}
+
+// move accounts for a part of the payments that is no longer kept.
+func (t *totals) move(fate int, rows uint32, m money) {
+	t.fates[fateKept].add(-int(rows), -int64(m))
+	t.fates[fate].add(int(rows), int64(m))
+}
+
+// drop removes the payments that meet a condition, and accounts for them.
+func (n *network) drop(fate int, condition func(payment) bool) {
+	dropped := make([]total, len(n.payments)/rangeSize+1)
+	parts := parallel.Map(len(n.payments), rangeSize, func(from, to int) []payment {
+		var sum total
+		kept := slices.DeleteFunc(n.payments[from:to], func(p payment) bool {
+			met := condition(p)
+			if met {
+				sum.add(int(p.rows), int64(p.amount))
+			}
+			return met
+		})
+		dropped[from/rangeSize] = sum
+		return kept
+	})
+	n.payments = closeGaps(n.payments, parts)
+	for _, sum := range dropped {
+		n.totals.fates[fateKept].subtract(sum)
+		n.totals.fates[fate].addTotal(sum)
+	}
+}
+
+// filteredAmount returns the money of a row that does not count. Such a row may have an unreadable
+// amount, which is taken for 0, or a currency without a rate, which is not converted.
+func (t *table) filteredAmount() (sum money) {
+	for _, column := range []int{columns.Amount, columns.Debit, columns.Credit} {
+		number, err := tabular.ParseNumber(t.text(column), 0)
+		if err == tabular.ErrAmbiguous { // only then may the row affect how the column is read
+			number, err = t.Number(t.Fields[column])
+			if err != nil { // an earlier row of the batch may show the decimal mark
+				t.givesUp()
+			}
+		}
+		if err == nil {
+			t.parsed.written.addWritten(number)
+			name := cmp.Or(t.text(columns.Currency), t.layout.Currency, t.described.Currency)
+			m, _ := toMoney(number, cmp.Or(t.listedRate(name), config.OneRate))
+			sum = max(sum, m)
+		}
+	}
+	return sum
+}
+
+// check compares what was read with the control totals, either of which may be nil.
+func (t *totals) check(rows, sum *big.Rat) error {
+	if read := t.fates[fateRead].rows; rows != nil && rows.RatString() != strconv.Itoa(read) {
+		return fmt.Errorf("--control-rows is %s, and %d rows were read: look for a file or sheet that is missing, "+
+			"cut off or there twice; nothing was written", rows.RatString(), read)
+	}
+	if sum == nil {
+		return nil
+	}
+	read := t.control.amount()
+	difference := new(big.Rat).Sub(sum, read)
+	tolerance := big.NewRat(100+int64(t.control.rows), 2*int64(unit)) // half a cent, and the rounding
+	if difference.Abs(difference).Cmp(tolerance) > 0 {
+		return fmt.Errorf("--control-sum is %s, and the amounts that were read add up to %s: look for lost rows, "+
+			"and check the column of amounts, its signs and its decimal mark; nothing was written",
+			sum.FloatString(2), read.FloatString(2))
+	}
+	return nil
+}
+
+// names returns those of the fates to show. Without repeated rows, they are those of release 0.3.0,
+// with whose totals a month may be compared.
+func (t *totals) names() []string {
+	if t.fates[fateRepeated].rows == 0 {
+		return fateNames[:fateRepeated]
+	}
+	return fateNames[:]
+}
+
+// Record is what a bank's folder keeps of the totals, and what next month is compared with.
+type Record struct {
+	Version    int                    `json:"version"`
+	Rows       map[string]int         `json:"rows"`  // by fate
+	Money      map[string]json.Number `json:"money"` // by fate
+	Currency   string                 `json:"currency,omitempty"`
+	ControlSum json.Number            `json:"control_sum"`
+	Daily      []float64              `json:"daily"` // rows kept; one entry if the days are unknown
+	Figures    map[string]Figure      `json:"figures"`
+	Alarms     []Alarm                `json:"alarms"` // nil without --previous
+
+	Sources map[string]SourceRecord `json:"sources,omitempty"` // if the mapping has any
+}
+
+func (t *totals) record() *Record {
+	r := &Record{
+		Version: 1, Rows: make(map[string]int), Money: make(map[string]json.Number),
+		Figures: make(map[string]Figure), ControlSum: json.Number(t.control.amount().FloatString(4)),
+	}
+	for fate, name := range t.names() {
+		r.Rows[name] = t.fates[fate].rows
+		r.Money[name] = json.Number(t.fates[fate].amount().FloatString(4))
+	}
+	return r
+}
