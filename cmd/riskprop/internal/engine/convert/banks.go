@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -90,131 +91,91 @@ func (d directory) byIBAN(c cell.BankCode) string {
 	return name
 }
 
-// noPayer stands in for a payer that the tables do not name.
-const noPayer = "(no payer)"
-
 // maxBanks is the largest number of different values in the bank columns.
 const maxBanks = 200_000
 
-// name returns the index of a bank.
-func (n *network) name(bank string) uint32 {
-	i, there := n.named[bank]
+// bankTable numbers the banks that the tables name.
+type bankTable struct {
+	mapping   *config.Map
+	directory directory
+	own       string // the one bank whose tables these are; empty: they are those of several
+	dealt     int    // if the tables name no banks: the number of banks that accounts are dealt out to
+
+	names    []string                 // as they are written to the result
+	byName   map[string]uint32        // the inverse of names
+	byText   map[string]uint32        // by the text in a bank column
+	byCode   map[cell.BankCode]uint32 // by the code in their IBANs
+	standIn  map[uint32]bool          // made-up banks for the accounts with an unlisted code, or with none
+	inferred []string                 // the unlisted codes that are taken for those of the own bank
+}
+
+func newBankTable(m *config.Map, own string) *bankTable {
+	return &bankTable{
+		mapping: m, directory: newDirectory(m, own), own: own,
+		byName: make(map[string]uint32), byText: make(map[string]uint32),
+		byCode: make(map[cell.BankCode]uint32), standIn: make(map[uint32]bool),
+	}
+}
+
+// dealTo makes up banks for the accounts of tables that name none.
+func (b *bankTable) dealTo(count int) {
+	b.dealt = count
+	for i := range count {
+		b.index(fmt.Sprintf("bank-%d", i+1))
+	}
+}
+
+// index returns the index of a bank.
+func (b *bankTable) index(bank string) uint32 {
+	i, there := b.byName[bank]
 	if !there {
-		i = uint32(len(n.banks))
-		n.banks, n.named[bank] = append(n.banks, bank), i
+		i = uint32(len(b.names))
+		b.names, b.byName[bank] = append(b.names, bank), i
 	}
 	return i
 }
 
-// ownBank returns the index of the bank whose tables these are.
-func (t *table) ownBank() uint32 {
-	if bank, there := t.named[t.own]; there || t.givesUp() {
-		return bank
-	}
-	return t.name(t.own)
-}
-
-// bankInColumn returns the bank that a column of the current row names.
-func (t *table) bankInColumn(column int) uint32 {
-	if bank, there := t.bankOf[t.text(column)]; there {
-		return bank
-	}
-	text := strings.Clone(t.clean(column))
-	if len(t.bankOf) >= maxBanks {
-		t.fail(column, fmt.Sprintf("there are more than %d banks: is this the right column?", maxBanks))
-	}
-	if t.failed || t.givesUp() {
-		return 0
-	}
+// addText returns the bank that a new text in a bank column stands for, and remembers it.
+func (b *bankTable) addText(text string) uint32 {
 	name := text
-	if t.described.StripZeros {
+	if b.mapping.StripZeros {
 		name = strings.TrimLeft(text[:len(text)-1], "0") + text[len(text)-1:]
 	}
-	if member := t.directory.byText(name); member != "" {
+	if member := b.directory.byText(name); member != "" {
 		name = member
 	}
-	t.bankOf[text] = t.name(name)
-	return t.bankOf[text]
+	b.byText[text] = b.index(name)
+	return b.byText[text]
 }
 
-// bankWithCode returns the member with a bank code, or else a stand-in that placeAccounts resolves.
-func (t *table) bankWithCode(c cell.BankCode) uint32 {
-	bank, there := t.coded[c]
-	if there || t.givesUp() {
-		return bank
-	}
+// addCode returns the member with a new bank code or else a stand-in, and remembers it.
+func (b *bankTable) addCode(c cell.BankCode) (bank uint32) {
 	c = cell.BankCode{Country: strings.Clone(c.Country), Code: strings.Clone(c.Code)}
-	switch member := t.directory.byIBAN(c); {
+	switch member := b.directory.byIBAN(c); {
 	case c == cell.BankCode{}:
-		bank = t.name(config.OutsideBank)
-		t.standIn[bank] = true
+		bank = b.index(config.OutsideBank)
+		b.standIn[bank] = true
 	case member == "":
-		bank = t.name(c.String())
-		t.standIn[bank] = true
+		bank = b.index(c.String())
+		b.standIn[bank] = true
 	default:
-		bank = t.name(member)
+		bank = b.index(member)
 	}
-	t.coded[c] = bank
+	b.byCode[c] = bank
 	return bank
-}
-
-// placeAccounts finds the banks of the accounts that are at a stand-in, from what the
-// other rows say
-// about the same account or bank code. Those that remain are outside the consortium.
-func (n *network) placeAccounts() {
-	if len(n.standIn) == 0 {
-		return
-	}
-	learned := n.learnCodes()
-	var members []uint32
-	for i, name := range n.banks {
-		if name == n.own || n.directory.isMember(name) {
-			members = append(members, uint32(i))
-		}
-	}
-	moved := make([]uint32, len(n.accounts))
-	for i := 1; i < len(n.accounts); i++ {
-		a := &n.accounts[i]
-		moved[i] = uint32(i)
-		if !n.standIn[a.bank] {
-			continue
-		}
-		banks := learned[cell.BankCodeOf(a.id)]
-		if len(banks) != 1 {
-			banks = slices.DeleteFunc(slices.Clone(members), func(bank uint32) bool {
-				return n.known.get(key{bank, a.id}) == 0
-			})
-		}
-		if len(banks) != 1 {
-			continue
-		}
-		a.bank = banks[0]
-		if same := n.known.get(key{a.bank, a.id}); same != 0 {
-			moved[i] = same
-			n.merge(uint32(i), same)
-		}
-	}
-	for i := range n.payments {
-		p := &n.payments[i]
-		where, there := n.reversalAt[p.booking]
-		p.source, p.destination = moved[p.source], moved[p.destination]
-		if there {
-			n.reversalAt[p.booking] = where
-		}
-	}
 }
 
 // learnCodes returns up to two banks with which each bank code has appeared. If nothing tells the
 // codes of the bank whose tables these are, it infers them: every payment has a customer
 // on one side.
-func (n *network) learnCodes() map[cell.BankCode][]uint32 {
-	learned, ownKnown := make(map[cell.BankCode][]uint32), n.own == ""
-	for _, a := range n.accounts[1:] {
+func (b *bankTable) learnCodes(accounts []account, payments []payment) map[cell.BankCode][]uint32 {
+	learned, ownKnown := make(map[cell.BankCode][]uint32), b.own == ""
+	for _, a := range accounts[1:] {
 		c := cell.BankCodeOf(a.id)
-		if c == (cell.BankCode{}) || n.standIn[a.bank] {
+		if c == (cell.BankCode{}) || b.standIn[a.bank] {
 			continue
 		}
-		ownKnown = ownKnown || n.banks[a.bank] == n.own
+		ownKnown = ownKnown || b.names[a.bank] == b.own
 		if len(learned[c]) < 2 && !slices.Contains(learned[c], a.bank) {
 			learned[c] = append(learned[c], a.bank)
 		}
@@ -222,27 +183,44 @@ func (n *network) learnCodes() map[cell.BankCode][]uint32 {
 	if ownKnown {
 		return learned
 	}
-	for _, p := range n.payments {
+	for _, p := range payments {
 		for _, side := range [][2]uint32{{p.source, p.destination}, {p.destination, p.source}} {
-			a, other := n.accounts[side[0]], n.accounts[side[1]].bank
+			a, other := accounts[side[0]], accounts[side[1]].bank
 			c := cell.BankCodeOf(a.id)
-			if c == (cell.BankCode{}) || !n.standIn[a.bank] || learned[c] != nil {
+			if c == (cell.BankCode{}) || !b.standIn[a.bank] || learned[c] != nil {
 				continue
 			}
-			if side[1] == 0 || other == a.bank || !n.standIn[other] && n.banks[other] != n.own {
-				learned[c] = []uint32{n.name(n.own)}
-				n.inferred = append(n.inferred, c.String())
+			if side[1] == 0 || other == a.bank || !b.standIn[other] && b.names[other] != b.own {
+				learned[c] = []uint32{b.index(b.own)}
+				b.inferred = append(b.inferred, c.String())
 			}
 		}
 	}
 	return learned
 }
 
-// checkBank notes an account whose IBAN belongs to another member than its row says.
-func (t *table) checkBank(k key) {
-	if c := cell.BankCodeOf(k.id); c != (cell.BankCode{}) {
-		if member := t.directory.byIBAN(c); member != "" && member != t.banks[k.bank] && t.left.conflicts.add(t) {
-			t.left.conflicts.first += fmt.Sprintf(" (%s, not %s)", ledger.Quote(t.banks[k.bank]), member)
+// otherNames returns the names of the banks besides the own one.
+func (b *bankTable) otherNames() string {
+	return ledger.QuoteAll(slices.DeleteFunc(slices.Clone(b.names), func(name string) bool { return name == b.own }))
+}
+
+// largest returns the banks with the most sizes, or the one whose tables these are.
+func (b *bankTable) largest(count int, accounts *accountTable) []uint32 {
+	if b.own != "" {
+		return []uint32{b.index(b.own)}
+	}
+	sizes := make([]int, len(b.names))
+	for _, a := range accounts.all {
+		sizes[a.bank]++
+	}
+	var banks []uint32
+	for i := range uint32(len(b.names)) {
+		if !b.standIn[i] && (sizes[i] > 0 || len(b.byCode) == 0) {
+			banks = append(banks, i)
 		}
 	}
+	slices.SortFunc(banks, func(x, y uint32) int {
+		return cmp.Or(sizes[y]-sizes[x], strings.Compare(b.names[x], b.names[y]))
+	})
+	return banks[:min(count, len(banks))]
 }

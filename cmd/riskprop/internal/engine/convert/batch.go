@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
-	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/ledger"
 	"riskprop/party/parallel"
 )
@@ -29,7 +28,7 @@ const (
 
 // rowDraft is what a fork makes of a line.
 type rowDraft struct {
-	row
+	parsedRow
 	line     int // within its piece, from 0
 	size     int // in bytes
 	cells    []string
@@ -54,7 +53,11 @@ type piece struct {
 
 // batch holds the drafts of consecutive lines.
 type batch struct {
-	table  *table
+	row      *cursor
+	parser   *paymentParser      // the main one
+	prefetch func(*piece) uint32 // is called before the drafts of a piece are yielded
+	serial   bool                // draft nothing
+
 	forks  sync.Pool
 	size   int     // of the next batch
 	pieces []piece // of this batch
@@ -67,9 +70,8 @@ type batch struct {
 // drafts passes over lines and yields their drafts, up to a line that the table has to read. The
 // loop's body may run on another goroutine, beside the forks.
 func (b *batch) drafts(yield func(*rowDraft) bool) {
-	t := b.table
-	for more := !t.IsList && !t.serial; more; {
-		text, line := t.Unread()
+	for more := !b.serial; more; {
+		text, line := b.row.Unread()
 		if text == nil {
 			return
 		}
@@ -94,9 +96,9 @@ func (b *batch) drafts(yield func(*rowDraft) bool) {
 
 // yieldLine yields the draft of the next line. It fails if there is none.
 func (b *batch) yieldLine(line int, yield func(*rowDraft) bool) bool {
-	t, drafts := b.table, b.rest[0].drafts
+	drafts := b.rest[0].drafts
 	if line == b.first {
-		t.prefetchSlots(&b.rest[0])
+		b.prefetch(&b.rest[0])
 	}
 	for b.taken < len(drafts) && b.first+drafts[b.taken].line < line {
 		b.taken++
@@ -104,23 +106,23 @@ func (b *batch) yieldLine(line int, yield func(*rowDraft) bool) bool {
 	if b.taken == len(drafts) || b.first+drafts[b.taken].line > line {
 		return false
 	}
-	t.Skip(1, drafts[b.taken].size)
-	t.Line = line
+	b.row.Skip(1, drafts[b.taken].size)
+	b.row.Line = line
 	return yield(&drafts[b.taken])
 }
 
 // yieldRest yields the remaining drafts, which have no gaps, while it fills the batch again.
 func (b *batch) yieldRest(yield func(*rowDraft) bool) (more bool) {
-	t, rest := b.table, b.rest
+	rest := b.rest
 	for _, p := range rest {
-		t.Skip(p.lines, len(p.text))
+		b.row.Skip(p.lines, len(p.text))
 	}
-	t.Line = b.first - 1
+	b.row.Line = b.first - 1
 	b.fill(func() {
 		for k := range rest {
-			t.prefetchSlots(&rest[k])
+			b.prefetch(&rest[k])
 			for i := range rest[k].drafts {
-				t.Line++
+				b.row.Line++
 				if !yield(&rest[k].drafts[i]) {
 					return
 				}
@@ -133,8 +135,7 @@ func (b *batch) yieldRest(yield func(*rowDraft) bool) (more bool) {
 
 // fill replaces the drafts by those of the unread text, and calls meanwhile beside the parsing.
 func (b *batch) fill(meanwhile func()) {
-	t := b.table
-	unread, line := t.Unread()
+	unread, line := b.row.Unread()
 	b.pieces, b.spare = b.spare[:0], b.pieces
 	for text := unread.Peek(b.size); len(text) > 0; {
 		end := min(pieceSize, len(text))
@@ -143,63 +144,65 @@ func (b *batch) fill(meanwhile func()) {
 		b.pieces[len(b.pieces)-1].text = text[:end]
 		text = text[end:]
 	}
-	frozen := new(*t) // meanwhile changes the table's current row
-	frozen.Table = &t.Fork().Table
-	withFork := func(i int, do func(*table, piece) piece) {
-		f, pooled := b.forks.Get().(*table)
+	frozen := b.parser.snapshot() // meanwhile changes the current row
+	withFork := func(do func(*paymentParser)) {
+		f, pooled := b.forks.Get().(*paymentParser)
 		if !pooled {
 			f = frozen.fork()
 		}
 		defer b.forks.Put(f)
-		f.Table, f.signs = frozen.Table, frozen.signs
-		b.pieces[i] = do(f, b.pieces[i])
+		f.row.Table = frozen.row.Table
+		f.signs = frozen.signs
+		do(f)
 	}
 	parallel.For(1+len(b.pieces), func(i int) {
 		if i == 0 {
 			meanwhile()
 		} else {
-			withFork(i-1, (*table).draft)
+			withFork(func(f *paymentParser) { b.pieces[i-1] = f.draft(b.pieces[i-1]) })
 		}
 	})
-	parallel.For(len(b.pieces), func(i int) { withFork(i, (*table).lookUpAll) })
+	parallel.For(len(b.pieces), func(i int) {
+		withFork(func(f *paymentParser) { b.pieces[i] = f.parties.lookUpAll(b.pieces[i]) })
+	})
 	b.rest, b.first = b.pieces, line
 	b.taken = 0
 	b.size = min(2*b.size, maxBatch)
 }
 
 // draft parses the text of a piece in a fork, and reuses its memory.
-func (t *table) draft(old piece) piece {
-	text, signs := t.Fork(), t.signs
-	t.Table = &text.Table
-	p := &piece{text: old.text, drafts: old.drafts[:0],
+func (p *paymentParser) draft(old piece) piece {
+	text, signs := p.row.Fork(), p.signs
+	p.row.Table = &text.Table
+	next := &piece{text: old.text, drafts: old.drafts[:0],
 		cells: old.cells[:0], counters: old.counters[:0], mentions: old.mentions[:0]}
 	for line := range strings.Lines(string(old.text)) {
-		p.lines++
+		next.lines++
 		if !text.Parse(line[:len(line)-1]) {
 			continue
 		}
-		t.signs = signs
-		t.counters = t.counters[:0]
-		t.mentions = t.mentions[:0]
-		t.beginRow()
-		t.parsePayment()
-		if t.failed || t.signs != signs || !text.Neutral() {
+		p.signs = signs
+		p.row.counters = p.row.counters[:0]
+		p.parties.mentions = p.parties.mentions[:0]
+		p.row.begin()
+		p.parse()
+		if p.row.failed || p.signs != signs || !text.Neutral() {
 			continue
 		}
-		p.drafts = append(p.drafts, rowDraft{
-			row: t.parsed, line: p.lines - 1, size: len(line), cells: store(&p.cells, t.Row),
-			counters: store(&p.counters, t.counters), mentions: store(&p.mentions, t.mentions),
+		next.drafts = append(next.drafts, rowDraft{
+			parsedRow: p.parsed, line: next.lines - 1, size: len(line), cells: store(&next.cells, p.row.Row),
+			counters: store(&next.counters, p.row.counters), mentions: store(&next.mentions, p.parties.mentions),
 		})
 	}
-	return *p
+	return *next
 }
 
 // lookUpAll keeps the drafts of a piece for which lookUp succeeds.
-func (t *table) lookUpAll(p piece) piece {
-	t.known.prefetch(p.mentions)
+func (r *accountReader) lookUpAll(p piece) piece {
+	r.accounts.known.prefetch(p.mentions)
 	accepted := p.drafts[:0]
 	for i := range p.drafts {
-		if t.lookUp(&p.drafts[i]) {
+		if r.lookUp(&p.drafts[i]) {
 			accepted = append(accepted, p.drafts[i])
 		}
 	}
@@ -209,22 +212,22 @@ func (t *table) lookUpAll(p piece) piece {
 
 // lookUp finds the accounts of a draft that are known, in a fork. It fails if there is something to
 // note about a new one, since only its first row counts.
-func (t *table) lookUp(d *rowDraft) bool {
-	t.failed = false
-	t.counters = t.counters[:0]
+func (r *accountReader) lookUp(d *rowDraft) bool {
+	r.row.failed = false
+	r.row.counters = r.row.counters[:0]
 	known := true
 	for i := range d.mentions {
 		m := &d.mentions[i]
-		m.entry.account = t.known.find(m.entry).account
+		m.entry.account = r.accounts.known.find(m.entry).account
 		if m.entry.account == 0 {
 			known = false
-			t.admit(m)
+			r.admit(m)
 		}
 	}
 	if known {
 		d.resolve()
 	}
-	return !t.failed && len(t.counters) == 0
+	return !r.row.failed && len(r.row.counters) == 0
 }
 
 // resolve replaces the mentions by the indices that were found for them.
@@ -245,66 +248,44 @@ func store[T any](memory *[]T, list []T) []T {
 	return slices.Clip((*memory)[from:])
 }
 
-// fork returns a copy of the table with caches of its own.
-func (t *table) fork() *table {
-	f := new(*t)
-	f.forked = true
-	f.problems = new(ledger.Problems)
-	f.joined = nil
-	f.blanks = make(map[string]bool)
-	f.times = new(cell.NewClock(t.times.Time))
+// snapshot returns a copy of the parser that stays as it is while the original's cursor moves on.
+// It serves only as the template of forks.
+func (p *paymentParser) snapshot() *paymentParser {
+	s := new(*p)
+	s.row = new(*p.row)
+	s.row.Table = &p.row.Fork().Table
+	return s
+}
+
+// fork returns a copy of the parser with its own cursor, buffers and caches.
+func (p *paymentParser) fork() *paymentParser {
+	row := new(*p.row)
+	row.forked = true
+	row.problems = new(ledger.Problems)
+	row.blanks = make(map[string]bool)
+
+	f := new(*p)
+	f.row = row
+	f.parties.row = row
+	f.amounts.row = row
+	f.times.row = row
+	f.times.clock = new(cell.NewClock(p.times.clock.Time))
+	f.hasher.joined = nil
 	return f
 }
 
-// givesUp comes before each change that parsing makes to the network. It reports whether this is a
+// abortFork comes before each change that parsing makes to the network. It reports whether this is a
 // fork, which then leaves the row to the table.
-func (t *table) givesUp() bool {
-	t.failed = t.failed || t.forked
-	return t.forked
+func (c *cursor) abortFork() bool {
+	c.failed = c.failed || c.forked
+	return c.forked
 }
 
 // increment adds the current row to a counter of the network.
-func (t *table) increment(counter *int) {
-	if t.forked {
-		t.counters = append(t.counters, counter)
+func (c *cursor) increment(counter *int) {
+	if c.forked {
+		c.counters = append(c.counters, counter)
 	} else {
 		*counter++
 	}
-}
-
-// addDraft has the effect of addPayment on the line of a draft.
-func (t *table) addDraft(d *rowDraft) {
-	own := t.Row
-	t.Row = d.cells
-	t.failed = false
-	for _, counter := range d.counters {
-		*counter++
-	}
-	for i := range d.mentions {
-		m := &d.mentions[i]
-		if m.entry.account == 0 { // an earlier row of the batch may have added it
-			m.entry.account = t.known.find(m.entry).account
-		}
-		if m.entry.account == 0 {
-			m.entry.account = t.insert(*m)
-		}
-	}
-	d.resolve()
-	if !d.filtered && t.has(columns.Time) && t.times.MayBeMidnight() {
-		_, _, _ = t.readTime() // for the table's own clock; the fork has found no error
-	}
-	t.book(&d.row)
-	t.Row = own
-}
-
-// prefetchSlots is like [network.prefetch], for the slots of hash tables that drafts will need.
-//
-//go:noinline
-func (n *network) prefetchSlots(p *piece) (sum uint32) {
-	for i := range p.drafts {
-		if id := &p.drafts[i].identity; id.named {
-			sum += n.versions.shards[id.shard].touch(id.hash)
-		}
-	}
-	return sum + n.known.prefetch(p.mentions)
 }

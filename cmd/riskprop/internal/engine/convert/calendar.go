@@ -40,6 +40,9 @@ func (w *window) covers(d cell.Day) bool { return !w.before(d) && !w.after(d) }
 
 // ofFile returns the period that the name of a file tells.
 func (w *window) ofFile(name string) (cell.Day, error) {
+	if w.InFileName == "" {
+		return 0, nil
+	}
 	_, after, found := strings.Cut(name, w.InFileName)
 	end := strings.IndexFunc(after, func(r rune) bool { return r < '0' || r > '9' })
 	if end >= 0 {

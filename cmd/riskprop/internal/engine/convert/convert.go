@@ -30,6 +30,7 @@ import (
 	"math/big"
 	"runtime/debug"
 
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 )
@@ -70,40 +71,45 @@ func (e *InputError) Error() string { return e.Problems.First[0].Error() }
 // Run reads the tables and writes the folders of the banks. After an error, nothing is written.
 func Run(ctx context.Context, job Job) (*Result, error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(50)) // the payments have no pointers, so collecting is cheap
-	n := newNetwork(job.Mapping, job.Bank, job.Banks)
-	n.preset, n.days = job.Preset, job.Days
-	n.serial = job.Serial
+	n := newNetwork(job)
 	problems := new(ledger.Problems)
 	reading := progress{show: job.Progress, to: readingShare}
 	for i, path := range job.Files {
-		if err := read(ctx, job.Log, n, path, problems, reading.part("reading "+path, i, len(job.Files))); err != nil {
+		if err := n.read(ctx, job, path, problems, reading.part("reading "+path, i, len(job.Files))); err != nil {
 			return nil, err
 		}
 	}
 	job.Progress("adding up", readingShare)
 	if problems.Count == 0 {
-		if err := n.totals.check(job.ControlRows, job.ControlSum); err != nil {
+		if err := n.journal.totals.check(job.ControlRows, job.ControlSum); err != nil {
 			return nil, err
 		}
-		n.settle(problems)
+		n.settle(job.Days, problems)
 	}
 	banks := n.choose(job.Banks, problems)
 	if problems.Count > 0 {
 		return nil, &InputError{problems}
 	}
+	var records []*Record
 	for _, bank := range banks {
 		record, err := n.reconcile(bank, job.Previous, job.Invited)
 		if err != nil {
 			return nil, err
 		}
-		n.records[n.banks[bank]] = record
+		records = append(records, record)
 	}
-	n.finish()
+	sums := n.sumByPeriod(job.Days)
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	if err := n.write(job.Out, banks, progress{job.Progress, "writing " + job.Out, readingShare, 100}); err != nil {
+	folders := folderWriter{
+		mapping: n.mapping, banks: n.banks, accounts: n.accounts, kinds: n.kinds, sums: sums,
+		withAdjacent: n.journal.totals.fates[fateOutside].rows > 0,
+		withLabels:   n.layouts.hasColumn(columns.Label) || n.mapping.Accounts.Label != "",
+	}
+	writing := progress{job.Progress, "writing " + job.Out, readingShare, 100}
+	if err := folders.write(job.Out, banks, records, writing); err != nil {
 		return nil, err
 	}
-	return n.result(banks), nil
+	return n.result(banks, records, sums), nil
 }

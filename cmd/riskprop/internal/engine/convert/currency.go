@@ -2,13 +2,11 @@ package convert
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
 
 	"riskprop/cmd/riskprop/internal/engine/convert/cell"
-	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
 	"riskprop/party/ledger"
 	"riskprop/party/ledger/tabular"
@@ -26,7 +24,8 @@ func currencyIn(header string) (found string) {
 	for _, word := range headerWord.FindAllString(header, -1) {
 		bracketed := strings.Contains(header, "("+word+")") || strings.Contains(header, "["+word+"]")
 		sign := !config.IsCurrencyCode(strings.ToUpper(word))
-		if !cell.IsCurrency(word) || !plainCode.MatchString(word) && !(bracketed && (sign || config.IsCurrencyCode(word))) {
+		if !cell.IsCurrency(word) ||
+			!plainCode.MatchString(word) && !(bracketed && (sign || config.IsCurrencyCode(word))) {
 			continue
 		}
 		if !tabular.SameCurrency(found, word) { // such as "USD amount in EUR"
@@ -37,116 +36,31 @@ func currencyIn(header string) (found string) {
 	return found
 }
 
-// denomination is what a row says about the currency of an amount.
-type denomination struct {
-	column     int
-	cell, sign string // in the column of currencies, and beside the digits
+// currencies has the rates of a mapping, and what the tables have said about their currency.
+type currencies struct {
+	mapping  *config.Map
+	rates    map[string]config.Rate // by currency in upper case
+	first    *string                // the currency of the first payment, if there are no rates
+	disputed bool                   // a header and a row have named different currencies
+	hinted   string                 // the first currency that only a file's path has named
 }
 
-type rated struct {
-	denomination
-	rate config.Rate
-}
-
-// rate returns what the currency of an amount in the current row is worth, or 0 after a problem.
-func (t *table) rate(column int, number tabular.Number) config.Rate {
-	d := denomination{column, t.text(columns.Currency), number.Currency}
-	if t.has(columns.Currency) && t.Kind(t.Fields[column]) != tabular.Text {
-		d.sign = "" // a currency column counts for more than the format of a typed number
-	}
-	if t.lastRate.rate != 0 && t.lastRate.denomination == d {
-		return t.lastRate.rate
-	}
-	rate, cached := t.worth[d]
-	t.lastRate = rated{d, rate}
-	if cached || t.givesUp() {
-		return rate
-	}
-	d.cell, d.sign = strings.Clone(d.cell), strings.Clone(d.sign)
-	rate, err := t.rateOf(d)
-	if err == nil {
-		t.worth[d] = rate
-		return rate
-	}
-	if t.has(columns.Currency) && tabular.SameCurrency(d.sign, d.cell) {
-		column = columns.Currency
-	}
-	t.fail(column, err.Error())
-	return 0
-}
-
-// rateOf checks that the row, the header and the mapping name one currency, and returns its rate.
-func (t *table) rateOf(d denomination) (config.Rate, error) {
-	fallback := cmp.Or(t.layout.Currency, t.described.Currency)
-	stated, header := cmp.Or(d.cell, fallback), currencyIn(t.Header[t.Fields[d.column]])
-	name := cmp.Or(stated, header, d.sign)
-	disputed := cell.IsCurrency(name) && !tabular.SameCurrency(header, name)
-	t.disputed = t.disputed || disputed
-	converts := t.described.Rates != nil && t.listedRate(name) != config.OneRate
-	switch {
-	case !tabular.SameCurrency(d.sign, name):
-		return 0, fmt.Errorf("the row's currency is %s: correct one of the two", ledger.Quote(name))
-	case disputed && (converts || d.cell == "" || t.described.Base != ""):
-		return 0, fmt.Errorf("the header of the amounts says %s, and the row's currency is %s: "+
-			"if the amounts are converted already, remove currency from the mapping", header, name)
-	case name == "" && !t.has(columns.Currency):
-		t.notePathCurrency()
-		return config.OneRate, nil
-	case t.described.Rates == nil:
-		return config.OneRate, t.sole(cmp.Or(fallback, name), name, cmp.Or(d.sign, name))
-	}
-	if stated == "" && config.IsCurrencyCode(d.sign) {
-		name = d.sign
-	}
-	name, err := t.listedName(name)
-	rate, base := t.listedRate(name), t.resultCurrency()
-	switch {
-	case err != nil:
-		return 0, err
-	case rate == 0 && t.described.Base != "":
-		return 0, fmt.Errorf("the consortium counts in %s, and there is no rate for %s: have the operator add it to "+
-			"the invitation, or add it under rates", base, ledger.Quote(name))
-	case rate == 0 && t.has(columns.Currency):
-		return 0, errors.New("there is no rate for this currency: add it under rates")
-	case rate == 0, stated == "" && base == "" && rate != config.OneRate:
-		return 0, fmt.Errorf("the amounts are in %s: write its code under currency in the mapping, "+
-			"and what it is worth under rates", name)
-	case stated == "" && strings.EqualFold(name, base): // another rate is for the cents of another source
-		return config.OneRate, nil
-	}
-	return rate, nil
-}
-
-var pathWord = regexp.MustCompile(`[\pL\d]+`)
-
-// notePathCurrency notes a path such as payments_USD.csv among amounts in another currency. It is no
-// proof, since the amounts may be converted already.
-func (t *table) notePathCurrency() {
-	for _, code := range pathWord.FindAllString(strings.ToUpper(columns.LastElements(t.Name, 2)), -1) {
-		if !plainCode.MatchString(code) {
-			continue
+func newCurrencies(m *config.Map) *currencies {
+	rates := make(map[string]config.Rate)
+	for name, rate := range m.Rates {
+		name = config.FoldValue(name)
+		if other, twice := rates[name]; twice && other != rate {
+			rate = 0 // only the exact spelling tells them apart
 		}
-		t.hinted = cmp.Or(t.hinted, code)
-		if !tabular.SameCurrency(code, cmp.Or(t.resultCurrency(), t.hinted)) {
-			t.left.unconverted.addValue(t, code)
-			return
-		}
+		rates[name] = rate
 	}
+	return &currencies{mapping: m, rates: rates}
 }
 
-// inCents rounds a converted amount as the other bank has booked it, but not to nothing.
-func (m money) inCents() money {
-	const cent = 100
-	if rounded := (m + cent/2) / cent * cent; rounded > 0 {
-		return rounded
-	}
-	return m
-}
-
-// sole returns an error unless some names mean the currency of all earlier payments.
-func (n *network) sole(names ...string) error {
+// checkSingle returns an error unless some names mean the currency of all earlier payments.
+func (c *currencies) checkSingle(names ...string) error {
 	for _, name := range names {
-		first := *cmp.Or(n.currency, &name)
+		first := *cmp.Or(c.first, &name)
 		if config.FoldValue(name) != config.FoldValue(first) &&
 			(name == "" || first == "" || !tabular.SameCurrency(name, first)) {
 			return fmt.Errorf("this payment is in %s and the first in %s: map a column of currencies, "+
@@ -155,18 +69,18 @@ func (n *network) sole(names ...string) error {
 		if !config.IsCurrencyCode(strings.ToUpper(first)) { // kr fits both SEK and NOK, so keep the code
 			first = name
 		}
-		n.currency = &first
+		c.first = &first
 	}
 	return nil
 }
 
 // listedName returns the code under rates for which a sign stands, or else the name itself.
-func (n *network) listedName(name string) (string, error) {
-	if name == "" || n.listedRate(name) != 0 || config.IsCurrencyCode(strings.ToUpper(name)) {
+func (c *currencies) listedName(name string) (string, error) {
+	if name == "" || c.listedRate(name) != 0 || config.IsCurrencyCode(strings.ToUpper(name)) {
 		return name, nil
 	}
 	found := ""
-	for code := range n.rates {
+	for code := range c.rates {
 		if !tabular.SameCurrency(name, code) {
 			continue
 		}
@@ -179,29 +93,29 @@ func (n *network) listedName(name string) (string, error) {
 }
 
 // listedRate returns the rate that the mapping gives a currency, or 0.
-func (n *network) listedRate(text string) config.Rate {
-	rate, exact := n.described.Rates[text]
+func (c *currencies) listedRate(text string) config.Rate {
+	rate, exact := c.mapping.Rates[text]
 	if !exact && text != "GBp" { // pence
-		rate = n.rates[config.FoldValue(text)]
+		rate = c.rates[config.FoldValue(text)]
 	}
 	return rate
 }
 
-// resultCurrency returns the currency of the amounts that are written, or "" if it is unknown.
-func (n *network) resultCurrency() string {
-	name := *cmp.Or(n.currency, new(string))
-	for code, rate := range n.rates {
+// result returns the currency of the amounts that are written, or "" if it is unknown.
+func (c *currencies) result() string {
+	name := *cmp.Or(c.first, new(string))
+	for code, rate := range c.rates {
 		if rate != config.OneRate || !config.IsCurrencyCode(code) {
 			continue
 		}
 		if name != "" {
-			return n.described.Base
+			return c.mapping.Base
 		}
 		name = code
 	}
 	switch code := strings.ToUpper(name); {
-	case n.described.Base != "", n.disputed, !cell.IsCurrency(name), name == "GBp":
-		return n.described.Base
+	case c.mapping.Base != "", c.disputed, !cell.IsCurrency(name), name == "GBp":
+		return c.mapping.Base
 	case name == "€":
 		return "EUR"
 	case config.IsCurrencyCode(code):

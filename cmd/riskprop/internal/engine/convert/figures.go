@@ -3,7 +3,6 @@ package convert
 import (
 	"gonum.org/v1/gonum/floats"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/cell"
 	"riskprop/schema"
 )
 
@@ -38,41 +37,27 @@ func (f *flow) add(p payment) {
 // weight is Kish's effective sample size. Its floor lets a wrong unit show among very uneven amounts.
 func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(1, f.squares))) }
 
-// period returns the days that count, or only the first if they are unknown or more than a year.
-func (n *network) period() cell.Span {
-	s := n.counted
-	if !n.window.Start.IsZero() {
-		s.First = cell.DayOf(n.window.Start)
-	}
-	if !n.window.End.IsZero() {
-		s.Last = cell.DayOf(n.window.End)
-	}
-	if !n.window.hasDays() || s.Last < s.First || s.Last-s.First > 365 {
-		s.Last = s.First
-	}
-	return s
-}
-
 // measure returns the record of a bank. known has last month's accounts. The payments must still be
 // by day.
 func (n *network) measure(bank uint32, known *index) *Record {
-	r, period := n.totals.record(), n.period()
+	r, period := n.journal.totals.record(), n.journal.period()
+	r.Currency = n.currencies.result()
 	r.Daily = make([]float64, period.Last-period.First+1)
-	if n.described.Sources != nil {
-		r.Sources = n.totals.bySource(len(r.Daily))
+	if n.mapping.Sources != nil {
+		r.Sources = n.journal.totals.bySource(len(r.Daily))
 	}
-	byAccount, byBank := make([]uint32, len(n.accounts)), make([]float64, len(n.banks))
+	byAccount, byBank := make([]uint32, len(n.accounts.list)), make([]float64, len(n.banks.names))
 	var in, out flow
 	var cash float64
-	for _, p := range n.payments {
-		if !n.window.covers(p.day) || !n.involves(p, bank) {
+	for _, p := range n.journal.payments {
+		if !n.journal.window.covers(p.day) || !n.accounts.involves(p, bank) {
 			continue
 		}
 		rows := float64(p.rows)
 		r.Daily[max(0, min(p.day, period.Last)-period.First)] += rows
 		byAccount[p.source] += p.rows
 		byAccount[p.destination] += p.rows
-		switch from, to := n.bankAt[p.source], n.bankAt[p.destination]; {
+		switch from, to := n.accounts.bankAt[p.source], n.accounts.bankAt[p.destination]; {
 		case p.source == 0:
 			in.add(p)
 			if p.flags&notCash == 0 {
@@ -89,7 +74,7 @@ func (n *network) measure(bank uint32, known *index) *Record {
 		}
 	}
 	var accounts, several, old float64
-	for i, a := range n.all {
+	for i, a := range n.accounts.all {
 		if a.bank != bank || byAccount[i] == 0 {
 			continue
 		}
@@ -111,8 +96,8 @@ func (n *network) measure(bank uint32, known *index) *Record {
 	set(cashShare, cash, rows, cash)
 	set(recurring, several, accounts, several)
 	set(knownShare, old, accounts, old)
-	for other, name := range n.banks {
-		if n.directory.isMember(name) || n.described.Banks == nil && len(n.banks) <= schema.MaxMembers {
+	for other, name := range n.banks.names {
+		if n.banks.directory.isMember(name) || n.mapping.Banks == nil && len(n.banks.names) <= schema.MaxMembers {
 			set(bankShare+name, byBank[other], rows, byBank[other])
 		}
 	}

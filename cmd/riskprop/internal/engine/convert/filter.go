@@ -10,11 +10,11 @@ import (
 )
 
 // classify applies the conditions of the mapping to the current row.
-func (t *table) classify() (counts, reversal bool) {
+func (p *paymentParser) classify() (counts, reversal bool) {
 	column := columns.FirstCondition
 	met := func(list []config.Condition) (count int) {
 		for _, c := range list {
-			text := config.FoldValue(t.text(column))
+			text := config.FoldValue(p.row.text(column))
 			if slices.ContainsFunc(c.Values, func(pattern string) bool { return matches(pattern, text) }) ||
 				slices.Contains(c.Values, cell.AsWhole(text)) {
 				count++
@@ -23,14 +23,14 @@ func (t *table) classify() (counts, reversal bool) {
 		}
 		return count
 	}
-	m := t.layout
+	m := p.layout
 	if met(m.Only) < len(m.Only) || met(m.Skip) > 0 {
 		return false, false
 	}
 	reversal = met(m.Reversals) > 0
-	for _, field := range t.status {
-		if !reversal && cell.IsUnbooked(t.Row[field]) {
-			t.left.unbooked.addValue(t, t.Row[field])
+	for _, field := range p.row.status {
+		if !reversal && cell.IsUnbooked(p.row.Row[field]) {
+			p.findings.unbooked.addValue(p.row, p.row.Row[field])
 			break
 		}
 	}
@@ -53,4 +53,13 @@ func matches(pattern, text string) bool {
 		_, rest, ok = strings.Cut(rest, part)
 	}
 	return false
+}
+
+// lists reports whether a set of the mapping has a value.
+func lists(set map[string]bool, text string) bool {
+	if len(set) == 0 {
+		return false
+	}
+	text = config.FoldValue(text)
+	return set[text] || set[cell.AsWhole(text)]
 }

@@ -6,17 +6,16 @@ import (
 	"riskprop/party/ledger"
 )
 
-// counts are rows that were read, and those that are left out or noteworthy.
-type counts struct {
-	reversals int
+// findings counts the rows and accounts that were read in a way that the bank may not have meant.
+// [notes.warnOfRows] says what they mean.
+type findings struct {
+	placeholderIDs, floatIDs, paddedIDs, bankConflicts tally
+	withoutHolder, returns, undirected, unlistedD      tally
+	cashWithoutAccount, cashWithoutIBAN                tally
+	unbooked, unmarkedReversals, unconverted           tally
+	movedToUTC, unreadZone                             tally
 
-	far int // rows from before or after the margin
-
-	twice, unbooked, unmarked, unmatched, bothWays, conflicts, dummies, movedToUTC, unreadZone tally
-	floats, padded, deposits, cashless, domestic, overlaps, unconverted                        tally
-	nameless, twins, overruled, strangers, returns, undirected                                 tally
-
-	mirrored, unmatchedMoney float64
+	subaccounts bool // an id such as 41.1 has shown that 41.0 may be a subaccount, not a float
 }
 
 // tally counts rows and remembers the place of the first.
@@ -26,18 +25,18 @@ type tally struct {
 }
 
 // add counts the current row, and reports whether it is the first.
-func (c *tally) add(t *table) bool {
-	first := c.first == "" && !t.givesUp() // a fork must not read the count
+func (c *tally) add(row *cursor) bool {
+	first := c.first == "" && !row.abortFork() // a fork must not read the count
 	if first {
-		c.first = t.place()
+		c.first = row.place()
 	}
-	t.increment(&c.count)
+	row.increment(&c.count)
 	return first
 }
 
 // addValue is add for a row of which a value is shown too.
-func (c *tally) addValue(t *table, value string) {
-	if c.add(t) {
+func (c *tally) addValue(row *cursor, value string) {
+	if c.add(row) {
 		c.first += " (" + ledger.Quote(value) + ")"
 	}
 }

@@ -17,11 +17,11 @@ type countedFile struct {
 }
 
 // of returns the number of the current row.
-func (c *lineCount) of(t *table) int {
-	if c.files == nil || c.files[len(c.files)-1].name != t.Name {
-		c.files = append(c.files, countedFile{t.Name, c.last})
+func (c *lineCount) of(row *cursor) int {
+	if c.files == nil || c.files[len(c.files)-1].name != row.Name {
+		c.files = append(c.files, countedFile{row.Name, c.last})
 	}
-	c.last = c.files[len(c.files)-1].before + t.Line
+	c.last = c.files[len(c.files)-1].before + row.Line
 	return c.last
 }
 

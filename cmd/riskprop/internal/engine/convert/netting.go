@@ -115,31 +115,17 @@ const (
 	maxLookBack = 1000
 )
 
-// net counts once what is in two statements, and takes reversals off their payments.
-func (n *network) net() {
-	n.payments = addUp(n.payments, byPair)
-	for rest := n.payments; len(rest) > 0; {
-		size := 1
-		for size < len(rest) && rest[size].pair() == rest[0].pair() {
-			size++
-		}
-		pair := rest[:size]
-		rest = rest[size:]
-		n.dropMirrored(pair)
-		for i := range pair {
-			if r := &pair[i]; r.flags&reverses != 0 && r.amount > 0 {
-				n.reverse(r, upTo(pair, r.day))
-			}
-		}
-	}
-	n.drop(fateNetted, func(p payment) bool { return p.amount == 0 || p.flags&reverses != 0 })
-	n.drop(fateUnused, func(p payment) bool { return p.source == p.destination })
-	for _, p := range n.payments {
-		if k := &n.kinds[p.kind]; n.days && p.destination == 0 && (k.cashIn || k.cashOut) {
-			n.withdrawals = append(n.withdrawals, p)
-		}
-	}
-	n.drop(fateUnused, func(p payment) bool { return p.destination == 0 })
+// netter cancels out payments between the same two accounts: the second statement's copy of a
+// payment, and a reversal with its original.
+type netter struct {
+	window     *window
+	totals     *totals
+	reversalAt map[booking]string // the file and line of each reversal
+
+	mirrored       float64 // money that is in the statements of both payer and payee
+	unmatched      tally   // reversals that exceed the earlier payments
+	unmatchedMoney float64 // their excess
+	bothWays       tally   // reversals that fit a payment in either direction
 }
 
 // upTo returns the latest bookings of a pair that are not after a day.
@@ -149,7 +135,7 @@ func upTo(pair []payment, last cell.Day) []payment {
 }
 
 // dropMirrored removes the debits of a pair that the payee's statement has as credits.
-func (n *network) dropMirrored(pair []payment) {
+func (n *netter) dropMirrored(pair []payment) {
 	isDebit := func(p payment) bool { return p.flags&debited != 0 }
 	if len(pair) == 1 || !slices.ContainsFunc(pair, isDebit) {
 		return
@@ -164,7 +150,7 @@ func (n *network) dropMirrored(pair []payment) {
 				if c.source == d.source && c.flags == d.flags&^debited && c.day >= d.day-days &&
 					(!exact || c.amount == d.amount) {
 					m, count := min(d.amount, c.amount), min(d.count, c.count)
-					n.left.mirrored += m.float()
+					n.mirrored += m.float()
 					n.takeOff(d, m, count)
 					c.amount -= m
 					c.count -= count
@@ -181,7 +167,7 @@ func (n *network) dropMirrored(pair []payment) {
 }
 
 // takeOff nets a part of a payment. Its last row stays with the rest of the money.
-func (n *network) takeOff(p *payment, m money, count uint32) {
+func (n *netter) takeOff(p *payment, m money, count uint32) {
 	rows := min(count, p.rows-1)
 	p.amount -= m
 	p.count -= count
@@ -207,7 +193,7 @@ func fit(r, p *payment) int {
 }
 
 // reverse takes a reversal off the earlier payments that fit best, the latest first.
-func (n *network) reverse(r *payment, earlier []payment) {
+func (n *netter) reverse(r *payment, earlier []payment) {
 	where, relevant := n.reversalAt[r.booking], n.window.covers(r.day)
 	for r.amount > 0 {
 		var best *payment
@@ -228,13 +214,13 @@ func (n *network) reverse(r *payment, earlier []payment) {
 		}
 		if best == nil {
 			if relevant {
-				n.left.unmatched.addAt(where)
-				n.left.unmatchedMoney += r.amount.float()
+				n.unmatched.addAt(where)
+				n.unmatchedMoney += r.amount.float()
 			}
 			return
 		}
 		if bothWays {
-			n.left.bothWays.addAt(where)
+			n.bothWays.addAt(where)
 		}
 		r.source = best.source
 		r.destination = best.destination

@@ -34,7 +34,7 @@ func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record
 	if previous == "" {
 		return n.measure(bank, newIndex()), nil
 	}
-	name := n.banks[bank]
+	name := n.banks.names[bank]
 	if _, err := os.Stat(filepath.Join(previous, name)); err == nil || filepath.Base(previous) != name {
 		previous = filepath.Join(previous, name)
 	}
@@ -46,7 +46,7 @@ func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record
 	r := n.measure(bank, known)
 	maps.DeleteFunc(before.Figures, func(name string, _ Figure) bool {
 		member, isShare := strings.CutPrefix(name, bankShare)
-		return invited && isShare && !n.directory.isMember(member)
+		return invited && isShare && !n.banks.directory.isMember(member)
 	})
 	r.compare(before)
 	return r, nil

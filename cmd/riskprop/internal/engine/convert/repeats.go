@@ -40,12 +40,12 @@ type hashedRow struct {
 }
 
 // add adds the current row of a table.
-func (r *repeats) add(t *table, id identity) {
+func (r *repeats) add(row *cursor, id identity) {
 	if id.hash&r.mask != 0 {
 		return
 	}
 	s := &r.shards[id.shard]
-	s.pending = append(s.pending, hashedRow{id.hash, r.lines.of(t)})
+	s.pending = append(s.pending, hashedRow{id.hash, r.lines.of(row)})
 	r.pending++
 	if r.pending == maxPending {
 		r.check()

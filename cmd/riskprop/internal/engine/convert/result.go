@@ -1,11 +1,6 @@
 package convert
 
-import (
-	"math/big"
-	"slices"
-
-	"riskprop/party/parallel"
-)
+import "math/big"
 
 // Result says what a conversion read, left out and wrote.
 type Result struct {
@@ -60,76 +55,42 @@ type Folder struct {
 }
 
 // result summarises a conversion that wrote the folders of some banks.
-func (n *network) result(banks []uint32) *Result {
-	fates := &n.totals.fates
+func (n *network) result(banks []uint32, records []*Record, sums *periodSums) *Result {
+	j := n.journal
+	fates := &j.totals.fates
 	r := &Result{
 		Read:          fates[fateRead].rows,
 		Kept:          fates[fateKept].rows,
-		FirstDay:      n.window.format(n.counted.First),
-		LastDay:       n.window.format(n.counted.Last),
-		HasDays:       n.window.hasDays(),
-		Currency:      n.resultCurrency(),
-		LeftOut:       n.leftOut,
-		Reversals:     n.left.reversals,
-		Mirrored:      n.left.mirrored,
-		ExportedTwice: n.exportedTwice(fates[fateRead].rows),
-		Notes:         n.review(banks),
-		ControlSum:    n.totals.control.amount(),
+		FirstDay:      j.window.format(j.counted.First),
+		LastDay:       j.window.format(j.counted.Last),
+		HasDays:       j.window.hasDays(),
+		Currency:      n.currencies.result(),
+		LeftOut:       j.leftOut,
+		Reversals:     j.reversals,
+		Mirrored:      j.netter.mirrored,
+		ExportedTwice: n.duplicates.exportedTwice(fates[fateRead].rows),
+		Notes:         n.review(banks, sums),
+		ControlSum:    j.totals.control.amount(),
 	}
 	r.LeftOut.Filtered = fates[fateFiltered].rows
 	r.LeftOut.Repeated = fates[fateRepeated].rows
-	for fate, name := range n.totals.names() {
+	for fate, name := range j.totals.names() {
 		r.Totals = append(r.Totals, Total{name, fates[fate].rows, fates[fate].amount()})
 	}
-	if n.described.Sources != nil {
-		r.Sources = n.totals.delivered(n.described.Sources)
+	if n.mapping.Sources != nil {
+		r.Sources = j.totals.delivered(n.mapping.Sources)
 		r.SourceWarnings = n.sourceWarnings()
 	}
 	used := make(map[uint32]bool)
-	for _, bank := range banks {
+	for i, bank := range banks {
 		used[bank] = true
-		accounts, payments := n.count(bank)
-		r.Folders = append(r.Folders, Folder{n.banks[bank], accounts, payments, n.records[n.banks[bank]]})
+		accounts, payments := n.accounts.count(bank, sums.payments)
+		r.Folders = append(r.Folders, Folder{n.banks.names[bank], accounts, payments, records[i]})
 	}
-	for _, a := range n.all {
+	for _, a := range n.accounts.all {
 		r.Accounts++
 		used[a.bank] = true
 	}
 	r.Banks = len(used)
 	return r
-}
-
-// unlisted returns how many accounts of some banks are in no table of accounts, if there is one,
-// and the index of the first.
-func (n *network) unlisted(banks []uint32) (count int, first uint32) {
-	for i, a := range n.all {
-		if _, there := n.listed[i]; there || len(n.listed) == 0 || !slices.Contains(banks, a.bank) {
-			continue
-		}
-		count++
-		if count == 1 {
-			first = i
-		}
-	}
-	return count, first
-}
-
-// count returns the accounts and the added-up payments of a bank.
-func (n *network) count(bank uint32) (accounts, payments int) {
-	for _, a := range n.all {
-		if a.bank == bank {
-			accounts++
-		}
-	}
-	for _, count := range parallel.Map(len(n.payments), rangeSize, func(from, to int) (count int) {
-		for _, p := range n.payments[from:to] {
-			if n.involves(p, bank) {
-				count++
-			}
-		}
-		return count
-	}) {
-		payments += count
-	}
-	return accounts, payments
 }

@@ -21,6 +21,7 @@ import (
 // layout is one form of table, with what has been read in that form.
 type layout struct {
 	config.Source
+	preset string // the name of the mapping, if it is built in
 	clock  cell.Clock
 	kindOf map[string]uint16
 	sides  [2]int // rows of statements: credits and debits
@@ -28,8 +29,11 @@ type layout struct {
 	system int // the first layout with its name
 }
 
+// layouts are those of one mapping.
+type layouts []*layout
+
 // layoutsIn returns the layouts of a mapping. The one at its top also reads the tables of accounts.
-func layoutsIn(m *config.Map) (all []*layout) {
+func layoutsIn(m *config.Map, presetName string) (all layouts) {
 	sources := slices.Clone(m.Sources)
 	if m.Transactions != (config.TransactionColumns{}) || m.Accounts.ID != "" {
 		sources = append(sources, config.Source{Name: columns.MainSource, Map: *m})
@@ -37,7 +41,7 @@ func layoutsIn(m *config.Map) (all []*layout) {
 	for _, s := range sources {
 		t := m.Time
 		t.Layout, t.ExportZone = s.Time.Layout, cmp.Or(s.Time.ExportZone, t.ExportZone)
-		l := &layout{Source: s, clock: cell.NewClock(t), kindOf: make(map[string]uint16)}
+		l := &layout{Source: s, preset: presetName, clock: cell.NewClock(t), kindOf: make(map[string]uint16)}
 		l.system = slices.IndexFunc(sources, func(other config.Source) bool { return other.Name == s.Name })
 		if !s.AllCash {
 			l.kindOf[""] = 0
@@ -52,85 +56,85 @@ func (l *layout) oneSided() bool {
 	return l.Transactions.Counterparty == "" && l.Transactions.Source == ""
 }
 
-// maps reports whether any layout names a column of transactions.
-func (n *network) maps(column int) bool {
-	return slices.ContainsFunc(n.layouts, func(l *layout) bool {
+// hasColumn reports whether any layout names a column of transactions.
+func (all layouts) hasColumn(column int) bool {
+	return slices.ContainsFunc(all, func(l *layout) bool {
 		names, _ := columns.Names(&l.Map)
 		return names[column] != ""
 	})
 }
 
-// openAs opens a file in a layout. If only its columns do not fit, it also returns the closed table.
-func (n *network) openAs(l *layout, file string) (*table, error) {
+// open opens a file in a layout. If only its columns do not fit, it also returns the closed table.
+func (l *layout) open(file string) (*cursor, error) {
 	opened, err := tables.Open(file, columns.TableOptions(&l.Map))
 	if err != nil {
 		return nil, withRemedy(err)
 	}
-	t := &table{Table: opened, network: n, layout: l, blanks: make(map[string]bool)}
-	t.Binding, err = columns.Bind(&l.Source, t.Header)
-	if err == nil && t.Patterns != nil && !columns.MatchesPath(t.Patterns, file) {
-		err = fmt.Errorf("the path does not match files: %s", ledger.QuoteAll(t.Patterns))
+	c := &cursor{Table: opened, layout: l, blanks: make(map[string]bool)}
+	c.Binding, err = columns.Bind(&l.Source, c.Header)
+	if err == nil && c.Patterns != nil && !columns.MatchesPath(c.Patterns, file) {
+		err = fmt.Errorf("the path does not match files: %s", ledger.QuoteAll(c.Patterns))
 	}
-	if err == nil && !t.IsList && l.oneSided() && l.Files == nil && sniff.NamesSeveralParties(t.Header) {
+	if err == nil && !c.IsList && l.oneSided() && l.Files == nil && sniff.NamesSeveralParties(c.Header) {
 		err = errors.New("the table seems to name a second party: if not, give the source a pattern under files")
 	}
 	if err != nil {
-		return t, errors.Join(err, t.Close())
+		return c, errors.Join(err, c.Close())
 	}
-	return t, nil
+	return c, nil
 }
 
-// match opens a file in the layout that fits it.
-func (n *network) match(file string) (t *table, err error) {
-	l := n.layouts[0]
-	if n.described.Sources != nil {
-		l, err = n.bestLayout(file)
+// open opens a file in the layout that fits it.
+func (all layouts) open(file string, hasSources bool) (c *cursor, err error) {
+	l := all[0]
+	if hasSources {
+		l, err = all.best(file)
 		if err != nil {
 			return nil, err
 		}
 	}
-	t, err = n.openAs(l, file)
-	if t != nil && err != nil {
-		return nil, t.explain(err)
+	c, err = l.open(file)
+	if c != nil && err != nil {
+		return nil, c.explain(err)
 	}
-	return t, err
+	return c, err
 }
 
-// bestLayout tries the header of a file in each layout.
-func (n *network) bestLayout(file string) (*layout, error) {
+// best tries the header of a file in each layout.
+func (all layouts) best(file string) (*layout, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s: a mapping with sources cannot read a pipe: save the table as a file", file)
 	}
-	var fits []*table
+	var fits []*cursor
 	var reasons, header []string
 	var unreadable error
-	for _, l := range n.layouts {
-		t, err := n.openAs(l, file)
+	for _, l := range all {
+		c, err := l.open(file)
 		name := ledger.Quote(l.Name)
-		if t == nil {
+		if c == nil {
 			unreadable = err
 			continue
 		}
-		if len(t.Header) > len(header) {
-			header = t.Header
+		if len(c.Header) > len(header) {
+			header = c.Header
 		}
 		if l.Transactions == (config.TransactionColumns{}) {
 			name = "accounts"
 		}
 		if err == nil {
-			err = t.Close()
+			err = c.Close()
 		}
 		if err == nil {
-			fits = append(fits, t)
+			fits = append(fits, c)
 		} else {
 			reasons = append(reasons, fmt.Sprintf("%s: %v", name, err))
 		}
 	}
 	var best *layout
 	var names []string
-	for _, t := range fits {
-		if !slices.ContainsFunc(fits, func(other *table) bool { return t.YieldsTo(other.Binding) }) {
-			best = t.layout
+	for _, c := range fits {
+		if !slices.ContainsFunc(fits, func(other *cursor) bool { return c.YieldsTo(other.Binding) }) {
+			best = c.layout
 			names = append(names, best.Name)
 		}
 	}
@@ -149,21 +153,21 @@ func (n *network) bestLayout(file string) (*layout, error) {
 }
 
 // explain adds the place, the header and a remedy to an error of find.
-func (t *table) explain(err error) error {
+func (c *cursor) explain(err error) error {
 	hint := "; riskprop prepare --suggest FILE prints a mapping for it, and further layouts go under sources"
-	bankless, _ := columns.Names(&t.layout.Map)
+	bankless, _ := columns.Names(&c.layout.Map)
 	bankless[columns.SourceBank] = ""
 	bankless[columns.DestinationBank] = ""
 	bankless[columns.CounterpartyBank] = ""
-	if name := preset.Fitting(t.Header); name != "" {
+	if name := preset.Fitting(c.Header); name != "" {
 		hint = ", which fits --from " + name
-	} else if _, err := columns.Locate(t.Header, bankless); err == nil {
+	} else if _, err := columns.Locate(c.Header, bankless); err == nil {
 		hint = "; without source_bank, destination_bank and counterparty_bank in the mapping, " +
 			"banks are taken from the IBANs"
-	} else if tabular.LooksLikeData(t.Header) {
+	} else if tabular.LooksLikeData(c.Header) {
 		hint = `; if the file has no header, map its columns as "column 1" and so on`
 	} else if strings.ContainsFunc(err.Error(), func(r rune) bool { return r > 0x7f }) {
 		hint = "; if it is garbled, name the code page under encoding"
 	}
-	return fmt.Errorf("%s: %w; the header has %s%s", t.place(), err, ledger.QuoteAll(t.Header), hint)
+	return fmt.Errorf("%s: %w; the header has %s%s", c.place(), err, ledger.QuoteAll(c.Header), hint)
 }

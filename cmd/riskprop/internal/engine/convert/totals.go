@@ -1,18 +1,14 @@
 package convert
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/big"
 	"math/bits"
-	"slices"
 	"strconv"
 
-	"riskprop/cmd/riskprop/internal/engine/convert/columns"
 	"riskprop/party/config"
 	"riskprop/party/ledger/tabular"
-	"riskprop/party/parallel"
 )
 
 // total is a number of rows with their money, which may exceed 64 bits.
@@ -89,49 +85,6 @@ func (t *totals) addRow(fate int, m money) {
 func (t *totals) move(fate int, rows uint32, m money) {
 	t.fates[fateKept].add(-int(rows), -int64(m))
 	t.fates[fate].add(int(rows), int64(m))
-}
-
-// drop removes the payments that meet a condition, and accounts for them.
-func (n *network) drop(fate int, condition func(payment) bool) {
-	dropped := make([]total, len(n.payments)/rangeSize+1)
-	parts := parallel.Map(len(n.payments), rangeSize, func(from, to int) []payment {
-		var sum total
-		kept := slices.DeleteFunc(n.payments[from:to], func(p payment) bool {
-			met := condition(p)
-			if met {
-				sum.add(int(p.rows), int64(p.amount))
-			}
-			return met
-		})
-		dropped[from/rangeSize] = sum
-		return kept
-	})
-	n.payments = closeGaps(n.payments, parts)
-	for _, sum := range dropped {
-		n.totals.fates[fateKept].subtract(sum)
-		n.totals.fates[fate].addTotal(sum)
-	}
-}
-
-// filteredAmount returns the money of a row that does not count. Such a row may have an unreadable
-// amount, which is taken for 0, or a currency without a rate, which is not converted.
-func (t *table) filteredAmount() (sum money) {
-	for _, column := range []int{columns.Amount, columns.Debit, columns.Credit} {
-		number, err := tabular.ParseNumber(t.text(column), 0)
-		if err == tabular.ErrAmbiguous { // only then may the row affect how the column is read
-			number, err = t.Number(t.Fields[column])
-			if err != nil { // an earlier row of the batch may show the decimal mark
-				t.givesUp()
-			}
-		}
-		if err == nil {
-			t.parsed.written.addWritten(number)
-			name := cmp.Or(t.text(columns.Currency), t.layout.Currency, t.described.Currency)
-			m, _ := toMoney(number, cmp.Or(t.listedRate(name), config.OneRate))
-			sum = max(sum, m)
-		}
-	}
-	return sum
 }
 
 // check compares what was read with the control totals, either of which may be nil.

@@ -80,7 +80,8 @@ func CheckHeader(preset string, header, names []string, fields []int) (unknown [
 		column := slices.Index(fields, field)
 		switch {
 		case tabular.Column(set.foreign, name) >= 0,
-			column >= 0 && columns.Position(names[column]) >= 0 && !strings.Contains(tabular.Fold(name), set.positional):
+			column >= 0 && columns.Position(names[column]) >= 0 &&
+				!strings.Contains(tabular.Fold(name), set.positional):
 			return nil, fmt.Errorf("--from %s has no %s as column %d: %s",
 				preset, ledger.Quote(name), field+1, OtherDataSet)
 		case column < 0 && name != "" && tabular.Column(set.unused, name) < 0:

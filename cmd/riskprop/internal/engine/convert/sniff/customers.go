@@ -12,9 +12,10 @@ import (
 )
 
 // describesAccount matches the dates and numbers that a customer list may have.
-var describesAccount = cell.Matcher(`open|clos|birth|dob|since|onboard|review|^last($|[^s])|expir|start|snapshot|asof|` +
-	`ffnung|geb(urt|oorte)|seit|sinds|ouverture|naissance|balance|saldo|solde|stand$|limit|overdraft|income|` +
-	`turnover|expected|zip|post(al)?code|plz|score|risk|rate$`)
+var describesAccount = cell.Matcher(
+	`open|clos|birth|dob|since|onboard|review|^last($|[^s])|expir|start|snapshot|asof|` +
+		`ffnung|geb(urt|oorte)|seit|sinds|ouverture|naissance|balance|saldo|solde|stand$|limit|overdraft|income|` +
+		`turnover|expected|zip|post(al)?code|plz|score|risk|rate$`)
 
 // bookings returns the columns of dates and amounts that make a table look like one of transactions,
 // or nil. It is sure if their names or the file's say so too.

@@ -98,7 +98,8 @@ func generalPattern(elements ...string) string {
 // it is one, since they may lie outside the export.
 func listPattern(path string) string {
 	const depth = 4 // as in customers/year=2026/month=11/part-0
-	if pattern := generalPattern(strings.Split(columns.LastElements(path, depth), "/")...); namesList(sourceName(pattern)) {
+	pattern := generalPattern(strings.Split(columns.LastElements(path, depth), "/")...)
+	if namesList(sourceName(pattern)) {
 		return pattern
 	}
 	return generalPattern(filepath.Base(path))

@@ -252,8 +252,9 @@ var (
 		`amount|amt|betrag`, accountWords+"|creditor", isNumber, true)
 	directionRole = newRole(`afbij|sollhaben|deb[ie]tcredit|creditdeb[ie]t|cdtdbt|direction|^(sens|dc|cd|sh|drcr)$`,
 		`(ind(icator)?|flag|kennzeichen)$`, "", isDirection, false)
-	currencyRole = newRole(`currency|ccy|wae?hrung|munt(soort)?|valuta$|devise`, "", `orig|oorspr`, cell.IsCurrency, true)
-	timeRole     = newRole(
+	currencyRole = newRole(`currency|ccy|wae?hrung|munt(soort)?|valuta$|devise`, "", `orig|oorspr`,
+		cell.IsCurrency, true)
+	timeRole = newRole(
 		`dat(e|um)?|dt(tm)?$|time(stamp)?|tag$|^day|booked(at|on)?|valuta|^value(date|dt)|unix|epoch`,
 		bookedWords, `birth`, func(text string) bool { return isDate(text) || isUnix(text) }, true)
 	clockRole = newRole(`time(ofday)?|(uhr)?zeit|tijd|heure`, bookedWords, "",

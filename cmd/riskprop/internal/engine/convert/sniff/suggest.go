@@ -143,7 +143,7 @@ func (d *draft) transactions(own string) {
 	}
 }
 
-// columns.Currency also accepts names such as "US Dollar", but not the German Valuta, which is a date.
+// currency also accepts names such as "US Dollar", but not the German Valuta, which is a date.
 func (d *draft) currency(amount choice) choice {
 	byName := currencyRole
 	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }

@@ -49,7 +49,8 @@ func (s *sample) status() *profile {
 	if at := slices.IndexFunc(s.header, cell.IsStatusHeader); at >= 0 {
 		return s.columns[at]
 	}
-	refused := func(text string) bool { return cell.IsUnbooked(text) && !cell.IsPending(text) } // a review may be pending
+	// "Pending" alone proves nothing: it may be the status of a review.
+	refused := func(text string) bool { return cell.IsUnbooked(text) && !cell.IsPending(text) }
 	for _, c := range s.columns {
 		if c.isCode() && len(c.some(refused)) > 0 {
 			return c
@@ -114,7 +115,7 @@ func rowsDiffer(columns []*profile, a, b int) bool {
 	return !slices.Equal(values(a), values(b))
 }
 
-// columns.Account proposes the account of a statement whose rows leave it out as payer or payee.
+// holder proposes the account of a statement whose rows leave it out as payer or payee.
 func (d *draft) holder(payer, payee *profile, directed bool) *profile {
 	r := holderRole
 	r.not = func(name string) bool { return name == "id" || holderRole.not(name) || namesSide(name) }

@@ -56,3 +56,12 @@ func (m money) append(text []byte) []byte {
 }
 
 func (m money) float() float64 { return float64(m) / float64(unit) }
+
+// inCents rounds a converted amount as the other bank has booked it, but not to nothing.
+func (m money) inCents() money {
+	const cent = 100
+	if rounded := (m + cent/2) / cent * cent; rounded > 0 {
+		return rounded
+	}
+	return m
+}

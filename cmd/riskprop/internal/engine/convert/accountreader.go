@@ -1,0 +1,184 @@
+package convert
+
+import (
+	"fmt"
+	"hash/fnv"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/party/ledger"
+)
+
+// accountReader finds the accounts and banks that the current row names, and adds new ones.
+type accountReader struct {
+	row      *cursor
+	banks    *bankTable
+	accounts *accountTable
+	findings *findings
+	mentions []mention // in a fork: the accounts of the current row, which are looked up later
+}
+
+// account returns the index of the account in two columns of the current row.
+func (r *accountReader) account(idColumn, bankColumn int) uint32 {
+	k := key{id: r.row.id(idColumn)}
+	if !r.row.blank(bankColumn) {
+		k.bank = r.bankInColumn(bankColumn)
+		return r.accountAt(k)
+	}
+	switch code := cell.BankCodeOf(k.id); {
+	case r.banks.own != "" && r.row.IsList:
+		k.bank = r.ownBank()
+	case code != cell.BankCode{} && (r.banks.dealt == 0 || r.banks.mapping.Banks != nil),
+		r.row.text(bankColumn) != "", !r.row.IsList && r.row.has(columns.Account):
+		k.bank = r.bankWithCode(code)
+	case r.banks.own != "":
+		k.bank = r.ownBank()
+	case r.banks.dealt > 0:
+		hash := fnv.New32a()
+		_, _ = hash.Write([]byte(k.id)) // never fails
+		k.bank = hash.Sum32() % uint32(r.banks.dealt)
+	default:
+		r.row.fail(bankColumn, "the bank is missing")
+	}
+	return r.accountAt(k)
+}
+
+// accountAt returns the index of an account, and adds it if it is new.
+func (r *accountReader) accountAt(k key) uint32 {
+	m := mention{k, r.accounts.known.entry(k, 0)}
+	if r.row.forked {
+		r.mentions = append(r.mentions, m)
+		return firstMention + uint32(len(r.mentions)-1)
+	}
+	if i := r.accounts.known.find(m.entry).account; i != 0 || r.row.failed {
+		return i
+	}
+	r.admit(&m)
+	return r.accounts.insert(m)
+}
+
+// admit checks a new account, and readies it for insert.
+func (r *accountReader) admit(m *mention) {
+	r.checkBank(m.key)
+	r.checkID(m.id)
+	m.id = strings.Clone(m.id) // or else it would keep the whole row
+}
+
+// checkBank notes an account whose IBAN belongs to another member than its row says.
+func (r *accountReader) checkBank(k key) {
+	code := cell.BankCodeOf(k.id)
+	if code == (cell.BankCode{}) {
+		return
+	}
+	member, stated := r.banks.directory.byIBAN(code), r.banks.names[k.bank]
+	if member != "" && member != stated && r.findings.bankConflicts.add(r.row) {
+		r.findings.bankConflicts.first += fmt.Sprintf(" (%s, not %s)", ledger.Quote(stated), member)
+	}
+}
+
+// checkID notes a new id that may stand for no account, or may be a number that was mangled.
+func (r *accountReader) checkID(id string) {
+	_, fraction := cell.CutFraction(id)
+	switch repeated := strings.Trim(id, id[:1]) == ""; {
+	case repeated && len(id) >= 6 && strings.Contains("9Xx", id[:1]), repeated && id[0] == '0', id == "-1":
+		if r.row.layout.preset == "" { // simulators number their accounts from 0
+			r.findings.placeholderIDs.addValue(r.row, id)
+		}
+	case cell.AsWhole(id) != id:
+		r.findings.floatIDs.addValue(r.row, id)
+	case fraction != "" && !r.findings.subaccounts && !r.row.abortFork():
+		r.findings.subaccounts = true
+	}
+}
+
+// keyOf returns the key of an account of the current row.
+func (r *accountReader) keyOf(account uint32) key {
+	if account >= firstMention {
+		return r.mentions[account-firstMention].key
+	}
+	return key{r.accounts.list[account].bank, r.accounts.list[account].id}
+}
+
+// isForeign reports whether an account is known to be at another bank than the one of the tables.
+func (r *accountReader) isForeign(account uint32) bool {
+	if account == 0 {
+		return false
+	}
+	bank := r.keyOf(account).bank
+	return r.banks.own != "" && r.banks.names[bank] != r.banks.own && !r.banks.standIn[bank]
+}
+
+// ownBank returns the index of the bank whose tables these are.
+func (r *accountReader) ownBank() uint32 {
+	if bank, there := r.banks.byName[r.banks.own]; there || r.row.abortFork() {
+		return bank
+	}
+	return r.banks.index(r.banks.own)
+}
+
+// bankInColumn returns the bank that a column of the current row names.
+func (r *accountReader) bankInColumn(column int) uint32 {
+	if bank, there := r.banks.byText[r.row.text(column)]; there {
+		return bank
+	}
+	text := strings.Clone(r.row.clean(column))
+	if len(r.banks.byText) >= maxBanks {
+		r.row.fail(column, fmt.Sprintf("there are more than %d banks: is this the right column?", maxBanks))
+	}
+	if r.row.failed || r.row.abortFork() {
+		return 0
+	}
+	return r.banks.addText(text)
+}
+
+// bankWithCode returns the member with a bank code, or else a stand-in that placeAccounts resolves.
+func (r *accountReader) bankWithCode(c cell.BankCode) uint32 {
+	bank, there := r.banks.byCode[c]
+	if there || r.row.abortFork() {
+		return bank
+	}
+	return r.banks.addCode(c)
+}
+
+// namesHolder reports whether two columns of the current row have the statement's account.
+func (r *accountReader) namesHolder(column, bankColumn int) bool {
+	if r.row.blank(column) || r.row.blank(columns.Account) ||
+		cell.NormalAccountID(r.row.text(column)) != cell.NormalAccountID(r.row.text(columns.Account)) {
+		return false
+	}
+	return r.row.blank(bankColumn) || cell.IsIBAN(r.row.text(column)) || r.bankInColumn(bankColumn) == r.ownBank()
+}
+
+func (r *accountReader) namesOther(column, bankColumn int) bool {
+	return !r.row.blank(column) && !r.namesHolder(column, bankColumn)
+}
+
+// otherParty returns the account that a row of a statement names besides its own, or 0.
+func (r *accountReader) otherParty(f entryFlags) uint32 {
+	if !r.row.hasParties() {
+		if r.row.blank(columns.Counterparty) {
+			return 0
+		}
+		return r.account(columns.Counterparty, columns.CounterpartyBank)
+	}
+	payer := r.namesOther(columns.Source, columns.SourceBank)
+	payee := r.namesOther(columns.Destination, columns.DestinationBank)
+	debit := f&debited != 0
+	switch {
+	case payer && payee:
+		r.findings.withoutHolder.add(r.row)
+		payer = !debit
+	case !payer && !payee:
+		if r.row.blank(columns.Source) || r.row.blank(columns.Destination) {
+			return 0
+		}
+		return r.accountAt(key{r.ownBank(), r.row.id(columns.Account)}) // it pays itself
+	case payer == debit && f&reverses == 0: // a return keeps the parties of its original
+		r.findings.returns.add(r.row)
+	}
+	if payer {
+		return r.account(columns.Source, columns.SourceBank)
+	}
+	return r.account(columns.Destination, columns.DestinationBank)
+}

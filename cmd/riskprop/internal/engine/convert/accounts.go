@@ -1,0 +1,207 @@
+package convert
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/ledger"
+	"riskprop/party/parallel"
+)
+
+// key is the key of an account: an id is unique only within its bank.
+type key struct {
+	bank uint32
+	id   string
+}
+
+// account is an account with the money that came in. There can be more accounts than payments, so
+// it is small.
+type account struct {
+	id           string
+	cash, income float64 // paid in as cash, and by others
+	bank         uint32
+	line         uint32 // where it first receives money
+}
+
+// listed is what a table of accounts says.
+type listed struct {
+	score, funds string
+	business     int32
+	labelled     bool
+}
+
+// mention is an account that a row names, with its entry for the index.
+type mention struct {
+	key
+	entry slot
+}
+
+// accountTable numbers the accounts of all banks, and keeps what is known about each.
+type accountTable struct {
+	known    *index            // by bank and id; nil after freeze
+	listed   map[uint32]listed // accounts that are in a customer list
+	labelled map[uint32]bool   // accounts with a label, or with a transaction that has one
+	business map[string]int32  // numbers the lines of business; 0: not known
+	bankAt   []uint32          // after freeze: the bank of each account, close together for the CPU cache
+
+	_    [64]byte  // list grows while forks read known, so the two must not share a cache line
+	list []account // the first one stands for no account
+}
+
+func newAccountTable() *accountTable {
+	return &accountTable{
+		known: newIndex(), listed: make(map[uint32]listed), labelled: make(map[uint32]bool),
+		business: map[string]int32{"": 0}, list: make([]account, 1),
+	}
+}
+
+// insert adds an account, and returns its index.
+func (t *accountTable) insert(a mention) uint32 {
+	a.entry.account = uint32(len(t.list))
+	if len(t.list) == cap(t.list) {
+		t.list = parallel.Clone(t.list, 64+len(t.list)/3*4)
+	}
+	t.list = append(t.list, account{id: a.id, bank: a.bank})
+	t.known.put(a.entry)
+	return a.entry.account
+}
+
+// merge moves what is known of an account to its other entry, and leaves the first without an id.
+func (t *accountTable) merge(from, to uint32) {
+	a, b := &t.list[from], &t.list[to]
+	a.id = ""
+	b.cash += a.cash
+	b.line = cmp.Or(b.line, a.line)
+	if t.labelled[from] {
+		t.labelled[to] = true
+	}
+	if l, there := t.listed[from]; there {
+		t.listed[to] = l
+		delete(t.listed, from)
+	}
+}
+
+// all yields the accounts with their indices.
+func (t *accountTable) all(yield func(uint32, account) bool) {
+	for i, a := range t.list {
+		if a.id != "" && !yield(uint32(i), a) {
+			return
+		}
+	}
+}
+
+// findPadded notes the ids that another id at the same bank equals but for leading zeros.
+func (t *accountTable) findPadded(padded *tally) {
+	for _, a := range t.all {
+		for id := a.id; strings.HasPrefix(id, "0"); {
+			id = id[1:]
+			if t.known.get(key{a.bank, id}) != 0 {
+				padded.addAt("the form " + ledger.Quote(a.id) + " and " + ledger.Quote(id))
+			}
+		}
+	}
+}
+
+// place finds the banks of the accounts that are at a stand-in, from what the
+// other rows say
+// about the same account or bank code. Those that remain are outside the consortium.
+func (t *accountTable) place(banks *bankTable, payments []payment) []uint32 {
+	learned := banks.learnCodes(t.list, payments)
+	var members []uint32
+	for i, name := range banks.names {
+		if name == banks.own || banks.directory.isMember(name) {
+			members = append(members, uint32(i))
+		}
+	}
+	moved := make([]uint32, len(t.list))
+	for i := 1; i < len(t.list); i++ {
+		a := &t.list[i]
+		moved[i] = uint32(i)
+		if !banks.standIn[a.bank] {
+			continue
+		}
+		candidates := learned[cell.BankCodeOf(a.id)]
+		if len(candidates) != 1 {
+			candidates = slices.DeleteFunc(slices.Clone(members), func(bank uint32) bool {
+				return t.known.get(key{bank, a.id}) == 0
+			})
+		}
+		if len(candidates) != 1 {
+			continue
+		}
+		a.bank = candidates[0]
+		if same := t.known.get(key{a.bank, a.id}); same != 0 {
+			moved[i] = same
+			t.merge(uint32(i), same)
+		}
+	}
+	return moved
+}
+
+// freeze ends the adding and moving of accounts. It frees the index, which is large.
+func (t *accountTable) freeze() {
+	t.known = nil
+	t.bankAt = make([]uint32, len(t.list))
+	parallel.Each(len(t.list), rangeSize, func(i int) { t.bankAt[i] = t.list[i].bank })
+}
+
+// involves reports whether a payment has an account of a bank on at least one side.
+func (t *accountTable) involves(p payment, bank uint32) bool {
+	return p.destination > 0 && t.bankAt[p.destination] == bank ||
+		p.source > 0 && t.bankAt[p.source] == bank
+}
+
+// unlisted returns how many accounts of some banks are in no table of accounts, if there is one,
+// and the index of the first.
+func (t *accountTable) unlisted(banks []uint32) (count int, first uint32) {
+	for i, a := range t.all {
+		if _, there := t.listed[i]; there || len(t.listed) == 0 || !slices.Contains(banks, a.bank) {
+			continue
+		}
+		count++
+		if count == 1 {
+			first = i
+		}
+	}
+	return count, first
+}
+
+// count returns the accounts and the added-up payments of a bank.
+func (t *accountTable) count(bank uint32, all []payment) (accounts, payments int) {
+	for _, a := range t.all {
+		if a.bank == bank {
+			accounts++
+		}
+	}
+	for _, count := range parallel.Map(len(all), rangeSize, func(from, to int) (count int) {
+		for _, p := range all[from:to] {
+			if t.involves(p, bank) {
+				count++
+			}
+		}
+		return count
+	}) {
+		payments += count
+	}
+	return accounts, payments
+}
+
+// prefetched is the number of payments for one call of prefetch.
+const prefetched = 128
+
+// prefetch loads ids and banks into the CPU cache. They are scattered in memory, and only in a
+// loop as short as this do the cache misses overlap. The result keeps the loads from being removed.
+//
+//go:noinline
+func (t *accountTable) prefetch(payments []payment) (sum byte) {
+	for _, p := range payments {
+		for _, account := range [...]uint32{p.source, p.destination} {
+			if id := t.list[account].id; id != "" {
+				sum += id[0] + id[len(id)-1] + byte(t.bankAt[account]+t.list[account].bank)
+			}
+		}
+	}
+	return sum
+}

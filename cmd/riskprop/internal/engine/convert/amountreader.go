@@ -1,0 +1,167 @@
+package convert
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// amountReader reads the amounts of the current row, in the currency of the result.
+type amountReader struct {
+	row        *cursor
+	mapping    *config.Map
+	currencies *currencies
+	findings   *findings
+
+	rates    map[denomination]config.Rate // a cache for rate, which forks only read
+	lastRate rated                        // its latest entry, which saves most lookups
+	written  total                        // the current row's part of totals.control
+}
+
+// read returns the size and the sign of the amount in a column.
+func (r *amountReader) read(column int) (m money, negative bool) {
+	number, err := r.row.Number(r.row.Fields[column])
+	if err == nil {
+		rate := config.OneRate
+		if !r.row.IsList {
+			rate = r.rate(column, number)
+			r.written.addWritten(number)
+		} else if r.mapping.Currency != "" {
+			rate = cmp.Or(r.currencies.listedRate(r.mapping.Currency), rate)
+		}
+		m, err = toMoney(number, rate)
+		if r.mapping.Base != "" && rate != config.OneRate {
+			m = m.inCents()
+		}
+	}
+	if err != nil {
+		r.row.fail(column, withRemedy(err).Error())
+	}
+	return m, number.Negative && m > 0
+}
+
+// readFiltered returns the money of a row that does not count. Such a row may have an unreadable
+// amount, which is taken for 0, or a currency without a rate, which is not converted.
+func (r *amountReader) readFiltered() (sum money) {
+	for _, column := range []int{columns.Amount, columns.Debit, columns.Credit} {
+		number, err := tabular.ParseNumber(r.row.text(column), 0)
+		if err == tabular.ErrAmbiguous { // only then may the row affect how the column is read
+			number, err = r.row.Number(r.row.Fields[column])
+			if err != nil { // an earlier row of the batch may show the decimal mark
+				r.row.abortFork()
+			}
+		}
+		if err == nil {
+			r.written.addWritten(number)
+			name := cmp.Or(r.row.text(columns.Currency), r.row.layout.Currency, r.mapping.Currency)
+			m, _ := toMoney(number, cmp.Or(r.currencies.listedRate(name), config.OneRate))
+			sum = max(sum, m)
+		}
+	}
+	return sum
+}
+
+// denomination is what a row says about the currency of an amount.
+type denomination struct {
+	column     int
+	cell, sign string // in the column of currencies, and beside the digits
+}
+
+type rated struct {
+	denomination
+	rate config.Rate
+}
+
+// rate returns what the currency of an amount in the current row is worth, or 0 after a problem.
+func (r *amountReader) rate(column int, number tabular.Number) config.Rate {
+	d := denomination{column, r.row.text(columns.Currency), number.Currency}
+	if r.row.has(columns.Currency) && r.row.Kind(r.row.Fields[column]) != tabular.Text {
+		d.sign = "" // a currency column counts for more than the format of a typed number
+	}
+	if r.lastRate.rate != 0 && r.lastRate.denomination == d {
+		return r.lastRate.rate
+	}
+	rate, cached := r.rates[d]
+	r.lastRate = rated{d, rate}
+	if cached || r.row.abortFork() {
+		return rate
+	}
+	d.cell, d.sign = strings.Clone(d.cell), strings.Clone(d.sign)
+	rate, err := r.rateOf(d)
+	if err == nil {
+		r.rates[d] = rate
+		return rate
+	}
+	if r.row.has(columns.Currency) && tabular.SameCurrency(d.sign, d.cell) {
+		column = columns.Currency
+	}
+	r.row.fail(column, err.Error())
+	return 0
+}
+
+// rateOf checks that the row, the header and the mapping name one currency, and returns its rate.
+func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
+	fallback := cmp.Or(r.row.layout.Currency, r.mapping.Currency)
+	stated, header := cmp.Or(d.cell, fallback), currencyIn(r.row.Header[r.row.Fields[d.column]])
+	name := cmp.Or(stated, header, d.sign)
+	disputed := cell.IsCurrency(name) && !tabular.SameCurrency(header, name)
+	r.currencies.disputed = r.currencies.disputed || disputed
+	converts := r.mapping.Rates != nil && r.currencies.listedRate(name) != config.OneRate
+	switch {
+	case !tabular.SameCurrency(d.sign, name):
+		return 0, fmt.Errorf("the row's currency is %s: correct one of the two", ledger.Quote(name))
+	case disputed && (converts || d.cell == "" || r.mapping.Base != ""):
+		return 0, fmt.Errorf("the header of the amounts says %s, and the row's currency is %s: "+
+			"if the amounts are converted already, remove currency from the mapping", header, name)
+	case name == "" && !r.row.has(columns.Currency):
+		r.notePathCurrency()
+		return config.OneRate, nil
+	case r.mapping.Rates == nil:
+		return config.OneRate, r.currencies.checkSingle(cmp.Or(fallback, name), name, cmp.Or(d.sign, name))
+	}
+	if stated == "" && config.IsCurrencyCode(d.sign) {
+		name = d.sign
+	}
+	name, err := r.currencies.listedName(name)
+	rate, base := r.currencies.listedRate(name), r.currencies.result()
+	switch {
+	case err != nil:
+		return 0, err
+	case rate == 0 && r.mapping.Base != "":
+		return 0, fmt.Errorf("the consortium counts in %s, and there is no rate for %s: have the operator add it to "+
+			"the invitation, or add it under rates", base, ledger.Quote(name))
+	case rate == 0 && r.row.has(columns.Currency):
+		return 0, errors.New("there is no rate for this currency: add it under rates")
+	case rate == 0, stated == "" && base == "" && rate != config.OneRate:
+		return 0, fmt.Errorf("the amounts are in %s: write its code under currency in the mapping, "+
+			"and what it is worth under rates", name)
+	case stated == "" && strings.EqualFold(name, base): // another rate is for the cents of another source
+		return config.OneRate, nil
+	}
+	return rate, nil
+}
+
+var pathWord = regexp.MustCompile(`[\pL\d]+`)
+
+// notePathCurrency notes a path such as payments_USD.csv among amounts in another currency. It is no
+// proof, since the amounts may be converted already.
+func (r *amountReader) notePathCurrency() {
+	for _, code := range pathWord.FindAllString(strings.ToUpper(columns.LastElements(r.row.Name, 2)), -1) {
+		if !plainCode.MatchString(code) {
+			continue
+		}
+		r.currencies.hinted = cmp.Or(r.currencies.hinted, code)
+		if !tabular.SameCurrency(code, cmp.Or(r.currencies.result(), r.currencies.hinted)) {
+			r.findings.unconverted.addValue(r.row, code)
+			return
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package convert
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
+	"riskprop/crypto/fixed"
+	"riskprop/party/ledger"
+	"riskprop/party/ledger/tabular"
+)
+
+// listReader adds the rows of a customer list to the accounts.
+type listReader struct {
+	row      *cursor
+	parties  accountReader
+	amounts  amountReader
+	accounts *accountTable
+
+	sample         *sniff.List
+	repeatsAccount bool // an account has several rows
+}
+
+// add adds a row of a table of accounts. A joint account may have one for each holder.
+func (r *listReader) add() {
+	i := r.parties.account(columns.ListID, columns.ListBank)
+	if r.row.failed {
+		return
+	}
+	r.sample.Add(r.row.Table)
+	first, twice := r.accounts.listed[i]
+	a, l := &r.accounts.list[i], listed{score: strings.Clone(r.row.text(columns.ListScore))}
+	if r.row.has(columns.ListScore) {
+		x, err := tabular.ParseScore(l.score)
+		if err != nil || x < 0 || x > 1 {
+			r.row.fail(columns.ListScore, "a score is from 0 to 1")
+		}
+		l.score = strings.Replace(l.score, ",", ".", 1)
+		if _, err := fixed.ParseDecimal(l.score); err != nil || !cell.IsDigit(l.score[0]) {
+			l.score = strconv.FormatFloat(math.Round(x*1e15)/1e15, 'f', -1, 64)
+		}
+	}
+	if !r.row.blank(columns.ListFunds) {
+		funds, negative := r.amounts.read(columns.ListFunds)
+		if negative {
+			r.row.fail(columns.ListFunds, "own funds are not negative: write 0 for an overdraft")
+		}
+		if !twice {
+			a.cash += funds.float()
+		}
+		l.funds = string(funds.append(nil))
+	}
+	business := r.row.clean(columns.ListBusiness)
+	if _, there := r.accounts.business[business]; !there {
+		r.accounts.business[strings.Clone(business)] = int32(len(r.accounts.business))
+	}
+	l.business = r.accounts.business[business]
+	l.labelled = r.row.isPositive(columns.ListLabel, r.row.labelIn(columns.ListLabel))
+	if twice && l != first {
+		r.row.fail(columns.ListID,
+			"this account is there twice, with different values: keep one row, or make them agree")
+		return
+	}
+	r.repeatsAccount = r.repeatsAccount || twice
+	if l.labelled {
+		r.accounts.labelled[i] = true
+	}
+	r.accounts.listed[i] = l
+}
+
+// check refuses a customer list that is clearly a table of transactions, and warns if it may be.
+func (r *listReader) check(log Logger, hasSources bool) {
+	signs, found := r.sample.PaymentSigns(r.row.Fields)
+	if !found || r.row.Patterns != nil {
+		return
+	}
+	text := fmt.Sprintf("%s fits only the mapping's accounts, but has dates and amounts in %s, which do not count "+
+		"there: describe its payments under sources (riskprop prepare --suggest FOLDER drafts them), or name "+
+		"a customer list under accounts.files", r.row.Name, ledger.QuoteAll([]string{signs.Date, signs.Amount}))
+	sure := signs.Clear && !r.row.has(columns.ListScore) && !r.row.has(columns.ListFunds)
+	if !hasSources { // earlier releases accepted a list of loans with such a mapping
+		sure = sure && signs.NamedAsCash
+	}
+	if sure || r.repeatsAccount && !signs.NamedAsList {
+		r.row.problems.Addf("%s", text)
+	} else {
+		log.Warn("%s", text)
+	}
+}

@@ -1,0 +1,166 @@
+package convert
+
+import (
+	"runtime"
+	"slices"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/party/config"
+	"riskprop/party/parallel"
+)
+
+// journal holds the payments by day, and accounts for every row and all money that were read.
+type journal struct {
+	window      window
+	payments    []payment
+	withdrawals []payment // of cash; they count in no score, but the investigators' report shows them
+	netter      netter
+
+	exported   cell.Span // the days of all rows that pass the filters
+	counted    cell.Span // the days of the rows that count
+	latest     string    // the file and line of a row on the last counted day
+	onlyMargin bool      // all payments are in the margin
+
+	totals       totals
+	leftOut      LeftOut
+	reversals    int // rows
+	beyondMargin int // rows from before or after the margin
+}
+
+func newJournal(t config.Time) *journal {
+	j := &journal{window: newWindow(t)}
+	j.netter = netter{window: &j.window, totals: &j.totals, reversalAt: make(map[booking]string)}
+	return j
+}
+
+// countRow records why the current row is left out or netted, or else reports that it counts.
+func (j *journal) countRow(row *cursor, p payment, paidOut bool) (counts bool) {
+	j.exported.Add(p.day)
+	if j.window.covers(p.day) {
+		j.totals.source.inPeriod.add(p)
+	}
+	if w := &j.window; w.before(p.day+cell.Day(w.Margin)) || w.after(p.day-cell.Day(w.Margin)) {
+		j.beyondMargin++
+	}
+	switch {
+	case p.flags&reverses != 0:
+		j.reversals++
+	case j.window.before(p.day):
+		j.leftOut.Early++
+	case !j.window.covers(p.day):
+		j.leftOut.Late++
+	case p.amount == 0:
+		j.leftOut.ZeroAmount++
+	case paidOut:
+		j.leftOut.CashOut++
+	case p.destination == 0:
+		j.leftOut.NoDestination++
+	case p.source == p.destination:
+		j.leftOut.ToItself++
+	default:
+		if !j.counted.Set || p.day > j.counted.Last {
+			j.latest = row.place()
+		}
+		j.counted.Add(p.day)
+		return true
+	}
+	return false
+}
+
+// add adds the payment of the current row.
+func (j *journal) add(row *cursor, p payment) {
+	j.totals.addRow(fateKept, p.amount)
+	if p.flags&reverses != 0 && j.netter.reversalAt[p.booking] == "" {
+		j.netter.reversalAt[p.booking] = row.place()
+	}
+	capacity := cap(j.payments)
+	j.payments = collect(j.payments, p)
+	if cap(j.payments) > capacity && capacity > 1<<18 {
+		runtime.GC() // the last collection has seen both lists, and would let the heap grow accordingly
+	}
+}
+
+// renumber gives the payments the indices that their accounts have after [accountTable.place].
+func (j *journal) renumber(moved []uint32) {
+	for i := range j.payments {
+		p := &j.payments[i]
+		where, there := j.netter.reversalAt[p.booking]
+		p.source, p.destination = moved[p.source], moved[p.destination]
+		if there {
+			j.netter.reversalAt[p.booking] = where
+		}
+	}
+}
+
+// net counts once what is in two statements, and takes reversals off their payments.
+func (j *journal) net(kinds []kind, keepWithdrawals bool) {
+	j.payments = addUp(j.payments, byPair)
+	for rest := j.payments; len(rest) > 0; {
+		size := 1
+		for size < len(rest) && rest[size].pair() == rest[0].pair() {
+			size++
+		}
+		pair := rest[:size]
+		rest = rest[size:]
+		j.netter.dropMirrored(pair)
+		for i := range pair {
+			if r := &pair[i]; r.flags&reverses != 0 && r.amount > 0 {
+				j.netter.reverse(r, upTo(pair, r.day))
+			}
+		}
+	}
+	j.drop(fateNetted, func(p payment) bool { return p.amount == 0 || p.flags&reverses != 0 })
+	j.drop(fateUnused, func(p payment) bool { return p.source == p.destination })
+	for _, p := range j.payments {
+		if k := &kinds[p.kind]; keepWithdrawals && p.destination == 0 && (k.cashIn || k.cashOut) {
+			j.withdrawals = append(j.withdrawals, p)
+		}
+	}
+	j.drop(fateUnused, func(p payment) bool { return p.destination == 0 })
+}
+
+// drop removes the payments that meet a condition, and accounts for them.
+func (j *journal) drop(fate int, condition func(payment) bool) {
+	dropped := make([]total, len(j.payments)/rangeSize+1)
+	parts := parallel.Map(len(j.payments), rangeSize, func(from, to int) []payment {
+		var sum total
+		kept := slices.DeleteFunc(j.payments[from:to], func(p payment) bool {
+			met := condition(p)
+			if met {
+				sum.add(int(p.rows), int64(p.amount))
+			}
+			return met
+		})
+		dropped[from/rangeSize] = sum
+		return kept
+	})
+	j.payments = closeGaps(j.payments, parts)
+	for _, sum := range dropped {
+		j.totals.fates[fateKept].subtract(sum)
+		j.totals.fates[fate].addTotal(sum)
+	}
+}
+
+// period returns the days that count, or only the first if they are unknown or more than a year.
+func (j *journal) period() cell.Span {
+	s := j.counted
+	if !j.window.Start.IsZero() {
+		s.First = cell.DayOf(j.window.Start)
+	}
+	if !j.window.End.IsZero() {
+		s.Last = cell.DayOf(j.window.End)
+	}
+	if !j.window.hasDays() || s.Last < s.First || s.Last-s.First > 365 {
+		s.Last = s.First
+	}
+	return s
+}
+
+// withinMargin reports whether there are payments, and none is beyond the margin. That tells a bank
+// without payments in the period from the export of another month.
+func (j *journal) withinMargin(c calendar) bool {
+	return !c.Start.IsZero() && len(j.payments) > 0 && !slices.ContainsFunc(j.payments, func(p payment) bool {
+		first, last := c.near(p.day)
+		return first > last
+	})
+}

@@ -1,0 +1,140 @@
+package convert
+
+import (
+	"fmt"
+	"strings"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/cell"
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/cmd/riskprop/internal/engine/convert/preset"
+	"riskprop/party/ledger/tabular"
+)
+
+// parsedRow is what a row of transactions says, apart from all others.
+type parsedRow struct {
+	payment
+	written  total // see totals.control
+	identity identity
+	label    tabular.Label
+	filtered bool // by only and skip; the payment has only an amount
+	paidOut  bool
+}
+
+// paymentParser turns the current row of a table of transactions into a parsedRow. Its readers
+// interpret the cells, and the parser decides the payment's kind, direction and sides.
+type paymentParser struct {
+	row      *cursor
+	layout   *layout
+	kinds    *kindTable
+	findings *findings
+
+	hasher  rowHasher
+	parties accountReader
+	amounts amountReader
+	times   timeReader
+
+	signs  [2]struct{ positive, negative bool } // seen in this file on credits, and on debits
+	parsed parsedRow
+}
+
+// parse sets t.parsed. Forks run it too: see [table.givesUp].
+func (p *paymentParser) parse() {
+	p.amounts.written = total{}
+	p.parsed = parsedRow{identity: p.hasher.identify(p.row)}
+	r := &p.parsed
+	counts, marked := p.classify()
+	if !counts {
+		r.filtered = true
+		r.amount = p.amounts.readFiltered()
+		r.written = p.amounts.written
+		return
+	}
+	r.payment = payment{booking: booking{kind: p.kind()}, count: p.row.count(), rows: 1}
+	r.amount, r.flags = p.entry(&p.kinds.list[r.kind], marked)
+	r.written = p.amounts.written
+	r.day = p.times.day()
+	r.label = p.row.labelIn(columns.Label)
+	if p.row.has(columns.Account) {
+		r.paidOut = p.statementSides(&r.payment)
+	} else {
+		r.paidOut = p.paymentSides(&r.payment)
+	}
+}
+
+// statementSides sets the accounts of a row of a statement. Cash has one account, whatever the row
+// says of the other side, and the row's direction tells whether it is paid in or out.
+func (p *paymentParser) statementSides(pay *payment) (paidOut bool) {
+	k := &p.kinds.list[pay.kind]
+	debit := pay.flags&debited != 0
+	if pay.flags&reverses == 0 {
+		p.row.increment(&p.layout.sides[pay.flags&debited])
+	}
+	pay.destination = p.parties.accountAt(key{p.parties.ownBank(), p.row.id(columns.Account)})
+	if !k.cashIn && !k.cashOut {
+		pay.source = p.parties.otherParty(pay.flags)
+	} else if p.layout.oneSided() && !cell.IsIBAN(p.parties.keyOf(pay.destination).id) {
+		p.findings.cashWithoutIBAN.add(p.row)
+	}
+	if debit {
+		pay.source, pay.destination = pay.destination, pay.source
+	} else if pay.source == 0 && !k.cashIn {
+		pay.flags |= notCash
+	}
+	return debit && (k.cashIn || k.cashOut)
+}
+
+// paymentSides sets the accounts of a row that names payer and payee.
+func (p *paymentParser) paymentSides(pay *payment) (paidOut bool) {
+	k := &p.kinds.list[pay.kind]
+	paidOut = k.cashOut && !(k.cashIn && p.row.blank(columns.Source)) // a kind may be listed for both
+	if !p.row.blank(columns.Source) || k.cashIn && p.layout.CashFromSource && p.row.text(columns.SourceBank) != "" {
+		pay.source = p.parties.account(columns.Source, columns.SourceBank)
+	}
+	if !p.row.blank(columns.Destination) {
+		pay.destination = p.parties.account(columns.Destination, columns.DestinationBank)
+	}
+	switch {
+	case p.row.failed:
+	case paidOut:
+		pay.destination = 0
+	case k.cashIn && p.layout.CashFromSource:
+		pay.source, pay.destination = 0, pay.source
+	case k.cashIn:
+		pay.source = 0
+	case pay.source != 0:
+	case p.row.text(columns.Source) == "" && !p.row.blank(columns.SourceBank) && p.parties.isForeign(pay.destination):
+		p.row.fail(columns.Source, "an account id is missing")
+	case len(p.layout.CashIn) > 0,
+		p.row.text(columns.Source)+p.row.text(columns.SourceBank) != "" && !strings.EqualFold(k.name, "cash"):
+		pay.flags |= notCash
+	}
+	if (k.cashIn || k.cashOut) && pay.source == 0 && pay.destination == 0 {
+		p.findings.cashWithoutAccount.add(p.row)
+	}
+	return paidOut
+}
+
+func (p *paymentParser) kind() uint16 {
+	text := p.row.text(columns.Kind)
+	if kind, there := p.layout.kindOf[text]; there {
+		return kind
+	}
+	text = strings.Clone(p.row.clean(columns.Kind))
+	if len(p.kinds.list) > maxKinds {
+		p.row.fail(columns.Kind, fmt.Sprintf("there are more than %d kinds of transactions: is this the right column?",
+			maxKinds))
+	}
+	if !preset.AllowsKind(p.layout.preset, text) {
+		p.row.fail(columns.Kind, "--from "+p.layout.preset+" has no such kind: "+preset.OtherDataSet)
+	}
+	if p.row.failed || p.row.abortFork() {
+		return 0
+	}
+	k := kind{
+		name: text, suspect: p.layout.Reversals == nil && cell.IsReversal(text),
+		cashIn: p.layout.AllCash || lists(p.layout.CashIn, text), cashOut: lists(p.layout.CashOut, text),
+	}
+	index := p.kinds.index(k)
+	p.layout.kindOf[text] = index
+	return index
+}

@@ -1,0 +1,187 @@
+package convert
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"riskprop/cmd/riskprop/internal/engine/convert/columns"
+	"riskprop/cmd/riskprop/internal/engine/convert/preset"
+	"riskprop/cmd/riskprop/internal/engine/convert/sniff"
+	"riskprop/cmd/riskprop/internal/engine/tables"
+	"riskprop/party/config"
+	"riskprop/party/ledger"
+)
+
+// read adds the rows of a file to the network. What is wrong with the file goes to problems; the
+// error says that the run was stopped, or that the file could not be closed.
+func (n *network) read(ctx context.Context, job Job, path string, problems *ledger.Problems, step progress) error {
+	row, err := n.layouts.open(path, n.mapping.Sources != nil)
+	if err != nil {
+		problems.Add(err)
+		return nil
+	}
+	if err := checkTable(row, n.banks, job.Log); err != nil {
+		problems.Add(err)
+		return row.Close()
+	}
+	row.problems = problems
+	row.selectFields()
+	s := &scanner{row: row, log: job.Log, step: step}
+	if row.IsList {
+		err = n.readList(ctx, s)
+	} else {
+		err = n.readPayments(ctx, s, job.Serial)
+	}
+	return errors.Join(err, row.Close())
+}
+
+// checkTable refuses a table whose accounts have no bank, or that is not from the preset's data set.
+func checkTable(row *cursor, banks *bankTable, log Logger) error {
+	l := row.layout
+	// ListBank is the same column as SourceBank.
+	if banks.own == "" && (!row.has(columns.SourceBank) && banks.dealt == 0 || l.Transactions.Account != "") {
+		return fmt.Errorf("%s: the table does not say whose accounts these are: name the bank with --bank", row.Name)
+	}
+	if !row.ByName() && l.Header == nil && row.Header[0] != "column 1" && row.Format != tables.Parquet {
+		log.Say("%s is taken for a header. If it is data, write header: false in the mapping.", row.place())
+	}
+	if row.IsList || l.preset == "" {
+		return nil
+	}
+	unknown, err := preset.CheckHeader(l.preset, row.Header, row.Names, row.Fields)
+	if err != nil {
+		return fmt.Errorf("%s: %w", row.place(), err)
+	}
+	if unknown != nil {
+		log.Warn("%s: --from %s ignores the columns %s, which its data set does not have: perhaps %s",
+			row.Name, l.preset, ledger.QuoteAll(unknown), preset.OtherDataSet)
+	}
+	return nil
+}
+
+// readList reads a customer list.
+func (n *network) readList(ctx context.Context, s *scanner) error {
+	list := &listReader{
+		row: s.row, parties: n.newAccountReader(s.row), amounts: n.newAmountReader(s.row),
+		accounts: n.accounts, sample: sniff.NewList(s.row.Table),
+	}
+	err := s.scanList(ctx, list)
+	s.warnOfNotes()
+	list.check(s.log, n.mapping.Sources != nil)
+	return err
+}
+
+// readPayments reads a table of transactions.
+func (n *network) readPayments(ctx context.Context, s *scanner, serial bool) error {
+	row := s.row
+	fileDay, err := n.journal.window.ofFile(filepath.Base(row.Name))
+	if err != nil {
+		row.problems.Add(err)
+		return nil
+	}
+	if row.Format == tables.Parquet {
+		n.duplicates.repeats.partial = true
+	}
+	n.journal.totals.startFile(row.layout.Name)
+	row.layout.used = true
+
+	p := &paymentParser{
+		row: row, layout: row.layout, kinds: n.kinds, findings: n.findings,
+		hasher:  rowHasher{idSeeds: n.duplicates.versions.seeds, rowSeed: n.duplicates.repeats.seed},
+		parties: n.newAccountReader(row),
+		amounts: n.newAmountReader(row),
+		times: timeReader{
+			row: row, findings: n.findings, clock: &row.layout.clock, fileDay: fileDay, dateForms: new([2]tally),
+		},
+	}
+	b := &booker{
+		row: row, times: &p.times, journal: n.journal, accounts: n.accounts, kinds: n.kinds, findings: n.findings,
+		checker:     duplicateChecker{row: row, layouts: n.layouts, seen: n.duplicates},
+		needsScores: n.mapping.Accounts.Score != "",
+	}
+	err = s.scanPayments(ctx, p, b, serial)
+	s.warnOfNotes()
+	p.times.warnOfMixedForms(s.log)
+	b.checker.compareDays()
+	return err
+}
+
+func (n *network) newAccountReader(row *cursor) accountReader {
+	return accountReader{row: row, banks: n.banks, accounts: n.accounts, findings: n.findings}
+}
+
+func (n *network) newAmountReader(row *cursor) amountReader {
+	return amountReader{row: row, mapping: n.mapping, currencies: n.currencies, findings: n.findings,
+		rates: make(map[denomination]config.Rate)}
+}
+
+// scanner passes over the rows of a table and shows the progress, until the table ends, the run is
+// stopped, or there are too many problems.
+type scanner struct {
+	row  *cursor
+	log  Logger
+	step progress
+	rows int
+}
+
+func (s *scanner) scanList(ctx context.Context, list *listReader) error {
+	s.step.report(0, 1)
+	for s.proceed(ctx) {
+		if !s.row.next(list.add) {
+			return nil
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// scanPayments books the drafts of the forks, and has the main parser read the lines between them.
+func (s *scanner) scanPayments(ctx context.Context, p *paymentParser, b *booker, serial bool) error {
+	add := func() {
+		p.parse()
+		if !s.row.failed {
+			b.book(&p.parsed)
+		}
+	}
+	ahead := &batch{row: s.row, parser: p, prefetch: b.prefetchSlots, serial: serial, size: firstBatch}
+	s.step.report(0, 1)
+	for s.proceed(ctx) {
+		for d := range ahead.drafts {
+			b.bookDraft(d)
+			if !s.proceed(ctx) {
+				return context.Cause(ctx)
+			}
+		}
+		if !s.row.next(add) {
+			return nil
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// maxProblems ends the reading, so that a wrong mapping of a large table is refused quickly.
+const maxProblems = 10_000
+
+// proceed counts the next row, and reports whether to read it.
+func (s *scanner) proceed(ctx context.Context) bool {
+	const reportEvery = 1 << 15
+	s.rows++
+	if count := s.row.problems.Count; count >= maxProblems {
+		s.log.Detail("%s: reading stops here, after %d problems", s.row.place(), count)
+		return false
+	}
+	if s.rows%reportEvery != 0 {
+		return true
+	}
+	s.step.activity = fmt.Sprintf("reading %s: %d rows", s.row.Name, s.rows)
+	s.step.report(s.row.Progress())
+	return ctx.Err() == nil
+}
+
+// warnOfNotes passes on what the table's reader has noticed, such as a skipped line of totals.
+func (s *scanner) warnOfNotes() {
+	for _, note := range s.row.Notes() {
+		s.log.Warn("%s", note)
+	}
+}
