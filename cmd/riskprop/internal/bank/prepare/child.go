@@ -51,10 +51,10 @@ func answer(ctx context.Context, u *ui.UI, r export.Request) (reply export.Reply
 	for _, a := range totals.Alarms {
 		reply.Alarms = append(reply.Alarms, a.Message)
 	}
-	if r.Previous == "" && result.ExportedTwice { // otherwise the comparison shows it
+	if r.Previous == "" && result.ExportedTwice { // with a previous month, the comparison raises the alarm
 		reply.Alarms = append(reply.Alarms, "a quarter or more of the rows repeat earlier ones, and two files have "+
 			"the same payments; likely cause: a corrected file lies beside the one that it replaces")
 	}
-	totals.Alarms = nil // or the report repeats them as warnings
+	totals.Alarms = nil // they are in the reply, and the report would repeat them as warnings
 	return reply, report(u, r.Out, result)
 }

@@ -67,7 +67,7 @@ func (o Options) Run(ctx context.Context, u *ui.UI) error {
 	return report(u, string(o.Out), result)
 }
 
-// convert writes the folders of the banks, and returns what there is to report on.
+// convert loads the mapping, and has the banks' folders written.
 func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	show func(activity string, percent int)) (*convert.Result, error) {
 	mapping, err := preset.Load(o.From)
@@ -101,7 +101,8 @@ func (o Options) convert(ctx context.Context, u *ui.UI, files []string,
 	return result, nil
 }
 
-// complete gives a mapping what the invitation and the month say.
+// complete adds the invitation's bank codes, time zone and currency, and the month's dates, to a
+// mapping.
 func (o Options) complete(mapping *config.Map) error {
 	v, err := config.Load(o.Invitation, config.ParseInvitation)
 	if err != nil {

@@ -19,7 +19,8 @@ type accountReader struct {
 	mentions []mention // in a fork: the accounts of the current row, which are looked up later
 }
 
-// account returns the index of the account in two columns of the current row.
+// account returns the index of the account whose id and bank are in two columns of the current row.
+// Without a bank there, the IBAN or the owner of the tables decides.
 func (r *accountReader) account(idColumn, bankColumn int) uint32 {
 	k := key{id: r.row.id(idColumn)}
 	if !r.row.blank(bankColumn) {
@@ -58,11 +59,11 @@ func (r *accountReader) accountAt(k key) uint32 {
 	return r.accounts.insert(m)
 }
 
-// admit checks a new account, and readies it for insert.
+// admit checks a new account for findings, and copies its id for [accountTable.insert].
 func (r *accountReader) admit(m *mention) {
 	r.checkBank(m.key)
 	r.checkID(m.id)
-	m.id = strings.Clone(m.id) // or else it would keep the whole row
+	m.id = strings.Clone(m.id) // a substring would keep the whole row in memory
 }
 
 // checkBank notes an account whose IBAN belongs to another member than its row says.
@@ -132,7 +133,8 @@ func (r *accountReader) bankInColumn(column int) uint32 {
 	return r.banks.addText(text)
 }
 
-// bankWithCode returns the member with a bank code, or else a stand-in that placeAccounts resolves.
+// bankWithCode returns the member with a bank code, or else a stand-in that [accountTable.place]
+// resolves.
 func (r *accountReader) bankWithCode(c cell.BankCode) uint32 {
 	bank, there := r.banks.byCode[c]
 	if there || r.row.abortFork() {
@@ -141,7 +143,8 @@ func (r *accountReader) bankWithCode(c cell.BankCode) uint32 {
 	return r.banks.addCode(c)
 }
 
-// namesHolder reports whether two columns of the current row have the statement's account.
+// namesHolder reports whether the id and the bank in two columns are those of the account whose
+// statement this is.
 func (r *accountReader) namesHolder(column, bankColumn int) bool {
 	if r.row.blank(column) || r.row.blank(columns.Account) ||
 		cell.NormalAccountID(r.row.text(column)) != cell.NormalAccountID(r.row.text(columns.Account)) {

@@ -25,7 +25,7 @@ type account struct {
 	line         uint32 // where it first receives money
 }
 
-// listed is what a table of accounts says.
+// listed is what a customer list says about an account.
 type listed struct {
 	score, funds string
 	business     int32
@@ -68,7 +68,8 @@ func (t *accountTable) insert(a mention) uint32 {
 	return a.entry.account
 }
 
-// merge moves what is known of an account to its other entry, and leaves the first without an id.
+// merge combines two entries that have turned out to be one account. The entry from loses its id,
+// which marks it as unused.
 func (t *accountTable) merge(from, to uint32) {
 	a, b := &t.list[from], &t.list[to]
 	a.id = ""
@@ -92,7 +93,7 @@ func (t *accountTable) all(yield func(uint32, account) bool) {
 	}
 }
 
-// findPadded notes the ids that another id at the same bank equals but for leading zeros.
+// findPadded counts the pairs of ids at one bank that differ only in leading zeros.
 func (t *accountTable) findPadded(padded *tally) {
 	for _, a := range t.all {
 		for id := a.id; strings.HasPrefix(id, "0"); {
@@ -104,9 +105,9 @@ func (t *accountTable) findPadded(padded *tally) {
 	}
 }
 
-// place finds the banks of the accounts that are at a stand-in, from what the
-// other rows say
-// about the same account or bank code. Those that remain are outside the consortium.
+// place moves accounts from a stand-in to their real bank, if other rows name the bank of the same
+// account or bank code. The rest count as outside the consortium. It returns the new index of each
+// account, which differs if the real bank had the account already.
 func (t *accountTable) place(banks *bankTable, payments []payment) []uint32 {
 	learned := banks.learnCodes(t.list, payments)
 	var members []uint32
@@ -153,8 +154,8 @@ func (t *accountTable) involves(p payment, bank uint32) bool {
 		p.source > 0 && t.bankAt[p.source] == bank
 }
 
-// unlisted returns how many accounts of some banks are in no table of accounts, if there is one,
-// and the index of the first.
+// unlisted returns how many accounts of some banks are missing from the customer lists, and the
+// index of the first. Without any list, the count is 0.
 func (t *accountTable) unlisted(banks []uint32) (count int, first uint32) {
 	for i, a := range t.all {
 		if _, there := t.listed[i]; there || len(t.listed) == 0 || !slices.Contains(banks, a.bank) {
@@ -168,7 +169,7 @@ func (t *accountTable) unlisted(banks []uint32) (count int, first uint32) {
 	return count, first
 }
 
-// count returns the accounts and the added-up payments of a bank.
+// count returns how many accounts a bank has, and how many of all payments involve it.
 func (t *accountTable) count(bank uint32, all []payment) (accounts, payments int) {
 	for _, a := range t.all {
 		if a.bank == bank {

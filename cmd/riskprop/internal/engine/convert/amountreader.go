@@ -143,7 +143,7 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 	case rate == 0, stated == "" && base == "" && rate != config.OneRate:
 		return 0, fmt.Errorf("the amounts are in %s: write its code under currency in the mapping, "+
 			"and what it is worth under rates", name)
-	case stated == "" && strings.EqualFold(name, base): // another rate is for the cents of another source
+	case stated == "" && strings.EqualFold(name, base): // a rate other than 1 is meant for a source in cents
 		return config.OneRate, nil
 	}
 	return rate, nil
@@ -151,8 +151,8 @@ func (r *amountReader) rateOf(d denomination) (config.Rate, error) {
 
 var pathWord = regexp.MustCompile(`[\pL\d]+`)
 
-// notePathCurrency notes a path such as payments_USD.csv among amounts in another currency. It is no
-// proof, since the amounts may be converted already.
+// notePathCurrency notes a path such as payments_USD.csv if the result is in another currency. That
+// deserves only a warning, since the amounts may be converted already.
 func (r *amountReader) notePathCurrency() {
 	for _, code := range pathWord.FindAllString(strings.ToUpper(columns.LastElements(r.row.Name, 2)), -1) {
 		if !plainCode.MatchString(code) {

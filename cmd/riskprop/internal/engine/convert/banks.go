@@ -125,7 +125,7 @@ func (b *bankTable) dealTo(count int) {
 	}
 }
 
-// index returns the index of a bank.
+// index returns the index of a bank, and adds the bank if it is new.
 func (b *bankTable) index(bank string) uint32 {
 	i, there := b.byName[bank]
 	if !there {
@@ -165,9 +165,9 @@ func (b *bankTable) addCode(c cell.BankCode) (bank uint32) {
 	return bank
 }
 
-// learnCodes returns up to two banks with which each bank code has appeared. If nothing tells the
-// codes of the bank whose tables these are, it infers them: every payment has a customer
-// on one side.
+// learnCodes returns, for each bank code in an IBAN, up to two banks that rows have named beside
+// it. If no row shows a code of the own bank, it infers those codes from the rule that every
+// payment has one of that bank's customers on one side.
 func (b *bankTable) learnCodes(accounts []account, payments []payment) map[cell.BankCode][]uint32 {
 	learned, ownKnown := make(map[cell.BankCode][]uint32), b.own == ""
 	for _, a := range accounts[1:] {
@@ -204,7 +204,8 @@ func (b *bankTable) otherNames() string {
 	return ledger.QuoteAll(slices.DeleteFunc(slices.Clone(b.names), func(name string) bool { return name == b.own }))
 }
 
-// largest returns the banks with the most sizes, or the one whose tables these are.
+// largest returns up to count banks with the most accounts. If the tables are those of one bank, it
+// returns only that bank.
 func (b *bankTable) largest(count int, accounts *accountTable) []uint32 {
 	if b.own != "" {
 		return []uint32{b.index(b.own)}

@@ -11,22 +11,25 @@ import (
 	"riskprop/party/parallel"
 )
 
-// Forks of a table parse the lines ahead concurrently, and the table takes their drafts in order. A
-// fork only reads the network. It lists accounts and counts in the draft, and leaves a line to the
-// table if it has a problem or would change anything else, as a new bank or kind does. The result is
-// the same as if the table had parsed all lines.
+// Text tables are parsed concurrently. A fork is a copy of the main parser that turns lines ahead
+// of the cursor into drafts, which the booker then books in order. A fork writes no shared state:
+// it lists in the draft the accounts to add and the counters to increment. If a line has a problem
+// or needs another change, such as a new bank or kind, the fork leaves it to the main parser. The
+// result is the same as if the main parser had read all lines.
 //
-// If every line of a batch has a draft, the forks parse the next batch while the table takes these.
-// So parsePayment must read nothing that addDraft writes. Accounts are looked up while the table rests.
+// If every line of a batch has a draft, the forks parse the next batch while this one is booked. So
+// paymentParser.parse must read nothing that booker.bookDraft writes. The index of accounts is such
+// state, so the forks look accounts up in a second pass, during which nothing is booked.
 
-// Sizes in bytes. The first batches are small, since most of their rows bring something new.
+// Sizes in bytes. The first batches are small, since many early rows have a new bank or kind, and
+// would be parsed twice.
 const (
 	firstBatch = 1 << 12
 	maxBatch   = 1 << 19
 	pieceSize  = 1 << 14 // for one fork
 )
 
-// rowDraft is what a fork makes of a line.
+// rowDraft is a line that a fork has parsed, with the changes that booking it must make.
 type rowDraft struct {
 	parsedRow
 	line     int // within its piece, from 0
@@ -36,7 +39,8 @@ type rowDraft struct {
 	mentions []mention // see firstMention
 }
 
-// firstMention stands for the account rowDraft.mentions[0]. A row has at most two.
+// firstMention is the placeholder that a draft has instead of the index of the account mentions[0].
+// The next number stands for mentions[1]; a row names at most two accounts.
 const firstMention = 1<<32 - 2
 
 // piece is a run of whole lines, with the drafts of those that a fork has accepted.
@@ -61,14 +65,14 @@ type batch struct {
 	forks  sync.Pool
 	size   int     // of the next batch
 	pieces []piece // of this batch
-	spare  []piece // the memory of the one before
-	rest   []piece // not yet passed
+	spare  []piece // those of the previous batch, whose memory is reused
+	rest   []piece // those that the cursor has not passed yet
 	first  int     // the line on which rest begins
-	taken  int     // drafts of rest[0] that are passed
+	taken  int     // the number of drafts of rest[0] that it has passed
 }
 
-// drafts passes over lines and yields their drafts, up to a line that the table has to read. The
-// loop's body may run on another goroutine, beside the forks.
+// drafts advances the cursor and yields the draft of each line, up to a line that the main parser
+// has to read. The loop's body may run on another goroutine, concurrently with the forks.
 func (b *batch) drafts(yield func(*rowDraft) bool) {
 	for more := !b.serial; more; {
 		text, line := b.row.Unread()
@@ -94,7 +98,8 @@ func (b *batch) drafts(yield func(*rowDraft) bool) {
 	}
 }
 
-// yieldLine yields the draft of the next line. It fails if there is none.
+// yieldLine yields the draft of the next line. It returns false if the line has none, or if yield
+// does.
 func (b *batch) yieldLine(line int, yield func(*rowDraft) bool) bool {
 	drafts := b.rest[0].drafts
 	if line == b.first {
@@ -133,7 +138,8 @@ func (b *batch) yieldRest(yield func(*rowDraft) bool) (more bool) {
 	return more
 }
 
-// fill replaces the drafts by those of the unread text, and calls meanwhile beside the parsing.
+// fill replaces the drafts by those of the unread text. The function meanwhile runs concurrently
+// with the parsing, and ends before the accounts are looked up.
 func (b *batch) fill(meanwhile func()) {
 	unread, line := b.row.Unread()
 	b.pieces, b.spare = b.spare[:0], b.pieces
@@ -170,7 +176,7 @@ func (b *batch) fill(meanwhile func()) {
 	b.size = min(2*b.size, maxBatch)
 }
 
-// draft parses the text of a piece in a fork, and reuses its memory.
+// draft parses the text of a piece in a fork. It reuses the memory of the piece's old drafts.
 func (p *paymentParser) draft(old piece) piece {
 	text, signs := p.row.Fork(), p.signs
 	p.row.Table = &text.Table
@@ -210,8 +216,8 @@ func (r *accountReader) lookUpAll(p piece) piece {
 	return p
 }
 
-// lookUp finds the accounts of a draft that are known, in a fork. It fails if there is something to
-// note about a new one, since only its first row counts.
+// lookUp finds the known accounts of a draft, in a fork. It returns false if a new account causes a
+// finding: that must be counted only for the account's first row, which a fork cannot recognise.
 func (r *accountReader) lookUp(d *rowDraft) bool {
 	r.row.failed = false
 	r.row.counters = r.row.counters[:0]
@@ -241,7 +247,8 @@ func (d *rowDraft) resolve() {
 	d.mentions = nil
 }
 
-// store appends a list to some memory, and returns that copy.
+// store appends a list to a shared buffer and returns the copy, which saves an allocation for each
+// row.
 func store[T any](memory *[]T, list []T) []T {
 	from := len(*memory)
 	*memory = append(*memory, list...)
@@ -274,14 +281,15 @@ func (p *paymentParser) fork() *paymentParser {
 	return f
 }
 
-// abortFork comes before each change that parsing makes to the network. It reports whether this is a
-// fork, which then leaves the row to the table.
+// abortFork must be called before the parsing changes any shared state. In a fork, it marks the row
+// as failed, so that the main parser reads it again, and returns true.
 func (c *cursor) abortFork() bool {
 	c.failed = c.failed || c.forked
 	return c.forked
 }
 
-// increment adds the current row to a counter of the network.
+// increment counts the current row in a shared counter. A fork defers that until its draft is
+// booked.
 func (c *cursor) increment(counter *int) {
 	if c.forked {
 		c.counters = append(c.counters, counter)

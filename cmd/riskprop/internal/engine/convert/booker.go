@@ -19,7 +19,8 @@ type booker struct {
 	needsScores bool // each account that receives money must have a score in a customer list
 }
 
-// book adds a parsed row to the network.
+// book accounts for a parsed row, and adds its payment to the journal unless the row is filtered,
+// repeated or moves no money.
 func (b *booker) book(r *parsedRow) {
 	p := r.payment
 	b.journal.totals.control.addTotal(r.written)
@@ -61,9 +62,9 @@ func (b *booker) noteCounted(p payment) {
 	}
 }
 
-// bookDraft has the effect of addPayment on the line of a draft.
+// bookDraft makes the changes that a fork has deferred, and books the draft's row.
 func (b *booker) bookDraft(d *rowDraft) {
-	own := b.row.Row
+	buffer := b.row.Row
 	b.row.Row = d.cells
 	b.row.failed = false
 	for _, counter := range d.counters {
@@ -80,13 +81,14 @@ func (b *booker) bookDraft(d *rowDraft) {
 	}
 	d.resolve()
 	if !d.filtered && b.row.has(columns.Time) && b.times.clock.MayBeMidnight() {
-		_, _, _ = b.times.read() // for the table's own clock; the fork has found no error
+		_, _, _ = b.times.read() // the layout's clock must see the time; the fork found no error
 	}
 	b.book(&d.parsedRow)
-	b.row.Row = own
+	b.row.Row = buffer
 }
 
-// prefetchSlots is like [network.prefetch], for the slots of hash tables that drafts will need.
+// prefetchSlots is like [accountTable.prefetch], for the slots of hash tables that drafts will
+// need.
 //
 //go:noinline
 func (b *booker) prefetchSlots(p *piece) (sum uint32) {

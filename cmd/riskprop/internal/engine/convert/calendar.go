@@ -38,7 +38,8 @@ func (w *window) after(d cell.Day) bool  { return d > w.end }
 // covers reports whether a day is from time.start to time.end.
 func (w *window) covers(d cell.Day) bool { return !w.before(d) && !w.after(d) }
 
-// ofFile returns the period that the name of a file tells.
+// ofFile returns the period in the name of a file, or 0 if the mapping does not take periods from
+// file names.
 func (w *window) ofFile(name string) (cell.Day, error) {
 	if w.InFileName == "" {
 		return 0, nil
@@ -105,7 +106,7 @@ type placement struct {
 	first, last int // see near
 }
 
-// placements caches them, modulo 512 days.
+// placements caches the placement of each day, modulo 512 days.
 type placements [512]placement
 
 func (cache *placements) of(c calendar, d cell.Day) *placement {

@@ -2,6 +2,21 @@
 // that a party reads. Only this package and those below it know other layouts than those of package
 // ledger. Most of their tests go through the command, in package prepare.
 //
+// # Steps
+//
+// [Run] takes a payment through these steps:
+//
+//  1. The file is opened in the layout that fits it (sources.go), and a cursor passes over its rows
+//     (read.go). A customer list goes to a listReader (customers.go).
+//  2. A paymentParser (parser.go) interprets the row, with a reader each for accounts, amounts and
+//     times. Copies of it do so on all processors (batch.go).
+//  3. A booker (booker.go) drops the row if it is a duplicate, or else adds it to the journal.
+//  4. After the last file, accounts without a known bank are placed, reversals are netted, and the
+//     banks that get a folder are chosen (network.go).
+//  5. Each bank's figures are compared with last month's (figures.go, previous.go).
+//  6. The payments are added up by period (periods.go), and written (output.go).
+//  7. A [Result] sums up the run, with notes on what looks wrong (warnings.go).
+//
 // # Rules
 //
 // docs/data.md has the rules.
@@ -15,7 +30,7 @@
 //
 //	cash / (cash + income + constant)
 //
-// The constant, 1000 unless the description says otherwise, keeps the scores of small accounts low.
+// The constant, 1000 unless the mapping says otherwise, keeps the scores of small accounts low.
 // If the table of accounts names the line of business, an account is compared with the median m of
 // its own line: its score is (x-m)/(1-m), or 0 if x is below m.
 //

@@ -14,7 +14,7 @@ import (
 
 var (
 	headerWord = regexp.MustCompile(`\b[A-Z]{1,2}\$|\p{Sc}|\p{Lu}?\p{Ll}+|\p{Lu}+`)
-	// plainCode matches codes that are no words or abbreviations, as ALL, TOP and SDD are.
+	// plainCode matches unambiguous currencies. Codes such as ALL, TOP and SDD have other meanings.
 	plainCode = regexp.MustCompile(`(?i)\p{Sc}|^(EUR|USD|GBP|CHF|JPY|SEK|NOK|DKK|ISK|PLN|CZK|HUF|RON|BGN|RSD|UAH|` +
 		`CAD|AUD|NZD|CNY|HKD|SGD|INR|KRW|BRL|MXN|ZAR|AED)$`)
 )
@@ -57,7 +57,8 @@ func newCurrencies(m *config.Map) *currencies {
 	return &currencies{mapping: m, rates: rates}
 }
 
-// checkSingle returns an error unless some names mean the currency of all earlier payments.
+// checkSingle returns an error unless all names mean the currency of the earlier payments. Without
+// rates, the tables may have only one currency.
 func (c *currencies) checkSingle(names ...string) error {
 	for _, name := range names {
 		first := *cmp.Or(c.first, &name)
@@ -74,7 +75,8 @@ func (c *currencies) checkSingle(names ...string) error {
 	return nil
 }
 
-// listedName returns the code under rates for which a sign stands, or else the name itself.
+// listedName returns the code in the mapping's rates that a symbol such as $ stands for. It returns
+// any other name unchanged.
 func (c *currencies) listedName(name string) (string, error) {
 	if name == "" || c.listedRate(name) != 0 || config.IsCurrencyCode(strings.ToUpper(name)) {
 		return name, nil

@@ -71,7 +71,7 @@ func (c *cursor) next(add func()) bool {
 	return true
 }
 
-// withRemedy adds what a mapping can do about an error of a table.
+// withRemedy adds to an error of the table's reader how the mapping can fix it.
 func withRemedy(err error) error {
 	switch {
 	case errors.Is(err, tabular.ErrEmpty):
@@ -84,7 +84,8 @@ func withRemedy(err error) error {
 	return err
 }
 
-// begin empties the cells of a new row that have no value.
+// begin prepares a new row: it resets failed, and empties the cells with NULL and those of unused
+// partitions.
 func (c *cursor) begin() {
 	c.failed = false
 	for i, text := range c.Row { // an unused partition, such as the date of a load, would hide repeats
@@ -144,7 +145,7 @@ func (c *cursor) fail(column int, why string) {
 		c.Name, c.Line, c.Names[column], why, ledger.Quote(c.text(column)))
 }
 
-// clean returns the value of a column, which must be fit for a table of package ledger.
+// clean returns the value of a column, and records a problem if a ledger file could not hold it.
 func (c *cursor) clean(column int) string {
 	text := c.text(column)
 	switch {
@@ -205,7 +206,8 @@ func (c *cursor) labelIn(column int) tabular.Label {
 	return tabular.ClassifyLabel(c.text(column))
 }
 
-// isPositive reports whether the label in a column says yes. It must say that or no.
+// isPositive reports whether a label says yes. If it says neither yes nor no, it records a problem
+// with its column.
 func (c *cursor) isPositive(column int, l tabular.Label) bool {
 	if l != tabular.Negative && l != tabular.Positive {
 		c.fail(column, "a label is 0 or 1, or true or false")

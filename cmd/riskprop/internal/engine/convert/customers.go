@@ -25,7 +25,7 @@ type listReader struct {
 	repeatsAccount bool // an account has several rows
 }
 
-// add adds a row of a table of accounts. A joint account may have one for each holder.
+// add adds the current row. A joint account may have a row for each holder, if these rows agree.
 func (r *listReader) add() {
 	i := r.parties.account(columns.ListID, columns.ListBank)
 	if r.row.failed {

@@ -103,7 +103,8 @@ type duplicateChecker struct {
 }
 
 // addVersion records the current row, and returns it with the first row of the same id and leg. It
-// notes an id that has a row that counts and one that is filtered, or a twin in another source.
+// also notes two suspicious cases: another source has the same payment with this id, or the id has
+// both a filtered row and one that counts.
 func (c *duplicateChecker) addVersion(r *parsedRow, leg entryFlags, p payment) (v, first version) {
 	x := &c.seen.versions
 	line := uint64(x.lines.of(c.row))
@@ -167,8 +168,8 @@ func (c *duplicateChecker) isRepeat(r *parsedRow) bool {
 	return v != first
 }
 
-// noteFiltered records the id of a row that does not count, since it may cancel one that does. A
-// pending row can only be the earlier one.
+// noteFiltered records the id of a filtered row, since the row may cancel a booked one with that
+// id. Pending rows are ignored: they precede the booking and cancel nothing.
 func (c *duplicateChecker) noteFiltered(r *parsedRow) {
 	isPending := func(field int) bool { return cell.IsPending(c.row.Row[field]) }
 	if r.identity.named && !slices.ContainsFunc(c.row.status, isPending) {

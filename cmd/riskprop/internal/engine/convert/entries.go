@@ -54,8 +54,9 @@ func (p *paymentParser) entry(k *kind, marked bool) (m money, f entryFlags) {
 	return m, f
 }
 
-// entryByParties is entry for a statement whose mapping gives no direction. The parties or the kind
-// of cash tell it, or else the sign.
+// entryByParties is like entry, for a statement whose mapping gives no direction. The direction
+// follows from a kind of cash, or else from which party is the statement's account, or else from
+// the sign.
 func (p *paymentParser) entryByParties(marked bool) (m money, f entryFlags) {
 	m, negative := p.amounts.read(columns.Amount)
 	minusIsDebit := negative && p.layout.Negative != config.NegativeReversal

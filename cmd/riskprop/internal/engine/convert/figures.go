@@ -19,9 +19,9 @@ const (
 	moneyIn    = "money_in"
 	moneyOut   = "money_out"
 	cashShare  = "cash"
-	bankShare  = "bank:"              // and the member's name
-	recurring  = "recurring_accounts" // with more than one row: these can be expected back
-	knownShare = "known_accounts"     // that last month's folder has
+	bankShare  = "bank:"              // a prefix, followed by the member's name
+	recurring  = "recurring_accounts" // accounts with several rows, which should reappear next month
+	knownShare = "known_accounts"     // accounts that last month's folder has too
 )
 
 // flow is the money that moves in one direction.
@@ -34,11 +34,12 @@ func (f *flow) add(p payment) {
 	f.squares += m * m
 }
 
-// weight is Kish's effective sample size. Its floor lets a wrong unit show among very uneven amounts.
+// weight is Kish's effective sample size. A few huge payments make that so small that no change
+// would raise an alarm, not even cents in place of euros, so it has a floor.
 func (f flow) weight() float64 { return min(f.rows, max(11, f.money*f.money/max(1, f.squares))) }
 
-// measure returns the record of a bank. known has last month's accounts. The payments must still be
-// by day.
+// measure returns the record of a bank. The index known has last month's accounts. It must be
+// called before sumByPeriod, which empties the journal.
 func (n *network) measure(bank uint32, known *index) *Record {
 	r, period := n.journal.totals.record(), n.journal.period()
 	r.Currency = n.currencies.result()

@@ -9,7 +9,8 @@ import (
 	"riskprop/party/config"
 )
 
-// classify applies the conditions of the mapping to the current row.
+// classify applies the mapping's conditions to the current row. It reports whether the row passes
+// only and skip, and whether it meets a condition under reversals.
 func (p *paymentParser) classify() (counts, reversal bool) {
 	column := columns.FirstCondition
 	met := func(list []config.Condition) (count int) {
@@ -55,7 +56,7 @@ func matches(pattern, text string) bool {
 	return false
 }
 
-// lists reports whether a set of the mapping has a value.
+// lists reports whether a set of values from the mapping contains the text of a cell.
 func lists(set map[string]bool, text string) bool {
 	if len(set) == 0 {
 		return false

@@ -34,7 +34,7 @@ func (c *tally) add(row *cursor) bool {
 	return first
 }
 
-// addValue is add for a row of which a value is shown too.
+// addValue is like add, and also remembers the offending value of the first row.
 func (c *tally) addValue(row *cursor, value string) {
 	if c.add(row) {
 		c.first += " (" + ledger.Quote(value) + ")"

@@ -58,7 +58,7 @@ func (x *index) find(entry slot) *slot {
 
 func (x *index) at(i uint64) *slot { return &x.slots[i&uint64(len(x.slots)-1)] }
 
-// prefetch is like [network.prefetch], for the slots of some accounts.
+// prefetch is like [accountTable.prefetch], for the slots of some accounts.
 //
 //go:noinline
 func (x *index) prefetch(list []mention) (sum uint32) {

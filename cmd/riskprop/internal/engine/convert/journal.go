@@ -76,7 +76,8 @@ func (j *journal) add(row *cursor, p payment) {
 	capacity := cap(j.payments)
 	j.payments = collect(j.payments, p)
 	if cap(j.payments) > capacity && capacity > 1<<18 {
-		runtime.GC() // the last collection has seen both lists, and would let the heap grow accordingly
+		// The last collection saw both the old and the new list, and set its heap goal too high.
+		runtime.GC()
 	}
 }
 
@@ -92,7 +93,8 @@ func (j *journal) renumber(moved []uint32) {
 	}
 }
 
-// net counts once what is in two statements, and takes reversals off their payments.
+// net counts a payment once if the statements of both payer and payee have it, and takes reversals
+// off their originals. It then drops the payments that can change no score.
 func (j *journal) net(kinds []kind, keepWithdrawals bool) {
 	j.payments = addUp(j.payments, byPair)
 	for rest := j.payments; len(rest) > 0; {
@@ -141,7 +143,8 @@ func (j *journal) drop(fate int, condition func(payment) bool) {
 	}
 }
 
-// period returns the days that count, or only the first if they are unknown or more than a year.
+// period returns the range of days for the daily figures. That is a single day if the tables have
+// no days, or span more than a year.
 func (j *journal) period() cell.Span {
 	s := j.counted
 	if !j.window.Start.IsZero() {
@@ -156,8 +159,8 @@ func (j *journal) period() cell.Span {
 	return s
 }
 
-// withinMargin reports whether there are payments, and none is beyond the margin. That tells a bank
-// without payments in the period from the export of another month.
+// withinMargin reports whether there are payments, and none is beyond the margin. That
+// distinguishes a bank that had no payments in the period from an export of the wrong month.
 func (j *journal) withinMargin(c calendar) bool {
 	return !c.Start.IsZero() && len(j.payments) > 0 && !slices.ContainsFunc(j.payments, func(p payment) bool {
 		first, last := c.near(p.day)

@@ -16,7 +16,8 @@ type money uint64
 // unit is one in the currency of the result.
 const unit money = 10_000
 
-// toMoney returns the size of a number at a rate, rounded to ten-thousandths. It may be 0.
+// toMoney multiplies the absolute value of a number by a rate, and rounds it to ten-thousandths.
+// The result may be 0.
 func toMoney(n tabular.Number, rate config.Rate) (money, error) {
 	const maxDigits = 19 // that fit into 64 bits; those that are cut off are far below what is kept
 	whole, fraction := n.Whole, n.Fraction[:max(0, min(len(n.Fraction), 12, maxDigits-len(n.Whole)))]
@@ -57,7 +58,8 @@ func (m money) append(text []byte) []byte {
 
 func (m money) float() float64 { return float64(m) / float64(unit) }
 
-// inCents rounds a converted amount as the other bank has booked it, but not to nothing.
+// inCents rounds a converted amount to cents, as the other bank will have booked it. An amount
+// below half a cent stays as it is, so that the payment does not vanish.
 func (m money) inCents() money {
 	const cent = 100
 	if rounded := (m + cent/2) / cent * cent; rounded > 0 {

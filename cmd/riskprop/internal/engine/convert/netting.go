@@ -9,7 +9,8 @@ import (
 	"riskprop/party/parallel"
 )
 
-// booking is what rows must share to be added up. Account 0 is nobody.
+// booking is the key by which rows are added up. Account 0 means that the row has no payer, or no
+// payee.
 type booking struct {
 	source, destination uint32
 	day                 cell.Day
@@ -43,7 +44,8 @@ func (b *booking) pair() uint64 {
 // rangeSize is the number of payments that one processor takes at a time.
 const rangeSize = 1 << 12
 
-// closeGaps moves parts of a list, which are in its order, to its front.
+// closeGaps concatenates parts at the front of payments. The parts must be subslices of payments,
+// in ascending order.
 func closeGaps(payments []payment, parts [][]payment) []payment {
 	payments = payments[:0]
 	for _, part := range parts {
@@ -95,8 +97,9 @@ func collect(payments []payment, p payment) []payment {
 	return append(payments, p)
 }
 
-// nextCapacity returns the capacity to which append grows a list of payments. It decides which of
-// them are sorted when learnCodes reads them, and so the order of the codes in a warning.
+// nextCapacity returns the capacity to which append would grow a list of payments. The capacity
+// decides when collect sorts the list, and so the order in which learnCodes finds the bank codes
+// that a warning names.
 func nextCapacity(size, needed int) int {
 	if needed > 2*size {
 		size = needed
@@ -166,7 +169,8 @@ func (n *netter) dropMirrored(pair []payment) {
 	match(days, false)
 }
 
-// takeOff nets a part of a payment. Its last row stays with the rest of the money.
+// takeOff subtracts money and a number of payments from p, and accounts for them as netted. It
+// leaves p at least one row, to which the remaining money belongs.
 func (n *netter) takeOff(p *payment, m money, count uint32) {
 	rows := min(count, p.rows-1)
 	p.amount -= m
@@ -175,9 +179,8 @@ func (n *netter) takeOff(p *payment, m money, count uint32) {
 	n.totals.move(fateNetted, rows, m)
 }
 
-// fit rates a payment as the original of a reversal; 0 rules it out. Being large enough
-// weighs most,
-// then the same kind, then the same amount.
+// fit rates a payment as the original of a reversal; 0 rules it out. Being large enough weighs
+// most, then the same kind, then the same amount.
 func fit(r, p *payment) int {
 	if p.amount == 0 || p.flags&reverses != 0 || p.source != r.source && r.flags&eitherWay == 0 {
 		return 0

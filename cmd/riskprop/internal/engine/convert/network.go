@@ -77,6 +77,8 @@ func (n *network) settle(keepWithdrawals bool, problems *ledger.Problems) {
 	}
 }
 
+// calendar returns the division into periods. Without time.start, it depends on the rows that were
+// read.
 func (n *network) calendar() calendar {
 	c := calendar{&n.journal.window, n.journal.counted.First}
 	switch {
@@ -88,7 +90,8 @@ func (n *network) calendar() calendar {
 	return c
 }
 
-// choose returns the banks that get a folder, and checks what their folders need.
+// choose returns the banks that get a folder, and drops the payments of the others. It adds to p
+// whatever prevents writing the folders.
 func (n *network) choose(count int, p *ledger.Problems) []uint32 {
 	if p.Count > 0 {
 		return nil // the tables are not complete

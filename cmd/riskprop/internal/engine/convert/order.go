@@ -102,8 +102,8 @@ func (o order) distribute(payments []payment, low uint64, shift int) (bounds [25
 	for i := range 256 {
 		bounds[i+1] += bounds[i]
 	}
-	// Each swap places one payment. The one that it displaces waits for the next sweep, so that cache
-	// misses overlap.
+	// Each swap places one payment. The one that it displaces waits for the next sweep, so that
+	// cache misses overlap.
 	next := bounds
 	for placed := 0; placed < len(payments); {
 		for i := range 256 {

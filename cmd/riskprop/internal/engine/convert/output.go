@@ -35,7 +35,8 @@ type folderWriter struct {
 	withLabels   bool // the mapping has a column of labels
 }
 
-// write writes the folders of the banks, or none.
+// write writes the folders of all banks, or none after an error. The records are in the order of
+// the banks.
 func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all progress) error {
 	var list []disk.File
 	for i, bank := range banks {
@@ -61,7 +62,7 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 				return f.writePayments(w, bank, f.sums.margin, false, nil)
 			})
 		}
-		if f.withAdjacent { // even if it is empty, for request read
+		if f.withAdjacent { // even if it is empty, since riskprop request read looks for it
 			add(config.AdjacentFile, func(w io.Writer) error { return f.writeAdjacent(w, bank) })
 		}
 		if f.withLabels {
@@ -71,8 +72,9 @@ func (f *folderWriter) write(dir string, banks []uint32, records []*Record, all 
 	return disk.Output{Dir: dir, Private: true}.Write(list...)
 }
 
-// writeTable writes a header, and then in order the rows that format gives concurrently for ranges
-// of so many items. It calls report, unless that is nil, with the number of items that are done.
+// writeTable writes a header, and then the rows for a number of items. It calls format concurrently
+// for ranges of the items, and writes the results in order. Unless report is nil, it is told how
+// many items are done.
 func writeTable(to io.Writer, header []string, items int, report func(done, all int),
 	format func(w *tabular.Writer, from, to int)) error {
 	w := tabular.NewWriter(to)
@@ -120,7 +122,7 @@ func (f *folderWriter) writeAccounts(to io.Writer, bank uint32) error {
 				}
 				l.score = strconv.FormatFloat(score, 'f', 6, 64)
 			} else if !known {
-				continue // it only pays, and the ledger says so
+				continue // it only pays, so it needs no score
 			}
 			row := []string{a.id, l.score, l.funds}
 			w.Write(row[:len(header)]...)
@@ -133,8 +135,8 @@ func (f *folderWriter) cashRatio(a account) float64 {
 	return a.cash / (a.cash + a.income + f.mapping.ScoreConstant)
 }
 
-// medianRatios returns the median of the cash ratios at a bank by line of business, or nothing if lines of
-// business are not known.
+// medianRatios returns the median cash ratio of each line of business at a bank, or nil if the
+// mapping has no such column.
 func (f *folderWriter) medianRatios(bank uint32) map[int32]float64 {
 	if f.mapping.Accounts.Business == "" {
 		return nil
@@ -225,7 +227,8 @@ func (f *folderWriter) formatPayments(w *tabular.Writer, bank uint32, payments [
 	}
 }
 
-// writeAdjacent writes the payments of a bank that requests may list although no period has them.
+// writeAdjacent writes a bank's payments from just outside the periods, which another bank's
+// request may list.
 func (f *folderWriter) writeAdjacent(to io.Writer, bank uint32) error {
 	header := []string{"id_source", "bank_source", "id_destination", "bank_destination", "amount", "count", "date"}
 	return writeTable(to, header, len(f.sums.adjacent), nil, func(w *tabular.Writer, from, to int) {

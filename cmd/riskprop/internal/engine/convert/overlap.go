@@ -17,7 +17,8 @@ type origin struct {
 	hasIDs bool
 }
 
-// addToDay leaves out the payment's kind, for which each system has its own words.
+// addToDay adds a payment to the checksum of its day. It leaves out the kind, for which each system
+// has its own words.
 func (c *duplicateChecker) addToDay(p payment) {
 	slot := 2 * uint(p.day)
 	if p.source == 0 && p.flags&notCash == 0 {
@@ -27,7 +28,7 @@ func (c *duplicateChecker) addToDay(p payment) {
 		uint64(p.source)<<32 | uint64(p.destination), uint64(p.day)<<8 | uint64(p.flags), uint64(p.amount)})
 }
 
-// compareDays notes if the file repeats a day of an earlier one.
+// compareDays notes if the file has a day with the same payments as an earlier file.
 func (c *duplicateChecker) compareDays() {
 	own := &origin{c.row.Name, c.row.layout, c.row.has(columns.ID)}
 	twin := ""

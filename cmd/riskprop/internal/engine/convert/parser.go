@@ -10,7 +10,7 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// parsedRow is what a row of transactions says, apart from all others.
+// parsedRow is what a single row of transactions says, before it is compared with other rows.
 type parsedRow struct {
 	payment
 	written  total // see totals.control
@@ -37,7 +37,7 @@ type paymentParser struct {
 	parsed parsedRow
 }
 
-// parse sets t.parsed. Forks run it too: see [table.givesUp].
+// parse interprets the current row, and sets p.parsed. Forks run it too: see [cursor.abortFork].
 func (p *paymentParser) parse() {
 	p.amounts.written = total{}
 	p.parsed = parsedRow{identity: p.hasher.identify(p.row)}
@@ -114,6 +114,7 @@ func (p *paymentParser) paymentSides(pay *payment) (paidOut bool) {
 	return paidOut
 }
 
+// kind returns the index of the current row's kind, and adds the kind if it is new.
 func (p *paymentParser) kind() uint16 {
 	text := p.row.text(columns.Kind)
 	if kind, there := p.layout.kindOf[text]; there {

@@ -19,7 +19,9 @@ type periodSums struct {
 	adjacent []payment // see separateAdjacent
 }
 
-// assign adds up the payments by period, or with days by day, and derives those of the margin.
+// assign drops the payments that are in no period, and adds up the others and the withdrawals by
+// period, or by day if daily is set. It copies the payments between banks into the margins of
+// nearby periods.
 func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 	c := s.calendar
 	kept := s.payments[len(s.adjacent):][:0]
@@ -55,7 +57,8 @@ func (s *periodSums) assign(withdrawals []payment, bankAt []uint32) {
 	}
 }
 
-// trimMargin removes from the margin what its period has.
+// trimMargin removes the entries of the margin whose period itself has a payment of the same
+// accounts and kind.
 func (s *periodSums) trimMargin() {
 	repeated := make([]atomic.Bool, len(s.margin))
 	parallel.Each(len(s.payments), rangeSize, func(i int) {
@@ -73,8 +76,9 @@ func (s *periodSums) trimMargin() {
 	s.margin = slices.DeleteFunc(s.margin, func(p payment) bool { return p.amount == 0 })
 }
 
-// separateAdjacent moves to the front the payments between banks that are in a margin and in no
-// period. The margin itself has no dates, and lacks the pairs that its period has.
+// separateAdjacent moves the payments between banks that are in a margin but in no period to the
+// front of the list, as s.adjacent. Another bank's request may list them. The margin cannot answer
+// it, since the margin has no dates and is trimmed.
 func (s *periodSums) separateAdjacent(bankAt []uint32, standIn map[uint32]bool) {
 	c := s.calendar
 	for i, p := range s.payments {
@@ -90,7 +94,7 @@ func (s *periodSums) separateAdjacent(bankAt []uint32, standIn map[uint32]bool) 
 	}
 }
 
-// periodOf returns the period of a payment that finish has kept.
+// periodOf returns the period of a payment, after assign.
 func (s *periodSums) periodOf(p payment) int {
 	if s.daily {
 		return s.calendar.period(p.day)

@@ -28,8 +28,9 @@ type Alarm struct {
 	Message  string  `json:"message"`
 }
 
-// reconcile returns the record of a bank, compared with that in previous if a folder is named.
-// With the codes of an invitation, a member that has no code any more has left.
+// reconcile returns the record of a bank, compared with last month's if previous names a folder. If
+// the bank codes come from an invitation, a member without a code has left the consortium, and its
+// missing payments raise no alarm.
 func (n *network) reconcile(bank uint32, previous string, invited bool) (*Record, error) {
 	if previous == "" {
 		return n.measure(bank, newIndex()), nil
@@ -114,7 +115,8 @@ func (r *Record) compare(before *Record) {
 	}
 	if !isTrend(before.Daily, r.Daily) {
 		check(rowsPerDay, volumeFactor, "rows kept a day", r.causeOfRows(before))
-		// Months differ by three days, holidays come in pairs, and few rows leave days empty by chance.
+		// Months differ by three days, holidays come in pairs, and few rows leave days empty by
+		// chance.
 		days := float64(max(len(r.Daily), len(before.Daily)-3))
 		was, is := before.covered(), r.covered()
 		if days-is > 1.5*(float64(len(before.Daily))-was)+2+days*days/max(days, floats.Sum(before.Daily)) {

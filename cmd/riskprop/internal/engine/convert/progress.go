@@ -10,7 +10,7 @@ type progress struct {
 	from, to int
 }
 
-// part returns the progress of the part i of so many equal ones.
+// part divides a step into equal parts, and returns the progress of part i.
 func (p progress) part(activity string, i, parts int) progress {
 	return progress{p.show, activity, p.percent(i, parts), p.percent(i+1, parts)}
 }

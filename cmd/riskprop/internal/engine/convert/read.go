@@ -37,7 +37,7 @@ func (n *network) read(ctx context.Context, job Job, path string, problems *ledg
 	return errors.Join(err, row.Close())
 }
 
-// checkTable refuses a table whose accounts have no bank, or that is not from the preset's data set.
+// checkTable refuses a table whose accounts have no bank, or that does not fit the preset.
 func checkTable(row *cursor, banks *bankTable, log Logger) error {
 	l := row.layout
 	// ListBank is the same column as SourceBank.

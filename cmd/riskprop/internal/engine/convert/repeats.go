@@ -15,9 +15,9 @@ const (
 	maxPending = 1 << 17
 )
 
-// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a sample,
-// which still reveals a day or a file that was exported twice. Rows wait in shards that fit into a
-// CPU cache, and are checked concurrently.
+// repeats finds rows that have been there before. Beyond maxHashes distinct rows it checks a
+// sample, which still reveals a day or a file that was exported twice. Rows wait in shards that fit
+// into a CPU cache, and are checked concurrently.
 type repeats struct {
 	seed    maphash.Seed
 	shards  [256]repeatShard

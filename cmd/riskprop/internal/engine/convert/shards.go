@@ -11,8 +11,8 @@ type shard struct {
 	used  int
 }
 
-// home returns where the search for a key begins. That is the same for all legs of an id, so looking
-// for another costs no cache miss.
+// home returns where the search for a key begins. That is the same for all legs of an id, so
+// looking for another costs no cache miss.
 func (s *shard) home(key uint64) int { return int((key >> 32) * uint64(len(s.slots)) >> 32) }
 
 // touch loads the first slots of a search into the CPU cache.

@@ -26,7 +26,7 @@ type layout struct {
 	kindOf map[string]uint16
 	sides  [2]int // rows of statements: credits and debits
 	used   bool
-	system int // the first layout with its name
+	system int // the index of the first layout with the same name; these share transaction ids
 }
 
 // layouts are those of one mapping.
@@ -64,7 +64,8 @@ func (all layouts) hasColumn(column int) bool {
 	})
 }
 
-// open opens a file in a layout. If only its columns do not fit, it also returns the closed table.
+// open opens a file in this layout. If the file is readable but does not fit, it returns the closed
+// cursor with the error, so that the caller can show the header.
 func (l *layout) open(file string) (*cursor, error) {
 	opened, err := tables.Open(file, columns.TableOptions(&l.Map))
 	if err != nil {
@@ -100,7 +101,7 @@ func (all layouts) open(file string, hasSources bool) (c *cursor, err error) {
 	return c, err
 }
 
-// best tries the header of a file in each layout.
+// best returns the one layout that fits the header and the path of a file most specifically.
 func (all layouts) best(file string) (*layout, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s: a mapping with sources cannot read a pipe: save the table as a file", file)
@@ -152,7 +153,8 @@ func (all layouts) best(file string) (*layout, error) {
 	return best, nil
 }
 
-// explain adds the place, the header and a remedy to an error of find.
+// explain adds the place, the header and a remedy to the error of a table that does not fit its
+// layout.
 func (c *cursor) explain(err error) error {
 	hint := "; riskprop prepare --suggest FILE prints a mapping for it, and further layouts go under sources"
 	bankless, _ := columns.Names(&c.layout.Map)

@@ -74,7 +74,7 @@ func (t *total) addWritten(number tabular.Number) {
 	t.add(rounded, signed)
 }
 
-// addRow accounts for a row that becomes no payment.
+// addRow accounts for a row that was read, under its fate.
 func (t *totals) addRow(fate int, m money) {
 	t.fates[fateRead].add(1, int64(m))
 	t.fates[fate].add(1, int64(m))
@@ -107,8 +107,8 @@ func (t *totals) check(rows, sum *big.Rat) error {
 	return nil
 }
 
-// names returns those of the fates to show. Without repeated rows, they are those of release 0.3.0,
-// with whose totals a month may be compared.
+// names returns the names of the fates to show. It omits "repeated" if there are no such rows:
+// release 0.3.0 lacked that fate, and its totals must still compare as equal.
 func (t *totals) names() []string {
 	if t.fates[fateRepeated].rows == 0 {
 		return fateNames[:fateRepeated]
@@ -116,7 +116,7 @@ func (t *totals) names() []string {
 	return fateNames[:]
 }
 
-// Record is what a bank's folder keeps of the totals, and what next month is compared with.
+// Record is the file of totals in a bank's folder. Next month's export is compared with it.
 type Record struct {
 	Version    int                    `json:"version"`
 	Rows       map[string]int         `json:"rows"`  // by fate

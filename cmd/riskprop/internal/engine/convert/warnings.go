@@ -117,8 +117,8 @@ func (out *notes) reportMargin(j *journal, c calendar) {
 	}
 }
 
-// warnOfPeriods warns of dates that leave out most rows, or leave all periods empty, or more than a
-// year in a row.
+// warnOfPeriods warns of dates that are probably wrong: most rows are outside the window, no period
+// has a payment, or there is a gap of more than a year.
 func (out *notes) warnOfPeriods(j *journal, sums *periodSums) {
 	c := sums.calendar
 	if rows := j.totals.fates[fateRead].rows - j.totals.fates[fateFiltered].rows; 2*j.beyondMargin > rows {
@@ -142,7 +142,8 @@ func (out *notes) warnOfPeriods(j *journal, sums *periodSums) {
 	}
 }
 
-// warnOfRows names the rows that may have been meant otherwise.
+// warnOfRows warns of the rows that may have been misread, and says how to correct the mapping or
+// the export.
 func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 	twice := "rows that are the same as an earlier one in every column"
 	if d.repeats.partial {
@@ -203,7 +204,8 @@ func (out *notes) warnOfRows(f *findings, d *duplicates, netted *netter) {
 	}
 }
 
-// warnOfLayout warns of what all rows of a layout have in common.
+// warnOfLayout warns if all rows of a layout have the same direction, or the same suspicious time
+// of day.
 func (out *notes) warnOfLayout(l *layout, isSource bool) {
 	of := ""
 	if isSource {
@@ -249,8 +251,9 @@ func (out *notes) warnOfCodes(banks *bankTable, accounts *accountTable) {
 	}
 }
 
-// warnOfOddIDs names customers without an IBAN at a bank whose others have one. They may be foreign
-// accounts whose bank was left empty. It also names such accounts at peers, who will not match them.
+// warnOfOddIDs warns of accounts without an IBAN if the own bank otherwise uses IBANs. At the own
+// bank, they may be foreign accounts whose bank was left empty. At another member, they will
+// probably not match that member's ids.
 func (out *notes) warnOfOddIDs(banks *bankTable, accounts *accountTable) {
 	ibans := 0
 	odd := tally{}
@@ -277,8 +280,8 @@ func (out *notes) warnOfOddIDs(banks *bankTable, accounts *accountTable) {
 	}
 }
 
-// warnOfBanks names the banks that differ from one in the description only in leading zeros or in the
-// branch: the last three of the eleven characters of a SWIFT code.
+// warnOfBanks names the banks that differ from one in the mapping only in leading zeros or in the
+// branch: the last three of the eleven characters of a BIC.
 func (out *notes) warnOfBanks(banks *bankTable) {
 	office := func(code string) string {
 		if len(code) == 11 && !cell.IsDigit(code[0]) {

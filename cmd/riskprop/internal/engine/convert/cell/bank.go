@@ -28,7 +28,7 @@ var bankCodeLength = func() map[string]int {
 // BankCode is what an IBAN says about its bank. It is zero for other ids.
 type BankCode struct{ Country, Code string }
 
-// String has a space, so that it is never the name of a member.
+// String joins country and code with a space, so that the result is never the name of a member.
 func (c BankCode) String() string { return c.Country + " " + c.Code }
 
 // BankCodeOf returns the bank code in a normalised id. Check digits are not verified: pseudonymised
@@ -50,12 +50,13 @@ func BankCodeOf(id string) BankCode {
 	return BankCode{country, id[start : start+length]}
 }
 
+// IsDigit reports whether a byte is an ASCII digit.
 func IsDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 var bicForm = regexp.MustCompile(`^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}(?:[A-Z0-9]{3})?$`)
 
-// FoldBankCode returns the one spelling of a bank's code: upper case, without spaces, and a BIC without
-// the XXX of the head office.
+// FoldBankCode returns the canonical spelling of a bank's code: upper case, without spaces, and a
+// BIC without the XXX of the head office.
 func FoldBankCode(code string) string {
 	code = strings.ToUpper(strings.Join(strings.Fields(code), ""))
 	if len(code) == 11 && bicForm.MatchString(code) {
@@ -64,8 +65,10 @@ func FoldBankCode(code string) string {
 	return code
 }
 
+// IsIBAN reports whether a text has the form of an IBAN, in any case and spacing.
 func IsIBAN(text string) bool { return BankCodeOf(ledger.NormalizeID(text)) != BankCode{} }
 
+// IsBIC reports whether a text has the form of a BIC from a country with IBANs.
 func IsBIC(text string) bool {
 	code := strings.ToUpper(text)
 	return bicForm.MatchString(code) && bankCodeLength[code[4:6]] > 0

@@ -18,6 +18,7 @@ func Matcher(pattern string) func(string) bool {
 	return func(text string) bool { return pattern != "" && compiled().MatchString(text) }
 }
 
+// IsCurrency reports whether a text is the code or the symbol of a currency.
 func IsCurrency(text string) bool {
 	n, err := tabular.ParseNumber("1 "+text, 0)
 	return err == nil && n.Currency == text
@@ -47,9 +48,11 @@ func IsPending(status string) bool {
 	return false
 }
 
+// IsReversal reports whether the name of a kind suggests that it takes back a payment.
 var IsReversal = Matcher(`(?i)revers|storn|^return|^recall|r(ü|ue)ck(buchung|last|überw)|` +
 	`terugboek|extourne|annulation`)
 
+// IsCash reports whether the name of a kind suggests cash.
 var IsCash = Matcher(`(?i)cash($|[^bl])|\batm\b|^bar($|geld($|[^l])|ein|aus)|geldautoma|contant|` +
 	`^storting|esp[eè]ces`)
 

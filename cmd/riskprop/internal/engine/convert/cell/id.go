@@ -32,10 +32,15 @@ func NormalAccountID(id string) string {
 	return ledger.NormalizeID(id)
 }
 
+// NormalPaymentID returns the spelling in which transaction ids are compared: without leading zeros
+// and the ending .0.
 func NormalPaymentID(text string) string { return strings.TrimLeft(AsWhole(text), "'0") }
 
+// IsLostID reports whether a spreadsheet or a data frame has rounded an id, or replaced it by an
+// error.
 func IsLostID(text string) bool { return ledger.IsRounded(text) || IsFailedLookup(text) }
 
+// IsFailedLookup reports whether a text is a spreadsheet's error value.
 func IsFailedLookup(text string) bool {
 	return text == "#N/A" || text == "#NV" || text == "#REF!" || text == "#VALUE!"
 }

@@ -18,7 +18,7 @@ type Day int32
 
 const secondsPerDay = 24 * 60 * 60
 
-// Clock reads the times of a table.
+// Clock turns the times of a table into days. It is not safe for concurrent use.
 type Clock struct {
 	config.Time
 
@@ -32,6 +32,7 @@ type Clock struct {
 	cache map[string]Day
 }
 
+// NewClock returns a clock for the layout and the time zones of a mapping.
 func NewClock(t config.Time) Clock {
 	return Clock{
 		Time: t, dates: dates.NewParser(t.Layout), cache: make(map[string]Day),
@@ -43,7 +44,7 @@ func NewClock(t config.Time) Clock {
 // does not apply.
 func (c *Clock) SetTyped(typed bool) { c.dates.Typed = typed }
 
-// Read parses a time. Many rows have the same.
+// Read returns the day of a time. It caches the results, since many rows have the same date.
 func (c *Clock) Read(text string) (Day, error) {
 	c.Unread, c.Moved = false, false
 	key := text
@@ -99,10 +100,11 @@ func (c *Clock) parseDate(text string) (Day, error) {
 	return c.inZone(s)
 }
 
-// IsTimeOfDay rejects fewer than six bare digits: 1500 may be 00:15:00 without its zeros.
+// IsTimeOfDay reports whether a text begins with a time of day. It rejects fewer than six bare
+// digits: 1500 may be 00:15:00 without its zeros.
 var IsTimeOfDay = Matcher(`^(\d\d?[:h]\d\d|\d\d\.?\d\d\.?\d\d)`)
 
-// ReadAt parses a date that read accepts, with a time of day from another column.
+// ReadAt parses a date that Read accepts, with a time of day from another column.
 func (c *Clock) ReadAt(date, at string) (Day, error) {
 	if c.Layout == "" {
 		return c.Read(date)
@@ -134,19 +136,20 @@ func (c *Clock) inZone(s dates.Stamp) (Day, error) {
 	return DayOf(at), nil
 }
 
-// AtMidnight reports whether all times are what midnight east of Greenwich is in UTC, in summer or
-// in winter.
+// AtMidnight reports whether all times so far look like local midnight east of Greenwich, converted
+// to UTC. They may differ by the hour of summer time. Such dates are a day early.
 func (c *Clock) AtMidnight() bool {
 	first, last := c.minutes.First, c.minutes.Last
 	return first >= 11*60 && first%15 == 0 && (last == first || last == first+60)
 }
 
-// MayBeMidnight reports whether AtMidnight depends on the times to come.
+// MayBeMidnight reports whether further times can still change the result of AtMidnight.
 func (c *Clock) MayBeMidnight() bool {
 	m := c.minutes
 	return c.Zone == nil && c.Layout != "" && (!m.Set || m.First >= 11*60 && m.Last <= m.First+60)
 }
 
+// DayOf returns the calendar day of a time, in the time's own zone.
 func DayOf(at time.Time) Day {
 	_, offset := at.Zone()
 	seconds := at.Unix() + int64(offset)
@@ -156,6 +159,7 @@ func DayOf(at time.Time) Day {
 	return Day(seconds / secondsPerDay)
 }
 
+// Date returns the start of a day in UTC.
 func (d Day) Date() time.Time { return time.Unix(int64(d)*secondsPerDay, 0).UTC() }
 
 // Span is a range of days.
@@ -164,6 +168,7 @@ type Span struct {
 	Set         bool
 }
 
+// Add extends the span to include a day.
 func (s *Span) Add(d Day) {
 	if !s.Set {
 		*s = Span{d, d, true}

@@ -38,7 +38,7 @@ const (
 	FirstCondition // see conditions
 )
 
-// Columns of a table of accounts.
+// Columns of a customer list.
 const (
 	ListID = iota
 	ListBank
@@ -48,7 +48,8 @@ const (
 	ListLabel
 )
 
-// Names returns the names of the columns that a description gives to both kinds of tables.
+// Names returns the names that a mapping gives to the columns of transactions and of customer
+// lists, indexed by the constants above.
 func Names(m *config.Map) (transactions, accounts []string) {
 	t, a := m.Transactions, m.Accounts
 	transactions = []string{
@@ -85,8 +86,8 @@ func TableOptions(m *config.Map) tables.Options {
 	}}
 }
 
-// isFirstRow reports whether a table that begins with a row has no header. Only one whose columns
-// are all given by position can lack it.
+// isFirstRow reports whether the row with which a table begins is data instead of a header. A table
+// can lack its header only if the mapping gives all columns by position.
 func isFirstRow(m *config.Map, columns, row []string) bool {
 	fields, err := Locate(row, columns)
 	switch {
@@ -94,7 +95,7 @@ func isFirstRow(m *config.Map, columns, row []string) bool {
 		return false
 	case m.Header != nil:
 		return !*m.Header
-	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}): // the names of a data frame
+	case err != nil, len(row) > 2 && slices.Equal(row[:3], []string{"0", "1", "2"}): // a data frame's default names
 		return false
 	}
 	return slices.ContainsFunc(fields, func(field int) bool {
@@ -156,8 +157,9 @@ func Bind(s *config.Source, header []string) (Binding, error) {
 // ByName reports whether the mapping gives any column by its name instead of its position.
 func (b Binding) ByName() bool { return len(namesIn(b.Names)) > 0 }
 
-// YieldsTo reports whether another reading of the same file is more specific. A pattern counts most,
-// then names over positions, transactions over accounts, and the same columns with further ones.
+// YieldsTo reports whether another binding of the same file is more specific. In order of
+// precedence, the winner has a pattern for the path, gives columns by name, reads transactions, or
+// maps a superset of the other's fields.
 func (b Binding) YieldsTo(other Binding) bool {
 	exceeds := func(x, y Binding) bool {
 		return slices.ContainsFunc(x.Fields, func(field int) bool { return !slices.Contains(y.Fields, field) })
@@ -173,13 +175,14 @@ func (b Binding) YieldsTo(other Binding) bool {
 	return b.ByName() && exceeds(other, b) && !exceeds(b, other)
 }
 
-// conditions returns those of a mapping, in the order of their columns from FirstCondition on.
+// conditions returns the filters of a mapping, in the order of their columns from FirstCondition
+// on.
 func conditions(m *config.Map) []config.Condition { return slices.Concat(m.Only, m.Skip, m.Reversals) }
 
 // MainSource is the name of the layout at the top of a mapping.
 const MainSource = "main"
 
-// Locate returns where the columns are in a row.
+// Locate returns the position of each column in a header, or -1 for a column without a name.
 func Locate(header, columns []string) ([]int, error) {
 	field := make([]int, len(columns))
 	var missing []string

@@ -10,7 +10,7 @@ import (
 	"riskprop/party/config"
 )
 
-// LastElements returns the end of a file's path, with slashes.
+// LastElements returns the last count elements of a file's absolute path, joined by slashes.
 func LastElements(file string, count int) string {
 	full, _ := filepath.Abs(file) // empty without a working directory
 	elements := strings.Split(filepath.ToSlash(cmp.Or(full, file)), "/")

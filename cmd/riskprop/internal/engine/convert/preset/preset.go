@@ -30,7 +30,7 @@ func Names() []string {
 	return names
 }
 
-// Load returns the description of a data set.
+// Load returns the mapping of a data set.
 func Load(name string) (*config.Map, error) {
 	if !slices.Contains(Names(), name) {
 		return nil, fmt.Errorf("there is no preset %s: choose one of %s, or describe your tables in a file for --map",
@@ -43,8 +43,8 @@ func Load(name string) (*config.Map, error) {
 	return config.ParseMap(name+".yaml", text)
 }
 
-// dataSet tells the files of a preset from those of simulators that have borrowed its column names,
-// but count time, cash or labels differently.
+// dataSet has what distinguishes the files of a preset from those of other simulators, which use
+// its column names but count time, cash or labels differently.
 type dataSet struct {
 	unused     []string // published columns that the preset does not map
 	foreign    []string // columns of known look-alikes

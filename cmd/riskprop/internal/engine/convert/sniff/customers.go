@@ -11,14 +11,16 @@ import (
 	"riskprop/party/ledger"
 )
 
-// describesAccount matches the dates and numbers that a customer list may have.
+// describesAccount matches the names of the columns of dates and numbers that a customer list may
+// have.
 var describesAccount = cell.Matcher(
 	`open|clos|birth|dob|since|onboard|review|^last($|[^s])|expir|start|snapshot|asof|` +
 		`ffnung|geb(urt|oorte)|seit|sinds|ouverture|naissance|balance|saldo|solde|stand$|limit|overdraft|income|` +
 		`turnover|expected|zip|post(al)?code|plz|score|risk|rate$`)
 
-// bookings returns the columns of dates and amounts that make a table look like one of transactions,
-// or nil. It is sure if their names or the file's say so too.
+// bookings returns the columns of dates and amounts that make a table look like one of
+// transactions, or nil. The result sure says that the names of these columns or of the file confirm
+// it.
 func (s *sample) bookings() (date, amount *profile, sure bool) {
 	var dateNamed, amountNamed bool
 	use := purposeOf(s.general[0])
@@ -49,15 +51,18 @@ func (c *profile) namesAmount() bool {
 		creditRole.whole(c.folded) && creditRole.fits(c.folded)
 }
 
-// namedAsList also goes by the columns, which tell deposit_accounts from deposits_by_account.
+// namedAsList reports whether the file's name suggests a customer list. A name that only ends like
+// one needs a header without amounts, which distinguishes deposit_accounts from
+// deposits_by_account.
 func (s *sample) namedAsList() bool {
 	name := sourceName(s.general[0])
 	return namesList(name) || endsAsList(name) && !slices.ContainsFunc(s.columns, (*profile).namesAmount)
 }
 
-// sortSamples tells the tables of transactions, of which there is at least one, from the others.
+// sortSamples separates the tables of transactions from the customer lists. If none clearly has
+// transactions, it takes the one with the most columns of money.
 func sortSamples(samples []*sample) (payments, lists []*sample) {
-	const history = 400 // days; accounts are opened over more
+	const history = 400 // days; the opening dates in a customer list span more
 	for _, s := range samples {
 		date, _, likely := s.bookings()
 		listLike := slices.ContainsFunc(s.columns, func(c *profile) bool { return describesAccount(c.folded) })
@@ -81,7 +86,8 @@ func sortSamples(samples []*sample) (payments, lists []*sample) {
 	return lists[:1], lists[1:]
 }
 
-// accounts drafts the customer list, and names the tables that may be none.
+// accounts drafts the key accounts, and adds a warning for each table that may not be a customer
+// list.
 func (d *draft) accounts(lists []*sample) {
 	if len(lists) == 0 {
 		return

@@ -59,7 +59,8 @@ func purposeOf(pattern string) purpose {
 	return unknownPurpose
 }
 
-// generalPatterns returns that of each file. The folders that all share say nothing about any.
+// generalPatterns returns the generalPattern of each path. It ignores the folders that all paths
+// share, since they distinguish no file.
 func generalPatterns(paths []string) (patterns []string) {
 	elements := func(path string) []string { return strings.Split(columns.LastElements(path, math.MaxInt), "/") }
 	shared := elements(paths[0])
@@ -75,8 +76,9 @@ func generalPatterns(paths []string) (patterns []string) {
 	return patterns
 }
 
-// generalPattern returns a pattern with the lasting words of one element of a path, such as *cash*
-// or *cards*/*. That is the last one to say what the table holds, or else the last specific one.
+// generalPattern returns a pattern, such as *cash* or *cards*/*, from the words in one element of a
+// path that do not change from month to month. It takes the last element that says what the table
+// holds, or else the last one that is not generic.
 func generalPattern(elements ...string) string {
 	var specific, generic string
 	for i, element := range slices.Backward(elements) {
@@ -94,8 +96,8 @@ func generalPattern(elements ...string) string {
 	return cmp.Or(specific, generic)
 }
 
-// listPattern is the generalPattern of a supposed customer list. Its folders can only confirm that
-// it is one, since they may lie outside the export.
+// listPattern is the generalPattern of a supposed customer list. A folder's name counts only if it
+// suggests a list, since the folder may lie outside the export.
 func listPattern(path string) string {
 	const depth = 4 // as in customers/year=2026/month=11/part-0
 	pattern := generalPattern(strings.Split(columns.LastElements(path, depth), "/")...)

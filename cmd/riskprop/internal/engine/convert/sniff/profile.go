@@ -45,8 +45,9 @@ type sample struct {
 	fault     error // of the first row that cannot be read
 }
 
-// readSamples returns a sample for each layout among the files, so that the parts of a table give
-// one. Tables with one account are kept apart if their names say that they differ.
+// readSamples returns a sample for each layout among the files, so that the parts of a table share
+// one. Files whose rows name only one account get separate samples if their names suggest different
+// contents, such as cash and cards.
 func readSamples(paths []string) ([]*sample, error) {
 	var samples []*sample
 	general := generalPatterns(paths)
@@ -105,8 +106,9 @@ func (s *sample) isNamedLike(pattern string) bool {
 
 var dateSeparator = regexp.MustCompile(`^\d\d?[-./]`)
 
-// formOf returns the delimiter of a text table and the style of the first date in its current row,
-// in which layouts with the same header differ. It is empty without these.
+// formOf returns the delimiter of a text table and the separator of the first date in its current
+// row. These distinguish layouts with the same header. It returns "" for other formats, and for a
+// row without a date.
 func formOf(t *tables.Table) string {
 	at := slices.IndexFunc(t.Row, isDate)
 	if at < 0 || t.Format != tables.CSV {
@@ -131,7 +133,8 @@ func newSample(t *tables.Table) *sample {
 	return s
 }
 
-// read adds rows until the sample is full. The first has been read, with the result err.
+// read adds rows until the sample is full. The caller has read the first row, and err is the result
+// of that.
 func (s *sample) read(t *tables.Table, err error) {
 	for ; err != io.EOF && s.rows < min(sampleRows, sampleCells/len(s.columns)); err = t.Next() {
 		s.fault = cmp.Or(s.fault, err)

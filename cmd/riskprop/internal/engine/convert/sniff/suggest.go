@@ -17,7 +17,8 @@ import (
 	"riskprop/party/ledger/tabular"
 )
 
-// SuggestMapping drafts a mapping for the tables of transactions and of accounts.
+// SuggestMapping drafts a mapping, as YAML, for tables of transactions and customer lists. If own
+// is not empty, it names the bank whose tables these are.
 func SuggestMapping(paths []string, own string) (string, error) {
 	samples, err := readSamples(paths)
 	if err != nil {
@@ -54,7 +55,8 @@ func (d *draft) single(own string) {
 	d.transactions(own)
 }
 
-// format adds what the reader does not detect.
+// format adds the keys for what the table's reader cannot detect: a rare delimiter, or a missing
+// header.
 func (d *draft) format() {
 	if d.delimiter == '~' || d.delimiter == '\x01' {
 		d.addf("delimiter: %q", string(d.delimiter))
@@ -143,13 +145,14 @@ func (d *draft) transactions(own string) {
 	}
 }
 
-// currency also accepts names such as "US Dollar", but not the German Valuta, which is a date.
+// currency returns the column of currencies. It accepts values such as "US Dollar", but not dates:
+// the German column Valuta is the value date.
 func (d *draft) currency(amount choice) choice {
 	byName := currencyRole
 	byName.values = func(text string) bool { return !isDate(text) && !isNumber(text) }
 	c := cmp.Or(d.byName(byName), d.byValues(cell.IsCurrency))
 	if c.profile != nil && byName.not(c.folded) && amount.profile != nil && !byName.not(amount.folded) {
-		return choice{} // that of the original amount
+		return choice{} // it is the currency of the original amount, not of the mapped one
 	}
 	if c.profile != nil && len(c.values) > 1 &&
 		(d.byName(moneyRole).profile != nil || amount.profile != nil && namesCurrency(amount.name)) {
@@ -235,8 +238,8 @@ var (
 	isWithdrawal  = cell.Matcher(`(?i)out$|withdraw|auszahl|abheb|opname|retrait`)
 )
 
-// filters adds skip and reversals. A flag such as is_reversed marks the payment that was taken back.
-// That row is skipped, and then so is its reversal, which would cancel another payment.
+// filters adds skip and reversals. A flag such as is_reversed marks the payment that was taken
+// back. That row is skipped, and then so is its reversal, which would cancel another payment.
 func (d *draft) filters(kinds *profile) {
 	var skip, warnings []string
 	condition := func(c *profile, values []string) string {
@@ -291,7 +294,8 @@ func (d *draft) rates(currencies *profile) {
 	}
 }
 
-// banks lists the codes in the columns of accounts and banks. One in every row is likely the own.
+// banks lists the bank codes in the columns of accounts and banks. A code that occurs in every row
+// is probably that of the own bank.
 func (d *draft) banks(sides []*profile, own string) {
 	counts, inIBANs := make(map[string]int), make(map[string]int)
 	sides = append(sides, d.own)

@@ -21,7 +21,8 @@ func (s *sample) namesTwoSides() bool {
 		s.byName(payerRole).profile != nil && s.byName(payeeRole).profile != nil
 }
 
-// hasTwoSides is namesTwoSides, but also goes by the values.
+// hasTwoSides reports whether the rows name two parties. Unlike namesTwoSides, it also looks at the
+// values.
 func (s *sample) hasTwoSides() bool {
 	ibans, others := 0, 0
 	for _, c := range s.columns {
@@ -40,7 +41,8 @@ func (s *sample) hasTwoSides() bool {
 
 func paysOut(kind string) bool { return isWithdrawal(kind) || isPayout(kind) }
 
-// movements returns the column that tells deposits from withdrawals, unless it has usual directions.
+// movements returns the column whose words distinguish deposits from withdrawals. A column with
+// only the usual debit and credit indicators does not count.
 func (d *draft) movements() choice {
 	for _, c := range d.columns {
 		known := c.some(func(text string) bool { return (isDeposit(text) || paysOut(text)) && !isDirection(text) })
@@ -52,7 +54,8 @@ func (d *draft) movements() choice {
 	return choice{}
 }
 
-// cashOrCards says what the rows of a table without another party are.
+// cashOrCards drafts the keys cash and negative for a table that names no other party, by guessing
+// whether it lists cash, card payments or income.
 func (d *draft) cashOrCards(kinds, amount, direction *profile) {
 	use := purposeOf(d.general[0])
 	if use == unknownPurpose && slices.ContainsFunc(d.header, namesSpending) {

@@ -8,7 +8,8 @@ import (
 	"riskprop/party/ledger"
 )
 
-// paymentIDRole is that of an id that the bank assigns. A payer may use a reference many times.
+// paymentIDRole is the role of an id that the bank assigns. It excludes the payer's references,
+// which may be used many times.
 var paymentIDRole = newRole(
 	`(trans(action|actie|aktions?)?|txn?|trx|trn|payment|transfer|booking|posting|entry|ntry|operation|`+
 		`buchungs?|umsatz|boekings?)(u?u?id(entifier)?|ref(erence|erenz|erentie)?|no|nr|num(ber|mer)?)+$|`+
@@ -16,8 +17,8 @@ var paymentIDRole = newRole(
 	`.id$|uetr|svcr|servicer`,
 	`endtoend|e2e|batch|bulk|orig|orgnl|parent|related|revers|(payment|transfer)ref`, nil, false)
 
-// paymentID proposes the column that identifies payments, given those of their accounts and money.
-// A column that the sample speaks against is only mentioned.
+// paymentID proposes the column of transaction ids, given the columns of accounts and amounts. If
+// the sampled rows contradict every candidate, the first appears only in a comment.
 func (d *draft) paymentID(sides []*profile, amounts ...*profile) *profile {
 	var doubted []choice
 	c := d.byName(paymentIDRole)
@@ -59,7 +60,8 @@ func (s *sample) status() *profile {
 	return nil
 }
 
-// versionFlags names the codes in which rows with one id differ, such as a change log's mark of deletion.
+// versionFlags proposes a filter for each status-like column in which rows with the same id differ,
+// such as a change log's mark of deletion.
 func (d *draft) versionFlags(id *profile) {
 	for _, c := range d.columns {
 		if id == nil || !c.isCode() || moneyRole.fits(c.folded) {
@@ -85,7 +87,7 @@ func (d *draft) againstID(c *profile, sides, amounts []*profile) string {
 		return "most rows have none"
 	case len(c.some(cell.IsLostID)) > 0:
 		return "a spreadsheet has rounded the values"
-	case fromOne && len(c.values) == c.filled: // no overlap shows otherwise
+	case fromOne && len(c.values) == c.filled: // no repeated value proves that ids last across files
 		return "these may be row numbers that restart in each file"
 	}
 	first := make(map[string]int)
@@ -115,7 +117,8 @@ func rowsDiffer(columns []*profile, a, b int) bool {
 	return !slices.Equal(values(a), values(b))
 }
 
-// holder proposes the account of a statement whose rows leave it out as payer or payee.
+// holder proposes the column with the account of a statement, if rows leave payer or payee empty
+// where they mean that account.
 func (d *draft) holder(payer, payee *profile, directed bool) *profile {
 	r := holderRole
 	r.not = func(name string) bool { return name == "id" || holderRole.not(name) || namesSide(name) }

@@ -83,8 +83,9 @@ func (s sourceDraft) reading(header []string) *columns.Binding {
 	return &columns.Binding{Names: names, Fields: fields}
 }
 
-// patterns returns the most general ones that tell the files of a source from those of the others,
-// or nil if the header does. An account, a date and an amount are too little to go by.
+// patterns returns the most general file patterns that distinguish a source from the others, or nil
+// if its header suffices. A one-sided source always gets patterns, since many tables have an
+// account, a date and an amount.
 func (s sourceDraft) patterns(earlier, later []sourceDraft) (patterns []string) {
 	needed, own := s.oneSided, s.reading(s.header)
 	var foreign []string

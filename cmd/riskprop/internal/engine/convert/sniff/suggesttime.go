@@ -12,7 +12,8 @@ import (
 	"riskprop/party/dates"
 )
 
-// layoutsOf returns the layouts that read the most dates of a column, each with another result.
+// layoutsOf returns the date layouts that parse the most values of a column, and the range of days
+// by the first. Of layouts that give the same range, it keeps one.
 func layoutsOf(c *profile) (layouts []string, days cell.Span) {
 	most := 1
 	var results []cell.Span
